@@ -23,8 +23,8 @@ JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 LIBRARY = src/ffi/libmosaik_ffi.so
 # All that is installed is built on the way to these.
 PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
-# Runs a script that stands on the beds of the live tests.
-PLAY = PYTHONPATH=harness:python python3 -B
+# A demonstration finds the program on PATH, as it would an installed one.
+PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
 .PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-market demo-signer practice-market test nightly soak year day bench check format clean help
 
@@ -62,44 +62,44 @@ wheel:
 demo:
 	@tools/setup test
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT) examples/integrator
-	@demos/basics.py $(BUILD)
+	@$(PLAY) demos/basics.py --integrator $(BUILD)/examples/integrator
 
 demo-society:
 	@tools/setup test npm $$([ "$$(id -u)" != 0 ] || echo sandbox)
 	@for set in evm chains; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@MOSAIK_LIBRARY=$(abspath $(BUILD)/$(LIBRARY)) PATIENCE=$${PATIENCE:-180} $(PLAY) demos/society/demo.py \
-		$(BUILD)/programs/coalition/coalition $(if $(STAY),--stay) $(if $(PAGE_PORT),--port $(PAGE_PORT))
+	@PYTHONPATH=$(abspath python) MOSAIK_LIBRARY=$(abspath $(BUILD)/$(LIBRARY)) PATIENCE=$${PATIENCE:-180} $(PLAY) \
+		demos/society/demo.py $(if $(STAY),--stay) $(if $(PAGE_PORT),--port $(PAGE_PORT))
 
 demo-oracle:
 	@tools/setup test npm
 	@tools/blst fetch
 	@for set in evm chains hermes; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@$(PLAY) demos/oracle.py $(BUILD)/programs/coalition/coalition
+	@$(PLAY) demos/oracle.py
 
 demo-signer:
 	@tools/setup test
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@demos/signer.sh $(BUILD)/programs/coalition/coalition
+	@$(PLAY) demos/signer.sh
 
 demo-lattice:
 	@tools/setup test
 	@tools/npm install evm
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@$(PLAY) organisms/lattice/test/live_lattice.py $(BUILD)/programs/coalition/coalition --demo
+	@$(PLAY) demos/lattice.py
 
 demo-market:
 	@tools/setup test npm sandbox
 	@for set in evm chains; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@$(PLAY) demos/market/demo.py $(BUILD)/programs/coalition/coalition
+	@$(PLAY) demos/market/demo.py
 
 practice-market:
 	@tools/setup test
-	@for set in evm chains; do tools/npm install $$set || exit; done
+	@tools/npm install evm
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
-	@$(PLAY) demos/market/practice.py $(BUILD)/programs/coalition/coalition
+	@$(PLAY) demos/market/practice.py
 
 # STAGES="quick heavy sanitized" is what CI runs: docs/development/testing.md.
 test:

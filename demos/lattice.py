@@ -1,33 +1,24 @@
 #!/usr/bin/env python3
-"""One slot from a wallet to its refund on anvil, in the ten steps of the specification.
-
-  live_lattice.py PROGRAM [--demo]
-
-Speaks TAP; with --demo it narrates. With TEST_LONG=1 each process is killed at each step.
-"""
+"""`make demo-lattice`: one slot from a wallet to its refund on anvil, in the steps of the specification."""
+import argparse
 import contextlib
-import os
 import signal
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+sys.dont_write_bytecode = True
+sys.path.append(str(Path(__file__).resolve().parents[1] / 'harness'))
+from demo_bed import perform, tell
 from evm_bed import ETHER
 from live_bed import ask
 from service_bed import Running
-from tap import play, until
-from trial import GWEI, SlotLost, Trial, fresh_address, payments, retried, slot_seconds
+from tap import until
+from trial import GWEI, SlotLost, Trial, fresh_address, payments, retried
 
-DEMO = '--demo' in sys.argv
 SNAPSHOT_FREE_SLOTS = 30
 COVERS = 3
-LONG = 'TEST_LONG' in os.environ
-
-
-def tell(text):
-    if DEMO:
-        print(f'\n{text.rstrip()}', flush=True)
 
 
 class Story:
@@ -122,16 +113,19 @@ class Story:
 
 
 def linger(trial, slot):
-    if DEMO and sys.stdin.isatty():
+    if sys.stdin.isatty():
         with contextlib.suppress(EOFError):
             input(f'\nIt goes on running: see {trial.pages}/lattice#{slot}. Enter ends it. ')
 
 
-def acceptance():
-    """an order and a bid become a block, and the contract pays the refund; -9 loses slots and nothing else"""
+def demo():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument('--slot', metavar='DURATION', help="of a slot, such as 5s (default: that of `lattice new`)")
+    parser.add_argument('--kill-each', action='store_true', help='play it again for each process, killing it at each step')
+    options = parser.parse_args()
     tell('1. A fresh chain, a lattice with its contract, and a proposer.')
     with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, \
-            Trial(folder, *([] if DEMO else ['--slot', f'{slot_seconds(3 if LONG else 5)}s']), verbose=DEMO) as trial:
+            Trial(folder, *(['--slot', options.slot] if options.slot else []), verbose=True) as trial:
         trial.show('up', trial.file, '--http', '&')
         with Running(folder, trial.file, '--http') as up:
             trial.start_proposer()
@@ -139,8 +133,7 @@ def acceptance():
             story = Story(trial, up, {6: member})
             story.play()
             assert trial.metric('tally_earned_wei_total') > ETHER // 10 and trial.metric('offer_bids_total') > 0
-            for victim in [*up.members, 'proposer'] if LONG else []:
-                print('# killing', victim, flush=True)
+            for victim in [*up.members, 'proposer'] if options.kill_each else []:
                 Story(trial, up, dict.fromkeys(range(1, 9), victim)).play()
             linger(trial, story.slot)
         tell('9. The logs of all six replay, and every pointer resolves.')
@@ -149,11 +142,8 @@ def acceptance():
         evidence = report['evidence']
         assert report['ok'] and len({r['component'] for r in report['replays']}) == 6, report
         assert evidence['pointers'] > 0 and evidence['unresolved'] is None, evidence
-        assert LONG or evidence['in_logs'] == evidence['pointers'], evidence
+        assert options.kill_each or evidence['in_logs'] == evidence['pointers'], evidence
         tell(f'{evidence["in_logs"]} of {evidence["pointers"]} pointers were found in the logs.')
 
 
-if DEMO:
-    acceptance()
-else:
-    sys.exit(play([acceptance]))
+perform(demo)

@@ -1,23 +1,26 @@
 #!/usr/bin/env python3
 """`make demo-oracle`: three members, three venues, a pool, a Hermes client and a contract.
 
-  demo.py PROGRAM
-
-Everything runs on loopback. Each step is checked, and the verdict is printed as TAP.
+Everything runs on loopback, and each step is checked.
 """
 import os
 import subprocess
+import sys
+import tempfile
+from pathlib import Path
 
+sys.dont_write_bytecode = True
+sys.path.append(str(Path(__file__).resolve().parents[1] / 'harness'))
+from demo_bed import perform
 from exchange_replay import Exchange
-from frame import PATIENCE, PROGRAM, facts, main, until, write
+from frame import PATIENCE, PROGRAM, facts, until, write
 from oracle_bed import PAIR, Following, hermes_client, oracle_file, pair, tick_where
 from pools_bed import Pools, latest_round
 from service_bed import Running
 
 
 def say(text):
-    for line in text.splitlines():
-        print('#', line, flush=True)
+    print(text.removesuffix('\n'), flush=True)
 
 
 def show_tick(file, counted):
@@ -46,10 +49,9 @@ def show_contract(folder, file, chain, tick):
     assert str(report['answer']) == tick['price'].replace('.', '')
 
 
-def demo(folder):
-    """the price holds while one venue lies and another dies"""
+def demo():
     say('1. Three members read three simulated venues, and a Uniswap V3 pool through a light client.')
-    with Exchange() as venues, Pools(folder) as pools:
+    with tempfile.TemporaryDirectory(prefix='coalition-oracle-') as folder, Exchange() as venues, Pools(folder) as pools:
         pools.keep_mining()
         venues.prices.update(binance=2000.25, coinbase=1999.75, kraken=2000.5)
         sources = [venues.source('binance', weight=2), venues.source('coinbase'), venues.source('kraken'),
@@ -72,4 +74,4 @@ def demo(folder):
             show_contract(folder, file, pools.chain, tick)
 
 
-main(demo)
+perform(demo)

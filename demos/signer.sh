@@ -1,12 +1,14 @@
 #!/bin/sh
 # A key's life on this machine: it is born, signs, is refreshed and moves to another committee.
 #
-#   tools/demo-signer [PROGRAM]
-#
 # It shows each command, works in a directory of its own, and ends with 1 at a step that fails.
 set -eu
 root=$(realpath "$(dirname "$0")/..")
-program=$(realpath "${1:-$root/build/programs/coalition/coalition}")
+program=$(command -v "${COALITION:-coalition}") || {
+    echo "signer.sh: coalition was not found: add its folder to PATH, or put its path in COALITION" >&2
+    exit 1
+}
+program=$(realpath "$program")
 folder=$(mktemp -d)
 committees=
 number=0
@@ -26,7 +28,7 @@ step() {
 }
 
 fail() {
-    echo "demo-signer: step $number failed: $1" >&2
+    echo "signer.sh: step $number failed: $1" >&2
     exit 1
 }
 

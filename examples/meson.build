@@ -2,7 +2,7 @@
 # `coalition freeze --c` prints.
 superchain_h = custom_target('superchain_h', output: 'superchain.h', capture: true,
   input: 'superchain.toml', command: [coalition_exe, 'freeze', '--c', '@INPUT@'])
-executable('integrator', 'integrator.c', superchain_h, include_directories: include_directories('../include'),
+integrator_exe = executable('integrator', 'integrator.c', superchain_h, include_directories: include_directories('../include'),
            dependencies: [organisms_dep])
 ticks_exe = executable('ticks', 'ticks.c', include_directories: include_directories('../include'),
                        dependencies: [mosaik_dep])

@@ -27,7 +27,9 @@ SSHD = '/usr/sbin/sshd'
 
 
 def runner_of(program):
-    return Path(program).resolve().parent.parent / 'run/coalition-run'
+    folder = Path(program).resolve().parent
+    installed = folder / 'coalition-run'
+    return installed if installed.exists() else folder.parent / 'run/coalition-run'
 
 
 def isolate(program):

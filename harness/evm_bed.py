@@ -1,13 +1,16 @@
-"""For live tests that need a chain: anvil on loopback, and solc. Without the npm set `evm` a case is skipped."""
+"""For live tests that need a chain: anvil on loopback, and solc. Without them a case is skipped."""
 import contextlib
 import http.client
 import json
 import os
+import re
+import shutil
 import subprocess
+from pathlib import Path
 
 from live_bed import ROOT, ask
-from stock import node_modules
-from tap import PATIENCE, free_port, until
+from stock import SETS, node_modules
+from tap import PATIENCE, Missing, free_port, until
 
 CONTRACTS = os.path.join(ROOT, 'tools', 'contracts')
 ETHER = 10**18
@@ -23,6 +26,28 @@ def bytecodes(source):
     return json.loads(subprocess.check_output([CONTRACTS, '--json', source]))
 
 
+def committed_bytecodes(path):
+    """{CONTRACT: creation code in hex} of a file that tools/contracts wrote."""
+    macros = re.findall(r'#define (\w+)_BYTECODE([^#]*)', Path(path).read_text())
+    return {name: ''.join(re.findall(r'\w+', lines)) for name, lines in macros}
+
+
+def find_anvil():
+    """The checkout's, or else that on PATH."""
+    packaged = '@foundry-rs/anvil-*/bin/anvil'
+    found = list(SETS.glob('evm/node_modules/' + packaged))
+    if command := shutil.which('anvil'):
+        # npm's command is a script, whose child would outlive it.
+        real = Path(command).resolve()
+        if script := next((folder for folder in real.parents if folder.match('@foundry-rs/anvil')), None):
+            found += [*script.glob('node_modules/' + packaged), *script.parents[1].glob(packaged)]
+        found.append(real)
+    if not found:
+        checkout = ', or run `tools/npm install evm`' if Path(CONTRACTS).exists() else ''
+        raise Missing(f"anvil, Foundry's local chain, is not on PATH: install it with `npm install -g @foundry-rs/anvil`{checkout}")
+    return found[0]
+
+
 def words(*values):
     """ABI words in hex. A value is a number, or hex digits such as an address or a bytes32."""
     return ''.join(f'{(int(v, 16) if isinstance(v, str) else v) % 2**256:064x}' for v in values)
@@ -34,9 +59,8 @@ class Anvil:
     def __init__(self, *options):
         self.port = free_port()
         self.url = f'http://127.0.0.1:{self.port}'
-        program = next(node_modules('evm').glob('@foundry-rs/anvil-*/bin/anvil'))
         # setpriv ends anvil even if the test is killed.
-        self.command = ['setpriv', '--pdeathsig', 'KILL', program, '--host', '127.0.0.1', '--port', str(self.port),
+        self.command = ['setpriv', '--pdeathsig', 'KILL', find_anvil(), '--host', '127.0.0.1', '--port', str(self.port),
                         '--quiet', *options]
 
     def __enter__(self):

@@ -1,20 +1,19 @@
 """What the tests of the program share: running it, TAP, and a reader of the datum encoding."""
 import json
 import os
-import subprocess
 import sys
 import tempfile
 import traceback
 
+import program
 from program import PROGRAM, ROOT  # noqa: F401
 from tap import PATIENCE, Missing, free_port, until  # noqa: F401 (tests take them from here)
 
 
 def run(*args, cwd=None):
     """(status, standard output, lines of standard error without the warnings)."""
-    p = subprocess.run([PROGRAM, *map(str, args)], capture_output=True, cwd=cwd, timeout=120)
-    lines = [s for s in p.stderr.decode().splitlines() if not s.startswith('warning: ')]
-    return p.returncode, p.stdout.decode(), lines
+    status, out, err = program.run(*args, cwd=cwd)
+    return status, out, [s for s in err.splitlines() if not s.startswith('warning: ')]
 
 
 def facts(*args, cwd=None, status=0):

@@ -1,31 +1,16 @@
-"""What the live tests share: the program, `coalition up`, a load of cards, cases in TAP.
-
-Only processes that a test's own `coalition up` says it started, and that are still its children,
-are ever signalled.
-"""
+"""What the live tests share: the facts that commands print, a load of cards, cases in TAP on one `up`."""
 import json
 import os
-import re
 import signal
-import subprocess
 import sys
 import tempfile
 import threading
 import traceback
 
-from program import PROGRAM, ROOT
+from program import FILE, PROGRAM, ROOT, Up, run, unharmed  # noqa: F401 (tests take them from here)
 from tap import PATIENCE, Unanswered, on_term, play, until
 
-FILE = os.path.join(ROOT, 'examples', 'atlas-only.toml')
 MEMBERS = 3
-
-
-def run(*args, timeout=PATIENCE):
-    """(status, standard output, standard error)."""
-    p = subprocess.run([PROGRAM, *args], capture_output=True, text=True, timeout=timeout,
-                       stdin=subprocess.DEVNULL)
-    assert p.returncode >= 0 and 'Sanitizer' not in p.stderr, (args, p.returncode, p.stderr)
-    return p.returncode, p.stdout, p.stderr
 
 
 def checked(*args):
@@ -84,101 +69,6 @@ def signers(up, n=2):
     """Options with the keys of n members, who are the issuer's."""
     keys = [os.path.join(up.dir, m, 'node.key') for m in sorted(up.members)][:n]
     return [word for key in keys for word in ('--key', key)]
-
-
-class Up:
-    """`coalition up`: the members it says it started, as they live now."""
-
-    def __init__(self, folder, file=FILE, more=(), name='state'):
-        self.dir = os.path.join(folder, name)
-        self.file = os.path.join(self.dir, 'local.toml')
-        self.key = os.path.join(self.dir, 'operator.key')
-        self.changed = threading.Condition()
-        self.members, self.ended, self.ready = {}, {}, False
-        self.stopped = set()
-        self.errors = open(os.path.join(folder, 'up.stderr'), 'w+', encoding='utf-8')
-        self.process = subprocess.Popen([PROGRAM, 'up', file, '--dir', self.dir, '--json', *more],
-                                        stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                                        stderr=self.errors, text=True)
-        self.reader = threading.Thread(target=self._read, daemon=True)
-        self.reader.start()
-
-    def _read(self):
-        for line in self.process.stdout:
-            event = json.loads(line)
-            with self.changed:
-                if event['event'] == 'started':
-                    self.members[event['member']] = event
-                elif event['event'] == 'ended':
-                    self.ended[event['member']] = event['status']
-                elif event['event'] == 'ready':
-                    self.ready = True
-                self.changed.notify_all()
-        self.process.wait()
-        with self.changed:
-            self.changed.notify_all()
-
-    def wait(self, condition, what, seconds=PATIENCE):
-        with self.changed:
-            there = self.changed.wait_for(
-                lambda: condition() or self.process.poll() is not None, seconds)
-            assert there and condition(), f'waited for {what}: {self.said()}'
-
-    def said(self):
-        with open(self.errors.name, encoding='utf-8') as f:
-            return f.read() or 'it said nothing'
-
-    def pid(self, member):
-        """Its process, proven to be a child of this `up`."""
-        pid = self.members[member]['pid']
-        with open(f'/proc/{pid}/stat', encoding='utf-8') as f:
-            parent = f.read().rpartition(')')[2].split()[1]
-        assert parent == str(self.process.pid), f'{member}: process {pid} is not ours'
-        return pid
-
-    def signal(self, member, signo):
-        os.kill(self.pid(member), signo)
-        (self.stopped.add if signo == signal.SIGSTOP else self.stopped.discard)(member)
-
-    def kill(self, members):
-        """Kills them with -9 and waits until each was started again."""
-        starts = {m: self.members[m]['starts'] for m in members}
-        for m in members:
-            self.signal(m, signal.SIGKILL)
-        for m in members:
-            self.wait(lambda m=m: self.members[m]['starts'] > starts[m], f'{m} to be restarted')
-            assert self.ended[m] == signal.SIGKILL, f'{m} ended with {self.ended[m]}, not by us'
-
-    def peak(self, member):
-        """Bytes of memory it ever held."""
-        with open(f'/proc/{self.pid(member)}/status', encoding='utf-8') as f:
-            return int(re.search(r'VmHWM:\s*(\d+) kB', f.read()).group(1)) * 1024
-
-    def instrumented(self, member):
-        with open(f'/proc/{self.pid(member)}/maps', encoding='utf-8') as f:
-            return re.search(r'lib[at]san', f.read()) is not None
-
-    def logs(self):
-        """What the members wrote at their end: a sanitizer's word fails the run."""
-        for m in self.members:
-            with open(os.path.join(self.dir, m, 'log'), encoding='utf-8', errors='replace') as f:
-                yield m, f.read()
-
-    def stop(self):
-        for m in list(self.stopped):
-            self.signal(m, signal.SIGCONT)
-        if self.process.poll() is None:
-            self.process.send_signal(signal.SIGINT)
-        try:
-            status = self.process.wait(PATIENCE)
-        except subprocess.TimeoutExpired:
-            self.process.kill()  # its members die with it: PR_SET_PDEATHSIG
-            self.process.wait()
-            raise
-        self.reader.join(PATIENCE)
-        self.process.stdout.close()
-        self.errors.close()
-        return status
 
 
 class Load:
@@ -270,12 +160,6 @@ def agree(up):
         return until(same, 'all members to agree')
     except AssertionError as e:
         raise AssertionError(f'{e}: {seen}') from None
-
-
-def unharmed(up):
-    """No sanitizer and no assertion had a word in any member's log."""
-    for member, log in up.logs():
-        assert not re.search(r'Sanitizer|runtime error:|assertion', log, re.I), (member, log[-4000:])
 
 
 def play_on_up(cases, args=lambda up, folder: (up,), file=lambda folder: FILE):

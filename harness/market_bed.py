@@ -11,7 +11,7 @@ import tempfile
 import time
 from pathlib import Path
 
-from evm_bed import ETHER, bytecodes
+from evm_bed import ETHER, committed_bytecodes
 from live_bed import PROGRAM, ask, checked
 from node_bed import toml
 from oracle_bed import oracle_file, pair
@@ -76,18 +76,22 @@ class Market(contextlib.ExitStack):
         self.trial.start_proposer()
 
     def deploy(self, kinds):
-        chain, codes = self.chain, bytecodes(HERE / 'tokens.sol')
-        self.coin, self.router = chain.deploy(codes['Token'], 18, 0, False), chain.deploy(codes['Router'])
+        chain, self.codes = self.chain, committed_bytecodes(HERE / 'tokens.inc')
+        self.coin, self.router = chain.deploy(self.codes['TOKEN'], 18, 0, False), chain.deploy(self.codes['ROUTER'])
         chain.rpc('anvil_setBalance', self.coin, hex(10**6 * ETHER))
-        factories = [chain.deploy(bytecode('v2-core/build/UniswapV2Factory.json'), 0) for _ in range(2)]
-        self.tokens = {name: chain.deploy(codes['Token'], *kind) for name, kind in kinds.items()}
-        self.pools = {name: [] for name in kinds}
-        for name, token in self.tokens.items():
-            for factory in factories:
-                chain.transact(factory, 'createPair(address,address)', self.coin, token)
-                self.pools[name].append(f'0x{chain.call(factory, "getPair(address,address)", self.coin, token)[0]:040x}')
+        self.tokens = {name: chain.deploy(self.codes['TOKEN'], *kind) for name, kind in kinds.items()}
+        self.pools = self.make_pools()
+        for name in kinds:
             self.submit_stock(name, LEVEL)
             chain.rpc('evm_mine')
+
+    def make_pools(self):
+        """{a token's name: its two pools}."""
+        def pool(factory, token):
+            self.chain.transact(factory, 'createPair(address,address)', self.coin, token)
+            return f'0x{self.chain.call(factory, "getPair(address,address)", self.coin, token)[0]:040x}'
+        factories = [self.chain.deploy(bytecode('v2-core/build/UniswapV2Factory.json'), 0) for _ in range(2)]
+        return {name: [pool(factory, token) for factory in factories] for name, token in self.tokens.items()}
 
     # --- the chain, which only the proposer mines ---
 

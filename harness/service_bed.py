@@ -5,8 +5,8 @@ import signal
 import sys
 
 from frame import write
-from live_bed import Up, ask, checked, nodes, unharmed
-from tap import PATIENCE, on_term, until
+from live_bed import Up, ask, checked, nodes
+from tap import on_term, until
 
 signal.signal(signal.SIGTERM, on_term)
 # These let this interpreter load the instrumented library; the programs that it starts look for leaks.
@@ -32,23 +32,10 @@ def stored_bytes(folder):
 
 
 class Running(Up):
-    """`up FILE OPTION...`: ready inside of the block; afterwards it has ended well."""
+    """`up FILE OPTION...`, and what tests ask of its services."""
 
     def __init__(self, folder, file, *options):
         super().__init__(folder, file, options)
-
-    def __enter__(self):
-        try:
-            self.wait(lambda: self.ready, '`up` to be ready', 4 * PATIENCE)  # its own limit grows with its parts
-        except BaseException:
-            self.stop()
-            raise
-        return self
-
-    def __exit__(self, *_):
-        status = self.stop()
-        unharmed(self)
-        assert status == 0, self.said()
 
     def organism(self, name):
         """The organism's file as it runs here."""

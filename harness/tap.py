@@ -11,6 +11,8 @@ import sys
 import threading
 import time
 import traceback
+from collections.abc import Callable
+from typing import Any
 
 PATIENCE = int(os.environ.get('PATIENCE', 60))  # seconds for what should take one or two; reached only by a failure
 HELD = []  # the names of ports that this test was given
@@ -28,7 +30,7 @@ def note(text):
     print('#', text, flush=True)
 
 
-def until(condition, what, seconds=PATIENCE):
+def until(condition: Callable[[], Any], what: str, seconds: float = PATIENCE) -> Any:
     """Polls condition() until it gives something true; that.
 
     A fact that is not there yet (absent, null, nobody answers) is none; it is told at the deadline."""

@@ -65,3 +65,46 @@ contract Router {
         pair.sync();
     }
 }
+
+interface Borrower {
+    function uniswapV2Call(address, uint256, uint256, bytes calldata) external;
+}
+
+/// A constant-product pool with a fee of 0.3 %, and as much of Uniswap V2's interface as a searcher uses.
+contract Pool {
+    Token public immutable token0;
+    Token public immutable token1;
+    uint256 reserve0;
+    uint256 reserve1;
+    bool transient busy;
+
+    constructor(Token a, Token b) {
+        (token0, token1) = address(a) < address(b) ? (a, b) : (b, a);
+    }
+
+    function getReserves() external view returns (uint256, uint256, uint256) {
+        return (reserve0, reserve1, 0);
+    }
+
+    function sync() public {
+        require(!busy, "busy");
+        (reserve0, reserve1) = (token0.balanceOf(address(this)), token1.balanceOf(address(this)));
+    }
+
+    function swap(uint256 out0, uint256 out1, address to, bytes calldata note) external {
+        require(!busy, "busy");
+        busy = true;
+        (uint256 left0, uint256 left1, uint256 product) = (reserve0 - out0, reserve1 - out1, reserve0 * reserve1);
+        if (out0 > 0) token0.transfer(to, out0);
+        if (out1 > 0) token1.transfer(to, out1);
+        if (note.length > 0) Borrower(to).uniswapV2Call(msg.sender, out0, out1, note);
+        busy = false;
+        sync();
+        require(afterFee(left0, reserve0) * afterFee(left1, reserve1) >= product * 1000 ** 2, "price");
+    }
+
+    /// A reserve in thousandths, without the fee on what came in.
+    function afterFee(uint256 left, uint256 held) private pure returns (uint256) {
+        return left * 1000 + (held - left) * 997;
+    }
+}

@@ -9,6 +9,17 @@ install_data('alerts.yml', 'grafana.json', 'kubernetes.yml', 'Containerfile',
 # Examples are not below doc/, which container images leave out.
 install_subdir('../examples', install_dir: get_option('datadir') / 'coalition',
   exclude_files: 'meson.build', exclude_directories: '__pycache__')
+# The demonstrations that need no checkout, and the fixtures that they import: demos/README.md.
+foreach top, names : {
+  'demos': ['basics.py', 'lattice.py', 'market/practice.py', 'signer.sh'],
+  'harness': ['beacon_bed.py', 'demo_bed.py', 'evm_bed.py', 'frame.py', 'live_bed.py', 'market_bed.py', 'node_bed.py',
+              'oracle_bed.py', 'pools_bed.py', 'program.py', 'service_bed.py', 'stock.py', 'tap.py', 'tokens.inc',
+              'tokens.sol', 'trial.py'],
+}
+  foreach name : names
+    install_data('..' / top / name, rename: name, install_dir: get_option('datadir') / 'coalition' / top)
+  endforeach
+endforeach
 install_subdir('../docs', install_dir: get_option('datadir') / 'doc/coalition')
 install_data('../README.md', '../CHANGELOG.md', install_dir: get_option('datadir') / 'doc/coalition')
 
@@ -21,9 +32,9 @@ foreach to, pattern : {'coalition': '*/*.toml */example/*.toml */*.py',
     install_data(services / name, rename: name, install_dir: get_option('datadir') / to / 'organisms')
   endforeach
 endforeach
-foreach top : ['lib', 'clients', 'organisms']
+foreach top : ['lib', 'clients', 'organisms', 'demos']
   folder = meson.project_source_root() / top
-  pattern = top == 'organisms' ? 'README.md' : 'README.md */*.md'
+  pattern = top in ['organisms', 'demos'] ? 'README.md' : 'README.md */*.md'
   foreach name : run_command('sh', '-c', 'cd "$0" && ls ' + pattern, folder, check: true).stdout().split()
     install_data(folder / name, rename: name, install_dir: get_option('datadir') / 'doc/coalition' / top)
   endforeach

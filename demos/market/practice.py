@@ -1,12 +1,22 @@
 #!/usr/bin/env python3
 """`make practice-market`: a chain with two pools, a lattice, and a wallet whose orders leave a trade behind.
 
-  practice.py PROGRAM
+It needs the program and anvil on PATH, and nothing of a checkout.
 """
-import contextlib
+import sys
+from pathlib import Path
 
-from market_bed import LEVEL, Market
+sys.dont_write_bytecode = True
+sys.path.append(str(Path(__file__).resolve().parents[2] / 'harness'))
+from demo_bed import perform
+from market_bed import LEVEL, Market, SlotLost
 from tap import until
+
+
+class Practice(Market):
+    def make_pools(self):
+        """Uniswap's bytecode is not ours to install. These pools trade by the same rule."""
+        return {name: [self.chain.deploy(self.codes['POOL'], self.coin, token) for _ in range(2)] for name, token in self.tokens.items()}
 
 
 def invite(market):
@@ -28,7 +38,14 @@ def trade(market):
     market.stock(LEVEL)
 
 
-with contextlib.suppress(KeyboardInterrupt), Market() as practice:
-    invite(practice.open())
-    while True:
-        trade(practice)
+def practise():
+    with Practice() as market:
+        invite(market.open())
+        while True:
+            try:
+                trade(market)
+            except SlotLost as why:
+                print(f'an order missed its slot: {why}', flush=True)
+
+
+perform(practise)

@@ -6,7 +6,10 @@ import os
 import signal
 import sys
 import time
+from pathlib import Path
 
+sys.dont_write_bytecode = True
+sys.path.append(str(Path(__file__).resolve().parents[2] / 'harness'))
 from bridge_bed import isolate
 from harbour import Harbour
 from live_bed import PROGRAM
@@ -70,7 +73,6 @@ def play(story, page, stay):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument('PROGRAM')
     parser.add_argument('--stay', action='store_true', help='keep running after the story, until Ctrl-C')
     parser.add_argument('--port', type=int, default=0, help='of the page (default: any free one)')
     options = parser.parse_args()

@@ -8,4 +8,4 @@ organisms_live += {'oracle_reader': files('test/live_reader.py'),
                    'price_oracle': files('test/live_oracle.py'),
                    'oracle_rotation': files('test/live_rotation.py')}
 organisms_bench += {'oracle_tick': files('bench/tick.c')}
-organisms_long += {'oracle_demo': files('../../demos/oracle.py')}
+organisms_long += {'oracle_demo': files('test/long_demo.py')}

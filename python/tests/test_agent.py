@@ -1,44 +1,20 @@
 """examples/agent.py against `coalition up`, whose path is in COALITION; examples/board.py."""
 import os
-import signal
 import subprocess
 import sys
 import tempfile
-import threading
 import unittest
 
-HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-PROGRAM = os.environ.get('COALITION', os.path.join(ROOT, 'build/programs/coalition/coalition'))
+from program import ROOT, Up
 
 
 class Quickstart(unittest.TestCase):
     def setUp(self):
         folder = tempfile.TemporaryDirectory()
         self.addCleanup(folder.cleanup)
-        self.state = os.path.join(folder.name, 'run')
-        program = {k: v for k, v in os.environ.items() if k != 'LD_PRELOAD'}
-        self.up = subprocess.Popen(
-            [PROGRAM, 'up', os.path.join(ROOT, 'examples/atlas-only.toml'), '--dir', self.state,
-             '--with', os.path.join(ROOT, 'examples/price-feed.toml'), '--source',
-             'price-feed.eur=exec:' + os.path.join(ROOT, 'examples/prices')],
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env=program,
-            stdin=subprocess.DEVNULL)
-        self.addCleanup(self.stop)
-        self.said, self.ready = [], threading.Event()
-        threading.Thread(target=self.listen, daemon=True).start()
-        self.assertTrue(self.ready.wait(120), self.said)
-
-    def listen(self):
-        for line in self.up.stdout:
-            self.said.append(line)
-            if os.path.exists(os.path.join(self.state, 'local.toml')):
-                self.ready.set()
-
-    def stop(self):
-        self.up.send_signal(signal.SIGINT)
-        self.up.wait(60)
-        self.up.stdout.close()
+        feed = '--with', f'{ROOT}/examples/price-feed.toml', '--source', f'price-feed.eur=exec:{ROOT}/examples/prices'
+        up = Up(folder.name, more=feed, env={k: v for k, v in os.environ.items() if k != 'LD_PRELOAD'})
+        self.state = self.enterContext(up).dir
 
     def agent(self, *arguments):
         environment = dict(os.environ, PYTHONPATH=os.path.join(ROOT, 'python'))

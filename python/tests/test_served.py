@@ -12,8 +12,8 @@ import unittest
 import mosaik
 from committee import PATIENCE, free_port, until
 from mosaik import reports
+from program import PROGRAM, Up, run as run_program
 
-PROGRAM = os.path.abspath(os.environ['COALITION'])
 ENVIRONMENT = {k: v for k, v in os.environ.items() if k not in ('LD_PRELOAD', 'ASAN_OPTIONS')}
 HEADING = 'schema_version = 1\nkind = "organism"\nname = "work"\n'
 TABLES = [f'[[surface]]\nkind = "{kind}"\nname = "{name}"\nlayout = "{layout}"\n{more}' for kind, name, layout, more in (
@@ -26,9 +26,9 @@ WAIT = ('--timeout', str(PATIENCE))
 
 def run(*args, status=0):
     """What the program prints, on both of its outputs."""
-    ran = subprocess.run([PROGRAM, *args], capture_output=True, text=True, env=ENVIRONMENT, timeout=2 * PATIENCE)
-    assert ran.returncode == status, (args, ran)
-    return ran.stdout + ran.stderr
+    ran = run_program(*args, env=ENVIRONMENT)
+    assert ran.status == status, (args, ran)
+    return ran.out + ran.err
 
 
 def write(name, text):
@@ -41,18 +41,13 @@ class OnCommittee(unittest.TestCase):
 
     @classmethod
     def start(cls):
-        cls.up = subprocess.Popen([PROGRAM, 'up', 'work.toml', '--json'], stdin=subprocess.DEVNULL,
-                                  stdout=subprocess.PIPE, env=ENVIRONMENT)
-        events = [{}]
-        while events[-1].get('event') != 'ready':
-            events.append(json.loads(cls.up.stdout.readline()))
-        cls.peers = [e['peer'] for e in events if 'peer' in e]
+        cls.up = Up('.', 'work.toml', name='coalition-work', env=ENVIRONMENT)
+        cls.up.wait(lambda: cls.up.ready, '`up` to be ready')
+        cls.peers = [member['peer'] for member in cls.up.members.values()]
 
     @classmethod
     def stop(cls):
-        if cls.up.returncode is None:
-            cls.up.terminate()
-            cls.up.communicate(timeout=PATIENCE)
+        cls.up.stop()
 
     @classmethod
     def setUpClass(cls):

@@ -17,19 +17,14 @@ import subprocess
 import sys
 import tempfile
 
+from frame import ROOT, run
+
 HERE = os.path.dirname(os.path.abspath(__file__))
-ROOT = os.path.dirname(os.path.dirname(HERE))
-PROGRAM, HEADER = map(os.path.abspath, sys.argv[1:3])
+HEADER = os.path.abspath(sys.argv[2])
 sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(ROOT, 'tools'))
 RANDOM_FILES = 50
 STRIDE = int(os.environ.get('SWEEP_STRIDE') or 1)
-
-
-def run(*args, cwd=None):
-    p = subprocess.run([PROGRAM, *args], capture_output=True, cwd=cwd, timeout=60)
-    lines = [line for line in p.stderr.decode().splitlines() if not line.startswith('warning: ')]
-    return p.returncode, p.stdout.decode(), lines
 
 
 # --- bad files -------------------------------------------------------------------------

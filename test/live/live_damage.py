@@ -13,21 +13,15 @@ import glob
 import json
 import os
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
 
 sys.dont_write_bytecode = True
-from live_bed import FILE, PROGRAM
+from program import FILE, PROGRAM, Up, run
 from tap import PATIENCE, note, play, until
 
 MEMBERS = ('atlas-1', 'atlas-2', 'atlas-3')
-
-
-def run(*args):
-    return subprocess.run([PROGRAM, *args], capture_output=True, text=True, timeout=PATIENCE,
-                          stdin=subprocess.DEVNULL)
 
 
 class Scene:
@@ -36,23 +30,11 @@ class Scene:
         self.file = os.path.join(self.dir, 'local.toml')
         self.nodes = {}
         self.log = open(os.path.join(folder, 'nodes.log'), 'w+', encoding='utf-8')
-        self.entry = json.loads(run('freeze', FILE, '--json').stdout)['organisms'][0]['stable_id']
+        self.entry = json.loads(run('freeze', FILE, '--json').out)['organisms'][0]['stable_id']
 
     def lay_out(self):
-        up = subprocess.Popen([PROGRAM, 'up', FILE, '--dir', self.dir, '--json'], text=True,
-                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self.log)
-        try:
-            for line in up.stdout:
-                if json.loads(line)['event'] == 'ready':
-                    break
+        with Up(os.path.dirname(self.dir)):
             until(lambda: whole(self), 'all three to have what is published')
-            up.send_signal(signal.SIGINT)
-            up.stdout.read()
-            assert up.wait(PATIENCE) == 0, up.returncode
-        finally:
-            if up.poll() is None:
-                up.kill()
-            up.stdout.close()
 
     def start(self, member, *more):
         self.nodes[member] = subprocess.Popen(
@@ -66,15 +48,15 @@ class Scene:
     def publish(self, hint):
         p = run('atlas', 'publish', self.file, '--member', self.entry, '--key',
                 os.path.join(self.dir, 'operator.key'), '--hint', hint, '--timeout', '20', '--json')
-        return p.returncode == 0
+        return p.status == 0
 
     def shown(self):
         p = run('atlas', 'get', self.file, self.entry, '--json')
-        return json.loads(p.stdout)['endpoint_hints'] if p.returncode == 0 else None
+        return json.loads(p.out)['endpoint_hints'] if p.status == 0 else None
 
     def atlas(self):
         """(what was put away, the component) of the nodes that answer."""
-        nodes = json.loads(run('status', self.file, '--json').stdout or '{"nodes":[]}')['nodes']
+        nodes = json.loads(run('status', self.file, '--json').out or '{"nodes":[]}')['nodes']
         return [(n['damaged'], c) for n in nodes if 'components' in n
                 for c in n['components'] if c['component'] == 'atlas']
 
@@ -95,8 +77,8 @@ class Scene:
     def unread(self):
         """What replay says of the logs that it cannot use: reason by member."""
         p = run('replay', self.dir, '--json')
-        found = json.loads(p.stdout)
-        assert p.returncode == (0 if found['ok'] else 1) and not (found['ok'] and found['unread']), p
+        found = json.loads(p.out)
+        assert p.status == (0 if found['ok'] else 1) and not (found['ok'] and found['unread']), p
         return {os.path.basename(u['member']): u['reason'] for u in found['unread']}
 
     def end(self):
@@ -177,9 +159,9 @@ def begins_anew(scene):
         f.write(bytes(1024))
     assert 'log/000001.seg: a damaged frame with valid ones after it at offset 0' in scene.unread()[MEMBERS[0]]
     p = run('node', os.path.join(scene.dir, MEMBERS[0], 'node.toml'))
-    assert p.returncode == 1, (p.returncode, p.stderr)
-    assert 'log/000001.seg: a damaged frame with valid ones after it at offset 0' in p.stderr, p.stderr
-    assert '--set-aside' in p.stderr, p.stderr
+    assert p.status == 1, (p.status, p.err)
+    assert 'log/000001.seg: a damaged frame with valid ones after it at offset 0' in p.err, p.err
+    assert '--set-aside' in p.err, p.err
     scene.start(MEMBERS[0], '--set-aside')
     seen = until(lambda: whole(scene), 'all three to be whole')
     damaged = [d for d, _ in seen if d is not None]

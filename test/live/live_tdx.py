@@ -14,11 +14,11 @@ import signal
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 
 sys.dont_write_bytecode = True
 from live_bed import PROGRAM, ROOT, ask, run
+from program import Up
 from tap import PATIENCE, free_port, play, until
 
 EXAMPLES = os.path.join(ROOT, 'examples')
@@ -82,25 +82,9 @@ class Scene:
 
     def lay_out(self):
         """`up` founds it, publishes a card for each entry, and is stopped."""
-        p = subprocess.Popen([PROGRAM, 'up', self.file, '--dir', self.dir, '--tdx-emulator',
-                              self.emulator, '--json'], stdin=subprocess.DEVNULL,
-                             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-        watchdog = threading.Timer(PATIENCE, p.kill)
-        watchdog.start()
-        try:
-            for line in p.stdout:
-                if json.loads(line)['event'] == 'ready':
-                    self.while_up()
-                    p.send_signal(signal.SIGINT)
-            err = p.stderr.read()
-            assert p.wait(PATIENCE) == 0, err
-        finally:
-            watchdog.cancel()
-            if p.poll() is None:
-                p.kill()
-            p.stdout.close()
-            p.stderr.close()
-        assert self.entry is not None, f'it was never ready: {err}'
+        folder, name = os.path.split(self.dir)
+        with Up(folder, self.file, ['--tdx-emulator', self.emulator], name):
+            self.while_up()
 
     def while_up(self):
         def all_cards():  # the member that answers may be behind

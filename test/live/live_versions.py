@@ -18,8 +18,8 @@ import threading
 import time
 
 sys.dont_write_bytecode = True
-import live_bed
 from live_bed import MEMBERS, PROGRAM, Up, agree, answered, ask, on_term, run, unharmed
+from program import use_program
 from tap import note, play, until
 from versions_bed import levels, nodes, protocols, put, restart, said
 
@@ -172,15 +172,15 @@ def main():
     signal.signal(signal.SIGTERM, on_term)
     cases = [old, rolled, checked, back, foreign]
     with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
-        live_bed.PROGRAM = os.path.join(folder, 'coalition')
-        shutil.copy2(BEFORE, live_bed.PROGRAM)
+        installed = shutil.copy2(BEFORE, os.path.join(folder, 'coalition'))
+        use_program(installed)
         up = Up(folder)
-        up.program = live_bed.PROGRAM
+        up.program = installed
         load = None
         try:
             up.wait(lambda: up.ready, '`up` to be ready')
             agree(up)
-            live_bed.PROGRAM = PROGRAM  # the commands are of the new build throughout
+            use_program(PROGRAM)  # the commands are of the new build throughout
             load = Requests(up, [c['stable_id'] for c in ask('atlas', 'list', up.file)['cards']][:2])
             failed = play(cases, up, load)
             load.stop()

@@ -15,7 +15,7 @@ import mosaik
 from frame import PATIENCE, PROGRAM, ROOT, facts, run, until
 from mosaik.almanac import Almanac
 from mosaik.atlas import Atlas
-from service_bed import unharmed
+from program import unharmed
 from tap import Missing, play, skip_all
 from wire_bed import Wire, dies_with_us
 

@@ -22,5 +22,9 @@ test('install', python, args: [files('test_install.py'), coalition_exe, meson.pr
      get_option('b_sanitize')] + cc.cmd_array(),
      depends: [coalition_exe, mosaik_lib, organisms_lib, mosaik_ffi], env: harness_env, protocol: 'tap',
      suite: 'program', timeout: 300)
+test('installed_demos', python, args: [apart, files('test_demos.py'), coalition_exe, meson.project_build_root(),
+     get_option('b_sanitize')] + cc.cmd_array(),
+     depends: [coalition_exe, mosaik_lib, organisms_lib, mosaik_ffi], protocol: 'tap',
+     suite: ['program', 'heavy'], timeout: 600)
 test('packages', python, args: [files('test_packages.py'), coalition_exe], env: harness_env, protocol: 'tap',
      suite: 'program', timeout: 300)

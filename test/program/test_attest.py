@@ -12,16 +12,10 @@ import sys
 import tempfile
 import traceback
 
-PROGRAM = os.path.abspath(sys.argv[1])
+from program import run
+
 MR_TD = '5a' * 48
 NODE = ('key = "node.key"\nlisten = "127.0.0.1:0"\ndir = "state"\ncomponents = []\n')
-
-
-def run(*args, cwd=None):
-    p = subprocess.run([PROGRAM, *args], capture_output=True, text=True, timeout=60, cwd=cwd,
-                       stdin=subprocess.DEVNULL)
-    assert p.returncode >= 0 and 'Sanitizer' not in p.stderr, (args, p.stderr)
-    return p.returncode, p.stdout, p.stderr
 
 
 def openssl(*args):

@@ -15,6 +15,7 @@ from unittest import mock
 
 import frame
 from frame import PROGRAM, ROOT, facts, refused, run, until, write
+from program import Up
 
 TRICK = 'see \x1b[2J\x9b31m \u202egnp.exe \U000e0041 caf\xe9'
 SHOWN = 'see \\u001b[2J\\u009b31m \\u202egnp.exe \\udb40\\udc41 caf\xe9'
@@ -23,15 +24,8 @@ SHOWN = 'see \\u001b[2J\\u009b31m \\u202egnp.exe \\udb40\\udc41 caf\xe9'
 @contextlib.contextmanager
 def up(folder, file, *options):
     """Yields its directory and its events."""
-    log, errors, directory = (Path(folder, name) for name in ('up.log', 'up.errors', 'up'))
-    with log.open('w') as out, errors.open('w') as err, subprocess.Popen(
-            [PROGRAM, 'up', file, '--dir', directory, '--json', *options], stdout=out, stderr=err) as process:
-        try:
-            until(lambda: '"ready"' in log.read_text() or process.poll() is not None, 'the committee')
-            assert process.poll() is None, errors.read_text()
-            yield directory, [json.loads(line) for line in log.read_text().splitlines()]
-        finally:
-            process.terminate()
+    with Up(folder, file, options, 'up') as running:
+        yield Path(running.dir), running.events
 
 
 def on_terminal(*args):

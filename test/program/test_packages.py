@@ -70,6 +70,9 @@ def debian(folder):
             up.communicate()
     output(folder, sys.executable, 'usr/share/coalition/examples/societies/task_board.py',
            '--agents=2', '--tasks=3', '--kills=0', PYTHONPATH=folder + '/usr/lib/python3/dist-packages', COALITION=program)
+    p = subprocess.run([sys.executable, 'usr/share/coalition/demos/market/practice.py'], cwd=folder,
+                       env={'PATH': folder + '/usr/bin'}, capture_output=True, text=True)
+    assert 'npm install -g @foundry-rs/anvil' in p.stderr, p
     assert os.path.isfile(folder + '/usr/share/doc/coalition/organisms/board/README.md')
 
 

@@ -5,87 +5,58 @@
 
 Real processes on loopback. Speaks TAP.
 """
-import json
 import os
-import queue
 import re
 import shutil
 import signal
 import struct
 import subprocess
-import threading
-import time
 from pathlib import Path
 
 import frame
 from frame import PATIENCE, facts, refused, run, until, write
+from program import Up
 
 FILE = 'schema_version = 1\ninstance_name = "up"\n[atlas]\ninstance = "default"\nacl = []\n'
 
 
-class Up:
-    def __init__(self, folder, *options):
-        self.dir = os.path.join(folder, 'd')
-        self.file = write(folder, 'c.toml', FILE)
-        self.events, self.pids = queue.Queue(), {}
-        self.process = subprocess.Popen([frame.PROGRAM, 'up', self.file, '--dir', self.dir, '--json', *options],
-                                        stdout=subprocess.PIPE, text=True)
-        threading.Thread(target=self.read, daemon=True).start()
+def start(folder, *options):
+    return Up(folder, write(folder, 'c.toml', FILE), options)
 
-    def read(self):
-        for line in self.process.stdout:
-            self.events.put(json.loads(line))
 
-    def wait(self, wanted):
-        """The next event for which wanted() holds."""
-        deadline = time.monotonic() + PATIENCE
-        while True:
-            e = self.events.get(timeout=max(0.01, deadline - time.monotonic()))
-            if e['event'] == 'started':
-                self.pids[e['member']] = e['pid']
-            if wanted(e):
-                return e
-
-    def ended(self, member, part):
-        return self.wait(lambda e: e['event'] == 'ended' and e['member'] == member and
-                         part in e['reason'])
-
-    def stop(self):
-        self.process.send_signal(signal.SIGINT)
-        return self.process.wait(PATIENCE)
+def ended(up, member, part, times=1):
+    """The events that say so of the member, once there are that many."""
+    def found():
+        return [e for e in up.events if e['event'] == 'ended' and e['member'] == member and part in e['reason']]
+    up.wait(lambda: len(found()) >= times, f'{member} to end with {part!r}')
+    return found()[:times]
 
 
 def reasons(folder):
     """a member that ends is said with its reason and, when it goes on so, with a longer pause"""
-    up = Up(folder)
+    up = start(folder)
     try:
-        up.wait(lambda e: e['event'] == 'ready')
+        up.wait(lambda: up.ready, '`up` to be ready')
         write(os.path.join(up.dir, 'atlas-1'), 'node.toml', 'x = 1\n')
-        os.kill(up.pids['atlas-1'], signal.SIGKILL)
-        up.ended('atlas-1', 'killed by signal 9')
-        pauses = [up.ended('atlas-1', 'node.toml:1:1: unknown key "x"')['again_ms']
-                  for _ in range(5)]
+        up.signal('atlas-1', signal.SIGKILL)
+        ended(up, 'atlas-1', 'killed by signal 9')
+        pauses = [e['again_ms'] for e in ended(up, 'atlas-1', 'node.toml:1:1: unknown key "x"', 5)]
         assert pauses[0] < 1000 < 1500 < pauses[-1], pauses
         shutil.rmtree(os.path.join(up.dir, 'atlas-2'))
-        os.kill(up.pids['atlas-2'], signal.SIGKILL)
-        up.ended('atlas-2', 'atlas-2/log: No such file or directory')
-        e = up.ended('atlas-2', 'atlas-2/log: No such file or directory')
+        up.signal('atlas-2', signal.SIGKILL)
+        e = ended(up, 'atlas-2', 'atlas-2/log: No such file or directory', 2)[-1]
         assert 'put its node.key and node.toml back' in e['remedy'], e
     finally:
         status = up.stop()
     assert status == 0, status
     refused(2, 'atlas-2/node.key: No such file or directory; the folder of a member is incomplete',
-            'up', up.file, '--dir', up.dir)
+            'up', folder + '/c.toml', '--dir', up.dir)
 
 
 def ports(folder):
     """members listen where the kernel sends no client: nobody takes a port while its member restarts"""
-    up = Up(folder)
-    try:
-        up.wait(lambda e: e['event'] == 'ready')
-    finally:
-        status = up.stop()
-    assert status == 0, status
+    with start(folder) as up:
+        pass
     with open('/proc/sys/net/ipv4/ip_local_port_range', encoding='ascii') as f:
         first = int(f.read().split()[0])
     members = [m for m in os.listdir(up.dir) if m.startswith('atlas-') and '.' not in m]
@@ -141,13 +112,8 @@ def last_entry(log):
 
 def bit(folder):
     """replay names a log with a turned bit, or with nothing in it, the others all the same; a torn tail is no damage"""
-    up = Up(folder)
-    try:
-        up.wait(lambda e: e['event'] == 'ready')
+    with start(folder) as up:
         until(lambda: run('replay', up.dir)[0] == 0, 'all members to have entries')
-    finally:
-        status = up.stop()
-    assert status == 0, status
     whole = facts('replay', up.dir)
     assert whole['ok'] and whole['unread'] == [] and len(whole['replays']) > 1, whole
     members = [r['member'] for r in whole['replays']]
@@ -188,16 +154,11 @@ def odd_texts(folder):
     """a source and a path with quotes, backslashes, newlines and other letters reach the member as given"""
     feed = write(folder, 'feed.toml', run('services', 'price-feed', '--example')[1])
     name = re.search(r'^name *= "(.*?)"', Path(feed).read_text(), re.M)[1]
-    for start in ('first', 'second'):  # the second replaces the source in the node file
-        mark = os.path.join(folder, f'{start} "\\\n ü')
+    for turn in ('first', 'second'):  # the second replaces the source in the node file
+        mark = os.path.join(folder, f'{turn} "\\\n ü')
         quoted = mark.replace('\\', '\\\\').replace('"', '\\"')
-        up = Up(folder, '--with', feed, '--source', f'{name}=exec:touch "{quoted}"; cat')
-        try:
-            up.wait(lambda e: e['event'] == 'ready')
+        with start(folder, '--with', feed, '--source', f'{name}=exec:touch "{quoted}"; cat'):
             until(lambda: os.path.exists(mark), 'the source runs')
-        finally:
-            status = up.stop()
-        assert status == 0, status
 
 
 frame.main(reasons, ports, bit, odd_texts)

@@ -14,10 +14,10 @@ import tempfile
 import tomllib
 from pathlib import Path
 
-import live_bed
 from builds import built, commit_of, date_of, must, replace
 from endpoints import RELEASES, check_served, offered
 from live_bed import MEMBERS, PROGRAM, Load, Up, agree, ask, unharmed
+from program import use_program
 from tap import Missing, free_port, note, play, skip_all, until
 from versions_bed import levels, protocols
 
@@ -52,9 +52,10 @@ def roll(up, load, old, new):
 
 def upgrade(release, new, folder):
     old = built(release)
-    live_bed.PROGRAM = shutil.copy2(old, folder)
+    use_program(installed := shutil.copy2(old, folder))
     up = Up(folder)
-    up.program, live_bed.PROGRAM = live_bed.PROGRAM, old
+    up.program = installed
+    use_program(old)
     try:
         up.wait(lambda: up.ready, '`up` to be ready')
         urls = list(serve_http(up, old))

@@ -13,9 +13,9 @@ import tempfile
 import threading
 from pathlib import Path
 
-import live_bed
 from builds import built, date_of, must, replace
 from live_bed import PROGRAM, ROOT, Up, unharmed
+from program import use_program
 from tap import PATIENCE, note, play, until
 from versions_bed import nodes
 
@@ -88,9 +88,10 @@ def upgrade(folder):
     old = built(RELEASE)
     file = Path(folder, 'board.toml')
     file.write_text(Path(ROOT, 'organisms/board/example.toml').read_text().replace('"5s"', '"10m"'))
-    live_bed.PROGRAM = shutil.copy2(old, folder)
+    use_program(installed := shutil.copy2(old, folder))
     up = Up(folder, str(file))
-    up.program, live_bed.PROGRAM = live_bed.PROGRAM, PROGRAM
+    up.program = installed
+    use_program(PROGRAM)
     workers = []
     try:
         up.wait(lambda: up.ready, '`up` to be ready')

@@ -11,10 +11,10 @@ import os
 import re
 import signal
 import subprocess
-import sys
 from pathlib import Path
 
-from frame import PATIENCE, PROGRAM, ROOT, facts, main, until, write
+from demo_bed import user_environment
+from frame import PATIENCE, ROOT, facts, main, until, write
 from node_bed import fetch
 
 DEMO = Path(ROOT, 'demos/society/demo.py')
@@ -33,8 +33,9 @@ def survivors(folder):
 @contextlib.contextmanager
 def demo(folder, last_words, status):
     """Gives what it printed up to these words. Then Ctrl-C reaches all its processes, as on a terminal."""
-    with subprocess.Popen([sys.executable, DEMO, PROGRAM, '--stay'], env=dict(os.environ, TMPDIR=folder, PATIENCE=str(3 * PATIENCE)),
-                          text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, process_group=0) as process:
+    env = dict(user_environment(), PYTHONPATH=f'{ROOT}/python', TMPDIR=folder, PATIENCE=str(3 * PATIENCE))
+    with subprocess.Popen([DEMO, '--stay'], env=env, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                          process_group=0) as process:
         try:
             said = ''
             while last_words not in said:

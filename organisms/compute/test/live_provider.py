@@ -21,7 +21,7 @@ from live_bed import ask
 from service_bed import Running, example
 from tap import PATIENCE, free_ports, note, play, skip_all, until
 
-PROGRAM = live_bed.PROGRAM = os.path.abspath(live_bed.PROGRAM)  # the test changes its directory
+PROGRAM = live_bed.PROGRAM
 RUN = Path(PROGRAM).resolve().parent.parent / 'run/coalition-run'
 NEW_MOUNTS_AND_NETWORK = 0x20000 | 0x40000000
 MACHINE, STORE, DENIED = '192.0.2.1', '192.0.2.2', '192.0.2.3'

@@ -5,7 +5,8 @@ import shutil
 import subprocess
 
 import mosaik
-from frame import PATIENCE, PROGRAM, ROOT, Missing, facts, main, refused, run, write
+from demo_bed import watch
+from frame import PATIENCE, PROGRAM, Missing, facts, main, refused, run, write
 from mosaik.signer import Signer, sign_any
 from node_bed import subfolder
 from service_bed import Running
@@ -87,7 +88,7 @@ def secp256k1(folder):
 
 def demo(folder):
     """the demonstration: a key is born, signs, is refreshed and moves"""
-    tool(ROOT + '/demos/signer.sh', PROGRAM)
+    assert 'One key, two committees' in watch('signer.sh')
 
 
 main(rules, ed25519, again, secp256k1, demo)
