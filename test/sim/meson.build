@@ -1,4 +1,4 @@
-sim_src = files('checks.c', 'citer.c', 'clients.c', 'cluster.c', 'planted.c', 'probe.c', 'shelf.c', 'toy.c', 'sim_cast.c', 'sim_dial.c', 'sim_disk.c', 'sim_env.c', 'sim_inode.c', 'sim_input.c', 'sim_net.c', 'sim_program.c', 'world.c')
+sim_src = files('checks.c', 'citer.c', 'clients.c', 'cluster.c', 'planted.c', 'probe.c', 'shelf.c', 'toy.c', 'sim_cast.c', 'sim_dial.c', 'sim_disk.c', 'sim_env.c', 'sim_inode.c', 'sim_input.c', 'sim_names.c', 'sim_net.c', 'sim_program.c', 'world.c', 'world_disk.c')
 sim_lib = static_library('sim', sim_src, include_directories: [inc, include_directories('.')],
                          dependencies: [mosaik_dep])
 seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependencies: mosaik_dep)

@@ -17,37 +17,12 @@
 #define SYNC_MIN_US 120u
 #define SYNC_MEAN_US 300u
 
-struct name {
-    char *path;
-    struct sim_inode *inode; /* one ref */
-};
-
-struct names {
-    struct name *a; /* sorted by path */
-    size_t n, cap;
-};
-
 enum name_kind { NAME_SET, NAME_REMOVE, NAME_MOVE };
 
-struct name_op {
+struct sim_name_op {
     enum name_kind kind;
     char *path, *to;         /* to: NAME_MOVE */
     struct sim_inode *inode; /* one ref */
-};
-
-struct sim_disk {
-    struct sim_node *node;
-    struct names now, durable;
-    struct name_op *ops;
-    size_t n_ops, ops_cap;
-    uint64_t capacity;
-    uint32_t min_us, mean_us;
-    const char *fail_part;
-    int fail_err;
-    unsigned fail_count, fail_what;
-    bool (*skip_match)(void *arg, const char *path, const void *p, size_t n);
-    void *skip_arg;
-    const char *turn_part; /* a bit of each write to such paths turns */
 };
 
 struct sim_file {
@@ -76,94 +51,18 @@ static struct sim_disk *disk_of(struct mk_env *e)
 
 /* --- names ------------------------------------------------------------------------------- */
 
-/* The index of path, or where it belongs. */
-static size_t names_index(const struct names *ns, const char *path, bool *ret_found)
-{
-    size_t lo = 0, hi = ns->n;
-
-    while (lo < hi) {
-        size_t mid = (lo + hi) / 2;
-        int c = strcmp(ns->a[mid].path, path);
-
-        if (c == 0) {
-            *ret_found = true;
-            return mid;
-        }
-        if (c < 0)
-            lo = mid + 1;
-        else
-            hi = mid;
-    }
-    *ret_found = false;
-    return lo;
-}
-
-static struct sim_inode *names_get(const struct names *ns, const char *path)
-{
-    bool found;
-    size_t i = names_index(ns, path, &found);
-
-    return found ? ns->a[i].inode : NULL;
-}
-
-static void names_set(struct names *ns, const char *path, struct sim_inode *inode)
-{
-    bool found;
-    size_t i = names_index(ns, path, &found);
-
-    sim_inode_ref(inode);
-    if (found) {
-        sim_inode_unref(ns->a[i].inode);
-        ns->a[i].inode = inode;
-        return;
-    }
-    if (ns->n == ns->cap) {
-        ns->cap = ns->cap == 0 ? 8 : 2 * ns->cap;
-        ns->a = mk_realloc(ns->a, ns->cap * sizeof(*ns->a));
-    }
-    memmove(&ns->a[i + 1], &ns->a[i], (ns->n - i) * sizeof(*ns->a));
-    ns->a[i] = (struct name){mk_strdup(path), inode};
-    ns->n++;
-}
-
-static void names_del_at(struct names *ns, size_t i)
-{
-    sim_inode_unref(ns->a[i].inode);
-    mk_free(ns->a[i].path);
-    ns->n--;
-    memmove(&ns->a[i], &ns->a[i + 1], (ns->n - i) * sizeof(*ns->a));
-}
-
-/* Removes path if it still means inode. */
-static void names_del(struct names *ns, const char *path, const struct sim_inode *inode)
-{
-    bool found;
-    size_t i = names_index(ns, path, &found);
-
-    if (found && ns->a[i].inode == inode)
-        names_del_at(ns, i);
-}
-
-static void names_done(struct names *ns)
-{
-    while (ns->n > 0)
-        names_del_at(ns, ns->n - 1);
-    mk_free(ns->a);
-    *ns = (struct names){0};
-}
-
-static void names_apply(struct names *ns, const struct name_op *op)
+static void names_apply(struct sim_names *ns, const struct sim_name_op *op)
 {
     switch (op->kind) {
     case NAME_SET:
-        names_set(ns, op->path, op->inode);
+        sim_names_set(ns, op->path, op->inode);
         break;
     case NAME_REMOVE:
-        names_del(ns, op->path, op->inode);
+        sim_names_del(ns, op->path, op->inode);
         break;
     case NAME_MOVE:
-        names_set(ns, op->to, op->inode);
-        names_del(ns, op->path, op->inode);
+        sim_names_set(ns, op->to, op->inode);
+        sim_names_del(ns, op->path, op->inode);
         break;
     }
 }
@@ -172,19 +71,19 @@ static void names_apply(struct names *ns, const struct name_op *op)
 static void disk_name_op(struct sim_disk *d, enum name_kind kind, const char *path, const char *to,
                          struct sim_inode *inode)
 {
-    struct name_op *op;
+    struct sim_name_op *op;
 
     if (d->n_ops == d->ops_cap) {
         d->ops_cap = d->ops_cap == 0 ? 8 : 2 * d->ops_cap;
         d->ops = mk_realloc(d->ops, d->ops_cap * sizeof(*d->ops));
     }
     op = &d->ops[d->n_ops++];
-    *op = (struct name_op){kind, mk_strdup(path), to == NULL ? NULL : mk_strdup(to), inode};
+    *op = (struct sim_name_op){kind, mk_strdup(path), to == NULL ? NULL : mk_strdup(to), inode};
     sim_inode_ref(inode);
     names_apply(&d->now, op);
 }
 
-static void name_op_done(struct name_op *op)
+static void name_op_done(struct sim_name_op *op)
 {
     mk_free(op->path);
     mk_free(op->to);
@@ -199,14 +98,14 @@ static bool in_dir(const char *path, const char *dir)
     return strcmp(parent, dir) == 0;
 }
 
-static bool dir_exists(const struct names *ns, const char *dir)
+static bool dir_exists(const struct sim_names *ns, const char *dir)
 {
-    struct sim_inode *i = *dir == 0 ? NULL : names_get(ns, dir);
+    struct sim_inode *i = *dir == 0 ? NULL : sim_names_get(ns, dir);
 
     return *dir == 0 || (i != NULL && i->is_dir);
 }
 
-static bool parent_exists(const struct names *ns, const char *path)
+static bool parent_exists(const struct sim_names *ns, const char *path)
 {
     char parent[MK_PATH_MAX];
 
@@ -255,7 +154,7 @@ int sim_file_open(struct mk_env *e, struct mk_file **ret, const char *path, enum
 {
     struct sim_life *l = sim_life_of(e);
     struct sim_disk *d = l->node->disk;
-    struct sim_inode *i = names_get(&d->now, path);
+    struct sim_inode *i = sim_names_get(&d->now, path);
 
     sim_trace(l->w, SIM_DISK, l->node->index, 1, mode);
     sim_trace_bytes(l->w, path, strlen(path));
@@ -445,7 +344,7 @@ int sim_rename(struct mk_env *e, const char *from, const char *to)
 {
     struct sim_life *l = sim_life_of(e);
     struct sim_disk *d = l->node->disk;
-    struct sim_inode *i = names_get(&d->now, from), *old = names_get(&d->now, to);
+    struct sim_inode *i = sim_names_get(&d->now, from), *old = sim_names_get(&d->now, to);
 
     if (l->dead)
         return MK_EIO;
@@ -462,7 +361,7 @@ int sim_rename(struct mk_env *e, const char *from, const char *to)
     return 0;
 }
 
-static bool dir_empty(const struct names *ns, const char *dir)
+static bool dir_empty(const struct sim_names *ns, const char *dir)
 {
     for (size_t k = 0; k < ns->n; k++) {
         if (in_dir(ns->a[k].path, dir))
@@ -475,7 +374,7 @@ int sim_unlink(struct mk_env *e, const char *path)
 {
     struct sim_life *l = sim_life_of(e);
     struct sim_disk *d = l->node->disk;
-    struct sim_inode *i = names_get(&d->now, path);
+    struct sim_inode *i = sim_names_get(&d->now, path);
 
     if (l->dead)
         return MK_EIO;
@@ -495,7 +394,7 @@ int sim_mkdir(struct mk_env *e, const char *path)
 {
     struct sim_life *l = sim_life_of(e);
     struct sim_disk *d = l->node->disk;
-    struct sim_inode *i = names_get(&d->now, path);
+    struct sim_inode *i = sim_names_get(&d->now, path);
 
     if (l->dead)
         return MK_EIO;
@@ -521,7 +420,7 @@ int sim_dir_sync(struct mk_env *e, const char *path)
         return MK_ENOTFOUND;
     sim_trace(l->w, SIM_DISK, l->node->index, 6, d->n_ops);
     for (size_t k = 0; k < d->n_ops; k++) {
-        struct name_op *op = &d->ops[k];
+        struct sim_name_op *op = &d->ops[k];
 
         if (in_dir(op->path, path) || (op->to != NULL && in_dir(op->to, path))) {
             names_apply(&d->durable, op);
@@ -537,7 +436,7 @@ int sim_dir_sync(struct mk_env *e, const char *path)
 int sim_dir_list(struct mk_env *e, const char *path, void (*cb)(void *arg, const char *name),
                  void *arg)
 {
-    struct names *ns = &disk_of(e)->now;
+    struct sim_names *ns = &disk_of(e)->now;
     char **found;
     size_t n = 0;
 
@@ -584,7 +483,7 @@ static void crash_names(struct sim_disk *d, struct prng *p)
         if (parent_exists(&d->durable, d->durable.a[k].path))
             k++;
         else
-            names_del_at(&d->durable, k);
+            sim_names_del_at(&d->durable, k);
     }
 }
 
@@ -595,10 +494,10 @@ void sim_disk_crash(struct sim_disk *d)
     enum sim_fate fate = fates[prng_below(p, 4)];
 
     crash_names(d, p);
-    names_done(&d->now);
+    sim_names_done(&d->now);
     for (size_t k = 0; k < d->durable.n; k++) {
         sim_inode_crash(d->durable.a[k].inode, p, fate);
-        names_set(&d->now, d->durable.a[k].path, d->durable.a[k].inode);
+        sim_names_set(&d->now, d->durable.a[k].path, d->durable.a[k].inode);
     }
 }
 
@@ -617,135 +516,7 @@ void sim_disk_free(struct sim_disk *d)
     for (size_t k = 0; k < d->n_ops; k++)
         name_op_done(&d->ops[k]);
     mk_free(d->ops);
-    names_done(&d->now);
-    names_done(&d->durable);
+    sim_names_done(&d->now);
+    sim_names_done(&d->durable);
     mk_free(d);
-}
-
-/* --- what a test asks for -------------------------------------------------------------------- */
-
-void world_disk_speed(struct world *w, unsigned i, uint32_t min_us, uint32_t mean_us)
-{
-    struct sim_disk *d = sim_node_get(w, i)->disk;
-
-    d->min_us = min_us;
-    d->mean_us = mean_us;
-}
-
-void world_disk_capacity(struct world *w, unsigned i, uint64_t bytes)
-{
-    sim_node_get(w, i)->disk->capacity = bytes;
-}
-
-void world_disk_fail(struct world *w, unsigned i, const char *part, int err, unsigned count)
-{
-    world_disk_fail_on(w, i, WORLD_WRITES | WORLD_SYNCS, part, err, count);
-}
-
-void world_disk_fail_on(struct world *w, unsigned i, unsigned what, const char *part, int err,
-                        unsigned count)
-{
-    struct sim_disk *d = sim_node_get(w, i)->disk;
-
-    d->fail_what = what;
-    d->fail_part = part;
-    d->fail_err = err;
-    d->fail_count = count;
-}
-
-void world_disk_turns(struct world *w, unsigned i, const char *part)
-{
-    sim_node_get(w, i)->disk->turn_part = part;
-}
-
-void world_skip_sync(struct world *w, unsigned i,
-                     bool (*match)(void *arg, const char *path, const void *p, size_t n), void *arg)
-{
-    if (i == WORLD_ALL) {
-        w->skip_match = match;
-        w->skip_arg = arg;
-    } else {
-        sim_node_get(w, i)->disk->skip_match = match;
-        sim_node_get(w, i)->disk->skip_arg = arg;
-    }
-}
-
-bool world_path_contains(void *arg, const char *path, const void *p, size_t n)
-{
-    (void)p;
-    (void)n;
-    return strstr(path, arg) != NULL;
-}
-
-int world_disk_read(struct world *w, unsigned i, const char *path, struct mk_buf *out)
-{
-    struct sim_inode *inode = names_get(&sim_node_get(w, i)->disk->now, path);
-
-    if (inode == NULL || inode->is_dir)
-        return MK_ENOTFOUND;
-    mk_buf_put(out, inode->data.p, inode->data.n);
-    return 0;
-}
-
-void world_disk_rot(struct world *w, unsigned i, const char *path, uint64_t off)
-{
-    struct sim_inode *inode = names_get(&sim_node_get(w, i)->disk->now, path);
-
-    MK_ASSERT(inode != NULL && off < inode->data.n);
-    inode->data.p[off] ^= (uint8_t)(1u << prng_below(&w->prng[SIM_DISKS], 8));
-}
-
-void world_disk_put(struct world *w, unsigned i, const char *path, struct mk_bytes content)
-{
-    struct sim_inode *inode = names_get(&sim_node_get(w, i)->disk->now, path);
-
-    MK_ASSERT(inode != NULL && inode->n_ops == 0);
-    mk_buf_clear(&inode->data);
-    mk_buf_put(&inode->data, content.p, content.n);
-}
-
-void world_disk_copy(struct world *w, unsigned to, unsigned from, bool (*leave)(const char *path))
-{
-    const struct names *source = &sim_node_get(w, from)->disk->now;
-    struct sim_disk *d;
-
-    world_lose_disk(w, to);
-    d = sim_node_get(w, to)->disk;
-    for (size_t k = 0; k < source->n; k++) {
-        const struct sim_inode *original = source->a[k].inode;
-        struct sim_inode *copy;
-
-        if (leave != NULL && leave(source->a[k].path))
-            continue;
-        copy = sim_inode_new(original->is_dir);
-        mk_buf_put(&copy->data, original->data.p, original->data.n);
-        names_set(&d->now, source->a[k].path, copy);
-        names_set(&d->durable, source->a[k].path, copy);
-        sim_inode_unref(copy);
-    }
-}
-
-uint64_t world_disk_used(struct world *w, unsigned i, const char *prefix)
-{
-    const struct names *ns = &sim_node_get(w, i)->disk->now;
-    uint64_t used = 0;
-
-    for (size_t k = 0; k < ns->n; k++) {
-        if (strncmp(ns->a[k].path, prefix, strlen(prefix)) == 0)
-            used += ns->a[k].inode->data.n;
-    }
-    return used;
-}
-
-void world_disk_remove(struct world *w, unsigned i, const char *path)
-{
-    struct sim_disk *d = sim_node_get(w, i)->disk;
-    bool found;
-    size_t at = names_index(&d->now, path, &found);
-
-    MK_ASSERT(found);
-    names_del_at(&d->now, at);
-    at = names_index(&d->durable, path, &found);
-    if (found)
-        names_del_at(&d->durable, at);
 }
