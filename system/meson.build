@@ -21,7 +21,8 @@ foreach top, names : {
   endforeach
 endforeach
 install_subdir('../docs', install_dir: get_option('datadir') / 'doc/coalition')
-install_data('../README.md', '../CHANGELOG.md', install_dir: get_option('datadir') / 'doc/coalition')
+install_data('../README.md', '../CHANGELOG.md', '../ARCHITECTURE.md', '../LICENSE',
+  install_dir: get_option('datadir') / 'doc/coalition')
 
 # Examples run the services' sample files, and the pages link to the services' manuals and those to
 # their contracts and templates.
