@@ -296,7 +296,8 @@ def pages_point_somewhere():
             with open(os.path.join(folder, name), encoding='utf-8') as f:
                 text += f.read()
     docs = os.path.join(ROOT, 'docs')
-    for path in [os.path.join(ROOT, 'README.md'), *glob.glob(os.path.join(docs, '**', '*.md'), recursive=True)]:
+    for path in [*glob.glob(os.path.join(ROOT, '*.md')), *glob.glob(os.path.join(docs, '**', '*.md'), recursive=True),
+                 os.path.join(ROOT, 'demos/README.md'), os.path.join(ROOT, 'harness/README.md')]:
         with open(path, encoding='utf-8') as f:
             page = f.read()
         for link in re.findall(r'\]\(([^)#:]+)\)', page):
@@ -308,6 +309,21 @@ def pages_point_somewhere():
         for name in re.findall(r'`((?:mosaik|coalition)/\w+\.h|src/[\w/.]+)`', page) if path.endswith('glossary.md') else ():
             if not any(os.path.exists(os.path.join(ROOT, p, name)) for p in ('', 'include')):
                 lost.append(f'glossary: {name}')
+    return '\n'.join(lost) or None
+
+
+def where_to_look_exists():
+    """Each file that ARCHITECTURE.md sends a reader to exists. A bare name is beside an earlier one of its row."""
+    with open(os.path.join(ROOT, 'ARCHITECTURE.md'), encoding='utf-8') as f:
+        rows = re.findall(r'(?m)^\|.*\|(.*)\|$', f.read().partition('## Where to look')[2])
+    lost = [] if rows else ['the table']
+    for row in rows:
+        folders = [ROOT]
+        for name in re.findall(r'`([^`]+)`', row):
+            found = [path for folder in folders for path in glob.glob(os.path.join(folder, name.replace('NAME', '*')))]
+            folders += map(os.path.dirname, found)
+            if not found:
+                lost.append(name)
     return '\n'.join(lost) or None
 
 
@@ -345,7 +361,7 @@ CASES = [layers_upward, layers_privilege, layers_seam, layers_private_door, laye
          conformance_names_tests, conformance_answers_promises,
          public_functions_are_called, public_functions_are_described,
          symbols_have_a_prefix,
-         pages_point_somewhere, citations_resolve, spec_is_explained]
+         pages_point_somewhere, where_to_look_exists, citations_resolve, spec_is_explained]
 
 
 def main(cases):
