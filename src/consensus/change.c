@@ -4,7 +4,7 @@
  * vote. After quick changes enough servers can be in that state to make elections
  * impossible. So a change waits until every voter of the new configuration holds
  * the present one, durably, and nearly all of the log: all but NEARLY entries, or what
- * there was a heartbeat ago, since under load the last entries are always on their way.
+ * there was a heartbeat and a round trip ago, since under load the last entries are on their way.
  * A server that is to be promoted must hold the latter: it has then caught up with everything that
  * was committed before it was let in. */
 #include "base/assert.h"
@@ -83,7 +83,8 @@ static unsigned change_distance(const struct mk_configuration *a, const struct m
 
 void mk_core_lately(struct mk_consensus *c)
 {
-    if (c->role != MK_ROLE_LEADER || c->now < c->lately_ms + c->o.heartbeat_ms)
+    if (c->role != MK_ROLE_LEADER ||
+        c->now < c->lately_ms + c->o.heartbeat_ms + c->farthest_any.rto_ms)
         return;
     c->lately = c->lately_next;
     c->lately_next = mk_log_last(&c->log);

@@ -45,10 +45,11 @@
 #define MK_CONSENSUS_INFLIGHT_MAX 4096u        /* entries sent and not yet acknowledged */
 #define MK_CONSENSUS_WINDOW_MAX (2u << 20)     /* bytes of entries under way to one member */
 #define MK_CONSENSUS_SUBMIT_MAX 4096u          /* entries of one submit */
-#define MK_CONSENSUS_BACKLOG_BYTES                                                     \
-    (64u << 20)                      /* uncommitted bytes above which submit says FULL \
-                                      */
-#define MK_CONSENSUS_HANDLE_MAX 128u /* bytes that name a snapshot */
+#define MK_CONSENSUS_BACKLOG_BYTES                                                           \
+    (64u << 20)                            /* uncommitted bytes above which submit says FULL \
+                                            */
+#define MK_CONSENSUS_TIMEOUT_MAX_MS 10000u /* of an election timeout that follows the path */
+#define MK_CONSENSUS_HANDLE_MAX 128u       /* bytes that name a snapshot */
 #define MK_CONSENSUS_MESSAGE_MAX (MK_CONSENSUS_ENTRY_MAX + (128u << 10)) /* encoded */
 
 /* --- blobs: bytes that a log, a message and a machine share ----------------------- */
@@ -147,7 +148,7 @@ enum mk_cure {
 struct mk_consensus_options {
     uint64_t id; /* ours; not 0 */
     uint64_t seed;
-    unsigned election_ms;  /* least; each follower draws from [this, twice this]; default 300 */
+    unsigned election_ms;  /* the least timeout; long paths stretch it (timing.c); default 300 */
     unsigned heartbeat_ms; /* default 100; below election_ms */
     /* The longest promise that this member gives, and as leader asks for (see lease.c); 0: no
      * leases. At most two thirds of election_ms. */
@@ -202,6 +203,15 @@ int mk_consensus_submit(struct mk_consensus *c, uint64_t *ret_first, struct mk_b
  * Idempotent. Groups call it for every server of the configuration. */
 void mk_consensus_link(struct mk_consensus *c, uint64_t id, bool up, uint64_t now_ms);
 
+/** The round trip to a server, smoothed and as a retransmission timeout (RFC 6298). Election
+ * timeouts follow it. Tell it before the link, and when it changes. */
+void mk_consensus_path(struct mk_consensus *c, uint64_t id, unsigned srtt_ms, unsigned rto_ms);
+/** A large message advanced on the link to that server at that time. That stands for the heartbeats
+ * and answers which wait behind it. Tell it before a timeout, and before a candidate's message. */
+int mk_consensus_transferring(struct mk_consensus *c, uint64_t id, uint64_t at_ms, uint64_t now_ms);
+/** After what silence a peer that speaks every heartbeat_ms counts as gone. */
+unsigned mk_consensus_silence_ms(unsigned least_ms, unsigned heartbeat_ms, unsigned rto_ms);
+
 /** Hands leadership to a voter (0: a suitable one). MK_ENOTLEADER; MK_ENOTFOUND: no
  * such voter. Given up after an election timeout. */
 int mk_consensus_transfer(struct mk_consensus *c, uint64_t id, uint64_t now_ms);
@@ -213,7 +223,7 @@ bool mk_consensus_tell_commit(struct mk_consensus *c, uint64_t id, uint64_t now_
  * MK_ENOTLEADER; MK_EINVALID: not one step from the present one; MK_EFULL: not now
  * (a change is pending, nothing of this term is committed, or a voter of the new
  * configuration does not hold the present one and nearly all of the log: what the log
- * had a heartbeat ago). */
+ * had a heartbeat and a round trip ago). */
 int mk_consensus_change(struct mk_consensus *c, uint64_t *ret_index,
                         const struct mk_configuration *next, uint64_t now_ms);
 
@@ -320,6 +330,9 @@ uint64_t mk_consensus_encode(const struct mk_consensus *c, unsigned i, struct mk
 enum mk_consensus_role mk_consensus_role(const struct mk_consensus *c);
 uint64_t mk_consensus_term(const struct mk_consensus *c);
 uint64_t mk_consensus_vote(const struct mk_consensus *c);
+unsigned mk_consensus_timeout_ms(const struct mk_consensus *c); /* the election timeout in use */
+/** Terms in a row that ended without a commit here. */
+unsigned mk_consensus_failed_terms(const struct mk_consensus *c);
 uint64_t mk_consensus_leader(const struct mk_consensus *c); /* 0: not known */
 uint64_t mk_consensus_commit(const struct mk_consensus *c);
 uint64_t mk_consensus_stored(const struct mk_consensus *c); /* durable here up to it */

@@ -3,6 +3,7 @@
  *   receive.c   messages, and the guards before the core sees them
  *   step.c      one raft_step(): event in, update collected into pending effects
  *   election.c  the clock that may run ahead: hints that end a wait
+ *   timing.c    timeouts that follow the round trips
  *   quiet.c     falling quiet together, and waking
  *   read.c      rounds of PING and PONG for linearizable reads
  *   lease.c     ... and without a round, while a majority has promised
@@ -28,14 +29,19 @@ enum fetch_state {
     FETCH_READY,   /* it has them; the core was not told yet, or the offer had gone stale */
 };
 
+struct mk_core_path {
+    unsigned srtt_ms, rto_ms;
+};
+
 /** What we know of another server, besides the core's progress. */
 struct mk_core_peer {
     uint64_t id;
     uint64_t round;       /* leader: the highest PING it answered in this term */
     uint64_t quiet_round; /* leader: it sleeps since that round, or slept */
     uint64_t promised;    /* ... with a promise (lease.c) */
-    bool up;              /* link hint */
-    bool gone;            /* never waited for */
+    struct mk_core_path path;
+    bool up;   /* link hint */
+    bool gone; /* never waited for */
 };
 
 /** A leader's book of what it sent to one member; flow.c. */
@@ -76,7 +82,7 @@ struct mk_consensus {
     uint64_t committed_before; /* in an earlier life */
     uint64_t diverged;
 
-    /* change.c: what the log had a heartbeat ago, or two; leader only */
+    /* change.c: what the log had a moment ago; leader only */
     uint64_t lately, lately_next, lately_ms;
 
     /* flow.c; leader only */
@@ -85,15 +91,22 @@ struct mk_consensus {
     struct mk_consensus_short shortened; /* id 0: nobody's log is */
 
     /* election.c */
-    uint64_t now;          /* the owner's clock, never going back */
-    int64_t ahead;         /* the core's clock is this much further, or behind (quiet.c) */
-    uint64_t heard;        /* when the leader of this term last spoke; owner's clock */
+    uint64_t now;   /* the owner's clock, never going back */
+    int64_t ahead;  /* the core's clock is this much further, or behind (quiet.c) */
+    uint64_t heard; /* when the leader of this term last spoke; owner's clock */
+    uint64_t spoke; /* the same without transfers that stood for it; 0: it has stopped leading */
+    uint64_t yields_until; /* our own pre-vote gives way to another one until then */
     uint64_t stream_began; /* since when it has spoken without a pause */
     uint64_t hint_at;      /* stop waiting for a leader then; 0: no hint */
     unsigned hint_tries;   /* since a leader was last heard */
     bool leader_lost;      /* the link to the known leader broke, or its stream did */
     struct mk_core_peer peers[2 * MK_CONSENSUS_SERVERS_MAX];
     unsigned n_peers;
+
+    /* timing.c */
+    struct mk_core_path farthest, farthest_any; /* linked voter; linked server */
+    unsigned failed_terms;
+    bool term_is_open; /* nothing was committed here since the term began */
 
     /* quiet.c */
     bool quiet;           /* the core's clock stands still: */
@@ -174,6 +187,7 @@ void mk_core_prune_messages(struct mk_consensus *c);
 /* flow.c */
 /** The core wants to say this: it, or a part of it now and the rest later, or a heartbeat. */
 void mk_core_flow_append(struct mk_consensus *c, uint64_t id, const struct raft_append_entries *a);
+void mk_core_flow_submitted(struct mk_consensus *c);            /* the log has grown */
 void mk_core_flow_install(struct mk_consensus *c, uint64_t id); /* it offers a snapshot */
 void mk_core_flow_timeout_now(struct mk_consensus *c, uint64_t id);
 /** It lacks what comes before that: a question of ours, or a heartbeat, began there. */
@@ -194,6 +208,20 @@ bool mk_core_leader_is_lost(const struct mk_consensus *c);
 uint64_t mk_core_deadline(const struct mk_consensus *c);
 struct mk_core_peer *mk_core_peer(struct mk_consensus *c, uint64_t id); /* NULL: table full */
 
+/** We have granted that server's vote or pre-vote. */
+void mk_core_granted(struct mk_consensus *c, uint64_t id, bool pre_vote);
+
+/* timing.c */
+struct mk_core_path mk_core_path(const struct mk_consensus *c, uint64_t id); /* zeros: not known */
+/** Role, leader, configuration, a link or a path has changed. */
+void mk_core_retime(struct mk_consensus *c);
+void mk_core_term_began(struct mk_consensus *c);
+void mk_core_committed(struct mk_consensus *c);
+
+/* receive.c */
+/** Tells the core that a follower is there, and nothing more. */
+int mk_core_follower_lives(struct mk_consensus *c, uint64_t id);
+
 /* quiet.c */
 uint64_t mk_core_time(const struct mk_consensus *c); /* the core's clock */
 void mk_core_wake(struct mk_consensus *c, bool tell_leader);
@@ -208,6 +236,7 @@ void mk_core_quiet_role(struct mk_consensus *c);
 /* read.c */
 void mk_core_read_flush(struct mk_consensus *c);
 void mk_core_read_pong(struct mk_consensus *c, uint64_t from, uint64_t round, bool promised);
+uint64_t mk_core_read_deadline(const struct mk_consensus *c); /* UINT64_MAX: none */
 void mk_core_read_timeout(struct mk_consensus *c);
 void mk_core_read_role(struct mk_consensus *c);
 

@@ -11,15 +11,17 @@
  *   hints    the link to the leader broke (a killed process: at once, everywhere), or
  *            nobody leads and links to a majority have come up. The core's clock is
  *            put ahead to the end of its timer. All followers get the hint together,
- *            so they take turns: RANK_MS apart, in an order that changes with the term.
+ *            so they take turns: a round trip apart, in an order that changes with the term.
  *   streams  a leader that has sent without a pause for an election timeout, and then misses
- *            two heartbeats, counts as a broken link: writers are waiting for it.
+ *            two heartbeats, counts as a broken link: writers are waiting for it. So does a distant
+ *            leader that is silent for the timeout, since there a random timer costs round trips.
  *
  * The core sees now + ahead (quiet.c: or stands still); its time never goes back, and a
  * deadline of the core's is now's by subtracting.
  *
  * A pre-vote that found no majority (the others had not noticed yet) is tried again
- * a few times on the same rhythm; real elections keep Raft's random timers. */
+ * a few times on the same rhythm; real elections keep Raft's random timers. Over a long path two
+ * pre-votes often cross, and would split the vote; the greater id then gives way. */
 #include "base/assert.h"
 #include "consensus/core.h"
 
@@ -73,30 +75,61 @@ static bool election_is_voter(const struct mk_consensus *c)
     return s != NULL && s->role == MK_SERVER_VOTER;
 }
 
+static bool election_is_distant(struct mk_core_path p)
+{
+    return p.srtt_ms > RANK_MS;
+}
+
+static uint64_t election_turn_ms(const struct mk_consensus *c)
+{
+    return (uint64_t)election_rank_of(c) *
+           (election_is_distant(c->farthest) ? c->farthest.srtt_ms : RANK_MS);
+}
+
 static void election_hint_arm(struct mk_consensus *c, unsigned wait_ms)
 {
     if (election_is_voter(c) && c->role != MK_ROLE_LEADER && c->hint_at == 0 &&
         c->hint_tries < TRIES_MAX)
-        c->hint_at = c->now + wait_ms + election_rank_of(c) * RANK_MS;
+        c->hint_at = c->now + wait_ms + election_turn_ms(c);
+}
+
+/* The candidate needs a round trip for its next step; ours would only disturb it. */
+void mk_core_granted(struct mk_consensus *c, uint64_t id, bool pre_vote)
+{
+    struct mk_core_path p = mk_core_path(c, id);
+    uint64_t until = c->now + 2ull * p.srtt_ms;
+
+    if (!election_is_distant(p))
+        return;
+    if (c->hint_at != 0 && c->hint_at < until)
+        c->hint_at = until + election_turn_ms(c);
+    if (pre_vote && c->role == MK_ROLE_CANDIDATE && id < c->o.id)
+        c->yields_until = until;
 }
 
 void mk_core_heard_leader(struct mk_consensus *c)
 {
-    if (c->now > c->heard + c->o.heartbeat_ms / 4)
+    if (c->now > c->spoke + c->o.heartbeat_ms / 4)
         c->stream_began = c->now;
-    c->heard = c->now;
+    c->heard = c->spoke = c->now;
     c->hint_at = 0;
     c->hint_tries = 0;
     c->leader_lost = false;
 }
 
-/* When a leader that was sending a steady stream counts as lost, or UINT64_MAX. */
-static uint64_t election_stream_deadline(const struct mk_consensus *c)
+/* When a silent leader counts as lost before the core's timer says so, or UINT64_MAX. */
+static uint64_t election_silence_deadline(const struct mk_consensus *c)
 {
-    if (c->role != MK_ROLE_FOLLOWER || c->leader == 0 || c->leader_lost ||
-        c->heard < c->stream_began + c->o.election_ms)
+    uint64_t timeout = c->raft.election_timeout, missed;
+    struct mk_core_path p;
+
+    if (c->role != MK_ROLE_FOLLOWER || c->leader == 0 || c->leader_lost)
         return UINT64_MAX;
-    return c->heard + 2 * c->o.heartbeat_ms;
+    p = mk_core_path(c, c->leader);
+    missed = 2ull * (c->o.heartbeat_ms + p.rto_ms);
+    if (c->spoke >= c->stream_began + c->o.election_ms && missed < timeout)
+        return c->heard + missed;
+    return election_is_distant(p) ? c->heard + timeout : UINT64_MAX;
 }
 
 static void election_lose_leader(struct mk_consensus *c)
@@ -109,7 +142,8 @@ bool mk_core_leader_is_lost(const struct mk_consensus *c)
 {
     if (mk_core_promised(c))
         return false;
-    return c->role == MK_ROLE_FOLLOWER && (c->leader_lost || c->now >= c->heard + c->o.election_ms);
+    return c->role == MK_ROLE_FOLLOWER &&
+           (c->leader_lost || c->now >= c->heard + c->raft.election_timeout);
 }
 
 static bool election_majority_linked(const struct mk_consensus *c)
@@ -139,6 +173,7 @@ void mk_consensus_link(struct mk_consensus *c, uint64_t id, bool up, uint64_t no
     if (c->role == MK_ROLE_LEADER || id == c->leader)
         mk_core_wake(c, /* tell_leader= */ false);
     p->up = up;
+    mk_core_retime(c);
     mk_core_flow_link(c, id);
     if (!up && c->role == MK_ROLE_FOLLOWER && id == c->leader)
         election_lose_leader(c);
@@ -176,7 +211,7 @@ static int election_hint_fire(struct mk_consensus *c)
     if (mk_consensus_stored(c) == mk_consensus_last(c)) /* else not electable yet: try again */
         rv = election_run_ahead(c);
     if (rv == 0 && c->role != MK_ROLE_LEADER)
-        election_hint_arm(c, RETRY_MS);
+        election_hint_arm(c, c->farthest.rto_ms > RETRY_MS ? c->farthest.rto_ms : RETRY_MS);
     return rv;
 }
 
@@ -188,7 +223,7 @@ int mk_consensus_timeout(struct mk_consensus *c, uint64_t now_ms)
         return rv;
     if (c->quiet || (mk_core_promised(c) && c->role != MK_ROLE_LEADER))
         return 0;
-    if (c->now >= election_stream_deadline(c))
+    if (c->now >= election_silence_deadline(c))
         election_lose_leader(c);
     if (c->hint_at != 0 && c->now >= c->hint_at)
         rv = election_hint_fire(c);
@@ -207,14 +242,13 @@ uint64_t mk_core_deadline(const struct mk_consensus *c)
 
     if (c->quiet)
         return UINT64_MAX;
-    if (election_stream_deadline(c) < at)
-        at = election_stream_deadline(c);
+    if (election_silence_deadline(c) < at)
+        at = election_silence_deadline(c);
     if (c->hint_at != 0 && c->hint_at < at)
         at = c->hint_at;
     if (c->role != MK_ROLE_LEADER && mk_core_promised(c) && at < c->promised_until)
         at = c->promised_until;
-    if (c->role == MK_ROLE_LEADER && c->read_done < c->read_round &&
-        c->read_sent_ms + c->o.heartbeat_ms < at)
-        at = c->read_sent_ms + c->o.heartbeat_ms;
+    if (mk_core_read_deadline(c) < at)
+        at = mk_core_read_deadline(c);
     return at > c->now ? at : c->now + 1;
 }

@@ -18,7 +18,7 @@
  *              questions.
  *
  * The window begins at WINDOW_MIN and doubles with each round trip that used a quarter of it, until
- * an acknowledgement takes a third of an election timeout longer than the quickest ones did: then
+ * an acknowledgement takes half as long again as the quickest ones, and 100 ms more: then
  * something queues on the way, it is halved, and grows slowly from there. One entry always goes,
  * whatever its length.
  *
@@ -29,7 +29,8 @@
  *
  * The core goes back there without a rejection, too: as soon as a member was silent for one
  * heartbeat, which over a long path it always is. That is no reason to resend everything
- * (docs/development/dependencies.md, fault 12).
+ * (docs/development/dependencies.md, fault 12), nor to hold new entries back until the next
+ * heartbeat, as the core then does.
  *
  * A member that has acknowledged more than it has now rejects every heartbeat from then on, and the
  * core, for which what matched matches for ever, never sends it what it lacks. Counting its
@@ -143,7 +144,7 @@ static void flow_measured(struct mk_consensus *c, struct mk_core_flow *f, uint64
         f->quickest_ms = ms + 1;
     late = ms + 1 - f->quickest_ms;
     f->quickest_ms += late / 32; /* the way may have changed */
-    if (late > c->o.election_ms / 3)
+    if (late > c->o.election_ms / 3 + f->quickest_ms / 2)
         flow_shrink(f);
     else if (f->was_used)
         f->window += f->starts ? f->window : WINDOW_MIN;
@@ -276,7 +277,8 @@ static void flow_probe(struct mk_consensus *c, struct mk_core_flow *f,
     if (a->n_entries == 0 || (f->pause_ms > 0 && c->now < f->again_ms))
         return;
     f->probed = m->index;
-    f->pause_ms = f->pause_ms == 0 ? 2 * c->o.heartbeat_ms : 2 * f->pause_ms;
+    f->pause_ms =
+        f->pause_ms == 0 ? 2 * c->o.heartbeat_ms + mk_core_path(c, f->id).rto_ms : 2 * f->pause_ms;
     if (f->pause_ms > PROBE_PAUSE_MAX_MS)
         f->pause_ms = PROBE_PAUSE_MAX_MS;
     f->again_ms = c->now + f->pause_ms;
@@ -322,6 +324,18 @@ void mk_core_flow_append(struct mk_consensus *c, uint64_t id, const struct raft_
         flow_append_message(c, f, f->sent, f->sent_term);
 }
 
+void mk_core_flow_submitted(struct mk_consensus *c)
+{
+    for (unsigned i = 0; i < c->n_flows; i++) {
+        struct mk_core_flow *f = &c->flows[i];
+
+        if (f->probing || mk_configuration_find(&c->conf, f->id) == NULL)
+            continue;
+        f->wanted = mk_log_last(&c->log);
+        flow_pump(c, f);
+    }
+}
+
 void mk_core_flow_rejected(struct mk_consensus *c, uint64_t id, uint64_t index)
 {
     struct mk_core_flow *f = flow_find(c, id);
@@ -343,7 +357,7 @@ void mk_core_flow_held(struct mk_consensus *c, uint64_t id, uint64_t match, uint
     }
     if (f->shorts++ == 0)
         f->short_ms = c->now;
-    if (f->shorts >= SHORTS_MIN && c->now >= f->short_ms + c->o.election_ms) {
+    if (f->shorts >= SHORTS_MIN && c->now >= f->short_ms + c->raft.election_timeout) {
         c->shortened = (struct mk_consensus_short){id, match, has};
         f->shorts = 0;
     }

@@ -8,7 +8,7 @@
  * have committed an entry of our own term (before, ours may lag), so rounds wait
  * for it.
  *
- * Lost PINGs are sent again with the heartbeat's rhythm. Leaving the leader's role
+ * PINGs are sent again a heartbeat after their answers were due. Leaving the leader's role
  * ends all tickets; rounds keep counting, so an old PONG confirms nothing new. */
 #include "base/assert.h"
 #include "base/planted.h"
@@ -107,10 +107,16 @@ void mk_core_read_pong(struct mk_consensus *c, uint64_t from, uint64_t round, bo
     mk_core_lease_tally(c);
 }
 
+uint64_t mk_core_read_deadline(const struct mk_consensus *c)
+{
+    if (c->role != MK_ROLE_LEADER || c->read_done >= c->read_round)
+        return UINT64_MAX;
+    return c->read_sent_ms + c->o.heartbeat_ms + c->farthest.rto_ms;
+}
+
 void mk_core_read_timeout(struct mk_consensus *c)
 {
-    if (c->role == MK_ROLE_LEADER && c->read_done < c->read_round &&
-        c->now >= c->read_sent_ms + c->o.heartbeat_ms)
+    if (c->now >= mk_core_read_deadline(c))
         read_send_pings(c);
 }
 

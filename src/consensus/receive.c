@@ -248,6 +248,18 @@ static int receive_result(struct mk_consensus *c, const struct mk_message *m)
     return rv;
 }
 
+int mk_core_follower_lives(struct mk_consensus *c, uint64_t id)
+{
+    struct raft_message rm = {.type = RAFT_APPEND_ENTRIES_RESULT};
+
+    if (id == c->o.id || mk_configuration_find(&c->conf, id) == NULL)
+        return 0;
+    rm.append_entries_result.term = c->term;
+    rm.append_entries_result.last_log_index = mk_consensus_match(c, id);
+    rm.append_entries_result.capacity = UINT16_MAX;
+    return receive_feed(c, &rm, id, NULL, NULL, 0);
+}
+
 /* Our own entry in the core's configuration, if we are a learner there. */
 static struct raft_server *receive_own_learner(struct mk_consensus *c)
 {
@@ -280,7 +292,11 @@ static int receive_vote(struct mk_consensus *c, const struct mk_message *m)
 {
     struct raft_message rm = {.type = RAFT_REQUEST_VOTE};
     struct raft_request_vote *v = &rm.request_vote;
+    unsigned before = c->n_out;
+    int rv;
 
+    if (m->peer == c->leader && m->term > c->term)
+        c->spoke = 0;
     if (mk_core_promised(c) && !m->disrupt)
         return 0; /* a leader reads as long as it relies on this */
     v->version = 2;
@@ -290,7 +306,11 @@ static int receive_vote(struct mk_consensus *c, const struct mk_message *m)
     v->last_log_term = m->index_term;
     v->disrupt_leader = m->disrupt || mk_core_leader_is_lost(c);
     v->pre_vote = m->pre_vote;
-    return receive_feed_vote(c, &rm, m->peer);
+    rv = receive_feed_vote(c, &rm, m->peer);
+    for (unsigned i = before; i < c->n_out; i++)
+        if (c->out[i].kind == MK_MSG_VOTE_RESULT && c->out[i].granted)
+            mk_core_granted(c, m->peer, m->pre_vote);
+    return rv;
 }
 
 static int receive_vote_result(struct mk_consensus *c, const struct mk_message *m)
@@ -307,6 +327,8 @@ static int receive_vote_result(struct mk_consensus *c, const struct mk_message *
         return MK_EPROTOCOL; /* we asked for no vote in that term */
     if (c->raft.state != RAFT_CANDIDATE)
         return 0; /* libraft would look into the state of a candidacy that is over */
+    if (m->pre_vote && m->granted && c->now < c->yields_until)
+        return 0;
     return receive_feed(c, &rm, m->peer, NULL, NULL, 0);
 }
 

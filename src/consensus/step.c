@@ -234,7 +234,7 @@ static void step_mirror(struct mk_consensus *c)
     enum mk_consensus_role role = MK_ROLE_FOLLOWER;
     const char *address;
     raft_id leader = 0;
-    bool led;
+    bool led, changed;
     uint64_t term = raft_current_term(&c->raft), vote = raft_voted_for(&c->raft);
     struct mk_configuration before = c->conf;
 
@@ -247,8 +247,11 @@ static void step_mirror(struct mk_consensus *c)
         leader = c->o.id; /* also while it is being transferred */
     if (term != c->term || vote != c->vote)
         c->fx_meta = true;
-    if (role != c->role || term != c->term || leader != c->leader)
+    changed = role != c->role || term != c->term || leader != c->leader;
+    if (changed)
         c->fx_role = true;
+    if (term != c->term)
+        mk_core_term_began(c);
     if (term != c->term || role != c->role) {
         mk_core_read_role(c);
         mk_core_flow_role(c);
@@ -258,7 +261,7 @@ static void step_mirror(struct mk_consensus *c)
     if (leader != c->leader)
         c->leader_lost = false;
     led = c->role == MK_ROLE_LEADER && role != MK_ROLE_LEADER;
-    if (role != c->role || term != c->term || leader != c->leader)
+    if (changed)
         mk_core_wake(c, /* tell_leader= */ false);
     c->term = term;
     c->vote = vote;
@@ -267,8 +270,12 @@ static void step_mirror(struct mk_consensus *c)
     mk_core_configuration_back(&c->conf, &c->raft.configuration);
     if (led)
         mk_core_quiet_role(c);
-    if (memcmp(&before, &c->conf, sizeof before) != 0)
+    if (memcmp(&before, &c->conf, sizeof before) != 0) {
         mk_core_lease_drop(c);
+        changed = true;
+    }
+    if (changed)
+        mk_core_retime(c);
 }
 
 /* Tells the core about configurations that are committed now; it steps down by that
@@ -300,6 +307,7 @@ static int step_collect_commit(struct mk_consensus *c)
     }
     c->commit = now;
     c->fx_commit = true;
+    mk_core_committed(c);
     return step_commit_configurations(c, before, now);
 }
 
@@ -385,5 +393,7 @@ int mk_core_submit(struct mk_consensus *c, const struct mk_entry *entries, unsig
     if (rv == MK_ENOTLEADER || rv == MK_EFULL)
         raft_free(token); /* refused: still ours */
     mk_core_entries_done(array, n);
+    if (rv == 0)
+        mk_core_flow_submitted(c);
     return rv;
 }

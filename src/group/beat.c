@@ -209,6 +209,19 @@ void mk_beats_rest(struct mk_process *p, int more)
         beat_arm(p->hub, now + BEAT_NS);
 }
 
+/* When it counts as silent: as late as a follower that is awake would give its leader up. */
+static uint64_t beat_silent_ns(struct mk_process *p)
+{
+    const struct mk_link *l = p->conv != NULL ? p->conv->link : NULL;
+
+    if (l == NULL)
+        return p->heard_ns + SILENT_NS;
+    if (mk_link_transfer_ns(l) > p->heard_ns)
+        p->heard_ns = mk_link_transfer_ns(l);
+    return p->heard_ns +
+           mk_consensus_silence_ms(MK_BEAT_SILENT_MS, MK_BEAT_MS, mk_link_rtt(l).rto_ms) * MK_MS;
+}
+
 static void beat_process_tick(struct mk_process *p, uint64_t now)
 {
     struct mk_beat_message m = {.tag = mk_beat_message_Beat, .u.beat.groups = p->resting};
@@ -221,7 +234,7 @@ static void beat_process_tick(struct mk_process *p, uint64_t now)
         return;
     if (now >= p->beat_ns + BEAT_NS - MK_MS && beat_send(p, &m))
         p->beat_ns = now; /* else it does not read us, and will hear of it when it does */
-    if (now >= p->heard_ns + SILENT_NS)
+    if (now >= beat_silent_ns(p))
         beat_wake_all(p);
 }
 
@@ -236,7 +249,7 @@ static void beat_tick_cb(struct mk_timer *t)
             p->heard_ns = now;
         beat_process_tick(p, now);
         if (p->resting > 0)
-            next = mk_min(next, mk_min(now + BEAT_NS, p->heard_ns + SILENT_NS));
+            next = mk_min(next, mk_min(now + BEAT_NS, beat_silent_ns(p)));
         if (p->conv == NULL && p->retry_ns != 0 && p->retry_ns < next &&
             mk_net_link(h->net, &p->peer) != NULL)
             next = p->retry_ns;

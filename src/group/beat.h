@@ -2,7 +2,7 @@
  *
  * One conversation "beat" per pair of processes, whatever number of groups they share. While groups
  * of both are quiet (quiet.c), each says "I live" every MK_BEAT_MS; a process that is not heard for
- * MK_BEAT_SILENT_MS wakes all groups here that rest with it. */
+ * MK_BEAT_SILENT_MS, or longer over a long path, wakes all groups here that rest with it. */
 #ifndef GROUP_BEAT_H
 #define GROUP_BEAT_H
 

@@ -27,7 +27,7 @@
 #define LATE_MAX_MS 1000u /* what it is given at most */
 #define CROWD 128u        /* groups awake that are none */
 #define CROWD_MAX_MS 3000u
-#define READY_NS (1000 * MK_MS) /* a leader that is not ready by then does not keep its place */
+#define READY_TIMEOUTS 3u /* a leader that is not ready by then does not keep its place */
 
 static struct mk_hub *candidacy_office(const struct mk_group *g)
 {
@@ -155,7 +155,9 @@ static bool candidacy_is_under_way(const struct mk_group *g)
         return candidacy_is_due(g);
     if (g->drive.role != MK_ROLE_LEADER)
         return g->drive.role == MK_ROLE_CANDIDATE;
-    return !mk_consensus_ready(g->drive.raft) && mk_now(g->env) < g->candidacy.since_ns + READY_NS;
+    return !mk_consensus_ready(g->drive.raft) &&
+           mk_now(g->env) < g->candidacy.since_ns +
+                                READY_TIMEOUTS * MK_MS * mk_consensus_timeout_ms(g->drive.raft);
 }
 
 static void candidacy_count_awake(struct mk_group *g, bool awake)

@@ -163,6 +163,42 @@ static bool drive_speaks_raft(const struct mk_group *g, const struct mk_member *
     return g->drive.raft != NULL && m->up && m->raft_id != 0 && g->rollback.entry == 0;
 }
 
+static void drive_tell_path(struct mk_group *g, struct mk_member *m)
+{
+    struct mk_rtt rtt = mk_link_rtt(m->conv->link);
+
+    m->told_rto_ms = rtt.rto_ms;
+    mk_consensus_path(g->drive.raft, m->raft_id, rtt.srtt_ms, rtt.rto_ms);
+}
+
+static void drive_tell_paths(struct mk_group *g)
+{
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
+
+        if (m->up && m->conv != NULL && mk_link_rtt(m->conv->link).rto_ms != m->told_rto_ms)
+            drive_tell_path(g, m);
+    }
+}
+
+/* Before consensus judges anybody's silence, it hears whose messages are only held up. */
+static int drive_tell_transfers(struct mk_group *g)
+{
+    int rv = 0;
+
+    for (unsigned i = 0; i < g->members.n && rv == 0; i++) {
+        struct mk_member *m = g->members.v[i];
+
+        if (m->conv == NULL || !drive_speaks_raft(g, m) ||
+            mk_link_transfer_ns(m->conv->link) <= m->told_transfer_ns)
+            continue;
+        m->told_transfer_ns = mk_link_transfer_ns(m->conv->link);
+        rv = mk_consensus_transferring(g->drive.raft, m->raft_id, m->told_transfer_ns / MK_MS,
+                                       mk_drive_now_ms(g));
+    }
+    return rv;
+}
+
 /* Its vote of before may be forgotten, too, and an entry that it helped to commit: it is not spoken
  * to as it is. */
 static void drive_drop_who_forgot(struct mk_group *g, struct mk_member *m)
@@ -189,7 +225,9 @@ void mk_drive_received(struct mk_group *g, struct mk_member *m, struct mk_bytes 
         return;
     mk_quiet_said(m);
     mk_quiet_heard(g);
-    rv = mk_consensus_receive(g->drive.raft, m->raft_id, raft, mk_drive_now_ms(g));
+    rv = mk_group_leads(g) || m->raft_id == g->drive.leader ? 0 : drive_tell_transfers(g);
+    if (rv == 0)
+        rv = mk_consensus_receive(g->drive.raft, m->raft_id, raft, mk_drive_now_ms(g));
     if (rv == MK_EMALFORMED)
         mk_member_drop(m, MK_CLOSE_MALFORMED, "malformed raft message");
     else
@@ -203,6 +241,8 @@ void mk_drive_link(struct mk_group *g, struct mk_member *m, bool up)
     if (g->drive.raft == NULL)
         return;
     mk_quiet_heard(g);
+    if (up && m->conv != NULL)
+        drive_tell_path(g, m);
     mk_consensus_link(g->drive.raft, m->raft_id, up && drive_speaks_raft(g, m), mk_drive_now_ms(g));
     mk_group_wake(g);
 }
@@ -409,9 +449,12 @@ void mk_drive_turn(struct mk_group *g)
 {
     struct mk_effects fx;
 
+    drive_tell_paths(g);
     if (mk_drive_now_ms(g) >= g->drive.deadline_ms && mk_candidacy_may(g)) {
-        int rv = mk_consensus_timeout(g->drive.raft, mk_drive_now_ms(g));
+        int rv = drive_tell_transfers(g);
 
+        if (rv == 0)
+            rv = mk_consensus_timeout(g->drive.raft, mk_drive_now_ms(g));
         if (rv != 0) {
             drive_input_done(g, rv);
             return;

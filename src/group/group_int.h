@@ -90,6 +90,8 @@ struct mk_member {
     struct mk_process *rests; /* quiet.c: the group is quiet with it; NULL: not */
     bool waits;               /* somebody there waits for certificates */
     uint64_t told_commit;     /* drive.c: the last that it was sent without entries */
+    uint32_t told_rto_ms;     /* drive.c: what consensus knows of its link */
+    uint64_t told_transfer_ns;
     struct mk_giving *giving; /* snap_give.c; NULL: it is given no snapshot */
 };
 

@@ -211,7 +211,7 @@ struct mk_time_part {
     bool linked_once; /* an Advance of this life is applied */
     bool advance_wanted;
     uint64_t advance_ns; /* when it last proposed one */
-    uint64_t advance_ms; /* what it proposed */
+    uint64_t first_ms;   /* the first reading that this process proposed */
     unsigned readers;
 };
 

@@ -161,24 +161,34 @@ void mk_time_turn(struct mk_group *g)
         ms = time_own_last_ms(g) + 1;
     time_propose(g, ms);
     g->time.advance_ns = now;
-    g->time.advance_ms = ms;
+    if (g->time.first_ms == 0)
+        g->time.first_ms = ms;
     g->time.advance_wanted = false;
 }
 
-/* Once ours is applied the first duty is done. */
+/* Whether our reading is old enough to answer m's with a new one. Over a very long path m's may be
+ * the answer to ours, and answering it would never end. */
+static bool time_is_old(const struct mk_member *m, uint64_t theirs, uint64_t ours)
+{
+    const struct mk_group *g = m->g;
+    uint64_t age_ns =
+        mk_link_patience_ns(m->conv != NULL ? m->conv->link : NULL, MK_HEAD_RENEW_MS, 4);
+
+    return mk_now(g->env) >= g->time.advance_ns + age_ns || theirs >= ours + age_ns / MK_MS;
+}
+
+/* Once one of ours is applied the first duty is done. */
 void mk_time_applied(struct mk_group *g)
 {
     uint64_t ours = time_own_last_ms(g);
-    bool old = mk_now(g->env) >= g->time.advance_ns + MK_HEAD_RENEW_MS * MK_MS;
 
-    if (g->time.advance_ms != 0 && ours >= g->time.advance_ms)
+    if (g->time.first_ms != 0 && ours >= g->time.first_ms)
         g->time.linked_once = true;
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
         uint64_t theirs = mk_state_last_ms(g->st, &m->peer);
 
-        if (i != g->members.self && theirs > m->seen_ms &&
-            (old || theirs >= ours + MK_HEAD_RENEW_MS))
+        if (i != g->members.self && theirs > m->seen_ms && time_is_old(m, theirs, ours))
             g->time.advance_wanted = true;
         m->seen_ms = theirs;
     }

@@ -539,6 +539,8 @@ int mk_conv_open(struct mk_link *l, struct mk_conv **ret, const char *proto, str
     if (l->stranger)
         l->net->n_strangers--;
     l->stranger = false;
+    if (l->n_convs_ours == 0)
+        mk_link_check_soon(l);
     c = conv_new(l, name, /* ours= */ true);
     c->pub.cbs = cbs;
     c->pub.owner = owner;

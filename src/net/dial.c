@@ -9,7 +9,7 @@
  * were tried, is shared out over them, and jittered by up to a half, so that peers that lost each
  * other at the same moment do not meet at the same moment.
  *
- * Under a keepalive, a link whose ping is overdue is doubted: it stays up while a replacement is
+ * A link whose ping is overdue is doubted (liveness.c): it stays up while a replacement is
  * dialed. A dead connection is thus replaced, and a slow peer answers first and keeps its link. */
 #include "net/net_int.h"
 
@@ -77,6 +77,9 @@ static void dial_connect_cb(struct mk_connect *c, struct mk_sock *s, int status)
     if (status != 0) {
         snprintf(text, sizeof text, "no connection to %s", address);
         dial_failed(d, MK_CLOSE_UNREACHABLE, text);
+        /* An attempt that met silence has waited already; a partition may end at any moment. */
+        d->due_ns -= mk_min(d->due_ns - mk_now(d->net->env), mk_now(d->net->env) - d->began_ns);
+        mk_net_wake_at(d->net, d->due_ns);
         return;
     }
     d->link = mk_link_new(d->net, s, /* dialed= */ true);

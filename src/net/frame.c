@@ -109,9 +109,10 @@ static int frame_check_header(const struct mk_frame *f, struct mk_fault *reterr)
     case MK_FRAME_PING:
     case MK_FRAME_PONG:
     case MK_FRAME_GOAWAY:
+    case MK_FRAME_PROGRESS:
         break;
     }
-    if (f->type < MK_FRAME_HELLO || f->type > MK_FRAME_GOAWAY)
+    if (f->type < MK_FRAME_HELLO || f->type > MK_FRAME_PROGRESS)
         return mk_fault(reterr, MK_EMALFORMED, "a frame of unknown type %u", (unsigned)f->type);
     if (f->more && f->type != MK_FRAME_OPEN && f->type != MK_FRAME_DATA)
         return mk_fault(reterr, MK_EMALFORMED, "a frame of type %u in pieces", (unsigned)f->type);
@@ -128,6 +129,8 @@ static int frame_parse_body(const uint8_t *b, size_t n, struct mk_frame *f, stru
         return frame_parse_hello(b, n, f, reterr);
     case MK_FRAME_READY:
         return n == 0 ? 0 : mk_fault(reterr, MK_EMALFORMED, "a ready of %zu bytes", n);
+    case MK_FRAME_PROGRESS:
+        return n == 0 ? 0 : mk_fault(reterr, MK_EMALFORMED, "a progress of %zu bytes", n);
     case MK_FRAME_OPEN:
         return frame_parse_open(b, n, f, reterr);
     case MK_FRAME_DATA:

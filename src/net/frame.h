@@ -13,6 +13,7 @@
  *   CLOSE   u16 code, text         one conversation
  *   PING    u64 token              PONG repeats it
  *   GOAWAY  u16 code, text         the whole link
+ *   PROGRESS -                     a part of a message has arrived (from protocol 4 on)
  *
  * OPEN and DATA carry MK_FRAME_MORE in their type when the message goes on in
  * the next DATA of the same conversation. The conversation is 0 in frames about
@@ -41,6 +42,7 @@ enum mk_frame_type {
     MK_FRAME_PING,
     MK_FRAME_PONG,
     MK_FRAME_GOAWAY,
+    MK_FRAME_PROGRESS,
 };
 
 /** A parsed frame; everything in it is lent from the input. */

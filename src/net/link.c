@@ -50,7 +50,9 @@ void mk_link_stage_control(struct mk_link *l)
 
     if (l->pong_due)
         mk_frame_put_token(stage, MK_FRAME_PONG, l->pong_token);
-    l->pong_due = false;
+    if (l->progress_due)
+        mk_frame_put_header(stage, MK_FRAME_PROGRESS, 0, 0);
+    l->pong_due = l->progress_due = false;
     mk_buf_put(stage, l->ctl.p, l->ctl.n);
     mk_buf_done(&l->ctl);
     mk_conv_emit_credits(l);
@@ -77,31 +79,7 @@ static void link_flush(struct mk_link *l)
     mk_conv_wake_waiting(l);
 }
 
-void mk_link_ping(struct mk_link *l)
-{
-    if (l->ping_out)
-        return;
-    l->ping_out = true;
-    l->ping_ns = mk_now(l->net->env);
-    mk_frame_put_token(&l->ctl, MK_FRAME_PING, l->ping_ns);
-    mk_link_later(l);
-}
-
 /* --- frames about the link ----------------------------------------------------------- */
-
-static void link_recv_pong(struct mk_link *l, const struct mk_frame *f)
-{
-    uint64_t now = mk_now(l->net->env);
-
-    if (!l->ping_out || f->token != l->ping_ns) {
-        mk_link_fail(l, MK_CLOSE_BAD_FRAME, /* tell= */ true, "an unsolicited pong");
-        return;
-    }
-    l->ping_out = false;
-    mk_dial_doubt(l, false);
-    l->rtt_us = now - l->ping_ns < 1000 ? 1 : (uint32_t)((now - l->ping_ns) / 1000);
-    mk_net_table_settle(l->net, &l->peer, /* lives= */ true);
-}
 
 static void link_recv_goaway(struct mk_link *l, const struct mk_frame *f)
 {
@@ -139,7 +117,10 @@ static void link_recv(struct mk_link *l, const struct mk_frame *f)
         mk_link_later(l);
         return;
     case MK_FRAME_PONG:
-        link_recv_pong(l, f);
+        mk_link_recv_pong(l, f);
+        return;
+    case MK_FRAME_PROGRESS:
+        l->transfer_ns = mk_now(l->net->env);
         return;
     case MK_FRAME_GOAWAY:
         link_recv_goaway(l, f);
@@ -195,18 +176,23 @@ static size_t link_decrypt(struct mk_link *l, uint8_t *plain)
 static void link_read(struct mk_link *l)
 {
     uint8_t *plain = l->net->plain;
+    bool any = false;
 
     while (l->state < LINK_CLOSING) {
         size_t had = l->tail.n, have = link_decrypt(l, plain), used;
 
         mk_link_send_wire(l); /* key updates, alerts */
         if (have <= had)
-            return;
+            break;
+        any = true;
         used = link_parse(l, plain, have);
         mk_buf_done(&l->tail);
         if (used < have && l->state < LINK_CLOSING)
             mk_buf_put(&l->tail, plain + used, have - used);
     }
+    /* The bytes ended inside a TLS record, a frame or a message. */
+    if (l->state == LINK_UP && (!any || l->tail.n > 0 || l->partials_in > 0))
+        mk_link_note_transfer(l);
 }
 
 static void link_handshake(struct mk_link *l)
@@ -309,44 +295,11 @@ static void link_task(struct mk_task *t)
     mk_link_advance(mk_container_of(t, struct mk_link, task));
 }
 
-static bool link_unanswered_for(const struct mk_link *l, uint64_t ns)
-{
-    uint64_t since = l->ping_ns > l->heard_ns ? l->ping_ns : l->heard_ns;
-
-    return l->ping_out && mk_now(l->net->env) >= since + ns;
-}
-
-static uint64_t link_tick_up(struct mk_link *l, uint64_t now)
-{
-    uint64_t idle = MK_NET_IDLE_MS * MK_MS, dead = l->heard_ns + 3 * idle;
-    uint64_t keepalive = l->net->keepalive_ms * MK_MS;
-
-    if (now >= dead) {
-        mk_link_fail(l, MK_CLOSE_IDLE, /* tell= */ true, "nothing heard for %u s",
-                     3 * MK_NET_IDLE_MS / 1000);
-        return UINT64_MAX;
-    }
-    if (keepalive < idle && link_unanswered_for(l, keepalive / 2))
-        mk_dial_doubt(l, true);
-    if (l->monitored && keepalive > MK_NET_MONITOR_MS * MK_MS)
-        keepalive = MK_NET_MONITOR_MS * MK_MS;
-    if (now >= l->heard_ns + keepalive)
-        mk_link_ping(l);
-    if (keepalive < idle) {
-        uint64_t tick = keepalive < MK_S ? keepalive : MK_S;
-
-        return (now / tick + 1) * tick;
-    }
-    /* Whole seconds, so that many links share a wake-up. */
-    idle += l->heard_ns;
-    return ((now >= idle ? dead : idle) / MK_S + 1) * MK_S;
-}
-
 uint64_t mk_link_tick(struct mk_link *l, uint64_t now)
 {
     switch (l->state) {
     case LINK_UP:
-        return link_tick_up(l, now);
+        return mk_link_check_alive(l, now);
     case LINK_CLOSING:
         return UINT64_MAX;
     case LINK_GREETING:
@@ -422,26 +375,14 @@ struct mk_protocols mk_link_protocols(const struct mk_link *l)
     return l->protocols;
 }
 
+bool mk_link_speaks(const struct mk_link *l, unsigned protocol)
+{
+    return l->protocols.newest >= protocol && l->net->protocols.newest >= protocol;
+}
+
 const char *mk_link_remote(const struct mk_link *l)
 {
     return l->remote;
-}
-
-uint32_t mk_link_rtt_us(const struct mk_link *l)
-{
-    return l->rtt_us;
-}
-
-void mk_link_monitor(struct mk_link *l)
-{
-    l->monitored = true;
-    mk_instances_note(l);
-    mk_net_wake_at(l->net, mk_now(l->net->env) + MK_NET_MONITOR_MS * MK_MS);
-}
-
-bool mk_link_is_silent(const struct mk_link *l)
-{
-    return link_unanswered_for(l, MK_NET_SILENT_MS * MK_MS);
 }
 
 int mk_link_exported(struct mk_link *l, uint8_t ret[32])

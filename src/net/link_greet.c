@@ -22,6 +22,12 @@ static void link_say_hello(struct mk_link *l)
     mk_link_later(l);
 }
 
+/* Each step of the handshake has its own time, or a long round trip would use it up. */
+static void link_allow_next_step(struct mk_link *l)
+{
+    l->deadline_ns = mk_now(l->net->env) + l->net->handshake_ms * MK_MS;
+}
+
 /* The other side named a network beside ours: the link is of that one from here on. */
 static void link_move(struct mk_link *l, struct mk_net *to)
 {
@@ -52,6 +58,8 @@ void mk_link_greet(struct mk_link *l)
         mk_link_fail(l, MK_CLOSE_DUPLICATE, /* tell= */ true, "the other side has our own key");
         return;
     }
+    if (l->dialed)
+        link_allow_next_step(l);
     if (l->dialed || mk_list_empty(&l->net->besides))
         link_say_hello(l);
 }
@@ -88,6 +96,8 @@ void mk_link_recv_hello(struct mk_link *l, const struct mk_frame *f)
             mk_net_source_known(net, l->remote);
     }
     l->known = true;
+    mk_link_guess_rtt(l);
+    link_allow_next_step(l);
     memcpy(l->instance, f->instance, sizeof l->instance);
     l->protocols = f->protocols;
     if (named != NULL && named != net)

@@ -41,7 +41,7 @@ struct mk_conv;
     65536u /* ... and one that we keep links to: it may share groups with us */
 #define MK_NET_HANDSHAKES_MAX 64u         /* unauthenticated inbound connections at once */
 #define MK_NET_HANDSHAKE_BYTES_MAX 16384u /* bytes accepted before a peer is authenticated */
-#define MK_NET_HANDSHAKE_MS 5000u         /* to finish the handshake and say hello */
+#define MK_NET_HANDSHAKE_MS 5000u         /* for each step of the handshake */
 #define MK_NET_LINKS_MAX 4096u            /* inbound links; above it the newest is refused "busy" */
 #define MK_NET_LINKS_SOURCE_MAX 256u      /* unauthenticated connections a source address a 10 s */
 #define MK_NET_STRANGERS_SOURCE_MAX 1024u /* handshakes of peers we do not dial: the same; ... */
@@ -49,8 +49,9 @@ struct mk_conv;
     4096u                       /* ... and from this machine, which has its users' trust \
                                  */
 #define MK_NET_IDLE_MS 15000u   /* a link with no traffic is pinged; dead after two more */
-#define MK_NET_MONITOR_MS 1000u /* a monitored link is pinged after this */
-#define MK_NET_SILENT_MS 3000u  /* a link is silent when a ping had no answer for this long */
+#define MK_NET_MONITOR_MS 1000u /* a monitored link is pinged so often, ... */
+#define MK_NET_USED_MS 2000u    /* ... and one on which we have opened a conversation */
+#define MK_NET_SILENT_MS 3000u  /* at least, until a link with a ping under way is silent */
 
 /** Why a link or conversation ended; travels as a number, prints as a name. */
 #define MK_CLOSE_MAP(X)                                                    \
@@ -173,8 +174,22 @@ int mk_net_parse_address(struct mk_peer *ret_peer, char ret_host_port[256], stru
 struct mk_link *mk_net_link(struct mk_net *net, const struct mk_peer *peer); /* up, or NULL */
 const struct mk_peer *mk_link_peer(const struct mk_link *l);
 const char *mk_link_remote(const struct mk_link *l);
-uint32_t mk_link_rtt_us(const struct mk_link *l); /* 0 when not known */
-/** Pings the link often enough for mk_link_is_silent() to tell within five seconds. A silent link
+/** Whether both ends know that protocol (base/protocol.h). */
+bool mk_link_speaks(const struct mk_link *l, unsigned protocol);
+
+/** The smoothed round trip, and the time within which nearly every answer comes (RFC 6298). Both
+ * include the queues on the way. They are guessed from the handshake until a ping is answered. */
+struct mk_rtt {
+    uint32_t srtt_ms, rto_ms;
+};
+struct mk_rtt mk_link_rtt(const struct mk_link *l);
+uint32_t mk_link_rtt_us(const struct mk_link *l); /* smoothed; 0 until a ping is answered */
+/** How long to wait for what takes that many round trips on l (may be NULL); least_ms at least. */
+uint64_t mk_link_patience_ns(const struct mk_link *l, uint32_t least_ms, unsigned trips);
+/** When a large message last advanced on the link, in either direction; 0: never. Whatever waits
+ * behind it is late and not lost, so a deadline on silence counts from here too. */
+uint64_t mk_link_transfer_ns(const struct mk_link *l);
+/** Pings the link often enough for mk_link_is_silent() to tell soon. A silent link
  * stays open: its peer may only be slow. A second process with its key is noticed (instances.c). */
 void mk_link_monitor(struct mk_link *l);
 bool mk_link_is_silent(const struct mk_link *l);

@@ -33,7 +33,7 @@
 #define NET_PLAIN_MAX (64u * 1024)           /* plaintext parsed at once */
 #define NET_LINGER_MS 1000u                  /* for the reason of a close to arrive */
 #define NET_ENDING_MAX 64u                   /* lingering links */
-#define NET_PROBE_MS 500u                    /* for an older link to show that it lives */
+#define NET_PROBE_MS 500u                    /* at least, for an older link to answer */
 #define NET_EVICT_MS 1000u                   /* handshakes older than this give way to new ones */
 #define NET_LOBBY_MAX 512u                   /* inbound connections that have not said anything */
 #define NET_LOBBY_SOURCE_MAX 256u            /* of those, from one address */
@@ -108,6 +108,11 @@ enum link_state { LINK_GREETING, LINK_WAITING, LINK_UP, LINK_CLOSING, LINK_LINGE
 
 struct net_dialer;
 
+struct net_rtt {
+    uint32_t smoothed_us, variation_us, last_us;
+    unsigned samples; /* counted up to two; with none, it is a guess from the handshake */
+};
+
 struct mk_link {
     struct mk_net *net;
     struct mk_sock *sock;
@@ -129,10 +134,12 @@ struct mk_link {
     uint64_t since_ns, deadline_ns, heard_ns;
     size_t early; /* bytes before the hello */
 
-    bool ping_out, pong_due, monitored;
-    bool doubted; /* a keepalive ping is overdue, so a replacement may be dialed */
+    bool ping_out, pong_due, progress_due, monitored;
+    bool doubted; /* a ping is overdue, so a replacement may be dialed */
     uint64_t ping_ns, pong_token;
-    uint32_t rtt_us;
+    uint64_t transfer_ns; /* when a message last advanced without being whole, either way */
+    uint64_t progress_ns; /* when we last told the other side so */
+    struct net_rtt rtt;
 
     struct mk_buf tail; /* the beginning of a frame */
     struct mk_buf ctl;  /* control frames to send */
@@ -193,7 +200,6 @@ void mk_link_feed_first(struct mk_link *l, struct mk_bytes first);
 /** What a link does at the end of a turn: ends, or sends. */
 void mk_link_advance(struct mk_link *l);
 void mk_link_later(struct mk_link *l);
-void mk_link_ping(struct mk_link *l);
 /** What it has to say by itself (a pong, control frames, credits) goes to net->stage. */
 void mk_link_stage_control(struct mk_link *l);
 /** Encrypts and sends what is staged. */
@@ -202,6 +208,18 @@ void mk_link_send_stage(struct mk_link *l);
 void mk_link_send_wire(struct mk_link *l);
 /** The moment at which the timer must look at it; acts when it has passed. */
 uint64_t mk_link_tick(struct mk_link *l, uint64_t now);
+
+/* liveness.c */
+/** The hello is in: the time that the handshake took stands for the round trip until a pong. */
+void mk_link_guess_rtt(struct mk_link *l);
+void mk_link_ping(struct mk_link *l);
+void mk_link_recv_pong(struct mk_link *l, const struct mk_frame *f);
+/** Pings, doubts or ends a link that is up; returns when to look again. */
+uint64_t mk_link_check_alive(struct mk_link *l, uint64_t now);
+/** It may have to be pinged more often from now on. */
+void mk_link_check_soon(struct mk_link *l);
+/** Bytes came that left a message unfinished. */
+void mk_link_note_transfer(struct mk_link *l);
 
 /* link_greet.c */
 /** The channel is through: compare, and say hello, or wait for the other side's. */

@@ -11,7 +11,7 @@
  *     one is dead;
  *   - dialed by different sides: a race, or the other side lost the old link. Ask:
  *     ping the old link. If it answers, the new one is a DUPLICATE; if not within
- *     NET_PROBE_MS, the old one is LOST and the new one is up. */
+ *     two round trips, the old one is LOST and the new one is up. */
 #include "net/net_int.h"
 
 #include <string.h>
@@ -62,7 +62,7 @@ void mk_net_table_judge(struct mk_link *l)
         mk_link_up(l);
         return;
     }
-    l->deadline_ns = mk_now(l->net->env) + NET_PROBE_MS * MK_MS;
+    l->deadline_ns = mk_now(l->net->env) + mk_link_patience_ns(old, NET_PROBE_MS, 2);
     mk_net_wake_at(l->net, l->deadline_ns);
     mk_link_ping(old);
 }

@@ -19,6 +19,7 @@ static void write_frame(const struct mk_frame *f, struct mk_buf *out)
         mk_frame_put_hello(out, f->protocols, &f->network, f->instance);
         break;
     case MK_FRAME_READY:
+    case MK_FRAME_PROGRESS:
         mk_frame_put_header(out, type, 0, 0);
         break;
     case MK_FRAME_OPEN:
@@ -94,7 +95,7 @@ bool fuzz_frame(const uint8_t *p, size_t n)
 
 static void make_one(struct fuzz_random *r, struct mk_buf *out)
 {
-    struct mk_frame f = {.type = (enum mk_frame_type)(1 + fuzz_below(r, 9)),
+    struct mk_frame f = {.type = (enum mk_frame_type)(1 + fuzz_below(r, MK_FRAME_PROGRESS)),
                          .conv = 1 + (uint32_t)fuzz_u64(r) % 1000,
                          .number = 1 + (uint32_t)fuzz_below(r, 60000),
                          .token = fuzz_u64(r),

@@ -9,7 +9,7 @@ heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'slow', 'snaps
 # These move gigabytes, and meson has malloc() overwrite every block twice.
 scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [mosaik_dep, cmocka_dep])
-foreach name : ['admission', 'byzantine', 'clocks', 'collections', 'conditions', 'damage', 'disks', 'drivers',
+foreach name : ['admission', 'byzantine', 'clocks', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
                 'group', 'leases', 'liars', 'lineage', 'many', 'members', 'notes', 'private', 'quote_cheats', 'quote_readers', 'quotes',
                 'readers', 'replicas', 'recovery', 'replay', 'retirement', 'revocation', 'shapes', 'slow',
                 'snapshots', 'transactions', 'versions']

@@ -22,6 +22,7 @@
 
 #define WINDOW (256u << 10)
 #define SEGMENT_MAX (64u << 10)
+#define PACKET 1400u
 #define PROBE (1 * MK_S) /* how often a lost peer is asked again */
 
 enum seg_kind { SEG_DATA, SEG_FIN, SEG_RESET };
@@ -62,6 +63,7 @@ struct sim_conn {
     struct end ends[2];
     unsigned refs; /* callbacks under way */
     bool severed;
+    bool forgotten; /* severed, and nobody answers with a reset */
     uint16_t port;
     struct sim_event accept;
 };
@@ -202,6 +204,8 @@ static void end_sent_to_nobody(struct end *e)
     bool answers = e->other->node->life != NULL && !cut(e) && !cut(e->other);
     uint64_t at;
 
+    if (e->conn->forgotten)
+        return;
     e->undelivered = true;
     if (!answers) {
         end_wait(e);
@@ -263,6 +267,9 @@ static void end_flush(struct end *e)
     struct prng *p = &e->conn->w->prng[SIM_NET];
     size_t room = e->unacked < WINDOW ? WINDOW - e->unacked : 0;
     size_t n = e->queue.n < room ? e->queue.n : room, sent = 0;
+    uint64_t rate = sim_link_of(e->conn->w, e->node, e->other->node)->set.bytes_per_s;
+    /* A slow line delivers a little all the time, not much after a long silence. */
+    size_t segment = rate == 0 ? SEGMENT_MAX : mk_min(SEGMENT_MAX, PACKET + rate / 32);
 
     if (e->queue.n > 0 && !reachable(e)) {
         mk_buf_clear(&e->queue);
@@ -270,7 +277,7 @@ static void end_flush(struct end *e)
         return;
     }
     while (sent < n) {
-        size_t piece = n - sent < SEGMENT_MAX ? n - sent : SEGMENT_MAX;
+        size_t piece = mk_min(n - sent, segment);
 
         if (prng_one_in(p, 8))
             piece = 1 + prng_below(p, piece);
@@ -593,6 +600,23 @@ void sim_net_leave(struct sim_life *l, bool told)
     mk_list_each(s, &l->socks) mk_list_init(&mk_container_of(s, struct sim_sock, of_life)->dirty);
 }
 
+static bool conn_is_between(const struct sim_conn *c, unsigned a, unsigned b)
+{
+    unsigned x = c->ends[0].node->index, y = c->ends[1].node->index;
+
+    return (x == a && y == b) || (x == b && y == a);
+}
+
+void world_forget(struct world *w, unsigned a, unsigned b)
+{
+    mk_list_each_of (struct sim_conn, c, &w->conns, node) {
+        if (!conn_is_between(c, a, b))
+            continue;
+        conn_sever(c);
+        c->forgotten = true;
+    }
+}
+
 void world_break(struct world *w, unsigned a, unsigned b)
 {
     struct prng *p = &w->prng[SIM_NET];
@@ -600,9 +624,8 @@ void world_break(struct world *w, unsigned a, unsigned b)
     mk_list_each(n, &w->conns)
     {
         struct sim_conn *c = mk_container_of(n, struct sim_conn, node);
-        unsigned x = c->ends[0].node->index, y = c->ends[1].node->index;
 
-        if (!((x == a && y == b) || (x == b && y == a)))
+        if (!conn_is_between(c, a, b))
             continue;
         conn_sever(c);
         for (unsigned i = 0; i < 2; i++) {

@@ -138,6 +138,9 @@ void world_heal(struct world *w);
 /** Breaks the connections between the two (bytes in flight are lost). Each side is told
  * soon, late, or when it next writes. */
 void world_break(struct world *w, unsigned a, unsigned b);
+/** The connections between the two carry nothing any more, and neither side is ever told, as when a
+ * NAT forgets them. New ones work. */
+void world_forget(struct world *w, unsigned a, unsigned b);
 
 /* --- disks --------------------------------------------------------------------------------- */
 

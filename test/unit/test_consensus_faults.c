@@ -351,6 +351,7 @@ static bool goes_on_after_a_late_rejection(unsigned uncured)
     }
     well = well && mk_consensus_role(c) == MK_ROLE_LEADER && answer(c, 2, 2, 1) == 0;
     well = mk_consensus_submit(c, &first, &b, 1, now) == 0 && well;
+    well = well && answer(c, 2, 3, 2) == 0; /* the entry was lost, so it must be sent again */
     well = well && mk_consensus_timeout(c, now + 150) == 0;
     well = take(c, &m, MK_MSG_APPEND, 2) && well && m.n == 1 && m.index == 2;
     mk_message_done(&m);

@@ -616,8 +616,8 @@ static void test_want(void **state)
     mk_discovery_diagnose(bed_d(b, 0), &eight, &close, detail);
     assert_int_equal(close, MK_CLOSE_NONE);
     assert_string_equal(detail, "");
-    world_crash(b->w, 8); /* held: dialed again when it is back */
-    world_run(b->w, 30000);
+    world_crash(b->w, 8);   /* held: dialed again when it is back */
+    world_run(b->w, 50000); /* a link without a reset ends after 45 s */
     assert_false(linked(&w));
     world_restart(b->w, 8);
     assert_true(world_run_until(b->w, linked, &w, 20000));
