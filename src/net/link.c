@@ -385,6 +385,18 @@ const char *mk_link_remote(const struct mk_link *l)
     return l->remote;
 }
 
+struct mk_path mk_link_path(const struct mk_link *l)
+{
+    return l->path;
+}
+
+const char *mk_path_name(enum mk_path_kind kind)
+{
+    static const char *const names[] = {"direct", "proxy", "relayed"};
+
+    return names[kind];
+}
+
 int mk_link_exported(struct mk_link *l, uint8_t ret[32])
 {
     if (l->chan == NULL || !l->chan->ready)

@@ -20,6 +20,7 @@
 #include "net/chan.h"
 #include "net/frame.h"
 #include "net/net.h"
+#include "net/path.h"
 
 /* A conversation has this much more credit than MK_NET_WINDOW, so that credit can
  * be given back in steps of it without ever stopping a message of the greatest size. */
@@ -159,6 +160,7 @@ struct mk_link {
     unsigned close;
     char detail[MK_REASON_MAX];
     char remote[80];
+    struct mk_path path;
 };
 
 /* conv.c */
