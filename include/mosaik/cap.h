@@ -16,6 +16,19 @@ extern "C" {
 #define MK_CAPS_MAX 32u /* of one component, its driver's included */
 #define MK_CAP_ALERT_PERCENT 80u
 
+#define MK_HOLDERS_MAX 3u
+
+/** The keys that hold most of a shared cap, the largest first. All zero is empty. */
+struct mk_holders {
+    struct mk_holder {
+        struct mk_peer key;
+        uint64_t held;
+    } v[MK_HOLDERS_MAX];
+    unsigned n;
+};
+/** Notes all that one key (copied) holds. Nothing held, or a key of zeros, is left out. */
+void mk_holders_put(struct mk_holders *io, const struct mk_peer *key, uint64_t held);
+
 /** One limit and how much of it is used. The texts are static. */
 struct mk_cap {
     const char *name; /* "open_tasks", "result_bytes": it names the unit, and is a metric's label */
@@ -24,6 +37,10 @@ struct mk_cap {
      * so being at the limit is normal and raises no alert. */
     bool rolls;
     const char *remedy; /* what makes room: "finish or cancel tasks"; NULL if it rolls */
+    /** Where keys share the cap: calls mk_holders_put() once for each. It is called with `of`
+     * (borrowed), and only for a cap that is full or nearly so. May be NULL. */
+    void (*holders)(const void *of, struct mk_holders *io);
+    const void *of;
 };
 
 struct mk_caps {
@@ -43,6 +60,8 @@ enum mk_cap_verdict {
 /** A cap that rolls is always MK_CAP_OK. */
 enum mk_cap_verdict mk_cap_verdict(const struct mk_cap *cap);
 const char *mk_cap_verdict_name(enum mk_cap_verdict v); /* "ok", "nearly full", "full" */
+/** Who fills a cap that is full or nearly so; empty for any other, or one without `holders`. */
+struct mk_holders mk_cap_holders(const struct mk_cap *cap);
 
 /* --- sharing a cap, in a machine -------------------------------------------------------------- */
 

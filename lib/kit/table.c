@@ -1,6 +1,7 @@
 /* table.c - a sorted array of pointers to rows, and a list of them by age (table.h). */
 #include "table.h"
 
+#include <mosaik/cap.h>
 #include <string.h>
 
 /* One allocation: this header, the decoded value, and the encoding that the value points into. */
@@ -45,6 +46,18 @@ struct coa_range coa_table_range(const struct coa_table *t, const void *prefix, 
 void *coa_table_at(const struct coa_table *t, size_t i)
 {
     return t->by_key[i]->value;
+}
+
+void coa_table_holders(const void *table, struct mk_holders *io)
+{
+    const struct coa_table *t = table;
+
+    for (struct coa_range own = {0}; own.end < t->n;) {
+        const struct mk_peer *key = coa_table_at(t, own.end);
+
+        own = coa_table_range(t, key, sizeof *key);
+        mk_holders_put(io, key, own.end - own.first);
+    }
 }
 
 void *coa_table_oldest(const struct coa_table *t)

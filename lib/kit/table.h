@@ -24,6 +24,8 @@ struct coa_table {
     size_t room;
 };
 
+struct mk_holders;
+
 /** Places in the order of keys: first <= i < end. */
 struct coa_range {
     size_t first, end;
@@ -39,6 +41,9 @@ void *coa_table_at(const struct coa_table *t, size_t i);
 void *coa_table_oldest(const struct coa_table *t);
 /** The row that was put next after this one, or NULL. */
 void *coa_table_newer(const void *row);
+/** The `holders` of a cap (mosaik/cap.h) that counts the rows of a table whose keys begin with the
+ * peer who holds them. */
+void coa_table_holders(const void *table, struct mk_holders *io);
 
 /** Copies a row that mk_validate() accepts; it replaces one with its key and becomes the newest. */
 void *coa_table_put(struct coa_table *t, const void *row);

@@ -74,10 +74,14 @@ struct mk_cap span_cases_cap(const struct span *s)
 {
     const struct span_rules *r = &s->rules;
 
-    return (struct mk_cap){r->cases != NULL ? r->cases : "cases", s->n_cases, SPAN_CASES_MAX,
+    return (struct mk_cap){r->cases != NULL ? r->cases : "cases",
+                           s->n_cases,
+                           SPAN_CASES_MAX,
                            .remedy = r->cases_remedy != NULL
                                          ? r->cases_remedy
-                                         : "wait until they end, or dismiss who opens them"};
+                                         : "wait until they end, or dismiss who opens them",
+                           .holders = r->cases_holders,
+                           .of = s->inner};
 }
 
 static struct span_open_case *case_find(const struct span *s, struct mk_bytes key)

@@ -203,6 +203,8 @@ struct span_rules {
                               const struct mk_id *deployment);
     /** The name and the remedy of the cap on cases (cap.h). NULL: the frame's own. */
     const char *cases, *cases_remedy;
+    /** Its `holders`, which is called with the machine. May be NULL. */
+    void (*cases_holders)(const void *machine, struct mk_holders *io);
 };
 
 /** The revision of the frame's rules that is in force (machine.h). */

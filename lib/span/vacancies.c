@@ -41,10 +41,34 @@ bool span_seat_vacant(const struct span *s, const struct span_seat *seat)
     return vacancy_of(s, seat) != VACANCY_NONE;
 }
 
+/* How many of the first n seats an operator's members hold. */
+static uint64_t vacancy_held(const struct span *s, size_t n, const struct mk_peer *operator_)
+{
+    uint64_t held = 0;
+
+    for (size_t i = 0; i < n; i++)
+        held += mk_peer_eq(&s->seats[i].member.operator, operator_) &&
+                !span_seat_vacant(s, &s->seats[i]);
+    return held;
+}
+
+static void vacancy_holders(const void *of, struct mk_holders *io)
+{
+    const struct span *s = of;
+
+    for (size_t i = 0; i < s->n_seats; i++) {
+        const struct mk_peer *operator_ = &s->seats[i].member.operator;
+
+        if (!span_seat_vacant(s, &s->seats[i]) && vacancy_held(s, i, operator_) == 0)
+            mk_holders_put(io, operator_, vacancy_held(s, s->n_seats, operator_));
+    }
+}
+
 struct mk_cap span_seats_cap(const struct span *s)
 {
     struct mk_cap cap = {"members", .allowed = SPAN_DEPLOYMENTS_MAX,
-                         .remedy = "end memberships with `coalition dismiss`"};
+                         .remedy = "end memberships with `coalition dismiss`",
+                         .holders = vacancy_holders, .of = s};
 
     if (s->frame.enrol == span_enrolment_Open)
         cap.allowed -= OPERATOR_SEATS;
@@ -56,16 +80,12 @@ struct mk_cap span_seats_cap(const struct span *s)
 int span_seats_admit(const struct span *s, struct mk_apply *a, const struct mk_peer *operator_)
 {
     const struct mk_cap cap = span_seats_cap(s);
-    uint64_t own = 0;
 
     if (cap.used >= SPAN_DEPLOYMENTS_MAX)
         return mk_refuse(a, "full: %u members are enrolled; %s", SPAN_DEPLOYMENTS_MAX, cap.remedy);
     if (s->frame.enrol != span_enrolment_Open)
         return 0;
-    for (size_t i = 0; i < s->n_seats; i++)
-        own += mk_peer_eq(&s->seats[i].member.operator, operator_) &&
-               !span_seat_vacant(s, &s->seats[i]);
-    return mk_cap_admit(a, &cap, mk_apply_sender(a), own, 1);
+    return mk_cap_admit(a, &cap, mk_apply_sender(a), vacancy_held(s, s->n_seats, operator_), 1);
 }
 
 static void vacancy_forget_history(struct span *s, struct span_seat *seat, size_t i)

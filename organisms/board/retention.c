@@ -5,15 +5,22 @@
  * one key four fifths of a cap, so the board holds a quarter more, for all the others. */
 struct mk_cap board_cap_of_tasks(const struct board_machine *b)
 {
-    return (struct mk_cap){"unfinished_tasks", b->unfinished.n,
+    return (struct mk_cap){"unfinished_tasks",
+                           b->unfinished.n,
                            b->terms.open + (board_is_revised(b) ? b->terms.open / 4 : 0),
-                           .remedy = "finish tasks, or cancel them with `board cancel`"};
+                           .remedy = "finish tasks, or cancel them with `board cancel`",
+                           .holders = coa_table_holders,
+                           .of = &b->authors};
 }
 
 struct mk_cap board_cap_of_marks(const struct board_machine *b)
 {
-    return (struct mk_cap){"marks", b->marks.n, SOCIETY_KEYS_MAX,
-                           .remedy = "wait, since a mark counts for one half_life"};
+    return (struct mk_cap){"marks",
+                           b->marks.n,
+                           SOCIETY_KEYS_MAX,
+                           .remedy = "wait, since a mark counts for one half_life",
+                           .holders = coa_table_holders,
+                           .of = &b->marks};
 }
 
 /* The room that the map `tasks` has left for them. */

@@ -136,14 +136,34 @@ void compute_entry_put(struct compute *c, const struct compute_entry *e,
 
 static struct mk_cap jobs_open_cap(const struct compute *c)
 {
-    return (struct mk_cap){"open_requests", c->n_open, COMPUTE_OPEN_MAX,
-                           .remedy = "end some with `compute withdraw`"};
+    return (struct mk_cap){"open_requests",
+                           c->n_open,
+                           COMPUTE_OPEN_MAX,
+                           .remedy = "end some with `compute withdraw`",
+                           .holders = coa_table_holders,
+                           .of = &c->waiting};
+}
+
+static void jobs_live_holders(const void *of, struct mk_holders *io)
+{
+    const struct compute *c = of;
+    const struct coa_table *live = &c->indexes[COMPUTE_BY_REQUESTER];
+
+    for (struct coa_range own = {0}; own.end < live->n;) {
+        own = jobs_owned(c, COMPUTE_BY_REQUESTER, coa_table_at(live, own.end));
+        mk_holders_put(io, &jobs_at(c, COMPUTE_BY_REQUESTER, own.first)->requester,
+                       own.end - own.first);
+    }
 }
 
 static struct mk_cap jobs_live_cap(const struct compute *c)
 {
-    return (struct mk_cap){"live_requests", c->indexes[COMPUTE_BY_CHANGE].n, COMPUTE_JOBS_MAX,
-                           .remedy = "wait for grants to end and deadlines to pass"};
+    return (struct mk_cap){"live_requests",
+                           c->indexes[COMPUTE_BY_CHANGE].n,
+                           COMPUTE_JOBS_MAX,
+                           .remedy = "wait for grants to end and deadlines to pass",
+                           .holders = jobs_live_holders,
+                           .of = c};
 }
 
 void compute_jobs_caps(const struct compute *c, struct mk_caps *io)

@@ -78,10 +78,21 @@ static void router_time_passed(struct mk_machine *m, struct span *s, struct mk_a
     router_open_window(r, s);
 }
 
+static void router_holders(const void *shares, struct mk_holders *io)
+{
+    for (const struct intents_share *x = coa_table_oldest(shares); x != NULL;
+         x = coa_table_newer(x))
+        mk_holders_put(io, &x->sender, x->open);
+}
+
 static struct mk_cap router_cap(const struct router *r)
 {
-    return (struct mk_cap){"open_intents", r->open.n, INTENTS_OPEN_MAX,
-                           .remedy = "withdraw intents, or wait until they are routed"};
+    return (struct mk_cap){"open_intents",
+                           r->open.n,
+                           INTENTS_OPEN_MAX,
+                           .remedy = "withdraw intents, or wait until they are routed",
+                           .holders = router_holders,
+                           .of = &r->shares};
 }
 
 static uint32_t router_held_by(const struct router *r, const struct mk_peer *sender)

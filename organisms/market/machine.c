@@ -252,6 +252,11 @@ static void machine_metrics(const struct mk_machine *machine, const struct mk_su
     mk_metric_put(out, &market_metrics[METRIC_SETTLED], NULL, m->progress.settled);
 }
 
+static void machine_holders(const void *machine, struct mk_holders *io)
+{
+    coa_table_holders(&market_machine_of(machine)->holdings, io);
+}
+
 static void machine_caps(const struct mk_machine *machine, const struct mk_surfaces *s,
                          struct mk_caps *io)
 {
@@ -310,7 +315,8 @@ int market_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
         .metrics = machine_metrics,
         .advanced = machine_advanced,
         .cases = "lots",
-        .cases_remedy = "withdraw lots with `coalition market withdraw`"};
+        .cases_remedy = "withdraw lots with `coalition market withdraw`",
+        .cases_holders = machine_holders};
     const struct market *c = s->content;
     struct market_machine *m = mk_alloc(sizeof *m);
 

@@ -18,7 +18,8 @@ struct mk_capped {
     void (*caps)(struct mk_capped *c, struct mk_caps *io);
 };
 
-/** A list of {name, used, allowed, rolls, verdict, remedy}. h may be NULL. Given. */
+/** A list of {name, used, allowed, rolls, verdict, remedy, holders: [{key, held}]}. h may be NULL.
+ * Given. */
 json_t *mk_caps_json(const struct mk_host *h);
 /** Appends a line for each cap that is full or nearly so. */
 void mk_caps_warn(const struct mk_host *h, struct mk_buf *out);

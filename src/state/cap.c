@@ -51,6 +51,29 @@ const char *mk_cap_verdict_name(enum mk_cap_verdict v)
     return "ok";
 }
 
+void mk_holders_put(struct mk_holders *io, const struct mk_peer *key, uint64_t held)
+{
+    unsigned at = io->n;
+
+    if (held == 0 || mk_peer_eq(key, &(struct mk_peer){{0}}))
+        return;
+    io->n += io->n < MK_HOLDERS_MAX;
+    for (; at > 0 && io->v[at - 1].held < held; at--)
+        if (at < MK_HOLDERS_MAX)
+            io->v[at] = io->v[at - 1];
+    if (at < MK_HOLDERS_MAX)
+        io->v[at] = (struct mk_holder){*key, held};
+}
+
+struct mk_holders mk_cap_holders(const struct mk_cap *cap)
+{
+    struct mk_holders holders = {.n = 0};
+
+    if (cap->holders != NULL && mk_cap_verdict(cap) != MK_CAP_OK)
+        cap->holders(cap->of, &holders);
+    return holders;
+}
+
 bool mk_apply_is_operator(const struct mk_apply *a, const struct mk_peer *key)
 {
     const struct mk_founding *f = mk_apply_founding(a);

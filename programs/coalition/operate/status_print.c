@@ -64,6 +64,9 @@ static void status_print_damage(const json_t *c)
 
 static void status_print_cap(const json_t *cap)
 {
+    const json_t *holder;
+    size_t i;
+
     printf("%s %lld of %lld", shown_at(cap, "name"), number_of(cap, "used"),
            number_of(cap, "allowed"));
     if (flag_at(cap, "rolls"))
@@ -71,6 +74,10 @@ static void status_print_cap(const json_t *cap)
     else if (strcmp(text_at(cap, "verdict"), "ok") != 0)
         printf(", %s: %s", shown_at(cap, "verdict"), shown_at(cap, "remedy"));
     printf("\n");
+    json_array_foreach(json_object_get(cap, "holders"), i, holder)
+    {
+        printf("           %lld held by %s\n", number_of(holder, "held"), shown_at(holder, "key"));
+    }
 }
 
 static void status_print_caps(const json_t *c)

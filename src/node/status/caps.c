@@ -20,6 +20,19 @@ static json_int_t caps_integer(uint64_t n)
     return (json_int_t)mk_min(n, INT64_MAX);
 }
 
+/* Status and page ask for no ticket, so they must not tell who writes where reading needs one. */
+static json_t *caps_holders_json(const struct mk_host *h, const struct mk_cap *cap)
+{
+    const struct mk_holders holders =
+        mk_host_gates_readers(h) ? (struct mk_holders){.n = 0} : mk_cap_holders(cap);
+    json_t *list = json_array();
+
+    for (const struct mk_holder *x = holders.v; x < holders.v + holders.n; x++)
+        json_array_append_new(
+            list, json_pack("{s:s, s:I}", "key", MK_HEX(&x->key), "held", caps_integer(x->held)));
+    return list;
+}
+
 json_t *mk_caps_json(const struct mk_host *h)
 {
     json_t *list = json_array();
@@ -28,11 +41,11 @@ json_t *mk_caps_json(const struct mk_host *h)
     if (h != NULL)
         caps_of(&caps, h);
     for (const struct mk_cap *c = caps.v; c < caps.v + caps.n; c++)
-        json_array_append_new(list, json_pack("{s:s, s:I, s:I, s:b, s:s, s:s?}", "name", c->name,
-                                              "used", caps_integer(c->used), "allowed",
-                                              caps_integer(c->allowed), "rolls", c->rolls,
-                                              "verdict", mk_cap_verdict_name(mk_cap_verdict(c)),
-                                              "remedy", c->remedy));
+        json_array_append_new(
+            list, json_pack("{s:s, s:I, s:I, s:b, s:s, s:s?, s:o}", "name", c->name, "used",
+                            caps_integer(c->used), "allowed", caps_integer(c->allowed), "rolls",
+                            c->rolls, "verdict", mk_cap_verdict_name(mk_cap_verdict(c)), "remedy",
+                            c->remedy, "holders", caps_holders_json(h, c)));
     return list;
 }
 

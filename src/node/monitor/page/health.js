@@ -30,7 +30,8 @@ function availability(c) {
 export function capProblems(cap) {
   const problem = cap.verdict === 'full' ? critical : warning;
   const text = `is ${cap.verdict}: ${number(cap.used)} of ${number(cap.allowed)} ${cap.name}`;
-  return cap.verdict === 'ok' ? [] : [problem(text, `To make room: ${cap.remedy}.`)];
+  const holders = (cap.holders ?? []).map((holder) => ` ${number(holder.held)} are held by ${holder.key}.`).join('');
+  return cap.verdict === 'ok' ? [] : [problem(text, `To make room: ${cap.remedy}.${holders}`)];
 }
 
 export function componentProblems(c) {
