@@ -19,12 +19,14 @@
 extern "C" {
 #endif
 
+/* A component has a quarter more than MK_LEASES_MAX and MK_LEASES_BYTES_MAX, shared as cap.h says.
+ * While a member of the first release is left, the two are the limits of all keys together. */
 #define MK_LEASE_TTL_MIN_MS 1000u
 #define MK_LEASE_TTL_MAX_MS (30u * 86400000u)
-#define MK_LEASES_MAX 65536u            /* of one component */
+#define MK_LEASES_MAX 65536u            /* of one key in a component */
 #define MK_LEASE_KEY_COST 8u            /* what each key counts beside its bytes, towards: */
 #define MK_LEASE_BYTES_MAX (256u << 10) /* the keys of one lease, which one commit must remove */
-#define MK_LEASES_BYTES_MAX (16u << 20) /* the keys of all leases of a component */
+#define MK_LEASES_BYTES_MAX (16u << 20) /* the keys of all leases of one holder */
 #define MK_LEASE_PAGE_MAX 512u          /* leases of one mk_lease_list_wait() */
 
 #define MK_LEASE_INFO_TABLE(F, S)                                                  \

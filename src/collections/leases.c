@@ -13,6 +13,10 @@ _Static_assert(MK_LEASE_BYTES_MAX / MK_LEASE_KEY_COST <= MK_MAP_CHANGES_MAX &&
                    MK_LEASE_BYTES_MAX <= MK_PAYLOAD_MAX,
                "one commit removes the keys of a lease");
 
+/* No snapshot has more: the caps, and the operator's reserve of a sixteenth (mosaik/cap.h). */
+#define LEASES_LIMIT (MK_LEASES_SHARED + MK_LEASES_SHARED / 16)
+#define LEASES_BYTES_LIMIT (MK_LEASES_BYTES_SHARED + MK_LEASES_BYTES_SHARED / 16)
+
 /* --- records ---------------------------------------------------------------------------------- */
 
 /* Two numbers as a key that sorts like them. */
@@ -25,14 +29,14 @@ static struct mk_bytes leases_sort_key(uint8_t room[16], uint64_t at, uint64_t i
     return MK_BYTES(room, 16);
 }
 
-static struct mk_lease_record *leases_noted(const struct mk_order *o, struct mk_bytes key)
+static void *leases_noted(const struct mk_order *o, struct mk_bytes key)
 {
     uint64_t note;
 
-    return mk_order_find(o, key, &note) == 0 ? (struct mk_lease_record *)(uintptr_t)note : NULL;
+    return mk_order_find(o, key, &note) == 0 ? (void *)(uintptr_t)note : NULL;
 }
 
-static struct mk_lease_record *leases_at(const struct mk_order *o, size_t rank)
+static void *leases_at(const struct mk_order *o, size_t rank)
 {
     return rank < mk_order_count(o) ? leases_noted(o, mk_order_at(o, rank)) : NULL;
 }
@@ -56,6 +60,40 @@ struct mk_lease_record *mk_leases_first(const struct mk_leases *t, bool running)
     return leases_at(running ? &t->running : &t->renewed, 0);
 }
 
+size_t mk_leases_held(const struct mk_leases *t, const struct mk_peer *holder)
+{
+    const struct mk_lease_holding *h = leases_noted(&t->holdings, MK_ID_BYTES(holder));
+
+    return h != NULL ? h->leases : 0;
+}
+
+const struct mk_lease_holding *mk_leases_holding_at(const struct mk_leases *t, size_t rank)
+{
+    return leases_at(&t->holdings, rank);
+}
+
+static struct mk_lease_holding *leases_hold(struct mk_leases *t, const struct mk_peer *holder)
+{
+    struct mk_lease_holding *h = leases_noted(&t->holdings, MK_ID_BYTES(holder));
+
+    if (h == NULL) {
+        h = mk_alloc(sizeof *h);
+        h->holder = *holder;
+        mk_order_put(&t->holdings, MK_ID_BYTES(holder), (uintptr_t)h);
+    }
+    h->leases++;
+    return h;
+}
+
+static void leases_unhold(struct mk_leases *t, const struct mk_lease_record *l)
+{
+    l->holding->bytes -= l->bytes;
+    if (--l->holding->leases > 0)
+        return;
+    mk_order_remove(&t->holdings, MK_ID_BYTES(&l->holding->holder));
+    mk_free(l->holding);
+}
+
 int mk_leases_missing(uint64_t id, struct mk_fault *reterr)
 {
     return mk_fault(reterr, MK_ENOTFOUND,
@@ -68,7 +106,7 @@ struct mk_lease_record *mk_leases_add(struct mk_leases *t, uint64_t id,
     struct mk_lease_record *l = mk_alloc(sizeof *l);
     uint8_t room[16];
 
-    *l = (struct mk_lease_record){.id = id, .holder = *holder, .ttl_ms = ttl_ms};
+    *l = (struct mk_lease_record){.id = id, .holding = leases_hold(t, holder), .ttl_ms = ttl_ms};
     mk_order_put(&t->by_id, leases_sort_key(room, id, 0), (uintptr_t)l);
     return l;
 }
@@ -98,6 +136,7 @@ static void leases_drop(struct mk_leases *t, struct mk_lease_record *l)
     for (size_t i = 0; i < mk_order_count(&l->keys); i++)
         mk_order_remove(&t->owners, mk_order_at(&l->keys, i));
     t->bytes -= l->bytes;
+    leases_unhold(t, l);
     leases_unschedule(t, l);
     mk_order_remove(&t->by_id, leases_sort_key(room, l->id, 0));
     mk_order_done(&l->keys);
@@ -141,6 +180,7 @@ static void leases_attach(struct mk_leases *t, struct mk_lease_record *l, struct
     mk_order_put(&l->keys, place, 0);
     mk_order_put(&t->owners, place, (uintptr_t)l);
     l->bytes += leases_cost(leases_key(place));
+    l->holding->bytes += leases_cost(leases_key(place));
     t->bytes += leases_cost(leases_key(place));
 }
 
@@ -152,6 +192,7 @@ static void leases_detach(struct mk_leases *t, struct mk_bytes place)
     if (l == NULL)
         return;
     l->bytes -= leases_cost(leases_key(place));
+    l->holding->bytes -= leases_cost(leases_key(place));
     t->bytes -= leases_cost(leases_key(place));
     mk_order_remove(&l->keys, place);
     mk_order_remove(&t->owners, place);
@@ -167,10 +208,10 @@ uint64_t mk_leases_of(const struct mk_leases *t, unsigned surface, struct mk_byt
 
 /* What the same stages take from under a lease is not credited: the check errs on the safe side. */
 int mk_leases_fit(struct mk_leases *t, const struct mk_surfaces *s, const struct mk_stage *stages,
-                  size_t n, struct mk_fault *reterr)
+                  size_t n, struct mk_lease_quota *quota, struct mk_fault *reterr)
 {
     struct mk_lease_record *growing[MK_TXN_MAX];
-    size_t n_growing = 0, bytes = t->bytes;
+    size_t n_growing = 0, more = 0, own = 0;
     int rv = 0;
 
     for (const struct mk_stage *st = stages; st < stages + n; st++) {
@@ -184,12 +225,12 @@ int mk_leases_fit(struct mk_leases *t, const struct mk_surfaces *s, const struct
             if (l->staged == 0) /* each step names one lease at most */
                 growing[n_growing++] = l;
             l->staged += leases_cost(k->key);
-            bytes += leases_cost(k->key);
+            more += leases_cost(k->key);
+            own = mk_max(own, l->holding->bytes); /* the largest holder is stopped first */
         }
     }
-    if (bytes > MK_LEASES_BYTES_MAX)
-        rv = mk_fault(reterr, MK_EREFUSED, "the keys under all leases would be over %u MiB",
-                      MK_LEASES_BYTES_MAX >> 20);
+    if (more > 0)
+        rv = quota->admit(quota, own, more);
     for (size_t i = 0; i < n_growing; i++) {
         if (growing[i]->bytes + growing[i]->staged > MK_LEASE_BYTES_MAX)
             rv =
@@ -293,7 +334,7 @@ static void leases_put_reading(struct mk_buf *out, struct mk_lease_reading r)
 static void leases_put_record(struct mk_buf *out, const struct mk_lease_record *l)
 {
     mk_put_varint(out, l->id);
-    mk_buf_put(out, l->holder.b, sizeof l->holder.b);
+    mk_buf_put(out, l->holding->holder.b, sizeof l->holding->holder.b);
     mk_buf_put_u32le(out, l->ttl_ms);
     mk_buf_put_u8(out, l->running);
     mk_put_varint(out, l->at);
@@ -336,7 +377,7 @@ static bool leases_read_keys(struct mk_leases *t, struct mk_lease_record *l, uns
             leases_noted(&t->owners, place) != NULL)
             return false;
         leases_attach(t, l, place);
-        if (l->bytes > MK_LEASE_BYTES_MAX || t->bytes > MK_LEASES_BYTES_MAX)
+        if (l->bytes > MK_LEASE_BYTES_MAX || t->bytes > LEASES_BYTES_LIMIT)
             return false;
         last = place;
     }
@@ -354,7 +395,7 @@ static bool leases_read_record(struct mk_leases *t, unsigned n_surfaces, struct 
     struct mk_lease_record *l;
 
     if (r->failed || id == 0 || mk_leases_after(t, id - 1) != NULL || running > 1 ||
-        mk_order_count(&t->by_id) == MK_LEASES_MAX)
+        mk_order_count(&t->by_id) == LEASES_LIMIT)
         return false;
     memcpy(holder.b, peer.p, sizeof holder.b);
     l = mk_leases_add(t, id, &holder, ttl_ms);

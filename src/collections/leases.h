@@ -10,9 +10,20 @@
  */
 #define MK_LEASE_GRACE_MS 10000u
 
+/* The caps from revision 1 on. One key gets four fifths of a cap, which is all that it could have
+ * before. */
+#define MK_LEASES_SHARED (MK_LEASES_MAX + MK_LEASES_MAX / 4)
+#define MK_LEASES_BYTES_SHARED (MK_LEASES_BYTES_MAX + MK_LEASES_BYTES_MAX / 4)
+
+/** All that one key holds. It follows from the records, so no snapshot has it. */
+struct mk_lease_holding {
+    struct mk_peer holder;
+    size_t leases, bytes;
+};
+
 struct mk_lease_record {
     uint64_t id; /* the log index of its grant */
-    struct mk_peer holder;
+    struct mk_lease_holding *holding;
     uint32_t ttl_ms;
     bool running;         /* false: renewed, and machine time has not caught up with that yet */
     uint64_t at;          /* running: its deadline in machine time; else the renewal's log index */
@@ -30,6 +41,7 @@ struct mk_lease_reading {
 struct mk_leases {
     struct mk_order by_id, renewed, running; /* notes point to records; the last two by (at, id) */
     struct mk_order owners;                  /* all records' keys; notes point to records */
+    struct mk_order holdings;                /* by holder; notes point to holdings */
     size_t bytes;
     struct mk_lease_reading readings[MK_ROSTER_MAX];
     struct mk_lease_reading now; /* the one that was machine time at the last advance */
@@ -47,6 +59,10 @@ struct mk_lease_record *mk_leases_find(const struct mk_leases *t, uint64_t id);
 struct mk_lease_record *mk_leases_after(const struct mk_leases *t, uint64_t id);
 /** The one with the lowest `at` among the running or the renewed ones. */
 struct mk_lease_record *mk_leases_first(const struct mk_leases *t, bool running);
+/** How many leases a key holds. */
+size_t mk_leases_held(const struct mk_leases *t, const struct mk_peer *holder);
+/** In the order of the holders' keys; NULL past the last. */
+const struct mk_lease_holding *mk_leases_holding_at(const struct mk_leases *t, size_t rank);
 /** MK_ENOTFOUND, in words. */
 int mk_leases_missing(uint64_t id, struct mk_fault *reterr);
 /** A new one, to be scheduled or renewed next. */
@@ -60,9 +76,15 @@ uint64_t mk_leases_revoke(struct mk_leases *t, struct mk_surfaces *s, struct mk_
 
 /** The lease of a key as the store has it; 0: none. */
 uint64_t mk_leases_of(const struct mk_leases *t, unsigned surface, struct mk_bytes key);
-/** Is there room for the keys that n stages put under leases? MK_EREFUSED with the limit. */
+/** The machine's rule on the keys under all leases. */
+struct mk_lease_quota {
+    /** May `more` bytes come under the leases of a holder who has `own`? 0, or the refusal. */
+    int (*admit)(struct mk_lease_quota *q, size_t own, size_t more);
+};
+/** Is there room for the keys that n stages put under leases? MK_EREFUSED with the limit of one
+ * lease, or what the quota returns. */
 int mk_leases_fit(struct mk_leases *t, const struct mk_surfaces *s, const struct mk_stage *stages,
-                  size_t n, struct mk_fault *reterr);
+                  size_t n, struct mk_lease_quota *quota, struct mk_fault *reterr);
 /** The stage was committed: each key that it touched is under the lease that it noted, or none. */
 void mk_leases_follow(struct mk_leases *t, unsigned surface, const struct mk_stage *st);
 

@@ -203,7 +203,7 @@ static int transact_prepare(const struct mk_transact *x, const struct mk_txn_req
     for (size_t i = 0; i < r->surfaces.n && rv == 0; i++)
         rv = mk_stage_prepare(&x->stages[i]);
     if (rv == 0)
-        rv = mk_leases_fit(x->leases, x->surfaces, x->stages, r->surfaces.n, x->fault);
+        rv = mk_leases_fit(x->leases, x->surfaces, x->stages, r->surfaces.n, x->quota, x->fault);
     if (rv != 0)
         return rv;
     for (size_t i = 0; i < steps->n; i++) {

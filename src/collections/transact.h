@@ -12,6 +12,7 @@ struct mk_transact {
         *stages; /* a fresh one for each of the request's surfaces, which are distinct */
     struct mk_arena *arena;
     struct mk_fault *fault;
+    struct mk_lease_quota *quota;
 };
 
 /** Runs one branch of a decoded request, whole, and appends pc(TxnResult) to answer; *ret_changed

@@ -2,6 +2,7 @@
 #include "log_bed.h"
 
 #include "base/assert.h"
+#include "base/protocol.h"
 
 #include <stdlib.h>
 
@@ -73,7 +74,9 @@ void log_bed_open(struct log_bed *b, uint16_t level, struct mk_machine *twin)
     b->s = bed_state(b, NULL);
     b->twin = bed_state(b, twin);
     bed_apply(b, &(struct mk_logged){.tag = mk_logged_Genesis,
-                                     .u.genesis = {.roster = b->roster, .raft_ids = {ids, 3}}});
+                                     .u.genesis = {.roster = b->roster,
+                                                   .raft_ids = {ids, 3},
+                                                   .default_operator = {true, b->peers[2]}}});
     log_bed_level(b, level);
 }
 
@@ -91,6 +94,12 @@ void log_bed_level(struct log_bed *b, uint16_t level)
 {
     for (uint16_t at = mk_state_level(b->s); at < level;)
         bed_apply(b, &(struct mk_logged){.tag = mk_logged_Level, .u.level = {++at}});
+}
+
+void log_bed_revise(struct log_bed *b)
+{
+    log_bed_level(b, MK_PROTOCOL_REVISIONS);
+    bed_apply(b, &(struct mk_logged){.tag = mk_logged_Revise, .u.revise = {MK_STR("bed"), 1}});
 }
 
 void log_bed_advance(struct log_bed *b, unsigned member, uint64_t unix_ms)

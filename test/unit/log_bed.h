@@ -26,11 +26,13 @@ struct log_bed {
     uint64_t sessions[3], numbers[3];
 };
 
-/** A machine of collections, and its twin, founded and at that protocol. twin: taken; NULL: a
- * second machine of collections. */
+/** A machine of collections, and its twin, founded with peers[2] as operator and at that protocol.
+ * twin: taken; NULL: a second machine of collections. */
 void log_bed_open(struct log_bed *b, uint16_t level, struct mk_machine *twin);
 void log_bed_close(struct log_bed *b);
 void log_bed_level(struct log_bed *b, uint16_t level);
+/** Puts revision 1 in force. */
+void log_bed_revise(struct log_bed *b);
 void log_bed_advance(struct log_bed *b, unsigned member, uint64_t unix_ms);
 /** As sent by peers[sender]; the outcome's status. */
 int log_bed_execute(struct log_bed *b, unsigned sender, struct mk_bytes command);

@@ -6,6 +6,8 @@
 #include "collections/leases.h"
 #include "node/request.h"
 
+#include <mosaik/cap.h>
+
 #define T0 1700000000000ull
 #define HOUR 3600000ull
 #define TEXT(s) MK_BYTES(s, sizeof(s) - 1)
@@ -259,6 +261,133 @@ static void test_an_outage_gives_grace_once(void **state)
     assert_false(alive(running) || alive(renewed));
 }
 
+/* --- shares ----------------------------------------------------------------------------------- */
+
+enum { CARELESS, OTHER, OPERATOR };
+
+/* The twin would go through a snapshot of thousands of leases after each entry. */
+static struct mk_state *twin_set_aside(void)
+{
+    struct mk_state *twin = bed.twin;
+
+    bed.twin = NULL;
+    return twin;
+}
+
+static void twin_catch_up(struct mk_state *twin)
+{
+    struct mk_buf snapshot = {0};
+
+    mk_state_snapshot(bed.s, &snapshot);
+    assert_int_equal(mk_state_restore(twin, mk_buf_bytes(&snapshot), NULL), 0);
+    mk_buf_done(&snapshot);
+    bed.twin = twin;
+}
+
+static void assert_rule(const char *start)
+{
+    if (!mk_str_starts(bed.outcome.rule, start))
+        fail_msg("%.*s", (int)bed.outcome.rule.n, bed.outcome.rule.p);
+}
+
+static unsigned grant_until_refused(unsigned sender)
+{
+    unsigned n = 0;
+
+    while (log_bed_lease(&bed, sender, mk_request_Grant, 1000) == 0)
+        n++;
+    return n;
+}
+
+static void test_one_key_leaves_leases_to_the_others(void **state)
+{
+    struct mk_state *twin = twin_set_aside();
+    const uint64_t first = grant(1000);
+
+    (void)state;
+    assert_int_equal(grant_until_refused(CARELESS), MK_LEASES_MAX - 1);
+    assert_int_equal(grant_until_refused(OPERATOR), 0);
+    assert_rule("the component has 65536 leases; revoke some");
+    log_bed_revise(&bed);
+    assert_int_equal(grant_until_refused(CARELESS), 0);
+    assert_rule("full: this key has its share, 65536 of 81920 leases");
+    assert_int_equal(log_bed_lease(&bed, OPERATOR, mk_request_Revoke, first), 0);
+    assert_int_equal(grant_until_refused(CARELESS), 1);
+    assert_int_equal(grant_until_refused(OTHER), 13108);
+    assert_int_equal(grant_until_refused(OPERATOR), 81920 + 5120 - 65536 - 13108);
+    twin_catch_up(twin);
+    assert_int_equal(grant_until_refused(OTHER), 0);
+}
+
+/* Puts 128 KiB of fresh keys under a new lease. */
+static int lease_keys(unsigned sender)
+{
+    uint8_t key[1024 - MK_LEASE_KEY_COST] = {0};
+    struct mk_txn *t = mk_txn_new();
+    uint64_t lease;
+
+    assert_int_equal(log_bed_lease(&bed, sender, mk_request_Grant, 1000), 0);
+    lease = bed.leases.v->info.id;
+    memcpy(key + 1, &lease, sizeof lease);
+    for (key[0] = 0; key[0] < MK_TXN_MAX; key[0]++)
+        mk_txn_put(t, MK_TXN_THEN, MAP, MK_BYTES(key, sizeof key), TEXT("1"), lease);
+    mk_buf_clear(&bed.command);
+    assert_int_equal(mk_txn_command_put(&bed.command, t, NULL), 0);
+    mk_txn_free(t);
+    return log_bed_execute(&bed, sender, mk_buf_bytes(&bed.command));
+}
+
+static unsigned lease_kib_until_refused(unsigned sender)
+{
+    unsigned kib = 0;
+
+    while (lease_keys(sender) == 0)
+        kib += 128;
+    return kib;
+}
+
+static void assert_holders(struct mk_state *s)
+{
+    static const struct {
+        unsigned sender, kib;
+    } largest_first[] = {{CARELESS, 16384}, {OTHER, 3328}, {OPERATOR, 2048}};
+    struct mk_caps caps = {.n = 0};
+    struct mk_holders holders;
+
+    mk_machine_caps(mk_state_machine(s), mk_state_surfaces(s), &caps);
+    assert_int_equal(mk_cap_holders(&caps.v[0]).n, 0); /* of the leases, which are few */
+    holders = mk_cap_holders(&caps.v[1]);
+    mk_holders_put(&holders, &(struct mk_peer){{1}}, 1);
+    assert_int_equal(holders.n, MK_HOLDERS_MAX);
+    for (unsigned i = 0; i < holders.n; i++) {
+        assert_true(mk_peer_eq(&holders.v[i].key, &bed.peers[largest_first[i].sender]));
+        assert_int_equal(holders.v[i].held >> 10, largest_first[i].kib);
+    }
+}
+
+static void test_one_key_leaves_leased_bytes_to_the_others(void **state)
+{
+    struct mk_state *twin = twin_set_aside();
+
+    (void)state;
+    assert_int_equal(lease_kib_until_refused(CARELESS), MK_LEASES_BYTES_MAX >> 10);
+    assert_int_equal(lease_kib_until_refused(OPERATOR), 0);
+    assert_rule("the keys under all leases would be over 16 MiB");
+    log_bed_revise(&bed);
+    assert_int_equal(lease_kib_until_refused(CARELESS), 0);
+    assert_rule("full: this key has its share");
+    assert_int_equal(lease_kib_until_refused(OTHER), 3328);
+    assert_int_equal(lease_kib_until_refused(OPERATOR), 20480 + 1280 - 16384 - 3328);
+    twin_catch_up(twin);
+    assert_holders(twin);
+    assert_int_equal(version_of(TEXT("a")), 0); /* what takes no room goes on */
+    bed.twin = NULL;
+    all_log(T0);
+    all_log(T0 + 1000);
+    assert_int_equal(lease_keys(CARELESS), 0);
+    bed.twin = twin;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -271,6 +400,8 @@ int main(void)
         ON_BED(test_a_ttl_does_not_start_at_an_old_reading),
         ON_BED(test_one_wrong_clock_moves_no_deadline),
         ON_BED(test_an_outage_gives_grace_once),
+        ON_BED(test_one_key_leaves_leases_to_the_others),
+        ON_BED(test_one_key_leaves_leased_bytes_to_the_others),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

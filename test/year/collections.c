@@ -123,8 +123,8 @@ static int collections_add_leased(struct run *r, const struct mk_key *holder)
 }
 
 static const struct fill fills[] = {
-    {"leases", collections_add_lease, .slow = true},
-    {"leased_key_bytes", collections_add_leased, .slow = true},
+    {"leases", collections_add_lease, .reserve = true, .slow = true},
+    {"leased_key_bytes", collections_add_leased, .reserve = true, .slow = true},
     {0},
 };
 

@@ -3,7 +3,9 @@
  *
  * Requests came with protocol 3. Below that level the machine must do exactly what a member of an
  * earlier build does, down to the words of a refusal, which sessions keep: it takes a request for a
- * malformed write, has no state beside its surfaces, and leaves versions out of snapshots. */
+ * malformed write, has no state beside its surfaces, and leaves versions out of snapshots.
+ *
+ * Revision 1 gives each key a share of the leases, and of the bytes of the keys under them. */
 #include "base/protocol.h"
 #include "collections/shape.h"
 #include "collections/transact.h"
@@ -27,6 +29,7 @@ struct command {
     struct mk_surfaces *surfaces;
     struct mk_arena arena;
     struct mk_fault *fault;
+    struct mk_lease_quota quota;
 };
 
 static struct collections *collections_of(const struct mk_machine *m)
@@ -43,6 +46,77 @@ static void collections_note(struct mk_apply *a, uint64_t changed)
 static struct mk_lease_moment collections_moment(const struct mk_apply *a)
 {
     return (struct mk_lease_moment){a->index, a->s->time_ms, a->s->last_ms};
+}
+
+/* --- caps ------------------------------------------------------------------------------------- */
+
+static void collections_lease_holders(const void *leases, struct mk_holders *io)
+{
+    const struct mk_lease_holding *h;
+
+    for (size_t i = 0; (h = mk_leases_holding_at(leases, i)) != NULL; i++)
+        mk_holders_put(io, &h->holder, h->leases);
+}
+
+static void collections_byte_holders(const void *leases, struct mk_holders *io)
+{
+    const struct mk_lease_holding *h;
+
+    for (size_t i = 0; (h = mk_leases_holding_at(leases, i)) != NULL; i++)
+        mk_holders_put(io, &h->holder, h->bytes);
+}
+
+static struct mk_cap collections_lease_cap(const struct collections *all)
+{
+    return (struct mk_cap){"leases",
+                           mk_order_count(&all->leases.by_id),
+                           all->machine.revision > 0 ? MK_LEASES_SHARED : MK_LEASES_MAX,
+                           .remedy = "revoke leases",
+                           .holders = collections_lease_holders,
+                           .of = &all->leases};
+}
+
+static struct mk_cap collections_byte_cap(const struct collections *all)
+{
+    return (struct mk_cap){"leased_key_bytes",
+                           all->leases.bytes,
+                           all->machine.revision > 0 ? MK_LEASES_BYTES_SHARED : MK_LEASES_BYTES_MAX,
+                           .remedy = "revoke leases, or remove their keys",
+                           .holders = collections_byte_holders,
+                           .of = &all->leases};
+}
+
+static int collections_admit(struct command *c, struct mk_cap cap, size_t own, size_t more)
+{
+    int rv = mk_cap_admit(c->a, &cap, c->a->sender, own, more);
+
+    return rv == 0 ? 0 : mk_fault(c->fault, rv, "%s", c->a->rule);
+}
+
+static int collections_admit_lease(struct command *c)
+{
+    const struct mk_cap cap = collections_lease_cap(c->all);
+
+    if (c->all->machine.revision > 0)
+        return collections_admit(c, cap, mk_leases_held(&c->all->leases, c->a->sender), 1);
+    if (cap.used < cap.allowed)
+        return 0;
+    return mk_fault(c->fault, MK_EREFUSED, "the component has %u leases; revoke some",
+                    MK_LEASES_MAX);
+}
+
+/* Keys count for the holder of their lease, whoever writes them. */
+static int collections_admit_bytes(struct mk_lease_quota *q, size_t own, size_t more)
+{
+    struct command *c = mk_container_of(q, struct command, quota);
+    const struct mk_cap cap = collections_byte_cap(c->all);
+
+    if (c->all->machine.revision > 0)
+        return collections_admit(c, cap, own, more);
+    if (cap.used + more <= cap.allowed)
+        return 0;
+    return mk_fault(c->fault, MK_EREFUSED, "the keys under all leases would be over %u MiB",
+                    MK_LEASES_BYTES_MAX >> 20);
 }
 
 /* --- writes and transactions ------------------------------------------------------------------ */
@@ -93,7 +167,7 @@ static int collections_write(struct command *c, struct mk_bytes command)
 static int collections_transact(struct command *c, const struct mk_txn_request *r)
 {
     struct mk_stage stages[MK_SURFACES_MAX];
-    struct mk_transact x = {c->surfaces, &c->all->leases, stages, &c->arena, c->fault};
+    struct mk_transact x = {c->surfaces, &c->all->leases, stages, &c->arena, c->fault, &c->quota};
     uint64_t listed = 0, changed = 0;
     int rv;
 
@@ -124,9 +198,9 @@ static int collections_report(struct command *c, const struct mk_lease_record *l
     for (; l != NULL && n < most; l = mk_leases_after(&c->all->leases, l->id)) {
         uint64_t left = l->running ? l->at - c->a->s->time_ms : l->ttl_ms;
 
-        v[n++] = (struct mk_lease_report){
-            {l->id, l->holder, l->ttl_ms, (uint32_t)left, (uint32_t)mk_order_count(&l->keys)},
-            l->running ? l->at : 0};
+        v[n++] = (struct mk_lease_report){{l->id, l->holding->holder, l->ttl_ms, (uint32_t)left,
+                                           (uint32_t)mk_order_count(&l->keys)},
+                                          l->running ? l->at : 0};
     }
     mk_encode(&c->a->answer, &mk_lease_answer_type, &(struct mk_lease_answer){v, n});
     return 0;
@@ -136,10 +210,10 @@ static int collections_keep_alive(struct command *c, struct mk_lease_record *l)
 {
     struct mk_lease_moment now = collections_moment(c->a);
 
-    if (!mk_peer_eq(&l->holder, c->a->sender))
+    if (!mk_peer_eq(&l->holding->holder, c->a->sender))
         return mk_fault(c->fault, MK_EREFUSED,
                         "lease %" PRIu64 " is kept alive only with the key of its holder, %s",
-                        l->id, MK_HEX(&l->holder));
+                        l->id, MK_HEX(&l->holding->holder));
     mk_leases_renew(&c->all->leases, l, &now);
     return collections_report(c, l, 1);
 }
@@ -150,9 +224,8 @@ static int collections_grant(struct command *c, uint32_t ttl_ms)
 
     if (ttl_ms < MK_LEASE_TTL_MIN_MS || ttl_ms > MK_LEASE_TTL_MAX_MS)
         return mk_fault(c->fault, MK_EREFUSED, "a lease lives from 1 second to 30 days");
-    if (mk_order_count(&t->by_id) == MK_LEASES_MAX)
-        return mk_fault(c->fault, MK_EREFUSED, "the component has %u leases; revoke some",
-                        MK_LEASES_MAX);
+    if (collections_admit_lease(c) != 0)
+        return MK_EREFUSED;
     return collections_keep_alive(c, mk_leases_add(t, c->a->index, c->a->sender, ttl_ms));
 }
 
@@ -206,8 +279,11 @@ static void collections_start_versions(struct mk_surfaces *s)
 static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     struct mk_fault fault;
-    struct command c = {
-        .all = collections_of(m), .a = a, .surfaces = &a->s->surfaces, .fault = &fault};
+    struct command c = {.all = collections_of(m),
+                        .a = a,
+                        .surfaces = &a->s->surfaces,
+                        .fault = &fault,
+                        .quota = {collections_admit_bytes}};
     int rv;
 
     if (!c.surfaces->versioned && a->s->level >= MK_PROTOCOL_TRANSACTIONS)
@@ -248,13 +324,9 @@ static int collections_restore(struct mk_machine *m, struct mk_bytes snapshot,
 static void collections_caps(const struct mk_machine *m, const struct mk_surfaces *s,
                              struct mk_caps *io)
 {
-    const struct mk_leases *t = &collections_of(m)->leases;
-
     (void)s;
-    mk_caps_put(io, (struct mk_cap){"leases", mk_order_count(&t->by_id), MK_LEASES_MAX,
-                                    .remedy = "revoke leases"});
-    mk_caps_put(io, (struct mk_cap){"leased_key_bytes", t->bytes, MK_LEASES_BYTES_MAX,
-                                    .remedy = "revoke leases, or remove their keys"});
+    mk_caps_put(io, collections_lease_cap(collections_of(m)));
+    mk_caps_put(io, collections_byte_cap(collections_of(m)));
 }
 
 static void collections_free(struct mk_machine *m)
@@ -281,6 +353,7 @@ struct mk_machine *mk_collections_machine_new(const char *name, uint32_t version
                                      .advanced = collections_advanced,
                                      .waits_for = collections_waits_for,
                                      .free = collections_free,
+                                     .revision = 1,
                                      .caps = collections_caps};
     c->machine.ops = &c->ops;
     for (unsigned i = 0; i < n && i < MK_SURFACES_MAX; i++)
