@@ -4,7 +4,26 @@
 #include <string.h>
 
 #define SLEW_DIVISOR 10u /* 100 ms a second */
+#define STEP_MIN_NS (5 * MK_S)
+#define STEP_LASTS_NS (10 * MK_S)
+#define CONFIRMED_AFTER_NS (600 * MK_S)
 #define BACKOFF_MAX_NS (60 * MK_S)
+
+/* Slewing away an hour takes ten, so a step that lasts is taken for a correction. One forward is
+ * not, once the clocks have long agreed: what is published with that time cannot be taken back. */
+static bool source_clock_steps(struct sources_reader *r, uint64_t ours, uint64_t wall)
+{
+    const uint64_t now = mk_now(r->env);
+
+    if (wall + STEP_MIN_NS >= ours && (wall <= ours + STEP_MIN_NS || r->clock_confirmed)) {
+        r->clock_confirmed |= now - r->clock_set_ns >= CONFIRMED_AFTER_NS;
+        r->clock_step_ns = 0;
+        return false;
+    }
+    if (r->clock_step_ns == 0)
+        r->clock_step_ns = now + STEP_LASTS_NS;
+    return now >= r->clock_step_ns;
+}
 
 uint64_t sources_now_ms(struct sources_reader *r)
 {
@@ -12,7 +31,14 @@ uint64_t sources_now_ms(struct sources_reader *r)
     uint64_t least = r->clock_ns + elapsed - elapsed / SLEW_DIVISOR;
     uint64_t most = r->clock_ns + elapsed + elapsed / SLEW_DIVISOR;
 
-    r->clock_ns = r->clock_ns == 0 ? wall : mk_min(mk_max(wall, least), most);
+    if (r->clock_ns == 0 || source_clock_steps(r, r->clock_ns + elapsed, wall)) {
+        r->clock_ns = wall;
+        r->clock_set_ns = mk_now(r->env);
+        r->clock_step_ns = 0;
+        r->clock_confirmed = false;
+    } else {
+        r->clock_ns = mk_min(mk_max(wall, least), most);
+    }
     r->clock_read_ns += elapsed;
     return r->clock_ns / MK_MS;
 }

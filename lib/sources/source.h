@@ -39,6 +39,8 @@ struct sources_reader {
         uint64_t count;
     } refused[SOURCES_RULES_MAX];
     uint64_t clock_ns, clock_read_ns;
+    uint64_t clock_set_ns, clock_step_ns; /* when it took the wall clock whole; will, unless 0 */
+    bool clock_confirmed;
 };
 
 /** The owner sets the first block; the functions below keep the rest. */
@@ -72,7 +74,8 @@ struct sources_url {
 };
 struct sources_url sources_url_split(struct mk_str text);
 
-/** Unix ms. It never goes back, and follows a jump of the wall clock by 100 ms a second. */
+/** Unix ms. It follows the wall clock by 100 ms a second. A step of over 5 s that lasts 10 s is
+ * taken whole: always if it goes back, and forward until the two have agreed for ten minutes. */
 uint64_t sources_now_ms(struct sources_reader *r);
 /** The pins of an endpoint and its address under `resolve`; lent from e and the settings. */
 struct mk_http_trust sources_trust(const struct sources_reader *r,

@@ -1,7 +1,9 @@
 /* machine.c - collects the members' signed observations and closes rounds.
  *
  * A round closes when all members have observed it. With a majority it closes on a Close, or when
- * one of its observers moves on, because the machine keeps only each member's last observation. */
+ * one of its observers moves on, because the machine keeps only each member's last observation.
+ *
+ * From revision 1 a member whose clock was ahead may go back to the present round. */
 #include "price-oracle/internal.h"
 
 #include <mosaik/crypto.h>
@@ -9,6 +11,7 @@
 #include <stdlib.h>
 
 #define MACHINE_OF(m) mk_container_of(m, struct price_oracle_machine, machine)
+#define OVERTAKEN_MS 10000u /* an observation so little below the last one was only delayed */
 
 static bool machine_observed(const struct price_oracle_seat *seat, const struct mk_roster *roster,
                              uint64_t round)
@@ -162,6 +165,12 @@ static int machine_stale(struct mk_apply *a, const char *rule)
     return MK_ESTALE;
 }
 
+static bool machine_goes_back(const struct price_oracle_machine *m, uint64_t last, uint64_t round)
+{
+    return m->machine.revision >= 1 && round < last &&
+           (last - round) * m->content.cadence_ms > OVERTAKEN_MS;
+}
+
 static int machine_observe(struct price_oracle_machine *m, struct mk_apply *a,
                            const struct price_oracle_observation *o)
 {
@@ -175,6 +184,8 @@ static int machine_observe(struct price_oracle_machine *m, struct mk_apply *a,
         return mk_refuse(a, "signature: not the sender's for this deployment");
     if (o->round <= m->progress.closed)
         return machine_stale(a, "round: closed already");
+    if (machine_goes_back(m, last, o->round))
+        last = 0; /* that round is given up: closing it would shut out every member */
     if (o->round <= last)
         return machine_stale(a, "round: not above the sender's last");
     if (rule != NULL)
@@ -291,7 +302,8 @@ int price_oracle_machine_new(struct mk_machine **ret, const struct coa_start *s,
                                      .query = machine_query,
                                      .snapshot = machine_snapshot,
                                      .restore = machine_restore,
-                                     .free = machine_free};
+                                     .free = machine_free,
+                                     .revision = 1};
     m->machine.ops = &m->ops;
     *ret = &m->machine;
     return 0;

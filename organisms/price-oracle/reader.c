@@ -66,7 +66,7 @@ static void reader_keep_rounds(struct mk_timer *t)
 
     for (size_t i = 0; i < r->catalog.n; i++)
         sources_check_age(&r->sources[i], now_ms);
-    if (now_ms / cadence > r->round) {
+    if (now_ms / cadence != r->round) { /* a lower one if the clock was corrected */
         r->round = now_ms / cadence;
         reader_print_round(r, now_ms);
         sources_wake_in(&r->program.reader, &r->close,

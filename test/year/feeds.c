@@ -96,7 +96,7 @@ static int price_oracle_observe(struct run *r, const struct mk_key *member, uint
     return run_send(r, member, &c);
 }
 
-/* The example has a round a second. Member 0 may be shut out by what its clock said before. */
+/* The example has a round a second. */
 static void price_oracle_use(struct run *r, unsigned n)
 {
     const uint64_t ticks = run_commits(r, 0);
@@ -104,12 +104,8 @@ static void price_oracle_use(struct run *r, unsigned n)
     for (unsigned i = 0; i < n; i++) {
         const uint64_t round = run_now_ms(r) / COA_SECOND_MS;
 
-        for (unsigned member = 1; member < r->c->members; member++)
+        for (unsigned member = 0; member < r->c->members; member++)
             run_must(r, price_oracle_observe(r, &r->c->keys[member], round));
-        if (price_oracle_observe(r, &r->c->keys[0], round) != 0)
-            run_must(r, run_send(r, run_member(r),
-                                 &(struct price_oracle_command){price_oracle_command_Close,
-                                                                .u.close = {round}}));
         world_run(r->w, COA_SECOND_MS);
     }
     run_await(r, 0, ticks + n, "a round gave no tick");

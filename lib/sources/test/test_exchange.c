@@ -299,6 +299,35 @@ static void dirty_49_a_clock_set_back(void **state)
     }
 }
 
+/* Reads the reader's clock each second for so long, and returns how far it then is from the wall.
+ */
+static int64_t clock_error_after(struct world *w, struct sources_reader *r, unsigned seconds)
+{
+    for (unsigned i = 0; i < seconds; i++) {
+        sources_now_ms(r);
+        world_run(w, 1000);
+    }
+    return (int64_t)(sources_now_ms(r) - mk_wall_ms(r->env));
+}
+
+static void a_clock_that_is_corrected_is_followed(void **state)
+{
+    struct world *w = world_new(1);
+    struct sources_reader r = {.env = world_node(w, 0)};
+
+    (void)state;
+    assert_int_equal(clock_error_after(w, &r, 700), 0);
+    world_clock_jump(w, 0, -3600000); /* it was ahead from the start */
+    assert_true(clock_error_after(w, &r, 5) > 3590000);
+    assert_int_equal(clock_error_after(w, &r, 10), 0);
+    world_clock_jump(w, 0, 3600000); /* that was the mistake */
+    assert_int_equal(clock_error_after(w, &r, 15), 0);
+    assert_int_equal(clock_error_after(w, &r, 700), 0);
+    world_clock_jump(w, 0, 3600000); /* ticks of that time could never be taken back */
+    assert_true(clock_error_after(w, &r, 60) < -3590000);
+    world_free(w);
+}
+
 /* --- frames --- */
 
 static void dirty_28_29_split_frames_and_fragments(void **state)
@@ -464,6 +493,7 @@ int main(void)
         cmocka_unit_test(dirty_15_another_symbol_leaves_the_quote_to_age),
         cmocka_unit_test(dirty_24_heartbeats_renew_only_a_good_quote),
         cmocka_unit_test(dirty_49_a_clock_set_back),
+        cmocka_unit_test(a_clock_that_is_corrected_is_followed),
         cmocka_unit_test(dirty_28_29_split_frames_and_fragments),
         cmocka_unit_test(dirty_30_31_32_34_bad_frames_close_with_their_code),
         cmocka_unit_test(dirty_33_a_flood_of_pings),

@@ -168,6 +168,20 @@ static void dirty_47_a_clock_an_hour_ahead(void **state)
     assert_int_equal(rounds_close(2), MK_ESTALE);
 }
 
+static void a_member_returns_once_its_clock_is_right(void **state)
+{
+    (void)state;
+    assert_true(twins_close(twins));
+    twins = twins_open_unrevised(&price_oracle_service, file);
+    assert_int_equal(rounds_observe(0, 3601, PRICES(1)), 0);
+    assert_int_equal(rounds_observe(0, 2, PRICES(2000)), MK_ESTALE);
+    twins_revise(twins);
+    assert_int_equal(rounds_observe(1, 3601, PRICES(1)), 0); /* a majority, which must not close */
+    assert_int_equal(rounds_all_see(2, PRICES(2000)).timestamp_ms, 2000);
+    assert_int_equal(rounds_observe(0, 4, PRICES(2000)), 0);
+    assert_int_equal(rounds_observe(0, 3, PRICES(2000)), MK_ESTALE); /* only overtaken */
+}
+
 static void dirty_51_replayed_and_foreign_observations(void **state)
 {
     const struct mk_key *first = &twins->members[0], *second = &twins->members[1];
@@ -342,6 +356,7 @@ int main(void)
         ROUNDS_TEST(dirty_45_one_source_and_none),
         ROUNDS_TEST(dirty_46_a_liar_wins_only_where_two_report),
         ROUNDS_TEST(dirty_47_a_clock_an_hour_ahead),
+        ROUNDS_TEST(a_member_returns_once_its_clock_is_right),
         ROUNDS_TEST(dirty_51_replayed_and_foreign_observations),
         ROUNDS_TEST(dirty_50_52_bad_quotes),
         ROUNDS_TEST(reports_follow_moves_and_take_one_voucher_each),
