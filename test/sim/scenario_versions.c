@@ -365,7 +365,7 @@ static void catch_up(struct cluster *c)
     assert_true(after.time_ms > before.time_ms + 3600000);
 }
 
-/* The first command is refused, as a transaction is below protocol 3, or it is committed. */
+/* The first command is refused, or it is committed. scenario_transactions.c has a transaction. */
 static void test_a_command_whose_session_ended_gets_a_new_one(void **state)
 {
     (void)state;

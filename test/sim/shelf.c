@@ -2,6 +2,8 @@
 #include "shelf.h"
 
 #include "base/assert.h"
+#include "net/net_int.h"
+#include "node/node.h"
 #include <mosaik/standing.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -79,9 +81,12 @@ static void *member_boot(struct mk_env *e, unsigned node, void *arg)
     if (mk_node_open(
             e, &m->node,
             &(struct mk_node_options){.key = &c->keys[m->i], .listen = listen, .vouched = true},
-            &fault) != 0 ||
-        mk_node_add(m->node, &o, &fault) != 0)
+            &fault) != 0)
         MK_ASSERT(!"a member cannot open");
+    if ((c->old >> m->i & 1) != 0)
+        m->node->network->net->protocols.newest = 1;
+    if (mk_node_add(m->node, &o, &fault) != 0)
+        MK_ASSERT(!"a member cannot add the shelf");
     return m;
 }
 
@@ -100,10 +105,11 @@ static int by_peer(const void *a, const void *b)
     return mk_peer_cmp(&((const struct mk_key *)a)->peer, &((const struct mk_key *)b)->peer);
 }
 
-static struct shelf *shelf_make(uint64_t seed, bool private)
+static struct shelf *shelf_make(uint64_t seed, bool private, unsigned old)
 {
     struct shelf *c = mk_alloc(sizeof *c);
 
+    c->old = old;
     for (unsigned i = 0; i < SHELF_MEMBERS; i++) {
         uint8_t secret[32] = "shelf";
 
@@ -135,12 +141,17 @@ static struct shelf *shelf_make(uint64_t seed, bool private)
 
 struct shelf *shelf_new(uint64_t seed)
 {
-    return shelf_make(seed, false);
+    return shelf_make(seed, false, 0);
 }
 
 struct shelf *shelf_new_private(uint64_t seed)
 {
-    return shelf_make(seed, true);
+    return shelf_make(seed, true, 0);
+}
+
+struct shelf *shelf_new_old(uint64_t seed)
+{
+    return shelf_make(seed, false, (1u << SHELF_MEMBERS) - 1);
 }
 
 void shelf_free(struct shelf *c)
