@@ -209,16 +209,17 @@ static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, stru
         machine_next(b, &q.u.next.peer, answer);
         break;
     case board_query_Show:
-        e = board_find(b, &q.u.show.task);
+    case board_query_Outcome:
+        e = board_find(b, q.tag == board_query_Show ? &q.u.show.task : &q.u.outcome.task);
         if (e == NULL)
             return mk_fault(reterr, MK_EREFUSED, "task: this board has none of that id");
-        machine_show(b, s, *e, answer);
+        if (q.tag == board_query_Show)
+            machine_show(b, s, *e, answer);
+        else
+            machine_outcome(s, &e->id, answer);
         break;
     case board_query_Terms:
         mk_encode(answer, &board_type, &b->terms);
-        break;
-    case board_query_Outcome:
-        machine_outcome(s, &q.u.outcome.task, answer);
         break;
     }
     return 0;

@@ -76,6 +76,8 @@ int compute_renter_need(struct compute_renter *r, const struct compute_needs *ne
 /** Blocks for the next result, as compute_submit_and_await(). After MK_ETIMEDOUT, call it again. */
 int compute_renter_wait(struct compute_renter *r, struct compute_rental *ret, uint32_t timeout_ms,
                         struct mk_fault *reterr);
+/** The id of its request once the module has it and while it waits for a grant, else NULL. Lent. */
+const struct mk_id *compute_renter_waiting(const struct compute_renter *r);
 /** Stops asking, and blocks until its open request, if it has one, is withdrawn. Only closing may
  * follow. MK_EEXISTS: it was granted first, and reterr names the grant. After any other error the
  * request may be granted until its deadline. */

@@ -140,7 +140,7 @@ static int commands_need(struct coa_tool *t, struct compute_renter *renter,
 }
 
 static int commands_await(struct coa_tool *t, struct compute_rental *ret,
-                          struct compute_renter *renter, uint32_t patience_ms,
+                          struct compute_renter *renter, uint32_t patience_ms, bool tell_id,
                           struct mk_fault *reterr)
 {
     const uint64_t end_ns = mk_now(t->loop) + (patience_ms + COMMANDS_EXPIRY_MS) * MK_MS;
@@ -148,9 +148,14 @@ static int commands_await(struct coa_tool *t, struct compute_rental *ret,
     int rv;
 
     coa_tool_catch_interrupt(t);
-    do
+    do {
         rv = compute_renter_wait(renter, ret, COMPUTE_POLL_MS, reterr);
-    while (rv == MK_ETIMEDOUT && !t->interrupted && mk_now(t->loop) < end_ns);
+        if (tell_id && compute_renter_waiting(renter) != NULL) {
+            coa_tool_note(t, "request %s waits for a provider; Ctrl-C withdraws it",
+                          MK_HEX(compute_renter_waiting(renter)));
+            tell_id = false;
+        }
+    } while (rv == MK_ETIMEDOUT && !t->interrupted && mk_now(t->loop) < end_ns);
     if (rv != MK_ETIMEDOUT)
         return rv;
     if (compute_renter_withdraw_wait(renter, COMMANDS_WITHDRAW_MS, &fault) != 0)
@@ -166,8 +171,9 @@ int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
 {
     struct compute_renter *renter = compute_renter_open(c, ask, NULL);
     struct mk_fault fault;
+    const bool tell_id = usable.n == 0; /* after a login, stderr is that of the remote command */
     int status = commands_need(t, renter, usable);
-    int rv = status == 0 ? commands_await(t, ret, renter, ask->patience_ms, &fault) : 0;
+    int rv = status == 0 ? commands_await(t, ret, renter, ask->patience_ms, tell_id, &fault) : 0;
 
     compute_renter_close(renter);
     coa_tool_note_clock(t, c->bond);

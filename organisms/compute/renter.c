@@ -30,6 +30,7 @@ struct compute_renter {
     bool closed;                            /* it frees itself once it has left */
     struct mk_buf content;
     struct mk_id id; /* of the present request */
+    bool open;       /* the module said so of it */
     unsigned misses;
     struct mk_map *grants; /* followed while asking */
     struct compute_call call;
@@ -112,6 +113,7 @@ static void renter_ask(struct compute_renter *r, const struct compute_report *re
     renter_send(r);
     r->id = compute_request_id(request, &module_id);
     r->phase = RENTER_ASKING;
+    r->open = false;
 }
 
 static void renter_await(struct compute_renter *r, const struct compute_report *report)
@@ -120,6 +122,7 @@ static void renter_await(struct compute_renter *r, const struct compute_report *
     const struct compute_job *job = report->jobs.n > 0 ? report->jobs.v : NULL;
     struct mk_bytes stored;
 
+    r->open = job != NULL && job->phase == compute_phase_Open;
     if (job != NULL ? job->phase == compute_phase_Expired
                     : report->now > r->submit.request.deadline) {
         renter_settle(r, mk_fault(&r->fault, MK_ENOTFOUND, "%s",
@@ -249,6 +252,11 @@ int compute_renter_wait(struct compute_renter *r, struct compute_rental *ret, ui
         return mk_fault(reterr, r->status, "%s", r->fault.text);
     *ret = r->rental;
     return 0;
+}
+
+const struct mk_id *compute_renter_waiting(const struct compute_renter *r)
+{
+    return r->phase == RENTER_ASKING && r->open ? &r->id : NULL;
 }
 
 /* --- leaving ---------------------------------------------------------------------------------- */

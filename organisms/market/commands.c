@@ -170,7 +170,7 @@ static int command_withdraw(struct coa_tool *t)
     struct mk_bond *bond = NULL;
     struct mk_outcome outcome;
     struct mk_fault fault;
-    uint64_t n = 1;
+    uint64_t n = 0;
     int rv, status = all ? coa_tool_value(t, "--poster", 0, &mk_peer_type, &c.u.withdraw_all.poster)
                          : coa_tool_value(t, "--lot", 0, &mk_id_type, &c.u.withdraw.lot);
 
@@ -180,7 +180,7 @@ static int command_withdraw(struct coa_tool *t)
         return status;
     do {
         rv = command_execute(t, bond, &outcome, &c, &fault);
-        if (rv == 0 && all)
+        if (rv == 0)
             rv = mk_decode(&n, &mk_u64_type, outcome.answer, NULL, &fault);
         result.withdrawn += n;
     } while (rv == 0 && n == MARKET_WITHDRAWALS_MAX);

@@ -143,6 +143,12 @@ static bool rules_may_withdraw(const struct span *s, const struct mk_apply *a,
             (span_sent_by_operator(a) && !mk_peer_eq(mk_apply_sender(a), &lot->posted.poster)));
 }
 
+static int rules_answer_withdrawn(struct mk_apply *a, uint64_t lots)
+{
+    mk_apply_answer(a, &mk_u64_type, &lots);
+    return 0;
+}
+
 static int rules_withdraw(struct market_machine *m, struct span *s, struct mk_apply *a,
                           struct market_lot *lot)
 {
@@ -152,7 +158,7 @@ static int rules_withdraw(struct market_machine *m, struct span *s, struct mk_ap
         return mk_refuse(a, "late: this lot closed at %s, and ends by itself",
                          rules_when(m, a, lot->posted.closes));
     market_withdraw_lot(m, s, a, lot);
-    return 0;
+    return rules_answer_withdrawn(a, 1);
 }
 
 static int rules_withdraw_all(struct market_machine *m, struct span *s, struct mk_apply *a,
@@ -172,8 +178,7 @@ static int rules_withdraw_all(struct market_machine *m, struct span *s, struct m
             n++;
         }
     }
-    mk_apply_answer(a, &mk_u64_type, &n);
-    return 0;
+    return rules_answer_withdrawn(a, n);
 }
 
 /* --- bidding ---------------------------------------------------------------------------------- */
@@ -283,10 +288,13 @@ static int rules_no_lot(const struct market_machine *m, struct mk_apply *a, cons
 {
     const struct market_listing *listing = market_listing_of(m, a, id);
 
-    if (listing != NULL && listing->state == market_state_Withdrawn)
-        return c->tag == market_command_Withdraw
-                   ? rules_check_withdrawer(a, &listing->posted.poster) /* a retry */
-                   : mk_refuse(a, "late: this lot was withdrawn");
+    if (listing != NULL && listing->state == market_state_Withdrawn) {
+        if (c->tag != market_command_Withdraw)
+            return mk_refuse(a, "late: this lot was withdrawn");
+        if (rules_check_withdrawer(a, &listing->posted.poster) != 0)
+            return MK_EREFUSED;
+        return rules_answer_withdrawn(a, 0); /* a retry */
+    }
     if (coa_table_find(&m->over, id) != NULL)
         return mk_refuse(a, "late: this lot is over");
     return mk_refuse(a, "lot: this market has none of that id");
@@ -335,6 +343,7 @@ int market_apply(struct mk_machine *machine, struct span *s, struct mk_apply *a,
             : c->u.bid.lot;
     if (rules_dispatch(m, s, a, &id, c) != 0)
         return MK_EREFUSED;
-    mk_answer(a, MK_ID_BYTES(&id));
+    if (c->tag != market_command_Withdraw) /* which has answered with a count */
+        mk_answer(a, MK_ID_BYTES(&id));
     return 0;
 }

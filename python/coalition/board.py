@@ -91,7 +91,7 @@ class Board:
     @checked
     def outcome(self, task: str) -> Optional[dict[str, Any]]:
         """What last kept a task from being done, if anything: `cause` (GivenBack, Failed, Lapsed, Expired or
-        Cancelled), `by` and `reason`."""
+        Cancelled), `by` and `reason`. Refused: the board has no such task."""
         found = ask(self.bond, _QUERY.encode({'Outcome': {'task': task}}), _OUTCOME, self.timeout)
         return dict(found) if found else None
 

@@ -106,7 +106,7 @@ def withdrawals(up, stack):
     assert buyer.posted(lot)['closes'] == 1000 * closes
     assert 'write a date' in run(*market('post', '--closes', '2027-02-30T00:00:00Z'))[2]
     assert 'within 30 days' in run(*market('post', '--for', '31d'))[2]
-    assert ask(*market('withdraw', '--lot', lot)) == {'withdrawn': 1}
+    assert [ask(*market('withdraw', '--lot', lot)) for _ in range(2)] == [{'withdrawn': 1}, {'withdrawn': 0}]
     for sweep in seller.withdraw_all, lambda: ask(*market('withdraw', '--poster', seller.bond.agent.peer))['withdrawn']:
         assert len({seller.post(3600) for _ in range(300)}) == sweep()
 

@@ -51,7 +51,8 @@ def careless(up, stack):
     flood, other = board_of(up, stack), board_of(up, stack)
     tasks = [flood.post(b'again') for _ in range(20)]
     assert refusal(lambda: flood.post(b'again')).startswith('full: this key has its share')
-    assert 'warning: unfinished_tasks 20 of 25, nearly full' in run('status', up.file, *WAIT)[1]
+    status = run('status', up.file, *WAIT)[1]
+    assert 'warning: unfinished_tasks 20 of 25, nearly full' in status and f'20 held by {flood.bond.agent.peer}\n' in status
     assert 'cap="unfinished_tasks",at_limit="refuses"} 20\n' in get(up, '/metrics')
     assert get(up, '/readyz') == 'ready\nboard: unfinished_tasks is nearly full, 20 of 25\n'
     other.cancel(other.post(b'real work'), 'no need')
@@ -78,6 +79,7 @@ def poison(up, stack):
                 task.done(b'%d' % (12 // int(task.body)))
     assert tries.count(b'0') == 3 and [board.result(task) for task in tasks[1:]] == [b'12', b'6', b'4', b'3']
     assert board.outcome(tasks[0])['reason'] == 'ZeroDivisionError' and board.show(tasks[0])['state'] == 'Parked'
+    assert board.outcome(tasks[1]) is None and refusal(lambda: board.outcome('0' * 64)).startswith('task: ')
 
 
 def page(up, stack):

@@ -5,6 +5,7 @@
 """
 import os
 import re
+import select
 import signal
 import subprocess
 import sys
@@ -82,6 +83,7 @@ def withdraws(up, seller, buyer):
         try:
             request, = until(lambda: waiting(71), 'the request')
             assert request in checked('compute', 'list', up.file, 'requests')
+            assert select.select([asking.stderr], [], [], PATIENCE)[0] and request in asking.stderr.readline()
         finally:
             asking.send_signal(signal.SIGINT)
         assert 'withdrawn' in asking.communicate()[1] and asking.returncode == 130

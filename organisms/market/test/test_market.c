@@ -260,6 +260,7 @@ static unsigned fill(const struct mk_key *by)
 
 static void test_one_key_leaves_room_and_its_lots_can_be_withdrawn(void **state)
 {
+    struct mk_holders holders;
     uint64_t n, left;
 
     (void)state;
@@ -268,6 +269,8 @@ static void test_one_key_leaves_room_and_its_lots_can_be_withdrawn(void **state)
     assert_int_equal(left, SPAN_CASES_MAX * 4 / 5 + 1);
     bed_done(b, post(&seller, false, 0));
     b->hurried = true;
+    holders = mk_cap_holders((struct mk_cap[]){bed_cap(b, "lots")});
+    assert_true(mk_peer_eq(&holders.v[0].key, &ann.peer) && holders.v[0].held == left);
     bed_refused(b, send(&bob, WithdrawAll, withdraw_all, ann.peer), "sender:");
     for (; left > 0; left -= n) {
         bed_done(b, send(left > 1000 ? &ann : &b->operator_, WithdrawAll, withdraw_all, ann.peer));
@@ -302,8 +305,13 @@ static void test_a_withdrawn_lot_benches_nobody(void **state)
     bed_done(b, post(&seller, false, 10));
     bed_done(b, envelope(&ann, 50));
     bed_refused(b, send(&ann, Withdraw, withdraw, lot), "sender:");
-    for (unsigned twice = 0; twice < 2; twice++)
+    for (unsigned twice = 0; twice < 2; twice++) {
+        uint64_t n = 2;
+
         bed_done(b, send(&seller, Withdraw, withdraw, lot));
+        assert_int_equal(mk_decode(&n, &mk_u64_type, b->answer, NULL, NULL), 0);
+        assert_int_equal(n, 1 - twice);
+    }
     assert_true(listing()->state == market_state_Withdrawn && bed_length(b, MARKET_ROUNDS) == 2);
     record.lot = lot;
     record.posted = listing()->posted;
