@@ -78,6 +78,8 @@ bool door_need_current(struct door_call *c, struct door_surface *s)
     const struct mk_archive_status *status;
     struct mk_bond_status bond;
 
+    if (door_extra(c, "timed") != NULL) /* the caller wants a clock_ahead_ms that is sure */
+        return door_need_time(c, s);
     if (!door_need(c, s))
         return false;
     if (door_extra(c, "held") != NULL) /* the caller takes the copy as it is, and never waits */

@@ -2,6 +2,7 @@
  * works on the slot. */
 #include "lattice/commands.h"
 
+#include <coalition/clock.h>
 #include <mosaik/world.h>
 
 #include <inttypes.h>
@@ -67,6 +68,27 @@ static void slot_print(struct coa_tool *t, const struct lattice_station *s)
     coa_tool_print(t, "%-8s %-6s %s%s", s->organism.p, s->state.p, text.text, commit.text);
 }
 
+/* By the time of the first organism's committee, whose members' clocks begin the slots. */
+static int slot_present(struct coa_tool *t, const struct lattice_files *f, uint64_t *ret)
+{
+    static const struct mk_surface_spec *const surfaces[] = {zipnet_surfaces, unseal_surfaces,
+                                                             offer_surfaces,  atelier_surfaces,
+                                                             relay_surfaces,  tally_surfaces};
+    enum lattice_organism o = LATTICE_ZIPNET;
+    struct mk_bond *bond;
+    uint64_t now_ms;
+    int status;
+
+    while (o < LATTICE_TALLY && f->organisms[o] == NULL)
+        o++;
+    status = lattice_tool_bond(t, f, o, &bond);
+    if (status == 0)
+        status = coa_tool_time(t, bond, surfaces[o], &now_ms);
+    if (status == 0)
+        *ret = lattice_slot_at(f->clock, now_ms, f->clock->slot_ms);
+    return status;
+}
+
 int lattice_command_slot(struct coa_tool *t)
 {
     struct lattice_station stations[COA_LATTICE_ORGANISMS] = {0};
@@ -76,8 +98,8 @@ int lattice_command_slot(struct coa_tool *t)
 
     if (status != 0)
         return status;
-    walk.slot = lattice_slot_at(f.clock, mk_wall_ms(f.loop), f.clock->slot_ms);
-    status = coa_tool_value(t, "SLOT", 0, &mk_u64_type, &walk.slot);
+    status = coa_tool_has(t, "SLOT") ? coa_tool_value(t, "SLOT", 0, &mk_u64_type, &walk.slot)
+                                     : slot_present(t, &f, &walk.slot);
     if (status == 0 && !t->json)
         coa_tool_print(t, "slot %" PRIu64, walk.slot);
     for (unsigned o = 0; status == 0 && o < COA_LATTICE_ORGANISMS && !walk.stands_at.some; o++) {

@@ -1,7 +1,10 @@
 /* command_proposer.c - `coalition lattice proposer`: a chain's proposer for trials, on anvil.
  *
  * The server acknowledges a certified block for the next slot on the present head. When a slot is
- * due, the main loop has anvil mine. While anvil is away, slots are skipped. */
+ * due, the main loop has anvil mine. While anvil is away, slots are skipped.
+ *
+ * It goes by this host's clock, not a committee's: it stands for the chain, whose slots the lattice
+ * must keep up with, and it must mine also while no committee runs. */
 #include "lattice/tool.h"
 #include "relay/internal.h"
 #include "web/http.h"

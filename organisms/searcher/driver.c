@@ -13,6 +13,9 @@
 
 #define BOT_OF(d) mk_container_of(d, struct searcher_bot, base)
 
+/* This host's clock, not an estimate of a committee's (mosaik/clock.h). Slots are the chain's, and
+ * a bid is timed to milliseconds, while that estimate tolerates seconds. `skew_ms` shows an error.
+ */
 uint64_t searcher_now_ms(const struct searcher_bot *b)
 {
     return mk_host_time_ms(b->base.host);

@@ -38,6 +38,11 @@ class Senses:
         """The time of the committee behind a surface or a ref, as of the last reading."""
         return now_ms() - self._ahead_of.get((surface or '').partition(':')[0], 0)
 
+    async def sure_time_ms(self, surface: str) -> int:
+        """The same, once it is known whether this host's clock is right."""
+        self._note_clock(surface, await self.me._call('read', surface=surface, limit=1, extra={'timed': True}))
+        return self.time_ms(surface)
+
     def _note_clock(self, surface: str, page: Json) -> None:
         component, ahead = surface.partition(':')[0], page.get('clock_ahead_ms', 0)
         if ahead and not self._ahead_of.get(component):

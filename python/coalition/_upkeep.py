@@ -15,9 +15,9 @@ _LAG_MS = 3000  # by which a module's certified state may be behind this machine
 
 async def heartbeat(senses: Senses, life: Json) -> None:
     memory, now = senses.memory, now_ms()
-    if now < memory.beat['at_ms'] + life['beat']:
+    if abs(now - memory.beat['at_ms']) < life['beat']:  # the last one may be of a clock that was ahead
         return
-    end = await senses.tick() if 'almanac:ticks' in senses.holds else now
+    end = await (senses.tick() if 'almanac:ticks' in senses.holds else senses.sure_time_ms('chronicle:entries'))
     await senses.me._call('heartbeat', nonce=secrets.randbits(_NONCE_BITS), latest=memory.newest.get('own'),
                           start=min(memory.beat['end'] or end, end), end=end)
     memory.note('beat', at_ms=now, end=end)

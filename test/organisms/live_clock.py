@@ -13,7 +13,7 @@ import time
 
 from frame import write
 from live_bed import PROGRAM, ask, checked
-from service_bed import PYTHON_ENV, Running, example
+from service_bed import PYTHON_ENV, Running, example, shifted_clock
 from tap import PATIENCE, play
 
 ERRORS_S = 7200, -7200
@@ -32,14 +32,9 @@ def with_wrong_clocks(up, *argv, env=os.environ):
     """What the command prints under each wrong clock. It must succeed, and name the clock."""
     running = []
     for error_s in ERRORS_S:
-        path = f'{up.dir}.shift{error_s}'
-        with open(path, 'wb') as file:
-            file.write((error_s * 10**9).to_bytes(8, sys.byteorder, signed=True))
-        preload = ' '.join(filter(None, (env.get('LD_PRELOAD'), os.environ['MK_CLOCK_SHIFT'])))
-        options = ':'.join(filter(None, (env.get('ASAN_OPTIONS'), 'verify_asan_link_order=0')))
         running.append(subprocess.Popen(
             [word.format(error_s) for word in argv], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
-            env={**env, 'CLOCK_SHIFT': path, 'LD_PRELOAD': preload, 'ASAN_OPTIONS': options}))
+            env=shifted_clock(f'{up.dir}.shift{error_s}', error_s, env)))
     said = [p.communicate() for p in running]
     for p, (_, err), error_s in zip(running, said, ERRORS_S):
         assert p.returncode == 0 and ('s ahead of the' if error_s > 0 else 's behind the') in err, (error_s, err)

@@ -17,7 +17,7 @@ from unittest import mock
 
 from life_bed import PROPHET, acts, events, scratch
 from live_bed import ROOT, ask, run
-from service_bed import PYTHON_ENV, Running, organism
+from service_bed import PYTHON_ENV, Running, organism, shifted_clock
 from tap import PATIENCE, play
 
 import mosaik
@@ -35,6 +35,17 @@ ALONE = f'committee = ["{mosaik.peer_of(bytes(32))}@127.0.0.1:7401"]'  # `up` ru
 MANDATE = 'may = { say = "999/h", forecast = "999/h", renew = "9/h" }'
 TRIALS = 'reputation = "weather"\nvariants = { wet = [10, 90] }\nstaged = 2\nleast = 2\ncost = 100\n'
 HOUR_MS = 3_600_000
+LIVE = '''
+import asyncio, sys
+from mosaik import aio
+class Silent(aio.Policy):
+    def __init__(self, wet):
+        pass
+async def main():
+    async with aio.Agent(sys.argv[1], home=sys.argv[2], timeout=60) as me:
+        await me.live(Silent)
+asyncio.run(main())
+'''
 
 
 def now_ms():
@@ -362,6 +373,23 @@ async def top_up(bed):
         assert paid and (await me.purse.free())['operating'] == 1000 - 5 * paid - 20 * (steps.count('"hold"') - steps.count('"pay"'))
 
 
+@asynchronous
+async def wrong_clock(bed):
+    """a heartbeat has the Chronicle's time, and beats go on once a clock that was ahead is set right"""
+    home = bed.home('hasty', 'beat = 1000\ngrace = 9999')
+    bed.evening()
+    env = shifted_clock(f'{home}.shift', 7200, PYTHON_ENV)
+    with subprocess.Popen([sys.executable, '-c', LIVE, bed.file, home], env=env) as hasty:
+        try:
+            await eventually(lambda: events(home, 'beat') or hasty.poll() is not None)
+        finally:
+            hasty.kill()
+    beats = events(home, 'beat')
+    assert beats[0]['end'] < now_ms() + HOUR_MS < beats[0]['at_ms'], beats
+    async with bed.living(home):
+        await eventually(lambda: len(events(home, 'beat')) > len(beats))
+
+
 def sell(bed, home):
     """A lot that is settled in the agent's favour."""
     with mosaik.Agent(key=key_of(home / 'peer.key')) as agent:
@@ -407,4 +435,4 @@ async def society(bed):
 with scratch() as folder:
     bed = Bed(folder)
     with bed.up, bed.world:
-        sys.exit(1 if play([mistakes, constitution, newcomer, succession, partners, renewal, compaction, no_renewal, top_up, society], bed) else 0)
+        sys.exit(1 if play([mistakes, constitution, newcomer, succession, partners, renewal, compaction, no_renewal, top_up, wrong_clock, society], bed) else 0)

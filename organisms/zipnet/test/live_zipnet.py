@@ -5,13 +5,16 @@
 
 Speaks TAP.
 """
+import json
 import re
+import subprocess
+import sys
 from pathlib import Path
 
 import mosaik
 from frame import facts, main, refused, run, until
 from mosaik.zipnet import Client
-from service_bed import Running, stored_bytes
+from service_bed import Running, shifted_clock, stored_bytes
 
 PATIENCE = 200
 ORDER = b'a text that only the pool may show'
@@ -86,6 +89,9 @@ def messages(folder):
         assert [o['tx'] for o in item(agent, file, 'unseal', 'pool', slot)['orders']] == [ORDER]
         assert [o['state'] for o in facts('lattice', 'slot', file, slot)['organisms']] == ['done', 'done']
         assert facts('lattice', 'slot', up.dir, slot + 9999)['stands_at'] == 'zipnet'
+        hasty = subprocess.run([sys.argv[1], 'lattice', 'slot', file, '--json', '--timeout', str(PATIENCE)], check=True,
+                               env=shifted_clock(f'{up.dir}.shift', 86400), capture_output=True, text=True)
+        assert slot <= json.loads(hasty.stdout)['slot'] <= facts('lattice', 'slot', file)['slot'], hasty
 
         up.kill(['mix.zipnet-1', 'mix.zipnet.aggregator-1'])
         slot = client.send(lambda: b'in the clear', PATIENCE)
