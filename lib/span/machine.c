@@ -204,6 +204,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
 
     s->rules = *rules;
     s->cards = (struct coa_table){&span_card_type, sizeof(struct mk_peer)};
+    s->seated = (struct coa_table){&span_seated_type, sizeof(struct mk_member_id)};
     s->barred = (struct coa_table){&span_barred_type, sizeof(struct mk_member_id)};
     rv = machine_configure(s, frame, reterr);
     if (rv != 0) {

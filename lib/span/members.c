@@ -12,19 +12,28 @@
 
 /* --- seats ------------------------------------------------------------------------------------ */
 
+MK_STRUCT_DEFINE(span_seated, "SpanSeated", SPAN_SEATED_TABLE)
+
+struct span_seat *span_seat_assign(struct span *s, struct span_seat *seat,
+                                   const struct span_member *m)
+{
+    *seat = (struct span_seat){.member = *m};
+    coa_table_ensure(&s->seated, &(struct span_seated){mk_member_id_of(&m->stable_id),
+                                                       (uint32_t)(seat - s->seats)});
+    return seat;
+}
+
 struct span_seat *span_seat_add(struct span *s, const struct span_member *m)
 {
     s->seats = mk_realloc(s->seats, (s->n_seats + 1) * sizeof *s->seats);
-    s->seats[s->n_seats] = (struct span_seat){.member = *m};
-    return &s->seats[s->n_seats++];
+    return span_seat_assign(s, &s->seats[s->n_seats++], m);
 }
 
 struct span_seat *span_seat_find(const struct span *s, const struct mk_member_id *member)
 {
-    for (size_t i = 0; i < s->n_seats; i++)
-        if (memcmp(s->seats[i].member.stable_id.b, member->b, sizeof member->b) == 0)
-            return &s->seats[i];
-    return NULL;
+    const struct span_seated *seated = coa_table_find(&s->seated, member);
+
+    return seated != NULL ? &s->seats[seated->number] : NULL;
 }
 
 bool span_next_voice(const struct span *s, size_t *cursor, struct span_voice *ret)
@@ -87,6 +96,7 @@ void span_seats_clear(struct span *s)
     mk_free(s->seats);
     s->seats = NULL;
     s->n_seats = 0;
+    coa_table_clear(&s->seated);
 }
 
 bool span_seat_retired(const struct span_seat *seat)

@@ -62,6 +62,12 @@ struct span_seat {
     F(S, mk_u8, bars)
 MK_STRUCT_DECLARE(span_barred, SPAN_BARRED_TABLE)
 
+/** Where a member sits. */
+#define SPAN_SEATED_TABLE(F, S) \
+    F(S, mk_member_id, member)  \
+    F(S, mk_u32, number)
+MK_STRUCT_DECLARE(span_seated, SPAN_SEATED_TABLE)
+
 struct span_open_case {
     struct mk_buf key, kept;
     uint64_t opened, due;
@@ -90,6 +96,7 @@ struct span {
     struct span_rules rules; /* with the frame's own roles filled in */
     struct span_frame frame;
     size_t n_listed; /* the first seats are those of the content's members */
+    struct coa_table seated; /* of span_seated; it follows from the seats */
     /* What follows is in snapshots. */
     struct span_progress progress;
     struct span_seat *seats;
@@ -111,6 +118,9 @@ void span_advance(struct span *s, uint64_t now);
 
 /* members.c */
 struct span_seat *span_seat_add(struct span *s, const struct span_member *m);
+/** Gives a new or cleared seat to that member. */
+struct span_seat *span_seat_assign(struct span *s, struct span_seat *seat,
+                                   const struct span_member *m);
 struct span_seat *span_seat_find(const struct span *s, const struct mk_member_id *member);
 /** Copies a record into the seat. */
 void span_seat_keep(struct span_seat *seat, const struct mk_deployment *record);

@@ -118,6 +118,7 @@ static void vacancy_clear(struct span *s, struct span_seat *seat)
         s->rules.forget_member(s->inner, (size_t)(seat - s->seats), &barred.member);
     span_cases_forget(s, seat);
     span_seat_done(seat);
+    coa_table_remove(&s->seated, &barred.member);
 }
 
 static bool vacancy_precedes(const struct span *s, const struct span_seat *x,
@@ -140,6 +141,5 @@ struct span_seat *span_seat_take(struct span *s, const struct span_member *m)
         if (vacancy_precedes(s, &s->seats[i], seat))
             seat = &s->seats[i];
     vacancy_clear(s, seat);
-    *seat = (struct span_seat){.member = *m};
-    return seat;
+    return span_seat_assign(s, seat, m);
 }
