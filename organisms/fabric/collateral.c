@@ -52,6 +52,37 @@ static int collateral_try(const struct fabric_machine *f, struct fabric_batch *i
     return rv;
 }
 
+/* Appends the issue dates that are known from `docs` alone, after `older` if that is not NULL. */
+static void collateral_dates(const struct fabric_machine *f, struct mk_buf *out,
+                             const struct fabric_docs *older, const struct fabric_docs *docs)
+{
+    struct mk_collateral *c = mk_collateral_new(f->root);
+
+    if (older != NULL)
+        mk_collateral_add(c, older->v, older->n, NULL);
+    mk_collateral_add(c, docs->v, docs->n, NULL);
+    mk_collateral_seen(c, out);
+    mk_collateral_free(c);
+}
+
+/* Each batch is verified again at every change and restore, so those that add nothing must go. */
+static void collateral_drop_replaced(struct fabric_machine *f, const struct fabric_docs *docs)
+{
+    struct mk_buf alone = {0}, both = {0};
+
+    collateral_dates(f, &alone, NULL, docs);
+    for (size_t i = f->batches.n; i-- > 0;) {
+        const struct fabric_batch *b = coa_table_at(&f->batches, i);
+
+        mk_buf_clear(&both);
+        collateral_dates(f, &both, &b->docs, docs);
+        if (mk_bytes_eq(mk_buf_bytes(&alone), mk_buf_bytes(&both)))
+            coa_table_remove(&f->batches, b);
+    }
+    mk_buf_done(&alone);
+    mk_buf_done(&both);
+}
+
 int fabric_collateral_apply(struct fabric_machine *f, struct mk_apply *a,
                             const struct fabric_docs *docs)
 {
@@ -65,6 +96,8 @@ int fabric_collateral_apply(struct fabric_machine *f, struct mk_apply *a,
         return mk_refuse(a, "docs: %.150s", why.text);
     if (batch.expires_s <= f->now_ms / 1000)
         return mk_refuse(a, "docs: this collateral has expired; fetch the present one");
+    if (f->base.machine.revision >= 1)
+        collateral_drop_replaced(f, docs);
     coa_table_put(&f->batches, &batch);
     coa_table_trim(&f->batches, FABRIC_BATCHES_MAX);
     fabric_collateral_rebuild(f);

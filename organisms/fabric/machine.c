@@ -227,6 +227,7 @@ int fabric_machine_open(struct mk_machine **ret, const struct coa_start *start,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
                                               .free = machine_free,
+                                              .revision = 1,
                                               .caps = machine_caps};
     struct mk_quote_root *root = NULL;
     struct fabric_machine *f;

@@ -122,6 +122,20 @@ static void a_revocation_cannot_be_rolled_back_or_forged(void **state)
     close_fabric();
 }
 
+static void a_batch_goes_when_a_later_one_replaces_all_of_it(void **state)
+{
+    (void)state;
+    open_fabric("accept");
+    pki.info_from++;
+    bed_done(&b, bring_collateral());
+    assert_int_equal(bed_cap(&b, "collateral_batches").used, 1);
+    pki.fmspc = "00906ED50000"; /* of another platform */
+    pki.list_from++;
+    bed_done(&b, bring_collateral());
+    assert_int_equal(bed_cap(&b, "collateral_batches").used, 2);
+    close_fabric();
+}
+
 static void cheat_38_an_old_quote_or_that_of_another_peer(void **state)
 {
     struct fabric_data data;
@@ -162,6 +176,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_card_follows_the_list_and_ends_with_the_collateral),
         cmocka_unit_test(a_revocation_cannot_be_rolled_back_or_forged),
+        cmocka_unit_test(a_batch_goes_when_a_later_one_replaces_all_of_it),
         cmocka_unit_test(cheat_38_an_old_quote_or_that_of_another_peer),
         cmocka_unit_test(cheat_39_a_td_under_debug_or_not_listed),
     };
