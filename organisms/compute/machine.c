@@ -402,6 +402,8 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
     }
     if (c->content.clock.tag == coa_clock_Millis)
         compute_advance(c, c->progress.time_ms);
+    if (m->revision >= 1 && before / COA_DAY_MS != c->progress.time_ms / COA_DAY_MS)
+        compute_accounts_sweep(c, a);
 }
 
 /* A provider that has sold its card's room may offer more, but only in a card of a later time. */

@@ -3,6 +3,7 @@
 
 /* The operator's reserve lies beyond a cap. */
 #define STATE_WITH_RESERVE(cap) ((cap) + (cap) / 16)
+#define STATE_STALE_MS (30 * COA_DAY_MS) /* for which a stale card is still shown */
 
 MK_STRUCT_DEFINE(compute_account, "ComputeAccount", COMPUTE_ACCOUNT_TABLE)
 MK_STRUCT_DEFINE(compute_progress, "ComputeProgress", COMPUTE_PROGRESS_TABLE)
@@ -101,23 +102,40 @@ static const struct compute_account *state_forgettable(const struct compute *c)
     return found;
 }
 
+static void state_forget(struct compute *c, struct mk_apply *a, const struct compute_account *p)
+{
+    const struct mk_id id = compute_provider_id(&p->key);
+
+    mk_apply_set(a, COMPUTE_PROVIDERS, &id, NULL);
+    coa_table_remove(&c->accounts, p);
+}
+
+void compute_accounts_sweep(struct compute *c, struct mk_apply *a)
+{
+    const uint64_t kept = mk_add_sat(
+        c->content.card_max_age, compute_units(STATE_STALE_MS, compute_unit_ms(&c->content.clock)));
+
+    for (size_t i = c->accounts.n; i-- > 0;) {
+        const struct compute_account *p = compute_account_at(c, i);
+
+        if (state_is_spent(c, p) && c->progress.now - p->refreshed_at > kept)
+            state_forget(c, a, p);
+    }
+}
+
 /* A key has one card, so that is its share. */
 static int state_make_room(struct compute *c, struct mk_apply *a, const struct mk_peer *key)
 {
     const struct compute_account *p = state_forgettable(c);
     const struct mk_cap cap = state_provider_cap(c);
-    struct mk_id id;
 
     if (c->machine.revision == 0 && p == NULL)
         return mk_refuse(a, "full: %u providers are active; try again later",
                          COMPUTE_PROVIDERS_MAX);
     if (c->machine.revision >= 1 && mk_cap_admit(a, &cap, key, 0, 1) != 0)
         return MK_EREFUSED;
-    if (p == NULL)
-        return 0;
-    id = compute_provider_id(&p->key);
-    mk_apply_set(a, COMPUTE_PROVIDERS, &id, NULL);
-    coa_table_remove(&c->accounts, p);
+    if (p != NULL)
+        state_forget(c, a, p);
     return 0;
 }
 

@@ -120,6 +120,23 @@ static void test_cards_and_deregistration_resist_replay(void **state)
     assert_int_equal(rules_next_winner(), 0);
 }
 
+static void test_a_card_goes_after_a_stale_month(void **state)
+{
+    struct compute_command *old = bed_card(1, 1, 1, t->now_ms);
+
+    (void)state;
+    ACCEPTED(old);
+    twins_advance(t, 30 * COA_DAY_MS);
+    ACCEPTED(bed_card(2, 1, 9, t->now_ms));
+    assert_int_equal(mk_map_count(twins_surfaces(t), COMPUTE_PROVIDERS), 2);
+    twins_advance(t, COA_DAY_MS);
+    assert_int_equal(mk_map_count(twins_surfaces(t), COMPUTE_PROVIDERS), 1);
+    ACCEPTED(old); /* a replay wins nothing */
+    assert_int_equal(rules_next_winner(), 0);
+    ACCEPTED(bed_card(1, 2, 1, t->now_ms));
+    assert_int_equal(rules_next_winner(), 1);
+}
+
 static void test_requests_and_their_evidence(void **state)
 {
     struct compute_command *r = bed_request(1, t->now_ms + COMPUTE_PATIENCE_MS_MAX);
@@ -226,6 +243,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ON_TWINS(test_capacity_deadlines_and_card_age),
         ON_TWINS(test_cards_and_deregistration_resist_replay),
+        ON_TWINS(test_a_card_goes_after_a_stale_month),
         ON_TWINS(test_requests_and_their_evidence),
         ON_TWINS(test_logs),
         ON_TWINS(test_readers_convict_forged_grants),
