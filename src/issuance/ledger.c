@@ -49,12 +49,17 @@ int mk_ledger_read(struct mk_ledger *l, struct mk_issued_list *ret, unsigned sha
 
     if (rv != 0)
         return mk_fault(reterr, rv, "it cannot read its records: %s", mk_strerror(rv));
+    /* The expired ones only move to the end, since the clock may be wrong. They go with the next
+     * ticket, whose asker has confirmed the time. */
     for (size_t i = 0; i < s->n; i++) {
-        if (s->v[i].exp > now_s)
-            s->v[kept++] = s->v[i];
+        const struct mk_issued record = s->v[i];
+
+        if (record.exp > now_s) {
+            s->v[i] = s->v[kept];
+            s->v[kept++] = record;
+        }
     }
-    s->n = kept;
-    *ret = (struct mk_issued_list){s->v, s->n};
+    *ret = (struct mk_issued_list){s->v, kept};
     return 0;
 }
 
@@ -93,8 +98,10 @@ int mk_ledger_add(struct mk_ledger *l, struct mk_note *note, const struct mk_iss
     struct mk_buf bytes = {0};
     int rv = mk_ledger_read(l, &list, shard, now_s, reterr);
 
-    if (rv == 0)
-        rv = ledger_insert(s, ticket, reterr);
+    if (rv != 0)
+        return rv;
+    s->n = list.n;
+    rv = ledger_insert(s, ticket, reterr);
     if (rv != 0)
         return rv;
     mk_encode(&bytes, &mk_issued_list_type, &(struct mk_issued_list){s->v, s->n});

@@ -25,9 +25,13 @@ organisms_tests += {'issuer': files('test_issuer.c')}
 # Blocking calls run the simulated world there.
 organisms_link_args = {'rotation_year': '-Wl,--wrap=mk_loop_run_until'}
 foreach name, sources : organisms_tests
-  test(name, executable('test_' + name, sources, include_directories: organisms_test_inc,
-                        dependencies: organisms_test_deps, link_args: organisms_link_args.get(name, [])),
-       protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
+  exe = executable('test_' + name, sources, include_directories: organisms_test_inc,
+                   dependencies: organisms_test_deps, link_args: organisms_link_args.get(name, []))
+  test(name, exe, protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
+  if name == 'issuer'
+    test('year_issuer', exe, protocol: 'tap', env: organisms_env + 'YEAR_LONG=1', suite: 'alone', timeout: 1800,
+         verbose: true)
+  endif
 endforeach
 
 organisms_live += {'examples': files('live_examples.py'), 'issuer': files('live_issuer.py')}

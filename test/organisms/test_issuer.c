@@ -1,11 +1,14 @@
 /* test_issuer.c - three running signers in the simulated world: what they refuse, what they
- * remember after a power cut, and a revocation list that stays fresh for days. */
+ * remember after a power cut, and a revocation list that stays fresh for days. With YEAR_LONG=1 they
+ * serve for a whole year (docs/development/testing.md, "The year"). */
 #include "unit.h"
 #include "world.h"
 
 #include "issuance/signer.h"
 
 #include <mosaik/deployment.h>
+
+#include <inttypes.h>
 
 #define SIGNERS 3u
 enum { OPERATOR = SIGNERS, ANN, DENIED, NODES };
@@ -25,13 +28,14 @@ static struct {
         struct mk_issuer_signer *signer;
     } parties[NODES];
     struct mk_poll poll; /* the last one */
+    uint64_t max_life_s; /* of the signers' next start */
 } t;
 
 static void *boot(struct mk_env *e, unsigned i, void *arg)
 {
     struct mk_issuer_options o = {.root = ROOT,
                                   .operator_ = {true, t.peers[OPERATOR]},
-                                  .policy = {LIFE_S,
+                                  .policy = {t.max_life_s,
                                              true,
                                              {&SERVED, 1},
                                              {&t.peers[DENIED], 1},
@@ -75,6 +79,7 @@ static int set_up(void **state)
 
     (void)state;
     t.w = world_new(1);
+    t.max_life_s = LIFE_S;
     for (uint8_t i = 0; i < NODES; i++)
         mk_key_from_seed(&t.keys[i], (uint8_t[32]){i});
     qsort(t.keys, SIGNERS, sizeof *t.keys, by_peer);
@@ -187,10 +192,11 @@ static void test_nothing_is_signed_without_a_durable_record(void **state)
     issue(ANN, claims_of(ANN, 99), 99, NULL);
 }
 
-/** Asks for a first list that names one ticket. */
-static struct mk_issuer_extend extend(unsigned who, const struct mk_b16 *jti, const char *refusal)
+/** Asks for a list that names one ticket more than `base`, which may be empty. */
+static struct mk_issuer_extend extend(unsigned who, struct mk_bytes base, const struct mk_b16 *jti,
+                                      const char *refusal)
 {
-    struct mk_issuer_extend x = {.version = now_ms(), .added = {jti, 1}};
+    struct mk_issuer_extend x = {.base = base, .version = now_ms(), .added = {jti, 1}};
 
     ask(who, (struct mk_issuer_request){mk_issuer_request_Extend, .u.extend = x}, 1000);
     expect(refusal);
@@ -199,14 +205,17 @@ static struct mk_issuer_extend extend(unsigned who, const struct mk_b16 *jti, co
 
 static void revoke_ticket(const struct mk_b16 *jti)
 {
-    struct mk_issuer_extend x = extend(OPERATOR, jti, NULL);
+    struct mk_issuer_signer *s = t.parties[0].signer;
     struct mk_peer_signature shares[MK_ROSTER_MAX];
     struct mk_buf list = {0}, whole = {0};
+    struct mk_issuer_extend x;
 
-    mk_issuer_next_list(&list, &(struct mk_ticket_revocations){ROOT}, 1, &x);
+    mk_signer_refresh_list(s);
+    x = extend(OPERATOR, s->signed_list, jti, NULL);
+    mk_issuer_next_list(&list, &(struct mk_ticket_revocations){ROOT, .jti = s->list.jti}, 1, &x);
     mk_revocations_build(&whole, mk_buf_bytes(&list), shares, mk_poll_shares(&t.poll, shares),
                          NULL);
-    extend(OPERATOR, jti, "under way");
+    extend(OPERATOR, s->signed_list, jti, "under way");
     assert_int_equal(mk_network_revoke(t.parties[0].network, mk_buf_bytes(&whole), NULL), 0);
     mk_buf_done(&list);
     mk_buf_done(&whole);
@@ -225,10 +234,10 @@ static void test_a_revocation_outlasts_days_and_an_outage(void **state)
     struct mk_b16 jti = {{7}};
 
     (void)state;
-    extend(ANN, &jti, "operator");
-    extend(0, &jti, "operator");
+    extend(ANN, (struct mk_bytes){0}, &jti, "operator");
+    extend(0, (struct mk_bytes){0}, &jti, "operator");
     revoke_ticket(&jti);
-    extend(OPERATOR, &jti, "newer revocation list");
+    extend(OPERATOR, (struct mk_bytes){0}, &jti, "newer revocation list");
     mk_poll_done(&t.poll);
     for (unsigned i = 2; i < NODES; i++) {
         if (i != ANN)
@@ -274,6 +283,150 @@ static void test_a_deployment_brings_the_roster_and_earlier_lists(void **state)
     assert_true(mk_issuer_book_is_fresh(book, &ROOT, now_ms()));
 }
 
+/* --- a year ----------------------------------------------------------------------------------- */
+
+#define DAY_MS (24 * HOUR_MS)
+#define YEAR_QUARTER 91u
+#define YEAR_USES 16u /* tickets a day */
+#define YEAR_LIFE_S (7 * DAY_MS / 1000)
+
+/* On the signer that stays all year. */
+struct quarter {
+    uint64_t records, disk, events;
+};
+
+/** ANN's node starts again under a key that nobody has seen. */
+static void year_new_bearer(unsigned number)
+{
+    mk_poll_done(&t.poll);
+    world_kill(t.w, ANN);
+    mk_key_from_seed(&t.keys[ANN], (uint8_t[32]){ANN, 1, (uint8_t)number, (uint8_t)(number >> 8)});
+    t.peers[ANN] = t.keys[ANN].peer;
+    world_restart(t.w, ANN);
+}
+
+static struct mk_b16 year_issue(uint8_t nonce, int64_t wrong_s, const char *refusal)
+{
+    struct mk_claims c = claims_of(ANN, nonce);
+    struct mk_b16 jti;
+
+    c.nbf = c.iat += (uint64_t)wrong_s;
+    c.exp = c.iat + YEAR_LIFE_S;
+    issue(ANN, c, nonce, refusal);
+    memcpy(jti.b, c.jti, sizeof jti.b);
+    return jti;
+}
+
+/** Its unexpired records by its own clock, as `status` counts them. */
+static uint64_t year_records(unsigned i)
+{
+    const uint64_t now_s = mk_wall_ms(world_node(t.w, i)) / 1000;
+    struct mk_issued_list list;
+    uint64_t n = 0;
+
+    for (unsigned shard = 0; shard < MK_LEDGER_SHARDS; shard++) {
+        assert_int_equal(mk_ledger_read(&t.parties[i].signer->ledger, &list, shard, now_s, NULL), 0);
+        n += list.n;
+    }
+    return n;
+}
+
+static void year_careless(void)
+{
+    for (uint8_t i = 0; i < 2 * MK_ISSUED_BEARER_MAX; i++) {
+        year_issue(i, i % 2 == 0 ? 7200 : -3650 * 86400, "iat");
+        year_issue(i, 0, i < MK_ISSUED_BEARER_MAX ? NULL : "unexpired tickets");
+    }
+}
+
+/* While its clock is years ahead, a signer is asked how full it is. It must forget nothing. */
+static void year_glance_ahead(unsigned i)
+{
+    const int64_t years_ms = 3650 * (int64_t)DAY_MS;
+    const uint64_t before = year_records(i);
+
+    world_clock_jump(t.w, i, years_ms);
+    assert_int_equal(year_records(i), 0);
+    world_clock_jump(t.w, i, -years_ms);
+    assert_true(before > 0 && year_records(i) == before);
+}
+
+static void year_mishaps(unsigned today)
+{
+    const unsigned day = today % YEAR_QUARTER, quarter = today / YEAR_QUARTER;
+    const int64_t wrong_ms = (quarter % 2 == 0 ? 2 : -2) * (int64_t)HOUR_MS;
+
+    if (day == 2) {
+        year_new_bearer(1000 + today);
+        year_careless();
+    }
+    if (day == 3)
+        year_glance_ahead(quarter % SIGNERS);
+    if (day == 4 || day == 7)
+        world_clock_jump(t.w, 1 + quarter % 2, day == 4 ? wrong_ms : -wrong_ms);
+    if (day % 30 == 8) {
+        world_kill(t.w, 1 + today / 30 % 2);
+        world_lose_disk(t.w, 1 + today / 30 % 2);
+        world_restart(t.w, 1 + today / 30 % 2);
+    }
+    if (day == 10)
+        cut_power();
+}
+
+/* The list lasts a day, so the signers wake up twice. */
+static void year_sleep_until(uint64_t at_ms)
+{
+    while (world_time(t.w) < at_ms) {
+        for (unsigned i = 0; i < NODES; i++)
+            world_pause(t.w, i);
+        world_run(t.w, mk_min(at_ms - world_time(t.w), DAY_MS / 2));
+        for (unsigned i = 0; i < NODES; i++)
+            world_resume(t.w, i);
+        world_run(t.w, 90000);
+    }
+}
+
+static void test_a_year(void **state)
+{
+    const bool whole = getenv("YEAR_LONG") != NULL;
+    struct quarter quarters[5] = {{0}};
+    struct mk_b16 revoked = {{0}};
+
+    (void)state;
+    t.max_life_s = YEAR_LIFE_S;
+    cut_power();
+    for (unsigned day = 0; day < (whole ? 365 : 12); day++) {
+        struct quarter *q = &quarters[day / YEAR_QUARTER];
+        struct mk_b16 last;
+
+        year_mishaps(day);
+        year_new_bearer(day);
+        q->events -= world_events(t.w);
+        for (uint8_t i = 0; i < YEAR_USES; i++)
+            last = year_issue(i, 0, NULL);
+        q->events += world_events(t.w);
+        if (day % 7 == 0) {
+            revoked = last;
+            revoke_ticket(&revoked);
+            year_issue(YEAR_USES, 0, "was revoked");
+        }
+        year_sleep_until((day + 1) * (uint64_t)DAY_MS);
+        assert_true(world_run_until(t.w, is_revoked, &revoked, 120000));
+        q->records = mk_max(q->records, year_records(0));
+        q->disk = mk_max(q->disk, world_disk_used(t.w, 0, ""));
+    }
+    if (!whole)
+        return;
+    printf("# issuer: %" PRIu64 " to %" PRIu64 " records, disk %" PRIu64 " to %" PRIu64
+           " KiB, %" PRIu64 " to %" PRIu64 " events a quarter, a list of %zu bytes\n",
+           quarters[1].records, quarters[3].records, quarters[1].disk >> 10, quarters[3].disk >> 10,
+           quarters[1].events, quarters[3].events, t.parties[0].signer->signed_list.n);
+    assert_true(quarters[3].records <= quarters[1].records + quarters[1].records / 50);
+    assert_true(quarters[3].disk <= quarters[1].disk + quarters[1].disk / 4);
+    assert_true(quarters[3].events <= quarters[1].events + quarters[1].events / 5);
+    assert_true(10 * t.parties[0].signer->signed_list.n < MK_REVOCATIONS_BYTES_MAX);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -284,6 +437,7 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_a_revocation_outlasts_days_and_an_outage, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(test_a_year, set_up, tear_down),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
