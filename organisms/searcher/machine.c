@@ -3,6 +3,7 @@
 #include "searcher/machine.h"
 #include "offer/offer.h"
 #include "searcher/lines.h"
+#include "society/observer.h"
 #include "tally/tally.h"
 #include "unseal/unseal.h"
 
@@ -383,6 +384,18 @@ static void machine_summarize(const struct lattice_machine *base, struct mk_buf 
     mk_encode(answer, &searcher_summary_type, &MACHINE_OF(base)->last);
 }
 
+static void machine_caps(const struct lattice_machine *base, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    const struct searcher_machine *m = MACHINE_OF(base);
+
+    (void)s;
+    mk_caps_put(io, society_rolling_cap("open_bids", m->stakes.n, SEARCHER_STAKES_MAX));
+    mk_caps_put(io, society_rolling_cap("outcomes", m->outcomes.keys.n, SOCIETY_KEYS_MAX));
+    if (machine_is_maker(m))
+        mk_caps_put(io, society_rolling_cap("fills", m->fills.keys.n, SOCIETY_KEYS_MAX));
+}
+
 int searcher_machine_new(struct mk_machine **ret, const struct coa_start *s,
                          struct mk_fault *reterr)
 {
@@ -392,6 +405,7 @@ int searcher_machine_new(struct mk_machine **ret, const struct coa_start *s,
                                                .n_surfaces = SEARCHER_SURFACES,
                                                .command = &searcher_command_type,
                                                .apply = machine_apply,
+                                               .caps = machine_caps,
                                                .siblings = &searcher_evidence,
                                                .summarize = machine_summarize};
     struct searcher_machine *m = lattice_machine_new(sizeof *m, &rules, s);
