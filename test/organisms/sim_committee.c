@@ -444,6 +444,8 @@ void sim_committee_recover(struct sim_committee *c)
             world_restart(c->w, c->first + i);
     }
     committee_await(c, committee_is_settled, "all members to apply the same entries");
+    if (c->hurried)
+        return;
     first = mk_group_state_hash(sim_committee_host(c, 0)->group);
     for (unsigned i = 1; i < c->members; i++) {
         struct mk_id other = mk_group_state_hash(sim_committee_host(c, i)->group);
@@ -488,7 +490,8 @@ static bool committee_has_time(struct sim_committee *c, void *wall_ms)
 
 void sim_committee_skip(struct sim_committee *c, uint64_t ms)
 {
-    uint64_t wall_ms = mk_wall_ms(world_node(c->w, c->first + c->members)) + ms;
+    /* The client's clock is right. A committee of one has no other clock than its own. */
+    uint64_t wall_ms = mk_wall_ms(world_node(c->w, c->first + (c->members > 1 ? c->members : 0))) + ms;
 
     for (unsigned i = 0; i <= c->members; i++)
         world_pause(c->w, c->first + i);

@@ -48,6 +48,7 @@ struct sim_committee {
     struct mk_bond *bond;
     struct mk_outcome outcome; /* of the last command that was accepted */
     struct mk_fault fault;     /* of the last one that was not */
+    bool hurried; /* set by the test: states are not compared, which takes a walk of each */
     /* private */
     struct sim_committee_options options;
     struct mk_peer peers[MK_ROSTER_MAX];

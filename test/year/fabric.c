@@ -95,6 +95,17 @@ static void fabric_careless(struct run *r)
         fabric_challenge(r, key);
 }
 
+static int fabric_add_challenge(struct run *r, const struct mk_key *writer)
+{
+    (void)writer;
+    return fabric_challenge(r, run_stranger(r));
+}
+
+static const struct fill fills[] = {
+    {"challenges", fabric_add_challenge, .large = "challenge_ms = 3600000", .slow = true},
+    {0},
+};
+
 const struct workload fabric_workload = {
-    "fabric",           fabric_use, fabric_careless, .begin = fabric_begin, .daily = fabric_daily,
+    "fabric", fabric_use, fabric_careless, fills, .begin = fabric_begin, .daily = fabric_daily,
     .edit = fabric_edit};

@@ -228,6 +228,15 @@ int frame_add_member(struct run *r, const struct mk_key *writer)
     return frame_enrol(r, open ? writer : &r->c->operator_, &m);
 }
 
+int frame_add_barred(struct run *r, const struct mk_key *writer)
+{
+    struct frame_member m = frame_join(r, SPAN_VOICE);
+
+    (void)writer;
+    m.bed.operator_ = r->c->operator_; /* who dismisses it */
+    return frame_leave(r, &m);
+}
+
 int frame_add_case(struct run *r, const struct mk_key *writer)
 {
     struct frame *f = r->own;

@@ -58,8 +58,10 @@ void frame_all_say(struct run *r, const struct mk_id *subjects, unsigned n);
 int frame_send_own(struct run *r, const struct mk_key *sender, const struct mk_type *type,
                    const void *command);
 
-/** For fills: a voice is enrolled for that key; a voice of that key speaks of a new subject. */
+/** For fills: a voice is enrolled for that key; a voice is enrolled and dismissed; a voice of that
+ * key speaks of a new subject. */
 int frame_add_member(struct run *r, const struct mk_key *writer);
+int frame_add_barred(struct run *r, const struct mk_key *writer);
 int frame_add_case(struct run *r, const struct mk_key *writer);
 
 /** A voice renews its deployment. Unless they are listed, the others make way for new ones. */

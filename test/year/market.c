@@ -80,7 +80,23 @@ static void market_careless(struct run *r)
     run_flood(r, market_post_for_weeks);
 }
 
+/* All envelopes of a lot stay unopened. */
+static int market_add_benched(struct run *r, const struct mk_key *poster)
+{
+    const struct market *content = r->c->example.start.content;
+    struct market_command c = {.tag = market_command_Envelope};
+
+    run_must(r, market_post(r, poster, run_now_ms(r) + COA_MINUTE_MS));
+    c.u.envelope.lot = *(const struct mk_id *)run_answer(r, &mk_id_type);
+    for (unsigned i = 0; i < MARKET_BIDS_MAX; i++)
+        market_send(r, run_stranger(r), c);
+    run_pass(r, COA_MINUTE_MS);
+    run_pass(r, content->opening + COA_MINUTE_MS);
+    return 0;
+}
+
 static const struct fill fills[] = {
+    {"benched_keys", market_add_benched, .large = "bench = \"30d\"", .slow = true},
     {"lots", market_post_for_weeks, .reserve = true},
     {"past_lots", .slow = true},
     {0},

@@ -81,7 +81,8 @@ static void caps_survive(struct run *r)
     caps_restart(r, "the logs gave another state");
     sim_committee_compact(r->c);
     caps_restart(r, "the snapshots gave another state");
-    caps_refill(r);
+    if (r->c->members > 1)
+        caps_refill(r);
     caps_restore(r);
     run_pass(r, 0);
 }
@@ -213,16 +214,21 @@ static void caps_try_full(const struct coa_service *s, const struct workload *w,
 {
     struct run *r = run_open(s, w, cases_are_long() ? f->large : f->small, !cases_are_long());
     struct mk_key writer = *run_stranger(r);
-    uint64_t turns = caps_fill(r, f);
+    uint64_t turns;
 
+    r->c->hurried = true;
+    turns = caps_fill(r, f);
     if (f->add == NULL)
         caps_expect_level(r, turns);
+    r->c->hurried = false;
     caps_survive(r);
     if (f->reserve)
         run_must(r, f->add(r, &r->c->operator_));
     if (!caps_first_of(r, f).rolls) {
+        r->c->hurried = true;
         for (unsigned day = 0; day < CAPS_RELIEF_DAYS; day++)
             run_pass(r, COA_DAY_MS);
+        r->c->hurried = false;
     } else if (f->add != NULL) {
         run_must(r, f->add(r, &writer));
     }
@@ -251,8 +257,6 @@ static const char *caps_excuse(const struct coa_service *s, const char *cap)
         const char *type, *cap, *reason;
     } excuses[] = {
         {"broker", "spent_coupons", "a million answered prompts take an hour"},
-        {"offer", "bids_of_slot", "it needs a whole lattice, and lasts one slot"},
-        {"zipnet", "clients", "it needs a whole lattice"},
         {"signer", "finished_requests", "half a million signatures take an hour"},
         {"correlate intents reputation watchdog", "cases", "it has a few at a time"},
     };

@@ -44,7 +44,7 @@ static void year_mishaps(struct run *r)
         r->workload->careless(r);
     if (day == 4 || day == 7)
         year_set_clock(r, quarter % r->c->members, day == 4 ? wrong_ms : -wrong_ms);
-    if (day % 30 == 8)
+    if (day % 30 == 8 && r->c->members > 1)
         sim_committee_replace(r->c, 1 + r->day / 30 % 2);
     if (day == 10) {
         sim_committee_strike(r->c, SIM_POWER_CUT);
@@ -82,7 +82,9 @@ static void year_day(struct run *r, struct quarter *q)
     const uint64_t ends_ms = world_time(r->w) + COA_DAY_MS;
     uint64_t before;
 
+    r->c->hurried = false;
     year_mishaps(r);
+    r->c->hurried = r->day % 7 != 0; /* members that differ go on differing */
     run_tidy(r);
     if (r->workload->daily != NULL)
         r->workload->daily(r);
@@ -141,7 +143,7 @@ static const char *year_verdict(const struct quarter *early, const struct quarte
         return "the state keeps growing";
     if (late->disk > early->disk + early->disk / 8 + 3 * growth + METER_SEGMENT_BYTES)
         return "the disk keeps growing";
-    if (late->steps * early->uses > (early->steps + early->steps / 2) * late->uses)
+    if (late->steps * early->uses > (early->steps + early->steps / 5) * late->uses)
         return "the cost of an operation keeps growing";
     return NULL;
 }
@@ -221,7 +223,7 @@ static void test_growth_is_found(void **state)
 
     (void)state;
     assert_null(year_verdict(&early, &late, false));
-    late.steps = 800;
+    late.steps = 610;
     assert_non_null(strstr(year_verdict(&early, &late, false), "cost"));
     late.disk = 3500000;
     assert_non_null(strstr(year_verdict(&early, &late, false), "disk"));

@@ -122,6 +122,7 @@ static void correlate_use(struct run *r, unsigned n)
 static const struct fill vote_fills[] = {
     {"members", frame_add_member},
     {"cases", frame_add_case, "window = \"1h\"", "window = \"1h\""},
+    {"barred_members", frame_add_barred, .slow = true},
     {"labels", .slow = true},
     {0},
 };

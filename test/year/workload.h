@@ -39,6 +39,7 @@ struct workload {
     int (*small)(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr);
     const char *archives[2]; /* folders of the node's that are meant to grow, or NULL */
     bool sourceless;         /* its driver would read the outside world, so use() plays that part */
+    bool alone;              /* it is a committee of one */
     const char *grows;       /* why its state grows without a cap; NULL: it must level off */
 };
 

@@ -4,34 +4,43 @@
 #include <string.h>
 
 /* clang-format off: a line each */
-#define WORKLOADS(ADD) \
-    ADD(agent)         \
-    ADD(almanac)       \
-    ADD(atlas)         \
-    ADD(best_bid)      \
-    ADD(board)         \
-    ADD(broker)        \
-    ADD(chronicle)     \
-    ADD(collections)   \
-    ADD(compute)       \
-    ADD(correlate)     \
-    ADD(fabric)        \
-    ADD(feed)          \
-    ADD(fleet)         \
-    ADD(intents)       \
-    ADD(ledger)        \
-    ADD(market)        \
-    ADD(oracle)        \
-    ADD(price_feed)    \
-    ADD(price_oracle)  \
-    ADD(randomness)    \
-    ADD(reputation)    \
-    ADD(roll)          \
-    ADD(shards)        \
-    ADD(signer)        \
-    ADD(swarm)         \
-    ADD(vote)          \
-    ADD(watchdog)      \
+#define WORKLOADS(ADD)     \
+    ADD(agent)             \
+    ADD(almanac)           \
+    ADD(atelier)           \
+    ADD(atlas)             \
+    ADD(best_bid)          \
+    ADD(board)             \
+    ADD(bridge)            \
+    ADD(broker)            \
+    ADD(broker_worker)     \
+    ADD(chronicle)         \
+    ADD(collections)       \
+    ADD(compute)           \
+    ADD(correlate)         \
+    ADD(fabric)            \
+    ADD(feed)              \
+    ADD(fleet)             \
+    ADD(intents)           \
+    ADD(ledger)            \
+    ADD(market)            \
+    ADD(offer)             \
+    ADD(oracle)            \
+    ADD(price_feed)        \
+    ADD(price_oracle)      \
+    ADD(randomness)        \
+    ADD(relay)             \
+    ADD(reputation)        \
+    ADD(roll)              \
+    ADD(searcher)          \
+    ADD(shards)            \
+    ADD(signer)            \
+    ADD(swarm)             \
+    ADD(tally)             \
+    ADD(unseal)            \
+    ADD(vote)              \
+    ADD(watchdog)          \
+    ADD(zipnet)            \
     /* the end */
 /* clang-format on */
 
