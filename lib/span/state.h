@@ -95,7 +95,7 @@ struct span {
     struct mk_machine *inner;
     struct span_rules rules; /* with the frame's own roles filled in */
     struct span_frame frame;
-    size_t n_listed; /* the first seats are those of the content's members */
+    size_t n_listed;         /* the first seats are those of the content's members */
     struct coa_table seated; /* of span_seated; it follows from the seats */
     /* What follows is in snapshots. */
     struct span_progress progress;

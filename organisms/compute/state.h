@@ -132,7 +132,8 @@ struct compute_account *compute_account_at(const struct compute *c, size_t i);
 /** Adds one, forgetting a finished one to make room. NULL: there is none; it has refused. */
 struct compute_account *compute_account_add(struct compute *c, struct mk_apply *a,
                                             const struct mk_peer *key);
-/** Forgets the providers that have long been stale and hold no grant, since rounds walk them all. */
+/** Forgets the providers that have long been stale and hold no grant, since rounds walk them all.
+ */
 void compute_accounts_sweep(struct compute *c, struct mk_apply *a);
 void compute_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io);
 /** Is its card young enough? Do scores affect clearing? Is a round due? */

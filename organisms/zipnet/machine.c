@@ -296,8 +296,8 @@ static void machine_caps(const struct lattice_machine *base, const struct mk_sur
     mk_caps_put(io, (struct mk_cap){"clients", mk_map_count(s, ZIPNET_CLIENTS),
                                     ZIPNET_OF(base)->content.max_clients,
                                     .remedy = "raise max_clients, or limit clients with the acl"});
-    mk_caps_put(io,
-                (struct mk_cap){"past_clients", ZIPNET_OF(base)->joins.n, JOINS_MAX, .rolls = true});
+    mk_caps_put(
+        io, (struct mk_cap){"past_clients", ZIPNET_OF(base)->joins.n, JOINS_MAX, .rolls = true});
 }
 
 int zipnet_machine_new(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)

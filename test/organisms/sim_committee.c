@@ -491,7 +491,8 @@ static bool committee_has_time(struct sim_committee *c, void *wall_ms)
 void sim_committee_skip(struct sim_committee *c, uint64_t ms)
 {
     /* The client's clock is right. A committee of one has no other clock than its own. */
-    uint64_t wall_ms = mk_wall_ms(world_node(c->w, c->first + (c->members > 1 ? c->members : 0))) + ms;
+    uint64_t wall_ms =
+        mk_wall_ms(world_node(c->w, c->first + (c->members > 1 ? c->members : 0))) + ms;
 
     for (unsigned i = 0; i <= c->members; i++)
         world_pause(c->w, c->first + i);

@@ -1,6 +1,6 @@
 /* test_issuer.c - three running signers in the simulated world: what they refuse, what they
- * remember after a power cut, and a revocation list that stays fresh for days. With YEAR_LONG=1 they
- * serve for a whole year (docs/development/testing.md, "The year"). */
+ * remember after a power cut, and a revocation list that stays fresh for days. With YEAR_LONG=1
+ * they serve for a whole year (docs/development/testing.md, "The year"). */
 #include "unit.h"
 #include "world.h"
 
@@ -325,7 +325,8 @@ static uint64_t year_records(unsigned i)
     uint64_t n = 0;
 
     for (unsigned shard = 0; shard < MK_LEDGER_SHARDS; shard++) {
-        assert_int_equal(mk_ledger_read(&t.parties[i].signer->ledger, &list, shard, now_s, NULL), 0);
+        assert_int_equal(mk_ledger_read(&t.parties[i].signer->ledger, &list, shard, now_s, NULL),
+                         0);
         n += list.n;
     }
     return n;

@@ -97,8 +97,9 @@ static struct mk_evidence_pointer relay_take(struct run *r)
 {
     const struct mk_exhibit e = blocks_candidate(r);
 
-    run_must(r, slots_send(r, run_member(r),
-                           &(struct relay_command){relay_command_Take, .u.take = {e.pointer}}, &e, 1));
+    run_must(r,
+             slots_send(r, run_member(r),
+                        &(struct relay_command){relay_command_Take, .u.take = {e.pointer}}, &e, 1));
     return e.pointer;
 }
 

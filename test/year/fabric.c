@@ -106,6 +106,10 @@ static const struct fill fills[] = {
     {0},
 };
 
-const struct workload fabric_workload = {
-    "fabric", fabric_use, fabric_careless, fills, .begin = fabric_begin, .daily = fabric_daily,
-    .edit = fabric_edit};
+const struct workload fabric_workload = {"fabric",
+                                         fabric_use,
+                                         fabric_careless,
+                                         fills,
+                                         .begin = fabric_begin,
+                                         .daily = fabric_daily,
+                                         .edit = fabric_edit};

@@ -95,9 +95,9 @@ struct run *run_open(const struct coa_service *s, const struct workload *w, cons
         r->service.settings.type = NULL;
     }
     run_write_text(r, content);
-    r->c = sim_committee_open(r->w,
-                              &(struct sim_committee_options){&r->service, run_terminated(&r->text),
-                                                              .members = w->alone});
+    r->c =
+        sim_committee_open(r->w, &(struct sim_committee_options){
+                                     &r->service, run_terminated(&r->text), .members = w->alone});
     assert_true(world_run_until(r->w, run_is_revised, r->c, SIM_PATIENCE_MS));
     run_pass(r, 0);
     if (w->begin != NULL)

@@ -214,9 +214,9 @@ static void unseal_take(struct run *r, uint64_t slot, struct mk_bytes order)
         slots_commit(r, &slots_plan()->unseal.zipnet, &zipnet_evidence,
                      &(struct zipnet_broadcast){slot, .items = {&order, 1}});
 
-    run_must(r,
-             slots_send(r, run_member(r),
-                        &(struct unseal_command){unseal_command_Take, .u.take = {e.pointer}}, &e, 1));
+    run_must(r, slots_send(r, run_member(r),
+                           &(struct unseal_command){unseal_command_Take, .u.take = {e.pointer}}, &e,
+                           1));
 }
 
 static void unseal_use(struct run *r, unsigned n)

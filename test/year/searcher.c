@@ -78,9 +78,10 @@ static void searcher_careless(struct run *r)
     const struct mk_key *key = run_stranger(r);
 
     for (unsigned i = 0; i < 600; i++)
-        slots_send(r, key,
-                   &(struct searcher_command){searcher_command_Observe, .u.observe = {slots_wrong(r)}},
-                   NULL, 0);
+        slots_send(
+            r, key,
+            &(struct searcher_command){searcher_command_Observe, .u.observe = {slots_wrong(r)}},
+            NULL, 0);
 }
 
 static int searcher_add_bid(struct run *r, const struct mk_key *writer)

@@ -70,7 +70,9 @@ uint64_t slots_next(struct run *r)
 {
     struct slots *s = slots_of(r);
 
-    return s->slot = mk_max(s->slot + 1, slots_at(mk_wall_ms(world_node(r->w, r->c->members > 1 ? r->c->members : 0))));
+    return s->slot = mk_max(
+               s->slot + 1,
+               slots_at(mk_wall_ms(world_node(r->w, r->c->members > 1 ? r->c->members : 0))));
 }
 
 uint64_t slots_wrong(struct run *r)

@@ -2,7 +2,8 @@
  * declares, and is then restarted whole, refilled and restored
  * (docs/development/testing.md, "Full services").
  *
- *     test_caps [SERVICE...]      YEAR_LONG=1 for the documented sizes, and the slow caps */
+ *     test_caps [SERVICE...]      YEAR_LONG=1 for the documented sizes, and the slow caps;
+ *                                 YEAR_CAP=NAME for that cap alone */
 #include "cases.h"
 #include "meter.h"
 #include "probe.h"
@@ -296,6 +297,7 @@ static void test_full(void **state)
     const struct coa_service *s = *state;
     const struct workload at_random = {s->type, caps_use_at_random, .sourceless = true};
     const struct workload *w = workload_of(s) != NULL ? workload_of(s) : &at_random;
+    const char *only = getenv("YEAR_CAP");
     struct run *r = run_open(s, w, NULL, /* small= */ false);
 
     w->use(r, 2);
@@ -304,7 +306,7 @@ static void test_full(void **state)
     caps_expect_fills(r);
     caps_close(r);
     for (const struct fill *f = w->fills; f != NULL && f->caps != NULL; f++) {
-        if (!f->slow || cases_are_long())
+        if (only != NULL ? caps_place_in(f->caps, only) != 0 : !f->slow || cases_are_long())
             caps_try_full(s, w, f);
     }
 }
