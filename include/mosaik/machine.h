@@ -125,7 +125,9 @@ int mk_stream_get(const struct mk_surfaces *s, unsigned surface, uint64_t index,
 /* --- the machine ------------------------------------------------------------------ */
 
 struct mk_machine;
-struct mk_caps; /* cap.h */
+struct mk_caps;   /* cap.h */
+struct mk_blocks; /* blocks.h */
+struct mk_source;
 
 struct mk_machine_ops {
     const char *name; /* "atlas" */
@@ -165,6 +167,13 @@ struct mk_machine_ops {
     /** Adds each of its caps with mk_caps_put(). It changes nothing, and is called for every
      * scrape, so it must be quick. May be NULL. */
     void (*caps)(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io);
+
+    /** For a state that is too large to copy: the group then calls these in place of `snapshot` and
+     * `restore`, with the same bytes. `share` puts their start into out and the rest into blocks
+     * that it goes on using; `restore_from` frees the old state and reads all of in. Both or
+     * neither may be NULL. */
+    void (*share)(const struct mk_machine *m, struct mk_buf *out, struct mk_blocks *rest);
+    int (*restore_from)(struct mk_machine *m, struct mk_source *in, struct mk_fault *reterr);
 };
 
 /** Base of a machine's own struct. */

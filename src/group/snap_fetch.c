@@ -10,7 +10,8 @@
  *   is void) -> the next state takes the place of the present one
  *
  * So an installation holds two blocks of the file and some chunks in memory, and two states
- * while it lasts where the member had one; its work is spread over the chunks.
+ * while it lasts where the member had one; its work is spread over the chunks. Only a machine that
+ * has `restore_from` reads its own part from the file at the end, so that it never has two.
  *
  * A link that is lost, or a giver that is silent for 5 s, pauses the fetch: the leader is asked
  * to offer its snapshot again, and the fetch resumes with the current leader. A process that ends
@@ -21,6 +22,7 @@
 #include "base/assert.h"
 #include "group/group_int.h"
 #include "state/image.h"
+#include "store/snap_source.h"
 #include "group/serve.h"
 
 #include <string.h>
@@ -466,11 +468,13 @@ static int fetch_load(struct mk_group *g, uint64_t index, struct mk_filling **re
 static int fetch_replace_state(struct mk_group *g, struct mk_filling *filling,
                                const struct mk_snapshot_meta *meta, struct mk_fault *reterr)
 {
+    struct mk_snap_source file = mk_snap_source_of(g->disk, meta->index);
     struct mk_snap_info info = {0};
     int rv;
 
     mk_snap_take_stop(g); /* it shares the present state */
-    rv = mk_filling_take(filling, g->st, reterr);
+    rv = mk_filling_take(filling, g->st, &file.source, reterr);
+    mk_snap_source_done(&file);
     if (rv == 0 && mk_state_index(g->st) != meta->index)
         rv = mk_fault(reterr, MK_ECORRUPT, "the snapshot is of another index");
     if (rv != 0)

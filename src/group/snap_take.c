@@ -13,6 +13,7 @@
  * times as long at most): what it is given must lead to entries that are still there.
  * Entries that are large or slow to apply make one due sooner, which bounds memory and restarts.
  * The log is also in memory, so a slow writer, for which snapshots cost little, gets a lower bound.
+ * So does a machine that shares its blocks: it keeps what the log holds, which would double it.
  *
  * Some entries below it are kept for followers that are a little behind; few, where they hold
  * the oldest part of the log that all groups of this process share, and none in a group at rest
@@ -185,8 +186,15 @@ static void take_drained(void *arg)
 
 /* --- when --------------------------------------------------------------------------------- */
 
+static bool take_is_shared(const struct mk_group *g)
+{
+    return mk_state_machine(g->st)->ops->share != NULL;
+}
+
 static uint64_t take_log_max(const struct mk_group *g)
 {
+    if (take_is_shared(g))
+        return SLOW_LOG_BYTES + g->snap_take.bytes / 8;
     return mk_now(g->env) - g->snap_take.log_began_ns >= SLOW_LOG_NS ? SLOW_LOG_BYTES : LOG_BYTES;
 }
 
@@ -195,7 +203,8 @@ static bool take_is_due(const struct mk_group *g, uint64_t index)
     uint64_t factor = mk_snap_gives(g) ? GIVING_FACTOR : 1, since = index - g->snap_take.index;
     uint64_t state_bytes = g->snap_take.bytes, log_bytes = g->snap_take.log_bytes;
     uint64_t entries = factor * g->options.snapshot_entries;
-    bool costly = log_bytes >= factor * (take_log_max(g) + state_bytes) ||
+    uint64_t log_max = take_log_max(g) + (take_is_shared(g) ? 0 : state_bytes);
+    bool costly = log_bytes >= factor * log_max ||
                   g->snap_take.apply_ns >= factor * (REPLAY_NS + REPLAY_NS_PER_BYTE * state_bytes);
 
     if (g->snap_take.again || g->snap_take.behind || costly)

@@ -9,6 +9,7 @@
 #include "state/revision.h"
 #include "state/state_int.h"
 
+#include <mosaik/blocks.h>
 #include <string.h>
 
 /* The form of protocol 1; the one that says first which protocol its group works at; and the same
@@ -17,6 +18,8 @@
 #define IMAGE_MAGIC_LEVEL "mosaik.state.v4\n"
 #define IMAGE_MAGIC_VERSIONED "mosaik.state.v5\n"
 #define IMAGE_MAGIC_N (sizeof IMAGE_MAGIC - 1)
+#define IMAGE_HEAD (IMAGE_MAGIC_N + 8) /* the magic, and the length of the first part */
+#define IMAGE_KEPT (256u << 10)        /* bytes of a first part that can be read again */
 
 static void image_put_part(struct mk_buf *out, struct mk_bytes part)
 {
@@ -48,57 +51,65 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
     }
 }
 
-/* The first part is kept in three pieces, so that the machine's bytes are never copied whole. */
-enum { IMAGE_FRONT, IMAGE_OWN, IMAGE_BACK, IMAGE_PIECES };
-
-/* Appends the sessions to the front, and makes the other two pieces. */
-static void image_put_machine(const struct mk_state *s, struct mk_buf pieces[IMAGE_PIECES])
+/* Appends the sessions to the front, and makes the rest of the first part. The machine's bytes are
+ * blocks of their own, so that they are never copied whole. */
+static void image_put_machine(const struct mk_state *s, struct mk_buf *front, struct mk_blocks *ret)
 {
-    mk_sessions_snapshot(&s->sessions, &pieces[IMAGE_FRONT]);
-    if (s->machine->ops->snapshot != NULL)
-        s->machine->ops->snapshot(s->machine, &pieces[IMAGE_OWN]);
-    mk_buf_put_u64le(&pieces[IMAGE_FRONT], pieces[IMAGE_OWN].n);
-    mk_retirement_snapshot(s, &pieces[IMAGE_BACK]);
+    const struct mk_machine_ops *ops = s->machine->ops;
+    struct mk_buf own = {0}, back = {0};
+    struct mk_blocks shared = {0};
+
+    mk_sessions_snapshot(&s->sessions, front);
+    if (ops->share != NULL)
+        ops->share(s->machine, &own, &shared);
+    else if (ops->snapshot != NULL)
+        ops->snapshot(s->machine, &own);
+    mk_buf_put_u64le(front, own.n + shared.bytes);
+    mk_retirement_snapshot(s, &back);
+    mk_blocks_take(ret, front);
+    mk_blocks_take(ret, &own);
+    for (size_t k = 0; k < shared.n; k++)
+        mk_blocks_add(ret, shared.v[k]);
+    mk_blocks_take(ret, &back);
+    mk_blocks_done(&shared);
 }
 
 /* --- freezing and reading ---------------------------------------------------------------- */
 
 struct mk_image {
-    struct mk_buf pieces[IMAGE_PIECES]; /* each is freed once it was read */
-    unsigned piece;                     /* where reading is */
-    size_t offset;
+    struct mk_blocks first;
+    size_t block, offset; /* where reading is */
     struct mk_surfaces_frozen *surfaces;
 };
 
 struct mk_image *mk_state_freeze(struct mk_state *s)
 {
     struct mk_image *i = mk_alloc(sizeof *i);
-    struct mk_buf *front = &i->pieces[IMAGE_FRONT];
+    struct mk_buf front = {0};
     uint64_t length;
 
-    image_put_magic(s, front);
-    mk_buf_put_u64le(front, 0);
-    image_put_scalars(s, front);
-    image_put_machine(s, i->pieces);
-    length = front->n - IMAGE_MAGIC_N - 8 + i->pieces[IMAGE_OWN].n + i->pieces[IMAGE_BACK].n;
+    image_put_magic(s, &front);
+    mk_buf_put_u64le(&front, 0);
+    image_put_scalars(s, &front);
+    image_put_machine(s, &front, &i->first);
+    length = i->first.bytes - IMAGE_HEAD;
     for (unsigned k = 0; k < 8; k++)
-        front->p[IMAGE_MAGIC_N + k] = (uint8_t)(length >> (8 * k));
+        i->first.v[0]->bytes.p[IMAGE_MAGIC_N + k] = (uint8_t)(length >> (8 * k));
     i->surfaces = mk_surfaces_freeze(&s->surfaces);
     return i;
 }
 
 bool mk_image_read(struct mk_image *i, struct mk_buf *out, size_t full)
 {
-    for (; i->piece < IMAGE_PIECES; i->piece++, i->offset = 0) {
-        struct mk_buf *piece = &i->pieces[i->piece];
-        size_t n = mk_min(piece->n - i->offset, mk_sub_sat(full, out->n));
+    for (; i->block < i->first.n; i->block++, i->offset = 0) {
+        const struct mk_buf *bytes = &i->first.v[i->block]->bytes;
+        size_t n = mk_min(bytes->n - i->offset, mk_sub_sat(full, out->n));
 
         if (n > 0)
-            mk_buf_put(out, piece->p + i->offset, n);
+            mk_buf_put(out, bytes->p + i->offset, n);
         i->offset += n;
-        if (i->offset < piece->n)
+        if (i->offset < bytes->n)
             return true;
-        mk_buf_done(piece);
     }
     return mk_surfaces_frozen_read(i->surfaces, out, full);
 }
@@ -107,8 +118,7 @@ void mk_image_free(struct mk_image *i)
 {
     if (i == NULL)
         return;
-    for (unsigned k = 0; k < IMAGE_PIECES; k++)
-        mk_buf_done(&i->pieces[k]);
+    mk_blocks_done(&i->first);
     mk_surfaces_thaw(i->surfaces);
     mk_free(i);
 }
@@ -124,22 +134,22 @@ void mk_state_snapshot(struct mk_state *s, struct mk_buf *out)
 
 struct mk_id mk_image_hash(struct mk_state *s, uint64_t *ret_bytes)
 {
-    struct mk_buf pieces[IMAGE_PIECES] = {{0}};
     struct mk_id surfaces = mk_surfaces_hash(&s->surfaces);
+    struct mk_blocks first = {0};
+    struct mk_buf front = {0};
     struct mk_hasher h;
 
-    image_put_magic(s, &pieces[IMAGE_FRONT]);
-    image_put_scalars(s, &pieces[IMAGE_FRONT]);
-    mk_buf_put(&pieces[IMAGE_FRONT], surfaces.b, sizeof surfaces.b);
-    image_put_machine(s, pieces);
+    image_put_magic(s, &front);
+    image_put_scalars(s, &front);
+    mk_buf_put(&front, surfaces.b, sizeof surfaces.b);
+    image_put_machine(s, &front, &first);
     mk_hasher_init(&h);
-    *ret_bytes = 0;
-    for (unsigned k = 0; k < IMAGE_PIECES; k++) {
-        if (pieces[k].n > 0)
-            mk_hasher_put(&h, pieces[k].p, pieces[k].n);
-        *ret_bytes += pieces[k].n;
-        mk_buf_done(&pieces[k]);
+    for (size_t k = 0; k < first.n; k++) {
+        if (first.v[k]->bytes.n > 0)
+            mk_hasher_put(&h, first.v[k]->bytes.p, first.v[k]->bytes.n);
     }
+    *ret_bytes = first.bytes;
+    mk_blocks_done(&first);
     return mk_hasher_end(&h);
 }
 
@@ -154,7 +164,8 @@ struct mk_id mk_state_hash(struct mk_state *s)
 
 struct mk_filling {
     const struct mk_state *beside;
-    struct mk_buf first; /* magic, length, part, as far as they came */
+    struct mk_buf first;  /* magic, length, part, as far as they came and are kept */
+    uint64_t seen, whole; /* bytes of these: that came; all, or 0 while that is not known */
     bool have_first;
     struct mk_surfaces surfaces;
     struct mk_surfaces_filler *filler;
@@ -230,7 +241,7 @@ static int image_first_size(const struct mk_buf *b, uint64_t *ret)
  * as its first part is whole, so that the reason is the revision and not those surfaces. */
 static int image_check_revisions(const struct mk_filling *f, struct mk_fault *reterr)
 {
-    struct mk_reader in = {f->first.p + IMAGE_MAGIC_N + 8, f->first.n - IMAGE_MAGIC_N - 8, false};
+    struct mk_reader in = {f->first.p + IMAGE_HEAD, f->first.n - IMAGE_HEAD, false};
     uint64_t level = image_is_leveled(f->first.p) ? mk_read_u64le(&in) : 1;
 
     if (level < MK_PROTOCOL_REVISIONS || level > f->beside->newest)
@@ -241,17 +252,16 @@ static int image_check_revisions(const struct mk_filling *f, struct mk_fault *re
 /* Takes what belongs to the first part off the front of *piece. */
 static int image_put_first(struct mk_filling *f, struct mk_bytes *piece, struct mk_fault *reterr)
 {
-    uint64_t whole = 0, head = IMAGE_MAGIC_N + 8;
+    uint64_t kept = f->beside->machine->ops->restore_from != NULL ? IMAGE_KEPT : UINT64_MAX;
     int rv;
 
     while (piece->n > 0 && !f->have_first) {
-        uint64_t want = whole > 0 ? whole : head, n;
+        uint64_t n = mk_min((f->whole > 0 ? f->whole : IMAGE_HEAD) - f->seen, piece->n);
 
-        n = want > f->first.n ? want - f->first.n : 0;
-        n = n > piece->n ? piece->n : n;
-        mk_buf_put(&f->first, piece->p, n);
+        mk_buf_put(&f->first, piece->p, mk_min(n, kept - f->first.n));
+        f->seen += n;
         *piece = MK_BYTES(piece->p + n, piece->n - n);
-        rv = image_first_size(&f->first, &whole);
+        rv = image_first_size(&f->first, &f->whole);
         if (rv == MK_ENOTSUP)
             return mk_fault(
                 reterr, rv,
@@ -262,7 +272,7 @@ static int image_put_first(struct mk_filling *f, struct mk_bytes *piece, struct 
                 image_other_form(f->first.p) < '3' ? "an earlier" : "a later");
         if (rv != 0)
             return mk_fault(reterr, rv, "snapshot: not a state of this component");
-        f->have_first = whole > 0 && f->first.n == whole;
+        f->have_first = f->seen == f->whole;
         f->surfaces.versioned = f->have_first && image_is_versioned(f->first.p);
     }
     return f->have_first ? image_check_revisions(f, reterr) : 0;
@@ -325,65 +335,118 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, struct he
     return in->failed ? MK_EMALFORMED : 0;
 }
 
-static int image_take_first(struct mk_state *s, struct mk_bytes first, bool leveled,
-                            struct heads *heads, struct mk_fault *reterr)
+static int image_bad_end(struct mk_fault *reterr)
 {
-    struct mk_reader in = {first.p, first.n, false};
+    return mk_fault(reterr, MK_EMALFORMED, "snapshot: bad end of its first part");
+}
+
+/* The first part, while it is read into a state. */
+struct first {
+    struct mk_state *s;
+    bool leveled;
+    struct heads heads;
+    uint64_t own;  /* bytes that are the machine's */
+    uint64_t back; /* and that follow them */
+};
+
+static int image_parse_front(void *arg, struct mk_reader *in, struct mk_fault *reterr)
+{
+    struct first *x = arg;
+    struct mk_state *s = x->s;
     uint64_t seed = s->sessions.table.seed;
-    struct mk_bytes own;
     int rv;
 
     s->founded = false;
-    rv = image_get_level(s, &in, leveled, reterr);
+    (void)mk_read_bytes(in, IMAGE_HEAD);
+    rv = image_get_level(s, in, x->leveled, reterr);
     if (rv == 0)
-        rv = mk_revisions_restore(s, &in, reterr);
+        rv = mk_revisions_restore(s, in, reterr);
     if (rv != 0)
         return rv;
-    if (image_get_scalars(s, &in, heads) != 0)
+    if (image_get_scalars(s, in, &x->heads) != 0)
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: not a state of this component");
     mk_sessions_done(&s->sessions);
     mk_sessions_init(&s->sessions, seed);
-    if (!mk_sessions_restore(&s->sessions, &in))
+    if (!mk_sessions_restore(&s->sessions, in))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: bad sessions");
-    own = image_get_part(&in);
-    if (in.failed || mk_retirement_restore(s, &in) != 0)
-        return mk_fault(reterr, MK_EMALFORMED, "snapshot: bad end of its first part");
-    if (s->machine->ops->restore == NULL)
-        return own.n == 0 ? 0 : mk_fault(reterr, MK_EMALFORMED, "snapshot: the machine keeps none");
-    return s->machine->ops->restore(s->machine, own, reterr);
+    x->own = mk_read_u64le(in);
+    return in->failed ? image_bad_end(reterr) : 0;
 }
 
-static int image_take(struct mk_filling *f, struct mk_state *s, struct mk_fault *reterr)
+static int image_parse_back(void *arg, struct mk_reader *in, struct mk_fault *reterr)
 {
-    size_t head = IMAGE_MAGIC_N + 8;
+    const struct first *x = arg;
+
+    return in->n < x->back || mk_retirement_restore(x->s, in) != 0 ? image_bad_end(reterr) : 0;
+}
+
+/* For a machine without `restore_from`. Its first part was kept, so the window has all of it. */
+static int image_parse_own(void *arg, struct mk_reader *in, struct mk_fault *reterr)
+{
+    struct mk_machine *m = arg;
+    struct mk_bytes own = mk_read_bytes(in, in->n);
+
+    if (m->ops->restore == NULL)
+        return own.n == 0 ? 0 : mk_fault(reterr, MK_EMALFORMED, "snapshot: the machine keeps none");
+    return m->ops->restore(m, own, reterr);
+}
+
+static int image_take_first(struct first *x, struct mk_source *in, struct mk_fault *reterr)
+{
+    struct mk_machine *m = x->s->machine;
+    int rv = mk_source_parse(in, image_parse_front, x, reterr);
+
+    if (rv != 0)
+        return rv;
+    if (x->own > in->left)
+        return image_bad_end(reterr);
+    x->back = in->left - x->own;
+    in->left = x->own;
+    rv = m->ops->restore_from != NULL ? m->ops->restore_from(m, in, reterr)
+                                      : mk_source_parse(in, image_parse_own, m, reterr);
+    if (rv != 0)
+        return rv;
+    if (in->left > 0)
+        return image_bad_end(reterr);
+    in->left = x->back;
+    return mk_source_parse(in, image_parse_back, x, reterr);
+}
+
+static int image_take(struct mk_filling *f, struct mk_state *s, struct mk_source *again,
+                      struct mk_fault *reterr)
+{
+    struct mk_source kept = mk_source_of(mk_buf_bytes(&f->first));
+    struct mk_source *in = f->first.n == f->whole ? &kept : again;
     struct mk_surfaces_filler *filler = f->filler;
     struct mk_surfaces old = s->surfaces;
-    struct heads heads = {0};
+    struct first x = {s, f->have_first && image_is_leveled(f->first.p)};
     int rv;
 
     f->filler = NULL;
     rv = mk_surfaces_fill_end(filler, reterr);
     if (rv == 0 && !f->have_first)
         rv = mk_fault(reterr, MK_EMALFORMED, "snapshot: cut short");
-    if (rv == 0)
-        rv = image_take_first(s, MK_BYTES(f->first.p + head, f->first.n - head),
-                              image_is_leveled(f->first.p), &heads, reterr);
-    if (rv == 0 && heads.n != mk_surfaces_live(&f->surfaces))
+    if (rv == 0) {
+        in->left = f->whole;
+        rv = image_take_first(&x, in, reterr);
+    }
+    if (rv == 0 && x.heads.n != mk_surfaces_live(&f->surfaces))
         rv = mk_fault(reterr, MK_EMALFORMED, "snapshot: its surfaces are of another revision");
     if (rv != 0)
         return rv;
     s->surfaces = f->surfaces;
     f->surfaces = old;
-    for (unsigned i = 0; i < heads.n; i++) {
-        s->surfaces.v[i].head_index = heads.index[i];
-        s->surfaces.v[i].head_time_ms = heads.time_ms[i];
+    for (unsigned i = 0; i < x.heads.n; i++) {
+        s->surfaces.v[i].head_index = x.heads.index[i];
+        s->surfaces.v[i].head_time_ms = x.heads.time_ms[i];
     }
     return 0;
 }
 
-int mk_filling_take(struct mk_filling *f, struct mk_state *s, struct mk_fault *reterr)
+int mk_filling_take(struct mk_filling *f, struct mk_state *s, struct mk_source *again,
+                    struct mk_fault *reterr)
 {
-    int rv = image_take(f, s, reterr);
+    int rv = image_take(f, s, again, reterr);
 
     mk_filling_free(f);
     return rv;
@@ -392,10 +455,11 @@ int mk_filling_take(struct mk_filling *f, struct mk_state *s, struct mk_fault *r
 int mk_state_restore(struct mk_state *s, struct mk_bytes snapshot, struct mk_fault *reterr)
 {
     struct mk_filling *f = mk_state_fill(s);
+    struct mk_source again = mk_source_of(snapshot);
     int rv = mk_filling_put(f, snapshot, reterr);
 
     if (rv == 0)
-        return mk_filling_take(f, s, reterr);
+        return mk_filling_take(f, s, &again, reterr);
     mk_filling_free(f);
     return rv;
 }

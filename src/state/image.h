@@ -3,7 +3,8 @@
  *   state --freeze--> image --read, a slice at a time--> bytes --fill--> filling --take--> state
  *
  * Freezing costs one copy of what is not on the surfaces (sessions, rosters, the machine's own) and
- * a reference to each surface; the state goes on at once. */
+ * a reference to each surface and to each block that the machine shares; the state goes on at once.
+ */
 #ifndef STATE_IMAGE_H
 #define STATE_IMAGE_H
 
@@ -25,8 +26,11 @@ struct mk_filling *mk_state_fill(const struct mk_state *s);
 int mk_filling_put(struct mk_filling *f, struct mk_bytes piece, struct mk_fault *reterr);
 /** All pieces were put: its surfaces, lent until f is taken or freed. */
 const struct mk_surfaces *mk_filling_surfaces(const struct mk_filling *f);
-/** All pieces were put: s becomes that state; on error it must not be used any more. Takes f. */
-int mk_filling_take(struct mk_filling *f, struct mk_state *s, struct mk_fault *reterr);
+/** All pieces were put: s becomes that state; on error it must not be used any more. Takes f.
+ * again has the same bytes from their start. It is read only for the large state of a machine with
+ * `restore_from`, which f does not keep. */
+int mk_filling_take(struct mk_filling *f, struct mk_state *s, struct mk_source *again,
+                    struct mk_fault *reterr);
 void mk_filling_free(struct mk_filling *f); /* given up; NULL is fine */
 
 #endif

@@ -3,6 +3,7 @@
  * The table is read and checked against the root when a file is opened: from then on each
  * chunk is checked by itself, so damage is reported with its position, and no damaged chunk is
  * given to anybody. */
+#include "store/snap_source.h"
 #include "store/store_int.h"
 
 #include <inttypes.h>
@@ -147,6 +148,16 @@ void mk_snap_close(struct mk_snap_reader *r)
     mk_free(r);
 }
 
+static int snap_read_chunk(struct mk_snap_reader *r, struct mk_buf *out, uint64_t i,
+                           struct mk_fault *reterr)
+{
+    int rv = mk_snap_chunk(r, out, i);
+
+    if (rv == MK_ECORRUPT)
+        return mk_snap_place(r, i, reterr);
+    return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", r->path, mk_strerror(rv));
+}
+
 static int snap_each_chunk(struct mk_snap_reader *r,
                            int (*cb)(void *arg, struct mk_bytes chunk, struct mk_fault *reterr),
                            void *arg, struct mk_fault *reterr)
@@ -156,12 +167,8 @@ static int snap_each_chunk(struct mk_snap_reader *r,
 
     for (uint64_t i = 0; i < mk_snap_chunks(r->info.size) && rv == 0; i++) {
         mk_buf_clear(&b);
-        rv = mk_snap_chunk(r, &b, i);
-        if (rv == MK_ECORRUPT)
-            (void)mk_snap_place(r, i, reterr);
-        else if (rv != 0)
-            (void)mk_fault(reterr, rv, "%s: %s", r->path, mk_strerror(rv));
-        else
+        rv = snap_read_chunk(r, &b, i, reterr);
+        if (rv == 0)
             rv = cb(arg, mk_buf_bytes(&b), reterr);
     }
     mk_buf_done(&b);
@@ -199,6 +206,26 @@ int mk_snap_load(struct mk_store_group *g, struct mk_buf *out, uint64_t max, uin
     if (rv != 0)
         out->n = before;
     return rv;
+}
+
+static int snap_source_read(struct mk_source *source, struct mk_buf *out, struct mk_fault *reterr)
+{
+    struct mk_snap_source *s = mk_container_of(source, struct mk_snap_source, source);
+    struct mk_snap_info info;
+    int rv = s->reader != NULL ? 0 : mk_snap_open(s->group, &s->reader, &info, s->index, reterr);
+
+    return rv != 0 ? rv : snap_read_chunk(s->reader, out, s->chunk++, reterr);
+}
+
+struct mk_snap_source mk_snap_source_of(struct mk_store_group *g, uint64_t index)
+{
+    return (struct mk_snap_source){{MK_SNAP_MAX, snap_source_read}, g, index};
+}
+
+void mk_snap_source_done(struct mk_snap_source *s)
+{
+    mk_source_done(&s->source);
+    mk_snap_close(s->reader);
 }
 
 /* --- removing ------------------------------------------------------------------------------- */

@@ -100,6 +100,8 @@ int restless_new(struct mk_machine **ret, const struct coa_service *service,
     *r = (struct restless){{&r->ops, .inner = first}, *first->ops, service, s, first, first};
     r->ops.revision = 0; /* revisions and caps are those of the machine inside */
     r->ops.caps = NULL;
+    r->ops.share = NULL; /* `snapshot` and `restore` have the same bytes */
+    r->ops.restore_from = NULL;
     r->ops.apply = restless_apply;
     r->ops.query = NULL; /* a replay asks nothing */
     r->ops.advanced = r->ops.advanced != NULL ? restless_advanced : NULL;

@@ -2,6 +2,7 @@
  *
  * Entries are committed or will be replaced; whatever is stored is applied in order. */
 #include "state/image.h"
+#include "store/snap_source.h"
 #include "group/written.h"
 #include "base/assert.h"
 #include "consensus/consensus.h"
@@ -85,14 +86,17 @@ static void replay_note_cites(struct mk_replay *r, uint64_t entry, const struct 
 
 static int replay_begin_with_snapshot(struct mk_replay *r)
 {
+    struct mk_snap_source file = mk_snap_source_of(r->group, r->stored.snapshot_index);
     struct mk_filling *f = mk_state_fill(r->state);
     int rv =
         mk_snap_each(r->group, r->stored.snapshot_index, MK_SNAP_MAX, replay_fill, f, r->reterr);
 
     r->began = r->stored.snapshot_index;
     if (rv == 0)
-        return mk_filling_take(f, r->state, r->reterr);
-    mk_filling_free(f);
+        rv = mk_filling_take(f, r->state, &file.source, r->reterr);
+    else
+        mk_filling_free(f);
+    mk_snap_source_done(&file);
     if (rv == MK_ENOTFOUND)
         rv = mk_fault(r->reterr, MK_ECORRUPT, "the snapshot of entry %" PRIu64 ": it is missing",
                       r->stored.snapshot_index);
