@@ -2,7 +2,7 @@
  *
  * "Healthy" means that one more member may be stopped. The Raft configuration cannot tell that: it
  * lists a stopped member as a voter. So each member must answer for itself, and the leader must
- * hear it too. */
+ * hear it too. A driver that keeps data beside the log says whether it has all of it. */
 #include <mosaik/health.h>
 
 #include <inttypes.h>
@@ -81,6 +81,7 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
     const char *peer = m->address.p;
     const json_t *known = json_object_get(best->component, "members");
     const json_t *seen = json_array_get(known, (size_t)health_find(known, "peer", peer));
+    const char *lacks = health_text(json_object_get(m->component, "driver"), "not_caught_up");
 
     if (m->node == NULL)
         health_say(h, "%.16s does not answer", peer);
@@ -92,6 +93,8 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
              (!json_is_true(json_object_get(seen, "linked")) ||
               strncmp(health_text(m->component, "leader"), best->address.p, 64) != 0))
         health_say(h, "%.16s is not in touch with the leader", peer);
+    else if (lacks[0] != '\0')
+        health_say(h, "%.16s has not caught up (%.120s)", peer, lacks);
 }
 
 /* A node of an earlier build does not name its first roster. */
