@@ -6,6 +6,7 @@
 
 #include <coalition/retirement.h>
 #include <mosaik/redeploy.h>
+#include <mosaik/refusal.h>
 
 #define RETIRE_AGAIN_MS 50u
 
@@ -191,16 +192,28 @@ static void life_heartbeat(struct door_call *c)
                                              {almanac->shipped ? almanac->module_id : MK_ZERO_ID,
                                               web_get_number(c->arguments, "start"),
                                               web_get_number(c->arguments, "end")}};
+    const bool has_size = c->queried && c->status == 0;
+    struct chronicle_command command = {chronicle_command_Append};
     struct door_found latest = {0};
 
-    if (s == NULL || door_was_sent(c, s->component) ||
+    if (s == NULL)
+        return;
+    if (c->sent && c->status == MK_EREFUSED && mk_fault_is(&c->fault, CHRONICLE_RULE_REPLAY)) {
+        door_query(c, s->component, &chronicle_query_type,
+                   &(struct chronicle_query){MK_STR("size")});
+        return;
+    }
+    if ((!has_size && door_was_sent(c, s->component)) ||
         (json_is_string(ref) && !door_find(c, &latest, "latest", ref)))
         return;
     beat.latest = latest.pointer;
     draft.payload = mk_encode_in(&c->arena, &chronicle_agent_heartbeat_type, &beat);
     chronicle_draft_sign(&draft, &s->component->reference.deployment, &c->door->key);
-    door_send(c, s->component, &chronicle_command_type,
-              &(struct chronicle_command){chronicle_command_Append, .u.append = draft});
+    command.u.append = draft;
+    if (has_size)
+        command = chronicle_fresh_command(&draft, mk_buf_bytes(&c->answer),
+                                          &s->component->reference.deployment, &c->door->key);
+    door_send(c, s->component, &chronicle_command_type, &command);
 }
 
 const struct door_tool door_life_tools[] = {

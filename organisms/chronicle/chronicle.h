@@ -18,9 +18,8 @@ extern "C" {
 #endif
 
 #define CHRONICLE_PAYLOAD_MAX 8192u
-#define CHRONICLE_LOG_MAX                                                   \
-    (512u << 20) /* bytes of a segment at revision 0; later it has no limit \
-                  */
+/* Bytes of entries in the members' state. At revision 0 a log ends there. */
+#define CHRONICLE_LOG_MAX (512u << 20)
 
 /* --- entries ---------------------------------------------------------------------------------- */
 
@@ -139,13 +138,29 @@ MK_STRUCT_DECLARE(chronicle_source_catalog, CHRONICLE_SOURCE_CATALOG_TABLE)
     F(S, mk_u64, unix_s)                  \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(chronicle_cosignature, CHRONICLE_COSIGNATURE_TABLE)
-/* Append answers with pc(u64), the seq. The members' drivers send the others. Stored, of revision
- * 1, says how many full bundles the sender's files reach to. */
+/** A member's report of how many full bundles its files reach to. */
+#define CHRONICLE_STORED_TABLE(F, S) \
+    F(S, mk_peer, peer)              \
+    F(S, mk_u64, bundles)            \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(chronicle_stored, CHRONICLE_STORED_TABLE)
+/** A draft that its author has signed again, with the log's size at that time. This shows that it
+ * is no replay, where the log has forgotten the author's oldest nonces. */
+#define CHRONICLE_FRESH_TABLE(F, S) \
+    F(S, chronicle_draft, draft)    \
+    F(S, mk_u64, size)              \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(chronicle_fresh, CHRONICLE_FRESH_TABLE)
+/** The rule (mosaik/refusal.h) that refuses an Append which needs to be an AppendFresh. */
+#define CHRONICLE_RULE_REPLAY "replay"
+/* Append and AppendFresh answer with pc(u64), the seq. The members' drivers send the others. Stored
+ * and AppendFresh are of revision 1. */
 #define CHRONICLE_COMMAND_TABLE(F, S)              \
     F(S, Append, 0, chronicle_draft, append)       \
     F(S, Cosign, 1, chronicle_cosignature, cosign) \
     F(S, Rotate, 2, mk_roster_change, rotate)      \
-    F(S, Stored, 3, mk_u64, stored)
+    F(S, Stored, 3, chronicle_stored, stored)      \
+    F(S, AppendFresh, 4, chronicle_fresh, append_fresh)
 MK_ENUM_DECLARE(chronicle_command, CHRONICLE_COMMAND_TABLE)
 /** Answered with up to MK_ANSWER_MAX bytes of a published file; with none if it does not exist.
  * Refused while the member that answers is still fetching that file. */
@@ -177,11 +192,17 @@ int chronicle_draft_parse(struct chronicle_draft *io, const struct mk_id *coalit
 /** Fills in the author and the signature. */
 void chronicle_draft_sign(struct chronicle_draft *io, const struct mk_id *module,
                           const struct mk_key *key);
+/** The AppendFresh of a signed draft, by its author's key. size: the answer to the query "size". */
+struct chronicle_command chronicle_fresh_command(const struct chronicle_draft *d,
+                                                 struct mk_bytes size, const struct mk_id *module,
+                                                 const struct mk_key *key);
 /** MK_EMALFORMED: the payload is not of the kind's type; MK_ESIGNATURE. */
 int chronicle_entry_check(const struct chronicle_entry *e, const struct mk_id *module,
                           struct mk_fault *reterr);
 /** Blocks until the entry is certified. Fails as mk_execute_wait(). After an unknown outcome the
- * same draft may be sent again: if it is there already, the refusal names its seq. */
+ * same draft may be sent again: if it is there already, the refusal names its seq. If the
+ * bond has the author's key, it sends an AppendFresh where one is needed; each of the three steps
+ * then has the timeout. */
 int chronicle_append_wait(struct mk_bond *b, uint64_t *ret_seq, const struct chronicle_draft *d,
                           uint32_t timeout_ms, struct mk_fault *reterr);
 

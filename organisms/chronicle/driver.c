@@ -6,7 +6,6 @@
 
 #include <inttypes.h>
 #include <mosaik/files.h>
-#include <mosaik/member.h>
 
 #define DRIVER_FEED_PACE_NS MK_MS
 
@@ -28,28 +27,13 @@ struct driver {
     struct chronicle_duty *duties[DRIVER_DUTIES + 1]; /* up to the first NULL */
     struct chronicle_channel channel; /* without subjects if the driver got no coalition file */
     struct chronicle_feed feed;
-    uint64_t fed;        /* entries that the feed has seen */
-    uint64_t peak_bytes; /* of entries in memory, since it last asked for a snapshot */
+    uint64_t fed; /* entries that the feed has seen */
     struct mk_arena arena;
 };
 #define DRIVER_OF(d) mk_container_of(d, struct driver, base)
 
-/* After an upgrade, or a time in which nothing could be stored, the last snapshot is large. */
-static void driver_watch_memory(struct driver *d)
-{
-    const struct chronicle_limits *limits = &d->machine->limits;
-    uint64_t bytes = d->machine->log.resident_bytes;
-
-    d->peak_bytes = mk_max(d->peak_bytes, bytes);
-    if (bytes > limits->patience + CHRONICLE_KEEP || d->peak_bytes - bytes < limits->backlog / 2)
-        return;
-    d->peak_bytes = bytes;
-    mk_host_snapshot(d->host);
-}
-
 static void driver_changed(struct mk_driver *base)
 {
-    driver_watch_memory(DRIVER_OF(base));
     for (struct chronicle_duty **duty = DRIVER_OF(base)->duties; *duty != NULL; duty++)
         chronicle_duty_wake(*duty);
 }
@@ -83,6 +67,9 @@ static void driver_status(const struct mk_driver *base, struct mk_buf *json)
     mk_buf_printf(json, ",\"dropped\":%" PRIu64, d->machine->log.dropped * TLOG_WIDTH);
     mk_buf_printf(json, ",\"archived\":%" PRIu64 ",\"anchored\":%" PRIu64,
                   driver_done(d, DRIVER_ARCHIVING), driver_done(d, DRIVER_ANCHORING));
+    if (d->host != NULL && (!chronicle_fetching_is_done(d->duties[DRIVER_FETCHING]) ||
+                            !chronicle_storing_is_true(d->duties[DRIVER_STORING])))
+        mk_buf_put_str(json, ",\"not_caught_up\":\"its `history` lacks entries\"");
     for (struct chronicle_duty *const *duty = d->duties; *duty != NULL; duty++) {
         if ((*duty)->status == 0)
             continue;
@@ -115,8 +102,7 @@ static void driver_metrics(const struct mk_driver *base, struct mk_metrics *m)
         mk_metric_put(m, &chronicle_metrics[METRIC_FAILURES], &(*duty)->name, (*duty)->failures);
 }
 
-/* It is over its limit as soon as anything is missing, so that the committee is not called healthy
- * while the loss of another member could lose entries. */
+/* It is over its limit as soon as anything is missing, which raises the alert of a full cap. */
 static void driver_caps(const struct mk_driver *base, struct mk_caps *io)
 {
     const struct chronicle_duty *fetching = DRIVER_OF(base)->duties[DRIVER_FETCHING];

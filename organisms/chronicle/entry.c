@@ -5,10 +5,14 @@
 #include <coalition/service.h>
 #include <ctype.h>
 #include <inttypes.h>
+#include <mosaik/crypto.h>
+#include <mosaik/driver.h>
+#include <mosaik/refusal.h>
 #include <string.h>
 #include <strings.h>
 
 #define ENTRY_OTHER "other:"
+#define ENTRY_FRESH_TAG "chronicle.fresh.v1"
 
 const struct mk_type *chronicle_payload_type_of(const struct chronicle_kind *kind)
 {
@@ -88,13 +92,88 @@ int chronicle_entry_check(const struct chronicle_entry *e, const struct mk_id *m
     return rv;
 }
 
+/* --- appending -------------------------------------------------------------------------------- */
+
+/** What the author signs after the tag and the module. */
+static void entry_fresh_record(struct mk_buf *out, const struct chronicle_fresh *f)
+{
+    mk_buf_put_u64le(out, f->size);
+    mk_buf_put(out, &f->draft.author_signature, sizeof f->draft.author_signature);
+}
+
+static struct chronicle_command entry_fresh_unsigned(const struct chronicle_draft *d,
+                                                     struct mk_bytes size)
+{
+    struct chronicle_command c = {chronicle_command_AppendFresh, .u.append_fresh = {*d}};
+
+    tlog_number_parse(&c.u.append_fresh.size, (struct mk_str){(const char *)size.p, size.n});
+    return c;
+}
+
+struct chronicle_command chronicle_fresh_command(const struct chronicle_draft *d,
+                                                 struct mk_bytes size, const struct mk_id *module,
+                                                 const struct mk_key *key)
+{
+    struct chronicle_command c = entry_fresh_unsigned(d, size);
+    struct mk_buf message = {0};
+
+    mk_buf_put_str(&message, ENTRY_FRESH_TAG);
+    mk_buf_put(&message, module->b, sizeof module->b);
+    entry_fresh_record(&message, &c.u.append_fresh);
+    mk_sign(key, mk_buf_bytes(&message), &c.u.append_fresh.signature);
+    mk_buf_done(&message);
+    return c;
+}
+
+bool chronicle_fresh_is_signed(const struct chronicle_fresh *f, const struct mk_id *module)
+{
+    struct mk_buf record = {0};
+    int rv;
+
+    entry_fresh_record(&record, f);
+    rv = mk_verify_record(&f->draft.author, ENTRY_FRESH_TAG, module, mk_buf_bytes(&record),
+                          &f->signature);
+    mk_buf_done(&record);
+    return rv == 0;
+}
+
+/** Turns an Append into an AppendFresh, with the key of the bond. */
+static int entry_freshen(struct mk_bond *b, struct chronicle_command *io, uint32_t timeout_ms,
+                         struct mk_fault *reterr)
+{
+    const struct chronicle_query query = {MK_STR("size")};
+    struct mk_bond_status status;
+    struct mk_outcome outcome;
+    struct mk_buf record = {0};
+    struct mk_arena a = {0};
+    int rv = mk_query_wait(b, &outcome, mk_encode_in(&a, &chronicle_query_type, &query),
+                           MK_READ_LINEAR, timeout_ms, &a, reterr);
+
+    if (rv == 0) {
+        *io = entry_fresh_unsigned(&io->u.append, outcome.answer);
+        mk_bond_status(b, &status);
+        entry_fresh_record(&record, &io->u.append_fresh);
+        mk_network_sign(mk_bond_network(b), ENTRY_FRESH_TAG, &status.deployment,
+                        mk_buf_bytes(&record), &io->u.append_fresh.signature);
+    }
+    mk_buf_done(&record);
+    mk_arena_done(&a);
+    return rv;
+}
+
 int chronicle_append_wait(struct mk_bond *b, uint64_t *ret_seq, const struct chronicle_draft *d,
                           uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    const struct chronicle_command command = {chronicle_command_Append, .u.append = *d};
+    struct chronicle_command command = {chronicle_command_Append, .u.append = *d};
     const struct typed_call call = {&chronicle_command_type, &command, &mk_u64_type, ret_seq};
+    struct mk_fault own = {{0}}, *why = reterr != NULL ? reterr : &own;
+    int rv = coa_typed_execute(b, call, timeout_ms, why);
 
-    return coa_typed_execute(b, call, timeout_ms, reterr);
+    if (rv != MK_EREFUSED || !mk_fault_is(why, CHRONICLE_RULE_REPLAY) ||
+        !mk_peer_eq(mk_network_peer(mk_bond_network(b)), &d->author))
+        return rv;
+    rv = entry_freshen(b, &command, timeout_ms, why);
+    return rv != 0 ? rv : coa_typed_execute(b, call, timeout_ms, why);
 }
 
 /* --- from text -------------------------------------------------------------------------------- */

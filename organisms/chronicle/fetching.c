@@ -56,6 +56,20 @@ uint64_t chronicle_fetching_missing(const struct chronicle_duty *d)
     return f->missed ? d->machine->log.dropped - mk_min(f->at, f->lacking) : 0;
 }
 
+/* Under load the walk is often a bundle behind, so it looks ahead. */
+bool chronicle_fetching_is_done(const struct chronicle_duty *d)
+{
+    const struct fetching *f = mk_container_of(d, struct fetching, duty);
+    const struct chronicle_log *l = &d->machine->log;
+    char path[CHRONICLE_HISTORY_PATH_MAX];
+    bool done = !f->missed && l->pager->status == 0 && l->dropped <= f->at + FETCHING_LOOKS;
+
+    for (uint64_t number = f->at; done && number < l->dropped; number++)
+        done =
+            chronicle_history_has(mk_host_loop(d->host), chronicle_history_path(l, number, path));
+    return done;
+}
+
 /** Ends an attempt. An earlier failure stands until the walk is over. */
 static void fetching_rest(struct fetching *f)
 {
@@ -191,7 +205,7 @@ static bool fetching_has(struct fetching *f)
 {
     const struct chronicle_log *l = &f->duty.machine->log;
 
-    if (!mk_files_exists(f->loop, chronicle_history_path(l, f->at, f->path), MK_FILES_OWN))
+    if (!chronicle_history_has(f->loop, chronicle_history_path(l, f->at, f->path)))
         return false;
     if (f->at != f->damaged)
         return true;

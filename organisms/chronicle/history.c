@@ -10,6 +10,7 @@
 #define HISTORY_FOLDER_FILES 1000u
 #define HISTORY_PACE_NS (20 * MK_MS)
 #define HISTORY_BATCH_BYTES (2u << 20)
+#define HISTORY_BATCH_BUNDLES 256u
 
 const char *chronicle_history_path(const struct chronicle_log *l, uint64_t number,
                                    char out[CHRONICLE_HISTORY_PATH_MAX])
@@ -18,6 +19,15 @@ const char *chronicle_history_path(const struct chronicle_log *l, uint64_t numbe
              MK_HEX(&l->module), number / HISTORY_FOLDER_FILES, number,
              MK_HEX(chronicle_log_bundle_root(l, number)));
     return out;
+}
+
+bool chronicle_history_has(struct mk_env *loop, const char *path)
+{
+    struct mk_buf nothing = {0};
+    int rv = mk_files_read(loop, &nothing, path, MK_FILES_OWN, 0, NULL);
+
+    mk_buf_done(&nothing);
+    return rv == MK_ELIMIT;
 }
 
 static int history_read(struct chronicle_pager *p, struct mk_buf *out, uint64_t number,
@@ -75,18 +85,24 @@ struct history_storing {
     struct mk_fault fault;
 };
 
-/* A report from before a lost disk still stands in the state, so it is made true first. */
+bool chronicle_storing_is_true(const struct chronicle_duty *d)
+{
+    const struct history_storing *s = mk_container_of(d, struct history_storing, duty);
+
+    return mk_max(s->stored, d->machine->log.dropped) >=
+           chronicle_window_stored_by(d->machine, mk_host_peer(d->host));
+}
+
 static bool history_store_due(const struct chronicle_duty *d)
 {
     const struct history_storing *s = mk_container_of(d, struct history_storing, duty);
     const struct chronicle_machine *m = d->machine;
     const struct mk_peer *self = mk_host_peer(d->host);
-    uint64_t reported = chronicle_window_stored_by(m, self);
 
     if (m->machine.revision == 0 || s->retired || !mk_roster_has(mk_host_roster(d->host), self))
         return false;
-    return mk_max(s->stored, m->log.dropped) < reported ||
-           (reported < m->log.size / TLOG_WIDTH && m->log.resident_bytes > m->limits.keep);
+    return !chronicle_storing_is_true(d) ||
+           chronicle_window_stored_by(m, self) < m->log.size / TLOG_WIDTH;
 }
 
 static void history_reported(struct mk_exec *x, int status, const struct mk_outcome *outcome,
@@ -107,17 +123,30 @@ static void history_store_run(struct mk_work *w)
     s->status = chronicle_batch_write(&s->batch, s->loop, MK_FILES_OWN, &s->fault);
 }
 
+static int history_report(struct history_storing *s)
+{
+    struct mk_host *h = s->duty.host;
+    struct chronicle_command c = {chronicle_command_Stored,
+                                  .u.stored = {*mk_host_peer(h), s->stored}};
+    struct mk_arena a = {0};
+
+    mk_host_sign(h, CHRONICLE_STORED_TAG,
+                 chronicle_stored_record(&s->duty.machine->log, s->stored, &a),
+                 &c.u.stored.signature);
+    mk_arena_done(&a);
+    return mk_host_execute_value(h, &s->exec, &chronicle_command_type, &c);
+}
+
 static void history_store_done(struct mk_work *w)
 {
     struct history_storing *s = mk_container_of(w, struct history_storing, work);
-    const struct chronicle_command report = {chronicle_command_Stored, .u.stored = s->planned};
     struct chronicle_duty *d = &s->duty;
     int rv = s->status;
 
     if (rv == 0)
         s->stored = s->planned;
     if (rv == 0 && s->stored > chronicle_window_stored_by(d->machine, mk_host_peer(d->host))) {
-        rv = mk_host_execute_value(d->host, &s->exec, &chronicle_command_type, &report);
+        rv = history_report(s);
         if (rv == 0)
             return;
         mk_fault(&s->fault, rv, "%s", mk_strerror(rv));
@@ -126,19 +155,25 @@ static void history_store_done(struct mk_work *w)
     chronicle_duty_end(d, s->retired ? 0 : rv, &s->fault);
 }
 
-/* A file that is there is written again: after a failed sync it may be readable but not durable. */
+/* A file that is there is written again unless it was reported: after a failed sync it may be
+ * readable but not durable. */
 static void history_store(struct chronicle_duty *d)
 {
     struct history_storing *s = mk_container_of(d, struct history_storing, duty);
     const struct chronicle_log *l = &d->machine->log;
+    uint64_t reported = chronicle_window_stored_by(d->machine, mk_host_peer(d->host)), end;
     char path[CHRONICLE_HISTORY_PATH_MAX];
 
     s->loop = mk_host_loop(d->host);
     s->planned = mk_max(s->stored, l->dropped);
-    for (; s->planned < l->size / TLOG_WIDTH && s->batch.n < HISTORY_BATCH_BYTES; s->planned++)
-        chronicle_batch_add(
-            &s->batch, NULL, chronicle_history_path(l, s->planned, path),
-            chronicle_log_tile(l, (struct tlog_tile){TLOG_ENTRIES, s->planned, TLOG_WIDTH}));
+    end = mk_min(l->size / TLOG_WIDTH, s->planned + HISTORY_BATCH_BUNDLES);
+    for (; s->planned < end && s->batch.n < HISTORY_BATCH_BYTES; s->planned++) {
+        const struct tlog_tile tile = {TLOG_ENTRIES, s->planned, TLOG_WIDTH};
+
+        chronicle_history_path(l, s->planned, path);
+        if (s->planned >= reported || !chronicle_history_has(s->loop, path))
+            chronicle_batch_add(&s->batch, NULL, path, chronicle_log_tile(l, tile));
+    }
     mk_work_start(s->loop, &s->work);
 }
 

@@ -1,4 +1,4 @@
-/* history.h - the entries that have left the machine's state, as files of a member.
+/* history.h - the entries as files of a member, which outlast their time in the machine's state.
  *
  * history/MODULE/ in the node's `dir` has one file for each full bundle. Its name holds the start
  * of the bundle's root, so a file of another history, as after a restore, is never taken for it. */
@@ -14,6 +14,9 @@
 /** The file of a full bundle, relative to the node's `dir`; returns out. */
 const char *chronicle_history_path(const struct chronicle_log *l, uint64_t number,
                                    char out[CHRONICLE_HISTORY_PATH_MAX]);
+
+/** Is that file there? One that cannot be opened, or is empty, is not. */
+bool chronicle_history_has(struct mk_env *loop, const char *path);
 
 /** Reads a log's dropped bundles from these files. */
 struct chronicle_history {

@@ -11,8 +11,8 @@ struct chronicle_bundle {
     uint64_t number;
     unsigned n;
     bool notices;
-    struct mk_buf bytes;
-    uint32_t ends[TLOG_WIDTH];        /* of each entry in `bytes` */
+    struct mk_block *block;           /* a snapshot shares it once the bundle is full */
+    uint32_t ends[TLOG_WIDTH];        /* of each entry in the block */
     struct mk_id digests[TLOG_WIDTH]; /* after each entry */
     struct mk_b32 leaves[TLOG_WIDTH];
 };
@@ -50,13 +50,14 @@ static struct chronicle_bundle *log_bundle_new(uint64_t number)
     struct chronicle_bundle *b = mk_alloc(sizeof *b);
 
     b->number = number;
+    b->block = mk_block_new();
     return b;
 }
 
 static void log_bundle_free(struct chronicle_bundle *b)
 {
     if (b != NULL)
-        mk_buf_done(&b->bytes);
+        mk_block_release(b->block);
     mk_free(b);
 }
 
@@ -110,9 +111,9 @@ static struct chronicle_bundle *log_read_back(const struct chronicle_log *l, uin
     struct chronicle_pager *p = l->pager;
     struct chronicle_bundle *b = log_bundle_new(number);
     struct mk_fault why;
-    int rv = p->read(p, &b->bytes, number, &why);
+    int rv = p->read(p, &b->block->bytes, number, &why);
 
-    if (rv == 0 && !log_bundle_fill(l, b, mk_buf_bytes(&b->bytes)))
+    if (rv == 0 && !log_bundle_fill(l, b, mk_buf_bytes(&b->block->bytes)))
         rv = mk_fault(&why, MK_ECORRUPT, "they are not those that the log had");
     if (rv == 0)
         return b;
@@ -201,6 +202,7 @@ int chronicle_log_append(struct chronicle_log *l, struct mk_bytes entry)
 {
     struct chronicle_bundle *b;
     struct chronicle_entry e;
+    struct mk_buf *bytes;
     size_t start;
 
     if (mk_decode(&e, &chronicle_entry_type, entry, NULL, NULL) != 0)
@@ -210,36 +212,52 @@ int chronicle_log_append(struct chronicle_log *l, struct mk_bytes entry)
         mk_buf_put(&l->bundles, &b, sizeof(struct chronicle_bundle *));
     }
     b = log_resident(l, l->size / TLOG_WIDTH);
-    start = b->bytes.n;
-    tlog_bundle_put(&b->bytes, entry);
-    log_bundle_note(l, b, entry, b->bytes.n);
+    bytes = &b->block->bytes;
+    start = bytes->n;
+    tlog_bundle_put(bytes, entry);
+    log_bundle_note(l, b, entry, bytes->n);
     b->notices |= e.kind.tag <= chronicle_kind_Advisory;
-    l->bytes += b->bytes.n - start;
-    l->resident_bytes += b->bytes.n - start;
+    l->bytes += bytes->n - start;
+    l->resident_bytes += bytes->n - start;
     if (l->nonces.size == l->size++) /* a snapshot brings the nonces before the entries */
         chronicle_nonces_add(&l->nonces, &e);
     if (b->n == TLOG_WIDTH) {
-        b->bytes.p = mk_realloc(b->bytes.p, b->bytes.cap = b->bytes.n);
+        bytes->p = mk_realloc(bytes->p, bytes->cap = bytes->n);
         log_summarise(l, tlog_perfect_hash(b->leaves, TLOG_WIDTH),
                       (struct log_summary){b->digests[TLOG_WIDTH - 1], b->notices});
     }
     return 0;
 }
 
-int chronicle_log_append_all(struct chronicle_log *l, struct mk_bytes bundles)
+static int log_parse_entry(void *log, struct mk_reader *in, struct mk_fault *reterr)
 {
-    struct mk_reader r = {bundles.p, bundles.n, false};
+    struct mk_bytes entry = tlog_bundle_next(in);
+
+    (void)reterr;
+    return in->failed ? MK_EMALFORMED : chronicle_log_append(log, entry);
+}
+
+int chronicle_log_append_from(struct chronicle_log *l, struct mk_source *in,
+                              struct mk_fault *reterr)
+{
     int rv = 0;
 
-    while (r.n > 0 && rv == 0)
-        rv = chronicle_log_append(l, tlog_bundle_next(&r));
+    while (in->left > 0 && rv == 0)
+        rv = mk_source_parse(in, log_parse_entry, l, reterr);
     return rv;
+}
+
+int chronicle_log_append_all(struct chronicle_log *l, struct mk_bytes bundles)
+{
+    struct mk_source in = mk_source_of(bundles);
+
+    return chronicle_log_append_from(l, &in, NULL);
 }
 
 bool chronicle_log_can_drop(const struct chronicle_log *l, uint64_t keep)
 {
     return (l->dropped + 1) * TLOG_WIDTH < l->size &&
-           l->resident_bytes - log_resident(l, l->dropped)->bytes.n >= keep;
+           l->resident_bytes - log_resident(l, l->dropped)->block->bytes.n >= keep;
 }
 
 void chronicle_log_drop(struct chronicle_log *l)
@@ -247,7 +265,7 @@ void chronicle_log_drop(struct chronicle_log *l)
     struct chronicle_bundle *b = log_resident(l, l->dropped);
 
     l->dropped++;
-    l->resident_bytes -= b->bytes.n;
+    l->resident_bytes -= b->block->bytes.n;
     log_bundle_free(b);
     mk_buf_drop_front(&l->bundles, sizeof(struct chronicle_bundle *));
 }
@@ -259,7 +277,8 @@ static struct mk_bytes log_range(const struct chronicle_log *l, uint64_t first, 
     const struct chronicle_bundle *b = log_bundle(l, first / TLOG_WIDTH);
     size_t at = first % TLOG_WIDTH, start = b != NULL && at > 0 ? b->ends[at - 1] : 0;
 
-    return b != NULL ? MK_BYTES(b->bytes.p + start, b->ends[at + n - 1] - start) : MK_BYTES("", 0);
+    return b != NULL ? MK_BYTES(b->block->bytes.p + start, b->ends[at + n - 1] - start)
+                     : MK_BYTES("", 0);
 }
 
 struct mk_bytes chronicle_log_bytes(const struct chronicle_log *l, uint64_t index)
@@ -404,9 +423,17 @@ void chronicle_log_read_past(struct chronicle_log *l, struct mk_reader *in)
     in->failed |= l->nonces.size < l->size;
 }
 
-void chronicle_log_put_resident(struct mk_buf *out, const struct chronicle_log *l)
+void chronicle_log_share_resident(struct mk_blocks *out, const struct chronicle_log *l)
 {
-    mk_buf_reserve(out, l->resident_bytes);
-    for (uint64_t number = l->dropped; number * TLOG_WIDTH < l->size; number++)
-        mk_buf_put(out, log_resident(l, number)->bytes.p, log_resident(l, number)->bytes.n);
+    uint64_t full = l->size / TLOG_WIDTH;
+    struct mk_buf copy = {0};
+
+    for (uint64_t number = l->dropped; number < full; number++)
+        mk_blocks_add(out, log_resident(l, number)->block);
+    if (l->size % TLOG_WIDTH != 0) { /* this one still grows */
+        struct mk_bytes last = log_range(l, full * TLOG_WIDTH, l->size % TLOG_WIDTH);
+
+        mk_buf_put(&copy, last.p, last.n);
+        mk_blocks_take(out, &copy);
+    }
 }

@@ -7,8 +7,10 @@
 #include "chronicle/nonces.h"
 #include "tlog/tlog.h"
 
+#include <mosaik/blocks.h>
+
 #define CHRONICLE_FILE_MAX (8u << 20) /* more than the largest bundle or manifest */
-#define CHRONICLE_KEEP (4u << 20)     /* bytes of the newest entries that stay in memory */
+#define CHRONICLE_KEEP (4u << 20)     /* bytes of the newest entries that an auditor holds */
 #define CHRONICLE_CACHED 3u           /* bundles that were read back */
 
 struct chronicle_bundle;
@@ -47,6 +49,9 @@ void chronicle_log_done(struct chronicle_log *l);
 int chronicle_log_append(struct chronicle_log *l, struct mk_bytes entry);
 /** Appends the entries of bundles up to the first that does not decode. MK_EMALFORMED. */
 int chronicle_log_append_all(struct chronicle_log *l, struct mk_bytes bundles);
+/** The same for all that a source has left; also fails as its `read`. */
+int chronicle_log_append_from(struct chronicle_log *l, struct mk_source *in,
+                              struct mk_fault *reterr);
 
 /** Could the oldest bundle in memory go, and `keep` bytes and the last entry stay? Then drop it. */
 bool chronicle_log_can_drop(const struct chronicle_log *l, uint64_t keep);
@@ -83,11 +88,13 @@ struct mk_bytes chronicle_log_tile(const struct chronicle_log *l, struct tlog_ti
 /** A log as bytes: the nonces and what stays of the dropped bundles, then the bundles in memory.
  * The first part is read into an empty log, and the second is appended to it. */
 void chronicle_log_put_past(struct mk_buf *out, const struct chronicle_log *l);
-void chronicle_log_put_resident(struct mk_buf *out, const struct chronicle_log *l);
+void chronicle_log_share_resident(struct mk_blocks *out, const struct chronicle_log *l);
 void chronicle_log_read_past(struct chronicle_log *l, struct mk_reader *in);
 
 /* --- entry.c --------------------------------------------------------------------------------- */
 
+/** Did the draft's author sign it with that size? */
+bool chronicle_fresh_is_signed(const struct chronicle_fresh *f, const struct mk_id *module);
 /** The decoded payload, lent from a; NULL if it has no type or is not of it. */
 const void *chronicle_entry_value(const struct chronicle_entry *e, struct mk_arena *a);
 /** Appends "MemberAdded" as "member-added". */

@@ -4,8 +4,8 @@
  * size for their signatures to add up, so the machine names one pending checkpoint at a time. A
  * majority publishes it, and the next one covers all that was appended meanwhile.
  *
- * At revision 0 the state holds the whole segment, up to a limit. From revision 1 on it holds the
- * newest entries (window.c), and the members' files hold the rest. */
+ * At revision 0 the state holds the whole segment, up to a limit. From revision 1 on it holds as
+ * much of the newest entries (window.c), and the members' files hold the rest. */
 #include "chronicle/member.h"
 
 #include <inttypes.h>
@@ -15,7 +15,6 @@
 /* An idle group's time stands still, which would backdate entries. */
 #define MACHINE_CLOCK_MS 5000u
 #define MACHINE_SEAL_ROOM (1u << 20) /* the last bytes of a segment are kept for its seal */
-#define MACHINE_PATIENCE (32u << 20)
 #define MACHINE_BACKLOG (128u << 20)
 #define MACHINE_OF(base) mk_container_of(base, struct chronicle_machine, machine)
 
@@ -128,17 +127,18 @@ static int machine_cosign(struct chronicle_machine *m, struct mk_apply *a,
         m->published = m->pending;
         m->pending = (struct chronicle_round){0};
         machine_open_round(m);
-        chronicle_window_trim(m, roster);
+        if (m->machine.revision > 0)
+            chronicle_window_trim(m, roster);
     }
     return 0;
 }
 
 /* --- entries ---------------------------------------------------------------------------------- */
 
+/** fresh: its author has shown that it is no replay. */
 static int machine_check(const struct chronicle_machine *m, struct mk_apply *a,
-                         const struct chronicle_entry *e, size_t bytes)
+                         const struct chronicle_entry *e, size_t bytes, bool fresh)
 {
-    const struct mk_peer *sender = mk_apply_sender(a);
     bool revised = m->machine.revision > 0;
     size_t room = e->kind.tag == chronicle_kind_Published ? MACHINE_SEAL_ROOM : 0;
     uint64_t earlier = chronicle_log_find(&m->log, e);
@@ -153,15 +153,15 @@ static int machine_check(const struct chronicle_machine *m, struct mk_apply *a,
         return mk_refuse(a, "%.150s", fault.text);
     if (!revised)
         return 0;
-    if (chronicle_nonces_may_lack(&m->log.nonces, &e->author) &&
-        (sender == NULL || !mk_peer_eq(sender, &e->author)))
-        return mk_refuse(a, "author: its oldest nonces are forgotten, so this may be a replay; "
-                            "connect with the author's key");
+    if (!fresh && chronicle_nonces_may_lack(&m->log.nonces, &e->author))
+        return mk_refuse(a, CHRONICLE_RULE_REPLAY
+                         ": this author's oldest nonces are forgotten; connect "
+                         "with its key from an up-to-date client, or send AppendFresh");
     return chronicle_window_admit(m, a, &e->author, bytes);
 }
 
 static int machine_append(struct chronicle_machine *m, struct mk_apply *a,
-                          const struct chronicle_draft *d)
+                          const struct chronicle_draft *d, bool fresh)
 {
     const struct chronicle_entry e = {
         .seq = chronicle_log_seq(&m->log, m->log.size),
@@ -176,7 +176,7 @@ static int machine_append(struct chronicle_machine *m, struct mk_apply *a,
         .previous = chronicle_log_previous(&m->log, m->log.size),
     };
     const struct mk_bytes bytes = mk_encode_in(mk_apply_arena(a), &chronicle_entry_type, &e);
-    int rv = machine_check(m, a, &e, bytes.n);
+    int rv = machine_check(m, a, &e, bytes.n, fresh);
 
     if (rv != 0)
         return rv;
@@ -189,20 +189,34 @@ static int machine_append(struct chronicle_machine *m, struct mk_apply *a,
     return 0;
 }
 
+/* If this command was accepted before, its entry stands after `size`, where all nonces are known.
+ */
+static int machine_append_fresh(struct chronicle_machine *m, struct mk_apply *a,
+                                const struct chronicle_fresh *f)
+{
+    if (f->size < chronicle_nonces_first(&m->log.nonces) || f->size > m->log.size)
+        return mk_refuse(a, "size: not a recent size of the log; ask for it and sign again");
+    if (!chronicle_fresh_is_signed(f, &m->log.module))
+        return mk_refuse(a, "signature: not the author's over this draft and this size");
+    return machine_append(m, a, &f->draft, /* fresh= */ true);
+}
+
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
     const struct chronicle_command *c = mk_apply_command_until(
         a, &chronicle_command_type,
-        base->revision > 0 ? chronicle_command_Stored : chronicle_command_Rotate, command);
+        base->revision > 0 ? chronicle_command_AppendFresh : chronicle_command_Rotate, command);
 
     if (c == NULL)
         return MK_EREFUSED;
     if (c->tag == chronicle_command_Append)
-        return machine_append(MACHINE_OF(base), a, &c->u.append);
+        return machine_append(MACHINE_OF(base), a, &c->u.append, /* fresh= */ false);
+    if (c->tag == chronicle_command_AppendFresh)
+        return machine_append_fresh(MACHINE_OF(base), a, &c->u.append_fresh);
     if (c->tag == chronicle_command_Cosign)
         return machine_cosign(MACHINE_OF(base), a, &c->u.cosign);
     if (c->tag == chronicle_command_Stored)
-        return chronicle_window_report(MACHINE_OF(base), a, c->u.stored);
+        return chronicle_window_report(MACHINE_OF(base), a, &c->u.stored);
     return machine_rotate(MACHINE_OF(base), a, &c->u.rotate);
 }
 
@@ -228,11 +242,14 @@ static void machine_caps(const struct mk_machine *base, const struct mk_surfaces
     const struct chronicle_nonces *n = &m->log.nonces;
 
     (void)s;
-    if (base->revision == 0)
+    if (base->revision == 0) {
         mk_caps_put(io, (struct mk_cap){"segment_bytes", m->log.bytes, m->limits.segment, false,
                                         "upgrade every member"});
-    else
+    } else {
+        mk_caps_put(io, (struct mk_cap){"segment_bytes", mk_min(m->log.bytes, m->limits.keep),
+                                        m->limits.keep, true});
         mk_caps_put(io, chronicle_window_cap(m));
+    }
     mk_caps_put(io, (struct mk_cap){"nonces", n->size - chronicle_nonces_first(n),
                                     (uint64_t)n->span * CHRONICLE_GENERATIONS, true});
     mk_caps_put(io, (struct mk_cap){"roster_changes", m->manifest.changes.n, MK_PROOF_CHAIN_MAX,
@@ -318,7 +335,7 @@ static struct chronicle_round machine_read_round(struct mk_reader *in)
     return r;
 }
 
-static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
+static void machine_share(const struct mk_machine *base, struct mk_buf *out, struct mk_blocks *rest)
 {
     const struct chronicle_machine *m = MACHINE_OF(base);
 
@@ -329,8 +346,16 @@ static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
     mk_buf_put(out, m->manifest_file.p, m->manifest_file.n);
     if (base->revision > 0)
         chronicle_window_put(out, m);
-    else
-        chronicle_log_put_resident(out, &m->log);
+    chronicle_log_share_resident(rest, &m->log);
+}
+
+static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
+{
+    struct mk_blocks rest = {0};
+
+    machine_share(base, out, &rest);
+    mk_blocks_put(out, &rest);
+    mk_blocks_done(&rest);
 }
 
 /** Can the checkpoint's root be computed from what is in memory? */
@@ -339,26 +364,52 @@ static bool machine_covers(const struct chronicle_machine *m, const struct chron
     return r->size <= m->log.size && (r->epoch == 0 || r->size / TLOG_WIDTH >= m->log.dropped);
 }
 
-static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
-                           struct mk_fault *reterr)
+/** All that stands before the entries. */
+static int machine_parse_head(void *machine, struct mk_reader *in, struct mk_fault *reterr)
 {
-    struct chronicle_machine *m = MACHINE_OF(base);
-    struct mk_reader in = {snapshot.p, snapshot.n, false};
+    struct chronicle_machine *m = machine;
 
+    (void)reterr;
     chronicle_log_done(&m->log);
     m->window = (struct chronicle_window){0};
     m->log.nonces.operator_ = (struct mk_opt_peer){0};
-    m->time_ms = mk_read_varint(&in);
-    m->published = machine_read_round(&in);
-    m->pending = machine_read_round(&in);
-    if (machine_load_manifest(m, mk_read_bytes(&in, mk_read_varint(&in))) == 0 && !in.failed &&
-        (base->revision > 0 ? chronicle_window_read(m, &in)
-                            : chronicle_log_append_all(&m->log, MK_BYTES(in.p, in.n))) == 0 &&
-        machine_covers(m, &m->published) && machine_covers(m, &m->pending))
+    m->time_ms = mk_read_varint(in);
+    m->published = machine_read_round(in);
+    m->pending = machine_read_round(in);
+    if (machine_load_manifest(m, mk_read_bytes(in, mk_read_varint(in))) != 0)
+        return MK_EMALFORMED;
+    if (m->machine.revision > 0)
+        chronicle_window_read(m, in);
+    return in->failed ? MK_EMALFORMED : 0;
+}
+
+static int machine_restore_from(struct mk_machine *base, struct mk_source *in,
+                                struct mk_fault *reterr)
+{
+    struct chronicle_machine *m = MACHINE_OF(base);
+    int rv = mk_source_parse(in, machine_parse_head, m, reterr);
+    uint64_t size = m->log.nonces.size;
+
+    if (rv == 0)
+        rv = chronicle_log_append_from(&m->log, in, reterr);
+    if (rv == 0 && base->revision > 0)
+        rv = chronicle_window_recount(m, size);
+    if (rv == 0 && machine_covers(m, &m->published) && machine_covers(m, &m->pending))
         return 0;
     chronicle_log_done(&m->log);
+    m->window = (struct chronicle_window){0};
     m->published = m->pending = (struct chronicle_round){0};
+    if (rv != 0 && rv != MK_EMALFORMED)
+        return rv;
     return mk_fault(reterr, MK_EMALFORMED, "chronicle: the snapshot is malformed");
+}
+
+static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
+                           struct mk_fault *reterr)
+{
+    struct mk_source in = mk_source_of(snapshot);
+
+    return machine_restore_from(base, &in, reterr);
 }
 
 static void machine_free(struct mk_machine *base)
@@ -386,13 +437,15 @@ static const struct mk_machine_ops machine_ops = {
     .revision = 1,
     .revised = machine_revised,
     .caps = machine_caps,
+    .share = machine_share,
+    .restore_from = machine_restore_from,
 };
 
 int chronicle_machine_new(struct mk_machine **ret, const struct coa_start *s,
                           struct mk_fault *reterr)
 {
-    static const struct chronicle_limits limits = {CHRONICLE_KEEP, MACHINE_PATIENCE,
-                                                   MACHINE_BACKLOG, CHRONICLE_NONCE_SPAN,
+    static const struct chronicle_limits limits = {CHRONICLE_LOG_MAX, MACHINE_BACKLOG,
+                                                   CHRONICLE_NONCE_SPAN,
                                                    CHRONICLE_LOG_MAX - MACHINE_SEAL_ROOM};
 
     return chronicle_machine_new_within(ret, s, &limits, reterr);

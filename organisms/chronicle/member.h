@@ -26,28 +26,28 @@ struct chronicle_round {
     size_t n;
 };
 
-/** Part of the rules. The first three are bytes of entries in memory. */
+/** Part of the rules. */
 struct chronicle_limits {
-    uint64_t keep;     /* that stay when every member has stored the rest */
-    uint64_t patience; /* that stay when only a majority has */
-    uint64_t backlog;  /* at which authors are refused */
-    uint32_t span;     /* of chronicle_nonces */
-    uint64_t segment;  /* bytes at which revision 0 takes nothing but a seal */
+    uint64_t keep;    /* bytes of the newest entries that stay in the state */
+    uint64_t backlog; /* bytes that no majority has stored, at which authors are refused */
+    uint32_t span;    /* of chronicle_nonces */
+    uint64_t segment; /* bytes at which revision 0 takes nothing but a seal */
 };
 
 #define CHRONICLE_CLASSES 1024u
+#define CHRONICLE_STORED_TAG "chronicle.stored.v1"
 
-struct chronicle_stored {
+struct chronicle_holder {
     struct mk_peer peer;
     uint64_t bundles;
 };
 struct chronicle_window {
-    struct chronicle_stored reports[MK_ROSTER_MAX];
+    struct chronicle_holder reports[MK_ROSTER_MAX];
     size_t n;
-    /* Entries from before the revision count for nobody, so a full segment takes new ones at once.
-     */
+    /* The first entry that no majority has stored. Those from before the revision count for nobody,
+     * so a full segment takes new ones at once. */
     uint64_t counted_from;
-    uint64_t counted, classes[CHRONICLE_CLASSES]; /* bytes in memory: all, and by their authors */
+    uint64_t counted, classes[CHRONICLE_CLASSES]; /* bytes from there on: all, and by authors */
 };
 
 struct chronicle_machine {
@@ -84,13 +84,19 @@ int chronicle_window_admit(const struct chronicle_machine *m, struct mk_apply *a
                            const struct mk_peer *author, size_t bytes);
 void chronicle_window_appended(struct chronicle_machine *m);
 /** Applies the command Stored; what a member has last reported with it. */
-int chronicle_window_report(struct chronicle_machine *m, struct mk_apply *a, uint64_t bundles);
+int chronicle_window_report(struct chronicle_machine *m, struct mk_apply *a,
+                            const struct chronicle_stored *report);
 uint64_t chronicle_window_stored_by(const struct chronicle_machine *m, const struct mk_peer *peer);
-/** Drops the bundles that may go. */
+/** What a member signs under CHRONICLE_STORED_TAG, for at least one full bundle; lent from a. */
+struct mk_bytes chronicle_stored_record(const struct chronicle_log *l, uint64_t bundles,
+                                        struct mk_arena *a);
+/** Stops counting what a majority has stored, and drops the bundles that may go. */
 void chronicle_window_trim(struct chronicle_machine *m, const struct mk_roster *roster);
-/** The window and the log as the rest of a snapshot, and back into empty ones. MK_EMALFORMED. */
+/** The window and the log's past as bytes, and back into empty ones. Once the log has its entries
+ * too, _recount() checks that they are `size`, as many as it has nonces. MK_EMALFORMED. */
 void chronicle_window_put(struct mk_buf *out, const struct chronicle_machine *m);
-int chronicle_window_read(struct chronicle_machine *m, struct mk_reader *in);
+void chronicle_window_read(struct chronicle_machine *m, struct mk_reader *in);
+int chronicle_window_recount(struct chronicle_machine *m, uint64_t size);
 
 /* --- duty.c ----------------------------------------------------------------------------------- */
 
@@ -125,9 +131,13 @@ void chronicle_duty_free(struct chronicle_duty *d);
 struct chronicle_duty *chronicle_cosigning_new(void);
 struct chronicle_duty *chronicle_archiving_new(const char *folder, unsigned flags);
 struct chronicle_duty *chronicle_storing_new(void);
+/** Has this member the files that it has reported? A report outlives a lost disk. */
+bool chronicle_storing_is_true(const struct chronicle_duty *d);
 struct chronicle_duty *chronicle_fetching_new(const char *archive, unsigned flags);
 /** How many bundles that duty has yet to go through, from the first that it found missing. */
 uint64_t chronicle_fetching_missing(const struct chronicle_duty *d);
+/** Has this member a file for every dropped bundle? False also while that is not known yet. */
+bool chronicle_fetching_is_done(const struct chronicle_duty *d);
 struct chronicle_duty *chronicle_file_anchoring_new(uint32_t every, const char *path,
                                                     unsigned flags);
 struct chronicle_contract;

@@ -10,4 +10,5 @@ organisms_tests += {'chronicle': files('test/test_chronicle.c'),
 organisms_live += {'chronicle': files('test/live_chronicle.py')}
 organisms_live += {'changes': files('test/live_changes.py')}
 organisms_live += {'chronicle_history': files('test/live_history.py')}
+organisms_long += {'chronicle_segment': files('test/long_segment.py')}
 organisms_bench += {'chronicle_append': files('bench/append.c'), 'chronicle_proof': files('bench/proof.c')}

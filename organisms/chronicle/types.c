@@ -24,6 +24,8 @@ MK_STRUCT_DEFINE(chronicle_provider_heartbeat, "ProviderHeartbeat",
 MK_STRUCT_DEFINE(chronicle_source_catalog, "SourceCatalog", CHRONICLE_SOURCE_CATALOG_TABLE)
 
 MK_STRUCT_DEFINE(chronicle_cosignature, "Cosignature", CHRONICLE_COSIGNATURE_TABLE)
+MK_STRUCT_DEFINE(chronicle_stored, "ChronicleStored", CHRONICLE_STORED_TABLE)
+MK_STRUCT_DEFINE(chronicle_fresh, "ChronicleFresh", CHRONICLE_FRESH_TABLE)
 MK_ENUM_DEFINE(chronicle_command, "ChronicleCommand", CHRONICLE_COMMAND_TABLE)
 MK_STRUCT_DEFINE(chronicle_query, "ChronicleQuery", CHRONICLE_QUERY_TABLE)
 MK_STRUCT_DEFINE(chronicle_manifest, "ChronicleManifest", CHRONICLE_MANIFEST_TABLE)

@@ -1,11 +1,12 @@
-/* window.c - which entries the machine holds in memory, from revision 1 on.
+/* window.c - which entries the state holds, from revision 1 on.
  *
- * Each member reports how far its own files have the log. A bundle leaves the state once all
- * members have it, or a majority if the others lag by more than the limits' `patience`. So memory
- * fills only while no majority can write, and then authors share it as any cap. */
+ * It holds a segment's worth of the newest. Each member also writes every full bundle to its own
+ * files, and reports how far they reach. A bundle that is past the segment leaves the state once a
+ * majority has it. What no majority has yet is a cap that authors share. */
 #include "chronicle/member.h"
 
 #include <mosaik/cap.h>
+#include <mosaik/crypto.h>
 #include <mosaik/roster.h>
 #include <string.h>
 
@@ -21,14 +22,10 @@ static uint32_t window_class(const struct mk_peer *author)
 static void window_count(struct chronicle_machine *m, uint64_t index, bool comes)
 {
     struct chronicle_window *w = &m->window;
-    struct chronicle_entry e;
-    uint64_t *own, n;
+    struct chronicle_entry e = chronicle_log_entry(&m->log, index);
+    uint64_t *own = &w->classes[window_class(&e.author)];
+    uint64_t n = chronicle_log_bytes(&m->log, index).n;
 
-    if (index < w->counted_from)
-        return;
-    e = chronicle_log_entry(&m->log, index);
-    own = &w->classes[window_class(&e.author)];
-    n = chronicle_log_bytes(&m->log, index).n;
     *own = comes ? *own + n : *own - n;
     w->counted = comes ? w->counted + n : w->counted - n;
 }
@@ -62,45 +59,65 @@ uint64_t chronicle_window_stored_by(const struct chronicle_machine *m, const str
 }
 
 /* Cosignatures are checked against the root of a checkpoint, which needs its last bundle. */
-static bool window_may_drop(const struct chronicle_machine *m, const struct mk_roster *roster)
+static bool window_is_stored(const struct chronicle_machine *m, const struct mk_roster *roster,
+                             uint64_t number)
 {
     size_t holders = 0;
 
-    if (m->log.dropped >= m->published.size / TLOG_WIDTH)
+    if (number >= m->published.size / TLOG_WIDTH)
         return false;
     for (size_t i = 0; i < roster->peers.n; i++)
-        holders += chronicle_window_stored_by(m, &roster->peers.v[i]) > m->log.dropped;
-    return holders >= mk_roster_majority(roster) &&
-           chronicle_log_can_drop(&m->log,
-                                  holders == roster->peers.n ? m->limits.keep : m->limits.patience);
+        holders += chronicle_window_stored_by(m, &roster->peers.v[i]) > number;
+    return holders >= mk_roster_majority(roster);
 }
 
 void chronicle_window_trim(struct chronicle_machine *m, const struct mk_roster *roster)
 {
-    while (window_may_drop(m, roster)) {
-        for (unsigned i = 0; i < TLOG_WIDTH; i++)
-            window_count(m, m->log.dropped * TLOG_WIDTH + i, false);
+    struct chronicle_window *w = &m->window;
+
+    while (window_is_stored(m, roster, w->counted_from / TLOG_WIDTH))
+        window_count(m, w->counted_from++, false);
+    while (window_is_stored(m, roster, m->log.dropped) &&
+           chronicle_log_can_drop(&m->log, m->limits.keep))
         chronicle_log_drop(&m->log);
-    }
 }
 
-int chronicle_window_report(struct chronicle_machine *m, struct mk_apply *a, uint64_t bundles)
+/* With the root, a report about another history, as before a restore, proves nothing here. */
+struct mk_bytes chronicle_stored_record(const struct chronicle_log *l, uint64_t bundles,
+                                        struct mk_arena *a)
+{
+    struct mk_buf record = {0};
+    struct mk_bytes lent;
+
+    mk_buf_put_u64le(&record, bundles);
+    mk_buf_put(&record, chronicle_log_bundle_root(l, bundles - 1), sizeof(struct mk_b32));
+    lent = MK_BYTES(mk_arena_copy(a, record.p, record.n), record.n);
+    mk_buf_done(&record);
+    return lent;
+}
+
+int chronicle_window_report(struct chronicle_machine *m, struct mk_apply *a,
+                            const struct chronicle_stored *report)
 {
     const struct mk_roster *roster = mk_apply_roster(a);
-    const struct mk_peer *sender = mk_apply_sender(a);
     struct chronicle_window *w = &m->window;
     size_t n = 0;
 
-    if (sender == NULL || !mk_roster_has(roster, sender))
-        return mk_refuse(a, "sender: only a member reports what it has stored");
-    if (bundles > m->log.size / TLOG_WIDTH)
-        return mk_refuse(a, "stored: the log has fewer full bundles");
+    if (report->bundles > m->log.size / TLOG_WIDTH)
+        return mk_refuse(a, "bundles: the log has fewer full ones");
+    if (report->bundles <= chronicle_window_stored_by(m, &report->peer))
+        return 0; /* anybody may bring an old report again */
+    if (!mk_roster_has(roster, &report->peer) ||
+        mk_verify_record(&report->peer, CHRONICLE_STORED_TAG, &m->log.module,
+                         chronicle_stored_record(&m->log, report->bundles, mk_apply_arena(a)),
+                         &report->signature) != 0)
+        return mk_refuse(a, "signature: not a member's report of these bundles");
     for (size_t i = 0; i < w->n; i++) {
         if (mk_roster_has(roster, &w->reports[i].peer) &&
-            !mk_peer_eq(&w->reports[i].peer, sender) && n + 1 < MK_ROSTER_MAX)
+            !mk_peer_eq(&w->reports[i].peer, &report->peer) && n + 1 < MK_ROSTER_MAX)
             w->reports[n++] = w->reports[i];
     }
-    w->reports[n] = (struct chronicle_stored){*sender, bundles};
+    w->reports[n] = (struct chronicle_holder){report->peer, report->bundles};
     w->n = n + 1;
     chronicle_window_trim(m, roster);
     return 0;
@@ -117,13 +134,11 @@ void chronicle_window_put(struct mk_buf *out, const struct chronicle_machine *m)
         mk_put_varint(out, m->window.reports[i].bundles);
     }
     chronicle_log_put_past(out, &m->log);
-    chronicle_log_put_resident(out, &m->log);
 }
 
-int chronicle_window_read(struct chronicle_machine *m, struct mk_reader *in)
+void chronicle_window_read(struct chronicle_machine *m, struct mk_reader *in)
 {
     struct chronicle_window *w = &m->window;
-    struct chronicle_log *l = &m->log;
     uint64_t n;
 
     w->counted_from = mk_read_varint(in);
@@ -133,12 +148,18 @@ int chronicle_window_read(struct chronicle_machine *m, struct mk_reader *in)
         chronicle_read_exactly(in, &w->reports[w->n].peer, sizeof(struct mk_peer));
         w->reports[w->n].bundles = mk_read_varint(in);
     }
-    chronicle_log_read_past(l, in);
-    n = l->nonces.size;
-    if (in->failed || chronicle_log_append_all(l, MK_BYTES(in->p, in->n)) != 0 || l->size != n ||
+    chronicle_log_read_past(&m->log, in);
+}
+
+int chronicle_window_recount(struct chronicle_machine *m, uint64_t size)
+{
+    const struct chronicle_log *l = &m->log;
+    uint64_t from = m->window.counted_from;
+
+    if (l->size != size || from > size || from < l->dropped * TLOG_WIDTH ||
         (l->dropped > 0 && l->resident_bytes == 0))
         return MK_EMALFORMED;
-    for (uint64_t i = l->dropped * TLOG_WIDTH; i < l->size; i++)
+    for (uint64_t i = from; i < size; i++)
         window_count(m, i, true);
     return 0;
 }

@@ -23,7 +23,8 @@ organisms_tests += {'services': [files('test_services.c'), starter[0], starter[1
 organisms_tests += {'issuer': files('test_issuer.c')}
 
 # Blocking calls run the simulated world there.
-organisms_link_args = {'rotation_year': '-Wl,--wrap=mk_loop_run_until'}
+organisms_link_args = {'rotation_year': '-Wl,--wrap=mk_loop_run_until',
+                       'chronicle_history': '-Wl,--wrap=mk_loop_run_until'}
 foreach name, sources : organisms_tests
   exe = executable('test_' + name, sources, include_directories: organisms_test_inc,
                    dependencies: organisms_test_deps, link_args: organisms_link_args.get(name, []))

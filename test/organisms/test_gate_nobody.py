@@ -15,22 +15,7 @@ from frame import ROOT, main
 MODULES = ('atlas', 'almanac', 'chronicle', 'compute', 'randomness')
 # The library's own machine knows who holds a lease.
 SENDER = {'mk_apply_sender', 'mk_collections_machine_new'}
-# These functions use the sender in place of a signature, and so turn no author away.
-AUTHENTICATE = {
-    'chronicle/window.c': 'chronicle_window_report',  # a member reports what it has stored itself
-    'chronicle/machine.c': 'machine_check',  # an entry that may be a replay must come from its own author
-}
-
-
-def code_of(path):
-    code = re.sub(r'/\*.*?\*/', '', path.read_text(), flags=re.S)
-    if function := AUTHENTICATE.get(f'{path.parent.name}/{path.name}'):
-        code, uses = re.subn(rf'( {function}\([^{{;]*{{[^}}]*?)mk_apply_sender', r'\1', code, count=1)
-        assert uses == 1, f'{function} no longer needs its exception'
-    return code
-
-
-SOURCES = {path: code_of(path) for top in ('lib', 'organisms', 'clients')
+SOURCES = {path: re.sub(r'/\*.*?\*/', '', path.read_text(), flags=re.S) for top in ('lib', 'organisms', 'clients')
            for path in Path(ROOT, top).glob('*/*.c')}
 
 
@@ -46,7 +31,7 @@ def files_that_see_the_sender():
 
 
 def modules(_):
-    """nothing in the five modules can tell who sent a command, but to authenticate it"""
+    """nothing in the five modules can tell who sent a command"""
     found = files_that_see_the_sender()
     assert set(MODULES) <= {path.parent.name for path in SOURCES}
     assert 'correlate' in {path.parent.name for path in found}, 'this check misses indirect uses'

@@ -4,10 +4,17 @@
 #include "chronicle/member.h"
 #include "node/node.h"
 
+#include <inttypes.h>
 #include <limits.h>
+#include <string.h>
 
 #define NOTE_BYTES 200u
 #define HISTORY "history/" /* the folder of all entries */
+
+static const struct chronicle_machine *chronicle_machine_of(struct run *r)
+{
+    return mk_container_of(sim_committee_host(r->c, 0)->machine, struct chronicle_machine, machine);
+}
 
 static int chronicle_append_of(struct run *r, const struct mk_key *author, size_t bytes)
 {
@@ -16,8 +23,12 @@ static int chronicle_append_of(struct run *r, const struct mk_key *author, size_
         .u.append = {.kind = {chronicle_kind_Other, .u.other = {MK_STR("note")}},
                      .payload = run_filler(r, bytes),
                      .author_nonce = run_serial(r)}};
+    const struct chronicle_log *l = &chronicle_machine_of(r)->log;
+    const char *size = mk_arena_printf(&r->scratch, "%" PRIu64, l->size);
 
     chronicle_draft_sign(&c.u.append, run_deployment(r), author);
+    if (l->size >= (uint64_t)l->nonces.span * (CHRONICLE_GENERATIONS - 1))
+        c = chronicle_fresh_command(&c.u.append, MK_BYTES(size, strlen(size)), &l->module, author);
     return run_send(r, author, &c);
 }
 
@@ -28,10 +39,7 @@ static int chronicle_append_largest(struct run *r, const struct mk_key *author)
 
 static bool chronicle_is_published(void *run)
 {
-    const struct chronicle_machine *m = mk_container_of(
-        sim_committee_host(((struct run *)run)->c, 0)->machine, struct chronicle_machine, machine);
-
-    return m->pending.epoch == 0;
+    return chronicle_machine_of(run)->pending.epoch == 0;
 }
 
 static void chronicle_use(struct run *r, unsigned n)
@@ -56,7 +64,7 @@ static void chronicle_careless(struct run *r)
 static int chronicle_small(struct mk_machine **ret, const struct coa_start *s,
                            struct mk_fault *reterr)
 {
-    static const struct chronicle_limits limits = {16u << 10, 1u << 20, 8u << 20, 128};
+    static const struct chronicle_limits limits = {16u << 10, 8u << 20, 128};
 
     return chronicle_machine_new_within(ret, s, &limits, reterr);
 }

@@ -13,7 +13,7 @@ extern const struct coa_service chronicle_service;
 static inline int chronicle_small_machine(struct mk_machine **ret, const struct coa_start *s,
                                           struct mk_fault *reterr)
 {
-    const struct chronicle_limits limits = {16u << 10, 128u << 10, 8u << 20, SMALL_SPAN, 64u << 10};
+    const struct chronicle_limits limits = {16u << 10, 8u << 20, SMALL_SPAN, 64u << 10};
 
     return chronicle_machine_new_within(ret, s, &limits, reterr);
 }

@@ -9,7 +9,9 @@
 #include "node/node.h"
 #include "state/state.h"
 
+#include <inttypes.h>
 #include <mosaik/files.h>
+#include <mosaik/member.h>
 
 #define EVERY 100u
 #define IN_FLIGHT 64u
@@ -29,6 +31,16 @@ static struct chronicle_command entry_of(const struct coa_example *x, const stru
     return c;
 }
 
+static struct chronicle_command fresh_at(const struct coa_example *x, struct chronicle_command c,
+                                         const struct mk_key *signer, uint64_t size)
+{
+    char text[24];
+    int n = snprintf(text, sizeof text, "%" PRIu64, size);
+
+    return chronicle_fresh_command(&c.u.append, MK_BYTES(text, (size_t)n), &x->start.deployment,
+                                   signer);
+}
+
 static struct chronicle_machine *machine_of(struct mk_machine *m)
 {
     return mk_container_of(m, struct chronicle_machine, machine);
@@ -39,7 +51,7 @@ static struct chronicle_machine *machine_of(struct mk_machine *m)
 static int tight_machine(struct mk_machine **ret, const struct coa_start *s,
                          struct mk_fault *reterr)
 {
-    const struct chronicle_limits limits = {1, 64u << 10, 40u << 10, 8, 80u << 10};
+    const struct chronicle_limits limits = {1, 40u << 10, 8, 80u << 10};
 
     return chronicle_machine_new_within(ret, s, &limits, reterr);
 }
@@ -69,13 +81,35 @@ static void assert_judged(struct twins *t, const struct mk_key *sender, struct c
 
 static void append(struct twins *t, const struct mk_key *author, size_t bytes, const char *rule)
 {
-    assert_judged(t, author, entry_of(&t->example, author, log_of(t)->size, bytes), rule);
+    struct chronicle_command c = entry_of(&t->example, author, log_of(t)->size, bytes);
+
+    if (mk_state_machine(t->plain)->revision > 0 &&
+        chronicle_nonces_may_lack(&log_of(t)->nonces, &author->peer))
+        c = fresh_at(&t->example, c, author, log_of(t)->size);
+    assert_judged(t, author, c, rule);
 }
 
-static void report(struct twins *t, const struct mk_key *sender, uint64_t bundles, const char *rule)
+/** A stranger brings the report that `signer` has signed in the name of `member`. */
+static void report_as(struct twins *t, const struct mk_key *member, const struct mk_key *signer,
+                      uint64_t bundles, const char *rule)
 {
-    assert_judged(t, sender,
-                  (struct chronicle_command){chronicle_command_Stored, .u.stored = bundles}, rule);
+    struct chronicle_command c = {chronicle_command_Stored, .u.stored = {member->peer, bundles}};
+    const struct chronicle_log *l = log_of(t);
+    struct mk_buf message = {0};
+
+    mk_buf_put_str(&message, "chronicle.stored.v1");
+    mk_buf_put(&message, l->module.b, sizeof l->module.b);
+    mk_buf_put_u64le(&message, bundles);
+    if (bundles > 0 && bundles <= l->size / TLOG_WIDTH)
+        mk_buf_put(&message, chronicle_log_bundle_root(l, bundles - 1), sizeof(struct mk_b32));
+    mk_sign(signer, mk_buf_bytes(&message), &c.u.stored.signature);
+    mk_buf_done(&message);
+    assert_judged(t, &t->stranger, c, rule);
+}
+
+static void report(struct twins *t, const struct mk_key *member, uint64_t bundles, const char *rule)
+{
+    report_as(t, member, member, bundles, rule);
 }
 
 static void cosign_all(struct twins *t)
@@ -109,12 +143,13 @@ static void test_a_full_segment_goes_on_and_drops_what_is_stored(void **state)
         append(t, &t->stranger, 0, NULL);
     while (log_of(t)->size <= TLOG_WIDTH)
         append(t, &t->members[0], 0, NULL);
-    report(t, &t->stranger, 1, "sender");
+    report(t, &t->stranger, 1, "signature");
+    report_as(t, &t->members[1], &t->members[0], 1, "signature");
     report(t, &t->members[0], 2, "fewer");
     report(t, &t->members[0], 1, NULL);
-    report(t, &t->members[1], 1, NULL);
+    report(t, &t->members[0], 0, NULL); /* an old one takes nothing back */
     cosign_all(t);
-    assert_int_equal(log_of(t)->dropped, 0); /* it waits for the third */
+    assert_int_equal(log_of(t)->dropped, 0); /* it waits for a majority */
     report(t, &t->members[2], 1, NULL);
     assert_int_equal(log_of(t)->dropped, 1);
     assert_in_range(machine_of(mk_state_machine(t->restored))->window.counted, 100, 200);
@@ -142,19 +177,29 @@ static void test_nobody_replays_an_entry_whose_nonce_is_forgotten(void **state)
 {
     struct twins *t = tight_twins();
     const struct coa_example *x = &t->example;
+    const struct chronicle_command old = entry_of(x, &t->stranger, 1, 0);
 
     (void)state;
     twins_revise(t);
     append(t, &t->operator_, 0, NULL);
     while (log_of(t)->size < 8 * CHRONICLE_GENERATIONS)
         append(t, &t->stranger, 0, NULL);
-    assert_judged(t, &t->stranger, entry_of(x, &t->stranger, 1, 0), "in entry 2");
+    assert_judged(t, &t->stranger, old, "in entry 2");
     assert_judged(t, &t->members[0], entry_of(x, &t->stranger, 1000, 0), NULL);
     assert_judged(t, &t->stranger, entry_of(x, &t->operator_, 0, 0), "in entry 1");
     assert_judged(t, &t->stranger, entry_of(x, &t->operator_, 1000, 0), NULL);
     assert_judged(t, &t->stranger, entry_of(x, &t->stranger, 8, 0), "in entry 9");
-    assert_judged(t, &t->members[0], entry_of(x, &t->stranger, 1, 0), "replay");
-    assert_judged(t, &t->stranger, entry_of(x, &t->stranger, 1, 0), NULL);
+    assert_judged(t, &t->members[0], old, "replay");
+    assert_judged(t, &t->stranger, old, "replay");
+    assert_judged(t, &t->members[0], fresh_at(x, old, &t->members[0], 66), "signature");
+    assert_judged(t, &t->members[0], fresh_at(x, old, &t->stranger, 7), "size:");
+    assert_judged(t, &t->members[0], fresh_at(x, old, &t->stranger, 67), "size:");
+    assert_judged(t, &t->members[0], fresh_at(x, old, &t->stranger, 66), NULL);
+    while (chronicle_nonces_first(&log_of(t)->nonces) <= 66) {
+        assert_judged(t, &t->members[0], fresh_at(x, old, &t->stranger, 66), "in entry 67");
+        append(t, &t->operator_, 0, NULL);
+    }
+    assert_judged(t, &t->members[0], fresh_at(x, old, &t->stranger, 66), "size:");
     assert_true(twins_close(t));
 }
 
@@ -186,6 +231,8 @@ static void committee_fill(struct sim_committee *c, unsigned from, unsigned to, 
     for (unsigned i = from; i < to; i++) {
         struct chronicle_command command = entry_of(&c->example, &c->client, i, bytes);
 
+        if (i >= SMALL_SPAN * CHRONICLE_GENERATIONS)
+            command = fresh_at(&c->example, command, &c->client, mk_max(from, i - i % IN_FLIGHT));
         if (i + 1 < to && (i + 1) % IN_FLIGHT != 0) {
             sim_committee_post(c, &chronicle_command_type, &command, &status[i % IN_FLIGHT]);
             continue;
@@ -337,9 +384,46 @@ static void test_a_damaged_file_is_not_served_and_a_lost_one_is_reported(void **
     committee_close(c);
 }
 
-static void test_a_backlog_drains_and_a_small_snapshot_follows(void **state)
+static struct world *blocked; /* that a blocking call runs */
+
+bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *), void *arg, uint32_t ms);
+bool __wrap_mk_loop_run_until(struct mk_env *e, bool (*cond)(void *), void *arg, uint32_t ms)
 {
-    enum { SIZE = 800 };
+    (void)e;
+    return world_run_until(blocked, cond, arg, ms);
+}
+
+static void test_a_client_whose_nonces_are_forgotten_goes_on(void **state)
+{
+    enum { SIZE = SMALL_SPAN * CHRONICLE_GENERATIONS + 1 };
+    struct sim_committee *c = committee_open(chronicle_small_service(), 5);
+    const struct chronicle_command next = entry_of(&c->example, &c->client, SIZE, 0);
+    uint64_t seq = 0;
+
+    (void)state;
+    committee_fill(c, 0, SIZE, 0);
+    assert_int_equal(sim_committee_send(c, &chronicle_command_type, &next), MK_EREFUSED);
+    blocked = c->w;
+    assert_int_equal(chronicle_append_wait(c->bond, &seq, &next.u.append, 10000, NULL), 0);
+    assert_int_equal(seq, SIZE + 1);
+    committee_close(c);
+}
+
+static bool is_caught_up(struct sim_committee *c, unsigned i)
+{
+    const struct mk_driver *d = sim_committee_host(c, i)->driver;
+    struct mk_buf json = {0};
+    bool is;
+
+    d->ops->status(d, &json);
+    is = memmem(json.p, json.n, "not_caught_up", strlen("not_caught_up")) == NULL;
+    mk_buf_done(&json);
+    return is;
+}
+
+static void test_a_backlog_drains_and_a_refilled_member_says_what_it_lacks(void **state)
+{
+    enum { SIZE = 900 }; /* the last 132 entries are more than a snapshot's reader keeps */
     struct sim_committee *c = committee_open(chronicle_small_service(), 4);
     struct mk_group_status status;
 
@@ -353,12 +437,19 @@ static void test_a_backlog_drains_and_a_small_snapshot_follows(void **state)
         world_disk_fail(c->w, i, NULL, 0, 0);
     world_run(c->w, 60000);
     assert_int_equal(member(c, 0)->log.dropped, SIZE / TLOG_WIDTH);
-    mk_group_glance(sim_committee_host(c, 0)->group, &status);
-    assert_true(status.snapshot > 0);
-    world_crash(c->w, 0); /* it is refilled from that snapshot */
+    for (unsigned i = 0; i < c->members; i++)
+        mk_host_snapshot(sim_committee_host(c, i));
+    world_run(c->w, 3000);
+    world_crash(c->w, 0);
     world_lose_disk(c->w, 0);
+    world_disk_fail(c->w, 0, "history", MK_ENOSPACE, UINT16_MAX);
     sim_committee_recover(c);
+    mk_group_glance(sim_committee_host(c, 0)->group, &status);
+    assert_true(status.snapshot > 0 && member(c, 0)->log.size == SIZE);
+    assert_true(!is_caught_up(c, 0) && is_caught_up(c, 1));
+    world_disk_fail(c->w, 0, NULL, 0, 0);
     world_run(c->w, 60000);
+    assert_true(is_caught_up(c, 0));
     assert_whole(c, 0, SIZE);
     committee_close(c);
 }
@@ -372,7 +463,8 @@ int main(void)
         cmocka_unit_test(test_the_log_goes_on_through_faults_in_level_memory),
         cmocka_unit_test(test_members_that_were_away_or_wiped_fetch_what_they_lack),
         cmocka_unit_test(test_a_damaged_file_is_not_served_and_a_lost_one_is_reported),
-        cmocka_unit_test(test_a_backlog_drains_and_a_small_snapshot_follows),
+        cmocka_unit_test(test_a_client_whose_nonces_are_forgotten_goes_on),
+        cmocka_unit_test(test_a_backlog_drains_and_a_refilled_member_says_what_it_lacks),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
