@@ -35,6 +35,7 @@
 #define MK_PROTOCOL_CATCHING_UP 3u
 #define MK_PROTOCOL_REVISIONS 4u
 #define MK_PROTOCOL_PROGRESS 4u
+#define MK_PROTOCOL_TRUST 4u
 
 struct mk_protocols {
     uint16_t oldest, newest;

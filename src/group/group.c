@@ -168,6 +168,7 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
     struct mk_state_options so = {.deployment = o->deployment,
                                   .stable_id = o->stable_id,
                                   .roster = o->roster,
+                                  .trust = o->trust,
                                   .machine = o->machine,
                                   .newest = mk_net_protocols(net).newest};
 

@@ -31,7 +31,10 @@ struct mk_state *mk_state_new(const struct mk_state_options *o)
     s->deployment = o->deployment;
     s->stable_id = o->stable_id;
     s->machine = o->machine;
-    s->level = 1;
+    /* A later epoch's trust comes with the roster change that begins it. */
+    if (mk_trust_tolerates_liars(&o->trust, o->roster->epoch))
+        s->trust = o->trust;
+    s->level = s->trust.rule != MK_TRUST_ALL ? MK_PROTOCOL_TRUST : 1;
     s->newest = o->newest != 0 ? o->newest : mk_protocols.newest;
     mk_rosters_init(s, o->roster);
     mk_sessions_init(&s->sessions, o->seed);
@@ -396,6 +399,16 @@ uint64_t mk_state_waits_for(const struct mk_state *s)
 const struct mk_roster *mk_state_roster(const struct mk_state *s)
 {
     return &s->roster;
+}
+
+const struct mk_trust *mk_state_trust(const struct mk_state *s)
+{
+    return &s->trust;
+}
+
+bool mk_state_tolerates_liars(const struct mk_state *s)
+{
+    return mk_trust_tolerates_liars(&s->trust, s->roster.epoch);
 }
 
 const struct mk_founding *mk_state_founding(const struct mk_state *s)

@@ -20,6 +20,8 @@
 #include "state/sessions.h"
 #include "state/entry.h"
 
+#include <mosaik/trust.h>
+
 struct mk_state;
 
 #define MK_HEAD_RENEW_MS 5000u /* machine time after which an unchanged head is signed again */
@@ -35,6 +37,7 @@ struct mk_cited {
 struct mk_state_options {
     struct mk_id deployment, stable_id;
     const struct mk_roster *roster; /* the first one; copied */
+    struct mk_trust trust; /* that the files name */
     struct mk_machine *machine;     /* taken */
     uint64_t seed;                  /* of the tables' hash; changes nothing that is decided */
     uint16_t newest;                /* protocol that is known; 0: this build's */
@@ -83,6 +86,9 @@ uint16_t mk_state_level(const struct mk_state *s); /* the protocol it works at (
 uint64_t mk_state_last_ms(const struct mk_state *s, const struct mk_peer *peer);
 uint64_t mk_state_waits_for(const struct mk_state *s); /* machine time; UINT64_MAX: none */
 const struct mk_roster *mk_state_roster(const struct mk_state *s);
+/** The trust that the log has come to, and whether a minority may lie in the present epoch. */
+const struct mk_trust *mk_state_trust(const struct mk_state *s);
+bool mk_state_tolerates_liars(const struct mk_state *s);
 /** The Raft id of a roster peer; 0: none, or not of the roster. */
 uint64_t mk_state_seat(const struct mk_state *s, const struct mk_peer *peer);
 /** Index of the last entry that changed seats or roster. */

@@ -35,6 +35,7 @@ struct mk_state {
     struct mk_machine *machine;
     struct mk_arena rosters; /* what roster and founding point into */
     struct mk_roster first, roster;
+    struct mk_trust trust;
     bool founded;
     struct mk_founding founding;
     struct mk_buf founding_pc; /* its bytes, borrowed by founding */

@@ -41,6 +41,7 @@ static int open_group(struct process *p, struct mk_fault *f)
         .deployment = c->deployment,
         .stable_id = c->stable_id,
         .roster = &c->roster,
+        .trust = {c->o.trust, c->o.trust != MK_TRUST_ALL},
         .key = &c->keys[p->i],
         .machine = toy_new_version((c->foreign >> p->i & 1) != 0 ? 2 : 1),
         .acl = c->o.acl != NULL ? c->o.acl : &open_acl,

@@ -29,7 +29,7 @@
 #include "witness/witness.h"
 #include "world.h"
 
-#define CLUSTER_MEMBERS_MAX 5u
+#define CLUSTER_MEMBERS_MAX 8u
 #define CLUSTER_CLIENTS_MAX 8u
 
 struct cluster;
@@ -47,6 +47,7 @@ struct cluster_options {
     unsigned old; /* bits: members of the build before, that knows protocol 1 (c->old goes on) */
     unsigned lease_ms; /* reads under a lease; 0: none. Three of four gets ask for one. */
     unsigned uncured;
+    enum mk_trust_rule trust; /* from the founding on */
     bool unfounded;                       /* nobody is started with --found */
     const struct mk_acl_composition *acl; /* NULL: OPEN */
     struct mk_id own_issuer;
