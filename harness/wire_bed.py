@@ -50,7 +50,7 @@ def loopback_up():
         fcntl.ioctl(s, SIOCSIFFLAGS, struct.pack('16sh22x', b'lo', flags | IFF_UP))
 
 
-def dies_with_us():
+def dies_with_us() -> None:
     """In a child before it becomes another program: however this script ends, it ends too."""
     ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 
@@ -58,7 +58,7 @@ def dies_with_us():
 class Tool:
     """A program of ours that obeys lines on its standard input."""
 
-    def __init__(self, *command):
+    def __init__(self, *command: str) -> None:
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                                         stderr=subprocess.PIPE, text=True)
         self.said = []
@@ -68,7 +68,7 @@ class Tool:
             self.said.append(line.strip())
         raise Missing(self.process.stderr.read().strip() or f'{command[0]} ended')
 
-    def tell(self, command):
+    def tell(self, command: str) -> str:
         """Its answer, without the `ok`."""
         self.process.stdin.write(command + '\n')
         self.process.stdin.flush()
@@ -80,7 +80,7 @@ class Tool:
         """An answer of KEY=NUMBER as a dict."""
         return {k: int(v) for k, v in (x.split('=') for x in self.tell(command).split())}
 
-    def close(self):
+    def close(self) -> None:
         try:
             self.process.stdin.close()
         except BrokenPipeError:
@@ -92,8 +92,8 @@ class Tool:
 
 
 class Wire(Tool):
-    def __init__(self, program, nodes, seed=1):
-        super().__init__(program, str(nodes), str(seed))
+    def __init__(self, program: str, nodes: int, seed: int = 1, offload: bool = False) -> None:
+        super().__init__(program, str(nodes), str(seed), *['offload'] * offload)
         self.nodes = [line.split()[2:] for line in self.said]  # address, namespace
 
     def inside(self, i, command):

@@ -23,6 +23,7 @@ endforeach
 live_tests = {
   'damage': [],
   'disks': [kv_node, history_clients, fault_disk, clock_shift, kv_load],
+  'distance': [wire],
   'evidence': [],
   'history': [kv_node, history_clients],
   'install': [kv_node, kv_load],
@@ -43,8 +44,8 @@ live_tests = {
   'wire': [kv_node, history_clients, wire],
 }
 # These search schedules under constant load, or judge memory. The longest start first.
-heavy_live = ['damage', 'disks', 'install', 'kills', 'lan', 'leases', 'ledger', 'members', 'newcomer',
-              'replicas', 'tdx', 'tickets', 'versions', 'wire']
+heavy_live = ['damage', 'disks', 'distance', 'install', 'kills', 'lan', 'leases', 'ledger', 'members',
+              'newcomer', 'replicas', 'tdx', 'tickets', 'versions', 'wire']
 long_live = ['disks', 'leases', 'members', 'wire']
 foreach name, programs : live_tests
   stage = name in heavy_live ? ['heavy'] : []

@@ -134,10 +134,25 @@ def is_narrow(ends):
     assert count['full'] > 0, count
 
 
+def has_lines(ends):
+    """a node's line paces what it sends and what it gets, and drops what would wait too long"""
+    for node in (0, 1):
+        ends.wire.tell(f'line {node} 100000 {10000 * MS}')
+        began = time.monotonic()
+        for k in range(20):
+            ends.send(k, size=1000)
+        assert [ends.take(1, 10) for _ in range(20)] == list(range(20))
+        assert time.monotonic() - began >= 0.2
+        ends.wire.tell(f'line {node} 1000 0')
+        came, count = ends.many(50)
+        assert 0 < len(came) == 50 - count['full'] < 50, count
+        ends.wire.tell('clear')
+
+
 def refuses(ends):
     """a line that is no command is refused, and changes nothing"""
     for line in ('set', 'set 0', 'set 0 9 cut=1', 'set 0 1 loss=1000001', 'set 0 1 cut=2',
-                 'set 0 1 delay=-1', 'set 0 1 speed=1', 'show * 1', 'nonsense'):
+                 'set 0 1 delay=-1', 'set 0 1 speed=1', 'show * 1', 'line 0 1', 'line 9 1 1', 'nonsense'):
         try:
             ends.wire.tell(line)
         except AssertionError as e:
@@ -147,7 +162,7 @@ def refuses(ends):
     passes(ends)
 
 
-CASES = (passes, delays, loses, disorders, jitters, cuts, is_narrow, refuses)
+CASES = (passes, delays, loses, disorders, jitters, cuts, is_narrow, has_lines, refuses)
 
 
 def main():

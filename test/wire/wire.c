@@ -1,6 +1,6 @@
 /* wire.c - a wire of our own between network namespaces, for tests with real processes.
  *
- *     wire NODES [SEED]           NODES namespaces; commands on standard input until its end
+ *     wire NODES [SEED [offload]] NODES namespaces; commands on standard input until its end
  *
  * Why: what a network does to processes (delay, loss, disorder, one direction that is dead) must
  * be done to the real ones too, and the kernel's own means for it are a module that many kernels
@@ -16,11 +16,16 @@
  *                                 loss, dup, reorder (of a million; a reordered packet waits
  *                                 once more, so that others overtake it),
  *                                 rate (bytes a second, 0: no limit), queue (bytes), cut (0, 1)
+ *     line NODE RATE BACKLOG      the node's access line, which all of its pairs share: bytes a
+ *                                 second each way (0: no limit), and us that a packet may wait
  *     clear                       everything passes at once again
  *     show FROM TO                what became of the packets of one direction so far
  *
  * A cut swallows what is on its way too, as a partition does. The choices follow from SEED and
- * the order of packets. All that is held is bounded by `queue` of each direction. */
+ * the order of packets. All that is held is bounded by `queue` of each direction.
+ *
+ * With `offload` TCP hands over up to 64 KiB as one packet. That makes bulk cheap for the wire,
+ * and loss and rates coarse. */
 #include "lines.h"
 #include "wire_pair.h"
 
@@ -39,16 +44,19 @@
 
 #include <arpa/inet.h>
 #include <linux/if_tun.h>
+#include <linux/virtio_net.h>
 #include <net/if.h>
 
 #define NODES_MAX 16u
-#define PACKET_MAX 65536u
+#define PACKET_MAX (65536u + sizeof(struct virtio_net_hdr))
 #define TURN_PACKETS 64u /* of one device before the others have their turn */
 
 struct wire {
     unsigned n;
     int tun[NODES_MAX], ns[NODES_MAX];
     struct wire_pair pair[NODES_MAX][NODES_MAX];
+    struct wire_line up[NODES_MAX], down[NODES_MAX];
+    size_t header; /* bytes before each IP packet */
     struct wire_queue queue;
     uint64_t prng;
     struct lines commands;
@@ -94,7 +102,7 @@ static int interface_up(int s, const char *name, const char *address)
 /* A namespace, which this process is in afterwards, and its device. */
 static int node_open(struct wire *w, unsigned i)
 {
-    struct ifreq r = {.ifr_flags = IFF_TUN | IFF_NO_PI};
+    struct ifreq r = {.ifr_flags = IFF_TUN | IFF_NO_PI | (w->header > 0 ? IFF_VNET_HDR : 0)};
     char address[32];
     int s, rv;
 
@@ -107,6 +115,8 @@ static int node_open(struct wire *w, unsigned i)
     snprintf(r.ifr_name, sizeof r.ifr_name, "wire");
     if (ioctl(w->tun[i], TUNSETIFF, &r) != 0)
         return fail("a TUN device");
+    if (w->header > 0 && ioctl(w->tun[i], TUNSETOFFLOAD, TUN_F_CSUM | TUN_F_TSO4) != 0)
+        return fail("segmentation offload");
     s = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (s < 0)
         return fail("a socket");
@@ -144,12 +154,17 @@ static unsigned addressee(const struct wire *w, const uint8_t *p, size_t n)
 
 static void forward(struct wire *w, unsigned from, const uint8_t *bytes, size_t n, uint64_t now)
 {
-    unsigned to = addressee(w, bytes, n);
+    unsigned to = n > w->header ? addressee(w, bytes + w->header, n - w->header) : w->n;
     struct wire_packet *made[2];
     unsigned n_made;
 
     if (to == w->n)
         return; /* multicast, IPv6: not for us */
+    if (!wire_line_pass(&w->up[from], &now, n)) {
+        w->pair[from][to].count.taken++;
+        w->pair[from][to].count.full++;
+        return;
+    }
     n_made = wire_pair_take(&w->pair[from][to], &w->prng, bytes, n, now, made);
     for (unsigned i = 0; i < n_made; i++) {
         made[i]->from = from;
@@ -177,7 +192,15 @@ static void deliver_due(struct wire *w)
     uint64_t now = now_ns();
 
     while ((p = wire_queue_due(&w->queue, now)) != NULL) {
-        deliver(w, p);
+        if (p->arrived || w->down[p->to].rate == 0) {
+            deliver(w, p);
+        } else if (wire_line_pass(&w->down[p->to], &p->due_ns, p->n)) {
+            p->arrived = true;
+            wire_queue_add(&w->queue, p);
+            continue;
+        } else {
+            w->pair[p->from][p->to].count.full++;
+        }
         w->pair[p->from][p->to].queued -= p->n;
         free(p);
     }
@@ -232,6 +255,20 @@ static const char *set(struct wire *w, char *rest)
     return NULL;
 }
 
+static const char *set_line(struct wire *w, char *rest)
+{
+    const char *node = word(&rest), *rate = word(&rest), *backlog = word(&rest);
+    struct wire_line line = {0};
+    unsigned i, end;
+
+    if (parse_nodes(w, node, &i, &end) != 0 || backlog == NULL ||
+        lines_number(rate, &line.rate) != 0 || lines_number(backlog, &line.backlog_us) != 0)
+        return "line wants NODE, RATE and BACKLOG: numbers";
+    for (; i < end; i++)
+        w->up[i] = w->down[i] = line;
+    return NULL;
+}
+
 static const char *show(struct wire *w, char *rest)
 {
     const char *from = word(&rest), *to = word(&rest);
@@ -256,8 +293,8 @@ static void obey(void *arg, char *line)
 
     if (verb == NULL) {
         error = "an empty line";
-    } else if (strcmp(verb, "set") == 0) {
-        error = set(w, line);
+    } else if (strcmp(verb, "set") == 0 || strcmp(verb, "line") == 0) {
+        error = verb[0] == 's' ? set(w, line) : set_line(w, line);
         if (error == NULL)
             printf("ok\n");
     } else if (strcmp(verb, "show") == 0) {
@@ -266,9 +303,11 @@ static void obey(void *arg, char *line)
         for (unsigned i = 0; i < w->n; i++)
             for (unsigned j = 0; j < w->n; j++)
                 w->pair[i][j].rule = WIRE_RULE_NONE;
+        memset(w->up, 0, sizeof w->up);
+        memset(w->down, 0, sizeof w->down);
         printf("ok\n");
     } else {
-        error = "set, clear or show";
+        error = "set, line, clear or show";
     }
     if (error != NULL)
         printf("error %s\n", error);
@@ -302,12 +341,14 @@ int main(int argc, char **argv)
     bool on = true;
 
     if (argc < 2 || lines_number(argv[1], &n) != 0 || n == 0 || n > NODES_MAX ||
-        (argc > 2 && lines_number(argv[2], &seed) != 0)) {
-        fprintf(stderr, "usage: wire NODES [SEED], 1 to %u nodes\n", NODES_MAX);
+        (argc > 2 && lines_number(argv[2], &seed) != 0) ||
+        (argc > 3 && strcmp(argv[3], "offload") != 0)) {
+        fprintf(stderr, "usage: wire NODES [SEED [offload]], 1 to %u nodes\n", NODES_MAX);
         return 2;
     }
     w.n = (unsigned)n;
     w.prng = seed;
+    w.header = argc > 3 ? sizeof(struct virtio_net_hdr) : 0;
     for (unsigned i = 0; i < w.n; i++)
         for (unsigned j = 0; j < w.n; j++)
             w.pair[i][j].rule = WIRE_RULE_NONE;

@@ -120,6 +120,18 @@ unsigned wire_pair_take(struct wire_pair *x, uint64_t *prng, const uint8_t *byte
     return made;
 }
 
+bool wire_line_pass(struct wire_line *l, uint64_t *at_ns, size_t n)
+{
+    uint64_t start = l->busy_ns > *at_ns ? l->busy_ns : *at_ns;
+
+    if (l->rate == 0)
+        return true;
+    if (start - *at_ns > l->backlog_us * 1000)
+        return false;
+    *at_ns = l->busy_ns = start + (uint64_t)n * 1000000000u / l->rate;
+    return true;
+}
+
 static bool before(const struct wire_packet *a, const struct wire_packet *b)
 {
     return a->due_ns != b->due_ns ? a->due_ns < b->due_ns : a->number < b->number;

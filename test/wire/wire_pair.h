@@ -31,9 +31,17 @@ struct wire_pair {
     size_t queued;
 };
 
+/* One direction of a node's access line: a rate, and a queue that drops at its tail. */
+struct wire_line {
+    uint64_t rate; /* bytes a second; 0: no limit */
+    uint64_t backlog_us;
+    uint64_t busy_ns;
+};
+
 struct wire_packet {
     uint64_t due_ns, number;
     unsigned from, to;
+    bool arrived; /* it waits only for the addressee's line */
     size_t n;
     uint8_t bytes[];
 };
@@ -51,6 +59,10 @@ int wire_rule_set(struct wire_rule *r, const char *text);
  * from and to are the caller's to fill. Each counts in `queued` until it is delivered. */
 unsigned wire_pair_take(struct wire_pair *x, uint64_t *prng, const uint8_t *bytes, size_t n,
                         uint64_t now_ns, struct wire_packet *ret[2]);
+
+/** n bytes reach the line at *at_ns, which becomes the time when they have passed it. False: its
+ * queue is full. */
+bool wire_line_pass(struct wire_line *l, uint64_t *at_ns, size_t n);
 
 /** Takes the packet. */
 void wire_queue_add(struct wire_queue *q, struct wire_packet *p);
