@@ -79,7 +79,7 @@ static void collections_careless(struct run *r)
 /* --- to the caps ------------------------------------------------------------------------------ */
 
 #define LEASED_NAMES 64u /* of one lease */
-#define NAME_BYTES 1000u
+#define NAME_BYTES 16u   /* longer ones would add to the set, and not to the cap */
 
 static int collections_request(struct run *r, const struct mk_key *writer,
                                struct mk_request request)

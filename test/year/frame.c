@@ -230,11 +230,15 @@ int frame_add_member(struct run *r, const struct mk_key *writer)
 
 int frame_add_barred(struct run *r, const struct mk_key *writer)
 {
-    struct frame_member m = frame_join(r, SPAN_VOICE);
-
     (void)writer;
-    m.bed.operator_ = r->c->operator_; /* who dismisses it */
-    return frame_leave(r, &m);
+    /* Several, since no bar is counted until all seats were taken once. */
+    for (unsigned i = 0; i < 8; i++) {
+        struct frame_member m = frame_join(r, SPAN_VOICE);
+
+        m.bed.operator_ = r->c->operator_; /* who dismisses it */
+        run_must(r, frame_leave(r, &m));
+    }
+    return 0;
 }
 
 int frame_add_case(struct run *r, const struct mk_key *writer)

@@ -58,7 +58,7 @@ void frame_all_say(struct run *r, const struct mk_id *subjects, unsigned n);
 int frame_send_own(struct run *r, const struct mk_key *sender, const struct mk_type *type,
                    const void *command);
 
-/** For fills: a voice is enrolled for that key; a voice is enrolled and dismissed; a voice of that
+/** For fills: a voice is enrolled for that key; voices are enrolled and dismissed; a voice of that
  * key speaks of a new subject. */
 int frame_add_member(struct run *r, const struct mk_key *writer);
 int frame_add_barred(struct run *r, const struct mk_key *writer);
