@@ -26,9 +26,9 @@ static bool items_same_type(const struct mk_type *t, const struct mk_type *known
 
 json_t *door_body(struct mk_bytes b)
 {
-    json_t *text = json_stringn(b.n > 0 ? (const char *)b.p : "", b.n);
-
-    return text != NULL ? text : json_pack("{s:o}", "hex", web_json_hex(b));
+    if (!mk_utf8_valid(b.p, b.n))
+        return json_pack("{s:o}", "hex", web_json_hex(b));
+    return json_stringn(b.n > 0 ? (const char *)b.p : "", b.n);
 }
 
 /* Also gathers the evidence pointers that it passes, unless found is NULL. */

@@ -49,8 +49,8 @@ json_t *door_schema_load(void)
 
 json_t *door_schema_error(const json_t *schema, const char *code, const char *what)
 {
-    return json_pack("{s:{s:s,s:o,s:s}}", "error", "code", code, "what", web_json_message(what),
-                     "next", web_get_text(json_object_get(schema, "errors"), code));
+    return json_pack("{s:{s:s,s:o,s:s}}", "error", "code", code, "what", json_string(what), "next",
+                     web_get_text(json_object_get(schema, "errors"), code));
 }
 
 static int schema_check_string(json_t *rule, const char *name, json_t *v, struct mk_fault *reterr)

@@ -12,9 +12,8 @@ static void program_changed(struct sources_reader *r, const struct sources_sourc
 {
     struct sources_program *p = mk_container_of(r, struct sources_program, reader);
 
-    web_print(p->tool,
-              json_pack("{si ss so}", "source", (int)(s - p->first), "state",
-                        sources_state_names[s->state], "why", web_json_message(s->why.text)));
+    web_print(p->tool, json_pack("{si ss so}", "source", (int)(s - p->first), "state",
+                                 sources_state_names[s->state], "why", json_string(s->why.text)));
 }
 
 static void program_warn(struct sources_reader *r, const char *text)
@@ -22,7 +21,7 @@ static void program_warn(struct sources_reader *r, const char *text)
     struct sources_program *p = mk_container_of(r, struct sources_program, reader);
 
     if (p->driven)
-        web_print(p->tool, json_pack("{so}", "warning", web_json_message(text)));
+        web_print(p->tool, json_pack("{so}", "warning", json_string(text)));
     else
         coa_tool_note(p->tool, "%s", text);
 }

@@ -247,10 +247,11 @@ static void page_put_stream(const struct society_page *p, struct page_stream *s,
         s->last = reached ? mk_surface_index(mk_host_surfaces(p->host), s->number) : 0;
     mk_buf_put_str(out, "{\"organism\":");
     mk_print_json_str(out, s->reference.label);
-    mk_buf_printf(
-        out, ",\"member\":\"%.40s\",\"stream\":\"%s\",\"reached\":%s,\"last\":%llu,\"items\":[",
-        mk_id_hex(&s->reference.stable_id, hex), s->spec.name, reached ? "true" : "false",
-        (unsigned long long)s->last);
+    mk_buf_printf(out,
+                  ",\"member\":\"%.40s\",\"stream\":", mk_id_hex(&s->reference.stable_id, hex));
+    mk_print_json_str(out, mk_str_of(s->spec.name));
+    mk_buf_printf(out, ",\"reached\":%s,\"last\":%llu,\"items\":[", reached ? "true" : "false",
+                  (unsigned long long)s->last);
     page_put_items(p, s, after, out);
     mk_buf_put_str(out, "]");
     if (reached)

@@ -1,8 +1,6 @@
 /* json.c - see json.h. */
 #include "web/json.h"
 
-#include <string.h>
-
 struct mk_str web_str(const json_t *v)
 {
     return (struct mk_str){json_is_string(v) ? json_string_value(v) : "", json_string_length(v)};
@@ -55,7 +53,7 @@ bool web_is(const json_t *o, const char *key, const char *text)
 
 void web_set_number(json_t *o, const char *key, uint64_t number)
 {
-    json_object_set_new(o, key, json_integer((json_int_t)number));
+    mk_json_u64(o, key, number);
 }
 
 json_t *web_parse(struct mk_bytes text, struct mk_fault *reterr)
@@ -90,36 +88,17 @@ json_t *web_json_string(struct mk_buf *taken)
 
 json_t *web_json_hex(struct mk_bytes b)
 {
-    struct mk_buf out = {0};
-
-    mk_buf_put_hex(&out, b.p, b.n);
-    return web_json_string(&out);
-}
-
-json_t *web_json_message(const char *text)
-{
-    size_t n = strlen(text);
-
-    while (!mk_utf8_valid(text, n))
-        n--;
-    return json_stringn(text, n);
-}
-
-static int json_append(const char *p, size_t n, void *out)
-{
-    mk_buf_put(out, p, n);
-    return 0;
+    return json_hex(b.p, b.n);
 }
 
 void web_dump(struct mk_buf *out, const json_t *v, size_t flags)
 {
-    json_dump_callback(v, json_append, out, JSON_COMPACT | JSON_ENCODE_ANY | flags);
+    mk_json_dump(out, v, JSON_COMPACT | flags);
 }
 
 void web_put(struct mk_buf *out, json_t *taken)
 {
-    web_dump(out, taken, 0);
-    json_decref(taken);
+    mk_json_write(out, taken);
 }
 
 void web_print(struct coa_tool *t, json_t *taken)

@@ -8,7 +8,7 @@
 #include "web/text.h"
 
 #include <coalition/tool.h>
-#include <jansson.h>
+#include <internal/json.h>
 
 /** A string with its length, since it may hold zero bytes. */
 struct mk_str web_str(const json_t *v);
@@ -31,11 +31,9 @@ void web_set_number(json_t *o, const char *key, uint64_t number);
 json_t *web_parse(struct mk_bytes text, struct mk_fault *reterr);
 /** A datum as mk_print_json() has it. */
 json_t *web_json_of(const struct mk_type *type, const void *value);
-/** Strings: of a buffer, which is taken; of bytes in hex; of a message that may have been cut
- * within a character. */
+/** Strings: of a buffer, which is taken; of bytes in hex. */
 json_t *web_json_string(struct mk_buf *taken);
 json_t *web_json_hex(struct mk_bytes b);
-json_t *web_json_message(const char *text);
 
 /** Appends a value's compact text. flags are further ones of json_dumps(). */
 void web_dump(struct mk_buf *out, const json_t *v, size_t flags);

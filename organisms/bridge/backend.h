@@ -10,7 +10,7 @@
 #include "bridge/settings.h"
 #include "compute/remote.h"
 
-#include <jansson.h>
+#include <internal/json.h>
 #include <mosaik/http.h>
 
 #define BRIDGE_BODY_MAX (4u << 20)

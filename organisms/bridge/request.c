@@ -142,12 +142,9 @@ const char *bridge_form(struct bridge_task *t, struct bridge_pair *pairs, size_t
 
 const char *bridge_json(struct bridge_task *t, json_t *j)
 {
-    const size_t flags = JSON_COMPACT | JSON_SORT_KEYS | JSON_ENSURE_ASCII;
-    const size_t n = json_dumpb(j, NULL, 0, flags);
     struct mk_buf b = {0};
 
-    mk_buf_reserve(&b, n + 1);
-    json_dumpb(j, (char *)mk_buf_grow(&b, n), n, flags);
+    mk_json_dump(&b, j, JSON_COMPACT | JSON_SORT_KEYS | JSON_ENSURE_ASCII);
     json_decref(j);
     return bridge_scratch(t, &b);
 }

@@ -233,9 +233,9 @@ static void dashboard_put_page(struct mk_buf *out, const struct dashboard *b, co
 
 static void dashboard_put_json(struct mk_buf *out, const struct dashboard *b, const char *model)
 {
-    mk_buf_printf(out, "{\"model\":\"%s\",\"problems\":%u,\"sections\":", model, b->problems);
-    web_dump(out, b->sections, 0);
-    mk_buf_put_str(out, "}\n");
+    web_put(out, json_pack("{s:s, s:i, s:O}", "model", model, "problems", (int)b->problems,
+                           "sections", b->sections));
+    mk_buf_put_u8(out, '\n');
 }
 
 bool broker_dashboard(struct mk_driver *driver, struct mk_str path, struct mk_buf *ret)

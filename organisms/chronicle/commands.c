@@ -303,10 +303,13 @@ static int command_keys(struct coa_tool *t)
     roster = chronicle_roster_after(&log.trust.first, h.manifest.changes, h.manifest.changes.n);
     for (size_t i = 0; i < roster->peers.n; i++) {
         struct tlog_key key = chronicle_cosigner(name, &log.trust.module, &roster->peers.v[i]);
-        struct mk_buf text = {0};
+        struct mk_buf text = {0}, quoted = {0};
 
         tlog_key_put(&text, &key);
-        coa_tool_print(t, t->json ? "{\"vkey\":\"%.*s\"}" : "%.*s", (int)text.n, (char *)text.p);
+        if (t->json)
+            mk_print_json_str(&quoted, mk_buf_str(&text));
+        coa_tool_print(t, t->json ? "{\"vkey\":%s}" : "%s", mk_buf_text(t->json ? &quoted : &text));
+        mk_buf_done(&quoted);
         mk_buf_done(&text);
     }
     return 0;

@@ -333,6 +333,7 @@ static void hermes_follow(struct hermes *h, const struct coa_organism_file *file
 
 static int hermes_run(struct hermes *h, const char *address)
 {
+    const char *url;
     struct mk_fault fault;
     int rv;
 
@@ -341,9 +342,12 @@ static int hermes_run(struct hermes *h, const char *address)
     rv = mk_http_listen(h->tool->loop, &h->http, address, &fault);
     if (rv != 0)
         return coa_tool_fail(h->tool, rv, &fault);
-    coa_tool_print(h->tool,
-                   h->tool->json ? "{\"url\":\"http://%.*s:%u\"}" : "listening on http://%.*s:%u",
-                   (int)(strrchr(address, ':') - address), address, mk_http_port(&h->http));
+    url = mk_arena_printf(&h->tool->arena, "http://%.*s:%u", (int)(strrchr(address, ':') - address),
+                          address, mk_http_port(&h->http));
+    if (h->tool->json)
+        web_print(h->tool, json_pack("{s:s}", "url", url));
+    else
+        coa_tool_print(h->tool, "listening on %s", url);
     h->keep_alive.cb = hermes_keep_alive;
     hermes_keep_alive(&h->keep_alive);
     mk_loop_stop_on_signal(h->tool->loop);

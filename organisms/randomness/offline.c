@@ -24,19 +24,23 @@ static int offline_chain(struct coa_tool *t, struct randomness_chain *ret,
     return rv == 0 ? 0 : coa_tool_error(t, MK_EINVALID, "%s: %s", name, fault.text);
 }
 
-/* Prints a verdict behind `head`, and returns the exit status. A reason has no quotation marks. */
+/* Prints a verdict behind `head`, and returns the exit status.  */
 static int offline_verdict(struct coa_tool *t, const char *head, const char *key,
                            struct mk_bytes value, const char *reason)
 {
+    struct mk_buf quoted = {0};
+
+    mk_print_json_str(&quoted, mk_str_of(reason));
     if (reason == NULL)
         coa_tool_print(
             t, t->json ? "{%s\"verdict\":\"ok\",\"%s\":\"%s\",\"reason\":null}" : "%sok, %s %s",
             head, key, web_hex(value, &t->arena));
     else if (t->json)
-        coa_tool_print(t, "{%s\"verdict\":\"refused\",\"%s\":null,\"reason\":\"%s\"}", head, key,
-                       reason);
+        coa_tool_print(t, "{%s\"verdict\":\"refused\",\"%s\":null,\"reason\":%s}", head, key,
+                       mk_buf_text(&quoted));
     else
         coa_tool_print(t, "%srefused: %s", head, reason);
+    mk_buf_done(&quoted);
     return reason != NULL;
 }
 

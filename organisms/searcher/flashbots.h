@@ -5,7 +5,7 @@
 
 #include "offer/offer.h"
 
-#include <jansson.h>
+#include <internal/json.h>
 
 /** JSON-RPC's error codes. */
 enum {

@@ -128,10 +128,7 @@ void print_json(json_t *taken);
  * the end. If it fails the command ends here: as by SIGPIPE when the reader has gone, else with a
  * message and STATUS_CHECK. */
 void flush_output(void);
-json_t *json_hex(const void *p, size_t n);
-json_t *json_text(struct mk_str s); /* null when s.p is NULL */
 /** {name: id} under a stable id. */
 json_t *json_surfaces(struct coa_surfaces s, const struct mk_id *stable_id);
-#define json_id(id) json_hex((id)->b, sizeof(id)->b)
 
 #endif

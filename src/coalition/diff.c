@@ -22,8 +22,8 @@ static void diff_move(struct diff *d, const char *id, const struct mk_id *old,
     if (old == NULL && new == NULL)
         return;
     json_array_append_new(d->moves, json_pack("{s:s, s:o, s:o}", "id", id, "old",
-                                              old != NULL ? coa_json_id(old) : json_null(), "new",
-                                              new != NULL ? coa_json_id(new) : json_null()));
+                                              old != NULL ? json_id(old) : json_null(), "new",
+                                              new != NULL ? json_id(new) : json_null()));
 }
 
 /* --- members ------------------------------------------------------------------------- */
@@ -415,7 +415,7 @@ enum coa_diff coa_file_diff(struct mk_buf *json, const struct coa_coalition_file
     all = json_pack("{s:b, s:s, s:o, s:o, s:o, s:o, s:s?}", "fingerprint_changes", d.folded,
                     "republish", diff_republish(&d), "rotations", d.rotations, "moves", d.moves,
                     "advise", d.advise, "steps", d.steps, "stop", d.stop);
-    coa_json_dump(json, all, JSON_COMPACT);
+    mk_json_dump(json, all, JSON_COMPACT);
     json_decref(all);
     mk_arena_done(&arena);
     return d.stop != NULL ? COA_DIFF_STOP : d.folded ? COA_DIFF_ROTATION : COA_DIFF_STANDS;

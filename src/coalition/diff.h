@@ -2,7 +2,7 @@
 #ifndef COALITION_DIFF_H
 #define COALITION_DIFF_H
 
-#include "coalition/json_out.h"
+#include <internal/json.h>
 
 #include <coalition/changes.h>
 #include <coalition/report.h>

@@ -57,11 +57,6 @@ static void handshake_state(struct part *p, const char *key, json_t *value, bool
         json_object_set_new(p->o, key, value != NULL ? value : json_null());
 }
 
-static json_t *handshake_text(struct mk_str s)
-{
-    return s.p != NULL ? json_stringn(s.p, s.n) : json_null();
-}
-
 static json_t *handshake_stated(struct mk_str s)
 {
     return s.p != NULL ? json_stringn(s.p, s.n) : NULL;
@@ -69,7 +64,7 @@ static json_t *handshake_stated(struct mk_str s)
 
 static void handshake_set_id(json_t *o, const char *key, const struct mk_id *id)
 {
-    json_object_set_new(o, key, coa_json_id(id));
+    json_object_set_new(o, key, json_id(id));
 }
 
 static json_t *handshake_contacts(const struct coa_contacts *c)
@@ -77,7 +72,7 @@ static json_t *handshake_contacts(const struct coa_contacts *c)
     json_t *list = json_array();
 
     for (size_t i = 0; i < c->n; i++)
-        json_array_append_new(list, handshake_text(c->v[i].address));
+        json_array_append_new(list, json_text(c->v[i].address));
     return list;
 }
 
@@ -88,10 +83,10 @@ static json_t *handshake_surface_list(const struct coa_surfaces *s, const struct
     for (size_t i = 0; i < s->n; i++) {
         struct mk_id id = coa_surface_id_of(&s->v[i], stable_id);
 
-        json_array_append_new(
-            list, json_pack("{s:o, s:o, s:o, s:o}", "kind", handshake_text(s->v[i].kind), "name",
-                            handshake_text(s->v[i].name), "surface_id", coa_json_id(&id), "layout",
-                            handshake_text(s->v[i].layout)));
+        json_array_append_new(list,
+                              json_pack("{s:o, s:o, s:o, s:o}", "kind", json_text(s->v[i].kind),
+                                        "name", json_text(s->v[i].name), "surface_id", json_id(&id),
+                                        "layout", json_text(s->v[i].layout)));
     }
     return list;
 }
@@ -100,7 +95,7 @@ static json_t *handshake_surface_list(const struct coa_surfaces *s, const struct
 
 static json_t *handshake_roll_entry(json_t *roll, const struct mk_peer *peer)
 {
-    json_t *wanted = peer != NULL ? coa_json_id(peer) : json_null(), *entry;
+    json_t *wanted = peer != NULL ? json_id(peer) : json_null(), *entry;
     size_t i;
 
     json_array_foreach(roll, i, entry)
@@ -175,8 +170,7 @@ static void handshake_describe_operator(struct part *p)
     const struct mk_peer *owner = p->notes.operator.some ? &p->notes.operator.v : p->owner;
     json_t *name = handshake_stated(p->notes.operator_name);
 
-    handshake_state(p, "operator", owner != NULL ? coa_json_id(owner) : NULL,
-                    p->needs & NEED_OPERATOR);
+    handshake_state(p, "operator", owner != NULL ? json_id(owner) : NULL, p->needs & NEED_OPERATOR);
     if (p->role[0] != '\0')
         handshake_enlist(p->h, owner, name, p->role);
     handshake_state(p, "operator_name", name, false);
@@ -192,7 +186,7 @@ static void handshake_describe(struct part *p)
                     p->needs & NEED_DESCRIPTION);
     handshake_describe_operator(p);
     handshake_state(p, "handshake", handshake_stated(n->handshake), p->needs & NEED_HANDSHAKE);
-    handshake_state(p, "ticket_root", root->some ? coa_json_id(&root->v) : NULL,
+    handshake_state(p, "ticket_root", root->some ? json_id(&root->v) : NULL,
                     p->needs & NEED_TICKET_ROOT);
     if (p->acl != NULL)
         json_object_set_new(p->o, "acl",
@@ -223,9 +217,8 @@ static void handshake_publish(struct handshake *h, const struct coa_publish *p)
 static json_t *handshake_spanned(const char *key, struct mk_str name, const struct mk_id *stable_id,
                                  const struct mk_opt_id *pin)
 {
-    return json_pack("{s:o, s:o, s:o*}", key, handshake_text(name), "stable_id",
-                     coa_json_id(stable_id), "content_hash",
-                     pin->some ? coa_json_id(&pin->v) : NULL);
+    return json_pack("{s:o, s:o, s:o*}", key, json_text(name), "stable_id", json_id(stable_id),
+                     "content_hash", pin->some ? json_id(&pin->v) : NULL);
 }
 
 static json_t *handshake_spanned_lattices(const struct coa_lattice_refs *l)
@@ -272,7 +265,7 @@ static void handshake_organism_ids(json_t *o, const struct coa_organism_file *f)
 
     coa_organism_file_ids(f, &ids);
     handshake_set_id(o, "stable_id", &ids.stable_id);
-    json_object_set_new(o, "member_id", coa_json_id(&ids.member_id));
+    json_object_set_new(o, "member_id", json_id(&ids.member_id));
     handshake_set_id(o, "content_hash", &ids.content_hash);
     handshake_set_id(o, "organism_id", &ids.organism_id);
     handshake_set_id(o, "committee_id", &ids.committee);
@@ -289,7 +282,7 @@ static void handshake_organism_ids(json_t *o, const struct coa_organism_file *f)
 static void handshake_begin(struct handshake *ret, const char *kind, struct mk_str name)
 {
     ret->facts = json_pack("{s:s, s:s, s:o, s:i}", "format", "mosaik.handshake.v1", "kind", kind,
-                           "name", handshake_text(name), "schema_version", (int)COA_SCHEMA_VERSION);
+                           "name", json_text(name), "schema_version", (int)COA_SCHEMA_VERSION);
     ret->missing = json_array();
 }
 
@@ -312,7 +305,7 @@ void coa_handshake_organism(struct handshake *ret, const struct coa_organism_fil
     handshake_organism_ids(p.o, f);
     handshake_set_id(p.o, "network", &f->network);
     handshake_state(&p, "content_type", handshake_stated(f->content_type), false);
-    json_object_set_new(p.o, "content", coa_json_hex(f->config.content.p, f->config.content.n));
+    json_object_set_new(p.o, "content", json_hex(f->config.content.p, f->config.content.n));
     handshake_describe(&p);
     handshake_publish(ret, &f->publish);
     coa_print_organism_header(&header, &f->config);
@@ -333,7 +326,7 @@ static void handshake_lattice_organism(struct handshake *h, const struct coa_lat
     snprintf(p.where, sizeof p.where, "%s", COA_LATTICE_ORGANISM_NAMES[i]);
     snprintf(p.role, sizeof p.role, "%s", COA_LATTICE_ORGANISM_NAMES[i]);
     json_object_set_new(p.o, "role", json_string(COA_LATTICE_ORGANISM_NAMES[i]));
-    json_object_set_new(p.o, "organism", handshake_text(organism->config.name));
+    json_object_set_new(p.o, "organism", json_text(organism->config.name));
     handshake_organism_ids(p.o, organism);
     handshake_describe(&p);
     json_array_append_new(json_object_get(h->facts, "organisms"), p.o);
@@ -354,7 +347,7 @@ void coa_handshake_lattice(struct handshake *ret, const struct coa_lattice_file 
     p.o = ret->facts;
     json_object_set_new(p.o, "chain_id", json_integer((json_int_t)f->config.chain_id));
     handshake_set_id(p.o, "stable_id", &stable_id);
-    json_object_set_new(p.o, "member_id", coa_json_id(&member));
+    json_object_set_new(p.o, "member_id", json_id(&member));
     handshake_set_id(p.o, "content_hash", &id);
     operators = json_array();
     json_object_set_new(p.o, "operators", operators);
@@ -381,9 +374,9 @@ static void handshake_coalition_lattice(struct handshake *h, const struct coa_co
 
     snprintf(p.where, sizeof p.where, "lattice[%zu]", i);
     snprintf(p.role, sizeof p.role, "lattice %.*s", (int)l->name.n, l->name.p);
-    json_object_set_new(p.o, "name", handshake_text(l->name));
+    json_object_set_new(p.o, "name", json_text(l->name));
     handshake_set_id(p.o, "stable_id", &l->stable_id);
-    json_object_set_new(p.o, "member_id", coa_json_id(&member));
+    json_object_set_new(p.o, "member_id", json_id(&member));
     if (own != NULL)
         json_object_set_new(p.o, "chain_id", json_integer((json_int_t)own->config.chain_id));
     if (l->content_hash.some)
@@ -414,9 +407,9 @@ static void handshake_coalition_organism(struct handshake *h, const struct coa_c
     snprintf(p.role, sizeof p.role, "%sorganism %.*s",
              own != NULL && handshake_is_composite(own) ? "composite " : "", (int)r->role.n,
              r->role.p);
-    json_object_set_new(p.o, "role", handshake_text(r->role));
+    json_object_set_new(p.o, "role", json_text(r->role));
     handshake_set_id(p.o, "stable_id", &r->stable_id);
-    json_object_set_new(p.o, "member_id", coa_json_id(&member));
+    json_object_set_new(p.o, "member_id", json_id(&member));
     json_object_set_new(p.o, "pinned", json_boolean(r->content_hash.some));
     if (r->content_hash.some)
         handshake_set_id(p.o, "content_hash", &r->content_hash.v);
@@ -459,7 +452,7 @@ static void handshake_coalition_module(struct handshake *h, const struct coa_coa
     snprintf(p.where, sizeof p.where, "%s", name);
     snprintf(p.role, sizeof p.role, "module %s", name);
     p.acl = &body->acl;
-    json_object_set_new(p.o, "instance", handshake_text(body->instance));
+    json_object_set_new(p.o, "instance", json_text(body->instance));
     handshake_module_ids(p.o, kind, &ids->modules[kind]);
     coa_handshake_module_service(h, p.o, &f->config, kind);
     handshake_describe(&p);
@@ -481,7 +474,7 @@ static void handshake_coalition_issuer(struct handshake *h, const struct coa_coa
     if (t == NULL)
         return;
     p.acl = &t->acl;
-    json_object_set_new(p.o, "name", handshake_text(t->name));
+    json_object_set_new(p.o, "name", json_text(t->name));
     handshake_set_id(p.o, "root", &ids->tickets_root);
     handshake_set_id(p.o, "fingerprint", &ids->ticket_issuer_fp);
     handshake_describe(&p);
@@ -495,7 +488,7 @@ static void handshake_definition(json_t *facts, const struct coa_coalition_confi
     coa_print_header(&header, c);
     coa_coalition_encode(c, &serial);
     json_object_set_new(facts, "config_c", json_stringn((const char *)header.p, header.n));
-    json_object_set_new(facts, "config_hex", coa_json_hex(serial.p, serial.n));
+    json_object_set_new(facts, "config_hex", json_hex(serial.p, serial.n));
     mk_buf_done(&header);
     mk_buf_done(&serial);
 }
@@ -514,8 +507,7 @@ static void handshake_coalition_head(struct handshake *h, const struct coa_coali
     json_object_set_new(
         whole.o, "retirement_policy",
         json_string(f->config.retirement_policy == COA_LENIENT ? "lenient" : "conservative"));
-    handshake_state(&whole, "operator", f->operator.some ? coa_json_id(&f->operator.v) : NULL,
-                    true);
+    handshake_state(&whole, "operator", f->operator.some ? json_id(&f->operator.v) : NULL, true);
     handshake_publish(h, &f->publish);
     handshake_state(&whole, "peers", f->peers.n > 0 ? handshake_contacts(&f->peers) : NULL, true);
     for (size_t i = 0; i < 4; i++) {

@@ -3,7 +3,7 @@
 #ifndef COALITION_HANDSHAKE_H
 #define COALITION_HANDSHAKE_H
 
-#include "coalition/json_out.h"
+#include <internal/json.h>
 
 #include <coalition/report.h>
 

@@ -37,7 +37,7 @@ static void handshake_render(struct coa_handshake *ret, struct handshake *h)
     snprintf(link, sizeof link, "%s.json", name);
     coa_handshake_page(&page, h, link);
     json_object_set_new(h->facts, "missing", h->missing);
-    coa_json_dump(&json, h->facts, JSON_INDENT(2));
+    mk_json_dump(&json, h->facts, JSON_INDENT(2));
     mk_buf_put_u8(&json, '\n');
     for (size_t i = 0; i < n; i++)
         missing[i] =

@@ -47,8 +47,7 @@ static void handshake_machine(json_t *o, const struct coa_service *service,
     signature = mk_machine_signature(m->ops);
     json_object_set_new(o, "machine",
                         json_pack("{s:s, s:I, s:o}", "name", m->ops->name, "version",
-                                  (json_int_t)m->ops->version, "signature",
-                                  coa_json_id(&signature)));
+                                  (json_int_t)m->ops->version, "signature", json_id(&signature)));
     json_object_set_new(o, "retention", handshake_retention(m->ops));
     m->ops->free(m);
 }

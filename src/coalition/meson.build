@@ -1,4 +1,4 @@
-mosaik_src += files('diff.c', 'diff_advice.c', 'handshake.c', 'handshake_make.c', 'handshake_page.c', 'json_out.c',
+mosaik_src += files('diff.c', 'diff_advice.c', 'handshake.c', 'handshake_make.c', 'handshake_page.c',
                     'print_header.c')
 mosaik_src += files('bind.c', 'check.c', 'config.c', 'duplicates.c', 'feeds.c', 'form_amount.c', 'form_number.c',
   'form_print.c',

@@ -6,7 +6,7 @@
 #include <mosaik/cap.h>
 #include <mosaik/world.h>
 
-#include <jansson.h>
+#include <internal/json.h>
 
 struct mk_host;
 

@@ -7,7 +7,7 @@
 
 #include <mosaik/bytes.h>
 
-#include <jansson.h>
+#include <internal/json.h>
 
 #define MK_TRENDS_MAX 512u /* a further series waits until one has had no sample for 5 minutes */
 #define MK_TREND_POINTS 150u

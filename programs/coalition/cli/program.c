@@ -383,20 +383,6 @@ void print_json(json_t *taken)
     json_decref(taken);
 }
 
-json_t *json_hex(const void *p, size_t n)
-{
-    char *hex = mk_alloc(2 * n + 1);
-    json_t *s = json_string(mk_hex(hex, p, n));
-
-    mk_free(hex);
-    return s;
-}
-
-json_t *json_text(struct mk_str s)
-{
-    return s.p != NULL ? json_stringn(s.p, s.n) : json_null();
-}
-
 json_t *json_surfaces(struct coa_surfaces s, const struct mk_id *stable_id)
 {
     json_t *all = json_object();

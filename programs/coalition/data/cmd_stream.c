@@ -94,7 +94,6 @@ static void stream_print_item(const struct mk_surface_spec *spec, uint64_t index
                               struct mk_bytes item, bool json)
 {
     json_t *value;
-    char *text;
 
     if (stream_print_by_service(spec->value, item, json))
         return;
@@ -103,9 +102,9 @@ static void stream_print_item(const struct mk_surface_spec *spec, uint64_t index
         print_json(json_pack("{s:I, s:o}", "index", (json_int_t)index, "value", value));
         return;
     }
-    text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
-    printf("%" PRIu64 " %s\n", index, text);
-    free(text);
+    printf("%" PRIu64 " ", index);
+    print_value(value);
+    putchar('\n');
     json_decref(value);
 }
 

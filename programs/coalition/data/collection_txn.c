@@ -238,7 +238,7 @@ static void txn_step_print(const struct clause *k, const struct mk_txn_step_resu
         json_t *value = datum_json(k->spec.value, r->value.v);
 
         printf(", value ");
-        json_dumpf(value, stdout, JSON_ENCODE_ANY | JSON_COMPACT);
+        print_value(value);
         json_decref(value);
     }
     printf("\n");

@@ -5,7 +5,7 @@
 #include <mosaik/bytes.h>
 #include <mosaik/error.h>
 
-#include <jansson.h>
+#include <internal/json.h>
 
 #define BACKUP_FORMAT "coalition.backup.v1"
 

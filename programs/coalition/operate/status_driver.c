@@ -1,5 +1,6 @@
 /* status_driver.c - see status_driver.h. */
 #include "status_driver.h"
+#include "json_values.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -36,7 +37,7 @@ static void driver_print_line(json_t *object, bool with_tables)
         if (json_string_length(value) > 0)
             driver_print_text(json_string_value(value));
         else
-            json_dumpf(value, stdout, JSON_ENCODE_ANY | JSON_COMPACT);
+            print_value(value);
         comma = ", ";
     }
     putchar('\n');

@@ -7,7 +7,7 @@
  * Anybody may ask, but a peer learns only about its own commands. */
 #include "node/node.h"
 
-#include <jansson.h>
+#include <internal/json.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,7 +53,7 @@ static unsigned trace_accept(struct mk_service *s, struct mk_conv *c, struct mk_
     struct mk_bytes id = mk_read_bytes(&r, 32);
     struct mk_host *h;
     json_t *o;
-    char *text;
+    struct mk_buf text = {0};
     int rv;
 
     (void)detail;
@@ -66,10 +66,9 @@ static unsigned trace_accept(struct mk_service *s, struct mk_conv *c, struct mk_
         mk_group_trace(h->group, mk_link_peer(c->link));
     o = verb == 'A' ? json_object() : trace_report(h, mk_link_peer(c->link));
     c->cbs = &conv_cbs;
-    text = json_dumps(o, JSON_COMPACT);
-    rv = mk_conv_send(c, MK_BYTES(text, strlen(text)));
-    free(text); /* tidy: ok, jansson made it */
-    json_decref(o);
+    mk_json_write(&text, o);
+    rv = mk_conv_send(c, mk_buf_bytes(&text));
+    mk_buf_done(&text);
     return rv == 0 ? 0 : MK_CLOSE_SLOW;
 }
 

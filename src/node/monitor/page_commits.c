@@ -135,11 +135,11 @@ static json_t *commits_of_commit(const struct mk_host *h, const struct mk_surfac
         commits_search_payload(&e, s->spec, c->payload);
     for (unsigned i = 0; i < e.n; i++)
         json_array_append_new(pointers, json_pack("{s:o, s:I, s:o}", "member",
-                                                  mk_json_hex(e.v[i].member.b, MK_PAGE_ID_BYTES),
+                                                  json_hex(e.v[i].member.b, MK_PAGE_ID_BYTES),
                                                   "clock", (json_int_t)e.v[i].clock, "commit",
-                                                  mk_json_hex(e.v[i].commit.b, MK_PAGE_ID_BYTES)));
+                                                  json_hex(e.v[i].commit.b, MK_PAGE_ID_BYTES)));
     return json_pack("{s:I, s:o, s:I, s:b, s:o, s:b}", "index", (json_int_t)c->index, "hash",
-                     mk_json_hex(c->hash.b, MK_PAGE_ID_BYTES), "bytes", (json_int_t)c->payload.n,
+                     json_hex(c->hash.b, MK_PAGE_ID_BYTES), "bytes", (json_int_t)c->payload.n,
                      "marker", marker, "evidence", pointers, "more_evidence", e.more);
 }
 

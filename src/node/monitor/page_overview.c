@@ -9,7 +9,7 @@
 
 static void overview_put_id(json_t *o, const char *key, const struct mk_id *id)
 {
-    json_object_set_new(o, key, mk_json_hex(id->b, MK_PAGE_ID_BYTES));
+    json_object_set_new(o, key, json_hex(id->b, MK_PAGE_ID_BYTES));
 }
 
 static json_t *overview_named(struct mk_str name, const struct mk_id *id, const char *state)

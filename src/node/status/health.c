@@ -6,7 +6,7 @@
 #include <mosaik/health.h>
 
 #include <inttypes.h>
-#include <jansson.h>
+#include <internal/json.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

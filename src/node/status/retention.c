@@ -3,7 +3,7 @@
 #include "node/network.h"
 #include "node/node.h"
 
-#include <jansson.h>
+#include <internal/json.h>
 #include <string.h>
 
 static uint64_t retention_number(const json_t *o, const char *key)

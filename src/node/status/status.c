@@ -22,7 +22,7 @@ static json_t *status_members_of(const struct mk_host *h)
     for (unsigned i = 0; mk_group_member(h->group, i, &peer, &linked, &match, detail); i++) {
         json_t *m = json_object();
 
-        json_object_set_new(m, "peer", mk_json_id(&peer));
+        json_object_set_new(m, "peer", json_id(&peer));
         json_object_set_new(m, "linked", json_boolean(linked));
         mk_json_u64(m, "match", match);
         mk_json_u64(m, "protocol", mk_group_newest(h->group, i));
@@ -42,7 +42,7 @@ static json_t *status_roster_of(const struct mk_roster *r)
     json_t *list = json_array();
 
     for (size_t i = 0; i < r->peers.n; i++)
-        json_array_append_new(list, mk_json_id(&r->peers.v[i]));
+        json_array_append_new(list, json_id(&r->peers.v[i]));
     return list;
 }
 
@@ -71,7 +71,7 @@ static json_t *status_surfaces_of(const struct mk_host *h)
 
         json_object_set_new(s, "name", json_string(ops->surfaces[i].name));
         json_object_set_new(s, "kind", json_string(mk_surface_kind_name(ops->surfaces[i].kind)));
-        json_object_set_new(s, "surface", mk_json_id(&id));
+        json_object_set_new(s, "surface", json_id(&id));
         mk_json_u64(s, "index", mk_surface_index(surfaces, i));
         status_put_retained(s, surfaces, i);
         if (mk_group_certificate(h->group, &id, &c) == 0) {
@@ -137,7 +137,7 @@ static json_t *status_check_of(const struct mk_host *h)
     snprintf(nonce, sizeof nonce, "%016llx", (unsigned long long)c.nonce);
     mk_json_u64(o, "index", c.index);
     json_object_set_new(o, "nonce", json_string(nonce));
-    json_object_set_new(o, "hash", mk_json_id(&c.hash));
+    json_object_set_new(o, "hash", json_id(&c.hash));
     return o;
 }
 
@@ -173,7 +173,7 @@ static json_t *status_course_of(const struct mk_host *h)
         mk_json_u64(o, "unix_ms", x.unix_ms);
         mk_json_u64(o, "epoch", x.epoch);
         json_object_set_new(o, "step", json_string(mk_course_step_name(x.step)));
-        json_object_set_new(o, "of", x.peer_known ? mk_json_id(&x.peer) : json_null());
+        json_object_set_new(o, "of", x.peer_known ? json_id(&x.peer) : json_null());
         json_array_append_new(list, o);
     }
     return list;
@@ -202,11 +202,11 @@ static json_t *status_component_of(const struct mk_host *h)
 
     mk_group_status(h->group, &st);
     json_object_set_new(o, "component", json_stringn(h->label.p, h->label.n));
-    json_object_set_new(o, "stable_id", mk_json_id(&h->stable_id));
-    json_object_set_new(o, "deployment", mk_json_id(&h->deployment));
+    json_object_set_new(o, "stable_id", json_id(&h->stable_id));
+    json_object_set_new(o, "deployment", json_id(&h->deployment));
     json_object_set_new(o, "private", json_boolean(h->inner != NULL));
     json_object_set_new(o, "state", json_string(mk_group_state_name(st.state)));
-    json_object_set_new(o, "leader", st.has_leader ? mk_json_id(&st.leader) : json_null());
+    json_object_set_new(o, "leader", st.has_leader ? json_id(&st.leader) : json_null());
     mk_json_u64(o, "term", st.term);
     mk_json_u64(o, "epoch", st.epoch);
     mk_json_u64(o, "last", st.last);
@@ -238,7 +238,7 @@ static json_t *status_component_of(const struct mk_host *h)
     roster = mk_roster_id(mk_group_roster(h->group));
     json_object_set_new(o, "roster", status_roster_of(mk_group_roster(h->group)));
     json_object_set_new(o, "first_roster", status_roster_of(&h->roster));
-    json_object_set_new(o, "roster_id", mk_json_id(&roster));
+    json_object_set_new(o, "roster_id", json_id(&roster));
     json_object_set_new(o, "settled", json_boolean(mk_group_settled(h->group)));
     json_object_set_new(o, "members", status_members_of(h));
     json_object_set_new(o, "course", status_course_of(h));
@@ -256,9 +256,9 @@ static json_t *status_replica_of(const struct mk_mirror *m)
     uint64_t age = UINT64_MAX;
 
     json_object_set_new(o, "component", json_stringn(m->label.p, m->label.n));
-    json_object_set_new(o, "stable_id", mk_json_id(&m->stable_id));
+    json_object_set_new(o, "stable_id", json_id(&m->stable_id));
     json_object_set_new(o, "deployment",
-                        m->bond->bound ? mk_json_id(&m->bond->component.deployment) : json_null());
+                        m->bond->bound ? json_id(&m->bond->component.deployment) : json_null());
     if (m->replica != NULL)
         age = mk_replica_age_ms(m->replica);
     json_object_set_new(o, "age_ms",

@@ -20,28 +20,6 @@
 #define CONSUMERS_SHOWN 256u
 #define BONDS_SHOWN 128u
 
-json_t *mk_json_hex(const void *p, size_t n)
-{
-    char hex[65];
-
-    mk_hex(hex, p, n);
-    return json_string(hex);
-}
-
-void mk_json_u64(json_t *o, const char *key, uint64_t v)
-{
-    json_object_set_new(o, key, json_integer((json_int_t)v));
-}
-
-void mk_json_write(struct mk_buf *out, json_t *o)
-{
-    char *text = json_dumps(o, JSON_COMPACT);
-
-    mk_buf_put_str(out, text);
-    free(text); /* tidy: ok, jansson made it */
-    json_decref(o);
-}
-
 /** A time, null for never. */
 static void status_put_time(json_t *o, const char *key, uint64_t ms, uint64_t never)
 {
@@ -57,7 +35,7 @@ static json_t *status_links_of(const struct mk_network *n)
     for (struct mk_link *l = NULL; (l = mk_net_next_link(n->net, l)) != NULL;) {
         json_t *o = json_object();
 
-        json_object_set_new(o, "peer", mk_json_hex(mk_link_peer(l)->b, 32));
+        json_object_set_new(o, "peer", json_hex(mk_link_peer(l)->b, 32));
         json_object_set_new(o, "remote", json_string(mk_link_remote(l)));
         mk_json_u64(o, "rtt_us", mk_link_rtt_us(l));
         json_array_append_new(list, o);
@@ -74,11 +52,11 @@ static json_t *status_attested_of(const struct mk_witness *w)
     for (unsigned i = 0; mk_witness_peer(w, i, &peer, &e); i++) {
         json_t *o = json_object();
 
-        json_object_set_new(o, "peer", mk_json_id(&peer));
+        json_object_set_new(o, "peer", json_id(&peer));
         json_object_set_new(o, "quote", json_string(mk_evidence_name(e)));
         json_object_set_new(o, "reason", json_string(e->reason));
         if (e->state == MK_EVIDENCE_GOOD) {
-            json_object_set_new(o, "mr_td", mk_json_id(&e->measured.mr_td));
+            json_object_set_new(o, "mr_td", json_id(&e->measured.mr_td));
             mk_json_u64(o, "expires_ms", e->expires_ms);
         }
         json_array_append_new(list, o);
@@ -123,7 +101,7 @@ static json_t *status_issuers_of(const struct mk_network *n)
     for (size_t i = 0; mk_issuer_book_state(n->issuers, i, &st, mk_wall_ms(n->env)); i++) {
         json_t *o = json_object();
 
-        json_object_set_new(o, "root", mk_json_id(&st.root));
+        json_object_set_new(o, "root", json_id(&st.root));
         mk_json_u64(o, "epoch", st.epoch);
         mk_json_u64(o, "signers", st.signers);
         mk_json_u64(o, "list_ms", st.list_version);
@@ -142,7 +120,7 @@ static json_t *status_tags_of(const struct mk_network *n)
 
     if (mk_discovery_entry(n->discovery, &e, &n->key.peer) == 0) {
         for (size_t i = 0; i < e.tags.n; i++)
-            json_array_append_new(list, mk_json_id(&e.tags.v[i]));
+            json_array_append_new(list, json_id(&e.tags.v[i]));
     }
     return list;
 }
@@ -159,10 +137,10 @@ static json_t *status_tickets_of(const struct mk_network *n)
         json_t *o = json_object();
 
         if (mk_decode(&t, &mk_ticket_type, n->wallet.v[i], &arena, NULL) == 0)
-            json_object_set_new(o, "class", mk_json_id(&t.class));
+            json_object_set_new(o, "class", json_id(&t.class));
         if (mk_ticket_claims(&claims, n->wallet.v[i])) {
-            json_object_set_new(o, "aud", mk_json_id(&claims.aud));
-            json_object_set_new(o, "jti", mk_json_hex(claims.jti, sizeof claims.jti));
+            json_object_set_new(o, "aud", json_id(&claims.aud));
+            json_object_set_new(o, "jti", json_hex(claims.jti, sizeof claims.jti));
             mk_json_u64(o, "expires_ms", claims.exp * 1000);
         }
         json_array_append_new(list, o);
@@ -177,7 +155,7 @@ static json_t *status_subscriber_of(const struct mk_subscriber_stats *st)
 {
     json_t *o = json_object();
 
-    json_object_set_new(o, "peer", mk_json_id(&st->peer));
+    json_object_set_new(o, "peer", json_id(&st->peer));
     mk_json_u64(o, "since_ms", st->since_ms);
     mk_json_u64(o, "delivered", st->delivered);
     mk_json_u64(o, "dropped", st->dropped);
@@ -238,7 +216,7 @@ static json_t *status_refusals_of(const struct mk_producer *p)
 
         json_object_set_new(o, "clause", status_by_what(r.clause));
         mk_json_u64(o, "count", r.count);
-        json_object_set_new(o, "peer", mk_json_id(&r.peer));
+        json_object_set_new(o, "peer", json_id(&r.peer));
         json_object_set_new(o, "reason", json_string(r.reason));
         json_array_append_new(list, o);
     }
@@ -251,7 +229,7 @@ static json_t *status_producer_of(const struct mk_producer *p, unsigned *not_sho
     json_t *o = json_object();
 
     mk_producer_stats(p, &st);
-    json_object_set_new(o, "surface", mk_json_id(&p->options.surface));
+    json_object_set_new(o, "surface", json_id(&p->options.surface));
     json_object_set_new(o, "online", json_boolean(mk_producer_is_online(p)));
     mk_json_u64(o, "sent", st.sent);
     mk_json_u64(o, "bytes", st.bytes);
@@ -288,8 +266,8 @@ static json_t *status_consumer_of(const struct mk_consumer *c)
     json_t *o = json_object();
 
     mk_consumer_stats(c, &st);
-    json_object_set_new(o, "surface", mk_json_id(&c->options.surface));
-    json_object_set_new(o, "producer", mk_json_id(&c->options.producer));
+    json_object_set_new(o, "surface", json_id(&c->options.surface));
+    json_object_set_new(o, "producer", json_id(&c->options.producer));
     json_object_set_new(o, "subscribed", json_boolean(st.subscribed));
     json_object_set_new(o, "why", json_string(mk_consumer_why(c)));
     json_object_set_new(o, "paused", json_boolean(c->paused));
@@ -351,8 +329,8 @@ static json_t *status_bond_of(const struct mk_bond *b)
 
     mk_bond_status(b, &st);
     json_object_set_new(o, "component", json_stringn(b->reference.label.p, b->reference.label.n));
-    json_object_set_new(o, "stable_id", mk_json_id(&st.stable_id));
-    json_object_set_new(o, "deployment", b->bound ? mk_json_id(&st.deployment) : json_null());
+    json_object_set_new(o, "stable_id", json_id(&st.stable_id));
+    json_object_set_new(o, "deployment", b->bound ? json_id(&st.deployment) : json_null());
     json_object_set_new(o, "state", json_string(mk_bond_state_name(st.state)));
     json_object_set_new(o, "why", json_string(st.state == MK_BOND_READY ? "" : st.text));
     mk_json_u64(o, "version", st.version);
@@ -394,7 +372,7 @@ json_t *mk_network_json(struct mk_network *n)
     struct mk_net_stats st;
 
     mk_net_stats(n->net, &st);
-    json_object_set_new(o, "peer", mk_json_id(&n->key.peer));
+    json_object_set_new(o, "peer", json_id(&n->key.peer));
     mk_json_u64(o, "unix_ms", mk_wall_ms(n->env));
     json_object_set_new(o, "links", status_links_of(n));
     json_object_set_new(o, "bonds", status_bonds_of(n, &not_shown));

@@ -7,7 +7,7 @@
 #include "node/status/question.h"
 #include <mosaik/survey.h>
 
-#include <jansson.h>
+#include <internal/json.h>
 #include <stdio.h>
 #include <string.h>
 

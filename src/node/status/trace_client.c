@@ -65,7 +65,7 @@ static json_t *trace_ask_round(struct mk_bond *b, const struct mk_peer *peers, s
         if (answers[i].status == 0 &&
             json_object_get(json_object_get(o, "steps"), "applied") == NULL)
             *ret_settled = false;
-        json_object_set_new(o, "peer", mk_json_id(&peers[i]));
+        json_object_set_new(o, "peer", json_id(&peers[i]));
         json_array_append_new(list, o);
         mk_buf_done(&answers[i].json);
     }
