@@ -13,6 +13,9 @@ struct mk_env;
 /** Reads a file of `coalition key new`, which others must not be able to read. */
 int credentials_key_read(struct mk_env *loop, struct mk_key *ret, const char *path,
                          struct mk_fault *reterr);
+/** The same with the errors of mk_files_read(), and MK_EMALFORMED, whose fault has no path. */
+int credentials_key_load(struct mk_env *loop, struct mk_key *ret, const char *path,
+                         struct mk_fault *reterr);
 /** Makes a fresh key. */
 void credentials_key_draw(struct mk_env *loop, struct mk_key *ret);
 

@@ -6,17 +6,27 @@
 
 #define KEY_FILE_MAX 4096u
 
-int credentials_key_read(struct mk_env *loop, struct mk_key *ret, const char *path,
+int credentials_key_load(struct mk_env *loop, struct mk_key *ret, const char *path,
                          struct mk_fault *reterr)
 {
     struct mk_buf text = {0};
-    struct mk_fault why;
     int rv = mk_files_read(loop, &text, path, MK_FILES_SECRET, KEY_FILE_MAX, reterr);
 
-    if (rv == 0 && mk_key_parse(ret, mk_buf_bytes(&text), &why) != 0)
-        rv = mk_fault(reterr, MK_EINVALID, "%s: %s", path, why.text);
+    if (rv == 0)
+        rv = mk_key_parse(ret, mk_buf_bytes(&text), reterr);
     mk_buf_wipe(&text);
-    return rv == 0 ? 0 : MK_EINVALID;
+    return rv;
+}
+
+int credentials_key_read(struct mk_env *loop, struct mk_key *ret, const char *path,
+                         struct mk_fault *reterr)
+{
+    struct mk_fault why;
+    const int rv = credentials_key_load(loop, ret, path, &why);
+
+    if (rv == MK_EMALFORMED)
+        return mk_fault(reterr, MK_EINVALID, "%s: %s", path, why.text);
+    return rv == 0 ? 0 : mk_fault(reterr, MK_EINVALID, "%s", why.text);
 }
 
 void credentials_key_draw(struct mk_env *loop, struct mk_key *ret)

@@ -5,6 +5,7 @@
 #include "bridge/commands.h"
 #include "lattice/plan.h"
 #include "toml_out.h"
+#include "credentials/credentials.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -154,18 +155,15 @@ static int new_compose_coalition(struct making *m)
 
 static void new_save_organism(struct making *m, struct coa_disk_writer *w)
 {
-    struct mk_id seed;
     struct mk_key key;
 
-    mk_entropy(m->loop, &seed, sizeof seed);
-    mk_key_from_seed(&key, seed.b);
+    credentials_key_draw(m->loop, &key);
     coa_disk_save_key(w, &key, "seats/bridge.key");
     coa_toml_head(&w->text, "organism", m->name, &m->plan.operator_.peer);
     coa_toml_put(&w->text, "committee = [\"%s@127.0.0.1:%u\"]\n", MK_HEX(&key.peer),
                  m->plan.port + LATTICE_PLAN_MEMBERS);
     coa_toml_content(&w->text, "bridge", &bridge_service.content, &m->content);
     coa_disk_save(w, 0, "bridge.toml");
-    mk_wipe(&seed, sizeof seed);
     mk_key_done(&key);
 }
 

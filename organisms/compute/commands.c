@@ -1,5 +1,6 @@
 /* commands.c - the table of `coalition compute`, and the commands that request and look. */
 #include "compute/commands.h"
+#include "credentials/credentials.h"
 
 #include <coalition/clock.h>
 #include <mosaik/map.h>
@@ -17,17 +18,13 @@
 int compute_tool_client(struct coa_tool *t, struct compute_client *ret, struct mk_key *spare)
 {
     int status = 0;
-    struct mk_id seed;
 
     ret->loop = t->loop;
     ret->key = spare;
-    if (coa_tool_has(t, "--key")) {
+    if (coa_tool_has(t, "--key"))
         status = coa_tool_key(t, 0, &ret->key);
-    } else if (spare != NULL) {
-        mk_entropy(ret->loop, &seed, sizeof seed);
-        mk_key_from_seed(spare, seed.b);
-        mk_wipe(&seed, sizeof seed);
-    }
+    else if (spare != NULL)
+        credentials_key_draw(ret->loop, spare);
     return status != 0 ? status
                        : coa_tool_bond(t, coa_tool_word(t, "COALITION", 0), "compute", &ret->bond);
 }

@@ -1,6 +1,7 @@
 /* plan.c - the keys and contents of plan.h. */
 #include "lattice/plan.h"
 #include "lattice/ceremony.h"
+#include "credentials/credentials.h"
 
 #include <mosaik/text.h>
 #include <mosaik/world.h>
@@ -43,13 +44,8 @@ static void plan_set_times(struct lattice_plan *p, enum lattice_preset_number pr
 
 static void plan_draw_keys(struct mk_env *e, struct mk_key *ret, size_t n)
 {
-    uint8_t seed[32];
-
-    for (size_t i = 0; i < n; i++) {
-        mk_entropy(e, seed, sizeof seed);
-        mk_key_from_seed(&ret[i], seed);
-    }
-    mk_wipe(seed, sizeof seed);
+    for (size_t i = 0; i < n; i++)
+        credentials_key_draw(e, &ret[i]);
 }
 
 static int plan_member_order(const void *a, const void *b)

@@ -1,6 +1,7 @@
 /* driver.c - brings the values of the sources that this node's settings name, on a member or on a
  * replica. The leader also skips a round whose source stays silent. */
 #include "randomness/internal.h"
+#include "credentials/credentials.h"
 
 #include <inttypes.h>
 #include <mosaik/files.h>
@@ -8,7 +9,6 @@
 
 #define DRIVER_HTTP_BODY_MAX 4096u
 #define DRIVER_HTTP_TIMEOUT_MS 5000u
-#define DRIVER_KEY_FILE_MAX 4096u
 #define DRIVER_EXAMPLE_KEYS 2u
 #define DRIVER_GRACE_DIVISOR 4u /* a follower leaves the leader this part of a period */
 
@@ -219,14 +219,9 @@ static bool driver_take_key(struct driver *d, size_t i, struct mk_key *provider)
 static int driver_load_key(struct driver *d, struct mk_host *h, size_t i, struct mk_fault *reterr)
 {
     const char *path = d->supplies[i].key_path;
-    struct mk_buf file = {0};
     struct mk_key provider;
-    int rv =
-        mk_files_read(mk_host_loop(h), &file, path, MK_FILES_SECRET, DRIVER_KEY_FILE_MAX, reterr);
+    int rv = credentials_key_load(mk_host_loop(h), &provider, path, reterr);
 
-    if (rv == 0)
-        rv = mk_key_parse(&provider, mk_buf_bytes(&file), reterr);
-    mk_buf_wipe(&file);
     if (rv == 0 && !driver_take_key(d, i, &provider))
         rv = mk_fault(reterr, MK_EINVALID, "%s: source %zu was made of another key", path, i);
     return rv;

@@ -1,6 +1,7 @@
 /* folder.c - writes the files of a committee of one (commands.h). */
 #include "searcher/commands.h"
 #include "toml_out.h"
+#include "credentials/credentials.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -36,11 +37,7 @@ bool searcher_folder_has(const struct searcher_folder *f, const char *name)
 
 void searcher_folder_key(struct searcher_folder *f, struct mk_key *ret, const char *name)
 {
-    struct mk_id seed;
-
-    mk_entropy(f->out.loop, &seed, sizeof seed);
-    mk_key_from_seed(ret, seed.b);
-    mk_wipe(&seed, sizeof seed);
+    credentials_key_draw(f->out.loop, ret);
     coa_disk_save_key(&f->out, ret, name);
 }
 

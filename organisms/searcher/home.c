@@ -1,6 +1,7 @@
 /* home.c - see home.h. */
 #include "searcher/home.h"
 #include "threshold/threshold.h"
+#include "credentials/credentials.h"
 
 #include <coalition/retirement.h>
 #include <mosaik/deployment.h>
@@ -31,12 +32,10 @@ int searcher_file_open(struct mk_env *e, struct coa_coalition_file *ret, const c
 int searcher_key_read(struct mk_env *e, struct mk_key *ret, const char *path,
                       struct mk_fault *reterr)
 {
-    struct mk_buf file = {0};
-    int rv = mk_files_read(e, &file, path, MK_FILES_SECRET, MK_TEXT_MAX, reterr);
+    const int rv = credentials_key_load(e, ret, path, reterr);
 
-    if (rv == 0 && mk_key_parse(ret, mk_buf_bytes(&file), NULL) != 0)
-        rv = mk_fault(reterr, MK_EMALFORMED, "%s is no key; `coalition key new` makes one", path);
-    mk_buf_wipe(&file);
+    if (rv == MK_EMALFORMED)
+        return mk_fault(reterr, rv, "%s is no key; `coalition key new` makes one", path);
     return rv;
 }
 

@@ -2,6 +2,7 @@
  * each other member and provider has shown on their link. */
 #include "compute/card.h"
 #include "signer/driver.h"
+#include "credentials/credentials.h"
 
 #include <mosaik/files.h>
 
@@ -74,19 +75,12 @@ void signer_offer_step(struct signer_driver *d)
 
 int signer_offer_start(struct signer_driver *d, struct mk_fault *reterr)
 {
-    struct mk_buf file = {0};
-    int rv;
-
     if (!d->settings.card.some)
         return 0;
     d->offer.exec.cb = offer_sent;
     d->offer.quoting.cb = offer_publish;
-    rv = mk_files_read(mk_host_loop(d->host), &file, d->settings.card.v.operator_key.p,
-                       MK_FILES_SECRET, SIGNER_SECRET_FILE_MAX, reterr);
-    if (rv == 0)
-        rv = mk_key_parse(&d->offer.operator_, mk_buf_bytes(&file), reterr);
-    mk_buf_wipe(&file);
-    return rv;
+    return credentials_key_load(mk_host_loop(d->host), &d->offer.operator_,
+                                d->settings.card.v.operator_key.p, reterr);
 }
 
 /* --- vouching --------------------------------------------------------------------------------- */

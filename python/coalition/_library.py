@@ -96,6 +96,7 @@ _SIGNATURES = {
     'door_turn': (None, [_A, POINTER(Bytes)]),
     'id': (None, [_S, _S]),
     'key_peer': (None, [_S, _S]),
+    'key_parse': (c_int, [_S, c_size_t, _S]),
     'atlas_publish': (c_int, [_A, _S, _S, c_size_t, c_uint32, _S]),
     'atlas_set_operator': (c_int, [_A, _S, _S, _S, c_uint32, _S]),
     'atlas_directory_check': (c_int, [_S, c_size_t, _S, POINTER(Bytes), _S]),

@@ -5,7 +5,6 @@ import ctypes
 import json
 import math
 import os
-import re
 import threading
 import time
 import warnings
@@ -68,10 +67,11 @@ def read_key(path: Path) -> bytes:
     with open(path, 'rb') as file:
         if os.fstat(file.fileno()).st_mode & 0o077:
             raise ValueError(f'{path}: others have access to this key; run `chmod 600` on it')
-        found = re.fullmatch(rb'mosaik-ed25519-key-v1 ([0-9a-fA-F]{64})\s*', file.read(4096))
-    if found is None:
+        content = file.read(4096)
+    seed = ctypes.create_string_buffer(32)
+    if library.key_parse(content, len(content), seed) != 0:
         raise ValueError(f'{path}: not a key file; `coalition key new` makes one')
-    return bytes.fromhex(found[1].decode())
+    return seed.raw
 
 
 @checked

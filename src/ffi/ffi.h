@@ -96,6 +96,8 @@ MKF void mkf_door_turn(struct mkf_door *d, struct mkf_bytes *ret);
 
 MKF void mkf_id(const char *text, char hex[MK_ID_HEX]);
 MKF void mkf_key_peer(const uint8_t seed[32], char hex[MK_ID_HEX]);
+/** The seed in the text of a key file. MK_EMALFORMED. */
+MKF int mkf_key_parse(const uint8_t *file, size_t n, uint8_t seed[32]);
 
 /* --- Atlas and the ticket issuer (atlas.c, tickets.c) ---------------------------------------- */
 

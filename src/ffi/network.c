@@ -212,6 +212,17 @@ void mkf_id(const char *text, char hex[MK_ID_HEX])
     mk_id_hex(&id, hex);
 }
 
+int mkf_key_parse(const uint8_t *file, size_t n, uint8_t seed[32])
+{
+    struct mk_key key;
+    const int rv = mk_key_parse(&key, MK_BYTES(file, n), NULL);
+
+    if (rv == 0)
+        memcpy(seed, key.secret, 32);
+    mk_key_done(&key);
+    return rv;
+}
+
 void mkf_key_peer(const uint8_t seed[32], char hex[MK_ID_HEX])
 {
     struct mk_key key;
