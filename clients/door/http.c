@@ -48,18 +48,12 @@ static void http_end_visit(struct visit *v)
     mk_free(v);
 }
 
-static void http_event(struct visit *v, const json_t *message)
+static void http_event(struct visit *v, json_t *message)
 {
-    struct mk_buf event = {0};
-
     if (!v->streams)
         web_answer(v->asked, 200, WEB_EVENTS, "", WEB_FIELD("X-Accel-Buffering", "no"));
     v->streams = true;
-    mk_buf_put_str(&event, "data: ");
-    web_dump(&event, message, 0);
-    mk_buf_put_str(&event, "\n\n");
-    mk_http_part(v->asked, mk_buf_bytes(&event));
-    mk_buf_done(&event);
+    web_send_event(v->asked, (struct web_event){0}, json_incref(message));
 }
 
 static void http_send(struct door_client *client, json_t *message, unsigned status)

@@ -1,6 +1,7 @@
 /* http.c - see http.h. */
 #include "web/http.h"
 
+#include <inttypes.h>
 #include <mosaik/loop.h>
 #include <string.h>
 
@@ -31,4 +32,24 @@ void web_answer_json(struct mk_http_asked *a, unsigned status, json_t *taken,
     web_put(&body, taken);
     web_answer(a, status, "application/json", mk_buf_text(&body), extra);
     mk_buf_done(&body);
+}
+
+void web_put_event(struct mk_buf *out, struct web_event e, json_t *taken)
+{
+    if (e.id != 0)
+        mk_buf_printf(out, "id: %" PRIu64 "\n", e.id);
+    if (e.kind != NULL)
+        mk_buf_printf(out, "event: %s\n", e.kind);
+    mk_buf_put_str(out, e.no_space ? "data:" : "data: ");
+    web_put(out, taken); /* compact JSON has no line break */
+    mk_buf_put_str(out, "\n\n");
+}
+
+void web_send_event(struct mk_http_asked *a, struct web_event e, json_t *taken)
+{
+    struct mk_buf event = {0};
+
+    web_put_event(&event, e, taken);
+    mk_http_part(a, mk_buf_bytes(&event));
+    mk_buf_done(&event);
 }

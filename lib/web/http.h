@@ -17,4 +17,15 @@ void web_answer_text(struct mk_http_asked *a, unsigned status, const char *text)
 void web_answer_json(struct mk_http_asked *a, unsigned status, json_t *taken,
                      const struct mk_http_field *extra);
 
+/** The fields of a server-sent event besides its data; those that are zero are left out. */
+struct web_event {
+    uint64_t id;
+    const char *kind;
+    bool no_space; /* after "data:" */
+};
+/** Appends an event whose data is a value, which is taken. web_send_event() sends it as the next
+ * part of an answer of the type WEB_EVENTS. */
+void web_put_event(struct mk_buf *out, struct web_event e, json_t *taken);
+void web_send_event(struct mk_http_asked *a, struct web_event e, json_t *taken);
+
 #endif

@@ -41,10 +41,9 @@ void bridge_dashboard_send(struct bridge_shop *s, const char *kind, const char *
         return;
     event = &d->events[++d->last % DASHBOARD_EVENTS];
     mk_buf_clear(event);
-    mk_buf_printf(event, "id: %" PRIu64 "\nevent: %s\ndata: ", d->last, kind);
-    web_put(event,
-            json_pack("{s:I, s:s}", "at_ms", (json_int_t)mk_wall_ms(s->fleet.loop), "text", text));
-    mk_buf_put_str(event, "\n\n");
+    web_put_event(
+        event, (struct web_event){d->last, kind},
+        json_pack("{s:I, s:s}", "at_ms", (json_int_t)mk_wall_ms(s->fleet.loop), "text", text));
     for (size_t i = 0; i < DASHBOARD_READERS; i++)
         if (d->readers[i] != NULL)
             mk_http_part(d->readers[i], mk_buf_bytes(event));

@@ -274,7 +274,7 @@ static void hermes_tick(struct mk_evidence_feed *feed, const struct mk_exhibit *
     struct hermes_pair *pair = mk_evidence_feed_owner(feed);
     const struct price_oracle_past *p = price_oracle_history_add(&pair->history, e);
     struct hermes *h = pair->server;
-    struct mk_buf proof = {0}, event = {0};
+    struct mk_buf proof = {0};
 
     /* A new deployment replays the rounds in which it ran beside the old one. */
     if (!p->priced || p->tick.timestamp_ms < pair->streamed_ms)
@@ -288,14 +288,9 @@ static void hermes_tick(struct mk_evidence_feed *feed, const struct mk_exhibit *
             continue;
         update = hermes_update_new(r);
         hermes_update_add(update, r, pair, p, mk_buf_bytes(&proof));
-        mk_buf_clear(&event);
-        mk_buf_put_str(&event, "data:");
-        web_put(&event, update);
-        mk_buf_put_str(&event, "\n\n");
-        mk_http_part(r->asked, mk_buf_bytes(&event));
+        web_send_event(r->asked, (struct web_event){.no_space = true}, update);
     }
     mk_buf_done(&proof);
-    mk_buf_done(&event);
 }
 
 /* Serving the last price for ever would hide that the oracle is gone. */

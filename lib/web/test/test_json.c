@@ -27,10 +27,23 @@ static void test_bad_bytes_are_repaired(void **state)
                    "{\"a\":\"" REPAIRED "\\n\",\"b\":[\"" REPAIRED "\",2]}");
 }
 
+static void test_an_event_is_one_line_of_data(void **state)
+{
+    struct mk_buf text = {0};
+
+    (void)state;
+    web_put_event(&text, (struct web_event){7, "grant"}, json_string("a\n\nb"));
+    web_put_event(&text, (struct web_event){.no_space = true}, json_object());
+    assert_string_equal(mk_buf_text(&text),
+                        "id: 7\nevent: grant\ndata: \"a\\n\\nb\"\n\ndata:{}\n\n");
+    mk_buf_done(&text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_bad_bytes_are_repaired),
+        cmocka_unit_test(test_an_event_is_one_line_of_data),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
