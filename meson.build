@@ -99,5 +99,6 @@ import('pkgconfig').generate(name: 'coalition', filebase: 'coalition',
   # Tables of hooks gain fields; programs that fill them by position must still compile cleanly.
   extra_cflags: ['-Wno-missing-field-initializers'],
   subdirs: ['.', 'coalition/organisms'],
-  requires: ['raft >= 0.22.1', 'libuv', 'openssl >= 3.0', 'libsodium', 'libsecp256k1', 'jansson', 'libutf8proc'],
+  requires: ['raft >= 0.22.1', 'libuv', 'openssl >= 3.0', 'libsodium', 'libsecp256k1', 'jansson', 'libutf8proc',
+             'expat'],
   libraries: ['-L${libdir}', '-lcoalition_organisms', '-lmosaik', '-lstdc++', '-lpthread'] + llhttp_libs)

@@ -17,11 +17,13 @@ endforeach
 embed = files('../tools/embed')
 organisms_src += custom_target(output: 'example_files.c', input: organisms_examples,
   command: [python, embed, '@OUTPUT@', 'coa_example_files', meson.current_source_dir(), '@INPUT@'])
+expat_dep = dependency('expat')
 organisms_lib = static_library('coalition_organisms', organisms_src,
   include_directories: [include_directories('../include'), organisms_inc],
-  dependencies: [jansson_dep, dependency('libutf8proc').partial_dependency(link_args: true)], install: true)
+  dependencies: [jansson_dep, expat_dep.partial_dependency(compile_args: true, includes: true),
+                 dependency('libutf8proc').partial_dependency(link_args: true)], install: true)
 organisms_dep = declare_dependency(link_with: organisms_lib, include_directories: organisms_inc,
-  dependencies: [mosaik_dep])
+  dependencies: [mosaik_dep, expat_dep])
 # An installed header has the path by which it is included, whichever folder holds it.
 foreach header : organisms_headers
   found = []

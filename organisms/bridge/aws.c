@@ -100,45 +100,40 @@ static void aws_call(struct bridge_task *t, const char *action, const struct bri
 
 /* --- answers ---------------------------------------------------------------------------------- */
 
-static const char *aws_text(struct bridge_task *t, struct mk_str xml, const char *path)
+/** A copy, since the answer is freed before its task is. */
+static const char *aws_text(struct bridge_task *t, const json_t *xml, const char *path)
 {
-    struct mk_buf text = {0};
-
-    bridge_xml_text(&text, bridge_xml_at(xml, path));
-    return bridge_scratch(t, &text);
+    return bridge_string(t, mk_str_of(bridge_xml_text(xml, path)));
 }
 
 static const char *aws_code(struct bridge_task *t, const struct bridge_answer *a)
 {
-    struct mk_str xml = a->body, name, content;
-
-    if (!bridge_xml_next(&xml, &name, &content) ||
-        strstr(bridge_string(t, name), "Response") == NULL)
+    if (strstr(bridge_xml_name(bridge_xml_at(a->json, "*")), "Response") == NULL)
         return NULL;
-    return aws_text(t, content, "Errors/Error/Code");
+    return aws_text(t, a->json, "*/Errors/Error/Code");
 }
 
 static const char *aws_message(struct bridge_task *t, const struct bridge_answer *a)
 {
-    return a->status == 200 ? "" : aws_text(t, a->body, "*/Errors/Error/Message");
+    return a->status == 200 ? "" : aws_text(t, a->json, "*/Errors/Error/Message");
 }
 
-static const char *aws_tag(struct bridge_task *t, struct mk_str instance, const char *key)
+static const char *aws_tag(struct bridge_task *t, const json_t *instance, const char *key)
 {
-    struct mk_str tags = bridge_xml_at(instance, "tagSet"), name, tag;
+    const json_t *tags = bridge_xml_at(instance, "tagSet"), *tag;
 
-    while (bridge_xml_next(&tags, &name, &tag))
-        if (mk_str_is(bridge_xml_at(tag, "key"), key))
+    for (size_t i = 0; (tag = bridge_xml_child(tags, i)) != NULL; i++)
+        if (strcmp(bridge_xml_text(tag, "key"), key) == 0)
             return aws_text(t, tag, "value");
     return "";
 }
 
-static bool aws_state_is(struct mk_str instance, const char *state)
+static bool aws_state_is(const json_t *instance, const char *state)
 {
-    return mk_str_is(bridge_xml_at(instance, "instanceState/name"), state);
+    return strcmp(bridge_xml_text(instance, "instanceState/name"), state) == 0;
 }
 
-static bool aws_take_id(struct bridge_task *t, struct mk_str instance)
+static bool aws_take_id(struct bridge_task *t, const json_t *instance)
 {
     const char *id = aws_text(t, instance, "instanceId");
 
@@ -191,7 +186,7 @@ static enum bridge_next aws_hear_run(struct bridge_task *t, const struct bridge_
     }
     if (a->status == 400)
         return bridge_refusal(t, a->status, a->code);
-    if (!aws_take_id(t, bridge_xml_at(a->body, "*/instancesSet/item")))
+    if (!aws_take_id(t, bridge_xml_at(a->json, "*/instancesSet/item")))
         return BRIDGE_GARBLED;
     t->made = true;
     t->machine.created_ms = t->wall_ms;
@@ -217,7 +212,7 @@ static enum bridge_next aws_not_found(struct bridge_task *t, const struct bridge
 
 static enum bridge_next aws_hear_describe(struct bridge_task *t, const struct bridge_answer *a)
 {
-    const struct mk_str instance = bridge_xml_at(a->body, AWS_INSTANCE);
+    const json_t *instance = bridge_xml_at(a->json, AWS_INSTANCE);
 
     if (!aws_take_id(t, instance))
         return aws_not_found(t, a);
@@ -262,12 +257,12 @@ static void aws_ask_list(struct bridge_task *t)
 
 static enum bridge_next aws_hear_list(struct bridge_task *t, const struct bridge_answer *a)
 {
-    struct mk_str reservations = bridge_xml_at(a->body, "*/reservationSet"), name, item;
+    const json_t *reservations = bridge_xml_at(a->json, "*/reservationSet"), *reservation, *item;
 
-    while (bridge_xml_next(&reservations, &name, &item)) {
-        struct mk_str instances = bridge_xml_at(item, "instancesSet");
+    for (size_t r = 0; (reservation = bridge_xml_child(reservations, r)) != NULL; r++) {
+        const json_t *instances = bridge_xml_at(reservation, "instancesSet");
 
-        while (bridge_xml_next(&instances, &name, &item)) {
+        for (size_t i = 0; (item = bridge_xml_child(instances, i)) != NULL; i++) {
             const char *id = aws_text(t, item, "instanceId");
 
             if (id[0] != '\0' && !aws_state_is(item, "shutting-down"))
@@ -275,7 +270,7 @@ static enum bridge_next aws_hear_list(struct bridge_task *t, const struct bridge
                              aws_text(t, item, "launchTime"));
         }
     }
-    return bridge_turn_page(t, aws_text(t, a->body, "*/nextToken"));
+    return bridge_turn_page(t, aws_text(t, a->json, "*/nextToken"));
 }
 
 static void aws_ask_terminate(struct bridge_task *t)
@@ -293,7 +288,7 @@ static enum bridge_next aws_hear_terminate(struct bridge_task *t, const struct b
 {
     if (a->status == 400)
         return aws_not_found(t, a);
-    return t->machine.id[0] == '\0' && aws_take_id(t, bridge_xml_at(a->body, AWS_INSTANCE))
+    return t->machine.id[0] == '\0' && aws_take_id(t, bridge_xml_at(a->json, AWS_INSTANCE))
                ? BRIDGE_CALL
                : BRIDGE_GONE;
 }
@@ -310,6 +305,7 @@ const struct bridge_backend bridge_aws = {
     .login_keys = "a credentials file with access_key_id and secret_access_key (`profile` picks "
                   "one of several), the console's CSV, or the JSON of `aws`",
     .login = aws_login,
+    .parse = bridge_xml_parse,
     .code = aws_code,
     .message = aws_message,
     .elsewhere = (const char *const[]){"InstanceLimitExceeded", "InsufficientHostCapacity",

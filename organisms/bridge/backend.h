@@ -141,6 +141,8 @@ struct bridge_backend {
     const char *(*login)(struct bridge_site *s, struct mk_str file);
     /** The form that buys a bearer token. NULL: the backend needs none. */
     const char *(*sign_in)(struct bridge_task *t);
+    /** A body as a tree, or NULL. Without this function, bodies are JSON. */
+    json_t *(*parse)(struct mk_bytes body);
     /** The error code in an answer, or "". NULL: the body is not of this API, or not whole. */
     const char *(*code)(struct bridge_task *t, const struct bridge_answer *a);
     /** The cloud's own words about an error, or "". */

@@ -198,7 +198,10 @@ static enum bridge_next task_hear_cloud(struct bridge_task *t, struct bridge_ans
     enum bridge_next next;
 
     if (a->body.n > 0) {
-        sources_json_parse(&a->json, a->head->body);
+        if (b->parse != NULL)
+            a->json = b->parse(a->head->body);
+        else
+            sources_json_parse(&a->json, a->head->body);
         a->code = b->code(t, a);
         t->message =
             t->signing_in ? bridge_json_at(a->json, "/error_description") : b->message(t, a);

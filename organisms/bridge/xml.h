@@ -1,16 +1,20 @@
-/* xml.h - as much XML as EC2's answers have: nested elements and text. Results are lent from the
- * input; entities other than the five predefined ones are never expanded. */
+/* xml.h - EC2's answers, read by expat into a tree of jansson's values. Any node may be NULL. */
 #ifndef ORGANISMS_BRIDGE_XML_H
 #define ORGANISMS_BRIDGE_XML_H
 
-#include <mosaik/bytes.h>
+#include "web/json.h"
 
-/** Takes the next element off *io. False: there is none, or it is not closed. */
-bool bridge_xml_next(struct mk_str *io, struct mk_str *ret_name, struct mk_str *ret_content);
-/** The content of the first element at a path such as "instanceState/name", where "*" is any name;
- * empty without one. */
-struct mk_str bridge_xml_at(struct mk_str xml, const char *path);
-/** Appends a content with its entities replaced. */
-void bridge_xml_text(struct mk_buf *out, struct mk_str content);
+#define BRIDGE_XML_DEPTH_MAX 32u
+
+/** A node whose one child is the root element; given. NULL: the text is not well-formed, is nested
+ * too deeply, or has a DTD, and so could declare entities. Control characters read as spaces. */
+json_t *bridge_xml_parse(struct mk_bytes text);
+/** The first element at a path such as "instanceState/name", where "*" is any name, or NULL. */
+const json_t *bridge_xml_at(const json_t *node, const char *path);
+/** The i-th element directly inside, or NULL. */
+const json_t *bridge_xml_child(const json_t *node, size_t i);
+/** An element's name, and the text of one without children; lent, or "". */
+const char *bridge_xml_name(const json_t *node);
+const char *bridge_xml_text(const json_t *node, const char *path);
 
 #endif

@@ -60,7 +60,8 @@ void fuzz_make_cloud(struct fuzz_random *r, struct mk_buf *out)
     static const char *const bodies[CLOUD_BACKENDS] = {
         "{\"state\":\"running\",\"port\":1,\"why\":\"\",\"cpu_ns\":1,\"mib_ms\":1,\"net_bytes\":1}"
         "\n",
-        "<?xml?><Response><reservationSet><item><instancesSet><item><instanceId>i</instanceId>"
+        "<?xml version='1.0'?>"
+        "<Response><reservationSet><item><instancesSet><item><instanceId>i</instanceId>"
         "<instanceState><name>running</name></instanceState><tagSet/></item></instancesSet></item>"
         "</reservationSet><nextToken>&amp;</nextToken></Response>",
         "{\"name\":\"o\",\"status\":\"RUNNING\",\"access_token\":\"t\",\"nextPageToken\":\"n\","

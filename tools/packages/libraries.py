@@ -9,6 +9,7 @@ from .project import LICENSE, ROOT, run
 
 COMPILED_IN = {
     'BLAKE3': ['/usr/share/doc/librust-blake3-dev/copyright'],
+    'expat': ['/usr/share/doc/libexpat1-dev/copyright'],
     'toml++': ['/usr/share/doc/libtomlplusplus-dev/copyright'],
     'llhttp': ['/usr/share/doc/node-llhttp/copyright',
                '/usr/local/src/node-llhttp/doc/node-llhttp/copyright'],

@@ -1,5 +1,6 @@
 /* test_backends.c - what the clouds are asked, what their refusals mean, and their logins. */
 #include "unit.h"
+#include "bridge/xml.h"
 
 #include "bridge/fleet.h"
 
@@ -280,9 +281,45 @@ CASE(a_login_in_doubt_is_refused_and_the_last_one_stays)
 
 #define TEST(name) cmocka_unit_test_teardown(name, end_task)
 
+static json_t *xml_of(const char *text)
+{
+    return bridge_xml_parse(mk_str_bytes(mk_str_of(text)));
+}
+
+static void test_xml_is_whole_and_has_no_dtd(void **state)
+{
+    static const char *const refused[] = {"<a><b></a>",
+                                          "<a>",
+                                          "<a/><a/>",
+                                          "<a>&e;</a>",
+                                          "<a>\xff</a>",
+                                          "<!DOCTYPE a><a/>",
+                                          "<!DOCTYPE a [<!ENTITY e 'x'>]><a>&e;</a>"};
+    json_t *xml =
+        xml_of("<a x='>'><!-- <b> --><c><b>no</b></c> <b>&lt;&#252;<![CDATA[&]]></b></a>");
+
+    (void)state;
+    assert_string_equal(bridge_xml_text(xml, "*/b"), "<\xc3\xbc&");
+    assert_string_equal(bridge_xml_text(xml, "a/d/b"), "");
+    json_decref(xml);
+    for (size_t i = 0; i < MK_COUNT(refused); i++)
+        assert_null(xml_of(refused[i]));
+    for (unsigned depth = BRIDGE_XML_DEPTH_MAX; depth <= BRIDGE_XML_DEPTH_MAX + 2; depth++) {
+        struct mk_buf text = {0};
+
+        for (unsigned i = 1; i < 2 * depth; i++)
+            mk_buf_put_str(&text, i < depth ? "<a>" : i == depth ? "<a/>" : "</a>");
+        xml = xml_of(mk_buf_text(&text));
+        assert_int_equal(xml != NULL, depth == BRIDGE_XML_DEPTH_MAX);
+        json_decref(xml);
+        mk_buf_done(&text);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_xml_is_whole_and_has_no_dtd),
         TEST(only_credentials_close_a_backend),
         TEST(an_expired_request_with_the_right_date_is_an_expired_login),
         TEST(the_clouds_words_are_kept_without_secrets),
