@@ -17,6 +17,7 @@
     ADD(chronicle)     \
     ADD(collections)   \
     ADD(compute)       \
+    ADD(compute_shell) \
     ADD(correlate)     \
     ADD(door)          \
     ADD(evm)           \

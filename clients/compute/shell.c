@@ -3,6 +3,8 @@
 #include "compute/commands.h"
 #include "compute/courier.h"
 
+#include <coalition/service.h>
+
 #include <string.h>
 
 #define SHELL_JOIN_MS 30000u
@@ -103,7 +105,7 @@ static int shell_get_grant(struct shell *s)
     return status;
 }
 
-int compute_tool_shell(struct coa_tool *t)
+static int shell_run(struct coa_tool *t)
 {
     const char *from = coa_tool_word(t, "--from", 0);
     struct shell s = {t};
@@ -135,3 +137,21 @@ int compute_tool_shell(struct coa_tool *t)
     mk_wipe(&s, sizeof s);
     return status;
 }
+
+static const struct coa_command commands[] = {
+    {"compute shell",
+     "COALITION --workload TOML (--for DURATION | --grant ID) [-c/--command TEXT] [--from URL] "
+     "[--wait DURATION] [--settlement HEX]" COMPUTE_NEEDS_USAGE,
+     "Rent a machine and log in with ssh.\nThe exit status is that of the shell. `kill 1` inside "
+     "ends the grant early.",
+     NULL, shell_run,
+     (const char *const[]){COMPUTE_ASK_HELP,
+                           "--grant: Log in to an earlier grant, with the --key of its request",
+                           "--command: Run this instead of an interactive shell",
+                           "--from: A store that serves the image at URL/HASH", NULL}},
+    {0}};
+
+const struct coa_service compute_shell_service = {
+    .about = "Logs in to a machine that is rented from a Compute module.",
+    .commands = commands,
+};

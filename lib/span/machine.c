@@ -231,3 +231,13 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
     *ret = &s->machine;
     return 0;
 }
+
+struct mk_machine *span_machine_inner(const struct mk_machine *of)
+{
+    return span_of(of)->inner;
+}
+
+uint64_t span_machine_missed(const struct mk_machine *of)
+{
+    return span_of(of)->progress.lost + span_of(of)->progress.counts.flood;
+}

@@ -243,6 +243,10 @@ bool span_sent_by_operator(const struct mk_apply *a);
 int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                      const struct span_rules *rules, const struct span_frame *frame,
                      struct mk_fault *reterr);
+/** Of a machine of span_machine_new(): the organism's machine inside, which is lent, and how many
+ * of its members' commits were lost or dropped as a flood. */
+struct mk_machine *span_machine_inner(const struct mk_machine *of);
+uint64_t span_machine_missed(const struct mk_machine *of);
 /** The driver for a machine of span_machine_new(), which is borrowed. */
 struct mk_driver *span_driver_new(struct mk_machine *of);
 /** The same with the page /society, as coa_service.driver; a replica gets none. */

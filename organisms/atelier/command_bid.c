@@ -3,6 +3,7 @@
 #include "lattice/tool.h"
 #include "offer/bid.h"
 #include "web/json.h"
+#include "atelier/internal.h"
 
 #include <coalition/clock.h>
 #include <mosaik/files.h>

@@ -1,6 +1,7 @@
 /* driver.c - brings the pool and the outcome into the log, and says what this member's node makes
  * of the list. While there is no majority it builds again, since its node may have been behind. */
 #include "atelier/executor.h"
+#include "atelier/internal.h"
 
 #include <mosaik/files.h>
 

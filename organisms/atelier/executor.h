@@ -7,8 +7,9 @@
 #ifndef ORGANISMS_ATELIER_EXECUTOR_H
 #define ORGANISMS_ATELIER_EXECUTOR_H
 
-#include "atelier/internal.h"
+#include "atelier/list.h"
 #include "evm/rpc.h"
+#include "table.h"
 
 #define ATELIER_TRANSFER_GAS 30000u /* of a plain transfer, which a contract may receive */
 #define ATELIER_READ_GAS 50000u     /* of a call that only reads */

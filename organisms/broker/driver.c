@@ -2,7 +2,7 @@
 #include "broker/driver.h"
 #include "compute/compute.h"
 #include "reputation/reputation.h"
-#include "span/driver.h"
+#include "span/span.h"
 
 #include <stdio.h>
 
@@ -73,14 +73,13 @@ static void driver_changed(struct mk_driver *driver)
     struct broker_driver *d = DRIVER_OF(driver);
     const struct mk_surfaces *surfaces =
         mk_host_founded(d->host) ? mk_host_surfaces(d->host) : NULL;
-    const struct span_progress *frame =
-        &mk_container_of(d->frame, struct span_driver, driver)->span->progress;
+    const uint64_t missed = span_machine_missed(d->framed);
     struct mk_bytes item;
 
     d->frame->ops->changed(d->frame);
-    if (frame->lost + frame->counts.flood > d->missed)
+    if (missed > d->missed)
         d->missed_ms = mk_host_time_ms(d->host);
-    d->missed = frame->lost + frame->counts.flood;
+    d->missed = missed;
     while (surfaces != NULL && d->clock.slot_ms > 0 &&
            d->timed < mk_surface_index(surfaces, BROKER_RESULTS))
         if (mk_stream_get(surfaces, BROKER_RESULTS, ++d->timed, &item) == 0)
@@ -190,7 +189,8 @@ int broker_driver_new(struct mk_driver **ret, const struct coa_start *s, struct 
     d = mk_alloc(sizeof *d);
     *d = (struct broker_driver){{&ops},
                                 span_driver_new(s->machine),
-                                SOCIETY_OF(span_of(s->machine)->inner, broker_machine)};
+                                SOCIETY_OF(span_machine_inner(s->machine), broker_machine),
+                                s->machine};
     if (s->coalition != NULL &&
         broker_parts_find(&parts, s->coalition, &s->stable_id, &d->arena, NULL) == 0)
         driver_survey(d, &parts);

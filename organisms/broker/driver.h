@@ -24,6 +24,7 @@ struct broker_driver {
     struct mk_driver driver;
     struct mk_driver *frame;
     const struct broker_machine *machine;
+    const struct mk_machine *framed; /* `machine` in its frame */
     struct mk_host *host;
     struct mk_arena arena;
     uint64_t started_ms;

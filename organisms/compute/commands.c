@@ -291,15 +291,6 @@ static int commands_list(struct coa_tool *t)
         t, "MAP is providers, requests or grants; `stream tail` shows logs and clearings");
 }
 
-#define COMMANDS_ASK_HELP                                                          \
-    "--workload: An organism file whose [content] has the type \"workload\"",      \
-        "--for: How long the machine is rented, such as 90s or 1h",                \
-        "--wait: How long the request stays open (30s)",                           \
-        "--settlement: The id of a payment made elsewhere",                        \
-        "--scheme: Take only a card with one of these schemes, such as direct.v1", \
-        "--avoid: A provider that must not win: its id, or the first 16 digits",   \
-        "--any-record: Do not pass over providers that have served this key nothing"
-#define COMMANDS_NEEDS_USAGE " [--scheme NAME...] [--avoid PROVIDER...] [--any-record]"
 #define COMMANDS_CARD_USAGE                                                               \
     "COALITION --key FILE --cpu MILLICORES --ram MIB [--core-hour USD] [--gib-hour USD] " \
     "[--region NAME...] [--max-duration DURATION]"
@@ -313,20 +304,10 @@ static int commands_list(struct coa_tool *t)
 const struct coa_command compute_commands[] = {
     {"compute request",
      "COALITION --workload TOML --for DURATION [--wait DURATION] [--settlement "
-     "HEX]" COMMANDS_NEEDS_USAGE,
+     "HEX]" COMPUTE_NEEDS_USAGE,
      "Request a machine and wait for the grant.\nTo log in later, give --key here and to `compute "
      "shell --grant`. Ctrl-C withdraws the request.",
-     "grant, cost_microusd", commands_request, (const char *const[]){COMMANDS_ASK_HELP, NULL}},
-    {"compute shell",
-     "COALITION --workload TOML (--for DURATION | --grant ID) [-c/--command TEXT] [--from URL] "
-     "[--wait DURATION] [--settlement HEX]" COMMANDS_NEEDS_USAGE,
-     "Rent a machine and log in with ssh.\nThe exit status is that of the shell. `kill 1` inside "
-     "ends the grant early.",
-     NULL, compute_tool_shell,
-     (const char *const[]){COMMANDS_ASK_HELP,
-                           "--grant: Log in to an earlier grant, with the --key of its request",
-                           "--command: Run this instead of an interactive shell",
-                           "--from: A store that serves the image at URL/HASH", NULL}},
+     "grant, cost_microusd", commands_request, (const char *const[]){COMPUTE_ASK_HELP, NULL}},
     {"compute withdraw", "COALITION [ID...] --key FILE [--all] [--requester PEER]",
      "Withdraw open requests, as their requester or as the operator.\nA grant stands.",
      "withdrawn, expired, granted, unknown", compute_tool_withdraw,

@@ -32,7 +32,17 @@ void compute_tool_say(struct coa_tool *t, const struct mk_type *type, const void
 void compute_tool_say_request(struct coa_tool *t, const struct compute_request *request,
                               const struct mk_id *module_id);
 
-int compute_tool_shell(struct coa_tool *t);
+/** Help and usage of the options that compute_tool_ask() reads. */
+#define COMPUTE_ASK_HELP                                                           \
+    "--workload: An organism file whose [content] has the type \"workload\"",      \
+        "--for: How long the machine is rented, such as 90s or 1h",                \
+        "--wait: How long the request stays open (30s)",                           \
+        "--settlement: The id of a payment made elsewhere",                        \
+        "--scheme: Take only a card with one of these schemes, such as direct.v1", \
+        "--avoid: A provider that must not win: its id, or the first 16 digits",   \
+        "--any-record: Do not pass over providers that have served this key nothing"
+#define COMPUTE_NEEDS_USAGE " [--scheme NAME...] [--avoid PROVIDER...] [--any-record]"
+
 int compute_tool_provide(struct coa_tool *t);
 int compute_tool_register(struct coa_tool *t);
 int compute_tool_deregister(struct coa_tool *t);

@@ -17,6 +17,7 @@
 #include "searcher/home.h"
 #include "searcher/lines.h"
 #include "searcher/machine.h"
+#include "lattice/driver.h"
 
 #include <mosaik/process.h>
 
