@@ -121,10 +121,8 @@ static void collection_print_entry(json_t *taken, bool json, json_t *into)
     }
     json_object_foreach(taken, key, value)
     {
-        char *text = json_dumps(value, JSON_ENCODE_ANY | JSON_COMPACT);
-
-        printf("%s%s", first ? "" : " ", text);
-        free(text);
+        printf("%s", first ? "" : " ");
+        print_value(value);
         first = false;
     }
     printf("\n");
@@ -220,6 +218,13 @@ static json_t *collection_proven_entry(const struct mk_surface_spec *spec, struc
     return collection_queue_entry(spec, priority, key, MK_BYTES(r.p, r.n));
 }
 
+int collection_lookup_status(int rv, const char *what, const struct mk_fault *fault)
+{
+    if (rv == MK_ENOTFOUND)
+        return complain(STATUS_CHECK, "%s: not there, and the committee proved it", what);
+    return complain_of(rv, fault);
+}
+
 static int collection_get_proven(struct agent *a, struct mk_bond *bond,
                                  const struct mk_surface_spec *spec, const struct input *in)
 {
@@ -239,11 +244,8 @@ static int collection_get_proven(struct agent *a, struct mk_bond *bond,
     else
         rv = mk_collection_lookup_wait(bond, spec, key, in->reach.max_age_ms,
                                        left_until(in->deadline), &value, &a->arena, &fault);
-    if (rv == MK_ENOTFOUND)
-        return complain(STATUS_CHECK, "%s: not there, and the committee proved it",
-                        keyless ? spec->name : in->words.v[WORD_REST]);
     if (rv != 0)
-        return complain_of(rv, &fault);
+        return collection_lookup_status(rv, keyless ? spec->name : in->words.v[WORD_REST], &fault);
     collection_print_entry(collection_proven_entry(spec, key, value), in->words.json, NULL);
     return 0;
 }
@@ -271,24 +273,39 @@ static int collection_list(struct mk_bond *bond, const struct mk_surface_spec *s
     return complain_of(rv, &fault);
 }
 
-struct watch {
-    const struct input *in;
-    const struct mk_surface_spec *spec;
-    struct mk_env *loop;
-    uint64_t n;
-    int status;
-    struct mk_fault fault;
-};
+bool collection_watch_take(struct collection_watch *w)
+{
+    if (w->count > 0 && w->n == w->count)
+        return false;
+    if (++w->n == w->count)
+        mk_loop_stop(w->loop);
+    return true;
+}
+
+void collection_watch_end(struct collection_watch *w, int status, const struct mk_fault *fault)
+{
+    w->status = status;
+    if (fault != NULL)
+        w->fault = *fault;
+    mk_loop_stop(w->loop);
+}
+
+int collection_watch_run(struct collection_watch *w)
+{
+    mk_loop_stop_on_signal(w->loop);
+    mk_loop_run(w->loop);
+    return complain_of(w->status, &w->fault);
+}
 
 /** Prints all entries at each certified version, which suits a small collection. */
 static void collection_show(struct mk_collection *c)
 {
-    struct watch *w = mk_collection_owner(c);
+    struct collection_watch *w = mk_collection_owner(c);
     uint64_t version = mk_collection_version(c);
 
-    if (w->in->count > 0 && w->n >= w->in->count)
+    if (!collection_watch_take(w))
         return;
-    if (w->in->words.json) {
+    if (w->json) {
         json_t *entries = json_array();
 
         collection_print_view(w->spec, mk_collection_view(c), true, entries);
@@ -298,8 +315,6 @@ static void collection_show(struct mk_collection *c)
         collection_print_view(w->spec, mk_collection_view(c), false, NULL);
     }
     flush_output();
-    if (++w->n == w->in->count)
-        mk_loop_stop(w->loop);
 }
 
 static void collection_updated(struct mk_collection *c, uint64_t version)
@@ -310,12 +325,7 @@ static void collection_updated(struct mk_collection *c, uint64_t version)
 
 static void collection_ended(struct mk_collection *c, int status, const struct mk_fault *fault)
 {
-    struct watch *w = mk_collection_owner(c);
-
-    w->status = status;
-    if (fault != NULL)
-        w->fault = *fault;
-    mk_loop_stop(w->loop);
+    collection_watch_end(mk_collection_owner(c), status, fault);
 }
 
 static int collection_watch(struct agent *a, struct mk_bond *bond,
@@ -323,15 +333,15 @@ static int collection_watch(struct agent *a, struct mk_bond *bond,
 {
     static const struct mk_collection_cbs cbs = {
         .synced = collection_show, .updated = collection_updated, .ended = collection_ended};
-    struct watch w = {.in = in, .spec = spec, .loop = a->loop};
+    struct collection_watch w = {spec, a->loop, in->count, in->words.json};
+    int status;
     struct mk_collection *c;
 
     mk_collection_open(bond, &c, spec, &cbs, &w);
-    mk_loop_stop_on_signal(a->loop);
-    mk_loop_run(a->loop);
+    status = collection_watch_run(&w);
     if (w.status == 0)
         mk_collection_close(c);
-    return complain_of(w.status, &w.fault);
+    return status;
 }
 
 /* --- write ----------------------------------------------------------------------------------- */

@@ -53,64 +53,46 @@ static void map_print_entry(const struct mk_surface_spec *spec, struct mk_bytes 
                             struct mk_bytes value, bool json)
 {
     json_t *o = map_entry_json(spec, key, value);
-    char *text;
 
     if (json) {
         print_json(o);
     } else {
-        text = json_dumps(json_object_get(o, "value"), JSON_ENCODE_ANY | JSON_COMPACT);
-        printf("%s %s\n", json_string_value(json_object_get(o, "key")), text);
-        free(text);
+        printf("%s ", text_at(o, "key"));
+        print_value(json_object_get(o, "value"));
+        putchar('\n');
         json_decref(o);
     }
     flush_output();
 }
 
-struct watch {
-    const struct input *in;
-    const struct mk_surface_spec *spec;
-    struct mk_env *loop;
-    uint64_t n;
-    int status;
-    struct mk_fault fault;
-};
-
 static void map_changed(struct mk_map *m, struct mk_bytes key, struct mk_bytes value,
                         uint64_t version)
 {
-    struct watch *w = mk_map_owner(m);
+    struct collection_watch *w = mk_map_owner(m);
 
     (void)version;
-    if (w->in->count > 0 && w->n == w->in->count)
-        return; /* the loop stops only at the end of its turn */
-    map_print_entry(w->spec, key, value, w->in->words.json);
-    if (++w->n == w->in->count)
-        mk_loop_stop(w->loop);
+    if (collection_watch_take(w))
+        map_print_entry(w->spec, key, value, w->json);
 }
 
 static void map_ended(struct mk_map *m, int status, const struct mk_fault *fault)
 {
-    struct watch *w = mk_map_owner(m);
-
-    w->status = status;
-    if (fault != NULL)
-        w->fault = *fault;
-    mk_loop_stop(w->loop);
+    collection_watch_end(mk_map_owner(m), status, fault);
 }
 
 static int map_watch(struct agent *a, struct mk_bond *bond, const struct mk_surface_spec *spec,
                      const struct input *in)
 {
     static const struct mk_map_cbs cbs = {.changed = map_changed, .ended = map_ended};
-    struct watch w = {.in = in, .spec = spec, .loop = a->loop};
+    struct collection_watch w = {spec, a->loop, in->count, in->words.json};
+    int status;
     struct mk_map *m;
 
     mk_map_open(bond, &m, spec, &cbs, &w);
-    mk_loop_stop_on_signal(a->loop);
-    mk_loop_run(a->loop);
+    status = collection_watch_run(&w);
     if (w.status == 0)
         mk_map_close(m);
-    return complain_of(w.status, &w.fault);
+    return status;
 }
 
 static int map_list(struct mk_bond *bond, const struct mk_surface_spec *spec,
@@ -156,10 +138,8 @@ static int map_get(struct agent *a, struct mk_bond *bond, const struct mk_surfac
             in->words.v[4]);
     rv = mk_map_lookup_wait(bond, spec, MK_BYTES(key, n), in->reach.max_age_ms,
                             in->reach.timeout_ms, &value, &a->arena, &fault);
-    if (rv == MK_ENOTFOUND)
-        return complain(STATUS_CHECK, "%s: not there, and the committee proved it", in->words.v[4]);
     if (rv != 0)
-        return complain_of(rv, &fault);
+        return collection_lookup_status(rv, in->words.v[4], &fault);
     map_print_entry(spec, MK_BYTES(key, n), value, in->words.json);
     return 0;
 }
