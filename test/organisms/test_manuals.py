@@ -39,7 +39,7 @@ def manuals(_):
     """a README, with those that it links, has each key, surface, command and metric, and no other metric"""
     for folder, service in TYPED:
         own = (folder / 'README.md').read_text()
-        linked = [(folder / p).read_text() for p in re.findall(r'\.\./(?:\.\./(?:lib|clients)/)?[\w-]+/README\.md', own)]
+        linked = [(folder / p).read_text() for p in re.findall(r'(?<!/)\.\./(?:\.\./(?:lib|clients)/)?[\w-]+/README\.md', own)]
         missing = unnamed(service, '\n'.join([own, *linked]))
         if missing:  # meson shows only stderr of a TAP test that fails
             print(f'{folder.name}/README.md must show as code:', ', '.join(missing), file=sys.stderr)

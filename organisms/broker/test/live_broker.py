@@ -13,8 +13,9 @@ import sys
 import tempfile
 from pathlib import Path
 
-from broker_bed import PATIENCE, ROOT, SECRET, WORKERS, Broker, ask, leaves_no_core, run
+from broker_bed import PATIENCE, SECRET, WORKERS, Broker, ask, leaves_no_core, run
 from frame import write
+from program import ROOT
 from tap import Missing, play, until
 
 import mosaik

@@ -7,9 +7,10 @@ Speaks TAP. Latency is printed here, and judged by bench/rows/broker.py.
 """
 import signal
 
-from broker_bed import PATIENCE, ROOT, WORKERS, Broker, ask, edit, run
+from broker_bed import PATIENCE, WORKERS, Broker, ask, edit, run
 from door_bed import example
 from frame import main
+from program import ROOT
 from tap import note, until
 
 REQUESTS, CLIENTS = 1000, 25
