@@ -274,7 +274,7 @@ static void hermes_tick(struct mk_evidence_feed *feed, const struct mk_exhibit *
     struct hermes_pair *pair = mk_evidence_feed_owner(feed);
     const struct price_oracle_past *p = price_oracle_history_add(&pair->history, e);
     struct hermes *h = pair->server;
-    struct mk_buf proof = {0}, event = {0};
+    struct mk_buf proof = {0};
 
     /* A new deployment replays the rounds in which it ran beside the old one. */
     if (!p->priced || p->tick.timestamp_ms < pair->streamed_ms)
@@ -288,14 +288,9 @@ static void hermes_tick(struct mk_evidence_feed *feed, const struct mk_exhibit *
             continue;
         update = hermes_update_new(r);
         hermes_update_add(update, r, pair, p, mk_buf_bytes(&proof));
-        mk_buf_clear(&event);
-        mk_buf_put_str(&event, "data:");
-        web_put(&event, update);
-        mk_buf_put_str(&event, "\n\n");
-        mk_http_part(r->asked, mk_buf_bytes(&event));
+        web_send_event(r->asked, (struct web_event){.no_space = true}, update);
     }
     mk_buf_done(&proof);
-    mk_buf_done(&event);
 }
 
 /* Serving the last price for ever would hide that the oracle is gone. */
@@ -333,6 +328,7 @@ static void hermes_follow(struct hermes *h, const struct coa_organism_file *file
 
 static int hermes_run(struct hermes *h, const char *address)
 {
+    const char *url;
     struct mk_fault fault;
     int rv;
 
@@ -341,9 +337,12 @@ static int hermes_run(struct hermes *h, const char *address)
     rv = mk_http_listen(h->tool->loop, &h->http, address, &fault);
     if (rv != 0)
         return coa_tool_fail(h->tool, rv, &fault);
-    coa_tool_print(h->tool,
-                   h->tool->json ? "{\"url\":\"http://%.*s:%u\"}" : "listening on http://%.*s:%u",
-                   (int)(strrchr(address, ':') - address), address, mk_http_port(&h->http));
+    url = mk_arena_printf(&h->tool->arena, "http://%.*s:%u", (int)(strrchr(address, ':') - address),
+                          address, mk_http_port(&h->http));
+    if (h->tool->json)
+        web_print(h->tool, json_pack("{s:s}", "url", url));
+    else
+        coa_tool_print(h->tool, "listening on %s", url);
     h->keep_alive.cb = hermes_keep_alive;
     hermes_keep_alive(&h->keep_alive);
     mk_loop_stop_on_signal(h->tool->loop);
