@@ -4,9 +4,9 @@
  *   producer --ring of the retained items--> a cursor each subscriber --credit--> consumer
  *
  * A subscriber is a cursor into the producer's ring, so a slow one costs the producer
- * nothing but the ring and the bytes in flight that its credit allows (MK_NET_WINDOW, 1 MiB, plus
- * one step). When the ring laps it, the declared policy says what happens: it is closed with a
- * reason, or it skips and learns which items it lost.
+ * nothing but the ring and the bytes in flight that its credit allows (1 MiB; up to 16 MiB if it
+ * was quick on a long path). When the ring laps it, the declared policy says what happens: it is
+ * closed with a reason, or it skips and learns which items it lost.
  *
  * Order is kept for each producer. Items have sequence numbers from 1, in each run of the
  * producer; a consumer that reconnects sends its run and last number, and resumes from there.

@@ -19,7 +19,8 @@
  *      them
  *   3  the machine of collections takes transactions and leases, and keeps a version for each key;
  *      Retire: the marker on every surface; sessions outlast a rest that ends in several steps
- *   4  Revise: a machine gains rules and surfaces (state/revision.h); links tell of progress */
+ *   4  Revise: a machine gains rules and surfaces (state/revision.h); links tell of progress;
+ *      credit grows, and snapshots have a conversation of their own */
 #ifndef BASE_PROTOCOL_H
 #define BASE_PROTOCOL_H
 
@@ -35,6 +36,7 @@
 #define MK_PROTOCOL_CATCHING_UP 3u
 #define MK_PROTOCOL_REVISIONS 4u
 #define MK_PROTOCOL_PROGRESS 4u
+#define MK_PROTOCOL_BULK 4u
 
 struct mk_protocols {
     uint16_t oldest, newest;

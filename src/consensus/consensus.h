@@ -357,6 +357,8 @@ struct mk_consensus_short {
 /** Leader only; reported once. A member counts as short when all its answers for an election
  * timeout have said so, which rules out answers that were only late. */
 bool mk_consensus_short(struct mk_consensus *c, struct mk_consensus_short *ret);
+/** A snapshot went to that member at so many bytes a round trip: the log may follow as fast. */
+void mk_consensus_carries(struct mk_consensus *c, uint64_t id, uint64_t bytes);
 /** Lent until the next input; NULL when not in memory. */
 const struct mk_entry *mk_consensus_entry(const struct mk_consensus *c, uint64_t index);
 /** The configuration in use (its change may be uncommitted), lent until the next

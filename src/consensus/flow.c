@@ -19,8 +19,9 @@
  *
  * The window begins at WINDOW_MIN and doubles with each round trip that used a quarter of it, until
  * an acknowledgement takes half as long again as the quickest ones, and 100 ms more: then
- * something queues on the way, it is halved, and grows slowly from there. One entry always goes,
- * whatever its length.
+ * something queues on the way, it is halved, and grows slowly from there: by a quarter while
+ * nothing queues, else by WINDOW_MIN. After a snapshot it doubles again, from what the snapshot has
+ * shown of the path. One entry always goes, whatever its length.
  *
  * Safety does not rest on any of this: each message is one that the core could have sent, in an
  * order that it could have come in. Where our books and a member contradict each other (a link
@@ -137,17 +138,20 @@ static void flow_carried(const struct mk_consensus *c, struct mk_core_flow *f, u
 /* One round trip has ended. */
 static void flow_measured(struct mk_consensus *c, struct mk_core_flow *f, uint64_t ms)
 {
-    uint64_t late;
+    uint64_t late, too_late;
 
     flow_carried(c, f, ms);
     if (f->quickest_ms == 0 || ms + 1 < f->quickest_ms)
         f->quickest_ms = ms + 1;
     late = ms + 1 - f->quickest_ms;
     f->quickest_ms += late / 32; /* the way may have changed */
-    if (late > c->o.election_ms / 3 + f->quickest_ms / 2)
+    too_late = c->o.election_ms / 3 + f->quickest_ms / 2;
+    if (late > too_late)
         flow_shrink(f);
+    else if (f->was_used && f->starts)
+        f->window *= 2;
     else if (f->was_used)
-        f->window += f->starts ? f->window : WINDOW_MIN;
+        f->window += late < too_late / 4 ? (uint32_t)mk_max(f->window / 4, WINDOW_MIN) : WINDOW_MIN;
     if (f->window > MK_CONSENSUS_WINDOW_MAX)
         f->window = MK_CONSENSUS_WINDOW_MAX;
     f->was_used = false;
@@ -375,6 +379,17 @@ bool mk_consensus_short(struct mk_consensus *c, struct mk_consensus_short *ret)
 void mk_core_flow_install(struct mk_consensus *c, uint64_t id)
 {
     flow_fall_back(flow_of(c, id));
+}
+
+void mk_consensus_carries(struct mk_consensus *c, uint64_t id, uint64_t bytes)
+{
+    struct mk_core_flow *f = flow_find(c, id);
+
+    if (f == NULL)
+        return;
+    f->window = (uint32_t)mk_max(f->window, mk_min(bytes, MK_CONSENSUS_WINDOW_MAX));
+    f->quickest_ms = 0;
+    f->starts = true;
 }
 
 /* The link broke, or is there again: a piece that was lost need not wait its pause. */

@@ -8,6 +8,7 @@
  * leaves the old content or the new one, and perhaps the temporary file, which the
  * next store removes. */
 #include "env/env_ops.h"
+#include "env/flow.h"
 
 #include "base/assert.h"
 #include <mosaik/files.h>
@@ -388,6 +389,17 @@ int mk_sock_write(struct mk_sock *s, const void *p, size_t n)
 size_t mk_sock_queued(const struct mk_sock *s)
 {
     return s->env->ops->sock_queued(s);
+}
+
+void mk_sock_limit(struct mk_sock *s, size_t bytes)
+{
+    if (s->env->ops->sock_limit != NULL)
+        s->env->ops->sock_limit(s, bytes);
+}
+
+size_t *mk_env_credit(struct mk_env *e)
+{
+    return &e->credit;
 }
 
 void mk_sock_pause(struct mk_sock *s, bool paused)

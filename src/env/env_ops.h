@@ -79,6 +79,7 @@ struct mk_env_ops {
 
     int (*sock_write)(struct mk_sock *s, const void *p, size_t n);
     size_t (*sock_queued)(const struct mk_sock *s);
+    void (*sock_limit)(struct mk_sock *s, size_t bytes); /* may be NULL */
     void (*sock_pause)(struct mk_sock *s, bool paused);
     void (*sock_close)(struct mk_sock *s);
     const char *(*sock_remote)(const struct mk_sock *s);
@@ -103,6 +104,7 @@ struct mk_env_ops {
 struct mk_env {
     const struct mk_env_ops *ops;
     struct mk_list tasks; /* struct mk_task.node, in the order queued */
+    size_t credit;        /* see mk_env_credit() */
     bool dead;            /* see mk_env_is_dead() */
     bool has_node;        /* see mk_env_node_begin() */
 };

@@ -92,6 +92,7 @@ struct mk_member {
     uint64_t told_commit;     /* drive.c: the last that it was sent without entries */
     uint32_t told_rto_ms;     /* drive.c: what consensus knows of its link */
     uint64_t told_transfer_ns;
+    struct mk_outbox chunks;  /* snap_give.c: its conversation "snapshot", if it has opened one */
     struct mk_giving *giving; /* snap_give.c; NULL: it is given no snapshot */
 };
 
@@ -468,9 +469,13 @@ void mk_snap_again(struct mk_group *g);
 bool mk_snap_behind(void *group, bool pressed);
 void mk_snap_take_stop(struct mk_group *g); /* forgets the one that is being taken */
 /* snap_give.c */
+#define MK_SNAP_WANTS_MAX 64u /* chunks that a member has asked for and not been sent */
 void mk_snap_wanted(struct mk_group *g, struct mk_member *m, const struct mk_snap_want *w);
 void mk_snap_give_stop(struct mk_member *m);
-void mk_snap_give_old(struct mk_group *g); /* forgets those that nobody asks for any more */
+/** A conversation "snapshot": 0, or the close code that refuses it. */
+unsigned mk_snap_give_accept(struct mk_group *g, struct mk_conv *c, char detail[MK_REASON_MAX]);
+void mk_snap_give_close(struct mk_member *m); /* that conversation, if there is one */
+void mk_snap_give_old(struct mk_group *g);    /* forgets those that nobody asks for any more */
 uint64_t mk_snap_give_deadline(const struct mk_group *g);
 bool mk_snap_gives(const struct mk_group *g);
 /* snap_fetch.c */

@@ -136,6 +136,21 @@ static unsigned hub_accept_group(struct mk_service *s, struct mk_conv *c, struct
     return close;
 }
 
+static unsigned hub_accept_snapshot(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+                                    char detail[MK_REASON_MAX])
+{
+    struct mk_hub *h = mk_container_of(s, struct mk_hub, snapshot);
+    struct mk_id deployment;
+    struct mk_group *g;
+
+    if (first.n != sizeof deployment.b)
+        return MK_CLOSE_MALFORMED;
+    memcpy(deployment.b, first.p, first.n);
+    g = mk_hub_find(h, &deployment);
+    return g == NULL ? hub_no_such(h, &deployment, NULL, detail)
+                     : mk_snap_give_accept(g, c, detail);
+}
+
 static unsigned hub_accept_roster(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
                                   char detail[MK_REASON_MAX])
 {
@@ -252,7 +267,9 @@ static struct mk_hub *hub_new(struct mk_env *env, struct mk_net *net)
     h->rosters = (struct mk_service){.proto = "rosters", .accept = hub_accept_rosters};
     h->exec = (struct mk_service){.proto = "exec", .accept = hub_accept_exec};
     h->surface = (struct mk_service){.proto = "surface", .accept = hub_accept_surface};
+    h->snapshot = (struct mk_service){.proto = "snapshot", .accept = hub_accept_snapshot};
     MK_ASSERT(mk_net_serve(net, &h->group) == 0);
+    MK_ASSERT(mk_net_serve(net, &h->snapshot) == 0);
     MK_ASSERT(mk_net_serve(net, &h->roster) == 0);
     MK_ASSERT(mk_net_serve(net, &h->rosters) == 0);
     MK_ASSERT(mk_net_serve(net, &h->exec) == 0);
@@ -312,6 +329,7 @@ static void hub_end(struct mk_hub *h)
     if (!mk_list_empty(&h->groups) || !mk_list_empty(&h->readers) || !mk_list_empty(&h->doors))
         return;
     mk_net_unserve(&h->group);
+    mk_net_unserve(&h->snapshot);
     mk_net_unserve(&h->roster);
     mk_net_unserve(&h->rosters);
     mk_net_unserve(&h->exec);

@@ -15,6 +15,7 @@
 #include "group/beat.h"
 #include "group/group_int.h"
 #include "group/written.h"
+#include "net/bulk.h"
 #include "state/retirement.h"
 #include "tickets/copy.h"
 
@@ -113,6 +114,7 @@ static void peers_member_up(struct mk_member *m)
     m->estranged = 0;
     m->detail[0] = 0;
     mk_link_monitor(m->conv->link);
+    mk_conv_widen(m->conv, MK_CONSENSUS_WINDOW_MAX + MK_CONSENSUS_WINDOW_MAX / 4);
     if (g->hub.joined != NULL)
         mk_beats_meet(g->hub.joined, &m->peer);
     mk_drive_link(g, m, true);
@@ -150,6 +152,7 @@ static void peers_member_down(struct mk_member *m)
         mk_reseat_look(g);
         mk_drive_link(g, m, false);
         mk_snap_link_lost(g, m);
+        mk_snap_give_close(m);
         mk_query_forget(g, NULL, m);
         mk_waiters_forget(g, &m->waiters);
         mk_pending_routes_changed(g);
@@ -609,6 +612,7 @@ void mk_peers_close(struct mk_group *g)
             mk_conv_close(c, MK_CLOSE_SHUTDOWN, "");
         mk_outbox_done(&m->out);
         mk_buf_done(&m->late);
+        mk_snap_give_close(m);
         mk_snap_give_stop(m);
         mk_arena_done(&m->tickets_mem);
     }

@@ -13,10 +13,10 @@
  * while it lasts where the member had one; its work is spread over the chunks. Only a machine that
  * has `restore_from` reads its own part from the file at the end, so that it never has two.
  *
- * A link that is lost, or a giver that is silent for 5 s, pauses the fetch: the leader is asked
- * to offer its snapshot again, and the fetch resumes with the current leader. A process that ends
- * leaves the file: the next one resumes it. An offer of another snapshot, or the log arriving
- * first, ends it.
+ * A link that is lost, or a giver of which no part of a chunk comes for 5 s, pauses the fetch: the
+ * leader is asked to offer its snapshot again, and the fetch resumes with the current leader.
+ * Chunks that come meanwhile are kept. A process that ends leaves the file: the next one resumes
+ * it. An offer of another snapshot, or the log arriving first, ends it.
  *
  * A disk that has no room for it stops this member: it would lag for ever. */
 #include "base/assert.h"
@@ -24,13 +24,16 @@
 #include "state/image.h"
 #include "store/snap_source.h"
 #include "group/serve.h"
+#include "net/bulk.h"
 
 #include <string.h>
 
-#define FETCH_STALL_NS (5 * MK_S)
+#define STALL_MS 5000u
+#define STALL_TRIPS 4u
+#define TURN_MAX_NS (60 * MK_S) /* that a chunk may wait behind other transfers of its link */
 #define AGAIN_NS (100 * MK_MS)
 #define AGAIN_MAX_NS (1 * MK_S)
-#define AHEAD 6u               /* chunks asked for and not yet there */
+#define AHEAD_EXTRA 2u         /* chunks asked for beyond those that the window holds */
 #define PENDING_MAX (8u << 20) /* bytes on their way to the disk above which asking waits */
 
 enum fetch_stage { FETCH_TABLE, FETCH_KEPT, FETCH_CHUNKS, FETCH_FINISHING, FETCH_WHOLE };
@@ -46,7 +49,8 @@ struct mk_fetching {
     uint64_t there, asked, have;
     struct mk_snap_writer *writer; /* NULL once whole */
     struct mk_filling *filling;
-    uint64_t stalled_ns;
+    struct mk_conv *conv; /* "snapshot", to the giver; NULL: none is open */
+    uint64_t heard_ns;
     uint64_t again_ns; /* paused: when to ask for another offer */
     struct mk_work work;
     bool working;
@@ -82,6 +86,13 @@ static void fetch_free(struct mk_fetching *f)
     mk_free(f);
 }
 
+static void fetch_close(struct mk_fetching *f)
+{
+    if (f->conv != NULL)
+        mk_conv_close(f->conv, MK_CLOSE_NONE, NULL);
+    f->conv = NULL;
+}
+
 static void fetch_forget(struct mk_group *g)
 {
     struct mk_fetching *f = g->snap_fetch.running;
@@ -90,6 +101,7 @@ static void fetch_forget(struct mk_group *g)
         return;
     g->snap_fetch.running = NULL;
     f->g = NULL;
+    fetch_close(f);
     if (f->working)
         mk_work_cancel(&f->work);
     if (f->stage == FETCH_FINISHING && !mk_env_is_dead(g->env))
@@ -150,6 +162,56 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
 
 /* --- asking -------------------------------------------------------------------------------- */
 
+static void fetch_on_message(struct mk_conv *c, struct mk_bytes bytes)
+{
+    struct mk_group *g = c->owner;
+    struct mk_member *m = mk_member_of_peer(g, mk_link_peer(c->link));
+    struct mk_arena arena = {0};
+    struct mk_fault why = {{0}};
+    struct mk_snap_chunk chunk;
+
+    mk_conv_consumed(c, bytes.n);
+    if (m == NULL)
+        return;
+    if (mk_decode(&chunk, &mk_snap_chunk_type, bytes, &arena, &why) != 0)
+        mk_member_drop(m, MK_CLOSE_MALFORMED, why.text);
+    else
+        mk_snap_chunk_received(g, m, &chunk);
+    mk_arena_done(&arena);
+}
+
+static void fetch_on_closed(struct mk_conv *c, unsigned close, const char *detail)
+{
+    struct mk_group *g = c->owner;
+
+    (void)close;
+    (void)detail;
+    g->snap_fetch.running->conv = NULL;
+    if (fetch_is_running(g->snap_fetch.running))
+        fetch_pause(g);
+}
+
+static bool fetch_open(struct mk_group *g, struct mk_link *l)
+{
+    static const struct mk_conv_cbs cbs = {.message = fetch_on_message, .closed = fetch_on_closed};
+    struct mk_fetching *f = g->snap_fetch.running;
+
+    if (f->conv != NULL)
+        return true;
+    if (mk_conv_open(l, &f->conv, "snapshot", MK_BYTES(g->deployment.b, sizeof g->deployment.b),
+                     &cbs, g) != 0)
+        return false;
+    mk_conv_widen(f->conv, MK_NET_WINDOW_MAX);
+    return true;
+}
+
+static uint64_t fetch_ahead(const struct mk_fetching *f)
+{
+    size_t window = f->conv != NULL ? mk_conv_window(f->conv) : MK_NET_WINDOW;
+
+    return mk_min(window / MK_SNAP_CHUNK + AHEAD_EXTRA, MK_SNAP_WANTS_MAX);
+}
+
 static bool fetch_want(struct mk_group *g, uint64_t offset)
 {
     struct mk_fetching *f = g->snap_fetch.running;
@@ -159,12 +221,18 @@ static bool fetch_want(struct mk_group *g, uint64_t offset)
         .u.snap_want = {.index = f->index, .offset = offset},
     };
 
-    return m != NULL && mk_member_send(m, &msg);
+    if (m == NULL || !m->up)
+        return false;
+    if (!mk_link_speaks(m->conv->link, MK_PROTOCOL_BULK))
+        return mk_member_send(m, &msg);
+    return fetch_open(g, m->conv->link) &&
+           mk_conv_send_datum(f->conv, &mk_snap_want_type, &msg.u.snap_want) == 0;
 }
 
 static void fetch_finish(struct mk_fetching *f)
 {
     f->stage = FETCH_FINISHING;
+    fetch_close(f);
     mk_snap_finish(f->writer, &f->info, fetch_finished, f);
 }
 
@@ -186,7 +254,7 @@ static void fetch_more(struct mk_group *g)
         fetch_pause(g);
         return;
     }
-    while (f->stage == FETCH_CHUNKS && f->asked < f->n && f->asked - f->have < AHEAD &&
+    while (f->stage == FETCH_CHUNKS && f->asked < f->n && f->asked - f->have < fetch_ahead(f) &&
            mk_snap_pending(f->writer) < PENDING_MAX) {
         if (!fetch_want(g, f->asked * MK_SNAP_CHUNK)) {
             fetch_pause(g);
@@ -263,7 +331,7 @@ static void fetch_kept_next(struct mk_fetching *f)
     mk_buf_done(&f->kept);
     f->stage = FETCH_CHUNKS;
     f->asked = f->have;
-    f->stalled_ns = mk_now(g->env) + FETCH_STALL_NS;
+    f->heard_ns = mk_now(g->env);
     if (!f->paused || f->have == f->n)
         fetch_more(g);
 }
@@ -332,9 +400,13 @@ void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint
         fetch_disk_refuses(g, rv);
         return;
     }
+    if (g->snap_fetch.running->from != from) {
+        fetch_close(g->snap_fetch.running);
+        g->snap_fetch.running->asked = g->snap_fetch.running->have;
+    }
     g->snap_fetch.running->from = from;
     g->snap_fetch.running->paused = false;
-    g->snap_fetch.running->stalled_ns = mk_now(g->env) + FETCH_STALL_NS;
+    g->snap_fetch.running->heard_ns = mk_now(g->env);
     if (g->snap_fetch.running->stage == FETCH_WHOLE) {
         if (mk_consensus_fetched(g->drive.raft, meta->index, mk_drive_now_ms(g)) != 0)
             mk_group_fail(g, MK_ECORRUPT, "a fetched snapshot was not expected");
@@ -375,13 +447,15 @@ static void fetch_next_received(struct mk_group *g, struct mk_bytes chunk)
 
     if (chunk.n != fetch_chunk_size(f, f->have) ||
         !mk_snap_is_chunk(chunk, fetch_chunk_hash(f, f->have))) {
-        fetch_pause(g); /* not what the table says: it will be asked for again */
+        if (!f->paused)
+            fetch_pause(g); /* not what the table says: it will be asked for again */
         return;
     }
     mk_snap_put(f->writer, chunk, fetch_chunk_hash(f, f->have));
     g->snap_fetch.bytes += chunk.n;
     f->have++;
-    if (fetch_fill(g, chunk))
+    f->asked = mk_max(f->asked, f->have);
+    if (fetch_fill(g, chunk) && !f->paused)
         fetch_more(g);
 }
 
@@ -389,24 +463,43 @@ void mk_snap_chunk_received(struct mk_group *g, struct mk_member *m, const struc
 {
     struct mk_fetching *f = g->snap_fetch.running;
 
-    if (!fetch_is_running(f) || mk_member_of_raft(g, f->from) != m || c->index != f->index)
+    if (f == NULL || mk_member_of_raft(g, f->from) != m || c->index != f->index)
         return;
-    f->stalled_ns = mk_now(g->env) + FETCH_STALL_NS;
+    f->heard_ns = mk_now(g->env);
     if (c->bytes.n == 0) { /* it is not there any more */
-        fetch_pause(g);
+        if (fetch_is_running(f))
+            fetch_pause(g);
     } else if (f->stage == FETCH_TABLE) {
-        if (c->offset == f->info.size + f->table.n)
+        if (!f->paused && c->offset == f->info.size + f->table.n)
             fetch_table_received(g, c->bytes);
-    } else if (f->have < f->n && c->offset == f->have * MK_SNAP_CHUNK) {
+    } else if (f->stage == FETCH_CHUNKS && f->have < f->n && c->offset == f->have * MK_SNAP_CHUNK) {
         fetch_next_received(g, c->bytes);
     }
 }
 
 void mk_snap_link_lost(struct mk_group *g, struct mk_member *m)
 {
-    if (fetch_is_running(g->snap_fetch.running) &&
-        mk_member_of_raft(g, g->snap_fetch.running->from) == m)
+    struct mk_fetching *f = g->snap_fetch.running;
+
+    if (f == NULL || mk_member_of_raft(g, f->from) != m)
+        return;
+    fetch_close(f);
+    if (fetch_is_running(f))
         fetch_pause(g);
+}
+
+/* When the giver counts as silent. */
+static uint64_t fetch_stall_ns(const struct mk_fetching *f)
+{
+    const struct mk_member *m = mk_member_of_raft(f->g, f->from);
+    const struct mk_conv *c = f->conv != NULL ? f->conv : m != NULL ? m->conv : NULL;
+    uint64_t heard;
+
+    if (c == NULL)
+        return f->heard_ns + STALL_MS * MK_MS;
+    heard = mk_max(f->heard_ns, mk_conv_arriving(c).at_ns);
+    heard = mk_max(heard, mk_min(mk_link_transfer_ns(c->link), heard + TURN_MAX_NS));
+    return heard + mk_link_patience_ns(c->link, STALL_MS, STALL_TRIPS);
 }
 
 /* The leader is waiting for us to install its offer, which we will not do. */
@@ -427,7 +520,7 @@ void mk_snap_stalled(struct mk_group *g)
         /* the log was faster; consensus takes the next offer only when it knows that */
         mk_consensus_fetch_failed(g->drive.raft, f->index);
         fetch_forget(g);
-    } else if (fetch_is_running(f) && mk_now(g->env) >= f->stalled_ns) {
+    } else if (fetch_is_running(f) && mk_now(g->env) >= fetch_stall_ns(f)) {
         fetch_pause(g);
     } else if (f->paused && mk_now(g->env) >= f->again_ns) {
         fetch_ask_again(g);
@@ -437,7 +530,7 @@ void mk_snap_stalled(struct mk_group *g)
 uint64_t mk_snap_deadline(const struct mk_group *g)
 {
     if (fetch_is_running(g->snap_fetch.running))
-        return g->snap_fetch.running->stalled_ns;
+        return fetch_stall_ns(g->snap_fetch.running);
     return g->snap_fetch.running != NULL && g->snap_fetch.running->paused
                ? g->snap_fetch.running->again_ns
                : UINT64_MAX;

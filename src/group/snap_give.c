@@ -4,6 +4,10 @@
  * thread and sent, one at a time per member. What lies behind the content is the table of the
  * chunks' hashes, which it asks for first.
  *
+ * Wants and chunks have a conversation of their own, so that the group's other messages pass them,
+ * and the next chunk is read only when that has taken the last. An older build asks, and is
+ * answered, in the group's conversation.
+ *
  * While commits are under way it gives half of the time only: each chunk is followed by a pause
  * as long as it took, since the asker's disk, the links and the processors are often shared with
  * those that the commits wait for.
@@ -18,7 +22,8 @@
  * member stops, and another leads. */
 #include "group/group_int.h"
 
-#define WANTS_MAX 64u
+#include <stdio.h>
+
 #define KEPT_NS (60 * MK_S)
 #define BUSY_NS (200 * MK_MS) /* after a write this recent, commits come first */
 #define PAUSE_MAX_NS (50 * MK_MS)
@@ -29,10 +34,11 @@ struct mk_giving {
     uint64_t index;
     struct mk_snap_info info;
     uint64_t until_ns;
+    uint64_t opened_ns, bytes;  /* given since */
     uint64_t sent_ns, pause_ns; /* when the last chunk left; how long the next one waits for it */
     struct mk_timer pause;
-    bool given;                /* it has had the last chunk */
-    uint64_t wants[WANTS_MAX]; /* offsets; a ring */
+    bool given;                        /* it has had the last chunk */
+    uint64_t wants[MK_SNAP_WANTS_MAX]; /* offsets; a ring */
     unsigned first, n;
     struct mk_work work;
     bool working;
@@ -49,8 +55,17 @@ static void give_send_chunk(struct mk_member *m, uint64_t index, uint64_t offset
         .tag = mk_member_message_SnapChunk,
         .u.snap_chunk = {.index = index, .offset = offset, .bytes = bytes},
     };
+    struct mk_buf b = {0};
+    struct mk_bytes whole;
 
-    mk_member_send(m, &msg);
+    if (m->chunks.conv == NULL) {
+        mk_member_send(m, &msg);
+        return;
+    }
+    mk_encode(&b, &mk_snap_chunk_type, &msg.u.snap_chunk);
+    whole = mk_buf_bytes(&b);
+    (void)mk_outbox_put(&m->chunks, &whole, 1); /* full: it asks and does not read */
+    mk_buf_done(&b);
 }
 
 void mk_snap_give_stop(struct mk_member *m)
@@ -148,6 +163,18 @@ static void give_note_sent(struct mk_giving *x)
         mk_timer_start(g->env, &x->pause, now + x->pause_ns);
 }
 
+/* The log follows the snapshot, and need not find out again what the path carries. */
+static void give_tell_consensus(const struct mk_giving *x)
+{
+    struct mk_member *m = x->m;
+    uint64_t ms = (mk_now(m->g->env) - x->opened_ns) / MK_MS;
+    uint64_t buffered = 2 * MK_NET_WINDOW; /* given, but perhaps not sent yet */
+
+    if (m->up && m->g->drive.raft != NULL && x->bytes > buffered)
+        mk_consensus_carries(m->g->drive.raft, m->raft_id,
+                             (x->bytes - buffered) / (ms + 1) * mk_link_rtt(m->conv->link).srtt_ms);
+}
+
 static void give_read_done(struct mk_work *w)
 {
     struct mk_giving *x = mk_container_of(w, struct mk_giving, work);
@@ -160,7 +187,12 @@ static void give_read_done(struct mk_work *w)
     x->m->g->snap_give.bytes += x->chunk.n;
     give_send_chunk(x->m, x->index, x->offset, mk_buf_bytes(&x->chunk));
     give_note_sent(x);
-    x->given = x->given || x->offset + x->chunk.n == x->info.size;
+    x->bytes += x->chunk.n;
+    x->until_ns = mk_now(x->m->g->env) + KEPT_NS;
+    if (x->offset + x->chunk.n == x->info.size) {
+        x->given = true;
+        give_tell_consensus(x);
+    }
     give_next(x);
 }
 
@@ -185,10 +217,10 @@ static void give_send_table(struct mk_giving *x, uint64_t at)
 
 static void give_next(struct mk_giving *x)
 {
-    while (!x->working && !x->pause.armed && x->n > 0) {
+    while (!x->working && !x->pause.armed && x->n > 0 && x->m->chunks.held.n == 0) {
         uint64_t offset = x->wants[x->first];
 
-        x->first = (x->first + 1) % WANTS_MAX;
+        x->first = (x->first + 1) % MK_SNAP_WANTS_MAX;
         x->n--;
         if (offset >= x->info.size) {
             give_send_table(x, offset - x->info.size);
@@ -217,6 +249,7 @@ static int give_open(struct mk_group *g, struct mk_member *m, uint64_t index,
     }
     x->m = m;
     x->index = index;
+    x->opened_ns = mk_now(g->env);
     x->work = (struct mk_work){.run = give_read_run, .done = give_read_done};
     x->pause.cb = give_pause_over;
     m->giving = x;
@@ -241,8 +274,74 @@ void mk_snap_wanted(struct mk_group *g, struct mk_member *m, const struct mk_sna
     }
     x = m->giving;
     x->until_ns = mk_now(g->env) + KEPT_NS;
-    if (x->n == WANTS_MAX || (w->offset < x->info.size && w->offset % MK_SNAP_CHUNK != 0))
+    if (x->n > 0 && w->offset <= x->wants[(x->first + x->n - 1) % MK_SNAP_WANTS_MAX])
+        x->n = 0; /* it resumes, and asks again for all that it lacks */
+    if (x->n == MK_SNAP_WANTS_MAX || (w->offset < x->info.size && w->offset % MK_SNAP_CHUNK != 0))
         return; /* nobody of us asks so */
-    x->wants[(x->first + x->n++) % WANTS_MAX] = w->offset;
+    x->wants[(x->first + x->n++) % MK_SNAP_WANTS_MAX] = w->offset;
     give_next(x);
+}
+
+/* --- the conversation "snapshot" ----------------------------------------------------------- */
+
+static void give_on_closed(struct mk_conv *c, unsigned close, const char *detail)
+{
+    struct mk_member *m = c->owner;
+
+    (void)close;
+    (void)detail;
+    mk_outbox_done(&m->chunks);
+    if (m->giving != NULL)
+        m->giving->n = 0;
+}
+
+void mk_snap_give_close(struct mk_member *m)
+{
+    struct mk_conv *c = m->chunks.conv;
+
+    if (c == NULL)
+        return;
+    give_on_closed(c, MK_CLOSE_NONE, NULL);
+    mk_conv_close(c, MK_CLOSE_NONE, NULL);
+}
+
+static void give_on_message(struct mk_conv *c, struct mk_bytes bytes)
+{
+    struct mk_member *m = c->owner;
+    struct mk_arena arena = {0};
+    struct mk_fault f = {{0}};
+    struct mk_snap_want want;
+
+    mk_conv_consumed(c, bytes.n);
+    if (mk_decode(&want, &mk_snap_want_type, bytes, &arena, &f) != 0)
+        mk_member_drop(m, MK_CLOSE_MALFORMED, f.text);
+    else
+        mk_snap_wanted(m->g, m, &want);
+    mk_arena_done(&arena);
+}
+
+static void give_on_writable(struct mk_conv *c)
+{
+    struct mk_member *m = c->owner;
+
+    mk_outbox_flush(&m->chunks);
+    if (m->giving != NULL)
+        give_next(m->giving);
+}
+
+unsigned mk_snap_give_accept(struct mk_group *g, struct mk_conv *c, char detail[MK_REASON_MAX])
+{
+    static const struct mk_conv_cbs cbs = {
+        .message = give_on_message, .writable = give_on_writable, .closed = give_on_closed};
+    struct mk_member *m = mk_member_of_peer(g, mk_link_peer(c->link));
+
+    if (m == NULL || !m->up) {
+        snprintf(detail, MK_REASON_MAX, "only a member that is admitted is given a snapshot");
+        return MK_CLOSE_REFUSED;
+    }
+    mk_snap_give_close(m);
+    m->chunks.conv = c;
+    c->cbs = &cbs;
+    c->owner = m;
+    return 0;
 }

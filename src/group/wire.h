@@ -1,6 +1,8 @@
 /* wire.h - the messages between members, and from operators. Clients' are in reader/wire.h.
  *
  *   "group"    member <-> member: hello, founding, raft, signatures, snapshots, forwarded commands
+ *   "snapshot" member -> member, from protocol 4 on: the deployment's 32 bytes, then mk_snap_want;
+ *              each is answered with a mk_snap_chunk
  *   "roster"   a peer that knows a newer roster -> one that knows an older one: the changes between
  *   "beat"     process <-> process: signs of life for the quiet groups that they share
  *   "operate"  operator -> member: one request, one outcome

@@ -1,4 +1,4 @@
-/* conv.c - conversations: messages, credit, and taking turns.
+/* conv.c - conversations: messages, and taking turns.
  *
  * A message is queued in its conversation's `out` when there is credit for it, so
  * what is queued may always be sent. At the end of the turn the conversations with
@@ -70,7 +70,7 @@ static struct conv *conv_new(struct mk_link *l, struct mk_str proto, bool ours)
     c->pub.link = l;
     c->ours = ours;
     memcpy(c->proto, proto.p, proto.n);
-    c->send_credit = c->recv_credit = NET_CREDIT_MAX;
+    c->send_credit = c->recv_credit = c->window.size = NET_CREDIT_FIRST;
     mk_list_init(&c->active);
     mk_list_init(&c->credit);
     mk_list_init(&c->wait);
@@ -104,6 +104,7 @@ static void conv_detach(struct conv *c)
     struct mk_link *l = c->pub.link;
 
     conv_drop_partial(c);
+    mk_credit_release(c);
     if (c->id != 0) {
         struct conv **p = conv_slot(l, c->id);
 
@@ -149,6 +150,71 @@ void mk_conv_end_all(struct mk_link *l)
 {
     while (!mk_list_empty(&l->convs))
         conv_end(mk_container_of(l->convs.next, struct conv, node), l->close, l->detail);
+}
+
+/* --- waiting for room ---------------------------------------------------------------- */
+
+static size_t conv_left(size_t queued, size_t max)
+{
+    return queued + CONV_QUEUED_HEAD >= max ? 0 : max - queued - CONV_QUEUED_HEAD;
+}
+
+/* In the link's queue, for a conversation that has `own` bytes in it. */
+static size_t conv_link_room(const struct mk_link *l, size_t own)
+{
+    size_t reserved = mk_min(conv_left(own, MK_FRAME_BODY_MAX),
+                             conv_left(l->queued, NET_QUEUE_MAX + NET_QUEUE_RESERVE));
+
+    return mk_max(conv_left(l->queued, NET_QUEUE_MAX), reserved);
+}
+
+static size_t conv_room(const struct conv *c)
+{
+    return mk_min(mk_min(c->send_credit, conv_left(c->out_queued, NET_CONV_QUEUE_MAX)),
+                  conv_link_room(c->pub.link, c->out_queued));
+}
+
+static void conv_wait(struct conv *c, size_t want)
+{
+    c->want = want;
+    mk_list_del(&c->wait);
+    mk_list_add_tail(&c->pub.link->waiting, &c->wait);
+    if (want > conv_link_room(c->pub.link, c->out_queued))
+        c->pub.link->queue_blocked = true;
+}
+
+/* c goes from waiting to ready when what it wanted to send would fit. */
+static void conv_check_ready(struct conv *c)
+{
+    if (c->want == 0 || mk_list_empty(&c->wait))
+        return;
+    if (c->want > conv_link_room(c->pub.link, c->out_queued))
+        c->pub.link->queue_blocked = true;
+    if (c->want > conv_room(c))
+        return;
+    mk_list_del(&c->wait);
+    mk_list_add_tail(&c->pub.link->ready, &c->wait);
+    mk_link_later(c->pub.link);
+}
+
+void mk_conv_wake_waiting(struct mk_link *l)
+{
+    if (!l->queue_blocked || l->queued > NET_QUEUE_MAX / 2)
+        return;
+    l->queue_blocked = false;
+    mk_list_each_of (struct conv, c, &l->waiting, wait)
+        conv_check_ready(c);
+}
+
+void mk_conv_run_ready(struct mk_link *l)
+{
+    while (l->state == LINK_UP && !mk_list_empty(&l->ready)) {
+        struct conv *c = mk_container_of(mk_list_pop(&l->ready), struct conv, wait);
+
+        c->want = 0;
+        if (c->pub.cbs->writable != NULL)
+            c->pub.cbs->writable(&c->pub);
+    }
 }
 
 /* --- sending ------------------------------------------------------------------------- */
@@ -261,6 +327,8 @@ void mk_conv_emit_next(struct mk_link *l)
         sent += n;
     }
     conv_trim_out(c);
+    if (c->out_queued <= NET_CONV_QUEUE_MAX / 2)
+        conv_check_ready(c);
     if (conv_has_out(c)) {
         mk_list_add_tail(&l->active, &c->active);
     } else if (c->ended) {
@@ -269,78 +337,7 @@ void mk_conv_emit_next(struct mk_link *l)
     }
 }
 
-void mk_conv_emit_credits(struct mk_link *l)
-{
-    struct mk_list *n;
-
-    while ((n = mk_list_pop(&l->credits)) != NULL) {
-        struct conv *c = mk_container_of(n, struct conv, credit);
-
-        mk_frame_put_credit(&l->net->stage, c->id, c->owed);
-        c->recv_credit += c->owed;
-        c->owed = 0;
-        MK_ASSERT(c->recv_credit <= NET_CREDIT_MAX);
-    }
-}
-
-/* --- waiting for room ---------------------------------------------------------------- */
-
-static size_t conv_link_room(const struct mk_link *l)
-{
-    return l->queued + CONV_QUEUED_HEAD >= NET_QUEUE_MAX
-               ? 0
-               : NET_QUEUE_MAX - l->queued - CONV_QUEUED_HEAD;
-}
-
-static void conv_wait(struct conv *c, size_t want)
-{
-    c->want = want;
-    mk_list_del(&c->wait);
-    mk_list_add_tail(&c->pub.link->waiting, &c->wait);
-    if (want > conv_link_room(c->pub.link))
-        c->pub.link->queue_blocked = true;
-}
-
-/* c goes from waiting to ready when what it wanted to send would fit. */
-static void conv_check_ready(struct conv *c)
-{
-    if (c->want > c->send_credit || c->want > conv_link_room(c->pub.link))
-        return;
-    mk_list_del(&c->wait);
-    mk_list_add_tail(&c->pub.link->ready, &c->wait);
-    mk_link_later(c->pub.link);
-}
-
-void mk_conv_wake_waiting(struct mk_link *l)
-{
-    if (!l->queue_blocked || l->queued > NET_QUEUE_MAX / 2)
-        return;
-    l->queue_blocked = false;
-    mk_list_each_of (struct conv, c, &l->waiting, wait)
-        conv_check_ready(c);
-}
-
-void mk_conv_run_ready(struct mk_link *l)
-{
-    while (l->state == LINK_UP && !mk_list_empty(&l->ready)) {
-        struct conv *c = mk_container_of(mk_list_pop(&l->ready), struct conv, wait);
-
-        c->want = 0;
-        if (c->pub.cbs->writable != NULL)
-            c->pub.cbs->writable(&c->pub);
-    }
-}
-
 /* --- receiving ----------------------------------------------------------------------- */
-
-static void conv_give_back(struct conv *c, size_t n)
-{
-    c->owed += (uint32_t)n;
-    if (c->owed < NET_CREDIT_STEP || !mk_list_empty(&c->credit))
-        return;
-    mk_list_add_tail(&c->pub.link->credits, &c->credit);
-    mk_link_later(c->pub.link);
-}
 
 static void conv_refuse(struct conv *c, unsigned close, const char *detail)
 {
@@ -372,7 +369,7 @@ static void conv_accept(struct conv *c, struct mk_bytes first)
     if (l->stranger && l->state == LINK_UP)
         l->net->n_strangers--;
     l->stranger = false;
-    conv_give_back(c, first.n);
+    mk_credit_give_back(c, first.n);
 }
 
 static void conv_deliver(struct conv *c, struct mk_bytes m)
@@ -414,6 +411,8 @@ static void conv_keep(struct conv *c, struct mk_bytes piece)
         l->partials_in++;
     }
     mk_buf_put(&c->partial, piece.p, piece.n);
+    if (piece.n > 0)
+        c->piece_ns = mk_now(l->net->env);
     l->net->partial += piece.n;
     if (c->partial_strange)
         l->net->partial_strangers += piece.n;
@@ -477,13 +476,12 @@ static void conv_recv_open(struct mk_link *l, const struct mk_frame *f)
 
 static void conv_recv_credit(struct conv *c, const struct mk_frame *f)
 {
-    if (f->number > NET_CREDIT_MAX - c->send_credit) {
+    if (f->number > mk_credit_max(c->pub.link) - c->send_credit) {
         mk_link_fail(c->pub.link, MK_CLOSE_BAD_FRAME, /* tell= */ true, "a credit over the window");
         return;
     }
     c->send_credit += f->number;
-    if (c->want > 0 && !mk_list_empty(&c->wait))
-        conv_check_ready(c);
+    conv_check_ready(c);
 }
 
 static void conv_recv_close(struct conv *c, const struct mk_frame *f)
@@ -533,7 +531,7 @@ int mk_conv_open(struct mk_link *l, struct mk_conv **ret, const char *proto, str
         return MK_EINVALID;
     if (first.n > MK_NET_MESSAGE_MAX)
         return MK_ELIMIT;
-    if (l->n_convs_ours >= MK_NET_CONVS_WANTED_MAX || first.n > conv_link_room(l) ||
+    if (l->n_convs_ours >= MK_NET_CONVS_WANTED_MAX || first.n > conv_link_room(l, 0) ||
         l->next_ours > UINT32_MAX - 4 * MK_NET_CONVS_WANTED_MAX)
         return MK_EFULL;
     if (l->stranger)
@@ -575,7 +573,7 @@ int mk_conv_sendv(struct mk_conv *conv, const struct mk_bytes *parts, size_t n_p
             return MK_ELIMIT;
         total += parts[i].n;
     }
-    if (total > c->send_credit || total > conv_link_room(conv->link)) {
+    if (total > conv_room(c)) {
         conv_wait(c, total);
         return MK_EFULL;
     }
@@ -602,24 +600,15 @@ int mk_conv_send(struct mk_conv *c, struct mk_bytes m)
 size_t mk_conv_room(const struct mk_conv *conv)
 {
     const struct conv *c = mk_container_of(conv, struct conv, pub);
-    size_t room = conv_link_room(conv->link);
 
-    if (conv->link->state != LINK_UP)
-        return 0;
-    if (room > c->send_credit)
-        room = c->send_credit;
-    return room > MK_NET_WINDOW ? MK_NET_WINDOW : room;
+    return conv->link->state == LINK_UP ? mk_min(conv_room(c), MK_NET_MESSAGE_MAX) : 0;
 }
 
-void mk_conv_consumed(struct mk_conv *conv, size_t n)
+struct mk_arriving mk_conv_arriving(const struct mk_conv *conv)
 {
-    struct conv *c = mk_container_of(conv, struct conv, pub);
+    const struct conv *c = mk_container_of(conv, struct conv, pub);
 
-    if (n > c->held) /* the first message is given back by the net itself */
-        n = c->held;
-    c->held -= n;
-    if (n > 0 && !c->ended && conv->link->state == LINK_UP)
-        conv_give_back(c, n);
+    return (struct mk_arriving){c->partial.n, c->in_partial ? c->piece_ns : 0};
 }
 
 void mk_conv_close(struct mk_conv *conv, unsigned close, const char *detail)

@@ -9,7 +9,7 @@
  *   READY   -                      the lesser peer id says: this is the link
  *   OPEN    u8 n, protocol (n), first message or its beginning
  *   DATA    a message or a piece of one
- *   CREDIT  u32 bytes given back
+ *   CREDIT  u32 bytes given back; from protocol 4 on also more, up to MK_NET_WINDOW_MAX
  *   CLOSE   u16 code, text         one conversation
  *   PING    u64 token              PONG repeats it
  *   GOAWAY  u16 code, text         the whole link

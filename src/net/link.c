@@ -6,12 +6,46 @@
  * control frames and the conversations' messages in turns of one frame's size, encrypts
  * them in records as large as TLS allows, and writes them to the connection at once.
  *
+ * What is written can not be overtaken any more, so the socket's queue is kept to what the path
+ * takes in some milliseconds. The rest waits in the conversations, where a heartbeat passes it.
+ *
  * Failure: every one goes through mk_link_fail(), which only notes it; mk_link_advance() then
  * ends the link (link_end.c). */
+#include "env/flow.h"
 #include "net/net_int.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define SOCK_LIMIT_MIN (16u << 10)
+#define SOCK_LIMIT_FIRST (64u << 10)
+#define DRAIN_QUICK_NS (4 * MK_MS) /* half of the socket's queue went so soon: it is doubled */
+#define DRAIN_SLOW_NS (16 * MK_MS) /* ... or took so long: it is halved */
+
+/* --- the socket's queue -------------------------------------------------------------- */
+
+static void link_limit(struct mk_link *l, size_t bytes)
+{
+    if (bytes != l->sock_limit)
+        mk_sock_limit(l->sock, bytes);
+    l->sock_limit = bytes;
+}
+
+static void link_drained(struct mk_link *l)
+{
+    uint64_t took = mk_now(l->net->env) - l->full_ns;
+
+    if (took < DRAIN_QUICK_NS)
+        link_limit(l, mk_min(2 * l->sock_limit, MK_SOCK_QUEUE_MAX));
+    else if (took > DRAIN_SLOW_NS)
+        link_limit(l, mk_max(l->sock_limit / 2, SOCK_LIMIT_MIN));
+}
+
+void mk_link_lift_limit(struct mk_link *l)
+{
+    link_limit(l, MK_SOCK_QUEUE_MAX);
+    l->sock_full = mk_sock_queued(l->sock) > MK_SOCK_QUEUE_MAX;
+}
 
 /* --- sending ------------------------------------------------------------------------- */
 
@@ -27,8 +61,11 @@ void mk_link_send_wire(struct mk_link *l)
     if (w->n == 0)
         return;
     l->net->stats.bytes_out += w->n;
-    if (!l->sock_ended && mk_sock_write(l->sock, w->p, w->n) == MK_EFULL)
+    l->bytes += w->n;
+    if (!l->sock_ended && mk_sock_write(l->sock, w->p, w->n) == MK_EFULL && !l->sock_full) {
         l->sock_full = true;
+        l->full_ns = mk_now(l->net->env);
+    }
     mk_buf_clear(w);
 }
 
@@ -55,7 +92,7 @@ void mk_link_stage_control(struct mk_link *l)
     l->pong_due = l->progress_due = false;
     mk_buf_put(stage, l->ctl.p, l->ctl.n);
     mk_buf_done(&l->ctl);
-    mk_conv_emit_credits(l);
+    mk_credit_emit(l);
 }
 
 static void link_flush(struct mk_link *l)
@@ -63,7 +100,7 @@ static void link_flush(struct mk_link *l)
     MK_ASSERT(l->net->stage.n == 0 && l->net->wire.n == 0);
     if (!l->chan->ready)
         return;
-    if (l->sock_full) {
+    if (l->sock_full && mk_sock_queued(l->sock) > MK_SOCK_QUEUE_MAX) {
         if (l->ctl.n > NET_CONTROL_MAX)
             mk_link_fail(l, MK_CLOSE_SLOW, /* tell= */ true, "%zu bytes of answers are not read",
                          l->ctl.n);
@@ -72,7 +109,7 @@ static void link_flush(struct mk_link *l)
     mk_link_stage_control(l);
     while (l->state == LINK_UP && !mk_list_empty(&l->active) && !l->sock_full) {
         mk_conv_emit_next(l);
-        if (l->net->stage.n >= NET_STAGE_MAX)
+        if (l->net->stage.n >= mk_min(NET_STAGE_MAX, l->sock_limit))
             mk_link_send_stage(l);
     }
     mk_link_send_stage(l);
@@ -224,6 +261,7 @@ static void link_sock_read(struct mk_sock *s, const uint8_t *p, size_t n)
     size_t first = n;
 
     l->net->stats.bytes_in += n;
+    l->bytes += n;
     l->heard_ns = mk_now(l->net->env);
     if (!l->known && n > MK_NET_HANDSHAKE_BYTES_MAX - l->early)
         first = MK_NET_HANDSHAKE_BYTES_MAX - l->early;
@@ -251,8 +289,10 @@ static void link_sock_writable(struct mk_sock *s)
     struct mk_link *l = s->owner;
 
     l->sock_full = false;
-    if (l->state < LINK_CLOSING)
-        mk_link_later(l);
+    if (l->state >= LINK_CLOSING)
+        return;
+    link_drained(l);
+    mk_link_later(l);
 }
 
 static void link_sock_end(struct mk_sock *s, int status)
@@ -351,6 +391,7 @@ struct mk_link *mk_link_new(struct mk_net *net, struct mk_sock *s, bool dialed)
     net->n_handshakes += dialed ? 0 : 1;
     s->cbs = &link_sock_cbs;
     s->owner = l;
+    link_limit(l, SOCK_LIMIT_FIRST);
     return l;
 }
 

@@ -58,6 +58,7 @@ static void link_say_goodbye(struct mk_link *l)
 
     if (!l->tell || l->sock_ended || !l->chan->ready)
         return;
+    mk_link_lift_limit(l);
     mk_link_stage_control(l);
     while (l->was_up && !mk_list_empty(&l->active) && !l->sock_full) {
         mk_conv_emit_next(l);

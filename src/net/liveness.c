@@ -14,6 +14,7 @@
 
 #define DOUBT_MIN_MS 1000u
 #define PROGRESS_NS (50 * MK_MS)
+#define UNLOADED_BYTES (32u << 10) /* carried during a ping that still shows the bare path */
 #define SAMPLE_MAX_US 60000000u
 
 /* --- the round trip ------------------------------------------------------------------ */
@@ -36,11 +37,13 @@ void mk_link_guess_rtt(struct mk_link *l)
     liveness_begin_with(&l->rtt, liveness_sample_us((mk_now(l->net->env) - l->since_ns) / trips));
 }
 
-static void liveness_measured(struct net_rtt *r, uint32_t measured)
+static void liveness_measured(struct net_rtt *r, uint32_t measured, uint64_t bytes)
 {
     uint32_t us = r->samples > 0 && r->last_us < measured ? r->last_us : measured;
     uint32_t off = us > r->smoothed_us ? us - r->smoothed_us : r->smoothed_us - us;
 
+    if (r->unloaded_us == 0 || us < r->unloaded_us || bytes - r->bytes_at_ping < UNLOADED_BYTES)
+        r->unloaded_us = us;
     r->last_us = measured;
     if (r->samples < 2) {
         r->samples++;
@@ -77,6 +80,7 @@ void mk_link_ping(struct mk_link *l)
     if (l->ping_out)
         return;
     l->ping_out = true;
+    l->rtt.bytes_at_ping = l->bytes;
     l->ping_ns = mk_now(l->net->env);
     mk_frame_put_token(&l->ctl, MK_FRAME_PING, l->ping_ns);
     mk_link_later(l);
@@ -90,7 +94,7 @@ void mk_link_recv_pong(struct mk_link *l, const struct mk_frame *f)
     }
     l->ping_out = false;
     mk_dial_doubt(l, false);
-    liveness_measured(&l->rtt, liveness_sample_us(mk_now(l->net->env) - l->ping_ns));
+    liveness_measured(&l->rtt, liveness_sample_us(mk_now(l->net->env) - l->ping_ns), l->bytes);
     mk_net_table_settle(l->net, &l->peer, /* lives= */ true);
 }
 

@@ -17,6 +17,7 @@
 #define NET_NET_INT_H
 
 #include "base/assert.h"
+#include "net/bulk.h"
 #include "net/chan.h"
 #include "net/frame.h"
 #include "net/net.h"
@@ -25,7 +26,11 @@
 /* A conversation has this much more credit than MK_NET_WINDOW, so that credit can
  * be given back in steps of it without ever stopping a message of the greatest size. */
 #define NET_CREDIT_STEP (64u * 1024)
-#define NET_CREDIT_MAX (MK_NET_WINDOW + NET_CREDIT_STEP)
+#define NET_CREDIT_FIRST (MK_NET_WINDOW + NET_CREDIT_STEP)
+
+/* What waits to be sent does not grow with the credit, and small messages always find room. */
+#define NET_CONV_QUEUE_MAX (NET_CREDIT_FIRST + NET_CREDIT_STEP)
+#define NET_QUEUE_RESERVE (1u << 20) /* beyond NET_QUEUE_MAX, a frame for each conversation */
 
 #define NET_QUEUE_MAX (8u << 20)             /* bytes of messages queued on a link */
 #define NET_CONTROL_MAX (256u * 1024)        /* bytes of control frames that a slow reader leaves */
@@ -111,7 +116,15 @@ struct net_dialer;
 
 struct net_rtt {
     uint32_t smoothed_us, variation_us, last_us;
-    unsigned samples; /* counted up to two; with none, it is a guess from the handshake */
+    uint32_t unloaded_us;   /* without the queues that this link causes; 0: not measured */
+    uint64_t bytes_at_ping; /* that the link had carried */
+    unsigned samples;       /* counted up to two; with none, it is a guess from the handshake */
+};
+
+struct net_window {
+    uint32_t size, target;
+    uint32_t most;               /* 0: it is fixed */
+    uint64_t round_ns, consumed; /* since then */
 };
 
 struct mk_link {
@@ -141,6 +154,10 @@ struct mk_link {
     uint64_t transfer_ns; /* when a message last advanced without being whole, either way */
     uint64_t progress_ns; /* when we last told the other side so */
     struct net_rtt rtt;
+    uint64_t bytes;    /* carried, either way */
+    size_t sock_limit; /* of the socket's queue */
+    uint64_t full_ns;  /* when that was reached */
+    size_t growth;     /* of its conversations' windows */
 
     struct mk_buf tail; /* the beginning of a frame */
     struct mk_buf ctl;  /* control frames to send */
@@ -178,8 +195,10 @@ struct conv {
     size_t out_queued;       /* this one's part of link->queued */
     bool out_begun;
     uint32_t send_credit, recv_credit, owed;
-    size_t held; /* delivered, not given back */
-    size_t want; /* bytes that did not fit */
+    struct net_window window;
+    uint64_t piece_ns; /* when `partial` last grew */
+    size_t held;       /* delivered, not given back */
+    size_t want;       /* bytes that did not fit */
     struct mk_buf partial;
     unsigned close;
     char *detail;
@@ -188,13 +207,24 @@ struct conv {
 void mk_conv_recv(struct mk_link *l, const struct mk_frame *f);
 /** Appends frames of the conversation at the head of the turn to net->stage. */
 void mk_conv_emit_next(struct mk_link *l);
-void mk_conv_emit_credits(struct mk_link *l);
 void mk_conv_wake_waiting(struct mk_link *l);
 void mk_conv_run_ready(struct mk_link *l);
 /** Ends all with the link's close; their closed() runs. */
 void mk_conv_end_all(struct mk_link *l);
 
+/* credit.c */
+/** n bytes are dealt with. */
+void mk_credit_give_back(struct conv *c, size_t n);
+/** Appends the credit that is owed to net->stage. */
+void mk_credit_emit(struct mk_link *l);
+/** c ends: its growth returns to the budgets. */
+void mk_credit_release(struct conv *c);
+/** The most credit that the other side may give a conversation. */
+uint32_t mk_credit_max(const struct mk_link *l);
+
 /* link.c */
+/** The link ends: the socket takes as much of what is queued as it can hold. */
+void mk_link_lift_limit(struct mk_link *l);
 struct mk_link *mk_link_new(struct mk_net *net, struct mk_sock *s, bool dialed);
 void mk_link_start(struct mk_link *l);
 /** Bytes that came before it had the socket. */

@@ -15,6 +15,7 @@
  * struct itself is freed when the event that called back is over (follow_leave). */
 #include "reader/chain.h"
 #include "reader/choose.h"
+#include "reader/pace.h"
 #include "reader/rooting.h"
 #include "state/retirement.h"
 
@@ -25,6 +26,7 @@
 
 #define WELCOME_MS 6000u /* to say where it begins; it may have to wait for a certificate */
 #define QUIET_MS 15000u  /* without a word: heads are renewed every 5 s while readers are served */
+#define TRIPS 8u         /* either wait lasts that many round trips at least */
 
 enum follow_state { FOLLOW_IDLE, FOLLOW_HELLO, FOLLOW_SNAPSHOT, FOLLOW_FOLLOWS, FOLLOW_FAILED };
 
@@ -47,7 +49,7 @@ struct mk_follow {
     enum follow_state state;
     struct mk_conv *conv;
     struct mk_peer peer; /* the member in use */
-    uint64_t heard_ns;   /* when it last moved us on */
+    struct mk_pace pace;
     bool paused;
     bool resumed; /* what was held back by the pause goes on in the next turn */
     size_t owed;  /* credit not given back while paused */
@@ -235,7 +237,7 @@ static void follow_certify(struct mk_follow *f)
         follow_reject_liar(f, fault.text);
         return;
     }
-    f->heard_ns = mk_now(f->env);
+    mk_pace_restart(&f->pace, mk_now(f->env));
     mk_chooser_served(&f->chooser, &f->peer);
     if (new)
         follow_keep_certificate(f, c);
@@ -255,6 +257,7 @@ static void follow_on_welcome(struct mk_follow *f, const struct mk_welcome *w)
         return;
     }
     follow_forget_shown(f);
+    mk_pace_welcome(&f->pace);
     f->snap_begun = false;
     if (c->is_map && !w->follows) {
         f->state = FOLLOW_SNAPSHOT;
@@ -300,6 +303,7 @@ static void follow_on_snap_items(struct mk_follow *f, const struct mk_snap_items
             follow_reject_liar(f, fault.text);
             return;
         }
+        mk_pace_advance(&f->pace, mk_now(f->env), items->v[i].key.n + items->v[i].value.n);
     }
     f->snap_left -= items->n;
 }
@@ -342,6 +346,7 @@ static void follow_on_records(struct mk_follow *f, const struct mk_records *r)
             follow_reject_liar(f, fault.text);
             return;
         }
+        mk_pace_advance(&f->pace, mk_now(f->env), one->payload.n);
     }
     follow_certify(f);
 }
@@ -467,8 +472,9 @@ static void follow_ask(struct mk_follow *f, struct mk_link *link)
         follow_lose_member(f, MK_CLOSE_LOST, mk_strerror(rv), /* lied= */ false);
         return;
     }
+    mk_conv_widen(f->conv, MK_NET_WINDOW_MAX); /* the chooser has admitted it */
     f->state = FOLLOW_HELLO;
-    f->heard_ns = mk_now(f->env);
+    mk_pace_restart(&f->pace, mk_now(f->env));
     follow_wake(f); /* to watch its silence */
 }
 
@@ -493,23 +499,23 @@ static void follow_choose(struct mk_follow *f)
         mk_timer_start(f->env, &f->timer, at);
 }
 
-static uint64_t follow_quiet_ns(const struct mk_follow *f)
-{
-    return f->heard_ns + (f->state == FOLLOW_HELLO ? WELCOME_MS : QUIET_MS) * MK_MS;
-}
-
 static void follow_watch_silence(struct mk_follow *f)
 {
-    char text[64];
+    struct mk_arriving arriving = mk_conv_arriving(f->conv);
+    uint32_t least_ms = f->state == FOLLOW_HELLO ? WELCOME_MS : QUIET_MS;
+    uint64_t patience = mk_link_patience_ns(f->conv->link, least_ms, TRIPS);
+    uint64_t deadline = mk_pace_deadline(&f->pace, arriving, patience);
+    char text[MK_REASON_MAX];
 
     if (f->paused)
         return;
-    if (mk_now(f->env) < follow_quiet_ns(f)) {
-        mk_timer_start(f->env, &f->timer, follow_quiet_ns(f));
+    if (mk_rooting_busy(&f->rooting) && f->pace.welcomes <= 1) /* the delay is ours */
+        deadline = mk_max(deadline, mk_now(f->env) + MK_S);
+    if (mk_now(f->env) < deadline) {
+        mk_timer_start(f->env, &f->timer, deadline);
         return;
     }
-    snprintf(text, sizeof text, "silent: no progress for %u ms",
-             f->state == FOLLOW_HELLO ? WELCOME_MS : QUIET_MS);
+    mk_pace_expire(&f->pace, text, mk_now(f->env), arriving, patience);
     follow_drop_member(f, MK_CLOSE_NONE, text, /* lied= */ false);
 }
 
@@ -662,7 +668,7 @@ void mk_follow_pause(struct mk_follow *f, bool paused)
     f->paused = paused;
     if (paused)
         return;
-    f->heard_ns = mk_now(f->env);
+    mk_pace_restart(&f->pace, mk_now(f->env));
     if (f->conv != NULL && f->owed > 0)
         mk_conv_consumed(f->conv, f->owed);
     f->owed = 0;

@@ -26,6 +26,7 @@
 
 #define AGAIN_MAX_MS 5000u
 #define BEGIN_MS 10000u /* for the producer's first message */
+#define BEGIN_TRIPS 6u  /* ... or so many round trips, queues included */
 
 /* --- memory ------------------------------------------------------------------------------- */
 
@@ -166,7 +167,8 @@ static void consumer_subscribe(struct mk_consumer *c)
         c->conv = NULL; /* the link is full, or ends */
         mk_timer_start(s->env, &c->again, mk_now(s->env) + MK_CONSUMER_AGAIN_MIN_MS * MK_MS);
     } else {
-        mk_timer_start(s->env, &c->asked, mk_now(s->env) + BEGIN_MS * MK_MS);
+        mk_timer_start(s->env, &c->asked,
+                       mk_now(s->env) + mk_link_patience_ns(l, BEGIN_MS, BEGIN_TRIPS));
     }
 }
 

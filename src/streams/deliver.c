@@ -6,6 +6,7 @@
  * While paused, messages wait here (at most the window's bytes, because no credit is given
  * back). A pause from inside a delivery keeps the message; the items already delivered are skipped
  * on resuming. */
+#include "net/bulk.h"
 #include "streams/batch.h"
 #include "streams/consumer.h"
 
@@ -91,6 +92,7 @@ static bool deliver_take_begin(struct mk_consumer *c, const struct mk_stream_beg
     if (!deliver_take_shown(c, &b->tickets))
         return true;
     mk_timer_stop(&c->asked);
+    mk_conv_widen(c->conv, MK_NET_WINDOW_MAX);
     if (restarted)
         c->stats.newest = 0;
     c->run = b->run;

@@ -161,6 +161,7 @@ struct mk_uv_sock {
     int events; /* what poll waits for now */
     struct mk_buf out;
     size_t out_head; /* sent of out */
+    size_t limit;    /* see mk_sock_limit() */
     struct mk_list dirty;
     struct mk_uv_deferred broken; /* a send failed: say so from the loop */
     bool paused, ended, closed;
@@ -178,6 +179,7 @@ struct mk_uv_sock *mk_uv_sock_new(struct mk_uv_env *e, int fd,
 void mk_uv_sock_flush(struct mk_uv_sock *s);
 int mk_uv_sock_write(struct mk_sock *s, const void *p, size_t n);
 size_t mk_uv_sock_queued(const struct mk_sock *s);
+void mk_uv_sock_limit(struct mk_sock *s, size_t bytes);
 void mk_uv_sock_pause(struct mk_sock *s, bool paused);
 void mk_uv_sock_close(struct mk_sock *s);
 const char *mk_uv_sock_remote(const struct mk_sock *s);

@@ -143,7 +143,7 @@ void mk_uv_sock_flush(struct mk_uv_sock *s)
         return;
     sock_send(s);
     sock_update(s);
-    if (s->full && sock_left(s) <= MK_SOCK_QUEUE_MAX / 2) {
+    if (s->full && sock_left(s) <= s->limit / 2) {
         s->full = false;
         s->base.cbs->writable(&s->base);
     }
@@ -159,6 +159,7 @@ struct mk_uv_sock *mk_uv_sock_new(struct mk_uv_env *e, int fd,
     s->base.impl = s;
     s->env = e;
     s->fd = fd;
+    s->limit = MK_SOCK_QUEUE_MAX;
     s->broken.cb = sock_broken_cb;
     mk_list_init(&s->dirty);
     setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
@@ -180,7 +181,7 @@ int mk_uv_sock_write(struct mk_sock *base, const void *p, size_t n)
     mk_buf_put(&s->out, p, n);
     if (!s->blocked && mk_list_empty(&s->dirty))
         mk_list_add_tail(&s->env->dirty, &s->dirty);
-    if (sock_left(s) <= MK_SOCK_QUEUE_MAX)
+    if (sock_left(s) <= s->limit)
         return 0;
     s->full = true;
     return MK_EFULL;
@@ -189,6 +190,15 @@ int mk_uv_sock_write(struct mk_sock *base, const void *p, size_t n)
 size_t mk_uv_sock_queued(const struct mk_sock *s)
 {
     return sock_left(sock_of(s));
+}
+
+void mk_uv_sock_limit(struct mk_sock *base, size_t bytes)
+{
+    struct mk_uv_sock *s = sock_of(base);
+    int unsent = bytes < MK_SOCK_QUEUE_MAX ? (int)(bytes / 4) : 0; /* 0: the system's default */
+
+    s->limit = bytes;
+    setsockopt(s->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
 }
 
 void mk_uv_sock_pause(struct mk_sock *base, bool paused)

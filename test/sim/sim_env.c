@@ -294,6 +294,7 @@ static const struct mk_env_ops sim_ops = {
     .write_sync = sim_write_sync,
     .sock_write = sim_sock_write,
     .sock_queued = sim_sock_queued,
+    .sock_limit = sim_sock_limit,
     .sock_pause = sim_sock_pause,
     .sock_close = sim_sock_close,
     .sock_remote = sim_sock_remote,

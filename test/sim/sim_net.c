@@ -6,7 +6,7 @@
  *
  * Each direction is a queue of bytes written but not sent, and a FIFO of segments under
  * way, of which only the first has an event; so the bytes of a connection keep their
- * order whatever delays are drawn. At most WINDOW bytes are under way or unread; the
+ * order whatever delays are drawn. What is under way or unread fits a window (sim_window.c); the
  * rest waits in the queue and makes mk_sock_write() say MK_EFULL in the end.
  *
  * What can happen: the link is cut (the first segment is tried again and again, and the
@@ -20,7 +20,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define WINDOW (256u << 10)
 #define SEGMENT_MAX (64u << 10)
 #define PACKET 1400u
 #define PROBE (1 * MK_S) /* how often a lost peer is asked again */
@@ -48,7 +47,8 @@ struct end {
     bool vouched;
     struct mk_peer self;
     struct mk_buf queue;
-    size_t unacked;
+    size_t unacked, limit; /* limit: of the queue */
+    struct sim_window window;
     struct mk_list segs; /* from here to the other */
     uint64_t last_at_ns;
     struct sim_event arrive; /* the first of segs, at the other's node */
@@ -118,6 +118,7 @@ static void end_done(struct end *e)
 {
     drop_segs(e);
     mk_buf_done(&e->queue);
+    mk_buf_done(&e->window.acks);
     sim_event_cancel(&e->pump);
     sim_event_cancel(&e->giveup);
     sim_event_cancel(&e->broken);
@@ -265,9 +266,10 @@ static void end_send(struct end *e, enum seg_kind kind, const void *p, size_t n)
 static void end_flush(struct end *e)
 {
     struct prng *p = &e->conn->w->prng[SIM_NET];
-    size_t room = e->unacked < WINDOW ? WINDOW - e->unacked : 0;
+    const struct world_link *path = &sim_link_of(e->conn->w, e->node, e->other->node)->set;
+    size_t room = sim_window_room(&e->window, e->conn->w, path, e->unacked);
     size_t n = e->queue.n < room ? e->queue.n : room, sent = 0;
-    uint64_t rate = sim_link_of(e->conn->w, e->node, e->other->node)->set.bytes_per_s;
+    uint64_t rate = path->bytes_per_s;
     /* A slow line delivers a little all the time, not much after a long silence. */
     size_t segment = rate == 0 ? SEGMENT_MAX : mk_min(SEGMENT_MAX, PACKET + rate / 32);
 
@@ -286,7 +288,10 @@ static void end_flush(struct end *e)
     }
     if (sent > 0)
         mk_buf_drop_front(&e->queue, sent);
-    if (e->full && e->queue.n <= MK_SOCK_QUEUE_MAX / 2 && e->sock != NULL && !e->ended) {
+    if (e->queue.n > 0 && sim_window_next_ns(&e->window) != 0 && !e->pump.scheduled &&
+        e->life != NULL)
+        sim_event_at(e->conn->w, e->life, &e->pump, sim_window_next_ns(&e->window));
+    if (e->full && e->queue.n <= e->limit / 2 && e->sock != NULL && !e->ended) {
         e->full = false;
         e->sock->base.cbs->writable(&e->sock->base);
     }
@@ -318,6 +323,9 @@ static void end_acked(struct end *from, size_t n)
 
     from->unacked -= n;
     from->patient = false;
+    if (w->tcp_window > 0)
+        sim_window_ack(&from->window, w, n,
+                       w->now_ns + sim_net_delay(w, from->other->node, from->node));
     if (from->open && from->life != NULL && (from->queue.n > 0 || from->full) &&
         !from->pump.scheduled)
         sim_event_at(w, from->life, &from->pump,
@@ -385,6 +393,7 @@ static void end_init(struct sim_conn *c, unsigned i, struct sim_life *l)
     e->node = l->node;
     e->life = l;
     e->open = true;
+    e->limit = MK_SOCK_QUEUE_MAX;
     e->vouched = l->vouched;
     e->self = l->self;
     mk_list_init(&e->segs);
@@ -488,7 +497,7 @@ int sim_sock_write(struct mk_sock *base, const void *p, size_t n)
     if (mk_list_empty(&s->dirty))
         mk_list_add_tail(&e->life->dirty, &s->dirty);
     sim_life_need_turn(e->life);
-    if (e->queue.n <= MK_SOCK_QUEUE_MAX)
+    if (e->queue.n <= e->limit)
         return 0;
     e->full = true;
     return MK_EFULL;
@@ -512,6 +521,12 @@ void sim_net_flush(struct sim_life *l)
 size_t sim_sock_queued(const struct mk_sock *s)
 {
     return sock_of(s)->end == NULL ? 0 : sock_of(s)->end->queue.n;
+}
+
+void sim_sock_limit(struct mk_sock *s, size_t bytes)
+{
+    if (sock_of(s)->end != NULL)
+        sock_of(s)->end->limit = bytes;
 }
 
 void sim_sock_pause(struct mk_sock *base, bool paused)
@@ -637,60 +652,4 @@ void world_break(struct world *w, unsigned a, unsigned b)
                 end_tell_broken(&c->ends[i], w->now_ns + MK_S + prng_below(p, 9 * MK_S));
         }
     }
-}
-
-static void links_each(struct world *w, unsigned from, unsigned to,
-                       void (*cb)(struct sim_link *l, const void *arg), const void *arg)
-{
-    for (unsigned f = 0; f < WORLD_NODES_MAX; f++) {
-        for (unsigned t = 0; t < WORLD_NODES_MAX; t++) {
-            if ((from == WORLD_ALL || from == f) && (to == WORLD_ALL || to == t))
-                cb(&w->links[f][t], arg);
-        }
-    }
-}
-
-static void link_set_cb(struct sim_link *l, const void *arg)
-{
-    l->set = *(const struct world_link *)arg;
-}
-
-static void link_cut_cb(struct sim_link *l, const void *arg)
-{
-    l->cut = *(const bool *)arg;
-}
-
-void world_link(struct world *w, unsigned from, unsigned to, struct world_link link)
-{
-    links_each(w, from, to, link_set_cb, &link);
-}
-
-void world_cut(struct world *w, unsigned from, unsigned to)
-{
-    links_each(w, from, to, link_cut_cb, &(bool){true});
-}
-
-void world_mend(struct world *w, unsigned from, unsigned to)
-{
-    links_each(w, from, to, link_cut_cb, &(bool){false});
-}
-
-void world_partition(struct world *w, uint64_t side)
-{
-    for (unsigned f = 0; f < WORLD_NODES_MAX; f++) {
-        for (unsigned t = 0; t < WORLD_NODES_MAX; t++) {
-            if ((side >> f & 1) != (side >> t & 1))
-                w->links[f][t].cut = true;
-        }
-    }
-}
-
-void world_isolate(struct world *w, unsigned i)
-{
-    world_partition(w, 1ull << i);
-}
-
-void world_heal(struct world *w)
-{
-    world_mend(w, WORLD_ALL, WORLD_ALL);
 }

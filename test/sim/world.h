@@ -126,6 +126,9 @@ struct world_link {
 
 /** Sets the link from node a to node b (one way); WORLD_ALL for either. */
 void world_link(struct world *w, unsigned from, unsigned to, struct world_link link);
+/** From now on TCP's window follows the path: it begins at ten packets, doubles each round trip,
+ * and ends at twice what the path holds, or at `most` bytes. 0, as from the beginning: 256 KiB. */
+void world_tcp_window(struct world *w, size_t most);
 /** Nothing gets from one to the other any more, in that direction. */
 void world_cut(struct world *w, unsigned from, unsigned to);
 void world_mend(struct world *w, unsigned from, unsigned to);

@@ -78,12 +78,27 @@ struct sim_command {
     sim_program_fn *function;
 };
 
+/* sim_window.c: what one end of a connection may have under way. All zero at first. */
+struct sim_window {
+    size_t grown;       /* by slow start */
+    size_t returning;   /* bytes that `acks` stand for */
+    struct mk_buf acks; /* on their way back, oldest first */
+};
+/** Bytes that it may send now; unread: those sent that the other end has not taken. */
+size_t sim_window_room(struct sim_window *x, const struct world *w, const struct world_link *path,
+                       size_t unread);
+/** n bytes have arrived, which the sender learns at at_ns. */
+void sim_window_ack(struct sim_window *x, const struct world *w, size_t n, uint64_t at_ns);
+/** When the next acknowledgement arrives; 0: none is under way. */
+uint64_t sim_window_next_ns(const struct sim_window *x);
+
 struct world {
     uint64_t seed, now_ns, n_events, hash;
     struct mk_heap heap;
     struct prng prng[SIM_CONCERNS];
     struct sim_node *nodes[WORLD_NODES_MAX];
     struct sim_link links[WORLD_NODES_MAX][WORLD_NODES_MAX];
+    size_t tcp_window;    /* see world_tcp_window() */
     struct mk_list conns; /* struct sim_conn.node */
     struct sim_life *running;
     struct mk_list afters; /* world_after() in wait */
@@ -175,6 +190,7 @@ void sim_socks_free(struct sim_life *l);
 
 int sim_sock_write(struct mk_sock *s, const void *p, size_t n);
 size_t sim_sock_queued(const struct mk_sock *s);
+void sim_sock_limit(struct mk_sock *s, size_t bytes);
 void sim_sock_pause(struct mk_sock *s, bool paused);
 void sim_sock_close(struct mk_sock *s);
 const char *sim_sock_remote(const struct mk_sock *s);

@@ -1,5 +1,6 @@
 /* test_strangers.c - a peer that breaks the rules or limits of a link is refused with the
  * reason. */
+#include "net/bulk.h"
 #include "strangers_bed.h"
 
 /* A rogue whose link to p is up. */
@@ -68,7 +69,7 @@ static void break_credit_zero(struct rogue *r)
 static void break_credit_above(struct rogue *r)
 {
     put_open(r, 1, "sink", 0, false);
-    mk_frame_put_credit(&r->out, 1, 1);
+    mk_frame_put_credit(&r->out, 1, MK_NET_WINDOW_MAX);
 }
 static void break_pong(struct rogue *r)
 {
