@@ -43,8 +43,10 @@ static void sync_begin(struct mk_discovery_sync *s, struct mk_gossip *g)
 {
     s->conv = g->id;
     s->rounds = g->rounds + 1;
-    if (mk_compare_over(g))
-        mk_compare_begin(g, g->compare.round + 1);
+    if (!mk_compare_over(g))
+        return;
+    mk_compare_begin(g, g->compare.round + 1);
+    mk_discovery_poke(g->d); /* the conversation has had this turn, and sends in the next */
 }
 
 void mk_sync_advance(struct mk_discovery *d)

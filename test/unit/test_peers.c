@@ -170,10 +170,13 @@ static void test_sync_with_a_named_peer(void **state)
     assert_true(until_all_know(b, 0, 4, 3, 5000));          /* and the others by gossip */
 
     /* Again, while there is a conversation; and one that nobody answers. */
-    q.done = 0;
-    mk_discovery_sync(d, &q.sync, &b->peers[2].key.peer, NULL);
-    assert_true(world_run_until(b->w, is_done, &q, 10000));
-    assert_int_equal(q.status, 0);
+    for (unsigned i = 0; i < 3; i++) {
+        world_run(b->w, 7000); /* nothing else is under way that would wake discovery */
+        q.done = 0;
+        mk_discovery_sync(d, &q.sync, &b->peers[2].key.peer, NULL);
+        assert_true(world_run_until(b->w, is_done, &q, 100));
+        assert_int_equal(q.status, 0);
+    }
     q.done = 0;
     mk_discovery_sync(d, &q.sync, &b->peers[7].key.peer, "n7:7000");
     assert_false(world_run_until(b->w, is_done, &q, 5000));
