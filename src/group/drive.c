@@ -383,8 +383,10 @@ static void drive_role_changed(struct mk_group *g)
     g->drive.leader = mk_consensus_leader(g->drive.raft);
     if (g->drive.role == MK_ROLE_LEADER || g->life.state == MK_GROUP_LEADING)
         mk_life_move(g, g->drive.role == MK_ROLE_LEADER ? MK_GROUP_LEADING : MK_GROUP_FOLLOWING);
-    if (g->drive.role == MK_ROLE_LEADER)
+    if (g->drive.role == MK_ROLE_LEADER) {
         mk_marks_leads(g);
+        mk_placement_leads(g);
+    }
     mk_pending_routes_changed(g);
     mk_query_role_changed(g);
     mk_reseat_look(g);

@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#define AGAIN_NS (500 * MK_MS)
+#define AGAIN_MS 500u
 
 static bool epoch_is_concerned(const struct mk_group *g, const struct mk_peer *peer)
 {
@@ -109,7 +109,7 @@ static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *dr
     c.new = (struct mk_peer_signatures){b, epoch_gather(g, draft, &draft->roster, b)};
     if (c.old.n < mk_roster_majority(old) || c.new.n < mk_roster_majority(&draft->roster))
         return;
-    g->epoch.change_ns = mk_now(g->env) + AGAIN_NS;
+    g->epoch.change_ns = mk_now(g->env) + mk_members_patience_ns(g, AGAIN_MS, 2);
     epoch_propose(g, &c);
 }
 

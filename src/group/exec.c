@@ -18,6 +18,10 @@
 #include <string.h>
 
 #define PROOFS_MAX (900u << 10) /* bytes of the proofs of one answer */
+#define SAY_MAX                                                                               \
+    64u          /* requests that are all told why they wait; of the rest, one of each client \
+                  */
+#define TRIPS 4u /* between members: to the leader and back, a commit, and as much to spare */
 
 /* --- admission ------------------------------------------------------------------------- */
 
@@ -148,6 +152,20 @@ void mk_exec_retake(struct mk_group *g, const struct mk_peer *peer,
     mk_exec_rejudge(g, peer);
 }
 
+/* Only while the paths explain it: after that, silence sends the client to the next member. */
+static void exec_say_proving(struct mk_group *g)
+{
+    uint64_t now = mk_now(g->env);
+
+    if (g->exec.n_proving == 0 || now < g->exec.say_ns)
+        return;
+    g->exec.say_ns = now + MK_SAY_NS;
+    mk_list_each_of (struct mk_waiter, w, &g->exec.proving, node) {
+        if (mk_exec_in_time(g, w->proving_ns))
+            mk_exec_say(w->client, w->id, SAY_MAX, "committed; waiting for signatures", true);
+    }
+}
+
 void mk_exec_turn(struct mk_group *g)
 {
     char detail[MK_REASON_MAX] = "";
@@ -156,6 +174,7 @@ void mk_exec_turn(struct mk_group *g)
 
     while ((at = mk_list_pop(&g->exec.dead_clients)) != NULL)
         exec_free(mk_container_of(at, struct mk_exec_conv, dead));
+    exec_say_proving(g);
     if (g->exec.expires_ms == UINT64_MAX)
         return;
     now = mk_wall_ms(g->env);
@@ -172,12 +191,13 @@ void mk_exec_turn(struct mk_group *g)
 
 uint64_t mk_exec_deadline(const struct mk_group *g)
 {
-    uint64_t wall;
+    uint64_t say = g->exec.n_proving > 0 ? g->exec.say_ns : UINT64_MAX, wall;
 
     if (g->exec.expires_ms == UINT64_MAX)
-        return UINT64_MAX;
+        return say;
     wall = mk_wall_ms(g->env);
-    return mk_now(g->env) + (g->exec.expires_ms > wall ? g->exec.expires_ms - wall : 0) * MK_MS;
+    return mk_min(say, mk_now(g->env) +
+                           (g->exec.expires_ms > wall ? g->exec.expires_ms - wall : 0) * MK_MS);
 }
 
 void mk_exec_init(struct mk_group *g)
@@ -228,6 +248,8 @@ static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command
     }
     w = mk_waiter_new(MK_WAITER_CLIENT, c->id, c->certified);
     w->client = x;
+    if (w->certified) /* before its batch is proposed, so that the batch is marked */
+        mk_marks_interest(x->g, 1);
     mk_list_add_tail(&x->waiters, &w->owner);
     x->n_waiting++;
     rv = mk_pending_add(x->g, mk_link_peer(x->conv->link), c->session, c->number, c->command, w);
@@ -311,12 +333,22 @@ void mk_exec_plain(struct mk_exec_conv *x, uint64_t id, unsigned step, struct mk
     exec_send_answer(x, id, step, outcome, MK_BYTES(NULL, 0));
 }
 
-void mk_exec_said(struct mk_waiter *w, const char *why)
+bool mk_exec_in_time(const struct mk_group *g, uint64_t since_ns)
 {
+    return mk_now(g->env) < since_ns + mk_members_patience_ns(g, 0, TRIPS);
+}
+
+void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *why, bool in_time)
+{
+    static const uint8_t flag = MK_EXEC_IN_TIME;
     struct mk_buf b = {0};
 
-    mk_outcome_plain(&b, 0, why);
-    mk_exec_plain(w->client, w->id, 0, mk_buf_bytes(&b));
+    if (x->conv == NULL || (nth >= SAY_MAX && x->said_ns == mk_now(x->g->env)))
+        return;
+    x->said_ns = mk_now(x->g->env);
+    in_time = in_time && mk_link_speaks(x->conv->link, MK_PROTOCOL_PROGRESS);
+    mk_outcome_put(&b, 0, why, MK_BYTES(NULL, 0), 0, MK_BYTES(&flag, in_time ? 1 : 0));
+    mk_exec_plain(x, id, 0, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
 
@@ -478,7 +510,9 @@ static void exec_start_proving(struct mk_group *g, struct mk_waiter *w, const st
     mk_buf_put(&w->outcome, outcome.p, outcome.n);
     w->surfaces = exec_surfaces_of(g, o);
     mk_list_add_tail(&g->exec.proving, &w->node);
-    g->exec.n_proving++;
+    w->proving_ns = mk_now(g->env);
+    if (g->exec.n_proving++ == 0)
+        g->exec.say_ns = w->proving_ns + MK_SAY_NS;
     exec_interest(g, w->surfaces, 1);
     if (exec_covered(g, o))
         exec_try_prove(g, w);

@@ -16,6 +16,7 @@ struct mk_exec_conv {
     uint64_t epoch;           /* the newest that it knows */
     uint64_t expires_ms;      /* of its admission; unix */
     struct mk_verdict denied; /* of the scope that it lacks; counted when it is used */
+    uint64_t said_ns;         /* when it was last told that it waits */
     struct mk_peer hinted;    /* the leader it was told of last */
     struct mk_arena mem;
     struct mk_bytes *tickets;

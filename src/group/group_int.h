@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "collections/certificate.h"
 #include "consensus/consensus.h"
+#include "group/distance.h"
 #include "group/group.h"
 #include "group/hub.h"
 #include "group/parts.h"
@@ -22,6 +23,7 @@
                                    */
 #define MK_REFUSED_RETRY_MS 2000u /* a refused or failed conversation is tried again after */
 #define MK_PENDING_LIFE_MS 30000u /* a command that nobody answers is given up after */
+#define MK_SAY_NS (100 * MK_MS)   /* after so long, and again, a client is told that it waits */
 #define MK_SIGNATURES_KEPT 8u     /* newest signatures kept of each member, a surface */
 #define MK_PROVING_MAX 65536u     /* clients that wait for certificates */
 #define MK_SHOWINGS_MAX 16u /* peers, known or not, who show this group their rosters at once */
@@ -125,6 +127,10 @@ struct mk_member *mk_members_slot(struct mk_group *g, const struct mk_peer *peer
 uint64_t mk_members_forward_id(struct mk_group *g); /* a fresh id for a Forward */
 struct mk_member *mk_member_of_peer(struct mk_group *g, const struct mk_peer *peer);
 struct mk_member *mk_member_leader(struct mk_group *g); /* NULL: not known, or ourselves */
+/** When a large message last advanced between us and a member; 0: never. */
+uint64_t mk_members_transfer_ns(const struct mk_group *g);
+/** The link of the member that completes our nearest majority; NULL: none is needed or up. */
+const struct mk_link *mk_members_majority_link(const struct mk_group *g);
 /** The gate's verdict now; a refusal is remembered. */
 void mk_group_judge(struct mk_group *g, struct mk_verdict *ret, const struct mk_bearer *b,
                     enum mk_scope scope);
@@ -155,6 +161,7 @@ struct mk_waiter {
     bool certified;
     struct mk_pending *pending; /* NULL once it is proving */
     struct mk_buf outcome;      /* while proving */
+    uint64_t proving_ns;        /* since when */
     uint64_t surfaces;          /* while proving: bit i: needs surface i's certificate */
 };
 
@@ -176,7 +183,7 @@ struct mk_pending {
     struct mk_blob *entry; /* frame byte and pc(Logged) */
     size_t command_at;     /* offset of the command in it */
     struct mk_list waiters;
-    uint64_t since_ns, said_ns;
+    uint64_t since_ns;
 };
 
 struct mk_waiter *mk_waiter_new(enum mk_waiter_kind kind, uint64_t id, bool certified);
@@ -220,7 +227,10 @@ void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader);
 /** A step one, or an answer of a query, that no waiter stands for. */
 void mk_exec_plain(struct mk_exec_conv *x, uint64_t id, unsigned step, struct mk_bytes outcome);
 void mk_exec_certified(struct mk_group *g, unsigned surface); /* a newer certificate is there */
-void mk_exec_said(struct mk_waiter *w, const char *why);      /* step 0 */
+/** Step 0, of the request that is nth in line. in_time: the paths explain its wait so far. */
+void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *why, bool in_time);
+/** Do the round trips between members explain a wait since then? */
+bool mk_exec_in_time(const struct mk_group *g, uint64_t since_ns);
 void mk_exec_init(struct mk_group *g);
 void mk_exec_close(struct mk_group *g);
 /** What is known of a peer changed: its conversations are judged again in the next turn. */
@@ -496,6 +506,14 @@ void mk_warning_copied_key(struct mk_member *m, const char *detail);
 
 /* operate.c */
 void mk_operate_turn(struct mk_group *g); /* a leader whose disk hangs hands over */
+
+/* placement.c */
+void mk_placement_leads(struct mk_group *g); /* we lead from now on */
+/** The lead is being handed over, and is to stay where it goes. */
+void mk_placement_hold(struct mk_group *g);
+void mk_placement_received(struct mk_group *g, struct mk_member *m, const struct mk_placement *p);
+void mk_placement_turn(struct mk_group *g);
+uint64_t mk_placement_deadline(const struct mk_group *g);
 
 /* --- elections (candidacy.c) ---------------------------------------------------------------- */
 

@@ -16,7 +16,7 @@
 
 #include <stdio.h>
 
-#define AGAIN_NS MK_S
+#define AGAIN_MS 1000u
 
 void mk_level_propose(struct mk_group *g, const struct mk_logged *e)
 {
@@ -69,7 +69,7 @@ void mk_level_turn(struct mk_group *g)
     if (!level_due(g) || now < g->level.propose_ns || !mk_consensus_ready(g->drive.raft) ||
         mk_state_founding(g->st) == NULL)
         return;
-    g->level.propose_ns = now + AGAIN_NS;
+    g->level.propose_ns = now + mk_members_patience_ns(g, AGAIN_MS, 2);
     /* All steps in one batch, so that a new committee takes the newest commands at once. */
     while (e.u.level.protocol < mk_net_protocols(g->net).newest &&
            level_behind(g, e.u.level.protocol + 1) == NULL) {

@@ -369,7 +369,8 @@ void mk_lineage_link(struct mk_member *m)
 {
     m->shown = false;
     m->show_ms = SHOW_AFTER_MS;
-    m->show_ns = mk_now(m->g->env) + SHOW_AFTER_MS * MK_MS;
+    m->show_ns =
+        mk_now(m->g->env) + mk_link_patience_ns(mk_net_link(m->g->net, &m->peer), SHOW_AFTER_MS, 2);
 }
 
 void mk_lineage_meet(struct mk_group *g, struct mk_link *l)

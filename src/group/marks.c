@@ -12,11 +12,17 @@
  * Consensus may refuse that entry (the log is full, or leadership is being handed over): then it
  * comes again a moment later, as long as we lead.
  *
+ * A member keeps its last MK_SIGNATURES_KEPT heads, and the others' signatures come a round trip
+ * later. So over a long path marks are spaced, or every head would be gone before it is certified.
+ *
  * A new leader looks at what it inherited: a tail without a mark gets one. */
 #include "group/beat.h"
 
 #define MARK_NS (100 * MK_MS)
 #define MARK_EVERY 256u
+#define MARKS_A_TRIP \
+    (MK_SIGNATURES_KEPT - 3)  /* the rest: two in a row, and the group's own entries */
+#define PACED_FROM_MS 4u      /* of a round trip; below it the disk spaces them */
 #define AGAIN_NS (20 * MK_MS) /* a mark that was refused is tried again */
 #define INTEREST_NS MK_S      /* nobody waits any more, for that long: the others are told */
 
@@ -50,6 +56,17 @@ static bool marks_late(struct mk_group *g, bool first)
     return now >= g->marks.due_ns;
 }
 
+static void marks_pace(struct mk_group *g)
+{
+    const struct mk_link *l = mk_members_majority_link(g);
+    uint64_t now = mk_now(g->env), gap;
+
+    if (l == NULL || mk_link_least_rtt_ms(l) < PACED_FROM_MS)
+        return;
+    gap = mk_link_rtt(l).srtt_ms * MK_MS / MARKS_A_TRIP;
+    g->marks.paced_ns = mk_min(mk_max(g->marks.paced_ns + gap, now), now + gap);
+}
+
 void mk_marks_set(struct mk_group *g, struct mk_blob **batch, unsigned n)
 {
     bool first = g->marks.unmarked == 0;
@@ -61,11 +78,13 @@ void mk_marks_set(struct mk_group *g, struct mk_blob **batch, unsigned n)
         if ((batch[i]->p[0] & MK_ENTRY_MARK) != 0)
             g->marks.unmarked = 0;
     }
-    if (g->marks.unmarked == 0 ||
-        (!marks_late(g, first || g->marks.unmarked < n) && !marks_somebody_waits(g)))
+    if (g->marks.unmarked > 0 &&
+        ((!marks_late(g, first || g->marks.unmarked < n) && !marks_somebody_waits(g)) ||
+         mk_now(g->env) < g->marks.paced_ns))
         return;
     batch[n - 1]->p[0] |= MK_ENTRY_MARK;
     g->marks.unmarked = 0;
+    marks_pace(g);
 }
 
 /* An entry of no command: every member refuses it, and signs at it. What it is for counts as
@@ -118,6 +137,11 @@ void mk_marks_interest(struct mk_group *g, int more)
     }
 }
 
+static uint64_t marks_allowed_ns(const struct mk_group *g)
+{
+    return mk_max(g->marks.again_ns, g->marks.paced_ns);
+}
+
 void mk_marks_turn(struct mk_group *g)
 {
     if (g->marks.interest_told && g->marks.interest == 0 &&
@@ -125,7 +149,7 @@ void mk_marks_turn(struct mk_group *g)
         g->marks.interest_told = false;
         mk_beats_interest(g, false);
     }
-    if (marks_may_propose(g) && mk_now(g->env) >= g->marks.again_ns &&
+    if (marks_may_propose(g) && mk_now(g->env) >= marks_allowed_ns(g) &&
         (mk_now(g->env) >= g->marks.due_ns || marks_somebody_waits(g)))
         marks_propose(g);
 }
@@ -134,5 +158,5 @@ uint64_t mk_marks_deadline(const struct mk_group *g)
 {
     if (!marks_may_propose(g))
         return UINT64_MAX;
-    return g->marks.again_ns > mk_now(g->env) ? g->marks.again_ns : g->marks.due_ns;
+    return marks_allowed_ns(g) > mk_now(g->env) ? marks_allowed_ns(g) : g->marks.due_ns;
 }

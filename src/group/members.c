@@ -35,6 +35,52 @@ struct mk_member *mk_member_leader(struct mk_group *g)
                                                          : mk_member_of_raft(g, g->drive.leader);
 }
 
+/* --- distances ------------------------------------------------------------------------------ */
+
+static const struct mk_link *members_link(const struct mk_group *g, unsigned i)
+{
+    const struct mk_member *m = g->members.v[i];
+
+    return m->up && m->conv != NULL ? m->conv->link : NULL;
+}
+
+uint64_t mk_members_patience_ns(const struct mk_group *g, uint32_t least_ms, unsigned trips)
+{
+    uint64_t most = least_ms * MK_MS;
+
+    for (unsigned i = 0; i < g->members.n; i++)
+        most = mk_max(most, mk_link_patience_ns(members_link(g, i), least_ms, trips));
+    return most;
+}
+
+uint64_t mk_members_transfer_ns(const struct mk_group *g)
+{
+    uint64_t last = 0;
+
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (members_link(g, i) != NULL)
+            last = mk_max(last, mk_link_transfer_ns(members_link(g, i)));
+    return last;
+}
+
+const struct mk_link *mk_members_majority_link(const struct mk_group *g)
+{
+    const struct mk_link *v[MK_MEMBERS_MAX]; /* the nearest first */
+    size_t n = 0, others = mk_roster_majority(&g->reseat.roster) - 1;
+
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_link *l = members_link(g, i);
+        size_t at;
+
+        if (l == NULL || !g->members.v[i]->in_roster || mk_link_is_silent(l))
+            continue;
+        for (at = n++; at > 0 && mk_link_least_rtt_ms(v[at - 1]) > mk_link_least_rtt_ms(l); at--)
+            v[at] = v[at - 1];
+        v[at] = l;
+    }
+    return others == 0 || n < others ? NULL : v[others - 1];
+}
+
 /* --- slots --------------------------------------------------------------------------------- */
 
 static struct mk_member *members_slot_take(struct mk_group *g)

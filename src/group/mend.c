@@ -27,7 +27,7 @@
 
 #include <stdio.h>
 
-#define ASK_NS (500 * MK_MS)
+#define ASK_MS 500u /* at least: only an answer to the newest question counts */
 
 void mk_group_damaged(struct mk_group *g, const char *what)
 {
@@ -100,7 +100,7 @@ void mk_mend_turn(struct mk_group *g)
 {
     if (g->life.state != MK_GROUP_DAMAGED || mk_now(g->env) < g->mend.ask_ns)
         return;
-    g->mend.ask_ns = mk_now(g->env) + ASK_NS;
+    g->mend.ask_ns = mk_now(g->env) + mk_members_patience_ns(g, ASK_MS, 3);
     g->mend.asked = g->members.forward_ids;
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];

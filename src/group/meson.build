@@ -1,7 +1,7 @@
 mosaik_src += files('admission.c', 'apply.c', 'beat.c', 'candidacy.c', 'course.c', 'drive.c',
                     'epoch.c', 'exec.c', 'found.c', 'group.c', 'heads.c', 'hub.c', 'level.c',
                     'life.c', 'lineage.c', 'marks.c', 'members.c', 'mend.c', 'operate.c',
-                    'outbox.c', 'overdue.c', 'peers.c', 'pending.c', 'query.c', 'quiet.c',
+                    'outbox.c', 'overdue.c', 'peers.c', 'pending.c', 'placement.c', 'query.c', 'quiet.c',
                     'recover.c', 'replica.c', 'reseat.c', 'revise.c',
                     'rollback.c', 'serve.c', 'serve_reader.c',
                     'snap_fetch.c', 'snap_give.c', 'snap_take.c', 'status.c', 'time.c', 'trace.c',

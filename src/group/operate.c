@@ -132,14 +132,18 @@ int mk_group_transfer(struct mk_group *g, const struct mk_peer *to)
         return MK_ENOTLEADER;
     if (!mk_group_leads(g))
         return leader != NULL && mk_member_send(leader, &msg) ? 0 : MK_ENOTLEADER;
-    if (to != NULL && mk_peer_eq(to, mk_net_self(g->net)))
+    if (to != NULL && mk_peer_eq(to, mk_net_self(g->net))) {
+        mk_placement_hold(g);
         return 0;
+    }
     if (to != NULL) {
         id = mk_state_seat(g->st, to);
         if (id == 0)
             return MK_ENOTFOUND;
     }
     rv = mk_consensus_transfer(g->drive.raft, id, mk_drive_now_ms(g));
+    if (rv == 0)
+        mk_placement_hold(g);
     mk_group_wake(g);
     return rv;
 }
@@ -158,8 +162,7 @@ void mk_operate_turn(struct mk_group *g)
         now < g->operate.yielded_ns + HUNG_MS * MK_MS || g->members.n < 2 || !mk_group_leads(g))
         return;
     g->operate.yielded_ns = now;
-    if (mk_consensus_transfer(g->drive.raft, 0, mk_drive_now_ms(g)) == 0)
-        mk_group_wake(g);
+    mk_group_transfer(g, NULL);
 }
 
 bool mk_group_obeys(const struct mk_group *g, const struct mk_peer *peer)

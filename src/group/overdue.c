@@ -13,7 +13,7 @@
  * triggers the same Advance; so what stays overdue is what cannot be certified. */
 #include "group/group_int.h"
 
-#define PATIENCE_NS MK_S /* a mark and its signatures come well within */
+#define PATIENCE_MS 1000u /* a mark and its signatures come well within */
 
 /** Commits of a surface that no certificate covers. */
 struct mk_waiting {
@@ -85,7 +85,7 @@ uint64_t mk_group_uncertified_ms(struct mk_group *g, unsigned surface)
         overdue_covered_to(w, seal->certificate.head.index, now);
     if (w->oldest == 0)
         return 0;
-    if (now >= w->oldest_ns + PATIENCE_NS)
+    if (now >= w->oldest_ns + mk_members_patience_ns(g, PATIENCE_MS, 3))
         mk_time_want(g);
     return (now - w->oldest_ns) / MK_MS;
 }

@@ -127,6 +127,7 @@ struct mk_marks_part {
     uint64_t due_ns;   /* they get one then */
     bool queued;       /* an entry that is only a mark waits to be proposed */
     uint64_t again_ns; /* one was refused: no other before */
+    uint64_t paced_ns; /* over a long path: no mark before */
     unsigned interest; /* how many wait here for certificates of any surface */
     uint64_t interest_ns;
     bool interest_told; /* the others know that somebody does, or did a moment ago */
@@ -152,6 +153,14 @@ struct mk_operate_part {
     uint64_t yielded_ns; /* when a leader whose disk hangs last did */
 };
 
+/** Where the lead should be. */
+struct mk_placement_part {
+    uint64_t look_ns; /* when a leader next compares round trips */
+    uint64_t hold_ns; /* the lead stays where it is until then */
+    uint64_t commit;  /* at the last look: a successor must have that much */
+    bool far;         /* from a majority, at the last look */
+};
+
 /** Commands that are not answered yet. */
 struct mk_pending_part {
     struct mk_table table;
@@ -173,6 +182,7 @@ struct mk_exec_part {
     struct mk_list proving; /* waiters for certificates */
     unsigned n_clients;
     unsigned n_proving;
+    uint64_t say_ns;     /* when those are next told that they wait */
     uint64_t expires_ms; /* the first admission to expire */
 };
 
@@ -332,6 +342,7 @@ struct mk_group {
     struct mk_apply_part apply;
     struct mk_level_part level;
     struct mk_operate_part operate;
+    struct mk_placement_part placement;
     struct mk_pending_part pending;
     struct mk_exec_part exec;
     struct mk_query_part query;

@@ -286,6 +286,9 @@ static void peers_dispatch(struct mk_member *m, const struct mk_member_message *
     case mk_member_message_Revisions:
         mk_revise_received(g, m, &msg->u.revisions);
         break;
+    case mk_member_message_Placement:
+        mk_placement_received(g, m, &msg->u.placement);
+        break;
     case mk_member_message_Transfer:
         if (mk_group_leads(g))
             mk_group_transfer(g, msg->u.transfer.some ? &msg->u.transfer.v : NULL);

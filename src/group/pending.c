@@ -15,15 +15,16 @@
  * is large: the disk takes one write at a time anyway, and fewer batches mean fewer
  * messages and signatures. */
 #include "base/planted.h"
-#include "group/group_int.h"
+#include "group/exec.h"
 #include "state/sessions.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define BATCH_ENTRIES 1024u  /* of one proposal at most; also goes without waiting for the disk */
-#define SAY_NS (100 * MK_MS) /* after so long, and again, a client is told that it waits */
-#define SAY_MAX 64u          /* clients notified per turn, oldest first */
+#define BATCH_ENTRIES 1024u /* of one proposal at most; also goes without waiting for the disk */
+#define TRANSFER_MAX_NS \
+    (120 * MK_S) /* for which transfers excuse a wait: they may be of other groups */
+#define TRANSFER_GAP_NS (500 * MK_MS)
 #define REROUTE_NS (100 * MK_MS)
 
 struct extra {
@@ -47,6 +48,8 @@ struct mk_waiter *mk_waiter_new(enum mk_waiter_kind kind, uint64_t id, bool cert
 
 void mk_waiter_free(struct mk_waiter *w)
 {
+    if (w->certified)
+        mk_marks_interest(w->client->g, -1);
     mk_list_del(&w->node);
     mk_list_del(&w->owner);
     mk_buf_done(&w->outcome);
@@ -270,7 +273,7 @@ static struct mk_pending *pending_new(struct mk_group *g, const struct mk_execut
     p->session = x->session;
     p->number = x->number;
     p->entry = pending_encode_entry(x, &p->command_at);
-    p->since_ns = p->said_ns = mk_now(g->env);
+    p->since_ns = mk_now(g->env);
     mk_list_init(&p->waiters);
     mk_list_init(&p->queue);
     mk_list_init(&p->order);
@@ -447,12 +450,21 @@ void mk_pending_turn(struct mk_group *g)
 
 /* --- time ------------------------------------------------------------------------------------ */
 
-static void pending_say_why(struct mk_group *g, struct mk_pending *p, const char *why)
+/* Far members, or large commands that still advance on a slow line, explain its wait. */
+static bool pending_in_time(const struct mk_group *g, const struct mk_pending *p)
 {
-    p->said_ns = mk_now(g->env);
+    if (mk_exec_in_time(g, p->since_ns))
+        return true;
+    return p->where != MK_PENDING_WAITS && g->pending.bytes >= MK_EXEC_LARGE &&
+           mk_now(g->env) < p->since_ns + TRANSFER_MAX_NS &&
+           mk_exec_in_time(g, mk_members_transfer_ns(g) + TRANSFER_GAP_NS);
+}
+
+static void pending_say_why(struct mk_group *g, struct mk_pending *p, unsigned nth, const char *why)
+{
     mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
         if (w->kind == MK_WAITER_CLIENT)
-            mk_exec_said(w, why);
+            mk_exec_say(w->client, w->id, nth, why, pending_in_time(g, p));
     }
 }
 
@@ -467,15 +479,15 @@ void mk_pending_old(struct mk_group *g)
         return;
     mk_group_why(g, why);
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
-        if (now >= p->since_ns + MK_PENDING_LIFE_MS * MK_MS)
+        if (now >= p->since_ns + MK_PENDING_LIFE_MS * MK_MS && !pending_in_time(g, p))
             pending_give_up(g, p, MK_ETIMEDOUT, why);
         else if (p->where == MK_PENDING_WAITS)
             pending_route(g, p);
     }
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
-        if (said++ == SAY_MAX || now < p->said_ns + SAY_NS)
+        if (now < p->since_ns + MK_SAY_NS)
             break;
-        pending_say_why(g, p, why);
+        pending_say_why(g, p, said++, why);
     }
     g->pending.old_ns = now + REROUTE_NS;
 }

@@ -15,7 +15,6 @@
 
 #define QUERY_LIFE_NS (10 * MK_S)
 #define QUERY_RETRY_NS (100 * MK_MS) /* and the client is told that it waits */
-#define QUERY_SAY_MAX 64u
 #define QUERIES_MAX 65536u
 
 enum where { WAITS, FORWARDED, CONFIRMING, APPLYING, ASKED };
@@ -299,15 +298,6 @@ void mk_query_role_changed(struct mk_group *g)
         query_route(g, q);
 }
 
-static void query_say_why(struct query *q, const char *why)
-{
-    struct mk_buf b = {0};
-
-    mk_outcome_plain(&b, 0, why);
-    mk_exec_plain(q->x, q->id, 0, mk_buf_bytes(&b));
-    mk_buf_done(&b);
-}
-
 void mk_query_turn(struct mk_group *g)
 {
     uint64_t now = mk_now(g->env);
@@ -319,16 +309,16 @@ void mk_query_turn(struct mk_group *g)
     g->query.due_ns = now + QUERY_RETRY_NS;
     mk_group_why(g, why);
     mk_list_each_of (struct query, q, &g->query.all, node) {
-        if (now >= q->since_ns + QUERY_LIFE_NS)
+        if (now >= q->since_ns + QUERY_LIFE_NS && !mk_exec_in_time(g, q->since_ns))
             query_fail(g, q, MK_ETIMEDOUT, why);
         else if (q->where == WAITS)
             query_route(g, q);
     }
     mk_list_each_of (struct query, q, &g->query.all, node) {
-        if (said++ == QUERY_SAY_MAX || now < q->since_ns + QUERY_RETRY_NS)
+        if (now < q->since_ns + QUERY_RETRY_NS)
             break;
         if (q->x != NULL)
-            query_say_why(q, why);
+            mk_exec_say(q->x, q->id, said++, why, mk_exec_in_time(g, q->since_ns));
     }
 }
 

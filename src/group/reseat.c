@@ -33,7 +33,7 @@
 
 #define FACT_PEERS "peers"   /* 32 bytes each: peers with slots, leaving ones too */
 #define STEP_NS (20 * MK_MS) /* between looks while something is to be done */
-#define SEAT_NS (500 * MK_MS)
+#define SEAT_MS 500u
 
 /* --- what is known, durably ------------------------------------------------------------- */
 
@@ -427,7 +427,8 @@ static void reseat_propose_seat(struct mk_group *g, const struct mk_member *m)
                           .u.seat = {m->peer, mk_state_seat(g->st, &m->peer), m->raft_id}};
     struct mk_buf b = {0};
 
-    if (mk_now(g->env) < g->reseat.seat_ns + SEAT_NS && g->reseat.seat_ns != 0)
+    if (mk_now(g->env) < g->reseat.seat_ns + mk_members_patience_ns(g, SEAT_MS, 2) &&
+        g->reseat.seat_ns != 0)
         return;
     g->reseat.seat_ns = mk_now(g->env);
     mk_buf_put_u8(&b, MK_ENTRY_MARK);

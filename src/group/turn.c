@@ -56,6 +56,7 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
     at = mk_min(at, mk_marks_deadline(g));
     at = mk_min(at, mk_reseat_deadline(g));
     at = mk_min(at, mk_level_deadline(g));
+    at = mk_min(at, mk_placement_deadline(g));
     at = mk_min(at, mk_time_deadline(g));
     at = mk_min(at, mk_snap_give_deadline(g));
     return mk_min(at, mk_snap_deadline(g));
@@ -95,6 +96,7 @@ static void turn_run_founded(struct mk_group *g)
     if (g->snap_take.again || g->snap_take.behind)
         mk_snap_turn(g);
     mk_operate_turn(g);
+    mk_placement_turn(g);
     mk_course_turn(g);
     mk_reseat_turn(g);
     mk_level_turn(g);

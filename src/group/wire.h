@@ -81,25 +81,35 @@ MK_STRUCT_DECLARE(mk_applied_to, MK_APPLIED_TABLE)
     F(S, mk_outcome, outcome)
 MK_STRUCT_DECLARE(mk_forwarded, MK_FORWARDED_TABLE)
 
-#define MK_MEMBER_MESSAGE_TABLE(F, S)                   \
-    F(S, Hello, 0, mk_member_hello, hello)              \
-    F(S, Founding, 1, mk_founding, founding)            \
-    F(S, Raft, 2, mk_wire_raft, raft)                   \
-    F(S, Signatures, 3, mk_head_signatures, signatures) \
-    F(S, SnapOffer, 4, mk_snap_offer, snap_offer)       \
-    F(S, SnapWant, 5, mk_snap_want, snap_want)          \
-    F(S, SnapChunk, 6, mk_snap_chunk, snap_chunk)       \
-    F(S, Forward, 7, mk_forward, forward)               \
-    F(S, Forwarded, 8, mk_forwarded, forwarded)         \
-    F(S, Advance, 9, mk_advance, advance)               \
-    F(S, Applied, 10, mk_applied_to, applied)           \
-    F(S, Vouch, 11, mk_change_signature, vouch)         \
-    F(S, Propose, 12, mk_proposal, propose)             \
-    F(S, Transfer, 13, mk_opt_peer, transfer)           \
-    F(S, Changed, 14, mk_roster_change, changed)        \
-    F(S, Check, 15, mk_check, check)                    \
-    F(S, Retire, 16, mk_retire, retire)                 \
-    F(S, Revisions, 17, mk_revises, revisions) /* the newest that the sender knows */
+/* The sender's round trip to a majority (UINT32_MAX: it reaches none), and for how long the lead is
+ * to stay where it is. One that asks is answered with the receiver's. */
+#define MK_PROTOCOL_PLACEMENT 4u
+#define MK_PLACEMENT_TABLE(F, S) \
+    F(S, mk_bool, asks)          \
+    F(S, mk_u32, majority_ms)    \
+    F(S, mk_u32, hold_ms)
+MK_STRUCT_DECLARE(mk_placement, MK_PLACEMENT_TABLE)
+
+#define MK_MEMBER_MESSAGE_TABLE(F, S)                                                 \
+    F(S, Hello, 0, mk_member_hello, hello)                                            \
+    F(S, Founding, 1, mk_founding, founding)                                          \
+    F(S, Raft, 2, mk_wire_raft, raft)                                                 \
+    F(S, Signatures, 3, mk_head_signatures, signatures)                               \
+    F(S, SnapOffer, 4, mk_snap_offer, snap_offer)                                     \
+    F(S, SnapWant, 5, mk_snap_want, snap_want)                                        \
+    F(S, SnapChunk, 6, mk_snap_chunk, snap_chunk)                                     \
+    F(S, Forward, 7, mk_forward, forward)                                             \
+    F(S, Forwarded, 8, mk_forwarded, forwarded)                                       \
+    F(S, Advance, 9, mk_advance, advance)                                             \
+    F(S, Applied, 10, mk_applied_to, applied)                                         \
+    F(S, Vouch, 11, mk_change_signature, vouch)                                       \
+    F(S, Propose, 12, mk_proposal, propose)                                           \
+    F(S, Transfer, 13, mk_opt_peer, transfer)                                         \
+    F(S, Changed, 14, mk_roster_change, changed)                                      \
+    F(S, Check, 15, mk_check, check)                                                  \
+    F(S, Retire, 16, mk_retire, retire)                                               \
+    F(S, Revisions, 17, mk_revises, revisions) /* the newest that the sender knows */ \
+    F(S, Placement, 18, mk_placement, placement)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

@@ -15,6 +15,7 @@
 #define DOUBT_MIN_MS 1000u
 #define PROGRESS_NS (50 * MK_MS)
 #define UNLOADED_BYTES (32u << 10) /* carried during a ping that still shows the bare path */
+#define FLOOR_SAMPLES 8u
 #define SAMPLE_MAX_US 60000000u
 
 /* --- the round trip ------------------------------------------------------------------ */
@@ -37,6 +38,20 @@ void mk_link_guess_rtt(struct mk_link *l)
     liveness_begin_with(&l->rtt, liveness_sample_us((mk_now(l->net->env) - l->since_ns) / trips));
 }
 
+static void liveness_lower_floor(struct net_rtt *r, uint32_t us)
+{
+    if (r->floor_samples == 0)
+        r->floor_us[1] = r->samples == 0 ? us : r->floor_us[0];
+    if (r->floor_samples == 0 || us < r->floor_us[0])
+        r->floor_us[0] = us;
+    r->floor_samples = (r->floor_samples + 1) % FLOOR_SAMPLES;
+}
+
+uint32_t mk_link_least_rtt_ms(const struct mk_link *l)
+{
+    return (uint32_t)mk_min(l->rtt.floor_us[0], l->rtt.floor_us[1]) / 1000;
+}
+
 static void liveness_measured(struct net_rtt *r, uint32_t measured, uint64_t bytes)
 {
     uint32_t us = r->samples > 0 && r->last_us < measured ? r->last_us : measured;
@@ -44,6 +59,7 @@ static void liveness_measured(struct net_rtt *r, uint32_t measured, uint64_t byt
 
     if (r->unloaded_us == 0 || us < r->unloaded_us || bytes - r->bytes_at_ping < UNLOADED_BYTES)
         r->unloaded_us = us;
+    liveness_lower_floor(r, measured);
     r->last_us = measured;
     if (r->samples < 2) {
         r->samples++;

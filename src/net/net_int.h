@@ -115,6 +115,8 @@ enum link_state { LINK_GREETING, LINK_WAITING, LINK_UP, LINK_CLOSING, LINK_LINGE
 struct net_dialer;
 
 struct net_rtt {
+    uint32_t floor_us[2];   /* the least ping of this window, and of the one before */
+    unsigned floor_samples; /* in this window */
     uint32_t smoothed_us, variation_us, last_us;
     uint32_t unloaded_us;   /* without the queues that this link causes; 0: not measured */
     uint64_t bytes_at_ping; /* that the link had carried */

@@ -14,6 +14,7 @@
 
 #define RETRY_MIN_MS 200u
 #define RETRY_MAX_MS 5000u
+#define ADVICE_TRIPS 4u /* for which the others may still name a leader that we found silent */
 #define EVIDENCE_MS 20u /* until a member's quote is looked for again */
 
 static void chooser_evidence_changed(struct mk_witness_watch *w, const struct mk_peer *peer)
@@ -185,11 +186,16 @@ bool mk_chooser_prefer(struct mk_chooser *c, const struct mk_peer *peer)
 
     for (size_t i = 0; i < peers->n; i++) {
         const struct mk_choice *choice;
+        const struct mk_link *link;
 
         if (!mk_peer_eq(&peers->v[i], peer))
             continue;
         choice = chooser_choice_of(c, peer);
-        if (choice->lied || choice->retry_ns > mk_now(c->env) || mk_net_link(c->net, peer) == NULL)
+        link = mk_net_link(c->net, peer);
+        if (choice->lied || link == NULL)
+            return false;
+        if (choice->retry_ns > 0 &&
+            choice->retry_ns + mk_link_patience_ns(link, 0, ADVICE_TRIPS) > mk_now(c->env))
             return false;
         c->turn = (unsigned)i;
         return true;

@@ -32,18 +32,13 @@
 #define MOVE_MS 1000u /* between two moves to whom a member calls the leader */
 #define SAID_MAX 200u
 
-struct session {
-    struct mk_list node;
-    uint64_t id, number, used_ns;
-};
-
 struct call {
     struct mk_list node;
     struct mk_client *client;
     struct mk_call *user;
     uint64_t id;
     bool query, linearizable, certified;
-    struct session *session;
+    struct mk_client_session *session;
     struct mk_buf request; /* pc(ExecRequest) */
     size_t command_len;    /* the command is its end */
     uint64_t deadline_ns;
@@ -76,34 +71,8 @@ static void client_wake(struct mk_client *c)
 
 /* --- sessions ---------------------------------------------------------------------------- */
 
-static struct session *client_session_new(struct mk_client *c)
-{
-    struct session *s = mk_alloc(sizeof *s);
-
-    mk_list_init(&s->node);
-    while (s->id == 0)
-        mk_entropy(c->env, &s->id, sizeof s->id);
-    return s;
-}
-
-static struct session *client_session_take(struct mk_client *c)
-{
-    uint64_t now = mk_now(c->env);
-    struct mk_list *at;
-    struct session *s;
-
-    while ((at = mk_list_pop(&c->sessions)) != NULL) {
-        s = mk_container_of(at, struct session, node);
-        c->n_sessions--;
-        if (now - s->used_ns < MK_SESSION_IDLE_NS)
-            return s;
-        mk_free(s);
-    }
-    return client_session_new(c);
-}
-
 /** Makes the call's request: this command as the next of the session, which is taken. */
-static void client_session_use(struct call *k, struct session *s, struct mk_bytes command)
+static void client_session_use(struct call *k, struct mk_client_session *s, struct mk_bytes command)
 {
     const struct mk_exec_request r = {mk_exec_request_Execute,
                                       .u.execute = {.id = k->id,
@@ -127,24 +96,10 @@ static void client_session_replace(struct call *k)
     k->request = (struct mk_buf){0};
     k->id = ++k->client->ids;
     k->with_member = false;
-    client_session_use(k, client_session_new(k->client),
+    client_session_use(k, mk_client_session_new(k->client),
                        MK_BYTES(old.p + old.n - k->command_len, k->command_len));
     mk_buf_done(&old);
     client_wake(k->client);
-}
-
-static void client_session_give(struct mk_client *c, struct session *s, bool known)
-{
-    if (s == NULL)
-        return;
-    if (!known || c->closed) {
-        mk_free(s);
-        return;
-    }
-    s->used_ns = mk_now(c->env);
-    /* The most recently used first, so that few are kept alive. */
-    mk_list_add_tail(c->sessions.next, &s->node);
-    c->n_sessions++;
 }
 
 /* --- ending a call ------------------------------------------------------------------------- */
@@ -166,7 +121,7 @@ static void client_call_end(struct call *k, int status, const struct mk_outcome 
 
     mk_list_del(&k->node);
     c->n_calls--;
-    client_session_give(c, k->session, known);
+    mk_client_session_give(c, k->session, known);
     mk_buf_done(&k->request);
     mk_free(k);
     user->impl = NULL;
@@ -222,12 +177,37 @@ static struct call *client_call_find(struct mk_client *c, uint64_t id)
 static void client_leave_member(struct mk_client *c)
 {
     c->conv = NULL;
-    c->blocked = false;
+    c->blocked = c->moving = false;
     mk_list_each_of (struct call, k, &c->calls, node) {
         k->with_member = false;
         k->again_ns = 0;
     }
     client_wake(c);
+}
+
+/* Bytes of the calls that the member has; 0: nobody waits. */
+static size_t client_bytes_out(const struct mk_client *c)
+{
+    size_t n = 0;
+
+    mk_list_each_of (struct call, k, &c->calls, node)
+        n += k->with_member ? k->request.n : 0;
+    return n;
+}
+
+/* All open calls go to the leader. Large ones are not sent twice: they are waited for, and new
+ * calls are held back meanwhile. */
+static void client_move(struct mk_client *c)
+{
+    if (!c->moving || client_bytes_out(c) >= MK_EXEC_LARGE)
+        return;
+    c->moving = false;
+    client_wake(c);
+    if (!mk_chooser_prefer(&c->chooser, &c->leader))
+        return;
+    c->moved_ns = mk_now(c->env);
+    mk_conv_close(c->conv, MK_CLOSE_NONE, "to the leader");
+    client_leave_member(c);
 }
 
 static void client_lose_member(struct mk_client *c, unsigned close, const char *detail, bool lied)
@@ -315,21 +295,16 @@ static void client_on_change(struct mk_client *c, struct mk_bytes pc)
     mk_arena_done(&arena);
 }
 
-/* The member passes our commands on: go to the leader itself, with all open calls. Members
- * that disagree about who leads do not send us round faster than MOVE_MS. */
-static void client_move(struct mk_client *c, struct mk_bytes to)
+/* The member passes our commands on, and names the leader. Members that disagree about who leads do
+ * not send us round faster than MOVE_MS. */
+static void client_on_leader(struct mk_client *c, struct mk_bytes to)
 {
-    uint64_t now = mk_now(c->env);
-    struct mk_peer leader;
-
-    if (to.n != sizeof leader.b || (c->moved_ns != 0 && now < c->moved_ns + MOVE_MS * MK_MS))
+    if (to.n != sizeof c->leader.b ||
+        (c->moved_ns != 0 && mk_now(c->env) < c->moved_ns + MOVE_MS * MK_MS))
         return;
-    memcpy(leader.b, to.p, sizeof leader.b);
-    if (mk_peer_eq(&leader, &c->peer) || !mk_chooser_prefer(&c->chooser, &leader))
-        return;
-    c->moved_ns = now;
-    mk_conv_close(c->conv, MK_CLOSE_NONE, "to the leader");
-    client_leave_member(c);
+    memcpy(c->leader.b, to.p, sizeof c->leader.b);
+    c->moving = !mk_peer_eq(&c->leader, &c->peer);
+    client_move(c);
 }
 
 static void client_answer(struct mk_client *c, const struct mk_exec_answer *a)
@@ -338,7 +313,7 @@ static void client_answer(struct mk_client *c, const struct mk_exec_answer *a)
 
     c->heard_ns = mk_now(c->env);
     if (a->step == MK_EXEC_STEP_LEADER) {
-        client_move(c, a->outcome.answer);
+        client_on_leader(c, a->outcome.answer);
         return;
     }
     if (k == NULL || !k->with_member)
@@ -351,7 +326,11 @@ static void client_answer(struct mk_client *c, const struct mk_exec_answer *a)
     if (a->step != 0) {
         c->answered_ns = c->heard_ns;
         c->stuck = 0;
+    } else if (a->outcome.answer.n > 0 && a->outcome.answer.p[0] == MK_EXEC_IN_TIME) {
+        c->answered_ns = c->heard_ns;
     }
+    if (c->moving)
+        client_wake(c);
     if (a->step == 0)
         snprintf(k->said, sizeof k->said, "%.*s", (int)a->outcome.rule.n, a->outcome.rule.p);
     else if (a->step == 1)
@@ -421,7 +400,7 @@ static void client_send(struct mk_client *c)
     bool waiting = false;
 
     mk_list_each_of (struct call, k, &c->calls, node) {
-        if (!k->with_member && k->again_ns <= now && !c->blocked) {
+        if (!k->with_member && k->again_ns <= now && !c->blocked && !c->moving) {
             if (mk_conv_send(c->conv, mk_buf_bytes(&k->request)) != 0) {
                 c->blocked = true;
                 continue;
@@ -432,15 +411,6 @@ static void client_send(struct mk_client *c)
         }
         waiting = waiting || k->with_member;
     }
-}
-
-static bool client_anyone_waits(const struct mk_client *c)
-{
-    mk_list_each_of (struct call, call, &c->calls, node) {
-        if (call->with_member)
-            return true;
-    }
-    return false;
 }
 
 static struct call *client_late_call(struct mk_client *c)
@@ -472,7 +442,7 @@ static void client_refuse_calls(struct mk_client *c)
     for (unsigned n = c->n_calls; n > 0 && !c->closed && !mk_list_empty(&c->calls); n--) {
         struct call *k = mk_container_of(c->calls.next, struct call, node);
 
-        client_session_give(c, k->session, /* known= */ false);
+        mk_client_session_give(c, k->session, /* known= */ false);
         k->session = NULL;
         if (k->sent && status != MK_EREFUSED)
             client_call_end_unknown(k, MK_ETIMEDOUT, &fault);
@@ -481,18 +451,26 @@ static void client_refuse_calls(struct mk_client *c)
     }
 }
 
-/* How long a member may be silent while calls wait: a stopped process should not cost its
- * clients more than an election. Longer where the link is slow. */
+/* How long a member may be silent while calls wait: a stopped process should not cost its clients
+ * more than an election. */
 static uint64_t client_patience_ns(const struct mk_client *c)
 {
-    uint64_t rtt_us = c->conv == NULL ? 0 : mk_link_rtt_us(c->conv->link);
+    return SILENT_MS * MK_MS + mk_link_patience_ns(c->conv->link, 0, 2);
+}
 
-    return SILENT_MS * MK_MS + 4 * rtt_us * 1000;
+/* A large message that advances on the link holds up what the member says. */
+static uint64_t client_silent_ns(const struct mk_client *c)
+{
+    return mk_max(c->heard_ns, mk_link_transfer_ns(c->conv->link)) + client_patience_ns(c);
 }
 
 static uint64_t client_stuck_ns(const struct mk_client *c)
 {
-    return (STUCK_MS << c->stuck) * MK_MS + client_patience_ns(c);
+    uint64_t since = c->answered_ns;
+
+    if (client_bytes_out(c) >= MK_EXEC_LARGE)
+        since = mk_max(since, mk_link_transfer_ns(c->conv->link));
+    return since + (STUCK_MS << c->stuck) * MK_MS + client_patience_ns(c);
 }
 
 static void client_arm(struct mk_client *c)
@@ -506,9 +484,8 @@ static void client_arm(struct mk_client *c)
     }
     if (c->conv == NULL && c->n_calls > 0)
         at = mk_min(at, mk_chooser_retry_ns(&c->chooser));
-    else if (client_anyone_waits(c))
-        at = mk_min(
-            at, mk_min(c->heard_ns + client_patience_ns(c), c->answered_ns + client_stuck_ns(c)));
+    else if (client_bytes_out(c) > 0)
+        at = mk_min(at, mk_min(client_silent_ns(c), client_stuck_ns(c)));
     mk_timer_stop(&c->timer);
     if (at != UINT64_MAX)
         mk_timer_start(c->env, &c->timer, at);
@@ -519,11 +496,11 @@ static void client_leave_stuck(struct mk_client *c)
 {
     uint64_t now = mk_now(c->env);
 
-    if (c->conv == NULL || !client_anyone_waits(c))
+    if (c->conv == NULL || client_bytes_out(c) == 0)
         return;
-    if (now >= c->heard_ns + client_patience_ns(c)) {
+    if (now >= client_silent_ns(c)) {
         client_drop_member(c, MK_CLOSE_NONE, "silent: no answer", /* lied= */ false);
-    } else if (now >= c->answered_ns + client_stuck_ns(c)) {
+    } else if (now >= client_stuck_ns(c)) {
         c->stuck += c->stuck < STUCK_DOUBLINGS;
         client_drop_member(c, MK_CLOSE_NONE, "it is linked, but answers no request",
                            /* lied= */ false);
@@ -540,6 +517,7 @@ static void client_advance(struct mk_client *c)
     client_expire_calls(c);
     if (c->closed || c->n_calls == 0)
         return;
+    client_move(c);
     client_leave_stuck(c);
     if (c->conv == NULL) {
         link = mk_chooser_pick(&c->chooser);
@@ -614,7 +592,7 @@ int mk_client_execute(struct mk_client *c, struct mk_call *user, struct mk_bytes
     if (rv != 0)
         return rv;
     k->certified = want == MK_WANT_CERTIFIED;
-    client_session_use(k, client_session_take(c), command);
+    client_session_use(k, mk_client_session_take(c), command);
     return 0;
 }
 
@@ -679,7 +657,7 @@ void mk_client_close(struct mk_client *c)
                         &fault);
     mk_lookups_close(c);
     while ((at = mk_list_pop(&c->sessions)) != NULL)
-        mk_free(mk_container_of(at, struct session, node));
+        mk_free(mk_container_of(at, struct mk_client_session, node));
     mk_arena_done(&c->arena);
     mk_client_leave(c);
 }

@@ -37,9 +37,11 @@ struct mk_client {
     struct mk_peer peer; /* the member in use */
     bool blocked;
     uint64_t heard_ns;
-    uint64_t answered_ns;    /* a call, or when they began to wait */
-    unsigned stuck;          /* members in a row that were left because they answered none */
-    uint64_t moved_ns;       /* when it last went to the leader on a member's advice */
+    uint64_t answered_ns; /* a call, or when they began to wait */
+    unsigned stuck;       /* members in a row that were left because they answered none */
+    uint64_t moved_ns;    /* when it last went to the leader on a member's advice */
+    bool moving;          /* to `leader`, once the large calls that the member has are answered */
+    struct mk_peer leader;
     struct mk_list calls;    /* oldest first */
     struct mk_list sessions; /* idle ones */
     unsigned n_calls, n_sessions;
@@ -49,6 +51,17 @@ struct mk_client {
     unsigned depth; /* events being handled */
     bool closed;    /* in one of them */
 };
+
+struct mk_client_session {
+    struct mk_list node;
+    uint64_t id, number, used_ns;
+};
+
+struct mk_client_session *mk_client_session_new(struct mk_client *c);
+/** An idle one, or a new one. */
+struct mk_client_session *mk_client_session_take(struct mk_client *c);
+/** s may be NULL. It is used again only if the outcome of its last command is known. */
+void mk_client_session_give(struct mk_client *c, struct mk_client_session *s, bool known);
 
 void mk_client_enter(struct mk_client *c);
 void mk_client_leave(struct mk_client *c);

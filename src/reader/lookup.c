@@ -332,6 +332,13 @@ static void lookups_free(struct mk_lookups *l)
     mk_free(l);
 }
 
+static uint64_t lookups_silent_ns(const struct mk_lookups *l)
+{
+    const struct mk_link *link = l->conv->link;
+
+    return mk_max(l->heard_ns, mk_link_transfer_ns(link)) + mk_link_patience_ns(link, SILENT_MS, 4);
+}
+
 static void lookups_arm(struct mk_lookups *l, bool waiting)
 {
     uint64_t now = mk_now(l->client->env), at = UINT64_MAX, retry;
@@ -343,7 +350,7 @@ static void lookups_arm(struct mk_lookups *l, bool waiting)
             at = g->again_ns;
     }
     retry = l->conv == NULL ? mk_chooser_retry_ns(&l->chooser)
-            : waiting       ? l->heard_ns + SILENT_MS * MK_MS
+            : waiting       ? lookups_silent_ns(l)
                             : UINT64_MAX;
     if (mk_list_empty(&l->gets))
         retry = l->heard_ns + IDLE_MS * MK_MS;
@@ -379,7 +386,7 @@ static void lookups_advance(struct mk_lookups *l)
     }
     if (l->conv != NULL)
         waiting = lookups_send(l);
-    if (waiting && now >= l->heard_ns + SILENT_MS * MK_MS) {
+    if (waiting && now >= lookups_silent_ns(l)) {
         lookup_drop_member(l, MK_CLOSE_NONE, "silent: no answer", /* lied= */ false);
         return; /* which asked for another turn */
     }

@@ -64,6 +64,9 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
  * next of the chain, before the first step 2 that needs it; id is that of the command. step 4: no
  * answer, id 0: commands of this conversation are passed on to the leader, whose peer id is
  * outcome.answer; asking there saves a round trip. It is only advice. */
+/* The answer of a step 0, from protocol 4 on, while the paths between members explain the wait. */
+#define MK_EXEC_IN_TIME 1u
+#define MK_EXEC_LARGE (16u << 10) /* bytes of commands that may take long on a slow line */
 #define MK_EXEC_STEP_LEADER 4u
 #define MK_EXEC_ANSWER_TABLE(F, S) \
     F(S, mk_u64, id)               \

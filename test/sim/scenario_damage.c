@@ -154,6 +154,23 @@ static void test_a_leader_of_a_later_roster(void **state)
     converge_and_end(c);
 }
 
+/* The leader's confirmation takes longer than the pause between two questions on a short path. */
+static void test_a_distant_member_is_mended(void **state)
+{
+    struct cluster *c = ready(&(struct cluster_options){.seed = 430});
+    struct failed x = {c, 2};
+
+    (void)state;
+    write_some(c, 60);
+    assert_true(cluster_until_equal(c, 5000));
+    world_link(c->w, WORLD_ALL, WORLD_ALL, (struct world_link){300000, 300100});
+    world_run(c->w, 30000);
+    note_blank(c, 2);
+    flip_log(c, 2);
+    assert_true(world_run_until(c->w, is_mended, &x, 60000));
+    cluster_free(c);
+}
+
 static void test_a_flipped_bit_in_a_snapshot(void **state)
 {
     struct cluster *c = ready(&(struct cluster_options){.seed = 431, .snapshot_entries = 50});
@@ -586,6 +603,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_flipped_bit_in_the_log),
         cmocka_unit_test(test_a_leader_of_a_later_roster),
+        cmocka_unit_test(test_a_distant_member_is_mended),
         cmocka_unit_test(test_a_flipped_bit_in_a_snapshot),
         cmocka_unit_test(test_a_flipped_bit_and_one_behind),
         cmocka_unit_test(test_a_flipped_bit_in_what_is_given),
