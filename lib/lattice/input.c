@@ -4,6 +4,8 @@
 #include "trouble.h"
 #include "follower.h"
 
+#include <mosaik/distance.h>
+
 #define FOLLOWER_DELAY_MS 300u
 #define PAUSE_NS MK_S
 
@@ -57,7 +59,8 @@ const struct lattice_item *lattice_input_find(const struct lattice_input *in, ui
 
 bool lattice_take_due(struct lattice_driver *d, const struct lattice_item *item)
 {
-    return mk_host_leads(d->host) || lattice_reached(d, item->came_ms + FOLLOWER_DELAY_MS);
+    return mk_host_leads(d->host) ||
+           lattice_reached(d, item->came_ms + mk_host_patience_ms(d->host, FOLLOWER_DELAY_MS, 2));
 }
 
 static void input_drop(struct lattice_input *in, struct mk_list *node)

@@ -7,9 +7,11 @@
  * command of a wave. So a flood delays nobody else, and a refusal leaves no gap in its commits. */
 #include "span/driver.h"
 
-#define GRACE_NS (2 * MK_S)        /* that the leader has before the others send */
+#include <mosaik/distance.h>
+
+#define GRACE_MS 2000u             /* that the leader has before the others send */
 #define STALE_MS 2500u             /* machine time that lags more has stood still */
-#define WAKING_NS (3 * MK_S)       /* data wait so long for it to catch up */
+#define WAKING_MS 3000u            /* data wait so long for it to catch up */
 #define RECHECK_NS (100 * MK_MS)   /* while something waits */
 #define OBSERVE_BYTES (192u << 10) /* of evidence in one command */
 #define WAVE_BYTES (2u << 20)
@@ -79,7 +81,8 @@ static void driver_seal(struct span_driver *d)
 
 static bool driver_may_send(const struct span_driver *d, uint64_t since_ns)
 {
-    return mk_now(d->loop) - since_ns >= GRACE_NS || mk_host_leads(d->host);
+    return mk_host_leads(d->host) ||
+           mk_now(d->loop) - since_ns >= mk_host_patience_ms(d->host, GRACE_MS, 3) * MK_MS;
 }
 
 /* The source's first commit, if this peer is to send it now. */
@@ -191,12 +194,13 @@ static void driver_enrol(struct span_driver *d, struct span_source *src,
 static bool driver_waits_for_time(struct span_driver *d, const struct span_waiting *w)
 {
     const struct span_progress *p = &d->span->progress;
-    uint64_t now = mk_now(d->loop);
+    uint64_t now = mk_now(d->loop), waking_ns;
 
     if (mk_host_time_ms(d->host) <= p->time_ms + STALE_MS)
         return false;
+    waking_ns = mk_host_patience_ms(d->host, WAKING_MS, 6) * MK_MS;
     /* If it moves and still lags, our own clock is ahead, and more waiting would not help. */
-    if (now - w->since_ns >= WAKING_NS && now - d->moved_ns < WAKING_NS && p->time_ms > 0)
+    if (now - w->since_ns >= waking_ns && now - d->moved_ns < waking_ns && p->time_ms > 0)
         return false;
     if (p->wake_ms <= p->time_ms && d->executing == 0)
         driver_seal(d);

@@ -7,6 +7,8 @@
  * may be shorter than a commit takes. */
 #include "almanac/internal.h"
 
+#include <mosaik/distance.h>
+
 #include <inttypes.h>
 
 #define CATCH_UP_MS 10000u   /* the ticks of a longer outage are not made up */
@@ -15,6 +17,10 @@
 #define DEADLINE_MIN_MS 250u /* a round stays open for half a cadence, within these bounds */
 #define DEADLINE_MAX_MS 1000u
 #define RETRY_MS 100u
+/* Over long paths, in round trips: a follower hears of a round, waits for its last command, and has
+ * its observation committed; before that the leader's waited as well. */
+#define DEADLINE_TRIPS 4u
+#define AHEAD_TRIPS 6u
 
 /** A leader's schedule, by the loop's clock. */
 struct plan {
@@ -82,7 +88,8 @@ static void driver_take_over(struct almanac_driver *d)
 
 static void driver_open_rounds(struct almanac_driver *d)
 {
-    const uint64_t ahead = driver_clamp(AHEAD_MS / d->cadence_ms, 1, ALMANAC_OPEN_MAX);
+    const uint64_t ahead = driver_clamp(
+        mk_host_patience_ms(d->host, AHEAD_MS, AHEAD_TRIPS) / d->cadence_ms, 1, ALMANAC_OPEN_MAX);
     const uint64_t now = driver_now(d), cadence = d->cadence_ms * MK_MS;
     struct plan *p = &d->plan;
 
@@ -107,9 +114,10 @@ static bool driver_is_overdue(struct almanac_driver *d)
     struct plan *p = &d->plan;
 
     if (d->rounds->next >= p->close_before) {
+        uint32_t ms = (uint32_t)driver_clamp(d->cadence_ms / 2, DEADLINE_MIN_MS, DEADLINE_MAX_MS);
+
         p->close_before = d->rounds->end;
-        p->close_ns = driver_now(d) +
-                      driver_clamp(d->cadence_ms / 2, DEADLINE_MIN_MS, DEADLINE_MAX_MS) * MK_MS;
+        p->close_ns = driver_now(d) + mk_host_patience_ms(d->host, ms, DEADLINE_TRIPS) * MK_MS;
     }
     return d->rounds->next < p->close_before && driver_reached(d, p->close_ns);
 }

@@ -2,6 +2,7 @@
 #include "price-oracle/member.h"
 #include "trouble.h"
 
+#include <mosaik/distance.h>
 #include <mosaik/attest.h>
 #include <mosaik/crypto.h>
 #include <mosaik/roster.h>
@@ -11,6 +12,28 @@
 #define QUOTE_RETRY_NS (5 * MK_S)
 
 static void driver_changed(struct mk_driver *d);
+
+static void driver_grace_over(struct mk_timer *t)
+{
+    struct price_oracle_member *m = MEMBER_OF(t, grace);
+
+    m->close_due = m->close_next;
+    driver_changed(&m->driver);
+}
+
+/* The reader has waited a quarter of a cadence. Far members get more, up to half another. */
+static void driver_begin_grace(struct price_oracle_member *m)
+{
+    uint32_t cadence = (uint32_t)m->machine->content.cadence_ms;
+    uint64_t ms = mk_min(mk_host_patience_ms(m->host, cadence / 4, 2) - cadence / 4, cadence / 2);
+    struct mk_env *loop = mk_host_loop(m->host);
+
+    m->grace.cb = driver_grace_over;
+    if (ms == 0)
+        driver_grace_over(&m->grace);
+    else
+        mk_timer_start(loop, &m->grace, mk_now(loop) + ms * MK_MS);
+}
 
 static void driver_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                             const struct mk_fault *fault)
@@ -92,8 +115,8 @@ static bool driver_line(struct sources_child *c, const json_t *line, struct mk_s
     struct price_oracle_observation o = {0};
 
     (void)text;
-    if (web_get_u64(&m->close_due, line, "close")) {
-        driver_changed(&m->driver);
+    if (web_get_u64(&m->close_next, line, "close")) {
+        driver_begin_grace(m);
         return true;
     }
     if (!web_get_u64(&o.round, line, "round") ||
@@ -242,6 +265,7 @@ static void driver_stop(struct mk_driver *d)
     struct price_oracle_member *m = MEMBER_OF(d, driver);
 
     mk_timer_stop(&m->quote_again);
+    mk_timer_stop(&m->grace);
     price_oracle_peers_stop(m);
     sources_child_done(&m->child);
     mk_arena_done(&m->arena);

@@ -33,6 +33,8 @@ struct price_oracle_member {
     struct sources_child child;
     struct mk_quoting quoting;
     struct mk_timer quote_again;
+    struct mk_timer grace; /* for observations of far members; then close_due is close_next */
+    uint64_t close_next;
     struct price_oracle_slot observations[PRICE_ORACLE_ROUNDS_IN_FLIGHT], closing,
         vouchers[PRICE_ORACLE_PAIRS_MAX];
     uint64_t late;           /* observations whose round was over */

@@ -4,6 +4,7 @@
 #include "credentials/credentials.h"
 
 #include <inttypes.h>
+#include <mosaik/distance.h>
 #include <mosaik/files.h>
 #include <mosaik/http.h>
 
@@ -11,6 +12,8 @@
 #define DRIVER_HTTP_TIMEOUT_MS 5000u
 #define DRIVER_EXAMPLE_KEYS 2u
 #define DRIVER_GRACE_DIVISOR 4u /* a follower leaves the leader this part of a period */
+#define DRIVER_SKIP_TRIPS \
+    6u /* in which a far supplier learns of a round and has its value committed */
 
 struct supply {
     bool active;
@@ -168,7 +171,9 @@ static void driver_supply(struct driver *d, const struct supply *supply)
 /* Machine time leaps after an outage, so the leader also counts the periods that it has led. */
 static bool driver_should_skip(const struct randomness_supplier *s)
 {
-    uint64_t patience = (uint64_t)RANDOMNESS_SKIP_PERIODS * s->sources.period_ms;
+    uint64_t patience =
+        mk_max((uint64_t)RANDOMNESS_SKIP_PERIODS * s->sources.period_ms,
+               s->sources.period_ms + (uint64_t)mk_host_patience_ms(s->host, 0, DRIVER_SKIP_TRIPS));
 
     return mk_host_leads(s->host) && s->at.skip_at_ms != 0 && s->at.time_ms >= s->at.skip_at_ms &&
            mk_host_time_ms(s->host) >= s->opened_ms + patience;

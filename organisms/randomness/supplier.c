@@ -2,6 +2,8 @@
 #include "randomness/internal.h"
 #include "trouble.h"
 
+#include <mosaik/distance.h>
+
 #define SUPPLIER_POLLS_PER_PERIOD 4u
 #define SUPPLIER_POLL_MS_MIN 5u
 #define SUPPLIER_POLL_MS_MAX 500u
@@ -11,6 +13,11 @@ static uint64_t supplier_poll_ms(const struct randomness_supplier *s)
 {
     return mk_min(SUPPLIER_POLL_MS_MIN + s->sources.period_ms / SUPPLIER_POLLS_PER_PERIOD,
                   SUPPLIER_POLL_MS_MAX);
+}
+
+static uint32_t supplier_timeout_ms(const struct randomness_supplier *s)
+{
+    return mk_bond_patience_ms(s->bond, SUPPLIER_TIMEOUT_MS, 4);
 }
 
 static void supplier_wake_in(struct randomness_supplier *s, uint64_t ms)
@@ -85,7 +92,7 @@ void randomness_supplier_poll(struct randomness_supplier *s)
         supplier_observe(s, randomness_machine_position(s->machine));
     else
         s->calling = mk_query(s->bond, &s->call, MK_BYTES(NULL, 0), MK_READ_LINEAR,
-                              SUPPLIER_TIMEOUT_MS) == 0;
+                              supplier_timeout_ms(s)) == 0;
 }
 
 static void supplier_sent(struct mk_exec *x, int status, const struct mk_outcome *outcome,
@@ -115,7 +122,7 @@ void randomness_supplier_send(struct randomness_supplier *s, const struct random
         s->calling = mk_host_execute_value(s->host, &s->call, &randomness_command_type, c) == 0;
     else
         s->calling = mk_execute_value(s->bond, &s->call, &randomness_command_type, c,
-                                      MK_STEP_COMMITTED, SUPPLIER_TIMEOUT_MS) == 0;
+                                      MK_STEP_COMMITTED, supplier_timeout_ms(s)) == 0;
 }
 
 void randomness_supplier_send_bls(struct randomness_supplier *s, uint64_t round,

@@ -77,7 +77,7 @@ static void carrier_deal(struct signer_carrier *c, const struct threshold_ceremo
     command.u.word = signer_sign_word(d, &c->key.deployment, w);
     c->exec.cb = carrier_said;
     c->busy = mk_execute_value(c->bond, &c->exec, &signer_command_type, &command, MK_STEP_COMMITTED,
-                               CARRIER_TIMEOUT_MS) == 0;
+                               mk_bond_patience_ms(c->bond, CARRIER_TIMEOUT_MS, 4)) == 0;
 }
 
 /* The newest roster, if this member was on an earlier one and is not on that. Else it is empty. */
@@ -219,7 +219,7 @@ static void carrier_poll(struct signer_carrier *c)
     c->due_ms = d->wake_ms = d->now_ms + CARRIER_POLL_MS;
     c->exec.cb = carrier_viewed;
     c->busy = mk_query(c->bond, &c->exec, MK_BYTES(view, sizeof view), MK_READ_LINEAR,
-                       CARRIER_TIMEOUT_MS) == 0;
+                       mk_bond_patience_ms(c->bond, CARRIER_TIMEOUT_MS, 4)) == 0;
 }
 
 void signer_carrier_step(struct signer_driver *d, enum threshold_kind kind)

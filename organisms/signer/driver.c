@@ -279,7 +279,9 @@ static void driver_step(struct mk_task *task)
             signer_carrier_step(d, THRESHOLD_CARRY);
     } else if (driver_is_seated(d)) {
         driver_serve(d);
-    } else if (d->key->content.key.n > 0 && signer_is_due(d, d->seated_ms + SIGNER_WAIT_MS)) {
+    } else if (d->key->content.key.n > 0 &&
+               signer_is_due(d, d->seated_ms + mk_host_patience_ms(d->host, SIGNER_WAIT_MS,
+                                                                   SIGNER_WAIT_TRIPS))) {
         if (d->booted)
             driver_begin_process(d); /* wipes its nonces, which the committee has voided */
         signer_carrier_step(d, THRESHOLD_RESHARE);

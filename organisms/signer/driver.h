@@ -15,11 +15,13 @@
 #include "signer/machine.h"
 #include "threshold/share_file.h"
 
+#include <mosaik/distance.h>
 #include <mosaik/member.h>
 #include <mosaik/process.h>
 #include <mosaik/stream.h>
 
 #define SIGNER_WAIT_MS 1000u  /* for a bound holder's partial, and for the leader's Signed */
+#define SIGNER_WAIT_TRIPS 4u  /* and so many round trips at least */
 #define SIGNER_RETRY_MS 5000u /* after trouble with a file */
 #define SIGNER_SECRET_FILE_MAX 4096u
 #define SIGNER_KEY_FILE_MIN 16u

@@ -4,6 +4,7 @@
  * session binds by the file alone and not by the operator's newest Deployment. */
 #include "signer/commands.h"
 
+#include <mosaik/distance.h>
 #include <mosaik/world.h>
 #include <string.h>
 
@@ -26,7 +27,10 @@ uint32_t signer_session_left_ms(const struct signer_session *s)
 
 uint32_t signer_session_ask_ms(const struct signer_session *s)
 {
-    return (uint32_t)mk_min(signer_session_left_ms(s), SESSION_ASK_MS);
+    uint32_t ms =
+        s->bond == NULL ? SESSION_ASK_MS : mk_bond_patience_ms(s->bond, SESSION_ASK_MS, 4);
+
+    return (uint32_t)mk_min(signer_session_left_ms(s), ms);
 }
 
 bool signer_session_again(struct signer_session *s)

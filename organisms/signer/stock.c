@@ -130,7 +130,9 @@ static void stock_speak_on(struct signer_driver *d, const struct signer_batch *b
     } else if (b->step < SIGNER_BATCH_READY && due) {
         stock_presign(d, p, b, holder);
     } else if (b->step < SIGNER_BATCH_READY &&
-               signer_is_overdue(d, p->since_ms, SIGNER_WAIT_MS * d->key->k)) {
+               signer_is_overdue(d, p->since_ms,
+                                 mk_host_patience_ms(d->host, SIGNER_WAIT_MS, SIGNER_WAIT_TRIPS) *
+                                     d->key->k)) {
         signer_say_absent(d, &b->context, awaited);
     }
 }

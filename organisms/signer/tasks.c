@@ -312,9 +312,14 @@ static void task_speak(struct signer_driver *d, struct task *t, const struct sig
     } else if (t->state == TASK_DECLINED && threshold_has(job->bound, holder)) {
         signer_say(d, (struct signer_word){signer_word_Decline,
                                            .u.decline = {t->binding, mk_str_of(t->rule)}});
-    } else if (d->leads || signer_is_due(d, t->since_ms + SIGNER_WAIT_MS)) {
+    } else if (d->leads ||
+               signer_is_due(d, t->since_ms + mk_host_patience_ms(d->host, SIGNER_WAIT_MS,
+                                                                  SIGNER_WAIT_TRIPS))) {
         if (!task_combine(d, t, job) && d->key->bls == NULL &&
-            signer_is_overdue(d, t->since_ms, SIGNER_WAIT_MS << doublings))
+            signer_is_overdue(
+                d, t->since_ms,
+                (uint64_t)mk_host_patience_ms(d->host, SIGNER_WAIT_MS, SIGNER_WAIT_TRIPS)
+                    << doublings))
             signer_say_absent(d, &t->binding, job->bound & ~signer_exchange_senders(d, job));
     }
 }

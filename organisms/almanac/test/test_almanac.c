@@ -399,6 +399,27 @@ static void test_a_dishonest_majority_lies_about_time_and_nothing_else(void **st
     sim_committee_free(c);
 }
 
+static void test_far_members_keep_the_cadence_and_all_ticks_have_a_majority(void **state)
+{
+    (void)state;
+    for (uint32_t rtt_ms = 160; rtt_ms <= 300; rtt_ms += 140) {
+        struct run r;
+
+        run_open(&r, 5, 3);
+        world_link(r.w, WORLD_ALL, WORLD_ALL, (struct world_link){rtt_ms * 500, rtt_ms * 510});
+        world_run(r.w, 40000);
+        r.lonely = 0;
+        for (uint64_t before = r.read, i = 1; i <= 2; i++) {
+            world_run(r.w, 40 * CADENCE_MS);
+            assert_in_range(r.read - before, 40 * i - 5, 40 * i + 5);
+        }
+        assert_int_equal(r.lonely, 0);
+        mk_feed_close(r.feed);
+        world_free(r.w);
+        sim_committee_free(r.c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -413,6 +434,7 @@ int main(void)
         cmocka_unit_test(test_the_leader_ticks_alone_when_nobody_else_observes),
         cmocka_unit_test(test_a_reader_of_what_comes_gets_no_old_ticks),
         cmocka_unit_test(test_a_dishonest_majority_lies_about_time_and_nothing_else),
+        cmocka_unit_test(test_far_members_keep_the_cadence_and_all_ticks_have_a_majority),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

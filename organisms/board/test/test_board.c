@@ -516,6 +516,27 @@ static void test_any_commands_keep_the_counts_right(void **state)
     }
 }
 
+static void test_a_task_is_claimed_once_among_far_members(void **state)
+{
+    struct world *w = world_new(1);
+    struct sim_committee *c =
+        sim_committee_open(w, &(struct sim_committee_options){&board_service, CONTENT});
+    struct board_command command = {board_command_Post, .u.post = {1}};
+
+    (void)state;
+    world_link(w, WORLD_ALL, WORLD_ALL, (struct world_link){.min_us = 150000, .mean_us = 152000});
+    world_run(w, 20000);
+    assert_int_equal(sim_committee_send(c, &board_command_type, &command), 0);
+    command.tag = board_command_Claim;
+    memcpy(&command.u.claim.task, c->outcome.answer.p, sizeof(struct mk_id));
+    assert_int_equal(sim_committee_send(c, &board_command_type, &command), 0);
+    assert_int_equal(sim_committee_send(c, &board_command_type, &command), MK_EREFUSED);
+    world_run(w, 13000);
+    assert_int_equal(sim_committee_send(c, &board_command_type, &command), 0);
+    world_free(w);
+    sim_committee_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -550,6 +571,7 @@ int main(void)
             test_the_first_rules_hold_until_the_revision_and_their_tasks_go_on, setup_unrevised,
             teardown),
         cmocka_unit_test_setup_teardown(test_any_commands_keep_the_counts_right, setup, teardown),
+        cmocka_unit_test(test_a_task_is_claimed_once_among_far_members),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -285,6 +285,24 @@ static void test_another_module_is_mirrored_and_skipped_when_it_is_gone(void **s
     sim_committee_free(other);
 }
 
+static void test_far_members_skip_no_round(void **state)
+{
+    struct world *w = world_new(1);
+    struct sim_committee *c =
+        sim_committee_open(w, &(struct sim_committee_options){&randomness_service});
+    uint64_t before;
+
+    (void)state;
+    world_link(w, WORLD_ALL, WORLD_ALL, (struct world_link){.min_us = 150000, .mean_us = 152000});
+    world_run(w, 20000);
+    before = ticks(c);
+    world_run(w, 20 * PERIOD_MS);
+    assert_in_range(ticks(c) - before, 19, 21);
+    assert_int_equal(randomness_machine_position(sim_committee_host(c, 0)->machine)->skipped, 0);
+    world_free(w);
+    sim_committee_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -295,6 +313,7 @@ int main(void)
         cmocka_unit_test(test_a_quote_binds_platform_image_and_value),
         cmocka_unit_test(test_faults_neither_repeat_nor_skip_a_round),
         cmocka_unit_test(test_another_module_is_mirrored_and_skipped_when_it_is_gone),
+        cmocka_unit_test(test_far_members_skip_no_round),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

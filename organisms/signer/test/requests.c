@@ -40,6 +40,21 @@ static void test_a_bad_request_is_refused_by_its_rule(void **state)
     BED_REFUSED(bed_order((struct signer_order){signer_order_Reshare}), "signature:");
 }
 
+static void test_far_holders_make_a_key_and_sign(void **state)
+{
+    (void)state;
+    bed_open(1, BED_ED25519);
+    world_link(bed.w, WORLD_ALL, WORLD_ALL,
+               (struct world_link){.min_us = 150000, .mean_us = 152000});
+    bed_create();
+    for (uint8_t i = 0; i < 3; i++) {
+        uint64_t began = world_time(bed.w);
+
+        assert_int_equal(bed_sign(MK_BYTES(&i, 1)), 0);
+        assert_in_range(world_time(bed.w) - began, 600, 6000);
+    }
+}
+
 static void test_a_requester_has_64_open_requests_and_they_time_out(void **state)
 {
     struct signer_request r;
@@ -335,6 +350,7 @@ static void test_a_round_is_signed_at_its_time_and_not_before(void **state)
 
 const struct CMUnitTest request_tests[] = {
     cmocka_unit_test(test_a_bad_request_is_refused_by_its_rule),
+    cmocka_unit_test(test_far_holders_make_a_key_and_sign),
     cmocka_unit_test(test_a_requester_has_64_open_requests_and_they_time_out),
     cmocka_unit_test(test_a_repeated_request_has_one_outcome_and_one_envelope),
     cmocka_unit_test(test_a_signer_of_markers_signs_nothing_else),

@@ -14,6 +14,8 @@
 #include "node/network.h"
 #include "node/request.h"
 
+#include <mosaik/distance.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -173,6 +175,19 @@ unsigned mk_bond_linked(const struct mk_bond *b)
     for (size_t i = 0; i < b->n_members; i++)
         n += mk_net_link(b->network->net, &b->members[i]) != NULL;
     return n;
+}
+
+uint32_t mk_bond_patience_ms(const struct mk_bond *b, uint32_t least_ms, unsigned trips)
+{
+    uint64_t most = least_ms * MK_MS;
+
+    for (size_t i = 0; i < b->n_members + (b->bound ? b->component.n_through : 0); i++) {
+        const struct mk_peer *p =
+            i < b->n_members ? &b->members[i] : &b->component.through[i - b->n_members];
+
+        most = mk_max(most, mk_link_patience_ns(mk_net_link(b->network->net, p), least_ms, trips));
+    }
+    return (uint32_t)mk_min(most / MK_MS, UINT32_MAX);
 }
 
 /* --- the deployment -------------------------------------------------------------------------- */
@@ -551,7 +566,7 @@ static void bond_wait_for_records(struct mk_bond *b, uint64_t deadline_ns)
     uint32_t due_ms, half_ms = mk_request_left(e, deadline_ns) / 2;
 
     if (b->records_due_ns == 0)
-        b->records_due_ns = mk_clock(e) + BOND_RECORDS_MS * MK_MS;
+        b->records_due_ns = mk_clock(e) + mk_bond_patience_ms(b, BOND_RECORDS_MS, 3) * MK_MS;
     due_ms = mk_request_left(e, b->records_due_ns);
     mk_loop_run_until(e, bond_has_records, b, due_ms < half_ms ? due_ms : half_ms);
     mk_bond_advance(b);

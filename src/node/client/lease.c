@@ -8,7 +8,10 @@
 #include "node/network.h"
 #include "node/request.h"
 
+#include <mosaik/distance.h>
+
 #define CALL_MS 10000u /* of one request; the client tries member after member meanwhile */
+#define CALL_TRIPS 12u /* enough to outlast a fail-over */
 #define RETRY_MS 250u
 
 struct mk_lease {
@@ -38,6 +41,11 @@ enum mk_lease_state mk_lease_state(const struct mk_lease *l)
     if (l->until_ns == 0)
         return MK_LEASE_ASKED;
     return mk_clock(l->env) < l->until_ns ? MK_LEASE_HELD : MK_LEASE_IN_DOUBT;
+}
+
+static uint32_t lease_call_ms(const struct mk_lease *l)
+{
+    return l->bond == NULL ? CALL_MS : mk_bond_patience_ms(l->bond, CALL_MS, CALL_TRIPS);
 }
 
 static void lease_tell(struct mk_task *t)
@@ -126,7 +134,7 @@ static void lease_renew(struct mk_timer *t)
         r = (struct mk_request){.tag = mk_request_Grant, .u.grant = {l->o.ttl_ms}};
     mk_request_put(&command, &r);
     l->sent_ns = mk_now(l->env);
-    rv = mk_execute(l->bond, &l->call, mk_buf_bytes(&command), MK_STEP_COMMITTED, CALL_MS);
+    rv = mk_execute(l->bond, &l->call, mk_buf_bytes(&command), MK_STEP_COMMITTED, lease_call_ms(l));
     l->calling = rv == 0;
     if (rv != 0)
         lease_failed(l, rv, mk_strerror(rv));
@@ -217,7 +225,7 @@ static int lease_lock_try(struct lock *k, struct mk_fault *reterr)
     struct mk_arena arena = {0};
     struct mk_txn_result r;
     struct mk_txn *t;
-    int rv = mk_lease_wait(k->lease, CALL_MS, reterr);
+    int rv = mk_lease_wait(k->lease, lease_call_ms(k->lease), reterr);
 
     if (rv != 0)
         return rv;
@@ -225,7 +233,8 @@ static int lease_lock_try(struct lock *k, struct mk_fault *reterr)
     mk_txn_if_absent(t, k->spec, k->key);
     mk_txn_put(t, MK_TXN_THEN, k->spec, k->key, k->value, k->lease->o.id);
     mk_txn_get(t, MK_TXN_ELSE, k->spec, k->key, /* with_value= */ false);
-    rv = mk_txn_commit_wait(k->lease->bond, t, MK_STEP_CERTIFIED, CALL_MS, &r, &arena, reterr);
+    rv = mk_txn_commit_wait(k->lease->bond, t, MK_STEP_CERTIFIED, lease_call_ms(k->lease), &r,
+                            &arena, reterr);
     if (rv == 0) {
         k->version = r.steps.v->version;
         if (!r.succeeded && r.steps.v->lease != k->lease->o.id)

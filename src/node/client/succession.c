@@ -12,7 +12,9 @@
 
 #define PAUSE_MIN_MS 100u /* between rounds; it doubles */
 #define PAUSE_MAX_MS 2000u
-#define SCOUT_LIFE_NS (5 * MK_S) /* to link, ask and get the answer */
+#define SCOUT_LIFE_MS 5000u      /* to link, ask and get the answer, ... */
+#define SCOUT_LIFE_MAX_MS 15000u /* ... and at most, where peers are far */
+#define SCOUT_TRIPS 5u
 #define DOUBT_ROUNDS 6u
 
 enum scout_set {
@@ -118,6 +120,16 @@ static void succession_scout_consider(void *arg, const struct mk_peer *peer,
     c->peer = *peer;
 }
 
+/* A peer that has to be dialed is taken to be as far as the farthest that is linked. */
+static uint64_t succession_scout_life_ns(struct mk_net *net)
+{
+    uint64_t ns = SCOUT_LIFE_MS * MK_MS;
+
+    for (struct mk_link *l = NULL; (l = mk_net_next_link(net, l)) != NULL;)
+        ns = mk_max(ns, mk_link_patience_ns(l, 0, SCOUT_TRIPS));
+    return mk_min(ns, SCOUT_LIFE_MAX_MS * MK_MS);
+}
+
 static void succession_scout_begin(struct scout *s, enum scout_set set)
 {
     struct mk_network *n = s->bond->network;
@@ -133,7 +145,7 @@ static void succession_scout_begin(struct scout *s, enum scout_set set)
     if (!c.found)
         return;
     s->peer = c.peer;
-    s->until_ns = mk_now(n->env) + SCOUT_LIFE_NS;
+    s->until_ns = mk_now(n->env) + succession_scout_life_ns(n->net);
     mk_discovery_want(n->discovery, &s->peer, NULL);
 }
 

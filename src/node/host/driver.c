@@ -3,9 +3,11 @@
  * A host is a member's (host.c: it has a group) or a replica's (mirror.c: it has a bond); a driver
  * sees the same interface on both. Requests that are under way when the driver stops are dropped
  * without their callback, since their memory went with it. */
+#include "group/distance.h"
 #include "node/node.h"
 #include "node/notes.h"
 
+#include <mosaik/distance.h>
 #include <mosaik/keepalive.h>
 #include <mosaik/member.h>
 #include <string.h>
@@ -29,6 +31,15 @@ const struct mk_peer *mk_host_peer(const struct mk_host *h)
 struct mk_bond *mk_host_bond(const struct mk_host *h)
 {
     return h->mirror != NULL ? h->mirror->bond : NULL;
+}
+
+uint32_t mk_host_patience_ms(const struct mk_host *h, uint32_t least_ms, unsigned trips)
+{
+    const struct mk_bond *b = mk_host_bond(h);
+
+    if (b != NULL)
+        return mk_bond_patience_ms(b, least_ms, trips);
+    return (uint32_t)mk_min(mk_members_patience_ns(h->group, least_ms, trips) / MK_MS, UINT32_MAX);
 }
 
 const struct mk_roster *mk_host_roster(const struct mk_host *h)

@@ -104,6 +104,9 @@ static void prove_fetch_record(struct mk_bond *b, uint32_t timeout_ms)
 
     if (b->version > 0 || !b->reference.operator_.some)
         return;
+    for (size_t i = 0; i < b->n_members; i++)
+        if (mk_discovery_synced(b->network->discovery, &b->members[i]))
+            return; /* it has sent what it had, and announces what it gets */
     for (size_t i = 0; i < b->reference.n_addresses; i++) {
         if (mk_net_parse_address(&peer, address, b->reference.addresses[i], NULL) == 0 &&
             mk_net_link(b->network->net, &peer) != NULL) {
