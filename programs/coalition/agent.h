@@ -61,6 +61,15 @@ bool agent_excludes(const struct component *c, const struct mk_peer *peer);
 /** Finds, binds, waits. */
 int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
                struct component *ret_component, struct mk_bond **ret);
+/** The same in two steps, so that requests can travel with the first round trip. Unless --timeout
+ * was given, the wait moves *deadline as far as the round trips to the members ask for. */
+int agent_bond_open(struct agent *a, const char *name, struct component *ret_component,
+                    struct mk_bond **ret);
+int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *bond,
+                    uint64_t *deadline);
+/** Both steps. */
+int agent_bond_by(struct agent *a, const char *name, uint64_t *deadline,
+                  struct component *ret_component, struct mk_bond **ret);
 /** What to do when no member answered. It may ask the file's `peers` for a second. */
 const char *agent_silence_advice(struct agent *a);
 /** A surface of a component by name. */

@@ -61,6 +61,8 @@ struct syntax {
 void parse_command(struct words *ret, const struct syntax *s, int argc, char **argv);
 /** What parse_command() does with each option that it meets. */
 void option_store(const struct cli_option *o, const char *value);
+/** Did the command line have --timeout? */
+bool timeout_was_given(void);
 /** Reports a mistake in the command line that was parsed last, and exits with 2. */
 void wrong_usage(const char *fmt, ...) __attribute__((noreturn, format(printf, 1, 2)));
 /** wrong_usage() unless there are least to most arguments. */

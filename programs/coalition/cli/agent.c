@@ -3,6 +3,7 @@
 #include "supervise.h"
 
 #include <coalition/service.h>
+#include <mosaik/distance.h>
 #include <mosaik/node.h>
 
 #include <stdio.h>
@@ -227,6 +228,7 @@ int agent_find(struct agent *a, const char *name, struct component *ret)
     return rv;
 }
 
+#define COMMAND_TRIPS 12u /* what a command gets by default: enough to outlast a fail-over */
 #define PEERS_ASK_MS 1000u
 #define ADVICE_UP "if `coalition up` runs this file, give up's directory instead"
 #define ADVICE_DOWN "check that the nodes run and are reachable"
@@ -294,25 +296,31 @@ bool agent_excludes(const struct component *c, const struct mk_peer *peer)
     return false;
 }
 
-int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
-               struct component *ret_component, struct mk_bond **ret)
+int agent_bond_open(struct agent *a, const char *name, struct component *ret_component,
+                    struct mk_bond **ret)
 {
     struct mk_fault fault = {{0}};
-    bool only_member;
     int rv = agent_find(a, name, ret_component);
 
     if (rv != 0)
         return rv;
     ret_component->reference.through = a->through;
     ret_component->reference.n_through = a->n_through;
-    only_member = agent_is_only_member(a, &ret_component->reference);
-    if (only_member && !agent_has_other_peers(a))
+    if (agent_is_only_member(a, &ret_component->reference) && !agent_has_other_peers(a))
         return agent_refuse_own_key(&ret_component->reference);
-    rv = mk_bond_open(a->net, ret, &ret_component->reference, &fault);
-    if (rv == 0)
-        rv = mk_bond_wait(*ret, timeout_ms, &fault);
-    if (only_member && status_of(rv) == STATUS_TIMEOUT)
-        return agent_refuse_own_key(&ret_component->reference);
+    return complain_of(mk_bond_open(a->net, ret, &ret_component->reference, &fault), &fault);
+}
+
+int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *bond,
+                    uint64_t *deadline)
+{
+    struct mk_fault fault = {{0}};
+    int rv = mk_bond_wait(bond, left_until(*deadline), &fault);
+
+    if (rv == 0 && !timeout_was_given())
+        *deadline = mk_max(*deadline, deadline_in(mk_bond_patience_ms(bond, 0, COMMAND_TRIPS)));
+    if (agent_is_only_member(a, &c->reference) && status_of(rv) == STATUS_TIMEOUT)
+        return agent_refuse_own_key(&c->reference);
     if (rv == MK_EUNREACHABLE && strstr(fault.text, MK_PHRASE_NOT_RUN) != NULL)
         return complain(STATUS_TIMEOUT,
                         "%s; this file may have been replaced, so get the present one from %s",
@@ -325,6 +333,22 @@ int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
     if (rv == MK_EUNREACHABLE && !a->of_up)
         return complain(status_of(rv), "%s; " ADVICE_UP, fault.text);
     return complain_of(rv, &fault);
+}
+
+int agent_bond_by(struct agent *a, const char *name, uint64_t *deadline,
+                  struct component *ret_component, struct mk_bond **ret)
+{
+    int rv = agent_bond_open(a, name, ret_component, ret);
+
+    return rv != 0 ? rv : agent_bond_wait(a, ret_component, *ret, deadline);
+}
+
+int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,
+               struct component *ret_component, struct mk_bond **ret)
+{
+    uint64_t deadline = deadline_in(timeout_ms);
+
+    return agent_bond_by(a, name, &deadline, ret_component, ret);
 }
 
 static bool agent_is_known(const struct mk_status_answer *v, size_t n, struct mk_str address)

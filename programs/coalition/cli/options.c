@@ -67,8 +67,16 @@ void option_take_str(const struct cli_option *o, const char *value)
     ((struct mk_str *)o->to)[*o->count] = mk_str_of(value);
 }
 
+static bool timeout_given;
+
+bool timeout_was_given(void)
+{
+    return timeout_given;
+}
+
 void option_store(const struct cli_option *o, const char *value)
 {
+    timeout_given = timeout_given || (o->name != NULL && strcmp(o->name, "timeout") == 0);
     value = tilde_expand(o->value, value);
     if (o->count != NULL && *o->count == o->max)
         wrong_usage("--%s may be given at most %u times", o->name, *o->count);

@@ -161,7 +161,7 @@ static int tool_bond(struct coa_tool *t, const char *file, const char *name, str
                 usage_find(&tool->call->usage, "ROLE") >= 0 ? "role after it" : "own file");
         name = mk_id_hex(&implied->reference.stable_id, hex);
     }
-    status = agent_bond(a, name, tool_left_ms(t), &c, ret);
+    status = agent_bond_by(a, name, &TOOL_OF(t)->deadline, &c, ret);
     if (status != 0)
         return status;
     t->coalition = &a->file;

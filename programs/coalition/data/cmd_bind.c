@@ -2,6 +2,7 @@
  * was admitted, and for what was not, which rule refused. */
 #include "agent.h"
 
+#include <mosaik/distance.h>
 #include <mosaik/retention.h>
 #include <mosaik/feed.h>
 #include <mosaik/map.h>
@@ -13,6 +14,11 @@
 #define FILES_MAX 32u
 /* A linked member answers a reader at once, but it may wait for a certificate. */
 #define READ_MS 3000u
+
+static uint32_t bind_read_ms(const struct mk_bond *bond)
+{
+    return mk_bond_patience_ms(bond, READ_MS, 4);
+}
 
 struct input {
     struct words words; /* FILE... */
@@ -87,14 +93,14 @@ static void bind_try_read(struct agent *a, struct mk_bond *bond, const struct mk
 
     if (mk_surface_keyed(spec->kind)) {
         mk_map_open(bond, &m, spec, NULL, NULL);
-        if (mk_map_wait(m, 0, READ_MS, &fault) != 0)
+        if (mk_map_wait(m, 0, bind_read_ms(bond), &fault) != 0)
             snprintf(t->text, sizeof t->text, "%s", fault.text);
         mk_map_close(m);
     } else {
         mk_feed_open(bond, &t->feed, spec, &(struct mk_feed_options){.from = MK_FEED_OLDEST}, &cbs,
                      t);
         /* No item within the time is no refusal: the stream may be silent. */
-        if (!mk_loop_run_until(a->loop, bind_tried_done, t, READ_MS) &&
+        if (!mk_loop_run_until(a->loop, bind_tried_done, t, bind_read_ms(bond)) &&
             mk_bond_said(bond, 0, &said))
             snprintf(t->text, sizeof t->text, "%.*s", (int)said.n, said.p);
         mk_feed_close(t->feed);
@@ -109,8 +115,8 @@ static void bind_try_write(struct mk_bond *bond, struct tried *t)
     struct mk_arena arena = {0};
     struct mk_outcome outcome;
     struct mk_fault fault = {{0}};
-    int rv = mk_execute_wait(bond, &outcome, MK_BYTES(NULL, 0), MK_STEP_COMMITTED, READ_MS, &arena,
-                             &fault);
+    int rv = mk_execute_wait(bond, &outcome, MK_BYTES(NULL, 0), MK_STEP_COMMITTED,
+                             bind_read_ms(bond), &arena, &fault);
     bool machine = rv == MK_EREFUSED && strstr(fault.text, MK_PHRASE_CLAUSE) == NULL;
 
     /* Whatever the machine thinks of an empty command: it came past the door. */
@@ -133,7 +139,7 @@ static json_t *bind_retention_json(struct mk_bond *bond, const struct mk_surface
     struct mk_retained v[MK_ROSTER_MAX];
     size_t n = 0;
 
-    if (mk_retention_wait(bond, spec, READ_MS, v, &n, NULL) != 0)
+    if (mk_retention_wait(bond, spec, bind_read_ms(bond), v, &n, NULL) != 0)
         return json_null();
     *ret_empty = true;
     for (size_t i = 0; i < n; i++)

@@ -413,7 +413,7 @@ static int collection_main(int argc, char **argv)
     if (rv == 0)
         rv = collection_check_words(&in, &spec);
     if (rv == 0)
-        rv = agent_bond(&a, in.words.v[2], left_until(in.deadline), &c, &bond);
+        rv = agent_bond_by(&a, in.words.v[2], &in.deadline, &c, &bond);
     if (rv == 0 && collection_verb_is(&in, "get"))
         rv = spec.kind == MK_SURFACE_VEC ? collection_get_at(bond, &spec, &in)
                                          : collection_get_proven(&a, bond, &spec, &in);

@@ -14,6 +14,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+/** A request that was sent before the bond was known to be right. */
+struct entry_early {
+    bool sent, done;
+    int status;
+    struct mk_buf answer;
+    struct mk_fault fault;
+};
+
 struct entry_call {
     struct words words; /* FILE, then keys and values */
     struct reach reach;
@@ -28,6 +36,9 @@ struct entry_call {
     const struct mk_surface_spec *spec;
     const struct coa_service *service; /* NULL: not known */
     struct component bound;            /* set by entry_bond() */
+    struct mk_exec asking;             /* for the newest version */
+    struct mk_proving proving;
+    struct entry_early newest, found;
 };
 
 #define ENTRY_AGAIN_MS 10u    /* before a member that was behind is asked again */
@@ -76,7 +87,7 @@ static int entry_find_map(struct entry_call *c)
 
 static int entry_bond(struct entry_call *c, struct mk_bond **ret)
 {
-    return agent_bond(&c->agent, c->stable_id, left_until(c->deadline), &c->bound, ret);
+    return agent_bond_by(&c->agent, c->stable_id, &c->deadline, &c->bound, ret);
 }
 
 static int entry_complain(const struct entry_call *c, int err, const struct mk_fault *fault)
@@ -226,22 +237,103 @@ static bool entry_is_only_reader(const struct entry_call *c, struct mk_bond *bon
     return agent_excludes(&c->bound, c->agent.has_key ? &c->agent.key.peer : NULL);
 }
 
+/** The newest version cannot be asked of other machines, through replicas, or by who may not write.
+ */
+static bool entry_asks_newest(const struct entry_call *c, struct mk_bond *bond)
+{
+    return !c->stale && c->reach.n_through == 0 && c->service != NULL &&
+           strcmp(c->service->type, "collections") == 0 && !entry_is_only_reader(c, bond);
+}
+
+static void entry_early_end(struct entry_early *e, int status, struct mk_bytes answer,
+                            const struct mk_fault *fault)
+{
+    e->done = true;
+    e->status = status;
+    if (status == 0)
+        mk_buf_put(&e->answer, answer.p, answer.n);
+    else if (fault != NULL)
+        e->fault = *fault;
+}
+
+static void entry_newest_cb(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                            const struct mk_fault *fault)
+{
+    entry_early_end(&mk_container_of(x, struct entry_call, asking)->newest, status,
+                    outcome != NULL ? outcome->answer : MK_BYTES(NULL, 0), fault);
+}
+
+static void entry_found_cb(struct mk_proving *p, int status, struct mk_bytes proof,
+                           const struct mk_fault *fault)
+{
+    entry_early_end(&mk_container_of(p, struct entry_call, proving)->found, status, proof, fault);
+}
+
+static bool entry_early_done(void *arg)
+{
+    return ((struct entry_early *)arg)->done;
+}
+
+/** Waits for it, once. false: there is none, or it has to be asked again. */
+static bool entry_early_take(struct entry_call *c, struct entry_early *e)
+{
+    if (!e->sent)
+        return false;
+    e->sent = false;
+    while (!e->done)
+        mk_loop_run_until(c->agent.loop, entry_early_done, e, left_until(c->deadline));
+    return e->status != MK_ECANCELED &&
+           (status_of(e->status) != STATUS_TIMEOUT || left_until(c->deadline) <= ENTRY_AGAIN_MS);
+}
+
+/** Binds. What a read asks changes nothing, so it goes out with the bond's own greeting and saves
+ * its round trips; the answers count only if the bond stays with that deployment. key may be NULL.
+ */
+static int entry_bond_asking(struct entry_call *c, const struct mk_op *nothing,
+                             const struct mk_bytes *key, struct mk_bond **ret)
+{
+    struct mk_bond_status before, after;
+    struct mk_buf command = {0};
+    int rv = agent_bond_open(&c->agent, c->stable_id, &c->bound, ret);
+
+    if (rv != 0)
+        return rv;
+    mk_bond_status(*ret, &before);
+    c->asking.cb = entry_newest_cb;
+    c->proving.cb = entry_found_cb;
+    mk_collection_command_put(&command, c->spec, nothing);
+    c->newest.sent =
+        entry_asks_newest(c, *ret) && mk_execute(*ret, &c->asking, mk_buf_bytes(&command),
+                                                 MK_STEP_COMMITTED, left_until(c->deadline)) == 0;
+    mk_buf_done(&command);
+    c->found.sent =
+        key != NULL && c->proof == NULL && c->reach.max_age_ms == 0 &&
+        mk_collection_prove(*ret, &c->proving, c->spec, *key, 0, left_until(c->deadline)) == 0;
+    rv = agent_bond_wait(&c->agent, &c->bound, *ret, &c->deadline);
+    mk_bond_status(*ret, &after);
+    if (!mk_id_eq(&before.deployment, &after.deployment))
+        c->newest.sent = c->found.sent = false;
+    return rv;
+}
+
 /** Binds, and learns which version a read must have to include every finished write: a write that
- * removes no key passes through the log and is answered with it. 0 where that cannot be asked: of
- * other machines, through replicas, and by who may not write. */
-static int entry_begin_read(struct entry_call *c, struct mk_bond **ret, uint64_t *ret_version)
+ * removes no key passes through the log and is answered with it. 0 where that cannot be asked. */
+static int entry_begin_read(struct entry_call *c, const struct mk_bytes *key, struct mk_bond **ret,
+                            uint64_t *ret_version)
 {
     struct mk_fault fault = {{0}};
     struct mk_written newest = {0};
     struct mk_op nothing = {.tag = mk_op_Remove};
-    int rv = entry_bond(c, ret);
+    int rv = entry_bond_asking(c, &nothing, key, ret);
 
     *ret_version = 0;
-    if (rv != 0 || c->stale || c->reach.n_through > 0 || c->service == NULL ||
-        strcmp(c->service->type, "collections") != 0 || entry_is_only_reader(c, *ret))
+    if (rv != 0 || !entry_asks_newest(c, *ret))
         return rv;
-    rv = mk_collection_write_wait(*ret, c->spec, &nothing, MK_STEP_COMMITTED,
-                                  left_until(c->deadline), &newest, &fault);
+    if (!entry_early_take(c, &c->newest))
+        rv = mk_collection_write_wait(*ret, c->spec, &nothing, MK_STEP_COMMITTED,
+                                      left_until(c->deadline), &newest, &fault);
+    else if ((rv = c->newest.status) == 0)
+        rv = mk_written_read(&newest, mk_buf_bytes(&c->newest.answer), &fault);
     if (status_of(rv) == STATUS_TIMEOUT)
         return complain(
             STATUS_TIMEOUT,
@@ -282,7 +374,7 @@ static int entry_list(struct entry_call *c)
     struct mk_collection *copy;
     struct mk_bond *bond;
     uint64_t version;
-    int rv = entry_begin_read(c, &bond, &version);
+    int rv = entry_begin_read(c, NULL, &bond, &version);
 
     if (rv != 0)
         return rv;
@@ -306,6 +398,12 @@ static int entry_prove(struct entry_call *c, struct mk_bond *bond, struct mk_byt
     struct mk_fault ignored = {{0}};
 
     mk_buf_clear(bytes);
+    /* The first answer may be from before a retirement that the newest version tells of. */
+    if (!c->retired && entry_early_take(c, &c->found)) {
+        mk_buf_put(bytes, c->found.answer.p, c->found.answer.n);
+        *reterr = c->found.fault;
+        return c->found.status;
+    }
     if (c->proof != NULL && c->reach.max_age_ms == 0 && !c->stale &&
         mk_collection_prove_wait(bond, c->spec, key, ENTRY_RECENT_MS,
                                  half < ENTRY_RENEW_MS ? half : ENTRY_RENEW_MS, bytes,
@@ -322,7 +420,7 @@ static int entry_look_up(struct entry_call *c, struct mk_bytes key, struct mk_pr
     struct mk_fault fault = {{0}};
     struct mk_bond *bond;
     uint64_t version;
-    int rv = entry_begin_read(c, &bond, &version);
+    int rv = entry_begin_read(c, &key, &bond, &version);
 
     while (rv == 0) {
         rv = entry_prove(c, bond, key, bytes, &fault);
@@ -411,6 +509,8 @@ static int entry_main(struct entry_call *c, int (*run)(struct entry_call *c))
     if (status == 0)
         status = run(c);
     agent_close(&c->agent);
+    mk_buf_done(&c->newest.answer);
+    mk_buf_done(&c->found.answer);
     return status;
 }
 

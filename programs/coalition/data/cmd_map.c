@@ -162,7 +162,7 @@ int cmd_map(int argc, char **argv)
     if (rv == 0)
         rv = agent_surface(&c, in.words.v[3], MK_SURFACE_MAP, &spec);
     if (rv == 0)
-        rv = agent_bond(&a, in.words.v[2], in.reach.timeout_ms, &c, &bond);
+        rv = agent_bond_by(&a, in.words.v[2], &deadline, &c, &bond);
     in.reach.timeout_ms = left_until(deadline);
     if (rv == 0 && strcmp(in.words.v[0], "get") == 0)
         rv = map_get(&a, bond, spec, &in);

@@ -208,7 +208,7 @@ int cmd_collection_lease(int argc, char **argv)
     deadline = deadline_in(c.reach.timeout_ms);
     status = agent_open(&c.agent, c.words.v[1], &c.reach);
     if (status == 0)
-        status = agent_bond(&c.agent, c.words.v[2], left_until(deadline), &c.component, &c.bond);
+        status = agent_bond_by(&c.agent, c.words.v[2], &deadline, &c.component, &c.bond);
     if (status == 0)
         status = surface_check_writable(&c.component);
     if (status == 0)

@@ -294,7 +294,7 @@ int cmd_collection_txn(int argc, char **argv)
             status = k->kind == CLAUSE_IF ? txn_compare(&c, k) : txn_step(&c, k);
     }
     if (status == 0)
-        status = agent_bond(&a, c.words.v[1], left_until(deadline), &component, &bond);
+        status = agent_bond_by(&a, c.words.v[1], &deadline, &component, &bond);
     if (status == 0)
         status = txn_commit(&c, bond, left_until(deadline));
     agent_close(&a);

@@ -75,6 +75,7 @@ static int revoke_merge_files(struct list *l, const struct revoke *r, const stru
 /* --- what the members have ------------------------------------------------------------- */
 
 struct members {
+    uint32_t ask_ms; /* what a round of questions gets beyond ASK_MS */
     struct agent agent;
     struct mk_survey *survey;
     size_t n_committees;
@@ -128,13 +129,15 @@ static void revoke_ask(struct members *m, uint64_t version, uint64_t deadline)
     const char *address;
 
     mk_loop_turn(m->agent.loop, 20);
-    mk_survey_ask(m->survey, left_until(deadline) < ASK_MS ? left_until(deadline) : ASK_MS);
+    mk_survey_ask(m->survey, (uint32_t)mk_min(left_until(deadline), m->ask_ms + ASK_MS));
     for (size_t c = 0; c < m->n_committees; c++)
         for (size_t i = 0; (a = mk_survey_member(m->survey, c, i)) != NULL; i++)
             json_object_setn_new(nodes, a->address.p, a->address.n, health_node(a));
     m->answered = m->having = 0;
     json_object_foreach(nodes, address, node) revoke_count(m, node, version);
     json_decref(nodes);
+    if (m->answered == 0) /* they may be far */
+        m->ask_ms += ASK_MS;
 }
 
 /** The version of the issuer's list that discovery has brought to us; 0: none. */
