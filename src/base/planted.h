@@ -28,6 +28,15 @@ enum mk_planted {
     MK_PLANTED_BROKEN_PROMISE,    /* a vote is given although it was promised away */
     MK_PLANTED_QUIET_BEHIND,      /* a group falls quiet in any term, whoever holds what */
     MK_PLANTED_UNCHECKED_CHUNK,   /* a snapshot's chunk is not compared with its checksum */
+    MK_PLANTED_UNSEALED_HEADS,    /* heads and roster changes are signed without a sealed point */
+    MK_PLANTED_FORGOTTEN_SEAL,    /* after a restart, entries below the last seal are replaced */
+    MK_PLANTED_UNSEALED_SNAPSHOT, /* a snapshot is installed on the leader's word */
+    MK_PLANTED_ENDED_SNAPSHOT,    /* any sealed snapshot of the epoch that ended is installed */
+    MK_PLANTED_UNHASHED_VERSIONS, /* the sealed state hash lacks keys' versions and histories */
+    MK_PLANTED_OTHER_FOUNDING,    /* a snapshot or a log may bring another Founding */
+    MK_PLANTED_UNSIGNED_SEAT,     /* a Seat needs no signature of its peer */
+    MK_PLANTED_EAGER_REJOIN,      /* a member that lost its data signs at once */
+    MK_PLANTED_LEADER_ERASES,     /* a leader's word stops a member, or erases its log */
 };
 
 #ifdef MK_PLANTED_BUGS
