@@ -5,8 +5,8 @@
 
 #include "env/env.h"
 
-/** bytes takes the place of MK_SOCK_QUEUE_MAX for s, and the kernel keeps about a quarter of that
- * unsent (TCP_NOTSENT_LOWAT). MK_SOCK_QUEUE_MAX lifts both limits. */
+/** bytes takes the place of MK_SOCK_QUEUE_MAX for s, and below 1 MiB the kernel keeps about a
+ * quarter of that unsent (TCP_NOTSENT_LOWAT). */
 void mk_sock_limit(struct mk_sock *s, size_t bytes);
 
 /** Bytes by which the windows of all conversations on e have grown; lent while e lives. */

@@ -391,7 +391,7 @@ struct mk_link *mk_link_new(struct mk_net *net, struct mk_sock *s, bool dialed)
     net->n_handshakes += dialed ? 0 : 1;
     s->cbs = &link_sock_cbs;
     s->owner = l;
-    link_limit(l, SOCK_LIMIT_FIRST);
+    link_limit(l, mk_net_source_is_local(l->remote) ? MK_SOCK_QUEUE_MAX : SOCK_LIMIT_FIRST);
     return l;
 }
 

@@ -310,6 +310,8 @@ void mk_net_lobby_end(struct mk_net *net);
 /* source.c */
 /** "host:port" without the port. */
 void mk_net_source_host(const char *remote, char host[64]);
+/** Whether it is a loopback address. */
+bool mk_net_source_is_local(const char *remote);
 /** The same host, whatever the ports. */
 bool mk_net_source_is_same(const char *a, const char *b);
 /** Whether one more connection from remote is tolerable; counts it. */

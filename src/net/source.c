@@ -86,8 +86,11 @@ void mk_net_source_known(struct mk_net *net, const char *remote)
         s->n--;
 }
 
-static bool source_is_local(const char *host)
+bool mk_net_source_is_local(const char *remote)
 {
+    char host[64];
+
+    mk_net_source_host(remote, host);
     return strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0 || strcmp(host, "[::1]") == 0;
 }
 
@@ -96,7 +99,7 @@ bool mk_net_source_stranger(struct mk_net *net, const char *remote)
     struct net_source *s = source_of(net, remote);
 
     if (s->n_strangers >=
-        (source_is_local(s->host) ? MK_NET_STRANGERS_LOCAL_MAX : MK_NET_STRANGERS_SOURCE_MAX))
+        (mk_net_source_is_local(remote) ? MK_NET_STRANGERS_LOCAL_MAX : MK_NET_STRANGERS_SOURCE_MAX))
         return false;
     s->n_strangers++;
     return true;

@@ -17,7 +17,8 @@
 #include <unistd.h>
 
 #define SOCK_READS_A_TURN 4u
-#define SOCK_KEEP_CAP (128u << 10) /* an empty buffer larger than this is given back */
+#define SOCK_LOWAT_BELOW (1u << 20) /* a path that needs a longer queue gains nothing by it */
+#define SOCK_KEEP_CAP (128u << 10)  /* an empty buffer larger than this is given back */
 
 static struct mk_uv_sock *sock_of(const struct mk_sock *s)
 {
@@ -195,7 +196,7 @@ size_t mk_uv_sock_queued(const struct mk_sock *s)
 void mk_uv_sock_limit(struct mk_sock *base, size_t bytes)
 {
     struct mk_uv_sock *s = sock_of(base);
-    int unsent = bytes < MK_SOCK_QUEUE_MAX ? (int)(bytes / 4) : 0; /* 0: the system's default */
+    int unsent = bytes < SOCK_LOWAT_BELOW ? (int)(bytes / 4) : 0; /* 0: the system's default */
 
     s->limit = bytes;
     setsockopt(s->fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
