@@ -36,8 +36,6 @@ def isolate(program):
     """Returns why no machine can run here, or None."""
     if not all(map(shutil.which, ('busybox', 'ip', 'nft', 'curl', 'ssh', 'openssl', SSHD, runner_of(program)))):
         return 'it needs `tools/setup sandbox`'
-    for name in [n for n in os.environ if n.lower().endswith('_proxy')]:  # no proxy is in that network
-        del os.environ[name]
     return machine.isolate()
 
 

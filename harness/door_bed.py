@@ -151,8 +151,8 @@ def example(name, *arguments):
 class Door(Child):
     """`coalition mcp` on stdio. It must end with 0 unless the test killed it."""
 
-    def __init__(self, file, *options, timeout=PATIENCE):
-        super().__init__(PROGRAM, 'mcp', file, '--timeout', str(timeout), *options)
+    def __init__(self, file, *options, timeout=PATIENCE, under=(), env=None):
+        super().__init__(*under, PROGRAM, 'mcp', file, '--timeout', str(timeout), *options, env=env)
         self.ids, self.legacy, self.others = itertools.count(1), False, []
 
     def stop(self):

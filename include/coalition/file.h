@@ -227,6 +227,10 @@ struct coa_node_file {
     struct coa_warnings warnings;
     struct mk_arena arena;
     struct mk_str releases; /* where the folders of `coalition rotate` arrive; p NULL: nowhere */
+    const struct mk_str *addresses; /* all that `advertise` names; the member above is the first */
+    size_t n_addresses;
+    struct mk_str proxy; /* a URL, which may hold a password; p NULL: the environment's */
+    const struct mk_relay_options *relay; /* mosaik/reach.h; NULL: the default */
 };
 /** As coa_coalition_file_parse(). Paths are left as written, relative to the folder of the file. */
 int coa_node_file_parse(struct coa_node_file *ret, const char *name, struct mk_bytes bytes,

@@ -10,7 +10,7 @@ from typing import Any, Optional, Sequence
 
 from ._library import OUT, Bytes, MosaikError, Refused, fail, handle, library, text
 from ._process import on_fork
-from .agent import Path, milliseconds
+from .agent import Path, milliseconds, use_proxy
 
 _CLOSED = -10
 # The door's codes as those of mosaik/error.h.
@@ -66,7 +66,8 @@ class Door:
         self._timer: Optional[asyncio.TimerHandle] = None
 
     def open(self, file: Path, home: Optional[Path], expect: Optional[str], tickets: Sequence[Path],
-             others: Sequence[Path], key: Optional[Path], attest: Optional[Path], timeout: float) -> None:
+             others: Sequence[Path], key: Optional[Path], attest: Optional[Path], timeout: float,
+             proxy: Optional[str]) -> None:
         if self._handle:
             raise ValueError('the agent is open already')
         self._asyncio = asyncio.get_running_loop()
@@ -75,6 +76,7 @@ class Door:
         self._loop = library.door_loop(self._handle)
         self._asyncio.add_reader(library.loop_fd(self._loop), self._turn)
         on_fork[self] = self._abandon
+        use_proxy(self._loop, proxy, self.close)
         self._schedule()
 
     def _abandon(self) -> None:

@@ -86,6 +86,7 @@ _SIGNATURES = {
     'loop_fd': (c_int, [_A]),
     'loop_timeout': (c_int, [_A]),
     'loop_turn': (None, [_A]),
+    'loop_proxy': (c_int, [_A, _S, _S]),
     'loop_abandon': (None, [_A]),
     'door_open': (c_int, [POINTER(_A), _S, _S, _S, POINTER(_S), POINTER(_S), _S, _S, c_uint32, _S]),
     'door_close': (None, [_A]),

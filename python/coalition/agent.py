@@ -169,6 +169,16 @@ class Surface:
             self.handle = None
 
 
+def use_proxy(loop: int, url: Optional[str], close: Callable[[], None]) -> None:
+    """For a loop that has not turned yet. Its owner is closed if the URL is refused."""
+    try:
+        if url is not None:
+            check(library.loop_proxy, loop, text(url))
+    except BaseException:
+        close()
+        raise
+
+
 class Agent:
     """One identity on the network, with a loop of its own; belongs to the thread that made it.
 
@@ -176,6 +186,7 @@ class Agent:
     dir: where memory of what was certified is kept, None: nowhere. listen: "host:port" where
     others may dial. hints: "<peer>@host:port". tickets: shown wherever it binds. tags: words that
     others see in its entry. components: it may run members of committees (key, listen and dir are then needed).
+    proxy: "http://..." or "socks5://..." instead of HTTPS_PROXY and ALL_PROXY, or "none".
 
     Nothing happens on the network but in calls that wait, in run(), and while it has a Lease.
     Use it with `with`.
@@ -185,7 +196,7 @@ class Agent:
     def __init__(self, *, key: Optional[bytes] = None, dir: Optional[Path] = None,
                  listen: Optional[str] = None, hints: Sequence[str] = (),
                  tickets: Sequence[bytes] = (), tags: Sequence[str] = (),
-                 components: bool = False) -> None:
+                 components: bool = False, proxy: Optional[str] = None) -> None:
         self._parts: list[Any] = []  # what hangs on it, closed in reverse order
         for name, given in (('key', key), ('listen', listen), ('dir', dir)):
             if components and given is None:
@@ -200,6 +211,7 @@ class Agent:
         self._loop = library.agent_loop(self.handle)
         if components:
             on_fork[self] = self._abandon
+        use_proxy(self._loop, proxy, self.close)
         if tags:
             self.tag(*tags)
 

@@ -72,7 +72,8 @@ class Agent:
     home: a folder from `coalition agent new`; without one the agent only reads. expect: the file's
     fingerprint. others: organism files or HOMEs to read as well. timeout: seconds that a call waits
     for a committee. confirm: asks a person a question where the mandate wants that. key_file: the key
-    of an agent without a HOME, which its tickets name. attest: a file as for --attest.
+    of an agent without a HOME, which its tickets name. attest: a file as for --attest. proxy: as for
+    coalition.Agent.
 
     Acts return a ref. After TimedOut, repeat the call with the same `once`: it acts at most once.
     """
@@ -81,10 +82,11 @@ class Agent:
     def __init__(self, file: Path, *, home: Optional[Path] = None, expect: Optional[str] = None,
                  tickets: Sequence[Path] = (), others: Sequence[Path] = (), timeout: float = 10,
                  key_file: Optional[Path] = None, attest: Optional[Path] = None,
-                 confirm: Optional[Callable[[str], Union[bool, Awaitable[bool]]]] = None) -> None:
+                 confirm: Optional[Callable[[str], Union[bool, Awaitable[bool]]]] = None,
+                 proxy: Optional[str] = None) -> None:
         if home is not None and key_file is not None:
             raise ValueError('Agent(): a HOME has its own key, so leave key_file out')
-        self._options = file, home, expect, tickets, others, key_file, attest, timeout
+        self._options = file, home, expect, tickets, others, key_file, attest, timeout, proxy
         self._home, self._confirm, self._door = home, confirm, Door()
         self.purse = Purse(self)
 

@@ -37,6 +37,7 @@
 #define MK_PROTOCOL_REVISIONS 4u
 #define MK_PROTOCOL_PROGRESS 4u
 #define MK_PROTOCOL_BULK 4u
+#define MK_PROTOCOL_RELAY 4u /* and call backs */
 
 struct mk_protocols {
     uint16_t oldest, newest;

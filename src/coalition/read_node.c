@@ -1,5 +1,6 @@
 /* read_node.c - the node file: what runs in one process; and which kind a file is. */
 #include <coalition/file.h>
+#include <mosaik/reach.h>
 #include <mosaik/retention.h>
 
 #include "coalition/reader.h"
@@ -152,12 +153,59 @@ static int node_read_tags(struct reader *r, const struct coa_tree *n, const stru
     return coa_read_texts(r, n, f, &file->tags, &file->n_tags);
 }
 
+static int node_read_advertise(struct reader *r, const struct coa_tree *n, const struct field *f,
+                               void *ret)
+{
+    struct coa_node_file *file = ret;
+    int rv;
+
+    if (n->kind != TOML_ARRAY) {
+        rv = coa_read_text(r, n, f, &file->advertise);
+        file->addresses = mk_arena_copy(r->arena, &file->advertise, sizeof file->advertise);
+        file->n_addresses = 1;
+        return rv;
+    }
+    if (n->n == 0 || n->n > MK_ADVERTISE_MAX)
+        return coa_reader_fail(r, n->at, "advertise lists 1 to %u addresses", MK_ADVERTISE_MAX);
+    rv = coa_read_texts(r, n, f, &file->addresses, &file->n_addresses);
+    if (rv == 0)
+        file->advertise = file->addresses[0];
+    return rv;
+}
+
+static int node_read_relay_acl(struct reader *r, const struct coa_tree *n, const struct field *f,
+                               void *ret)
+{
+    struct mk_acl_composition *acl = mk_arena_take(r->arena, sizeof *acl);
+
+    ((struct mk_relay_options *)ret)->acl = acl;
+    return coa_read_acl(r, n, f, acl);
+}
+
+static int node_read_relay(struct reader *r, const struct coa_tree *n, const struct field *f,
+                           void *ret)
+{
+    static const struct field fields[] = {
+        {"acl", node_read_relay_acl, 0, false},
+        {"mbit", coa_read_u32, offsetof(struct mk_relay_options, mbit), false, 1, 100000},
+        {"peers", coa_read_u32, offsetof(struct mk_relay_options, peers), false, 0, 4096},
+    };
+    struct mk_relay_options *o = mk_arena_take(r->arena, sizeof *o);
+
+    (void)f;
+    *o = (struct mk_relay_options){.mbit = MK_RELAY_MBIT, .peers = MK_RELAY_PEERS};
+    ((struct coa_node_file *)ret)->relay = o;
+    return coa_read_table(r, n, "[relay]", FIELDS(fields), o);
+}
+
 static const struct field node_fields[] = {
     TEXT(struct coa_node_file, "key", key, true),
     TEXT(struct coa_node_file, "listen", listen, true),
     TEXT(struct coa_node_file, "dir", dir, true),
     {"http", node_read_http, offsetof(struct coa_node_file, http), false, 1, 4096},
-    TEXT(struct coa_node_file, "advertise", advertise, false),
+    {"advertise", node_read_advertise, 0, false, 1, 4096},
+    TEXT(struct coa_node_file, "proxy", proxy, false),
+    {"relay", node_read_relay, 0, false},
     {"tickets", node_read_tickets, 0, false, 1, 4096},
     TEXT(struct coa_node_file, "lan", lan, false),
     {"tags", node_read_tags, 0, false, 1, 128},

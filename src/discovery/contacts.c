@@ -7,6 +7,7 @@
  *   neighbour  chosen among the entries, so that we gossip with a few and no single loss cuts
  *              us off; forgotten when it does not answer, or will not talk
  *   lan        a first contact that multicast told us of (lan.c): as a hint, for a while
+ *   called     it asked for a call back (callback.c): dialed for some seconds
  *   anchor     a neighbour that lasted a minute, the first MK_DISCOVERY_ANCHORS_MAX of them: when
  *              the link breaks it is dialed again like a hint, as long as its entry lives
  *
@@ -16,7 +17,7 @@
  * are peers that we knew before it came.
  *
  * One contact and one dial per peer, however many reasons there are. Its addresses are the hint's
- * and those of its newest entry; when they change while there is no link, the dial restarts. */
+ * and those of its newest entry. Only a wanted peer is worth a relay or a call back. */
 #include "discovery/discovery_int.h"
 
 #include <stdio.h>
@@ -68,6 +69,7 @@ static void contact_free(struct mk_discovery *d, struct mk_contact *c)
     d->n_hints -= c->is_hint;
     d->n_anchors -= c->is_anchor;
     d->n_lan -= c->is_lan;
+    d->n_called -= c->is_called;
     mk_list_del(&c->node);
     mk_buf_done(&c->hint);
     mk_free(c);
@@ -79,15 +81,16 @@ static void contact_set_hint(struct mk_contact *c, const char *address)
     mk_buf_put(&c->hint, address, strlen(address) + 1);
 }
 
-/* The addresses of the peer's entry, each with a 0, one after the other. */
-static void contact_addresses(struct mk_discovery *d, const struct mk_peer *peer,
-                              struct mk_buf *out)
+void mk_discovery_locate(struct mk_discovery *d, const struct mk_peer *peer, struct mk_buf *out)
 {
+    const struct mk_contact *c = mk_contacts_find(d, peer);
     const struct mk_record_key key = mk_record_peer_key(peer);
     const struct mk_record *r = mk_catalog_find(&d->table, &key);
     struct mk_arena arena = {0};
     struct mk_peer_entry e;
 
+    if (c != NULL)
+        mk_buf_put(out, c->hint.p, c->hint.n);
     if (r != NULL &&
         mk_decode(&e, &mk_peer_entry_type, mk_buf_bytes(&r->bytes), &arena, NULL) == 0) {
         for (size_t i = 0; i < e.addresses.n; i++) {
@@ -98,41 +101,45 @@ static void contact_addresses(struct mk_discovery *d, const struct mk_peer *peer
     mk_arena_done(&arena);
 }
 
-/* Starts the dial, when an address is known. */
+static void contact_dial_at(struct mk_discovery *d, struct mk_contact *c, struct mk_bytes addresses)
+{
+    if (!c->dialing) {
+        mk_net_dial(d->net, &c->dial, &c->peer, NULL);
+        c->dialing = true;
+        c->since_ns = mk_now(d->env);
+    }
+    mk_dial_set_addresses(&c->dial, addresses);
+}
+
+/* Starts the dial, or tells it the present addresses. A relay needs none. */
 static void contact_dial(struct mk_discovery *d, struct mk_contact *c)
 {
     struct mk_buf all = {0};
 
-    mk_buf_put(&all, c->hint.p, c->hint.n);
-    contact_addresses(d, &c->peer, &all);
-    for (size_t at = 0; at < all.n; at += strlen((char *)all.p + at) + 1) {
-        if (c->dialing)
-            mk_dial_add_address(&c->dial, (char *)all.p + at);
-        else
-            mk_net_dial(d->net, &c->dial, &c->peer, (char *)all.p + at);
-        c->dialing = true;
-    }
-    c->addresses = mk_hash(mk_buf_bytes(&all));
-    c->since_ns = mk_now(d->env);
+    mk_discovery_locate(d, &c->peer, &all);
+    if (!c->dialing)
+        c->since_ns = mk_now(d->env);
+    if (all.n > 0 || c->wants > 0)
+        contact_dial_at(d, c, mk_buf_bytes(&all));
     mk_buf_done(&all);
 }
 
 void mk_contacts_entry(struct mk_discovery *d, const struct mk_peer *peer)
 {
     struct mk_contact *c = mk_contacts_find(d, peer);
-    struct mk_buf all = {0};
-    struct mk_id hash;
 
-    if (c == NULL || !c->dialing || mk_net_link(d->net, peer) != NULL)
-        return;
-    mk_buf_put(&all, c->hint.p, c->hint.n);
-    contact_addresses(d, peer, &all);
-    hash = mk_hash(mk_buf_bytes(&all));
-    mk_buf_done(&all);
-    if (mk_id_eq(&hash, &c->addresses))
-        return;
-    contact_undial(d, c);
-    contact_dial(d, c);
+    if (c != NULL && c->dialing && (!c->is_called || c->wants > 0))
+        contact_dial(d, c);
+}
+
+void mk_contacts_call(struct mk_discovery *d, const struct mk_peer *peer, struct mk_bytes addresses)
+{
+    struct mk_contact *c = contact_get(d, peer);
+
+    d->n_called += !c->is_called;
+    c->is_called = true;
+    contact_dial_at(d, c, addresses);
+    mk_discovery_poke(d);
 }
 
 void mk_contacts_link_up(struct mk_discovery *d, const struct mk_peer *peer)
@@ -223,11 +230,16 @@ static uint64_t contact_advance(struct mk_discovery *d, struct mk_contact *c, bo
     bool linked = mk_net_link(d->net, &c->peer) != NULL;
     uint64_t now = mk_now(d->env);
 
-    if (c->wants > 0) {
-        if (!c->dialing)
-            contact_dial(d, c);
-        return UINT64_MAX;
-    }
+    if (c->is_called && c->wants == 0 && now - c->since_ns < CONTACT_TRY_NS)
+        return c->since_ns + CONTACT_TRY_NS;
+    d->n_called -= c->is_called;
+    c->is_called = false;
+    if (c->wants > 0 && !c->dialing)
+        contact_dial(d, c);
+    if (c->dialing)
+        mk_dial_use_relays(&c->dial, c->wants > 0);
+    if (c->wants > 0)
+        return mk_callback_advance(d, c);
     if (c->is_lan && (now >= c->lan_until_ns || (!linked && contact_is_known(d, &c->peer)))) {
         c->is_lan = false;
         d->n_lan--;
@@ -335,7 +347,7 @@ static uint64_t contact_neighbours(struct mk_discovery *d)
     uint64_t now = mk_now(d->env);
 
     mk_list_each_of (const struct mk_contact, c, &d->contacts, node)
-        n += c->is_neighbour || mk_gossip_find(d, &c->peer) != NULL;
+        n += c->is_neighbour || (!c->is_called && mk_gossip_find(d, &c->peer) != NULL);
     if (n >= enough)
         return UINT64_MAX;
     if (now >= d->pick_ns)

@@ -101,18 +101,29 @@ static void discovery_down(struct mk_net_watch *w, const struct mk_peer *peer, u
 
 /* --- the interface ---------------------------------------------------------------------------- */
 
+int mk_discovery_advertise(struct mk_discovery *d, const char *const *addresses, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (i == MK_ENTRY_ADDRESSES_MAX || !mk_record_address_valid(mk_str_of(addresses[i])))
+            return MK_EINVALID;
+    }
+    for (size_t i = 0; i < MK_ENTRY_ADDRESSES_MAX; i++) {
+        mk_buf_done(&d->addresses[i]);
+        if (i < n)
+            mk_buf_put_str(&d->addresses[i], addresses[i]);
+    }
+    d->n_addresses = n;
+    d->stale_self = !d->observe_only;
+    if (d->net != NULL) /* it is open */
+        mk_discovery_poke(d);
+    return 0;
+}
+
 static int discovery_options(struct mk_discovery *d, const struct mk_discovery_options *o)
 {
-    if (o->n_addresses > MK_ENTRY_ADDRESSES_MAX || o->life_ms > MK_DISCOVERY_LIFE_MAX_MS)
+    if (o->life_ms > MK_DISCOVERY_LIFE_MAX_MS ||
+        mk_discovery_advertise(d, o->addresses, o->n_addresses) != 0)
         return MK_EINVALID;
-    for (size_t i = 0; i < o->n_addresses; i++) {
-        struct mk_str a = mk_str_of(o->addresses[i]);
-
-        if (!mk_record_address_valid(a))
-            return MK_EINVALID;
-        mk_buf_put(&d->addresses[i], a.p, a.n);
-        d->n_addresses++;
-    }
     d->network = o->network;
     d->key = o->key;
     d->self = o->key->peer;
@@ -161,6 +172,7 @@ int mk_discovery_open(struct mk_env *e, struct mk_net *net, struct mk_discovery 
         discovery_free(d);
         return rv;
     }
+    mk_callback_open(d);
     d->net_watch = (struct mk_net_watch){.up = discovery_up, .down = discovery_down};
     mk_net_watch(net, &d->net_watch);
     for (struct mk_link *l = mk_net_next_link(net, NULL); l != NULL; l = mk_net_next_link(net, l))
@@ -182,6 +194,7 @@ void mk_discovery_close(struct mk_discovery *d)
     mk_contacts_close(d);
     mk_net_unwatch(&d->net_watch);
     mk_net_unserve(&d->service);
+    mk_net_unserve(&d->callbacks);
     mk_timer_stop(&d->timer);
     mk_later_cancel(&d->task);
     mk_list_each(n, &d->watchers) mk_list_del(n);

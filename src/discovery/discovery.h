@@ -51,7 +51,8 @@ struct mk_issuer_book;
 #define MK_DISCOVERY_ANCHORS_MAX 8u               /* neighbours of long standing, dialed again */
 #define MK_DISCOVERY_HINTS_MAX 64u                /* first contacts */
 #define MK_DISCOVERY_LAN_MAX 32u                  /* dialed for what multicast said */
-#define MK_DISCOVERY_LISTS_MAX 256u               /* revocation lists, one an issuer */
+#define MK_DISCOVERY_CALLED_MAX 16u /* dialed at once because they asked for it, 5 s each */
+#define MK_DISCOVERY_LISTS_MAX 256u /* revocation lists, one an issuer */
 #define MK_ENTRY_ADDRESSES_MAX 8u
 #define MK_ENTRY_ADDRESS_MAX 255u /* bytes of "host:port" */
 #define MK_ENTRY_IDS_MAX 96u      /* surfaces; deployments */
@@ -111,6 +112,8 @@ void mk_discovery_hint(struct mk_discovery *d, const struct mk_peer *peer, const
  * contact (lan.c). interface: its name, or "*" for all. MK_EEXISTS: it is on; and as
  * mk_cast_open. */
 int mk_discovery_lan(struct mk_discovery *d, const char *interface, struct mk_fault *reterr);
+/** Replaces the addresses of the options (copied). MK_EINVALID: nothing changed. */
+int mk_discovery_advertise(struct mk_discovery *d, const char *const *addresses, size_t n);
 /** The addresses for our entry, with a wildcard replaced by the machine's own. Lent from arena. */
 struct mk_entry_addresses mk_discovery_addresses(const struct mk_discovery *d,
                                                  struct mk_arena *arena);
@@ -212,8 +215,10 @@ struct mk_discovery_watch {
 void mk_discovery_watch(struct mk_discovery *d, struct mk_discovery_watch *w);
 void mk_discovery_unwatch(struct mk_discovery_watch *w);
 
-/** Keeps a link to this peer while held (counted), at the addresses its entry names
- * plus the given hint (may be NULL). */
+/** Appends where that peer is dialed: its hint and the addresses of its entry, each terminated. */
+void mk_discovery_locate(struct mk_discovery *d, const struct mk_peer *peer, struct mk_buf *out);
+/** Keeps a link to this peer while held (counted): at the addresses its entry names plus the given
+ * hint (may be NULL), else by a call back (callback.c) or through a relay (net/relay.h). */
 void mk_discovery_want(struct mk_discovery *d, const struct mk_peer *peer, const char *hint);
 void mk_discovery_unwant(struct mk_discovery *d, const struct mk_peer *peer);
 /** How the last dial of that peer ended: a close code and text ("" when up); of the first one,

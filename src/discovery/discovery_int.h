@@ -10,6 +10,7 @@
  *   spread.c      what is new is announced, asked for, given
  *   sync.c        comparing with one named peer, because somebody asked
  *   contacts.c    whom we dial: hints, wants, neighbours
+ *   callback.c    asking a peer that we cannot dial to dial us
  *   lan.c         neighbours on the local network, by multicast (dns.c, lan_wire.c)
  *   prefix.c      which addresses are likely one party's
  *
@@ -117,6 +118,8 @@ struct mk_gossip {
     int64_t tokens; /* records that it may still bring, in 1/1000 */
     uint64_t filled_ns;
     size_t owed; /* bytes of credit kept back */
+
+    uint64_t calls_ns; /* the call backs that we passed on for it are paid off then */
 };
 
 /** A record that was announced and is not here yet. */
@@ -144,10 +147,12 @@ struct mk_gossip_pause {
 struct mk_contact {
     struct mk_list node;
     struct mk_peer peer;
-    struct mk_buf hint;     /* "host:port" and a 0, or empty */
-    struct mk_id addresses; /* hash of those that its dial knows */
+    struct mk_buf hint; /* "host:port" and a 0, or empty */
     unsigned wants;
     bool is_hint, is_neighbour, is_anchor, is_lan;
+    bool is_called;         /* it asked for a call back, and is dialed only where that allows */
+    uint32_t call_pause_ms; /* between our requests for a call back; 0: none is needed */
+    uint64_t call_ns;
     uint32_t group;     /* of the address that it was dialed at */
     uint64_t linked_ns; /* 0: not linked */
     uint64_t lan_until_ns;
@@ -207,12 +212,12 @@ struct mk_discovery {
 
     struct mk_lan *lan;      /* NULL: not listened to */
     struct mk_list contacts; /* of struct mk_contact, oldest first */
-    size_t n_hints, n_anchors, n_lan;
+    size_t n_hints, n_anchors, n_lan, n_called;
     uint64_t pick_ns; /* when to look for another neighbour */
     struct mk_gossip_pause *pauses;
     size_t n_pauses, cap_pauses;
 
-    struct mk_service service;
+    struct mk_service service, callbacks;
     struct mk_net_watch net_watch;
     struct mk_list watchers;
     bool changed;
@@ -302,6 +307,12 @@ void mk_sync_lost(struct mk_discovery *d, uint32_t conv, unsigned close, const c
 
 void mk_lan_close(struct mk_discovery *d);
 
+/* --- callback.c ------------------------------------------------------------------------- */
+
+void mk_callback_open(struct mk_discovery *d);
+/** Asks for a call back if that is due. Returns when to look again. */
+uint64_t mk_callback_advance(struct mk_discovery *d, struct mk_contact *c);
+
 /* --- contacts.c ------------------------------------------------------------------------- */
 
 void mk_contacts_close(struct mk_discovery *d);
@@ -316,6 +327,9 @@ uint64_t mk_contacts_advance(struct mk_discovery *d);
 /** Somebody on the local network says that a peer is there, until then; past: that it left. */
 void mk_contacts_lan(struct mk_discovery *d, const struct mk_peer *peer, const char *address,
                      uint64_t until_ns);
+/** Dials a peer that asked for it, for a while, at these addresses (each terminated). */
+void mk_contacts_call(struct mk_discovery *d, const struct mk_peer *peer,
+                      struct mk_bytes addresses);
 size_t mk_contacts_neighbours(const struct mk_discovery *d);
 
 #endif /* DISCOVERY_DISCOVERY_INT_H */

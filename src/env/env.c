@@ -11,6 +11,7 @@
 #include "env/flow.h"
 
 #include "base/assert.h"
+#include "env/proxy.h"
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 #include <stdio.h>
@@ -383,17 +384,17 @@ void mk_write_sync(struct mk_file *f, struct mk_write_sync *w, const void *p, si
 
 int mk_sock_write(struct mk_sock *s, const void *p, size_t n)
 {
-    return s->env->ops->sock_write(s, p, n);
+    return s->ops != NULL ? s->ops->write(s, p, n) : s->env->ops->sock_write(s, p, n);
 }
 
 size_t mk_sock_queued(const struct mk_sock *s)
 {
-    return s->env->ops->sock_queued(s);
+    return s->ops != NULL ? s->ops->queued(s) : s->env->ops->sock_queued(s);
 }
 
 void mk_sock_limit(struct mk_sock *s, size_t bytes)
 {
-    if (s->env->ops->sock_limit != NULL)
+    if (s->ops == NULL && s->env->ops->sock_limit != NULL)
         s->env->ops->sock_limit(s, bytes);
 }
 
@@ -404,23 +405,28 @@ size_t *mk_env_credit(struct mk_env *e)
 
 void mk_sock_pause(struct mk_sock *s, bool paused)
 {
-    s->env->ops->sock_pause(s, paused);
+    if (s->ops != NULL)
+        s->ops->pause(s, paused);
+    else
+        s->env->ops->sock_pause(s, paused);
 }
 
 void mk_sock_close(struct mk_sock *s)
 {
-    if (s != NULL)
+    if (s != NULL && s->ops != NULL)
+        s->ops->close(s);
+    else if (s != NULL)
         s->env->ops->sock_close(s);
 }
 
 const char *mk_sock_remote(const struct mk_sock *s)
 {
-    return s->env->ops->sock_remote(s);
+    return s->ops != NULL ? s->ops->remote(s) : s->env->ops->sock_remote(s);
 }
 
 int mk_sock_vouched(const struct mk_sock *s, struct mk_peer *ret)
 {
-    return s->env->ops->sock_vouched(s, ret);
+    return s->ops != NULL ? s->ops->vouched(s, ret) : s->env->ops->sock_vouched(s, ret);
 }
 
 void mk_env_vouch(struct mk_env *e, const struct mk_peer *self)
@@ -459,14 +465,19 @@ int mk_connect(struct mk_env *e, struct mk_connect *c, const char *address)
     MK_ASSERT(c->cb != NULL);
     c->env = e;
     c->impl = NULL;
-    return e->ops->connect(e, c, address);
+    c->why[0] = '\0';
+    c->proxied = mk_proxy_applies(e, address);
+    return c->proxied ? mk_proxy_connect(c, address) : e->ops->connect(e, c, address);
 }
 
 void mk_connect_cancel(struct mk_connect *c)
 {
     if (c->env == NULL || c->impl == NULL)
         return;
-    c->env->ops->connect_cancel(c);
+    if (c->proxied)
+        mk_proxy_cancel(c);
+    else
+        c->env->ops->connect_cancel(c);
     c->impl = NULL;
 }
 

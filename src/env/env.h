@@ -120,6 +120,17 @@ struct mk_sock {
     void *owner;
     struct mk_env *env;
     void *impl;
+    const struct mk_sock_ops *ops; /* NULL: a socket of the world */
+};
+
+/** For a stream that runs over something else than the world's sockets: the calls below. */
+struct mk_sock_ops {
+    int (*write)(struct mk_sock *s, const void *p, size_t n);
+    size_t (*queued)(const struct mk_sock *s);
+    void (*pause)(struct mk_sock *s, bool paused);
+    void (*close)(struct mk_sock *s);
+    const char *(*remote)(const struct mk_sock *s);
+    int (*vouched)(const struct mk_sock *s, struct mk_peer *ret);
 };
 
 struct mk_sock_cbs {
@@ -174,6 +185,8 @@ struct mk_connect {
     void (*cb)(struct mk_connect *c, struct mk_sock *s, int status);
     struct mk_env *env;
     void *impl;
+    bool proxied;  /* it goes through a proxy (proxy.h), ... */
+    char why[192]; /* ... which is why it failed; else "" */
 };
 /** 0 and later cb; MK_EINVALID for an address that is none. The real env gives up
  * after 20 s for a name, and 5 s after it has tried the last address. */

@@ -103,10 +103,11 @@ struct mk_env_ops {
 
 struct mk_env {
     const struct mk_env_ops *ops;
-    struct mk_list tasks; /* struct mk_task.node, in the order queued */
-    size_t credit;        /* see mk_env_credit() */
-    bool dead;            /* see mk_env_is_dead() */
-    bool has_node;        /* see mk_env_node_begin() */
+    struct mk_list tasks;           /* struct mk_task.node, in the order queued */
+    size_t credit;                  /* see mk_env_credit() */
+    bool dead;                      /* see mk_env_is_dead() */
+    bool has_node;                  /* see mk_env_node_begin() */
+    struct mk_proxy_setting *proxy; /* NULL: none; see proxy.h */
 };
 
 struct mk_file {

@@ -1,6 +1,7 @@
 /* embed.c - an agent's loop beside the event loop, signals and children of its host (ffi.h). */
 #include "ffi/ffi.h"
 
+#include <mosaik/reach.h>
 #include <mosaik/embed.h>
 
 struct mk_env *mkf_agent_loop(struct mkf_agent *a)
@@ -21,6 +22,11 @@ int mkf_loop_timeout(struct mk_env *e)
 void mkf_loop_turn(struct mk_env *e)
 {
     mk_loop_turn(e, 0);
+}
+
+int mkf_loop_proxy(struct mk_env *e, const char *url, char *err)
+{
+    return mk_loop_set_proxy(e, url, mkf_fault(err));
 }
 
 void mkf_loop_abandon(struct mk_env *e)

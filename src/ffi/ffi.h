@@ -71,6 +71,8 @@ MKF int mkf_loop_fd(struct mk_env *e);
 MKF int mkf_loop_timeout(struct mk_env *e);
 MKF void mkf_loop_turn(struct mk_env *e); /* without waiting */
 MKF void mkf_loop_abandon(struct mk_env *e);
+/** As mk_loop_set_proxy(). */
+MKF int mkf_loop_proxy(struct mk_env *e, const char *url, char *err);
 MKF void mkf_agent_on_wait(struct mkf_agent *a, bool (*interrupted)(void));
 /** Is that function running? Nothing of the agent may be closed then. */
 MKF bool mkf_agent_asking(const struct mkf_agent *a);

@@ -218,7 +218,10 @@ static void client_call_connected_cb(struct mk_connect *connect, struct mk_sock 
     struct call *c = mk_container_of(connect, struct call, connect);
 
     if (status != 0) {
-        client_call_finish(c, mk_fault(&c->why, status, "unknown host, or nothing listens there"));
+        client_call_finish(
+            c,
+            mk_fault(&c->why, status, "%s",
+                     connect->proxied ? connect->why : "unknown host, or nothing listens there"));
         return;
     }
     c->sock = s;

@@ -1,135 +1,225 @@
 /* dial.c - keeps dialing the peers that we want links to.
  *
- *   wait until due -> connect -> link (GREETING) -> up: nothing to do until it breaks
- *        ^                |            |             |
- *        '----------------'------------'-------------'   back-off, next address
+ *   wait until due -> connect -> TLS -> hello -> up: nothing to do until it breaks
+ *        ^                |       |       |       |
+ *        '----------------'-------'-------'-------'   back-off
  *
- * One attempt per peer runs at a time, however many callers want it, since two links dialed by the
- * same side would each take the other for dead (table.c). The wait doubles once all the addresses
- * were tried, is shared out over them, and jittered by up to a half, so that peers that lost each
- * other at the same moment do not meet at the same moment.
+ * Each address goes through this by itself, so a silent one holds up no other (RFC 8305), and
+ * relays join the race later (dial_relays.c). The first route on which the peer shows its key wins.
+ * Only that one says hello, since two links dialed by the same side would each take the other for
+ * dead (table.c). Waits are jittered by up to a half, so that peers that lost each other at the
+ * same moment do not meet at the same moment.
  *
  * A link whose ping is overdue is doubted (liveness.c): it stays up while a replacement is
- * dialed. A dead connection is thus replaced, and a slow peer answers first and keeps its link. */
-#include "net/net_int.h"
+ * dialed. A dead connection is thus replaced, and a slow peer answers first and keeps its link.
+ * While a link is relayed, the addresses are still tried. */
+#include "net/dial.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define DIAL_SETTLED_MS 1000u /* a link that lasted so long ends the back-off */
+#define DIAL_SETTLED_MS 1000u      /* a link that lasted so long ends the back-off */
+#define DIAL_STAGGER_MS 100u       /* between the starts of two addresses */
+#define DIAL_RELAYED_MAX_MS 30000u /* the back-off while a relayed link serves */
 
-struct net_dialer {
-    struct mk_dial *pub;
-    struct mk_net *net;
-    struct mk_list node;
-    struct mk_connect connect;
-    bool connecting;
-    struct mk_link *link; /* the attempt's, until it is up or failed */
-    char *addresses[NET_DIAL_ADDRESSES_MAX];
-    size_t n_addresses, next, tried;
-    unsigned backoff_ms;
-    uint64_t due_ns;   /* UINT64_MAX: nothing to do for now */
-    uint64_t began_ns; /* the last attempt */
-};
+/* --- routes ----------------------------------------------------------------------------------- */
 
-static void dial_schedule(struct net_dialer *d)
+struct net_route *mk_route_new(struct net_dialer *d, struct mk_list *list)
 {
-    unsigned ms, jitter;
+    struct net_route *r = mk_alloc(sizeof *r);
 
-    if (d->n_addresses == 0)
-        return;
-    ms = d->backoff_ms < d->net->keepalive_ms ? d->backoff_ms : d->net->keepalive_ms;
-    ms /= (unsigned)d->n_addresses;
-    if (ms < 10)
-        ms = 10;
+    r->dialer = d;
+    r->due_ns = UINT64_MAX;
+    r->backoff_ms = NET_DIAL_MIN_MS;
+    mk_list_add_tail(list, &r->node);
+    return r;
+}
+
+static void dial_free_route(struct net_route *r)
+{
+    mk_list_del(&r->node);
+    mk_free(r->address);
+    mk_free(r);
+}
+
+static void dial_release_link(struct net_route *r)
+{
+    if (r->link != NULL)
+        r->link->route = NULL;
+    r->link = NULL;
+    if (r->dialer->winner == r)
+        r->dialer->winner = NULL;
+}
+
+void mk_route_stop(struct net_route *r)
+{
+    if (r->link != NULL)
+        mk_link_fail(r->link, MK_CLOSE_DUPLICATE, /* tell= */ true, "no longer needed");
+    dial_release_link(r);
+    mk_connect_cancel(&r->connect);
+    r->connecting = false;
+    r->due_ns = UINT64_MAX;
+    if (r->ask != NULL)
+        mk_conv_close(r->ask, MK_CLOSE_NONE, NULL);
+    if (r->address == NULL)
+        dial_free_route(r);
+}
+
+static bool dial_is_busy(const struct net_route *r)
+{
+    return r->connecting || r->link != NULL;
+}
+
+static const struct net_route *dial_first_busy(const struct mk_list *routes)
+{
+    mk_list_each_of (const struct net_route, r, routes, node) {
+        if (dial_is_busy(r))
+            return r;
+    }
+    return NULL;
+}
+
+bool mk_dial_direct_is_busy(const struct net_dialer *d)
+{
+    return dial_first_busy(&d->addresses) != NULL;
+}
+
+/* --- planning --------------------------------------------------------------------------------- */
+
+/* The link that there is, unless it is doubted. */
+static const struct mk_link *dial_good_link(const struct net_dialer *d)
+{
+    const struct mk_link *l = mk_net_table_find(d->net, &d->pub->peer);
+
+    return l != NULL && !l->doubted ? l : NULL;
+}
+
+uint64_t mk_dial_jittered(const struct net_dialer *d, unsigned ms)
+{
+    unsigned most = dial_good_link(d) != NULL
+                        ? DIAL_RELAYED_MAX_MS
+                        : (unsigned)mk_min(d->net->keepalive_ms, NET_DIAL_MAX_MS);
+    unsigned jitter;
+
+    ms = ms < most ? ms : most;
     mk_entropy(d->net->env, &jitter, sizeof jitter);
-    ms = ms / 2 + jitter % (ms / 2 + 1);
-    d->due_ns = mk_now(d->net->env) + ms * MK_MS;
-    mk_net_wake_at(d->net, d->due_ns);
+    return mk_now(d->net->env) + (ms / 2 + jitter % (ms / 2 + 1)) * MK_MS;
 }
 
-static void dial_failed(struct net_dialer *d, unsigned close, const char *detail)
+void mk_dial_plan(struct net_dialer *d)
 {
-    if (close != MK_CLOSE_DUPLICATE) {
-        d->pub->last_close = close;
-        snprintf(d->pub->last_detail, sizeof d->pub->last_detail, "%s", detail);
+    const struct mk_link *l = dial_good_link(d);
+    bool direct = d->winner == NULL && (l == NULL || l->path.kind == MK_PATH_RELAYED);
+
+    mk_list_each_of (struct net_route, r, &d->addresses, node) {
+        if (!direct && r != d->winner)
+            mk_route_stop(r);
+        else if (direct && !dial_is_busy(r) && r->due_ns == UINT64_MAX)
+            r->due_ns = mk_dial_jittered(d, r->backoff_ms);
+        mk_net_wake_at(d->net, r->due_ns);
     }
-    dial_schedule(d);
-    if (++d->tried >= d->n_addresses) {
-        d->tried = 0;
-        d->backoff_ms = 2 * d->backoff_ms < NET_DIAL_MAX_MS ? 2 * d->backoff_ms : NET_DIAL_MAX_MS;
+    mk_dial_relays_plan(d, d->winner == NULL && l == NULL);
+}
+
+static void dial_end_backoff(struct net_dialer *d)
+{
+    d->ask_backoff_ms = DIAL_RELAY_DELAY_MS;
+    mk_list_each_of (struct net_route, r, &d->addresses, node) {
+        r->backoff_ms = NET_DIAL_MIN_MS;
+        r->due_ns = UINT64_MAX;
     }
 }
 
-/** Of the attempt. */
-static const char *dial_address(const struct net_dialer *d)
+static void dial_back_off(struct net_route *r)
 {
-    return d->addresses[(d->next + d->n_addresses - 1) % d->n_addresses];
+    r->due_ns = mk_dial_jittered(r->dialer, r->backoff_ms);
+    r->backoff_ms = (unsigned)mk_min(2 * (uint64_t)r->backoff_ms, DIAL_RELAYED_MAX_MS);
+}
+
+static void dial_note(struct net_dialer *d, unsigned close, const char *detail)
+{
+    struct mk_fault all;
+
+    if (close == MK_CLOSE_DUPLICATE || dial_good_link(d) != NULL)
+        return;
+    mk_fault(&all, 0, "%s%s%s", detail, d->refusal[0] != '\0' ? "; " : "", d->refusal);
+    d->pub->last_close = close;
+    snprintf(d->pub->last_detail, sizeof d->pub->last_detail, "%.255s", all.text);
+}
+
+/* r may be gone afterwards. */
+static void dial_failed(struct net_route *r, unsigned close, const char *detail)
+{
+    struct net_dialer *d = r->dialer;
+
+    dial_note(d, close, detail);
+    dial_release_link(r);
+    if (r->address == NULL) {
+        d->relay_stagger_ns = 0;
+        dial_free_route(r);
+    } else {
+        d->stagger_ns = 0;
+        dial_back_off(r);
+    }
+    mk_dial_plan(d);
+    mk_net_wake_at(d->net, mk_now(d->net->env)); /* the next route need not wait for this one */
+}
+
+/* --- an attempt ------------------------------------------------------------------------------- */
+
+void mk_route_shake_hands(struct net_route *r, struct mk_sock *s)
+{
+    struct mk_link *l = mk_link_new(r->dialer->net, s, /* dialed= */ true);
+
+    if (l == NULL) {
+        mk_sock_close(s);
+        dial_failed(r, MK_CLOSE_BAD_HANDSHAKE, "nobody vouches for the other end");
+        return;
+    }
+    if (r->connect.proxied) {
+        l->path.kind = MK_PATH_PROXY;
+        snprintf(l->remote, sizeof l->remote, "%s", r->address);
+    }
+    l->expected = r->dialer->pub->peer;
+    l->route = r;
+    r->link = l;
+    mk_link_start(l);
 }
 
 static void dial_connect_cb(struct mk_connect *c, struct mk_sock *s, int status)
 {
-    struct net_dialer *d = mk_container_of(c, struct net_dialer, connect);
-    const char *address = dial_address(d);
-    char text[MK_REASON_MAX];
+    struct net_route *r = mk_container_of(c, struct net_route, connect);
+    uint64_t now = mk_now(c->env);
+    char text[2 * MK_REASON_MAX];
 
-    d->connecting = false;
-    if (status != 0) {
-        snprintf(text, sizeof text, "no connection to %s", address);
-        dial_failed(d, MK_CLOSE_UNREACHABLE, text);
-        /* An attempt that met silence has waited already; a partition may end at any moment. */
-        d->due_ns -= mk_min(d->due_ns - mk_now(d->net->env), mk_now(d->net->env) - d->began_ns);
-        mk_net_wake_at(d->net, d->due_ns);
+    r->connecting = false;
+    if (status == 0) {
+        mk_route_shake_hands(r, s);
         return;
     }
-    d->link = mk_link_new(d->net, s, /* dialed= */ true);
-    if (d->link == NULL) {
-        mk_sock_close(s);
-        dial_failed(d, MK_CLOSE_BAD_HANDSHAKE, "nobody vouches for the other end");
-        return;
-    }
-    d->link->expected = d->pub->peer;
-    d->link->dialer = d;
-    mk_link_start(d->link);
+    snprintf(text, sizeof text, "no connection to %s%s%s", r->address,
+             c->why[0] != '\0' ? ": " : "", c->why);
+    dial_failed(r, MK_CLOSE_UNREACHABLE, text);
+    /* An attempt that met silence has waited already; a partition may end at any moment. */
+    if (r->due_ns != UINT64_MAX)
+        r->due_ns -= mk_min(r->due_ns - now, now - r->began_ns);
 }
 
-static void dial_try(struct net_dialer *d)
+static void dial_try(struct net_route *r, uint64_t now)
 {
-    const char *address = d->addresses[d->next];
+    struct net_dialer *d = r->dialer;
     char text[MK_REASON_MAX];
 
-    d->due_ns = UINT64_MAX;
-    d->began_ns = mk_now(d->net->env);
-    d->next = (d->next + 1) % d->n_addresses;
+    r->due_ns = UINT64_MAX;
+    r->began_ns = now;
+    d->stagger_ns = now + DIAL_STAGGER_MS * MK_MS;
     d->net->stats.dials++;
-    d->connect.cb = dial_connect_cb;
-    if (mk_connect(d->net->env, &d->connect, address) == 0) {
-        d->connecting = true;
+    r->connect.cb = dial_connect_cb;
+    r->connecting = mk_connect(d->net->env, &r->connect, r->address) == 0;
+    if (r->connecting)
         return;
-    }
-    snprintf(text, sizeof text, "%.200s is not an address", address);
-    dial_failed(d, MK_CLOSE_UNREACHABLE, text);
-}
-
-static bool dial_is_busy(const struct net_dialer *d)
-{
-    return d->connecting || d->link != NULL;
-}
-
-static bool dial_peer_is_busy(struct mk_net *net, const struct mk_peer *peer)
-{
-    mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
-        if (dial_is_busy(d) && mk_peer_eq(&d->pub->peer, peer))
-            return true;
-    }
-    return false;
-}
-
-static bool dial_has_link(const struct net_dialer *d)
-{
-    const struct mk_link *l = mk_net_table_find(d->net, &d->pub->peer);
-
-    return l != NULL && !l->doubted;
+    snprintf(text, sizeof text, "%.200s is not an address", r->address);
+    dial_failed(r, MK_CLOSE_UNREACHABLE, text);
 }
 
 uint64_t mk_dial_tick(struct mk_net *net, uint64_t now)
@@ -137,24 +227,35 @@ uint64_t mk_dial_tick(struct mk_net *net, uint64_t now)
     uint64_t at = UINT64_MAX;
 
     mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
-        if (d->due_ns <= now && dial_has_link(d))
-            d->due_ns = UINT64_MAX;
-        else if (d->due_ns <= now && dial_peer_is_busy(net, &d->pub->peer))
-            d->due_ns = now + NET_DIAL_MIN_MS * MK_MS;
-        else if (d->due_ns <= now)
-            dial_try(d);
-        if (d->due_ns < at)
-            at = d->due_ns;
+        mk_list_each_of (struct net_route, r, &d->addresses, node) {
+            if (r->due_ns > now)
+                at = mk_min(at, r->due_ns);
+            else if (now < d->stagger_ns && mk_dial_direct_is_busy(d))
+                at = mk_min(at, d->stagger_ns);
+            else
+                dial_try(r, now);
+        }
+        at = mk_min(at, mk_dial_relays_tick(d, now));
     }
     return at;
 }
 
-static void dial_rest(struct net_dialer *d)
+/* --- what links tell -------------------------------------------------------------------------- */
+
+static bool dial_is_for(const struct net_dialer *d, const struct mk_peer *peer)
 {
-    if (d->connecting)
-        mk_connect_cancel(&d->connect);
-    d->connecting = false;
-    d->due_ns = UINT64_MAX;
+    return mk_peer_eq(&d->pub->peer, peer);
+}
+
+bool mk_dial_authenticated(struct mk_link *l)
+{
+    mk_list_each_of (const struct net_dialer, d, &l->net->dialers, node) {
+        if (dial_is_for(d, &l->peer) && d->winner != NULL)
+            return false;
+    }
+    l->route->dialer->winner = l->route;
+    mk_dial_plan(l->route->dialer);
+    return true;
 }
 
 void mk_dial_doubt(struct mk_link *l, bool doubted)
@@ -163,65 +264,70 @@ void mk_dial_doubt(struct mk_link *l, bool doubted)
         return;
     l->doubted = doubted;
     mk_list_each_of (struct net_dialer, d, &l->net->dialers, node) {
-        if (!mk_peer_eq(&d->pub->peer, &l->peer))
+        if (!dial_is_for(d, &l->peer))
             continue;
-        if (!doubted) {
-            dial_rest(d);
-            if (d->link != NULL)
-                mk_link_fail(d->link, MK_CLOSE_DUPLICATE, /* tell= */ true,
-                             "the old link answered");
-        } else if (!dial_is_busy(d)) {
-            d->backoff_ms = NET_DIAL_MIN_MS;
-            dial_schedule(d);
+        if (doubted) {
+            d->suspect = l->path.relay;
+            dial_end_backoff(d);
+        } else if (d->winner != NULL &&
+                   (l->path.kind != MK_PATH_RELAYED || d->winner->address == NULL)) {
+            mk_route_stop(d->winner); /* the old link answered */
         }
+        mk_dial_plan(d);
     }
 }
 
 void mk_dial_link_up(struct mk_net *net, struct mk_link *l)
 {
-    if (l->dialer != NULL)
-        l->dialer->link = NULL;
-    l->dialer = NULL;
-    mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
-        if (!mk_peer_eq(&d->pub->peer, &l->peer))
-            continue;
-        dial_rest(d);
-        d->pub->last_close = MK_CLOSE_NONE;
-        d->pub->last_detail[0] = 0;
+    struct net_route *r = l->route;
+
+    if (r != NULL) {
+        dial_release_link(r);
+        mk_route_stop(r);
     }
+    mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
+        if (!dial_is_for(d, &l->peer))
+            continue;
+        mk_dial_plan(d);
+        d->pub->last_close = MK_CLOSE_NONE;
+        d->pub->last_detail[0] = d->refusal[0] = '\0';
+    }
+    mk_dial_relays_offer(l);
 }
 
 /* A link that was up is gone. */
-static void dial_again(struct net_dialer *d, struct mk_link *l)
+static void dial_again(struct net_dialer *d, const struct mk_link *l)
 {
-    if (mk_now(d->net->env) - l->since_ns >= DIAL_SETTLED_MS * MK_MS) {
-        d->backoff_ms = NET_DIAL_MIN_MS;
-        d->tried = 0;
+    if (mk_now(d->net->env) - l->since_ns >= DIAL_SETTLED_MS * MK_MS)
+        dial_end_backoff(d);
+    if (d->winner != NULL || mk_net_table_find(d->net, &l->peer) != NULL) {
+        mk_dial_plan(d);
+        return;
     }
-    if (!dial_is_busy(d) && mk_net_table_find(d->net, &l->peer) == NULL)
-        dial_failed(d, l->close, l->detail);
+    dial_note(d, l->close, l->detail);
+    mk_list_each_of (struct net_route, r, &d->addresses, node) {
+        if (!dial_is_busy(r))
+            dial_back_off(r);
+    }
+    mk_dial_plan(d);
 }
 
 void mk_dial_link_down(struct mk_net *net, struct mk_link *l)
 {
-    struct net_dialer *d = l->dialer;
-
-    if (d != NULL) {
-        l->dialer = NULL;
-        d->link = NULL;
-        dial_failed(d, l->close, l->detail);
+    if (l->route != NULL) {
+        dial_failed(l->route, l->close, l->detail);
         return;
     }
-    mk_list_each_of (struct net_dialer, other, &net->dialers, node) {
-        if (mk_peer_eq(&other->pub->peer, &l->peer))
-            dial_again(other, l);
+    mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
+        if (dial_is_for(d, &l->peer))
+            dial_again(d, l);
     }
 }
 
 bool mk_dial_wanted(struct mk_net *net, const struct mk_peer *peer)
 {
     mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
-        if (mk_peer_eq(&d->pub->peer, peer))
+        if (dial_is_for(d, peer))
             return true;
     }
     return false;
@@ -233,7 +339,7 @@ void mk_dial_stop_all(struct mk_net *net)
         mk_net_undial(mk_container_of(net->dialers.next, struct net_dialer, node)->pub);
 }
 
-/* --- the public face ----------------------------------------------------------------- */
+/* --- the public face -------------------------------------------------------------------------- */
 
 void mk_net_dial(struct mk_net *net, struct mk_dial *pub, const struct mk_peer *peer,
                  const char *address)
@@ -245,8 +351,10 @@ void mk_net_dial(struct mk_net *net, struct mk_dial *pub, const struct mk_peer *
     *pub = (struct mk_dial){.peer = *peer, .impl = d};
     d->pub = pub;
     d->net = net;
-    d->backoff_ms = NET_DIAL_MIN_MS;
-    d->due_ns = UINT64_MAX;
+    d->ask_ns = UINT64_MAX;
+    d->ask_backoff_ms = DIAL_RELAY_DELAY_MS;
+    mk_list_init(&d->addresses);
+    mk_list_init(&d->relays);
     mk_list_add_tail(&net->dialers, &d->node);
     if (l != NULL && l->stranger)
         net->n_strangers--;
@@ -256,24 +364,46 @@ void mk_net_dial(struct mk_net *net, struct mk_dial *pub, const struct mk_peer *
         mk_dial_add_address(pub, address);
 }
 
+static void dial_drop_address(struct net_route *r)
+{
+    mk_route_stop(r);
+    dial_free_route(r);
+}
+
 void mk_dial_add_address(struct mk_dial *pub, const char *address)
 {
     struct net_dialer *d = pub->impl;
+    struct net_route *added;
+    size_t n = 0;
 
-    for (size_t i = 0; i < d->n_addresses; i++)
-        if (strcmp(d->addresses[i], address) == 0)
+    mk_list_each_of (const struct net_route, r, &d->addresses, node) {
+        if (strcmp(r->address, address) == 0)
             return;
-    if (d->n_addresses == NET_DIAL_ADDRESSES_MAX) { /* the oldest gives its place */
-        mk_free(d->addresses[0]);
-        memmove(&d->addresses[0], &d->addresses[1], (d->n_addresses - 1) * sizeof(char *));
-        d->n_addresses--;
-        d->next = d->next > 0 ? d->next - 1 : 0;
+        n++;
     }
-    d->addresses[d->n_addresses++] = mk_strdup(address);
-    if (dial_is_busy(d) || mk_net_table_find(d->net, &pub->peer) != NULL || d->due_ns != UINT64_MAX)
-        return;
-    d->due_ns = mk_now(d->net->env);
-    mk_net_wake_at(d->net, d->due_ns);
+    if (n == NET_DIAL_ADDRESSES_MAX) /* the oldest gives its place */
+        dial_drop_address(mk_container_of(d->addresses.next, struct net_route, node));
+    added = mk_route_new(d, &d->addresses);
+    added->address = mk_strdup(address);
+    added->due_ns = mk_now(d->net->env);
+    mk_dial_plan(d);
+}
+
+void mk_dial_set_addresses(struct mk_dial *pub, struct mk_bytes all)
+{
+    struct net_dialer *d = pub->impl;
+    const char *p = (const char *)all.p;
+
+    mk_list_each_of (struct net_route, r, &d->addresses, node) {
+        size_t at = 0;
+
+        while (at < all.n && strcmp(p + at, r->address) != 0)
+            at += strlen(p + at) + 1;
+        if (at >= all.n && r != d->winner)
+            dial_drop_address(r);
+    }
+    for (size_t at = 0; at < all.n; at += strlen(p + at) + 1)
+        mk_dial_add_address(pub, p + at);
 }
 
 bool mk_net_first_dial(struct mk_net *net, const struct mk_peer *peer)
@@ -281,7 +411,7 @@ bool mk_net_first_dial(struct mk_net *net, const struct mk_peer *peer)
     if (mk_net_table_find(net, peer) != NULL)
         return false;
     mk_list_each_of (const struct net_dialer, d, &net->dialers, node) {
-        if (mk_peer_eq(&d->pub->peer, peer) && d->n_addresses > 0 &&
+        if (dial_is_for(d, peer) && !mk_list_empty(&d->addresses) &&
             d->pub->last_close == MK_CLOSE_NONE)
             return true;
     }
@@ -291,16 +421,21 @@ bool mk_net_first_dial(struct mk_net *net, const struct mk_peer *peer)
 bool mk_dial_waits(const struct mk_dial *pub, char ret[MK_REASON_MAX])
 {
     const struct net_dialer *d = pub->impl;
+    const struct net_route *r = d != NULL ? dial_first_busy(&d->addresses) : NULL;
+    const char *also = d != NULL && d->refusal[0] != '\0' ? "; " : "";
     unsigned long long ms;
 
-    if (d == NULL || !dial_is_busy(d))
+    if (d == NULL || (r == NULL && !mk_list_empty(&d->addresses)))
         return false;
-    ms = (mk_now(d->net->env) - d->began_ns) / MK_MS;
-    if (d->connecting)
-        snprintf(ret, MK_REASON_MAX, "%.160s: no connection after %llu ms", dial_address(d), ms);
+    ms = r != NULL ? (mk_now(d->net->env) - r->began_ns) / MK_MS : 0;
+    if (r == NULL)
+        snprintf(ret, MK_REASON_MAX, "no address of this peer is known%s%.200s", also, d->refusal);
+    else if (r->connecting)
+        snprintf(ret, MK_REASON_MAX, "%.80s: no connection%s after %llu ms%s%.100s", r->address,
+                 r->connect.proxied ? " through the proxy" : "", ms, also, d->refusal);
     else
         snprintf(ret, MK_REASON_MAX, "%.160s accepted the connection and was silent for %llu ms",
-                 dial_address(d), ms);
+                 r->address, ms);
     return true;
 }
 
@@ -311,18 +446,16 @@ void mk_net_undial(struct mk_dial *pub)
 
     if (d == NULL)
         return;
-    if (d->connecting)
-        mk_connect_cancel(&d->connect);
     mk_list_del(&d->node);
-    if (d->link != NULL) {
-        d->link->dialer = NULL;
-        mk_link_fail(d->link, MK_CLOSE_NONE, /* tell= */ true, "no longer needed");
-    }
+    if (d->winner != NULL)
+        mk_link_fail(d->winner->link, MK_CLOSE_NONE, /* tell= */ true, "no longer needed");
+    mk_list_each_of (struct net_route, r, &d->addresses, node)
+        dial_drop_address(r);
+    mk_list_each_of (struct net_route, r, &d->relays, node)
+        mk_route_stop(r);
     l = mk_net_table_find(d->net, &pub->peer);
     if (l != NULL)
         mk_link_check_use(l);
-    for (size_t i = 0; i < d->n_addresses; i++)
-        mk_free(d->addresses[i]);
     mk_free(d);
     pub->impl = NULL;
 }

@@ -376,6 +376,7 @@ struct mk_link *mk_link_new(struct mk_net *net, struct mk_sock *s, bool dialed)
     l->sock = s;
     l->chan = chan;
     l->dialed = dialed;
+    l->path = mk_tunnel_path(s);
     l->task.cb = link_task;
     l->next_ours = dialed ? 1 : 2;
     l->next_theirs = dialed ? 2 : 1;

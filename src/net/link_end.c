@@ -99,7 +99,7 @@ void mk_link_finish(struct mk_link *l)
     l->chan = NULL;
     mk_buf_done(&l->tail);
     mk_buf_done(&l->ctl);
-    if (l->dialer != NULL || was_up)
+    if (l->route != NULL || was_up)
         mk_dial_link_down(net, l);
     if (was_up) {
         mk_net_notify_down(l);

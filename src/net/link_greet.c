@@ -58,6 +58,10 @@ void mk_link_greet(struct mk_link *l)
         mk_link_fail(l, MK_CLOSE_DUPLICATE, /* tell= */ true, "the other side has our own key");
         return;
     }
+    if (l->dialed && !mk_dial_authenticated(l)) {
+        mk_link_fail(l, MK_CLOSE_DUPLICATE, /* tell= */ true, "another connection was faster");
+        return;
+    }
     if (l->dialed)
         link_allow_next_step(l);
     if (l->dialed || mk_list_empty(&l->net->besides))

@@ -357,6 +357,7 @@ int mk_net_open_beside(struct mk_net *shared, struct mk_net **ret, const struct 
     if (rv != 0)
         return rv;
     (*ret)->inside = *o;
+    (*ret)->shared = shared;
     mk_list_add_tail(&shared->besides, &(*ret)->beside);
     return 0;
 }
@@ -386,6 +387,16 @@ static void net_end_links(struct mk_list *list)
     }
 }
 
+/* Before the links that carry them, so that their peers hear why. */
+static void net_end_relayed(struct mk_net *net)
+{
+    mk_list_each_of (struct mk_link, l, &net->links, node) {
+        if (l->path.kind == MK_PATH_RELAYED)
+            mk_link_close(l, MK_CLOSE_SHUTDOWN, NULL);
+    }
+    net_end_links(&net->ending);
+}
+
 static void net_end_listeners(struct mk_net *net)
 {
     struct mk_list *n;
@@ -409,6 +420,7 @@ void mk_net_close(struct mk_net *net)
     mk_dial_stop_all(net);
     mk_net_lobby_end(net);
     net_end_links(&net->greeting);
+    net_end_relayed(net);
     net_end_links(&net->links);
     net_end_links(&net->ending);
     mk_timer_stop(&net->timer);

@@ -147,7 +147,7 @@ struct mk_protocols mk_link_protocols(const struct mk_link *l);
 
 /** A standing wish for a link to a peer: dialed with back-off (50 ms doubling to
  * 5 s, jittered) until it is there, again when it breaks, until undialed.
- * Addresses are tried in turn; more may be added while it runs. */
+ * Addresses are raced; more may be added while it runs. */
 struct mk_dial {
     struct mk_peer peer;
     void *impl;
@@ -159,7 +159,11 @@ struct mk_dial {
 void mk_net_dial(struct mk_net *net, struct mk_dial *d, const struct mk_peer *peer,
                  const char *address);
 void mk_dial_add_address(struct mk_dial *d, const char *address);
-/** What the attempt that is under way waits for, and for how long it has; false: none is. */
+/** Replaces the addresses by these, each with its terminator. Attempts at those that stay go on. */
+void mk_dial_set_addresses(struct mk_dial *d, struct mk_bytes all);
+/** Whether relays are asked when no address answers soon (relay.h); at first they are not. */
+void mk_dial_use_relays(struct mk_dial *d, bool on);
+/** What the dial waits for: an address, or an attempt that is under way; false: neither. */
 bool mk_dial_waits(const struct mk_dial *d, char ret[MK_REASON_MAX]);
 /** Somebody dials the peer, there is no link, and no attempt has ended yet: it may be up soon. */
 bool mk_net_first_dial(struct mk_net *net, const struct mk_peer *peer);

@@ -21,7 +21,7 @@
 #include "net/chan.h"
 #include "net/frame.h"
 #include "net/net.h"
-#include "net/path.h"
+#include "net/relay.h"
 
 /* A conversation has this much more credit than MK_NET_WINDOW, so that credit can
  * be given back in steps of it without ever stopping a message of the greatest size. */
@@ -58,6 +58,10 @@
 #define NET_DIAL_MAX_MS 5000u
 #define NET_KEEPALIVE_MIN_MS 250u
 #define NET_DIAL_ADDRESSES_MAX 16u
+#define NET_PROTO_RELAY "relay"
+#define NET_PROTO_RELAYED "relayed"
+#define NET_RELAY_WINDOW (4u << 20)    /* heartbeats cannot pass what is under way in it */
+#define NET_RELAY_ASK_MAX (72u * 1024) /* bytes of a target and credentials */
 #define NET_PEER_BUCKETS 256u
 
 _Static_assert(MK_NET_MESSAGE_MAX <= MK_NET_WINDOW, "a whole message must fit in the credit");
@@ -88,6 +92,10 @@ struct mk_net {
     struct mk_list besides;      /* networks behind our listeners */
     struct mk_list beside;       /* in those of the shared one */
     struct mk_net_beside inside; /* of a network beside: who comes in */
+    struct mk_net *shared;       /* of a network beside; else NULL */
+    struct mk_service relayed;
+    void (*credentials)(void *arg, struct mk_buf *out); /* NULL: it uses no relays */
+    void *credentials_arg;
     bool vouched;
     struct mk_list lobby;                    /* of connections without a byte, oldest first */
     struct mk_list greeting, links, ending;  /* of struct mk_link, oldest first */
@@ -112,7 +120,7 @@ struct mk_net {
 
 enum link_state { LINK_GREETING, LINK_WAITING, LINK_UP, LINK_CLOSING, LINK_LINGERING };
 
-struct net_dialer;
+struct net_route;
 
 struct net_rtt {
     uint32_t floor_us[2];   /* the least ping of this window, and of the one before */
@@ -138,9 +146,9 @@ struct mk_link {
     bool known;     /* the channel has shown who it is, and the hello came */
     bool probation; /* from an address over its limit, among few of them at once */
     bool was_up, won, tell, sock_ended, sock_full;
-    bool greeted;              /* our hello is on its way */
-    bool stranger;             /* inbound, nothing accepted or opened by us yet */
-    struct net_dialer *dialer; /* whose attempt this is, until it is up or fails */
+    bool greeted;            /* our hello is on its way */
+    bool stranger;           /* inbound, nothing accepted or opened by us yet */
+    struct net_route *route; /* whose attempt this is, until it is up or fails */
     struct mk_peer peer, expected;
     uint8_t instance[MK_FRAME_INSTANCE];
     struct mk_protocols protocols; /* the other side's */
@@ -180,6 +188,7 @@ struct mk_link {
     char detail[MK_REASON_MAX];
     char remote[80];
     struct mk_path path;
+    uint64_t relay_refused_until_ns;
 };
 
 /* conv.c */
@@ -321,7 +330,21 @@ void mk_net_source_known(struct mk_net *net, const char *remote);
 /** A peer that we do not dial has come in from there: whether that is tolerable; counts it. */
 bool mk_net_source_stranger(struct mk_net *net, const char *remote);
 
+/* tunnel.c */
+/** A socket over c, which is taken, to the peer other. */
+struct mk_sock *mk_tunnel_new(struct mk_conv *c, const struct mk_peer *other);
+/** Relayed if s is a tunnel, else direct. */
+struct mk_path mk_tunnel_path(const struct mk_sock *s);
+/** Sends in messages of one frame; returns how much fitted. writable() follows if not all did. */
+size_t mk_tunnel_send(struct mk_conv *c, const uint8_t *p, size_t n);
+/** May a second link run over it? */
+bool mk_link_can_carry(const struct mk_link *l);
+/** ... and is its peer one of our own choice? */
+bool mk_link_is_our_relay(const struct mk_link *l);
+
 /* dial.c */
+/** The peer has shown its key on a link that we dialed. false: another route was first. */
+bool mk_dial_authenticated(struct mk_link *l);
 void mk_dial_link_up(struct mk_net *net, struct mk_link *l);
 void mk_dial_link_down(struct mk_net *net, struct mk_link *l);
 /** Begins or ends the dialing of a replacement for a link that is up. */

@@ -7,6 +7,8 @@
  *
  * When the judge has a link to that peer already:
  *   - another instance (the process was restarted): the old link is dead;
+ *   - the old one is relayed and the new one is not: the new one is better;
+ *   - the new one is relayed and the old one is not: ask, as below;
  *   - dialed by the same side: that side dials only when it has no link, so the old
  *     one is dead;
  *   - dialed by different sides: a race, or the other side lost the old link. Ask:
@@ -48,6 +50,15 @@ void mk_net_table_remove(struct mk_link *l)
     }
 }
 
+static bool table_replaces(const struct mk_link *l, const struct mk_link *old)
+{
+    bool relayed = l->path.kind == MK_PATH_RELAYED;
+
+    if (memcmp(old->instance, l->instance, sizeof l->instance) != 0)
+        return true;
+    return relayed != (old->path.kind == MK_PATH_RELAYED) ? !relayed : old->dialed == l->dialed;
+}
+
 void mk_net_table_judge(struct mk_link *l)
 {
     struct mk_link *old = mk_net_table_find(l->net, &l->peer);
@@ -57,7 +68,7 @@ void mk_net_table_judge(struct mk_link *l)
         mk_link_up(l);
         return;
     }
-    if (old->dialed == l->dialed || memcmp(old->instance, l->instance, sizeof l->instance) != 0) {
+    if (table_replaces(l, old)) {
         mk_link_fail(old, MK_CLOSE_DUPLICATE, /* tell= */ true, "a newer link took its place");
         mk_link_up(l);
         return;

@@ -4,6 +4,7 @@
 
 #include "group/group.h"
 #include "group/replica.h"
+#include "net/relay.h"
 #include "node/network.h"
 #include "state/table.h"
 #include "store/store.h"
@@ -96,6 +97,7 @@ struct mk_node {
     bool offered;            /* the first components have been added */
     struct mk_service trace; /* protocol "trace" */
     struct mk_service operate;
+    struct mk_relaying *relaying;
     struct mk_task offer; /* our entry names all that is here, at the end of the turn */
     struct mk_discovery_watch records;
     uint64_t lists_seen; /* of the issuer book's changes: the groups were judged by them */
@@ -168,6 +170,10 @@ void mk_drivers_metrics(const struct mk_subjects *hosts, struct mk_buf *out);
 void mk_status_serve(struct mk_node *n);
 /** Serves the protocol "trace" (trace.c). */
 int mk_trace_serve(struct mk_node *n);
+/** The node as a relay (relaying.c). */
+void mk_relaying_open(struct mk_node *n);
+void mk_relaying_close(struct mk_node *n);
+struct mk_relay_stats mk_relaying_stats(const struct mk_node *n);
 /** Serves the protocol "operate". */
 int mk_operate_serve(struct mk_node *n);
 

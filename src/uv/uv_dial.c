@@ -8,9 +8,10 @@
 #include "uv/uv_env.h"
 
 #include "base/assert.h"
-#include "env/address.h"
+#include "env/proxy.h"
 #include <errno.h>
 #include <netdb.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -212,4 +213,29 @@ int mk_uv_dial(struct mk_env *base, struct mk_connect *c, const char *address)
         dial_lookup_cb(&d->retry_lookup);
     }
     return 0;
+}
+
+/* --- the proxy -------------------------------------------------------------------------------- */
+
+/* The first of the variables that is not empty; *ret_name is its name. NULL: none. */
+static const char *dial_variable(const char **ret_name, const char *const *names)
+{
+    for (; *names != NULL; names++) {
+        const char *value = getenv(*names); /* tidy: ok, as every program finds its proxy */
+
+        *ret_name = *names;
+        if (value != NULL && value[0] != '\0')
+            return value;
+    }
+    return NULL;
+}
+
+void mk_uv_dial_inherit_proxy(struct mk_env *e)
+{
+    static const char *const urls[] = {"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY",
+                                       NULL};
+    static const char *const lists[] = {"no_proxy", "NO_PROXY", NULL};
+    const char *name, *no_proxy = dial_variable(&name, lists), *url = dial_variable(&name, urls);
+
+    mk_proxy_inherit(e, name, url, no_proxy);
 }

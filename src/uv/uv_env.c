@@ -13,6 +13,7 @@
 #include "uv/uv_env.h"
 
 #include "base/assert.h"
+#include "env/proxy.h"
 #include <errno.h>
 #include <malloc.h>
 #include <mosaik/embed.h>
@@ -505,6 +506,7 @@ int mk_loop_open(struct mk_env **ret, const char *dir, struct mk_fault *reterr)
     mk_uv_pool_init(&e->work, e, MK_UV_WORK_THREADS);
     e->read_buf = mk_realloc(NULL, MK_UV_READ_CHUNK); /* not zeroed: only what is read is touched */
     mk_uv_reserve_fill(e);
+    mk_uv_dial_inherit_proxy(&e->base);
     *ret = &e->base;
     return 0;
 
@@ -585,6 +587,7 @@ void mk_loop_free(struct mk_env *base)
     mk_uv_lookups_abandon(e);
     mk_uv_children_reap(e);
     mk_uv_reserve_done(e);
+    mk_proxy_forget(base);
     env_drop_done(e);
     mk_env_drop_tasks(base);
     uv_walk(&e->loop, env_check_closed, NULL);

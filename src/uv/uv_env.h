@@ -190,6 +190,8 @@ uint16_t mk_uv_net_listener_port(const struct mk_listener *l);
 void mk_uv_net_listener_close(struct mk_listener *l);
 int mk_uv_dial(struct mk_env *e, struct mk_connect *c, const char *address);
 void mk_uv_dial_cancel(struct mk_connect *c);
+/** Takes the proxy that the environment variables name. */
+void mk_uv_dial_inherit_proxy(struct mk_env *e);
 /** The address of a numeric host; MK_ENOTFOUND when it is a name. */
 int mk_uv_net_numeric(struct sockaddr_storage *ret, const char *host, uint16_t port);
 socklen_t mk_uv_net_length(const struct sockaddr_storage *a);

@@ -24,6 +24,7 @@ fuzz_src = files(
   'lan.c',
   'link.c',
   'proof.c', '../unit/proof_bed.c',
+  'proxy.c',
   'raft.c',
   'random.c',
   'relay.c',

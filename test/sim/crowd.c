@@ -1,6 +1,7 @@
 /* crowd.c - see crowd.h. Defines those functions of net.h and no others that discovery calls; the
  * linker takes them in the place of src/net. */
 #include "crowd.h"
+#include "net/path.h"
 
 #include "base/assert.h"
 
@@ -240,7 +241,8 @@ const char *mk_link_remote(const struct mk_link *l)
 
 int mk_net_serve(struct mk_net *net, struct mk_service *s)
 {
-    net->service = s;
+    if (net->service == NULL) /* gossip; nobody asks for a call back here */
+        net->service = s;
     return 0;
 }
 
@@ -271,21 +273,43 @@ unsigned crowd_number(const char *digits)
 void mk_net_dial(struct mk_net *net, struct mk_dial *d, const struct mk_peer *peer,
                  const char *address)
 {
-    struct crowd *c = net->node->crowd;
-    unsigned to = crowd_number(address + 1);
-    struct event *e;
-
-    d->peer = *peer;
-    d->last_close = 0;
-    e = event_at(c, EVENT_DIAL, c->now_ns + CROWD_DELAY_MAX_US * UINT64_C(2000));
-    e->from = net->node->i;
-    e->to = to < c->n ? to : net->node->i;
+    MK_ASSERT(address == NULL); /* mk_dial_set_addresses() follows */
+    *d = (struct mk_dial){.peer = *peer, .impl = net};
 }
 
-void mk_dial_add_address(struct mk_dial *d, const char *address)
+/* Peers have one address here, and it is dialed once. */
+void mk_dial_set_addresses(struct mk_dial *d, struct mk_bytes all)
 {
-    (void)d; /* peers have one address here */
-    (void)address;
+    struct mk_net *net = d->impl;
+    struct event *e;
+    unsigned to;
+
+    if (net == NULL || all.n == 0)
+        return;
+    d->impl = NULL;
+    to = crowd_number((const char *)all.p + 1);
+    e = event_at(net->node->crowd, EVENT_DIAL,
+                 net->node->crowd->now_ns + CROWD_DELAY_MAX_US * UINT64_C(2000));
+    e->from = net->node->i;
+    e->to = to < net->node->crowd->n ? to : net->node->i;
+}
+
+void mk_dial_use_relays(struct mk_dial *d, bool on)
+{
+    (void)d; /* everybody can be dialed here */
+    (void)on;
+}
+
+struct mk_path mk_link_path(const struct mk_link *l)
+{
+    (void)l;
+    return (struct mk_path){.kind = MK_PATH_DIRECT};
+}
+
+bool mk_link_speaks(const struct mk_link *l, unsigned protocol)
+{
+    (void)l;
+    return protocol < MK_PROTOCOL_RELAY;
 }
 
 bool mk_dial_waits(const struct mk_dial *d, char ret[MK_REASON_MAX])

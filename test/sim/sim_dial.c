@@ -3,7 +3,7 @@
  * A dial sends a SYN, which is the kernels' business: it needs the link and a node that
  * is up, not one that runs. At a node that listens it makes the connection: accept() is
  * an event there, the answer one here. At one that does not, the answer is a refusal.
- * With the link cut or the node down it is sent again each second, until the five
+ * With the link cut, or the node down or behind a NAT, it is sent again each second, until the five
  * seconds are over. */
 #include "world_int.h"
 
@@ -122,6 +122,11 @@ bool sim_accept(struct sim_life *l, struct sim_conn *c, uint16_t port)
 
 /* --- dialing --------------------------------------------------------------------------- */
 
+void world_nat(struct world *w, unsigned i, unsigned network)
+{
+    sim_node_get(w, i)->nat = network;
+}
+
 static void dial_free(struct sim_dial *d)
 {
     sim_event_cancel(&d->syn);
@@ -177,7 +182,7 @@ static void syn_fire(struct sim_event *ev)
     uint64_t at_ns;
 
     if (to == NULL || to->life == NULL || sim_link_of(w, from, to)->cut ||
-        sim_link_of(w, to, from)->cut) {
+        sim_link_of(w, to, from)->cut || (to->nat != 0 && to->nat != from->nat)) {
         sim_event_at(w, NULL, &d->syn, w->now_ns + SYN_AGAIN);
         return;
     }

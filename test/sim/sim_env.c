@@ -5,6 +5,7 @@
  * the node's time; one event of the world stands for the earliest. They fire a little
  * late, as timers do. */
 #include "world_int.h"
+#include "env/proxy.h"
 
 #include <mosaik/files.h>
 
@@ -344,5 +345,6 @@ void sim_life_free(struct sim_life *l)
     sim_listeners_free(l);
     sim_socks_free(l);
     sim_files_free(l);
+    mk_proxy_forget(&l->base);
     mk_free(l);
 }

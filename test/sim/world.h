@@ -145,6 +145,11 @@ void world_break(struct world *w, unsigned a, unsigned b);
  * NAT forgets them. New ones work. */
 void world_forget(struct world *w, unsigned a, unsigned b);
 
+/** Puts node i into a private network, 1 or more: only nodes of the same one can dial it, and for
+ * all others its address is silent. It dials as before, and connections that exist stay. 0 makes it
+ * public again. */
+void world_nat(struct world *w, unsigned i, unsigned network);
+
 /* --- disks --------------------------------------------------------------------------------- */
 
 /** How long a sync takes; 120 and 300 us from the beginning. */

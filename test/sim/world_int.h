@@ -121,6 +121,7 @@ struct sim_node {
     struct sim_disk *disk;
     struct prng entropy;
     bool paused;
+    unsigned nat; /* its private network; 0: it is public */
     int drift_ppm;
     int64_t wall_offset_ms;
 };

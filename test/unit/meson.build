@@ -60,6 +60,8 @@ unit_tests = {
   'streams_distance': ['stream_bed.c'],
   'link': ['net_bed.c'],
   'link_chaos': ['net_bed.c'],
+  'proxy': [],
+  'relay': ['net_bed.c'],
   'quiet': files('raft_world.c'),
   'peers': ['stream_bed.c'],
   'node': ['node_bed.c'],

@@ -7,6 +7,7 @@
 #include "program.h"
 #include "releases.h"
 
+#include <mosaik/reach.h>
 #include <mosaik/loop.h>
 #include <mosaik/member.h>
 #include <mosaik/node.h>
@@ -266,6 +267,18 @@ static int node_add_signer(void *arg, struct mk_issuer_options *o, struct mk_fau
     return rv;
 }
 
+static int node_set_reach(struct running *r, struct mk_fault *fault)
+{
+    const struct coa_node_file *f = &r->file;
+    int rv = f->proxy.p != NULL ? mk_loop_set_proxy(r->loop, f->proxy.p, fault) : 0;
+
+    if (rv == 0 && f->n_addresses > 1)
+        rv = mk_network_advertise(mk_node_network(r->node), f->addresses, f->n_addresses, fault);
+    if (rv == 0 && f->relay != NULL)
+        rv = mk_node_relay(r->node, f->relay, fault);
+    return rv;
+}
+
 static int node_open(struct running *r, struct mk_fault *fault)
 {
     const struct mk_bytes *tickets = NULL;
@@ -306,7 +319,7 @@ static int node_open(struct running *r, struct mk_fault *fault)
 
         mk_fault(fault, rv, "%s: %s", mk_files_beside(&r->arena, r->config, r->file.dir), why.text);
     }
-    return rv;
+    return rv == 0 ? node_set_reach(r, fault) : rv;
 }
 
 static void node_close_all(struct running *r)

@@ -5,7 +5,12 @@
  * announces the departure, then closes the links. */
 #include "node/network.h"
 
+#include "env/address.h"
+#include "net/relay.h"
+#include "reader/wire.h"
 #include <mosaik/address.h>
+#include <mosaik/reach.h>
+#include <mosaik/text.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -115,30 +120,66 @@ static void network_take_key(struct mk_network *n, const struct mk_key *key)
     mk_wipe(seed, sizeof seed);
 }
 
+/* Port 0 let the system choose: says which one it was. Lent from arena. */
+static const char *network_with_port(const struct mk_network *n, struct mk_str address,
+                                     struct mk_arena *arena)
+{
+    if (address.n < 2 || memcmp(address.p + address.n - 2, ":0", 2) != 0)
+        return mk_arena_str(arena, address).p;
+    return mk_arena_printf(arena, "%.*s:%u", (int)(address.n - 2), address.p, mk_net_port(n->net));
+}
+
+_Static_assert(MK_ADVERTISE_MAX == MK_ENTRY_ADDRESSES_MAX, "an entry has room for them");
+
+int mk_network_advertise(struct mk_network *n, const struct mk_str *addresses, size_t n_addresses,
+                         struct mk_fault *reterr)
+{
+    const char *v[MK_ADVERTISE_MAX];
+    struct mk_arena arena = {0};
+    char host[MK_HOST_MAX];
+    uint16_t port;
+    int rv = 0;
+
+    if (n_addresses > MK_ADVERTISE_MAX)
+        return mk_fault(reterr, MK_EINVALID, "advertise: at most %u addresses", MK_ADVERTISE_MAX);
+    for (size_t i = 0; i < n_addresses && rv == 0; i++) {
+        v[i] = network_with_port(n, addresses[i], &arena);
+        if (mk_address_split(v[i], host, &port) != 0)
+            rv = mk_fault(reterr, MK_EINVALID, "advertise: \"%s\" is not host:port", v[i]);
+    }
+    if (rv == 0 && mk_discovery_advertise(n->discovery, v, n_addresses) != 0)
+        rv = mk_fault(reterr, MK_EINVALID, "advertise: an address is too long, or not plain ASCII");
+    mk_arena_done(&arena);
+    return rv;
+}
+
+/* A relay judges by the same tickets as a member. */
+static void network_put_credentials(void *arg, struct mk_buf *out)
+{
+    const struct mk_wallet *w = &((struct mk_network *)arg)->wallet;
+
+    mk_encode(out, &mk_wire_tickets_type,
+              &(struct mk_wire_tickets){w->v, (size_t)mk_min(w->n, MK_TICKETS_MAX)});
+}
+
 static int network_open_discovery(struct mk_network *n, const struct mk_network_options *o,
                                   struct mk_fault *reterr)
 {
     const char *address = o->advertise != NULL ? o->advertise : o->listen;
-    char with_port[MK_HOST_PORT_MAX];
+    struct mk_arena arena = {0};
     struct mk_discovery_options d = {.network = n->universe,
                                      .key = &n->key,
                                      .observe_only = o->listen == NULL,
                                      .issuers = n->issuers};
-    size_t len;
     int rv;
 
     if (address != NULL) {
-        len = strlen(address);
-        /* Port 0 let the system choose: say which one it was. */
-        if (len >= 2 && strcmp(address + len - 2, ":0") == 0 && len < sizeof with_port - 8) {
-            snprintf(with_port, sizeof with_port, "%.*s:%u", (int)(len - 2), address,
-                     mk_net_port(n->net));
-            address = with_port;
-        }
+        address = network_with_port(n, mk_str_of(address), &arena);
         d.addresses = &address;
         d.n_addresses = 1;
     }
     rv = mk_discovery_open(n->env, n->net, &n->discovery, &d);
+    mk_arena_done(&arena);
     if (rv != 0)
         return mk_fault(reterr, rv, "cannot open discovery: %s", mk_strerror(rv));
     /* Too many or too large for an entry is no fault: bonds show them all the same. */
@@ -201,6 +242,7 @@ int mk_network_open(struct mk_env *e, struct mk_network **ret, const struct mk_n
     mk_net_watch(n->net, &n->links);
     n->records = (struct mk_discovery_watch){.changed = network_records_changed};
     mk_discovery_watch(n->discovery, &n->records);
+    mk_net_use_relays(n->net, network_put_credentials, n);
     mk_network_lists_recall(n);
     rv = mk_network_renewals_serve(n);
     MK_ASSERT(rv == 0);

@@ -282,24 +282,20 @@ static void host_log_changes(struct mk_host *h, const struct mk_group_status *s)
     host_log_links(h);
 }
 
-/** Keeps a link on the members' own network, at the address of the shared one. */
-static void host_dial_inner(struct mk_host *h, size_t i, const char *hint)
+/** Keeps a link on the members' own network, by the same ways as on the shared one. */
+static void host_dial_inner(struct mk_host *h, size_t i)
 {
-    struct mk_discovery *d = h->of->network->discovery;
-    char address[MK_HOST_PORT_MAX];
-    struct mk_peer_entry e;
+    struct mk_buf addresses = {0};
 
-    if (h->inner == NULL || h->dials[i].is)
+    if (h->inner == NULL)
         return;
-    if (hint == NULL && mk_discovery_entry(d, &e, &h->wanted[i]) == 0 && e.addresses.n > 0 &&
-        e.addresses.v[0].n < sizeof address) {
-        snprintf(address, sizeof address, "%.*s", (int)e.addresses.v[0].n, e.addresses.v[0].p);
-        hint = address;
-    }
-    if (hint == NULL)
-        return;
-    mk_net_dial(h->inner, &h->dials[i].dial, &h->wanted[i], hint);
+    if (!h->dials[i].is)
+        mk_net_dial(h->inner, &h->dials[i].dial, &h->wanted[i], NULL);
     h->dials[i].is = true;
+    mk_discovery_locate(h->of->network->discovery, &h->wanted[i], &addresses);
+    mk_dial_set_addresses(&h->dials[i].dial, mk_buf_bytes(&addresses));
+    mk_dial_use_relays(&h->dials[i].dial, true);
+    mk_buf_done(&addresses);
 }
 
 static bool host_admits_inner(void *arg, const struct mk_peer *peer, char why[MK_REASON_MAX])
@@ -348,7 +344,7 @@ static void host_want(struct mk_host *h, const struct mk_peer *peer, const char 
         return;
     h->wanted[h->n_wanted++] = *peer;
     mk_discovery_want(h->of->network->discovery, peer, hint);
-    host_dial_inner(h, h->n_wanted - 1, hint);
+    host_dial_inner(h, h->n_wanted - 1);
 }
 
 void mk_host_dial_roster(struct mk_host *h, const struct mk_roster *next)
@@ -360,7 +356,7 @@ void mk_host_dial_roster(struct mk_host *h, const struct mk_roster *next)
 void mk_host_redial(struct mk_host *h)
 {
     for (size_t i = 0; i < h->n_wanted; i++)
-        host_dial_inner(h, i, NULL);
+        host_dial_inner(h, i);
 }
 
 /** A later roster may name peers that no file of ours does: discovery knows where they are. */

@@ -161,6 +161,7 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
         mk_fault(reterr, rv, "http: %s", why.text);
         goto err_network;
     }
+    mk_relaying_open(n);
     *ret = n;
     return 0;
 
@@ -190,6 +191,7 @@ void mk_node_close(struct mk_node *n)
     mk_discovery_unwatch(&n->records);
     mk_net_unserve(&n->trace);
     mk_net_unserve(&n->operate);
+    mk_relaying_close(n);
     mk_network_close(n->network);
     mk_store_close(n->store, NULL, NULL);
     mk_env_node_end(n->env);

@@ -101,6 +101,7 @@ static struct mk_str metrics_short_hex(const void *id, char out[17])
 struct node_facts {
     uint64_t up_s, ready, components, http_requests, store_healthy;
     struct mk_net_stats net;
+    struct mk_relay_stats relay;
     struct mk_discovery_stats discovery;
     struct mk_store_stats store;
     struct mk_witness_status witness;
@@ -115,6 +116,10 @@ static const struct metric node_metrics[] = {
      "Requests to the operators' HTTP server."},
     {"net_links", GAUGE, FACT(net.links), "Links that are up."},
     {"net_dials_total", COUNTER, FACT(net.dials), "Connections tried."},
+    {"relay_circuits", GAUGE, FACT(relay.circuits), "Links that this node carries for others."},
+    {"relay_bytes_total", COUNTER, FACT(relay.bytes), "Bytes carried for others."},
+    {"relay_refused_total", COUNTER, FACT(relay.refused),
+     "Requests that the rules or limits of the relay refused."},
     {"net_handshakes", GAUGE, FACT(net.handshakes), "Inbound handshakes under way."},
     {"net_unfinished_bytes", GAUGE, FACT(net.unfinished_bytes),
      "Bytes of partly received messages."},
@@ -163,6 +168,7 @@ static void metrics_put_node(struct mk_node *n, struct mk_buf *out)
                            .store_healthy = mk_store_status(n->store) == 0};
 
     mk_net_stats(n->network->net, &f.net);
+    f.relay = mk_relaying_stats(n);
     mk_discovery_stats(n->network->discovery, &f.discovery);
     mk_store_stats(n->store, &f.store);
     if (n->network->witness != NULL)

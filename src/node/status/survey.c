@@ -4,6 +4,7 @@
  * members counts as well, because a change that is under way has no signatures yet, and a node of
  * an earlier build does not serve the chain. An operator signs the next roster from what a survey
  * found, so a peer is heard only on a committee whose roster has named it. */
+#include "net/path.h"
 #include "node/status/question.h"
 #include <mosaik/survey.h>
 
@@ -156,7 +157,7 @@ static void survey_address(struct mk_survey *s, struct survey_node *node)
     struct mk_peer_entry entry;
     char text[sizeof node->address];
 
-    if (at.n == 0 && link != NULL)
+    if (at.n == 0 && link != NULL && mk_link_path(link).kind != MK_PATH_RELAYED)
         at = mk_str_of(mk_link_remote(link));
     if (at.n == 0 && mk_discovery_entry(s->network->discovery, &entry, peer) == 0 &&
         entry.addresses.n > 0)
