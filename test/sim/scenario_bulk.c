@@ -183,15 +183,14 @@ static void test_a_snapshot_and_the_log_behind_it_fill_the_line(void **state)
     uint64_t began;
 
     (void)state;
-    memset(command, 'f', 120000);
-    memcpy(command, "fill ", 5);
+    snprintf(command, 120001, "fill %0*d", 120000 - 5, 0);
     come_back(&x, 600, 0);
     began = world_time(x.c->w);
     for (unsigned i = 0; i < 58; i++) /* 7 MB */
         assert_int_equal(cluster_command(x.c, (unsigned)cluster_leader(x.c), command, 10000), 0);
     assert_true(world_run_until(x.c->w, has_installed, &x, 60000));
     assert_in_range(world_time(x.c->w) - began, 0, plain_ms(stats(&x).fetched_bytes, 600) * 10 / 8);
-    assert_true(cluster_until_equal(x.c, 8 * 600));
+    assert_true(cluster_until_equal(x.c, UINT64_C(8) * 600));
     mk_free(command);
     finish(&x);
 }

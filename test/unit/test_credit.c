@@ -110,7 +110,7 @@ static void test_windows_stay_within_their_limits(void **state)
     assert_int_equal(grown, MK_NET_GROWTH_LINK_MAX);
     assert_int_equal(*mk_env_credit(p.b->env), grown);
     held = pair_flood(&p, 6, 3000);
-    assert_in_range(held, grown, grown + 7 * MK_NET_WINDOW);
+    assert_in_range(held, grown, grown + 7 * MIB);
     bed_close(p.a);
     bed_run(p.bed, 2000);
     assert_int_equal(*mk_env_credit(p.b->env), 0);
