@@ -38,6 +38,7 @@
 #define MK_PROTOCOL_PROGRESS 4u
 #define MK_PROTOCOL_TRUST 4u
 #define MK_PROTOCOL_BULK 4u
+#define MK_PROTOCOL_RELAY 4u /* and call backs */
 
 struct mk_protocols {
     uint16_t oldest, newest;
