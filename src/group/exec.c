@@ -18,8 +18,8 @@
 #include <string.h>
 
 #define PROOFS_MAX (900u << 10) /* bytes of the proofs of one answer */
-#define SAY_MAX                                                                               \
-    64u          /* requests that are all told why they wait; of the rest, one of each client \
+#define SAY_MAX                                                                                    \
+    64u          /* late requests that are all told why they wait; of the rest, one of each client \
                   */
 #define TRIPS 4u /* between members: to the leader and back, a commit, and as much to spare */
 
@@ -162,7 +162,7 @@ static void exec_say_proving(struct mk_group *g)
     g->exec.say_ns = now + MK_SAY_NS;
     mk_list_each_of (struct mk_waiter, w, &g->exec.proving, node) {
         if (mk_exec_in_time(g, w->proving_ns))
-            mk_exec_say(w->client, w->id, SAY_MAX, "committed; waiting for signatures", true);
+            mk_exec_say(w->client, w->id, 0, "committed; waiting for signatures", true);
     }
 }
 
@@ -343,7 +343,8 @@ void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *
     static const uint8_t flag = MK_EXEC_IN_TIME;
     struct mk_buf b = {0};
 
-    if (x->conv == NULL || (nth >= SAY_MAX && x->said_ns == mk_now(x->g->env)))
+    /* Over a long path every request waits, so one word stands for all of a client's. */
+    if (x->conv == NULL || ((in_time || nth >= SAY_MAX) && x->said_ns == mk_now(x->g->env)))
         return;
     x->said_ns = mk_now(x->g->env);
     in_time = in_time && mk_link_speaks(x->conv->link, MK_PROTOCOL_PROGRESS);
