@@ -39,6 +39,10 @@ struct mk_chan {
     const uint8_t *in; /* lent by the link while it calls step and read */
     size_t in_n;
     struct mk_buf *wire; /* the net's; the link sends and clears it after each call */
+    /** Lent for a step. A listener's channel sends it behind its own part of the handshake, before
+     * it knows the dialer, if that asks for it, and then sets said_early. */
+    struct mk_bytes early;
+    bool said_early;
     bool ready;
     struct mk_peer peer; /* once ready */
     char why[128];

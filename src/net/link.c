@@ -17,6 +17,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#define FAR_MS 20u
+#define BURST_MAX (16u << 10)
+#define SEGMENT_BYTES 1400u
+
 #define SOCK_LIMIT_MIN (16u << 10)
 #define SOCK_LIMIT_FIRST (64u << 10)
 #define DRAIN_QUICK_NS (4 * MK_MS) /* half of the socket's queue went so soon: it is doubled */
@@ -69,13 +73,25 @@ void mk_link_send_wire(struct mk_link *l)
     mk_buf_clear(w);
 }
 
+/* TCP may pace a burst over much of a round trip, and a record can be read only when it is whole.
+ * So over a long path a burst goes in records of one segment; bulk keeps the full ones. */
+static int link_encrypt(struct mk_link *l, const uint8_t *p, size_t n)
+{
+    size_t most = n < BURST_MAX && mk_link_least_rtt_ms(l) >= FAR_MS ? SEGMENT_BYTES : n;
+    int rv = 0;
+
+    for (size_t at = 0; at < n && rv == 0; at += most)
+        rv = l->chan->ops->write(l->chan, p + at, (size_t)mk_min(most, n - at));
+    return rv;
+}
+
 void mk_link_send_stage(struct mk_link *l)
 {
     struct mk_net *net = l->net;
 
     if (net->stage.n == 0)
         return;
-    if (l->chan->ops->write(l->chan, net->stage.p, net->stage.n) != 0)
+    if (link_encrypt(l, net->stage.p, net->stage.n) != 0)
         mk_link_fail(l, MK_CLOSE_LOST, /* tell= */ false, "%s", l->chan->why);
     mk_buf_clear(&net->stage);
     mk_link_send_wire(l);
@@ -234,7 +250,7 @@ static void link_read(struct mk_link *l)
 
 static void link_handshake(struct mk_link *l)
 {
-    int rv = l->chan->ops->step(l->chan);
+    int rv = mk_link_step(l);
 
     mk_link_send_wire(l);
     if (rv != 0)

@@ -6,6 +6,8 @@
  * (table.c) and says READY; the other one waits for it (mk_link_recv_ready). A link that is up is
  * in the table, watchers know it, and conversations may begin.
  *
+ * A listener's HELLO goes out earlier where it can (mk_link_step).
+ *
  * A refused peer gets the reason, in the same words on both sides. */
 #include "net/net_int.h"
 
@@ -20,6 +22,23 @@ static void link_say_hello(struct mk_link *l)
     l->greeted = true;
     mk_frame_put_hello(&l->ctl, l->net->protocols, &l->net->network, l->net->instance);
     mk_link_later(l);
+}
+
+/* A hello holds nothing that a stranger with a fresh key would not get. Sent with the listener's
+ * part of the handshake, it saves a dialer with the lesser id a round trip. */
+int mk_link_step(struct mk_link *l)
+{
+    struct mk_buf hello = {0};
+    int rv;
+
+    if (!l->dialed && !l->greeted && mk_list_empty(&l->net->besides))
+        mk_frame_put_hello(&hello, l->net->protocols, &l->net->network, l->net->instance);
+    l->chan->early = mk_buf_bytes(&hello);
+    rv = l->chan->ops->step(l->chan);
+    l->chan->early = MK_BYTES(NULL, 0);
+    l->greeted = l->greeted || l->chan->said_early;
+    mk_buf_done(&hello);
+    return rv;
 }
 
 /* Each step of the handshake has its own time, or a long round trip would use it up. */
@@ -62,8 +81,10 @@ void mk_link_greet(struct mk_link *l)
         mk_link_fail(l, MK_CLOSE_DUPLICATE, /* tell= */ true, "another connection was faster");
         return;
     }
-    if (l->dialed)
+    if (l->dialed) {
+        mk_link_guess_rtt(l); /* TLS has taken one */
         link_allow_next_step(l);
+    }
     if (l->dialed || mk_list_empty(&l->net->besides))
         link_say_hello(l);
 }
@@ -100,7 +121,8 @@ void mk_link_recv_hello(struct mk_link *l, const struct mk_frame *f)
             mk_net_source_known(net, l->remote);
     }
     l->known = true;
-    mk_link_guess_rtt(l);
+    if (!l->dialed || net->tls == NULL)
+        mk_link_guess_rtt(l);
     link_allow_next_step(l);
     memcpy(l->instance, f->instance, sizeof l->instance);
     l->protocols = f->protocols;

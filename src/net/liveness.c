@@ -33,9 +33,7 @@ static void liveness_begin_with(struct net_rtt *r, uint32_t us)
 
 void mk_link_guess_rtt(struct mk_link *l)
 {
-    unsigned trips = l->dialed && l->net->tls != NULL ? 2 : 1;
-
-    liveness_begin_with(&l->rtt, liveness_sample_us((mk_now(l->net->env) - l->since_ns) / trips));
+    liveness_begin_with(&l->rtt, liveness_sample_us(mk_now(l->net->env) - l->since_ns));
 }
 
 static void liveness_lower_floor(struct net_rtt *r, uint32_t us)

@@ -266,6 +266,8 @@ void mk_link_note_transfer(struct mk_link *l);
 
 /* link_greet.c */
 /** The channel is through: compare, and say hello, or wait for the other side's. */
+/** A step of the channel's handshake, with a listener's hello where it can go early. */
+int mk_link_step(struct mk_link *l);
 void mk_link_greet(struct mk_link *l);
 void mk_link_recv_hello(struct mk_link *l, const struct mk_frame *f);
 void mk_link_recv_ready(struct mk_link *l);

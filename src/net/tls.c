@@ -26,6 +26,8 @@
 #include <string.h>
 
 #define TLS_ALPN "\x08mosaik/1"
+#define TLS_ALPN_EARLY \
+    "\x0cmosaik/early"    /* never chosen: a dialer offers it to ask for 0.5-RTT data */
 #define TLS_CERT_MAX 4096 /* bytes of the other side's certificates */
 
 struct mk_tls {
@@ -36,6 +38,9 @@ struct mk_tls {
 struct tls_chan {
     struct mk_chan chan;
     SSL *ssl;
+    bool answered; /* a listener has sent its part of the handshake; a dialer has none to send early
+                    */
+    bool asked_early;
     size_t sent; /* bytes under the present key */
 };
 
@@ -174,11 +179,13 @@ static int tls_cert_verify_cb(X509_STORE_CTX *store, void *arg)
 static int tls_alpn_select_cb(SSL *ssl, const unsigned char **out, unsigned char *out_n,
                               const unsigned char *in, unsigned in_n, void *arg)
 {
-    static const unsigned char ours[] = TLS_ALPN;
+    static const unsigned char ours[] = TLS_ALPN, early[] = TLS_ALPN_EARLY;
+    struct tls_chan *t = SSL_get_app_data(ssl);
     unsigned char *chosen;
 
-    (void)ssl;
     (void)arg;
+    t->asked_early = SSL_select_next_proto(&chosen, out_n, early, sizeof early - 1, in, in_n) ==
+                     OPENSSL_NPN_NEGOTIATED;
     if (SSL_select_next_proto(&chosen, out_n, ours, sizeof ours - 1, in, in_n) !=
         OPENSSL_NPN_NEGOTIATED)
         return SSL_TLSEXT_ERR_ALERT_FATAL;
@@ -190,7 +197,7 @@ static int tls_alpn_select_cb(SSL *ssl, const unsigned char **out, unsigned char
 
 static int tls_ctx_configure(SSL_CTX *ctx)
 {
-    static const unsigned char alpn[] = TLS_ALPN;
+    static const unsigned char alpn[] = TLS_ALPN TLS_ALPN_EARLY;
 
     SSL_CTX_set_options(ctx, SSL_OP_NO_TICKET | SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION |
                                  SSL_OP_CIPHER_SERVER_PREFERENCE);
@@ -252,6 +259,23 @@ static int tls_fail(struct tls_chan *t)
     return MK_EPROTOCOL;
 }
 
+/* A listener's first flight, and its 0.5-RTT data (RFC 8446, section 2). OpenSSL allows those only
+ * after this call; no dialer can send early data, since there are no tickets. */
+static int tls_answer(struct tls_chan *t)
+{
+    struct mk_chan *c = &t->chan;
+    uint8_t none;
+    size_t n;
+
+    if (SSL_read_early_data(t->ssl, &none, sizeof none, &n) != SSL_READ_EARLY_DATA_FINISH)
+        return SSL_get_error(t->ssl, 0) == SSL_ERROR_WANT_READ ? 0 : tls_fail(t);
+    t->answered = true;
+    if (!t->asked_early || c->early.n == 0 || SSL_is_init_finished(t->ssl))
+        return 0;
+    c->said_early = SSL_write_early_data(t->ssl, c->early.p, c->early.n, &n) == 1;
+    return c->said_early ? 0 : tls_fail(t);
+}
+
 static int tls_step(struct mk_chan *c)
 {
     struct tls_chan *t = mk_container_of(c, struct tls_chan, chan);
@@ -260,6 +284,10 @@ static int tls_step(struct mk_chan *c)
     int n;
 
     ERR_clear_error();
+    if (!t->answered && (n = tls_answer(t)) != 0)
+        return n;
+    if (!t->answered)
+        return 0;
     n = SSL_do_handshake(t->ssl);
     if (n != 1)
         return SSL_get_error(t->ssl, n) == SSL_ERROR_WANT_READ ? 0 : tls_fail(t);
@@ -375,6 +403,7 @@ struct mk_chan *mk_chan_tls(struct mk_tls *tls, bool dialer, struct mk_buf *wire
     BIO_set_init(bio, 1);
     SSL_set_bio(t->ssl, bio, bio);
     SSL_set_app_data(t->ssl, t);
+    t->answered = dialer;
     if (dialer)
         SSL_set_connect_state(t->ssl);
     else

@@ -759,6 +759,25 @@ static enum bed_kind kinds[] = {BED_VOUCHED, BED_SIM_TLS, BED_LIVE};
 #f " TLS loopback", f, NULL, NULL, &kinds[2] \
     }
 
+/* One for TCP, and one for TLS, with which the listener's hello comes. */
+static void test_the_lesser_dialer_is_up_after_two_round_trips(void **state)
+{
+    struct bed *bed = bed_new(BED_SIM_TLS);
+    struct bed_peer *a = bed_open(bed, 0), *b = bed_open(bed, 1);
+    struct bed_peer *lesser = mk_peer_cmp(&a->key.peer, &b->key.peer) < 0 ? a : b;
+    struct bed_peer *greater = lesser == a ? b : a;
+    struct mk_dial d;
+
+    (void)state;
+    world_link(bed->w, WORLD_ALL, WORLD_ALL, (struct world_link){100000, 100100});
+    mk_net_dial(lesser->net, &d, &greater->key.peer, greater->address);
+    bed_run(bed, 450);
+    assert_int_equal(lesser->n_up, 1);
+    assert_in_range(mk_link_rtt(mk_net_link(lesser->net, &greater->key.peer)).srtt_ms, 200, 210);
+    mk_net_undial(&d);
+    bed_free(bed);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -785,6 +804,7 @@ int main(void)
         IN_SIMULATION(test_keepalive_replaces_only_dead_links),
         IN_SIMULATION(test_a_third_link_while_the_first_ends),
         IN_SIMULATION(test_same_seed_same_run),
+        cmocka_unit_test(test_the_lesser_dialer_is_up_after_two_round_trips),
         cmocka_unit_test(test_parse_address),
     };
 

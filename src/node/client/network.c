@@ -14,6 +14,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define FRESH_KEYS 16u
+
 static void network_advance_bonds(struct mk_network *n)
 {
     mk_list_each_of (struct mk_bond, b, &n->bonds, node)
@@ -115,8 +117,17 @@ static void network_take_key(struct mk_network *n, const struct mk_key *key)
         mk_key_from_seed(&n->key, key->secret);
         return;
     }
-    mk_entropy(n->env, seed, sizeof seed);
-    mk_key_from_seed(&n->key, seed);
+    /* The lesser peer of a link need not wait for the other's READY (net/link_greet.c), so a key
+     * that is used once is the least of a few. */
+    for (unsigned i = 0; i < FRESH_KEYS; i++) {
+        struct mk_key drawn;
+
+        mk_entropy(n->env, seed, sizeof seed);
+        mk_key_from_seed(&drawn, seed);
+        if (i == 0 || mk_peer_cmp(&drawn.peer, &n->key.peer) < 0)
+            n->key = drawn;
+        mk_key_done(&drawn);
+    }
     mk_wipe(seed, sizeof seed);
 }
 
