@@ -38,8 +38,8 @@ int mk_network_advertise(struct mk_network *n, const struct mk_str *addresses, s
  * counts against no limit; whoever asks for any other link is a guest. */
 struct mk_relay_options {
     /** Judges a guest as a writer, with the node's peer id as the audience of tickets; copied.
-     * NULL: it is admitted if a component here admits it as a reader or a writer, or if it asks for
-     * a fellow member. */
+     * NULL: it is admitted if a component here admits it as a reader or a writer, or if one end
+     * is a fellow member. */
     const struct mk_acl_composition *acl;
     uint32_t mbit;  /* Mbit/s for all guests and both directions together; at least 1 */
     uint32_t peers; /* guests at once; 0: none */

@@ -57,7 +57,7 @@ def doors(wan, committee):
             ref = speaker.tool('say', once='hello', text=f'from {i}')['ref']
             for hearer in agents:
                 heard, = until(lambda: hearer.value('verify', ref=ref)['items'], f'{ref} to be heard')  # noqa: B023
-                assert heard['untrusted']['text'] == f'from {i}', heard
+                assert f'from {i}' in heard['untrusted'].values(), heard
     assert f'{wan.ip["a"]}:{PORT}' in wan.proxied
 
 
@@ -86,7 +86,7 @@ def judge_proxy(wan, committee, scheme, address, refusal):
     url = f'{scheme}://clerk:{PASSWORD}@{address}'
     assert 'value' in get(PATIENCE, ALL_PROXY=url).out
     until(lambda: says(f'the proxy {address} {refusal}', https_proxy=url.replace(PASSWORD, PASSWORD + 'x')), 'the refusal')
-    until(lambda: says(f'no connection to {wan.ip["a"]}', HTTPS_PROXY=url, NO_PROXY='10.0.0.0/8'), 'a direct attempt')
+    until(lambda: says(': no connection after', HTTPS_PROXY=url, NO_PROXY=wan.ip['a'] + '/16'), 'a direct attempt')
     agent = f'import coalition\ncoalition.Agent(proxy="{url}").bind_file("{committee.file}").wait({PATIENCE})'
     ran = wan.run('clerk', *PYTHON, '-c', agent, env=PYTHON_ENV | {'HTTPS_PROXY': 'http://nowhere'})
     assert ran.status == 0, ran

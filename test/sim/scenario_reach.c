@@ -125,6 +125,10 @@ static void test_who_is_admitted(void **state)
         mk_discovery_want(ben->discovery, &ann->key.peer, NULL);
         assert_true(reaches(c, ben, ann, MK_PATH_RELAYED, 1000));
         mk_network_close(ann);
+        ann = shelf_agent(c, BEN + 1, false, NULL); /* another stranger, whom a member asks for */
+        mk_discovery_want(member(c, 0)->discovery, &ann->key.peer, NULL);
+        assert_int_equal(reaches(c, member(c, 0), ann, MK_PATH_RELAYED, 6000), !of_relay);
+        mk_network_close(ann);
         mk_network_close(ben);
         shelf_free(c);
     }

@@ -1,8 +1,8 @@
 /* relaying.c - for whom a node relays; see struct mk_relay_options.
  *
  * By default the components decide. Whoever may read one can make this node send any amount
- * already, so carrying a bounded rate for the same peers gives nothing new away. And anybody may
- * reach a fellow member, as anybody could if it had a public address. */
+ * already, so carrying a bounded rate for the same peers gives nothing new away. And a fellow
+ * member is linked with anybody, as it would be if both had public addresses. */
 #include "group/wire.h"
 #include "net/relay.h"
 #include "node/node.h"
@@ -75,14 +75,15 @@ static enum mk_relay_verdict relaying_judge(void *arg, const struct mk_peer *ask
                                             struct mk_bytes credentials, char why[MK_REASON_MAX])
 {
     const struct mk_relaying *x = arg;
-    bool for_member = relaying_is_member(x->node, target);
+    unsigned members = (unsigned)relaying_is_member(x->node, asker) +
+                       (unsigned)relaying_is_member(x->node, target);
     struct mk_verdict v = {.reason = "its tickets are malformed"};
     struct mk_arena arena = {0};
     struct mk_wire_tickets tickets;
 
-    if (for_member && relaying_is_member(x->node, asker))
+    if (members == 2)
         return MK_RELAY_MEMBER;
-    if (for_member && x->acl == NULL)
+    if (members == 1 && x->acl == NULL)
         return MK_RELAY_GUEST;
     if (mk_decode(&tickets, &mk_wire_tickets_type, credentials, &arena, NULL) == 0) {
         struct mk_bearer b = {*asker, tickets.v, tickets.n};
