@@ -21,8 +21,8 @@ enum mk_trust_rule {
 #define MK_TRUST_MEMBERS_MIN 3u /* of a roster under any rule but MK_TRUST_ALL */
 
 /** All zero is the default. Epochs before `since` are under MK_TRUST_ALL. */
-#define MK_TRUST_TABLE(F, S)                   \
-    F(S, mk_u8, rule) /* enum mk_trust_rule */ \
+#define MK_TRUST_TABLE(F, S)                     \
+    F(S, mk_u8, rule)   /* enum mk_trust_rule */ \
     F(S, mk_u64, since) /* 1: from the founding; 0 with MK_TRUST_ALL */
 MK_STRUCT_DECLARE(mk_trust, MK_TRUST_TABLE)
 

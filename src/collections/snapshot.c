@@ -401,11 +401,14 @@ int mk_surfaces_fill_put(struct mk_surfaces_filler *f, struct mk_bytes piece,
     return rv;
 }
 
+bool mk_surfaces_fill_is_whole(const struct mk_surfaces_filler *f)
+{
+    return f->stage == FILL_DONE && f->carried.n == 0;
+}
+
 int mk_surfaces_fill_end(struct mk_surfaces_filler *f, struct mk_fault *reterr)
 {
-    int rv = f->stage == FILL_DONE && f->carried.n == 0
-                 ? 0
-                 : snapshot_broken(f, "it is cut off", reterr);
+    int rv = mk_surfaces_fill_is_whole(f) ? 0 : snapshot_broken(f, "it is cut off", reterr);
 
     mk_surfaces_fill_free(f);
     return rv;

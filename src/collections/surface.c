@@ -7,6 +7,7 @@
 #include "collections/surface.h"
 
 #include "base/assert.h"
+#include "base/planted.h"
 #include "collections/history.h"
 
 #include <string.h>
@@ -362,6 +363,31 @@ struct mk_id mk_surfaces_hash(struct mk_surfaces *s)
         mk_hasher_put_u64le(&h, s->v[i].index);
         mk_hasher_put(&h, s->v[i].commit.b, sizeof s->v[i].commit.b);
         mk_hasher_put(&h, root.b, sizeof root.b);
+    }
+    return mk_hasher_end(&h);
+}
+
+static void surface_hash_versions(const struct mk_surface *s, struct mk_hasher *h)
+{
+    struct mk_bytes key, value;
+    struct mk_trie_walk walk;
+
+    mk_trie_walk_begin(&walk, &s->map);
+    while (mk_trie_walk_next(&walk, &key, &value))
+        mk_hasher_put_u64le(h, mk_key_version(walk.version, s->versions_from));
+}
+
+struct mk_id mk_surfaces_hash_whole(struct mk_surfaces *s)
+{
+    struct mk_id roots = mk_surfaces_hash(s);
+    struct mk_hasher h;
+
+    mk_hasher_init(&h);
+    mk_hasher_put(&h, roots.b, sizeof roots.b);
+    for (unsigned i = 0; i < mk_surfaces_live(s) && !MK_PLANTED(UNHASHED_VERSIONS); i++) {
+        mk_hasher_put_u64le(&h, s->v[i].history->n_window);
+        if (s->versioned)
+            surface_hash_versions(&s->v[i], &h);
     }
     return mk_hasher_end(&h);
 }

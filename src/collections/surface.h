@@ -125,10 +125,14 @@ struct mk_surfaces_filler *mk_surfaces_fill(struct mk_surfaces *s);
 /** 0; MK_EMALFORMED: s is what it is then, to be freed. */
 int mk_surfaces_fill_put(struct mk_surfaces_filler *f, struct mk_bytes piece,
                          struct mk_fault *reterr);
+bool mk_surfaces_fill_is_whole(const struct mk_surfaces_filler *f);
 /** That was all: MK_EMALFORMED: no, it was not. Frees f, reterr or not. */
 int mk_surfaces_fill_end(struct mk_surfaces_filler *f, struct mk_fault *reterr);
 void mk_surfaces_fill_free(struct mk_surfaces_filler *f); /* given up; NULL is fine */
 /** H over all surfaces' (index, commit, state root): replicas must agree at every log index. */
 struct mk_id mk_surfaces_hash(struct mk_surfaces *s);
+/** H over that and all else of them that a machine can read: the keys' versions, and how many
+ * commits it sees. Walks every key of versioned surfaces. */
+struct mk_id mk_surfaces_hash_whole(struct mk_surfaces *s);
 
 #endif

@@ -8,6 +8,7 @@
  * next one: the disk and the other members then work while we do. */
 #include "base/planted.h"
 #include "group/group_int.h"
+#include "group/seals.h"
 #include "group/serve.h"
 
 #define APPLY_SLICE 2048u           /* entries of one turn */
@@ -56,6 +57,10 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
         mk_members_roster(g);
         mk_reseat_certified(g);
     }
+    if (a.kind == mk_logged_Genesis && !a.refused)
+        mk_found_compare(g);
+    if (mk_state_tolerates_liars(g->st))
+        mk_seals_applied(g, &a, e->blob->n);
     if (a.heads != 0)
         mk_heads_marked(g, a.heads);
     if (a.kind == mk_logged_Execute && a.outcome.n > 0)

@@ -17,6 +17,7 @@
  * certificates it does so at once, to each follower as that acknowledges the last entry. */
 #include "base/planted.h"
 #include "group/group_int.h"
+#include "group/seals.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -114,7 +115,10 @@ int mk_drive_recover(struct mk_group *g, struct mk_fault *reterr)
 
     mk_store_state(g->disk, &s);
     start.term = s.term;
+    mk_seals_open(g);
     start.committed = mk_rollback_open(g);
+    if (!MK_PLANTED(FORGOTTEN_SEAL))
+        start.committed = mk_max(start.committed, mk_seals_floor(g));
     start.vote = MK_PLANTED(DOUBLE_VOTE) ? 0 : s.vote;
     if (s.snapshot_index > 0) {
         rv = mk_snapshot_meta_decode(&meta, s.snapshot);

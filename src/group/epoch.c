@@ -8,6 +8,7 @@
  * is harmless. Certificates of the new epoch wait for the Changed entry: before it, no
  * reader could verify them. */
 #include "group/group_int.h"
+#include "group/seals.h"
 
 #include <string.h>
 
@@ -127,7 +128,8 @@ void mk_epoch_turn(struct mk_group *g)
 
     if (draft == NULL)
         return;
-    if (g->epoch.vouched != draft->roster.epoch && epoch_is_concerned(g, mk_net_self(g->net)))
+    if (g->epoch.vouched != draft->roster.epoch && epoch_is_concerned(g, mk_net_self(g->net)) &&
+        mk_rejoin_may_vouch(g, draft))
         epoch_vouch(g, draft);
     if (mk_group_leads(g))
         epoch_assemble(g, draft);

@@ -410,8 +410,8 @@ static bool exec_covered(const struct mk_group *g, const struct mk_outcome *o)
     for (size_t i = 0; i < o->commits.n; i++) {
         int n = exec_surface_number(g, &o->commits.v[i].surface);
 
-        if (n < 0 || !g->heads.seals[n].has_certificate ||
-            g->heads.seals[n].certificate.head.index < o->commits.v[i].index)
+        if (n < 0 || !g->heads.surfaces[n].has_certificate ||
+            g->heads.surfaces[n].certificate.head.index < o->commits.v[i].index)
             return false;
     }
     return true;
@@ -421,7 +421,7 @@ static void exec_put_proof(struct mk_group *g, const struct mk_commit_ref *ref, 
 {
     int n = exec_surface_number(g, &ref->surface);
     const struct mk_surface *s = &mk_state_surfaces(g->st)->v[n];
-    const struct mk_certificate *c = &g->heads.seals[n].certificate;
+    const struct mk_certificate *c = &g->heads.surfaces[n].certificate;
 
     mk_encode(out, &mk_commit_ref_type, ref);
     mk_encode(out, &mk_certificate_type, c);

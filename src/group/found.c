@@ -13,7 +13,9 @@
  * Failure modes: the founder dies before it stored: nothing happened. It dies after
  * some have it: they found the group with a majority of it, and give it to the rest.
  * A member draws another id between its hello and the Founding: it has lost its disk. */
+#include "base/planted.h"
 #include "group/group_int.h"
+#include "group/seals.h"
 #include "group/written.h"
 
 #include <mosaik/wallet.h>
@@ -197,6 +199,7 @@ static void found_store_founding(struct mk_group *g, const struct mk_founding *f
                     &(struct mk_store_entry){2, 1, MK_ENTRY_COMMAND, mk_buf_bytes(&two)});
     mk_store_set_term(g->disk, NULL, 1, 0);
     mk_written_put(g->disk, mk_state_machine(g->st)->ops);
+    mk_trusted_store(g);
     mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
     g->found.wait.cb = found_founding_stored;
     mk_store_wait(g->store, &g->found.wait, lsn);
@@ -328,6 +331,7 @@ static void found_join(struct mk_group *g, const struct mk_founding *f)
                  g->members.v[g->members.self]->in_roster ? MK_GROUP_LOST_DISK : MK_GROUP_OUTSIDE);
     mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&yes, 1));
     mk_written_put(g->disk, mk_state_machine(g->st)->ops);
+    mk_trusted_store(g);
     mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
     g->found.wait.cb = found_join_stored;
     mk_store_wait(g->store, &g->found.wait, lsn);
@@ -341,6 +345,29 @@ void mk_found_joined(struct mk_group *g)
 
     g->found.sign_wait = false;
     mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&no, 1));
+    mk_group_changed(g);
+}
+
+bool mk_found_is_stored(const struct mk_group *g, struct mk_bytes founding)
+{
+    struct mk_bytes stored;
+
+    return MK_PLANTED(OTHER_FOUNDING) ||
+           (mk_store_get(g->disk, &stored, FACT_FOUNDING) == 0 && mk_bytes_eq(stored, founding));
+}
+
+void mk_found_compare(struct mk_group *g)
+{
+    struct mk_buf pc = {0};
+
+    if (mk_state_founding(g->st) == NULL)
+        return;
+    mk_encode(&pc, &mk_founding_type, mk_state_founding(g->st));
+    if (!mk_found_is_stored(g, mk_buf_bytes(&pc)))
+        mk_group_fail(g, MK_ECONFLICT,
+                      "its log has another Founding than it was shown: a member has lied; start "
+                      "it with an empty directory");
+    mk_buf_done(&pc);
 }
 
 void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_founding *f)

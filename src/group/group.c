@@ -1,5 +1,6 @@
 /* group.c - opening and closing a member, and connecting it to net, store, witness and readers. */
 #include "group/group_int.h"
+#include "group/seals.h"
 #include "group/serve.h"
 #include "group/written.h"
 #include "state/retirement.h"
@@ -59,10 +60,10 @@ static const struct mk_certificate *group_host_certificate(struct mk_serve_host 
                                                            unsigned surface)
 {
     struct mk_group *g = mk_container_of(h, struct mk_group, serve_host);
-    const struct mk_seal *seal = &g->heads.seals[surface];
+    const struct mk_surface_heads *known = &g->heads.surfaces[surface];
 
     mk_heads_assemble(g, surface); /* none was assembled while nobody read */
-    return seal->has_certificate ? &seal->certificate : NULL;
+    return known->has_certificate ? &known->certificate : NULL;
 }
 
 /* --- opening ------------------------------------------------------------------------------- */
@@ -192,6 +193,7 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
     g->serve_host = (struct mk_serve_host){
         group_host_surfaces, group_host_judge,       group_host_epoch,  group_host_change,
         group_host_interest, group_host_certificate, group_host_lingers};
+    mk_trusted_init(g, &o->trust);
     mk_reseat_init(g);
     mk_members_open(g);
     mk_heads_open(g);
@@ -270,6 +272,9 @@ static int group_start(struct mk_group *g, struct mk_fault *reterr)
     else
         mk_found_open(g);
     mk_reseat_open(g);
+    rv = mk_trusted_open(g, reterr);
+    if (rv != 0)
+        return rv;
     if (!g->members.v[g->members.self]->in_roster && !g->options.join && !g->found.known &&
         g->life.state != MK_GROUP_DAMAGED)
         return mk_fault(reterr, MK_EINVALID,
@@ -362,6 +367,8 @@ void mk_group_close(struct mk_group *g)
     mk_mend_close(g);
     mk_drive_close(g);
     mk_heads_close(g);
+    mk_seals_close(g);
+    mk_rejoin_close(g);
     mk_trace_close(g);
     mk_course_close(g);
     mk_overdue_close(g);

@@ -36,7 +36,7 @@ struct mk_group_options {
     const struct mk_roster *roster;       /* the first roster; copied */
     const struct mk_founding *founding;   /* what the founder founds with: operators; copied. Its
                                            * raft_ids are ignored. Every member has the same one. */
-    struct mk_trust trust; /* that the files name */
+    struct mk_trust trust;                /* that the files name */
     const struct mk_key *key;             /* borrowed */
     struct mk_machine *machine;           /* taken */
     const struct mk_acl_composition *acl; /* copied */

@@ -96,14 +96,20 @@ struct mk_member {
     uint64_t told_transfer_ns;
     struct mk_outbox chunks;  /* snap_give.c: its conversation "snapshot", if it has opened one */
     struct mk_giving *giving; /* snap_give.c; NULL: it is given no snapshot */
+    struct mk_heard *heard;   /* seals.c; NULL: it has sent no seal */
+    struct mk_position asks_held, asked_held, held; /* rejoin.c: its question, ours, its answer */
+    uint64_t seat_signed;                           /* reseat.c: the Raft id that it has signed */
+    struct mk_signature seat_signature;
 };
 
 void mk_members_open(struct mk_group *g);
 void mk_peers_close(struct mk_group *g);
 /** Opens what should be open, judges again what has expired; part of the turn. */
 void mk_peers_turn(struct mk_group *g);
-unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_member_hello *h,
+unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_trust_hello *h,
                          char detail[MK_REASON_MAX]);
+/** A hello of either form; false: it is another message. */
+bool mk_peers_hello_of(const struct mk_member_message *msg, struct mk_trust_hello *ret);
 void mk_peers_link_changed(struct mk_group *g, const struct mk_peer *peer);
 /** Queues a message of pieces; one to a member that is not up is dropped. A member whose
  * messages pile up is dropped in the next turn. */
@@ -271,7 +277,7 @@ void mk_overdue_forget(struct mk_group *g);
 void mk_overdue_applied(struct mk_group *g);
 
 /** What is known of one surface's heads. */
-struct mk_seal {
+struct mk_surface_heads {
     struct mk_head own[MK_SIGNATURES_KEPT]; /* ring, computed at marks */
     unsigned n_own;                         /* ever */
     unsigned signed_n;                      /* own heads signed, as n_own counts */
@@ -292,6 +298,9 @@ void mk_heads_marked(struct mk_group *g, uint64_t surfaces);
 void mk_heads_hurry(struct mk_group *g);
 /** Computes the heads that are due; called before the next entry is applied. */
 void mk_heads_settle(struct mk_group *g);
+/** A head of the mark at that index was withheld, and may be signed now. */
+void mk_heads_release(struct mk_group *g, unsigned surface, const struct mk_head *h,
+                      uint64_t index);
 void mk_heads_received(struct mk_group *g, struct mk_member *m,
                        const struct mk_head_signatures *signatures);
 /** A member came up: it gets our newest. */
@@ -321,6 +330,7 @@ void mk_reseat_applied(struct mk_group *g);
 void mk_reseat_say(struct mk_group *g);
 void mk_reseat_greet(struct mk_group *g, struct mk_member *m);
 void mk_reseat_received(struct mk_group *g, struct mk_member *m, uint64_t index);
+void mk_reseat_signed(struct mk_group *g, struct mk_member *m, const struct mk_signature *s);
 /** A later epoch, from anybody: checked, and its peers may be linked with. 0; MK_ESIGNATURE,
  * MK_EMALFORMED: not the next one, or not signed by both majorities; MK_ELIMIT. */
 int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct mk_fault *reterr);
@@ -389,6 +399,10 @@ void mk_revise_propose(struct mk_group *g);
 void mk_found_open(struct mk_group *g);
 void mk_found_turn(struct mk_group *g);
 void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_founding *f);
+/** Is that pc(Founding) the stored one? */
+bool mk_found_is_stored(const struct mk_group *g, struct mk_bytes founding);
+/** The state has its Founding: the member fails unless it is the stored one. */
+void mk_found_compare(struct mk_group *g);
 void mk_found_close(struct mk_group *g);
 void mk_found_withdraw(struct mk_group *g); /* the Raft id is named to nobody from now on */
 void mk_found_forget(struct mk_group *g);   /* what was read from the disk does not count */
@@ -467,7 +481,16 @@ bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t in
                                   const struct mk_surfaces *s);
 void mk_rollback_close(struct mk_group *g);
 /* snap_take.c */
-void mk_snap_turn(struct mk_group *g);                  /* takes one when it is time */
+void mk_snap_turn(struct mk_group *g); /* takes one when it is time */
+bool mk_snap_is_due(const struct mk_group *g);
+bool mk_snap_is_busy(const struct mk_group *g); /* one is being taken, fetched or installed */
+/** The present state is to be a snapshot: returns how many entries stay below it. */
+unsigned mk_snap_begin(struct mk_group *g);
+/** Writes the image of that index, which is taken. sealed is copied; NULL: it has no seals. */
+void mk_snap_write(struct mk_group *g, struct mk_image *image, uint64_t index, unsigned trailing,
+                   const struct mk_sealed_copy *sealed);
+/** Our entries hold the log's oldest slot: frees it now, unless a new snapshot can and must. */
+void mk_snap_unpin(struct mk_group *g, bool can_take);
 void mk_snap_applied(struct mk_group *g, size_t bytes); /* an entry of that size */
 void mk_snap_spent(struct mk_group *g, uint64_t ns);    /* on applying entries */
 /** The state was replaced by a snapshot of that index and size. */
@@ -493,6 +516,7 @@ bool mk_snap_gives(const struct mk_group *g);
 void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint64_t from);
 void mk_snap_install(struct mk_group *g, const struct mk_snapshot_meta *meta);
 void mk_snap_chunk_received(struct mk_group *g, struct mk_member *m, const struct mk_snap_chunk *c);
+void mk_snap_seals_received(struct mk_group *g, struct mk_member *m, const struct mk_sealed *s);
 void mk_snap_link_lost(struct mk_group *g, struct mk_member *m);
 void mk_snap_fetch_stop(struct mk_group *g);
 void mk_snap_stalled(struct mk_group *g); /* part of the turn */
@@ -503,6 +527,9 @@ int mk_snap_recover(struct mk_group *g, const struct mk_snapshot_meta *meta,
 /* warning.c */
 /** Two processes use that member's key, or it says so of ours. May drop its conversation. */
 void mk_warning_copied_key(struct mk_member *m, const char *detail);
+/** What that member (may be NULL) said or sent is not believed. The text follows its name. */
+void mk_warning_doubt(struct mk_group *g, const struct mk_member *m, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* operate.c */
 void mk_operate_turn(struct mk_group *g); /* a leader whose disk hangs hands over */

@@ -18,6 +18,7 @@
  * the other one, two certificates exist: this member stops and reports both. */
 #include "base/planted.h"
 #include "group/group_int.h"
+#include "group/seals.h"
 #include "group/serve.h"
 
 #include <stdio.h>
@@ -30,7 +31,7 @@
 static struct mk_kept_signature *heads_kept_of(struct mk_group *g, unsigned surface,
                                                unsigned member, unsigned i)
 {
-    return &g->heads.seals[surface].kept[member * MK_SIGNATURES_KEPT + i];
+    return &g->heads.surfaces[surface].kept[member * MK_SIGNATURES_KEPT + i];
 }
 
 /* Its signature counts for heads of the present epoch. */
@@ -62,7 +63,7 @@ static struct mk_kept_signature *heads_kept_find(struct mk_group *g, unsigned su
 static void heads_keep(struct mk_group *g, unsigned surface, unsigned member,
                        const struct mk_head *h, const struct mk_signature *s, bool verified)
 {
-    unsigned *n = &g->heads.seals[surface].kept_n[member];
+    unsigned *n = &g->heads.surfaces[surface].kept_n[member];
 
     if (heads_kept_find(g, surface, member, h) != NULL)
         return;
@@ -146,12 +147,12 @@ static void heads_conflict(struct mk_group *g, unsigned surface, unsigned member
 static void heads_check_conflict(struct mk_group *g, unsigned surface, unsigned member,
                                  struct mk_kept_signature *k)
 {
-    struct mk_seal *seal = &g->heads.seals[surface];
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
     const struct mk_surface *s = &mk_state_surfaces(g->st)->v[surface];
     struct mk_commit c;
 
-    for (unsigned i = 0; i < MK_SIGNATURES_KEPT && i < seal->n_own; i++) {
-        const struct mk_head *o = &seal->own[i];
+    for (unsigned i = 0; i < MK_SIGNATURES_KEPT && i < known->n_own; i++) {
+        const struct mk_head *o = &known->own[i];
 
         if (o->index == k->head.index && o->epoch == k->head.epoch &&
             (!mk_id_eq(&o->commit, &k->head.commit) || !mk_id_eq(&o->state, &k->head.state))) {
@@ -202,37 +203,37 @@ static unsigned heads_count(struct mk_group *g, unsigned surface, const struct m
 
 static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_head *h)
 {
-    struct mk_seal *seal = &g->heads.seals[surface];
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
     size_t n = 0;
 
     for (unsigned m = 0; m < g->members.n; m++) {
         struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
 
         if (k != NULL && k->verified && heads_counts(g, m))
-            heads_put_sorted(seal->signatures, &n, &g->members.v[m]->peer, &k->signature);
+            heads_put_sorted(known->signatures, &n, &g->members.v[m]->peer, &k->signature);
     }
-    seal->certificate = (struct mk_certificate){*h, {seal->signatures, n}};
-    seal->has_certificate = true;
+    known->certificate = (struct mk_certificate){*h, {known->signatures, n}};
+    known->has_certificate = true;
     g->heads.n_certificates++;
     if (h->time_ms > g->heads.certified_ms)
         g->heads.certified_ms = h->time_ms;
-    mk_serve_certified(g->serve, surface, &seal->certificate);
+    mk_serve_certified(g->serve, surface, &known->certificate);
     mk_exec_certified(g, surface);
     mk_group_changed(g);
 }
 
 void mk_heads_assemble(struct mk_group *g, unsigned surface)
 {
-    struct mk_seal *seal = &g->heads.seals[surface];
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
     unsigned majority = (unsigned)mk_roster_majority(&g->reseat.roster);
-    unsigned kept = seal->n_own < MK_SIGNATURES_KEPT ? seal->n_own : MK_SIGNATURES_KEPT;
+    unsigned kept = known->n_own < MK_SIGNATURES_KEPT ? known->n_own : MK_SIGNATURES_KEPT;
 
     if (mk_state_draft(g->st) != NULL)
         return; /* nobody could verify it: the chain does not reach this epoch yet */
     for (unsigned i = 1; i <= kept; i++) { /* the newest first */
-        struct mk_head h = seal->own[(seal->n_own - i) % MK_SIGNATURES_KEPT];
+        struct mk_head h = known->own[(known->n_own - i) % MK_SIGNATURES_KEPT];
 
-        if (seal->has_certificate && !head_newer(&h, &seal->certificate.head))
+        if (known->has_certificate && !head_newer(&h, &known->certificate.head))
             return;
         if (heads_count(g, surface, &h) >= majority &&
             heads_verify_some(g, surface, &h) >= majority) {
@@ -244,12 +245,12 @@ void mk_heads_assemble(struct mk_group *g, unsigned surface)
 
 void mk_heads_interest(struct mk_group *g, unsigned surface, int more)
 {
-    struct mk_seal *seal = &g->heads.seals[surface];
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
 
-    seal->interest += (unsigned)more;
+    known->interest += (unsigned)more;
     mk_marks_interest(g, more);
     if (more > 0) {
-        seal->ask = true;
+        known->ask = true;
         mk_heads_hurry(g);
     }
     mk_group_wake(g);
@@ -258,12 +259,12 @@ void mk_heads_interest(struct mk_group *g, unsigned surface, int more)
 void mk_heads_turn(struct mk_group *g)
 {
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
-        if (!g->heads.seals[i].ask)
+        if (!g->heads.surfaces[i].ask)
             continue;
-        g->heads.seals[i].ask = false;
+        g->heads.surfaces[i].ask = false;
         mk_heads_assemble(g, i);
-        if (g->heads.seals[i].has_certificate) /* for a reader who came after it */
-            mk_serve_certified(g->serve, i, &g->heads.seals[i].certificate);
+        if (g->heads.surfaces[i].has_certificate) /* for a reader who came after it */
+            mk_serve_certified(g->serve, i, &g->heads.surfaces[i].certificate);
     }
 }
 
@@ -309,13 +310,13 @@ static void heads_send_signatures(struct mk_group *g, struct mk_member *to,
 
 static size_t heads_sign_surface(struct mk_group *g, unsigned surface, struct mk_head_signature *v)
 {
-    struct mk_seal *seal = &g->heads.seals[surface];
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
     size_t n = 0;
 
-    if (seal->n_own - seal->signed_n > MK_SIGNATURES_KEPT)
-        seal->signed_n = seal->n_own - MK_SIGNATURES_KEPT;
-    for (; seal->signed_n < seal->n_own; seal->signed_n++) {
-        const struct mk_head *h = &seal->own[seal->signed_n % MK_SIGNATURES_KEPT];
+    if (known->n_own - known->signed_n > MK_SIGNATURES_KEPT)
+        known->signed_n = known->n_own - MK_SIGNATURES_KEPT;
+    for (; known->signed_n < known->n_own; known->signed_n++) {
+        const struct mk_head *h = &known->own[known->signed_n % MK_SIGNATURES_KEPT];
         struct mk_signature s;
 
         mk_head_sign(g->key, h, &s);
@@ -347,7 +348,7 @@ static void heads_sign_due(struct mk_timer *t)
     struct mk_group *g = mk_container_of(t, struct mk_group, heads.sign_timer);
     struct mk_head_signature v[MK_SIGNATURES_KEPT + 1];
 
-    if (g->life.state == MK_GROUP_FAILED)
+    if (g->life.state == MK_GROUP_FAILED || g->seals.paused)
         return;
     if (heads_is_replaying(g)) { /* a certificate of this state would show new readers the past */
         mk_timer_start(g->env, t, mk_now(g->env));
@@ -360,7 +361,7 @@ static void heads_sign_due(struct mk_timer *t)
         size_t n = heads_sign_surface(g, i, v);
 
         heads_send_signatures(g, NULL, v, n);
-        if (n > 0 && g->heads.seals[i].interest > 0)
+        if (n > 0 && g->heads.surfaces[i].interest > 0)
             mk_heads_assemble(g, i);
     }
 }
@@ -374,6 +375,8 @@ static bool heads_may_sign(struct mk_group *g)
 
     if (!g->found.sign_wait)
         return heads_counts(g, g->members.self);
+    if (mk_trusted_doubts(g))
+        return false; /* rejoin.c decides */
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
 
@@ -392,6 +395,27 @@ static bool heads_may_sign(struct mk_group *g)
     return heads_counts(g, g->members.self);
 }
 
+/* old: those before it are not signed any more. */
+static void heads_add_own(struct mk_group *g, unsigned surface, const struct mk_head *h, bool old)
+{
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
+
+    if (old)
+        known->signed_n = known->n_own;
+    known->own[known->n_own++ % MK_SIGNATURES_KEPT] = *h;
+    for (unsigned m = 0; m < g->members.n; m++)
+        for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
+            if (heads_kept_of(g, surface, m, k)->have &&
+                heads_kept_of(g, surface, m, k)->head.index == h->index)
+                heads_check_conflict(g, surface, m, heads_kept_of(g, surface, m, k));
+}
+
+void mk_heads_release(struct mk_group *g, unsigned surface, const struct mk_head *h, uint64_t index)
+{
+    heads_add_own(g, surface, h, index <= g->heads.caught_up);
+    mk_timer_start(g->env, &g->heads.sign_timer, mk_now(g->env));
+}
+
 /* The heads of the last mark: computed before the state moves on, but not before those
  * who wait for the entries of its batch are answered. */
 void mk_heads_settle(struct mk_group *g)
@@ -404,23 +428,18 @@ void mk_heads_settle(struct mk_group *g)
     g->heads.marked = 0;
     old = mk_state_index(g->st) <= g->heads.caught_up || !heads_may_sign(g);
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
-        struct mk_seal *seal = &g->heads.seals[i];
-        struct mk_head *h = &seal->own[seal->n_own % MK_SIGNATURES_KEPT];
+        struct mk_head h;
 
         if ((surfaces >> i & 1) == 0)
             continue;
-        mk_state_head(g->st, i, h);
-        if (MK_PLANTED(FORGED_HEAD) && h->index % 8 == 0)
-            h->state.b[0] ^= 1;
+        mk_state_head(g->st, i, &h);
+        if (MK_PLANTED(FORGED_HEAD) && h.index % 8 == 0)
+            h.state.b[0] ^= 1;
         mk_serve_marked(g->serve, i);
-        if (old)
-            seal->signed_n = seal->n_own;
-        seal->n_own++;
-        for (unsigned m = 0; m < g->members.n; m++)
-            for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
-                if (heads_kept_of(g, i, m, k)->have &&
-                    heads_kept_of(g, i, m, k)->head.index == h->index)
-                    heads_check_conflict(g, i, m, heads_kept_of(g, i, m, k));
+        if (mk_state_tolerates_liars(g->st))
+            mk_withheld_add(g, i, &h);
+        else
+            heads_add_own(g, i, &h, old);
     }
     if (!old)
         g->heads.highest_signed = mk_state_index(g->st);
@@ -431,7 +450,7 @@ void mk_heads_settle(struct mk_group *g)
 static bool heads_may_sign_late(struct mk_group *g, uint64_t surfaces)
 {
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
-        if ((surfaces >> i & 1) != 0 && g->heads.seals[i].interest > 0)
+        if ((surfaces >> i & 1) != 0 && g->heads.surfaces[i].interest > 0)
             return false;
     return mk_group_leads(g);
 }
@@ -455,15 +474,15 @@ void mk_heads_hurry(struct mk_group *g)
 void mk_heads_greet(struct mk_group *g, struct mk_member *m)
 {
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
-        struct mk_seal *seal = &g->heads.seals[i];
+        struct mk_surface_heads *known = &g->heads.surfaces[i];
         struct mk_head_signature v[1];
         struct mk_kept_signature *k;
         size_t n = 0;
 
-        if (seal->signed_n == 0)
+        if (known->signed_n == 0)
             continue;
         k = heads_kept_find(g, i, g->members.self,
-                            &seal->own[(seal->signed_n - 1) % MK_SIGNATURES_KEPT]);
+                            &known->own[(known->signed_n - 1) % MK_SIGNATURES_KEPT]);
         if (k == NULL)
             continue;
         heads_add_signature(v, &n, &k->head, &k->signature);
@@ -489,10 +508,11 @@ void mk_heads_start_after(struct mk_group *g, uint64_t index)
 /* What was signed of the new epoch by members that applied its beginning before us stays. */
 void mk_heads_epoch(struct mk_group *g)
 {
+    mk_withheld_clear(g);
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
-        struct mk_seal *seal = &g->heads.seals[i];
+        struct mk_surface_heads *known = &g->heads.surfaces[i];
 
-        seal->n_own = seal->signed_n = 0;
+        known->n_own = known->signed_n = 0;
         for (unsigned m = 0; m < g->members.n; m++)
             for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
                 if (heads_kept_of(g, i, m, k)->head.epoch < g->reseat.roster.epoch)
@@ -503,7 +523,7 @@ void mk_heads_epoch(struct mk_group *g)
 void mk_heads_ask_all(struct mk_group *g)
 {
     for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
-        g->heads.seals[i].ask = g->heads.seals[i].ask || g->heads.seals[i].interest > 0;
+        g->heads.surfaces[i].ask = g->heads.surfaces[i].ask || g->heads.surfaces[i].interest > 0;
     mk_group_wake(g);
 }
 
@@ -543,8 +563,8 @@ void mk_heads_received(struct mk_group *g, struct mk_member *m,
         k = heads_kept_find(g, (unsigned)surface, m->i, &s->head);
         if (k != NULL && !k->verified && s->head.epoch == g->reseat.roster.epoch)
             heads_check_conflict(g, (unsigned)surface, m->i, k);
-        if (g->heads.seals[surface].interest > 0) {
-            g->heads.seals[surface].ask = true;
+        if (g->heads.surfaces[surface].interest > 0) {
+            g->heads.surfaces[surface].ask = true;
             mk_group_wake(g);
         }
     }
@@ -556,11 +576,11 @@ void mk_heads_open(struct mk_group *g)
 {
     unsigned n = mk_state_surfaces(g->st)->n;
 
-    g->heads.seals = mk_alloc((n + 1) * sizeof *g->heads.seals);
+    g->heads.surfaces = mk_alloc((n + 1) * sizeof *g->heads.surfaces);
     for (unsigned i = 0; i < n; i++) {
-        g->heads.seals[i].kept =
-            mk_alloc((size_t)g->members.n * MK_SIGNATURES_KEPT * sizeof *g->heads.seals[i].kept);
-        g->heads.seals[i].kept_n = mk_alloc(g->members.n * sizeof *g->heads.seals[i].kept_n);
+        g->heads.surfaces[i].kept =
+            mk_alloc((size_t)g->members.n * MK_SIGNATURES_KEPT * sizeof *g->heads.surfaces[i].kept);
+        g->heads.surfaces[i].kept_n = mk_alloc(g->members.n * sizeof *g->heads.surfaces[i].kept_n);
     }
 }
 
@@ -568,8 +588,8 @@ void mk_heads_members(struct mk_group *g, unsigned before)
 {
     size_t old = (size_t)before * MK_SIGNATURES_KEPT, n = (size_t)g->members.n * MK_SIGNATURES_KEPT;
 
-    for (unsigned i = 0; g->heads.seals != NULL && i < mk_state_surfaces(g->st)->n; i++) {
-        struct mk_seal *s = &g->heads.seals[i];
+    for (unsigned i = 0; g->heads.surfaces != NULL && i < mk_state_surfaces(g->st)->n; i++) {
+        struct mk_surface_heads *s = &g->heads.surfaces[i];
 
         s->kept = mk_realloc(s->kept, n * sizeof *s->kept);
         s->kept_n = mk_realloc(s->kept_n, g->members.n * sizeof *s->kept_n);
@@ -581,11 +601,11 @@ void mk_heads_members(struct mk_group *g, unsigned before)
 void mk_heads_close(struct mk_group *g)
 {
     mk_timer_stop(&g->heads.sign_timer);
-    for (unsigned i = 0; g->heads.seals != NULL && i < mk_state_surfaces(g->st)->n; i++) {
-        mk_free(g->heads.seals[i].kept);
-        mk_free(g->heads.seals[i].kept_n);
+    for (unsigned i = 0; g->heads.surfaces != NULL && i < mk_state_surfaces(g->st)->n; i++) {
+        mk_free(g->heads.surfaces[i].kept);
+        mk_free(g->heads.surfaces[i].kept_n);
     }
-    mk_free(g->heads.seals);
+    mk_free(g->heads.surfaces);
     mk_arena_done(&g->heads.conflict_mem);
 }
 
@@ -599,9 +619,9 @@ int mk_group_certificate(const struct mk_group *g, const struct mk_id *surface,
         if (!mk_id_eq(&s->v[i].id, surface))
             continue;
         mk_heads_assemble(mine, i);
-        if (!g->heads.seals[i].has_certificate)
+        if (!g->heads.surfaces[i].has_certificate)
             return MK_ENOTFOUND;
-        *ret = &g->heads.seals[i].certificate;
+        *ret = &g->heads.surfaces[i].certificate;
         return 0;
     }
     return MK_ENOTFOUND;

@@ -118,20 +118,21 @@ static unsigned hub_accept_group(struct mk_service *s, struct mk_conv *c, struct
     struct mk_hub *h = mk_container_of(s, struct mk_hub, group);
     struct mk_arena arena = {0};
     struct mk_member_message m;
+    struct mk_trust_hello hello;
     struct mk_fault f = {{0}};
     struct mk_group *g;
     unsigned close;
 
     if (mk_decode(&m, &mk_member_message_type, first, &arena, &f) != 0)
         close = hub_malformed(&f, detail);
-    else if (m.tag != mk_member_message_Hello)
+    else if (!mk_peers_hello_of(&m, &hello))
         close = MK_CLOSE_MALFORMED;
-    else if ((g = hub_find_door(h, &m.u.hello.deployment)) != NULL)
+    else if ((g = hub_find_door(h, &hello.hello.deployment)) != NULL)
         close = hub_not_here(g, detail);
-    else if ((g = mk_hub_find(h, &m.u.hello.deployment)) == NULL)
-        close = hub_no_such(h, &m.u.hello.deployment, NULL, detail);
+    else if ((g = mk_hub_find(h, &hello.hello.deployment)) == NULL)
+        close = hub_no_such(h, &hello.hello.deployment, NULL, detail);
     else
-        close = mk_peers_accept(g, c, &m.u.hello, detail);
+        close = mk_peers_accept(g, c, &hello, detail);
     mk_arena_done(&arena);
     return close;
 }

@@ -130,7 +130,10 @@ static void members_slot_free(struct mk_member *m)
     mk_snap_give_stop(m);
     m->used = m->remembered = m->refused = m->founded = m->reported = false;
     m->turned_away = m->shown = false;
-    m->raft_id = m->applied = m->vouch_epoch = 0;
+    m->raft_id = m->applied = m->vouch_epoch = m->seat_signed = 0;
+    m->held = (struct mk_position){0};
+    mk_free(m->heard);
+    m->heard = NULL;
     m->detail[0] = 0;
 }
 

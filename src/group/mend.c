@@ -20,8 +20,13 @@
  * consensus runs already; it starts afresh at its next start. A false report only makes it fetch
  * again what it had: nothing is removed without the word of a majority of the others.
  *
+ * Where a minority may lie, that report is only a warning, and nothing is removed before a quorum
+ * of the others have each shown a log of their own.
+ *
  * Other groups of the process are not concerned. */
+#include "base/planted.h"
 #include "group/group_int.h"
+#include "group/seals.h"
 
 #include <mosaik/outcome.h>
 
@@ -40,6 +45,7 @@ void mk_mend_begin(struct mk_group *g, const char *why)
 {
     mk_group_damaged(g, why);
     mk_life_move(g, MK_GROUP_DAMAGED);
+    mk_seals_forget(g);
     g->mend.ask_ns = 0;
 }
 
@@ -60,6 +66,12 @@ void mk_mend_forgot(struct mk_member *m, const char *detail)
     if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED || m != mk_member_leader(g) ||
         g->mend.forgot)
         return;
+    if (mk_trusted_doubts(g) && !MK_PLANTED(LEADER_ERASES)) {
+        mk_warning_doubt(g, m,
+                         "says that this member has lost entries: if an old copy was put back "
+                         "here, start it with an empty directory");
+        return;
+    }
     snprintf(why, sizeof why, "%s", detail); /* of the conversation that ends */
     g->mend.forgot = true;
     mk_found_withdraw(g);
@@ -128,12 +140,25 @@ static bool mend_is_confirmed(const struct mk_outcome *o)
     return true;
 }
 
+static bool mend_others_suffice(const struct mk_group *g)
+{
+    const struct mk_roster *roster = mk_reseat_newest(g);
+    size_t n = 0;
+
+    if (!mk_trust_tolerates_liars(mk_seals_trust(g), roster->epoch) || MK_PLANTED(LEADER_ERASES))
+        return true;
+    for (unsigned i = 0; i < g->members.n; i++)
+        n += mk_seals_heard(g->members.v[i]) && mk_roster_has(roster, &g->members.v[i]->peer);
+    return n >= mk_trust_quorum(mk_seals_trust(g), roster);
+}
+
 void mk_mend_answered(struct mk_group *g, uint64_t id, const struct mk_outcome *o)
 {
     uint64_t lsn;
     int rv;
 
-    if (g->life.state != MK_GROUP_DAMAGED || id <= g->mend.asked || !mend_is_confirmed(o))
+    if (g->life.state != MK_GROUP_DAMAGED || id <= g->mend.asked || !mend_is_confirmed(o) ||
+        !mend_others_suffice(g))
         return;
     rv = mk_store_remove(g->disk, &lsn);
     if (rv != 0) {

@@ -76,13 +76,13 @@ static void overdue_covered_to(struct mk_waiting *w, uint64_t index, uint64_t no
 
 uint64_t mk_group_uncertified_ms(struct mk_group *g, unsigned surface)
 {
-    const struct mk_seal *seal = &g->heads.seals[surface];
+    const struct mk_surface_heads *known = &g->heads.surfaces[surface];
     struct mk_waiting *w = &g->overdue.surfaces[surface];
     uint64_t now = mk_now(g->env);
 
     mk_heads_assemble(g, surface);
-    if (seal->has_certificate)
-        overdue_covered_to(w, seal->certificate.head.index, now);
+    if (known->has_certificate)
+        overdue_covered_to(w, known->certificate.head.index, now);
     if (w->oldest == 0)
         return 0;
     if (now >= w->oldest_ns + mk_members_patience_ns(g, PATIENCE_MS, 3))

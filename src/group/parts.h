@@ -3,6 +3,7 @@
 #ifndef GROUP_PARTS_H
 #define GROUP_PARTS_H
 
+#include "collections/seal.h"
 #include "consensus/consensus.h"
 #include "group/group.h"
 #include "group/hub.h"
@@ -196,7 +197,7 @@ struct mk_query_part {
 
 /** Signatures and certificates. */
 struct mk_heads_part {
-    struct mk_seal *seals; /* one for each surface */
+    struct mk_surface_heads *surfaces;
     struct mk_timer sign_timer;
     uint64_t marked;    /* surfaces whose heads of the last mark are not computed yet, as bits */
     uint64_t caught_up; /* entries up to it were in the log at the start, or in a snapshot */
@@ -208,6 +209,47 @@ struct mk_heads_part {
     uint64_t n_certificates;
     uint64_t n_signed;
     uint64_t certified_ms;
+};
+
+/** Seals, where a minority may lie. */
+struct mk_seals_part {
+    struct mk_open_point **v; /* by index */
+    unsigned n, room;
+    struct mk_log_point own;         /* the highest that this member may have sealed */
+    uint64_t own_lsn;                /* of that fact */
+    struct mk_sealed_copy sealed;    /* the highest sealed point of this log, as put to the store */
+    uint64_t durable, durable_epoch; /* index and epoch of the highest that is on disk */
+    uint64_t marked;                 /* the last marked entry that was applied */
+    uint64_t bytes, sealed_bytes;    /* of entries applied: all, and up to the sealed point */
+    uint64_t waits_ns;               /* since when a mark waits and nothing was sealed; 0: none */
+    bool paused;
+    struct mk_store_wait wait;
+};
+
+/** Heads that wait for a sealed point. */
+struct mk_withheld_part {
+    struct mk_buf heads;
+};
+
+/** Signing a change of the roster only after its new peers are seated. */
+struct mk_rejoin_part {
+    uint64_t epoch, until_ns; /* how long the new peers of that epoch are waited for */
+    uint64_t lsn;             /* of the fact that no more Seats are sealed */
+    struct mk_store_wait wait;
+};
+
+/** The trust that is stored, or else the file's. */
+struct mk_trusted_part {
+    struct mk_trust known;
+};
+
+/** The state at the last Check, until it is sealed and written. */
+struct mk_snap_check_part {
+    struct mk_image *image;        /* NULL: none */
+    struct mk_sealed_copy *sealed; /* NULL: not yet */
+    uint64_t index, frozen_ns;
+    unsigned trailing;
+    uint64_t ask_ns; /* when to ask for a Check; 0: none is wanted */
 };
 
 /** Commits that wait for a certificate. */
@@ -269,6 +311,7 @@ struct mk_mend_part {
 struct mk_rollback_part {
     uint64_t stored, stored_ns, lsn; /* the commit index that was stored last */
     uint64_t entry;                  /* that a leader lacks, so that this member stops; 0: none */
+    uint64_t ignored;                /* the same, where a minority may lie and it goes on */
     struct mk_peer leader;
     struct mk_store_wait wait;
 };
@@ -277,6 +320,8 @@ struct mk_rollback_part {
 struct mk_warning_part {
     char key[MK_REASON_MAX]; /* which key two processes use, and where */
     uint64_t key_until_ns;
+    char doubt[MK_REASON_MAX]; /* what a member said or sent that is not believed */
+    uint64_t doubt_until_ns;
     unsigned told; /* the kind that was last given out as news */
     uint64_t told_ns;
 };
@@ -347,6 +392,11 @@ struct mk_group {
     struct mk_exec_part exec;
     struct mk_query_part query;
     struct mk_heads_part heads;
+    struct mk_seals_part seals;
+    struct mk_withheld_part withheld;
+    struct mk_rejoin_part rejoin;
+    struct mk_trusted_part trusted;
+    struct mk_snap_check_part snap_check;
     struct mk_overdue_part overdue;
     struct mk_time_part time;
     struct mk_snap_take_part snap_take;

@@ -14,6 +14,7 @@
 #include "group/ask.h"
 #include "group/beat.h"
 #include "group/group_int.h"
+#include "group/seals.h"
 #include "group/written.h"
 #include "net/bulk.h"
 #include "state/retirement.h"
@@ -55,9 +56,10 @@ static unsigned peers_judge(struct mk_member *m)
 }
 
 /* 0, or the close code that refuses it. */
-static unsigned peers_check_hello(struct mk_member *m, const struct mk_member_hello *h,
+static unsigned peers_check_hello(struct mk_member *m, const struct mk_trust_hello *whole,
                                   uint16_t newest, char detail[MK_REASON_MAX])
 {
+    const struct mk_member_hello *h = &whole->hello;
     struct mk_group *g = m->g;
     const struct mk_machine_ops *own = mk_state_machine(g->st)->ops;
     char ours[MK_MACHINE_TEXT], theirs[MK_MACHINE_TEXT];
@@ -73,6 +75,8 @@ static unsigned peers_check_hello(struct mk_member *m, const struct mk_member_he
     } else {
         close = mk_level_judge(m, h->level, newest, detail);
     }
+    if (close == 0)
+        close = mk_trusted_judge(m, &whole->trust, detail);
     if (close != 0) {
         mk_member_estranged(m, close, detail);
         return close;
@@ -122,6 +126,8 @@ static void peers_member_up(struct mk_member *m)
     mk_heads_greet(g, m);
     mk_reseat_greet(g, m);
     mk_epoch_greet(g, m);
+    mk_seals_greet(g, m);
+    mk_rejoin_greet(m);
     mk_pending_routes_changed(g);
     mk_group_changed(g);
     mk_group_wake(g);
@@ -182,8 +188,20 @@ void mk_member_estranged(struct mk_member *m, unsigned close, const char *detail
 
 /* --- messages ------------------------------------------------------------------------- */
 
-static void peers_greet_again(struct mk_member *m, const struct mk_member_hello *h)
+bool mk_peers_hello_of(const struct mk_member_message *msg, struct mk_trust_hello *ret)
 {
+    if (msg->tag == mk_member_message_TrustHello)
+        *ret = msg->u.trust_hello;
+    else if (msg->tag == mk_member_message_Hello)
+        *ret = (struct mk_trust_hello){.hello = msg->u.hello};
+    else
+        return false;
+    return true;
+}
+
+static void peers_greet_again(struct mk_member *m, const struct mk_trust_hello *whole)
+{
+    const struct mk_member_hello *h = &whole->hello;
     char detail[MK_REASON_MAX] = "";
     unsigned close;
 
@@ -194,7 +212,7 @@ static void peers_greet_again(struct mk_member *m, const struct mk_member_hello 
         mk_group_wake(m->g);
         return;
     }
-    close = peers_check_hello(m, h, mk_link_protocols(m->conv->link).newest, detail);
+    close = peers_check_hello(m, whole, mk_link_protocols(m->conv->link).newest, detail);
     if (close != 0) {
         mk_member_drop(m, close, detail);
         return;
@@ -235,7 +253,32 @@ static void peers_dispatch(struct mk_member *m, const struct mk_member_message *
 
     switch ((enum mk_member_message_tag)msg->tag) {
     case mk_member_message_Hello:
-        peers_greet_again(m, &msg->u.hello);
+        peers_greet_again(m, &(struct mk_trust_hello){.hello = msg->u.hello});
+        break;
+    case mk_member_message_TrustHello:
+        peers_greet_again(m, &msg->u.trust_hello);
+        break;
+    case mk_member_message_Seals:
+        mk_seals_received(g, m, &msg->u.seals);
+        break;
+    case mk_member_message_Sealed:
+        mk_seals_offered(g, m, &msg->u.sealed);
+        break;
+    case mk_member_message_SnapSealed:
+        mk_snap_seals_received(g, m, &msg->u.snap_sealed);
+        break;
+    case mk_member_message_AskSeat:
+        if (msg->u.ask_seat == g->found.raft_id)
+            mk_rejoin_sign_seat(g, m);
+        break;
+    case mk_member_message_SeatSignature:
+        mk_reseat_signed(g, m, &msg->u.seat_signature);
+        break;
+    case mk_member_message_AskHeld:
+        mk_rejoin_asked(m, &msg->u.ask_held);
+        break;
+    case mk_member_message_Held:
+        mk_rejoin_answered(m, &msg->u.held);
         break;
     case mk_member_message_Founding:
         mk_found_received(g, m, &msg->u.founding);
@@ -306,7 +349,8 @@ static void peers_on_message(struct mk_conv *c, struct mk_bytes bytes)
 
     if (mk_decode(&msg, &mk_member_message_type, bytes, &arena, &f) != 0)
         mk_member_drop(m, MK_CLOSE_MALFORMED, f.text);
-    else if (!m->up && msg.tag != mk_member_message_Hello)
+    else if (!m->up && msg.tag != mk_member_message_Hello &&
+             msg.tag != mk_member_message_TrustHello)
         mk_member_drop(m, MK_CLOSE_MALFORMED, "a message before the hello");
     else
         peers_dispatch(m, &msg);
@@ -355,8 +399,8 @@ static bool peers_speaks(const struct mk_group *g)
     return g->found.named || g->life.state == MK_GROUP_DAMAGED;
 }
 
-static void peers_fill_hello(struct mk_group *g, struct mk_member_message *ret,
-                             struct mk_bytes shown[MK_TICKETS_MAX])
+static void peers_fill_hello(struct mk_group *g, const struct mk_link *l,
+                             struct mk_member_message *ret, struct mk_bytes shown[MK_TICKETS_MAX])
 {
     ret->tag = mk_member_message_Hello;
     ret->u.hello = (struct mk_member_hello){
@@ -372,6 +416,13 @@ static void peers_fill_hello(struct mk_group *g, struct mk_member_message *ret,
                                                                        : g->heads.caught_up,
         .tickets = {shown, mk_tickets_choose(shown, g->wallet->v, g->wallet->n, &g->stable_id)},
     };
+    /* An earlier build is refused for its protocol, which it must be able to read. */
+    if (mk_trusted_doubts(g) && mk_link_protocols(l).newest >= MK_PROTOCOL_TRUST) {
+        struct mk_trust_hello whole = {ret->u.hello, *mk_seals_trust(g)};
+
+        ret->tag = mk_member_message_TrustHello;
+        ret->u.trust_hello = whole;
+    }
 }
 
 static void peers_send_hello(struct mk_member *m)
@@ -379,11 +430,11 @@ static void peers_send_hello(struct mk_member *m)
     struct mk_bytes shown[MK_TICKETS_MAX];
     struct mk_member_message msg;
 
-    peers_fill_hello(m->g, &msg, shown);
+    peers_fill_hello(m->g, m->conv->link, &msg, shown);
     mk_member_send(m, &msg);
 }
 
-unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_member_hello *h,
+unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_trust_hello *h,
                          char detail[MK_REASON_MAX])
 {
     struct mk_member *m = mk_member_of_peer(g, mk_link_peer(c->link));
@@ -408,7 +459,7 @@ unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_
     c->owner = m;
     m->up = true; /* so that the hello goes out first */
     peers_send_hello(m);
-    peers_take_hello(m, h);
+    peers_take_hello(m, &h->hello);
     peers_member_up(m);
     return 0;
 }
@@ -419,7 +470,7 @@ static void peers_member_open(struct mk_member *m, struct mk_link *l)
     struct mk_member_message msg;
     struct mk_bytes shown[MK_TICKETS_MAX];
 
-    peers_fill_hello(g, &msg, shown);
+    peers_fill_hello(g, l, &msg, shown);
     peers_retry_later(m);
     if (mk_conv_open_datum(l, &m->conv, "group", &mk_member_message_type, &msg, &conv_cbs, m) != 0)
         m->conv = NULL;

@@ -16,6 +16,7 @@
  * messages and signatures. */
 #include "base/planted.h"
 #include "group/exec.h"
+#include "group/seals.h"
 #include "state/sessions.h"
 
 #include <stdio.h>
@@ -358,8 +359,14 @@ void mk_waiters_forget(struct mk_group *g, struct mk_list *owner)
 
 void mk_pending_extra(struct mk_group *g, struct mk_blob *blob)
 {
-    struct extra *x = mk_alloc(sizeof *x);
+    struct extra *x;
 
+    /* A log that cannot be sealed cannot be cut either, so it must not grow with time alone. */
+    if (blob->n > 1 && blob->p[1] == mk_logged_Advance && mk_seals_stalled(g)) {
+        mk_blob_unref(blob);
+        return;
+    }
+    x = mk_alloc(sizeof *x);
     x->blob = blob;
     mk_list_add_tail(&g->pending.extras, &x->node);
     mk_group_wake(g);
@@ -387,7 +394,7 @@ static unsigned pending_gather(struct mk_group *g, struct mk_blob **blobs)
     }
     /* Commands wait until the Founding is applied. By then the newest protocol and revisions are
      * queued ahead of them, so a new committee never refuses a command that its members know. */
-    if (mk_state_founding(g->st) == NULL)
+    if (mk_state_founding(g->st) == NULL || mk_seals_stalled(g))
         return n;
     while (n < BATCH_ENTRIES && (at = mk_list_pop(&g->pending.queue)) != NULL) {
         struct mk_pending *p = mk_container_of(at, struct mk_pending, queue);

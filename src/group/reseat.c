@@ -27,6 +27,7 @@
  * Failure modes: the leader goes between two steps: the next one sees the same difference.
  * The peer loses its disk again meanwhile: a new Seat, and the learner's id has no seat. */
 #include "group/group_int.h"
+#include "group/seals.h"
 #include "group/written.h"
 
 #include <string.h>
@@ -130,6 +131,7 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
         return rv;
     if (c->roster.epoch - g->plan.roster.epoch >= MK_READER_EPOCHS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "more than %u epochs", MK_READER_EPOCHS_MAX);
+    mk_snap_judge_learn(g, mk_reseat_newest(g), c);
     mk_encode(&pc, &mk_roster_type, &c->roster);
     mk_arena_done(&g->reseat.ahead_mem); /* of the one before */
     copy = mk_arena_copy(&g->reseat.ahead_mem, pc.p, pc.n);
@@ -191,6 +193,7 @@ void mk_reseat_applied(struct mk_group *g)
     uint64_t lsn = 0;
 
     g->reseat.roster = *mk_state_roster(g->st);
+    mk_trusted_store(g);
     mk_members_roster(g);
     reseat_store_peers(g);
     g->reseat.notable = mk_state_index(g->st);
@@ -277,7 +280,8 @@ static enum mk_group_state reseat_present_state(const struct mk_group *g)
          !mk_roster_has(&g->reseat.ahead, mk_net_self(g->net))))
         return MK_GROUP_OUTSIDE; /* though it may vote until it is removed */
     if (reseat_is_voter(c, g->found.raft_id))
-        return MK_GROUP_FOLLOWING;
+        return g->found.sign_wait && mk_state_tolerates_liars(g->st) ? MK_GROUP_JOINING
+                                                                     : MK_GROUP_FOLLOWING;
     if (mk_state_seat(g->st, mk_net_self(g->net)) == g->found.raft_id)
         return MK_GROUP_JOINING;
     return MK_GROUP_LOST_DISK;
@@ -421,7 +425,7 @@ static bool reseat_seat_step(struct mk_group *g)
     return pending;
 }
 
-static void reseat_propose_seat(struct mk_group *g, const struct mk_member *m)
+static void reseat_propose_seat(struct mk_group *g, struct mk_member *m)
 {
     struct mk_logged e = {.tag = mk_logged_Seat,
                           .u.seat = {m->peer, mk_state_seat(g->st, &m->peer), m->raft_id}};
@@ -431,18 +435,44 @@ static void reseat_propose_seat(struct mk_group *g, const struct mk_member *m)
         g->reseat.seat_ns != 0)
         return;
     g->reseat.seat_ns = mk_now(g->env);
+    if (mk_state_tolerates_liars(g->st)) {
+        struct mk_member_message ask = {.tag = mk_member_message_AskSeat, .u.ask_seat = m->raft_id};
+        struct mk_signed_seat seat = {e.u.seat, m->seat_signature};
+
+        if (m->seat_signed != m->raft_id) {
+            mk_member_send(m, &ask);
+            return;
+        }
+        e = (struct mk_logged){.tag = mk_logged_SignedSeat, .u.signed_seat = seat};
+    }
     mk_buf_put_u8(&b, MK_ENTRY_MARK);
     mk_encode(&b, &mk_logged_type, &e);
     mk_pending_extra(g, mk_blob_new(b.p, b.n));
     mk_buf_done(&b);
 }
 
+void mk_reseat_signed(struct mk_group *g, struct mk_member *m, const struct mk_signature *s)
+{
+    struct mk_buf b = {0};
+
+    mk_seat_message(&b, &g->deployment, m->raft_id);
+    if (m->seat_signed != m->raft_id && mk_verify(&m->peer, mk_buf_bytes(&b), s) == 0) {
+        m->seat_signed = m->raft_id;
+        m->seat_signature = *s;
+        g->reseat.seat_ns = 0;
+        mk_reseat_look(g);
+    }
+    mk_buf_done(&b);
+}
+
 /* A peer of the roster that names another id than its seat's, while every other seat votes,
- * or has no one yet: one replacement at a time. */
+ * or has no one yet: one replacement at a time. Where a minority may lie, new peers come first,
+ * since the change waits for their Seats (rejoin.c). */
 static struct mk_member *reseat_unseated(const struct mk_group *g)
 {
     const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
     struct mk_member *found = NULL;
+    bool replacing = false;
 
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
@@ -450,12 +480,14 @@ static struct mk_member *reseat_unseated(const struct mk_group *g)
 
         if (!m->used || !m->in_roster)
             continue;
+        if (named != 0 && seat == 0 && i != g->members.self && mk_state_tolerates_liars(g->st))
+            return m;
         if (named != 0 && named != seat && i != g->members.self)
             found = found == NULL ? m : found;
         else if (seat != 0 && !reseat_is_voter(c, seat) && reseat_is_linked(g, seat))
-            return NULL;
+            replacing = true;
     }
-    return found;
+    return replacing ? NULL : found;
 }
 
 static bool reseat_all_linked(const struct mk_group *g)

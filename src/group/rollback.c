@@ -11,8 +11,14 @@
  *
  * A snapshot has no entries to compare, but its surfaces must continue the last commits that were
  * applied here. Those are stored too, since a member that restarts applies nothing until it follows
- * a leader. The check is blind where a snapshot's retained history does not reach back that far. */
+ * a leader. The check is blind where a snapshot's retained history does not reach back that far.
+ *
+ * Where a minority may lie, the leader may be the liar. Its messages are dropped all the same, but
+ * the member only warns, since it is needed to remove that leader. And a sealed snapshot may
+ * replace what was applied, though not the heads that were signed at a sealed point. */
+#include "base/planted.h"
 #include "group/group_int.h"
+#include "group/seals.h"
 
 #include <stdio.h>
 
@@ -112,9 +118,43 @@ static void rollback_refuse(struct mk_group *g, const struct mk_member *from, ui
     mk_store_wait(g->store, &g->rollback.wait, mk_group_store_commit(g));
 }
 
+static bool rollback_goes_on(const struct mk_group *g)
+{
+    return mk_trusted_doubts(g) && !MK_PLANTED(LEADER_ERASES);
+}
+
 void mk_rollback_check(struct mk_group *g, const struct mk_member *from)
 {
-    rollback_refuse(g, from, mk_consensus_diverged(g->drive.raft));
+    uint64_t entry = mk_consensus_diverged(g->drive.raft);
+
+    if (!rollback_goes_on(g))
+        rollback_refuse(g, from, entry);
+    else if (entry != 0 && entry != g->rollback.ignored)
+        mk_warning_doubt(g, from,
+                         "leads with a log that contradicts entry %llu here: it lies, or members "
+                         "went back to older data; see the runbook",
+                         (unsigned long long)entry);
+    g->rollback.ignored = entry;
+}
+
+static bool rollback_lacks_signed(struct mk_group *g, uint64_t from, const struct mk_surfaces *s)
+{
+    for (unsigned i = 0; i < s->n; i++) {
+        const struct mk_surface_heads *known = &g->heads.surfaces[i];
+        const struct mk_head *h = &known->own[(known->n_own - 1) % MK_SIGNATURES_KEPT];
+        struct mk_id theirs;
+
+        if (known->n_own == 0 || !mk_trust_tolerates_liars(mk_state_trust(g->st), h->epoch))
+            continue;
+        if (h->index > s->v[i].index || (mk_surface_hash_at(&s->v[i], h->index, &theirs) == 0 &&
+                                         !mk_id_eq(&theirs, &h->commit))) {
+            mk_warning_doubt(g, mk_member_of_raft(g, from),
+                             "sent a sealed snapshot that lacks a commit which was signed here: "
+                             "the committee has forked; see the runbook");
+            return true;
+        }
+    }
+    return false;
 }
 
 bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t index,
@@ -124,6 +164,8 @@ bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t in
     struct mk_bytes fact;
     uint64_t entry;
 
+    if (rollback_goes_on(g))
+        return rollback_lacks_signed(g, from, s);
     rollback_put_tips(g, &tips);
     entry = rollback_lost_tip((struct mk_reader){tips.p, tips.n, false}, s, index);
     mk_buf_done(&tips);

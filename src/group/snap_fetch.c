@@ -21,6 +21,7 @@
  * A disk that has no room for it stops this member: it would lag for ever. */
 #include "base/assert.h"
 #include "group/group_int.h"
+#include "group/seals.h"
 #include "state/image.h"
 #include "store/snap_source.h"
 #include "group/serve.h"
@@ -49,7 +50,8 @@ struct mk_fetching {
     uint64_t there, asked, have;
     struct mk_snap_writer *writer; /* NULL once whole */
     struct mk_filling *filling;
-    struct mk_conv *conv; /* "snapshot", to the giver; NULL: none is open */
+    struct mk_sealed_copy sealed; /* its seals, where a minority may lie */
+    struct mk_conv *conv;         /* "snapshot", to the giver; NULL: none is open */
     uint64_t heard_ns;
     uint64_t again_ns; /* paused: when to ask for another offer */
     struct mk_work work;
@@ -135,11 +137,26 @@ static void fetch_disk_refuses(struct mk_group *g, int status)
         mk_group_fail(g, status, "a snapshot could not be stored");
 }
 
+/* The leader offers one again. One that is only out of date is no lie. */
+static void fetch_reject(struct mk_group *g, int rv, const char *why)
+{
+    struct mk_fetching *f = g->snap_fetch.running;
+
+    if (rv != 0 && rv != MK_ESTALE)
+        mk_warning_doubt(g, mk_member_of_raft(g, f->from),
+                         "sent a snapshot that is refused: %.160s", why);
+    mk_consensus_fetch_failed(g->drive.raft, f->index);
+    fetch_forget(g);
+    mk_group_wake(g);
+}
+
 static void fetch_finished(void *arg, int status, const struct mk_snap_info *info)
 {
     struct mk_fetching *f = arg;
     struct mk_group *g = f->g;
+    struct mk_fault why = {{0}};
     uint64_t index = f->index;
+    int rv;
 
     (void)info;
     f->writer = NULL;
@@ -152,8 +169,9 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
         fetch_forget(g);
         mk_consensus_fetch_failed(g->drive.raft, index);
         fetch_disk_refuses(g, status);
-    } else if (mk_rollback_refuses_snapshot(g, f->from, index, mk_filling_surfaces(f->filling))) {
-        fetch_forget(g);
+    } else if ((rv = mk_snap_judge_whole(g, index, &f->sealed, f->filling, &why)) != 0 ||
+               mk_rollback_refuses_snapshot(g, f->from, index, mk_filling_surfaces(f->filling))) {
+        fetch_reject(g, rv, why.text);
     } else if (mk_consensus_fetched(g->drive.raft, index, mk_drive_now_ms(g)) != 0) {
         mk_group_fail(g, MK_ECORRUPT, "a fetched snapshot was not expected");
     }
@@ -298,7 +316,10 @@ static bool fetch_fill(struct mk_group *g, struct mk_bytes chunk)
 
     if (mk_filling_put(g->snap_fetch.running->filling, chunk, &why) == 0)
         return true;
-    mk_group_fail(g, MK_EMALFORMED, why.text);
+    if (mk_trusted_doubts(g))
+        fetch_reject(g, MK_EMALFORMED, why.text);
+    else
+        mk_group_fail(g, MK_EMALFORMED, why.text);
     return false;
 }
 
@@ -432,7 +453,8 @@ static void fetch_table_received(struct mk_group *g, struct mk_bytes piece)
         return;
     }
     root = mk_snap_root(f->info.size, (const struct mk_id *)(const void *)f->table.p);
-    if (!mk_id_eq(&root, &f->info.hash)) {
+    if (!mk_id_eq(&root, &f->info.hash) ||
+        mk_snap_judge_seals(g, f->index, &f->sealed, NULL) != 0) {
         mk_buf_clear(&f->table);
         fetch_pause(g);
         return;
@@ -475,6 +497,14 @@ void mk_snap_chunk_received(struct mk_group *g, struct mk_member *m, const struc
     } else if (f->stage == FETCH_CHUNKS && f->have < f->n && c->offset == f->have * MK_SNAP_CHUNK) {
         fetch_next_received(g, c->bytes);
     }
+}
+
+void mk_snap_seals_received(struct mk_group *g, struct mk_member *m, const struct mk_sealed *s)
+{
+    struct mk_fetching *f = g->snap_fetch.running;
+
+    if (fetch_is_running(f) && f->stage == FETCH_TABLE && mk_member_of_raft(g, f->from) == m)
+        mk_sealed_copy(&f->sealed, s);
 }
 
 void mk_snap_link_lost(struct mk_group *g, struct mk_member *m)
@@ -574,6 +604,7 @@ static int fetch_replace_state(struct mk_group *g, struct mk_filling *filling,
         return rv;
     mk_snap_loaded(g, meta->index, fetch_handle_get(meta, &info) ? info.size : 0);
     mk_reseat_applied(g);
+    mk_found_compare(g);
     return 0;
 }
 
@@ -600,14 +631,22 @@ static void fetch_installed(struct mk_store_wait *w, int status)
     mk_group_wake(g);
 }
 
+static bool fetch_has_whole(const struct mk_group *g, const struct mk_snapshot_meta *meta)
+{
+    return fetch_is_same(g->snap_fetch.running, meta) &&
+           g->snap_fetch.running->stage == FETCH_WHOLE;
+}
+
 static int fetch_install_state(struct mk_group *g, const struct mk_snapshot_meta *meta,
                                struct mk_fault *reterr)
 {
     struct mk_fetching *f = g->snap_fetch.running;
     struct mk_filling *filling = NULL;
+    struct mk_sealed_copy seals = {0};
     int rv = 0;
 
-    if (f != NULL && f->stage == FETCH_WHOLE && f->index == meta->index) {
+    if (fetch_has_whole(g, meta)) {
+        seals = f->sealed;
         filling = f->filling;
         f->filling = NULL;
     }
@@ -621,6 +660,11 @@ static int fetch_install_state(struct mk_group *g, const struct mk_snapshot_meta
     if (rv == 0)
         rv = fetch_replace_state(g, filling, meta, reterr);
     mk_heads_replaced(g);
+    if (rv == 0 && seals.point.index != 0) {
+        struct mk_sealed sealed = mk_sealed_of(&seals);
+
+        mk_seals_installed(g, &sealed);
+    }
     mk_serve_replaced(g->serve);
     return rv;
 }
@@ -633,6 +677,10 @@ void mk_snap_install(struct mk_group *g, const struct mk_snapshot_meta *meta)
     uint64_t lsn = 0;
     int rv;
 
+    if (mk_trusted_doubts(g) && !fetch_has_whole(g, meta)) {
+        mk_group_fail(g, MK_ECORRUPT, "a snapshot was to be installed that was not verified");
+        return;
+    }
     mk_snapshot_meta_encode(meta, &description);
     rv = mk_store_set_snapshot(g->disk, &lsn, meta->index, mk_buf_bytes(&description),
                                meta->index + 1, true);

@@ -21,6 +21,7 @@
  * and a new snapshot is taken of the state in memory, which is whole. The disk cannot be read: this
  * member stops, and another leads. */
 #include "group/group_int.h"
+#include "group/seals.h"
 
 #include <stdio.h>
 
@@ -33,6 +34,7 @@ struct mk_giving {
     struct mk_snap_reader *reader;
     uint64_t index;
     struct mk_snap_info info;
+    struct mk_sealed_copy sealed; /* where a minority may lie; they go before the table */
     uint64_t until_ns;
     uint64_t opened_ns, bytes;  /* given since */
     uint64_t sent_ns, pause_ns; /* when the last chunk left; how long the next one waits for it */
@@ -208,7 +210,11 @@ static void give_send_table(struct mk_giving *x, uint64_t at)
 {
     uint64_t size = mk_snap_chunks(x->info.size) * sizeof(struct mk_id);
     uint64_t n = at < size ? size - at : 0;
+    struct mk_member_message seals = {.tag = mk_member_message_SnapSealed,
+                                      .u.snap_sealed = mk_sealed_of(&x->sealed)};
 
+    if (at == 0 && x->sealed.point.index == x->index)
+        mk_member_send(x->m, &seals);
     if (n > MK_WIRE_CHUNK)
         n = MK_WIRE_CHUNK;
     give_send_chunk(x->m, x->index, x->info.size + at,
@@ -249,6 +255,7 @@ static int give_open(struct mk_group *g, struct mk_member *m, uint64_t index,
     }
     x->m = m;
     x->index = index;
+    (void)mk_seals_stored(g, &x->sealed, FACT_SNAPSHOT_SEALS);
     x->opened_ns = mk_now(g->env);
     x->work = (struct mk_work){.run = give_read_run, .done = give_read_done};
     x->pause.cb = give_pause_over;

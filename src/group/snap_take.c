@@ -19,8 +19,11 @@
  * the oldest part of the log that all groups of this process share, and none in a group at rest
  * (mk_store_on_behind()).
  *
+ * Where a minority may lie, snap_check.c says when the state is frozen and written.
+ *
  * A disk that has no room for a snapshot stops this member: its log would grow for ever. */
 #include "group/group_int.h"
+#include "group/seals.h"
 #include "state/image.h"
 
 #include <string.h>
@@ -42,6 +45,7 @@ struct mk_snapping {
     struct mk_group *g; /* NULL: nobody waits for it any more */
     struct mk_snapshot_meta meta;
     unsigned trailing;             /* entries below it that are kept */
+    struct mk_sealed_copy sealed;  /* where a minority may lie */
     struct mk_image *image;        /* until it was read */
     struct mk_snap_writer *writer; /* until the file is whole */
     struct mk_work work;
@@ -98,6 +102,11 @@ static int take_reference(struct mk_snapping *s, const struct mk_snap_info *info
     rv = mk_store_set_snapshot(g->disk, ret_lsn, s->meta.index, mk_buf_bytes(&description), keep,
                                false);
     mk_buf_done(&description);
+    if (rv == 0 && s->sealed.point.index != 0) {
+        struct mk_sealed sealed = mk_sealed_of(&s->sealed);
+
+        *ret_lsn = mk_seals_put(g, FACT_SNAPSHOT_SEALS, &mk_sealed_type, &sealed);
+    }
     return rv;
 }
 
@@ -198,9 +207,16 @@ static uint64_t take_log_max(const struct mk_group *g)
     return mk_now(g->env) - g->snap_take.log_began_ns >= SLOW_LOG_NS ? SLOW_LOG_BYTES : LOG_BYTES;
 }
 
-static bool take_is_due(const struct mk_group *g, uint64_t index)
+bool mk_snap_is_busy(const struct mk_group *g)
 {
-    uint64_t factor = mk_snap_gives(g) ? GIVING_FACTOR : 1, since = index - g->snap_take.index;
+    return g->snap_take.running != NULL || g->snap_fetch.running != NULL ||
+           g->snap_fetch.installing != NULL;
+}
+
+bool mk_snap_is_due(const struct mk_group *g)
+{
+    uint64_t factor = mk_snap_gives(g) ? GIVING_FACTOR : 1;
+    uint64_t since = mk_state_index(g->st) - g->snap_take.index;
     uint64_t state_bytes = g->snap_take.bytes, log_bytes = g->snap_take.log_bytes;
     uint64_t entries = factor * g->options.snapshot_entries;
     uint64_t log_max = take_log_max(g) + (take_is_shared(g) ? 0 : state_bytes);
@@ -256,12 +272,14 @@ void mk_group_snapshot(struct mk_group *g)
 bool mk_snap_behind(void *group, bool pressed)
 {
     struct mk_group *g = group;
+    bool takes_own;
 
     if (g->drive.raft == NULL)
         return false;
-    if (!g->quiet.resting && (!pressed || g->snap_take.running != NULL ||
-                              mk_consensus_last(g->drive.raft) - mk_consensus_first(g->drive.raft) >
-                                  2 * (uint64_t)g->options.trailing))
+    takes_own = (!mk_trusted_doubts(g) || mk_snap_check_can_seal(g)) &&
+                mk_consensus_last(g->drive.raft) - mk_consensus_first(g->drive.raft) >
+                    2 * (uint64_t)g->options.trailing;
+    if (!g->quiet.resting && (!pressed || g->snap_take.running != NULL || takes_own))
         return false;
     g->snap_take.behind = true;
     mk_group_wake(g);
@@ -298,38 +316,85 @@ static void take_drop_entries(struct mk_group *g, uint64_t index)
         mk_group_fail(g, rv, "a snapshot could not be referenced");
 }
 
+/* One turn's records are one frame, so a crash leaves the old entries or all of the new ones. */
+static void take_copy_entries(struct mk_group *g)
+{
+    struct mk_store_state st;
+    int rv = 0;
+
+    mk_store_state(g->disk, &st);
+    if (st.first_index < mk_consensus_first(g->drive.raft) ||
+        st.last_index != mk_consensus_last(g->drive.raft))
+        return;
+    mk_store_rewriting(g->disk);
+    for (uint64_t i = st.first_index; i <= st.last_index && rv == 0; i++) {
+        const struct mk_entry *e = mk_consensus_entry(g->drive.raft, i);
+
+        rv = mk_store_append(g->disk, NULL,
+                             &(struct mk_store_entry){i, e->term, (uint8_t)e->type,
+                                                      MK_BYTES(e->blob->p, e->blob->n)});
+    }
+    if (rv != 0)
+        mk_group_fail(g, rv, "the log could not be written");
+}
+
+void mk_snap_unpin(struct mk_group *g, bool can_take)
+{
+    uint64_t index = mk_state_index(g->st);
+    bool has_one = mk_consensus_snapshot(g->drive.raft) == index;
+
+    if (can_take && !has_one) {
+        g->snap_take.vacates |= g->quiet.resting; /* a Check would wake it first */
+        return;
+    }
+    g->snap_take.behind = false;
+    if (has_one)
+        take_drop_entries(g, index);
+    if (!can_take)
+        take_copy_entries(g);
+}
+
+unsigned mk_snap_begin(struct mk_group *g)
+{
+    unsigned trailing = take_trailing(g);
+
+    g->snap_take.index = mk_state_index(g->st);
+    g->snap_take.again = g->snap_take.vacates = g->snap_take.behind = false;
+    g->snap_take.log_bytes = g->snap_take.apply_ns = 0;
+    return trailing;
+}
+
 void mk_snap_turn(struct mk_group *g)
 {
     uint64_t index = mk_state_index(g->st);
-    struct mk_snapping *s;
-    int rv;
+    struct mk_snapshot_meta meta;
 
-    if (g->snap_take.running != NULL || g->snap_fetch.running != NULL ||
-        g->snap_fetch.installing != NULL || !take_is_due(g, index))
+    if (mk_state_tolerates_liars(g->st) || mk_snap_is_busy(g) || !mk_snap_is_due(g))
         return;
-    if (g->snap_take.behind && mk_consensus_snapshot(g->drive.raft) == index) {
-        g->snap_take.behind = false;
-        take_drop_entries(g, index);
-        return;
-    }
-    s = mk_alloc(sizeof *s);
-    s->trailing = take_trailing(g);
-    if (mk_consensus_describe(g->drive.raft, &s->meta, index) != 0) {
-        mk_free(s);
-        return;
-    }
-    rv = mk_snap_create(g->disk, &s->writer, index);
-    if (rv != 0) {
-        mk_free(s);
+    if (g->snap_take.behind && mk_consensus_snapshot(g->drive.raft) == index)
+        mk_snap_unpin(g, /* can_take= */ true);
+    else if (mk_consensus_describe(g->drive.raft, &meta, index) == 0)
+        mk_snap_write(g, mk_state_freeze(g->st), index, mk_snap_begin(g), NULL);
+}
+
+void mk_snap_write(struct mk_group *g, struct mk_image *image, uint64_t index, unsigned trailing,
+                   const struct mk_sealed_copy *sealed)
+{
+    struct mk_snapping *s = mk_alloc(sizeof *s);
+    int rv = mk_consensus_describe(g->drive.raft, &s->meta, index);
+
+    s->image = image;
+    if (rv == 0 && (rv = mk_snap_create(g->disk, &s->writer, index)) != 0)
         mk_group_fail(g, rv, "a snapshot could not be written");
+    if (rv != 0) {
+        take_end(s);
         return;
     }
-    g->snap_take.index = index;
-    g->snap_take.again = g->snap_take.vacates = g->snap_take.behind = false;
-    g->snap_take.log_bytes = g->snap_take.apply_ns = 0;
-    g->snap_take.running = s;
+    if (sealed != NULL)
+        s->sealed = *sealed;
+    s->trailing = trailing;
     s->g = g;
-    s->image = mk_state_freeze(g->st);
+    g->snap_take.running = s;
     s->work = (struct mk_work){.run = take_slice_run, .done = take_slice_done};
     mk_snap_watch(s->writer, take_drained, s);
     take_slice_next(s);
@@ -339,6 +404,7 @@ void mk_snap_take_stop(struct mk_group *g)
 {
     struct mk_snapping *s = g->snap_take.running;
 
+    mk_snap_check_stop(g);
     if (s == NULL)
         return;
     g->snap_take.running = NULL;

@@ -1,5 +1,6 @@
 /* What a group says about itself: numbers, members, and in words what it waits for. */
 #include "group/group_int.h"
+#include "group/seals.h"
 #include "group/serve.h"
 
 #include <stdio.h>
@@ -165,6 +166,13 @@ static void status_why_not(const struct mk_group *g, char out[256])
                  (unsigned long long)mk_reseat_epoch(g));
         return;
     }
+    if (g->life.state == MK_GROUP_JOINING && g->found.sign_wait &&
+        mk_state_tolerates_liars(g->st)) {
+        snprintf(out, 256,
+                 "this member is catching up; it signs nothing until a quorum of the others have "
+                 "sealed its seat");
+        return;
+    }
     if (g->life.state == MK_GROUP_JOINING || g->life.state == MK_GROUP_OUTSIDE) {
         snprintf(out, 256, "this member is catching up; it has no vote yet");
         return;
@@ -181,6 +189,10 @@ static void status_why_not(const struct mk_group *g, char out[256])
         status_why_no_majority(g, out, 256, reachable);
     else if (g->drive.leader == 0)
         snprintf(out, 256, "an election is under way");
+    else if (mk_seals_stalled(g))
+        snprintf(out, 256,
+                 "no quorum seals the log, so writes wait: start the members that are down, or "
+                 "remove the one that is at fault");
 }
 
 /* What stands still may stand still for that. */

@@ -7,6 +7,7 @@
  * a hundred commands of one loop turn become one proposal, one write, one message to each
  * follower. */
 #include "group/group_int.h"
+#include "group/seals.h"
 
 void mk_group_wake(struct mk_group *g)
 {
@@ -59,6 +60,8 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
     at = mk_min(at, mk_placement_deadline(g));
     at = mk_min(at, mk_time_deadline(g));
     at = mk_min(at, mk_snap_give_deadline(g));
+    at = mk_min(at, mk_snap_check_deadline(g));
+    at = mk_min(at, mk_rejoin_deadline(g));
     return mk_min(at, mk_snap_deadline(g));
 }
 
@@ -102,6 +105,10 @@ static void turn_run_founded(struct mk_group *g)
     mk_level_turn(g);
     if (commands_wait && mk_state_founding(g->st) != NULL)
         mk_group_wake(g);
+    mk_seals_turn(g);
+    mk_rejoin_turn(g);
+    mk_withheld_turn(g);
+    mk_snap_check_turn(g);
     mk_epoch_turn(g);
     mk_heads_turn(g);
     mk_quiet_turn(g);

@@ -1,15 +1,16 @@
 /* warning.c - what an operator must put right although the member goes on working: a key that two
- * processes use (net/instances.c), and clocks that disagree. */
+ * processes use (net/instances.c), clocks that disagree, and a member that is not believed. */
 #include "group/group_int.h"
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 
 #define COPY_SHOWN_NS (30 * MK_S) /* a copy that still runs dials again well within this */
 #define REPEAT_NS (600 * MK_S)
 #define MS_PER_S 1000u
 
-enum warning_kind { WARNING_NONE, WARNING_KEY, WARNING_STEP, WARNING_AHEAD };
+enum warning_kind { WARNING_NONE, WARNING_KEY, WARNING_DOUBT, WARNING_STEP, WARNING_AHEAD };
 
 void mk_warning_copied_key(struct mk_member *m, const char *detail)
 {
@@ -20,6 +21,20 @@ void mk_warning_copied_key(struct mk_member *m, const char *detail)
     snprintf(g->warning.key, sizeof g->warning.key, "%s", detail);
     if (news) /* the process that keeps its link learns of the copy this way, and greets again */
         mk_member_drop(m, MK_CLOSE_KEY_IN_USE, detail);
+    mk_group_changed(g);
+}
+
+void mk_warning_doubt(struct mk_group *g, const struct mk_member *m, const char *fmt, ...)
+{
+    char *out = g->warning.doubt;
+    int n = m != NULL ? snprintf(out, MK_REASON_MAX, "member %.16s ", MK_HEX(&m->peer))
+                      : snprintf(out, MK_REASON_MAX, "a member ");
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(out + n, MK_REASON_MAX - (size_t)n, fmt, ap);
+    va_end(ap);
+    g->warning.doubt_until_ns = mk_now(g->env) + REPEAT_NS;
     mk_group_changed(g);
 }
 
@@ -73,6 +88,10 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
         snprintf(out, MK_REASON_MAX, "%s", g->warning.key);
         return WARNING_KEY;
     }
+    if (mk_now(g->env) < g->warning.doubt_until_ns) {
+        snprintf(out, MK_REASON_MAX, "%s", g->warning.doubt);
+        return WARNING_DOUBT;
+    }
     if (warning_step(g, wall, out))
         return WARNING_STEP;
     return warning_ahead(g, wall, out) ? WARNING_AHEAD : WARNING_NONE;
@@ -92,5 +111,5 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
         return NULL;
     g->warning.told = kind;
     g->warning.told_ns = mk_now(g->env);
-    return kind == WARNING_KEY ? "key" : "clock";
+    return kind == WARNING_KEY ? "key" : kind == WARNING_DOUBT ? "member" : "clock";
 }

@@ -12,6 +12,7 @@
 #ifndef GROUP_WIRE_H
 #define GROUP_WIRE_H
 
+#include "collections/seal.h"
 #include "reader/wire.h"
 
 #define MK_WIRE_RAFT_MAX (900u << 10) /* bytes of one raft message */
@@ -90,26 +91,50 @@ MK_STRUCT_DECLARE(mk_forwarded, MK_FORWARDED_TABLE)
     F(S, mk_u32, hold_ms)
 MK_STRUCT_DECLARE(mk_placement, MK_PLACEMENT_TABLE)
 
-#define MK_MEMBER_MESSAGE_TABLE(F, S)                                                 \
-    F(S, Hello, 0, mk_member_hello, hello)                                            \
-    F(S, Founding, 1, mk_founding, founding)                                          \
-    F(S, Raft, 2, mk_wire_raft, raft)                                                 \
-    F(S, Signatures, 3, mk_head_signatures, signatures)                               \
-    F(S, SnapOffer, 4, mk_snap_offer, snap_offer)                                     \
-    F(S, SnapWant, 5, mk_snap_want, snap_want)                                        \
-    F(S, SnapChunk, 6, mk_snap_chunk, snap_chunk)                                     \
-    F(S, Forward, 7, mk_forward, forward)                                             \
-    F(S, Forwarded, 8, mk_forwarded, forwarded)                                       \
-    F(S, Advance, 9, mk_advance, advance)                                             \
-    F(S, Applied, 10, mk_applied_to, applied)                                         \
-    F(S, Vouch, 11, mk_change_signature, vouch)                                       \
-    F(S, Propose, 12, mk_proposal, propose)                                           \
-    F(S, Transfer, 13, mk_opt_peer, transfer)                                         \
-    F(S, Changed, 14, mk_roster_change, changed)                                      \
-    F(S, Check, 15, mk_check, check)                                                  \
-    F(S, Retire, 16, mk_retire, retire)                                               \
-    F(S, Revisions, 17, mk_revises, revisions) /* the newest that the sender knows */ \
-    F(S, Placement, 18, mk_placement, placement)
+/* In place of the hello, from a member whose trust is not the default. */
+#define MK_TRUST_HELLO_TABLE(F, S) \
+    F(S, mk_member_hello, hello)   \
+    F(S, mk_trust, trust)
+MK_STRUCT_DECLARE(mk_trust_hello, MK_TRUST_HELLO_TABLE)
+
+#define MK_WIRE_SEALS_MAX 64u
+MK_SEQ_DECLARE(mk_log_seals, mk_log_seal)
+
+/* AskHeld: is a sealed point of this epoch, at this index or later, on your disk? Held: it is. */
+#define MK_POSITION_TABLE(F, S) \
+    F(S, mk_u64, epoch)         \
+    F(S, mk_u64, index)
+MK_STRUCT_DECLARE(mk_position, MK_POSITION_TABLE)
+
+/* Revisions: the newest that the sender knows. AskSeat: sign your Raft id, which is this one. */
+#define MK_MEMBER_MESSAGE_TABLE(F, S)                     \
+    F(S, Hello, 0, mk_member_hello, hello)                \
+    F(S, Founding, 1, mk_founding, founding)              \
+    F(S, Raft, 2, mk_wire_raft, raft)                     \
+    F(S, Signatures, 3, mk_head_signatures, signatures)   \
+    F(S, SnapOffer, 4, mk_snap_offer, snap_offer)         \
+    F(S, SnapWant, 5, mk_snap_want, snap_want)            \
+    F(S, SnapChunk, 6, mk_snap_chunk, snap_chunk)         \
+    F(S, Forward, 7, mk_forward, forward)                 \
+    F(S, Forwarded, 8, mk_forwarded, forwarded)           \
+    F(S, Advance, 9, mk_advance, advance)                 \
+    F(S, Applied, 10, mk_applied_to, applied)             \
+    F(S, Vouch, 11, mk_change_signature, vouch)           \
+    F(S, Propose, 12, mk_proposal, propose)               \
+    F(S, Transfer, 13, mk_opt_peer, transfer)             \
+    F(S, Changed, 14, mk_roster_change, changed)          \
+    F(S, Check, 15, mk_check, check)                      \
+    F(S, Retire, 16, mk_retire, retire)                   \
+    F(S, Revisions, 17, mk_revises, revisions)            \
+    F(S, Placement, 18, mk_placement, placement)          \
+    F(S, TrustHello, 19, mk_trust_hello, trust_hello)     \
+    F(S, Seals, 20, mk_log_seals, seals)                  \
+    F(S, Sealed, 21, mk_sealed, sealed)                   \
+    F(S, SnapSealed, 22, mk_sealed, snap_sealed)          \
+    F(S, AskSeat, 23, mk_u64, ask_seat)                   \
+    F(S, SeatSignature, 24, mk_signature, seat_signature) \
+    F(S, AskHeld, 25, mk_position, ask_held)              \
+    F(S, Held, 26, mk_position, held)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

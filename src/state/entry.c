@@ -10,6 +10,7 @@ MK_OPTION_DEFINE(mk_opt_founding, mk_founding)
 
 MK_STRUCT_DEFINE(mk_execute, "Execute", MK_EXECUTE_TABLE)
 MK_STRUCT_DEFINE(mk_seat, "Seat", MK_SEAT_TABLE)
+MK_STRUCT_DEFINE(mk_signed_seat, "SignedSeat", MK_SIGNED_SEAT_TABLE)
 MK_STRUCT_DEFINE(mk_proposal, "Proposal", MK_PROPOSAL_TABLE)
 MK_STRUCT_DEFINE(mk_level, "Level", MK_LEVEL_TABLE)
 MK_STRUCT_DEFINE(mk_check, "Check", MK_CHECK_TABLE)

@@ -28,6 +28,12 @@ MK_STRUCT_DECLARE(mk_execute, MK_EXECUTE_TABLE)
     F(S, mk_u64, raft_id)
 MK_STRUCT_DECLARE(mk_seat, MK_SEAT_TABLE)
 
+/* The same where a minority may lie, signed by that peer over mk_seat_message(). */
+#define MK_SIGNED_SEAT_TABLE(F, S) \
+    F(S, mk_seat, seat)            \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(mk_signed_seat, MK_SIGNED_SEAT_TABLE)
+
 /* The next roster, over "mosaik.roster.propose.v1" || pc(Roster): by the founding's default
  * operator, or by a majority of the present roster. */
 #define MK_PROPOSAL_TABLE(F, S) \
@@ -64,7 +70,8 @@ MK_SEQ_DECLARE(mk_revises, mk_revise)
     F(S, Level, 6, mk_level, level)             \
     F(S, Check, 7, mk_check, check)             \
     F(S, Retire, 8, mk_retire, retire)          \
-    F(S, Revise, 9, mk_revise, revise)
+    F(S, Revise, 9, mk_revise, revise)          \
+    F(S, SignedSeat, 10, mk_signed_seat, signed_seat)
 MK_ENUM_DECLARE(mk_logged, MK_LOGGED_TABLE)
 
 #endif

@@ -20,6 +20,9 @@
 #define IMAGE_MAGIC_N (sizeof IMAGE_MAGIC - 1)
 #define IMAGE_HEAD (IMAGE_MAGIC_N + 8) /* the magic, and the length of the first part */
 #define IMAGE_KEPT (256u << 10)        /* bytes of a first part that can be read again */
+/* Set in the protocol's word where a minority may lie. Trust and log hash follow the revisions. */
+#define IMAGE_SEALED (1u << 16)
+#define IMAGE_SEALED_TAG "mosaik.state.sealed.v1"
 
 static void image_put_part(struct mk_buf *out, struct mk_bytes part)
 {
@@ -37,9 +40,16 @@ static void image_put_magic(const struct mk_state *s, struct mk_buf *out)
 
 static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
 {
+    bool sealed = mk_state_tolerates_liars(s);
+
     if (s->level > 1)
-        mk_buf_put_u64le(out, s->level);
+        mk_buf_put_u64le(out, s->level | (sealed ? IMAGE_SEALED : 0));
     mk_revisions_snapshot(s, out);
+    if (sealed) {
+        mk_buf_put_u8(out, s->trust.rule);
+        mk_buf_put_u64le(out, s->trust.since);
+        mk_buf_put(out, s->log.b, sizeof s->log.b);
+    }
     mk_buf_put_u64le(out, s->index);
     mk_buf_put_u64le(out, s->time_ms);
     mk_rosters_snapshot(s, out);
@@ -82,19 +92,25 @@ struct mk_image {
     struct mk_surfaces_frozen *surfaces;
 };
 
-struct mk_image *mk_state_freeze(struct mk_state *s)
+static void image_put_first_part(const struct mk_state *s, struct mk_blocks *ret)
 {
-    struct mk_image *i = mk_alloc(sizeof *i);
     struct mk_buf front = {0};
     uint64_t length;
 
     image_put_magic(s, &front);
     mk_buf_put_u64le(&front, 0);
     image_put_scalars(s, &front);
-    image_put_machine(s, &front, &i->first);
-    length = i->first.bytes - IMAGE_HEAD;
+    image_put_machine(s, &front, ret);
+    length = ret->bytes - IMAGE_HEAD;
     for (unsigned k = 0; k < 8; k++)
-        i->first.v[0]->bytes.p[IMAGE_MAGIC_N + k] = (uint8_t)(length >> (8 * k));
+        ret->v[0]->bytes.p[IMAGE_MAGIC_N + k] = (uint8_t)(length >> (8 * k));
+}
+
+struct mk_image *mk_state_freeze(struct mk_state *s)
+{
+    struct mk_image *i = mk_alloc(sizeof *i);
+
+    image_put_first_part(s, &i->first);
     i->surfaces = mk_surfaces_freeze(&s->surfaces);
     return i;
 }
@@ -132,17 +148,42 @@ void mk_state_snapshot(struct mk_state *s, struct mk_buf *out)
     mk_image_free(i);
 }
 
-struct mk_id mk_image_hash(struct mk_state *s, uint64_t *ret_bytes)
+/* Where a minority may lie, the first part is hashed as the file has it, so that a snapshot can be
+ * judged before any of it is given to the machine. */
+static struct mk_id image_sealed_hash(const struct mk_id *first, struct mk_surfaces *surfaces)
+{
+    struct mk_id rest = mk_surfaces_hash_whole(surfaces);
+    struct mk_hasher h;
+
+    mk_hasher_init(&h);
+    mk_hasher_put(&h, IMAGE_SEALED_TAG, sizeof IMAGE_SEALED_TAG - 1);
+    mk_hasher_put(&h, first->b, sizeof first->b);
+    mk_hasher_put(&h, rest.b, sizeof rest.b);
+    return mk_hasher_end(&h);
+}
+
+/* Otherwise the surfaces' hash stands inside it. */
+static void image_put_hashed(struct mk_state *s, struct mk_blocks *ret)
 {
     struct mk_id surfaces = mk_surfaces_hash(&s->surfaces);
-    struct mk_blocks first = {0};
     struct mk_buf front = {0};
-    struct mk_hasher h;
 
     image_put_magic(s, &front);
     image_put_scalars(s, &front);
     mk_buf_put(&front, surfaces.b, sizeof surfaces.b);
-    image_put_machine(s, &front, &first);
+    image_put_machine(s, &front, ret);
+}
+
+struct mk_id mk_image_hash(struct mk_state *s, uint64_t *ret_bytes)
+{
+    struct mk_blocks first = {0};
+    struct mk_hasher h;
+    struct mk_id hash;
+
+    if (mk_state_tolerates_liars(s))
+        image_put_first_part(s, &first);
+    else
+        image_put_hashed(s, &first);
     mk_hasher_init(&h);
     for (size_t k = 0; k < first.n; k++) {
         if (first.v[k]->bytes.n > 0)
@@ -150,7 +191,8 @@ struct mk_id mk_image_hash(struct mk_state *s, uint64_t *ret_bytes)
     }
     *ret_bytes = first.bytes;
     mk_blocks_done(&first);
-    return mk_hasher_end(&h);
+    hash = mk_hasher_end(&h);
+    return mk_state_tolerates_liars(s) ? image_sealed_hash(&hash, &s->surfaces) : hash;
 }
 
 struct mk_id mk_state_hash(struct mk_state *s)
@@ -167,6 +209,7 @@ struct mk_filling {
     struct mk_buf first;  /* magic, length, part, as far as they came and are kept */
     uint64_t seen, whole; /* bytes of these: that came; all, or 0 while that is not known */
     bool have_first;
+    struct mk_hasher hasher; /* of the first part, where a minority may lie */
     struct mk_surfaces surfaces;
     struct mk_surfaces_filler *filler;
 };
@@ -177,6 +220,7 @@ struct mk_filling *mk_state_fill(const struct mk_state *s)
     struct mk_filling *f = mk_alloc(sizeof *f);
 
     f->beside = s;
+    mk_hasher_init(&f->hasher);
     mk_surfaces_init(&f->surfaces, ops->surfaces, ops->n_surfaces, &s->stable_id, &s->deployment);
     mk_surfaces_retain(&f->surfaces, &s->retain, &s->time_ms);
     f->filler = mk_surfaces_fill(&f->surfaces);
@@ -237,12 +281,27 @@ static int image_first_size(const struct mk_buf *b, uint64_t *ret)
     return 0;
 }
 
+/* The protocol's word, as far as it has come; in stands behind it then. */
+static uint64_t image_peek_level(const struct mk_filling *f, struct mk_reader *in)
+{
+    *in = (struct mk_reader){f->first.p, f->first.n, false};
+    (void)mk_read_bytes(in, IMAGE_HEAD);
+    return !in->failed && image_is_leveled(f->first.p) ? mk_read_u64le(in) : 1;
+}
+
+static bool image_may_be_sealed(const struct mk_filling *f)
+{
+    struct mk_reader in;
+
+    return (image_peek_level(f, &in) & IMAGE_SEALED) != 0 || in.failed;
+}
+
 /* A snapshot of a later revision may have surfaces that are not known here. It is refused as soon
  * as its first part is whole, so that the reason is the revision and not those surfaces. */
 static int image_check_revisions(const struct mk_filling *f, struct mk_fault *reterr)
 {
-    struct mk_reader in = {f->first.p + IMAGE_HEAD, f->first.n - IMAGE_HEAD, false};
-    uint64_t level = image_is_leveled(f->first.p) ? mk_read_u64le(&in) : 1;
+    struct mk_reader in;
+    uint64_t level = image_peek_level(f, &in) & ~(uint64_t)IMAGE_SEALED;
 
     if (level < MK_PROTOCOL_REVISIONS || level > f->beside->newest)
         return 0;
@@ -259,6 +318,8 @@ static int image_put_first(struct mk_filling *f, struct mk_bytes *piece, struct 
         uint64_t n = mk_min((f->whole > 0 ? f->whole : IMAGE_HEAD) - f->seen, piece->n);
 
         mk_buf_put(&f->first, piece->p, mk_min(n, kept - f->first.n));
+        if (image_may_be_sealed(f))
+            mk_hasher_put(&f->hasher, piece->p, n);
         f->seen += n;
         *piece = MK_BYTES(piece->p + n, piece->n - n);
         rv = image_first_size(&f->first, &f->whole);
@@ -292,18 +353,66 @@ static struct mk_bytes image_get_part(struct mk_reader *in)
     return mk_read_bytes(in, n > in->n ? in->n + 1 : n);
 }
 
+bool mk_filling_hash(struct mk_filling *f, struct mk_id *ret)
+{
+    struct mk_hasher h = f->hasher;
+    struct mk_id first;
+
+    if (!f->have_first || !image_may_be_sealed(f))
+        return false;
+    first = mk_hasher_end(&h);
+    *ret = image_sealed_hash(&first, &f->surfaces);
+    return true;
+}
+
+bool mk_filling_is_whole(const struct mk_filling *f)
+{
+    return f->have_first && mk_surfaces_fill_is_whole(f->filler);
+}
+
+static void image_get_trust(struct mk_reader *in, struct mk_trust *trust, struct mk_id *log)
+{
+    struct mk_bytes hash;
+
+    trust->rule = mk_read_u8(in);
+    trust->since = mk_read_u64le(in);
+    hash = mk_read_bytes(in, sizeof log->b);
+    if (!in->failed)
+        memcpy(log->b, hash.p, sizeof log->b);
+}
+
+bool mk_filling_founding(const struct mk_filling *f, struct mk_bytes *ret)
+{
+    struct mk_reader in;
+    uint64_t level = image_peek_level(f, &in), index;
+    struct mk_trust trust;
+    struct mk_id log;
+
+    if (level >= MK_PROTOCOL_REVISIONS)
+        (void)mk_read_bytes(&in, mk_read_varint(&in));
+    if ((level & IMAGE_SEALED) != 0)
+        image_get_trust(&in, &trust, &log);
+    index = mk_read_u64le(&in);
+    (void)mk_read_u64le(&in);
+    mk_rosters_skip(&in);
+    *ret = image_get_part(&in);
+    return !in.failed && index > 1; /* the Founding is entry 2 */
+}
+
 struct heads {
     unsigned n;
     uint64_t index[MK_SURFACES_MAX], time_ms[MK_SURFACES_MAX];
 };
 
 /* Which protocol the image is of. */
-static int image_get_level(struct mk_state *s, struct mk_reader *in, bool leveled,
+static int image_get_level(struct mk_state *s, struct mk_reader *in, bool leveled, bool *ret_sealed,
                            struct mk_fault *reterr)
 {
-    uint64_t level = leveled ? mk_read_u64le(in) : 1;
+    uint64_t word = leveled ? mk_read_u64le(in) : 1, level = word & ~(uint64_t)IMAGE_SEALED;
 
-    if (in->failed || level < (leveled ? 2 : 1) || level > UINT16_MAX)
+    *ret_sealed = word != level;
+    if (in->failed || level < (leveled ? 2 : 1) || level > UINT16_MAX ||
+        (*ret_sealed && level < MK_PROTOCOL_TRUST))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: no protocol");
     if (level > s->newest)
         return mk_fault(reterr, MK_ENOTSUP,
@@ -314,13 +423,21 @@ static int image_get_level(struct mk_state *s, struct mk_reader *in, bool levele
     return 0;
 }
 
-static int image_get_scalars(struct mk_state *s, struct mk_reader *in, struct heads *heads)
+static int image_get_scalars(struct mk_state *s, struct mk_reader *in, bool sealed,
+                             struct heads *heads)
 {
     struct mk_bytes founding;
 
+    if (!sealed && mk_trust_tolerates_liars(&s->trust, s->first.epoch))
+        return MK_EMALFORMED;
+    s->trust = (struct mk_trust){0};
+    s->log = MK_ZERO_ID;
+    if (sealed)
+        image_get_trust(in, &s->trust, &s->log);
     s->index = mk_read_u64le(in);
     s->time_ms = mk_read_u64le(in);
-    if (mk_rosters_restore(s, in) != 0)
+    if (s->trust.rule > MK_TRUST_TWO_THIRDS || mk_rosters_restore(s, in) != 0 ||
+        sealed != mk_state_tolerates_liars(s))
         return MK_EMALFORMED;
     founding = image_get_part(in);
     if (in->failed || (founding.n > 0 && mk_state_found(s, founding) != 0))
@@ -354,16 +471,17 @@ static int image_parse_front(void *arg, struct mk_reader *in, struct mk_fault *r
     struct first *x = arg;
     struct mk_state *s = x->s;
     uint64_t seed = s->sessions.table.seed;
+    bool sealed;
     int rv;
 
     s->founded = false;
     (void)mk_read_bytes(in, IMAGE_HEAD);
-    rv = image_get_level(s, in, x->leveled, reterr);
+    rv = image_get_level(s, in, x->leveled, &sealed, reterr);
     if (rv == 0)
         rv = mk_revisions_restore(s, in, reterr);
     if (rv != 0)
         return rv;
-    if (image_get_scalars(s, in, &x->heads) != 0)
+    if (image_get_scalars(s, in, sealed, &x->heads) != 0)
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: not a state of this component");
     mk_sessions_done(&s->sessions);
     mk_sessions_init(&s->sessions, seed);
@@ -440,6 +558,7 @@ static int image_take(struct mk_filling *f, struct mk_state *s, struct mk_source
         s->surfaces.v[i].head_index = x.heads.index[i];
         s->surfaces.v[i].head_time_ms = x.heads.time_ms[i];
     }
+    mk_points_complete(s);
     return 0;
 }
 

@@ -26,6 +26,12 @@ struct mk_filling *mk_state_fill(const struct mk_state *s);
 int mk_filling_put(struct mk_filling *f, struct mk_bytes piece, struct mk_fault *reterr);
 /** All pieces were put: its surfaces, lent until f is taken or freed. */
 const struct mk_surfaces *mk_filling_surfaces(const struct mk_filling *f);
+/** Have all pieces been put, and no more? */
+bool mk_filling_is_whole(const struct mk_filling *f);
+/** It is whole: the hash that the state would have. false: it is of the default trust. */
+bool mk_filling_hash(struct mk_filling *f, struct mk_id *ret);
+/** Its pc(Founding), lent from f. false: it need have none yet, or f has not kept that part. */
+bool mk_filling_founding(const struct mk_filling *f, struct mk_bytes *ret);
 /** All pieces were put: s becomes that state; on error it must not be used any more. Takes f.
  * again has the same bytes from their start. It is read only for the large state of a machine with
  * `restore_from`, which f does not keep. */

@@ -1,3 +1,3 @@
 mosaik_src += files('cap.c', 'deployment.c', 'entry.c', 'evidence.c', 'evidence_machine.c', 'image.c',
-                    'machine.c', 'retirement.c', 'rosters.c', 'sessions.c', 'state.c', 'table.c',
+                    'machine.c', 'points.c', 'retirement.c', 'rosters.c', 'sessions.c', 'state.c', 'table.c',
                     'revision.c', 'values.c')

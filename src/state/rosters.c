@@ -14,11 +14,13 @@
  * Who may propose: the operator that the Founding names, or a majority of the present
  * roster; the signature is in the entry, so every replica judges alike. */
 #include "state/state_int.h"
+#include "base/planted.h"
 #include "collections/certificate.h"
 
 #include <string.h>
 
 #define PROPOSE_TAG "mosaik.roster.propose.v1"
+#define SEAT_TAG "mosaik.seat.v1"
 
 /* --- copies that live as long as the state ------------------------------------------- */
 
@@ -80,15 +82,43 @@ int mk_seat_check(const struct mk_state *s, const struct mk_seat *x)
     return 0;
 }
 
-void mk_apply_seat(struct mk_state *s, const struct mk_seat *x, struct mk_applied *ret)
+static void roster_seat(struct mk_state *s, const struct mk_seat *x, bool allowed,
+                        struct mk_applied *ret)
 {
-    if (mk_seat_check(s, x) != 0) {
+    if (!allowed || mk_seat_check(s, x) != 0) {
         ret->refused = true;
         return;
     }
     s->seats[mk_roster_slot(&s->roster, &x->peer)] = x->raft_id;
     s->membership_index = s->index;
     ret->membership = true;
+    ret->sender = x->peer;
+    ret->first_seat = s->changing && x->before == 0 && mk_roster_slot(&s->before, &x->peer) < 0;
+}
+
+void mk_apply_seat(struct mk_state *s, const struct mk_seat *x, struct mk_applied *ret)
+{
+    roster_seat(s, x, !mk_state_tolerates_liars(s) || MK_PLANTED(UNSIGNED_SEAT), ret);
+}
+
+void mk_seat_message(struct mk_buf *out, const struct mk_id *deployment, uint64_t raft_id)
+{
+    mk_buf_put_str(out, SEAT_TAG);
+    mk_buf_put(out, deployment->b, sizeof deployment->b);
+    mk_buf_put_u64le(out, raft_id);
+}
+
+void mk_apply_signed_seat(struct mk_state *s, const struct mk_signed_seat *x,
+                          struct mk_applied *ret)
+{
+    struct mk_buf m = {0};
+
+    mk_seat_message(&m, &s->deployment, x->seat.raft_id);
+    roster_seat(s, &x->seat,
+                mk_state_tolerates_liars(s) &&
+                    mk_verify(&x->seat.peer, mk_buf_bytes(&m), &x->signature) == 0,
+                ret);
+    mk_buf_done(&m);
 }
 
 /* --- proposals ---------------------------------------------------------------------------- */
@@ -331,7 +361,7 @@ void mk_rosters_snapshot(const struct mk_state *s, struct mk_buf *out)
     }
     mk_buf_clear(&pc);
     if (s->changing)
-        mk_encode(&pc, &mk_roster_change_type, &s->draft);
+        mk_points_put_draft(s, &pc);
     roster_put_item(out, mk_buf_bytes(&pc));
     mk_buf_done(&pc);
     mk_buf_put_u64le(out, s->roster.peers.n);
@@ -383,4 +413,14 @@ int mk_rosters_restore(struct mk_state *s, struct mk_reader *in)
     }
     s->membership_index = index;
     return in->failed ? MK_EMALFORMED : 0;
+}
+
+void mk_rosters_skip(struct mk_reader *in)
+{
+    (void)mk_read_u64le(in);
+    for (uint64_t n = mk_read_u64le(in); n > 0 && !in->failed; n--)
+        (void)roster_get_item(in);
+    (void)roster_get_item(in);
+    for (uint64_t n = mk_read_u64le(in); n > 0 && !in->failed; n--)
+        (void)mk_read_bytes(in, 2 * sizeof(uint64_t));
 }

@@ -312,6 +312,9 @@ static void state_apply_logged(struct mk_state *s, const struct mk_logged *e,
     case mk_logged_Seat:
         mk_apply_seat(s, &e->u.seat, ret);
         break;
+    case mk_logged_SignedSeat:
+        mk_apply_signed_seat(s, &e->u.signed_seat, ret);
+        break;
     case mk_logged_Propose:
         mk_apply_propose(s, &e->u.propose, ret);
         break;
@@ -347,8 +350,15 @@ void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
         ret->refused = true;
     else
         state_apply_logged(s, &e, ret);
-    if (entry.n >= 1 && (entry.p[0] & MK_ENTRY_MARK) != 0)
+    ret->marked = (entry.n >= 1 && (entry.p[0] & MK_ENTRY_MARK) != 0) ||
+                  ((ret->check || ret->epoch) && mk_state_tolerates_liars(s));
+    if (ret->marked)
         ret->heads = state_due_heads(s);
+    if (mk_state_tolerates_liars(s)) {
+        mk_points_chain(s, &entry);
+        if (ret->epoch)
+            mk_points_end_epoch(s);
+    }
     mk_arena_done(&arena);
 }
 
@@ -356,6 +366,8 @@ void mk_state_skip(struct mk_state *s, uint64_t index)
 {
     MK_ASSERT(index > s->index);
     s->index = index;
+    if (mk_state_tolerates_liars(s))
+        mk_points_chain(s, NULL);
 }
 
 /* --- reading --------------------------------------------------------------------------------- */

@@ -16,6 +16,7 @@
 #ifndef STATE_STATE_H
 #define STATE_STATE_H
 
+#include "collections/seal.h"
 #include "collections/surface.h"
 #include "state/sessions.h"
 #include "state/entry.h"
@@ -37,7 +38,7 @@ struct mk_cited {
 struct mk_state_options {
     struct mk_id deployment, stable_id;
     const struct mk_roster *roster; /* the first one; copied */
-    struct mk_trust trust; /* that the files name */
+    struct mk_trust trust;          /* that the files name */
     struct mk_machine *machine;     /* taken */
     uint64_t seed;                  /* of the tables' hash; changes nothing that is decided */
     uint16_t newest;                /* protocol that is known; 0: this build's */
@@ -66,6 +67,8 @@ struct mk_applied {
                          * here, as this text says; the state must be used no more */
     bool check;         /* the hash of the state is wanted */
     uint64_t nonce;     /* ... under this number */
+    bool marked;        /* by its frame; where a minority may lie, also a Check or a Propose */
+    bool first_seat;    /* `sender`, whom the change under way brings in, has its first Seat */
 };
 
 /** Applies the entry at index (above the last one): a frame byte and pc(Logged). */
@@ -89,6 +92,14 @@ const struct mk_roster *mk_state_roster(const struct mk_state *s);
 /** The trust that the log has come to, and whether a minority may lie in the present epoch. */
 const struct mk_trust *mk_state_trust(const struct mk_state *s);
 bool mk_state_tolerates_liars(const struct mk_state *s);
+/** Where a minority may lie: the hash chain over all entries, and the point of the last one. While
+ * a change of the roster is under way, that point is of the epoch before. */
+const struct mk_id *mk_state_log_hash(const struct mk_state *s);
+void mk_state_point(struct mk_state *s, bool with_state, struct mk_log_point *ret);
+/** The index of the Propose whose change is under way there; UINT64_MAX: none is. */
+uint64_t mk_state_change_index(const struct mk_state *s);
+/** What a peer signs for its Seat: "mosaik.seat.v1" || deployment || u64le Raft id. */
+void mk_seat_message(struct mk_buf *out, const struct mk_id *deployment, uint64_t raft_id);
 /** The Raft id of a roster peer; 0: none, or not of the roster. */
 uint64_t mk_state_seat(const struct mk_state *s, const struct mk_peer *peer);
 /** Index of the last entry that changed seats or roster. */

@@ -36,6 +36,7 @@ struct mk_state {
     struct mk_arena rosters; /* what roster and founding point into */
     struct mk_roster first, roster;
     struct mk_trust trust;
+    struct mk_id log; /* points.c */
     bool founded;
     struct mk_founding founding;
     struct mk_buf founding_pc; /* its bytes, borrowed by founding */
@@ -79,10 +80,23 @@ void mk_rosters_founded(struct mk_state *s); /* the genesis was applied */
 bool mk_state_authorises(const struct mk_state *s, struct mk_bytes message,
                          const struct mk_peer_signatures *signatures);
 void mk_apply_seat(struct mk_state *s, const struct mk_seat *x, struct mk_applied *ret);
+void mk_apply_signed_seat(struct mk_state *s, const struct mk_signed_seat *x,
+                          struct mk_applied *ret);
 void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk_applied *ret);
 void mk_apply_changed(struct mk_state *s, const struct mk_roster_change *c, struct mk_applied *ret);
 /** Seats, epochs and the peers' clocks as bytes, and back. MK_EMALFORMED. */
 void mk_rosters_snapshot(const struct mk_state *s, struct mk_buf *out);
 int mk_rosters_restore(struct mk_state *s, struct mk_reader *in);
+void mk_rosters_skip(struct mk_reader *in);
+
+/* points.c */
+/** Adds the entry at s->index to the log hash; NULL: one of consensus' own. */
+void mk_points_chain(struct mk_state *s, const struct mk_bytes *entry);
+/** A Propose was applied and chained: its point joins the heads of the change. */
+void mk_points_end_epoch(struct mk_state *s);
+/** The change under way, as snapshots and the state hash have it. */
+void mk_points_put_draft(const struct mk_state *s, struct mk_buf *out);
+/** Puts back what mk_points_put_draft() left out. */
+void mk_points_complete(struct mk_state *s);
 
 #endif

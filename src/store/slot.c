@@ -85,6 +85,17 @@ bool mk_slot_needed(const struct mk_store *s, const struct mk_slot *slot)
     return false;
 }
 
+/* A slot is freed only by a checkpoint, and none is durable before what is gathered now. */
+void mk_store_rewriting(struct mk_store_group *g)
+{
+    const struct mk_store *s = g->store;
+
+    for (size_t i = 0; i < s->n_slots; i++)
+        for (size_t k = 0; k < s->slots[i].n_extents; k++)
+            if (s->slots[i].extents[k].group == g->number)
+                s->slots[i].extents[k].last = 0;
+}
+
 #define BEHIND_MAX 128u /* groups that are to do without entries at a time */
 #define PRESSED_MIN 8u  /* of those that write all the time so many, and */
 #define PRESSED_PART 8u /* of those that hold the slot such a part */

@@ -166,6 +166,9 @@ int mk_store_set_snapshot(struct mk_store_group *g, uint64_t *ret_lsn, uint64_t 
 #define MK_STORE_SLOTS_FEW 8u
 #define MK_STORE_SLOTS_MANY 24u
 void mk_store_on_behind(struct mk_store_group *g, bool (*cb)(void *arg, bool pressed), void *arg);
+/** The caller appends all its entries again in this turn, from the first on. The slots that hold
+ * them now are not kept for them any more. */
+void mk_store_rewriting(struct mk_store_group *g);
 /** Forgets the group: entries, facts, snapshots. g stays valid, and empty. */
 int mk_store_remove(struct mk_store_group *g, uint64_t *ret_lsn);
 

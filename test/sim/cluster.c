@@ -330,6 +330,41 @@ bool cluster_until_equal(struct cluster *c, uint64_t ms)
     return world_run_until(c->w, is_equal, c, ms);
 }
 
+static bool is_certified(void *arg)
+{
+    struct cluster *c = arg;
+
+    for (unsigned i = 0; i < c->n; i++) {
+        struct mk_group *g = cluster_group(c, i);
+
+        if (!cluster_in_roster(c, i))
+            continue;
+        if (g == NULL)
+            return false;
+        for (unsigned k = 0; k < mk_group_surfaces(g)->n; k++) {
+            const struct mk_surface *s = &mk_group_surfaces(g)->v[k];
+            const struct mk_certificate *cert;
+
+            if (mk_group_certificate(g, &s->id, &cert) != 0 || cert->head.index != s->index)
+                return false;
+        }
+    }
+    return true;
+}
+
+/* A member has no heads of what it got with a snapshot until they are renewed, as for a reader. */
+bool cluster_until_certified(struct cluster *c, uint64_t ms)
+{
+    for (uint64_t step = mk_min(ms, 1000); ms >= step && step > 0; ms -= step) {
+        if (world_run_until(c->w, is_certified, c, step))
+            return true;
+        for (unsigned i = 0; i < c->n; i++)
+            if (cluster_group(c, i) != NULL)
+                mk_group_renew_heads(cluster_group(c, i));
+    }
+    return false;
+}
+
 /* --- who is of it ------------------------------------------------------------------------- */
 
 bool cluster_in_roster(struct cluster *c, unsigned i)

@@ -47,7 +47,7 @@ struct cluster_options {
     unsigned old; /* bits: members of the build before, that knows protocol 1 (c->old goes on) */
     unsigned lease_ms; /* reads under a lease; 0: none. Three of four gets ask for one. */
     unsigned uncured;
-    enum mk_trust_rule trust; /* from the founding on */
+    enum mk_trust_rule trust;             /* from the founding on */
     bool unfounded;                       /* nobody is started with --found */
     const struct mk_acl_composition *acl; /* NULL: OPEN */
     struct mk_id own_issuer;
@@ -145,6 +145,8 @@ bool cluster_in_roster(struct cluster *c, unsigned i);
 bool cluster_until_ready(struct cluster *c, uint64_t ms);
 /** Every member is up and has applied what the leader has; false after ms. */
 bool cluster_until_equal(struct cluster *c, uint64_t ms);
+/** Every member of the roster has a certificate of each surface's last commit; false after ms. */
+bool cluster_until_certified(struct cluster *c, uint64_t ms);
 /** Member i is in that state; false after ms. */
 bool cluster_until_state(struct cluster *c, unsigned i, enum mk_group_state state, uint64_t ms);
 

@@ -80,6 +80,13 @@ void plan_days(struct plan *plan, unsigned days)
     plan->calm_ms = 10 * 60000;
 }
 
+void plan_trust(struct plan *plan)
+{
+    plan->o.trust = MK_TRUST_MAJORITY;
+    plan->o.n = plan->o.n == 5 ? 5 : 4;
+    plan->o.old = 0;
+}
+
 void plan_weather(struct cluster *c, const struct plan *p)
 {
     world_link(c->w, WORLD_ALL, WORLD_ALL, p->link);
@@ -191,6 +198,8 @@ static bool is_whole(void *arg)
         if (!cluster_in_roster(c, i))
             continue;
         if (s.state != MK_GROUP_LEADING && s.state != MK_GROUP_FOLLOWING)
+            return false;
+        if (c->o.trust != MK_TRUST_ALL && cluster_group(c, i)->found.sign_wait)
             return false;
         if (s.applied + 20 < applied)
             return false;

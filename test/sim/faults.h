@@ -54,6 +54,8 @@ void plan_long_life(struct plan *p);
 /** Three members, with a storm each day of every fault but a change of the roster.
  * From the 50th day on, milliseconds no longer fit in 32 bits. */
 void plan_days(struct plan *plan, unsigned days);
+/** Four members, or five with a quorum of three, where a minority may lie; none does. */
+void plan_trust(struct plan *plan);
 void plan_weather(struct cluster *c, const struct plan *p);
 /** Something happens, of the plan's kinds. */
 void fault(struct cluster *c, const struct plan *p);

@@ -35,6 +35,8 @@ foreach half : ['1', '2']
 endforeach
 # The seeds that `make test` plays under the sanitizers, too; 8 has attested members.
 test('swarm_sample', swarm, protocol: 'tap', env: ['SIM_FROM=4', 'SIM_SEEDS=10'], suite: 'sim', timeout: 900)
+test('swarm_trust', swarm, args: ['--trust'], protocol: 'tap', env: ['SIM_SEEDS=48'],
+     suite: ['sim', 'heavy'], timeout: 3600)
 test('swarm_usage', find_program('sh'), args: ['-c', '"$0" --help && { "$0" --bogus; test $? = 2; }', swarm], suite: 'sim')
 test('swarm_once', swarm, args: ['--once'], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900, priority: 1)
 test('swarm_days', find_program('sh'), args: ['-c', 'exec "$0" --seed 1 --days "${SWARM_DAYS:-100}"', swarm],

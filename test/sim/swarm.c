@@ -10,12 +10,14 @@
  *     swarm --seed N --print    ... and every event of both runs
  *     swarm --seed N --bug NAME ... with a planted bug
  *     swarm --seed N --days D   ... once, as a life of D days with a storm on each
+ *     swarm --trust [--seed N]  committees of four, or five, in which a minority may lie
  *     swarm --once              seeds that found something once
  *     swarm --hunt              each planted bug: HUNT_SEEDS (1000) at most until it is caught
  *     swarm --hunt NAME         one of them
  *
  * Ends with 1 and a line that repeats the failure. */
 #include "attested.h"
+#include "group/group_int.h"
 #include "planted.h"
 #include "watch.h"
 
@@ -30,6 +32,7 @@
 
 static const struct planted *bug; /* NULL: none */
 static uint64_t days;             /* 0: as long as the seed says */
+static bool trust;
 static FILE *print_to;
 static uint64_t simulated_ms; /* in both runs of all seeds */
 
@@ -100,11 +103,37 @@ static bool until_answers(struct cluster *c, uint64_t ms)
     return world_run_until(c->w, has_grown, &g, ms);
 }
 
+static uint64_t highest_sealed(struct cluster *c)
+{
+    uint64_t index = 0;
+
+    for (unsigned i = 0; i < c->n; i++)
+        if (cluster_group(c, i) != NULL)
+            index = mk_max(index, cluster_group(c, i)->seals.durable);
+    return index;
+}
+
+static bool has_sealed(void *arg)
+{
+    struct growth *g = arg;
+
+    return highest_sealed(g->c) > g->from;
+}
+
+static bool until_sealed(struct cluster *c, uint64_t ms)
+{
+    struct growth g = {c, highest_sealed(c)};
+
+    return world_run_until(c->w, has_sealed, &g, ms);
+}
+
 /* A majority alone must answer clients, then all come together. */
 static void demand_progress(struct cluster *c)
 {
     heal_core(c);
     demand_until(c, until_answers, "answers by a healed core");
+    if (trust && c->o.spares == 0 && c->wiped == 0)
+        demand_until(c, until_sealed, "a newer sealed point in a healed core");
     heal_all(c);
     demand_until(c, cluster_until_ready, "a leader that commits");
     demand_until(c, cluster_until_settled, "every peer of the roster votes");
@@ -117,6 +146,8 @@ static void demand_evenness(struct cluster *c, struct watch *w)
     cluster_workload_stop(c);
     demand(world_run_until(c->w, idle, c, 60000), c, "answers for every client");
     demand_until(c, cluster_until_equal, "all members at one index");
+    if (trust)
+        demand_until(c, cluster_until_certified, "certificates of all commits at every member");
     if (w != NULL)
         demand(watch_until_even(w, 60000), c, "a reader that has what the members have");
 }
@@ -173,6 +204,8 @@ static uint64_t run(uint64_t seed, uint64_t *ret_operations)
         attested_plan(&plan);
     else if (is_long_life(seed))
         plan_long_life(&plan);
+    if (trust)
+        plan_trust(&plan);
     c = cluster_new(&plan.o);
     if (plan.o.attest != NULL)
         world_hash_bytes(c->w, false); /* the nonces of ECDSA are OpenSSL's own */
@@ -208,8 +241,8 @@ static const char *again(uint64_t seed)
 {
     static char text[160];
 
-    snprintf(text, sizeof text, "test/sim/swarm --seed %llu%s%s", (unsigned long long)seed,
-             bug != NULL ? " --bug " : "", bug != NULL ? bug->name : "");
+    snprintf(text, sizeof text, "test/sim/swarm --seed %llu%s%s%s", (unsigned long long)seed,
+             trust ? " --trust" : "", bug != NULL ? " --bug " : "", bug != NULL ? bug->name : "");
     return text;
 }
 
@@ -418,6 +451,7 @@ static int one(uint64_t seed, bool print)
 static const char usage[] =
     "usage: swarm                      seeds SIM_FROM (1) to SIM_SEEDS (200), every SIM_STEP-th\n"
     "       swarm --seed N [--print] [--bug NAME] [--days D]\n"
+    "       swarm --trust [--seed N]   committees in which a minority may lie\n"
     "       swarm --once               seeds that found something once\n"
     "       swarm --hunt [NAME]        planted bugs, until each is caught\n";
 
@@ -451,6 +485,8 @@ int main(int argc, char **argv)
 
         if (strcmp(argv[i], "--print") == 0) {
             print = true;
+        } else if (strcmp(argv[i], "--trust") == 0) {
+            trust = true;
         } else if (strcmp(argv[i], "--bug") == 0 && (bug = planted_find(next)) != NULL) {
             i++;
         } else if (strcmp(argv[i], "--days") == 0 && read_number(next, &days)) {

@@ -1,0 +1,107 @@
+/* seals.h - what the files of a member ask of each other where a minority may lie (spec/trust.md,
+ * "Seals", "Sealed snapshots", "Lost data"). Under the default trust all of it does nothing. */
+#ifndef GROUP_SEALS_H
+#define GROUP_SEALS_H
+
+#include "group/group_int.h"
+
+/* Facts, each a pc(Sealed). */
+#define FACT_SEALED "sealed"                   /* the highest sealed point of this log */
+#define FACT_SNAPSHOT_SEALS "snapshot-seals"   /* of the stored snapshot */
+#define FACT_INSTALLED_SEALS "installed-seals" /* of the last snapshot that came from another */
+
+/* --- seals.c -------------------------------------------------------------------------------- */
+
+void mk_seals_open(struct mk_group *g);   /* reads what is stored */
+void mk_seals_forget(struct mk_group *g); /* what was read does not count: the store is damaged */
+void mk_seals_close(struct mk_group *g);
+/** No entry up to this index may be replaced. */
+uint64_t mk_seals_floor(const struct mk_group *g);
+/** An entry of that size was applied. */
+void mk_seals_applied(struct mk_group *g, const struct mk_applied *a, size_t bytes);
+/** The state is that of a snapshot with these seals, which were verified. */
+void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s);
+void mk_seals_turn(struct mk_group *g);
+void mk_seals_greet(struct mk_group *g, struct mk_member *m);
+void mk_seals_received(struct mk_group *g, struct mk_member *m, const struct mk_log_seals *seals);
+void mk_seals_offered(struct mk_group *g, struct mk_member *m, const struct mk_sealed *s);
+/** Has it sent a seal or a sealed point since it was last greeted? Then it has a log. */
+bool mk_seals_heard(const struct mk_member *m);
+/** May this member sign what follows from its log up to index? */
+bool mk_seals_cover(const struct mk_group *g, uint64_t index);
+/** Sealing is so far behind that no commands are proposed. */
+bool mk_seals_stalled(const struct mk_group *g);
+/** While paused, the member takes no seal, and signs no seal, head or roster change. Not stored. */
+void mk_seals_pause(struct mk_group *g, bool paused);
+/** The log ends at that sealed point from now on: later seals and points are forgotten, in the
+ * store too. */
+void mk_seals_rewind(struct mk_group *g, const struct mk_sealed *s);
+/** Puts a fact, and returns its lsn. If the store refuses, the member fails and the lsn never
+ * comes. */
+uint64_t mk_seals_put(struct mk_group *g, const char *fact, const struct mk_type *type,
+                      const void *value);
+/** Reads one of the facts above. false: there is none. */
+bool mk_seals_stored(const struct mk_group *g, struct mk_sealed_copy *ret, const char *fact);
+
+/* --- withheld.c ----------------------------------------------------------------------------- */
+
+/** A head of the entry that was applied last waits for a sealed point. */
+void mk_withheld_add(struct mk_group *g, unsigned surface, const struct mk_head *h);
+void mk_withheld_turn(struct mk_group *g);
+void mk_withheld_clear(struct mk_group *g);
+
+/* --- rejoin.c ------------------------------------------------------------------------------- */
+
+void mk_rejoin_turn(struct mk_group *g);
+uint64_t mk_rejoin_deadline(const struct mk_group *g);
+void mk_rejoin_close(struct mk_group *g);
+void mk_rejoin_greet(struct mk_member *m);
+void mk_rejoin_asked(struct mk_member *m, const struct mk_position *p);
+void mk_rejoin_answered(struct mk_member *m, const struct mk_position *p);
+void mk_rejoin_sign_seat(struct mk_group *g, struct mk_member *to);
+/** May this member seal that first Seat of a new peer? Not once it has signed the change. */
+bool mk_rejoin_may_seat(const struct mk_group *g, const struct mk_log_point *p);
+/** May it sign the change now? If not, a turn comes when that may be different. */
+bool mk_rejoin_may_vouch(struct mk_group *g, const struct mk_roster_change *draft);
+
+/* --- snap_check.c --------------------------------------------------------------------------- */
+
+/** The state stands at a Check or a Propose. */
+void mk_snap_check_freeze(struct mk_group *g);
+void mk_snap_check_sealed(struct mk_group *g, const struct mk_sealed *s);
+bool mk_snap_check_can_seal(const struct mk_group *g); /* a Check would be, as far as we know */
+void mk_snap_check_turn(struct mk_group *g);
+uint64_t mk_snap_check_deadline(const struct mk_group *g);
+void mk_snap_check_stop(struct mk_group *g); /* forgets what is frozen */
+
+/* --- snap_judge.c --------------------------------------------------------------------------- */
+
+struct mk_filling;
+/** A verified change ends the epoch of `old`, and is the newest that is known. */
+void mk_snap_judge_learn(struct mk_group *g, const struct mk_roster *old,
+                         const struct mk_roster_change *c);
+/** May a snapshot of that index come with these seals? s->point.index 0: it comes with none.
+ * 0, or MK_ESIGNATURE or MK_ESTALE with the reason. */
+int mk_snap_judge_seals(const struct mk_group *g, uint64_t index, const struct mk_sealed_copy *s,
+                        struct mk_fault *reterr);
+/** The same, and is the whole snapshot what they seal, with our Founding? Also MK_EMALFORMED,
+ * MK_ECONFLICT. */
+int mk_snap_judge_whole(const struct mk_group *g, uint64_t index, const struct mk_sealed_copy *s,
+                        struct mk_filling *f, struct mk_fault *reterr);
+
+/* --- trusted.c ------------------------------------------------------------------------------ */
+
+/** The best that is known: the state's, else the stored one, else the file's. */
+const struct mk_trust *mk_seals_trust(const struct mk_group *g);
+/** Does that tolerate liars, now or from a later epoch on? Then no member's word is enough. */
+bool mk_trusted_doubts(const struct mk_group *g);
+void mk_trusted_init(struct mk_group *g, const struct mk_trust *file);
+/** Compares the file's trust with the stored one. MK_EINVALID with what to do. */
+int mk_trusted_open(struct mk_group *g, struct mk_fault *reterr);
+/** Stores the state's trust, if it has one that is not stored. */
+void mk_trusted_store(struct mk_group *g);
+/** The trust in a member's hello. 0, or the close code that refuses it. */
+unsigned mk_trusted_judge(const struct mk_member *m, const struct mk_trust *theirs,
+                          char detail[MK_REASON_MAX]);
+
+#endif
