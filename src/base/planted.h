@@ -37,6 +37,12 @@ enum mk_planted {
     MK_PLANTED_UNSIGNED_SEAT,     /* a Seat needs no signature of its peer */
     MK_PLANTED_EAGER_REJOIN,      /* a member that lost its data signs at once */
     MK_PLANTED_LEADER_ERASES,     /* a leader's word stops a member, or erases its log */
+    MK_PLANTED_UNSIGNED_WRITE,    /* a command counts without its writer's signature */
+    MK_PLANTED_ENDLESS_WRITE,     /* a signed command counts after its end */
+    MK_PLANTED_EARLY_EVICTION,    /* a session is forgotten before its latest end */
+    MK_PLANTED_UNADMITTED_WRITE,  /* a writer needs no admission in the log */
+    MK_PLANTED_UNPROVEN_ANSWER,   /* a client believes an answer without its receipt */
+    MK_PLANTED_NO_BARRIER,        /* a linearizable look-up takes any certified head */
 };
 
 #ifdef MK_PLANTED_BUGS

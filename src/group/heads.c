@@ -148,7 +148,7 @@ static void heads_check_conflict(struct mk_group *g, unsigned surface, unsigned 
                                  struct mk_kept_signature *k)
 {
     struct mk_surface_heads *known = &g->heads.surfaces[surface];
-    const struct mk_surface *s = &mk_state_surfaces(g->st)->v[surface];
+    const struct mk_surface *s = mk_state_surface(g->st, surface);
     struct mk_commit c;
 
     for (unsigned i = 0; i < MK_SIGNATURES_KEPT && i < known->n_own; i++) {
@@ -258,7 +258,7 @@ void mk_heads_interest(struct mk_group *g, unsigned surface, int more)
 
 void mk_heads_turn(struct mk_group *g)
 {
-    for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
         if (!g->heads.surfaces[i].ask)
             continue;
         g->heads.surfaces[i].ask = false;
@@ -357,7 +357,7 @@ static void heads_sign_due(struct mk_timer *t)
     mk_heads_settle(g);
     if (g->life.state == MK_GROUP_FAILED)
         return; /* a majority signed another one */
-    for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
         size_t n = heads_sign_surface(g, i, v);
 
         heads_send_signatures(g, NULL, v, n);
@@ -427,7 +427,7 @@ void mk_heads_settle(struct mk_group *g)
         return;
     g->heads.marked = 0;
     old = mk_state_index(g->st) <= g->heads.caught_up || !heads_may_sign(g);
-    for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
         struct mk_head h;
 
         if ((surfaces >> i & 1) == 0)
@@ -449,7 +449,7 @@ void mk_heads_settle(struct mk_group *g)
  * their way to the disks; unless somebody waits for a certificate. */
 static bool heads_may_sign_late(struct mk_group *g, uint64_t surfaces)
 {
-    for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
         if ((surfaces >> i & 1) != 0 && g->heads.surfaces[i].interest > 0)
             return false;
     return mk_group_leads(g);
@@ -473,7 +473,7 @@ void mk_heads_hurry(struct mk_group *g)
 
 void mk_heads_greet(struct mk_group *g, struct mk_member *m)
 {
-    for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
         struct mk_surface_heads *known = &g->heads.surfaces[i];
         struct mk_head_signature v[1];
         struct mk_kept_signature *k;
@@ -509,7 +509,7 @@ void mk_heads_start_after(struct mk_group *g, uint64_t index)
 void mk_heads_epoch(struct mk_group *g)
 {
     mk_withheld_clear(g);
-    for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++) {
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
         struct mk_surface_heads *known = &g->heads.surfaces[i];
 
         known->n_own = known->signed_n = 0;
@@ -522,14 +522,14 @@ void mk_heads_epoch(struct mk_group *g)
 
 void mk_heads_ask_all(struct mk_group *g)
 {
-    for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
         g->heads.surfaces[i].ask = g->heads.surfaces[i].ask || g->heads.surfaces[i].interest > 0;
     mk_group_wake(g);
 }
 
 void mk_heads_slot_free(struct mk_group *g, unsigned member)
 {
-    for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
         for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
             heads_kept_of(g, i, member, k)->have = false;
 }
@@ -538,13 +538,11 @@ void mk_heads_slot_free(struct mk_group *g, unsigned member)
 
 static int heads_surface_of(struct mk_group *g, const struct mk_head *h)
 {
-    const struct mk_surfaces *s = mk_state_surfaces(g->st);
-
     if (!mk_id_eq(&h->deployment, &g->deployment) || h->epoch < g->reseat.roster.epoch ||
         h->epoch > g->reseat.roster.epoch + 1)
         return -1;
-    for (unsigned i = 0; i < s->n; i++)
-        if (mk_id_eq(&s->v[i].id, &h->surface))
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
+        if (mk_id_eq(&mk_state_surface(g->st, i)->id, &h->surface))
             return (int)i;
     return -1;
 }
@@ -572,11 +570,17 @@ void mk_heads_received(struct mk_group *g, struct mk_member *m,
 
 /* --- open, close ----------------------------------------------------------------------------- */
 
+/* With room for the receipts, since a running committee may take the trust. */
+static unsigned heads_n_kept(const struct mk_group *g)
+{
+    return mk_state_surfaces(g->st)->n + 1;
+}
+
 void mk_heads_open(struct mk_group *g)
 {
-    unsigned n = mk_state_surfaces(g->st)->n;
+    unsigned n = heads_n_kept(g);
 
-    g->heads.surfaces = mk_alloc((n + 1) * sizeof *g->heads.surfaces);
+    g->heads.surfaces = mk_alloc(n * sizeof *g->heads.surfaces);
     for (unsigned i = 0; i < n; i++) {
         g->heads.surfaces[i].kept =
             mk_alloc((size_t)g->members.n * MK_SIGNATURES_KEPT * sizeof *g->heads.surfaces[i].kept);
@@ -588,7 +592,7 @@ void mk_heads_members(struct mk_group *g, unsigned before)
 {
     size_t old = (size_t)before * MK_SIGNATURES_KEPT, n = (size_t)g->members.n * MK_SIGNATURES_KEPT;
 
-    for (unsigned i = 0; g->heads.surfaces != NULL && i < mk_state_surfaces(g->st)->n; i++) {
+    for (unsigned i = 0; g->heads.surfaces != NULL && i < heads_n_kept(g); i++) {
         struct mk_surface_heads *s = &g->heads.surfaces[i];
 
         s->kept = mk_realloc(s->kept, n * sizeof *s->kept);
@@ -601,7 +605,7 @@ void mk_heads_members(struct mk_group *g, unsigned before)
 void mk_heads_close(struct mk_group *g)
 {
     mk_timer_stop(&g->heads.sign_timer);
-    for (unsigned i = 0; g->heads.surfaces != NULL && i < mk_state_surfaces(g->st)->n; i++) {
+    for (unsigned i = 0; g->heads.surfaces != NULL && i < heads_n_kept(g); i++) {
         mk_free(g->heads.surfaces[i].kept);
         mk_free(g->heads.surfaces[i].kept_n);
     }

@@ -243,8 +243,8 @@ void mk_serve_marked(struct mk_serve *s, unsigned surface)
     struct mk_served *v;
     struct mk_surface *now;
 
-    MK_ASSERT(surfaces != NULL && surface < surfaces->n);
-    if (s->v == NULL)
+    MK_ASSERT(surfaces != NULL && surface <= surfaces->n);
+    if (s->v == NULL || surface == surfaces->n) /* the receipts have no readers */
         return;
     v = &s->v[surface];
     now = &surfaces->v[surface];

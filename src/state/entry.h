@@ -60,6 +60,46 @@ MK_STRUCT_DECLARE(mk_retire, MK_RETIRE_TABLE)
 MK_STRUCT_DECLARE(mk_revise, MK_REVISE_TABLE)
 MK_SEQ_DECLARE(mk_revises, mk_revise)
 
+/* A command that is not applied once machine time has reached end_ms. */
+#define MK_WRITE_COMMAND_TABLE(F, S) \
+    F(S, mk_u64, session)            \
+    F(S, mk_u64, number)             \
+    F(S, mk_u64, end_ms)             \
+    F(S, mk_wire_command, command)
+MK_STRUCT_DECLARE(mk_write_command, MK_WRITE_COMMAND_TABLE)
+#define MK_WRITE_COMMANDS_MAX 64u
+MK_SEQ_DECLARE(mk_write_commands, mk_write_command)
+/* Commands under one signature of their writer (writes.h). Those of a barrier do not reach the
+ * machine: each is the id of a surface, and is answered with that surface's last commit. */
+#define MK_SIGNED_WRITE_TABLE(F, S)   \
+    F(S, mk_write_commands, commands) \
+    F(S, mk_bool, barrier)            \
+    F(S, mk_peer, sender)             \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(mk_signed_write, MK_SIGNED_WRITE_TABLE)
+/* What became of one of them: the hashes of the command and of pc(Outcome). */
+#define MK_RECEIPT_TABLE(F, S) \
+    F(S, mk_peer, sender)      \
+    F(S, mk_bool, barrier)     \
+    F(S, mk_u64, session)      \
+    F(S, mk_u64, number)       \
+    F(S, mk_u64, end_ms)       \
+    F(S, mk_id, command)       \
+    F(S, mk_id, outcome)
+MK_STRUCT_DECLARE(mk_receipt, MK_RECEIPT_TABLE)
+
+/* One member admits a writer until then (admissions.h). */
+#define MK_ADMIT_SHARE_TABLE(F, S) \
+    F(S, mk_peer, member)          \
+    F(S, mk_u64, until_ms)         \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(mk_admit_share, MK_ADMIT_SHARE_TABLE)
+MK_SEQ_DECLARE(mk_admit_shares, mk_admit_share) /* sorted by member, distinct */
+#define MK_ADMIT_TABLE(F, S) \
+    F(S, mk_peer, writer)    \
+    F(S, mk_admit_shares, shares)
+MK_STRUCT_DECLARE(mk_admit, MK_ADMIT_TABLE)
+
 #define MK_LOGGED_TABLE(F, S)                   \
     F(S, Genesis, 0, mk_founding, genesis)      \
     F(S, Advance, 1, mk_advance, advance)       \
@@ -71,7 +111,9 @@ MK_SEQ_DECLARE(mk_revises, mk_revise)
     F(S, Check, 7, mk_check, check)             \
     F(S, Retire, 8, mk_retire, retire)          \
     F(S, Revise, 9, mk_revise, revise)          \
-    F(S, SignedSeat, 10, mk_signed_seat, signed_seat)
+    F(S, SignedSeat, 10, mk_signed_seat, signed_seat) \
+    F(S, Write, 11, mk_signed_write, write)     \
+    F(S, Admit, 12, mk_admit, admit)
 MK_ENUM_DECLARE(mk_logged, MK_LOGGED_TABLE)
 
 #endif

@@ -70,6 +70,7 @@ static void image_put_machine(const struct mk_state *s, struct mk_buf *front, st
     struct mk_blocks shared = {0};
 
     mk_sessions_snapshot(&s->sessions, front);
+    mk_writes_snapshot(s, front);
     if (ops->share != NULL)
         ops->share(s->machine, &own, &shared);
     else if (ops->snapshot != NULL)
@@ -485,7 +486,7 @@ static int image_parse_front(void *arg, struct mk_reader *in, struct mk_fault *r
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: not a state of this component");
     mk_sessions_done(&s->sessions);
     mk_sessions_init(&s->sessions, seed);
-    if (!mk_sessions_restore(&s->sessions, in))
+    if (!mk_sessions_restore(&s->sessions, in) || !mk_writes_restore(s, in))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: bad sessions");
     x->own = mk_read_u64le(in);
     return in->failed ? image_bad_end(reterr) : 0;

@@ -14,7 +14,7 @@ void mk_apply_begin(struct mk_apply *a, struct mk_state *s, uint64_t index,
                     const struct mk_peer *sender)
 {
     a->s = s;
-    a->index = index;
+    a->index = index + s->writes.n_batched; /* machines name leases and the like by it */
     a->sender = sender;
     mk_buf_clear(&a->refs);
     a->n_refs = 0;

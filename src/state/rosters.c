@@ -204,7 +204,7 @@ static void roster_ending_heads(struct mk_state *s, struct mk_heads *ret)
 {
     struct mk_head v[MK_SURFACES_MAX];
 
-    for (unsigned i = 0; i < s->surfaces.n; i++) {
+    for (unsigned i = 0; i < mk_state_n_signed(s); i++) {
         struct mk_head h;
         unsigned at = i;
 
@@ -213,8 +213,8 @@ static void roster_ending_heads(struct mk_state *s, struct mk_heads *ret)
             v[at] = v[at - 1];
         v[at] = h;
     }
-    ret->v = mk_arena_copy(&s->rosters, v, s->surfaces.n * sizeof *v);
-    ret->n = s->surfaces.n;
+    ret->n = mk_state_n_signed(s);
+    ret->v = mk_arena_copy(&s->rosters, v, ret->n * sizeof *v);
 }
 
 /* A member that stays keeps its seat and its clock. */
@@ -249,8 +249,8 @@ void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk
     s->roster = s->draft.roster;
     s->changing = true;
     s->membership_index = s->index;
-    for (unsigned i = 0; i < s->surfaces.n; i++)
-        s->surfaces.v[i].head_index = UINT64_MAX; /* every surface gets a head of the new epoch */
+    for (unsigned i = 0; i < mk_state_n_signed(s); i++)
+        mk_state_surface(s, i)->head_index = UINT64_MAX; /* each gets a head of the new epoch */
     ret->membership = ret->epoch = true;
 }
 

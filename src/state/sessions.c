@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/planted.h"
 
+#include <mosaik/cap.h>
 #include <string.h>
 
 #define SESSION_COST 128u /* bytes counted for a session besides its answer */
@@ -51,6 +52,7 @@ static void session_forget(struct mk_sessions *s, struct mk_session *x)
     if (s->n_forgotten < MK_TOMBSTONES_MAX)
         mk_buf_grow(&s->tombstones, sizeof t);
     memcpy(s->tombstones.p + s->n_forgotten++ % MK_TOMBSTONES_MAX * sizeof t, &t, sizeof t);
+    s->forgotten_end_ms = mk_max(s->forgotten_end_ms, x->end_ms);
     session_free(s, x);
 }
 
@@ -84,12 +86,17 @@ static struct mk_session *sessions_find(const struct mk_sessions *s, const struc
     return NULL;
 }
 
+struct mk_session *mk_sessions_find(const struct mk_sessions *s, const struct mk_peer *peer,
+                                    uint64_t session)
+{
+    return sessions_find(s, peer, session, mk_table_hash(&s->table, peer, session, 0));
+}
+
 enum mk_session_verdict mk_sessions_look(const struct mk_sessions *s, const struct mk_peer *peer,
                                          uint64_t session, uint64_t number,
                                          struct mk_bytes *ret_outcome)
 {
-    struct mk_session *x =
-        sessions_find(s, peer, session, mk_table_hash(&s->table, peer, session, 0));
+    struct mk_session *x = mk_sessions_find(s, peer, session);
 
     if (x == NULL)
         return number <= 1 ? MK_SESSION_NEW : MK_SESSION_UNKNOWN;
@@ -107,7 +114,7 @@ bool mk_sessions_never_applied(const struct mk_sessions *s, const struct mk_peer
     const struct tombstone *v = (const void *)s->tombstones.p;
     bool proven = false;
 
-    if (sessions_find(s, peer, session, mk_table_hash(&s->table, peer, session, 0)) != NULL)
+    if (mk_sessions_find(s, peer, session) != NULL)
         return false;
     for (size_t i = 0; i < s->tombstones.n / sizeof *v; i++) {
         if (v[i].id != session || !mk_peer_eq(&v[i].peer, peer))
@@ -134,20 +141,30 @@ static void sessions_set_outcome(struct mk_sessions *s, struct mk_session *x,
     x->n = (uint32_t)outcome.n;
 }
 
-static struct mk_session_peer *sessions_owner_of(struct mk_sessions *s, const struct mk_peer *peer)
+static struct mk_session_peer *sessions_find_owner(const struct mk_sessions *s,
+                                                   const struct mk_peer *peer)
 {
     uint64_t hash = mk_table_hash(&s->peers, peer, 0, 0);
-    struct mk_session_peer *p;
 
     for (struct mk_table_node *n = mk_table_first(&s->peers, hash); n; n = mk_table_next(n)) {
-        p = mk_container_of(n, struct mk_session_peer, node);
+        struct mk_session_peer *p = mk_container_of(n, struct mk_session_peer, node);
+
         if (mk_peer_eq(&p->peer, peer))
             return p;
     }
+    return NULL;
+}
+
+static struct mk_session_peer *sessions_owner_of(struct mk_sessions *s, const struct mk_peer *peer)
+{
+    struct mk_session_peer *p = sessions_find_owner(s, peer);
+
+    if (p != NULL)
+        return p;
     p = mk_alloc(sizeof *p);
     p->peer = *peer;
     mk_list_init(&p->order);
-    mk_table_add(&s->peers, &p->node, hash);
+    mk_table_add(&s->peers, &p->node, mk_table_hash(&s->peers, peer, 0, 0));
     return p;
 }
 
@@ -167,8 +184,9 @@ static struct mk_session *session_new(struct mk_sessions *s, const struct mk_pee
     return x;
 }
 
-void mk_sessions_keep(struct mk_sessions *s, const struct mk_peer *peer, uint64_t session,
-                      uint64_t number, uint64_t now_ms, struct mk_bytes outcome)
+struct mk_session *mk_sessions_keep(struct mk_sessions *s, const struct mk_peer *peer,
+                                    uint64_t session, uint64_t number, uint64_t now_ms,
+                                    struct mk_bytes outcome)
 {
     uint64_t hash = mk_table_hash(&s->table, peer, session, 0);
     struct mk_session *x = sessions_find(s, peer, session, hash);
@@ -182,6 +200,43 @@ void mk_sessions_keep(struct mk_sessions *s, const struct mk_peer *peer, uint64_
     mk_list_del(&x->of_peer);
     mk_list_add_tail(&x->owner->order, &x->of_peer);
     sessions_set_outcome(s, x, outcome);
+    return x;
+}
+
+void mk_session_bind(struct mk_session *x, uint64_t end_ms, const struct mk_id *command)
+{
+    x->end_ms = mk_max(x->end_ms, end_ms);
+    x->command = *command;
+}
+
+static bool sessions_fits(struct mk_cap cap, uint64_t own, bool member)
+{
+    return member ? cap.used < cap.allowed + mk_cap_reserve(&cap) : mk_cap_has_share(&cap, own, 1);
+}
+
+static bool sessions_has_room(const struct mk_sessions *s, const struct mk_peer *peer,
+                              uint64_t session, bool member)
+{
+    const struct mk_session_peer *p = sessions_find_owner(s, peer);
+    const struct mk_cap count = {.used = s->table.n, .allowed = MK_SESSIONS_MAX};
+    const struct mk_cap bytes = {.used = s->bytes, .allowed = MK_SESSIONS_BYTES_MAX};
+
+    return sessions_fits(bytes, p != NULL ? p->bytes : 0, member) &&
+           (sessions_fits(count, p != NULL ? p->n : 0, member) ||
+            mk_sessions_find(s, peer, session) != NULL);
+}
+
+bool mk_sessions_make_room(struct mk_sessions *s, const struct mk_peer *peer, uint64_t session,
+                           uint64_t now_ms, bool member)
+{
+    while (!sessions_has_room(s, peer, session, member)) {
+        struct mk_session *x = sessions_oldest(s);
+
+        if (x->end_ms > now_ms && !MK_PLANTED(EARLY_EVICTION))
+            return false;
+        session_forget(s, x);
+    }
+    return true;
 }
 
 static struct mk_session *sessions_last_used(const struct mk_sessions *s)
@@ -257,6 +312,30 @@ bool mk_sessions_restore(struct mk_sessions *s, struct mk_reader *in)
         memcpy(p.b, peer.p, sizeof p.b);
         if (!MK_PLANTED(LOST_SESSIONS))
             mk_sessions_keep(s, &p, id, number, used, outcome);
+    }
+    return !in->failed;
+}
+
+void mk_sessions_snapshot_ends(const struct mk_sessions *s, struct mk_buf *out)
+{
+    mk_buf_put_u64le(out, s->forgotten_end_ms);
+    mk_list_each_of (const struct mk_session, x, &s->order, order) {
+        mk_buf_put_u64le(out, x->end_ms);
+        mk_buf_put(out, x->command.b, sizeof x->command.b);
+    }
+}
+
+bool mk_sessions_restore_ends(struct mk_sessions *s, struct mk_reader *in)
+{
+    s->forgotten_end_ms = mk_read_u64le(in);
+    mk_list_each_of (struct mk_session, x, &s->order, order) {
+        struct mk_bytes command;
+
+        x->end_ms = mk_read_u64le(in);
+        command = mk_read_bytes(in, sizeof x->command.b);
+        if (in->failed)
+            return false;
+        memcpy(x->command.b, command.p, command.n);
     }
     return !in->failed;
 }

@@ -20,6 +20,9 @@
  * A forgotten session leaves a tombstone with its last number. A later number of it has never been
  * applied and never will be, however often it was sent, so its writer may use a new session.
  * Tombstones are in no snapshot and no hash: they change what a member can say, not what it does.
+ *
+ * A signed command has an end, and anybody may log it again until then (writes.h). So its session
+ * is kept until its latest end, and a full table refuses new ones instead of forgetting it.
  */
 #ifndef STATE_SESSIONS_H
 #define STATE_SESSIONS_H
@@ -48,8 +51,10 @@ struct mk_session {
     struct mk_list of_peer;
     struct mk_peer peer;
     uint64_t id;
-    uint64_t number;  /* of the last command */
-    uint64_t used_ms; /* machine time of it */
+    uint64_t number;      /* of the last command */
+    uint64_t used_ms;     /* machine time of it */
+    uint64_t end_ms;      /* the latest of its signed commands; 0: it has had none */
+    struct mk_id command; /* the hash of the last of those */
     uint32_t n, cap;
     uint8_t *outcome; /* pc(Outcome) */
 };
@@ -68,6 +73,7 @@ struct mk_sessions {
     size_t bytes;
     struct mk_buf tombstones; /* a ring of the sessions that were forgotten last */
     uint64_t n_forgotten;
+    uint64_t forgotten_end_ms; /* the latest end of any forgotten session */
 };
 
 enum mk_session_verdict { MK_SESSION_NEW, MK_SESSION_REPEATED, MK_SESSION_UNKNOWN };
@@ -82,8 +88,19 @@ enum mk_session_verdict mk_sessions_look(const struct mk_sessions *s, const stru
 bool mk_sessions_never_applied(const struct mk_sessions *s, const struct mk_peer *peer,
                                uint64_t session, uint64_t number);
 /** Keeps the answer of a NEW command. Copied. */
-void mk_sessions_keep(struct mk_sessions *s, const struct mk_peer *peer, uint64_t session,
-                      uint64_t number, uint64_t now_ms, struct mk_bytes outcome);
+struct mk_session *mk_sessions_keep(struct mk_sessions *s, const struct mk_peer *peer,
+                                    uint64_t session, uint64_t number, uint64_t now_ms,
+                                    struct mk_bytes outcome);
+/** NULL: it is not kept. */
+struct mk_session *mk_sessions_find(const struct mk_sessions *s, const struct mk_peer *peer,
+                                    uint64_t session);
+/** Its last command was signed, with that end. */
+void mk_session_bind(struct mk_session *x, uint64_t end_ms, const struct mk_id *command);
+/** For a signed command, instead of trimming: forgets the least recently used while their ends have
+ * passed, until the peer is within its share (mosaik/cap.h). A member has the reserve instead.
+ * false: there is no room. */
+bool mk_sessions_make_room(struct mk_sessions *s, const struct mk_peer *peer, uint64_t session,
+                           uint64_t now_ms, bool member);
 /** Forgets the least recently used above the limits, never the one just kept. fair: of a peer that
  * has more than its share first (base/protocol.h, MK_PROTOCOL_SESSIONS). */
 void mk_sessions_trim(struct mk_sessions *s, bool fair);
@@ -96,5 +113,8 @@ void mk_sessions_expire(struct mk_sessions *s, uint64_t now_ms);
 void mk_sessions_snapshot(const struct mk_sessions *s, struct mk_buf *out);
 /** Into an empty one. False when the bytes are malformed. */
 bool mk_sessions_restore(struct mk_sessions *s, struct mk_reader *in);
+/** What signed commands add to those bytes, and back into the restored sessions. */
+void mk_sessions_snapshot_ends(const struct mk_sessions *s, struct mk_buf *out);
+bool mk_sessions_restore_ends(struct mk_sessions *s, struct mk_reader *in);
 
 #endif

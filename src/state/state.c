@@ -16,6 +16,7 @@
 #include "collections/certificate.h"
 #include "state/revision.h"
 #include "state/state_int.h"
+#include "state/writes.h"
 
 #include <string.h>
 
@@ -38,6 +39,7 @@ struct mk_state *mk_state_new(const struct mk_state_options *o)
     s->newest = o->newest != 0 ? o->newest : mk_protocols.newest;
     mk_rosters_init(s, o->roster);
     mk_sessions_init(&s->sessions, o->seed);
+    mk_writes_init(s);
     s->retain = o->retain;
     mk_surfaces_init(&s->surfaces, ops->surfaces, ops->n_surfaces, &s->stable_id, &s->deployment);
     s->surfaces.dormant = ops->n_surfaces - mk_revision_surfaces(s->machine);
@@ -51,6 +53,7 @@ void mk_state_free(struct mk_state *s)
         return;
     mk_surfaces_done(&s->surfaces);
     mk_sessions_done(&s->sessions);
+    mk_writes_done(s);
     s->machine->ops->free(s->machine);
     mk_buf_done(&s->outcome);
     mk_buf_done(&s->apply.refs);
@@ -181,6 +184,7 @@ static void state_apply_advance(struct mk_state *s, const struct mk_advance *a,
     s->time_ms = now;
     ret->advanced = true;
     mk_sessions_expire(&s->sessions, now);
+    mk_admissions_expire(&s->writes.admissions, now);
     if (s->machine->ops->advanced != NULL && !mk_state_retired(s)) {
         mk_apply_begin(&s->apply, s, s->index, NULL);
         s->machine->ops->advanced(s->machine, &s->apply);
@@ -200,8 +204,7 @@ static int state_refuse_retired(struct mk_apply *a)
     return rv;
 }
 
-static void state_run_command(struct mk_state *s, const struct mk_execute *x,
-                              struct mk_applied *ret)
+void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_applied *ret)
 {
     struct mk_apply *a = &s->apply;
     int rv;
@@ -220,6 +223,18 @@ static void state_run_command(struct mk_state *s, const struct mk_execute *x,
     ret->changed = a->changed;
     ret->cited = a->cited;
     ret->n_cited = a->n_cited;
+}
+
+static void state_run_unsigned(struct mk_state *s, const struct mk_execute *x,
+                               struct mk_applied *ret)
+{
+    if (mk_state_tolerates_liars(s) && !MK_PLANTED(UNSIGNED_WRITE)) {
+        ret->refused = true;
+        mk_buf_clear(&s->outcome);
+        mk_outcome_plain(&s->outcome, MK_ENOTSUP, MK_WRITE_UNSIGNED);
+        return;
+    }
+    mk_state_run(s, x, ret);
     mk_sessions_keep(&s->sessions, &x->sender, x->session, x->number, s->time_ms,
                      mk_buf_bytes(&s->outcome));
     mk_sessions_trim(&s->sessions, s->level >= MK_PROTOCOL_SESSIONS);
@@ -235,7 +250,7 @@ static void state_apply_execute(struct mk_state *s, const struct mk_execute *x,
     ret->number = x->number;
     switch (mk_sessions_look(&s->sessions, &x->sender, x->session, x->number, &first)) {
     case MK_SESSION_NEW:
-        state_run_command(s, x, ret);
+        state_run_unsigned(s, x, ret);
         break;
     case MK_SESSION_REPEATED:
         ret->repeated = true;
@@ -260,9 +275,11 @@ static uint64_t state_due_heads(struct mk_state *s)
 {
     uint64_t due = 0;
 
-    for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
-        struct mk_surface *x = &s->surfaces.v[i];
+    for (unsigned i = 0; i < mk_state_n_signed(s); i++) {
+        struct mk_surface *x = mk_state_surface(s, i);
 
+        if (i >= mk_surfaces_live(&s->surfaces) && i < s->surfaces.n)
+            continue;
         if (x->index == x->head_index &&
             (s->time_ms < MK_HEAD_RENEW_MS || s->time_ms - MK_HEAD_RENEW_MS < x->head_time_ms))
             continue;
@@ -329,6 +346,12 @@ static void state_apply_logged(struct mk_state *s, const struct mk_logged *e,
         break;
     case mk_logged_Revise:
         mk_apply_revise(s, &e->u.revise, ret);
+        break;
+    case mk_logged_Write:
+        mk_apply_write(s, &e->u.write, ret);
+        break;
+    case mk_logged_Admit:
+        mk_apply_admit(s, &e->u.admit, ret);
         break;
     case mk_logged_Check:
         state_apply_check(s, e->u.check.nonce, ret);
@@ -403,9 +426,12 @@ uint64_t mk_state_last_ms(const struct mk_state *s, const struct mk_peer *peer)
 
 uint64_t mk_state_waits_for(const struct mk_state *s)
 {
+    uint64_t at = mk_admissions_waits_for(&s->writes.admissions);
+
     if (mk_state_retired(s))
         return mk_retirement_waits_for(s);
-    return s->machine->ops->waits_for == NULL ? UINT64_MAX : s->machine->ops->waits_for(s->machine);
+    return s->machine->ops->waits_for == NULL ? at
+                                              : mk_min(at, s->machine->ops->waits_for(s->machine));
 }
 
 const struct mk_roster *mk_state_roster(const struct mk_state *s)
@@ -433,6 +459,17 @@ struct mk_surfaces *mk_state_surfaces(struct mk_state *s)
     return &s->surfaces;
 }
 
+unsigned mk_state_n_signed(const struct mk_state *s)
+{
+    return s->surfaces.n + (mk_state_tolerates_liars(s) ? 1 : 0);
+}
+
+struct mk_surface *mk_state_surface(const struct mk_state *s, unsigned i)
+{
+    MK_ASSERT(i <= s->surfaces.n);
+    return i < s->surfaces.n ? &s->surfaces.v[i] : s->writes.receipts.v;
+}
+
 struct mk_machine *mk_state_machine(struct mk_state *s)
 {
     return s->machine;
@@ -451,5 +488,5 @@ int mk_state_query(struct mk_state *s, struct mk_bytes query, struct mk_buf *ans
 
 void mk_state_head(struct mk_state *s, unsigned surface, struct mk_head *ret)
 {
-    mk_surface_head(&s->surfaces.v[surface], ret, &s->deployment, s->roster.epoch, s->time_ms);
+    mk_surface_head(mk_state_surface(s, surface), ret, &s->deployment, s->roster.epoch, s->time_ms);
 }

@@ -10,6 +10,8 @@
  *                     Check     all members take the hash of their state here
  *                     Retire    the marker on every surface (retirement.h)
  *                     Revise    the machine's next rules (revision.h)
+ *                     Write     signed commands, each with a receipt (writes.h)
+ *                     Admit     who may write them (admissions.h)
  *
  * An entry that is malformed or refused changes nothing but, for a command, its
  * session. */
@@ -69,6 +71,10 @@ struct mk_applied {
     uint64_t nonce;     /* ... under this number */
     bool marked;        /* by its frame; where a minority may lie, also a Check or a Propose */
     bool first_seat;    /* `sender`, whom the change under way brings in, has its first Seat */
+    /* Write: each command, as if it were an Execute. session and number above are its name. */
+    const struct mk_applied *commands;
+    unsigned n_commands;
+    uint64_t receipt; /* of such a command: its index; 0: it was turned away */
 };
 
 /** Applies the entry at index (above the last one): a frame byte and pc(Logged). */
@@ -117,6 +123,10 @@ int mk_seat_check(const struct mk_state *s, const struct mk_seat *x);
 void mk_proposal_message(struct mk_buf *out, const struct mk_roster *r);
 const struct mk_founding *mk_state_founding(const struct mk_state *s); /* NULL: not applied yet */
 struct mk_surfaces *mk_state_surfaces(struct mk_state *s);
+/** The surfaces whose heads are signed: the machine's, and after them the receipts if a minority
+ * may lie. Heads are numbered like these. */
+unsigned mk_state_n_signed(const struct mk_state *s);
+struct mk_surface *mk_state_surface(const struct mk_state *s, unsigned i);
 struct mk_machine *mk_state_machine(struct mk_state *s);
 /** The machine's own read. 0; MK_EREFUSED or MK_EMALFORMED with reterr. */
 int mk_state_query(struct mk_state *s, struct mk_bytes query, struct mk_buf *answer,

@@ -7,6 +7,7 @@
 #define STATE_STATE_INT_H
 
 #include "base/assert.h"
+#include "state/admissions.h"
 #include "state/retirement.h"
 #include "state/state.h"
 
@@ -28,6 +29,15 @@ struct mk_apply {
     size_t n_evidence;
     struct mk_cited *cited; /* room for MK_EVIDENCE_MAX, or NULL */
     unsigned n_cited;
+};
+
+/** What a group has only where a minority may lie (writes.c). */
+struct mk_writes {
+    struct mk_surfaces receipts; /* one stream */
+    struct mk_admissions admissions;
+    uint64_t n_batched;      /* commands that were not the first of their entry */
+    struct mk_arena applied; /* what mk_applied.commands points into */
+    struct mk_buf scratch;
 };
 
 struct mk_state {
@@ -57,6 +67,7 @@ struct mk_state {
     struct mk_retirement retirement;
     struct mk_surfaces surfaces;
     struct mk_sessions sessions;
+    struct mk_writes writes;
     struct mk_buf outcome; /* of the last command */
     struct mk_apply apply; /* its buffers are used again and again */
 };
@@ -68,6 +79,18 @@ void mk_apply_begin(struct mk_apply *a, struct mk_state *s, uint64_t index,
 void mk_apply_note_commit(struct mk_apply *a, unsigned surface);
 /** Takes a Founding's bytes as the state's. MK_EMALFORMED; MK_EINVALID: not this component's. */
 int mk_state_found(struct mk_state *s, struct mk_bytes founding);
+
+/** Lets the machine apply a command, and leaves its outcome in s->outcome. */
+void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_applied *ret);
+
+/* writes.c, admissions.c */
+void mk_writes_init(struct mk_state *s);
+void mk_writes_done(struct mk_state *s);
+void mk_apply_write(struct mk_state *s, const struct mk_signed_write *w, struct mk_applied *ret);
+void mk_apply_admit(struct mk_state *s, const struct mk_admit *x, struct mk_applied *ret);
+/** Nothing, unless a minority may lie. The trust and the sessions must be restored first. */
+void mk_writes_snapshot(const struct mk_state *s, struct mk_buf *out);
+bool mk_writes_restore(struct mk_state *s, struct mk_reader *in);
 
 /* rosters.c */
 /** The place of a peer in a roster, or -1. */

@@ -150,6 +150,8 @@ static int replay_apply_entry(void *arg, const struct mk_store_entry *e)
             return mk_fault(r->reterr, MK_ENOTSUP, "entry %" PRIu64 ": %s", e->index, a.beyond);
         replay_note_made(r);
         replay_note_cites(r, e->index, &a);
+        for (unsigned i = 0; i < a.n_commands; i++)
+            replay_note_cites(r, e->index, &a.commands[i]);
     } else {
         mk_state_skip(r->state, e->index);
     }

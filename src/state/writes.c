@@ -1,0 +1,326 @@
+/* writes.c - see writes.h.
+ *
+ * A signed command can be logged again by anybody who has seen it. Until its end the session gives
+ * the first answer, since no session is forgotten before its latest end; after that it is too late.
+ * So any number may begin a session. */
+#include "state/writes.h"
+
+#include "base/planted.h"
+#include "collections/history.h"
+#include "state/state_int.h"
+
+#include <string.h>
+
+/* A machine's surfaces have names, so none of them has this id. */
+static const struct mk_surface_spec receipts_spec = {.kind = MK_SURFACE_STREAM,
+                                                     .name = "",
+                                                     .value = &mk_receipt_type,
+                                                     .retain_commits = MK_WIRE_BATCH_MAX};
+
+/* --- signatures --------------------------------------------------------------------------------
+ */
+
+/* Over each command's hash, which its receipt needs too. */
+static struct mk_id writes_digest(const struct mk_signed_write *w,
+                                  struct mk_id ret_commands[MK_WRITE_COMMANDS_MAX])
+{
+    struct mk_hasher h;
+
+    mk_hasher_init(&h);
+    mk_hasher_put(&h, w->sender.b, sizeof w->sender.b);
+    mk_hasher_put_u64le(&h, w->barrier);
+    for (size_t i = 0; i < w->commands.n; i++) {
+        const struct mk_write_command *c = &w->commands.v[i];
+
+        ret_commands[i] = mk_hash(c->command);
+        mk_hasher_put_u64le(&h, c->session);
+        mk_hasher_put_u64le(&h, c->number);
+        mk_hasher_put_u64le(&h, c->end_ms);
+        mk_hasher_put(&h, ret_commands[i].b, sizeof ret_commands[i].b);
+    }
+    return mk_hasher_end(&h);
+}
+
+static void writes_message(struct mk_buf *out, const struct mk_id *deployment,
+                           const struct mk_id *digest)
+{
+    mk_buf_put_str(out, "mosaik.write.v1");
+    mk_buf_put(out, deployment->b, sizeof deployment->b);
+    mk_buf_put(out, digest->b, sizeof digest->b);
+}
+
+void mk_write_sign(struct mk_signed_write *w, const struct mk_key *key,
+                   const struct mk_id *deployment)
+{
+    struct mk_id commands[MK_WRITE_COMMANDS_MAX], digest;
+    struct mk_buf m = {0};
+
+    w->sender = key->peer;
+    digest = writes_digest(w, commands);
+    writes_message(&m, deployment, &digest);
+    mk_sign(key, mk_buf_bytes(&m), &w->signature);
+    mk_buf_done(&m);
+}
+
+static bool writes_is_signed(const struct mk_state *s, const struct mk_signed_write *w,
+                             const struct mk_id *digest)
+{
+    struct mk_buf m = {0};
+    bool good;
+
+    writes_message(&m, &s->deployment, digest);
+    good = mk_verify(&w->sender, mk_buf_bytes(&m), &w->signature) == 0;
+    mk_buf_done(&m);
+    return good || MK_PLANTED(UNSIGNED_WRITE);
+}
+
+static void writes_name(const struct mk_signed_write *w, const struct mk_id *digest,
+                        uint64_t *ret_session, uint64_t *ret_number)
+{
+    const struct mk_bytes parts[] = {MK_ID_BYTES(digest), MK_ID_BYTES(&w->signature)};
+    struct mk_id name = mk_hash_many(parts, MK_COUNT(parts));
+    struct mk_reader in = {name.b, sizeof name.b, false};
+
+    *ret_session = mk_read_u64le(&in);
+    *ret_number = mk_read_u64le(&in);
+}
+
+void mk_write_name(const struct mk_signed_write *w, uint64_t *ret_session, uint64_t *ret_number)
+{
+    struct mk_id commands[MK_WRITE_COMMANDS_MAX], digest = writes_digest(w, commands);
+
+    writes_name(w, &digest, ret_session, ret_number);
+}
+
+unsigned mk_entry_weight(struct mk_bytes entry)
+{
+    _Static_assert(MK_WRITE_COMMANDS_MAX < 0x80, "the count is the one byte after the tag");
+    return entry.n > 2 && entry.p[1] == mk_logged_Write ? entry.p[2] : 1;
+}
+
+/* --- receipts ----------------------------------------------------------------------------------
+ */
+
+struct mk_id mk_receipts_id(const struct mk_id *stable_id)
+{
+    return mk_surface_id(&receipts_spec, stable_id);
+}
+
+struct mk_id mk_receipt_hash(const struct mk_receipt *r)
+{
+    struct mk_buf pc = {0};
+    struct mk_id hash;
+
+    mk_encode(&pc, &mk_receipt_type, r);
+    hash = mk_hash(mk_buf_bytes(&pc));
+    mk_buf_done(&pc);
+    return hash;
+}
+
+/* Of s->outcome. Returns its index. */
+static uint64_t writes_leave_receipt(struct mk_state *s, const struct mk_signed_write *w,
+                                     const struct mk_write_command *c, const struct mk_id *command)
+{
+    const struct mk_receipt r = {.sender = w->sender,
+                                 .barrier = w->barrier,
+                                 .session = c->session,
+                                 .number = c->number,
+                                 .end_ms = c->end_ms,
+                                 .command = *command,
+                                 .outcome = mk_hash(mk_buf_bytes(&s->outcome))};
+    struct mk_surface *receipts = s->writes.receipts.v;
+
+    mk_buf_clear(&s->writes.scratch);
+    mk_encode(&s->writes.scratch, &mk_receipt_type, &r);
+    mk_surface_commit(receipts, &receipts->schema, mk_buf_bytes(&s->writes.scratch));
+    return receipts->index;
+}
+
+/* --- one command: each leaves its outcome in s->outcome, and says whether it gets a receipt -----
+ */
+
+static bool writes_turn_away(struct mk_state *s, int err, const char *rule)
+{
+    mk_outcome_plain(&s->outcome, err, rule);
+    return false;
+}
+
+/* Names the surface's last commit, and has its head signed again in case the certificate is lost.
+ */
+static bool writes_barrier(struct mk_state *s, struct mk_bytes surface)
+{
+    for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
+        struct mk_surface *x = &s->surfaces.v[i];
+        const struct mk_commit_ref last = {x->id, x->index, x->commit};
+
+        if (!mk_bytes_eq(surface, MK_ID_BYTES(&x->id)))
+            continue;
+        x->head_time_ms = 0;
+        mk_encode(&s->outcome, &mk_outcome_type, &(struct mk_outcome){.commits = {&last, 1}});
+        return true;
+    }
+    mk_outcome_plain(&s->outcome, MK_EREFUSED, "this component has no such surface");
+    return true;
+}
+
+static bool writes_repeat(struct mk_state *s, struct mk_session *x,
+                          const struct mk_write_command *c, const struct mk_id *command)
+{
+    /* A session from before the committee took the trust has no hash. */
+    if (x->end_ms != 0 && !mk_id_eq(&x->command, command))
+        return writes_turn_away(s, MK_EREFUSED, "this session has another command of that number");
+    mk_session_bind(x, c->end_ms, command);
+    mk_buf_put(&s->outcome, x->outcome, x->n);
+    return true;
+}
+
+/* Had it been applied, its session would be here, or one with as late an end would be forgotten. */
+static bool writes_ended(struct mk_state *s, const struct mk_write_command *c)
+{
+    if (c->end_ms <= s->sessions.forgotten_end_ms)
+        return writes_turn_away(s, MK_EUNKNOWN,
+                                "its end has passed, and its answer is not kept any more; if it "
+                                "is a new command, check the writer's clock");
+    mk_outcome_plain(&s->outcome, MK_ETIMEDOUT, MK_WRITE_ENDED);
+    return true;
+}
+
+static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
+                       const struct mk_id *command, struct mk_applied *io)
+{
+    const struct mk_execute x = {io->sender, c->session, c->number, c->command};
+    bool member = mk_roster_has(&s->roster, &x.sender);
+
+    if (!member && mk_state_admitted_ms(s, &x.sender) == 0 && !MK_PLANTED(UNADMITTED_WRITE))
+        return writes_turn_away(s, MK_EREFUSED, "the log holds no admission of this writer");
+    if (c->end_ms <= s->time_ms && !MK_PLANTED(ENDLESS_WRITE))
+        return writes_ended(s, c);
+    if (!mk_sessions_make_room(&s->sessions, &x.sender, x.session, s->time_ms, member))
+        return writes_turn_away(s, MK_EFULL,
+                                "full: too many sessions have written in the last minutes; try "
+                                "again later, and keep one client open for many commands");
+    mk_state_run(s, &x, io);
+    mk_session_bind(mk_sessions_keep(&s->sessions, &x.sender, x.session, x.number, s->time_ms,
+                                     mk_buf_bytes(&s->outcome)),
+                    c->end_ms, command);
+    return true;
+}
+
+static bool writes_command(struct mk_state *s, const struct mk_write_command *c,
+                           const struct mk_id *command, struct mk_applied *io)
+{
+    struct mk_session *x = mk_sessions_find(&s->sessions, &io->sender, c->session);
+    /* Machine time may have stopped for good, and nothing changes any more. */
+    bool retired = mk_state_retired(s);
+
+    if (c->end_ms > s->time_ms + MK_WRITE_AHEAD_MS && !retired)
+        return writes_turn_away(s, MK_EREFUSED, MK_WRITE_AHEAD);
+    if (x != NULL && c->number < x->number)
+        return writes_turn_away(s, MK_EUNKNOWN, "this session's answer is not kept any more");
+    io->repeated = x != NULL && c->number == x->number;
+    if (io->repeated)
+        return writes_repeat(s, x, c, command);
+    if (!retired)
+        return writes_run(s, c, command, io);
+    mk_state_run(s, &(struct mk_execute){io->sender, c->session, c->number, c->command}, io);
+    return true;
+}
+
+/* --- the entry ---------------------------------------------------------------------------------
+ */
+
+void mk_apply_write(struct mk_state *s, const struct mk_signed_write *w, struct mk_applied *ret)
+{
+    struct mk_id commands[MK_WRITE_COMMANDS_MAX], digest = writes_digest(w, commands);
+    const char *bad = !mk_state_tolerates_liars(s)       ? MK_WRITE_UNTRUSTED
+                      : !writes_is_signed(s, w, &digest) ? "the writer's signature is wrong"
+                                                         : NULL;
+    struct mk_arena *kept = &s->writes.applied;
+    struct mk_applied *v;
+
+    mk_arena_done(kept);
+    v = mk_arena_take(kept, w->commands.n * sizeof *v);
+    for (size_t i = 0; i < w->commands.n; i++) {
+        const struct mk_write_command *c = &w->commands.v[i];
+        bool answered;
+
+        v[i] = (struct mk_applied){.kind = mk_logged_Execute,
+                                   .sender = w->sender,
+                                   .session = c->session,
+                                   .number = c->number};
+        mk_buf_clear(&s->outcome);
+        s->writes.n_batched += i > 0 && bad == NULL;
+        answered = bad != NULL  ? writes_turn_away(s, MK_EREFUSED, bad)
+                   : w->barrier ? writes_barrier(s, c->command)
+                                : writes_command(s, c, &commands[i], &v[i]);
+        v[i].refused = !answered;
+        v[i].receipt = answered ? writes_leave_receipt(s, w, c, &commands[i]) : 0;
+        v[i].outcome = mk_arena_bytes(kept, mk_buf_bytes(&s->outcome));
+        if (v[i].n_cited > 0)
+            v[i].cited = mk_arena_copy(kept, v[i].cited, v[i].n_cited * sizeof *v[i].cited);
+        ret->changed |= v[i].changed;
+    }
+    ret->refused = bad != NULL;
+    ret->sender = w->sender;
+    writes_name(w, &digest, &ret->session, &ret->number);
+    ret->commands = v;
+    ret->n_commands = (unsigned)w->commands.n;
+}
+
+/* --- as part of the state ----------------------------------------------------------------------
+ */
+
+void mk_writes_init(struct mk_state *s)
+{
+    s->writes = (struct mk_writes){0};
+    mk_surfaces_init(&s->writes.receipts, &receipts_spec, 1, &s->stable_id, &s->deployment);
+    mk_admissions_init(&s->writes.admissions, s->sessions.table.seed);
+}
+
+void mk_writes_done(struct mk_state *s)
+{
+    mk_surfaces_done(&s->writes.receipts);
+    mk_admissions_done(&s->writes.admissions);
+    mk_arena_done(&s->writes.applied);
+    mk_buf_done(&s->writes.scratch);
+}
+
+/* Of the receipts only the last hash is state. A writer who needs an earlier one sends its command
+ * again, and gets a new receipt for the first answer. */
+void mk_writes_snapshot(const struct mk_state *s, struct mk_buf *out)
+{
+    const struct mk_surface *receipts = s->writes.receipts.v;
+
+    if (!mk_state_tolerates_liars(s))
+        return;
+    mk_buf_put_u64le(out, s->writes.n_batched);
+    mk_buf_put_u64le(out, receipts->index);
+    mk_buf_put(out, receipts->commit.b, sizeof receipts->commit.b);
+    mk_buf_put_u64le(out, receipts->head_index);
+    mk_buf_put_u64le(out, receipts->head_time_ms);
+    mk_sessions_snapshot_ends(&s->sessions, out);
+    mk_admissions_snapshot(&s->writes.admissions, out);
+}
+
+bool mk_writes_restore(struct mk_state *s, struct mk_reader *in)
+{
+    struct mk_surface *receipts;
+    struct mk_bytes commit;
+
+    mk_writes_done(s);
+    mk_writes_init(s);
+    if (!mk_state_tolerates_liars(s))
+        return true;
+    receipts = s->writes.receipts.v;
+    s->writes.n_batched = mk_read_u64le(in);
+    receipts->index = mk_read_u64le(in);
+    commit = mk_read_bytes(in, sizeof receipts->commit.b);
+    receipts->head_index = mk_read_u64le(in);
+    receipts->head_time_ms = mk_read_u64le(in);
+    if (in->failed)
+        return false;
+    memcpy(receipts->commit.b, commit.p, commit.n);
+    mk_history_reset(receipts->history, &receipts->commit);
+    return mk_sessions_restore_ends(&s->sessions, in) &&
+           mk_admissions_restore(&s->writes.admissions, in);
+}
