@@ -116,7 +116,7 @@ void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_b
     c->sending = true;
     c->sent = false;
     if (to->hosted == NULL)
-        rv = mk_execute(to->bond, &c->exec, command, MK_STEP_COMMITTED, d->timeout_ms);
+        rv = mk_execute(to->bond, &c->exec, command, MK_STEP_RELIABLE, d->timeout_ms);
     else if (to->hosted->host != NULL)
         rv = mk_host_execute(to->hosted->host, &c->exec, command);
     if (rv != 0)

@@ -187,7 +187,16 @@ void mk_bond_unwatch(struct mk_bond *b, struct mk_bond_watch *w);
 
 /* --- execute and query ----------------------------------------------------------------------- */
 
-enum mk_step { MK_STEP_COMMITTED /* unproven */, MK_STEP_CERTIFIED };
+struct mk_surface_spec;
+
+enum mk_step {
+    MK_STEP_COMMITTED, /* unproven */
+    /** Proven: its commits. Where a minority may lie (trust.h) also the command and its whole
+     * outcome, even the machine's refusal. */
+    MK_STEP_CERTIFIED,
+    /** The earlier of the two that can be relied on: committed if every member is honest. */
+    MK_STEP_RELIABLE,
+};
 
 /** One command or query in flight; it lives in the caller's memory until cb. */
 struct mk_exec {
@@ -211,6 +220,17 @@ int mk_query(struct mk_bond *b, struct mk_exec *x, struct mk_bytes query, enum m
 int mk_execute_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes command,
                     enum mk_step step, uint32_t timeout_ms, struct mk_arena *arena,
                     struct mk_fault *reterr);
+/** May a minority of its members lie, by the reference or the Deployment? Commands are signed then.
+ */
+bool mk_bond_tolerates_liars(const struct mk_bond *b);
+/** Begins a linearizable read that no single member can falsify: a certified no-op in the log, open
+ * to every reader. The outcome's one commit is the surface's last; look-ups that begin afterwards
+ * are proven at that version or a later one. As mk_execute(); MK_ENOTSUP unless
+ * mk_bond_tolerates_liars(). */
+int mk_barrier(struct mk_bond *b, struct mk_exec *x, const struct mk_surface_spec *spec,
+               uint32_t timeout_ms);
+int mk_barrier_wait(struct mk_bond *b, uint64_t *ret_version, const struct mk_surface_spec *spec,
+                    uint32_t timeout_ms, struct mk_fault *reterr);
 /** As mk_execute_wait(). */
 int mk_query_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes query,
                   enum mk_read read, uint32_t timeout_ms, struct mk_arena *arena,

@@ -217,7 +217,7 @@ static void driver_mint(struct worker *w, const struct broker_issue *issue)
     lattice_scalar_draw(w->loop, &nonce);
     if (broker_mint_evaluate(&w->mint, evaluated, &c.u.mint.proof, issue->blinded, &nonce) == 0) {
         span_own_put(&command, &broker_command_type, &c);
-        w->is_minting = mk_execute(w->bond, &w->minting, mk_buf_bytes(&command), MK_STEP_COMMITTED,
+        w->is_minting = mk_execute(w->bond, &w->minting, mk_buf_bytes(&command), MK_STEP_RELIABLE,
                                    MINT_MS) == 0;
     }
     mk_wipe(&nonce, sizeof nonce);

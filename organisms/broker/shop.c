@@ -75,7 +75,7 @@ static int shop_execute(struct broker_tool *b, struct mk_outcome *ret, struct mk
     span_own_put(&command, type, value);
     do {
         if (mk_now(b->loop) >= again) {
-            rv = mk_execute_wait(bond, ret, mk_buf_bytes(&command), MK_STEP_COMMITTED, COMMAND_MS,
+            rv = mk_execute_wait(bond, ret, mk_buf_bytes(&command), MK_STEP_RELIABLE, COMMAND_MS,
                                  &b->tool->arena, &b->fault);
             why = shop_obstacle(rv, ret, &b->fault);
             if (why == NULL)

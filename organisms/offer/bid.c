@@ -118,7 +118,7 @@ int offer_bid_wait(struct mk_env *loop, struct mk_bond *b, const struct offer_bi
     }
     offer_bid_put(&command, bid);
     if (rv == 0)
-        rv = mk_execute_wait(b, NULL, mk_buf_bytes(&command), MK_STEP_COMMITTED, timeout_ms, &arena,
+        rv = mk_execute_wait(b, NULL, mk_buf_bytes(&command), MK_STEP_RELIABLE, timeout_ms, &arena,
                              reterr);
     mk_buf_done(&command);
     mk_arena_done(&arena);

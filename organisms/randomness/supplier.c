@@ -122,7 +122,7 @@ void randomness_supplier_send(struct randomness_supplier *s, const struct random
         s->calling = mk_host_execute_value(s->host, &s->call, &randomness_command_type, c) == 0;
     else
         s->calling = mk_execute_value(s->bond, &s->call, &randomness_command_type, c,
-                                      MK_STEP_COMMITTED, supplier_timeout_ms(s)) == 0;
+                                      MK_STEP_RELIABLE, supplier_timeout_ms(s)) == 0;
 }
 
 void randomness_supplier_send_bls(struct randomness_supplier *s, uint64_t round,

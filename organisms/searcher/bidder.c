@@ -88,7 +88,7 @@ static void bidder_launch(struct searcher_bidder *d, const struct offer_bid *bid
         d->bot->round.end = SEARCHER_BID;
     }
     offer_bid_put(&command, bid);
-    rv = mk_execute(d->bond, &f->exec, mk_buf_bytes(&command), MK_STEP_COMMITTED, d->bot->pool_ms);
+    rv = mk_execute(d->bond, &f->exec, mk_buf_bytes(&command), MK_STEP_RELIABLE, d->bot->pool_ms);
     if (rv != 0)
         bidder_answered(&f->exec, rv, NULL, NULL);
     mk_buf_done(&command);

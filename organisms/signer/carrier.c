@@ -76,7 +76,7 @@ static void carrier_deal(struct signer_carrier *c, const struct threshold_ceremo
         return;
     command.u.word = signer_sign_word(d, &c->key.deployment, w);
     c->exec.cb = carrier_said;
-    c->busy = mk_execute_value(c->bond, &c->exec, &signer_command_type, &command, MK_STEP_COMMITTED,
+    c->busy = mk_execute_value(c->bond, &c->exec, &signer_command_type, &command, MK_STEP_RELIABLE,
                                mk_bond_patience_ms(c->bond, CARRIER_TIMEOUT_MS, 4)) == 0;
 }
 

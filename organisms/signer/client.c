@@ -242,7 +242,7 @@ static int client_send(struct pending *p)
         return MK_EUNREACHABLE;
     if (p->command.n == 0)
         client_make_request(p);
-    return mk_execute(c->bond, &p->exec, mk_buf_bytes(&p->command), MK_STEP_COMMITTED,
+    return mk_execute(c->bond, &p->exec, mk_buf_bytes(&p->command), MK_STEP_RELIABLE,
                       p->call->timeout_ms);
 }
 

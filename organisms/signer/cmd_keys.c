@@ -229,7 +229,7 @@ static int keys_adopt(struct signer_session *s, const struct signer_adopt *sourc
     struct mk_outcome outcome;
     struct mk_fault fault;
     int rv = mk_execute_wait(s->bond, &outcome, mk_encode_in(a, &signer_command_type, &c),
-                             MK_STEP_COMMITTED, coa_tool_left_ms(s->tool), a, &fault);
+                             MK_STEP_RELIABLE, coa_tool_left_ms(s->tool), a, &fault);
 
     if (rv == MK_EREFUSED && signer_session_await(s, NULL, "the new committee") == 0 &&
         signer_has_shares(s))

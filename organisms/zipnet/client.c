@@ -161,7 +161,7 @@ static void client_request(struct zipnet_client *c, struct zipnet_command comman
     c->request.cb = client_answered;
     c->sent = command;
     c->requesting = true;
-    rv = mk_execute_value(c->o.bond, &c->request, &zipnet_command_type, &command, MK_STEP_COMMITTED,
+    rv = mk_execute_value(c->o.bond, &c->request, &zipnet_command_type, &command, MK_STEP_RELIABLE,
                           COMMAND_MS);
     if (rv != 0)
         client_answered(&c->request, rv, NULL, NULL);

@@ -42,7 +42,6 @@ enum mk_planted {
     MK_PLANTED_EARLY_EVICTION,    /* a session is forgotten before its latest end */
     MK_PLANTED_UNADMITTED_WRITE,  /* a writer needs no admission in the log */
     MK_PLANTED_UNPROVEN_ANSWER,   /* a client believes an answer without its receipt */
-    MK_PLANTED_NO_BARRIER,        /* a linearizable look-up takes any certified head */
 };
 
 #ifdef MK_PLANTED_BUGS

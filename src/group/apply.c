@@ -10,18 +10,20 @@
 #include "group/group_int.h"
 #include "group/seals.h"
 #include "group/serve.h"
+#include "group/signed.h"
 
 #define APPLY_SLICE 2048u           /* entries of one turn */
 #define APPLY_SLICE_NS (25 * MK_MS) /* a machine that verifies signatures reaches this first */
 #define APPLY_CLOCK_EVERY 32u       /* entries */
 #define APPLY_WAITS 3u              /* turns that applying waits for consensus */
 
-static void apply_command(struct mk_group *g, const struct mk_applied *a)
+static void apply_command(struct mk_group *g, uint64_t index, const struct mk_applied *a)
 {
     g->apply.n_executed++;
     if (a->n_cited > 0 && a->changed != 0 && g->options.cited != NULL)
         g->options.cited(g->options.cited_arg, a);
-    mk_pending_answer(g, &a->sender, a->session, a->number, a->outcome);
+    if (g->trace.active != NULL)
+        mk_trace_command(g, index, a);
 }
 
 static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entry *e)
@@ -30,6 +32,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
 
     mk_heads_settle(g);
     mk_snap_applied(g, e->blob->n);
+    mk_neglect_applied(g, e->blob->n);
     if (e->type != MK_ENTRY_COMMAND) {
         mk_state_skip(g->st, index);
         if (e->type == MK_ENTRY_CHANGE) {
@@ -63,10 +66,16 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
         mk_seals_applied(g, &a, e->blob->n);
     if (a.heads != 0)
         mk_heads_marked(g, a.heads);
-    if (a.kind == mk_logged_Execute && a.outcome.n > 0)
-        apply_command(g, &a);
-    if (g->trace.active != NULL && a.kind == mk_logged_Execute)
-        mk_trace_command(g, index, &a);
+    if (a.kind == mk_logged_Execute && a.outcome.n > 0) {
+        apply_command(g, index, &a);
+        mk_pending_answer(g, &a.sender, a.session, a.number, a.outcome);
+    }
+    for (unsigned i = 0; i < a.n_commands; i++)
+        apply_command(g, index, &a.commands[i]);
+    if (a.n_commands > 0)
+        mk_pending_written(g, &a);
+    if ((a.advanced || a.kind == mk_logged_Admit) && mk_state_tolerates_liars(g->st))
+        mk_pending_release(g);
     if (a.kind == mk_logged_Advance)
         mk_time_applied(g);
 }
@@ -86,7 +95,9 @@ static uint64_t apply_reordered(struct mk_group *g, uint64_t index)
 /* Applying wakes the group, whose task would run the next slice before any socket is read. */
 static bool apply_must_yield(struct mk_group *g, uint64_t applied)
 {
-    return applied == APPLY_SLICE || (applied % APPLY_CLOCK_EVERY == 0 &&
+    bool batches = mk_state_tolerates_liars(g->st); /* an entry may hold many commands */
+
+    return applied == APPLY_SLICE || ((batches || applied % APPLY_CLOCK_EVERY == 0) &&
                                       mk_clock(g->env) >= mk_now(g->env) + APPLY_SLICE_NS);
 }
 

@@ -8,10 +8,14 @@
  * covers its commits; the proof is that certificate and the payload hashes between. A
  * refusal, and a command without a commit, has nothing to prove and ends with step one.
  *
+ * A signed command always has its receipt to prove. One proof covers all receipts up to the
+ * certificate, so the answers that follow it need none of their own.
+ *
  * A client holds at most MK_EXECUTING_MAX requests here, its answers are bounded by the
  * outbox; above either it gets an error or is closed as too slow. */
 #include "group/exec.h"
 #include "group/admission.h"
+#include "state/writes.h"
 #include "tickets/copy.h"
 
 #include <stdio.h>
@@ -218,13 +222,43 @@ void mk_exec_close(struct mk_group *g)
 
 /* --- requests ------------------------------------------------------------------------------- */
 
-static void exec_plain_error(struct mk_exec_conv *x, uint64_t id, int err, const char *text)
+static void exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err,
+                       const char *text)
 {
     struct mk_buf b = {0};
 
     mk_outcome_plain(&b, err, text);
-    mk_exec_plain(x, id, 1, mk_buf_bytes(&b));
+    mk_exec_plain(x, id, step, mk_buf_bytes(&b));
     mk_buf_done(&b);
+}
+
+static void exec_plain_error(struct mk_exec_conv *x, uint64_t id, int err, const char *text)
+{
+    exec_error(x, id, 1, err, text);
+}
+
+static const char *exec_not_taken(int err)
+{
+    return err == MK_EFULL ? "this member has too many commands in flight; try again later"
+                           : mk_strerror(err);
+}
+
+static struct mk_waiter *exec_waiter_new(struct mk_exec_conv *x, uint64_t id, bool certified)
+{
+    struct mk_waiter *w = mk_waiter_new(MK_WAITER_CLIENT, id, certified);
+
+    w->client = x;
+    if (certified) /* before its batch is proposed, so that the batch is marked */
+        mk_marks_interest(x->g, 1);
+    mk_list_add_tail(&x->waiters, &w->owner);
+    x->n_waiting++;
+    return w;
+}
+
+static void exec_waiter_done(struct mk_waiter *w)
+{
+    w->client->n_waiting--;
+    mk_waiter_free(w);
 }
 
 static void exec_deny(struct mk_exec_conv *x, uint64_t id)
@@ -235,6 +269,8 @@ static void exec_deny(struct mk_exec_conv *x, uint64_t id)
 
 static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command *c)
 {
+    const struct mk_peer *sender = mk_link_peer(x->conv->link);
+    struct mk_bytes first;
     struct mk_waiter *w;
     int rv;
 
@@ -242,23 +278,74 @@ static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command
         exec_deny(x, c->id);
         return;
     }
+    if (mk_state_tolerates_liars(x->g->st) &&
+        mk_state_look(x->g->st, sender, c->session, c->number, &first) != MK_SESSION_REPEATED) {
+        exec_plain_error(x, c->id, MK_EREFUSED, MK_WRITE_UNSIGNED);
+        return;
+    }
     if (x->n_waiting >= MK_EXECUTING_MAX) {
         exec_plain_error(x, c->id, MK_EFULL, "too many commands of this client in flight");
         return;
     }
-    w = mk_waiter_new(MK_WAITER_CLIENT, c->id, c->certified);
-    w->client = x;
-    if (w->certified) /* before its batch is proposed, so that the batch is marked */
-        mk_marks_interest(x->g, 1);
-    mk_list_add_tail(&x->waiters, &w->owner);
-    x->n_waiting++;
-    rv = mk_pending_add(x->g, mk_link_peer(x->conv->link), c->session, c->number, c->command, w);
+    w = exec_waiter_new(x, c->id, c->certified);
+    rv = mk_pending_add(x->g, sender, c->session, c->number, c->command, w);
     if (rv == 0)
         return;
-    mk_waiter_free(w);
-    exec_plain_error(x, c->id, rv,
-                     rv == MK_EFULL ? "this member has too many commands in flight; try again later"
-                                    : mk_strerror(rv));
+    exec_waiter_done(w);
+    exec_plain_error(x, c->id, rv, exec_not_taken(rv));
+}
+
+static int exec_write_check(struct mk_exec_conv *x, const struct mk_exec_write *w,
+                            struct mk_fault *reterr)
+{
+    struct mk_group *g = x->g;
+
+    if (!(w->write.barrier ? x->may_read : x->may_write)) {
+        mk_admission_note(g, &x->denied);
+        return mk_fault(reterr, MK_EREFUSED, "%s", x->denied.reason);
+    }
+    if (x->n_waiting + w->ids.n > MK_EXECUTING_MAX)
+        return mk_fault(reterr, MK_EFULL, "too many commands of this client in flight");
+    if (mk_state_tolerates_liars(g->st))
+        return 0;
+    if (g->drive.leader == 0 || mk_state_index(g->st) < mk_consensus_last(g->drive.raft))
+        return mk_fault(reterr, MK_ENOTLEADER, "this member is behind, or " MK_WRITE_UNTRUSTED);
+    return mk_fault(reterr, MK_EREFUSED, MK_WRITE_UNTRUSTED);
+}
+
+static int exec_write_add(struct mk_exec_conv *x, const struct mk_exec_write *w,
+                          struct mk_fault *reterr)
+{
+    struct mk_waiter *waiters[MK_WRITE_COMMANDS_MAX];
+    int rv;
+
+    for (size_t i = 0; i < w->ids.n; i++) {
+        waiters[i] = exec_waiter_new(x, w->ids.v[i], w->certified);
+        waiters[i]->nth = (unsigned)i;
+    }
+    rv = mk_pending_add_signed(x->g, &w->write, waiters, w->ids.n);
+    if (rv == 0)
+        return 0;
+    for (size_t i = 0; i < w->ids.n; i++)
+        exec_waiter_done(waiters[i]);
+    return mk_fault(reterr, rv, "%s", exec_not_taken(rv));
+}
+
+static void exec_write_in(struct mk_exec_conv *x, const struct mk_exec_write *w)
+{
+    struct mk_fault why;
+    int rv;
+
+    if (w->ids.n != w->write.commands.n ||
+        !mk_peer_eq(&w->write.sender, mk_link_peer(x->conv->link))) {
+        exec_drop(x, MK_CLOSE_MALFORMED, "commands of another sender, or without their ids");
+        return;
+    }
+    rv = exec_write_check(x, w, &why);
+    if (rv == 0)
+        rv = exec_write_add(x, w, &why);
+    for (size_t i = 0; i < w->ids.n && rv != 0; i++)
+        exec_error(x, w->ids.v[i], MK_EXEC_STEP_TURNED_AWAY, rv, why.text);
 }
 
 static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
@@ -285,6 +372,8 @@ static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes)
         exec_drop(x, MK_CLOSE_MALFORMED, f.text);
     else if (r.tag == mk_exec_request_Execute)
         exec_execute_in(x, &r.u.execute);
+    else if (r.tag == mk_exec_request_Write)
+        exec_write_in(x, &r.u.write);
     else
         exec_query_in(x, &r.u.query);
     mk_arena_done(&arena);
@@ -366,28 +455,34 @@ void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader)
     mk_buf_done(&b);
 }
 
-static void exec_waiter_done(struct mk_waiter *w)
-{
-    w->client->n_waiting--;
-    mk_waiter_free(w);
-}
-
 /* --- step two -------------------------------------------------------------------------------- */
 
 static int exec_surface_number(const struct mk_group *g, const struct mk_id *id)
 {
-    const struct mk_surfaces *s = mk_state_surfaces(g->st);
-
-    for (unsigned i = 0; i < s->n; i++)
-        if (mk_id_eq(&s->v[i].id, id))
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
+        if (mk_id_eq(&mk_state_surface(g->st, i)->id, id))
             return (int)i;
     return -1;
 }
 
-/* The surfaces that a proving waiter waits for, as bits. */
-static uint64_t exec_surfaces_of(struct mk_group *g, const struct mk_outcome *o)
+static unsigned exec_receipts(const struct mk_group *g)
 {
-    uint64_t bits = 0;
+    return mk_state_surfaces(g->st)->n;
+}
+
+/* 0: nothing is certified. */
+static uint64_t exec_receipts_certified(const struct mk_group *g)
+{
+    const struct mk_surface_heads *heads = &g->heads.surfaces[exec_receipts(g)];
+
+    return heads->has_certificate ? heads->certificate.head.index : 0;
+}
+
+/* The surfaces that a proving waiter waits for, as bits. */
+static uint64_t exec_surfaces_of(struct mk_group *g, const struct mk_waiter *w,
+                                 const struct mk_outcome *o)
+{
+    uint64_t bits = w->is_signed ? 1ull << exec_receipts(g) : 0;
 
     for (size_t i = 0; i < o->commits.n; i++) {
         int n = exec_surface_number(g, &o->commits.v[i].surface);
@@ -405,8 +500,11 @@ static void exec_interest(struct mk_group *g, uint64_t bits, int more)
             mk_heads_interest(g, i, more);
 }
 
-static bool exec_covered(const struct mk_group *g, const struct mk_outcome *o)
+static bool exec_covered(const struct mk_group *g, const struct mk_waiter *w,
+                         const struct mk_outcome *o)
 {
+    if (w->is_signed && exec_receipts_certified(g) < w->receipt)
+        return false;
     for (size_t i = 0; i < o->commits.n; i++) {
         int n = exec_surface_number(g, &o->commits.v[i].surface);
 
@@ -420,7 +518,7 @@ static bool exec_covered(const struct mk_group *g, const struct mk_outcome *o)
 static void exec_put_proof(struct mk_group *g, const struct mk_commit_ref *ref, struct mk_buf *out)
 {
     int n = exec_surface_number(g, &ref->surface);
-    const struct mk_surface *s = &mk_state_surfaces(g->st)->v[n];
+    const struct mk_surface *s = mk_state_surface(g->st, (unsigned)n);
     const struct mk_certificate *c = &g->heads.surfaces[n].certificate;
 
     mk_encode(out, &mk_commit_ref_type, ref);
@@ -461,17 +559,47 @@ static void exec_send_chain(struct mk_exec_conv *x, uint64_t id)
     }
 }
 
+/* The proof of the commit before the receipt has it as its first link. false: it is not retained.
+ */
+static bool exec_send_receipts(struct mk_group *g, const struct mk_waiter *w)
+{
+    const struct mk_surface *s = mk_state_surface(g->st, exec_receipts(g));
+    struct mk_commit_ref before = {.surface = s->id, .index = w->receipt - 1};
+    struct mk_buf outcome = {0}, proof = {0};
+    struct mk_exec_conv *x = w->client;
+
+    if (w->receipt > x->proven_after && w->receipt <= x->proven_to)
+        return true;
+    if (mk_surface_hash_at(s, before.index, &before.commit) != 0 ||
+        exec_receipts_certified(g) - before.index > MK_WIRE_BATCH_MAX)
+        return false;
+    mk_outcome_plain(&outcome, 0, "");
+    mk_put_varint(&proof, 1);
+    exec_put_proof(g, &before, &proof);
+    exec_send_answer(x, w->id, MK_EXEC_STEP_RECEIPTS, mk_buf_bytes(&outcome), mk_buf_bytes(&proof));
+    x->proven_after = before.index;
+    x->proven_to = exec_receipts_certified(g);
+    mk_buf_done(&outcome);
+    mk_buf_done(&proof);
+    return true;
+}
+
 static void exec_answer_certified(struct mk_group *g, struct mk_waiter *w,
                                   const struct mk_outcome *o)
 {
     struct mk_buf proofs = {0};
 
+    exec_send_chain(w->client, w->id);
+    if (w->is_signed && !exec_send_receipts(g, w)) {
+        exec_error(w->client, w->id, MK_EXEC_STEP_TURNED_AWAY, MK_ETIMEDOUT,
+                   "its receipt is not retained any more");
+        return;
+    }
     mk_put_varint(&proofs, o->commits.n);
     for (size_t i = 0; i < o->commits.n; i++)
         exec_put_proof(g, &o->commits.v[i], &proofs);
     if (proofs.n > PROOFS_MAX)
         mk_buf_clear(&proofs);
-    exec_send_chain(w->client, w->id);
     exec_send_answer(w->client, w->id, 2, mk_buf_bytes(&w->outcome), mk_buf_bytes(&proofs));
     mk_buf_done(&proofs);
 }
@@ -489,7 +617,7 @@ static void exec_try_prove(struct mk_group *g, struct mk_waiter *w)
     struct mk_outcome o;
 
     MK_ASSERT(mk_decode(&o, &mk_outcome_type, mk_buf_bytes(&w->outcome), &arena, NULL) == 0);
-    if (exec_covered(g, &o)) {
+    if (exec_covered(g, w, &o)) {
         exec_answer_certified(g, w, &o);
         mk_exec_unproving(g, w);
         exec_waiter_done(w);
@@ -509,13 +637,13 @@ static void exec_start_proving(struct mk_group *g, struct mk_waiter *w, const st
                                struct mk_bytes outcome)
 {
     mk_buf_put(&w->outcome, outcome.p, outcome.n);
-    w->surfaces = exec_surfaces_of(g, o);
+    w->surfaces = exec_surfaces_of(g, w, o);
     mk_list_add_tail(&g->exec.proving, &w->node);
     w->proving_ns = mk_now(g->env);
     if (g->exec.n_proving++ == 0)
         g->exec.say_ns = w->proving_ns + MK_SAY_NS;
     exec_interest(g, w->surfaces, 1);
-    if (exec_covered(g, o))
+    if (exec_covered(g, w, o))
         exec_try_prove(g, w);
     else
         mk_group_wake(g);
@@ -523,16 +651,17 @@ static void exec_start_proving(struct mk_group *g, struct mk_waiter *w, const st
 
 void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes outcome)
 {
+    bool turned_away = w->is_signed && w->receipt == 0;
     struct mk_arena arena = {0};
     struct mk_outcome o;
 
-    mk_exec_plain(w->client, w->id, 1, outcome);
-    if (!w->certified || g->exec.n_proving >= MK_PROVING_MAX) {
+    mk_exec_plain(w->client, w->id, turned_away ? MK_EXEC_STEP_TURNED_AWAY : 1, outcome);
+    if (turned_away || !w->certified || g->exec.n_proving >= MK_PROVING_MAX) {
         exec_waiter_done(w);
         return;
     }
     MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
-    if (o.status == 0 && o.commits.n > 0)
+    if (w->is_signed || (o.status == 0 && o.commits.n > 0))
         exec_start_proving(g, w, &o, outcome);
     else
         exec_waiter_done(w);

@@ -2,6 +2,7 @@
 #include "group/group_int.h"
 #include "group/seals.h"
 #include "group/serve.h"
+#include "group/signed.h"
 #include "group/written.h"
 #include "state/retirement.h"
 #include "tickets/copy.h"
@@ -182,6 +183,7 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
     mk_hub_init(g);
     mk_drive_init(g);
     mk_exec_init(g);
+    mk_admit_init(g);
     mk_query_init(g);
     mk_lineage_init(g);
     group_copy_options(g, o);
@@ -357,6 +359,7 @@ void mk_group_close(struct mk_group *g)
     mk_query_close(g);
     mk_pending_close(g);
     mk_exec_close(g);
+    mk_admit_close(g);
     mk_serve_close(g->serve);
     mk_snap_take_stop(g);
     mk_snap_fetch_stop(g);

@@ -274,6 +274,7 @@ struct mk_submit {
      * lent, NULL for the last four, unless its rule is MK_SESSION_NEVER_APPLIED. */
     void (*cb)(struct mk_submit *s, int status, const struct mk_outcome *outcome);
     void *impl;
+    struct mk_write_command last; /* private: a retry through the same memory has the same end */
 };
 /** Commits a command in this member's name (sender = our peer), forwarding to the leader if need
  * be. session, number as in committees.md; the caller retries with the same pair after an unknown

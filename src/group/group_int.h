@@ -165,6 +165,9 @@ struct mk_waiter {
     };
     uint64_t id;
     bool certified;
+    bool is_signed;
+    unsigned nth;               /* its command's place in the Write */
+    uint64_t receipt;           /* its index, once the command has one */
     struct mk_pending *pending; /* NULL once it is proving */
     struct mk_buf outcome;      /* while proving */
     uint64_t proving_ns;        /* since when */
@@ -187,9 +190,11 @@ struct mk_pending {
     uint64_t session, number;
     uint64_t forward_id;
     struct mk_blob *entry; /* frame byte and pc(Logged) */
-    size_t command_at;     /* offset of the command in it */
     struct mk_list waiters;
     uint64_t since_ns;
+    bool is_signed;  /* a Write, under its name (mk_write_name()) */
+    uint64_t end_ms; /* the latest of its commands; 0: it is a barrier */
+    struct mk_sent sent;
 };
 
 struct mk_waiter *mk_waiter_new(enum mk_waiter_kind kind, uint64_t id, bool certified);
@@ -203,6 +208,12 @@ int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t se
 /** A command was applied (or found applied): answers its waiters. */
 void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_t session,
                        uint64_t number, struct mk_bytes outcome);
+/** The same of a Write. Takes the n waiters, each for the command that it names. */
+int mk_pending_add_signed(struct mk_group *g, const struct mk_signed_write *write,
+                          struct mk_waiter **waiters, size_t n);
+void mk_pending_written(struct mk_group *g, const struct mk_applied *a);
+/** Time or admissions have changed: Writes that were held may go on, or be turned away. */
+void mk_pending_release(struct mk_group *g);
 /** The leader answered a forwarded one. */
 void mk_pending_forwarded(struct mk_group *g, struct mk_member *m, uint64_t id,
                           const struct mk_outcome *outcome);

@@ -17,6 +17,7 @@
  *
  * A new leader looks at what it inherited: a tail without a mark gets one. */
 #include "group/beat.h"
+#include "state/writes.h"
 
 #define MARK_NS (100 * MK_MS)
 #define MARK_EVERY 256u
@@ -73,7 +74,8 @@ void mk_marks_set(struct mk_group *g, struct mk_blob **batch, unsigned n)
 
     g->marks.queued = false;
     for (unsigned i = 0; i < n; i++) {
-        if (++g->marks.unmarked == MARK_EVERY)
+        g->marks.unmarked += mk_entry_weight(MK_BYTES(batch[i]->p, batch[i]->n));
+        if (g->marks.unmarked >= MARK_EVERY)
             batch[i]->p[0] |= MK_ENTRY_MARK;
         if ((batch[i]->p[0] & MK_ENTRY_MARK) != 0)
             g->marks.unmarked = 0;

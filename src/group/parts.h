@@ -176,6 +176,22 @@ struct mk_pending_part {
     bool queue_full;
 };
 
+/** Writers that the members are being asked about. */
+struct mk_admit_part {
+    struct mk_list rounds;
+};
+
+/** When something was last given to the leader, and how often it was passed over (neglect.c). */
+struct mk_sent {
+    uint64_t due_ns, leader, applied;
+    unsigned passes;
+};
+
+/** A leader that passes this member over. */
+struct mk_neglect_part {
+    uint64_t applied; /* the cost of all entries that were applied here */
+};
+
 /** Conversations with clients. */
 struct mk_exec_part {
     struct mk_list clients;
@@ -264,6 +280,8 @@ struct mk_time_part {
     bool advance_wanted;
     uint64_t advance_ns; /* when it last proposed one */
     uint64_t first_ms;   /* the first reading that this process proposed */
+    uint64_t last_ms;    /* the oldest that may not be applied yet */
+    struct mk_sent sent;
     unsigned readers;
 };
 
@@ -389,6 +407,8 @@ struct mk_group {
     struct mk_operate_part operate;
     struct mk_placement_part placement;
     struct mk_pending_part pending;
+    struct mk_admit_part admit;
+    struct mk_neglect_part neglect;
     struct mk_exec_part exec;
     struct mk_query_part query;
     struct mk_heads_part heads;

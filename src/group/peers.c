@@ -15,6 +15,7 @@
 #include "group/beat.h"
 #include "group/group_int.h"
 #include "group/seals.h"
+#include "group/signed.h"
 #include "group/written.h"
 #include "net/bulk.h"
 #include "state/retirement.h"
@@ -299,6 +300,18 @@ static void peers_dispatch(struct mk_member *m, const struct mk_member_message *
         break;
     case mk_member_message_Forward:
         peers_forwarded_in(m, &msg->u.forward);
+        break;
+    case mk_member_message_Write:
+        mk_signed_forwarded_in(m, &msg->u.write);
+        break;
+    case mk_member_message_Judge:
+        mk_admit_judge_in(m, &msg->u.judge);
+        break;
+    case mk_member_message_Judged:
+        mk_admit_judged_in(m, &msg->u.judged);
+        break;
+    case mk_member_message_Admit:
+        mk_admit_received(g, &msg->u.admit);
         break;
     case mk_member_message_Forwarded:
         peers_answer_in(m, &msg->u.forwarded);

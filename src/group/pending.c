@@ -10,13 +10,16 @@
  * forwarded ones. They are simply sent again: the session makes a second commit impossible. Those
  * that only other members asked for are dropped instead: those members send them to the new leader.
  *
+ * A Write is one item here, however many commands it has. It WAITS also while the log would turn it
+ * away (signed.c), and is answered only from this member's own log.
+ *
  * Batches: everything queued becomes one proposal whose last entry is marked (a point to
  * sign). While a batch of ours is on its way to the disk the next one gathers, unless it
  * is large: the disk takes one write at a time anyway, and fewer batches mean fewer
  * messages and signatures. */
 #include "base/planted.h"
-#include "group/exec.h"
 #include "group/seals.h"
+#include "group/signed.h"
 #include "state/sessions.h"
 
 #include <stdio.h>
@@ -27,6 +30,7 @@
     (120 * MK_S) /* for which transfers excuse a wait: they may be of other groups */
 #define TRANSFER_GAP_NS (500 * MK_MS)
 #define REROUTE_NS (100 * MK_MS)
+#define WRITE_MAX (MK_COMMAND_MAX + 4096u) /* bytes of a Write: its commands, and their numbers */
 
 struct extra {
     struct mk_list node;
@@ -61,6 +65,7 @@ static void pending_answer_submit(struct mk_waiter *w, struct mk_bytes outcome)
 {
     struct mk_arena arena = {0};
     struct mk_submit *s = w->submit;
+    bool turned_away = w->is_signed && w->receipt == 0;
     struct mk_outcome o;
     int status;
 
@@ -68,6 +73,10 @@ static void pending_answer_submit(struct mk_waiter *w, struct mk_bytes outcome)
     s->impl = NULL;
     MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
     status = -(int)o.status;
+    if (status == MK_ETIMEDOUT && mk_str_is(o.rule, MK_WRITE_ENDED))
+        s->last.end_ms = 0;
+    if (turned_away && status == MK_EREFUSED)
+        status = MK_ETIMEDOUT; /* it may yet be applied */
     /* Sending the command again in this session would only repeat these answers. */
     if (status == 0 || status == MK_EREFUSED || status == MK_ESTALE || status == MK_ERETIRED ||
         (status == MK_EUNKNOWN && mk_str_is(o.rule, MK_SESSION_NEVER_APPLIED)))
@@ -111,13 +120,16 @@ void mk_waiter_answer(struct mk_group *g, struct mk_waiter *w, struct mk_bytes o
 /* --- the table ------------------------------------------------------------------------------ */
 
 static struct mk_pending *pending_find(const struct mk_group *g, const struct mk_peer *sender,
-                                       uint64_t session, uint64_t number, uint64_t hash)
+                                       uint64_t session, uint64_t number, bool is_signed)
 {
+    uint64_t hash = mk_table_hash(&g->pending.table, sender, session, number);
+
     for (struct mk_table_node *n = mk_table_first(&g->pending.table, hash); n;
          n = mk_table_next(n)) {
         struct mk_pending *p = mk_container_of(n, struct mk_pending, node);
 
-        if (p->session == session && p->number == number && mk_peer_eq(&p->sender, sender))
+        if (p->session == session && p->number == number && p->is_signed == is_signed &&
+            mk_peer_eq(&p->sender, sender))
             return p;
     }
     return NULL;
@@ -137,16 +149,24 @@ static void pending_free(struct mk_group *g, struct mk_pending *p)
     mk_free(p);
 }
 
-/* All waiters get the outcome; p is gone. A waiter's answer may call into the group
- * again (a driver that submits its next command), so p leaves the table first. */
+/* A waiter's answer may call into the group again (a driver that submits its next command), so p
+ * leaves the table first. */
+static void pending_take_waiters(struct mk_group *g, struct mk_pending *p, struct mk_list *ret)
+{
+    struct mk_list *at;
+
+    mk_list_init(ret);
+    while ((at = mk_list_pop(&p->waiters)) != NULL)
+        mk_list_add_tail(ret, at);
+    pending_free(g, p);
+}
+
+/* All waiters get the outcome; p is gone. */
 static void pending_answer(struct mk_group *g, struct mk_pending *p, struct mk_bytes outcome)
 {
     struct mk_list waiters, *at;
 
-    mk_list_init(&waiters);
-    while ((at = mk_list_pop(&p->waiters)) != NULL)
-        mk_list_add_tail(&waiters, at);
-    pending_free(g, p);
+    pending_take_waiters(g, p, &waiters);
     while ((at = mk_list_pop(&waiters)) != NULL) {
         struct mk_waiter *w = mk_container_of(at, struct mk_waiter, node);
 
@@ -167,15 +187,34 @@ static void pending_give_up(struct mk_group *g, struct mk_pending *p, int err, c
 void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_t session,
                        uint64_t number, struct mk_bytes outcome)
 {
-    uint64_t hash;
     struct mk_pending *p;
 
     if (g->pending.table.n == 0)
         return;
-    hash = mk_table_hash(&g->pending.table, sender, session, number);
-    p = pending_find(g, sender, session, number, hash);
+    p = pending_find(g, sender, session, number, /* is_signed= */ false);
     if (p != NULL)
         pending_answer(g, p, outcome);
+}
+
+void mk_pending_written(struct mk_group *g, const struct mk_applied *a)
+{
+    struct mk_pending *p =
+        pending_find(g, &a->sender, a->session, a->number, /* is_signed= */ true);
+    struct mk_list waiters, *at;
+
+    if (p == NULL)
+        return;
+    pending_take_waiters(g, p, &waiters);
+    while ((at = mk_list_pop(&waiters)) != NULL) {
+        struct mk_waiter *w = mk_container_of(at, struct mk_waiter, node);
+
+        w->pending = NULL;
+        w->receipt = a->commands[w->nth].receipt;
+        if (w->kind == MK_WAITER_MEMBER)
+            mk_waiter_free(w);
+        else
+            mk_waiter_answer(g, w, a->commands[w->nth].outcome);
+    }
 }
 
 /* --- finding its way ------------------------------------------------------------------------- */
@@ -195,19 +234,23 @@ static void pending_enqueue(struct mk_group *g, struct mk_pending *p)
     mk_list_add_tail(&g->pending.queue, &p->queue);
 }
 
+/* Both messages end with what follows the entry's frame byte and tag. */
 static void pending_forward(struct mk_group *g, struct mk_pending *p, struct mk_member *leader)
 {
-    struct mk_member_message msg = {.tag = mk_member_message_Forward};
-    struct mk_forward *f = &msg.u.forward;
+    uint8_t head[16];
+    struct mk_buf h = {.p = head, .cap = sizeof head};
+    struct mk_bytes parts[2] = {[1] = MK_BYTES(p->entry->p + 2, p->entry->n - 2)};
 
-    f->id = p->forward_id = mk_members_forward_id(g);
-    f->execute = (struct mk_execute){
-        .sender = p->sender,
-        .session = p->session,
-        .number = p->number,
-        .command = MK_BYTES(p->entry->p + p->command_at, p->entry->n - p->command_at),
-    };
-    p->where = mk_member_send(leader, &msg) ? MK_PENDING_FORWARDED : MK_PENDING_WAITS;
+    p->forward_id = mk_members_forward_id(g);
+    mk_put_varint(&h, p->is_signed ? mk_member_message_Write : mk_member_message_Forward);
+    mk_put_varint(&h, p->forward_id);
+    if (p->is_signed)
+        mk_neglect_sent(g, &p->sent);
+    else
+        mk_buf_put_u8(&h, 0); /* no query */
+    parts[0] = mk_buf_bytes(&h);
+    mk_member_put(leader, parts, 2);
+    p->where = MK_PENDING_FORWARDED;
     mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
         if (w->kind == MK_WAITER_CLIENT)
             mk_exec_hint(w->client, &leader->peer);
@@ -223,12 +266,26 @@ static bool pending_wanted_here(const struct mk_pending *p)
     return false;
 }
 
+/* true: it stays here, or was turned away. */
+static bool pending_hold(struct mk_group *g, struct mk_pending *p)
+{
+    struct mk_fault why;
+    int rv = mk_list_empty(&p->waiters) ? mk_fault(&why, MK_ECANCELED, "nobody waits for it")
+                                        : mk_signed_ready(g, p, &why);
+
+    if (rv < 0)
+        pending_give_up(g, p, rv, why.text);
+    return rv != 0;
+}
+
 static void pending_route(struct mk_group *g, struct mk_pending *p)
 {
     struct mk_member *leader = mk_member_leader(g);
 
     mk_list_del(&p->queue);
     p->where = MK_PENDING_WAITS;
+    if (p->is_signed && pending_hold(g, p))
+        return;
     if (mk_group_leads(g)) {
         pending_enqueue(g, p);
         mk_group_wake(g);
@@ -244,9 +301,17 @@ static void pending_reroute(struct mk_group *g)
         pending_route(g, p);
 }
 
+void mk_pending_release(struct mk_group *g)
+{
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
+        if (p->is_signed && p->where == MK_PENDING_WAITS)
+            pending_route(g, p);
+    }
+}
+
 /* --- adding ---------------------------------------------------------------------------------- */
 
-static struct mk_blob *pending_encode_entry(const struct mk_execute *x, size_t *ret_command_at)
+static struct mk_blob *pending_encode_entry(const struct mk_execute *x)
 {
     uint8_t head[64];
     struct mk_buf h = {.p = head, .cap = sizeof head};
@@ -262,24 +327,26 @@ static struct mk_blob *pending_encode_entry(const struct mk_execute *x, size_t *
     memcpy(b->p, h.p, h.n);
     if (x->command.n > 0)
         memcpy(b->p + h.n, x->command.p, x->command.n);
-    *ret_command_at = h.n;
     return b;
 }
 
-static struct mk_pending *pending_new(struct mk_group *g, const struct mk_execute *x, uint64_t hash)
+/* Takes entry. */
+static struct mk_pending *pending_new(struct mk_group *g, const struct mk_execute *x,
+                                      struct mk_blob *entry)
 {
     struct mk_pending *p = mk_alloc(sizeof *p);
 
     p->sender = x->sender;
     p->session = x->session;
     p->number = x->number;
-    p->entry = pending_encode_entry(x, &p->command_at);
+    p->entry = entry;
     p->since_ns = mk_now(g->env);
     mk_list_init(&p->waiters);
     mk_list_init(&p->queue);
     mk_list_init(&p->order);
     mk_list_add_tail(&g->pending.all, &p->order);
-    mk_table_add(&g->pending.table, &p->node, hash);
+    mk_table_add(&g->pending.table, &p->node,
+                 mk_table_hash(&g->pending.table, &x->sender, x->session, x->number));
     g->pending.bytes += p->entry->n;
     return p;
 }
@@ -302,8 +369,7 @@ int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t se
                    uint64_t number, struct mk_bytes command, struct mk_waiter *w)
 {
     struct mk_execute x = {*sender, session, number, command};
-    uint64_t hash = mk_table_hash(&g->pending.table, sender, session, number);
-    struct mk_pending *p = pending_find(g, sender, session, number, hash);
+    struct mk_pending *p = pending_find(g, sender, session, number, /* is_signed= */ false);
     bool fresh = p == NULL;
 
     if (command.n > MK_COMMAND_MAX)
@@ -313,9 +379,55 @@ int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t se
     if (fresh && w->kind != MK_WAITER_SUBMIT && pending_answered_at_once(g, &x, w))
         return 0;
     if (fresh)
-        p = pending_new(g, &x, hash);
+        p = pending_new(g, &x, pending_encode_entry(&x));
     w->pending = p;
     mk_list_add_tail(&p->waiters, &w->node);
+    if (fresh)
+        pending_route(g, p);
+    return 0;
+}
+
+static struct mk_pending *pending_new_signed(struct mk_group *g, const struct mk_execute *name,
+                                             const struct mk_signed_write *write, size_t bytes)
+{
+    struct mk_blob *entry = mk_blob_take(2 + bytes);
+    struct mk_pending *p;
+    struct mk_buf pc = {0};
+
+    mk_buf_reserve(&pc, entry->n);
+    mk_buf_put_u8(&pc, 0);
+    mk_encode(&pc, &mk_logged_type, &(struct mk_logged){mk_logged_Write, .u.write = *write});
+    memcpy(entry->p, pc.p, entry->n);
+    mk_buf_done(&pc);
+    p = pending_new(g, name, entry);
+    p->is_signed = true;
+    for (size_t i = 0; i < write->commands.n && !write->barrier; i++)
+        p->end_ms = mk_max(p->end_ms, write->commands.v[i].end_ms);
+    return p;
+}
+
+int mk_pending_add_signed(struct mk_group *g, const struct mk_signed_write *write,
+                          struct mk_waiter **waiters, size_t n)
+{
+    size_t bytes = mk_encoded_len(&mk_signed_write_type, write);
+    struct mk_execute name = {.sender = write->sender};
+    struct mk_pending *p;
+    bool fresh;
+
+    if (bytes > WRITE_MAX)
+        return MK_ELIMIT;
+    mk_write_name(write, &name.session, &name.number);
+    p = pending_find(g, &name.sender, name.session, name.number, /* is_signed= */ true);
+    fresh = p == NULL;
+    if (fresh && g->pending.bytes + bytes > MK_PROPOSED_MAX)
+        return MK_EFULL;
+    if (fresh)
+        p = pending_new_signed(g, &name, write, bytes);
+    for (size_t i = 0; i < n; i++) {
+        waiters[i]->pending = p;
+        waiters[i]->is_signed = true;
+        mk_list_add_tail(&p->waiters, &waiters[i]->node);
+    }
     if (fresh)
         pending_route(g, p);
     return 0;
@@ -335,6 +447,8 @@ void mk_pending_forwarded(struct mk_group *g, struct mk_member *m, uint64_t id,
             p->where = MK_PENDING_WAITS;
             break;
         }
+        if (p->is_signed || mk_state_tolerates_liars(g->st))
+            break; /* the leader's word is not taken */
         mk_encode(&b, &mk_outcome_type, outcome);
         pending_answer(g, p, mk_buf_bytes(&b));
         break;
@@ -469,6 +583,11 @@ static bool pending_in_time(const struct mk_group *g, const struct mk_pending *p
 
 static void pending_say_why(struct mk_group *g, struct mk_pending *p, unsigned nth, const char *why)
 {
+    struct mk_fault held;
+
+    if (p->is_signed && p->where == MK_PENDING_WAITS && g->drive.leader != 0 &&
+        !mk_list_empty(&p->waiters) && mk_signed_ready(g, p, &held) == MK_SIGNED_HOLD)
+        why = held.text;
     mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
         if (w->kind == MK_WAITER_CLIENT)
             mk_exec_say(w->client, w->id, nth, why, pending_in_time(g, p));
@@ -488,7 +607,9 @@ void mk_pending_old(struct mk_group *g)
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         if (now >= p->since_ns + MK_PENDING_LIFE_MS * MK_MS && !pending_in_time(g, p))
             pending_give_up(g, p, MK_ETIMEDOUT, why);
-        else if (p->where == MK_PENDING_WAITS)
+        else if (p->where == MK_PENDING_WAITS ||
+                 (p->is_signed && p->where == MK_PENDING_FORWARDED && !pending_in_time(g, p) &&
+                  mk_neglect_due(g, &p->sent, "a command")))
             pending_route(g, p);
     }
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
@@ -562,7 +683,9 @@ int mk_group_submit(struct mk_group *g, struct mk_submit *s, uint64_t session, u
         return MK_EIO;
     w = mk_waiter_new(MK_WAITER_SUBMIT, 0, false);
     w->submit = s;
-    rv = mk_pending_add(g, mk_net_self(g->net), session, number, command, w);
+    rv = mk_state_tolerates_liars(g->st)
+             ? mk_signed_submit(g, w, session, number, command)
+             : mk_pending_add(g, mk_net_self(g->net), session, number, command, w);
     if (rv != 0)
         mk_waiter_free(w);
     else

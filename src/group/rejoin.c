@@ -15,8 +15,9 @@
  * while, and that peer joins like a member that lost its disk. */
 #include "group/seals.h"
 
-#define FACT_VOUCHED "vouched" /* pc(Position): the new epoch, and our last seal before we signed \
-                                */
+#define FACT_VOUCHED                                                             \
+    "vouched" /* pc(Position): the new epoch, and our last seal before we signed \
+               */
 #define NEWCOMERS_NS (10 * MK_S)
 
 /* --- a quorum of the others ------------------------------------------------------------------- */

@@ -16,7 +16,7 @@
  *
  * The exception is a host that starts before NTP has set its clock. The reading at the start is
  * no better than the next, so until it is confirmed a forward step that lasts is taken whole. */
-#include "group/group_int.h"
+#include "group/signed.h"
 
 #define RENEW_MS 5050u /* a little over 5 s, so that a head of the last one is 5 s old */
 #define LEAST_NS (1000 * MK_MS)
@@ -154,12 +154,22 @@ void mk_time_turn(struct mk_group *g)
 {
     uint64_t now = mk_now(g->env), ms;
 
-    if (!time_may_propose(g) || time_due_ns(g) > now)
+    if (!time_may_propose(g))
+        return;
+    if (mk_state_tolerates_liars(g->st) && time_own_last_ms(g) < g->time.last_ms &&
+        mk_neglect_due(g, &g->time.sent, "a clock reading"))
+        g->time.advance_wanted = true;
+    if (time_due_ns(g) > now)
         return;
     ms = mk_slewed_now_ms(&g->time.clock, g->env);
     if (ms <= time_own_last_ms(g))
         ms = time_own_last_ms(g) + 1;
     time_propose(g, ms);
+    if (time_own_last_ms(g) >= g->time.last_ms) {
+        g->time.sent.passes = 0;
+        mk_neglect_sent(g, &g->time.sent);
+        g->time.last_ms = ms;
+    }
     g->time.advance_ns = now;
     if (g->time.first_ms == 0)
         g->time.first_ms = ms;

@@ -91,6 +91,24 @@ MK_STRUCT_DECLARE(mk_forwarded, MK_FORWARDED_TABLE)
     F(S, mk_u32, hold_ms)
 MK_STRUCT_DECLARE(mk_placement, MK_PLACEMENT_TABLE)
 
+/* Signed commands for the leader. It answers only that it is none: the sender takes the outcomes
+ * from its own log. */
+#define MK_FORWARD_WRITE_TABLE(F, S) \
+    F(S, mk_u64, id)                 \
+    F(S, mk_signed_write, write)
+MK_STRUCT_DECLARE(mk_forward_write, MK_FORWARD_WRITE_TABLE)
+/* May this peer write, by these tickets? The answer has a share, or one of zeros and the reason. */
+#define MK_ADMIT_JUDGE_TABLE(F, S) \
+    F(S, mk_u64, id)               \
+    F(S, mk_peer, writer)          \
+    F(S, mk_wire_tickets, tickets)
+MK_STRUCT_DECLARE(mk_admit_judge, MK_ADMIT_JUDGE_TABLE)
+#define MK_ADMIT_JUDGED_TABLE(F, S) \
+    F(S, mk_u64, id)                \
+    F(S, mk_admit_share, share)     \
+    F(S, mk_text, reason)
+MK_STRUCT_DECLARE(mk_admit_judged, MK_ADMIT_JUDGED_TABLE)
+
 /* In place of the hello, from a member whose trust is not the default. */
 #define MK_TRUST_HELLO_TABLE(F, S) \
     F(S, mk_member_hello, hello)   \
@@ -134,7 +152,11 @@ MK_STRUCT_DECLARE(mk_position, MK_POSITION_TABLE)
     F(S, AskSeat, 23, mk_u64, ask_seat)                   \
     F(S, SeatSignature, 24, mk_signature, seat_signature) \
     F(S, AskHeld, 25, mk_position, ask_held)              \
-    F(S, Held, 26, mk_position, held)
+    F(S, Held, 26, mk_position, held)                     \
+    F(S, Write, 27, mk_forward_write, write)              \
+    F(S, Judge, 28, mk_admit_judge, judge)                \
+    F(S, Judged, 29, mk_admit_judged, judged)             \
+    F(S, Admit, 30, mk_admit, admit)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

@@ -441,6 +441,11 @@ struct mk_protocols mk_net_protocols(const struct mk_net *net)
     return net->protocols;
 }
 
+const struct mk_key *mk_net_key(const struct mk_net *net)
+{
+    return net->key;
+}
+
 const struct mk_peer *mk_net_self(const struct mk_net *net)
 {
     return &net->key->peer;

@@ -118,6 +118,7 @@ struct mk_net_beside {
 /** shared must outlive it. 0; MK_EEXISTS: shared has one of that name, or bears it; MK_EIO. */
 int mk_net_open_beside(struct mk_net *shared, struct mk_net **ret, const struct mk_net_beside *o);
 const struct mk_peer *mk_net_self(const struct mk_net *net);
+const struct mk_key *mk_net_key(const struct mk_net *net); /* that it was opened with */
 /** See mosaik/keepalive.h. */
 void mk_net_keepalive(struct mk_net *net, uint32_t ms);
 /** May be called for several addresses. */

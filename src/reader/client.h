@@ -16,6 +16,8 @@
 #include "tickets/wallet.h"
 #include "witness/witness.h"
 
+#include <mosaik/trust.h>
+
 /** What both sides need to know of the component. Copied by the opens below. */
 struct mk_component {
     struct mk_id deployment;
@@ -30,6 +32,7 @@ struct mk_component {
     const struct mk_acl_composition *acl; /* what it says of those who serve; NULL: not known */
     struct mk_witness *witness;           /* borrowed; NULL: we verify no quotes */
     bool rebinds; /* the owner moves on to a later Deployment of this stable id by itself */
+    struct mk_trust trust; /* from a file or a Deployment, never from a member */
 };
 
 /** What happened to a member, for people: "<peer>: dropped: snapshot does not add up ...". */
@@ -46,12 +49,15 @@ int mk_client_open(
     struct mk_reader_memory *memory /* borrowed, shared by readers of this deployment */,
     struct mk_client_report *report /* borrowed, may be NULL */);
 void mk_client_close(struct mk_client *c);
+/** The committee has taken a trust since: commands are signed from now on. */
+void mk_client_trust(struct mk_client *c, const struct mk_trust *trust);
 
 enum mk_want { MK_WANT_COMMITTED /* unproven */, MK_WANT_CERTIFIED };
 
 struct mk_call {
     /** Exactly once, from the loop (MK_ECANCELED: from mk_client_close()).
      *   0              outcome, lent; proven when certified was asked for and there are commits.
+     *                  Where a minority may lie it always is, and so is a refusal by the machine.
      *   MK_EREFUSED    fault has the machine's rule, or the clause that refused us.
      *   MK_ETIMEDOUT   not known; fault says what the member that has it waits for.
      *   MK_EUNKNOWN    not known: the group has forgotten the session, or the proof.
@@ -68,6 +74,10 @@ struct mk_call {
 #define MK_CALLS_MAX 4096u
 int mk_client_execute(struct mk_client *c, struct mk_call *call, struct mk_bytes command,
                       enum mk_want want, uint32_t timeout_ms);
+/** Only where a minority may lie, else MK_ENOTSUP. A certified no-op whose outcome has one commit:
+ * the surface's last. Look-ups that begin afterwards are of that index or a later one. */
+int mk_client_barrier(struct mk_client *c, struct mk_call *call, const struct mk_id *surface,
+                      uint32_t timeout_ms);
 int mk_client_query(struct mk_client *c, struct mk_call *call, struct mk_bytes query,
                     enum mk_read read, uint32_t timeout_ms);
 

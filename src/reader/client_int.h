@@ -1,9 +1,11 @@
-/* client_int.h - what client.c (execute, query) and lookup.c (single keys) share. */
+/* client_int.h - what the files of a client share: calls (client.c) and single keys (lookup.c). */
 #ifndef READER_CLIENT_INT_H
 #define READER_CLIENT_INT_H
 
 #include "reader/choose.h"
 #include <mosaik/world.h>
+
+#define MK_CALL_SAID_MAX 200u
 
 /** One conversation under "surface" for single keys of one map. */
 struct mk_lookups {
@@ -42,8 +44,10 @@ struct mk_client {
     uint64_t moved_ns;    /* when it last went to the leader on a member's advice */
     bool moving;          /* to `leader`, once the large calls that the member has are answered */
     struct mk_peer leader;
-    struct mk_list calls;    /* oldest first */
-    struct mk_list sessions; /* idle ones */
+    char turned_away[MK_CALL_SAID_MAX]; /* if not empty, why the member is to be left */
+    struct mk_buf receipts;             /* the hashes of those that were proven last */
+    struct mk_list calls;               /* oldest first */
+    struct mk_list sessions;            /* idle ones */
     unsigned n_calls, n_sessions;
     uint64_t ids;
     struct mk_list lookups;
@@ -57,12 +61,60 @@ struct mk_client_session {
     uint64_t id, number, used_ns;
 };
 
+/** A command or query in flight. */
+struct mk_client_call {
+    struct mk_list node;
+    struct mk_client *client;
+    struct mk_call *user;
+    uint64_t id;
+    bool query, barrier, certified;
+    struct mk_client_session *session;
+    struct mk_buf request; /* pc(ExecRequest) */
+    size_t command_len;    /* the command is its end */
+    uint64_t deadline_ns;
+    uint32_t timeout_ms;
+    uint64_t again_ns; /* not before; 0: now */
+    unsigned tries;
+    bool with_member; /* sent on the present conversation, not answered */
+    bool sent;        /* ever */
+    int last;         /* status of the last "ask again" */
+    char said[MK_CALL_SAID_MAX];
+    /* signing.c */
+    bool is_signed; /* when it was last sent */
+    uint64_t end_ms;
+    struct mk_buf turned; /* the members that turned it away, */
+    int turned_status;    /* all with this */
+};
+
 struct mk_client_session *mk_client_session_new(struct mk_client *c);
 /** An idle one, or a new one. */
 struct mk_client_session *mk_client_session_take(struct mk_client *c);
 /** s may be NULL. It is used again only if the outcome of its last command is known. */
 void mk_client_session_give(struct mk_client *c, struct mk_client_session *s, bool known);
+/** Makes the call's request: this command as the next of the session, which is taken. */
+void mk_client_session_use(struct mk_client_call *k, struct mk_client_session *s,
+                           struct mk_bytes command);
+void mk_client_session_replace(struct mk_client_call *k); /* by a new one */
+struct mk_bytes mk_client_call_command(const struct mk_client_call *k);
 
+/** Sends this call, and the next ones that are ready, under one signature. As mk_conv_send(). */
+int mk_signing_send(struct mk_client_call *first);
+/** A member's proof of receipts. As mk_commit_proofs_check(), but never MK_EUNKNOWN. */
+int mk_signing_learn(struct mk_client *c, const struct mk_commit_proofs *proofs,
+                     struct mk_fault *reterr);
+/** Does a receipt of the last proof give the call this outcome? 0; MK_ESIGNATURE. */
+int mk_signing_check(struct mk_client_call *k, const struct mk_outcome *o, struct mk_fault *reterr);
+/** The member in use turned the call away. Have so many done that, alike, that one is honest? */
+bool mk_signing_turned_away(struct mk_client_call *k, int status);
+
+void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a);
+/** Frees k, and calls its user. */
+void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_outcome *outcome,
+                        const struct mk_fault *fault);
+/** All open calls go to the next member. */
+void mk_client_drop_member(struct mk_client *c, unsigned close, const char *detail, bool lied);
+void mk_client_move(struct mk_client *c); /* to the leader, if `moving` */
+void mk_client_wake(struct mk_client *c);
 void mk_client_enter(struct mk_client *c);
 void mk_client_leave(struct mk_client *c);
 /** Ends all gets with MK_ECANCELED and frees the conversations. */

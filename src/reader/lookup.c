@@ -116,6 +116,15 @@ static int lookup_check_fresh(struct mk_lookups *l, const struct get *g,
     return mk_reader_fresh(newest, mk_wall_ms(l->client->env), g->max_age_ms, reterr);
 }
 
+/* A member that may lie could stay behind what a barrier has shown for ever. */
+static bool lookup_is_held_back(const struct mk_lookups *l, const struct mk_certificate *c)
+{
+    const struct mk_certificate *newest = c;
+
+    mk_reader_newest(l->client->memory, &l->surface, &newest);
+    return l->client->component.trust.rule != MK_TRUST_ALL && c->head.index < newest->head.index;
+}
+
 /** The get that an answer is for; NULL: it timed out meanwhile. */
 static struct get *lookups_find(struct mk_lookups *l, uint64_t id)
 {
@@ -183,6 +192,10 @@ static void lookup_on_found(struct mk_lookups *l, const struct mk_found *m)
     }
     mk_chooser_served(&l->chooser, &l->peer);
     if (lookup_check_fresh(l, g, &m->certificate, &g->said) != 0) {
+        if (g->stale && lookup_is_held_back(l, &m->certificate)) {
+            lookup_drop_member(l, MK_CLOSE_NONE, g->said.text, /* lied= */ false);
+            return;
+        }
         g->stale = true;
         g->with_member = false;
         g->again_ns = mk_now(l->client->env) + AGAIN_MS * MK_MS;

@@ -1,4 +1,4 @@
-/* sessions.c - a client's idle sessions, which its next calls use again. */
+/* sessions.c - the sessions of a client's calls. Idle ones are used again. */
 #include "reader/client_int.h"
 #include "state/sessions.h"
 
@@ -40,4 +40,39 @@ void mk_client_session_give(struct mk_client *c, struct mk_client_session *s, bo
     /* The most recently used first, so that few are kept alive. */
     mk_list_add_tail(c->sessions.next, &s->node);
     c->n_sessions++;
+}
+
+void mk_client_session_use(struct mk_client_call *k, struct mk_client_session *s,
+                           struct mk_bytes command)
+{
+    const struct mk_exec_request r = {mk_exec_request_Execute,
+                                      .u.execute = {.id = k->id,
+                                                    .session = s->id,
+                                                    .number = ++s->number,
+                                                    .certified = k->certified,
+                                                    .command = command}};
+
+    k->session = s;
+    k->command_len = command.n;
+    mk_encode(&k->request, &mk_exec_request_type, &r);
+}
+
+/* The call gets another id, so that no late answer to the old session is taken for the new one's.
+ */
+void mk_client_session_replace(struct mk_client_call *k)
+{
+    struct mk_bytes command = mk_client_call_command(k);
+    struct mk_buf old = k->request;
+
+    mk_free(k->session);
+    k->request = (struct mk_buf){0};
+    k->id = ++k->client->ids;
+    k->with_member = false;
+    mk_client_session_use(k, mk_client_session_new(k->client), command);
+    mk_buf_done(&old);
+}
+
+struct mk_bytes mk_client_call_command(const struct mk_client_call *k)
+{
+    return MK_BYTES(k->request.p + k->request.n - k->command_len, k->command_len);
 }

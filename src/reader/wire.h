@@ -41,9 +41,17 @@ static inline enum mk_read mk_read_of(uint8_t b)
     F(S, mk_u8, read)             \
     F(S, mk_wire_command, query)
 MK_STRUCT_DECLARE(mk_exec_query, MK_EXEC_QUERY_TABLE)
+/* Instead of Execute, where a minority may lie. Each command is answered under its own id. */
+MK_SEQ_DECLARE(mk_exec_ids, mk_u64)
+#define MK_EXEC_WRITE_TABLE(F, S) \
+    F(S, mk_exec_ids, ids)        \
+    F(S, mk_bool, certified)      \
+    F(S, mk_signed_write, write)
+MK_STRUCT_DECLARE(mk_exec_write, MK_EXEC_WRITE_TABLE)
 #define MK_EXEC_REQUEST_TABLE(F, S)            \
     F(S, Execute, 0, mk_exec_command, execute) \
-    F(S, Query, 1, mk_exec_query, query)
+    F(S, Query, 1, mk_exec_query, query)       \
+    F(S, Write, 2, mk_exec_write, write)
 MK_ENUM_DECLARE(mk_exec_request, MK_EXEC_REQUEST_TABLE)
 
 /* The proof: the certificate of a head at or after the commit, and what lies between: digest and
@@ -68,6 +76,11 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
 #define MK_EXEC_IN_TIME 1u
 #define MK_EXEC_LARGE (16u << 10) /* bytes of commands that may take long on a slow line */
 #define MK_EXEC_STEP_LEADER 4u
+/* Of a signed command, in the place of step 1: it has no receipt, and may yet be applied until its
+ * end. Every step 1 of a certified one is followed by a step 2, also if the machine refused it. */
+#define MK_EXEC_STEP_TURNED_AWAY 5u
+/* One proof, whose links are the receipts of the steps 2 that follow it. */
+#define MK_EXEC_STEP_RECEIPTS 6u
 #define MK_EXEC_ANSWER_TABLE(F, S) \
     F(S, mk_u64, id)               \
     F(S, mk_u8, step)              \

@@ -100,19 +100,19 @@ MK_SEQ_DECLARE(mk_admit_shares, mk_admit_share) /* sorted by member, distinct */
     F(S, mk_admit_shares, shares)
 MK_STRUCT_DECLARE(mk_admit, MK_ADMIT_TABLE)
 
-#define MK_LOGGED_TABLE(F, S)                   \
-    F(S, Genesis, 0, mk_founding, genesis)      \
-    F(S, Advance, 1, mk_advance, advance)       \
-    F(S, Execute, 2, mk_execute, execute)       \
-    F(S, Seat, 3, mk_seat, seat)                \
-    F(S, Propose, 4, mk_proposal, propose)      \
-    F(S, Changed, 5, mk_roster_change, changed) \
-    F(S, Level, 6, mk_level, level)             \
-    F(S, Check, 7, mk_check, check)             \
-    F(S, Retire, 8, mk_retire, retire)          \
-    F(S, Revise, 9, mk_revise, revise)          \
+#define MK_LOGGED_TABLE(F, S)                         \
+    F(S, Genesis, 0, mk_founding, genesis)            \
+    F(S, Advance, 1, mk_advance, advance)             \
+    F(S, Execute, 2, mk_execute, execute)             \
+    F(S, Seat, 3, mk_seat, seat)                      \
+    F(S, Propose, 4, mk_proposal, propose)            \
+    F(S, Changed, 5, mk_roster_change, changed)       \
+    F(S, Level, 6, mk_level, level)                   \
+    F(S, Check, 7, mk_check, check)                   \
+    F(S, Retire, 8, mk_retire, retire)                \
+    F(S, Revise, 9, mk_revise, revise)                \
     F(S, SignedSeat, 10, mk_signed_seat, signed_seat) \
-    F(S, Write, 11, mk_signed_write, write)     \
+    F(S, Write, 11, mk_signed_write, write)           \
     F(S, Admit, 12, mk_admit, admit)
 MK_ENUM_DECLARE(mk_logged, MK_LOGGED_TABLE)
 

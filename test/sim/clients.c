@@ -5,6 +5,7 @@
 #include "checks.h"
 
 #include "base/assert.h"
+#include "state/writes.h"
 #include <mosaik/linear.h>
 #include <stdio.h>
 #include <string.h>
@@ -25,7 +26,8 @@ struct client {
     bool running, busy;
     size_t op; /* in the history */
     uint64_t session, number, started_ns;
-    unsigned asked; /* the member */
+    struct mk_write_command command; /* where a minority may lie */
+    unsigned asked;                  /* the member */
 };
 
 static struct operation *op_of(struct client *x)
@@ -80,7 +82,7 @@ static void conv_message(struct mk_conv *conv, struct mk_bytes m)
 
     if (mk_decode(&a, &mk_exec_answer_type, m, &arena, NULL) != 0)
         cluster_violation("client %u was sent a malformed answer", x->i);
-    if (a.step == 1 && x->busy && a.id == x->number) {
+    if ((a.step == 1 || a.step == MK_EXEC_STEP_TURNED_AWAY) && x->busy && a.id == x->number) {
         if (a.outcome.status == 0)
             finish(x, true, number_in(a.outcome.answer));
         else if (a.outcome.status == (uint32_t)-MK_EUNKNOWN)
@@ -125,6 +127,11 @@ static void put_request(struct client *x, struct mk_exec_request *r, char text[6
 
         r->u.query = (struct mk_exec_query){x->number, lease ? MK_READ_LEASE : MK_READ_LINEAR,
                                             MK_BYTES(text, strlen(text))};
+    } else if (x->c->o.trust != MK_TRUST_ALL) {
+        x->command.command = MK_BYTES(text, strlen(text));
+        r->tag = mk_exec_request_Write;
+        r->u.write = (struct mk_exec_write){{&x->number, 1}, false, {{&x->command, 1}}};
+        mk_write_sign(&r->u.write.write, &x->c->client_keys[x->i], &x->c->deployment);
     } else {
         r->tag = mk_exec_request_Execute;
         r->u.execute = (struct mk_exec_command){x->number, x->session, x->number, false,
@@ -181,6 +188,8 @@ static void begin(struct client *x)
     mk_buf_put(&x->c->history, &op, sizeof op);
     x->busy = true;
     x->number++;
+    x->command =
+        (struct mk_write_command){x->session, x->number, mk_wall_ms(x->env) + MK_WRITE_LIFE_MS};
     x->started_ns = mk_now(x->env);
     ask(x);
 }

@@ -32,6 +32,11 @@ void cluster_violation(const char *fmt, ...)
 
 /* --- processes ------------------------------------------------------------------------- */
 
+struct mk_trust cluster_trust(const struct cluster *c)
+{
+    return (struct mk_trust){(uint8_t)c->o.trust, c->o.trust != MK_TRUST_ALL ? 1 : 0};
+}
+
 static int open_group(struct process *p, struct mk_fault *f)
 {
     static const struct mk_acl_composition open_acl;
@@ -41,7 +46,7 @@ static int open_group(struct process *p, struct mk_fault *f)
         .deployment = c->deployment,
         .stable_id = c->stable_id,
         .roster = &c->roster,
-        .trust = {c->o.trust, c->o.trust != MK_TRUST_ALL},
+        .trust = cluster_trust(c),
         .key = &c->keys[p->i],
         .machine = toy_new_version((c->foreign >> p->i & 1) != 0 ? 2 : 1),
         .acl = c->o.acl != NULL ? c->o.acl : &open_acl,

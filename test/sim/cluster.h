@@ -116,6 +116,7 @@ extern const struct mk_surface_spec cluster_surfaces[2];
 
 /** The signature of the machine, as members name it to each other. */
 struct mk_id cluster_machine_id(void);
+struct mk_trust cluster_trust(const struct cluster *c); /* as its file would have it */
 struct cluster *cluster_new(const struct cluster_options *o);
 void cluster_free(struct cluster *c);
 

@@ -12,7 +12,7 @@ readers_lib = static_library('sim_readers', 'readers.c', dependencies: [mosaik_d
 foreach name : ['admission', 'bulk', 'byzantine', 'clocks', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
                 'group', 'leases', 'liars', 'lineage', 'many', 'members', 'notes', 'private', 'quote_cheats', 'quote_readers', 'quotes',
                 'reach', 'readers', 'replicas', 'recovery', 'replay', 'retirement', 'revocation', 'shapes', 'slow',
-                'snapshots', 'transactions', 'trips', 'versions']
+                'snapshots', 'transactions', 'trips', 'versions', 'writes']
   test('scenario_' + name,
     executable('scenario_' + name, 'scenario_' + name + '.c', scenario_extra.get(name, []),
                include_directories: inc, link_with: readers_lib,

@@ -49,8 +49,10 @@ static struct reader *reader_make(struct cluster *c, unsigned node,
         assert_int_equal(mk_witness_open(r->env, r->net, &r->witness, w, NULL), 0);
     r->memory = mk_reader_memory_new(&c->roster);
     r->report.said = said;
-    r->component = (struct mk_component){
-        .deployment = c->deployment, .stable_id = c->stable_id, .roster = c->roster};
+    r->component = (struct mk_component){.deployment = c->deployment,
+                                         .stable_id = c->stable_id,
+                                         .roster = c->roster,
+                                         .trust = cluster_trust(c)};
     if (w != NULL) {
         r->component.acl = c->o.acl;
         r->component.witness = r->witness;

@@ -2,8 +2,11 @@
  * with tickets, members that come back without one, tickets that expire while it runs,
  * clients and readers that have none. */
 #include "cluster.h"
+#include "base/planted.h"
 #include "collections/surface.h"
+#include "group/group_int.h"
 #include "reader/client.h"
+#include "state/admissions.h"
 #include <mosaik/issuers.h>
 
 #include <setjmp.h>
@@ -29,7 +32,8 @@ struct office {
     struct mk_acl_composition acl;
     uint64_t exp_s[CLUSTER_MEMBERS_MAX]; /* of each member's ticket; 0: it shows none */
     struct mk_buf ticket;
-    uint64_t nbf_s; /* tickets count from so long after the start on */
+    enum mk_trust_rule trust; /* with one, the committee has four members */
+    uint64_t nbf_s;           /* tickets count from so long after the start on */
 };
 
 static void office_open(struct office *o, bool readers_too)
@@ -107,6 +111,8 @@ static struct cluster *founded(struct office *o, uint64_t seed)
 {
     struct cluster *c = cluster_new(&(struct cluster_options){
         .seed = seed,
+        .n = o->trust != MK_TRUST_ALL ? 4 : 3,
+        .trust = o->trust,
         .acl = &o->acl,
         .own_issuer = o->root,
         .issuers = mk_issuer_book_issuers(o->book),
@@ -322,8 +328,10 @@ static struct outsider *outsider_new(struct cluster *c, struct office *o, uint64
     }
     x->memory = mk_reader_memory_new(&c->roster);
     x->report.said = said;
-    x->component = (struct mk_component){
-        .deployment = c->deployment, .stable_id = c->stable_id, .roster = c->roster};
+    x->component = (struct mk_component){.deployment = c->deployment,
+                                         .stable_id = c->stable_id,
+                                         .roster = c->roster,
+                                         .trust = cluster_trust(c)};
     if (exp_s > 0) {
         x->ticket = issue(o, &x->key.peer, &c->stable_id, exp_s);
         mk_buf_put(&x->kept, x->ticket.p, x->ticket.n);
@@ -545,6 +553,97 @@ static void test_a_readers_ticket_expires(void **state)
     office_close(&o);
 }
 
+/* --- where a minority may lie ------------------------------------------------------------------
+ */
+
+static struct cluster *founded_distrusting(struct office *o, uint64_t seed)
+{
+    office_open(o, false);
+    o->trust = MK_TRUST_MAJORITY;
+    return founded(o, seed);
+}
+
+static uint64_t admitted_ms(struct cluster *c, const struct outsider *x)
+{
+    return mk_state_admitted_ms(cluster_group(c, 0)->st, &x->key.peer);
+}
+
+/* The ticket has ended, except by the slow clock of the one member that the writer reaches. */
+static bool a_slow_clock_admits(void)
+{
+    struct office o;
+    struct cluster *c = founded_distrusting(&o, 220);
+    unsigned slow = cluster_follower(c);
+    struct outsider *x;
+    bool written;
+
+    world_run(c->w, 20000);
+    world_clock_jump(c->w, slow, -15000);
+    for (unsigned i = 0; i < c->n; i++)
+        if (i != slow)
+            world_cut(c->w, OUTSIDER_NODE, i);
+    x = outsider_new(c, &o, WALL_START_S + 19);
+    written = execute(x, "set a late") == 0;
+    assert_true(written || strstr(x->text, "clause 0 RecogniseOwnIssuer") != NULL);
+    assert_true(cluster_until_equal(c, 5000));
+    assert_string_equal(cluster_value(c, (slow + 1) % c->n, "a"), written ? "late" : "1");
+    outsider_free(x);
+    cluster_free(c);
+    office_close(&o);
+    return written;
+}
+
+static void test_one_member_does_not_admit_for_all(void **state)
+{
+    (void)state;
+    assert_false(a_slow_clock_admits());
+    if (mk_plant(MK_PLANTED_UNADMITTED_WRITE))
+        assert_true(a_slow_clock_admits());
+    mk_plant(MK_PLANTED_NONE);
+}
+
+static void test_an_admission_ends_with_the_ticket_and_without_a_reader(void **state)
+{
+    struct office o;
+    struct cluster *c = founded_distrusting(&o, 221);
+    struct outsider *x = outsider_new(c, &o, WALL_START_S + 12);
+
+    (void)state;
+    assert_int_equal(execute(x, "set a 2"), 0);
+    assert_int_equal(admitted_ms(c, x), (WALL_START_S + 12) * 1000);
+    world_run(c->w, 14000 - world_time(c->w));
+    assert_int_equal(admitted_ms(c, x), 0);
+    assert_int_equal(execute(x, "set a 3"), MK_EREFUSED);
+    assert_non_null(strstr(x->text, "clause 0 RecogniseOwnIssuer"));
+    outsider_free(x);
+    cluster_free(c);
+    office_close(&o);
+}
+
+static void test_only_writing_renews_an_admission(void **state)
+{
+    struct office o;
+    struct cluster *c = founded_distrusting(&o, 222);
+    struct outsider *x = outsider_new(c, &o, WALL_START_S + DAY_S);
+    uint64_t first;
+
+    (void)state;
+    assert_int_equal(execute(x, "set a 2"), 0);
+    first = admitted_ms(c, x);
+    assert_in_range(first, mk_wall_ms(x->env), mk_wall_ms(x->env) + MK_ADMIT_LIFE_MS);
+    world_run(c->w, MK_ADMIT_LIFE_MS / 2 + 1000);
+    assert_int_equal(admitted_ms(c, x), first);
+    assert_int_equal(execute(x, "set a 3"), 0);
+    world_run(c->w, 1000);
+    assert_true(admitted_ms(c, x) > first);
+    world_run(c->w, MK_ADMIT_LIFE_MS + 2000);
+    assert_int_equal(admitted_ms(c, x), 0);
+    assert_int_equal(execute(x, "set a 4"), 0);
+    outsider_free(x);
+    cluster_free(c);
+    office_close(&o);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -554,6 +653,9 @@ int main(void)
         cmocka_unit_test(test_the_leaders_ticket_expires),
         cmocka_unit_test(test_a_writer_without_a_ticket),
         cmocka_unit_test(test_a_writers_ticket_expires),
+        cmocka_unit_test(test_one_member_does_not_admit_for_all),
+        cmocka_unit_test(test_an_admission_ends_with_the_ticket_and_without_a_reader),
+        cmocka_unit_test(test_only_writing_renews_an_admission),
         cmocka_unit_test(test_a_writers_ticket_begins),
         cmocka_unit_test(test_a_reader_without_a_ticket),
         cmocka_unit_test(test_a_readers_ticket_expires),

@@ -16,6 +16,7 @@ unit_tests = {
   'store_damage': ['store_bed.c'],
   'store_snapshots': ['store_bed.c'],
   'state': [],
+  'writes': [],
   'surface': [],
   'sync': [],
   'transactions': ['log_bed.c'],

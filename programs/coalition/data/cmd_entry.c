@@ -36,6 +36,7 @@ struct entry_call {
     const struct mk_surface_spec *spec;
     const struct coa_service *service; /* NULL: not known */
     struct component bound;            /* set by entry_bond() */
+    bool barrier;                      /* is what `asking` sent */
     struct mk_exec asking;             /* for the newest version */
     struct mk_proving proving;
     struct entry_early newest, found;
@@ -237,12 +238,15 @@ static bool entry_is_only_reader(const struct entry_call *c, struct mk_bond *bon
     return agent_excludes(&c->bound, c->agent.has_key ? &c->agent.key.peer : NULL);
 }
 
-/** The newest version cannot be asked of other machines, through replicas, or by who may not write.
- */
+/** The newest version cannot be asked through replicas; without a barrier, also not of other
+ * machines, or by who may not write. */
 static bool entry_asks_newest(const struct entry_call *c, struct mk_bond *bond)
 {
-    return !c->stale && c->reach.n_through == 0 && c->service != NULL &&
-           strcmp(c->service->type, "collections") == 0 && !entry_is_only_reader(c, bond);
+    if (c->stale || c->reach.n_through > 0)
+        return false;
+    return mk_bond_tolerates_liars(bond) ||
+           (c->service != NULL && strcmp(c->service->type, "collections") == 0 &&
+            !entry_is_only_reader(c, bond));
 }
 
 static void entry_early_end(struct entry_early *e, int status, struct mk_bytes answer,
@@ -261,6 +265,33 @@ static void entry_newest_cb(struct mk_exec *x, int status, const struct mk_outco
 {
     entry_early_end(&mk_container_of(x, struct entry_call, asking)->newest, status,
                     outcome != NULL ? outcome->answer : MK_BYTES(NULL, 0), fault);
+}
+
+/** Keeps the version as the answer of a write has it. */
+static void entry_barrier_cb(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                             const struct mk_fault *fault)
+{
+    struct entry_call *c = mk_container_of(x, struct entry_call, asking);
+    struct mk_written newest = {.version = outcome != NULL ? outcome->commits.v[0].index : 0};
+
+    entry_early_end(&c->newest, status, mk_encode_in(&c->agent.arena, &mk_written_type, &newest),
+                    fault);
+}
+
+static int entry_ask_newest(struct entry_call *c, struct mk_bond *bond, const struct mk_op *nothing)
+{
+    struct mk_buf command = {0};
+    int rv;
+
+    c->barrier = mk_bond_tolerates_liars(bond);
+    c->asking.cb = c->barrier ? entry_barrier_cb : entry_newest_cb;
+    if (c->barrier)
+        return mk_barrier(bond, &c->asking, c->spec, left_until(c->deadline));
+    mk_collection_command_put(&command, c->spec, nothing);
+    rv = mk_execute(bond, &c->asking, mk_buf_bytes(&command), MK_STEP_COMMITTED,
+                    left_until(c->deadline));
+    mk_buf_done(&command);
+    return rv;
 }
 
 static void entry_found_cb(struct mk_proving *p, int status, struct mk_bytes proof,
@@ -293,31 +324,27 @@ static int entry_bond_asking(struct entry_call *c, const struct mk_op *nothing,
                              const struct mk_bytes *key, struct mk_bond **ret)
 {
     struct mk_bond_status before, after;
-    struct mk_buf command = {0};
     int rv = agent_bond_open(&c->agent, c->stable_id, &c->bound, ret);
 
     if (rv != 0)
         return rv;
     mk_bond_status(*ret, &before);
-    c->asking.cb = entry_newest_cb;
     c->proving.cb = entry_found_cb;
-    mk_collection_command_put(&command, c->spec, nothing);
-    c->newest.sent =
-        entry_asks_newest(c, *ret) && mk_execute(*ret, &c->asking, mk_buf_bytes(&command),
-                                                 MK_STEP_COMMITTED, left_until(c->deadline)) == 0;
-    mk_buf_done(&command);
+    c->newest.sent = entry_asks_newest(c, *ret) && entry_ask_newest(c, *ret, nothing) == 0;
     c->found.sent =
         key != NULL && c->proof == NULL && c->reach.max_age_ms == 0 &&
         mk_collection_prove(*ret, &c->proving, c->spec, *key, 0, left_until(c->deadline)) == 0;
     rv = agent_bond_wait(&c->agent, &c->bound, *ret, &c->deadline);
     mk_bond_status(*ret, &after);
-    if (!mk_id_eq(&before.deployment, &after.deployment))
+    if (!mk_id_eq(&before.deployment, &after.deployment) ||
+        c->barrier != mk_bond_tolerates_liars(*ret))
         c->newest.sent = c->found.sent = false;
     return rv;
 }
 
 /** Binds, and learns which version a read must have to include every finished write: a write that
- * removes no key passes through the log and is answered with it. 0 where that cannot be asked. */
+ * removes no key passes through the log and is answered with it, or a barrier where a minority may
+ * lie. 0 where that cannot be asked. */
 static int entry_begin_read(struct entry_call *c, const struct mk_bytes *key, struct mk_bond **ret,
                             uint64_t *ret_version)
 {
@@ -329,15 +356,23 @@ static int entry_begin_read(struct entry_call *c, const struct mk_bytes *key, st
     *ret_version = 0;
     if (rv != 0 || !entry_asks_newest(c, *ret))
         return rv;
-    if (!entry_early_take(c, &c->newest))
+    if (entry_early_take(c, &c->newest)) {
+        fault = c->newest.fault;
+        rv = c->newest.status;
+        if (rv == 0)
+            rv = mk_written_read(&newest, mk_buf_bytes(&c->newest.answer), &fault);
+    } else if (mk_bond_tolerates_liars(*ret)) {
+        rv = mk_barrier_wait(*ret, &newest.version, c->spec, left_until(c->deadline), &fault);
+    } else {
         rv = mk_collection_write_wait(*ret, c->spec, &nothing, MK_STEP_COMMITTED,
                                       left_until(c->deadline), &newest, &fault);
-    else if ((rv = c->newest.status) == 0)
-        rv = mk_written_read(&newest, mk_buf_bytes(&c->newest.answer), &fault);
+    }
     if (status_of(rv) == STATUS_TIMEOUT)
         return complain(
             STATUS_TIMEOUT,
             "no majority confirmed the newest version in time; --stale reads what one member has");
+    if (rv != 0 && mk_bond_tolerates_liars(*ret))
+        return entry_complain(c, rv, &fault);
     if (rv == 0)
         *ret_version = newest.version;
     c->retired = rv == MK_ERETIRED;

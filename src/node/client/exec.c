@@ -52,6 +52,11 @@ static struct exec_call *exec_call_new(struct mk_bond *b, struct mk_exec *x)
     return c;
 }
 
+bool mk_bond_tolerates_liars(const struct mk_bond *b)
+{
+    return b->bound && b->component.trust.rule != MK_TRUST_ALL;
+}
+
 int mk_execute(struct mk_bond *b, struct mk_exec *x, struct mk_bytes command, enum mk_step step,
                uint32_t timeout_ms)
 {
@@ -60,6 +65,8 @@ int mk_execute(struct mk_bond *b, struct mk_exec *x, struct mk_bytes command, en
 
     if (!b->bound)
         return MK_EUNREACHABLE;
+    if (step == MK_STEP_RELIABLE && mk_bond_tolerates_liars(b))
+        step = MK_STEP_CERTIFIED;
     c = exec_call_new(b, x);
     rv = mk_client_execute(b->client, &c->call, command,
                            step == MK_STEP_CERTIFIED ? MK_WANT_CERTIFIED : MK_WANT_COMMITTED,
@@ -79,6 +86,22 @@ int mk_query(struct mk_bond *b, struct mk_exec *x, struct mk_bytes query, enum m
         return MK_EUNREACHABLE;
     c = exec_call_new(b, x);
     rv = mk_client_query(b->client, &c->call, query, read, timeout_ms);
+    if (rv != 0)
+        mk_free(c);
+    return rv;
+}
+
+int mk_barrier(struct mk_bond *b, struct mk_exec *x, const struct mk_surface_spec *spec,
+               uint32_t timeout_ms)
+{
+    struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id);
+    struct exec_call *c;
+    int rv;
+
+    if (!b->bound)
+        return MK_EUNREACHABLE;
+    c = exec_call_new(b, x);
+    rv = mk_client_barrier(b->client, &c->call, &surface, timeout_ms);
     if (rv != 0)
         mk_free(c);
     return rv;
@@ -195,4 +218,24 @@ int mk_query_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes que
         return mk_fault(reterr, rv, "%.*s: %s", (int)b->reference.label.n, b->reference.label.p,
                         mk_strerror(rv));
     return exec_wait_for(b, &w, timeout_ms, reterr);
+}
+
+int mk_barrier_wait(struct mk_bond *b, uint64_t *ret_version, const struct mk_surface_spec *spec,
+                    uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    struct mk_arena arena = {0};
+    struct mk_outcome outcome = {0};
+    struct exec_wait w = {.x = {.cb = exec_wait_cb}, .ret = &outcome, .arena = &arena};
+    int rv = mk_barrier(b, &w.x, spec, timeout_ms);
+
+    if (rv != 0)
+        return mk_fault(reterr, rv, "%.*s: %s", (int)b->reference.label.n, b->reference.label.p,
+                        rv == MK_ENOTSUP ? "a barrier needs a committee with `trust`; without it, "
+                                           "read in a transaction or by a linearizable query"
+                                         : mk_strerror(rv));
+    rv = exec_wait_for(b, &w, timeout_ms, reterr);
+    if (rv == 0)
+        *ret_version = outcome.commits.v[0].index;
+    mk_arena_done(&arena);
+    return rv;
 }

@@ -134,7 +134,7 @@ static void lease_renew(struct mk_timer *t)
         r = (struct mk_request){.tag = mk_request_Grant, .u.grant = {l->o.ttl_ms}};
     mk_request_put(&command, &r);
     l->sent_ns = mk_now(l->env);
-    rv = mk_execute(l->bond, &l->call, mk_buf_bytes(&command), MK_STEP_COMMITTED, lease_call_ms(l));
+    rv = mk_execute(l->bond, &l->call, mk_buf_bytes(&command), MK_STEP_RELIABLE, lease_call_ms(l));
     l->calling = rv == 0;
     if (rv != 0)
         lease_failed(l, rv, mk_strerror(rv));

@@ -110,7 +110,7 @@ static void host_send_next(struct mk_host *h)
     h->submit.cb = host_submit_cb;
     h->exec.cb = host_bond_cb;
     if (h->mirror != NULL)
-        rv = mk_execute(h->mirror->bond, &h->exec, MK_BYTES(q->command, q->n), MK_STEP_COMMITTED,
+        rv = mk_execute(h->mirror->bond, &h->exec, MK_BYTES(q->command, q->n), MK_STEP_RELIABLE,
                         BOND_TIMEOUT_MS);
     else
         rv = mk_group_submit(h->group, &h->submit, h->session, h->number,

@@ -1,0 +1,226 @@
+/* answers.c - what a client makes of a member's answers.
+ *
+ * No certified outcome is reported before the proofs add up; a member whose proofs do not is
+ * dropped by name, and the call goes to another. A refusal cannot be proven, unless commands are
+ * signed (signing.c). */
+#include "reader/client_int.h"
+#include "reader/proof.h"
+#include "state/writes.h"
+
+#include "base/planted.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define AGAIN_MS 50u /* "ask again": first after, doubling */
+#define AGAIN_MAX_MS 1000u
+#define MOVE_MS 1000u /* between two moves to whom a member calls the leader */
+
+static struct mk_client_call *answers_call_find(struct mk_client *c, uint64_t id)
+{
+    mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
+        if (k->id == id)
+            return k;
+    }
+    return NULL;
+}
+
+static void answers_call_again(struct mk_client_call *k, int status, struct mk_str said)
+{
+    uint64_t wait = AGAIN_MS << (k->tries < 5 ? k->tries : 5);
+
+    k->last = status;
+    k->tries++;
+    k->with_member = false;
+    k->again_ns = mk_now(k->client->env) + (wait < AGAIN_MAX_MS ? wait : AGAIN_MAX_MS) * MK_MS;
+    snprintf(k->said, sizeof k->said, "%.*s", (int)said.n, said.p);
+    if (said.n == 0)
+        snprintf(k->said, sizeof k->said, "%s", mk_strerror(status));
+    mk_client_wake(k->client);
+}
+
+static bool answers_is_again(int status)
+{
+    return status == MK_ETIMEDOUT || status == MK_ENOTLEADER || status == MK_EFULL ||
+           status == MK_ENOMAJORITY || status == MK_ECANCELED;
+}
+
+static void answers_call_answer(struct mk_client_call *k, const struct mk_outcome *o)
+{
+    int status = -(int)o->status;
+    struct mk_fault fault;
+
+    if (status == 0) {
+        mk_client_call_end(k, 0, o, NULL);
+        return;
+    }
+    mk_fault(&fault, status, "%.*s", (int)o->rule.n, o->rule.p);
+    if (o->rule.n == 0)
+        mk_fault(&fault, status, "%s", mk_strerror(status));
+    mk_client_call_end(k, status, NULL, &fault);
+}
+
+static void answers_on_committed(struct mk_client_call *k, const struct mk_outcome *o)
+{
+    int status = -(int)o->status;
+
+    if (answers_is_again(status)) {
+        answers_call_again(k, status, o->rule);
+    } else if (status == MK_EUNKNOWN && k->session != NULL && k->session->number > 1 &&
+               mk_str_is(o->rule, MK_SESSION_NEVER_APPLIED)) {
+        mk_client_session_replace(k);
+        mk_client_wake(k->client);
+    } else if (status != 0 || !k->certified || o->commits.n == 0) {
+        answers_call_answer(k, o); /* else step two comes */
+    }
+}
+
+/* The outcome of a signed command. Only a receipt is reason to sign it again with a later end. */
+static void answers_on_applied(struct mk_client_call *k, const struct mk_outcome *o, bool proven)
+{
+    struct mk_fault fault;
+
+    if (o->status != (uint32_t)-MK_ETIMEDOUT || !mk_str_is(o->rule, MK_WRITE_ENDED)) {
+        answers_call_answer(k, o);
+    } else if (proven && mk_wall_ms(k->client->env) + MK_WRITE_LIFE_MS / 2 < k->end_ms) {
+        mk_fault(&fault, MK_EINVALID, "%s, by the committee's time: check this host's clock",
+                 MK_WRITE_ENDED);
+        mk_client_call_end(k, MK_EINVALID, NULL, &fault);
+    } else {
+        k->end_ms = proven ? 0 : k->end_ms;
+        k->certified = true;
+        k->id = ++k->client->ids;
+        answers_call_again(k, MK_ETIMEDOUT, o->rule);
+    }
+}
+
+/* That is one member's word, so the next is asked, once this one's other answers are read. */
+static void answers_on_turned_away(struct mk_client_call *k, const struct mk_outcome *o)
+{
+    struct mk_client *c = k->client;
+    int status = -(int)o->status;
+
+    if (!answers_is_again(status) && mk_signing_turned_away(k, status)) {
+        mk_client_session_give(c, k->session, /* known= */ false);
+        k->session = NULL;
+        answers_call_answer(k, o);
+        return;
+    }
+    answers_call_again(k, status, o->rule);
+    if (!answers_is_again(status))
+        snprintf(c->turned_away, sizeof c->turned_away, "%s", k->said);
+}
+
+/* k may be NULL. */
+static void answers_on_bad_proof(struct mk_client *c, struct mk_client_call *k, int rv,
+                                 const struct mk_fault *fault)
+{
+    if (rv == MK_ESIGNATURE)
+        mk_client_drop_member(c, MK_CLOSE_CONFLICT, fault->text, /* lied= */ true);
+    else if (rv == MK_ENOTFOUND || k == NULL || (k->barrier && rv == MK_EUNKNOWN))
+        mk_client_drop_member(c, MK_CLOSE_NONE, fault->text, /* lied= */ false);
+    else
+        mk_client_call_end(k, rv, NULL, fault);
+}
+
+static void answers_on_certified(struct mk_client *c, struct mk_client_call *k,
+                                 const struct mk_exec_answer *a)
+{
+    struct mk_fault fault;
+    int rv =
+        k->is_signed && !MK_PLANTED(UNPROVEN_ANSWER) ? mk_signing_check(k, &a->outcome, &fault) : 0;
+
+    if (rv == 0 && k->barrier && a->outcome.status == 0 && a->outcome.commits.n != 1)
+        rv = mk_fault(&fault, MK_ESIGNATURE, "a barrier that names no commit");
+    if (rv == 0)
+        rv = mk_commit_proofs_check(c->memory, &a->outcome, &a->proofs, &fault);
+    if (rv != 0)
+        answers_on_bad_proof(c, k, rv, &fault);
+    else if (k->is_signed)
+        answers_on_applied(k, &a->outcome, /* proven= */ true);
+    else
+        mk_client_call_end(k, 0, &a->outcome, NULL);
+}
+
+/* After a failure the answers that rest on it must not be taken for lies. */
+static void answers_on_receipts(struct mk_client *c, struct mk_client_call *k,
+                                const struct mk_commit_proofs *proofs)
+{
+    struct mk_fault fault;
+    int rv = mk_signing_learn(c, proofs, &fault);
+
+    if (rv != 0)
+        answers_on_bad_proof(c, NULL, rv, &fault);
+    if (rv == MK_ECONFLICT && k != NULL)
+        mk_client_call_end(k, rv, NULL, &fault);
+}
+
+/* The chain of rosters, link by link. */
+static void answers_on_change(struct mk_client *c, struct mk_bytes pc)
+{
+    struct mk_roster_change change;
+    struct mk_arena arena = {0};
+    struct mk_fault fault;
+    int rv = mk_decode(&change, &mk_roster_change_type, pc, &arena, &fault);
+
+    if (rv == 0)
+        rv = mk_reader_learn(c->memory, &change, &fault);
+    if (rv != 0)
+        mk_client_drop_member(c, MK_CLOSE_CONFLICT, fault.text, /* lied= */ true);
+    mk_arena_done(&arena);
+}
+
+/* The member passes our commands on, and names the leader. Members that disagree about who leads do
+ * not send us round faster than MOVE_MS. */
+static void answers_on_leader(struct mk_client *c, struct mk_bytes to)
+{
+    if (to.n != sizeof c->leader.b ||
+        (c->moved_ns != 0 && mk_now(c->env) < c->moved_ns + MOVE_MS * MK_MS))
+        return;
+    memcpy(c->leader.b, to.p, sizeof c->leader.b);
+    c->moving = !mk_peer_eq(&c->leader, &c->peer);
+    mk_client_move(c);
+}
+
+void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
+{
+    struct mk_client_call *k = answers_call_find(c, a->id);
+
+    c->heard_ns = mk_now(c->env);
+    if (a->step == MK_EXEC_STEP_LEADER) {
+        answers_on_leader(c, a->outcome.answer);
+        return;
+    }
+    if (a->step == 3) {
+        answers_on_change(c, a->outcome.answer);
+        return;
+    }
+    if (a->step == MK_EXEC_STEP_RECEIPTS) {
+        answers_on_receipts(c, k, &a->proofs);
+        return;
+    }
+    if (k == NULL || !k->with_member)
+        return; /* timed out here meanwhile, or answered by another member */
+    mk_chooser_served(&c->chooser, &c->peer);
+    if (a->step != 0) {
+        c->answered_ns = c->heard_ns;
+        c->stuck = 0;
+    } else if (a->outcome.answer.n > 0 && a->outcome.answer.p[0] == MK_EXEC_IN_TIME) {
+        c->answered_ns = c->heard_ns;
+    }
+    if (c->moving)
+        mk_client_wake(c);
+    if (a->step == 0)
+        snprintf(k->said, sizeof k->said, "%.*s", (int)a->outcome.rule.n, a->outcome.rule.p);
+    else if (a->step == 1 && !k->is_signed)
+        answers_on_committed(k, &a->outcome);
+    else if (a->step == 1 && !k->certified)
+        answers_on_applied(k, &a->outcome, /* proven= */ false);
+    else if (a->step == MK_EXEC_STEP_TURNED_AWAY && k->is_signed && a->outcome.status != 0)
+        answers_on_turned_away(k, &a->outcome);
+    else if (a->step == 2 && k->certified && (k->is_signed || a->outcome.status == 0))
+        answers_on_certified(c, k, a);
+    else if (a->step != 1)
+        mk_client_drop_member(c, MK_CLOSE_MALFORMED, "an unsolicited answer",
+                              /* lied= */ true);
+}

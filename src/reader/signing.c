@@ -1,0 +1,125 @@
+/* signing.c - a client's commands where a minority of the members may lie: one signature for all
+ * that are ready in a turn, and no certified answer without its receipt (spec/trust.md).
+ *
+ * A member proves a run of receipts once, by a certificate and the hashes of the items up to it.
+ * The answers that follow are believed if the receipt that they make is one of those. */
+#include "reader/client_int.h"
+#include "reader/proof.h"
+#include "state/writes.h"
+
+/* What is sent again is signed again, but with its first end: with a later one it could be applied
+ * a second time once its session is forgotten. */
+static struct mk_write_command signing_command(struct mk_client_call *k)
+{
+    if (k->end_ms == 0 && !k->barrier)
+        k->end_ms = mk_wall_ms(k->client->env) + MK_WRITE_LIFE_MS;
+    return (struct mk_write_command){k->session->id, k->session->number, k->end_ms,
+                                     mk_client_call_command(k)};
+}
+
+/* first, and those after it that can go under its signature. */
+static size_t signing_gather(struct mk_client_call *first, struct mk_client_call **ret)
+{
+    struct mk_client *c = first->client;
+    size_t n = 0, bytes = 0;
+
+    for (struct mk_list *at = &first->node; at != &c->calls; at = at->next) {
+        struct mk_client_call *k = mk_container_of(at, struct mk_client_call, node);
+
+        if (k->with_member || k->again_ns > mk_now(c->env))
+            continue;
+        bytes += k->command_len;
+        if (n == MK_WRITE_COMMANDS_MAX || bytes > MK_COMMAND_MAX || k->query ||
+            k->barrier != first->barrier || k->certified != first->certified)
+            break;
+        ret[n++] = k;
+    }
+    return n;
+}
+
+int mk_signing_send(struct mk_client_call *first)
+{
+    struct mk_client *c = first->client;
+    struct mk_client_call *calls[MK_WRITE_COMMANDS_MAX];
+    struct mk_write_command commands[MK_WRITE_COMMANDS_MAX];
+    uint64_t ids[MK_WRITE_COMMANDS_MAX];
+    size_t n = signing_gather(first, calls);
+    struct mk_exec_request r = {
+        mk_exec_request_Write,
+        .u.write = {{ids, n}, first->certified, {{commands, n}, first->barrier}}};
+    struct mk_buf pc = {0};
+    int rv;
+
+    for (size_t i = 0; i < n; i++) {
+        ids[i] = calls[i]->id;
+        commands[i] = signing_command(calls[i]);
+    }
+    mk_write_sign(&r.u.write.write, mk_net_key(c->net), &c->component.deployment);
+    mk_encode(&pc, &mk_exec_request_type, &r);
+    rv = mk_conv_send(c->conv, mk_buf_bytes(&pc));
+    mk_buf_done(&pc);
+    for (size_t i = 0; i < n && rv == 0; i++)
+        calls[i]->with_member = calls[i]->sent = calls[i]->is_signed = true;
+    return rv;
+}
+
+int mk_signing_learn(struct mk_client *c, const struct mk_commit_proofs *proofs,
+                     struct mk_fault *reterr)
+{
+    const struct mk_id surface = mk_receipts_id(&c->component.stable_id);
+    const struct mk_commit_proof *p = proofs->v;
+    int rv;
+
+    if (proofs->n != 1 || !mk_id_eq(&p->commit.surface, &surface) ||
+        !mk_trust_tolerates_liars(&c->component.trust, p->certificate.head.epoch))
+        return mk_fault(reterr, MK_ESIGNATURE, "a proof of something else than receipts");
+    rv = mk_commit_proofs_check(c->memory, &(struct mk_outcome){.commits = {&p->commit, 1}}, proofs,
+                                reterr);
+    if (rv != 0)
+        return rv == MK_EUNKNOWN ? MK_ENOTFOUND : rv;
+    mk_buf_clear(&c->receipts);
+    for (size_t i = 0; i < p->between.n; i++)
+        mk_buf_put(&c->receipts, p->between.v[i].payload.b, sizeof(struct mk_id));
+    return 0;
+}
+
+int mk_signing_check(struct mk_client_call *k, const struct mk_outcome *o, struct mk_fault *reterr)
+{
+    const struct mk_client *c = k->client;
+    const struct mk_id *proven = (const void *)c->receipts.p;
+    struct mk_receipt r = {.sender = *mk_net_self(c->net),
+                           .barrier = k->barrier,
+                           .session = k->session->id,
+                           .number = k->session->number,
+                           .end_ms = k->end_ms,
+                           .command = mk_hash(mk_client_call_command(k))};
+    struct mk_buf pc = {0};
+    struct mk_id hash;
+
+    mk_encode(&pc, &mk_outcome_type, o);
+    r.outcome = mk_hash(mk_buf_bytes(&pc));
+    mk_buf_done(&pc);
+    hash = mk_receipt_hash(&r);
+    for (size_t i = 0; i < c->receipts.n / sizeof *proven; i++)
+        if (mk_id_eq(&proven[i], &hash))
+            return 0;
+    return mk_fault(reterr, MK_ESIGNATURE, "an answer that has no certified receipt");
+}
+
+bool mk_signing_turned_away(struct mk_client_call *k, int status)
+{
+    const struct mk_client *c = k->client;
+    const struct mk_roster *roster = mk_reader_roster(c->memory, mk_reader_epoch(c->memory));
+    /* The committee may be at an epoch that is not known here yet. */
+    const struct mk_trust trust = {.rule = c->component.trust.rule};
+    size_t n;
+
+    if (status != k->turned_status)
+        mk_buf_clear(&k->turned);
+    k->turned_status = status;
+    n = k->turned.n / sizeof c->peer;
+    if (mk_peer_among(&c->peer, (const void *)k->turned.p, n))
+        return false;
+    mk_buf_put(&k->turned, c->peer.b, sizeof c->peer.b);
+    return n + 1 >= mk_trust_to_forge(&trust, roster);
+}
