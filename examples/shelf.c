@@ -145,6 +145,7 @@ static void add_shelf(struct mk_node *node, const struct shelf *s, const char *h
                                      .addresses = s->addresses,
                                      .n_addresses = s->file.notes.committee.n,
                                      .acl = &s->file.config.acl,
+                                     .trust = s->file.notes.trust,
                                      .found = strcmp(how, "--found") == 0,
                                      .join = strcmp(how, "--join") == 0};
 
@@ -219,6 +220,7 @@ static void client_open(struct client *c, const char *path)
     r.deployment = c->shelf.ids.organism_id;
     r.deployed_content = c->shelf.ids.content_hash;
     r.roster = c->shelf.roster;
+    r.trust = c->shelf.file.notes.trust;
     r.addresses = c->shelf.addresses;
     r.n_addresses = c->shelf.file.notes.committee.n;
     must(mk_loop_open(&c->loop, NULL, &fault), "loop");

@@ -154,7 +154,8 @@ static int hosting_run(struct door *d, struct door_hosted *h, struct mk_fault *r
                                      .founding = &founding,
                                      .acl = &own->config.acl,
                                      .driver = &h->driver,
-                                     .found = true};
+                                     .found = true,
+                                     .trust = r->trust};
     int rv = 0;
 
     if (h->driver.ops == NULL) {

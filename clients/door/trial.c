@@ -59,6 +59,7 @@ static void trial_pin(struct audit *a, struct door_component *k, struct mk_id de
     k->bond = NULL;
     r->has_version0 = true;
     r->operator_.some = r->content_hash.some = false;
+    r->trust = (struct mk_trust){0};
     r->deployment = deployment;
     r->roster = (struct mk_roster){deployment, 1, .peers = {&a->agent, 1}};
 }

@@ -69,7 +69,8 @@ static struct mk_reference files_issuer(const struct rotation_side *side, struct
                                   .operator_ =
                                       notes->operator.some ? notes->operator: side->file.operator,
                                   .addresses = addresses,
-                                  .n_addresses = notes->committee.n };
+                                  .n_addresses = notes->committee.n,
+                                  .trust = notes->trust };
 
     for (size_t i = 0; i < notes->committee.n; i++)
         addresses[i] = notes->committee.v[i].address;

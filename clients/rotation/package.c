@@ -49,6 +49,7 @@ int rotation_sign_record(struct rotation *r, struct mk_bytes *ret, const struct 
     if (rv != 0 || mk_id_eq(&known.deployment, &of->deployment))
         return rv;
     d.version = known.version + 1;
+    mk_deployment_state_trust(&d, &of->trust, &r->arena);
     mk_deployment_sign(&d, rotation_key(r, &of->operator_));
     *ret = mk_encode_in(&r->arena, &mk_deployment_type, &d);
     return rotation_write(r, name, *ret);

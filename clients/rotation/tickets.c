@@ -38,7 +38,7 @@ bool rotation_signs_offline(const struct rotation *r, const struct rotation_side
     const struct mk_key *keys[MK_ROSTER_MAX];
 
     return tickets_signers(r, keys, &side->issuer.roster) >=
-           mk_roster_majority(&side->issuer.roster);
+           mk_trust_quorum(&side->issuer.trust, &side->issuer.roster);
 }
 
 static int tickets_sign(struct rotation *r, struct mk_buf *out, const struct mk_roster *roster,

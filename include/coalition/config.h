@@ -19,6 +19,7 @@
 
 #include <coalition/identity.h>
 #include <coalition/modules.h>
+#include <mosaik/trust.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -169,8 +170,10 @@ struct coa_atlas_members coa_atlas_catalogue(const struct coa_lattice_refs *latt
 struct coa_anchors {
     struct mk_opt_peer MK_MEMBER(operator);
     const struct mk_roster *rosters[COA_ANCHORS]; /* NULL: none */
+    struct mk_trust trusts[COA_ANCHORS];
 };
-/** anchors_digest = hash_many("anchors|" V, root, operator or ZERO, six H(pc(roster)) or ZERO). */
+/** anchors_digest = hash_many("anchors|" V, root, operator or ZERO, six H(pc(roster)) or ZERO),
+ * with six pc(Trust) at the end if any is not the default. */
 struct mk_id coa_anchors_digest(const struct mk_id *coalition_id, const struct coa_anchors *a,
                                 struct coa_explain *x);
 

@@ -45,10 +45,12 @@ struct coa_notes {
     struct mk_str config;                     /* path as written */
     const struct coa_organism_file *organism; /* what config names, when there was a loader */
     const struct coa_lattice_file *lattice;   /* likewise for a [[lattice]] */
+    struct mk_trust trust;                    /* `trust`, `quorum` and `trust_since` */
 };
 
 /** What counts for a component: whatever notes state, and the rest from fallback. With NULL, the
- * fallback is the member's own file, if notes name one that was loaded. It borrows from both. */
+ * fallback is the member's own file, if notes name one that was loaded. It borrows from both.
+ * Of two trusts the higher counts. */
 struct coa_notes coa_notes_resolve(const struct coa_notes *notes, const struct coa_notes *fallback);
 
 struct coa_publish {
@@ -60,6 +62,7 @@ struct coa_foreign_issuer {
     struct mk_id root;
     struct mk_opt_peer MK_MEMBER(operator);
     struct coa_contacts committee;
+    struct mk_trust trust;
 };
 struct coa_foreign_issuers {
     const struct coa_foreign_issuer *v;

@@ -93,6 +93,11 @@ struct mk_evidence_anchor {
     const struct mk_roster *first; /* without a record: this roster, of this deployment; or NULL */
     const struct mk_evidence_surface *surfaces;
     size_t n_surfaces;
+    /** The member may be under a trust (trust.h), stated here, in its Deployment or in its chain of
+     * rosters, and its quorum counts. Else such a Deployment is refused and a majority is enough.
+     * That decides what is refused, so a released machine sets it from a revision on. */
+    bool knows_trust;
+    struct mk_trust trust; /* with knows_trust, and as in struct mk_reference */
 };
 
 /** A pointer that was resolved. payload is lent from the evidence: a stream's item, or pc(MapOp),

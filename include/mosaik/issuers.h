@@ -50,6 +50,10 @@ struct mk_issuers *mk_issuer_book_issuers(struct mk_issuer_book *b);
 int mk_issuer_book_add(struct mk_issuer_book *b, const struct mk_id *root,
                        const struct mk_roster *roster, struct mk_fault *reterr);
 
+/** Raises the trust of a root, whose quorum then signs its tickets and lists. MK_ELIMIT. */
+int mk_issuer_book_trust(struct mk_issuer_book *b, const struct mk_id *root,
+                         const struct mk_trust *t, struct mk_fault *reterr);
+
 /** An issuer whose roster is to come from the Deployment of its root that this operator signs. */
 struct mk_issuer_source {
     struct mk_id root;

@@ -17,7 +17,7 @@
 #include <mosaik/key.h>
 #include <mosaik/loop.h>
 #include <mosaik/outcome.h>
-#include <mosaik/records.h>
+#include <mosaik/trust.h>
 #include <mosaik/witness.h>
 
 #ifdef __cplusplus
@@ -135,6 +135,8 @@ struct mk_reference {
     size_t n_through;
     const struct mk_acl_composition *acl; /* as the file has it: members must show us what its
                                            * VerifyPeerTdx says; NULL: not known */
+    /** As the file has it. No Deployment lowers it, and none replaces a version 0 under it. */
+    struct mk_trust trust;
 };
 
 /* --- bonds ---------------------------------------------------------------------------------- */
@@ -152,7 +154,8 @@ struct mk_bond_status {
     uint64_t epoch;        /* newest known */
     uint64_t certified_ms; /* machine time of the newest certificate seen here; 0: none yet */
     unsigned members, linked;
-    char text[400]; /* what it waits for, or why it failed: which member said what */
+    char text[400];        /* what it waits for, or why it failed: which member said what */
+    struct mk_trust trust; /* from the reference, a Deployment or the chain of rosters */
 };
 /** Copies r. MK_EINVALID: it names neither a config nor an operator, roster.deployment differs from
  * its deployment (with has_version0), or an address of `through` is malformed. */

@@ -155,6 +155,7 @@ struct mk_component_options {
     /** The Almanac that a retirement marker's AtTick may name, with `deployment` set. Copied; NULL:
      * such a retirement never takes effect on this member. */
     const struct mk_reference *almanac;
+    struct mk_trust trust; /* as the file has it; the same on every member */
 };
 /** Runs a component on this node. Its errors include MK_EINVALID: roster, acl or machine is NULL,
  * roster->deployment differs from deployment, a word of `signs` is malformed or reserved for the
@@ -218,6 +219,12 @@ struct mk_signers {
 int mk_node_propose_by(struct mk_network *n, struct mk_str address, const struct mk_roster *next,
                        const struct mk_signers *by, uint32_t timeout_ms, struct mk_fault *reterr);
 void mk_proposal_message(struct mk_buf *out, const struct mk_roster *next);
+/** The same, and the committee takes the rule from next->epoch on, for good. The peers may be the
+ * present ones. What is signed is mk_trust_proposal_message(). From then on only a quorum of the
+ * members authorises a roster, a retirement or a recovery. */
+int mk_node_propose_trust(struct mk_network *n, struct mk_str address, const struct mk_roster *next,
+                          enum mk_trust_rule rule, const struct mk_signers *by, uint32_t timeout_ms,
+                          struct mk_fault *reterr);
 /** Ends a deployment for good: commits the marker as the last commit of every surface, authorised
  * by the operator or a majority of the present roster. Blocks until that member has applied it:
  * returns 0, even if the same marker was already committed. Fails as mk_node_propose_by();
@@ -244,6 +251,10 @@ int mk_node_check(struct mk_network *n, struct mk_str address, const struct mk_i
  * one; MK_EREFUSED with the rule; MK_EUNREACHABLE, MK_ETIMEDOUT. */
 int mk_node_recover(struct mk_network *n, struct mk_str address, const struct mk_id *deployment,
                     uint32_t timeout_ms, struct mk_fault *reterr);
+/** The same under a trust, authorised by a quorum of the members over mk_recovery_message(). Ask
+ * every member, the survivor last: the others then sign again, though they lost their data. */
+int mk_node_recover_by(struct mk_network *n, struct mk_str address, const struct mk_recovery *r,
+                       const struct mk_signers *by, uint32_t timeout_ms, struct mk_fault *reterr);
 /** Hands over every leadership that members of this node hold, for a restart that nobody notices:
  * runs the loop until that is done, or timeout_ms have passed. */
 void mk_node_yield(struct mk_node *n, uint32_t timeout_ms);

@@ -8,6 +8,7 @@
 
 #include <mosaik/evidence.h>
 #include <mosaik/machine.h>
+#include <mosaik/trust.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -37,6 +38,7 @@ struct mk_replay_options {
     struct mk_id stable_id, deployment;
     const struct mk_roster *roster; /* the first one; copied */
     struct mk_machine *machine;     /* taken */
+    struct mk_trust trust;
 };
 
 /** Opens the log below e's directory, read-only, and applies all of it. Blocks.

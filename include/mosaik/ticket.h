@@ -10,6 +10,7 @@
 
 #include <mosaik/key.h>
 #include <mosaik/records.h>
+#include <mosaik/trust.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -31,6 +32,8 @@ struct mk_issuers {
      * be NULL: no lists. */
     bool (*revoked)(struct mk_issuers *i, const struct mk_id *root, const uint8_t jti[16],
                     uint64_t now_ms);
+    /** Whose quorum must sign for that root. May be NULL, and may return NULL: a majority. */
+    const struct mk_trust *(*trust)(struct mk_issuers *i, const struct mk_id *root);
 };
 
 /** What is known of the TDX quote that a peer showed on the present link. */

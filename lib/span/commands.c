@@ -1,6 +1,8 @@
 /* commands.c - `coalition enrol` and `coalition dismiss`, for every organism on the frame. */
 #include "span/span.h"
 
+#include <mosaik/deployment.h>
+
 #include <string.h>
 
 #define RESULT_TABLE(F, S)     \
@@ -31,6 +33,13 @@ static int command_read_enrol(struct coa_tool *t, const char *word, struct span_
     return status != 0 ? status : command_read_record(t, word, &ret->u.enrol.record);
 }
 
+static struct mk_member_id command_member_of(const struct mk_deployment *record)
+{
+    const struct mk_id subject = mk_deployment_subject(record, NULL);
+
+    return mk_member_id_of(&subject);
+}
+
 /* The operator of an open organism has no file of a member that enrolled itself, only its id. */
 static int command_read_dismiss(struct coa_tool *t, const char *word, struct span_command *ret)
 {
@@ -41,7 +50,7 @@ static int command_read_dismiss(struct coa_tool *t, const char *word, struct spa
         mk_id_unhex(&record.stable_id, mk_str_of(word)) != 0)
         status = command_read_record(t, word, &record);
     ret->tag = span_command_Dismiss;
-    ret->u.dismiss.member = mk_member_id_of(&record.stable_id);
+    ret->u.dismiss.member = command_member_of(&record);
     return status;
 }
 
@@ -65,8 +74,7 @@ static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct s
 {
     struct span_result result =
         c->tag == span_command_Enrol
-            ? (struct span_result){mk_member_id_of(&c->u.enrol.record.stable_id),
-                                   MK_STR("enrolled")}
+            ? (struct span_result){command_member_of(&c->u.enrol.record), MK_STR("enrolled")}
             : (struct span_result){c->u.dismiss.member, MK_STR("dismissed")};
     int status = command_execute(t, bond, c, NULL);
 

@@ -142,11 +142,26 @@ static uint8_t member_bars_of_sender(const struct mk_apply *a, const struct span
            (mk_peer_eq(mk_apply_sender(a), &seat->member.operator) ? SPAN_LEFT : 0);
 }
 
+/* At revision 0 a record that states a trust is one of an unknown member. */
+static struct mk_id member_subject(const struct span *s, const struct mk_deployment *r)
+{
+    return span_revision(s) > 0 ? mk_deployment_subject(r, NULL) : r->stable_id;
+}
+
+struct mk_trust span_seat_trust(const struct span_seat *seat)
+{
+    struct mk_trust trust;
+    const struct mk_id subject = mk_deployment_subject(&seat->record, &trust);
+
+    return mk_id_eq(&subject, &seat->member.stable_id) ? trust : (struct mk_trust){0};
+}
+
 static int member_check_record(const struct span *s, struct mk_apply *a, const struct span_enrol *e,
                                const struct span_seat *seat)
 {
     const struct mk_deployment *r = &e->record;
     uint64_t known = seat != NULL ? seat->record.version : 0;
+    struct mk_trust stated;
     /* The enrolled record may come again: from a retry, or to take a dismissed member back. */
     bool same =
         known > 0 && memcmp(&r->signature, &seat->record.signature, sizeof r->signature) == 0;
@@ -158,6 +173,9 @@ static int member_check_record(const struct span *s, struct mk_apply *a, const s
                          (unsigned long long)known);
     if (!mk_id_eq(&r->roster.deployment, &r->deployment) || mk_deployment_verify(r) != 0)
         return mk_refuse(a, "record: it is not a Deployment that its operator signed");
+    mk_deployment_subject(r, &stated);
+    if (seat != NULL && stated.rule < span_seat_trust(seat).rule)
+        return mk_refuse(a, "trust: the enrolled record states more, and it is never lowered");
     if (e->role == SPAN_CLOCK && !mk_id_eq(&r->deployment, &s->frame.clock.u.tick.almanac))
         return mk_refuse(a, "deployment: the clock names another Almanac");
     return 0;
@@ -188,7 +206,8 @@ static int member_check_bars(struct mk_apply *a, unsigned bars, unsigned lifted)
 
 static int member_check_new(const struct span *s, struct mk_apply *a, const struct span_enrol *e)
 {
-    const struct mk_member_id member = mk_member_id_of(&e->record.stable_id);
+    const struct mk_id subject = member_subject(s, &e->record);
+    const struct mk_member_id member = mk_member_id_of(&subject);
     const struct span_barred *barred = coa_table_find(&s->barred, &member);
 
     if (barred != NULL &&
@@ -208,9 +227,10 @@ static int member_check_new(const struct span *s, struct mk_apply *a, const stru
 static int member_check_known(const struct span *s, struct mk_apply *a, const struct span_enrol *e,
                               const struct span_seat *seat)
 {
+    const struct mk_id subject = member_subject(s, &e->record);
     unsigned bars = seat->activity.bars;
 
-    if (!mk_id_eq(&seat->member.stable_id, &e->record.stable_id) ||
+    if (!mk_id_eq(&seat->member.stable_id, &subject) ||
         !mk_peer_eq(&seat->member.operator, & e->record.operator))
         return mk_refuse(a, "operator: this member is enrolled under another operator's key");
     if (seat->member.role != e->role)
@@ -272,7 +292,8 @@ static void member_deploy(struct span_seat *seat, const struct mk_deployment *r)
 int span_apply_enrol(struct span *s, struct mk_apply *a, const struct span_enrol *e)
 {
     const struct mk_deployment *r = &e->record;
-    struct mk_member_id member = mk_member_id_of(&r->stable_id);
+    const struct mk_id subject = member_subject(s, r);
+    struct mk_member_id member = mk_member_id_of(&subject);
     struct span_seat *seat = span_seat_find(s, &member);
     int rv = seat != NULL ? member_check_known(s, a, e, seat) : member_check_new(s, a, e);
 
@@ -283,7 +304,7 @@ int span_apply_enrol(struct span *s, struct mk_apply *a, const struct span_enrol
     if (rv != 0)
         return rv;
     if (seat == NULL)
-        seat = span_seat_take(s, &(struct span_member){r->stable_id, e->role, r->operator});
+        seat = span_seat_take(s, &(struct span_member){subject, e->role, r->operator});
     if (seat->activity.bars != 0 || r->version > seat->record.version)
         seat->activity.heard = span_now(s);
     seat->activity.bars &= (uint8_t)~member_bars_of_sender(a, seat);

@@ -45,7 +45,9 @@ static int observe_resolve(struct span *s, const struct mk_evidence_pointer *p, 
         return mk_fault(reterr, MK_EREFUSED, "its deployment is not the enrolled one");
     anchor = (struct mk_evidence_anchor){.stable_id = seat->member.stable_id,
                                          .first = &seat->record.roster,
-                                         .surfaces = s->rules.cited[seat->member.role]};
+                                         .surfaces = s->rules.cited[seat->member.role],
+                                         .knows_trust = span_revision(s) > 0,
+                                         .trust = span_seat_trust(seat)};
     while (anchor.n_surfaces < SPAN_CITED_MAX && anchor.surfaces[anchor.n_surfaces].spec != NULL)
         anchor.n_surfaces++;
     e.record.some = false; /* Enrol has verified it once */

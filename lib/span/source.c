@@ -186,7 +186,8 @@ static void source_bind(struct span_source *src)
                              .deployed_content = d->content_hash,
                              .roster = d->roster,
                              .addresses = d->addresses.v,
-                             .n_addresses = d->addresses.n};
+                             .n_addresses = d->addresses.n,
+                             .trust = span_seat_trust(seat)};
     struct mk_fault fault;
 
     r.operator_.v = seat->member.operator;

@@ -124,6 +124,8 @@ struct span_seat *span_seat_assign(struct span *s, struct span_seat *seat,
 struct span_seat *span_seat_find(const struct span *s, const struct mk_member_id *member);
 /** Copies a record into the seat. */
 void span_seat_keep(struct span_seat *seat, const struct mk_deployment *record);
+/** What its record states. */
+struct mk_trust span_seat_trust(const struct span_seat *seat);
 /** Its history of a deployment; NULL: it never enrolled that one. */
 struct span_history *span_seat_history(const struct span_seat *seat,
                                        const struct mk_id *deployment);

@@ -302,7 +302,7 @@ static int machine_tick(struct compute *c, struct mk_apply *a, const struct mk_e
 {
     const struct mk_id *almanac = &c->content.clock.u.tick.almanac;
     struct mk_evidence_anchor anchor = {e->stable_id, .surfaces = &almanac_evidence,
-                                        .n_surfaces = 1};
+                                        .n_surfaces = 1, .knows_trust = c->machine.revision >= 1};
     struct mk_resolved tick;
     struct mk_fault fault;
 

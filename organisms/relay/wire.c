@@ -40,7 +40,8 @@ static int wire_resolve(const struct mk_exhibit *proof, const struct lattice_sou
                         struct mk_fault *reterr)
 {
     struct mk_evidence_anchor anchor = {atelier->stable_id, .operator_.some = true,
-                                        .surfaces = &atelier_evidence, .n_surfaces = 1};
+                                        .surfaces = &atelier_evidence, .n_surfaces = 1,
+                                        .knows_trust = true};
     struct mk_evidence_book book = {0};
     struct mk_resolved resolved;
     int rv;

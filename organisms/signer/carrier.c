@@ -195,8 +195,7 @@ static int carrier_bind_successor(struct signer_carrier *c, struct mk_fault *ret
         !signer_may_carry(d->key, &c->key))
         return mk_fault(reterr, MK_EREFUSED,
                         "%s is not the marker's replacement with this key, scheme and type", path);
-    reference =
-        signer_reference(&c->key, &c->file.notes.committee, &c->file.config.acl, &c->file.arena);
+    reference = signer_reference(&c->key, &c->file.notes, &c->file.config.acl, &c->file.arena);
     c->founders = reference.roster.peers;
     return mk_bond_open(mk_host_network(d->host), &c->bond, &reference, reterr);
 }

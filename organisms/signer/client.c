@@ -358,7 +358,7 @@ int signer_client_open(struct signer_client **ret, struct mk_env *loop, struct m
     if (rv == 0 && c->key.content.key.n == 0)
         rv = mk_fault(reterr, MK_EINVALID, "%s has no key yet; run `coalition signer create`",
                       c->key.name);
-    reference = signer_reference(&c->key, &file->notes.committee, &file->config.acl, &arena);
+    reference = signer_reference(&c->key, &file->notes, &file->config.acl, &arena);
     if (rv == 0)
         rv = mk_bond_open(n, &c->bond, &reference, reterr);
     mk_arena_done(&arena);

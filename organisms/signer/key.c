@@ -180,10 +180,10 @@ int signer_file_read(struct coa_organism_file *ret_file, struct signer_key *ret,
     return rv != 0 ? rv : signer_key_init(ret, &ret_file->config, reterr);
 }
 
-struct mk_reference signer_reference(const struct signer_key *k,
-                                     const struct coa_contacts *committee,
+struct mk_reference signer_reference(const struct signer_key *k, const struct coa_notes *notes,
                                      const struct mk_acl_composition *acl, struct mk_arena *a)
 {
+    const struct coa_contacts *committee = &notes->committee;
     struct mk_peer *peers = mk_arena_take(a, (committee->n + 1) * sizeof *peers);
     struct mk_str *addresses = mk_arena_take(a, (committee->n + 1) * sizeof *addresses);
 
@@ -200,7 +200,8 @@ struct mk_reference signer_reference(const struct signer_key *k,
         .roster = {.deployment = k->deployment, .epoch = 1, .peers = {peers, committee->n}},
         .addresses = addresses,
         .n_addresses = committee->n,
-        .acl = acl};
+        .acl = acl,
+        .trust = notes->trust};
 }
 
 /* --- messages --------------------------------------------------------------------------------- */

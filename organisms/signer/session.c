@@ -14,8 +14,7 @@
 
 struct mk_reference signer_session_reference(const struct signer_session *s)
 {
-    return signer_reference(&s->key, &s->file.notes.committee, &s->file.config.acl,
-                            &s->tool->arena);
+    return signer_reference(&s->key, &s->file.notes, &s->file.config.acl, &s->tool->arena);
 }
 
 uint32_t signer_session_left_ms(const struct signer_session *s)

@@ -266,8 +266,7 @@ bool signer_may_carry(const struct signer_key *from, const struct signer_key *to
 int signer_file_read(struct coa_organism_file *ret_file, struct signer_key *ret, const char *path,
                      struct mk_bytes text, struct mk_fault *reterr);
 /** The reference that binds exactly this deployment, whatever its operator has published. */
-struct mk_reference signer_reference(const struct signer_key *k,
-                                     const struct coa_contacts *committee,
+struct mk_reference signer_reference(const struct signer_key *k, const struct coa_notes *notes,
                                      const struct mk_acl_composition *acl, struct mk_arena *a);
 
 /** A beacon as a drand chain, lent from k; and its bodies, which are u64be rounds. */

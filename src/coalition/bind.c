@@ -22,6 +22,7 @@ struct coa_notes coa_notes_resolve(const struct coa_notes *notes, const struct c
         n.operator= fallback->operator;
     if (n.committee.n == 0)
         n.committee = fallback->committee;
+    n.trust = mk_trust_join(&n.trust, &fallback->trust);
     if (!n.ticket_root.some)
         n.ticket_root = fallback->ticket_root;
     if (!n.measurements.some)
@@ -58,6 +59,7 @@ int coa_module_reference(const struct coa_coalition_file *f, const struct coa_co
         return MK_ENOTFOUND;
     r.content_hash = (struct mk_opt_id){true, m->content_hash};
     r.operator_ = f->modules[kind].operator.some ? f->modules[kind].operator: f->operator;
+    r.trust = f->modules[kind].trust;
     r.deployment = m->module_id;
     r.deployed_content = m->content_hash;
     r.has_version0 = coa_first_roster(f, ids, kind, &r.roster, arena);
@@ -81,6 +83,7 @@ void coa_organism_binding(const struct coa_coalition_file *f, size_t i, struct m
     struct coa_organism_ids ids;
 
     r.operator_ = notes.operator;
+    r.trust = notes.trust;
     if (own != NULL && committee->n > 0) {
         coa_organism_file_ids(own, &ids);
         r.has_version0 = true;
@@ -103,6 +106,8 @@ int coa_know_issuers(const struct coa_coalition_file *f, const struct coa_coalit
     if (f->config.ticket_issuer != NULL &&
         coa_first_roster(f, ids, COA_ANCHOR_ISSUER, &roster, &arena))
         rv = mk_issuer_book_add(book, &ids->tickets_root, &roster, reterr);
+    if (rv == 0 && f->config.ticket_issuer != NULL)
+        rv = mk_issuer_book_trust(book, &ids->tickets_root, &f->issuer.trust, reterr);
     for (size_t i = 0; rv == 0 && i < f->foreign.n; i++) {
         const struct coa_foreign_issuer *x = &f->foreign.v[i];
 
@@ -110,6 +115,8 @@ int coa_know_issuers(const struct coa_coalition_file *f, const struct coa_coalit
             rv = mk_issuer_book_await(book, &(struct mk_issuer_source){x->root, x->operator.v}, reterr);
         if (coa_roster_of(&x->committee, &MK_ZERO_ID, &roster, &arena))
             rv = mk_issuer_book_add(book, &x->root, &roster, reterr);
+        if (rv == 0)
+            rv = mk_issuer_book_trust(book, &x->root, &x->trust, reterr);
     }
     mk_arena_done(&arena);
     return rv;

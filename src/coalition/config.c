@@ -369,6 +369,7 @@ struct mk_id coa_anchors_digest(const struct mk_id *coalition_id, const struct c
 {
     struct mk_buf bytes = {0};
     struct preimage p;
+    bool trusts = false;
 
     coa_pre_begin(&p, x);
     coa_pre_part_tag(&p, "anchors");
@@ -383,6 +384,12 @@ struct mk_id coa_anchors_digest(const struct mk_id *coalition_id, const struct c
             digest = mk_hash(mk_buf_bytes(&bytes));
         }
         coa_pre_part_id(&p, &digest);
+        trusts |= a->trusts[i].rule != MK_TRUST_ALL;
+    }
+    for (unsigned i = 0; trusts && i < COA_ANCHORS; i++) {
+        mk_buf_clear(&bytes);
+        mk_encode(&bytes, &mk_trust_type, &a->trusts[i]);
+        coa_pre_part(&p, bytes.p, bytes.n);
     }
     mk_buf_done(&bytes);
     return coa_pre_end(&p, "anchors_digest", NONE);

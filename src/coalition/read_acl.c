@@ -92,6 +92,7 @@ static const struct field issuer_fields[] = {
     {"root", coa_read_id, AT(recognise_issuer.root), true},
     {"operator", coa_read_opt_peer, offsetof(struct input, foreign.operator), false},
     {"committee", coa_read_committee, offsetof(struct input, foreign.committee), false},
+    TRUST_FIELDS(offsetof(struct input, foreign.trust)),
 };
 static const struct field tdx_fields[] = {TDX(require_tdx)};
 static const struct field peer_tdx_fields[] = {TDX(verify_peer_tdx)};
@@ -198,7 +199,8 @@ static int acl_read_clause(struct reader *r, const struct coa_tree *n, struct mk
     own = coa_own_clause_rule(&in.clause, r->own);
     if (own != NULL)
         return coa_reader_fail(r, n->at, "%s: %s", what, own);
-    if (in.foreign.operator.some || in.foreign.committee.n> 0) {
+    if (in.foreign.operator.some || in.foreign.committee.n> 0 ||
+        in.foreign.trust.rule != MK_TRUST_ALL) {
         in.foreign.root = in.clause.u.recognise_issuer.root;
         mk_buf_put(&r->foreign, &in.foreign, sizeof in.foreign);
     }

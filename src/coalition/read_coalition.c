@@ -251,6 +251,11 @@ static int coalition_take_members(struct reader *r, const struct input *in,
             continue;
         rv = coa_referenced_lattice(r, l->config_at, l->notes.config, l->config_optional,
                                     &lattices[i], &lattice_notes[i].lattice);
+        for (unsigned k = 0;
+             rv == 0 && lattice_notes[i].lattice != NULL && k < COA_LATTICE_ORGANISMS; k++)
+            rv = coa_reader_check_trust(r, l->config_at, lattice_notes[i].lattice->paths[k],
+                                        &l->notes.trust,
+                                        &lattice_notes[i].lattice->organisms[k]->notes);
         if (rv != 0)
             return rv;
     }
@@ -263,6 +268,9 @@ static int coalition_take_members(struct reader *r, const struct input *in,
             continue;
         rv = coa_referenced_organism(r, o->config_at, o->notes.config, &organisms[i],
                                      &notes[i].organism);
+        if (rv == 0)
+            rv = coa_reader_check_trust(r, o->config_at, o->notes.config, &o->notes.trust,
+                                        &notes[i].organism->notes);
         if (rv != 0)
             return rv;
     }
@@ -446,6 +454,7 @@ struct mk_id coa_file_anchors_digest(const struct coa_coalition_file *f,
     for (unsigned i = 0; i < COA_ANCHORS; i++) {
         if (coa_first_roster(f, ids, i, &rosters[i], &arena))
             anchors.rosters[i] = &rosters[i];
+        anchors.trusts[i] = i == COA_ANCHOR_ISSUER ? f->issuer.trust : f->modules[i].trust;
     }
     digest = coa_anchors_digest(&ids->coalition_id, &anchors, x);
     mk_arena_done(&arena);

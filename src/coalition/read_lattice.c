@@ -62,6 +62,9 @@ static int lattice_take_all(struct reader *r, const struct input *in, struct coa
     for (unsigned i = 0; i < COA_LATTICE_ORGANISMS; i++) {
         f->paths[i] = in->paths[i].path;
         rv = coa_referenced_load(r, in->paths[i].at, in->paths[i].path, &f->organisms[i]);
+        if (rv == 0)
+            rv = coa_reader_check_trust(r, in->paths[i].at, in->paths[i].path, &in->notes.trust,
+                                        &f->organisms[i]->notes);
         if (rv != 0)
             return rv;
         coa_organism_file_ids(f->organisms[i], &derived);

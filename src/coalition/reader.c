@@ -128,6 +128,7 @@ int coa_read_table(struct reader *r, const struct coa_tree *n, const char *what,
 
         if (f == NULL)
             return reader_unknown_key(r, child, what, fields, n_fields);
+        r->table = n;
         rv = f->read(r, child, f, (char *)ret + f->offset);
         if (rv != 0)
             return rv;
@@ -650,7 +651,7 @@ int coa_read_committee(struct reader *r, const struct coa_tree *n, const struct 
                     "a peer appears twice in %s; the peers of a roster are distinct", n->key.p);
         }
     }
-    if (n->n % 2 == 0)
+    if (n->n % 2 == 0 && coa_tree_key(r->table, MK_STR("trust")) == NULL)
         coa_reader_warn(r, n->at,
                         "%s has %zu peers; an even number tolerates no more failures than "
                         "one less",

@@ -17,10 +17,11 @@ struct reader {
     struct mk_fault *reterr;
     enum coa_own own; /* of the ACL being read */
     /* gathered; given to the result at the end */
-    struct mk_buf warnings; /* struct mk_str */
-    struct mk_buf foreign;  /* struct coa_foreign_issuer */
-    struct mk_buf *spanned; /* struct reader_spanned; NULL: nobody asks */
-    bool allows_zero;       /* ids: in data, unlike in a configuration, all zero is a value */
+    struct mk_buf warnings;       /* struct mk_str */
+    struct mk_buf foreign;        /* struct coa_foreign_issuer */
+    struct mk_buf *spanned;       /* struct reader_spanned; NULL: nobody asks */
+    bool allows_zero;             /* ids: in data, unlike in a configuration, all zero is a value */
+    const struct coa_tree *table; /* whose key is being read */
 };
 
 /** A stable id in a content that must stand in [[span.organism]], too. */
@@ -96,6 +97,7 @@ field_read coa_read_b48;          /* struct mk_b48 */
 field_read coa_read_opt_b48;      /* struct mk_opt_b48 */
 field_read coa_read_measurements; /* struct mk_opt_measurements */
 field_read coa_read_committee;    /* struct coa_contacts, sorted, 1 to 15 */
+field_read coa_read_trust;        /* struct mk_trust, from the three keys of TRUST_FIELDS */
 field_read coa_read_contacts;     /* struct coa_contacts, in order */
 field_read coa_read_acl;          /* struct mk_acl_composition, by r->own */
 field_read coa_read_publish;      /* struct coa_publish */
@@ -115,10 +117,21 @@ const char *coa_reader_name(const struct coa_tree *n);
 int coa_read_id_set(struct reader *r, const struct coa_tree *n, size_t limit, struct mk_id **ret,
                     size_t *ret_n);
 
+/** For a struct mk_trust at that offset. */
+#define TRUST_FIELDS(at)                                                         \
+    {"trust", coa_read_trust, at, false}, {"quorum", coa_read_trust, at, false}, \
+    {                                                                            \
+        "trust_since", coa_read_trust, at, false                                 \
+    }
+/** Refuses a trust that is stated for an organism whose own file, which its nodes run, has less. */
+int coa_reader_check_trust(struct reader *r, struct toml_place at, struct mk_str path,
+                           const struct mk_trust *stated, const struct coa_notes *own);
+
 /** The keys that may stand beside any component, for a struct with a member `notes`. */
 #define NOTES_FIELDS(S)                                                                        \
     {"operator", coa_read_opt_peer, offsetof(S, notes.operator), false},                       \
         {"committee", coa_read_committee, offsetof(S, notes.committee), false},                \
+        TRUST_FIELDS(offsetof(S, notes.trust)),                                                \
         {"handshake", coa_read_text, offsetof(S, notes.handshake), false, 1, 2048},            \
         {"description", coa_read_text, offsetof(S, notes.description), false, 1, 65536},       \
         {"measurements", coa_read_measurements, offsetof(S, notes.measurements), false},       \

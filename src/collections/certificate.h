@@ -5,7 +5,7 @@
 #define COLLECTIONS_CERTIFICATE_H
 
 #include <mosaik/key.h>
-#include <mosaik/roster.h>
+#include <mosaik/trust.h>
 
 #define MK_FUTURE_MS 5000u /* a head further in the reader's future is not fresh */
 
@@ -22,6 +22,23 @@ int mk_certificate_check(const struct mk_certificate *c, const struct mk_roster 
 
 /** What both majorities sign: "mosaik.roster.v1" || H(pc of the change with both lists empty). */
 void mk_roster_change_message(struct mk_buf *out, const struct mk_roster_change *change);
+
+/* --- under a trust (trust.c) ---------------------------------------------------------- */
+
+/** mk_certificate_check() with the quorum of the roster's epoch. */
+int mk_trust_check_certificate(const struct mk_trust *t, const struct mk_certificate *c,
+                               const struct mk_roster *roster, struct mk_fault *reterr);
+/** Are so many signatures, which are verified already, a quorum of r? MK_ESIGNATURE. */
+int mk_trust_check_count(const struct mk_trust *t, const struct mk_roster *r, size_t signatures,
+                         const char *what, struct mk_fault *reterr);
+/** What mk_trust_check_change() adds to mk_roster_change_check(). */
+int mk_trust_count_change(struct mk_trust *io, const struct mk_roster_change *change,
+                          const struct mk_roster *old, struct mk_fault *reterr);
+/** The head of no surface by which a change says that its roster takes the rule. Both rosters sign
+ * it, and whoever follows the chain learns the trust from it. */
+struct mk_head mk_trust_head(const struct mk_roster *old, enum mk_trust_rule rule);
+/** The trust that a change takes; the default for any other change. */
+struct mk_trust mk_change_trust(const struct mk_roster_change *change);
 
 /* --- proof of conflict -------------------------------------------------------------- */
 
@@ -47,6 +64,11 @@ struct mk_reader_memory;
 
 struct mk_reader_memory *mk_reader_memory_new(const struct mk_roster *first);
 void mk_reader_memory_free(struct mk_reader_memory *m);
+/** From here on it judges by t, by the trust that it knew, and by one that a roster change takes.
+ * Without this call a majority is enough, as in machines of revision 0. False: it holds something
+ * that too few have signed, and is unchanged; begin with a new one. */
+bool mk_reader_raise_trust(struct mk_reader_memory *m, const struct mk_trust *t);
+const struct mk_trust *mk_reader_trust(const struct mk_reader_memory *m);
 /** A further epoch; checked. Idempotent for known ones; MK_ECONFLICT for a fork of the chain,
  * MK_ENOTFOUND when an epoch between is not known yet. */
 int mk_reader_learn(struct mk_reader_memory *m, const struct mk_roster_change *change,

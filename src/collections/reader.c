@@ -8,8 +8,8 @@
  * deployment is no longer trusted: nobody can tell which half is right.
  *
  * Its bytes: a version, then each item with its length: the first roster, the
- * changes, the certificates by surface, the pair in conflict. Reading them back
- * goes through the same checks as hearing them did. */
+ * changes, the certificates by surface, the pair in conflict, and in version 2 the trust. Reading
+ * them back goes through the same checks as hearing them did. */
 #include "collections/certificate.h"
 
 #include "base/assert.h"
@@ -18,6 +18,7 @@
 #include <string.h>
 
 #define MEMORY_VERSION 1u
+#define MEMORY_VERSION_TRUST 2u
 #define ITEM_MAX (1u << 20) /* bytes of one stored record */
 
 /* An epoch: its roster and how it came about. */
@@ -39,6 +40,8 @@ struct mk_reader_memory {
     struct mk_certificate a, b;
     struct mk_arena guilty_arena;
     struct mk_peers guilty;
+    struct mk_trust trust;
+    bool heeds_trust; /* mk_reader_raise_trust() */
 };
 
 static struct mk_certificate reader_certificate_copy(const struct mk_certificate *c)
@@ -142,6 +145,7 @@ int mk_reader_learn(struct mk_reader_memory *m, const struct mk_roster_change *c
                     struct mk_fault *reterr)
 {
     const struct epoch *known = reader_epoch_at(m, change->roster.epoch);
+    const struct mk_roster *last;
     struct mk_roster_change own;
     struct epoch *e;
     int rv;
@@ -156,7 +160,9 @@ int mk_reader_learn(struct mk_reader_memory *m, const struct mk_roster_change *c
                         (unsigned long long)change->roster.epoch - 1);
     if (m->n_epochs >= MK_READER_EPOCHS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "more than %u epochs", MK_READER_EPOCHS_MAX);
-    rv = mk_roster_change_check(change, &m->epochs[m->n_epochs - 1]->roster, reterr);
+    last = &m->epochs[m->n_epochs - 1]->roster;
+    rv = m->heeds_trust ? mk_trust_check_change(&m->trust, change, last, reterr)
+                        : mk_roster_change_check(change, last, reterr);
     if (rv != 0)
         return rv;
     reader_push_epoch(m);
@@ -169,6 +175,30 @@ int mk_reader_learn(struct mk_reader_memory *m, const struct mk_roster_change *c
     e->change = own;
     mk_signal_raise(&m->learned, NULL);
     return 0;
+}
+
+bool mk_reader_raise_trust(struct mk_reader_memory *m, const struct mk_trust *t)
+{
+    struct mk_trust next = mk_trust_join(&m->trust, t);
+    int rv = 0;
+
+    if (m->heeds_trust && !mk_trust_lowers(&next, &m->trust))
+        return true;
+    for (size_t i = 1; i < m->n_epochs && rv == 0; i++)
+        rv = mk_trust_count_change(&next, &m->epochs[i]->change, &m->epochs[i - 1]->roster, NULL);
+    for (size_t i = 0; i < m->n_newest && rv == 0; i++)
+        rv = mk_trust_check_count(&next, mk_reader_roster(m, m->newest[i].head.epoch),
+                                  m->newest[i].signatures.n, "certificate", NULL);
+    if (rv != 0 && !m->conflict) /* a proof is kept, and nothing is accepted beside it */
+        return false;
+    m->trust = next;
+    m->heeds_trust = true;
+    return true;
+}
+
+const struct mk_trust *mk_reader_trust(const struct mk_reader_memory *m)
+{
+    return &m->trust;
 }
 
 void mk_reader_watch(struct mk_reader_memory *m, struct mk_watch *w)
@@ -284,7 +314,7 @@ static int reader_check_known_epoch(const struct mk_reader_memory *m,
         return mk_fault(reterr, MK_ESIGNATURE,
                         "certificate: of epoch %llu, before the first that is known",
                         (unsigned long long)c->head.epoch);
-    rv = mk_certificate_check(c, roster, reterr);
+    rv = mk_trust_check_certificate(&m->trust, c, roster, reterr);
     return rv != 0 ? rv : reader_check_ended(m, &c->head, reterr);
 }
 
@@ -396,7 +426,7 @@ static void reader_put_item(struct mk_buf *out, const struct mk_type *t, const v
 
 void mk_reader_memory_encode(const struct mk_reader_memory *m, struct mk_buf *out)
 {
-    mk_buf_put_u8(out, MEMORY_VERSION);
+    mk_buf_put_u8(out, m->trust.rule != MK_TRUST_ALL ? MEMORY_VERSION_TRUST : MEMORY_VERSION);
     reader_put_item(out, &mk_roster_type, &m->epochs[0]->roster);
     mk_put_varint(out, m->n_epochs - 1);
     for (size_t i = 1; i < m->n_epochs; i++) {
@@ -411,6 +441,8 @@ void mk_reader_memory_encode(const struct mk_reader_memory *m, struct mk_buf *ou
         reader_put_item(out, &mk_certificate_type, &m->a);
         reader_put_item(out, &mk_certificate_type, &m->b);
     }
+    if (m->trust.rule != MK_TRUST_ALL)
+        reader_put_item(out, &mk_trust_type, &m->trust);
 }
 
 /* One stored record; on failure *rv says so and stays. */
@@ -481,6 +513,19 @@ static int reader_decode_conflict(struct mk_reader_memory *m, struct mk_reader *
     return rv;
 }
 
+static int reader_decode_trust(struct mk_reader_memory *m, struct mk_reader *r,
+                               struct mk_arena *arena)
+{
+    struct mk_trust t;
+    int rv = 0;
+
+    reader_take_item(r, &mk_trust_type, &t, arena, &rv);
+    if (rv != 0 || t.rule == MK_TRUST_ALL || t.rule > MK_TRUST_TWO_THIRDS || t.since == 0 ||
+        !mk_reader_raise_trust(m, &t))
+        return MK_EMALFORMED;
+    return m->trust.rule == t.rule && m->trust.since == t.since ? 0 : MK_EMALFORMED;
+}
+
 int mk_reader_memory_decode(struct mk_reader_memory **ret, struct mk_bytes in,
                             struct mk_fault *reterr)
 {
@@ -488,7 +533,8 @@ int mk_reader_memory_decode(struct mk_reader_memory **ret, struct mk_bytes in,
     struct mk_reader_memory *m = NULL;
     struct mk_arena arena = {0};
     struct mk_roster first;
-    int rv = mk_read_u8(&r) == MEMORY_VERSION ? 0 : MK_EMALFORMED;
+    const uint8_t version = mk_read_u8(&r);
+    int rv = version == MEMORY_VERSION || version == MEMORY_VERSION_TRUST ? 0 : MK_EMALFORMED;
 
     reader_take_item(&r, &mk_roster_type, &first, &arena, &rv);
     if (rv != 0)
@@ -499,6 +545,8 @@ int mk_reader_memory_decode(struct mk_reader_memory **ret, struct mk_bytes in,
         rv = reader_decode_newest(m, &r, &arena);
     if (rv == 0)
         rv = reader_decode_conflict(m, &r, &arena);
+    if (rv == 0 && version == MEMORY_VERSION_TRUST)
+        rv = reader_decode_trust(m, &r, &arena);
     if (rv == 0 && (r.failed || r.n > 0))
         rv = MK_EMALFORMED;
 out:

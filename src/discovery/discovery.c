@@ -5,6 +5,8 @@
  * next. */
 #include "discovery/discovery_int.h"
 
+#include <mosaik/deployment.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -325,13 +327,27 @@ static void discovery_interest(struct mk_discovery *d, const struct mk_record_ke
     d->n_interests++;
 }
 
+/* One that states a trust goes before one that does not, whatever their versions. */
+static struct mk_record *discovery_find_deployment(struct mk_discovery *d,
+                                                   const struct mk_id *stable_id,
+                                                   const struct mk_peer *operator_)
+{
+    const struct mk_id trust_id = mk_deployment_trust_id(stable_id);
+    const struct mk_record_key plain = mk_record_deployment_key(stable_id, operator_),
+                               trusting = mk_record_deployment_key(&trust_id, operator_);
+    struct mk_record *r = mk_catalog_find(&d->table, &trusting);
+    struct mk_id subject = r != NULL ? mk_deployment_subject(mk_record_value(r), NULL) : trust_id;
+
+    discovery_interest(d, &plain);
+    discovery_interest(d, &trusting);
+    return mk_id_eq(&subject, stable_id) ? r : mk_catalog_find(&d->table, &plain);
+}
+
 int mk_discovery_deployment(struct mk_discovery *d, struct mk_deployment *ret,
                             const struct mk_id *stable_id, const struct mk_peer *operator_)
 {
-    const struct mk_record_key key = mk_record_deployment_key(stable_id, operator_);
-    struct mk_record *r = mk_catalog_find(&d->table, &key);
+    struct mk_record *r = discovery_find_deployment(d, stable_id, operator_);
 
-    discovery_interest(d, &key);
     if (r == NULL)
         return MK_ENOTFOUND;
     if (r->rival.n > 0)
@@ -343,8 +359,7 @@ int mk_discovery_deployment(struct mk_discovery *d, struct mk_deployment *ret,
 int mk_discovery_conflict(struct mk_discovery *d, struct mk_bytes ret[2],
                           const struct mk_id *stable_id, const struct mk_peer *operator_)
 {
-    const struct mk_record_key key = mk_record_deployment_key(stable_id, operator_);
-    const struct mk_record *r = mk_catalog_find(&d->table, &key);
+    const struct mk_record *r = discovery_find_deployment(d, stable_id, operator_);
 
     if (r == NULL || r->rival.n == 0)
         return MK_ENOTFOUND;

@@ -108,7 +108,8 @@ static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *dr
         return;
     c.old = (struct mk_peer_signatures){a, epoch_gather(g, draft, old, a)};
     c.new = (struct mk_peer_signatures){b, epoch_gather(g, draft, &draft->roster, b)};
-    if (c.old.n < mk_roster_majority(old) || c.new.n < mk_roster_majority(&draft->roster))
+    if (c.old.n < mk_trust_quorum(mk_state_trust(g->st), old) ||
+        c.new.n < mk_trust_quorum(mk_state_trust(g->st), &draft->roster))
         return;
     g->epoch.change_ns = mk_now(g->env) + mk_members_patience_ns(g, AGAIN_MS, 2);
     epoch_propose(g, &c);
@@ -119,7 +120,8 @@ bool mk_epoch_left(struct mk_group *g)
     const struct mk_roster *old = mk_state_roster_before(g->st);
     struct mk_peer_signature v[MK_ROSTER_MAX];
 
-    return old != NULL && epoch_gather(g, mk_state_draft(g->st), old, v) >= mk_roster_majority(old);
+    return old != NULL && epoch_gather(g, mk_state_draft(g->st), old, v) >=
+                              mk_trust_quorum(mk_state_trust(g->st), old);
 }
 
 void mk_epoch_turn(struct mk_group *g)

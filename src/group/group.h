@@ -178,6 +178,10 @@ bool mk_group_proposal_valid(const struct mk_group *g, const struct mk_proposal 
  * way; MK_ENOTLEADER; MK_ENOTFOUND: no such voter. */
 int mk_group_transfer(struct mk_group *g, const struct mk_peer *to);
 /** The newest roster applied here; lent until the loop is entered again. */
+/** The trust that the log has come to. */
+const struct mk_trust *mk_group_trust(const struct mk_group *g);
+/** How many members of the present roster sign a certificate. */
+size_t mk_group_quorum(const struct mk_group *g);
 const struct mk_roster *mk_group_roster(const struct mk_group *g);
 /** The certified change that led to an epoch; NULL: none, or not known here. Lent as above. */
 const struct mk_roster_change *mk_group_change(const struct mk_group *g, uint64_t epoch);

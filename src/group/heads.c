@@ -133,7 +133,7 @@ static void heads_conflict(struct mk_group *g, unsigned surface, unsigned member
     heads_put_signers(g, surface, &theirs->head, &g->heads.conflict[0]);
     heads_put_signers(g, surface, ours, &g->heads.conflict[1]);
     heads_find_guilty(g);
-    if (g->heads.conflict[0].signatures.n >= mk_roster_majority(&g->reseat.roster)) {
+    if (g->heads.conflict[0].signatures.n >= mk_group_quorum(g)) {
         mk_group_fail(g, MK_ECONFLICT, "a majority signed another history than this member has");
         return;
     }
@@ -173,7 +173,7 @@ static void heads_check_conflict(struct mk_group *g, unsigned surface, unsigned 
 /* Verifies what is needed; how many good signatures there are, at most the majority. */
 static unsigned heads_verify_some(struct mk_group *g, unsigned surface, const struct mk_head *h)
 {
-    unsigned good = 0, majority = (unsigned)mk_roster_majority(&g->reseat.roster);
+    unsigned good = 0, majority = (unsigned)mk_group_quorum(g);
 
     for (unsigned m = 0; m < g->members.n; m++) {
         struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
@@ -225,7 +225,7 @@ static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_
 void mk_heads_assemble(struct mk_group *g, unsigned surface)
 {
     struct mk_surface_heads *known = &g->heads.surfaces[surface];
-    unsigned majority = (unsigned)mk_roster_majority(&g->reseat.roster);
+    unsigned majority = (unsigned)mk_group_quorum(g);
     unsigned kept = known->n_own < MK_SIGNATURES_KEPT ? known->n_own : MK_SIGNATURES_KEPT;
 
     if (mk_state_draft(g->st) != NULL)
@@ -386,7 +386,7 @@ static bool heads_may_sign(struct mk_group *g)
         if (m->highest_signed > highest)
             highest = m->highest_signed;
     }
-    need = (unsigned)mk_roster_majority(&g->reseat.roster);
+    need = (unsigned)mk_group_quorum(g);
     if (heads_counts(g, g->members.self))
         others--;
     if (reports < (need < others ? need : others) || mk_state_index(g->st) <= highest)

@@ -173,6 +173,16 @@ bool mk_group_obeys(const struct mk_group *g, const struct mk_peer *peer)
            (f != NULL && f->default_operator.some && mk_peer_eq(&f->default_operator.v, peer));
 }
 
+const struct mk_trust *mk_group_trust(const struct mk_group *g)
+{
+    return mk_state_trust(g->st);
+}
+
+size_t mk_group_quorum(const struct mk_group *g)
+{
+    return mk_trust_quorum(mk_group_trust(g), &g->reseat.roster);
+}
+
 const struct mk_roster *mk_group_roster(const struct mk_group *g)
 {
     return mk_state_roster(g->st);

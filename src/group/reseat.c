@@ -125,7 +125,8 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
 {
     struct mk_buf pc = {0};
     const void *copy;
-    int rv = mk_roster_change_check(c, mk_reseat_newest(g), reterr);
+    struct mk_trust trust = *mk_seals_trust(g);
+    int rv = mk_trust_check_change(&trust, c, mk_reseat_newest(g), reterr);
 
     if (rv != 0)
         return rv;

@@ -106,7 +106,8 @@ static int poll_expire(struct mk_poll *p, struct mk_ballot *b)
     if (b->fault.text[0] == '\0')
         mk_network_why_not(p->network, &b->peer, b->fault.text);
     return mk_fault(&p->result.fault, p->begun ? MK_ENOMAJORITY : MK_EUNREACHABLE,
-                    "no majority of the issuer's %zu signers %s in time; %.16s: %s", p->n,
+                    "no %s of the issuer's %zu signers %s in time; %.16s: %s",
+                    p->quorum > p->n / 2 + 1 ? "two thirds" : "majority", p->n,
                     p->begun ? "agreed" : "was reached", MK_HEX(&b->peer),
                     b->fault.text[0] != '\0' ? b->fault.text : "no answer");
 }
@@ -124,9 +125,9 @@ static bool poll_decide(struct mk_poll *p)
         else if (b->state != MK_BALLOT_ANSWERED && (silent == NULL || !poll_is_linked(b)))
             silent = b;
     }
-    if (answered > p->n / 2)
+    if (answered >= p->quorum)
         return true;
-    if (refusal != NULL && p->n - refused <= p->n / 2)
+    if (refusal != NULL && p->n - refused < p->quorum)
         p->result.status = mk_fault(&p->result.fault, refusal->status, "signer %.16s refuses: %s",
                                     MK_HEX(&refusal->peer), refusal->fault.text);
     else if (silent != NULL && mk_now(p->network->env) >= p->deadline_ns)
@@ -148,7 +149,7 @@ static void poll_timer_cb(struct mk_timer *t)
     mk_timer_start(p->network->env, t, mk_now(p->network->env) + AGAIN_NS);
     for (size_t i = 0; i < p->n; i++)
         linked += poll_is_linked(&p->ballots[i]);
-    p->begun |= linked > p->n / 2;
+    p->begun |= linked >= p->quorum;
     for (struct mk_ballot *b = p->ballots; p->begun && b < p->ballots + p->n; b++) {
         if (b->state == MK_BALLOT_UNASKED)
             poll_ask(p, b);
@@ -159,7 +160,10 @@ void mk_poll_start(struct mk_poll *p, struct mk_network *n, const struct mk_id *
                    const struct mk_roster *roster, const struct mk_issuer_request *r,
                    uint32_t timeout_ms)
 {
+    struct mk_issuers *issuers = mk_issuer_book_issuers(n->issuers);
+
     p->network = n;
+    p->quorum = mk_trust_quorum(issuers->trust(issuers, root), roster);
     p->deadline_ns = mk_clock(n->env) + timeout_ms * MK_MS;
     mk_issuer_protocol(root, p->protocol);
     mk_encode(&p->request, &mk_issuer_request_type, r);

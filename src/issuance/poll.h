@@ -26,7 +26,7 @@ struct mk_poll {
     struct mk_buf message; /* taken; unless it is empty, an answer must be a signature over it */
     struct mk_wait result;
     struct mk_ballot ballots[MK_ROSTER_MAX];
-    size_t n;
+    size_t n, quorum;
     /* private */
     struct mk_network *network;
     char protocol[MK_NET_PROTO_MAX];

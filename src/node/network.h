@@ -75,7 +75,14 @@ struct mk_bond_probe {
     struct mk_timer again;
 };
 
+/** The trust that a stable id is known to have reached, and in which deployment. */
+struct mk_bond_floor {
+    struct mk_id deployment;
+    uint8_t rule;
+};
+
 struct mk_bond {
+    struct mk_bond_floor floor;
     struct mk_network *network;
     struct mk_list node; /* of network->bonds */
     struct mk_reference reference;
@@ -155,6 +162,9 @@ void mk_bond_follow_roster(struct mk_bond *b);
 /** The memory of a deployment from disk, or NULL. */
 struct mk_reader_memory *mk_bond_recall(struct mk_env *e, const struct mk_id *deployment);
 /** The highest Deployment version ever used for a stable id, durably. */
+struct mk_bond_floor mk_bond_recall_floor(struct mk_env *e, const struct mk_id *stable_id);
+void mk_bond_remember_floor(struct mk_env *e, const struct mk_id *stable_id,
+                            const struct mk_bond_floor *floor);
 uint64_t mk_bond_recall_version(struct mk_env *e, const struct mk_id *stable_id);
 void mk_bond_remember_version(struct mk_env *e, const struct mk_id *stable_id, uint64_t version);
 

@@ -32,7 +32,7 @@ struct mk_component {
     const struct mk_acl_composition *acl; /* what it says of those who serve; NULL: not known */
     struct mk_witness *witness;           /* borrowed; NULL: we verify no quotes */
     bool rebinds; /* the owner moves on to a later Deployment of this stable id by itself */
-    struct mk_trust trust; /* from a file or a Deployment, never from a member */
+    struct mk_trust trust; /* from a file, a Deployment or the chain; never a member's word */
 };
 
 /** What happened to a member, for people: "<peer>: dropped: snapshot does not add up ...". */

@@ -223,11 +223,13 @@ int mk_evidence_clock(const struct mk_evidence_surface *s, uint64_t index, bool 
 static int evidence_check_record(const struct mk_evidence_anchor *anchor,
                                  const struct mk_deployment *d, struct mk_fault *reterr)
 {
+    const struct mk_id subject =
+        anchor->knows_trust ? mk_deployment_subject(d, NULL) : d->stable_id;
+
     if (!anchor->operator_.some || !mk_peer_eq(&anchor->operator_.v, &d->operator))
         return mk_fault(reterr, MK_ENOTFOUND,
                         "its Deployment is signed by another operator than this member's");
-    if (!mk_id_eq(&d->stable_id, &anchor->stable_id) ||
-        !mk_id_eq(&d->roster.deployment, &d->deployment))
+    if (!mk_id_eq(&subject, &anchor->stable_id) || !mk_id_eq(&d->roster.deployment, &d->deployment))
         return mk_fault(reterr, MK_ENOTFOUND, "its Deployment is another component's");
     if (anchor->content_hash.some && !mk_id_eq(&anchor->content_hash.v, &d->content_hash))
         return mk_fault(reterr, MK_EREFUSED,
@@ -240,25 +242,25 @@ static int evidence_check_record(const struct mk_evidence_anchor *anchor,
 /** The roster that the chain begins with: the record's, or the anchor's own. */
 static int evidence_first_roster(const struct mk_evidence_anchor *anchor,
                                  const struct mk_exhibit *e, const struct mk_roster **ret,
-                                 struct mk_fault *reterr)
+                                 struct mk_trust *ret_trust, struct mk_fault *reterr)
 {
     int rv;
 
-    if (!e->record.some) {
-        if (anchor->first == NULL)
-            return mk_fault(reterr, MK_ENOTFOUND, "it comes without its member's Deployment");
-        *ret = anchor->first;
+    *ret = anchor->first;
+    *ret_trust = anchor->knows_trust ? anchor->trust : (struct mk_trust){0};
+    if (!e->record.some && anchor->first == NULL)
+        return mk_fault(reterr, MK_ENOTFOUND, "it comes without its member's Deployment");
+    if (!e->record.some)
         return 0;
-    }
     rv = evidence_check_record(anchor, &e->record.v, reterr);
-    *ret = &e->record.v.roster;
-    return rv;
+    return rv != 0 ? rv : mk_deployment_anchor(&e->record.v, ret, ret_trust, reterr);
 }
 
-/** What is known of that deployment, with what the evidence says of its rosters. */
+/** What is known of that deployment, with what the evidence says of its rosters. trust NULL: the
+ * machine knows none. */
 static int evidence_learn(struct mk_evidence_book *b, const struct mk_roster *first,
-                          const struct mk_exhibit *e, struct mk_reader_memory **ret,
-                          struct mk_fault *reterr)
+                          const struct mk_trust *trust, const struct mk_exhibit *e,
+                          struct mk_reader_memory **ret, struct mk_fault *reterr)
 {
     struct mk_reader_memory *m = evidence_known(b, &first->deployment);
     struct mk_fault why = {{0}};
@@ -270,6 +272,11 @@ static int evidence_learn(struct mk_evidence_book *b, const struct mk_roster *fi
     if (m == NULL) {
         m = mk_reader_memory_new(first);
         evidence_put_known(b, &first->deployment, m);
+    }
+    if (trust != NULL && !mk_reader_raise_trust(m, trust)) {
+        mk_reader_memory_free(m);
+        m = b->v[evidence_place_of(b, &first->deployment)].memory = mk_reader_memory_new(first);
+        mk_reader_raise_trust(m, trust);
     }
     for (size_t i = 0; i < e->chain.n && rv == 0; i++)
         rv = mk_reader_learn(m, &e->chain.v[i], &why);
@@ -342,6 +349,7 @@ int mk_evidence_resolve(struct mk_evidence_book *b, const struct mk_evidence_anc
     const struct mk_roster *first = NULL;
     struct mk_reader_memory *memory = NULL;
     struct mk_fault why = {{0}};
+    struct mk_trust trust;
     struct mk_id schema;
     int rv = evidence_check_pointer(anchor, e, &surface, reterr);
 
@@ -350,9 +358,9 @@ int mk_evidence_resolve(struct mk_evidence_book *b, const struct mk_evidence_anc
     schema = mk_surface_schema(surface->spec);
     rv = evidence_check_commit(e, &schema, reterr);
     if (rv == 0)
-        rv = evidence_first_roster(anchor, e, &first, reterr);
+        rv = evidence_first_roster(anchor, e, &first, &trust, reterr);
     if (rv == 0)
-        rv = evidence_learn(b, first, e, &memory, reterr);
+        rv = evidence_learn(b, first, anchor->knows_trust ? &trust : NULL, e, &memory, reterr);
     if (rv != 0)
         return rv;
     rv = mk_reader_believes(memory, &e->certificate, &why);

@@ -78,8 +78,7 @@ int mk_retire_check(const struct mk_state *s, const struct mk_retire *r, struct 
     authorised = mk_state_authorises(s, mk_buf_bytes(&message), &r->signatures);
     mk_buf_done(&message);
     if (!authorised)
-        return mk_fault(reterr, MK_EREFUSED,
-                        "retire: signed neither by the operator nor by a majority of the members");
+        return mk_state_unauthorised(s, "retire", reterr);
     if (s->level < MK_PROTOCOL_RETIRE)
         return mk_fault(reterr, MK_ENOTSUP,
                         "retire: the group works at protocol %u, and retiring needs %u; upgrade "

@@ -12,15 +12,19 @@
  * brings in line with the seats one step at a time (reseat.c).
  *
  * Who may propose: the operator that the Founding names, or a majority of the present
- * roster; the signature is in the entry, so every replica judges alike. */
+ * roster; under a trust only its quorum. The signatures are in the entry, so every replica judges
+ * alike. The message that they are over says whether the committee takes a trust with the roster.
+ */
 #include "state/state_int.h"
 #include "base/planted.h"
+#include "base/protocol.h"
 #include "collections/certificate.h"
 
 #include <string.h>
 
-#define PROPOSE_TAG "mosaik.roster.propose.v1"
 #define SEAT_TAG "mosaik.seat.v1"
+/* Besides its surfaces', a change has heads for the receipts, the log and the trust. */
+#define TRUST_SURFACES_MAX (MK_HEADS_MAX - 3)
 
 /* --- copies that live as long as the state ------------------------------------------- */
 
@@ -125,8 +129,7 @@ void mk_apply_signed_seat(struct mk_state *s, const struct mk_signed_seat *x,
 
 void mk_proposal_message(struct mk_buf *out, const struct mk_roster *r)
 {
-    mk_buf_put_str(out, PROPOSE_TAG);
-    mk_encode(out, &mk_roster_type, r);
+    mk_trust_proposal_message(out, r, MK_TRUST_ALL);
 }
 
 /* Signers are distinct: the type says so. */
@@ -141,28 +144,67 @@ bool mk_state_authorises(const struct mk_state *s, struct mk_bytes message,
 
         if (mk_verify(&x->peer, message, &x->signature) != 0)
             continue;
-        if (owner->some && mk_peer_eq(&owner->v, &x->peer))
+        if (owner->some && mk_peer_eq(&owner->v, &x->peer) && !mk_state_tolerates_liars(s))
             return true;
         members += mk_roster_slot(&s->roster, &x->peer) >= 0;
     }
-    return members >= mk_roster_majority(&s->roster);
+    return members >= mk_trust_quorum(&s->trust, &s->roster);
 }
 
-static bool roster_is_authorised(const struct mk_state *s, const struct mk_proposal *p)
+int mk_state_unauthorised(const struct mk_state *s, const char *what, struct mk_fault *reterr)
 {
-    struct mk_buf m = {0};
-    bool authorised;
+    if (!mk_state_tolerates_liars(s))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "%s: signed neither by the operator nor by a majority of the members",
+                        what);
+    return mk_fault(reterr, MK_EREFUSED,
+                    "%s: under this trust %zu of the %zu members must sign, and the operator's key "
+                    "does not count; collect their signatures with --message",
+                    what, mk_trust_quorum(&s->trust, &s->roster), s->roster.peers.n);
+}
 
-    mk_proposal_message(&m, &p->roster);
-    authorised = mk_state_authorises(s, mk_buf_bytes(&m), &p->signatures);
+/* Below its level, an entry that takes a trust is as unauthorised as it is for an earlier build. */
+static bool roster_is_authorised(const struct mk_state *s, const struct mk_proposal *p,
+                                 enum mk_trust_rule *ret_takes)
+{
+    const unsigned last = s->level >= MK_PROTOCOL_TRUST ? MK_TRUST_TWO_THIRDS : MK_TRUST_ALL;
+    struct mk_buf m = {0};
+    bool authorised = false;
+
+    for (unsigned rule = MK_TRUST_ALL; rule <= last && !authorised; rule++) {
+        mk_buf_clear(&m);
+        mk_trust_proposal_message(&m, &p->roster, rule);
+        authorised = mk_state_authorises(s, mk_buf_bytes(&m), &p->signatures);
+        *ret_takes = rule;
+    }
     mk_buf_done(&m);
     return authorised;
 }
 
-int mk_proposal_check(const struct mk_state *s, const struct mk_proposal *p,
-                      struct mk_fault *reterr)
+static int roster_check_trust(const struct mk_state *s, const struct mk_roster *next,
+                              enum mk_trust_rule takes, struct mk_fault *reterr)
+{
+    if (takes != MK_TRUST_ALL && mk_state_tolerates_liars(s))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "roster: the committee has its trust since epoch %llu, and that is final",
+                        (unsigned long long)s->trust.since);
+    if (takes != MK_TRUST_ALL && s->surfaces.n > TRUST_SURFACES_MAX)
+        return mk_fault(reterr, MK_EREFUSED, "roster: a trust allows at most %u surfaces",
+                        TRUST_SURFACES_MAX);
+    if ((takes != MK_TRUST_ALL || mk_state_tolerates_liars(s)) &&
+        next->peers.n < MK_TRUST_MEMBERS_MIN)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "roster: under this trust it has at least %u members; add one in the same "
+                        "change",
+                        MK_TRUST_MEMBERS_MIN);
+    return 0;
+}
+
+static int roster_check_proposal(const struct mk_state *s, const struct mk_proposal *p,
+                                 enum mk_trust_rule *ret_takes, struct mk_fault *reterr)
 {
     struct mk_id previous = mk_roster_id(&s->roster);
+    bool authorised;
     int rv;
 
     if (!s->founded)
@@ -184,14 +226,22 @@ int mk_proposal_check(const struct mk_state *s, const struct mk_proposal *p,
     rv = mk_validate(&mk_roster_type, &p->roster, reterr);
     if (rv != 0)
         return rv;
-    if (p->roster.peers.n == s->roster.peers.n &&
+    authorised = roster_is_authorised(s, p, ret_takes);
+    if ((!authorised || *ret_takes == MK_TRUST_ALL) && p->roster.peers.n == s->roster.peers.n &&
         memcmp(p->roster.peers.v, s->roster.peers.v, p->roster.peers.n * sizeof(struct mk_peer)) ==
             0)
         return mk_fault(reterr, MK_EREFUSED, "roster: it is the present one");
-    if (!roster_is_authorised(s, p))
-        return mk_fault(reterr, MK_EREFUSED,
-                        "roster: signed neither by the operator nor by a majority of the members");
-    return 0;
+    if (!authorised)
+        return mk_state_unauthorised(s, "roster", reterr);
+    return roster_check_trust(s, &p->roster, *ret_takes, reterr);
+}
+
+int mk_proposal_check(const struct mk_state *s, const struct mk_proposal *p,
+                      struct mk_fault *reterr)
+{
+    enum mk_trust_rule takes;
+
+    return roster_check_proposal(s, p, &takes, reterr);
 }
 
 static int roster_by_surface(const struct mk_head *a, const struct mk_head *b)
@@ -217,6 +267,25 @@ static void roster_ending_heads(struct mk_state *s, struct mk_heads *ret)
     ret->v = mk_arena_copy(&s->rosters, v, ret->n * sizeof *v);
 }
 
+/* The draft says so among its heads, which stay sorted. */
+static void roster_take_trust(struct mk_state *s, enum mk_trust_rule rule)
+{
+    const struct mk_head head = mk_trust_head(&s->before, rule);
+    struct mk_heads *heads = &s->draft.heads;
+    struct mk_head *v = mk_arena_take(&s->rosters, (heads->n + 1) * sizeof *v);
+    size_t at = 0;
+
+    for (size_t i = 0; i < heads->n; i++) {
+        const bool before = roster_by_surface(&heads->v[i], &head) < 0;
+
+        v[before ? i : i + 1] = heads->v[i];
+        at += before;
+    }
+    v[at] = head;
+    *heads = (struct mk_heads){v, heads->n + 1};
+    s->trust = (struct mk_trust){(uint8_t)rule, s->roster.epoch};
+}
+
 /* A member that stays keeps its seat and its clock. */
 static void roster_move_over(struct mk_state *s, const struct mk_roster *old,
                              const struct mk_roster *new)
@@ -237,7 +306,9 @@ static void roster_move_over(struct mk_state *s, const struct mk_roster *old,
 
 void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk_applied *ret)
 {
-    if (mk_proposal_check(s, p, NULL) != 0) {
+    enum mk_trust_rule takes = MK_TRUST_ALL;
+
+    if (roster_check_proposal(s, p, &takes, NULL) != 0) {
         ret->refused = true;
         return;
     }
@@ -247,6 +318,8 @@ void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk
     s->before = s->roster;
     roster_move_over(s, &s->before, &s->draft.roster);
     s->roster = s->draft.roster;
+    if (takes != MK_TRUST_ALL)
+        roster_take_trust(s, takes);
     s->changing = true;
     s->membership_index = s->index;
     for (unsigned i = 0; i < mk_state_n_signed(s); i++)
@@ -294,8 +367,10 @@ static void roster_keep_change(struct mk_state *s, const struct mk_roster_change
 
 void mk_apply_changed(struct mk_state *s, const struct mk_roster_change *c, struct mk_applied *ret)
 {
+    struct mk_trust trust = s->trust;
+
     if (!s->changing || !roster_same_statement(c, &s->draft) ||
-        mk_roster_change_check(c, &s->before, NULL) != 0) {
+        mk_trust_check_change(&trust, c, &s->before, NULL) != 0) {
         ret->refused = true;
         return;
     }
@@ -374,13 +449,14 @@ void mk_rosters_snapshot(const struct mk_state *s, struct mk_buf *out)
 static int roster_restore_changes(struct mk_state *s, struct mk_reader *in)
 {
     uint64_t n = mk_read_u64le(in);
+    struct mk_trust trust = s->trust;
 
     for (uint64_t i = 0; i < n; i++) {
         struct mk_bytes pc = roster_get_item(in);
         struct mk_roster_change c;
 
         if (in->failed || roster_take_change(s, pc, &c) != 0 ||
-            mk_roster_change_check(&c, &s->roster, NULL) != 0)
+            mk_trust_check_change(&trust, &c, &s->roster, NULL) != 0)
             return MK_EMALFORMED;
         roster_keep_change(s, &c);
         s->roster = c.roster;

@@ -102,6 +102,8 @@ void mk_rosters_founded(struct mk_state *s); /* the genesis was applied */
 /** Is it signed by the operator, or by a majority of the present roster? */
 bool mk_state_authorises(const struct mk_state *s, struct mk_bytes message,
                          const struct mk_peer_signatures *signatures);
+/** The refusal of `what` where that is false. */
+int mk_state_unauthorised(const struct mk_state *s, const char *what, struct mk_fault *reterr);
 void mk_apply_seat(struct mk_state *s, const struct mk_seat *x, struct mk_applied *ret);
 void mk_apply_signed_seat(struct mk_state *s, const struct mk_signed_seat *x,
                           struct mk_applied *ret);

@@ -24,12 +24,19 @@ struct issuer {
     size_t n_jti;
 };
 
+/* A root's trust may be known before its roster. */
+struct issuer_trust {
+    struct mk_id root;
+    struct mk_trust trust;
+};
+
 struct mk_issuer_book {
     struct mk_issuers view;
     struct issuer *issuers[MK_ISSUER_ROOTS_MAX];
     size_t n_issuers;
     uint64_t changes;
     struct mk_buf sources; /* struct mk_issuer_source */
+    struct mk_buf trusts;  /* struct issuer_trust */
 };
 
 static struct issuer *issuers_find(const struct mk_issuer_book *b, const struct mk_id *root)
@@ -57,6 +64,22 @@ static const struct mk_roster *issuers_roster(struct mk_issuers *view, const str
                                               uint64_t epoch)
 {
     return issuers_known(mk_container_of(view, struct mk_issuer_book, view), root, epoch);
+}
+
+static struct mk_trust *issuers_find_trust(const struct mk_issuer_book *b, const struct mk_id *root)
+{
+    struct issuer_trust *v = (void *)b->trusts.p;
+
+    for (size_t i = 0; i < b->trusts.n / sizeof *v; i++) {
+        if (mk_id_eq(&v[i].root, root))
+            return &v[i].trust;
+    }
+    return NULL;
+}
+
+static const struct mk_trust *issuers_trust(struct mk_issuers *view, const struct mk_id *root)
+{
+    return issuers_find_trust(mk_container_of(view, struct mk_issuer_book, view), root);
 }
 
 static int issuers_cmp_jti(const void *a, const void *b)
@@ -87,6 +110,7 @@ struct mk_issuer_book *mk_issuer_book_new(void)
 
     b->view.roster = issuers_roster;
     b->view.revoked = issuers_revoked;
+    b->view.trust = issuers_trust;
     return b;
 }
 
@@ -105,8 +129,10 @@ void mk_issuer_book_free(struct mk_issuer_book *b)
         mk_free(b->issuers[i]->jti);
         mk_free(b->issuers[i]);
     }
-    if (b != NULL)
+    if (b != NULL) {
         mk_buf_done(&b->sources);
+        mk_buf_done(&b->trusts);
+    }
     mk_free(b);
 }
 
@@ -175,6 +201,23 @@ int mk_issuer_book_add(struct mk_issuer_book *b, const struct mk_id *root,
         issuers_drop_roster(s, 0);
     }
     issuers_insert(s, roster);
+    return 0;
+}
+
+int mk_issuer_book_trust(struct mk_issuer_book *b, const struct mk_id *root,
+                         const struct mk_trust *t, struct mk_fault *reterr)
+{
+    struct mk_trust *known = issuers_find_trust(b, root);
+    const struct issuer_trust first = {*root, *t};
+
+    if (!mk_trust_lowers(t, known))
+        return 0;
+    if (known != NULL)
+        *known = mk_trust_join(known, t);
+    else if (b->trusts.n < MK_ISSUER_ROOTS_MAX * sizeof first)
+        mk_buf_put(&b->trusts, &first, sizeof first);
+    else
+        return mk_fault(reterr, MK_ELIMIT, "more than %u issuers", MK_ISSUER_ROOTS_MAX);
     return 0;
 }
 
@@ -251,8 +294,8 @@ static int issuers_signed(const struct mk_issuer_book *b, const struct mk_signed
     if (roster == NULL)
         return mk_fault(reterr, MK_EREFUSED, "issuer unknown");
     mk_quorum_message(&message, MK_REVOCATIONS_TAG, &list->root, list->epoch, body->list);
-    rv = mk_quorum_check(roster, mk_buf_bytes(&message), body->signatures.v, body->signatures.n,
-                         reterr);
+    rv = mk_quorum_check(roster, issuers_find_trust(b, &list->root), mk_buf_bytes(&message),
+                         body->signatures.v, body->signatures.n, reterr);
     mk_buf_done(&message);
     return rv == 0 ? 0 : MK_ESIGNATURE; /* the text says which */
 }

@@ -18,12 +18,16 @@ void mk_quorum_message(struct mk_buf *out, const char *tag, const struct mk_id *
     mk_buf_put(out, body.p, body.n);
 }
 
-int mk_quorum_check(const struct mk_roster *roster, struct mk_bytes message,
-                    const struct mk_peer_signature *sigs, size_t n, struct mk_fault *reterr)
+int mk_quorum_check(const struct mk_roster *roster, const struct mk_trust *trust,
+                    struct mk_bytes message, const struct mk_peer_signature *sigs, size_t n,
+                    struct mk_fault *reterr)
 {
     if (n <= roster->peers.n / 2)
         return mk_fault(reterr, MK_EREFUSED, "%zu signatures are no majority of a roster of %zu", n,
                         roster->peers.n);
+    if (n < mk_trust_quorum(trust, roster))
+        return mk_fault(reterr, MK_EREFUSED, "%zu signatures are not two thirds of a roster of %zu",
+                        n, roster->peers.n);
     for (size_t i = 0; i < n; i++) {
         if (i > 0 && mk_peer_cmp(&sigs[i - 1].peer, &sigs[i].peer) >= 0)
             return mk_fault(reterr, MK_EREFUSED, "signers are not sorted and distinct");

@@ -62,7 +62,8 @@ static int ticket_signatures(const struct mk_signed_ticket *t, struct mk_issuers
                         MK_HEX(root), (unsigned long long)t->epoch);
     MK_ASSERT(roster->epoch == t->epoch);
     mk_quorum_message(&message, MK_TICKET_TAG, root, t->epoch, t->claims);
-    rv = mk_quorum_check(roster, mk_buf_bytes(&message), t->signatures.v, t->signatures.n, reterr);
+    rv = mk_quorum_check(roster, issuers->trust != NULL ? issuers->trust(issuers, root) : NULL,
+                         mk_buf_bytes(&message), t->signatures.v, t->signatures.n, reterr);
     mk_buf_done(&message);
     return rv;
 }

@@ -251,8 +251,7 @@ static int bed_read_file(void)
 
     coa_organism_file_done(&own.file);
     rv = signer_file_read(&own.file, &bed.key, "bed", mk_buf_bytes(&own.text), &bed.fault);
-    own.reference =
-        signer_reference(&bed.key, &own.file.notes.committee, &own.file.config.acl, &bed.arena);
+    own.reference = signer_reference(&bed.key, &own.file.notes, &own.file.config.acl, &bed.arena);
     return rv;
 }
 

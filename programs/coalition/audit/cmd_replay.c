@@ -80,7 +80,8 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
     struct mk_replay_options ro = {.stable_id = o->stable_id,
                                    .deployment = o->deployment,
                                    .roster = o->roster,
-                                   .machine = o->machine};
+                                   .machine = o->machine,
+                                   .trust = o->trust};
     struct mk_fault why = {{0}};
     int rv;
 
@@ -112,7 +113,7 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
 static int replay_restless(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
     struct replaying *all = arg;
-    struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster, o->machine};
+    struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster, o->machine, o->trust};
     const struct replayed *x = all->v, *end = all->v + all->n;
     struct mk_replay_step at, other;
     struct mk_replay *again = NULL;

@@ -25,6 +25,7 @@ struct target {
     struct mk_opt_peer owner;
     struct coa_contacts committee;
     struct mk_roster roster;
+    struct mk_trust trust;
 };
 
 static void deploy_parse(struct input *in, int argc, char **argv)
@@ -86,6 +87,7 @@ static int deploy_target_issuer(struct target *t, const struct input *in,
     t->content_hash = ids->ticket_issuer_fp;
     t->owner = f->issuer.operator;
     t->committee = f->issuer.committee;
+    t->trust = f->issuer.trust;
     return 0;
 }
 
@@ -104,6 +106,7 @@ static int deploy_target_module(struct target *t, const struct input *in,
     t->content_hash = m->content_hash;
     t->owner = f->modules[kind].operator;
     t->committee = f->modules[kind].committee;
+    t->trust = f->modules[kind].trust;
     return 0;
 }
 
@@ -151,6 +154,7 @@ static int deploy_target_of_organism(struct target *t, const struct input *in,
     t->content_hash = ids.content_hash;
     t->owner = f->notes.operator;
     t->committee = f->notes.committee;
+    t->trust = f->notes.trust;
     return coa_organism_first_roster(f, &ids.organism_id, &t->roster, arena)
                ? 0
                : deploy_no_committee(in);
@@ -174,6 +178,7 @@ static struct mk_deployment deploy_unsigned(const struct target *t, uint64_t ver
 
     for (size_t i = 0; i < t->committee.n; i++)
         addresses[i] = t->committee.v[i].address;
+    mk_deployment_state_trust(&d, &t->trust, arena);
     return d;
 }
 
@@ -182,13 +187,21 @@ static int deploy_check_earlier(const struct input *in, const struct target *t, 
                                 struct mk_bytes record)
 {
     struct mk_deployment old;
+    struct mk_trust earlier = {0};
+    struct mk_id subject = MK_ZERO_ID;
     struct mk_arena arena = {0};
     struct mk_buf b = {0};
     int status = 0;
 
     if (read_file(in->out, &b, NULL) == 0 && !mk_bytes_eq(mk_buf_bytes(&b), record) &&
-        mk_decode(&old, &mk_deployment_type, mk_buf_bytes(&b), &arena, NULL) == 0 &&
-        mk_id_eq(&old.stable_id, &t->stable_id) && old.version >= version)
+        mk_decode(&old, &mk_deployment_type, mk_buf_bytes(&b), &arena, NULL) == 0)
+        subject = mk_deployment_subject(&old, &earlier);
+    if (mk_id_eq(&subject, &t->stable_id) && earlier.rule > t->trust.rule)
+        status = complain(STATUS_CHECK,
+                          "%s: it states more trust than %s, and readers never lower it; restore "
+                          "`trust` and `quorum`",
+                          in->out, in->file);
+    else if (mk_id_eq(&subject, &t->stable_id) && old.version >= version)
         status =
             complain(STATUS_CHECK,
                      "%s: it holds version %llu, with other contents; readers refuse a version "

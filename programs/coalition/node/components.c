@@ -271,6 +271,7 @@ static int components_use(struct adding *a, const struct coa_service *service, s
     founding->roster = *roster;
     o->roster = roster;
     o->founding = founding;
+    o->trust = notes->trust;
     if (a->c->private_)
         o->inner = mk_derive(&s->deployment, MK_STR("private"));
     components_put_addresses(a, o, &notes->committee);

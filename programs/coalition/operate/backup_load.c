@@ -17,7 +17,8 @@ struct loading {
 
 static int backup_load_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
-    const struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster, o->machine};
+    const struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster, o->machine,
+                                         o->trust};
     struct loading *l = arg;
     struct mk_replay *replay = NULL;
     struct mk_fault why = {{0}};

@@ -36,7 +36,7 @@ int issuer_sign(const struct issuer *i, struct mk_peer_signature *shares, const 
                              struct mk_signature *ret),
                 struct mk_bytes what)
 {
-    size_t majority = i->roster.peers.n / 2 + 1;
+    size_t majority = mk_trust_quorum(&i->f.issuer.trust, &i->roster);
 
     for (unsigned k = 0; k < n_keys; k++) {
         struct mk_fault fault = {{0}};

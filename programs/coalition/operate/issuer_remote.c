@@ -117,7 +117,10 @@ static int remote_revoke_these(struct agent *a, const struct revoke *r,
     if (rv == 0 && r->out != NULL)
         rv = write_file(r->out, mk_buf_bytes(&bytes), 0644, &fault);
     if (rv == 0)
-        revoke_report(r, list.version, list.jti.n, (unsigned)a->file.issuer.committee.n / 2 + 1);
+        revoke_report(r, list.version, list.jti.n,
+                      (unsigned)mk_trust_quorum(
+                          &a->file.issuer.trust,
+                          &(struct mk_roster){.epoch = 1, .peers.n = a->file.issuer.committee.n}));
     mk_buf_done(&bytes);
     return complain_of(rv, &fault);
 }

@@ -110,7 +110,8 @@ static struct mk_reference up_reference_of(const struct part *p)
         .roster = {.deployment = p->ids.organism_id, .epoch = 1, .peers = {p->peers, p->n}},
         .addresses = p->list,
         .n_addresses = p->n,
-        .acl = &p->organism->config.acl};
+        .acl = &p->organism->config.acl,
+        .trust = p->trust};
 }
 
 /** Asks by an empty command, which changes nothing: members that have just started learn of a

@@ -163,6 +163,7 @@ static void emit_anchors(struct mk_buf *out, const struct emit_component *c)
         coa_toml_text(out, "operator", mk_str_of(c->operator_));
     if (c->n_committee > 0)
         coa_toml_list(out, "committee", c->committee, c->n_committee);
+    mk_trust_put_toml(out, &c->trust);
 }
 
 /** What a handshake says of a component, whoever runs it. */

@@ -11,6 +11,7 @@ struct emit_component {
     size_t n_committee;
     const char
         *config; /* organisms: path of the organism file, relative to the coalition file; NULL */
+    struct mk_trust trust;
 };
 
 struct emit_coalition {

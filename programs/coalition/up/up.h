@@ -22,6 +22,7 @@
 #include <limits.h>
 
 #define MEMBERS_DEFAULT 3u
+#define MEMBERS_TRUST 4u /* the fewest that one liar cannot fork */
 #define WITH_MAX 64u
 #define PUBLISH_MS 20000u
 #define TICKET_LIFE_S (MK_TICKET_DAYS_MAX * 86400u)
@@ -51,6 +52,7 @@ struct part {
     bool looks_outside; /* its content names one that does not run here */
     bool rewritten;     /* its content is not the file's any more */
     enum { PART_UNSETTLED, PART_SETTLING, PART_SETTLED } progress;
+    struct mk_trust trust; /* of the directory */
     unsigned n;
     char addresses[MK_ROSTER_MAX][96];
     struct mk_str list[MK_ROSTER_MAX];

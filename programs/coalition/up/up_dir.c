@@ -70,6 +70,18 @@ static int dir_check_unchanged(struct up *u, struct part *p, const struct coa_or
         up_below(u, p->file_name));
 }
 
+/** kept: what the directory's own file says of the part. */
+static int dir_take_committee(struct up *u, struct part *p, const struct coa_notes *kept)
+{
+    p->trust = kept->trust;
+    if (p->notes->trust.rule > kept->trust.rule)
+        return complain(STATUS_USAGE,
+                        "%s: %s was founded with less trust than %s states; start it without the "
+                        "keys and run `coalition committee --trust`, or use another --dir",
+                        u->dir, p->name, p->path);
+    return dir_take_members(u, p, &kept->committee);
+}
+
 static int dir_take_over(struct up *u)
 {
     struct coa_coalition_file local;
@@ -82,7 +94,7 @@ static int dir_take_over(struct up *u)
         struct coa_organism_file o;
 
         if (p->organism == NULL) {
-            rv = dir_take_members(u, p, &local.modules[p->kind].committee);
+            rv = dir_take_committee(u, p, &local.modules[p->kind]);
             continue;
         }
         if (!path_exists(up_below(u, p->file_name))) {
@@ -94,7 +106,7 @@ static int dir_take_over(struct up *u)
         if (rv == 0) {
             rv = dir_check_unchanged(u, p, &o);
             if (rv == 0)
-                rv = dir_take_members(u, p, &o.notes.committee);
+                rv = dir_take_committee(u, p, &o.notes);
             coa_organism_file_done(&o);
         }
     }

@@ -27,10 +27,18 @@ static const char *layout_hex_of(struct up *u, const struct mk_key *key)
     return mk_peer_hex(&key->peer, mk_arena_take(&u->arena, MK_ID_HEX));
 }
 
+/** A new committee has the trust from its founding, whenever the file's own took it. */
+static struct mk_trust layout_trust_of(const struct coa_notes *notes)
+{
+    return (struct mk_trust){notes->trust.rule, notes->trust.rule != MK_TRUST_ALL};
+}
+
 static struct emit_component layout_anchors_of(struct up *u, const struct part *p)
 {
-    return (struct emit_component){
-        .operator_ = layout_hex_of(u, &p->operator_), .committee = p->list, .n_committee = p->n};
+    return (struct emit_component){.operator_ = layout_hex_of(u, &p->operator_),
+                                   .committee = p->list,
+                                   .n_committee = p->n,
+                                   .trust = p->trust};
 }
 
 static int layout_write_deployment(struct up *u, const struct part *p)
@@ -46,6 +54,7 @@ static int layout_write_deployment(struct up *u, const struct part *p)
 
     d.roster =
         (struct mk_roster){.deployment = d.deployment, .epoch = 1, .peers = {p->peers, p->n}};
+    mk_deployment_state_trust(&d, &p->trust, &u->arena);
     mk_deployment_sign(&d, &p->operator_);
     mk_encode(&b, &mk_deployment_type, &d);
     return up_put_file(up_below(u, p->record), &b);
@@ -90,6 +99,12 @@ static int layout_write_local(struct up *u)
         e.modules[p->kind] = layout_anchors_of(u, p);
     e.issuer = layout_anchors_of(u, &u->parts[0]);
     e.issuer.operator_ = e.operator_;
+    e.issuer.trust = layout_trust_of(&u->file.issuer);
+    if (e.issuer.trust.rule != MK_TRUST_ALL && e.issuer.n_committee < MK_TRUST_MEMBERS_MIN)
+        return complain(
+            STATUS_USAGE,
+            "%s: the issuer's trust needs %u signers, and they are the %u members of %s",
+            u->in.file, MK_TRUST_MEMBERS_MIN, u->parts[0].n, u->parts[0].name);
     rv = up_write_lattices(u, &e);
     if (rv != 0)
         return rv;
@@ -112,6 +127,8 @@ int up_lay_out(struct up *u)
     struct mk_buf b = {0};
     int rv = up_plan_nodes(u);
 
+    for (unsigned i = 0; i < u->n_parts; i++)
+        u->parts[i].trust = layout_trust_of(u->parts[i].notes);
     if (rv == 0)
         rv = up_save_operators(u);
     if (rv == 0)

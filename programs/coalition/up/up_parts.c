@@ -23,6 +23,8 @@ static unsigned parts_members_of(const struct part *p)
         return (unsigned)p->notes->committee.n;
     if (p->organism != NULL && p->service->members != NULL)
         return p->service->members(p->organism->content);
+    if (p->notes->trust.rule != MK_TRUST_ALL)
+        return MEMBERS_TRUST;
     return p->service->reads_source ? 1 : MEMBERS_DEFAULT;
 }
 
@@ -82,6 +84,16 @@ int up_add_organism(struct up *u, const char *path)
     }
     p->n = parts_members_of(p);
     p->source = p->service->reads_source ? "-" : NULL;
+    return 0;
+}
+
+/** A committee that starts here is founded with its trust, which takes enough members. */
+static int parts_check_trust(const struct part *p)
+{
+    if (p->notes->trust.rule != MK_TRUST_ALL && p->n < MK_TRUST_MEMBERS_MIN)
+        return complain(STATUS_USAGE,
+                        "%s: trust needs at least %u members, and the content of %s gives it %u",
+                        p->path, MK_TRUST_MEMBERS_MIN, p->name, p->n);
     return 0;
 }
 
@@ -150,6 +162,8 @@ int up_collect_parts(struct up *u)
         rv = parts_add_configured(u);
     for (unsigned i = 0; rv == 0 && i < u->in.n_sources; i++)
         rv = parts_give_source(u, u->in.sources[i]);
+    for (unsigned i = 0; rv == 0 && i < u->n_parts; i++)
+        rv = parts_check_trust(&u->parts[i]);
     if (rv == 0 && u->n_parts == 0)
         rv = complain(STATUS_USAGE,
                       "%s: it ships no module that could be run; name an organism with --with",

@@ -7,7 +7,8 @@
  * The highest Deployment signed by the operator wins over the file (version 0); its
  * version is remembered durably and never goes back. When a newer one names another
  * deployment, everything on the bond is opened again on that one, from a fresh
- * snapshot; the old certificates stay on disk.
+ * snapshot; the old certificates stay on disk. No Deployment lowers the trust, and none
+ * replaces a roster that the file names together with a trust.
  *
  * Every decision is in mk_bond_advance(), called whenever a link, a Deployment or
  * a certificate came or went. */
@@ -15,6 +16,7 @@
 #include "node/request.h"
 
 #include <mosaik/distance.h>
+#include <mosaik/deployment.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -114,10 +116,25 @@ static void bond_release_members(struct mk_bond *b)
         mk_discovery_unwant(b->network->discovery, &b->members[--b->n_members]);
 }
 
+/* The memory may have learned a trust, from a Deployment or from a roster change. */
+static void bond_follow_trust(struct mk_bond *b)
+{
+    b->component.trust = *mk_reader_trust(b->memory);
+    if (b->client != NULL)
+        mk_client_trust(b->client, &b->component.trust);
+    if (b->component.trust.rule == MK_TRUST_ALL ||
+        (b->floor.rule == b->component.trust.rule &&
+         mk_id_eq(&b->floor.deployment, &b->component.deployment)))
+        return;
+    b->floor = (struct mk_bond_floor){b->component.deployment, b->component.trust.rule};
+    mk_bond_remember_floor(b->network->env, &b->reference.stable_id, &b->floor);
+}
+
 void mk_bond_follow_roster(struct mk_bond *b)
 {
     const struct mk_roster *r = mk_bond_newest_roster(b);
 
+    bond_follow_trust(b);
     if (b->epoch == r->epoch)
         return;
     b->epoch = r->epoch;
@@ -209,27 +226,52 @@ static void bond_leave(struct mk_bond *b)
     b->bound = false;
 }
 
+/** Only its owners replace such a committee: by its chain of rosters, or by another file. */
+static bool bond_is_anchored(const struct mk_bond *b)
+{
+    return b->reference.has_version0 && b->reference.trust.rule != MK_TRUST_ALL;
+}
+
+/* What was remembered under another file, or with less trust, may not hold any more. */
+static bool bond_memory_holds(struct mk_bond *b, const struct mk_trust *trust)
+{
+    const struct mk_roster *first = mk_reader_roster(b->memory, b->component.roster.epoch);
+
+    if (bond_is_anchored(b)) {
+        struct mk_id ours = mk_roster_id(&b->component.roster);
+        struct mk_id remembered = first != NULL ? mk_roster_id(first) : MK_ZERO_ID;
+
+        if (!mk_id_eq(&ours, &remembered))
+            return false;
+    }
+    return mk_reader_raise_trust(b->memory, trust);
+}
+
 /** Moves the bond to a deployment. d is NULL for version 0 (the component's own file). */
-static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d)
+static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
+                       const struct mk_roster *roster, const struct mk_trust *trust)
 {
     struct mk_network *n = b->network;
-    const struct mk_roster *roster = d != NULL ? &d->roster : &b->reference.roster;
 
     bond_leave(b);
     b->bound = true;
     b->version = d != NULL ? d->version : 0;
     b->content_hash = d != NULL ? d->content_hash : b->reference.deployed_content;
-    b->component = (struct mk_component){
-        .deployment = d != NULL ? d->deployment : b->reference.deployment,
-        .stable_id = b->reference.stable_id,
-        .wallet = &n->wallet,
-        .acl = b->reference.acl,
-        .witness = n->witness,
-        .rebinds = b->reference.operator_.some && !b->reference.content_hash.some};
+    b->component =
+        (struct mk_component){.deployment = d != NULL ? d->deployment : b->reference.deployment,
+                              .stable_id = b->reference.stable_id,
+                              .wallet = &n->wallet,
+                              .acl = b->reference.acl,
+                              .witness = n->witness,
+                              .rebinds = b->reference.operator_.some &&
+                                         !b->reference.content_hash.some && !bond_is_anchored(b)};
     mk_datum_copy(&b->component.roster, &mk_roster_type, roster, &b->deployed);
     b->memory = mk_bond_recall(n->env, &b->component.deployment);
-    if (b->memory == NULL)
+    if (b->memory == NULL || !bond_memory_holds(b, trust)) {
+        mk_reader_memory_free(b->memory);
         b->memory = mk_reader_memory_new(&b->component.roster);
+        mk_reader_raise_trust(b->memory, trust);
+    }
     bond_want_members(b, d);
     bond_want_through(b);
     mk_bond_follow_roster(b);
@@ -259,6 +301,7 @@ static void bond_renew(struct mk_bond *b, const struct mk_deployment *d)
 {
     b->version = d->version;
     b->content_hash = d->content_hash;
+    bond_follow_trust(b);
     mk_bond_remember_version(b->network->env, &b->reference.stable_id, b->version);
     mk_later(b->network->env, &b->tell);
 }
@@ -279,6 +322,20 @@ static int bond_newest_record(struct mk_bond *b, struct mk_deployment *ret)
     return 0;
 }
 
+/** The roster and the trust that d gives. False: it is passed over, and b->why says why. */
+static bool bond_takes(struct mk_bond *b, const struct mk_deployment *d,
+                       const struct mk_roster **ret_first, struct mk_trust *ret_trust)
+{
+    *ret_first = b->reference.has_version0 ? &b->reference.roster : NULL;
+    *ret_trust = b->reference.trust;
+    if (!bond_is_anchored(b) && b->floor.rule != MK_TRUST_ALL &&
+        !mk_id_eq(&b->floor.deployment, &d->deployment)) {
+        *ret_first = NULL;
+        *ret_trust = mk_trust_join(ret_trust, &(struct mk_trust){b->floor.rule, d->roster.epoch});
+    }
+    return mk_deployment_anchor(d, ret_first, ret_trust, &b->why) == 0;
+}
+
 static bool bond_pin_holds(struct mk_bond *b, const struct mk_id *content, uint64_t version)
 {
     if (!b->reference.content_hash.some || mk_id_eq(&b->reference.content_hash.v, content))
@@ -292,22 +349,28 @@ static bool bond_pin_holds(struct mk_bond *b, const struct mk_id *content, uint6
 
 static void bond_resolve(struct mk_bond *b)
 {
+    const struct mk_roster *first;
+    struct mk_trust trust;
     struct mk_deployment d;
     int rv = bond_newest_record(b, &d);
 
-    if (rv == MK_ECONFLICT) {
+    if (rv == MK_ECONFLICT && !bond_is_anchored(b)) {
         mk_fault(&b->why, rv, "%.*s: its operator signed two different Deployments of one version",
                  (int)b->reference.label.n, b->reference.label.p);
         bond_fail(b, rv);
         return;
     }
-    if (rv == 0 && (!b->bound || d.version > b->version)) {
+    if (rv == 0 && bond_takes(b, &d, &first, &trust) &&
+        (!b->bound || d.version > b->version || mk_trust_lowers(&trust, &b->component.trust))) {
+        if (bond_is_anchored(b))
+            d.content_hash = b->reference.deployed_content;
         if (!bond_pin_holds(b, &d.content_hash, d.version))
             bond_fail(b, MK_EREFUSED);
-        else if (b->bound && mk_id_eq(&d.deployment, &b->component.deployment))
+        else if (b->bound && mk_id_eq(&d.deployment, &b->component.deployment) &&
+                 mk_reader_raise_trust(b->memory, &trust))
             bond_renew(b, &d);
         else
-            bond_adopt(b, &d);
+            bond_adopt(b, &d, first, &trust);
         return;
     }
     if (b->bound || !b->reference.has_version0)
@@ -315,7 +378,7 @@ static void bond_resolve(struct mk_bond *b)
     if (!bond_pin_holds(b, &b->reference.deployed_content, 0))
         bond_fail(b, MK_EREFUSED);
     else
-        bond_adopt(b, NULL);
+        bond_adopt(b, NULL, &b->reference.roster, &b->reference.trust);
 }
 
 void mk_bond_advance(struct mk_bond *b)
@@ -390,6 +453,7 @@ int mk_bond_open(struct mk_network *n, struct mk_bond **ret, const struct mk_ref
     mk_list_init(&b->parts);
     mk_list_add_tail(&n->bonds, &b->node);
     mk_reference_copy(&b->reference, r, &b->arena);
+    b->floor = mk_bond_recall_floor(n->env, &r->stable_id);
     mk_bond_advance(b);
     *ret = b;
     return 0;
@@ -447,7 +511,7 @@ static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
     size_t used;
     unsigned close;
 
-    if (b->state == MK_BOND_FAILED) {
+    if (b->state == MK_BOND_FAILED || (!b->bound && b->why.text[0] != '\0')) {
         snprintf(out, cap, "%s", b->why.text);
         return;
     }
@@ -486,6 +550,7 @@ void mk_bond_status(const struct mk_bond *b, struct mk_bond_status *ret)
         ret->deployment = b->component.deployment;
         ret->content_hash = b->content_hash;
         ret->version = b->version;
+        ret->trust = *mk_reader_trust(b->memory);
         ret->epoch = mk_reader_epoch(b->memory);
         ret->members = (unsigned)b->n_members;
         ret->linked = mk_bond_linked(b);

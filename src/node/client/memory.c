@@ -3,6 +3,7 @@
  *
  *     readers/<deployment>      pc of the reader's memory
  *     versions/<stable id>      u64le
+ *     trusts/<stable id>        a deployment, and the u8 rule that no later one may go below
  *
  * Kept in the loop's directory; an integrator without one starts afresh each time, and can then
  * only know what the members it reaches show it. A file is replaced durably, which blocks for one
@@ -75,15 +76,48 @@ uint64_t mk_bond_recall_version(struct mk_env *e, const struct mk_id *stable_id)
     return version;
 }
 
+static void memory_store(struct mk_env *e, const char *dir, const struct mk_id *id,
+                         struct mk_buf *taken)
+{
+    char path[96];
+
+    memory_path_of(path, dir, id);
+    if (mk_mkdir(e, dir) == 0 && mk_dir_sync(e, "") == 0)
+        mk_file_store(e, path, mk_buf_bytes(taken));
+    mk_buf_done(taken);
+}
+
 void mk_bond_remember_version(struct mk_env *e, const struct mk_id *stable_id, uint64_t version)
 {
     struct mk_buf b = {0};
+
+    mk_buf_put_u64le(&b, version);
+    memory_store(e, "versions", stable_id, &b);
+}
+
+struct mk_bond_floor mk_bond_recall_floor(struct mk_env *e, const struct mk_id *stable_id)
+{
+    struct mk_bond_floor floor = {.rule = MK_TRUST_ALL};
+    const size_t size = sizeof floor.deployment.b + 1;
+    struct mk_buf b = {0};
     char path[96];
 
-    if (mk_mkdir(e, "versions") != 0 || mk_dir_sync(e, "") != 0)
-        return;
-    memory_path_of(path, "versions", stable_id);
-    mk_buf_put_u64le(&b, version);
-    mk_file_store(e, path, mk_buf_bytes(&b));
+    memory_path_of(path, "trusts", stable_id);
+    if (mk_file_load(e, path, size, &b) == 0 && b.n == size &&
+        b.p[size - 1] <= MK_TRUST_TWO_THIRDS) {
+        memcpy(floor.deployment.b, b.p, sizeof floor.deployment.b);
+        floor.rule = b.p[size - 1];
+    }
     mk_buf_done(&b);
+    return floor;
+}
+
+void mk_bond_remember_floor(struct mk_env *e, const struct mk_id *stable_id,
+                            const struct mk_bond_floor *floor)
+{
+    struct mk_buf b = {0};
+
+    mk_buf_put(&b, floor->deployment.b, sizeof floor->deployment.b);
+    mk_buf_put_u8(&b, floor->rule);
+    memory_store(e, "trusts", stable_id, &b);
 }

@@ -7,6 +7,8 @@
  * Without a directory there is nothing to keep them in: an integrator fetches them again. */
 #include "node/network.h"
 
+#include <mosaik/deployment.h>
+
 #include <stdio.h>
 
 #define SYNCS_MAX 16u
@@ -79,10 +81,14 @@ static void revocations_learn_rosters(struct mk_network *n)
 {
     const struct mk_issuer_source *s;
     struct mk_deployment d;
+    struct mk_trust trust;
 
     for (size_t i = 0; (s = mk_issuer_book_source(n->issuers, i)) != NULL; i++) {
         if (mk_issuer_book_knows(n->issuers, &s->root) ||
-            mk_discovery_deployment(n->discovery, &d, &s->root, &s->operator_) != 0 ||
+            mk_discovery_deployment(n->discovery, &d, &s->root, &s->operator_) != 0)
+            continue;
+        mk_deployment_subject(&d, &trust);
+        if (mk_issuer_book_trust(n->issuers, &s->root, &trust, NULL) != 0 ||
             mk_issuer_book_add(n->issuers, &s->root, &d.roster, NULL) != 0)
             continue;
         /* Only peers that know the roster pass its lists on, and the signers do. */

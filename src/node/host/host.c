@@ -419,6 +419,7 @@ static int host_open_group(struct mk_host *h, const struct mk_component_options 
         .stable_id = o->stable_id,
         .roster = o->roster,
         .founding = o->founding,
+        .trust = o->trust,
         .key = &net->key,
         .machine = o->machine,
         .acl = o->acl,
@@ -459,6 +460,7 @@ struct mk_host *mk_host_new(struct mk_node *n, const struct mk_component_options
     h->stable_id = o->stable_id;
     h->content_hash = o->content_hash;
     h->deployment = o->deployment;
+    h->trust = o->trust;
     h->machine = o->machine;
     mk_datum_copy(&h->roster, &mk_roster_type, o->roster, &h->arena);
     mk_list_init(&h->queue);

@@ -44,7 +44,8 @@ struct mk_reference mk_host_reference(const struct mk_host *h)
                                  .deployment = h->deployment,
                                  .deployed_content = h->content_hash,
                                  .roster = h->roster,
-                                 .acl = mk_group_gate(h->group)->acl};
+                                 .acl = mk_group_gate(h->group)->acl,
+                                 .trust = mk_trust_join(&h->trust, mk_group_trust(h->group))};
 }
 
 const struct mk_roster *mk_bond_roster(const struct mk_bond *b, uint64_t epoch)
@@ -103,6 +104,7 @@ int mk_host_add_successor(struct mk_host *h, const struct mk_successor *next, co
                           struct mk_fault *reterr)
 {
     const struct mk_gate *gate = mk_group_gate(h->group);
+    const struct mk_trust *trust = mk_group_trust(h->group);
     struct mk_roster roster = {.deployment = next->deployment, .epoch = 1, .peers = next->peers};
     struct mk_founding founding = {next->deployment, roster,
                                    .default_operator = mk_group_plan(h->group)->default_operator};
@@ -117,6 +119,7 @@ int mk_host_add_successor(struct mk_host *h, const struct mk_successor *next, co
                                      .issuers = gate->issuers,
                                      .machine = next->machine,
                                      .found = true,
+                                     .trust = {trust->rule, trust->rule != MK_TRUST_ALL},
                                      .type = h->type,
                                      .signs = h->signs};
     int rv;

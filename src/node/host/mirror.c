@@ -73,7 +73,8 @@ static void mirror_describe(struct mk_mirror *m, const struct mk_component_optio
                                  .roster = *o->roster,
                                  .addresses = o->addresses,
                                  .n_addresses = o->n_addresses,
-                                 .acl = o->acl};
+                                 .acl = o->acl,
+                                 .trust = o->trust};
     if (o->founding != NULL)
         ret->operator_ = o->founding->default_operator;
 }

@@ -190,6 +190,7 @@ int mk_replay_open(struct mk_env *e, struct mk_replay **ret, const struct mk_rep
     struct mk_state_options so = {.deployment = o->deployment,
                                   .stable_id = o->stable_id,
                                   .roster = o->roster,
+                                  .trust = o->trust,
                                   .machine = o->machine};
     int rv;
 

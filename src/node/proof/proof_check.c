@@ -124,23 +124,30 @@ static int proof_subject(const struct mk_proof *p, const struct mk_reference *an
     return 0;
 }
 
-/* The roster that trust begins with. As on a bond, the operator's word goes before the file's. */
-static int proof_first_roster(const struct mk_roster **ret, const struct mk_proof *p,
-                              const struct mk_reference *anchor, struct mk_fault *reterr)
+/* The roster that trust begins with. As on a bond, the operator's word goes before the file's,
+ * unless that names the roster under a trust. */
+static int proof_first_roster(const struct mk_roster **ret, struct mk_trust *ret_trust,
+                              const struct mk_proof *p, const struct mk_reference *anchor,
+                              struct mk_fault *reterr)
 {
     const struct mk_deployment *d = &p->record.v;
     bool by_operator =
         p->record.some && anchor->operator_.some && mk_peer_eq(&anchor->operator_.v, &d->operator);
-    const struct mk_id *content = by_operator ? &d->content_hash : &anchor->deployed_content;
+    const struct mk_id subject = by_operator ? mk_deployment_subject(d, NULL) : MK_ZERO_ID;
+    const struct mk_id *content;
 
-    *ret = by_operator ? &d->roster : &anchor->roster;
+    *ret = anchor->has_version0 ? &anchor->roster : NULL;
+    *ret_trust = anchor->trust;
     if (!by_operator && !anchor->has_version0)
         return mk_fault(reterr, MK_EREFUSED, "it has no Deployment signed by the trusted operator");
-    if (by_operator && (!mk_id_eq(&d->stable_id, &p->stable_id) ||
-                        !mk_id_eq(&d->deployment, &d->roster.deployment)))
+    if (by_operator &&
+        (!mk_id_eq(&subject, &p->stable_id) || !mk_id_eq(&d->deployment, &d->roster.deployment)))
         return mk_fault(reterr, MK_EREFUSED, "its Deployment is of another component");
     if (by_operator && mk_deployment_verify(d) != 0)
         return mk_fault(reterr, MK_ESIGNATURE, "its Deployment is not signed by the operator");
+    if (by_operator && mk_deployment_anchor(d, ret, ret_trust, reterr) != 0)
+        return MK_EREFUSED;
+    content = *ret == &anchor->roster ? &anchor->deployed_content : &d->content_hash;
     if (anchor->content_hash.some && !mk_id_eq(&anchor->content_hash.v, content))
         return mk_fault(reterr, MK_EREFUSED, "it is for another content than the pinned one");
     if (!mk_id_eq(&(*ret)->deployment, &p->certificate.head.deployment))
@@ -153,7 +160,8 @@ int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
                        const struct mk_reference *anchor, struct mk_fault *reterr)
 {
     const struct mk_roster *first, *roster;
-    int rv = proof_first_roster(&first, p, anchor, reterr);
+    struct mk_trust trust;
+    int rv = proof_first_roster(&first, &trust, p, anchor, reterr);
 
     if (rv != 0)
         return rv;
@@ -161,12 +169,12 @@ int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
     for (size_t i = 0; i < p->chain.n; i++) {
         if (p->chain.v[i].roster.epoch <= first->epoch)
             continue; /* for a judge whose anchor is older */
-        if (mk_roster_change_check(&p->chain.v[i], roster, reterr) != 0)
+        if (mk_trust_check_change(&trust, &p->chain.v[i], roster, reterr) != 0)
             return MK_ESIGNATURE;
         roster = &p->chain.v[i].roster;
     }
     *ret_members = (unsigned)roster->peers.n;
-    return mk_certificate_check(&p->certificate, roster, reterr);
+    return mk_trust_check_certificate(&trust, &p->certificate, roster, reterr);
 }
 
 static int proof_entry(struct mk_proven *io, const struct mk_proof *p, struct mk_fault *reterr)

@@ -93,19 +93,26 @@ static int operate_signers_gather(const struct mk_signers *by, struct mk_peer_si
     return 0;
 }
 
-int mk_node_propose_by(struct mk_network *n, struct mk_str address, const struct mk_roster *next,
-                       const struct mk_signers *by, uint32_t timeout_ms, struct mk_fault *reterr)
+int mk_node_propose_trust(struct mk_network *n, struct mk_str address, const struct mk_roster *next,
+                          enum mk_trust_rule rule, const struct mk_signers *by, uint32_t timeout_ms,
+                          struct mk_fault *reterr)
 {
     struct mk_operate o = {.tag = mk_operate_Propose, .u.propose = {next->deployment, {*next}}};
     struct mk_peer_signature v[MK_ROSTER_MAX];
     struct mk_buf message = {0};
     int rv;
 
-    mk_proposal_message(&message, next);
+    mk_trust_proposal_message(&message, next, rule);
     rv = operate_signers_gather(by, &o.u.propose.proposal.signatures, v, mk_buf_bytes(&message),
                                 reterr);
     mk_buf_done(&message);
     return rv != 0 ? rv : operate_request(n, address, &o, timeout_ms, reterr);
+}
+
+int mk_node_propose_by(struct mk_network *n, struct mk_str address, const struct mk_roster *next,
+                       const struct mk_signers *by, uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    return mk_node_propose_trust(n, address, next, MK_TRUST_ALL, by, timeout_ms, reterr);
 }
 
 int mk_node_propose(struct mk_network *n, struct mk_str address, const struct mk_roster *next,
