@@ -1,0 +1,106 @@
+"""The runs of the models: for each bound, what must hold, what must be reached and what must break."""
+from dataclasses import dataclass, field
+
+
+@dataclass
+class Bound:
+    model: str
+    settings: str
+    holds: str = ''  # properties, in one exhaustive run
+    fails: str = ''  # properties that these numbers of liars or lost disks break: a run each
+    reaches: str = ''  # goals: a run each
+    without: dict[str, str] = field(default_factory=dict)  # a clause, and the property that then fails
+    nightly: bool = False
+
+
+THREE = 'members=3 quorum=2 '
+FOUR = 'members=4 quorum=3 '
+FIVE = 'members=5 quorum=4 '
+SEVEN = 'members=7 quorum=5 '
+
+# Trees of logs (points.pml).
+BINARY = 'tree=001122 '  # two entries, each one of two
+DEEPER = 'tree=00112233 '  # and a third after one of these logs
+LOPSIDED = 'tree=0013 '  # a log of three entries, and another of one
+FORK = 'tree=00123456 '  # two logs of four entries with nothing in common
+CHANGE = 'tree=002 propose=2 '  # a write, or the Propose and a write of the new epoch
+AFTER_CHANGE = 'tree=011 propose=1 '  # the Propose, then one of two writes
+WHOLE_CHANGE = 'tree=0022 propose=2 '  # both choices
+
+LOG = 'one_history nothing_lost order_exists'
+EVIDENCE = 'honest_clear liar_named'
+REMOVAL = 'one_change nothing_lost goes_on'
+ROSTER = 'one_history nothing_lost'
+WRITES = 'authentic at_most_once sessions_end admitted timely answered fresh'
+
+
+def each(clauses: str, broken: str) -> dict[str, str]:
+    return dict.fromkeys(clauses.split(), broken)
+
+
+BOUNDS = [
+    Bound('log', FOUR + BINARY + 'liars=1', LOG + ' drivers_agree', reaches='both_surfaces all_apart crossed',
+          without=each('no_log_hash no_floor no_durable_seal no_snapshot_seals no_beyond '
+                       'no_own_judgement', 'one_history')
+          | each('no_seals no_sealed_point no_dropped_tail', 'order_exists') | each('no_certificate', 'drivers_agree')),
+    Bound('log', FOUR + BINARY + 'liars=1 wipes=1', LOG, reaches='rejoined',
+          without=each('no_silence no_fresh_id no_others no_recover_quorum', 'one_history')),
+    Bound('log', FOUR + LOPSIDED + 'liars=1 wipes=1', LOG, without=each('no_seat_floor', 'nothing_lost')),
+    Bound('log', THREE + BINARY + 'wipes=1', LOG, reaches='both_surfaces rejoined'),
+    Bound('log', THREE + BINARY + 'liars=1', fails='one_history'),
+    Bound('log', THREE + BINARY + 'restores=1', fails='one_history'),
+    Bound('log', FOUR + BINARY + 'liars=2', fails='one_history'),
+    Bound('log', FOUR + 'tree=00 restores=1', LOG),
+    Bound('log', FOUR + BINARY + 'liars=1 restores=1', fails='one_history'),
+    Bound('log', THREE + FORK + 'liars=1', EVIDENCE, fails='one_history', reaches='crossed',
+          without=each('no_clearing no_older_kept', 'honest_clear') | each('no_signer_check', 'liar_named')),
+    Bound('log', THREE + FORK + 'liars=1 wipes=1', fails='honest_clear'),
+
+    Bound('removal', FOUR + 'liars=1 rounds=2 orders=2', REMOVAL, reaches='write_kept second_round',
+          without=each('no_seals_on_disk no_ended_epoch no_pause no_durable_round no_point_check', 'nothing_lost')
+          | each('no_completion no_accept no_lock no_rising', 'one_change')
+          | each('no_rounds no_unlock no_override', 'goes_on')),
+    Bound('removal', FOUR + 'liars=1 rounds=1 orders=3 wipes=1', REMOVAL),
+    Bound('removal', FOUR + 'liars=1 rounds=1 orders=1 wipes=1', REMOVAL, reaches='rejoined',
+          without=each('no_silence no_statements', 'nothing_lost')),
+    Bound('removal', THREE + 'rounds=2 orders=2', REMOVAL, reaches='write_kept'),
+    Bound('removal', THREE + 'rounds=1 orders=3 wipes=1', REMOVAL),
+    Bound('removal', THREE + 'liars=1 rounds=1 orders=3', fails='one_change nothing_lost'),
+
+    Bound('roster', FOUR + CHANGE + 'liars=1 replaced=3', ROSTER, reaches='joined',
+          without=each('no_old_quorum', 'one_history') | each('no_sealed_propose', 'nothing_lost')),
+    Bound('roster', FOUR + AFTER_CHANGE + 'liars=1 replaced=3 wipes=1', ROSTER, reaches='joined',
+          without=each('no_epoch_keys no_seat_deadline', 'one_history')),
+    Bound('roster', FOUR + CHANGE + 'liars=1 replaced=1 wipes=1', ROSTER, reaches='joined'),
+    Bound('roster', THREE + CHANGE + 'replaced=1 wipes=1', ROSTER, reaches='joined'),
+
+    Bound('state', FOUR + 'liars=1', 'nothing_forged', reaches='installed',
+          without=each('no_snapshot_seals no_state_hash no_versions no_founding_check no_second_driver no_distinct '
+                       'no_seat_signature no_roster_quorum', 'nothing_forged')),
+    Bound('state', THREE + 'liars=1', 'nothing_forged', reaches='installed'),
+    Bound('state', SEVEN + 'liars=3', 'nothing_forged'),
+    Bound('state', FOUR + 'liars=2', fails='nothing_forged'),
+
+    Bound('writes', FOUR + 'liars=1 life=1 horizon=1 commands=2 reads=1', WRITES, reaches='acknowledged read_done',
+          without=each('no_signature no_deployment no_session no_command', 'authentic')
+          | each('no_end no_session_keeping', 'at_most_once') | each('no_end_bound', 'sessions_end')
+          | each('no_receipt no_receipt_session no_receipt_command no_receipt_outcome', 'answered')
+          | each('no_read_index', 'fresh')),
+    Bound('writes', FOUR + 'liars=1 life=1 horizon=2 commands=1 gated=1', WRITES, reaches='renewed',
+          without=each('no_admission no_second_judge no_present_judges no_renewal', 'admitted')),
+    Bound('writes', THREE + 'liars=1 life=2 horizon=2 commands=1 gated=1', WRITES, reaches='renewed',
+          without=each('no_ticket_bound', 'admitted')),
+    Bound('writes', THREE + 'liars=2 life=1 horizon=1 commands=1 gated=1', fails='admitted timely'),
+
+    Bound('log', FOUR + DEEPER + 'liars=1 wipes=1', LOG, nightly=True),
+    Bound('log', FOUR + BINARY + 'liars=1 wipes=2', LOG, nightly=True),
+    Bound('log', FOUR + BINARY + 'restores=1', LOG, nightly=True),
+    Bound('log', FOUR + FORK + 'liars=2', EVIDENCE, nightly=True),
+    Bound('log', FIVE + BINARY + 'liars=2 wipes=1', LOG, nightly=True),
+    Bound('log', SEVEN + BINARY + 'liars=2', LOG, nightly=True),
+    Bound('removal', FOUR + 'liars=1 rounds=2 orders=3', REMOVAL, nightly=True),
+    Bound('removal', FOUR + 'liars=1 rounds=1 orders=4 wipes=2', REMOVAL, nightly=True),
+    Bound('removal', FOUR + 'liars=1 rounds=2 orders=2 wipes=1', REMOVAL, nightly=True),
+    Bound('roster', FOUR + WHOLE_CHANGE + 'liars=1 replaced=2 wipes=1', ROSTER, nightly=True),
+    Bound('writes', FOUR + 'liars=1 life=1 horizon=2 commands=3 reads=1', WRITES, nightly=True),
+]
