@@ -93,7 +93,9 @@ def every_clause_is_needed(_: Verifiers) -> None:
 
 def show(verifiers: Verifiers, model: str, settings: str) -> None:
     said = verifiers.run(model, settings + ' by_name')
-    print(verifiers.run(model, settings + ' by_name', '-r', '-S') if 'assertion violated' in said else said)
+    if 'assertion violated' in said:
+        said = verifiers.run(model, settings + ' by_name', '-r', '-S').partition('pan:1:')[0]
+    print(said, end='')
 
 
 def main() -> int:
