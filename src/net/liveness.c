@@ -130,7 +130,7 @@ static uint64_t liveness_period_ns(const struct mk_link *l)
 
 uint64_t mk_link_check_alive(struct mk_link *l, uint64_t now)
 {
-    uint64_t idle = l->heard_ns + MK_NET_IDLE_MS * MK_MS, dead = idle + 2 * MK_NET_IDLE_MS * MK_MS;
+    uint64_t idle = l->heard_ns + MK_NET_IDLE_MS * MK_MS, dead = idle + 2 * MK_MS * MK_NET_IDLE_MS;
     uint64_t period = liveness_period_ns(l), tick = mk_min(period, MK_S);
     uint32_t doubt_ms = (uint32_t)mk_min(l->net->keepalive_ms / 2, DOUBT_MIN_MS);
 

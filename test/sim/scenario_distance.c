@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MBIT (1000000u / 8)
+#define MBIT (1000000ull / 8)
 
 struct way {
     unsigned rtt_ms;
@@ -73,7 +73,7 @@ static void test_the_leader_stays_at_any_distance(void **state)
             founded((struct cluster_options){.seed = 3200 + k, .n = 3 + k % 2 * 2}, way);
         uint64_t term = highest_term(c), began;
 
-        write_for(c, 20 * way.rtt_ms);
+        write_for(c, 20ull * way.rtt_ms);
         world_run(c->w, 30000); /* it rests */
         assert_true(
             mk_consensus_is_quiet(cluster_group(c, (unsigned)cluster_leader(c))->drive.raft));
@@ -108,8 +108,8 @@ static void test_large_writes_on_a_slow_line(void **state)
     char *command = mk_alloc(bytes + 1);
 
     (void)state;
-    memset(command, 'f', bytes);
-    memcpy(command, "fill ", 5);
+    snprintf(command, bytes, "fill ");
+    memset(command + 5, 'f', bytes - 5);
     for (unsigned k = 0; k < sizeof ways / sizeof ways[0]; k++) {
         struct cluster *c = founded((struct cluster_options){.seed = 3230 + k}, ways[k]);
         uint64_t term = highest_term(c);
@@ -227,7 +227,7 @@ static void test_a_dead_path_is_dialed_again(void **state)
         } else {
             world_isolate(c->w, needed);
             world_forget(c->w, leader, needed);
-            world_run(c->w, 5000 * k);
+            world_run(c->w, 5000ull * k);
             world_heal(c->w);
         }
         assert_int_equal(cluster_command(c, needed, "add k", 5000), 0);
