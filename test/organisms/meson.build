@@ -44,7 +44,7 @@ organisms_live += {'day_growth': files('../society/test_growth.py')}
 if sanitizer == 'none' # its agents load the library into a plain Python
   organisms_long += {'demo_society': files('../society/long_demo.py')}
 endif
-organisms_heavy += {'reach': files('../live/live_reach.py')}
+organisms_heavy += {'nat': files('../live/live_nat.py')}
 # These wait longest; started last, they would leave the processors idle.
 organisms_first = ['examples', 'modules', 'searcher_market', 'bridge_clouds']
 # A live test gets the program as its argument, and can import harness/, the Python package and the demos' stories.

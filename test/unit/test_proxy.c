@@ -1,4 +1,4 @@
-/* Proxies: URLs, NO_PROXY, both handshakes, and HTTP through one. live_reach.py has real ones. */
+/* Proxies: URLs, NO_PROXY, both handshakes, and HTTP through one. live_nat.py has real ones. */
 #include "unit.h"
 
 #include "env/proxy.h"

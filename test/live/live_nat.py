@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Members and agents behind NATs and behind Debian's proxies. Speaks TAP.
 
-  MK_WIRE=WIRE live_reach.py COALITION
+  MK_WIRE=WIRE live_nat.py COALITION
 """
 import contextlib
 import json
