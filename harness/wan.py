@@ -25,7 +25,7 @@ from pathlib import Path
 from typing import Any, NamedTuple, Self
 
 from tap import PATIENCE, Missing
-from wire_bed import CLONE_NEWNET, Tool, Wire, dies_with_us
+from wire_bed import CLONE_NEWNET, Tool, Wire
 
 PROXY_PORT = 3128
 NAT = '''table ip nat {
@@ -57,7 +57,7 @@ class Wan:
                  offload: bool = False, seed: int = 1) -> None:
         if os.geteuid() != 0:
             raise Missing('hosts in namespaces need root')
-        need('ip', 'nsenter', 'unshare')
+        need('ip', 'nsenter', 'setpriv', 'unshare')
         self.public = hosts.split()
         self.proxied: list[str] = []  # HOST:PORT of every request to a proxy
         self._children: list[subprocess.Popen[Any]] = []
@@ -227,9 +227,10 @@ class Wan:
         """Starts a process that ends with the block, or with this thread. Its output goes to log(host), except that
         `piped` gives its standard input and output to the caller."""
         with open(self.dir / f'{host}.log', 'ab') as log:
-            child = subprocess.Popen(self.command(host, *words), stdin=subprocess.PIPE if piped else subprocess.DEVNULL,
+            child = subprocess.Popen(self.command(host, 'setpriv', '--pdeathsig', 'KILL', *words),
+                                     stdin=subprocess.PIPE if piped else subprocess.DEVNULL,
                                      stdout=subprocess.PIPE if piped else log, stderr=log, text=True, cwd=self.dir,
-                                     env=self._environment(env), preexec_fn=dies_with_us)
+                                     env=self._environment(env))
         self._children.append(child)
         return child
 

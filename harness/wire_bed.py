@@ -50,7 +50,7 @@ def loopback_up():
         fcntl.ioctl(s, SIOCSIFFLAGS, struct.pack('16sh22x', b'lo', flags | IFF_UP))
 
 
-def dies_with_us() -> None:
+def dies_with_us():
     """In a child before it becomes another program: however this script ends, it ends too."""
     ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
 

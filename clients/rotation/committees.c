@@ -70,7 +70,7 @@ static void committees_look(struct rotation_view *v, struct mk_survey *survey, u
         if (a->status != 0)
             v->silent = a->address;
         if ((int)i == v->health.best)
-            v->best = a->address;
+            v->best = mk_survey_route(survey, 0, i);
         if (v->health.members[i].component >= 0)
             committees_hear(v, a, (size_t)v->health.members[i].component);
     }
@@ -114,8 +114,8 @@ static int committees_sync(struct rotation *r, const struct rotation_view *v, vo
     for (unsigned i = 0; i < v->health.n; i++) {
         const struct mk_status_answer *a = mk_survey_member(v->survey, 0, i);
 
-        if (a->status == 0 &&
-            mk_network_sync_wait(r->o->network, a->address, v->left_ms, r->fault) == 0)
+        if (a->status == 0 && mk_network_sync_wait(r->o->network, mk_survey_route(v->survey, 0, i),
+                                                   v->left_ms, r->fault) == 0)
             rv = 0;
     }
     return rv;

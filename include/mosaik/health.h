@@ -1,6 +1,8 @@
 /* health.h - the verdict on a committee, from the answers of a survey.
  *
- * "Healthy" means that one member may be stopped: all of them answer, vote and hear the leader.
+ * "Healthy" means that any one member may be stopped: all of them answer, vote and hear the leader,
+ * and the rest are linked well enough to elect another. A committee of one or two cannot spare a
+ * member, and is healthy when all of them work.
  * The verdict rests on what the members report; nothing in it is certified. */
 #ifndef MOSAIK_HEALTH_H
 #define MOSAIK_HEALTH_H

@@ -2,7 +2,10 @@
  *
  * A file names a committee's first roster, whose members may all have been replaced. A survey
  * starts there and follows later rosters: those that the signed chain proves, and those that a
- * member of an earlier roster names. What any other peer claims is ignored. */
+ * member of an earlier roster names. What any other peer claims is ignored.
+ *
+ * A member that cannot be dialed, as behind NAT, is asked through one that is linked to it. Such an
+ * answer has only the components that the two share, and names the other one in "through". */
 #ifndef MOSAIK_SURVEY_H
 #define MOSAIK_SURVEY_H
 
@@ -27,6 +30,9 @@ void mk_survey_ask(struct mk_survey *s, uint32_t timeout_ms);
  * next mk_survey_ask(). Its address is the peer id alone when no host is known. */
 const struct mk_status_answer *mk_survey_member(const struct mk_survey *s, size_t committee,
                                                 size_t i);
+/** Where to send a request for the i-th member's committee: the address at which it answered, or
+ * that of the member through which it did. Lent like the answer; empty past the last. */
+struct mk_str mk_survey_route(const struct mk_survey *s, size_t committee, size_t i);
 
 #ifdef __cplusplus
 }

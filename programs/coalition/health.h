@@ -8,6 +8,7 @@
 
 struct health_member {
     struct mk_str address;   /* lent by the survey; it begins with the peer id */
+    struct mk_str route;     /* where requests go: mk_survey_route() */
     json_t *node;            /* as health_node() gives it */
     const json_t *component; /* in node; NULL: no answer, or the node does not run it */
 };

@@ -93,6 +93,8 @@ const char *mk_group_state_name(enum mk_group_state s);
 struct mk_group_status {
     enum mk_group_state state;
     uint64_t term, vote, commit, applied, last, epoch, snapshot;
+    uint64_t timeout_ms;   /* the election timeout in use; 0 without a log */
+    unsigned failed_terms; /* in a row, that ended without a commit */
     bool has_leader;
     bool quiet; /* nothing to do: it sends nothing (quiet.c) */
     struct mk_peer leader;
@@ -126,6 +128,13 @@ void mk_group_serve_stats(const struct mk_group *g, struct mk_serve_stats *ret);
 /** Per member: linked, match index (leader only), refused. Returns false past the end. */
 bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_peer,
                      bool *ret_linked, uint64_t *ret_match, char ret_detail[MK_REASON_MAX]);
+
+struct mk_group_path {
+    uint32_t rtt_us;             /* smoothed */
+    const struct mk_peer *relay; /* lent until the loop turns; NULL: the link is direct */
+};
+/** The way to the i-th member, as mk_group_member() counts; false: this one, or not linked. */
+bool mk_group_path(const struct mk_group *g, unsigned i, struct mk_group_path *ret);
 
 /** The most urgent thing that the operator must put right; false: there is none. */
 bool mk_group_warning(const struct mk_group *g, char ret[MK_REASON_MAX]);

@@ -180,7 +180,10 @@ static void status_why_not(const struct mk_group *g, char out[256])
     if (reachable < mk_roster_majority(&g->reseat.roster))
         status_why_no_majority(g, out, 256, reachable);
     else if (g->drive.leader == 0)
-        snprintf(out, 256, "an election is under way");
+        snprintf(out, 256, "an election is under way%s",
+                 reachable < g->reseat.roster.peers.n
+                     ? ", or the leader is not linked to this member"
+                     : "");
 }
 
 /* What stands still may stand still for that. */
@@ -222,6 +225,8 @@ void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
         snprintf(ret->why, sizeof ret->why, "failed: %s", g->life.failure);
     if (g->drive.raft != NULL) {
         ret->term = mk_consensus_term(g->drive.raft);
+        ret->timeout_ms = mk_consensus_timeout_ms(g->drive.raft);
+        ret->failed_terms = mk_consensus_failed_terms(g->drive.raft);
         ret->vote = mk_consensus_vote(g->drive.raft);
         ret->commit = mk_consensus_commit(g->drive.raft);
         ret->last = mk_consensus_last(g->drive.raft);
@@ -336,6 +341,18 @@ bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_p
              m->up && !status_hears(m)             ? "it does not answer pings"
              : m->up && status_has_lost_disk(g, m) ? "lost its disk"
                                                    : m->detail);
+    return true;
+}
+
+bool mk_group_path(const struct mk_group *g, unsigned i, struct mk_group_path *ret)
+{
+    const struct mk_member *m = status_member_at(g, i);
+    uint32_t rtt_us;
+
+    if (m == NULL || m->i == g->members.self || !status_hears(m))
+        return false;
+    rtt_us = mk_link_rtt_us(m->conv->link);
+    *ret = (struct mk_group_path){rtt_us > 0 ? rtt_us : 1000 * mk_link_rtt(m->conv->link).srtt_ms};
     return true;
 }
 

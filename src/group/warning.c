@@ -1,5 +1,5 @@
 /* warning.c - what an operator must put right although the member goes on working: a key that two
- * processes use (net/instances.c), and clocks that disagree. */
+ * processes use (net/instances.c), clocks that disagree, and elections that lead nowhere. */
 #include "group/group_int.h"
 
 #include <inttypes.h>
@@ -8,8 +8,9 @@
 #define COPY_SHOWN_NS (30 * MK_S) /* a copy that still runs dials again well within this */
 #define REPEAT_NS (600 * MK_S)
 #define MS_PER_S 1000u
+#define FAILED_TERMS_TOLD 3u
 
-enum warning_kind { WARNING_NONE, WARNING_KEY, WARNING_STEP, WARNING_AHEAD };
+enum warning_kind { WARNING_NONE, WARNING_KEY, WARNING_STEP, WARNING_AHEAD, WARNING_TERMS };
 
 void mk_warning_copied_key(struct mk_member *m, const char *detail)
 {
@@ -65,6 +66,24 @@ static bool warning_ahead(const struct mk_group *g, uint64_t wall, char out[MK_R
     return false;
 }
 
+static bool warning_terms(const struct mk_group *g, char out[MK_REASON_MAX])
+{
+    unsigned terms = g->drive.raft != NULL ? mk_consensus_failed_terms(g->drive.raft) : 0;
+    struct mk_group_path path;
+    uint32_t rtt_us = 0;
+
+    if (terms < FAILED_TERMS_TOLD)
+        return false;
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (mk_group_path(g, i, &path) && path.rtt_us > rtt_us)
+            rtt_us = path.rtt_us;
+    snprintf(out, MK_REASON_MAX,
+             "%u terms in a row ended without a commit; the longest round trip is %u ms and the "
+             "election timeout %u ms: check the members' links and disks",
+             terms, rtt_us / 1000, mk_consensus_timeout_ms(g->drive.raft));
+    return true;
+}
+
 static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REASON_MAX])
 {
     uint64_t wall = mk_wall_ms(g->env);
@@ -73,6 +92,8 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
         snprintf(out, MK_REASON_MAX, "%s", g->warning.key);
         return WARNING_KEY;
     }
+    if (warning_terms(g, out))
+        return WARNING_TERMS;
     if (warning_step(g, wall, out))
         return WARNING_STEP;
     return warning_ahead(g, wall, out) ? WARNING_AHEAD : WARNING_NONE;
@@ -92,5 +113,5 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
         return NULL;
     g->warning.told = kind;
     g->warning.told_ns = mk_now(g->env);
-    return kind == WARNING_KEY ? "key" : "clock";
+    return kind == WARNING_KEY ? "key" : kind == WARNING_TERMS ? "elections" : "clock";
 }

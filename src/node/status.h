@@ -6,8 +6,14 @@
 
 #include <internal/json.h>
 
+#define MK_STATUS_OF "status-of" /* the protocol; it opens with the 32 bytes of a peer id */
+
 /** What a network handle says of itself. Given. */
 json_t *mk_network_json(struct mk_network *n);
+struct mk_node;
+/** Serves MK_STATUS_OF (forward.c), and ends that. */
+int mk_status_forward_serve(struct mk_node *n);
+void mk_status_forward_close(struct mk_node *n);
 struct mk_host;
 /** What a host's driver says; null without one. h may be NULL. Given. */
 json_t *mk_driver_json(const struct mk_host *h);

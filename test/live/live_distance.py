@@ -5,10 +5,11 @@
 
 It judges what happens, not how soon: times are rows of `make bench`.
 """
+import json
 import sys
 
 from program import PROGRAM
-from tap import PATIENCE, Missing, play, skip_all
+from tap import PATIENCE, Missing, play, skip_all, until
 from wan import Wan
 from wan_bed import PORT, Committee
 
@@ -27,6 +28,38 @@ def founding(wan, committee):
     assert put(committee, 'first').seconds > 2 * RTT_MS / 1e3, 'the wire does not delay'
 
 
+def reporting(wan, committee):
+    """status needs no route to the member behind NAT, and tells the round trips"""
+    hidden = committee.peer['c']
+    ran = committee.run('desk', 'status', '--json', '--timeout', 3600)  # it must not wait that out
+    nodes = {node['peer']: node for node in json.loads(ran.out)['nodes']}
+    assert nodes[hidden]['through'] in (committee.peer['a'], committee.peer['b']) and 'links' not in nodes[hidden], ran
+    for peer, node in nodes.items():
+        component, = node['components']
+        others = [m for m in component['members'] if m['peer'] != peer]
+        assert [(m['path'], m['rtt_us'] >= 1000 * RTT_MS) for m in others] == [('direct', True)] * 2, others
+        assert component['election_timeout_ms'] > 2 * RTT_MS, component
+
+
+def operating(wan, committee):
+    """committee needs no route to the leader behind NAT"""
+    wan.path('*', '*', 20)
+    committee.lead('c')
+    ran = committee.run('desk', 'committee', '--wait')
+    assert ran.status == 0 and f'{committee.peer["c"]}  voter    linked, leads, reached through ' in ran.out, ran
+    ran = committee.run('desk', 'committee', '--check', '--key', committee.key, '--timeout', PATIENCE)
+    assert ran.status == 0, ran
+
+
+def single_points(wan, committee):
+    """a committee is not healthy while two members are linked only through the third"""
+    committee.lead('a')
+    wan.cut('b', 'gateway')
+    until(lambda: f'without {committee.peer["a"][:16]} too few' in committee.run('desk', 'committee').out, 'the verdict')
+    wan.cut('b', 'gateway', False)
+    assert committee.run('desk', 'committee', '--wait').status == 0
+
+
 def forgetting(wan, committee):
     """the majority needs the member behind NAT, and links to it again when the NAT forgets"""
     leader = committee.leader()
@@ -36,7 +69,7 @@ def forgetting(wan, committee):
 
 
 def main():
-    cases = [founding, forgetting]
+    cases = [founding, reporting, operating, single_points, forgetting]
     try:
         with Wan(sys.argv[2], 'a b gateway desk', RTT_MS) as wan:
             wan.behind('gateway', 'c')

@@ -22,7 +22,7 @@ void health_read(struct health *ret, const struct mk_survey *s, size_t committee
         int at = ret->verdict.members[i].component;
         struct health_member *m = &ret->members[i];
 
-        *m = (struct health_member){a->address, health_node(a)};
+        *m = (struct health_member){a->address, mk_survey_route(s, committee, i), health_node(a)};
         if (at >= 0)
             m->component = json_array_get(json_object_get(m->node, "components"), (size_t)at);
     }

@@ -10,7 +10,7 @@
 
 #define AGAIN_MS 100u
 #define WAIT_MIN_MS 250u
-#define WAIT_MAX_MS 3000u
+#define WAIT_MAX_MS 6000u
 
 /** What each member said; index 0: nothing yet, and why. */
 struct taken {
@@ -44,36 +44,22 @@ static void states_take(struct taken *ret, const struct mk_status_answer *a, con
     json_decref(o);
 }
 
-/** Asks those that have not said it, each at most wait_ms; how many have said it now. A member that
- * is silent must not keep the others' word back, nor use up the time. */
+/** Asks all, each at most wait_ms; how many have said it so far. A member that is silent must not
+ * keep the others' word back, nor use up the time. */
 static size_t states_ask_rest(const struct checking *k, struct taken *v, const char *nonce,
                               uint32_t wait_ms)
 {
-    size_t n = k->roster->n, asked = 0, have = 0;
-    struct mk_status_answer *answers = mk_alloc((n + 1) * sizeof *answers);
-    struct taken **of = mk_alloc((n + 1) * sizeof(struct taken *));
-    char deployment[MK_ID_HEX];
+    const struct mk_status_answer *a;
+    size_t have = 0;
 
-    mk_id_hex(&k->reference->deployment, deployment);
-    for (size_t i = 0; i < n; i++) {
-        if (v[i].index != 0)
-            continue;
-        if (k->roster->members[i].address.n <= 64) {
-            mk_fault(&v[i].why, MK_EUNREACHABLE, "its address is unknown");
-            continue;
-        }
-        answers[asked] = (struct mk_status_answer){.address = k->roster->members[i].address};
-        of[asked++] = &v[i];
-    }
-    mk_node_ask_all(k->agent->net, answers, asked, wait_ms);
-    for (size_t i = 0; i < asked; i++) {
-        states_take(of[i], &answers[i], deployment, nonce);
-        mk_buf_done(&answers[i].json);
-    }
-    for (size_t i = 0; i < n; i++)
+    mk_survey_ask(k->survey, wait_ms);
+    for (size_t i = 0; i < k->roster->n; i++) {
+        for (size_t at = 0; v[i].index == 0 && (a = mk_survey_member(k->survey, 0, at)) != NULL;
+             at++)
+            if (memcmp(a->address.p, MK_HEX(&k->roster->verdict.members[i].peer), 64) == 0)
+                states_take(&v[i], a, MK_HEX(&k->reference->deployment), nonce);
         have += v[i].index != 0;
-    mk_free(of);
-    mk_free(answers);
+    }
     return have;
 }
 

@@ -7,6 +7,7 @@
 
 struct checking {
     struct agent *agent;      /* looks on, under a key of its own */
+    struct mk_survey *survey; /* of the one committee */
     struct mk_network *asker; /* under the operator's key: who may ask for a check */
     const struct mk_reference *reference;
     const struct health *roster; /* the present members */

@@ -11,6 +11,7 @@
  * disconnect the running member. */
 #include "agent.h"
 #include "check_states.h"
+#include "committee_print.h"
 #include "health.h"
 #include "node_address.h"
 #include "recover.h"
@@ -26,6 +27,8 @@
 #define AGAIN_MS 100u
 #define ASK_AGAIN_MS 2000u
 #define LOOK_MS 3000u /* for a member to answer, or to apply what the leader has committed */
+#define LOOK_TRIPS 16u
+#define FIRST_LOOK_MS 10000u /* for any member to answer: a far one takes several round trips */
 #define WAIT_MS 60000u
 #define WAIT_CHECK_MS 10000u
 #define ADVICE_FILE "give the file that its members run, or the directory of `coalition up`"
@@ -143,18 +146,19 @@ static void committee_parse(struct input *in, int argc, char **argv)
 
 struct view {
     struct mk_survey *survey;
+    uint32_t look_ms; /* grows with the time that answers take */
     json_t *recovery; /* the plan that was carried out; owned, or NULL */
     struct health health;
     json_t *course;          /* [{peer, unix_ms, epoch, step, of}] of all who answered; owned */
     const json_t *component; /* as the leader has it, else the member that knows most */
-    struct mk_str address;   /* of that member */
+    struct mk_str address;   /* of that member, or of the one through which it answered */
 };
 
 static void committee_view_done(struct view *v)
 {
     health_done(&v->health);
     json_decref(v->course);
-    *v = (struct view){.survey = v->survey, .recovery = v->recovery};
+    *v = (struct view){.survey = v->survey, .look_ms = v->look_ms, .recovery = v->recovery};
 }
 
 static void committee_add_course(json_t *all, const json_t *status, const json_t *component)
@@ -169,15 +173,29 @@ static void committee_add_course(json_t *all, const json_t *status, const json_t
     }
 }
 
+/* A member that does not answer at first may only be far: the time of LOOK_TRIPS over the longest
+ * link between members. */
+static uint64_t committee_trips_ms(const struct view *v)
+{
+    uint64_t rtt_us = 0;
+    const json_t *m;
+    size_t i;
+
+    json_array_foreach(json_object_get(v->component, "members"), i, m) rtt_us =
+        mk_max(rtt_us, (uint32_t)number_of(m, "rtt_us"));
+    return LOOK_TRIPS * rtt_us / 1000;
+}
+
 static bool committee_survey(const struct component *c, struct view *v, uint32_t timeout_ms)
 {
     committee_view_done(v);
-    mk_survey_ask(v->survey, timeout_ms < LOOK_MS ? timeout_ms : LOOK_MS);
+    mk_survey_ask(v->survey, (uint32_t)mk_min(timeout_ms, v->look_ms));
     health_read(&v->health, v->survey, 0, &c->reference, /* any_deployment= */ false);
     if (v->health.best == NULL)
         return false;
     v->component = v->health.best->component;
-    v->address = v->health.best->address;
+    v->address = v->health.best->route;
+    v->look_ms = (uint32_t)mk_max(v->look_ms, mk_min(committee_trips_ms(v), WAIT_MS));
     v->course = json_array();
     for (unsigned i = 0; i < v->health.n; i++)
         committee_add_course(v->course, v->health.members[i].node, v->health.members[i].component);
@@ -273,7 +291,7 @@ static void committee_pause_before_asking(struct agent *a)
 static int committee_wait_done(struct agent *a, const struct component *c, struct view *v,
                                const struct input *in, uint64_t epoch, uint64_t deadline)
 {
-    while (!committee_survey(c, v, LOOK_MS) || !committee_is_done(v, epoch, in)) {
+    while (!committee_survey(c, v, v->look_ms) || !committee_is_done(v, epoch, in)) {
         if (left_until(deadline) <= 1)
             return complain(
                 STATUS_TIMEOUT,
@@ -304,7 +322,7 @@ static bool committee_healthy(struct agent *a, const struct component *c, struct
         if ((!well && !patient) || left_until(deadline) <= 1)
             return false;
         committee_pause_before_asking(a);
-        committee_survey(c, v, LOOK_MS);
+        committee_survey(c, v, v->look_ms);
     }
 }
 
@@ -415,34 +433,6 @@ static int committee_open_asker(const struct input *in, struct agent *a, const s
 
 /* --- telling ------------------------------------------------------------------------------- */
 
-static int committee_cmp_time(const void *a, const void *b)
-{
-    const json_t *x = *(const json_t *const *)a, *y = *(const json_t *const *)b;
-
-    return (number_of(x, "unix_ms") > number_of(y, "unix_ms")) -
-           (number_of(x, "unix_ms") < number_of(y, "unix_ms"));
-}
-
-/* In the order of the members' clocks. */
-static void committee_print_course(const json_t *course)
-{
-    size_t n = json_array_size(course);
-    const json_t **v = mk_alloc((n + 1) * sizeof *v);
-
-    for (size_t i = 0; i < n; i++)
-        v[i] = json_array_get(course, i);
-    qsort(v, n, sizeof *v, committee_cmp_time);
-    for (size_t i = 0; i < n; i++) {
-        const char *of = text_at(v[i], "of");
-
-        printf("  +%9.3f s  %.16s  epoch %lld  %s%s%.16s\n",
-               (double)(number_of(v[i], "unix_ms") - number_of(v[0], "unix_ms")) / 1000,
-               text_at(v[i], "peer"), number_of(v[i], "epoch"), text_at(v[i], "step"),
-               of[0] != '\0' ? " " : "", of);
-    }
-    mk_free(v);
-}
-
 static void committee_print_view(const struct input *in, const struct view *v)
 {
     const struct health *h = &v->health;
@@ -475,15 +465,10 @@ static void committee_print_view(const struct input *in, const struct view *v)
     else
         printf("not healthy: %u of %u members vote; %s\n", h->verdict.voting, h->n, h->verdict.why);
     if (text_at(c, "why")[0] != '\0')
-        printf("  %.16s says: %s\n", v->address.p, text_at(c, "why"));
-    json_array_foreach(json_object_get(c, "members"), i, m)
-    {
-        bool leads = strcmp(text_at(m, "peer"), text_at(c, "leader")) == 0;
-
-        printf("  %s  %-8s %s%s%s%s\n", text_at(m, "peer"), text_at(m, "place"),
-               flag_at(m, "linked") ? "linked" : "away", leads ? ", leads" : "",
-               text_at(m, "detail")[0] != '\0' ? ", " : "", text_at(m, "detail"));
-    }
+        printf("  %.16s says: %s\n", h->best->address.p, text_at(c, "why"));
+    json_array_foreach(json_object_get(c, "members"), i, m) committee_print_member(h, m);
+    if (h->n <= 2)
+        printf("  a committee of %u cannot spare a member: it stops while one is away\n", h->n);
     if (in->trace)
         committee_print_course(v->course);
 }
@@ -542,7 +527,7 @@ static int committee_act(const struct input *in, struct agent *a, const struct c
         return status;
     if (in->check)
         status = check_states(
-            &(struct checking){a, asker, &c->reference, &v->health, in->json, deadline},
+            &(struct checking){a, v->survey, asker, &c->reference, &v->health, in->json, deadline},
             v->address);
     else if (in->recover)
         status = committee_recover(in, a, asker, c, v, deadline);
@@ -559,7 +544,8 @@ static int committee_report(const struct input *in, struct agent *a, const struc
     bool changed = in->transfer || in->n_add + in->n_remove > 0;
     bool acted = changed || in->recover;
     bool patient = acted || (in->wait && !committee_is_retired(v));
-    bool healthy = committee_healthy(a, c, v, patient, in->wait ? deadline : deadline_in(LOOK_MS));
+    bool healthy =
+        committee_healthy(a, c, v, patient, in->wait ? deadline : deadline_in(v->look_ms));
 
     if (v->component == NULL)
         return complain(STATUS_TIMEOUT,
@@ -582,18 +568,23 @@ static int committee_report(const struct input *in, struct agent *a, const struc
 static int committee_reach(const struct input *in, struct agent *a, const struct component *c,
                            struct view *v, uint64_t deadline)
 {
-    while (!committee_survey(c, v, left_until(deadline))) {
-        if (!(in->wait || in->timeout_given) || left_until(deadline) <= 1)
+    uint64_t until = in->wait || in->timeout_given ? deadline : deadline_in(FIRST_LOOK_MS);
+
+    while (!committee_survey(c, v, left_until(until))) {
+        if (left_until(until) <= 1)
             return complain(STATUS_TIMEOUT, "no member of %s answers; %s", in->component,
                             agent_silence_advice(a));
         committee_pause_before_asking(a);
     }
+    if (v->look_ms > LOOK_MS && v->health.verdict.voting < v->health.n &&
+        !committee_survey(c, v, left_until(deadline)))
+        return complain(STATUS_TIMEOUT, "no member of %s answers any more", in->component);
     return 0;
 }
 
 static int committee_run(struct input *in, struct agent *a, struct component c, uint64_t deadline)
 {
-    struct view v = {0};
+    struct view v = {.look_ms = LOOK_MS};
     char hex[MK_ID_HEX];
     int status;
 

@@ -39,6 +39,23 @@ static void status_print_bonds(const json_t *c)
     }
 }
 
+static void status_print_paths(const json_t *c)
+{
+    const json_t *m;
+    size_t i;
+
+    if (number_of(c, "election_timeout_ms") > 0)
+        printf("    election timeout %lld ms\n", number_of(c, "election_timeout_ms"));
+    json_array_foreach(json_object_get(c, "members"), i, m)
+    {
+        if (!json_is_string(json_object_get(m, "path")))
+            continue;
+        printf("    to %.16s, round trip %.1f ms, %s%s%.16s\n", shown_at(m, "peer"),
+               (double)number_of(m, "rtt_us") / 1000, shown_at(m, "path"),
+               text_at(m, "relay")[0] != '\0' ? " by " : "", text_at(m, "relay"));
+    }
+}
+
 /** What is still there, and what is promised. */
 static void status_print_retention(const json_t *s)
 {
@@ -159,6 +176,7 @@ static void status_print_component(const json_t *c, const json_t *all)
         printf("    warning: %s\n", json_string_value(json_object_get(c, "warning")));
     status_print_damage(c);
     status_print_bonds(c);
+    status_print_paths(c);
 }
 
 static void status_print_producer(const json_t *p)
@@ -314,6 +332,8 @@ void status_print_node(const json_t *o, bool verbose)
                                                        : "an unknown address",
            json_object_get(o, "error") != NULL ? ": " : "",
            json_object_get(o, "error") != NULL ? shown_at(o, "error") : "");
+    if (json_is_string(json_object_get(o, "through")))
+        printf("  reached through %.16s\n", shown_at(o, "through"));
     if (json_is_string(json_object_get(o, "build")))
         printf("  build %s\n", shown_at(o, "build"));
     if (json_is_string(json_object_get(o, "damaged")))

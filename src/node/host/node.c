@@ -5,6 +5,7 @@
  * reverse: drivers and members first, so that nothing is proposed any more; then the
  * departure is announced; the log last. */
 #include "node/node.h"
+#include "node/status.h"
 
 #include "collections/certificate.h"
 #include "crypto/shorthash.h"
@@ -150,6 +151,8 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
     if (rv != 0)
         goto err_store;
     mk_status_serve(n);
+    rv = mk_status_forward_serve(n);
+    MK_ASSERT(rv == 0);
     rv = mk_trace_serve(n);
     MK_ASSERT(rv == 0); /* nobody else serves it */
     rv = mk_operate_serve(n);
@@ -167,6 +170,7 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
 
 err_network:
     mk_discovery_unwatch(&n->records);
+    mk_status_forward_close(n);
     mk_net_unserve(&n->trace);
     mk_network_close(n->network);
 err_store:

@@ -70,8 +70,8 @@ static void metrics_put_one(struct mk_buf *out, const char *name, const char *la
 }
 
 /** One sample of a subject; label NULL: with the subject's labels alone. */
-static void metrics_put_sample(struct mk_buf *out, const char *name, const struct mk_subject *s,
-                               const char *label, struct mk_str value, uint64_t v)
+static void metrics_put_series(struct mk_buf *out, const char *name, const struct mk_subject *s,
+                               const char *label, struct mk_str value)
 {
     mk_buf_printf(out, PREFIX "%s{", name);
     mk_buf_put(out, s->labels.p, s->labels.n);
@@ -80,7 +80,21 @@ static void metrics_put_sample(struct mk_buf *out, const char *name, const struc
         mk_series_label(out, mk_str_of(label), value);
     }
     mk_buf_put_u8(out, '}');
+}
+
+static void metrics_put_sample(struct mk_buf *out, const char *name, const struct mk_subject *s,
+                               const char *label, struct mk_str value, uint64_t v)
+{
+    metrics_put_series(out, name, s, label, value);
     metrics_put_value(out, v);
+}
+
+static void metrics_put_us(struct mk_buf *out, const char *name, const struct mk_subject *s,
+                           const char *label, struct mk_str value, uint64_t us)
+{
+    metrics_put_series(out, name, s, label, value);
+    mk_buf_printf(out, " %llu.%06llu\n", (unsigned long long)(us / 1000000),
+                  (unsigned long long)(us % 1000000));
 }
 
 static void metrics_put_fact(struct mk_buf *out, const struct metric *m, const struct mk_subject *s,
@@ -375,6 +389,46 @@ static void metrics_put_lags(struct mk_buf *out, const struct component_facts *v
     }
 }
 
+static void metrics_put_paths(struct mk_buf *out, const struct component_facts *v, size_t n)
+{
+    static const char *const names[] = {"component_member_rtt_seconds", "component_member_relayed"};
+    char detail[MK_REASON_MAX], hex[17];
+    struct mk_group_path path;
+    struct mk_peer peer;
+    uint64_t match;
+    bool linked;
+
+    for (unsigned m = 0; m < 2; m++) {
+        mk_series_head(out, names[m], "gauge",
+                       m == 0 ? "Smoothed round trip to a linked member."
+                              : "1 when the link to a member goes through a relay.");
+        for (size_t k = 0; k < n; k++) {
+            const struct mk_group *g = v[k].host->group;
+
+            for (unsigned i = 0; mk_group_member(g, i, &peer, &linked, &match, detail); i++) {
+                struct mk_str member = metrics_short_hex(peer.b, hex);
+
+                if (!mk_group_path(g, i, &path))
+                    continue;
+                if (m == 0)
+                    metrics_put_us(out, names[m], v[k].subject, "member", member, path.rtt_us);
+                else
+                    metrics_put_sample(out, names[m], v[k].subject, "member", member,
+                                       path.relay != NULL);
+            }
+        }
+    }
+}
+
+static void metrics_put_timeouts(struct mk_buf *out, const struct component_facts *v, size_t n)
+{
+    mk_series_head(out, "component_election_timeout_seconds", "gauge",
+                   "The election timeout in use.");
+    for (size_t k = 0; k < n; k++)
+        metrics_put_us(out, "component_election_timeout_seconds", v[k].subject, NULL, MK_STR(""),
+                       1000 * v[k].st.timeout_ms);
+}
+
 static void metrics_put_uncertified(struct mk_buf *out, const struct component_facts *v, size_t n)
 {
     mk_series_head(
@@ -443,6 +497,8 @@ static void metrics_put_components(struct mk_node *n, struct mk_buf *out)
     }
     metrics_put_refusals(out, v, n_facts);
     metrics_put_lags(out, v, n_facts);
+    metrics_put_paths(out, v, n_facts);
+    metrics_put_timeouts(out, v, n_facts);
     metrics_put_surfaces(out, v, n_facts);
     metrics_put_uncertified(out, v, n_facts);
     mk_caps_metrics(&hosts, &n->network->capped, out);

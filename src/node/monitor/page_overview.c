@@ -98,6 +98,19 @@ static void overview_put_health(json_t *o, const struct mk_host *h,
     json_object_set_new(o, "warning", json_boolean(mk_group_warning(h->group, warning)));
 }
 
+/* The page names no peer. */
+static json_t *overview_paths(const struct mk_host *h)
+{
+    json_t *list = json_array();
+    struct mk_group_path path;
+
+    for (unsigned i = 0; i < 2 * MK_ROSTER_MAX; i++)
+        if (mk_group_path(h->group, i, &path))
+            json_array_append_new(list, json_pack("{s:I, s:b}", "rtt_us", (json_int_t)path.rtt_us,
+                                                  "relayed", path.relay != NULL));
+    return list;
+}
+
 static json_t *overview_member(const struct mk_host *h, const struct mk_group_status *st)
 {
     json_t *o = overview_named(h->label, &h->deployment, mk_group_state_name(st->state));
@@ -107,6 +120,8 @@ static json_t *overview_member(const struct mk_host *h, const struct mk_group_st
     overview_put_id(o, "stable_id", &h->stable_id);
     overview_put_health(o, h, st);
     mk_json_u64(o, "term", st->term);
+    mk_json_u64(o, "election_timeout_ms", st->timeout_ms);
+    json_object_set_new(o, "paths", overview_paths(h));
     mk_json_u64(o, "epoch", st->epoch);
     mk_json_u64(o, "protocol", mk_group_level(h->group));
     mk_json_u64(o, "commits", st->commits);

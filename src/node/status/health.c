@@ -75,12 +75,72 @@ static void health_say(struct mk_health *h, const char *fmt, ...)
     va_end(ap);
 }
 
+/* What `from` says of its link to `to`; NULL: nothing. */
+static const json_t *health_link(const struct health_member *from, const struct health_member *to)
+{
+    const json_t *known = json_object_get(from->component, "members");
+
+    return json_array_get(known, (size_t)health_find(known, "peer", to->address.p));
+}
+
+static bool health_is(const struct health_member *m, const char *hex)
+{
+    return strncmp(hex, m->address.p, 64) == 0;
+}
+
+static bool health_linked_without(const struct health_member *from, const struct health_member *to,
+                                  const struct health_member *gone)
+{
+    const json_t *link = health_link(from, to);
+
+    return json_is_true(json_object_get(link, "linked")) &&
+           !health_is(gone, health_text(link, "relay"));
+}
+
+/* A leader needs links to a majority, itself included; its followers need none among themselves. */
+static bool health_can_spare(const struct health_member *members, unsigned n,
+                             const struct health_member *gone)
+{
+    for (const struct health_member *a = members; a < members + n; a++) {
+        unsigned votes = 1;
+
+        for (const struct health_member *b = members; b < members + n; b++)
+            votes += b != a && b != gone && health_linked_without(a, b, gone) &&
+                     health_linked_without(b, a, gone);
+        if (a != gone && votes > n / 2)
+            return true;
+    }
+    return false;
+}
+
+static void health_judge_links(struct mk_health *h, const struct health_member *members)
+{
+    for (unsigned i = 0; i < h->n; i++)
+        if (!health_can_spare(members, h->n, &members[i]))
+            health_say(h,
+                       "without %.16s too few members are linked to each other: give another one "
+                       "an address that the rest can dial, or add a relay",
+                       members[i].address.p);
+}
+
+static void health_judge_leaderless(struct mk_health *h, const struct health_member *members)
+{
+    const json_t *best = members[h->best].component;
+
+    for (unsigned i = 0; i < h->n; i++) {
+        if (members[i].node == NULL && health_is(&members[i], health_text(best, "leader"))) {
+            health_say(h, "no leader answers");
+            return;
+        }
+    }
+    health_say(h, "it has no leader");
+}
+
 static void health_judge_member(struct mk_health *h, const struct health_member *m,
                                 const struct health_member *best)
 {
     const char *peer = m->address.p;
-    const json_t *known = json_object_get(best->component, "members");
-    const json_t *seen = json_array_get(known, (size_t)health_find(known, "peer", peer));
+    const json_t *seen = health_link(best, m);
     const char *lacks = health_text(json_object_get(m->component, "driver"), "not_caught_up");
 
     if (m->node == NULL)
@@ -89,9 +149,8 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
         health_say(h, "%.16s does not run it", peer);
     else if (!health_votes(m))
         health_say(h, "%.16s has no vote (%s)", peer, health_text(m->component, "state"));
-    else if (health_leads(best) &&
-             (!json_is_true(json_object_get(seen, "linked")) ||
-              strncmp(health_text(m->component, "leader"), best->address.p, 64) != 0))
+    else if (health_leads(best) && (!json_is_true(json_object_get(seen, "linked")) ||
+                                    !health_is(best, health_text(m->component, "leader"))))
         health_say(h, "%.16s is not in touch with the leader", peer);
     else if (lacks[0] != '\0')
         health_say(h, "%.16s has not caught up (%.120s)", peer, lacks);
@@ -131,11 +190,16 @@ static void health_judge(struct mk_health *h, const struct health_member *member
     if (!h->majority)
         health_say(h, "no majority");
     else if (!health_leads(best))
-        health_say(h, "it has no leader");
+        health_judge_leaderless(h, members);
+    else if (health_number(best->component, "applied") == 0 ||
+             health_number(best->component, "failed_terms") > 0)
+        health_say(h, "its leader has not committed in this term yet");
     else if (!json_is_true(json_object_get(best->component, "settled")))
         health_say(h, "a member is being added or removed");
     for (unsigned i = 0; i < h->n; i++)
         health_judge_member(h, &members[i], best);
+    if (h->why[0] == '\0' && h->n > 2)
+        health_judge_links(h, members);
     if (!health_leads(best) && h->n - h->lost <= h->n / 2)
         health_say(h, "too few have a log: `committee --recover` shows what can be done");
 }

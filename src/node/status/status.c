@@ -9,6 +9,18 @@
 
 #include <stdio.h>
 
+static void status_put_path(json_t *member, const struct mk_host *h, unsigned i)
+{
+    struct mk_group_path path = {0};
+    bool linked = mk_group_path(h->group, i, &path);
+
+    json_object_set_new(member, "rtt_us", linked ? json_integer(path.rtt_us) : json_null());
+    json_object_set_new(member, "path",
+                        linked ? json_string(path.relay != NULL ? "relayed" : "direct")
+                               : json_null());
+    json_object_set_new(member, "relay", path.relay != NULL ? json_id(path.relay) : json_null());
+}
+
 static json_t *status_members_of(const struct mk_host *h)
 {
     json_t *list = json_array();
@@ -24,6 +36,7 @@ static json_t *status_members_of(const struct mk_host *h)
 
         json_object_set_new(m, "peer", json_id(&peer));
         json_object_set_new(m, "linked", json_boolean(linked));
+        status_put_path(m, h, i);
         mk_json_u64(m, "match", match);
         mk_json_u64(m, "protocol", mk_group_newest(h->group, i));
         json_object_set_new(m, "place", json_string(mk_group_place(h->group, i)));
@@ -208,6 +221,8 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "state", json_string(mk_group_state_name(st.state)));
     json_object_set_new(o, "leader", st.has_leader ? json_id(&st.leader) : json_null());
     mk_json_u64(o, "term", st.term);
+    mk_json_u64(o, "election_timeout_ms", st.timeout_ms);
+    mk_json_u64(o, "failed_terms", st.failed_terms);
     mk_json_u64(o, "epoch", st.epoch);
     mk_json_u64(o, "last", st.last);
     json_object_set_new(o, "has_log", json_boolean(mk_group_has_log(h->group, &last_term)));

@@ -3,8 +3,11 @@
  * Each committee has a bond, which follows the signed chain of rosters (succession.c). The word of
  * members counts as well, because a change that is under way has no signatures yet, and a node of
  * an earlier build does not serve the chain. An operator signs the next roster from what a survey
- * found, so a peer is heard only on a committee whose roster has named it. */
+ * found, so a peer is heard only on a committee whose roster has named it.
+ *
+ * A member that cannot be dialed is asked through one that is linked to it (forward.c). */
 #include "net/path.h"
+#include "node/status.h"
 #include "node/status/question.h"
 #include <mosaik/survey.h>
 
@@ -13,14 +16,22 @@
 #include <string.h>
 
 #define SURVEY_NODES_MAX 4096u /* rosters that name further peers are not followed */
+#define SURVEY_DIAL_MS 1000u   /* a dial's head start, at least */
+#define SURVEY_TURN_MS 100u    /* how often that deadline is looked at */
 
 struct survey_node {
     struct mk_question question;
     struct mk_status_answer answer;
     json_t *status; /* the answer, once it is parsed */
     bool parsed;
+    uint64_t wanted_ns, answered_ns; /* when it was dialed first; when it first answered itself */
+    struct survey_node *through;     /* who is asked in its stead, or has answered so */
+    size_t next_through;             /* the place in the roster of whom to try next */
+    struct mk_question forwarded;
+    struct mk_status_answer forwarded_answer;
     char host_port[MK_HOST_PORT_MAX];
     char address[MK_ID_HEX + MK_HOST_PORT_MAX];
+    char route[MK_ID_HEX + MK_HOST_PORT_MAX];
 };
 
 struct survey_committee {
@@ -46,6 +57,8 @@ static void survey_reset(struct survey_node *node)
     node->status = NULL;
     node->answer = (struct mk_status_answer){.status = 0};
     node->question.conv = NULL;
+    node->through = NULL;
+    node->next_through = 0;
     node->parsed = node->question.asked = node->question.done = false;
 }
 
@@ -61,6 +74,7 @@ static struct survey_node *survey_node(struct mk_survey *s, const struct mk_peer
     node = mk_alloc(sizeof *node);
     node->question =
         (struct mk_question){.network = s->network, .answer = &node->answer, .peer = *peer};
+    node->wanted_ns = mk_now(s->network->env);
     if (host_port != NULL)
         snprintf(node->host_port, sizeof node->host_port, "%s", host_port);
     mk_discovery_want(s->network->discovery, peer, host_port);
@@ -122,6 +136,93 @@ static bool survey_hear(struct mk_survey *s, struct survey_committee *c, struct 
     return survey_move(s, c, &r);
 }
 
+/* Whether helper has answered for itself and is linked to node, whose dial is overdue: it has had
+ * twice the time that the helper's answer took. */
+static bool survey_can_forward(const struct mk_survey *s, const struct survey_committee *c,
+                               struct survey_node *helper, const struct survey_node *node)
+{
+    const json_t *member;
+    uint64_t took_ns = helper->answered_ns - helper->wanted_ns;
+    size_t i;
+
+    if (helper->through != NULL || helper->answered_ns == 0 ||
+        mk_now(s->network->env) < node->wanted_ns + mk_max(SURVEY_DIAL_MS * MK_MS, 2 * took_ns))
+        return false;
+    json_array_foreach(json_object_get(survey_component(c, helper), "members"), i, member)
+    {
+        const char *peer = json_string_value(json_object_get(member, "peer"));
+
+        if (peer != NULL && strcmp(peer, MK_HEX(&node->question.peer)) == 0)
+            return json_is_true(json_object_get(member, "linked"));
+    }
+    return false;
+}
+
+static void survey_end_forwarding(struct survey_node *node)
+{
+    if (node->forwarded.conv != NULL)
+        mk_conv_close(node->forwarded.conv, MK_CLOSE_NONE, NULL);
+    mk_buf_done(&node->forwarded_answer.json);
+    node->forwarded = (struct mk_question){0};
+    node->forwarded_answer = (struct mk_status_answer){.status = 0};
+}
+
+static bool survey_is_forwarding(const struct survey_node *node)
+{
+    return node->forwarded.answer != NULL;
+}
+
+/* Asks one helper after the other. Returns whether there is an answer. */
+static bool survey_forward(struct mk_survey *s, const struct survey_committee *c,
+                           struct survey_node *node)
+{
+    const struct mk_peer *peer = &node->question.peer;
+
+    for (size_t i = node->next_through; i < c->n_members && !survey_is_forwarding(node); i++) {
+        if (!survey_can_forward(s, c, c->members[i], node))
+            continue;
+        node->through = c->members[i];
+        node->next_through = i + 1;
+        node->forwarded = (struct mk_question){.network = s->network,
+                                               .answer = &node->forwarded_answer,
+                                               .peer = node->through->question.peer};
+    }
+    if (!survey_is_forwarding(node) ||
+        !mk_question_poll(&node->forwarded, MK_STATUS_OF, MK_BYTES(peer->b, sizeof peer->b)))
+        return false;
+    if (node->forwarded_answer.status == 0) {
+        mk_buf_put(&node->answer.json, node->forwarded_answer.json.p,
+                   node->forwarded_answer.json.n);
+        node->question.done = true;
+    } else {
+        node->through = NULL;
+    }
+    survey_end_forwarding(node);
+    return node->question.done;
+}
+
+static void survey_stop_forwarding(struct survey_node *node)
+{
+    if (!survey_is_forwarding(node))
+        return;
+    survey_end_forwarding(node);
+    node->through = NULL;
+}
+
+/* Returns whether the question has ended. */
+static bool survey_poll_node(struct mk_survey *s, const struct survey_committee *c,
+                             struct survey_node *node)
+{
+    bool done = mk_question_poll(&node->question, "status", MK_BYTES(NULL, 0));
+
+    if (!node->question.asked)
+        return done || survey_forward(s, c, node);
+    survey_stop_forwarding(node);
+    if (done && node->answer.status == 0 && node->answered_ns == 0)
+        node->answered_ns = mk_now(s->network->env);
+    return done;
+}
+
 /* Returns whether all members of the newest roster have answered. */
 static bool survey_poll(struct mk_survey *s, struct survey_committee *c)
 {
@@ -135,7 +236,7 @@ static bool survey_poll(struct mk_survey *s, struct survey_committee *c)
             moved = survey_hear(s, c, c->members[i]);
     } while (moved);
     for (size_t i = 0; i < c->n_members; i++)
-        done &= mk_question_poll(&c->members[i]->question, "status", MK_BYTES(NULL, 0));
+        done &= survey_poll_node(s, c, c->members[i]);
     return done;
 }
 
@@ -155,27 +256,39 @@ static void survey_address(struct mk_survey *s, struct survey_node *node)
     const struct mk_link *link = mk_net_link(s->network->net, peer);
     struct mk_str at = mk_str_of(node->host_port);
     struct mk_peer_entry entry;
+    bool known = mk_discovery_entry(s->network->discovery, &entry, peer) == 0;
     char text[sizeof node->address];
 
     if (at.n == 0 && link != NULL && mk_link_path(link).kind != MK_PATH_RELAYED)
         at = mk_str_of(mk_link_remote(link));
-    if (at.n == 0 && mk_discovery_entry(s->network->discovery, &entry, peer) == 0 &&
-        entry.addresses.n > 0)
+    if (at.n == 0 && known && entry.addresses.n > 0)
         at = entry.addresses.v[0];
     snprintf(text, sizeof text, "%s%s%.*s", MK_HEX(peer), at.n > 0 ? "@" : "", (int)at.n, at.p);
     memcpy(node->address, text, sizeof text);
     node->answer.address = mk_str_of(node->address);
+    /* Behind a member's NAT, its private address answers and the file's does not. */
+    memcpy(node->route, text, sizeof text);
+    for (size_t i = 0; known && link != NULL && i < entry.addresses.n; i++)
+        if (mk_str_is(entry.addresses.v[i], mk_link_remote(link)))
+            snprintf(node->route, sizeof node->route, "%s@%s", MK_HEX(peer), mk_link_remote(link));
 }
 
 void mk_survey_ask(struct mk_survey *s, uint32_t timeout_ms)
 {
+    struct mk_env *env = s->network->env;
+    uint64_t deadline = mk_clock(env) + timeout_ms * MK_MS, left_ms = timeout_ms;
+
     for (size_t i = 0; i < s->n_nodes; i++)
         survey_reset(s->nodes[i]);
     for (size_t i = 0; i < s->n_committees; i++)
         if (s->committees[i].bond != NULL)
             mk_succession_doubt(s->committees[i].bond);
-    mk_loop_run_until(s->network->env, survey_done, s, timeout_ms);
+    do {
+        mk_loop_run_until(env, survey_done, s, (uint32_t)mk_min(left_ms, SURVEY_TURN_MS));
+        left_ms = mk_sub_sat(deadline, mk_clock(env)) / MK_MS;
+    } while (left_ms > 0 && !survey_done(s));
     for (size_t i = 0; i < s->n_nodes; i++) {
+        survey_stop_forwarding(s->nodes[i]);
         mk_question_finish(&s->nodes[i]->question, timeout_ms);
         survey_address(s, s->nodes[i]);
     }
@@ -187,6 +300,16 @@ const struct mk_status_answer *mk_survey_member(const struct mk_survey *s, size_
     if (committee >= s->n_committees || i >= s->committees[committee].n_members)
         return NULL;
     return &s->committees[committee].members[i]->answer;
+}
+
+struct mk_str mk_survey_route(const struct mk_survey *s, size_t committee, size_t i)
+{
+    const struct survey_node *node;
+
+    if (mk_survey_member(s, committee, i) == NULL)
+        return MK_STR("");
+    node = s->committees[committee].members[i];
+    return mk_str_of((node->through != NULL ? node->through : node)->route);
 }
 
 void mk_survey_add(struct mk_survey *s, const struct mk_reference *r)

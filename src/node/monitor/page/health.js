@@ -42,7 +42,7 @@ export function componentProblems(c) {
     c.uncertified_ms > UNCERTIFIED_MS && warning('has uncertified commits', 'Run “coalition committee --check”.'),
     c.behind > BEHIND_ENTRIES && warning('has a member far behind', 'Check that member’s disk and link.'),
     c.damages > 0 && warning('found damaged data', 'Replace this disk.'),
-    c.warning && warning('sees a wrong clock or a copied key', '“coalition status” names it.'),
+    c.warning && warning('sees a wrong clock, a copied key or failing elections', '“coalition status” names it.'),
     ...(c.caps ?? []).flatMap(capProblems),
   ].filter(Boolean);
 }

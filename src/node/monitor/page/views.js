@@ -9,6 +9,7 @@ const RATE_POINTS = 5; // ten seconds
 
 const sum = (values) => values.reduce((total, value) => total + (value ?? 0), 0);
 const linked = (committee) => committee?.members ? `${committee.linked} of ${committee.members}` : NONE;
+const roundTrip = (path) => `${duration(path.rtt_us / 1000)}${path.relayed ? ' (relayed)' : ''}`;
 
 function commitRate(recent, component) {
   const points = (recent.series[`commits/${component.id}`] ?? []).slice(-RATE_POINTS).filter((p) => p !== null);
@@ -43,6 +44,8 @@ export function components({node, recent}) {
       'Component': (c) => nameOf(node, c.id),
       'State': componentState,
       'Members': linked,
+      'Round trips': (c) => (c.paths ?? []).map(roundTrip).join(', ') || NONE,
+      'Election timeout': (c) => c.election_timeout_ms ? duration(c.election_timeout_ms) : NONE,
       'Term': (c) => number(c.term),
       'Epoch': (c) => number(c.epoch),
       'Protocol': (c) => number(c.protocol),
