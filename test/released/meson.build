@@ -13,3 +13,5 @@ foreach name : ['upgrade', 'upgrade_board']
   test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach
+test('released_upgrade_far', python, args: [apart, files('test_upgrade_far.py'), coalition_exe, wire],
+     protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)

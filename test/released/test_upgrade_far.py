@@ -1,0 +1,71 @@
+#!/usr/bin/env python3
+"""A rolling upgrade from the newest release while the members are far apart, and one is behind NAT. Speaks TAP.
+
+  test_upgrade_far.py PROGRAM WIRE
+
+The round trip is one at which that release's fixed timeouts still work. Clients of both builds write at every step.
+"""
+import itertools
+import json
+import sys
+
+from builds import built, date_of
+from endpoints import RELEASES
+from program import PROGRAM
+from tap import PATIENCE, play, until
+from wan import Wan
+from wan_bed import PORT, Committee
+
+RTT_MS = 160
+
+
+class Upgrade:
+    def __init__(self, wan, old):
+        wan.behind('gateway', 'c')
+        self.wan, self.old, self.numbers, self.written = wan, old, itertools.count(), []
+        self.committee = Committee(wan, PROGRAM, 'a b c', address={'c': f'{wan.ip["gateway"]}:{PORT}'})
+        self.committee.found(program=old)
+        self.write()
+
+    def must(self, program, verb, *words):
+        ran = self.wan.run('desk', program, verb, self.committee.file, *words, '--timeout', PATIENCE)
+        assert ran.status == 0, (program, verb, ran)
+        return ran.out
+
+    def write(self):
+        for writer, reader in (self.old, PROGRAM), (PROGRAM, self.old):
+            self.written.append(key := f'key{next(self.numbers)}')
+            self.must(writer, 'put', key, key)
+            until(lambda: self.wan.run('desk', reader, 'get', self.committee.file, key).out == key + '\n', key)
+
+    def replace(self, host):
+        self.committee.stop(host)
+        self.committee.start(host)
+        self.must(PROGRAM, 'committee', '--wait')
+        self.write()
+
+    def levels(self):
+        return [self.committee.status(host)['protocol'] for host in 'abc']
+
+
+def upgrade():
+    """members of both builds form one committee, each build leads the other, and no write is lost"""
+    old = built(max(RELEASES, key=date_of))
+    with Wan(sys.argv[2], 'a b gateway desk', RTT_MS) as wan:
+        u = Upgrade(wan, old)
+        before = max(u.levels())
+        for host in 'ab':
+            u.replace(host)
+            for leader in 'ca':
+                u.committee.lead(leader)
+                u.write()
+            u.must(PROGRAM, 'committee', '--check', '--key', u.committee.key)
+            assert u.levels() == [before] * 3
+        u.replace('c')
+        newest = json.loads(u.must(PROGRAM, 'status', '--json'))['nodes'][0]['newest_protocol']
+        until(lambda: u.levels() == [newest] * 3, 'the newest protocol')
+        for key in u.written:
+            assert u.must(PROGRAM, 'get', key) == key + '\n'
+
+
+sys.exit(1 if play([upgrade]) else 0)
