@@ -4,8 +4,9 @@
  * starts there and follows later rosters: those that the signed chain proves, and those that a
  * member of an earlier roster names. What any other peer claims is ignored.
  *
- * A member that cannot be dialed, as behind NAT, is asked through one that is linked to it. Such an
- * answer has only the components that the two share, and names the other one in "through". */
+ * A member that cannot be dialed, as behind NAT, is asked over a relayed link. Failing that, one
+ * that is linked to it passes the question on. Such an answer has only the components that the two
+ * share, and names the other one in "through". */
 #ifndef MOSAIK_SURVEY_H
 #define MOSAIK_SURVEY_H
 

@@ -12,7 +12,7 @@
 #ifndef GROUP_GROUP_H
 #define GROUP_GROUP_H
 
-#include "net/net.h"
+#include "net/path.h"
 #include "group/wire.h"
 #include "state/sessions.h"
 #include "store/store.h"
@@ -130,8 +130,8 @@ bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_p
                      bool *ret_linked, uint64_t *ret_match, char ret_detail[MK_REASON_MAX]);
 
 struct mk_group_path {
-    uint32_t rtt_us;             /* smoothed */
-    const struct mk_peer *relay; /* lent until the loop turns; NULL: the link is direct */
+    uint32_t rtt_us; /* smoothed */
+    struct mk_path way;
 };
 /** The way to the i-th member, as mk_group_member() counts; false: this one, or not linked. */
 bool mk_group_path(const struct mk_group *g, unsigned i, struct mk_group_path *ret);

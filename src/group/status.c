@@ -352,7 +352,8 @@ bool mk_group_path(const struct mk_group *g, unsigned i, struct mk_group_path *r
     if (m == NULL || m->i == g->members.self || !status_hears(m))
         return false;
     rtt_us = mk_link_rtt_us(m->conv->link);
-    *ret = (struct mk_group_path){rtt_us > 0 ? rtt_us : 1000 * mk_link_rtt(m->conv->link).srtt_ms};
+    *ret = (struct mk_group_path){rtt_us > 0 ? rtt_us : 1000 * mk_link_rtt(m->conv->link).srtt_ms,
+                                  mk_link_path(m->conv->link)};
     return true;
 }
 

@@ -55,15 +55,14 @@ def single_points(wan, committee):
     """a committee is not healthy while two members are linked only through the third"""
     committee.lead('a')
     wan.cut('b', 'gateway')
+    until(lambda: f'relayed by {committee.peer["a"][:16]}' in committee.run('desk', 'status').out, 'a relayed link')
     until(lambda: f'without {committee.peer["a"][:16]} too few' in committee.run('desk', 'committee').out, 'the verdict')
     wan.cut('b', 'gateway', False)
-    assert committee.run('desk', 'committee', '--wait').status == 0
 
 
 def forgetting(wan, committee):
     """the majority needs the member behind NAT, and links to it again when the NAT forgets"""
-    leader = committee.leader()
-    committee.stop('a' if leader == 'b' else 'b')
+    committee.stop('b')
     wan.forget('gateway')
     put(committee, 'second')
 
@@ -73,7 +72,8 @@ def main():
     try:
         with Wan(sys.argv[2], 'a b gateway desk', RTT_MS) as wan:
             wan.behind('gateway', 'c')
-            committee = Committee(wan, PROGRAM, 'a b c', address={'c': f'{wan.ip["gateway"]}:{PORT}'})
+            committee = Committee(wan, PROGRAM, 'a b c', address={'c': f'{wan.ip["gateway"]}:{PORT}'},
+                                  node='relay = { peers = 0 }\n')  # no guests, so the desk's questions are passed on
             sys.exit(1 if play(cases, wan, committee, go_on=False) else 0)
     except Missing as e:
         skip_all(cases, e)

@@ -1,6 +1,8 @@
 /* health.c - see health.h. */
 #include "health.h"
 
+#include <string.h>
+
 json_t *health_node(const struct mk_status_answer *a)
 {
     json_t *o = a->status == 0 ? json_loadb((const char *)a->json.p, a->json.n, 0, NULL) : NULL;
@@ -23,6 +25,8 @@ void health_read(struct health *ret, const struct mk_survey *s, size_t committee
         struct health_member *m = &ret->members[i];
 
         *m = (struct health_member){a->address, mk_survey_route(s, committee, i), health_node(a)};
+        if (a->status == 0 && memcmp(m->route.p, a->address.p, 64) != 0)
+            json_object_set_new(m->node, "through", json_stringn(m->route.p, 64));
         if (at >= 0)
             m->component = json_array_get(json_object_get(m->node, "components"), (size_t)at);
     }

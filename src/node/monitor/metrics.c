@@ -414,7 +414,7 @@ static void metrics_put_paths(struct mk_buf *out, const struct component_facts *
                     metrics_put_us(out, names[m], v[k].subject, "member", member, path.rtt_us);
                 else
                     metrics_put_sample(out, names[m], v[k].subject, "member", member,
-                                       path.relay != NULL);
+                                       path.way.kind == MK_PATH_RELAYED);
             }
         }
     }

@@ -106,8 +106,8 @@ static json_t *overview_paths(const struct mk_host *h)
 
     for (unsigned i = 0; i < 2 * MK_ROSTER_MAX; i++)
         if (mk_group_path(h->group, i, &path))
-            json_array_append_new(list, json_pack("{s:I, s:b}", "rtt_us", (json_int_t)path.rtt_us,
-                                                  "relayed", path.relay != NULL));
+            json_array_append_new(list, json_pack("{s:I, s:s}", "rtt_us", (json_int_t)path.rtt_us,
+                                                  "path", mk_path_name(path.way.kind)));
     return list;
 }
 

@@ -16,9 +16,9 @@ static void status_put_path(json_t *member, const struct mk_host *h, unsigned i)
 
     json_object_set_new(member, "rtt_us", linked ? json_integer(path.rtt_us) : json_null());
     json_object_set_new(member, "path",
-                        linked ? json_string(path.relay != NULL ? "relayed" : "direct")
-                               : json_null());
-    json_object_set_new(member, "relay", path.relay != NULL ? json_id(path.relay) : json_null());
+                        linked ? json_string(mk_path_name(path.way.kind)) : json_null());
+    json_object_set_new(member, "relay",
+                        path.way.kind == MK_PATH_RELAYED ? json_id(&path.way.relay) : json_null());
 }
 
 static json_t *status_members_of(const struct mk_host *h)

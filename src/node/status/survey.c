@@ -5,7 +5,9 @@
  * an earlier build does not serve the chain. An operator signs the next roster from what a survey
  * found, so a peer is heard only on a committee whose roster has named it.
  *
- * A member that cannot be dialed is asked through one that is linked to it (forward.c). */
+ * A member that cannot be dialed usually gets a relayed link. Where it does not (an earlier build,
+ * or a relay that refuses guests), a member that is linked to it passes the question on
+ * (forward.c). */
 #include "net/path.h"
 #include "node/status.h"
 #include "node/status/question.h"
@@ -304,12 +306,22 @@ const struct mk_status_answer *mk_survey_member(const struct mk_survey *s, size_
 
 struct mk_str mk_survey_route(const struct mk_survey *s, size_t committee, size_t i)
 {
+    const struct survey_committee *c;
     const struct survey_node *node;
+    const struct mk_link *link;
+    struct mk_path path = {MK_PATH_DIRECT};
 
     if (mk_survey_member(s, committee, i) == NULL)
         return MK_STR("");
-    node = s->committees[committee].members[i];
-    return mk_str_of((node->through != NULL ? node->through : node)->route);
+    c = &s->committees[committee];
+    node = c->members[i]->through != NULL ? c->members[i]->through : c->members[i];
+    link = mk_net_link(s->network->net, &node->question.peer);
+    if (link != NULL)
+        path = mk_link_path(link);
+    for (size_t k = 0; path.kind == MK_PATH_RELAYED && k < c->n_members; k++)
+        if (mk_peer_eq(&c->members[k]->question.peer, &path.relay))
+            node = c->members[k];
+    return mk_str_of(node->route);
 }
 
 void mk_survey_add(struct mk_survey *s, const struct mk_reference *r)

@@ -9,7 +9,7 @@ const RATE_POINTS = 5; // ten seconds
 
 const sum = (values) => values.reduce((total, value) => total + (value ?? 0), 0);
 const linked = (committee) => committee?.members ? `${committee.linked} of ${committee.members}` : NONE;
-const roundTrip = (path) => `${duration(path.rtt_us / 1000)}${path.relayed ? ' (relayed)' : ''}`;
+const roundTrip = (path) => `${duration(path.rtt_us / 1000)} ${path.path}`;
 
 function commitRate(recent, component) {
   const points = (recent.series[`commits/${component.id}`] ?? []).slice(-RATE_POINTS).filter((p) => p !== null);
