@@ -132,6 +132,7 @@ bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_p
 struct mk_group_path {
     uint32_t rtt_us; /* smoothed */
     struct mk_path way;
+    const struct mk_peer *spare; /* as mk_link_spare_relay() */
 };
 /** The way to the i-th member, as mk_group_member() counts; false: this one, or not linked. */
 bool mk_group_path(const struct mk_group *g, unsigned i, struct mk_group_path *ret);

@@ -353,7 +353,7 @@ bool mk_group_path(const struct mk_group *g, unsigned i, struct mk_group_path *r
         return false;
     rtt_us = mk_link_rtt_us(m->conv->link);
     *ret = (struct mk_group_path){rtt_us > 0 ? rtt_us : 1000 * mk_link_rtt(m->conv->link).srtt_ms,
-                                  mk_link_path(m->conv->link)};
+                                  mk_link_path(m->conv->link), mk_link_spare_relay(m->conv->link)};
     return true;
 }
 

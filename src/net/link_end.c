@@ -92,6 +92,7 @@ void mk_link_finish(struct mk_link *l)
     struct mk_net *net = l->net;
     bool was_up = l->was_up;
 
+    mk_spare_stop(l);
     link_say_goodbye(l);
     mk_conv_end_all(l);
     l->was_up = false;

@@ -145,6 +145,7 @@ uint64_t mk_link_check_alive(struct mk_link *l, uint64_t now)
             mk_link_ping(l);
         return ((now >= idle ? dead : idle) / MK_S + 1) * MK_S;
     }
+    mk_spare_tick(l, now);
     /* A timer is never quite on time, so both waits end at the nearest tick. */
     if (liveness_unanswered_for(l, mk_link_patience_ns(l, doubt_ms, 4) - tick / 8))
         mk_dial_doubt(l, true);

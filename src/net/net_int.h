@@ -189,7 +189,16 @@ struct mk_link {
     char remote[80];
     struct mk_path path;
     uint64_t relay_refused_until_ns;
+    struct {
+        struct mk_peer relay; /* that was asked last */
+        struct mk_conv *ask;
+        uint64_t due_ns, until_ns; /* of the next question; of its consent */
+    } spare;
 };
+
+/* spare.c */
+void mk_spare_tick(struct mk_link *l, uint64_t now);
+void mk_spare_stop(struct mk_link *l);
 
 /* conv.c */
 struct conv {

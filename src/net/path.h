@@ -17,6 +17,9 @@ struct mk_path {
 
 /** A relayed link's mk_link_remote() names the relay and cannot be dialed. */
 struct mk_path mk_link_path(const struct mk_link *l);
+/** Of a monitored, relayed link: another relay that has lately agreed to carry it; lent. NULL:
+ * none. */
+const struct mk_peer *mk_link_spare_relay(const struct mk_link *l);
 const char *mk_path_name(enum mk_path_kind kind); /* "direct", "proxy", "relayed" */
 
 #endif /* NET_PATH_H */

@@ -14,6 +14,7 @@ from wan import Wan
 from wan_bed import PORT, Committee
 
 RTT_MS = 400
+RELAY = f'key = "relay.key"\nlisten = "0.0.0.0:{PORT}"\ndir = "relay"\ncomponents = []\nrelay = {{ acl = [] }}\n'
 
 
 def put(committee, value):
@@ -57,7 +58,15 @@ def single_points(wan, committee):
     wan.cut('b', 'gateway')
     until(lambda: f'relayed by {committee.peer["a"][:16]}' in committee.run('desk', 'status').out, 'a relayed link')
     until(lambda: f'without {committee.peer["a"][:16]} too few' in committee.run('desk', 'committee').out, 'the verdict')
-    wan.cut('b', 'gateway', False)
+
+
+def spare_relay(wan, committee):
+    """with a second relay it is healthy, though the third member still carries their link"""
+    committee.process['relay'] = wan.start('relay', PROGRAM, 'node', 'relay.toml')
+    ran = committee.run('desk', 'committee', '--wait')
+    assert ran.status == 0, ran
+    assert f'relayed by {committee.peer["a"][:16]}' in committee.run('desk', 'status').out
+    committee.stop('relay')
 
 
 def forgetting(wan, committee):
@@ -68,12 +77,15 @@ def forgetting(wan, committee):
 
 
 def main():
-    cases = [founding, reporting, operating, single_points, forgetting]
+    cases = [founding, reporting, operating, single_points, spare_relay, forgetting]
     try:
-        with Wan(sys.argv[2], 'a b gateway desk', RTT_MS) as wan:
+        with Wan(sys.argv[2], 'a b gateway desk relay', RTT_MS) as wan:
             wan.behind('gateway', 'c')
+            relay = f'{wan.run("relay", PROGRAM, "key", "new", "relay.key").out.strip()}@{wan.ip["relay"]}:{PORT}'
+            (wan.dir / 'relay.toml').write_text(RELAY)
+            # The members relay for no guest, so the desk's questions are passed on.
             committee = Committee(wan, PROGRAM, 'a b c', address={'c': f'{wan.ip["gateway"]}:{PORT}'},
-                                  node='relay = { peers = 0 }\n')  # no guests, so the desk's questions are passed on
+                                  node=f'peers = ["{relay}"]\nrelay = {{ peers = 0 }}\n')
             sys.exit(1 if play(cases, wan, committee, go_on=False) else 0)
     except Missing as e:
         skip_all(cases, e)

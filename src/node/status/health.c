@@ -94,7 +94,8 @@ static bool health_linked_without(const struct health_member *from, const struct
     const json_t *link = health_link(from, to);
 
     return json_is_true(json_object_get(link, "linked")) &&
-           !health_is(gone, health_text(link, "relay"));
+           (!health_is(gone, health_text(link, "relay")) ||
+            json_is_string(json_object_get(link, "spare_relay")));
 }
 
 /* A leader needs links to a majority, itself included; its followers need none among themselves. */

@@ -19,6 +19,8 @@ static void status_put_path(json_t *member, const struct mk_host *h, unsigned i)
                         linked ? json_string(mk_path_name(path.way.kind)) : json_null());
     json_object_set_new(member, "relay",
                         path.way.kind == MK_PATH_RELAYED ? json_id(&path.way.relay) : json_null());
+    json_object_set_new(member, "spare_relay",
+                        path.spare != NULL ? json_id(path.spare) : json_null());
 }
 
 static json_t *status_members_of(const struct mk_host *h)
