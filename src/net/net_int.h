@@ -60,8 +60,8 @@
 #define NET_DIAL_ADDRESSES_MAX 16u
 #define NET_PROTO_RELAY "relay"
 #define NET_PROTO_RELAYED "relayed"
-#define NET_RELAY_WINDOW (4u << 20)    /* heartbeats cannot pass what is under way in it */
-#define NET_RELAY_ASK_MAX (72u * 1024) /* bytes of a target and credentials */
+#define NET_RELAY_WINDOW (4u << 20)   /* heartbeats cannot pass what is under way in it */
+#define NET_RELAY_ASK_MAX (72u << 10) /* bytes of a target and credentials */
 #define NET_PEER_BUCKETS 256u
 
 _Static_assert(MK_NET_MESSAGE_MAX <= MK_NET_WINDOW, "a whole message must fit in the credit");

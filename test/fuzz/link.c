@@ -62,6 +62,12 @@ static int world_sock_write(struct mk_sock *s, const void *p, size_t n)
     return 0;
 }
 
+static size_t world_sock_queued(const struct mk_sock *s)
+{
+    (void)s;
+    return 0;
+}
+
 static void world_sock_close(struct mk_sock *s)
 {
     FUZZ_CHECK(!world_of(s->env)->closed);
@@ -100,6 +106,7 @@ static const struct mk_env_ops world_ops = {
     .timer_stop = world_timer_stop,
     .entropy = world_entropy,
     .sock_write = world_sock_write,
+    .sock_queued = world_sock_queued,
     .sock_close = world_sock_close,
     .sock_remote = world_sock_remote,
     .sock_vouched = world_sock_vouched,

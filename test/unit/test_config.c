@@ -1,5 +1,6 @@
 /* The rules of configs as properties: what moves the fingerprint, what does not, and
  * what a config must keep before anybody relies on it. */
+#include <mosaik/reach.h>
 #include <coalition/file.h>
 #include <coalition/retirement.h>
 #include <coalition/stance.h>
@@ -498,6 +499,30 @@ static void test_markers(void **state)
     assert_int_equal(m.effective_at.u.at_tick.tick, 9);
 }
 
+static void test_node_file_behind_nat(void **state)
+{
+#define NODE "key = \"k\"\nlisten = \"a:1\"\ndir = \"d\"\ncomponents = []\n"
+    static const char good[] =
+        NODE "advertise = [\"a:1\", \"b:2\"]\nrelay = { acl = [], peers = 0 }";
+    static const char *const bad[] = {NODE "advertise = []", NODE "advertise = [1]",
+                                      NODE "proxy = 1", NODE "relay = { mbit = 0 }",
+                                      NODE "relay = { rate = 1 }"};
+#undef NODE
+    struct coa_node_file f;
+
+    (void)state;
+    assert_int_equal(coa_node_file_parse(&f, "n", MK_BYTES(good, sizeof good - 1), NULL), 0);
+    assert_int_equal(f.n_addresses, 2);
+    assert_string_equal(f.advertise.p, "a:1");
+    assert_non_null(f.relay->acl);
+    assert_int_equal(f.relay->mbit, MK_RELAY_MBIT);
+    assert_int_equal(f.relay->peers, 0);
+    coa_node_file_done(&f);
+    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
+        assert_int_equal(coa_node_file_parse(&f, "n", mk_str_bytes(mk_str_of(bad[i])), NULL),
+                         MK_EMALFORMED);
+}
+
 /* The file that names a node. */
 static void test_node_file(void **state)
 {
@@ -597,6 +622,7 @@ int main(void)
         cmocka_unit_test(test_draws),
         cmocka_unit_test(test_markers),
         cmocka_unit_test(test_node_file),
+        cmocka_unit_test(test_node_file_behind_nat),
         cmocka_unit_test(test_lattice_file),
     };
 
