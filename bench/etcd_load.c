@@ -1,6 +1,6 @@
 /* etcd_load.c - runs a workload (workload.h) against etcd: KV.Put over gRPC, without TLS.
  *
- *     etcd_load MODE PORT[,PORT] ARGUMENT...
+ *     etcd_load MODE [HOST:]PORT,... ARGUMENT...
  *
  * One thread holds one HTTP/2 connection to each port, and writes take turns among them. All frames
  * of a turn leave in one system call, so that the client takes little CPU from the servers. */
@@ -14,7 +14,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CONNECTIONS_MAX 3u
+#define CONNECTIONS_MAX 5u
 #define GRPC_PREFIX 5u /* a flag for compression, and the length */
 #define PROTOBUF_BYTES 2u
 #define HEADER(name, value)                                                                        \
@@ -132,12 +132,15 @@ static void etcd_turn(unsigned ms)
             etcd_receive(sessions[i], sockets[i].fd);
 }
 
-static void etcd_connect(uint16_t port)
+static void etcd_connect(char *server)
 {
+    const char *host = strchr(server, ':') != NULL ? strsep(&server, ":") : "127.0.0.1";
+    uint16_t port = (uint16_t)strtoul(server, NULL, 10);
     nghttp2_session **s = &sessions[n_connections];
     nghttp2_session_callbacks *callbacks;
 
-    sockets[n_connections++] = (struct pollfd){.fd = loopback_connect(port), .events = POLLIN};
+    sockets[n_connections++] =
+        (struct pollfd){.fd = loopback_connect_to(host, port), .events = POLLIN};
     if (nghttp2_session_callbacks_new(&callbacks) != 0)
         measure_fail("nghttp2");
     nghttp2_session_callbacks_set_on_header_callback(callbacks, etcd_header_cb);
@@ -152,11 +155,11 @@ static void etcd_connect(uint16_t port)
 int main(int argc, char **argv)
 {
     if (argc < 3) {
-        fprintf(stderr, "usage: etcd_load MODE PORT[,PORT] ARGUMENT...\n");
+        fprintf(stderr, "usage: etcd_load MODE [HOST:]PORT,... ARGUMENT...\n");
         return 2;
     }
     for (char *ports = argv[2]; ports != NULL && n_connections < CONNECTIONS_MAX;)
-        etcd_connect((uint16_t)strtoul(strsep(&ports, ","), NULL, 10));
+        etcd_connect(strsep(&ports, ","));
     workload = (struct workload){.write = etcd_write, .turn = etcd_turn, .keys = WORKLOAD_KEYS};
     return workload_run(&workload, argv[1], argc - 3, argv + 3);
 }

@@ -35,6 +35,7 @@ class Bench:
     json: bool
     rest: float
     install_mib: int
+    quick: bool  # only to see that the rows run
 
     @property
     def coalition(self) -> str:

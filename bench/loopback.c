@@ -3,6 +3,7 @@
 
 #include "measure.h"
 
+#include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -38,10 +39,16 @@ int loopback_listen(uint16_t *ret_port)
 
 int loopback_connect(uint16_t port)
 {
+    return loopback_connect_to("127.0.0.1", port);
+}
+
+int loopback_connect_to(const char *host, uint16_t port)
+{
     struct sockaddr_in a = loopback_address(port);
     int fd = loopback_socket();
 
-    if (connect(fd, (struct sockaddr *)&a, sizeof a) != 0)
+    if (inet_pton(AF_INET, host, &a.sin_addr) != 1 ||
+        connect(fd, (struct sockaddr *)&a, sizeof a) != 0)
         measure_fail("connect");
     return fd;
 }

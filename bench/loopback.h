@@ -9,6 +9,8 @@
 /** Listens on a port that the kernel chooses. */
 int loopback_listen(uint16_t *ret_port);
 int loopback_connect(uint16_t port);
+/** To an IPv4 address, for the rows at a distance. */
+int loopback_connect_to(const char *host, uint16_t port);
 /** A TLS 1.3 handshake with a throw-away certificate. Neither side verifies the other. */
 SSL *loopback_tls(int fd, bool server);
 

@@ -81,6 +81,11 @@ static double workload_turn_for(struct workload *w, double seconds)
 
 static bool workload_report(struct workload *w)
 {
+    double sum = 0;
+
+    for (size_t i = 0; i < w->latencies.n; i++)
+        sum += w->latencies.values[i];
+    printf("mean_us=%.0f ", w->latencies.n > 0 ? sum / (double)w->latencies.n : 0);
     printf("done=%llu err=%llu p50_us=%.0f p99_us=%.0f max_us=%.0f\n", (unsigned long long)w->done,
            (unsigned long long)w->errors, samples_percentile(&w->latencies, 0.5),
            samples_percentile(&w->latencies, 0.99), samples_percentile(&w->latencies, 1));
