@@ -8,6 +8,9 @@
 
 #include <string.h>
 
+#define FLOOD_COMMANDS 50u
+#define FLOOD_BYTES 200000u
+
 /* --- options ------------------------------------------------------------------------------ */
 
 struct plan plan_draw(uint64_t seed)
@@ -80,9 +83,55 @@ void plan_days(struct plan *plan, unsigned days)
     plan->calm_ms = 10 * 60000;
 }
 
+void plan_distance(struct plan *plan)
+{
+    static const unsigned longest_ms[] = {50, 200, 400, 1000};
+    static const uint32_t losses_ppm[] = {0, 1000, 10000, 20000};
+    static const uint64_t mbits[] = {0, 0, 100, 10, 2};
+    struct prng p = prng_of(plan->o.seed, 79);
+    struct distance *d = &plan->distance;
+
+    d->rtt_ms = (unsigned)prng_below(&p, 1 + longest_ms[prng_below(&p, 4)]);
+    d->jitter_percent = (unsigned)prng_below(&p, 31);
+    d->near = prng_one_in(&p, 2) ? prng_below(&p, 1u << CLUSTER_MEMBERS_MAX) : 0;
+    d->forgets = prng_one_in(&p, 2);
+    plan->link.loss_ppm = losses_ppm[prng_below(&p, 4)];
+    plan->link.bytes_per_s = mbits[prng_below(&p, 5)] * 1000000 / 8;
+    d->hidden = plan->o.n > 1 && prng_one_in(&p, 3) ? 1u << prng_below(&p, plan->o.n) : 0;
+    plan->kinds |= (uint32_t)d->forgets << FAULT_BREAK;
+    plan->mean_ms += prng_below(&p, 1 + 8 * d->rtt_ms); /* else no election ends between faults */
+}
+
+/* What floods have left in a leader's log must cross the line before anything commits. */
+uint64_t plan_patience_ms(const struct plan *p, uint64_t ms, unsigned trips)
+{
+    bool floods = (p->kinds >> FAULT_FLOOD & 1) != 0 && p->link.bytes_per_s > 0;
+
+    return ms + (uint64_t)trips * p->distance.rtt_ms +
+           (floods ? 1000ull * p->faults * FLOOD_COMMANDS * FLOOD_BYTES / p->link.bytes_per_s : 0);
+}
+
+static void plan_links(struct cluster *c, const struct plan *p)
+{
+    const struct distance *d = &p->distance;
+    uint32_t one_way_us = d->rtt_ms * 500, jitter_us = one_way_us / 100 * d->jitter_percent;
+    struct world_link far = p->link;
+
+    /* The world's delays reach up to five times the mean's distance from the least. */
+    far.min_us += one_way_us - jitter_us;
+    far.mean_us += one_way_us - jitter_us + 2 * jitter_us / 5;
+    world_link(c->w, WORLD_ALL, WORLD_ALL, far);
+    for (unsigned a = 0; a < c->n; a++) {
+        world_nat(c->w, a, d->hidden >> a & 1);
+        for (unsigned b = 0; b < c->n; b++)
+            if ((d->near >> a & d->near >> b & 1) != 0)
+                world_link(c->w, a, b, p->link);
+    }
+}
+
 void plan_weather(struct cluster *c, const struct plan *p)
 {
-    world_link(c->w, WORLD_ALL, WORLD_ALL, p->link);
+    plan_links(c, p);
     for (unsigned i = 0; i < c->n; i++) {
         world_clock_drift(c->w, i,
                           (int)world_chaos(c->w, (uint64_t)p->drift_ppm * 2) - p->drift_ppm);
@@ -307,8 +356,8 @@ static void flood(struct cluster *c, unsigned i)
     if (g == NULL)
         return;
     mk_buf_put_str(&b, "fill ");
-    memset(mk_buf_grow(&b, 200000), 'f', 200000);
-    for (unsigned k = 0; k < 50; k++) {
+    memset(mk_buf_grow(&b, FLOOD_BYTES), 'f', FLOOD_BYTES);
+    for (unsigned k = 0; k < FLOOD_COMMANDS; k++) {
         struct mk_submit *s = checks_memory(c, sizeof *s);
 
         s->cb = forget;
@@ -335,7 +384,14 @@ static enum fault_kind choose(struct cluster *c, uint32_t kinds)
     }
 }
 
-static void on_network(struct cluster *c, enum fault_kind kind, unsigned i)
+/* The NAT before node i restarts. */
+static void forget_all(struct cluster *c, unsigned i)
+{
+    for (unsigned other = 0; other < c->n + c->o.clients; other++)
+        world_forget(c->w, i, other);
+}
+
+static void on_network(struct cluster *c, const struct plan *p, enum fault_kind kind, unsigned i)
 {
     if (kind == FAULT_HEAL)
         world_heal(c->w);
@@ -345,6 +401,8 @@ static void on_network(struct cluster *c, enum fault_kind kind, unsigned i)
         world_partition(c->w, 1 + world_chaos(c->w, (1u << (c->n + c->o.clients)) - 1));
     else if (kind == FAULT_ONE_WAY)
         world_cut(c->w, i, pick(c));
+    else if (kind == FAULT_BREAK && p->distance.forgets)
+        forget_all(c, i);
     else if (kind == FAULT_BREAK)
         world_break(c->w, i, pick(c));
 }
@@ -412,7 +470,7 @@ void fault(struct cluster *c, const struct plan *p)
     case FAULT_PARTITION:
     case FAULT_ONE_WAY:
     case FAULT_BREAK:
-        on_network(c, kind, i);
+        on_network(c, p, kind, i);
         break;
     case FAULT_RESTART:
     case FAULT_CRASH:

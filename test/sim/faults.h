@@ -31,6 +31,7 @@ enum fault_kind {
     FAULT_KINDS,
 };
 
+#define FAR_EVERY 3u       /* seeds: they have a distance */
 #define LONG_LIFE_EVERY 8u /* seeds: some hours pass in them */
 
 struct plan {
@@ -43,6 +44,13 @@ struct plan {
     bool early;       /* faults from the first moment, before the founding */
     bool reader;
     struct world_link link;
+    struct distance {
+        unsigned rtt_ms;         /* the longest; 0: all are in one building */
+        unsigned jitter_percent; /* of the delay, either way */
+        uint64_t near;           /* bits of nodes that are in one building all the same */
+        unsigned hidden;         /* bits of members that nobody can dial: one at most */
+        bool forgets;            /* a NAT does, where others break a connection */
+    } distance;
     int drift_ppm;    /* of clocks, at most */
     uint32_t sync_us; /* on average, at most */
 };
@@ -54,6 +62,10 @@ void plan_long_life(struct plan *p);
 /** Three members, with a storm each day of every fault but a change of the roster.
  * From the 50th day on, milliseconds no longer fit in 32 bits. */
 void plan_days(struct plan *plan, unsigned days);
+/** Members and clients are far apart: round trip, jitter, loss, rate, and NATs that forget. */
+void plan_distance(struct plan *p);
+/** How long to wait for what takes ms and that many round trips, on the plan's network. */
+uint64_t plan_patience_ms(const struct plan *p, uint64_t ms, unsigned trips);
 void plan_weather(struct cluster *c, const struct plan *p);
 /** Something happens, of the plan's kinds. */
 void fault(struct cluster *c, const struct plan *p);

@@ -195,6 +195,16 @@ static void test_a_path_that_gets_longer(void **state)
     finish(c);
 }
 
+static bool warns_of_terms(void *arg)
+{
+    struct cluster *c = arg;
+
+    for (unsigned i = 0; i < c->n; i++)
+        if (cluster_group(c, i) != NULL && cluster_warns(c, i, "terms in a row"))
+            return true;
+    return false;
+}
+
 /* The round trips are short, but a vote waits longer for its disk than any timeout that they give.
  */
 static void test_timeouts_double_until_an_election_succeeds(void **state)
@@ -205,7 +215,10 @@ static void test_timeouts_double_until_an_election_succeeds(void **state)
     for (unsigned i = 0; i < c->n; i++)
         world_disk_speed(c->w, i, 700000, 700000);
     world_kill(c->w, (unsigned)cluster_leader(c));
+    assert_true(world_run_until(c->w, warns_of_terms, c, 60000));
     assert_true(cluster_until_ready(c, 60000));
+    world_run(c->w, 10000);
+    assert_false(warns_of_terms(c));
     cluster_free(c);
 }
 

@@ -1,7 +1,8 @@
 /* The swarm: each seed draws a committee, its weather, and which faults may come (faults.h);
  * clients read and write meanwhile, a reader follows. First safety, then a core is healed and
  * must go on while the rest is away, then everything heals and must come together. Every eighth
- * seed is a long life: many such storms with minutes of calm between, an hour or more in all. The
+ * seed is a long life: many such storms with minutes of calm between, an hour or more in all. In
+ * every third the nodes are far apart, and get more time for each round trip. The
  * checkers of cluster.h run after every event, the history is judged at the end. Every seed
  * runs twice, and both runs must be the same to the last event.
  *
@@ -30,6 +31,7 @@
 
 static const struct planted *bug; /* NULL: none */
 static uint64_t days;             /* 0: as long as the seed says */
+static const struct plan *running;
 static FILE *print_to;
 static uint64_t simulated_ms; /* in both runs of all seeds */
 
@@ -61,7 +63,16 @@ static void demand(bool ok, struct cluster *c, const char *what)
                 (unsigned long long)s.applied, (unsigned long long)s.last, s.why);
         print_members(cluster_group(c, i));
     }
+    fprintf(stderr, "  round trip %u ms, loss %u ppm, %llu bytes/s%s\n", running->distance.rtt_ms,
+            running->link.loss_ppm, (unsigned long long)running->link.bytes_per_s,
+            running->distance.forgets ? ", NATs that forget" : "");
     cluster_violation("no progress after all healed: %s", what);
+}
+
+/* For everything that is demanded after a storm. */
+static uint64_t patience_ms(void)
+{
+    return plan_patience_ms(running, 60000, 60);
 }
 
 static bool idle(void *arg)
@@ -86,11 +97,11 @@ static void demand_until(struct cluster *c, bool (*until)(struct cluster *, uint
                          const char *what)
 {
     for (unsigned i = 0; i < 3; i++) {
-        if (until(c, 2000))
+        if (until(c, 2000 + 10 * running->distance.rtt_ms))
             return;
         heal_failed(c);
     }
-    demand(until(c, 60000), c, what);
+    demand(until(c, patience_ms()), c, what);
 }
 
 static bool until_answers(struct cluster *c, uint64_t ms)
@@ -115,10 +126,10 @@ static void demand_progress(struct cluster *c)
 static void demand_evenness(struct cluster *c, struct watch *w)
 {
     cluster_workload_stop(c);
-    demand(world_run_until(c->w, idle, c, 60000), c, "answers for every client");
+    demand(world_run_until(c->w, idle, c, patience_ms()), c, "answers for every client");
     demand_until(c, cluster_until_equal, "all members at one index");
     if (w != NULL)
-        demand(watch_until_even(w, 60000), c, "a reader that has what the members have");
+        demand(watch_until_even(w, patience_ms()), c, "a reader that has what the members have");
 }
 
 static void storm(struct cluster *c, const struct plan *plan)
@@ -173,6 +184,9 @@ static uint64_t run(uint64_t seed, uint64_t *ret_operations)
         attested_plan(&plan);
     else if (is_long_life(seed))
         plan_long_life(&plan);
+    if (days == 0 && bug == NULL && seed % FAR_EVERY == 2) /* a hunt wants many operations */
+        plan_distance(&plan);
+    running = &plan;
     c = cluster_new(&plan.o);
     if (plan.o.attest != NULL)
         world_hash_bytes(c->w, false); /* the nonces of ECDSA are OpenSSL's own */
@@ -182,7 +196,7 @@ static uint64_t run(uint64_t seed, uint64_t *ret_operations)
     if (bug != NULL)
         planted_on(bug, c->w, c->n);
     if (!plan.early)
-        demand(cluster_until_ready(c, 30000), c, "founding");
+        demand(cluster_until_ready(c, 30000 + 30 * plan.distance.rtt_ms), c, "founding");
     cluster_workload(c, plan.keys, plan.pause_ms);
     w = plan.reader ? watch_new(c) : NULL;
     for (unsigned i = 0; i < plan.storms; i++) {
@@ -201,6 +215,7 @@ static uint64_t run(uint64_t seed, uint64_t *ret_operations)
     hash = world_hash(c->w);
     watch_free(w);
     cluster_free(c);
+    running = NULL;
     return hash;
 }
 
