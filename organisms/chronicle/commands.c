@@ -383,6 +383,21 @@ static void command_print_report(struct coa_tool *t, const struct chronicle_repo
         coa_tool_print(t, "warning: %s", r->warnings.v[i].p);
 }
 
+/* A member replaces its anchor file by way of FILE.N.new, so a wildcard may name both. */
+static bool command_is_draft(struct coa_tool *t, const char *option, const char *path)
+{
+    size_t n = strlen(path);
+    const char *other;
+
+    if (n < 4 || strcmp(path + n - 4, ".new") != 0)
+        return false;
+    for (unsigned i = 0; (other = coa_tool_word(t, option, i)) != NULL; i++)
+        if (strlen(other) < n && strncmp(other, path, strlen(other)) == 0 &&
+            path[strlen(other)] == '.')
+            return true;
+    return false;
+}
+
 static int command_verify(struct coa_tool *t)
 {
     static const char *const options[] = {[CHRONICLE_ARCHIVE] = "--archive",
@@ -402,6 +417,8 @@ static int command_verify(struct coa_tool *t)
         return status;
     for (w.kind = 0; w.kind < MK_COUNT(options); w.kind++) {
         for (unsigned i = 0; (location = coa_tool_word(t, options[w.kind], i)) != NULL; i++) {
+            if (w.kind == CHRONICLE_ANCHORS && command_is_draft(t, options[w.kind], location))
+                continue;
             command_source(t, &w.source, location); /* cannot fail: it binds nothing */
             mk_buf_put(&witnesses, &w, sizeof w);
         }

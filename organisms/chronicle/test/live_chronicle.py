@@ -109,7 +109,8 @@ def survives(up):
     until(lambda: {(d['archived'], d['anchored']) for d in up.drivers('chronicle')} == {(SIZE, 256)}, 'archives')
     url = up.members['chronicle-1']['http'] + '/chronicle'
     report = verify(up, '--archive', url, '--archive', kept(up, 'chronicle-2', 'chronicle'), '--proof', 'proof',
-                    '--anchors', kept(up, 'chronicle-3', 'anchors'), '--anchors', 'moved.anchors')
+                    '--anchors', kept(up, 'chronicle-3', 'anchors'), '--anchors', 'moved.anchors',
+                    '--anchors', 'moved.anchors.77.new')  # a member's draft, gone by now
     assert (report['size'], report['anchors']) == (SIZE, 8), report
     assert fetch(up, '/chronicle/tile/entries/000')[0] == 'application/octet-stream'
     assert lines('archive', up.file, 'kept', '--from', url) == [{'entries': SIZE}]
