@@ -41,14 +41,26 @@ static bool quiet_is_idle(const struct mk_group *g)
            mk_state_index(g->st) == g->drive.commit;
 }
 
+/* How long the farthest member's answer takes. */
+static uint64_t quiet_answers_ns(const struct mk_group *g)
+{
+    uint64_t ms = 0;
+
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->up && g->members.v[i]->conv != NULL)
+            ms = mk_max(ms, mk_link_rtt(g->members.v[i]->conv->link).srtt_ms);
+    return ms * MK_MS;
+}
+
 void mk_quiet_ask(struct mk_group *g)
 {
     if (!mk_group_leads(g) || mk_now(g->env) < g->quiet.ask_ns ||
         mk_consensus_is_quiet(g->drive.raft))
         return;
     mk_quiet_stir(g);
-    if (quiet_is_idle(g) && quiet_all_know(g))
-        (void)mk_consensus_rest(g->drive.raft, mk_drive_now_ms(g)); /* not now: asked again later */
+    if (quiet_is_idle(g) && quiet_all_know(g) &&
+        mk_consensus_rest(g->drive.raft, mk_drive_now_ms(g)) == 0) /* else: asked again later */
+        g->quiet.ask_ns = mk_max(g->quiet.ask_ns, mk_now(g->env) + quiet_answers_ns(g));
 }
 
 /* With whom: a leader with all that are up, a follower with its leader. */

@@ -85,6 +85,22 @@ static void test_the_leader_stays_at_any_distance(void **state)
     }
 }
 
+/* The question whether to rest is not repeated while its answer is on the way. */
+static void test_falling_quiet_costs_few_messages(void **state)
+{
+    struct cluster *c =
+        founded((struct cluster_options){.seed = 3215, .quiet_ms = 1}, (struct way){.rtt_ms = 600});
+    uint64_t events;
+
+    (void)state;
+    write_for(c, 5000);
+    events = world_events(c->w);
+    world_run(c->w, 3000);
+    assert_true(mk_consensus_is_quiet(cluster_group(c, (unsigned)cluster_leader(c))->drive.raft));
+    assert_in_range(world_events(c->w) - events, 0, 1500);
+    finish(c);
+}
+
 static void test_loss_and_jitter_cause_no_elections(void **state)
 {
     (void)state;
@@ -314,6 +330,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_leader_stays_at_any_distance),
+        cmocka_unit_test(test_falling_quiet_costs_few_messages),
         cmocka_unit_test(test_loss_and_jitter_cause_no_elections),
         cmocka_unit_test(test_large_writes_on_a_slow_line),
         cmocka_unit_test(test_a_silent_leader_is_replaced_soon),
