@@ -16,11 +16,11 @@ static int committee_cmp_time(const void *a, const void *b)
 void committee_print_course(const json_t *course)
 {
     size_t n = json_array_size(course);
-    const json_t **v = mk_alloc((n + 1) * sizeof *v);
+    const json_t **v = mk_alloc((n + 1) * sizeof(const json_t *));
 
     for (size_t i = 0; i < n; i++)
         v[i] = json_array_get(course, i);
-    qsort(v, n, sizeof *v, committee_cmp_time);
+    qsort(v, n, sizeof(const json_t *), committee_cmp_time);
     for (size_t i = 0; i < n; i++) {
         const char *of = text_at(v[i], "of");
 
