@@ -5,6 +5,7 @@
 #include "chronicle/member.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #define COMMAND_NONCE_BITS 53u /* so that JSON shows it as a number */
 #define COMMAND_DEPLOY_MS 120000u
