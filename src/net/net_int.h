@@ -60,8 +60,8 @@
 #define NET_DIAL_ADDRESSES_MAX 16u
 #define NET_PROTO_RELAY "relay"
 #define NET_PROTO_RELAYED "relayed"
-#define NET_RELAY_WINDOW (4u << 20)    /* heartbeats cannot pass what is under way in it */
-#define NET_RELAY_ASK_MAX (72u * 1024) /* bytes of a target and credentials */
+#define NET_RELAY_WINDOW (4u << 20)   /* heartbeats cannot pass what is under way in it */
+#define NET_RELAY_ASK_MAX (72u << 10) /* bytes of a target and credentials */
 #define NET_PEER_BUCKETS 256u
 
 _Static_assert(MK_NET_MESSAGE_MAX <= MK_NET_WINDOW, "a whole message must fit in the credit");
@@ -189,7 +189,16 @@ struct mk_link {
     char remote[80];
     struct mk_path path;
     uint64_t relay_refused_until_ns;
+    struct {
+        struct mk_peer relay; /* that was asked last */
+        struct mk_conv *ask;
+        uint64_t due_ns, until_ns; /* of the next question; of its consent */
+    } spare;
 };
+
+/* spare.c */
+void mk_spare_tick(struct mk_link *l, uint64_t now);
+void mk_spare_stop(struct mk_link *l);
 
 /* conv.c */
 struct conv {

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define MBIT (1000000u / 8)
+#define MBIT (1000000ull / 8)
 
 struct way {
     unsigned rtt_ms;
@@ -73,7 +73,7 @@ static void test_the_leader_stays_at_any_distance(void **state)
             founded((struct cluster_options){.seed = 3200 + k, .n = 3 + k % 2 * 2}, way);
         uint64_t term = highest_term(c), began;
 
-        write_for(c, 20 * way.rtt_ms);
+        write_for(c, 20ull * way.rtt_ms);
         world_run(c->w, 30000); /* it rests */
         assert_true(
             mk_consensus_is_quiet(cluster_group(c, (unsigned)cluster_leader(c))->drive.raft));
@@ -83,6 +83,22 @@ static void test_the_leader_stays_at_any_distance(void **state)
         assert_int_equal(highest_term(c), term);
         finish(c);
     }
+}
+
+/* The question whether to rest is not repeated while its answer is on the way. */
+static void test_falling_quiet_costs_few_messages(void **state)
+{
+    struct cluster *c =
+        founded((struct cluster_options){.seed = 3215, .quiet_ms = 1}, (struct way){.rtt_ms = 600});
+    uint64_t events;
+
+    (void)state;
+    write_for(c, 5000);
+    events = world_events(c->w);
+    world_run(c->w, 3000);
+    assert_true(mk_consensus_is_quiet(cluster_group(c, (unsigned)cluster_leader(c))->drive.raft));
+    assert_in_range(world_events(c->w) - events, 0, 1500);
+    finish(c);
 }
 
 static void test_loss_and_jitter_cause_no_elections(void **state)
@@ -108,8 +124,8 @@ static void test_large_writes_on_a_slow_line(void **state)
     char *command = mk_alloc(bytes + 1);
 
     (void)state;
-    memset(command, 'f', bytes);
-    memcpy(command, "fill ", 5);
+    snprintf(command, bytes, "fill ");
+    memset(command + 5, 'f', bytes - 5);
     for (unsigned k = 0; k < sizeof ways / sizeof ways[0]; k++) {
         struct cluster *c = founded((struct cluster_options){.seed = 3230 + k}, ways[k]);
         uint64_t term = highest_term(c);
@@ -195,6 +211,16 @@ static void test_a_path_that_gets_longer(void **state)
     finish(c);
 }
 
+static bool warns_of_terms(void *arg)
+{
+    struct cluster *c = arg;
+
+    for (unsigned i = 0; i < c->n; i++)
+        if (cluster_group(c, i) != NULL && cluster_warns(c, i, "terms in a row"))
+            return true;
+    return false;
+}
+
 /* The round trips are short, but a vote waits longer for its disk than any timeout that they give.
  */
 static void test_timeouts_double_until_an_election_succeeds(void **state)
@@ -205,7 +231,10 @@ static void test_timeouts_double_until_an_election_succeeds(void **state)
     for (unsigned i = 0; i < c->n; i++)
         world_disk_speed(c->w, i, 700000, 700000);
     world_kill(c->w, (unsigned)cluster_leader(c));
+    assert_true(world_run_until(c->w, warns_of_terms, c, 60000));
     assert_true(cluster_until_ready(c, 60000));
+    world_run(c->w, 10000);
+    assert_false(warns_of_terms(c));
     cluster_free(c);
 }
 
@@ -227,7 +256,7 @@ static void test_a_dead_path_is_dialed_again(void **state)
         } else {
             world_isolate(c->w, needed);
             world_forget(c->w, leader, needed);
-            world_run(c->w, 5000 * k);
+            world_run(c->w, 5000ull * k);
             world_heal(c->w);
         }
         assert_int_equal(cluster_command(c, needed, "add k", 5000), 0);
@@ -301,6 +330,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_leader_stays_at_any_distance),
+        cmocka_unit_test(test_falling_quiet_costs_few_messages),
         cmocka_unit_test(test_loss_and_jitter_cause_no_elections),
         cmocka_unit_test(test_large_writes_on_a_slow_line),
         cmocka_unit_test(test_a_silent_leader_is_replaced_soon),
