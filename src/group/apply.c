@@ -46,7 +46,8 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
         mk_group_fail(g, MK_ENOTSUP, a.beyond);
         return;
     }
-    if (a.check)
+    /* The Check of a snapshot has no nonce, and must not hide that of an operator. */
+    if (a.check && (a.nonce != 0 || !mk_state_tolerates_liars(g->st)))
         mk_level_checked(g, index, a.nonce);
     if (a.membership)
         mk_reseat_applied(g);

@@ -438,7 +438,7 @@ void mk_heads_settle(struct mk_group *g)
         mk_serve_marked(g->serve, i);
         if (mk_state_tolerates_liars(g->st))
             mk_withheld_add(g, i, &h);
-        else
+        else if (!g->found.sign_wait || !mk_trusted_doubts(g))
             heads_add_own(g, i, &h, old);
     }
     if (!old)

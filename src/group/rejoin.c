@@ -153,7 +153,7 @@ bool mk_rejoin_may_vouch(struct mk_group *g, const struct mk_roster_change *draf
     struct mk_log_point end;
 
     if (!mk_change_end(draft, &end))
-        return true;
+        return !g->found.sign_wait || !mk_trusted_doubts(g);
     if (!mk_seals_cover(g, end.index))
         return false;
     if (!mk_roster_has(mk_state_roster_before(g->st), mk_net_self(g->net)))

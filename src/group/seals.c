@@ -329,9 +329,7 @@ static bool seals_point_of(struct mk_group *g, const struct mk_applied *a, struc
         return mk_change_end(draft, ret);
     if (draft != NULL ? !a->first_seat : !a->marked)
         return false;
-    mk_state_point(g->st, false, ret);
-    if (a->check)
-        ret->state = g->level.check.hash;
+    mk_state_point(g->st, a->check, ret);
     return true;
 }
 

@@ -11,7 +11,7 @@ scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [mosaik_dep, cmocka_dep])
 foreach name : ['admission', 'bulk', 'byzantine', 'clocks', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
                 'group', 'leases', 'liars', 'lineage', 'many', 'members', 'notes', 'private', 'quote_cheats', 'quote_readers', 'quotes',
-                'reach', 'readers', 'replicas', 'recovery', 'replay', 'retirement', 'revocation', 'shapes', 'slow',
+                'reach', 'readers', 'replicas', 'recovery', 'replay', 'retirement', 'revocation', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'versions', 'writes']
   test('scenario_' + name,
     executable('scenario_' + name, 'scenario_' + name + '.c', scenario_extra.get(name, []),

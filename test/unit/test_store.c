@@ -275,6 +275,62 @@ static void a_group_that_is_not_run_does_not_pin_the_log(void **state)
     world_free(w);
 }
 
+#define REWRITTEN 5u
+
+static bool write_entries_again(void *group, bool pressed)
+{
+    (void)pressed;
+    mk_store_rewriting(group);
+    for (uint64_t i = 1; i <= REWRITTEN; i++)
+        assert_int_equal(
+            mk_store_append(group, NULL, &(struct mk_store_entry){i, 1, 1, MK_BYTES(&i, sizeof i)}),
+            0);
+    return true;
+}
+
+static int count_entry(void *arg, const struct mk_store_entry *e)
+{
+    assert_memory_equal(e->bytes.p, &e->index, sizeof e->index);
+    ++*(unsigned *)arg;
+    return 0;
+}
+
+/* Group 0 cannot drop its entries. Group 1 fills slots, and power fails again and again. */
+static void entries_that_are_written_again_do_not_pin_the_log(void **state)
+{
+    static const uint8_t bytes[20000];
+    struct mk_store_entry e = {1, 1, 1, {bytes, sizeof bytes}};
+    struct mk_id stuck = group_id(0), running = group_id(1);
+    struct world *w = world_new(1);
+    struct mk_store *s;
+
+    (void)state;
+    segment_bytes = 64u << 10;
+    s = boot(w)->store;
+    write_entries_again(mk_store_group(s, &stuck), false);
+    for (unsigned life = 0; life < 30; life++) {
+        struct mk_store_group *g = mk_store_group(s, &running);
+        unsigned n = 0;
+
+        assert_int_equal(mk_store_remove(g, NULL), 0);
+        mk_store_on_behind(mk_store_group(s, &stuck), write_entries_again,
+                           mk_store_group(s, &stuck));
+        mk_store_on_behind(g, drop_entries, g);
+        for (unsigned i = 0; i < 20 + life; i++, e.index++) {
+            world_run(w, 50);
+            assert_int_equal(mk_store_append(g, NULL, &e), 0);
+        }
+        assert_in_range(s->n_slots, 1, MK_STORE_SLOTS_FEW + MK_SLOT_SPARES + 3);
+        world_run(w, life % 3);
+        world_crash(w, 0);
+        s = restart(w)->store;
+        assert_non_null(s);
+        assert_int_equal(mk_store_each_entry(mk_store_group(s, &stuck), count_entry, &n), 0);
+        assert_int_equal(n, REWRITTEN);
+    }
+    world_free(w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -286,6 +342,7 @@ int main(void)
         cmocka_unit_test(reading_changes_nothing),
         cmocka_unit_test(a_turn_is_one_write),
         cmocka_unit_test(a_group_that_is_not_run_does_not_pin_the_log),
+        cmocka_unit_test(entries_that_are_written_again_do_not_pin_the_log),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
