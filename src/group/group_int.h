@@ -527,11 +527,19 @@ bool mk_snap_gives(const struct mk_group *g);
 void mk_snap_fetch(struct mk_group *g, const struct mk_snapshot_meta *meta, uint64_t from);
 void mk_snap_install(struct mk_group *g, const struct mk_snapshot_meta *meta);
 void mk_snap_chunk_received(struct mk_group *g, struct mk_member *m, const struct mk_snap_chunk *c);
-void mk_snap_seals_received(struct mk_group *g, struct mk_member *m, const struct mk_sealed *s);
 void mk_snap_link_lost(struct mk_group *g, struct mk_member *m);
 void mk_snap_fetch_stop(struct mk_group *g);
 void mk_snap_stalled(struct mk_group *g); /* part of the turn */
 uint64_t mk_snap_deadline(const struct mk_group *g);
+/* snap_load.c */
+struct mk_filling;
+bool mk_snap_handle_get(const struct mk_snapshot_meta *m, struct mk_snap_info *ret);
+/** Reads the file of that index into the next state. */
+int mk_snap_fill(struct mk_group *g, uint64_t index, struct mk_filling **ret,
+                 struct mk_fault *reterr);
+/** Takes filling. */
+int mk_snap_replace_state(struct mk_group *g, struct mk_filling *filling,
+                          const struct mk_snapshot_meta *meta, struct mk_fault *reterr);
 int mk_snap_recover(struct mk_group *g, const struct mk_snapshot_meta *meta,
                     struct mk_fault *reterr);
 

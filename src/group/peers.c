@@ -265,9 +265,6 @@ static void peers_dispatch(struct mk_member *m, const struct mk_member_message *
     case mk_member_message_Sealed:
         mk_seals_offered(g, m, &msg->u.sealed);
         break;
-    case mk_member_message_SnapSealed:
-        mk_snap_seals_received(g, m, &msg->u.snap_sealed);
-        break;
     case mk_member_message_AskSeat:
         if (msg->u.ask_seat == g->found.raft_id)
             mk_rejoin_sign_seat(g, m);

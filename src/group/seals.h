@@ -76,7 +76,6 @@ void mk_snap_check_stop(struct mk_group *g); /* forgets what is frozen */
 
 /* --- snap_judge.c --------------------------------------------------------------------------- */
 
-struct mk_filling;
 /** A verified change ends the epoch of `old`, and is the newest that is known. */
 void mk_snap_judge_learn(struct mk_group *g, const struct mk_roster *old,
                          const struct mk_roster_change *c);

@@ -14,6 +14,8 @@
 #include "group/seals.h"
 #include "state/image.h"
 
+#include <string.h>
+
 #define ASK_NS MK_S
 #define PATIENCE_NS (5 * MK_S)
 
@@ -21,7 +23,7 @@ void mk_snap_check_stop(struct mk_group *g)
 {
     mk_image_free(g->snap_check.image);
     mk_free(g->snap_check.sealed);
-    g->snap_check = (struct mk_snap_check_part){0};
+    memset(&g->snap_check, 0, sizeof g->snap_check);
 }
 
 void mk_snap_check_freeze(struct mk_group *g)

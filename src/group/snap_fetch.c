@@ -23,7 +23,6 @@
 #include "group/group_int.h"
 #include "group/seals.h"
 #include "state/image.h"
-#include "store/snap_source.h"
 #include "group/serve.h"
 #include "net/bulk.h"
 
@@ -66,17 +65,6 @@ struct mk_installing {
     uint64_t index;
     struct mk_store_wait wait;
 };
-
-static bool fetch_handle_get(const struct mk_snapshot_meta *m, struct mk_snap_info *ret)
-{
-    struct mk_reader r = {m->handle, m->handle_n, false};
-
-    if (m->handle_n != MK_SNAP_HANDLE)
-        return false;
-    ret->size = mk_read_u64le(&r);
-    memcpy(ret->hash.b, r.p, sizeof ret->hash.b);
-    return ret->size <= MK_SNAP_MAX;
-}
 
 /* --- the end of a fetch -------------------------------------------------------------------- */
 
@@ -382,7 +370,7 @@ static int fetch_new(struct mk_group *g, const struct mk_snapshot_meta *meta, ui
     struct mk_fetching *f = mk_alloc(sizeof *f);
     int rv = MK_EMALFORMED;
 
-    if (fetch_handle_get(meta, &f->info))
+    if (mk_snap_handle_get(meta, &f->info))
         rv = mk_snap_resume(g->disk, &f->writer, &f->there, meta->index, f->info.size);
     if (rv != 0) {
         mk_free(f);
@@ -404,7 +392,7 @@ static bool fetch_is_same(const struct mk_fetching *f, const struct mk_snapshot_
     struct mk_snap_info info;
 
     return f != NULL && f->stage != FETCH_FINISHING && f->index == meta->index &&
-           fetch_handle_get(meta, &info) && info.size == f->info.size &&
+           mk_snap_handle_get(meta, &info) && info.size == f->info.size &&
            mk_id_eq(&info.hash, &f->info.hash);
 }
 
@@ -481,6 +469,16 @@ static void fetch_next_received(struct mk_group *g, struct mk_bytes chunk)
         fetch_more(g);
 }
 
+static void fetch_seals_received(struct mk_fetching *f, struct mk_bytes pc)
+{
+    struct mk_arena arena = {0};
+    struct mk_sealed sealed;
+
+    if (mk_decode(&sealed, &mk_sealed_type, pc, &arena, NULL) == 0)
+        mk_sealed_copy(&f->sealed, &sealed);
+    mk_arena_done(&arena);
+}
+
 void mk_snap_chunk_received(struct mk_group *g, struct mk_member *m, const struct mk_snap_chunk *c)
 {
     struct mk_fetching *f = g->snap_fetch.running;
@@ -492,19 +490,13 @@ void mk_snap_chunk_received(struct mk_group *g, struct mk_member *m, const struc
         if (fetch_is_running(f))
             fetch_pause(g);
     } else if (f->stage == FETCH_TABLE) {
-        if (!f->paused && c->offset == f->info.size + f->table.n)
+        if (c->offset == MK_SNAP_SEALS_AT)
+            fetch_seals_received(f, c->bytes);
+        else if (!f->paused && c->offset == f->info.size + f->table.n)
             fetch_table_received(g, c->bytes);
     } else if (f->stage == FETCH_CHUNKS && f->have < f->n && c->offset == f->have * MK_SNAP_CHUNK) {
         fetch_next_received(g, c->bytes);
     }
-}
-
-void mk_snap_seals_received(struct mk_group *g, struct mk_member *m, const struct mk_sealed *s)
-{
-    struct mk_fetching *f = g->snap_fetch.running;
-
-    if (fetch_is_running(f) && f->stage == FETCH_TABLE && mk_member_of_raft(g, f->from) == m)
-        mk_sealed_copy(&f->sealed, s);
 }
 
 void mk_snap_link_lost(struct mk_group *g, struct mk_member *m)
@@ -568,55 +560,6 @@ uint64_t mk_snap_deadline(const struct mk_group *g)
 
 /* --- installing ---------------------------------------------------------------------------- */
 
-static int fetch_load_chunk(void *arg, struct mk_bytes chunk, struct mk_fault *reterr)
-{
-    return mk_filling_put(arg, chunk, reterr);
-}
-
-static int fetch_load(struct mk_group *g, uint64_t index, struct mk_filling **ret,
-                      struct mk_fault *reterr)
-{
-    struct mk_filling *filling = mk_state_fill(g->st);
-    int rv = mk_snap_each(g->disk, index, MK_SNAP_MAX, fetch_load_chunk, filling, reterr);
-
-    if (rv != 0) {
-        mk_filling_free(filling);
-        return rv == MK_ENOTFOUND ? MK_ECORRUPT : rv;
-    }
-    *ret = filling;
-    return 0;
-}
-
-/* Takes filling. */
-static int fetch_replace_state(struct mk_group *g, struct mk_filling *filling,
-                               const struct mk_snapshot_meta *meta, struct mk_fault *reterr)
-{
-    struct mk_snap_source file = mk_snap_source_of(g->disk, meta->index);
-    struct mk_snap_info info = {0};
-    int rv;
-
-    mk_snap_take_stop(g); /* it shares the present state */
-    rv = mk_filling_take(filling, g->st, &file.source, reterr);
-    mk_snap_source_done(&file);
-    if (rv == 0 && mk_state_index(g->st) != meta->index)
-        rv = mk_fault(reterr, MK_ECORRUPT, "the snapshot is of another index");
-    if (rv != 0)
-        return rv;
-    mk_snap_loaded(g, meta->index, fetch_handle_get(meta, &info) ? info.size : 0);
-    mk_reseat_applied(g);
-    mk_found_compare(g);
-    return 0;
-}
-
-int mk_snap_recover(struct mk_group *g, const struct mk_snapshot_meta *meta,
-                    struct mk_fault *reterr)
-{
-    struct mk_filling *filling;
-    int rv = fetch_load(g, meta->index, &filling, reterr);
-
-    return rv != 0 ? rv : fetch_replace_state(g, filling, meta, reterr);
-}
-
 static void fetch_installed(struct mk_store_wait *w, int status)
 {
     struct mk_installing *i = mk_container_of(w, struct mk_installing, wait);
@@ -656,9 +599,9 @@ static int fetch_install_state(struct mk_group *g, const struct mk_snapshot_meta
         return 0;
     }
     if (filling == NULL)
-        rv = fetch_load(g, meta->index, &filling, reterr);
+        rv = mk_snap_fill(g, meta->index, &filling, reterr);
     if (rv == 0)
-        rv = fetch_replace_state(g, filling, meta, reterr);
+        rv = mk_snap_replace_state(g, filling, meta, reterr);
     mk_heads_replaced(g);
     if (rv == 0 && seals.point.index != 0) {
         struct mk_sealed sealed = mk_sealed_of(&seals);

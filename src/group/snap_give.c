@@ -206,15 +206,23 @@ static void give_read_run(struct mk_work *w)
     x->status = mk_snap_chunk(x->reader, &x->chunk, x->offset / MK_SNAP_CHUNK);
 }
 
+static void give_send_seals(struct mk_giving *x)
+{
+    struct mk_sealed sealed = mk_sealed_of(&x->sealed);
+    struct mk_buf pc = {0};
+
+    mk_encode(&pc, &mk_sealed_type, &sealed);
+    give_send_chunk(x->m, x->index, MK_SNAP_SEALS_AT, mk_buf_bytes(&pc));
+    mk_buf_done(&pc);
+}
+
 static void give_send_table(struct mk_giving *x, uint64_t at)
 {
     uint64_t size = mk_snap_chunks(x->info.size) * sizeof(struct mk_id);
     uint64_t n = at < size ? size - at : 0;
-    struct mk_member_message seals = {.tag = mk_member_message_SnapSealed,
-                                      .u.snap_sealed = mk_sealed_of(&x->sealed)};
 
     if (at == 0 && x->sealed.point.index == x->index)
-        mk_member_send(x->m, &seals);
+        give_send_seals(x);
     if (n > MK_WIRE_CHUNK)
         n = MK_WIRE_CHUNK;
     give_send_chunk(x->m, x->index, x->info.size + at,

@@ -49,6 +49,8 @@ MK_SEQ_DECLARE(mk_head_signatures, mk_head_signature)
     F(S, mk_u64, bytes)           \
     F(S, mk_id, hash)
 MK_STRUCT_DECLARE(mk_snap_offer, MK_SNAP_OFFER_TABLE)
+/* Where a minority may lie, a chunk at this offset comes before the table: pc(Sealed). */
+#define MK_SNAP_SEALS_AT UINT64_MAX
 #define MK_SNAP_CHUNK_TABLE(F, S) \
     F(S, mk_u64, index)           \
     F(S, mk_u64, offset)          \
@@ -148,15 +150,14 @@ MK_STRUCT_DECLARE(mk_position, MK_POSITION_TABLE)
     F(S, TrustHello, 19, mk_trust_hello, trust_hello)     \
     F(S, Seals, 20, mk_log_seals, seals)                  \
     F(S, Sealed, 21, mk_sealed, sealed)                   \
-    F(S, SnapSealed, 22, mk_sealed, snap_sealed)          \
-    F(S, AskSeat, 23, mk_u64, ask_seat)                   \
-    F(S, SeatSignature, 24, mk_signature, seat_signature) \
-    F(S, AskHeld, 25, mk_position, ask_held)              \
-    F(S, Held, 26, mk_position, held)                     \
-    F(S, Write, 27, mk_forward_write, write)              \
-    F(S, Judge, 28, mk_admit_judge, judge)                \
-    F(S, Judged, 29, mk_admit_judged, judged)             \
-    F(S, Admit, 30, mk_admit, admit)
+    F(S, AskSeat, 22, mk_u64, ask_seat)                   \
+    F(S, SeatSignature, 23, mk_signature, seat_signature) \
+    F(S, AskHeld, 24, mk_position, ask_held)              \
+    F(S, Held, 25, mk_position, held)                     \
+    F(S, Write, 26, mk_forward_write, write)              \
+    F(S, Judge, 27, mk_admit_judge, judge)                \
+    F(S, Judged, 28, mk_admit_judged, judged)             \
+    F(S, Admit, 29, mk_admit, admit)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

@@ -33,6 +33,7 @@ fuzz_src = files(
   'signer.c',
   'surfaces.c',
   'targets.c',
+  'sealed_state.c',
   'searcher.c',
   'seat.c',
   'tlog.c',

@@ -206,7 +206,8 @@ static void forge_at_check(void *arg, uint64_t index)
 
 /* A member is away while the leader cuts its log behind a forged snapshot. If the member refuses
  * that, it must catch up from an honest leader. */
-static bool is_installed(enum mk_trust_rule trust, void (*forge)(struct forger *, struct mk_state *))
+static bool is_installed(enum mk_trust_rule trust,
+                         void (*forge)(struct forger *, struct mk_state *))
 {
     struct cluster *c = committee(4, trust, 3);
     struct forger f = {c, leader_of(c), forge};
@@ -261,7 +262,8 @@ static void a_leader_cannot_invent_a_state(void **state)
 static void forge_roster(struct forger *f, struct mk_state *s)
 {
     s->before = s->roster;
-    s->roster = (struct mk_roster){s->deployment, 2, mk_roster_id(&s->before), {f->c->peers + 4, 3}};
+    s->roster =
+        (struct mk_roster){s->deployment, 2, mk_roster_id(&s->before), {f->c->peers + 4, 3}};
     s->draft = (struct mk_roster_change){.roster = s->roster};
     s->changing = true;
 }
