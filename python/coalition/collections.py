@@ -10,6 +10,7 @@ committee, and says at which version it is visible:
 from __future__ import annotations
 
 import functools
+import time
 from ctypes import byref, c_bool, c_uint64, create_string_buffer
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Iterable, Iterator, Mapping, Optional, Tuple, Union, cast
@@ -404,15 +405,20 @@ SHAPES = {shape.kind: shape for shape in (Map, Vec, Set, Cell, Once, PriorityQue
 
 @checked
 def lookup(bond: Bond, surface: Union[Surface, str], key: Any = None, *, max_age: float = 0,
-           timeout: float = 10) -> Any:
+           timeout: float = 10, linear: bool = False) -> Any:
     """One entry, with a proof, without a copy: of a map or a queue by its key, of a set the element,
     of a cell or a once its value. NotFound: proven not to be there. surface may be a name that the
-    bond's file declares."""
+    bond's file declares. linear: a certified no-op goes first, so the answer reflects every write
+    that was certified before; only of a committee with `trust`."""
     if isinstance(surface, str):
         surface = bond.surface(surface)
     agent: Agent = bond.agent
     encoded = surface.encode_lookup(key)
     out = Bytes()
+    if linear:
+        deadline = time.monotonic() + timeout
+        check(library.barrier, bond.handle, surface.handle, milliseconds(timeout))
+        timeout = deadline - time.monotonic()
     try:
         check(library.lookup, agent.handle, bond.handle, surface.handle, encoded, len(encoded),
               milliseconds(max_age), milliseconds(timeout), byref(out))

@@ -181,6 +181,13 @@ int mkf_queue_priority(const struct mk_collection *c, const uint8_t *key, size_t
     return v != NULL ? mk_queue_priority(v, MK_BYTES(key, n), ret) : MK_ENOTFOUND;
 }
 
+int mkf_barrier(struct mk_bond *b, const struct mkf_surface *s, uint32_t timeout_ms, char *err)
+{
+    uint64_t version;
+
+    return mk_barrier_wait(b, &version, mkf_spec(s), timeout_ms, mkf_fault(err));
+}
+
 int mkf_lookup(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surface *s,
                const uint8_t *key, size_t n, uint64_t max_age_ms, uint32_t timeout_ms,
                struct mkf_bytes *ret, char *err)
