@@ -38,6 +38,7 @@ def write(name, text):
 
 class OnCommittee(unittest.TestCase):
     """The cases of a subclass share one committee."""
+    heading = HEADING
 
     @classmethod
     def start(cls):
@@ -55,7 +56,7 @@ class OnCommittee(unittest.TestCase):
         cls.addClassCleanup(folder.cleanup)
         cls.addClassCleanup(os.chdir, os.getcwd())
         os.chdir(folder.name)
-        write('work.toml', HEADING + ''.join(TABLES))
+        write('work.toml', cls.heading + ''.join(TABLES))
         cls.addClassCleanup(cls.stop)
         cls.start()
 
