@@ -71,6 +71,10 @@ int mk_trusted_open(struct mk_group *g, struct mk_fault *reterr)
 {
     struct mk_trust stored = trusted_stored(g);
 
+    if (mk_state_tolerates_liars(g->st) && mk_state_surfaces(g->st)->n > MK_TRUST_SURFACES_MAX)
+        return mk_fault(reterr, MK_EINVALID,
+                        "a committee with `trust` has at most %u surfaces: split the component",
+                        MK_TRUST_SURFACES_MAX);
     if (stored.rule == MK_TRUST_ALL && !g->found.known)
         return 0;
     if (!trusted_fit(g, &stored, &g->trusted.known))

@@ -23,8 +23,6 @@
 #include <string.h>
 
 #define SEAT_TAG "mosaik.seat.v1"
-/* Besides its surfaces', a change has heads for the receipts, the log and the trust. */
-#define TRUST_SURFACES_MAX (MK_HEADS_MAX - 3)
 
 /* --- copies that live as long as the state ------------------------------------------- */
 
@@ -188,9 +186,9 @@ static int roster_check_trust(const struct mk_state *s, const struct mk_roster *
         return mk_fault(reterr, MK_EREFUSED,
                         "roster: the committee has its trust since epoch %llu, and that is final",
                         (unsigned long long)s->trust.since);
-    if (takes != MK_TRUST_ALL && s->surfaces.n > TRUST_SURFACES_MAX)
+    if (takes != MK_TRUST_ALL && s->surfaces.n > MK_TRUST_SURFACES_MAX)
         return mk_fault(reterr, MK_EREFUSED, "roster: a trust allows at most %u surfaces",
-                        TRUST_SURFACES_MAX);
+                        MK_TRUST_SURFACES_MAX);
     if ((takes != MK_TRUST_ALL || mk_state_tolerates_liars(s)) &&
         next->peers.n < MK_TRUST_MEMBERS_MIN)
         return mk_fault(reterr, MK_EREFUSED,
