@@ -196,6 +196,10 @@ static int steps_mark(struct rotation *r, const struct coa_change *c)
 
     if (rv == MK_EREFUSED)
         rotation_await(r, old, steps_read_mark, &marked);
+    if (rv == MK_EREFUSED && !marked && old->trust.rule != MK_TRUST_ALL)
+        rv = mk_fault(r->fault, MK_ETIMEDOUT,
+                      "under its trust only its members retire it: collect their signatures for "
+                      "`coalition retire`, with an --at that leaves a grace, then go on");
     return marked ? 0 : rotation_blame(r, rv, old->label.p);
 }
 

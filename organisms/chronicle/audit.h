@@ -12,12 +12,19 @@
 extern "C" {
 #endif
 
+/** What an auditor knows of the committee besides its first roster. */
+struct chronicle_committee {
+    struct mk_trust trust;
+    struct mk_id stream; /* its surface id; zero: not known */
+};
+
 /** What an auditor believes: its coalition file. */
 struct chronicle_trust {
     const struct coa_coalition_file *file;
     struct mk_id coalition, module;
     struct coa_chronicle_content content;
     struct mk_roster first; /* no peers: the file does not say */
+    struct chronicle_committee committee;
 };
 /** Lent from f, record and a. record is empty, or the pc(Deployment) with the first roster, for a
  * file that states only an operator. MK_ENOTFOUND: f ships no Chronicle; MK_EINVALID: the record is

@@ -1,4 +1,5 @@
 /* checkpoint.c - the committee's checkpoints, and whose cosignatures make one valid. */
+#include "chronicle/audit.h"
 #include "chronicle/log.h"
 
 #include <inttypes.h>
@@ -56,16 +57,27 @@ static size_t checkpoint_signers(const struct tlog_note *note, const struct mk_r
     return n;
 }
 
-/** A change states the stream's last head under the roster that it replaces. */
-static bool checkpoint_was_in_office(const struct mk_roster_change *end, uint64_t size)
+/** A change states the stream's last head under the roster that it replaces; under a trust, among
+ * others. */
+static bool checkpoint_was_in_office(const struct mk_roster_change *end, const struct mk_id *stream,
+                                     uint64_t size)
 {
-    return end->heads.n == 1 && size <= end->heads.v[0].index;
+    for (size_t i = 0; i < end->heads.n; i++) {
+        const struct mk_head *h = &end->heads.v[i];
+
+        if ((end->heads.n == 1 || mk_id_is_zero(stream) || mk_id_eq(&h->surface, stream)) &&
+            size <= h->index)
+            return true;
+    }
+    return false;
 }
 
 int chronicle_checkpoint_check(struct mk_str text, const struct mk_roster *first,
+                               const struct chronicle_committee *known,
                                struct mk_proof_chain changes, struct mk_fault *reterr)
 {
     const struct mk_roster *r = first;
+    struct mk_trust trust = known->trust;
     char origin[CHRONICLE_KEY_NAME_MAX];
     struct tlog_checkpoint c;
     struct tlog_note note;
@@ -82,9 +94,9 @@ int chronicle_checkpoint_check(struct mk_str text, const struct mk_roster *first
     if (!mk_str_eq(c.origin, checkpoint_origin(origin, &first->deployment)))
         return mk_fault(reterr, MK_ESIGNATURE, "the checkpoint is of another log than %s", origin);
     for (size_t i = 0; i < changes.n; r = &changes.v[i++].roster) {
-        if (mk_roster_change_check(&changes.v[i], r, reterr) != 0)
+        if (mk_trust_check_change(&trust, &changes.v[i], r, reterr) != 0)
             return MK_ESIGNATURE;
-        valid = valid || (checkpoint_was_in_office(&changes.v[i], c.size) &&
+        valid = valid || (checkpoint_was_in_office(&changes.v[i], &known->stream, c.size) &&
                           checkpoint_signers(&note, r) >= mk_roster_majority(r));
     }
     signers = checkpoint_signers(&note, r);

@@ -298,7 +298,8 @@ static int command_keys(struct coa_tool *t)
         return status;
     rv = chronicle_head_read(&log.source, &h, &t->arena, &fault);
     if (rv == 0)
-        rv = chronicle_checkpoint_check(h.note, &log.trust.first, h.manifest.changes, &fault);
+        rv = chronicle_checkpoint_check(h.note, &log.trust.first, &log.trust.committee,
+                                        h.manifest.changes, &fault);
     if (rv != 0)
         return coa_tool_fail(t, rv, &fault);
     roster = chronicle_roster_after(&log.trust.first, h.manifest.changes, h.manifest.changes.n);

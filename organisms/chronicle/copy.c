@@ -202,7 +202,9 @@ int chronicle_copy_load(struct chronicle_copy *ret, const struct chronicle_trust
     rv = chronicle_head_read(s, &ret->head, a, reterr);
     if (rv != 0)
         return rv;
-    cosigned = chronicle_checkpoint_check(h->note, first, h->manifest.changes, &why);
+    cosigned = chronicle_checkpoint_check(
+        h->note, first, t != NULL ? &t->committee : &(struct chronicle_committee){0},
+        h->manifest.changes, &why);
     if (cosigned == MK_EINVALID)
         return mk_fault(reterr, cosigned, "%s", why.text);
     if (!mk_id_eq(&first->deployment, &h->manifest.first.deployment))

@@ -111,9 +111,11 @@ struct tlog_key chronicle_cosigner(char name[CHRONICLE_KEY_NAME_MAX], const stru
 /** Appends the checkpoint of `size` entries. Without cosignatures it is the text to sign. */
 void chronicle_checkpoint_put(struct mk_buf *out, const struct chronicle_log *l, uint64_t size,
                               const struct chronicle_cosignature *v, size_t n);
+struct chronicle_committee; /* audit.h */
 /** 0 if the changes lead on from `first`, and a majority of a roster cosigned the note while it was
  * in office. MK_ESIGNATURE otherwise; MK_EINVALID: `first` has no peers. */
 int chronicle_checkpoint_check(struct mk_str note, const struct mk_roster *first,
+                               const struct chronicle_committee *known,
                                struct mk_proof_chain changes, struct mk_fault *reterr);
 /** The roster after n changes. */
 const struct mk_roster *chronicle_roster_after(const struct mk_roster *first,

@@ -117,7 +117,7 @@ int chronicle_proof_check(const struct chronicle_trust *t, struct chronicle_prov
         mk_decode(&entry, &chronicle_entry_type, extra.entry, a, NULL) != 0)
         return mk_fault(reterr, MK_EMALFORMED, "the proof's `extra` holds no Chronicle entry");
     leaf = tlog_leaf_hash(extra.entry);
-    rv = chronicle_checkpoint_check(p.checkpoint, &t->first, extra.changes, reterr);
+    rv = chronicle_checkpoint_check(p.checkpoint, &t->first, &t->committee, extra.changes, reterr);
     if (rv == 0 &&
         (entry.seq != proof_first_seq(t) + p.index ||
          !tlog_includes(&(struct tlog_subtree){0, c.size, c.root}, p.index, &leaf, &p.path)))

@@ -23,13 +23,21 @@ int chronicle_trust_open(struct chronicle_trust *ret, const struct coa_coalition
     coa_coalition_derive(&f->config, &ids, NULL);
     *ret = (struct chronicle_trust){f, ids.coalition_id, ids.modules[COA_CHRONICLE].module_id};
     coa_first_roster(f, &ids, COA_CHRONICLE, &ret->first, a);
+    ret->committee = (struct chronicle_committee){
+        f->modules[COA_CHRONICLE].trust,
+        mk_surface_id(&chronicle_surfaces[0], &ids.modules[COA_CHRONICLE].module_root)};
     if (record.n > 0) {
+        const struct mk_roster *first = ret->first.peers.n > 0 ? &ret->first : NULL;
+
         if (mk_decode(&d, &mk_deployment_type, record, a, NULL) != 0 ||
             !f->operator.some || !mk_peer_eq(&d.operator, & f->operator.v) ||
             mk_deployment_verify(&d) != 0 || !mk_id_eq(&d.roster.deployment, &ret->module))
             return mk_fault(reterr, MK_EINVALID,
                             "the deployment is not the operator's record of this Chronicle");
-        ret->first = d.roster;
+        if (mk_deployment_anchor(&d, &first, &ret->committee.trust, reterr) != 0)
+            return MK_EINVALID;
+        if (first == &d.roster)
+            ret->first = d.roster;
     }
     return mk_decode(&ret->content, &coa_chronicle_content_type, body->content, a, reterr);
 }

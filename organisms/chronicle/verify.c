@@ -158,7 +158,8 @@ static void verify_archive(struct verify *v, const struct verify_witness *w)
     }
     /* A replaced roster could go on signing, and hide or redo the change that replaced it. */
     if (!verify_chain_begins(c->head.manifest.changes, changes) &&
-        chronicle_checkpoint_check(c->head.note, &v->trust->first, changes, &why) != 0)
+        chronicle_checkpoint_check(c->head.note, &v->trust->first, &v->trust->committee, changes,
+                                   &why) != 0)
         chronicle_convict(c, CHRONICLE_NOWHERE, "unsigned", "archive", w->name, why.text);
 }
 

@@ -30,6 +30,8 @@ struct agent {
 /** The coalition of a file, as whom and with what r says (NULL: a fresh key, no ticket). A status,
  * after a complaint. */
 int agent_open(struct agent *a, const char *path, const struct reach *r);
+/** Runs the loop for that long, so that members are not asked all the time. */
+void agent_pause(struct agent *a, uint32_t ms);
 void agent_close(struct agent *a);
 
 /** Do two files declare the same surfaces, in any order? */

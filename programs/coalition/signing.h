@@ -10,8 +10,8 @@
 /* clang-format off */
 #define OPTION_SIGNING_KEY(s, help) {"key", 'k', "FILE", help, .take = signing_take_key, .to = (s)}
 #define OPTION_SIGNATURE(s) \
-    {"signature", 0, "PEER=HEX", "An ed25519 signature of --message that was made elsewhere; " \
-     "may be repeated", .take = signing_take_signature, .to = (s)}
+    {"signature", 0, "PEER=HEX", "An ed25519 signature of --message that was made elsewhere, " \
+     "or a file with such lines; may be repeated", .take = signing_take_signature, .to = (s)}
 #define OPTION_MESSAGE(s) \
     {"message", 0, NULL, "Change nothing: print the bytes to sign, in hex, and PEER=HEX for " \
      "each --key", .given = &(s)->message}

@@ -13,7 +13,7 @@ import subprocess
 import sysconfig
 import threading
 from ctypes import (POINTER, byref, c_bool, c_char_p, c_int, c_size_t, c_uint, c_uint16,
-                    c_uint32, c_uint64, c_void_p)
+                    c_uint8, c_uint32, c_uint64, c_void_p)
 from typing import Any, Callable, Iterator, Optional, Sequence
 
 ERR_ROOM = 400  # MK_FAULT_MAX
@@ -103,7 +103,8 @@ _SIGNATURES = {
     'atlas_directory_check': (c_int, [_S, c_size_t, _S, POINTER(Bytes), _S]),
     'ticket_request': (c_int, [_A, _S, _S, _S, c_bool, c_bool, c_uint64, c_uint32, POINTER(Bytes), _S]),
     'bind_file': (c_int, [_A, POINTER(_A), _S, _S, _S, _S]),
-    'bind': (c_int, [_A, POINTER(_A), _S, _S, _S, _S, POINTER(_S), c_size_t, _S]),
+    'bind': (c_int, [_A, POINTER(_A), _S, _S, _S, _S, POINTER(_S), c_size_t, c_uint8, c_uint64,
+                     _S]),
     'bond_wait': (c_int, [_A, c_uint32, _S]),
     'bond_time': (c_int, [_A, _A, c_uint32, POINTER(c_uint64), _S]),
     'bond_close': (None, [_A]),
@@ -124,7 +125,7 @@ _SIGNATURES = {
     'surface_free': (None, [_A]),
     'json': (c_int, [_A, _S, _S, c_size_t, POINTER(Bytes), _S]),
     'component_add': (c_int, [_A, _S, _S, _S, _S, POINTER(_S), c_size_t, POINTER(_A), c_size_t,
-                              _S, c_size_t, _S, c_bool, _S]),
+                              _S, c_size_t, _S, c_bool, c_uint8, c_uint64, _S]),
     'write': (c_int, [_A, _A, _S, c_size_t, c_int, c_uint32, POINTER(c_uint64), POINTER(c_bool),
                       _S]),
     'collection_open': (c_int, [_A, POINTER(_A), _A, _S]),

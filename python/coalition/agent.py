@@ -179,6 +179,15 @@ def use_proxy(loop: int, url: Optional[str], close: Callable[[], None]) -> None:
         raise
 
 
+def _trust(trust: Optional[str], quorum: Optional[str], since: int) -> tuple[int, int]:
+    """The fields of struct mk_trust."""
+    rule = {(None, None): 0, ('majority', None): 1, ('majority', 'two-thirds'): 2}.get((trust, quorum))
+    if rule is None or not 1 <= since < 2**63 or (rule == 0 and since != 1):
+        raise ValueError('trust must be "majority"; with it, quorum may be "two-thirds" and '
+                         'trust_since an epoch')
+    return rule, since if rule else 0
+
+
 class Agent:
     """One identity on the network, with a loop of its own; belongs to the thread that made it.
 
@@ -342,22 +351,29 @@ class Agent:
 
     @checked
     def bind(self, label: str, *, stable_id: str, deployment: str, content: str,
-             members: Sequence[str]) -> Bond:
-        """Binds a component by its first roster: "<peer>@host:port" of every member."""
+             members: Sequence[str], trust: Optional[str] = None, quorum: Optional[str] = None,
+             trust_since: int = 1) -> Bond:
+        """Binds a component by its first roster: "<peer>@host:port" of every member.
+
+        trust, quorum and trust_since are as in a file: "majority", "two-thirds", an epoch.
+        """
         return Bond(self, handle(library.bind, self.handle, OUT, text(label), text(stable_id),
                                  text(deployment), text(content),
-                                 texts(members), len(members)))
+                                 texts(members), len(members),
+                                 *_trust(trust, quorum, trust_since)))
 
     @checked
     def add_component(self, label: str, *, stable_id: str, deployment: str, content: str,
                       members: Sequence[str], surfaces: Iterable[Surface],
                       acl: Optional[Acl] = None, retention: Optional[str] = None,
-                      found: bool = True) -> None:
+                      found: bool = True, trust: Optional[str] = None,
+                      quorum: Optional[str] = None, trust_since: int = 1) -> None:
         """Runs a member of a committee whose component is these collections and streams.
 
         Each member is an agent of its own with components=True; `members` names them all,
         with addresses. acl: who may write. found: a first start. retention: to keep more of the
         past than the surfaces declare, as in a node's file: "7d", "200000 commits, 36h, 512MiB".
+        trust, quorum and trust_since are as for bind().
         """
         listed = list(surfaces)
         for i, surface in enumerate(listed):
@@ -366,7 +382,8 @@ class Agent:
         clauses = acl.encode() if acl else b''
         check(library.component_add, self.handle, text(label), text(stable_id),
               text(deployment), text(content), texts(members), len(members), handles,
-              len(listed), clauses, len(clauses), text(retention), found)
+              len(listed), clauses, len(clauses), text(retention), found,
+              *_trust(trust, quorum, trust_since))
 
 
 class Part:

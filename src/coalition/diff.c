@@ -59,6 +59,18 @@ static bool diff_same_operator(const struct mk_opt_peer *a, const struct mk_opt_
     return a->some == b->some && (!a->some || mk_peer_eq(&a->v, &b->v));
 }
 
+/* founded: both name the same committee of the same deployment. Returns whether they differ. */
+static bool diff_trust(struct diff *d, struct mk_trust a, struct mk_trust b, bool founded)
+{
+    if (a.rule == b.rule && a.since == b.since)
+        return false;
+    if (b.rule < a.rule)
+        d->stop = DIFF_STOP_LOWERED;
+    else if (founded && (a.rule != MK_TRUST_ALL || b.since == 1))
+        d->stop = DIFF_STOP_TRUST;
+    return true;
+}
+
 const char *coa_diff_kind_of(const struct coa_part *p)
 {
     if (p->ref.kind == MK_COMPONENT_MODULE)
@@ -166,6 +178,10 @@ static void diff_member_notes(struct diff *d, const struct coa_change *c)
                                     coa_notes_resolve(b, NULL).committee);
     if (edited || !diff_same_peers(&a->committee, &b->committee))
         diff_part_rotation(d, "member-committee-changed", c);
+    if (diff_trust(d, coa_notes_resolve(a, NULL).trust, coa_notes_resolve(b, NULL).trust,
+                   a->organism != NULL && a->organism->notes.committee.n > 0 &&
+                       !coa_change_moves_content(c)))
+        diff_part_rotation(d, "member-trust-changed", c);
     if (edited)
         d->stop = DIFF_STOP_ROSTER;
     if (coa_change_moves_root(c)) {
@@ -262,6 +278,12 @@ static void diff_anchors(struct diff *d, const char *what, const struct coa_note
         return;
     if (!diff_same_operator(&a->operator, & b->operator))
         diff_rotation(d, "operator-changed", what, (struct mk_str){0});
+    if (diff_trust(d, a->trust, b->trust,
+                   a->committee.n > 0 && a != &d->old->f->issuer &&
+                       mk_id_eq(&d->old->ids.coalition_id, &d->new->ids.coalition_id))) {
+        diff_rotation(d, "trust-changed", what, (struct mk_str){0});
+        d->anchors = true;
+    }
     if (!diff_same_peers(&a->committee, &b->committee)) {
         diff_rotation(d, "first-roster-changed", what, (struct mk_str){0});
         d->anchors = true;

@@ -36,6 +36,11 @@ struct diff {
 #define DIFF_STOP_SIGNERS                                                                          \
     "the signers of a ticket issuer cannot change under one root. Give the issuer another `name` " \
     "too"
+#define DIFF_STOP_LOWERED \
+    "no committee lowers its trust. Restore `trust`, `quorum` and `trust_since`"
+#define DIFF_STOP_TRUST                                                                           \
+    "a running committee takes a trust once, by `coalition committee --trust`, which prints the " \
+    "lines for the file"
 #define DIFF_STOP_SPENT \
     "this instance name was retired and is spent. Choose another, such as one with a version"
 

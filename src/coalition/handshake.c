@@ -176,6 +176,22 @@ static void handshake_describe_operator(struct part *p)
     handshake_state(p, "operator_name", name, false);
 }
 
+/* The numbers are those of a roster as large as the first. */
+static json_t *handshake_trust(const struct coa_notes *n)
+{
+    const struct mk_roster r = {.epoch = n->trust.since, .peers.n = n->committee.n};
+    json_t *o = json_pack("{s:s, s:I}", "rule", mk_trust_name(&n->trust), "since",
+                          (json_int_t)n->trust.since);
+
+    if (r.peers.n >= (n->trust.rule == MK_TRUST_ALL ? 1 : MK_TRUST_MEMBERS_MIN)) {
+        mk_json_u64(o, "members", r.peers.n);
+        mk_json_u64(o, "quorum", mk_trust_quorum(&n->trust, &r));
+        mk_json_u64(o, "to_forge", mk_trust_to_forge(&n->trust, &r));
+        mk_json_u64(o, "to_fork", mk_trust_to_fork(&n->trust, &r));
+    }
+    return o;
+}
+
 static void handshake_describe(struct part *p)
 {
     const struct coa_notes *n = &p->notes;
@@ -194,6 +210,8 @@ static void handshake_describe(struct part *p)
     handshake_describe_tdx(p);
     handshake_state(p, "committee", committee->n > 0 ? handshake_contacts(committee) : NULL,
                     p->needs & NEED_COMMITTEE);
+    if (committee->n > 0 || n->trust.rule != MK_TRUST_ALL)
+        json_object_set_new(p->o, "trust", handshake_trust(n));
     handshake_state(p, "state_machine", handshake_stated(n->state_machine),
                     p->needs & NEED_STATE_MACHINE);
     handshake_state(p, "failure_policy", handshake_stated(n->failure_policy),

@@ -654,7 +654,7 @@ int coa_read_committee(struct reader *r, const struct coa_tree *n, const struct 
     if (n->n % 2 == 0 && coa_tree_key(r->table, MK_STR("trust")) == NULL)
         coa_reader_warn(r, n->at,
                         "%s has %zu peers; an even number tolerates no more failures than "
-                        "one less",
+                        "one less, unless it is for trust = \"majority\"",
                         n->key.p, n->n);
     qsort(v, n->n, sizeof *v, reader_contact_cmp);
     *(struct coa_contacts *)ret = (struct coa_contacts){v, n->n};

@@ -22,9 +22,10 @@ int mkf_component_add(struct mkf_agent *a, const char *label, const char *stable
                       const char *deployment, const char *content, const char *const *addresses,
                       size_t n, struct mkf_surface *const *surfaces, size_t n_surfaces,
                       const uint8_t *acl, size_t acl_n, const char *retention, bool found,
-                      char *err)
+                      uint8_t trust, uint64_t trust_since, char *err)
 {
-    struct mk_component_options o = {.label = mk_str_of(label), .n_addresses = n, .found = found};
+    struct mk_component_options o = {
+        .label = mk_str_of(label), .n_addresses = n, .found = found, .trust = {trust, trust_since}};
     struct mk_surface_spec specs[MK_SURFACES_MAX];
     struct mk_acl_composition composition;
     struct mk_retention retain;

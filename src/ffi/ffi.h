@@ -169,7 +169,8 @@ MKF void mkf_bound_surfaces(const struct mkf_agent *a, struct mkf_bytes *ret);
 /** By its first roster: addresses "<peer>@host:port" of every member. */
 MKF int mkf_bind(struct mkf_agent *a, struct mk_bond **ret, const char *label,
                  const char *stable_id, const char *deployment, const char *content,
-                 const char *const *addresses, size_t n, char *err);
+                 const char *const *addresses, size_t n, uint8_t trust, uint64_t trust_since,
+                 char *err);
 MKF int mkf_bond_wait(struct mk_bond *b, uint32_t timeout_ms, char *err);
 MKF void mkf_bond_close(struct mk_bond *b);
 /** One of `bonds` of mkf_agent_status(). */
@@ -246,7 +247,7 @@ MKF int mkf_component_add(struct mkf_agent *a, const char *label, const char *st
                           const char *deployment, const char *content, const char *const *addresses,
                           size_t n, struct mkf_surface *const *surfaces, size_t n_surfaces,
                           const uint8_t *acl, size_t acl_n, const char *retention, bool found,
-                          char *err);
+                          uint8_t trust, uint64_t trust_since, char *err);
 
 /* --- collections ----------------------------------------------------------------------------- */
 

@@ -264,9 +264,12 @@ int mkf_roster(struct mk_roster *ret, struct mk_str **ret_addresses, const struc
 
 int mkf_bind(struct mkf_agent *a, struct mk_bond **ret, const char *label, const char *stable_id,
              const char *deployment, const char *content, const char *const *addresses, size_t n,
-             char *err)
+             uint8_t trust, uint64_t trust_since, char *err)
 {
-    struct mk_reference r = {.label = mk_str_of(label), .has_version0 = true, .n_addresses = n};
+    struct mk_reference r = {.label = mk_str_of(label),
+                             .has_version0 = true,
+                             .n_addresses = n,
+                             .trust = {trust, trust_since}};
     struct mk_arena arena = {0};
     struct mk_str *texts = NULL;
     int rv = mkf_parse_id(&r.stable_id, "the stable id", stable_id, err);

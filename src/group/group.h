@@ -188,7 +188,7 @@ bool mk_group_proposal_valid(const struct mk_group *g, const struct mk_proposal 
  * way; MK_ENOTLEADER; MK_ENOTFOUND: no such voter. */
 int mk_group_transfer(struct mk_group *g, const struct mk_peer *to);
 /** The newest roster applied here; lent until the loop is entered again. */
-/** The trust that the log has come to. */
+/** The trust that the log has come to, else the stored one, else the file's. */
 const struct mk_trust *mk_group_trust(const struct mk_group *g);
 /** How many members of the present roster sign a certificate. */
 size_t mk_group_quorum(const struct mk_group *g);
@@ -255,6 +255,12 @@ bool mk_group_has_log(const struct mk_group *g, uint64_t *ret_last_term);
 /** Goes on from this member's log after a majority lost theirs (recover.c). 0: on its way;
  * MK_ENOMAJORITY: a member is not linked; MK_EREFUSED with the rule. */
 int mk_group_recover(struct mk_group *g, struct mk_fault *reterr);
+/** The same under a trust, by the signatures of a quorum. The survivor recovers if Raft needs it;
+ * any other member signs again, though it lost its data. */
+int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
+                        const struct mk_peer_signatures *signatures, struct mk_fault *reterr);
+/** The Raft id of this member's disk, and whether it lost data and signs nothing yet. */
+uint64_t mk_group_disk(const struct mk_group *g, bool *ret_silent);
 /** Stores the commit index now (rollback.c); the lsn at which it is durable. */
 uint64_t mk_group_store_commit(struct mk_group *g);
 

@@ -6,6 +6,7 @@
  * never comes would end the group. Asking twice does no harm: the second is refused by its
  * epoch. */
 #include "group/group_int.h"
+#include "group/seals.h"
 #include "state/retirement.h"
 
 #include <string.h>
@@ -175,12 +176,12 @@ bool mk_group_obeys(const struct mk_group *g, const struct mk_peer *peer)
 
 const struct mk_trust *mk_group_trust(const struct mk_group *g)
 {
-    return mk_state_trust(g->st);
+    return mk_seals_trust(g);
 }
 
 size_t mk_group_quorum(const struct mk_group *g)
 {
-    return mk_trust_quorum(mk_group_trust(g), &g->reseat.roster);
+    return mk_trust_quorum(mk_state_trust(g->st), &g->reseat.roster);
 }
 
 const struct mk_roster *mk_group_roster(const struct mk_group *g)

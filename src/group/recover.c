@@ -8,8 +8,13 @@
  *
  * Two majorities must never exist. So the survivor does not take the operator's word that the
  * others are lost: every member must be linked to it, and the Raft ids that they name must be too
- * few to elect a leader. A member that is only down or cut off prevents the recovery. */
+ * few to elect a leader. A member that is only down or cut off prevents the recovery.
+ *
+ * Under a trust a quorum of the members decides instead of the operator. Those that lost their data
+ * stay silent until a quorum of others has sealed their return (rejoin.c), which too few are left
+ * to do. So each of them verifies the signatures itself, and is freed by them. */
 #include "group/group_int.h"
+#include "group/seals.h"
 
 bool mk_group_has_log(const struct mk_group *g, uint64_t *ret_last_term)
 {
@@ -79,4 +84,66 @@ int mk_group_recover(struct mk_group *g, struct mk_fault *reterr)
     rv = mk_consensus_force(g->drive.raft, mk_drive_now_ms(g));
     mk_group_wake(g);
     return rv == 0 ? 0 : mk_fault(reterr, rv, "recovery: %s", mk_strerror(rv));
+}
+
+uint64_t mk_group_disk(const struct mk_group *g, bool *ret_silent)
+{
+    *ret_silent = g->found.sign_wait;
+    return g->found.raft_id;
+}
+
+static int recover_check_signed(const struct mk_group *g, const struct mk_recovery *r,
+                                const struct mk_peer_signatures *signatures,
+                                struct mk_fault *reterr)
+{
+    const struct mk_roster *roster = mk_reseat_newest(g);
+    const size_t quorum = mk_trust_quorum(mk_seals_trust(g), roster);
+    struct mk_buf message = {0};
+    size_t members = 0; /* distinct: the type says so */
+    bool names_disk = false;
+
+    for (size_t i = 0; i < roster->peers.n && r->raft_ids.n == roster->peers.n; i++)
+        names_disk |= mk_peer_eq(&roster->peers.v[i], mk_net_self(g->net)) &&
+                      r->raft_ids.v[i] == g->found.raft_id;
+    if (!names_disk)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "recovery: it was signed for another roster, or before this member's "
+                        "present disk; collect the signatures again");
+    mk_recovery_message(&message, r);
+    for (size_t i = 0; i < signatures->n; i++)
+        members += mk_roster_has(roster, &signatures->v[i].peer) &&
+                   mk_verify(&signatures->v[i].peer, mk_buf_bytes(&message),
+                             &signatures->v[i].signature) == 0;
+    mk_buf_done(&message);
+    if (members < quorum)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "recovery: under this trust %zu of the %zu members must sign, and the "
+                        "operator's key does not count; collect their signatures with --message",
+                        quorum, roster->peers.n);
+    return 0;
+}
+
+int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
+                        const struct mk_peer_signatures *signatures, struct mk_fault *reterr)
+{
+    uint64_t term;
+    int rv;
+
+    if (!mk_trusted_doubts(g))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "recovery: the file of this member states no trust; give it the "
+                        "committee's `trust` and `trust_since`");
+    if (!g->found.known)
+        return mk_fault(reterr, MK_ENOMAJORITY,
+                        "recovery: this member has not heard of the committee yet");
+    rv = recover_check_signed(g, r, signatures, reterr);
+    if (rv == 0 && mk_peer_eq(&r->survivor, mk_net_self(g->net)) &&
+        (!mk_group_has_log(g, &term) || recover_needed(g)))
+        rv = mk_group_recover(g, reterr);
+    if (rv == 0 && g->found.sign_wait) {
+        mk_found_joined(g);
+        mk_reseat_look(g);
+        mk_group_wake(g);
+    }
+    return rv;
 }

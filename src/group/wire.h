@@ -217,12 +217,17 @@ MK_STRUCT_DECLARE(mk_operate_check, MK_OPERATE_CHECK_TABLE)
     F(S, mk_id, deployment)           \
     F(S, mk_retire, retire)
 MK_STRUCT_DECLARE(mk_operate_retire, MK_OPERATE_RETIRE_TABLE)
-#define MK_OPERATE_TABLE(F, S)                       \
-    F(S, Propose, 0, mk_operate_propose, propose)    \
-    F(S, Transfer, 1, mk_operate_transfer, transfer) \
-    F(S, Check, 2, mk_operate_check, check)          \
-    F(S, Retire, 3, mk_operate_retire, retire)       \
-    F(S, Recover, 4, mk_id, recover) /* the deployment */
+#define MK_OPERATE_RECOVER_TABLE(F, S) \
+    F(S, mk_recovery, recovery)        \
+    F(S, mk_peer_signatures, signatures)
+MK_STRUCT_DECLARE(mk_operate_recover, MK_OPERATE_RECOVER_TABLE)
+#define MK_OPERATE_TABLE(F, S)                            \
+    F(S, Propose, 0, mk_operate_propose, propose)         \
+    F(S, Transfer, 1, mk_operate_transfer, transfer)      \
+    F(S, Check, 2, mk_operate_check, check)               \
+    F(S, Retire, 3, mk_operate_retire, retire)            \
+    F(S, Recover, 4, mk_id, recover) /* the deployment */ \
+    F(S, RecoverBy, 5, mk_operate_recover, recover_by)
 MK_ENUM_DECLARE(mk_operate, MK_OPERATE_TABLE)
 
 #endif /* GROUP_WIRE_H */

@@ -31,7 +31,6 @@ struct mk_host {
     struct mk_signal signal;
     struct mk_arena arena; /* label, roster */
     struct mk_roster roster;
-    struct mk_trust trust;                     /* that the file names */
     struct mk_peer wanted[MK_HOST_WANTED_MAX]; /* members that we keep links to */
     size_t n_wanted;
     struct mk_net *inner; /* NULL: members speak where everybody does */

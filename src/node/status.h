@@ -10,6 +10,8 @@
 
 /** What a network handle says of itself. Given. */
 json_t *mk_network_json(struct mk_network *n);
+/** The rule and its epoch, and how many members of r sign, forge and fork. Given. */
+json_t *mk_trust_json(const struct mk_trust *t, const struct mk_roster *r);
 struct mk_node;
 /** Serves MK_STATUS_OF (forward.c), and ends that. */
 int mk_status_forward_serve(struct mk_node *n);

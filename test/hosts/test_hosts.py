@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""docs/tutorials/hosts.md as two operators type it, and the unit as docs/how-to/install.md describes it. Speaks TAP.
+"""docs/tutorials/hosts.md as four owners type it, and the unit as docs/how-to/install.md describes it. Speaks TAP.
 
-Each operator can log in only to its own hosts, and gets only the files that the text says are sent.
+Each owner can log in only to its own hosts, and gets only the files that the text says are sent.
 """
 import re
 import shutil
@@ -13,21 +13,30 @@ from installation import prefix
 from run_page import blocks
 from tap import Missing, until
 
-LOGINS = {'north': ['a.example', 'b.example', 'c.example'], 'south': ['d.example', 'e.example', 'f.example']}
-FOUNDING, UPGRADE, ROTATION, JOINING = re.split('## (?:Upgrade|Rotate|Add a host)\n',
+LOGINS = {'north': ['a.example'], 'south': ['b.example'], 'east': ['c.example'], 'west': ['d.example', 'e.example']}
+HOSTS = [name for names in LOGINS.values() for name in names]
+FOUNDING, UPGRADE, ROTATION, JOINING = re.split('## (?:Upgrade|Rotate|Replace a host)\n',
                                                 (ROOT / 'docs/tutorials/hosts.md').read_text())
-SENDS = re.compile(r'^(North|South) sends (.*?) to (North|South)', re.M)
+SENDS = re.compile(r'^(\w+) sends (.*?) to the others', re.M)
 HEALTHY = 'coalition committee harbour.toml --wait'
+
+
+def owners(word):
+    return list(LOGINS) if word == 'each' else [word]
 
 
 def follow(hosts, text):
     sent = SENDS.search(text)
     for block in blocks(text[:sent.start()] if sent else text):
-        hosts[block.options['on']].type(block)
-    if sent:
-        for name in re.findall('`(.*?)`', sent[2]):
-            subprocess.run(['cp', '-r', hosts[sent[1].lower()].home / name, hosts[sent[3].lower()].home], check=True)
-        follow(hosts, text[sent.end():])
+        for owner in owners(block.options['on']):
+            hosts[owner].type(block)
+    if not sent:
+        return
+    for sender in owners(sent[1].lower()):
+        files = [hosts[sender].home / name for name in re.findall('`(.*?)`', sent[2].replace('$ME', sender))]
+        for other in LOGINS.keys() - {sender}:
+            subprocess.run(['cp', '-r', *files, hosts[other].home], check=True)
+    follow(hosts, text[sent.end():])
 
 
 def node_pid(host):
@@ -35,10 +44,10 @@ def node_pid(host):
 
 
 def founding(hosts):
-    """two operators found a coalition on five hosts, and use it"""
-    for operator, names in LOGINS.items():
-        hosts[operator].env['LOGINS'] = ' '.join(names)
-        for name in (operator, *names):
+    """four owners found a coalition on four hosts, and use it"""
+    for owner, names in LOGINS.items():
+        hosts[owner].env.update(LOGINS=' '.join(names), ME=owner, HOST=names[0])
+        for name in (owner, *names):
             hosts[name].install()
     follow(hosts, FOUNDING)
 
@@ -73,8 +82,8 @@ def killed(hosts):
 
 
 def parted(hosts):
-    """with South's hosts cut off the map takes writes, and the upgrade's check fails"""
-    away = [hosts[name].index for name in LOGINS['south']]
+    """with West's host cut off the map takes writes, and the upgrade's check fails"""
+    away = [hosts[name].index for name in LOGINS['west']]
     hosts.wire.part(away, [h.index for h in hosts.values() if h.index not in away])
     hosts['south'].eventually('coalition put berths.toml 8 Petrel --key south.key')
     hosts['north'].run(HEALTHY + ' --timeout 5', status=3)
@@ -82,28 +91,28 @@ def parted(hosts):
 
 
 def upgrade(hosts):
-    """the upgrade's loop restarts South's hosts"""
-    before = [node_pid(hosts[name]) for name in LOGINS['south'][:2]]
+    """the upgrade restarts South's host"""
+    before = [node_pid(hosts[name]) for name in LOGINS['south']]
     follow(hosts, UPGRADE)
     assert not any(Path('/proc', pid).exists() for pid in before)
     hosts['north'].eventually('coalition get berths.toml 8', 'Petrel')
 
 
 def rotation(hosts):
-    """the operators rotate the coalition, and every host has the last copy"""
+    """the owners rotate the coalition, and every host has the last copy"""
     follow(hosts, ROTATION)
-    for name in LOGINS['north'] + LOGINS['south'][:2]:
+    for name in HOSTS[:4]:
         hosts[name].run('grep Complete /var/lib/coalition/releases/june/release.json')
 
 
 def joining(hosts):
-    """a sixth host joins, with OPTIONS in /etc/default/coalition"""
+    """a new host replaces another by three owners' signatures, with OPTIONS in /etc/default/coalition"""
     follow(hosts, JOINING)
 
 
 def removal(hosts):
     """removing the package stops and disables the node, and keeps its key and data"""
-    for name in LOGINS['north'] + LOGINS['south']:
+    for name in HOSTS:
         # The script also clears Python's caches, which are not this host's own.
         hosts[name].run('mount -n -t tmpfs tmpfs /usr/lib/python3; prerm remove')
     hosts['a.example'].run('cd /var/lib/coalition; ls -d node.key state/log; systemctl is-active coalition || '
@@ -129,5 +138,5 @@ def other_prefix(hosts):
                 systemctl stop coalition''', 'every member votes')
 
 
-play_on_hosts([*LOGINS, *LOGINS['north'], *LOGINS['south'], 'bare.example'],
+play_on_hosts([*LOGINS, *HOSTS, 'bare.example'],
               [founding, refusals, confined, killed, parted, upgrade, rotation, joining, removal, other_prefix])

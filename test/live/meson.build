@@ -34,6 +34,7 @@ live_tests = {
   'members': [],
   'metrics': [],
   'newcomer': [],
+  'owners': [],
   'replicas': [],
   'retire': [ages[0]],
   'rosters': [],

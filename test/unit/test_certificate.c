@@ -2,6 +2,10 @@
 #include "unit.h"
 
 #include "collections/certificate.h"
+#include "node/evidence.h"
+
+#include <mosaik/deployment.h>
+#include <mosaik/proof.h>
 
 #include <stdlib.h>
 
@@ -373,13 +377,136 @@ static void test_memory_damaged(void **state)
     mk_reader_memory_free(m);
 }
 
+/* --- under a trust ------------------------------------------------------------------------ */
+
+#define OLD_TWO_THIRDS 0x0fu
+#define NEW_TWO_THIRDS 0xf0u
+static const struct mk_trust two_thirds = {MK_TRUST_TWO_THIRDS, 1};
+
+/* The change to epoch 2, by which the committee takes two thirds. */
+static struct mk_roster_change *make_taking(struct change *x, struct mk_head *head, unsigned new)
+{
+    make_change(x, 0, 0);
+    *head = mk_trust_head(&roster, MK_TRUST_TWO_THIRDS);
+    x->c.heads = (struct mk_heads){head, 1};
+    x->c.old.n = sign_change(&x->c, x->old, OLD_MAJORITY);
+    x->c.new.n = sign_change(&x->c, x->new, new);
+    return &x->c;
+}
+
+static void test_each_epoch_has_its_quorum(void **state)
+{
+    const struct mk_trust later = {MK_TRUST_TWO_THIRDS, 2};
+    struct mk_reader_memory *m = mk_reader_memory_new(&roster), *back;
+    struct mk_trust t = two_thirds;
+    struct mk_buf bytes = {0};
+    struct change x;
+
+    (void)state;
+    assert_int_equal(
+        mk_trust_check_change(&t, make_change(&x, OLD_MAJORITY, NEW_TWO_THIRDS), &roster, NULL),
+        MK_ESIGNATURE);
+    assert_true(mk_reader_raise_trust(m, &later));
+    assert_int_equal(accept(m, head_of(1, 9, 400), OLD_MAJORITY), 0);
+    assert_int_equal(mk_reader_learn(m, make_change(&x, OLD_MAJORITY, NEW_MAJORITY), NULL),
+                     MK_ESIGNATURE);
+    assert_int_equal(mk_reader_learn(m, make_change(&x, OLD_MAJORITY, NEW_TWO_THIRDS), NULL), 0);
+    assert_false(mk_reader_raise_trust(m, &two_thirds)); /* three signed in epoch 1 */
+    assert_true(mk_reader_raise_trust(m, NULL));
+    mk_reader_memory_encode(m, &bytes);
+    assert_int_equal(mk_reader_memory_decode(&back, mk_buf_bytes(&bytes), NULL), 0);
+    assert_int_equal(accept(back, head_of(2, 12, 700), NEW_MAJORITY), MK_ESIGNATURE);
+    assert_int_equal(accept(back, head_of(2, 12, 700), NEW_TWO_THIRDS), 0);
+    mk_buf_done(&bytes);
+    mk_reader_memory_free(back);
+    mk_reader_memory_free(m);
+}
+
+static void test_the_chain_teaches_the_trust(void **state)
+{
+    struct mk_reader_memory *m = mk_reader_memory_new(&roster);
+    struct mk_reader_memory *revision0 = mk_reader_memory_new(&roster);
+    struct mk_head head;
+    struct change x;
+
+    (void)state;
+    assert_true(mk_reader_raise_trust(m, NULL));
+    assert_int_equal(mk_reader_learn(m, make_taking(&x, &head, NEW_MAJORITY), NULL), MK_ESIGNATURE);
+    assert_int_equal(mk_reader_learn(revision0, &x.c, NULL), 0);
+    assert_int_equal(accept(revision0, head_of(2, 12, 700), NEW_MAJORITY), 0);
+    assert_false(mk_reader_raise_trust(revision0, NULL));
+    assert_int_equal(mk_reader_learn(m, make_taking(&x, &head, NEW_TWO_THIRDS), NULL), 0);
+    assert_int_equal(mk_reader_trust(m)->since, 2);
+    assert_int_equal(accept(m, head_of(2, 12, 700), NEW_MAJORITY), MK_ESIGNATURE);
+    mk_reader_memory_free(revision0);
+    mk_reader_memory_free(m);
+}
+
+/* The verdict on a certificate by `who` of the roster r, which the operator's record names. */
+static int judge(const struct mk_reference *anchor, struct mk_roster r, struct mk_trust stated,
+                 unsigned who)
+{
+    struct mk_proof p = {
+        anchor->stable_id,
+        .record = {true, {anchor->stable_id, r.deployment, .version = 1, .roster = r}}};
+    struct mk_arena arena = {0};
+    struct mk_head head = head_of(1, 1, 1);
+    unsigned members;
+    struct cert x;
+    int rv;
+
+    mk_deployment_state_trust(&p.record.v, &stated, &arena);
+    assert_true(mk_id_eq(&p.record.v.stable_id, &anchor->stable_id) ==
+                (stated.rule == MK_TRUST_ALL));
+    mk_deployment_sign(&p.record.v, &keys[N]);
+    head.deployment = r.deployment;
+    p.certificate = *sign(&x, head, who);
+    rv = mk_proof_certified(&members, &p, anchor, NULL);
+    mk_arena_done(&arena);
+    return rv;
+}
+
+static void test_the_operator_lowers_nothing(void **state)
+{
+    const struct mk_trust none = {0}, majority = {MK_TRUST_MAJORITY, 1};
+    struct mk_reference anchor = {.stable_id = {{3}}, .operator_ = {true, peers[N]}};
+    struct mk_roster own = {deployment, 1, .peers = {peers + N, 3}};
+
+    (void)state;
+    assert_int_equal(judge(&anchor, roster, none, OLD_MAJORITY), 0);
+    assert_int_equal(judge(&anchor, roster, two_thirds, OLD_MAJORITY), MK_ESIGNATURE);
+    anchor.trust = two_thirds;
+    assert_int_equal(judge(&anchor, roster, two_thirds, OLD_TWO_THIRDS), 0);
+    assert_int_equal(judge(&anchor, roster, none, OLD_TWO_THIRDS), MK_EREFUSED);
+    assert_int_equal(judge(&anchor, roster, majority, OLD_TWO_THIRDS), MK_EREFUSED);
+    assert_int_equal(
+        judge(&anchor, roster, (struct mk_trust){MK_TRUST_TWO_THIRDS, 2}, OLD_TWO_THIRDS),
+        MK_EREFUSED);
+    assert_int_equal(judge(&anchor, own, two_thirds, NEW_MAJORITY),
+                     0); /* the file names no roster */
+    anchor.has_version0 = true;
+    anchor.roster = roster;
+    assert_int_equal(judge(&anchor, roster, none, OLD_TWO_THIRDS), 0);
+    assert_int_equal(judge(&anchor, roster, none, OLD_MAJORITY), MK_ESIGNATURE);
+    assert_int_equal(judge(&anchor, own, two_thirds, NEW_MAJORITY), MK_ESIGNATURE);
+    own.deployment.b[1] = 1;
+    assert_int_equal(judge(&anchor, own, two_thirds, NEW_MAJORITY), MK_EREFUSED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_certificate), cmocka_unit_test(test_roster_change),
-        cmocka_unit_test(test_never_back),  cmocka_unit_test(test_epochs),
-        cmocka_unit_test(test_conflict),    cmocka_unit_test(test_conflict_check),
-        cmocka_unit_test(test_fresh),       cmocka_unit_test(test_memory_damaged),
+        cmocka_unit_test(test_certificate),
+        cmocka_unit_test(test_roster_change),
+        cmocka_unit_test(test_never_back),
+        cmocka_unit_test(test_epochs),
+        cmocka_unit_test(test_conflict),
+        cmocka_unit_test(test_conflict_check),
+        cmocka_unit_test(test_fresh),
+        cmocka_unit_test(test_memory_damaged),
+        cmocka_unit_test(test_each_epoch_has_its_quorum),
+        cmocka_unit_test(test_the_chain_teaches_the_trust),
+        cmocka_unit_test(test_the_operator_lowers_nothing),
     };
 
     return cmocka_run_group_tests(tests, set_up, NULL);

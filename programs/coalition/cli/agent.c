@@ -411,3 +411,11 @@ int agent_surface(const struct component *c, const char *name, enum mk_surface_k
     mk_buf_done(&known);
     return rv;
 }
+
+void agent_pause(struct agent *a, uint32_t ms)
+{
+    uint64_t until = deadline_in(ms);
+
+    while (left_until(until) > 1)
+        mk_loop_turn(a->loop, left_until(until));
+}

@@ -29,10 +29,39 @@ void signing_take_key(const struct cli_option *o, const char *value)
     s->files[s->by.n_keys++] = value;
 }
 
+/* What --message printed for an owner: the message, then a line for each key. */
+static bool signing_take_file(struct signing *s, const char *path)
+{
+    const size_t before = s->by.n_made;
+    struct mk_buf text = {0};
+    char *rest = NULL;
+
+    if (read_file(path, &text, NULL) != 0) {
+        mk_buf_done(&text);
+        return false;
+    }
+    mk_buf_put_u8(&text, 0);
+    for (char *word = strtok_r((char *)text.p, " \r\n", &rest); word != NULL;
+         word = strtok_r(NULL, " \r\n", &rest)) {
+        struct mk_peer_signature one;
+
+        if (signing_read(&one, word, /* peer_known= */ false)) {
+            signing_check_room(s);
+            s->made[s->by.n_made++] = one;
+        }
+    }
+    mk_buf_done(&text);
+    if (s->by.n_made == before)
+        wrong_usage("--signature: %s has no line PEER=HEX; make it with --message and --key", path);
+    return true;
+}
+
 void signing_take_signature(const struct cli_option *o, const char *value)
 {
     struct signing *s = o->to;
 
+    if (signing_take_file(s, value))
+        return;
     signing_check_room(s);
     if (!signing_read(&s->made[s->by.n_made++], value, s->peer_known))
         wrong_usage("--signature: expected %s128 hex digits",

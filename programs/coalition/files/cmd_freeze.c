@@ -5,6 +5,8 @@
 #include <coalition/report.h>
 
 #include <dirent.h>
+#include <mosaik/deployment.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -195,17 +197,24 @@ static int freeze_check_deployment(const char *path, const struct coa_component 
                                    struct mk_arena *arena)
 {
     struct mk_deployment d;
+    struct mk_trust signed_;
     struct mk_bytes bytes;
 
     if (load_kept(arena, path, &bytes, NULL) != 0 ||
         mk_decode(&d, &mk_deployment_type, bytes, arena, NULL) != 0)
         return STATUS_DONE;
+    mk_deployment_subject(&d, &signed_);
     for (size_t i = 0; i < n; i++) {
         const struct mk_reference *r = &v[i].reference;
         struct mk_peers stated = r->roster.peers;
 
         if (!r->has_version0 || !mk_id_eq(&r->deployment, &d.deployment))
             continue;
+        if (mk_trust_lowers(&signed_, &r->trust))
+            return complain(STATUS_CHECK,
+                            "stop: %.*s has less trust than %s states; restore `trust`, `quorum` "
+                            "and `trust_since`",
+                            (int)r->label.n, r->label.p, path);
         if (stated.n != d.roster.peers.n ||
             memcmp(stated.v, d.roster.peers.v, stated.n * sizeof *stated.v) != 0)
             return complain(STATUS_CHECK,

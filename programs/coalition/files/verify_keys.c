@@ -16,6 +16,10 @@ json_t *verify_keys_of(struct coa_notes notes)
     for (size_t i = 0; i < notes.committee.n; i++)
         json_array_append_new(json_object_get(keys, "committee"),
                               json_id(&notes.committee.v[i].peer));
+    if (notes.trust.rule != MK_TRUST_ALL)
+        json_object_set_new(keys, "trust",
+                            json_pack("{s:s, s:I}", "rule", mk_trust_name(&notes.trust), "since",
+                                      (json_int_t)notes.trust.since));
     return keys;
 }
 
@@ -31,6 +35,25 @@ static const char *keys_text(struct mk_arena *a, const json_t *keys, const char 
     return text;
 }
 
+static const char *keys_trust_text(struct mk_arena *a, const json_t *keys)
+{
+    const json_t *trust = json_object_get(keys, "trust");
+
+    if (number_of(trust, "since") == 0)
+        return "all";
+    return mk_arena_printf(a, "%s from epoch %lld", text_at(trust, "rule"),
+                           number_of(trust, "since"));
+}
+
+static void keys_differ(json_t *differences, const char *path, const char *name, const char *ours,
+                        const char *theirs)
+{
+    if (*ours != 0 && strcasecmp(ours, theirs) != 0)
+        json_array_append_new(
+            differences, json_pack("{s:o, s:s, s:s}", "path", json_sprintf("%s.%s", path, name),
+                                   "published", *theirs != 0 ? theirs : "none", "computed", ours));
+}
+
 /* trusted is taken. */
 static void keys_compare(json_t *differences, const char *path, json_t *trusted,
                          const json_t *stated)
@@ -42,16 +65,12 @@ static void keys_compare(json_t *differences, const char *path, json_t *trusted,
     if (silent && json_object_size(trusted) > 0)
         complain(STATUS_DONE, "warning: the keys of %s are unchecked: its handshake states none",
                  path);
-    for (size_t i = 0; i < 2 && !silent; i++) {
-        const char *ours = keys_text(&a, trusted, names[i]),
-                   *theirs = keys_text(&a, stated, names[i]);
-
-        if (*ours != 0 && strcasecmp(ours, theirs) != 0)
-            json_array_append_new(
-                differences,
-                json_pack("{s:s, s:s, s:s}", "path", mk_arena_printf(&a, "%s.%s", path, names[i]),
-                          "published", *theirs != 0 ? theirs : "none", "computed", ours));
-    }
+    for (size_t i = 0; i < 2 && !silent; i++)
+        keys_differ(differences, path, names[i], keys_text(&a, trusted, names[i]),
+                    keys_text(&a, stated, names[i]));
+    if (!silent)
+        keys_differ(differences, path, "trust", keys_trust_text(&a, trusted),
+                    keys_trust_text(&a, stated));
     json_decref(trusted);
     mk_arena_done(&a);
 }

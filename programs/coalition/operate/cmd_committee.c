@@ -14,6 +14,7 @@
 #include "committee_print.h"
 #include "health.h"
 #include "node_address.h"
+#include "owners.h"
 #include "recover.h"
 #include "signing.h"
 
@@ -39,9 +40,15 @@ struct input {
     struct mk_peer add[MK_ROSTER_MAX], leaving[MK_ROSTER_MAX], leader;
     const char *remove[MK_ROSTER_MAX], *to; /* leaving and leader as they were typed */
     unsigned n_add, n_remove;
+    enum mk_trust_rule takes; /* with the next roster */
     bool transfer, check, recover, accept_loss, wait, trace, json, timeout_given;
     uint32_t timeout_ms;
 };
+
+static bool committee_changes_roster(const struct input *in)
+{
+    return in->n_add + in->n_remove > 0 || in->takes != MK_TRUST_ALL;
+}
 
 static void committee_take_peer(const struct cli_option *o, const char *value)
 {
@@ -68,25 +75,27 @@ static void committee_check_peer(const char *word)
 static void committee_check_input(const struct input *in)
 {
     const struct signing *s = &in->signing;
-    bool roster = in->n_add + in->n_remove > 0;
+    bool roster = committee_changes_roster(in);
 
     committee_check_peer(in->to);
     for (unsigned i = 0; i < in->n_remove; i++)
         committee_check_peer(in->remove[i]);
-    if (!roster && (s->message || s->by.n_made > 0))
-        wrong_usage("--signature and --message go with --add or --remove");
+    if (!roster && !in->recover && (s->message || s->by.n_made > 0))
+        wrong_usage("--signature and --message go with --add, --remove, --trust or --recover");
     if ((in->transfer || in->check || roster) && !signing_given(s))
         wrong_usage("--key is missing: give the operator's key");
     if (in->check + in->transfer + in->recover + roster > 1)
         wrong_usage("give only one of --check, --transfer, --recover and a roster change");
     if (in->check && in->wait)
         wrong_usage("run --wait and --check as two commands");
-    if (in->accept_loss && (!in->recover || s->by.n_keys != 1))
+    if (in->accept_loss && (!in->recover || s->by.n_keys + s->by.n_made == 0))
         wrong_usage("--accept-loss needs --recover and the operator's --key");
 }
 
 static void committee_parse(struct input *in, int argc, char **argv)
 {
+    const char *quorum = NULL;
+    bool trust = false;
     const struct cli_option options[] = {
         {"component", 'c', "C",
          "A module's kind, or an organism's role or name (default: show all)",
@@ -95,6 +104,10 @@ static void committee_parse(struct input *in, int argc, char **argv)
          .take = committee_take_peer, .to = in->add, .count = &in->n_add, .max = MK_ROSTER_MAX},
         {"remove", 'r', "PEER", "Remove this member from the roster", .text = in->remove,
          .count = &in->n_remove, .max = MK_ROSTER_MAX},
+        {"trust", 0, NULL,
+         "Take trust = \"majority\" for good, by a roster change; prints the lines for the files",
+         .given = &trust},
+        {"quorum", 0, "Q", "With --trust: two-thirds, so that two thirds sign", .text = &quorum},
         {"transfer", 'l', "PEER", "Hand leadership to another member, or to PEER",
          .given = &in->transfer, .text = &in->to, .is_value = committee_is_peer},
         {"check", 'x', NULL,
@@ -109,8 +122,9 @@ static void committee_parse(struct input *in, int argc, char **argv)
          .given = &in->wait},
         {"trace", 'T', NULL, "Also print when each member saw each step of the last changes",
          .given = &in->trace},
-        OPTION_SIGNING_KEY(&in->signing, "The operator's key; a roster change also accepts the "
-                                         "keys of a majority, one --key each"),
+        OPTION_SIGNING_KEY(&in->signing,
+                           "The operator's key; a roster change also accepts the keys of a "
+                           "majority, one --key each, and under a trust only those of its quorum"),
         OPTION_SIGNATURE(&in->signing),
         OPTION_MESSAGE(&in->signing),
         {"timeout", 't', "S", "Seconds to wait (default: 60; with --check: 10)",
@@ -136,6 +150,10 @@ static void committee_parse(struct input *in, int argc, char **argv)
         expect_words(&w, 1, 1, syntax.usage);
     in->file = w.v[w.n - 1];
     in->json = w.json;
+    if (quorum != NULL && (!trust || strcmp(quorum, "two-thirds") != 0))
+        wrong_usage("--quorum goes with --trust, and must be two-thirds");
+    if (trust)
+        in->takes = quorum != NULL ? MK_TRUST_TWO_THIRDS : MK_TRUST_MAJORITY;
     in->wait |= in->recover;
     if (!in->timeout_given)
         in->timeout_ms = in->check ? WAIT_CHECK_MS : WAIT_MS;
@@ -242,23 +260,18 @@ static int committee_next_roster(const struct input *in, const struct component 
                                  const struct view *v, struct mk_roster *ret,
                                  struct mk_peer peers[2 * MK_ROSTER_MAX])
 {
-    const json_t *x;
+    struct mk_peer members[MK_ROSTER_MAX];
+    struct mk_roster present;
+    struct mk_id id;
     size_t i, n = 0;
+    int status = owners_roster(&present, &id, members, v->component, &c->reference, v->address);
 
-    *ret = (struct mk_roster){.deployment = c->reference.deployment,
-                              .epoch = (uint64_t)number_of(v->component, "epoch") + 1};
-    if (mk_id_unhex(&ret->previous, mk_str_of(text_at(v->component, "roster_id"))) != 0)
-        return complain(STATUS_CHECK, "the member at %.*s does not report its roster; upgrade it",
-                        (int)v->address.n, v->address.p);
-    json_array_foreach(json_object_get(v->component, "roster"), i, x)
-    {
-        const char *hex = json_string_value(x);
-
-        if (n == MK_ROSTER_MAX || hex == NULL || mk_peer_unhex(&peers[n], mk_str_of(hex)) != 0)
-            return complain(STATUS_CHECK, "the member at %.*s reports a malformed roster",
-                            (int)v->address.n, v->address.p);
-        n += !mk_peer_among(&peers[n], in->leaving, in->n_remove);
-    }
+    if (status != 0)
+        return status;
+    *ret = (struct mk_roster){present.deployment, present.epoch + 1, id};
+    for (i = 0; i < present.peers.n; i++)
+        if (!mk_peer_among(&members[i], in->leaving, in->n_remove))
+            peers[n++] = members[i];
     for (i = 0; i < in->n_add; i++)
         if (!mk_peer_among(&in->add[i], peers, n))
             peers[n++] = in->add[i];
@@ -279,15 +292,6 @@ static bool committee_is_done(const struct view *v, uint64_t epoch, const struct
     return (uint64_t)number_of(v->component, "epoch") >= epoch && flag_at(v->component, "settled");
 }
 
-/* A turn of the loop ends with whatever comes; members are not asked all the time. */
-static void committee_pause_before_asking(struct agent *a)
-{
-    uint64_t until = deadline_in(AGAIN_MS);
-
-    while (left_until(until) > 1)
-        mk_loop_turn(a->loop, left_until(until));
-}
-
 static int committee_wait_done(struct agent *a, const struct component *c, struct view *v,
                                const struct input *in, uint64_t epoch, uint64_t deadline)
 {
@@ -297,7 +301,7 @@ static int committee_wait_done(struct agent *a, const struct component *c, struc
                 STATUS_TIMEOUT,
                 "the change was accepted, but not done within %u ms: %s; follow it with --wait",
                 in->timeout_ms, v->health.verdict.why);
-        committee_pause_before_asking(a);
+        agent_pause(a, AGAIN_MS);
     }
     return 0;
 }
@@ -321,7 +325,7 @@ static bool committee_healthy(struct agent *a, const struct component *c, struct
             return true;
         if ((!well && !patient) || left_until(deadline) <= 1)
             return false;
-        committee_pause_before_asking(a);
+        agent_pause(a, AGAIN_MS);
         committee_survey(c, v, v->look_ms);
     }
 }
@@ -344,8 +348,8 @@ static int committee_ask_once(struct agent *a, struct mk_network *asker, const s
     if (in->transfer)
         return mk_node_transfer(asker, v->address, &c->reference.deployment,
                                 in->to != NULL ? &in->leader : NULL, left_until(deadline), reterr);
-    return mk_node_propose_by(a->net, v->address, next, &in->signing.by, left_until(deadline),
-                              reterr);
+    return mk_node_propose_trust(a->net, v->address, next, in->takes, &in->signing.by,
+                                 left_until(deadline), reterr);
 }
 
 /* Looks on until the epoch has begun, or it is time to ask again. */
@@ -353,7 +357,7 @@ static bool committee_wait_epoch(struct agent *a, const struct component *c, str
                                  uint64_t epoch, uint64_t again, uint64_t deadline)
 {
     do {
-        committee_pause_before_asking(a);
+        agent_pause(a, AGAIN_MS);
         if (!committee_survey(c, v, left_until(deadline)))
             return true; /* nobody is there to be asked */
         if ((uint64_t)number_of(v->component, "epoch") >= epoch)
@@ -433,7 +437,7 @@ static int committee_open_asker(const struct input *in, struct agent *a, const s
 
 /* --- telling ------------------------------------------------------------------------------- */
 
-static void committee_print_view(const struct input *in, const struct view *v)
+static void committee_print_view(const struct input *in, const struct view *v, const char *lines)
 {
     const struct health *h = &v->health;
     const json_t *c = v->component, *m;
@@ -450,6 +454,10 @@ static void committee_print_view(const struct input *in, const struct view *v)
         json_object_set_new(o, "retired", json_boolean(committee_is_retired(v)));
         if (v->recovery != NULL)
             json_object_set(o, "recovery", v->recovery);
+        if (json_object_get(c, "trust") != NULL)
+            json_object_set(o, "trust", json_object_get(c, "trust"));
+        if (lines[0] != '\0')
+            json_object_set_new(o, "file_lines", json_string(lines));
         json_object_set_new(o, "voting", json_integer(h->verdict.voting));
         json_object_set_new(o, "problems", json_string(h->verdict.why));
         if (in->trace)
@@ -471,6 +479,11 @@ static void committee_print_view(const struct input *in, const struct view *v)
         printf("  a committee of %u cannot spare a member: it stops while one is away\n", h->n);
     if (in->trace)
         committee_print_course(v->course);
+    if (owners_trust(c).rule != MK_TRUST_ALL)
+        owners_print_trust("  ", c);
+    if (lines[0] != '\0')
+        printf("put these lines beside its `committee` in every file, the writers' first:\n%s",
+               lines);
 }
 
 static int committee_print_message(const struct input *in, const struct component *c,
@@ -483,45 +496,29 @@ static int committee_print_message(const struct input *in, const struct componen
 
     if (status != 0)
         return status;
-    mk_proposal_message(&message, &next);
+    mk_trust_proposal_message(&message, &next, in->takes);
     return signing_print(&in->signing, &message, in->json);
 }
 
-static int committee_recover(const struct input *in, struct agent *a, struct mk_network *asker,
-                             const struct component *c, struct view *v, uint64_t deadline)
+static int committee_act(struct input *in, struct agent *a, const struct component *c,
+                         struct view *v, uint64_t deadline)
 {
-    const struct health_member *survivor = NULL;
-    struct mk_fault fault = {{0}};
-    int rv, status = recover_choose(&v->health, &survivor);
+    const struct mk_trust stated = owners_trust(v->component);
+    const bool trusts = c->reference.trust.rule != MK_TRUST_ALL || stated.rule != MK_TRUST_ALL;
+    struct mk_network *asker = NULL;
+    int status = in->takes != MK_TRUST_ALL ? owners_can_take(v->component, in->takes) : 0;
 
     if (status != 0)
         return status;
-    v->recovery = recover_plan(survivor);
-    if (!in->json)
-        recover_print(v->recovery);
-    else if (!in->accept_loss)
-        print_json(json_pack("{s:O}", "recovery", v->recovery));
-    if (!in->accept_loss)
-        return complain(
-            STATUS_CHECK,
-            "nothing was changed; to recover, add --accept-loss and the operator's --key");
-    /* Members that were just started may not be linked to the survivor yet. */
-    while ((rv = mk_node_recover(asker, survivor->address, &c->reference.deployment,
-                                 LOOK_MS + left_until(deadline), &fault)) == MK_ENOMAJORITY &&
-           left_until(deadline) > 1)
-        committee_pause_before_asking(a);
-    return complain_of(rv, &fault);
-}
-
-static int committee_act(const struct input *in, struct agent *a, const struct component *c,
-                         struct view *v, uint64_t deadline)
-{
-    struct mk_network *asker = NULL;
-    int status = 0;
-
-    if (in->signing.message)
+    if (in->takes == stated.rule) /* it is done already, or not asked for */
+        in->takes = MK_TRUST_ALL;
+    if (in->recover && !trusts &&
+        (in->signing.message || (in->accept_loss && in->signing.by.n_keys != 1)))
+        return complain(STATUS_USAGE,
+                        "without a trust, --recover takes the operator's --key alone");
+    if (in->signing.message && !in->recover)
         return committee_print_message(in, c, v);
-    if (in->check || in->transfer || in->accept_loss)
+    if (in->check || in->transfer || (in->accept_loss && !trusts))
         status = committee_open_asker(in, a, v, &in->signing.keys[0], &asker);
     if (status != 0)
         return status;
@@ -530,8 +527,10 @@ static int committee_act(const struct input *in, struct agent *a, const struct c
             &(struct checking){a, v->survey, asker, &c->reference, &v->health, in->json, deadline},
             v->address);
     else if (in->recover)
-        status = committee_recover(in, a, asker, c, v, deadline);
-    else if (in->transfer || in->n_add + in->n_remove > 0)
+        status = recover_run(&(struct recovering){a, asker, &c->reference, &v->health, &in->signing,
+                                                  trusts, in->accept_loss, in->json, deadline},
+                             &v->recovery);
+    else if (in->transfer || committee_changes_roster(in))
         status = committee_request(a, asker, c, v, in, deadline);
     mk_network_close(asker);
     return status;
@@ -541,7 +540,8 @@ static int committee_act(const struct input *in, struct agent *a, const struct c
 static int committee_report(const struct input *in, struct agent *a, const struct component *c,
                             struct view *v, uint64_t deadline)
 {
-    bool changed = in->transfer || in->n_add + in->n_remove > 0;
+    struct mk_buf lines = {0};
+    bool changed = in->transfer || committee_changes_roster(in);
     bool acted = changed || in->recover;
     bool patient = acted || (in->wait && !committee_is_retired(v));
     bool healthy =
@@ -550,7 +550,8 @@ static int committee_report(const struct input *in, struct agent *a, const struc
     if (v->component == NULL)
         return complain(STATUS_TIMEOUT,
                         "no member answers any more; check the nodes with `coalition status`");
-    committee_print_view(in, v);
+    committee_print_view(in, v, owners_missing_lines(&lines, v->component, &c->reference));
+    mk_buf_done(&lines);
     if (committee_is_retired(v) && !acted)
         return complain(
             STATUS_CHECK,
@@ -574,7 +575,7 @@ static int committee_reach(const struct input *in, struct agent *a, const struct
         if (left_until(until) <= 1)
             return complain(STATUS_TIMEOUT, "no member of %s answers; %s", in->component,
                             agent_silence_advice(a));
-        committee_pause_before_asking(a);
+        agent_pause(a, AGAIN_MS);
     }
     if (v->look_ms > LOOK_MS && v->health.verdict.voting < v->health.n &&
         !committee_survey(c, v, left_until(deadline)))
@@ -626,7 +627,7 @@ static int committee_run_chosen(struct input *in, struct agent *a)
         status = agent_find(a, in->component, &named);
         return status != 0 ? status : committee_run(in, a, named, deadline);
     }
-    if (n > 1 && (in->transfer || in->check || in->recover || in->n_add + in->n_remove > 0))
+    if (n > 1 && (in->transfer || in->check || in->recover || committee_changes_roster(in)))
         return complain(STATUS_USAGE, "--component is missing: name the committee to act on");
     for (size_t i = 0; i < n && status != STATUS_TIMEOUT; i++) {
         int verdict;

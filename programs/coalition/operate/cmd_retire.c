@@ -94,9 +94,9 @@ static void retire_parse(struct input *in, int argc, char **argv)
         {"to", 0, "REF",
          "The replacement: a component of FILE, OTHER-FILE:COMPONENT, or an organism's stable id",
          .text = &in->to},
-        OPTION_SIGNING_KEY(
-            &in->signing,
-            "The operator's key, or the keys of a majority of the members, one --key each"),
+        OPTION_SIGNING_KEY(&in->signing,
+                           "The operator's key, or the keys of a majority of the members, one "
+                           "--key each; under a trust only those of its quorum"),
         OPTION_SIGNATURE(&in->signing),
         OPTION_MESSAGE(&in->signing),
         OPTIONS_CREDENTIALS(&in->reach),

@@ -1,6 +1,7 @@
 /* cmd_status.c - `coalition status [FILE] [--node NODE]`: what nodes say of themselves. */
 #include "health.h"
 #include "node_address.h"
+#include "owners.h"
 #include "status_print.h"
 
 #include <mosaik/node.h>
@@ -179,6 +180,8 @@ static json_t *status_spanned_one(const struct component *c, const struct health
     json_object_set_new(o, "certified_ms",
                         s.certified_ms > 0 ? json_integer(s.certified_ms) : json_null());
     json_object_set_new(o, "lag_ms", s.answered > 0 ? json_integer(s.uncertified_ms) : json_null());
+    if (h->best != NULL && json_object_get(h->best->component, "trust") != NULL)
+        json_object_set(o, "trust", json_object_get(h->best->component, "trust"));
     json_object_set_new(o, "why", status_reason_of(h, &s));
     if (h->verdict.retired)
         json_object_set_new(o, "retired", json_true());
@@ -239,6 +242,7 @@ static void status_print_spanned(const json_t *s)
     else if (number_of(s, "answered") > 0)
         printf(", nothing waits for a certificate");
     printf("%s%s\n", text_at(s, "why")[0] != '\0' ? "; " : "", text_at(s, "why"));
+    owners_print_trust("  ", s);
     status_print_tight_caps(s);
 }
 

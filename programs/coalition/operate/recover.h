@@ -2,13 +2,23 @@
 #ifndef PROGRAMS_RECOVER_H
 #define PROGRAMS_RECOVER_H
 
+#include "agent.h"
 #include "health.h"
+#include "signing.h"
 
-/** Chooses the survivor with the newest log. A status, after a complaint where the committee needs
- * no recovery or cannot have one. */
-int recover_choose(const struct health *h, const struct health_member **ret);
-/** What a recovery from that member keeps, and what may be lost; given. */
-json_t *recover_plan(const struct health_member *survivor);
-void recover_print(const json_t *plan);
+struct recovering {
+    struct agent *agent;
+    struct mk_network *asker; /* under the operator's key; only to carry it out without a trust */
+    const struct mk_reference *reference;
+    const struct health *health;
+    const struct signing *signing;
+    bool by_owners; /* under a trust */
+    bool accept_loss, json;
+    uint64_t deadline;
+};
+
+/** Chooses the survivor, and prints the plan or what the owners sign; with accept_loss it carries
+ * the plan out. *ret_plan is given. A status, after a complaint. */
+int recover_run(const struct recovering *r, json_t **ret_plan);
 
 #endif

@@ -1,5 +1,6 @@
 /* status_print.c - see status_print.h. */
 #include "status_print.h"
+#include "owners.h"
 #include "status_driver.h"
 
 #include <stdio.h>
@@ -167,6 +168,7 @@ static void status_print_component(const json_t *c, const json_t *all)
                number_of(s, "certified_index"), number_of(s, "signatures"));
         status_print_retention(s);
     }
+    owners_print_trust("    ", c);
     status_print_caps(c);
     status_print_revisions(c);
     status_print_driver(json_object_get(c, "driver"));

@@ -460,7 +460,6 @@ struct mk_host *mk_host_new(struct mk_node *n, const struct mk_component_options
     h->stable_id = o->stable_id;
     h->content_hash = o->content_hash;
     h->deployment = o->deployment;
-    h->trust = o->trust;
     h->machine = o->machine;
     mk_datum_copy(&h->roster, &mk_roster_type, o->roster, &h->arena);
     mk_list_init(&h->queue);

@@ -45,7 +45,7 @@ struct mk_reference mk_host_reference(const struct mk_host *h)
                                  .deployed_content = h->content_hash,
                                  .roster = h->roster,
                                  .acl = mk_group_gate(h->group)->acl,
-                                 .trust = mk_trust_join(&h->trust, mk_group_trust(h->group))};
+                                 .trust = *mk_group_trust(h->group)};
 }
 
 const struct mk_roster *mk_bond_roster(const struct mk_bond *b, uint64_t epoch)

@@ -308,6 +308,20 @@ static int node_must_have(const struct mk_component_options *o, struct mk_fault 
                     o->acl == NULL ? ": an acl without clauses admits everybody" : "");
 }
 
+static int node_check_trust(const struct mk_component_options *o, struct mk_fault *reterr)
+{
+    const struct mk_trust *t = &o->trust;
+
+    if (t->rule > MK_TRUST_TWO_THIRDS || (t->rule == MK_TRUST_ALL) != (t->since == 0))
+        return mk_fault(reterr, MK_EINVALID,
+                        "%.*s: `trust` needs a known rule and the epoch from which it holds",
+                        (int)o->label.n, o->label.p);
+    if (mk_trust_tolerates_liars(t, o->roster->epoch) && o->roster->peers.n < MK_TRUST_MEMBERS_MIN)
+        return mk_fault(reterr, MK_EINVALID, "%.*s: `trust` needs at least %u members",
+                        (int)o->label.n, o->label.p, MK_TRUST_MEMBERS_MIN);
+    return 0;
+}
+
 int mk_node_add(struct mk_node *n, const struct mk_component_options *o, struct mk_fault *reterr)
 {
     int rv;
@@ -317,6 +331,8 @@ int mk_node_add(struct mk_node *n, const struct mk_component_options *o, struct 
     rv = node_must_have(o, reterr);
     if (rv == 0)
         rv = mk_driver_check(o, reterr);
+    if (rv == 0)
+        rv = node_check_trust(o, reterr);
     if (rv != 0)
         return rv;
     if (!mk_id_eq(&o->roster->deployment, &o->deployment))

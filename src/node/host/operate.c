@@ -38,6 +38,10 @@ static int operate_recover(struct mk_host *h, struct mk_conv *c, struct mk_fault
     struct mk_group_status s;
     int rv;
 
+    if (mk_group_trust(h->group)->rule != MK_TRUST_ALL)
+        return mk_fault(fault, MK_EREFUSED,
+                        "under this trust a quorum of the members signs a recovery, and the "
+                        "operator's key does not count");
     if (!mk_group_is_operator(h->group, mk_link_peer(c->link)))
         return mk_fault(fault, MK_EREFUSED, "a recovery needs the operator's key");
     mk_group_glance(h->group, &s);
@@ -47,6 +51,19 @@ static int operate_recover(struct mk_host *h, struct mk_conv *c, struct mk_fault
                     "the operator recovers the committee from this log; entries after %llu are "
                     "lost, if there were any",
                     (unsigned long long)s.last);
+    return rv;
+}
+
+static int operate_recover_by(struct mk_host *h, const struct mk_operate_recover *r,
+                              struct mk_fault *fault)
+{
+    int rv = mk_group_recover_by(h->group, &r->recovery, &r->signatures, fault);
+
+    if (rv == 0)
+        mk_node_log(h->of, h, "recovery", /* warning= */ true,
+                    "the owners recover the committee from the log of %.16s; certified writes that "
+                    "it lacks are lost",
+                    MK_HEX(&r->recovery.survivor));
     return rv;
 }
 
@@ -63,6 +80,8 @@ static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
         return &o->u.check.deployment;
     case mk_operate_Recover:
         return &o->u.recover;
+    case mk_operate_RecoverBy:
+        return &o->u.recover_by.recovery.deployment;
     }
     return &MK_ZERO_ID;
 }
@@ -91,6 +110,8 @@ static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct m
         return mk_group_check(h->group, o->u.check.nonce, fault);
     case mk_operate_Recover:
         return operate_recover(h, c, fault);
+    case mk_operate_RecoverBy:
+        return operate_recover_by(h, &o->u.recover_by, fault);
     }
     return mk_fault(fault, MK_EMALFORMED, "unknown question");
 }

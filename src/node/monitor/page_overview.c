@@ -2,6 +2,7 @@
 #include "codec/scalar.h"
 #include "node/caps.h"
 #include "node/page.h"
+#include "node/status.h"
 
 #include <mosaik/issuance.h>
 
@@ -123,6 +124,8 @@ static json_t *overview_member(const struct mk_host *h, const struct mk_group_st
     mk_json_u64(o, "election_timeout_ms", st->timeout_ms);
     json_object_set_new(o, "paths", overview_paths(h));
     mk_json_u64(o, "epoch", st->epoch);
+    json_object_set_new(o, "trust",
+                        mk_trust_json(mk_group_trust(h->group), mk_group_roster(h->group)));
     mk_json_u64(o, "protocol", mk_group_level(h->group));
     mk_json_u64(o, "commits", st->commits);
     mk_json_u64(o, "clients", st->clients);
@@ -148,6 +151,8 @@ static json_t *overview_replica(const struct mk_mirror *m)
     mk_json_u64(o, "members", st.members);
     mk_json_u64(o, "linked", st.linked);
     mk_json_u64(o, "epoch", st.epoch);
+    if (m->bond->bound)
+        json_object_set_new(o, "trust", mk_trust_json(&st.trust, mk_bond_newest_roster(m->bond)));
     json_object_set_new(o, "caps", mk_caps_json(m->host));
     if (m->replica == NULL)
         return o;

@@ -175,6 +175,15 @@ static bool health_edited(const json_t *component, const struct mk_reference *r)
     return !equal;
 }
 
+static bool health_lacks_trust(const json_t *component, const struct mk_reference *r)
+{
+    const json_t *trust = json_object_get(component, "trust");
+
+    return r->trust.rule != MK_TRUST_ALL &&
+           (strcmp(health_text(trust, "rule"), mk_trust_name(&r->trust)) != 0 ||
+            health_number(trust, "since") != r->trust.since);
+}
+
 static void health_judge(struct mk_health *h, const struct health_member *members,
                          const struct mk_reference *r)
 {
@@ -188,6 +197,9 @@ static void health_judge(struct mk_health *h, const struct health_member *member
     if (h->edited)
         health_say(h, "the members have another first roster than the file: restore `committee`, "
                       "and put the addresses of later members into `peers`");
+    if (health_lacks_trust(best->component, r))
+        health_say(h, "the members have another trust than the file: `committee --trust` raises "
+                      "it, and prints the lines for the file");
     if (!h->majority)
         health_say(h, "no majority");
     else if (!health_leads(best))
@@ -254,6 +266,10 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
                      strstr(health_text(m->component, "why"), MK_PHRASE_NO_MAJORITY) == NULL;
     }
     ret->majority = connected > ret->n / 2;
+    if (ret->best >= 0) /* it may be two thirds */
+        ret->majority &=
+            connected >=
+            health_number(json_object_get(members[ret->best].component, "trust"), "quorum");
     if (ret->best >= 0)
         health_judge(ret, members, r);
     else

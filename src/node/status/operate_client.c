@@ -190,3 +190,19 @@ int mk_node_recover(struct mk_network *n, struct mk_str address, const struct mk
 
     return operate_request(n, address, &o, timeout_ms, reterr);
 }
+
+int mk_node_recover_by(struct mk_network *n, struct mk_str address, const struct mk_recovery *r,
+                       const struct mk_signers *by, uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    struct mk_operate o = {.tag = mk_operate_RecoverBy, .u.recover_by = {*r}};
+    struct mk_peer_signature v[MK_ROSTER_MAX];
+    struct mk_buf message = {0};
+    int rv = mk_validate(&mk_recovery_type, r, reterr);
+
+    if (rv != 0)
+        return rv;
+    mk_recovery_message(&message, r);
+    rv = operate_signers_gather(by, &o.u.recover_by.signatures, v, mk_buf_bytes(&message), reterr);
+    mk_buf_done(&message);
+    return rv != 0 ? rv : operate_request(n, address, &o, timeout_ms, reterr);
+}

@@ -207,6 +207,30 @@ static json_t *status_revisions_of(const struct mk_host *h)
     return list;
 }
 
+json_t *mk_trust_json(const struct mk_trust *t, const struct mk_roster *r)
+{
+    json_t *o = json_pack("{s:s}", "rule", mk_trust_name(t));
+
+    mk_json_u64(o, "since", t->since);
+    mk_json_u64(o, "members", r->peers.n);
+    mk_json_u64(o, "quorum", mk_trust_quorum(t, r));
+    mk_json_u64(o, "to_forge", mk_trust_to_forge(t, r));
+    mk_json_u64(o, "to_fork", mk_trust_to_fork(t, r));
+    return o;
+}
+
+static void status_put_trust(json_t *o, const struct mk_host *h)
+{
+    const struct mk_roster *roster = mk_group_roster(h->group);
+    bool silent;
+    const uint64_t raft_id = mk_group_disk(h->group, &silent);
+
+    json_object_set_new(o, "trust", mk_trust_json(mk_group_trust(h->group), roster));
+    json_object_set_new(o, "previous_roster_id", json_id(&roster->previous));
+    json_object_set_new(o, "raft_id", json_sprintf("%llu", (unsigned long long)raft_id));
+    json_object_set_new(o, "silent", json_boolean(silent));
+}
+
 static json_t *status_component_of(const struct mk_host *h)
 {
     char warning[MK_REASON_MAX];
@@ -256,6 +280,7 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "roster", status_roster_of(mk_group_roster(h->group)));
     json_object_set_new(o, "first_roster", status_roster_of(&h->roster));
     json_object_set_new(o, "roster_id", json_id(&roster));
+    status_put_trust(o, h);
     json_object_set_new(o, "settled", json_boolean(mk_group_settled(h->group)));
     json_object_set_new(o, "members", status_members_of(h));
     json_object_set_new(o, "course", status_course_of(h));

@@ -120,6 +120,21 @@ static const json_t *survey_component(const struct survey_committee *c, struct s
     return NULL;
 }
 
+/* Where a minority may lie, a roster counts once so many name it that one of them is honest. */
+static bool survey_is_backed(const struct survey_committee *c, const json_t *component)
+{
+    const struct mk_roster present = {.epoch = c->epoch, .peers.n = c->n_members};
+    size_t n = 0;
+
+    for (size_t i = 0; i < c->n_members; i++) {
+        const json_t *other = survey_component(c, c->members[i]);
+
+        n += json_equal(json_object_get(other, "epoch"), json_object_get(component, "epoch")) &&
+             json_equal(json_object_get(other, "roster"), json_object_get(component, "roster"));
+    }
+    return n >= mk_trust_to_forge(c->bond != NULL ? &c->bond->component.trust : NULL, &present);
+}
+
 /* Returns whether the member named a later roster. */
 static bool survey_hear(struct mk_survey *s, struct survey_committee *c, struct survey_node *node)
 {
@@ -135,7 +150,7 @@ static bool survey_hear(struct mk_survey *s, struct survey_committee *c, struct 
             mk_peer_unhex(&peers[r.peers.n++], mk_str_of(json_string_value(peer))) != 0)
             return false;
     }
-    return survey_move(s, c, &r);
+    return r.epoch > c->epoch && survey_is_backed(c, component) && survey_move(s, c, &r);
 }
 
 /* Whether helper has answered for itself and is linked to node, whose dial is overdue: it has had

@@ -48,6 +48,8 @@ export function components({node, recent}) {
       'Election timeout': (c) => c.election_timeout_ms ? duration(c.election_timeout_ms) : NONE,
       'Term': (c) => number(c.term),
       'Epoch': (c) => number(c.epoch),
+      'To forge': (c) => number(c.trust?.to_forge),
+      'To fork': (c) => number(c.trust?.to_fork),
       'Protocol': (c) => number(c.protocol),
       'Commits': (c) => number(c.commits),
       'Commits/s': (c) => number(commitRate(recent, c)),
