@@ -178,7 +178,7 @@ static struct mk_open_point *seals_open_point(struct mk_group *g, const struct m
     if (g->seals.n >= POINTS_MAX)
         seals_drop_if(g, seals_is_old);
     if (g->seals.n == g->seals.room) {
-        g->seals.room = mk_max(8, 2 * g->seals.room);
+        g->seals.room = g->seals.room > 0 ? 2 * g->seals.room : 8;
         g->seals.v = mk_realloc(g->seals.v, g->seals.room * sizeof(struct mk_open_point *));
     }
     g->seals.v[g->seals.n++] = p;

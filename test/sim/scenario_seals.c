@@ -471,6 +471,31 @@ static void a_leaders_word_erases_and_stops_nothing(void **state)
     needs_rule(a_leaders_other_log_stops_a_member, MK_PLANTED_LEADER_ERASES);
 }
 
+static void a_damaged_member_is_refilled_once_a_quorum_is_there(void **state)
+{
+    struct cluster *c = committee(12, MK_TRUST_TWO_THIRDS, 0);
+    unsigned damaged = follower(c, 0), away = follower(c, 1);
+    const struct mk_member *m;
+
+    (void)state;
+    assert_int_equal(mk_store_set_damage(cluster_group(c, damaged)->disk, NULL, "a bit"), 0);
+    world_run(c->w, 200);
+    world_crash(c->w, damaged);
+    world_cut(c->w, away, damaged);
+    world_restart(c->w, damaged);
+    world_run(c->w, 3000);
+    m = mk_member_of_peer(cluster_group(c, damaged), &c->peers[cluster_leader(c)]);
+    assert_true(m->up);
+    assert_int_equal(cluster_group(c, damaged)->life.state, MK_GROUP_DAMAGED);
+    world_heal(c->w);
+    assert_true(cluster_until_state(c, damaged, MK_GROUP_FOLLOWING, 60000));
+    world_crash(c->w, away);
+    assert_true(cluster_write_many(c, 3));
+    world_run(c->w, 500);
+    assert_true(cluster_group(c, damaged)->seals.durable > leader_of(c)->reseat.notable);
+    cluster_free(c);
+}
+
 /* --- a member's trust ------------------------------------------------------------------------- */
 
 static void a_file_changes_no_trust(void **state)
@@ -499,6 +524,51 @@ static void a_file_changes_no_trust(void **state)
     }
 }
 
+static void propose_trust(struct cluster *c)
+{
+    struct mk_peer_signature signatures[4];
+    struct mk_proposal p = {{c->deployment, 2, mk_roster_id(&c->roster), c->roster.peers},
+                            {signatures, MK_COUNT(signatures)}};
+    struct mk_buf message = {0};
+
+    mk_trust_proposal_message(&message, &p.roster, MK_TRUST_MAJORITY);
+    for (unsigned i = 0; i < MK_COUNT(signatures); i++) {
+        signatures[i].peer = c->peers[i];
+        mk_sign(&c->keys[i], mk_buf_bytes(&message), &signatures[i].signature);
+    }
+    mk_buf_done(&message);
+    assert_int_equal(mk_group_propose(leader_of(c), &p, NULL), 0);
+}
+
+/* No file names the trust. One member misses the change, and another loses its disk after it. */
+static void sealing_begins_at_the_change_that_brings_the_trust(void **state)
+{
+    struct cluster *c = committee(13, MK_TRUST_ALL, 0);
+    unsigned away = follower(c, 0), wiped = follower(c, 1);
+
+    (void)state;
+    world_crash(c->w, away);
+    assert_true(cluster_write_many(c, 3));
+    mk_snap_vacate(leader_of(c));
+    propose_trust(c);
+    world_run(c->w, 3000);
+    world_restart(c->w, away);
+    still_certifies(c);
+    assert_true(cluster_group(c, away)->snap_fetch.n_installed > 0);
+    world_crash(c->w, wiped);
+    cluster_lose_disk(c, wiped);
+    assert_true(cluster_until_state(c, wiped, MK_GROUP_FOLLOWING, 30000));
+    for (unsigned i = 0; i < c->n; i++) {
+        world_crash(c->w, i);
+        world_restart(c->w, i);
+        assert_int_equal(mk_seals_trust(cluster_group(c, i))->since, 2);
+        assert_int_equal(cluster_group(c, i)->seals.sealed.point.epoch, 2);
+    }
+    still_certifies(c);
+    cluster_check_durable(c);
+    cluster_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -513,7 +583,9 @@ int main(void)
         cmocka_unit_test(a_seat_needs_its_peers_signature),
         cmocka_unit_test(a_member_that_lost_its_disk_counts_as_down),
         cmocka_unit_test(a_leaders_word_erases_and_stops_nothing),
+        cmocka_unit_test(a_damaged_member_is_refilled_once_a_quorum_is_there),
         cmocka_unit_test(a_file_changes_no_trust),
+        cmocka_unit_test(sealing_begins_at_the_change_that_brings_the_trust),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
