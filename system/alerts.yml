@@ -55,6 +55,11 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: Readers wait for a certificate. Compare the members with `coalition committee --check`.
+      - alert: Conflict
+        expr: coalition_component_conflicts > 0
+        labels: {severity: critical}
+        annotations:
+          summary: Members signed two histories. `coalition status` names them, and `coalition conflicts` fetches the evidence.
       - alert: DiskCorrupt
         expr: increase(coalition_component_damages_total[1d]) > 0 or (coalition_component_damages_total > 0 and on (instance) coalition_node_up_seconds < 86400)
         labels: {severity: warning}

@@ -1,7 +1,7 @@
 # One binary; a command is one file cmd_<name>.c and a line in main.c's table.
 coalition_src = files('main.c')
 coalition_src += files('audit/check_eventlog.c', 'audit/check_history.c', 'audit/check_jwt.c',
-  'audit/check_proof.c', 'audit/check_tdx.c', 'audit/cmd_check.c', 'audit/cmd_replay.c',
+  'audit/check_conflict.c', 'audit/check_proof.c', 'audit/check_tdx.c', 'audit/cmd_check.c', 'audit/cmd_replay.c',
   'audit/replay_audit.c', 'audit/replay_chain.c', 'audit/replay_evidence.c', 'audit/restless.c')
 coalition_src += files('cli/agent.c', 'cli/durable.c', 'cli/health.c', 'cli/json_values.c', 'cli/keyfile.c',
   'cli/node_address.c', 'cli/options.c', 'cli/program.c', 'cli/service_commands.c', 'cli/service_spawn.c',
@@ -20,6 +20,7 @@ coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'opera
   'operate/cmd_restore.c', 'operate/cmd_retire.c', 'operate/cmd_rotate.c', 'operate/cmd_status.c',
   'operate/cmd_tickets.c', 'operate/issuer.c', 'operate/issuer_remote.c', 'operate/recover.c',
   'operate/restore_survey.c', 'operate/revoke.c', 'operate/status_driver.c', 'operate/status_print.c')
+coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c')
 coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/emit.c', 'up/supervise.c', 'up/up_advice.c',
   'up/up_dir.c', 'up/up_lattices.c', 'up/up_lay_out.c', 'up/up_members.c', 'up/up_nodes.c',
   'up/up_operators.c', 'up/up_parts.c', 'up/up_seats.c', 'up/up_tickets.c')

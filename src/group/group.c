@@ -1,4 +1,5 @@
 /* group.c - opening and closing a member, and connecting it to net, store, witness and readers. */
+#include "group/conflicts.h"
 #include "group/group_int.h"
 #include "group/seals.h"
 #include "group/serve.h"
@@ -277,6 +278,7 @@ static int group_start(struct mk_group *g, struct mk_fault *reterr)
     rv = mk_trusted_open(g, reterr);
     if (rv != 0)
         return rv;
+    mk_conflicts_open(g);
     if (!g->members.v[g->members.self]->in_roster && !g->options.join && !g->found.known &&
         g->life.state != MK_GROUP_DAMAGED)
         return mk_fault(reterr, MK_EINVALID,
@@ -369,6 +371,7 @@ void mk_group_close(struct mk_group *g)
     mk_found_close(g);
     mk_mend_close(g);
     mk_drive_close(g);
+    mk_conflicts_close(g);
     mk_heads_close(g);
     mk_seals_close(g);
     mk_rejoin_close(g);

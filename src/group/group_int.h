@@ -94,6 +94,9 @@ struct mk_member {
     uint64_t told_commit;     /* drive.c: the last that it was sent without entries */
     uint32_t told_rto_ms;     /* drive.c: what consensus knows of its link */
     uint64_t told_transfer_ns;
+    unsigned conflicts_owed; /* conflicts.c: files that it is to be sent, as bits */
+    unsigned testimonies;    /* that it has sent since testimony_ns */
+    uint64_t testimony_ns;
     struct mk_outbox chunks;  /* snap_give.c: its conversation "snapshot", if it has opened one */
     struct mk_giving *giving; /* snap_give.c; NULL: it is given no snapshot */
     struct mk_heard *heard;   /* seals.c; NULL: it has sent no seal */

@@ -14,9 +14,10 @@
  * heads that we computed ourselves become certificates here.
  *
  * A signature over another commit or state at an index that we know is verified at
- * once. It is kept beside ours as proof; its signer is dropped. Once a majority signed
- * the other one, two certificates exist: this member stops and reports both. */
+ * once. Its signer is dropped, and the members look for evidence (conflicts.c). Once a majority
+ * signed the other one, two certificates exist: under the default trust this member stops. */
 #include "base/planted.h"
+#include "group/conflicts.h"
 #include "group/group_int.h"
 #include "group/seals.h"
 #include "group/serve.h"
@@ -130,11 +131,16 @@ static void heads_conflict(struct mk_group *g, unsigned surface, unsigned member
     }
     theirs->verified = true;
     g->heads.conflicted = true;
+    mk_arena_done(&g->heads.conflict_mem);
     heads_put_signers(g, surface, &theirs->head, &g->heads.conflict[0]);
     heads_put_signers(g, surface, ours, &g->heads.conflict[1]);
     heads_find_guilty(g);
+    if (g->heads.guilty.n > 0)
+        mk_conflicts_submit(g, &g->heads.conflict[0], &g->heads.conflict[1]);
+    mk_conflicts_suspect(g);
     if (g->heads.conflict[0].signatures.n >= mk_group_quorum(g)) {
-        mk_group_fail(g, MK_ECONFLICT, "a majority signed another history than this member has");
+        if (!mk_trusted_doubts(g)) /* else the owners need it, to choose a side */
+            mk_conflicts_stop(g, "a majority signed another history than this member has");
         return;
     }
     snprintf(g->members.v[member]->detail, MK_REASON_MAX,
@@ -241,6 +247,34 @@ void mk_heads_assemble(struct mk_group *g, unsigned surface)
             return;
         }
     }
+}
+
+bool mk_heads_newest(struct mk_group *g, unsigned surface, struct mk_certificate *ret,
+                     struct mk_arena *arena)
+{
+    const struct mk_surface_heads *known = &g->heads.surfaces[surface];
+    size_t quorum = mk_group_quorum(g);
+
+    for (unsigned i = 1; i <= MK_SIGNATURES_KEPT && i <= known->n_own; i++) {
+        const struct mk_head *h = &known->own[(known->n_own - i) % MK_SIGNATURES_KEPT];
+        struct mk_peer_signature v[MK_ROSTER_MAX];
+        size_t n = 0;
+
+        if (known->has_certificate && h->index <= known->certificate.head.index)
+            break;
+        for (unsigned m = 0; m < g->members.n; m++) {
+            const struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
+
+            if (k != NULL && heads_counts(g, m))
+                heads_put_sorted(v, &n, &g->members.v[m]->peer, &k->signature);
+        }
+        if (n >= quorum) {
+            *ret = (struct mk_certificate){*h, {mk_arena_copy(arena, v, n * sizeof *v), n}};
+            return true;
+        }
+    }
+    *ret = known->certificate;
+    return known->has_certificate;
 }
 
 void mk_heads_interest(struct mk_group *g, unsigned surface, int more)

@@ -28,6 +28,7 @@
  * MK_SHOWINGS_MAX at once the oldest that showed nothing for SHOW_WAIT_NS makes room, else the next
  * is told to come again. A peer of a build that does not serve the protocol refuses it: nothing is
  * lost, it is asked again seldom. */
+#include "group/conflicts.h"
 #include "group/group_int.h"
 
 #include <stdio.h>
@@ -177,6 +178,7 @@ static bool lineage_forked(struct mk_showing *s, uint64_t epoch, const struct mk
 {
     char text[MK_REASON_MAX];
 
+    mk_conflicts_suspect(s->g);
     snprintf(text, sizeof text, "two rosters of epoch %llu: %.16s and %.16s",
              (unsigned long long)epoch, MK_HEX(ours), MK_HEX(theirs));
     return lineage_finish(s, MK_CLOSE_CONFLICT, text);

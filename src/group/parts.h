@@ -412,6 +412,7 @@ struct mk_group {
     struct mk_exec_part exec;
     struct mk_query_part query;
     struct mk_heads_part heads;
+    struct mk_conflicts *conflicts; /* NULL: it has met none */
     struct mk_seals_part seals;
     struct mk_withheld_part withheld;
     struct mk_rejoin_part rejoin;

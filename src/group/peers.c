@@ -11,6 +11,7 @@
  * with its text for the status, and tried again every 2 s at most while the link lives. A
  * member whose messages pile up is dropped and greeted again: consensus repeats what was lost, and
  * commands are routed again. */
+#include "group/conflicts.h"
 #include "group/ask.h"
 #include "group/beat.h"
 #include "group/group_int.h"
@@ -124,6 +125,7 @@ static void peers_member_up(struct mk_member *m)
         mk_beats_meet(g->hub.joined, &m->peer);
     mk_drive_link(g, m, true);
     mk_revise_greet(g, m);
+    mk_conflicts_greet(m);
     mk_heads_greet(g, m);
     mk_reseat_greet(g, m);
     mk_epoch_greet(g, m);
@@ -283,6 +285,9 @@ static void peers_dispatch(struct mk_member *m, const struct mk_member_message *
         break;
     case mk_member_message_Raft:
         mk_drive_received(g, m, msg->u.raft);
+        break;
+    case mk_member_message_Testimony:
+        mk_conflicts_received(m, &msg->u.testimony);
         break;
     case mk_member_message_Signatures:
         mk_heads_received(g, m, &msg->u.signatures);

@@ -17,6 +17,7 @@
  * the member only warns, since it is needed to remove that leader. And a sealed snapshot may
  * replace what was applied, though not the heads that were signed at a sealed point. */
 #include "base/planted.h"
+#include "group/conflicts.h"
 #include "group/group_int.h"
 #include "group/seals.h"
 
@@ -81,6 +82,7 @@ uint64_t mk_group_store_commit(struct mk_group *g)
         g->rollback.stored_ns = mk_now(g->env);
         mk_buf_put_u64le(&b, index);
         rollback_put_tips(g, &b);
+        mk_testimony_store(g);
         mk_store_put(g->disk, &g->rollback.lsn, FACT_COMMITTED, mk_buf_bytes(&b));
         mk_buf_done(&b);
     }
@@ -103,7 +105,7 @@ static void rollback_stop(struct mk_store_wait *w, int status)
              "leader %.16s contradicts entry %llu of this log: members went back to older data; "
              "keep this directory, see the runbook",
              MK_HEX(&g->rollback.leader), (unsigned long long)g->rollback.entry);
-    mk_group_fail(g, MK_ECONFLICT, why);
+    mk_conflicts_stop(g, why);
 }
 
 static void rollback_refuse(struct mk_group *g, const struct mk_member *from, uint64_t entry)
@@ -127,6 +129,8 @@ void mk_rollback_check(struct mk_group *g, const struct mk_member *from)
 {
     uint64_t entry = mk_consensus_diverged(g->drive.raft);
 
+    if (entry != 0)
+        mk_conflicts_suspect(g);
     if (!rollback_goes_on(g))
         rollback_refuse(g, from, entry);
     else if (entry != 0 && entry != g->rollback.ignored)
@@ -148,6 +152,7 @@ static bool rollback_lacks_signed(struct mk_group *g, uint64_t from, const struc
             continue;
         if (h->index > s->v[i].index || (mk_surface_hash_at(&s->v[i], h->index, &theirs) == 0 &&
                                          !mk_id_eq(&theirs, &h->commit))) {
+            mk_conflicts_suspect(g);
             mk_warning_doubt(g, mk_member_of_raft(g, from),
                              "sent a sealed snapshot that lacks a commit which was signed here: "
                              "the committee has forked; see the runbook");

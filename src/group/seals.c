@@ -13,6 +13,7 @@
  *
  * Failure modes: without a quorum points pile up to a limit, and the leader proposes no commands.
  * A seal on another log is not counted. */
+#include "group/conflicts.h"
 #include "group/seals.h"
 #include "base/planted.h"
 
@@ -211,9 +212,11 @@ static void seals_count(struct mk_open_point *p, const struct mk_peer *peer,
 static void seals_differs(struct mk_group *g, struct mk_member *m, const struct mk_log_seal *theirs,
                           const struct mk_log_point *ours)
 {
-    if (theirs->point.epoch == ours->epoch)
-        mk_warning_doubt(g, m, "has sealed another log than this member's at entry %llu",
-                         (unsigned long long)ours->index);
+    if (theirs->point.epoch != ours->epoch)
+        return;
+    mk_warning_doubt(g, m, "has sealed another log than this member's at entry %llu",
+                     (unsigned long long)ours->index);
+    mk_conflicts_suspect(g);
 }
 
 static void seals_meet(struct mk_group *g, struct mk_member *m, struct mk_open_point *p,
@@ -385,7 +388,7 @@ void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s)
 
     seals_drop_all(g);
     mk_seals_put(g, FACT_SNAPSHOT_SEALS, &mk_sealed_type, s);
-    mk_seals_put(g, FACT_INSTALLED_SEALS, &mk_sealed_type, s);
+    mk_testimony_crosses(g, s->signatures.n > 0 ? MK_CROSSING_SNAPSHOT : MK_CROSSING_ORDER, s);
     p = seals_open_point(g, &s->point);
     p->own = OWN_SKIPPED;
     mk_sealed_copy(&p->got, s);

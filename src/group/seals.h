@@ -6,9 +6,8 @@
 #include "group/group_int.h"
 
 /* Facts, each a pc(Sealed). */
-#define FACT_SEALED "sealed"                   /* the highest sealed point of this log */
-#define FACT_SNAPSHOT_SEALS "snapshot-seals"   /* of the stored snapshot */
-#define FACT_INSTALLED_SEALS "installed-seals" /* of the last snapshot that came from another */
+#define FACT_SEALED "sealed"                 /* the highest sealed point of this log */
+#define FACT_SNAPSHOT_SEALS "snapshot-seals" /* of the stored snapshot */
 
 /* --- seals.c -------------------------------------------------------------------------------- */
 

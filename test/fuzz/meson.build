@@ -10,6 +10,7 @@ fuzz_src = files(
   'login.c',
   'datum.c',
   'door.c',
+  'dossier.c',
   'ethereum.c',
   'evm.c',
   'exchange.c',

@@ -25,6 +25,7 @@ live_tests = {
   'disks': [kv_node, history_clients, fault_disk, clock_shift, kv_load],
   'distance': [wire],
   'evidence': [],
+  'forks': [wire, clock_shift],
   'history': [kv_node, history_clients],
   'install': [kv_node, kv_load],
   'kills': [],
@@ -45,7 +46,7 @@ live_tests = {
   'wire': [kv_node, history_clients, wire],
 }
 # These search schedules under constant load, or judge memory. The longest start first.
-heavy_live = ['damage', 'disks', 'distance', 'install', 'kills', 'lan', 'leases', 'ledger', 'members',
+heavy_live = ['damage', 'disks', 'distance', 'forks', 'install', 'kills', 'lan', 'leases', 'ledger', 'members',
               'newcomer', 'replicas', 'tdx', 'tickets', 'versions', 'wire']
 long_live = ['disks', 'leases', 'members', 'wire']
 foreach name, programs : live_tests

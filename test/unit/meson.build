@@ -8,6 +8,7 @@ unit_tests = {
   'measure': ['vectors.c'],
   'atlas': [],
   'certificate': [],
+  'judge': [],
   'client': ['reader_bed.c'],
   'clock': [],
   'collections': [],

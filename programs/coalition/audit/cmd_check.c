@@ -13,6 +13,7 @@ static const struct command checks[] = {
     {"eventlog", "an event log against a quote's registers", check_eventlog},
     {"jwt", "a JSON Web Token under a key", check_jwt},
     {"proof", "the proof of a look-up, against a trusted file", check_proof},
+    {"conflict", "two signed histories, and who signed both", check_conflict},
     {"history", "a history of operations, for linearizability", check_history},
 };
 #define N_CHECKS MK_COUNT(checks)

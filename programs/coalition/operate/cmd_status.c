@@ -2,6 +2,7 @@
 #include "health.h"
 #include "node_address.h"
 #include "owners.h"
+#include "status_conflict.h"
 #include "status_print.h"
 
 #include <mosaik/node.h>
@@ -32,7 +33,8 @@ static void status_parse(struct input *in, int argc, char **argv)
         .about = "Print the status of every present member of FILE's committees, or of one node: "
                  "roles, terms, indices, certificates, caps, bonds, refusals and lag.\vExits with "
                  "1 if a "
-                 "committee has no majority, and with 3 if no node answers.",
+                 "committee has no majority or a member holds evidence of a conflict, and with 3 "
+                 "if no node answers.",
         .options = options,
         .json = JSON_ONE,
         .most = 1,
@@ -183,6 +185,7 @@ static json_t *status_spanned_one(const struct component *c, const struct health
     if (h->best != NULL && json_object_get(h->best->component, "trust") != NULL)
         json_object_set(o, "trust", json_object_get(h->best->component, "trust"));
     json_object_set_new(o, "why", status_reason_of(h, &s));
+    json_object_set_new(o, "conflict", status_conflict_of(h, &c->reference.trust));
     if (h->verdict.retired)
         json_object_set_new(o, "retired", json_true());
     else if (s.caps != NULL)
@@ -299,6 +302,26 @@ static int status_ask_one(const struct input *in, json_t *nodes)
     return complain_of(rv, &fault);
 }
 
+/** Prints them, unless the output is JSON. true: there is one. */
+static bool status_conflicts(const struct input *in, const json_t *spanned, const json_t *nodes)
+{
+    const json_t *all =
+        spanned != NULL ? spanned : json_object_get(json_array_get(nodes, 0), "components");
+    bool found = false;
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *c = json_array_get(all, i);
+        json_t *conflict =
+            spanned != NULL ? json_incref(json_object_get(c, "conflict")) : status_conflict_at(c);
+
+        found = found || conflict != NULL;
+        if (!in->json)
+            status_print_conflict(text_at(c, "component"), conflict);
+        json_decref(conflict);
+    }
+    return found;
+}
+
 /** Nodes answered: can clients use every committee that the file names? */
 static int status_verdict(const struct input *in, const json_t *spanned)
 {
@@ -339,6 +362,10 @@ int cmd_status(int argc, char **argv)
     }
     if (rv == 0 && status_none_answered(nodes))
         rv = in.json ? STATUS_TIMEOUT : complain(STATUS_TIMEOUT, "no node answered; %s", advice);
+    else if (rv == 0 && status_conflicts(&in, spanned, nodes))
+        rv = in.json ? STATUS_CHECK
+                     : complain(STATUS_CHECK, "two histories were signed; fetch the evidence with "
+                                              "`coalition conflicts`, and see the runbook");
     else if (rv == 0)
         rv = status_verdict(&in, spanned);
     json_decref(nodes);

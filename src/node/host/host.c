@@ -5,6 +5,7 @@
  * under one session and a rising number. A command whose outcome is not known (the
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
+#include "group/conflicts.h"
 #include "node/host/countdown.h"
 #include "node/page.h"
 
@@ -274,8 +275,27 @@ static void host_log_warning(struct mk_host *h)
         mk_node_log(h->of, h, event, /* warning= */ true, "%s", text);
 }
 
+static void host_log_conflicts(struct mk_host *h)
+{
+    const struct mk_conflict *c;
+
+    while ((c = mk_group_conflict_news(h->group)) != NULL) {
+        struct mk_buf named = {0};
+
+        for (size_t i = 0; i < c->n_signers; i++)
+            if (c->signers[i].blame == MK_BLAME_GUILTY)
+                mk_buf_printf(&named, " %.16s", MK_HEX(&c->signers[i].peer));
+        mk_node_log(h->of, h, "conflict", /* warning= */ true,
+                    "evidence of a conflict is stored: %s%s%.*s", c->what,
+                    named.n > 0 ? "; signed both:" : "", (int)named.n,
+                    named.n > 0 ? (const char *)named.p : "");
+        mk_buf_done(&named);
+    }
+}
+
 static void host_log_changes(struct mk_host *h, const struct mk_group_status *s)
 {
+    host_log_conflicts(h);
     host_log_damage(h, s);
     host_log_roles(h, s);
     host_log_warning(h);

@@ -4,6 +4,7 @@
  * carries its own authority (the signatures in the proposal); another leader, or a check, is
  * granted only to the operator that the Founding names, and its members, as the link proves
  * them. */
+#include "group/conflicts.h"
 #include "state/state.h"
 #include "state/retirement.h"
 #include "node/node.h"
@@ -67,6 +68,16 @@ static int operate_recover_by(struct mk_host *h, const struct mk_operate_recover
     return rv;
 }
 
+/* Evidence has hashes of commits, which the ACL may keep from strangers. */
+static int operate_evidence(struct mk_host *h, struct mk_conv *c, unsigned number,
+                            struct mk_buf *out, struct mk_fault *fault)
+{
+    if (!mk_group_obeys(h->group, mk_link_peer(c->link)))
+        return mk_fault(fault, MK_EREFUSED,
+                        "evidence is given to the operator's key or a member's");
+    return mk_group_conflict_file(h->group, out, number, fault);
+}
+
 static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
 {
     switch ((enum mk_operate_tag)o->tag) {
@@ -76,6 +87,10 @@ static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
         return &o->u.transfer.deployment;
     case mk_operate_Retire:
         return &o->u.retire.deployment;
+    case mk_operate_Evidence:
+        return &o->u.evidence.deployment;
+    case mk_operate_SetAside:
+        return &o->u.set_aside;
     case mk_operate_Check:
         return &o->u.check.deployment;
     case mk_operate_Recover:
@@ -87,7 +102,7 @@ static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
 }
 
 static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct mk_operate *o,
-                            struct mk_fault *fault)
+                            struct mk_buf *out, struct mk_fault *fault)
 {
     struct mk_host *h = mk_node_host_of(n, operate_deployment_of(o));
 
@@ -102,6 +117,10 @@ static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct m
         return operate_transfer(h, c, &o->u.transfer.to, fault);
     case mk_operate_Retire:
         return mk_group_retire(h->group, &o->u.retire.retire, fault);
+    case mk_operate_Evidence:
+        return operate_evidence(h, c, o->u.evidence.number, out, fault);
+    case mk_operate_SetAside:
+        return mk_group_conflicts_set_aside(h->group, mk_link_peer(c->link), fault);
     case mk_operate_Check:
         if (!mk_group_obeys(h->group, mk_link_peer(c->link)))
             return mk_fault(
@@ -132,8 +151,12 @@ static unsigned operate_accept(struct mk_service *s, struct mk_conv *c, struct m
         snprintf(detail, MK_REASON_MAX, "first message: %.200s", fault.text);
         close = MK_CLOSE_MALFORMED;
     } else {
-        rv = operate_dispatch(n, c, &o, &fault);
-        mk_outcome_plain(&answer, rv, rv == 0 ? "" : fault.text);
+        struct mk_buf out = {0};
+
+        rv = operate_dispatch(n, c, &o, &out, &fault);
+        mk_outcome_put(&answer, rv, rv == 0 ? "" : fault.text, (struct mk_bytes){0}, 0,
+                       mk_buf_bytes(&out));
+        mk_buf_done(&out);
         if (mk_conv_send(c, mk_buf_bytes(&answer)) != 0)
             close = MK_CLOSE_TOO_LONG;
     }

@@ -1,6 +1,8 @@
 /* replay.c - see replay.h: a read-only store, a state, nothing else.
  *
  * Entries are committed or will be replaced; whatever is stored is applied in order. */
+#include "node/proof/inquiry.h"
+#include "group/conflicts.h"
 #include "state/image.h"
 #include "store/snap_source.h"
 #include "group/written.h"
@@ -23,9 +25,17 @@ struct made {
     size_t n, cap;
 };
 
+/** The same as a run (dossier.h), or the entries. */
+struct walked {
+    struct mk_run run;
+    struct mk_buf links;
+};
+
 struct mk_replay {
     struct mk_id stable_id;
     struct made made[MK_SURFACES_MAX];
+    struct walked commits[MK_SURFACES_MAX], entries;
+    struct mk_buf conflicts; /* see mk_replay_conflicts() */
     struct mk_replay_cite *cites;
     size_t n_cites, cap_cites;
     struct mk_store *store;
@@ -44,11 +54,58 @@ static int replay_fill(void *arg, struct mk_bytes chunk, struct mk_fault *reterr
     return mk_filling_put(arg, chunk, reterr);
 }
 
+static void replay_walk_commits(struct walked *w, const struct mk_surface *s)
+{
+    uint64_t at = w->run.index + w->links.n / sizeof(struct mk_chain_link);
+    struct mk_commit c;
+
+    if (w->links.n == 0 || at + 1 < mk_surface_oldest(s)) {
+        at = mk_surface_oldest(s) - 1;
+        w->run = (struct mk_run){s->id, at};
+        (void)mk_surface_hash_at(s, at, &w->run.hash);
+        mk_buf_clear(&w->links);
+    }
+    while (at < s->index && mk_surface_commit_at(s, ++at, &c) == 0)
+        mk_buf_put(&w->links, &(struct mk_chain_link){c.digest, mk_hash(c.payload)},
+                   sizeof(struct mk_chain_link));
+}
+
+/* e was applied, and the log hash was `before`. */
+static void replay_walk_entry(struct mk_replay *r, const struct mk_store_entry *e,
+                              const struct mk_id *before)
+{
+    struct mk_chain_link link = {0};
+
+    if (!mk_state_tolerates_liars(r->state))
+        return;
+    if (r->entries.links.n == 0)
+        r->entries.run = (struct mk_run){mk_log_surface(), e->index - 1, *before};
+    if (e->type == MK_ENTRY_COMMAND)
+        link.payload = mk_hash(e->bytes);
+    mk_buf_put(&r->entries.links, &link, sizeof link);
+}
+
+static void replay_read_conflicts(struct mk_replay *r, struct mk_env *e, const struct mk_id *of)
+{
+    struct mk_buf file = {0};
+
+    for (unsigned i = 0; i < 2 * MK_CONFLICTS_MAX; i++) {
+        mk_buf_clear(&file);
+        if (mk_conflicts_read(e, &file, of, i / 2, i % 2 != 0, NULL) != 0)
+            continue;
+        mk_buf_put_u32le(&r->conflicts, (uint32_t)file.n);
+        mk_buf_put(&r->conflicts, file.p, file.n);
+    }
+    mk_buf_done(&file);
+}
+
 /** Notes the commits of every surface that were not noted yet. */
 static void replay_note_made(struct mk_replay *r)
 {
     const struct mk_surfaces *s = mk_state_surfaces(r->state);
 
+    for (unsigned i = 0; i < mk_state_n_signed(r->state); i++)
+        replay_walk_commits(&r->commits[i], mk_state_surface(r->state, i));
     for (unsigned i = 0; i < s->n; i++) {
         const struct mk_surface *x = &s->v[i];
         struct made *m = &r->made[i];
@@ -137,6 +194,7 @@ static void replay_note_step(struct mk_replay *r, const struct mk_store_entry *e
 static int replay_apply_entry(void *arg, const struct mk_store_entry *e)
 {
     struct mk_replay *r = arg;
+    const struct mk_id before = *mk_state_log_hash(r->state);
     struct mk_applied a;
 
     if (e->index <= mk_state_index(r->state))
@@ -155,6 +213,7 @@ static int replay_apply_entry(void *arg, const struct mk_store_entry *e)
     } else {
         mk_state_skip(r->state, e->index);
     }
+    replay_walk_entry(r, e, &before);
     replay_note_step(r, e);
     return 0;
 }
@@ -177,6 +236,7 @@ static int replay_run(struct mk_replay *r, struct mk_env *e, const struct mk_rep
     rv = mk_written_check(r->group, o->machine->ops, r->reterr);
     if (rv != 0 && rv != MK_ENOTFOUND)
         return rv;
+    replay_read_conflicts(r, e, &o->deployment);
     rv = r->stored.snapshot_index > 0 ? replay_begin_with_snapshot(r) : 0;
     if (rv == 0)
         replay_note_made(r);
@@ -216,8 +276,12 @@ void mk_replay_close(struct mk_replay *r)
     mk_state_free(r->state);
     mk_store_close(r->store, NULL, NULL);
     mk_free(r->steps);
-    for (unsigned i = 0; i < MK_SURFACES_MAX; i++)
+    for (unsigned i = 0; i < MK_SURFACES_MAX; i++) {
         mk_free(r->made[i].v);
+        mk_buf_done(&r->commits[i].links);
+    }
+    mk_buf_done(&r->entries.links);
+    mk_buf_done(&r->conflicts);
     mk_free(r->cites);
     mk_free(r);
 }
@@ -327,4 +391,50 @@ int mk_replay_find(const struct mk_replay *r, const struct mk_id *surface,
         return MK_ESTALE;
     }
     return MK_EINVALID;
+}
+
+struct mk_bytes mk_replay_conflicts(const struct mk_replay *r)
+{
+    return mk_buf_bytes(&r->conflicts);
+}
+
+static struct mk_dossier_chain replay_chain(const struct mk_replay *r, struct mk_arena *arena)
+{
+    uint64_t epochs = mk_state_roster(r->state)->epoch;
+    struct mk_roster_change *v = mk_arena_take(arena, epochs * sizeof *v);
+    struct mk_buf pc = {0};
+    size_t n = 0;
+
+    for (uint64_t epoch = 2; epoch <= epochs; epoch++) {
+        const struct mk_roster_change *c = mk_state_change(r->state, epoch);
+
+        if (c == NULL)
+            continue;
+        mk_buf_clear(&pc);
+        mk_encode(&pc, &mk_roster_change_type, c);
+        n += mk_decode(&v[n], &mk_roster_change_type, mk_arena_bytes(arena, mk_buf_bytes(&pc)),
+                       arena, NULL) == 0;
+    }
+    mk_buf_done(&pc);
+    return (struct mk_dossier_chain){v, n};
+}
+
+struct mk_dossier mk_replay_dossier(const struct mk_replay *r, struct mk_arena *arena)
+{
+    struct mk_dossier d = mk_testimony_stored(r->group, arena);
+    struct mk_run *v = mk_arena_take(arena, (MK_SURFACES_MAX + 1) * sizeof *v);
+    size_t n = 0;
+
+    for (unsigned i = 0; i <= MK_SURFACES_MAX; i++) {
+        const struct walked *w = i < MK_SURFACES_MAX ? &r->commits[i] : &r->entries;
+
+        if (w->links.n == 0)
+            continue;
+        v[n] = w->run;
+        v[n++].links = (struct mk_run_links){mk_arena_copy(arena, w->links.p, w->links.n),
+                                             w->links.n / sizeof(struct mk_chain_link)};
+    }
+    d.runs = (struct mk_runs){v, n};
+    d.chain = replay_chain(r, arena);
+    return d;
 }

@@ -5,6 +5,7 @@
  * number is which metric. So a metric's samples come together, as the format wants them, and a name
  * appears once. Everything is read where it lies: a scrape costs what `coalition status` costs. */
 #include "collections/certificate.h"
+#include "group/conflicts.h"
 #include "group/serve.h"
 #include "node/caps.h"
 #include "node/node.h"
@@ -287,6 +288,7 @@ struct component_facts {
     const struct mk_subject *subject;
     struct mk_group_status st;
     struct mk_serve_stats serve;
+    uint64_t conflicts;
     uint64_t leading, failed, retired, roster, on_roster, time_s, certified_s, expires_s, queued;
 };
 
@@ -304,6 +306,8 @@ static const struct metric component_metrics[] = {
     {"component_snapshot_index", GAUGE, FACT(st.snapshot), "Entry of the newest snapshot."},
     {"component_damages_total", COUNTER, FACT(st.damages),
      "Stored records or snapshots that were found damaged."},
+    {"component_conflicts", GAUGE, FACT(conflicts),
+     "Files of evidence that members signed two histories, until they are set aside."},
     {"component_mended_total", COUNTER, FACT(st.mended),
      "Times this member was refilled from the others after damage."},
     {"component_forgot_total", COUNTER, FACT(st.forgot),
@@ -347,6 +351,7 @@ static void metrics_gather(struct component_facts *f, const struct mk_subject *s
     mk_group_serve_stats(h->group, &f->serve);
     f->leading = f->st.state == MK_GROUP_LEADING;
     f->failed = f->st.state == MK_GROUP_FAILED;
+    f->conflicts = mk_group_conflicts(h->group);
     f->retired = mk_host_marker(h).n > 0;
     f->roster = roster->peers.n;
     f->on_roster = mk_roster_has(roster, mk_network_peer(h->of->network));

@@ -2,12 +2,14 @@
 #include "group/wire.h"
 #include "state/state.h"
 #include "node/network.h"
+#include <mosaik/conflict.h>
 #include <mosaik/node.h>
 
 #define RETIRE_AGAIN_MS 100u
 
-/** The status that a member's answer states. */
-static int operate_status_of(const struct mk_status_answer *a, struct mk_fault *reterr)
+/** The status that a member's answer states. Its bytes are appended to out, unless NULL. */
+static int operate_status_of(const struct mk_status_answer *a, struct mk_buf *out,
+                             struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
     struct mk_outcome o;
@@ -19,12 +21,14 @@ static int operate_status_of(const struct mk_status_answer *a, struct mk_fault *
         rv = MK_EMALFORMED;
     else if (o.status != 0)
         rv = mk_fault(reterr, -(int)o.status, "%.*s", (int)o.rule.n, o.rule.p);
+    else if (out != NULL)
+        mk_buf_put(out, o.answer.p, o.answer.n);
     mk_arena_done(&arena);
     return rv;
 }
 
-static int operate_request(struct mk_network *n, struct mk_str address, const struct mk_operate *o,
-                           uint32_t timeout_ms, struct mk_fault *reterr)
+static int operate_ask(struct mk_network *n, struct mk_buf *out, struct mk_str address,
+                       const struct mk_operate *o, uint32_t timeout_ms, struct mk_fault *reterr)
 {
     struct mk_status_answer answer;
     struct mk_link *link;
@@ -38,7 +42,7 @@ static int operate_request(struct mk_network *n, struct mk_str address, const st
     mk_encode(&first, &mk_operate_type, o);
     mk_discovery_want(n->discovery, &peer, host_port);
     mk_network_ask(n, "operate", mk_buf_bytes(&first), &peer, &answer, 1, timeout_ms);
-    rv = operate_status_of(&answer, reterr);
+    rv = operate_status_of(&answer, out, reterr);
     link = mk_net_link(n->net, &peer);
     if (rv == MK_EUNREACHABLE && o->tag == mk_operate_Retire && link != NULL &&
         mk_link_protocols(link).newest < MK_PROTOCOL_RETIRE)
@@ -50,6 +54,30 @@ static int operate_request(struct mk_network *n, struct mk_str address, const st
     mk_buf_done(&first);
     mk_buf_done(&answer.json);
     return rv;
+}
+
+static int operate_request(struct mk_network *n, struct mk_str address, const struct mk_operate *o,
+                           uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    return operate_ask(n, NULL, address, o, timeout_ms, reterr);
+}
+
+int mk_node_conflict_fetch(struct mk_network *n, struct mk_buf *out, struct mk_str address,
+                           const struct mk_id *deployment, unsigned i, uint32_t timeout_ms,
+                           struct mk_fault *reterr)
+{
+    struct mk_operate o = {.tag = mk_operate_Evidence, .u.evidence = {*deployment, i}};
+
+    return operate_ask(n, out, address, &o, timeout_ms, reterr);
+}
+
+int mk_node_conflicts_set_aside(struct mk_network *n, struct mk_str address,
+                                const struct mk_id *deployment, uint32_t timeout_ms,
+                                struct mk_fault *reterr)
+{
+    struct mk_operate o = {.tag = mk_operate_SetAside, .u.set_aside = *deployment};
+
+    return operate_request(n, address, &o, timeout_ms, reterr);
 }
 
 /** Keeps v sorted by peer; a peer that signs twice counts once. Returns the new count. */

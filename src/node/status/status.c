@@ -2,6 +2,7 @@
  * (status_network.c), and each component as it runs here. */
 #include "collections/certificate.h"
 #include "collections/surface.h"
+#include "group/conflicts.h"
 #include "node/caps.h"
 #include "node/node.h"
 #include "node/status.h"
@@ -137,6 +138,27 @@ static json_t *status_bonds_of(const struct mk_host *h, const struct mk_group_st
                                                  "count", (json_int_t)r.count, "reason", r.reason));
     json_object_set_new(o, "refused", refused);
     return o;
+}
+
+static json_t *status_conflicts_of(const struct mk_host *h)
+{
+    static const char *const keys[] = {[MK_BLAME_CLEARED] = "cleared",
+                                       [MK_BLAME_UNSURE] = "unsure",
+                                       [MK_BLAME_GUILTY] = "signed_both"};
+    json_t *all = json_array();
+    const struct mk_conflict *c;
+    struct mk_id id;
+
+    for (unsigned i = 0; (c = mk_group_conflict_at(h->group, i, &id)) != NULL; i++) {
+        json_t *o =
+            json_pack("{s:o, s:s, s:[], s:[], s:[]}", "id", json_id(&id), "between", c->what,
+                      keys[MK_BLAME_GUILTY], keys[MK_BLAME_UNSURE], keys[MK_BLAME_CLEARED]);
+
+        for (const struct mk_conflict_signer *s = c->signers; s < c->signers + c->n_signers; s++)
+            json_array_append_new(json_object_get(o, keys[s->blame]), json_id(&s->peer));
+        json_array_append_new(all, o);
+    }
+    return all;
 }
 
 /** The hash of the state at the last entry at which all members took it. */
@@ -275,6 +297,8 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "why", json_string(st.why));
     if (mk_group_warning(h->group, warning))
         json_object_set_new(o, "warning", json_string(warning));
+    if (mk_group_conflicts(h->group) > 0)
+        json_object_set_new(o, "conflicts", status_conflicts_of(h));
     json_object_set_new(o, "bonds", status_bonds_of(h, &st));
     roster = mk_roster_id(mk_group_roster(h->group));
     json_object_set_new(o, "roster", status_roster_of(mk_group_roster(h->group)));

@@ -1,0 +1,150 @@
+/* cmd_conflicts.c - `coalition conflicts FILE`: fetches the members' evidence of two histories, and
+ * sets it aside (mosaik/conflict.h). */
+#include "health.h"
+#include "node_address.h"
+
+#include <mosaik/conflict.h>
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+struct conflicts_input {
+    struct words words;
+    const char *out, *component, *node;
+    bool set_aside;
+    struct reach reach;
+};
+
+static void conflicts_parse(struct conflicts_input *in, int argc, char **argv)
+{
+    const struct cli_option options[] = {
+        {"output", 'o', "DIR", "Write the evidence into DIR, for `coalition check conflict`",
+         .text = &in->out},
+        {"set-aside", 0, NULL, "Then have the members report it no more; they keep the files",
+         .given = &in->set_aside},
+        {"component", 'c', "NAME", "Only this component", .text = &in->component},
+        {"node", 'n', "NODE", "Only this member, named as for `coalition status`",
+         .text = &in->node},
+        {"key", 'k', "FILE", "The operator's key or a member's", .text = &in->reach.key,
+         .required = true},
+        OPTION_TIMEOUT(&in->reach, "each answer"),
+        {0},
+    };
+    const struct syntax syntax = {
+        .usage = "FILE --key FILE [-o DIR] [--set-aside]",
+        .about =
+            "Fetch the evidence that members hold of two histories, or set it aside.\vUnder "
+            "trust = \"majority\" a member sets its evidence aside only for its own key. Exits "
+            "with 1 if a member refuses, and with 3 if one does not answer.",
+        .options = options,
+        .least = 1,
+        .most = 1,
+    };
+
+    parse_command(&in->words, &syntax, argc, argv);
+    if (in->out == NULL && !in->set_aside)
+        wrong_usage("expected -o DIR, --set-aside or both");
+}
+
+static int conflicts_fetch(const struct conflicts_input *in, struct agent *a, struct mk_str address,
+                           const struct mk_id *deployment, struct mk_fault *fault)
+{
+    int rv = 0;
+
+    for (unsigned i = 0; rv == 0 && i < MK_CONFLICTS_MAX; i++) {
+        struct mk_buf file = {0}, path = {0};
+
+        rv = mk_node_conflict_fetch(a->net, &file, address, deployment, i, in->reach.timeout_ms,
+                                    fault);
+        mk_buf_printf(&path, "%s/%.8s-%.16s-%u.conflict", in->out, MK_HEX(deployment), address.p,
+                      i);
+        mk_buf_put_u8(&path, 0);
+        if (rv == 0)
+            rv = write_file((const char *)path.p, mk_buf_bytes(&file), 0644, fault);
+        if (rv == 0)
+            puts((const char *)path.p);
+        mk_buf_done(&file);
+        mk_buf_done(&path);
+    }
+    return rv == MK_ENOTFOUND ? 0 : rv;
+}
+
+static int conflicts_of_member(const struct conflicts_input *in, struct agent *a,
+                               const struct health_member *m)
+{
+    const char *hex = text_at(m->component, "deployment");
+    struct mk_fault fault = {{0}};
+    struct mk_id deployment;
+    int rv = 0;
+
+    if (mk_unhex(deployment.b, sizeof deployment.b, hex, strlen(hex)) != 0)
+        return complain(STATUS_TIMEOUT,
+                        "member %.16s: no answer; its evidence is in the folder conflicts of its "
+                        "state directory",
+                        m->address.p);
+    if (json_array_size(json_object_get(m->component, "conflicts")) == 0)
+        return STATUS_DONE;
+    if (in->out != NULL)
+        rv = conflicts_fetch(in, a, m->address, &deployment, &fault);
+    if (rv == 0 && in->set_aside)
+        rv = mk_node_conflicts_set_aside(a->net, m->address, &deployment, in->reach.timeout_ms,
+                                         &fault);
+    if (rv != 0)
+        return complain(status_of(rv), "member %.16s: %s", m->address.p, fault.text);
+    if (in->set_aside)
+        printf("member %.16s has set its evidence aside\n", m->address.p);
+    return STATUS_DONE;
+}
+
+/* One member's failure does not keep the others' evidence from being fetched. */
+static int conflicts_of_all(const struct conflicts_input *in, struct agent *a,
+                            const struct component *v, size_t n, struct mk_str only)
+{
+    struct mk_survey *survey = mk_survey_new(a->net);
+    int worst = STATUS_DONE;
+
+    for (size_t i = 0; i < n; i++)
+        mk_survey_add(survey, &v[i].reference);
+    mk_survey_ask(survey, in->reach.timeout_ms);
+    for (size_t i = 0; i < n; i++) {
+        struct health h;
+
+        health_read(&h, survey, i, &v[i].reference, /* any_deployment= */ true);
+        for (const struct health_member *m = h.members; m < h.members + h.n; m++) {
+            int status = only.n == 0 || strncmp(only.p, m->address.p, MK_ID_HEX - 1) == 0
+                             ? conflicts_of_member(in, a, m)
+                             : STATUS_DONE;
+
+            worst = worst == STATUS_DONE ? status : worst;
+        }
+        health_done(&h);
+    }
+    mk_survey_free(survey);
+    return worst;
+}
+
+int cmd_conflicts(int argc, char **argv)
+{
+    struct conflicts_input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
+    struct component one, *v = &one;
+    struct mk_str only = {0};
+    struct agent a;
+    size_t n = 1;
+    int status;
+
+    conflicts_parse(&in, argc, argv);
+    status = agent_open(&a, in.words.v[0], &in.reach);
+    if (status == 0 && in.component != NULL)
+        status = agent_find(&a, in.component, &one);
+    else if (status == 0)
+        n = agent_components(&a, &v);
+    if (status == 0 && in.node != NULL)
+        status = node_address(&a, in.words.v[0], in.node, &a.arena, &only);
+    if (status == 0 && in.out != NULL && !path_exists(in.out) && mkdir_durably(in.out, 0755) != 0)
+        status = complain(STATUS_USAGE, "%s: %s", in.out, strerror(errno));
+    if (status == 0)
+        status = conflicts_of_all(&in, &a, v, n, only);
+    agent_close(&a);
+    return status;
+}
