@@ -40,6 +40,13 @@ def founding(wan, committee):
     assert not [node for node in said['nodes'] if 'error' in node], said
 
 
+def transfer(wan, committee):
+    """the operator's key reaches a leader behind NAT"""
+    committee.lead('c')
+    ran = committee.run('desk', 'committee', '--transfer', committee.peer['a'], '--key', committee.key, '--timeout', PATIENCE)
+    assert ran.status == 0, ran
+
+
 def doors(wan, committee):
     """two agents behind two NATs verify each other's acts, and a third does so through a proxy"""
     file = wan.dir / 'coalition.toml'
@@ -121,7 +128,7 @@ def own_relay(wan, committee):
 
 
 def main():
-    cases = [founding, doors, tinyproxy, microsocks, own_relay]
+    cases = [founding, transfer, doors, tinyproxy, microsocks, own_relay]
     try:
         with Wan(os.environ['MK_WIRE'], 'a home1 home2 office desk', rtt_ms=40) as wan:
             for gateway, host in ('home1', 'b'), ('home1', 'ann'), ('home2', 'c'), ('home2', 'ben'):

@@ -419,6 +419,7 @@ static bool committee_is_member(struct agent *a, const struct view *v, const str
 static int committee_open_asker(const struct input *in, struct agent *a, const struct view *v,
                                 const struct mk_key *key, struct mk_network **ret)
 {
+    struct mk_status_answer *members;
     struct mk_fault fault = {{0}};
     int rv;
 
@@ -428,6 +429,9 @@ static int committee_open_asker(const struct input *in, struct agent *a, const s
                         "would take over its links; give the operator's key",
                         in->signing.files[0]);
     rv = mk_network_open(a->loop, ret, &(struct mk_network_options){.key = key}, &fault);
+    /* A leader behind NAT is reached through the others. */
+    for (size_t i = 0, n = agent_members(a, &members); rv == 0 && i < n; i++)
+        rv = mk_network_hint(*ret, members[i].address, &fault);
     return complain_of(rv, &fault);
 }
 
