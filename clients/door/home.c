@@ -7,6 +7,7 @@
 #include "door/internal.h"
 #include "toml_out.h"
 
+#include <mosaik/reach.h>
 #include <mosaik/deployment.h>
 #include <mosaik/files.h>
 
@@ -226,6 +227,7 @@ int door_home_start(struct door *d, const struct mk_network_options *o, struct m
     if (rv != 0)
         return rv;
     d->net = mk_node_network(h->node);
+    mk_network_expose(d->net); /* others verify its acts, wherever it runs */
     rv = mk_network_open(d->loop, &h->reader, &reader, reterr);
     if (rv == 0)
         rv = door_hosting_start(d, reterr);

@@ -31,6 +31,11 @@ int mk_loop_set_proxy(struct mk_env *e, const char *url, struct mk_fault *reterr
 int mk_network_advertise(struct mk_network *n, const struct mk_str *addresses, size_t n_addresses,
                          struct mk_fault *reterr);
 
+/** A handle that listens on loopback is taken to be for this machine alone: it accepts relayed
+ * links and calls back only for peers that it dials itself. After this call it does so for
+ * everybody. */
+void mk_network_expose(struct mk_network *n);
+
 #define MK_RELAY_MBIT 16u
 #define MK_RELAY_PEERS 256u
 

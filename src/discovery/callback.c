@@ -114,6 +114,11 @@ uint64_t mk_callback_advance(struct mk_discovery *d, struct mk_contact *c)
     return c->call_ns;
 }
 
+void mk_discovery_hide(struct mk_discovery *d, bool hidden)
+{
+    d->hidden = hidden;
+}
+
 /* --- being asked ------------------------------------------------------------------------------ */
 
 static void callback_pass_on(struct mk_discovery *d, const struct callback_request *q,
@@ -158,9 +163,9 @@ static void callback_answer(struct mk_discovery *d, const struct mk_link *from,
     struct mk_buf addresses = {0};
     struct mk_peer_entry e;
 
-    if (mk_contacts_find(d, mk_link_peer(from)) == NULL || mk_peer_eq(&q->asker, &d->self) ||
-        d->n_called >= MK_DISCOVERY_CALLED_MAX || (known != NULL && known->dialing) ||
-        callback_is_direct(mk_net_link(d->net, &q->asker)) ||
+    if (d->hidden || mk_contacts_find(d, mk_link_peer(from)) == NULL ||
+        mk_peer_eq(&q->asker, &d->self) || d->n_called >= MK_DISCOVERY_CALLED_MAX ||
+        (known != NULL && known->dialing) || callback_is_direct(mk_net_link(d->net, &q->asker)) ||
         (wall_ms > q->at_ms ? wall_ms - q->at_ms : q->at_ms - wall_ms) > MK_DISCOVERY_DRIFT_MS ||
         mk_discovery_entry(d, &e, &q->asker) != 0 || !callback_is_signed(d, q, bytes))
         return;

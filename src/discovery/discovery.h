@@ -114,6 +114,8 @@ void mk_discovery_hint(struct mk_discovery *d, const struct mk_peer *peer, const
 int mk_discovery_lan(struct mk_discovery *d, const char *interface, struct mk_fault *reterr);
 /** Replaces the addresses of the options (copied). MK_EINVALID: nothing changed. */
 int mk_discovery_advertise(struct mk_discovery *d, const char *const *addresses, size_t n);
+/** While it is hidden it calls nobody back. */
+void mk_discovery_hide(struct mk_discovery *d, bool hidden);
 /** The addresses for our entry, with a wildcard replaced by the machine's own. Lent from arena. */
 struct mk_entry_addresses mk_discovery_addresses(const struct mk_discovery *d,
                                                  struct mk_arena *arena);

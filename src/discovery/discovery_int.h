@@ -178,6 +178,7 @@ struct mk_discovery {
     const struct mk_key *key;
     struct mk_peer self;
     bool observe_only, closing;
+    bool hidden; /* it calls nobody back */
     uint32_t life_ms;
     struct mk_issuer_book *issuers;
 

@@ -1,7 +1,11 @@
 /* proxy.c - mk_connect() through a proxy: connect to it, shake hands, give the socket to the owner.
  *
  * It is the same in every world. Whatever fails, the owner hears MK_EUNREACHABLE once, with the
- * reason in mk_connect.why. There is no fallback to a direct connection. */
+ * reason in mk_connect.why.
+ *
+ * If a proxy from the environment fails, a direct connection is tried: hosts set these variables
+ * for the web, and their members must go on reaching each other. A proxy that was named to us is
+ * never passed by. */
 #include "env/proxy.h"
 
 #include "env/env_ops.h"
@@ -16,11 +20,13 @@ struct mk_proxy_setting {
     struct mk_proxy proxy;
     struct mk_fault invalid; /* why an inherited URL cannot be used; empty: it can */
     struct mk_buf no_proxy;
+    bool named; /* by a file or a call */
 };
 
 struct proxy_dial {
     struct mk_connect *owner;
-    struct mk_connect connect; /* to the proxy */
+    char address[MK_ENDPOINT_MAX];
+    struct mk_connect connect; /* to the proxy, or past it */
     struct mk_sock *sock;
     struct mk_proxy_handshake handshake;
     struct mk_buf out;
@@ -51,9 +57,11 @@ int mk_loop_set_proxy(struct mk_env *e, const char *url, struct mk_fault *reterr
 {
     int rv = mk_proxy_parse(&proxy_setting(e)->proxy, url, reterr);
 
-    if (rv == 0)
-        e->proxy->invalid.text[0] = '\0';
-    return rv;
+    if (rv != 0)
+        return rv;
+    e->proxy->invalid.text[0] = '\0';
+    e->proxy->named = true;
+    return 0;
 }
 
 void mk_proxy_forget(struct mk_env *e)
@@ -98,16 +106,35 @@ void mk_proxy_cancel(struct mk_connect *c)
 static void proxy_answer(struct proxy_dial *d, struct mk_sock *s)
 {
     struct mk_connect *c = d->owner;
+    bool direct = s != NULL && !d->handshake.done;
 
     mk_connect_cancel(c);
+    c->proxied = !direct;
     c->cb(c, s, s != NULL ? 0 : MK_EUNREACHABLE);
+}
+
+static void proxy_direct_cb(struct mk_connect *c, struct mk_sock *s, int status)
+{
+    proxy_answer(mk_container_of(c, struct proxy_dial, connect), status == 0 ? s : NULL);
+}
+
+static void proxy_fall_back(struct proxy_dial *d)
+{
+    struct mk_env *e = d->owner->env;
+
+    mk_timer_stop(&d->give_up);
+    mk_sock_close(d->sock);
+    d->sock = NULL;
+    d->connect = (struct mk_connect){.cb = proxy_direct_cb, .env = e};
+    if (e->proxy->named || e->ops->connect(e, &d->connect, d->address) != 0)
+        proxy_answer(d, NULL);
 }
 
 static void proxy_fail(struct proxy_dial *d, const char *what)
 {
     snprintf(d->owner->why, sizeof d->owner->why, "the proxy %.64s %.110s",
              d->handshake.proxy.address, what);
-    proxy_answer(d, NULL);
+    proxy_fall_back(d);
 }
 
 static void proxy_give_up_cb(struct mk_timer *t)
@@ -117,7 +144,7 @@ static void proxy_give_up_cb(struct mk_timer *t)
     if (d->sock != NULL)
         proxy_fail(d, "did not answer in time");
     else
-        proxy_answer(d, NULL);
+        proxy_fall_back(d);
 }
 
 static void proxy_send(struct proxy_dial *d)
@@ -178,6 +205,7 @@ int mk_proxy_connect(struct mk_connect *c, const char *address)
     int rv = mk_address_split(address, d->handshake.host, &d->handshake.port);
 
     d->owner = c;
+    snprintf(d->address, sizeof d->address, "%s", address);
     d->handshake.proxy = e->proxy->proxy;
     d->give_up.cb = proxy_give_up_cb;
     d->connect = (struct mk_connect){.cb = proxy_connected_cb, .env = e};

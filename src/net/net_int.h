@@ -85,6 +85,7 @@ struct mk_net {
     const struct mk_key *key;
     struct mk_id network;
     bool closing;
+    bool hidden;        /* see mk_net_hide() */
     struct mk_tls *tls; /* NULL: vouched */
     uint8_t instance[MK_FRAME_INSTANCE];
     struct mk_list listeners, services, watchers, dialers;

@@ -23,6 +23,9 @@
 void mk_net_use_relays(struct mk_net *net, void (*credentials)(void *arg, struct mk_buf *out),
                        void *arg);
 
+/** While it is hidden, it is reached that way only by peers that it dials itself. */
+void mk_net_hide(struct mk_net *net, bool hidden);
+
 /* --- the relay -------------------------------------------------------------------------------- */
 
 #define MK_RELAY_CIRCUITS_MAX 64u     /* links that one asker has carried at once */

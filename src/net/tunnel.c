@@ -195,6 +195,7 @@ bool mk_link_is_our_relay(const struct mk_link *l)
 static unsigned tunnel_accept(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
                               char detail[MK_REASON_MAX])
 {
+    struct mk_net *net = mk_container_of(s, struct mk_net, relayed);
     struct mk_peer asker;
 
     if (first.n != sizeof asker.b)
@@ -204,9 +205,17 @@ static unsigned tunnel_accept(struct mk_service *s, struct mk_conv *c, struct mk
         return MK_CLOSE_REFUSED;
     }
     memcpy(asker.b, first.p, first.n);
-    mk_net_admit(mk_container_of(s, struct mk_net, relayed), mk_tunnel_new(c, &asker),
-                 MK_BYTES(NULL, 0));
+    if (net->hidden && !mk_dial_wanted(net, &asker)) {
+        snprintf(detail, MK_REASON_MAX, "the peer listens on loopback only");
+        return MK_CLOSE_REFUSED;
+    }
+    mk_net_admit(net, mk_tunnel_new(c, &asker), MK_BYTES(NULL, 0));
     return 0;
+}
+
+void mk_net_hide(struct mk_net *net, bool hidden)
+{
+    net->hidden = hidden;
 }
 
 void mk_net_use_relays(struct mk_net *net, void (*credentials)(void *arg, struct mk_buf *out),

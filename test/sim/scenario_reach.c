@@ -134,6 +134,37 @@ static void test_who_is_admitted(void **state)
     }
 }
 
+/* Whoever listens on loopback may have no ACL, so neither a relay nor a call back lets Ann in. */
+static void test_a_listener_on_loopback_stays_hidden(void **state)
+{
+    struct shelf *c = far(shelf_new(10));
+    struct mk_network *ann = shelf_agent(c, ANN, /* listen= */ true, NULL), *ben;
+    struct mk_key key;
+
+    (void)state;
+    mk_key_from_seed(&key, (const uint8_t[32]){"on loopback"});
+    mk_env_vouch(world_node(c->w, BEN), &key.peer);
+    world_nat(c->w, BEN, 1);
+    assert_int_equal(mk_network_open(world_node(c->w, BEN), &ben,
+                                     &(struct mk_network_options){.key = &key,
+                                                                  .listen = "127.0.0.1:7000",
+                                                                  .hints = c->addresses,
+                                                                  .n_hints = SHELF_MEMBERS,
+                                                                  .vouched = true},
+                                     NULL),
+                     0);
+    world_run(c->w, 10000);
+    mk_discovery_want(ann->discovery, &key.peer, NULL);
+    world_run(c->w, 20000);
+    assert_null(mk_net_link(ann->net, &key.peer));
+    mk_network_expose(ben);
+    assert_true(reaches(c, ann, ben, MK_PATH_DIRECT, 120000));
+    mk_network_close(ann);
+    mk_network_close(ben);
+    mk_key_done(&key);
+    shelf_free(c);
+}
+
 /* --- call backs ------------------------------------------------------------------------------- */
 
 struct scene {
@@ -248,6 +279,7 @@ int main(void)
         cmocka_unit_test(test_two_members_behind_two_nats),
         cmocka_unit_test(test_a_desk_reaches_a_member_and_guests_each_other),
         cmocka_unit_test(test_who_is_admitted),
+        cmocka_unit_test(test_a_listener_on_loopback_stays_hidden),
         cmocka_unit_test(test_a_call_back),
         cmocka_unit_test(test_call_backs_that_are_ignored),
         cmocka_unit_test(test_neighbours_behind_one_nat),

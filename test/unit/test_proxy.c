@@ -4,6 +4,7 @@
 #include "env/proxy.h"
 #include "world.h"
 #include <mosaik/http.h>
+#include <mosaik/reach.h>
 
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -227,6 +228,29 @@ static void test_a_request_through_a_proxy(void **state)
     fetch("https://u:secret@n1:3128", NULL, "", "HTTPS_PROXY: a proxy's URL must begin with");
 }
 
+/* The server is on node 1, and nothing listens at the proxy's address. */
+static void test_only_an_inherited_proxy_is_passed_by(void **state)
+{
+    (void)state;
+    for (unsigned named = 0; named < 2; named++) {
+        struct exchange x = {.listener.accept = exchange_accept,
+                             .call.done = exchange_done,
+                             .replies = (const char *[]){"HTTP/1.1 204 None\r\n\r\n"}};
+        struct world *w = world_new(1);
+        struct mk_env *e = world_node(w, 0);
+
+        assert_int_equal(mk_listen(world_node(w, 1), &x.listener, "n1:80", NULL), 0);
+        mk_proxy_inherit(e, "HTTPS_PROXY", "n1:1", NULL);
+        if (named)
+            assert_int_equal(mk_loop_set_proxy(e, "n1:1", NULL), 0);
+        assert_int_equal(mk_http_send(e, &x.call, "http://n1/a", NULL, NULL, 0, 30000, NULL), 0);
+        world_run(w, 31000);
+        assert_non_null(strstr(x.told.text, named ? "cannot be reached" : "204"));
+        world_free(w);
+        mk_buf_done(&x.heard);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -235,6 +259,7 @@ int main(void)
         cmocka_unit_test(test_addresses_as_the_c_library_reads_them),
         cmocka_unit_test(test_handshakes),
         cmocka_unit_test(test_a_request_through_a_proxy),
+        cmocka_unit_test(test_only_an_inherited_proxy_is_passed_by),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -9,6 +9,7 @@
 #include "net/relay.h"
 #include "reader/wire.h"
 #include <mosaik/address.h>
+#include <mosaik/http_guard.h>
 #include <mosaik/reach.h>
 #include <mosaik/text.h>
 #include <stdio.h>
@@ -164,6 +165,17 @@ int mk_network_advertise(struct mk_network *n, const struct mk_str *addresses, s
     return rv;
 }
 
+static void network_hide(struct mk_network *n, bool hidden)
+{
+    mk_net_hide(n->net, hidden);
+    mk_discovery_hide(n->discovery, hidden);
+}
+
+void mk_network_expose(struct mk_network *n)
+{
+    network_hide(n, false);
+}
+
 /* A relay judges by the same tickets as a member. */
 static void network_put_credentials(void *arg, struct mk_buf *out)
 {
@@ -254,6 +266,8 @@ int mk_network_open(struct mk_env *e, struct mk_network **ret, const struct mk_n
     n->records = (struct mk_discovery_watch){.changed = network_records_changed};
     mk_discovery_watch(n->discovery, &n->records);
     mk_net_use_relays(n->net, network_put_credentials, n);
+    /* The owner of a listener on loopback counts on nobody getting in, and may have set no ACL. */
+    network_hide(n, o->listen != NULL && mk_http_is_loopback(mk_str_of(o->listen)));
     mk_network_lists_recall(n);
     rv = mk_network_renewals_serve(n);
     MK_ASSERT(rv == 0);
