@@ -30,7 +30,8 @@ def install(folder):
 
 def headers(folder):
     """each public header compiles alone, by what was installed"""
-    names = [os.path.relpath(p, ROOT + '/include') for p in glob.glob(ROOT + '/include/*/*.h')]
+    names = [os.path.relpath(p, ROOT + '/include') for p in glob.glob(ROOT + '/include/*/*.h')
+             if not p.startswith(ROOT + '/include/internal/')]
     assert len(names) > 30, names
     for n, name in enumerate([*names, 'atlas/atlas.h', 'price-feed/price_feed.h']):
         frame.write(folder, f'{n}.c', f'#include <{name}>\n')
