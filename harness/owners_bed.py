@@ -33,10 +33,11 @@ class Owners:
 
     def start(self, hosts: str, *options: str, program: str = PROGRAM, deployment: str = '') -> None:
         for host in hosts:
-            config = self.folder / f'{host}.toml'
-            record = deployment and f', deployment = "{deployment}"'
-            config.write_text(f'key = "{host}.key"\nlisten = "{self.listen[host]}"\ndir = "{host}"\n'
-                              f'components = [{{ file = "notes.toml"{record} }}]\n')
+            config = self.folder / host / 'node.toml'
+            config.parent.mkdir(exist_ok=True)
+            record = deployment and f', deployment = "../{deployment}"'
+            config.write_text(f'key = "../{host}.key"\nlisten = "{self.listen[host]}"\ndir = "state"\n'
+                              f'components = [{{ file = "../notes.toml"{record} }}]\n')
             with open(self.folder / f'{host}.log', 'a', encoding='utf-8') as log:
                 self.running[host] = subprocess.Popen([program, 'node', '--join', *options, config],
                                                       stdin=subprocess.DEVNULL, stdout=log, stderr=log)
@@ -45,6 +46,11 @@ class Owners:
         for host in hosts:
             self.running[host].terminate()
             assert self.running.pop(host).wait(PATIENCE) == 0
+
+    def end(self) -> None:
+        for process in self.running.values():
+            process.kill()
+            process.wait()
 
     def healthy(self) -> dict[str, object]:
         status, out, err = run('committee', self.file, '--wait', '--json', *WAIT)
@@ -82,6 +88,4 @@ def play_on_owners(cases: list[object], first: str, lines: str = '') -> int:
                     print(f'# {host}: {line}')
             return int(failed)
         finally:
-            for process in owners.running.values():
-                process.kill()
-                process.wait()
+            owners.end()

@@ -9,7 +9,7 @@ import sys
 
 sys.dont_write_bytecode = True
 from live_bed import Up, answered, ask, checked, run
-from owners_bed import WAIT, play_on_owners, refused
+from owners_bed import WAIT, Owners, play_on_owners, refused
 from tap import until
 
 TRUST = 'trust = "majority"\n'
@@ -54,6 +54,27 @@ def up(o):
         assert TRUST in (o.folder / 'up/local.toml').read_text() and len(started.members) == 4
         checked('put', started.file, 'a', 'b', *WAIT)
         assert 'it takes 2 to forge and 2 to fork' in checked('status', started.file)
+
+
+def two_thirds(o):
+    """of five members four sign; their logs replay, and a proof of theirs holds"""
+    (o.folder / 'five').mkdir()
+    five = Owners(o.folder / 'five', 'abcde', TRUST + 'quorum = "two-thirds"')
+    try:
+        five.start('abcde', '--found')
+        five.put('a', 'b')
+        five.healthy()
+        five.stop('e')
+        five.put('a', 'c')
+        checked('get', five.file, 'a', '--proof', five.folder / 'proof', *WAIT)
+        checked('check', 'proof', five.folder / 'proof', '--trust', five.file)
+        five.stop('d')
+        assert run('put', five.file, 'a', 'd', '--timeout', '2').status == 3
+        assert run('status', five.file).status == 1
+        five.stop('abc')
+        checked('replay', five.folder / 'a', '--with', five.folder / 'b')
+    finally:
+        five.end()
 
 
 def taken(o):
@@ -120,4 +141,4 @@ def retired(o):
     assert 'is retired' in checked(*o.signed('bce', 'retire', o.file, 'notes', '--reason', 'retired', *WAIT))
 
 
-sys.exit(1 if play_on_owners([keys, anchors, up, taken, not_the_operator, recovered, retired], 'abc') else 0)
+sys.exit(1 if play_on_owners([keys, anchors, up, two_thirds, taken, not_the_operator, recovered, retired], 'abc') else 0)
