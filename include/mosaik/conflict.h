@@ -14,6 +14,7 @@
 #ifndef MOSAIK_CONFLICT_H
 #define MOSAIK_CONFLICT_H
 
+#include <mosaik/key.h>
 #include <mosaik/trust.h>
 
 #ifdef __cplusplus
@@ -56,6 +57,7 @@ struct mk_conflict {
 /** 0: that peer did not sign both sides. */
 enum mk_blame mk_conflict_blame(const struct mk_conflict *c, const struct mk_peer *peer);
 
+/** An empty one. */
 struct mk_inquiry *mk_inquiry_new(void);
 void mk_inquiry_free(struct mk_inquiry *q); /* NULL is fine */
 /** Copies a member's evidence file, a proof (proof.h), or the bytes of one Certificate, Sealed or
@@ -73,17 +75,17 @@ bool mk_inquiry_subject(const struct mk_inquiry *q, struct mk_id *ret_deployment
 int mk_inquiry_judge(const struct mk_inquiry *q, struct mk_conflict *ret,
                      const struct mk_reference *anchor, struct mk_fault *reterr);
 
-/** Appends the i-th evidence file of the member at address. The network's key must be the
- * operator's or a member's. Blocks. MK_ENOTFOUND: it has no more; MK_EREFUSED, MK_EUNREACHABLE,
- * MK_ETIMEDOUT. */
+/** Appends the i-th evidence file of the member at address. `by` is the operator's key or a
+ * member's, and need not be the network's. Blocks. MK_ENOTFOUND: it has no more; MK_EREFUSED,
+ * MK_EUNREACHABLE, MK_ETIMEDOUT. */
 int mk_node_conflict_fetch(struct mk_network *n, struct mk_buf *out, struct mk_str address,
-                           const struct mk_id *deployment, unsigned i, uint32_t timeout_ms,
-                           struct mk_fault *reterr);
+                           const struct mk_id *deployment, unsigned i, const struct mk_key *by,
+                           uint32_t timeout_ms, struct mk_fault *reterr);
 /** That member reports its present evidence no more, and keeps the files. It takes the member's own
  * key, or the operator's where every member is trusted. Errors as above. */
 int mk_node_conflicts_set_aside(struct mk_network *n, struct mk_str address,
-                                const struct mk_id *deployment, uint32_t timeout_ms,
-                                struct mk_fault *reterr);
+                                const struct mk_id *deployment, const struct mk_key *by,
+                                uint32_t timeout_ms, struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

@@ -433,6 +433,15 @@ void mk_conflicts_stop(struct mk_group *g, const char *why)
 
 /* --- the operator ----------------------------------------------------------------------------- */
 
+void mk_conflicts_request(struct mk_buf *out, const struct mk_id *deployment,
+                          const struct mk_peer *asker, bool set_aside)
+{
+    mk_buf_put_str(out, "mosaik.conflicts.v1");
+    mk_buf_put(out, deployment, sizeof *deployment);
+    mk_buf_put(out, asker, sizeof *asker);
+    mk_buf_put_u8(out, set_aside);
+}
+
 unsigned mk_group_conflicts(const struct mk_group *g)
 {
     return g->conflicts != NULL ? g->conflicts->n : 0;

@@ -36,6 +36,9 @@ int mk_group_conflict_file(const struct mk_group *g, struct mk_buf *out, unsigne
 /** At the word of that peer. MK_EREFUSED; MK_EIO, MK_ENOSPACE. */
 int mk_group_conflicts_set_aside(struct mk_group *g, const struct mk_peer *by,
                                  struct mk_fault *reterr);
+/** Appends what an owner signs, so that the peer `asker` may fetch evidence or set it aside. */
+void mk_conflicts_request(struct mk_buf *out, const struct mk_id *deployment,
+                          const struct mk_peer *asker, bool set_aside);
 /** Appends a file from the directory of e, without a group. MK_ENOTFOUND, MK_EIO. */
 int mk_conflicts_read(struct mk_env *e, struct mk_buf *out, const struct mk_id *deployment,
                       unsigned i, bool aside, struct mk_fault *reterr);

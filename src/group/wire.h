@@ -164,7 +164,7 @@ MK_STRUCT_DECLARE(mk_testimony, MK_TESTIMONY_TABLE)
     F(S, Write, 26, mk_forward_write, write)              \
     F(S, Judge, 27, mk_admit_judge, judge)                \
     F(S, Judged, 28, mk_admit_judged, judged)             \
-    F(S, Admit, 29, mk_admit, admit) \
+    F(S, Admit, 29, mk_admit, admit)                      \
     F(S, Testimony, 30, mk_testimony, testimony)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
@@ -216,10 +216,12 @@ MK_STRUCT_DECLARE(mk_operate_propose, MK_OPERATE_PROPOSE_TABLE)
     F(S, mk_id, deployment)             \
     F(S, mk_opt_peer, to)
 MK_STRUCT_DECLARE(mk_operate_transfer, MK_OPERATE_TRANSFER_TABLE)
-/* The answer is that file of the member's evidence. */
+/* For a file of the member's evidence, or to set all aside. `by` signs mk_conflicts_request(): a
+ * link with a member's key would be taken for a copy of that member. */
 #define MK_OPERATE_EVIDENCE_TABLE(F, S) \
     F(S, mk_id, deployment)             \
-    F(S, mk_u32, number)
+    F(S, mk_u32, number)                \
+    F(S, mk_peer_signature, by)
 MK_STRUCT_DECLARE(mk_operate_evidence, MK_OPERATE_EVIDENCE_TABLE)
 #define MK_OPERATE_CHECK_TABLE(F, S) \
     F(S, mk_id, deployment)          \
@@ -240,9 +242,9 @@ MK_STRUCT_DECLARE(mk_operate_recover, MK_OPERATE_RECOVER_TABLE)
     F(S, Check, 2, mk_operate_check, check)               \
     F(S, Retire, 3, mk_operate_retire, retire)            \
     F(S, Recover, 4, mk_id, recover) /* the deployment */ \
-    F(S, RecoverBy, 5, mk_operate_recover, recover_by) \
+    F(S, RecoverBy, 5, mk_operate_recover, recover_by)    \
     F(S, Evidence, 6, mk_operate_evidence, evidence)      \
-    F(S, SetAside, 7, mk_id, set_aside)
+    F(S, SetAside, 7, mk_operate_evidence, set_aside)
 MK_ENUM_DECLARE(mk_operate, MK_OPERATE_TABLE)
 
 #endif /* GROUP_WIRE_H */

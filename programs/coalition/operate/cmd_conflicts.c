@@ -13,6 +13,8 @@ struct conflicts_input {
     struct words words;
     const char *out, *component, *node;
     bool set_aside;
+    const char *key_file;
+    struct mk_key key; /* it only signs */
     struct reach reach;
 };
 
@@ -26,7 +28,7 @@ static void conflicts_parse(struct conflicts_input *in, int argc, char **argv)
         {"component", 'c', "NAME", "Only this component", .text = &in->component},
         {"node", 'n', "NODE", "Only this member, named as for `coalition status`",
          .text = &in->node},
-        {"key", 'k', "FILE", "The operator's key or a member's", .text = &in->reach.key,
+        {"key", 'k', "FILE", "The operator's key or a member's", .text = &in->key_file,
          .required = true},
         OPTION_TIMEOUT(&in->reach, "each answer"),
         {0},
@@ -55,8 +57,8 @@ static int conflicts_fetch(const struct conflicts_input *in, struct agent *a, st
     for (unsigned i = 0; rv == 0 && i < MK_CONFLICTS_MAX; i++) {
         struct mk_buf file = {0}, path = {0};
 
-        rv = mk_node_conflict_fetch(a->net, &file, address, deployment, i, in->reach.timeout_ms,
-                                    fault);
+        rv = mk_node_conflict_fetch(a->net, &file, address, deployment, i, &in->key,
+                                    in->reach.timeout_ms, fault);
         mk_buf_printf(&path, "%s/%.8s-%.16s-%u.conflict", in->out, MK_HEX(deployment), address.p,
                       i);
         mk_buf_put_u8(&path, 0);
@@ -88,8 +90,8 @@ static int conflicts_of_member(const struct conflicts_input *in, struct agent *a
     if (in->out != NULL)
         rv = conflicts_fetch(in, a, m->address, &deployment, &fault);
     if (rv == 0 && in->set_aside)
-        rv = mk_node_conflicts_set_aside(a->net, m->address, &deployment, in->reach.timeout_ms,
-                                         &fault);
+        rv = mk_node_conflicts_set_aside(a->net, m->address, &deployment, &in->key,
+                                         in->reach.timeout_ms, &fault);
     if (rv != 0)
         return complain(status_of(rv), "member %.16s: %s", m->address.p, fault.text);
     if (in->set_aside)
@@ -128,12 +130,15 @@ int cmd_conflicts(int argc, char **argv)
 {
     struct conflicts_input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     struct component one, *v = &one;
+    struct mk_fault fault = {{0}};
     struct mk_str only = {0};
     struct agent a;
     size_t n = 1;
     int status;
 
     conflicts_parse(&in, argc, argv);
+    if (load_key(&in.key, in.key_file, &fault) != 0)
+        return complain(STATUS_USAGE, "%s", fault.text);
     status = agent_open(&a, in.words.v[0], &in.reach);
     if (status == 0 && in.component != NULL)
         status = agent_find(&a, in.component, &one);

@@ -69,13 +69,20 @@ static int operate_recover_by(struct mk_host *h, const struct mk_operate_recover
 }
 
 /* Evidence has hashes of commits, which the ACL may keep from strangers. */
-static int operate_evidence(struct mk_host *h, struct mk_conv *c, unsigned number,
-                            struct mk_buf *out, struct mk_fault *fault)
+static int operate_evidence(struct mk_host *h, struct mk_conv *c,
+                            const struct mk_operate_evidence *e, bool set_aside, struct mk_buf *out,
+                            struct mk_fault *fault)
 {
-    if (!mk_group_obeys(h->group, mk_link_peer(c->link)))
-        return mk_fault(fault, MK_EREFUSED,
-                        "evidence is given to the operator's key or a member's");
-    return mk_group_conflict_file(h->group, out, number, fault);
+    struct mk_buf message = {0};
+    int rv;
+
+    mk_conflicts_request(&message, &e->deployment, mk_link_peer(c->link), set_aside);
+    rv = mk_verify(&e->by.peer, mk_buf_bytes(&message), &e->by.signature);
+    mk_buf_done(&message);
+    if (rv != 0 || !mk_group_obeys(h->group, &e->by.peer))
+        return mk_fault(fault, MK_EREFUSED, "evidence takes the operator's key or a member's");
+    return set_aside ? mk_group_conflicts_set_aside(h->group, &e->by.peer, fault)
+                     : mk_group_conflict_file(h->group, out, e->number, fault);
 }
 
 static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
@@ -90,7 +97,7 @@ static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
     case mk_operate_Evidence:
         return &o->u.evidence.deployment;
     case mk_operate_SetAside:
-        return &o->u.set_aside;
+        return &o->u.set_aside.deployment;
     case mk_operate_Check:
         return &o->u.check.deployment;
     case mk_operate_Recover:
@@ -118,9 +125,9 @@ static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct m
     case mk_operate_Retire:
         return mk_group_retire(h->group, &o->u.retire.retire, fault);
     case mk_operate_Evidence:
-        return operate_evidence(h, c, o->u.evidence.number, out, fault);
+        return operate_evidence(h, c, &o->u.evidence, /* set_aside= */ false, out, fault);
     case mk_operate_SetAside:
-        return mk_group_conflicts_set_aside(h->group, mk_link_peer(c->link), fault);
+        return operate_evidence(h, c, &o->u.set_aside, /* set_aside= */ true, out, fault);
     case mk_operate_Check:
         if (!mk_group_obeys(h->group, mk_link_peer(c->link)))
             return mk_fault(

@@ -1,4 +1,5 @@
 /* operate_client.c - asking a committee for another roster or leader, or to retire. */
+#include "group/conflicts.h"
 #include "group/wire.h"
 #include "state/state.h"
 #include "node/network.h"
@@ -62,20 +63,36 @@ static int operate_request(struct mk_network *n, struct mk_str address, const st
     return operate_ask(n, NULL, address, o, timeout_ms, reterr);
 }
 
-int mk_node_conflict_fetch(struct mk_network *n, struct mk_buf *out, struct mk_str address,
-                           const struct mk_id *deployment, unsigned i, uint32_t timeout_ms,
-                           struct mk_fault *reterr)
+static struct mk_operate_evidence operate_sign_evidence(struct mk_network *n,
+                                                        const struct mk_id *deployment,
+                                                        const struct mk_key *by, bool set_aside)
 {
-    struct mk_operate o = {.tag = mk_operate_Evidence, .u.evidence = {*deployment, i}};
+    struct mk_operate_evidence e = {*deployment, .by.peer = by->peer};
+    struct mk_buf message = {0};
 
+    mk_conflicts_request(&message, deployment, mk_net_self(n->net), set_aside);
+    mk_sign(by, mk_buf_bytes(&message), &e.by.signature);
+    mk_buf_done(&message);
+    return e;
+}
+
+int mk_node_conflict_fetch(struct mk_network *n, struct mk_buf *out, struct mk_str address,
+                           const struct mk_id *deployment, unsigned i, const struct mk_key *by,
+                           uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    struct mk_operate o = {.tag = mk_operate_Evidence,
+                           .u.evidence = operate_sign_evidence(n, deployment, by, false)};
+
+    o.u.evidence.number = i;
     return operate_ask(n, out, address, &o, timeout_ms, reterr);
 }
 
 int mk_node_conflicts_set_aside(struct mk_network *n, struct mk_str address,
-                                const struct mk_id *deployment, uint32_t timeout_ms,
-                                struct mk_fault *reterr)
+                                const struct mk_id *deployment, const struct mk_key *by,
+                                uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    struct mk_operate o = {.tag = mk_operate_SetAside, .u.set_aside = *deployment};
+    struct mk_operate o = {.tag = mk_operate_SetAside,
+                           .u.set_aside = operate_sign_evidence(n, deployment, by, true)};
 
     return operate_request(n, address, &o, timeout_ms, reterr);
 }
