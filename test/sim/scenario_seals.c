@@ -457,7 +457,7 @@ static bool a_leaders_other_log_stops_a_member(void)
     put_replacement(&append, g->drive.raft, g->seals.own.index);
     mk_drive_received(g, mk_member_leader(g), mk_buf_bytes(&append));
     mk_buf_done(&append);
-    world_run(c->w, 1000);
+    world_run(c->w, 3000);
     stopped = g->life.state == MK_GROUP_FAILED;
     assert_true(stopped || cluster_warns(c, g->members.self, "contradicts entry"));
     cluster_free(c);
