@@ -190,6 +190,9 @@ int mk_group_transfer(struct mk_group *g, const struct mk_peer *to);
 /** The newest roster applied here; lent until the loop is entered again. */
 /** The trust that the log has come to, else the stored one, else the file's. */
 const struct mk_trust *mk_group_trust(const struct mk_group *g);
+struct mk_sighting;
+/** mk_host_sealed() of mosaik/distrust.h. */
+bool mk_group_sealed(struct mk_group *g, struct mk_sighting *s, struct mk_bytes fact);
 /** How many members of the present roster sign a certificate. */
 size_t mk_group_quorum(const struct mk_group *g);
 const struct mk_roster *mk_group_roster(const struct mk_group *g);

@@ -7,6 +7,6 @@ mosaik_src += files('admission.c', 'apply.c', 'beat.c', 'candidacy.c', 'course.c
                     'rollback.c', 'serve.c', 'serve_reader.c',
                     'snap_fetch.c', 'snap_give.c', 'snap_take.c', 'status.c', 'time.c', 'trace.c',
                     'stored.c', 'turn.c', 'warning.c', 'wire.c', 'written.c')
-mosaik_src += files('rejoin.c', 'seals.c', 'snap_check.c', 'snap_judge.c', 'snap_load.c',
+mosaik_src += files('rejoin.c', 'seals.c', 'sightings.c', 'snap_check.c', 'snap_judge.c', 'snap_load.c',
                     'trusted.c', 'withheld.c')
 mosaik_src += files('admit.c', 'neglect.c', 'signed.c')

@@ -343,6 +343,7 @@ void mk_seals_applied(struct mk_group *g, const struct mk_applied *a, size_t byt
     struct mk_log_point point;
 
     g->seals.bytes += bytes;
+    g->seals.command = mk_state_index(g->st);
     if (a->marked)
         g->seals.marked = mk_state_index(g->st);
     if (g->seals.marked <= g->seals.sealed.point.index)
@@ -379,7 +380,8 @@ static void seals_drop_all(struct mk_group *g)
 {
     seals_drop_if(g, NULL);
     mk_withheld_clear(g);
-    g->seals.marked = g->seals.waits_ns = 0;
+    g->seals.marked = g->seals.waits_ns = g->seals.command = 0;
+    g->histories++;
 }
 
 void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s)
@@ -522,6 +524,7 @@ void mk_seals_turn(struct mk_group *g)
         seals_try(g, g->seals.v[i - 1]);
     seals_await(g);
     seals_drop_if(g, seals_is_done);
+    mk_sightings_turn(g);
 }
 
 void mk_seals_pause(struct mk_group *g, bool paused)

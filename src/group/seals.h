@@ -42,6 +42,10 @@ uint64_t mk_seals_put(struct mk_group *g, const char *fact, const struct mk_type
 /** Reads one of the facts above. false: there is none. */
 bool mk_seals_stored(const struct mk_group *g, struct mk_sealed_copy *ret, const char *fact);
 
+/* --- sightings.c ---------------------------------------------------------------------------- */
+
+void mk_sightings_turn(struct mk_group *g);
+
 /* --- withheld.c ----------------------------------------------------------------------------- */
 
 /** A head of the entry that was applied last waits for a sealed point. */

@@ -6,6 +6,8 @@
 #include "collections/shape.h"
 #include "state/state_int.h"
 
+#include <mosaik/distrust.h>
+
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -45,6 +47,16 @@ const struct mk_peer *mk_apply_sender(const struct mk_apply *a)
 const struct mk_roster *mk_apply_roster(const struct mk_apply *a)
 {
     return &a->s->roster;
+}
+
+const struct mk_trust *mk_apply_trust(const struct mk_apply *a)
+{
+    return mk_state_trust(a->s);
+}
+
+bool mk_apply_tolerates_liars(const struct mk_apply *a)
+{
+    return mk_state_tolerates_liars(a->s);
 }
 
 const struct mk_founding *mk_apply_founding(const struct mk_apply *a)

@@ -7,6 +7,7 @@
 #include "node/node.h"
 #include "node/notes.h"
 
+#include <mosaik/distrust.h>
 #include <mosaik/distance.h>
 #include <mosaik/keepalive.h>
 #include <mosaik/member.h>
@@ -58,6 +59,25 @@ const struct mk_roster_change *mk_host_roster_change(const struct mk_host *h, ui
     if (b == NULL)
         return mk_group_change(h->group, epoch);
     return b->bound ? mk_reader_change(b->memory, epoch) : NULL;
+}
+
+/* --- lying members ---------------------------------------------------------------------------- */
+
+const struct mk_trust *mk_host_trust(const struct mk_host *h)
+{
+    static const struct mk_trust all;
+
+    return h->group != NULL ? mk_group_trust(h->group) : &all;
+}
+
+bool mk_host_tolerates_liars(const struct mk_host *h)
+{
+    return mk_host_trust(h)->rule != MK_TRUST_ALL;
+}
+
+bool mk_host_sealed(struct mk_host *h, struct mk_sighting *s, struct mk_bytes fact)
+{
+    return h->group == NULL || mk_group_sealed(h->group, s, fact);
 }
 
 /* --- the node's key --------------------------------------------------------------------------- */
