@@ -232,6 +232,20 @@ static struct mk_issued_list client_merge(const struct mk_buf *records, struct m
     return (struct mk_issued_list){v, kept};
 }
 
+/** One signer's word that a ticket is revoked could keep the operator from revoking it. */
+static int client_verify_revoked(struct client *c, struct mk_buf *records)
+{
+    struct mk_issued *v = (struct mk_issued *)(void *)records->p;
+    struct newest newest = {.list.root = c->root};
+    int rv;
+
+    mk_poll_done(&c->poll);
+    rv = client_exchange(c, &newest, MK_BYTES(NULL, 0));
+    for (size_t i = 0; i < records->n / sizeof *v; i++)
+        v[i].revoked = mk_issuer_list_has(&newest.list, &v[i].jti);
+    return rv;
+}
+
 int mk_issuer_list_wait(struct mk_network *n, struct mk_issued_list *ret, const struct mk_id *root,
                         uint32_t timeout_ms, struct mk_arena *arena, struct mk_fault *reterr)
 {
@@ -250,6 +264,8 @@ int mk_issuer_list_wait(struct mk_network *n, struct mk_issued_list *ret, const 
         if (rv == 0)
             mk_buf_put(&records, list.v, list.n * sizeof *list.v);
     }
+    if (rv == 0 && mk_issuer_tolerates_liars(n, root, &c.roster))
+        rv = client_verify_revoked(&c, &records);
     if (rv == 0)
         *ret = client_merge(&records, arena);
     mk_buf_done(&records);

@@ -156,6 +156,14 @@ static void poll_timer_cb(struct mk_timer *t)
     }
 }
 
+bool mk_issuer_tolerates_liars(struct mk_network *n, const struct mk_id *root,
+                               const struct mk_roster *roster)
+{
+    struct mk_issuers *issuers = mk_issuer_book_issuers(n->issuers);
+
+    return mk_trust_tolerates_liars(issuers->trust(issuers, root), roster->epoch);
+}
+
 void mk_poll_start(struct mk_poll *p, struct mk_network *n, const struct mk_id *root,
                    const struct mk_roster *roster, const struct mk_issuer_request *r,
                    uint32_t timeout_ms)

@@ -51,4 +51,8 @@ void mk_poll_done(struct mk_poll *p);
 /** Hands over a signer's pc(Outcome). */
 void mk_ballot_cast(struct mk_ballot *b, struct mk_bytes outcome);
 
+/** May a minority of that issuer's signers lie? */
+bool mk_issuer_tolerates_liars(struct mk_network *n, const struct mk_id *root,
+                               const struct mk_roster *roster);
+
 #endif

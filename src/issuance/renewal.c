@@ -19,6 +19,11 @@ static uint64_t renewal_scaled(const struct mk_issuer_signer *s, uint64_t ms)
     return part < ms ? part : ms;
 }
 
+uint64_t mk_signer_backdate_ms(const struct mk_issuer_signer *s)
+{
+    return renewal_scaled(s, BACKDATE_MS);
+}
+
 static void renewal_adopt(struct mk_issuer_signer *s, struct mk_bytes bytes)
 {
     struct mk_ticket_revocations list;
@@ -82,7 +87,7 @@ static void renewal_look_cb(struct mk_timer *t)
 {
     struct mk_issuer_signer *s = mk_container_of(t, struct mk_issuer_signer, renewal_timer);
     const uint64_t now_ms = mk_wall_ms(s->network->env);
-    struct mk_issuer_extend x = {.version = now_ms - renewal_scaled(s, BACKDATE_MS)};
+    struct mk_issuer_extend x = {.version = now_ms - mk_signer_backdate_ms(s)};
 
     mk_signer_refresh_list(s);
     if (s->list.version == 0 || now_ms < s->list.version + s->options.policy.renew_list_ms) {

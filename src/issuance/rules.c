@@ -141,6 +141,20 @@ static int rules_version(struct mk_issuer_signer *s, uint64_t base, uint64_t ver
     return 0;
 }
 
+/** A lying signer could have the old list renewed with a late date, keep it, and publish it after a
+ * revocation. So where one may lie, a renewal is older than any revocation that follows. */
+static int rules_backdated(struct mk_issuer_signer *s, uint64_t version, struct mk_fault *reterr)
+{
+    const uint64_t least_ms = mk_min(mk_signer_backdate_ms(s) / 2, MK_TICKET_SKEW_MS);
+
+    if (!mk_issuer_tolerates_liars(s->network, &s->options.root, &s->roster) ||
+        version + least_ms <= mk_wall_ms(s->network->env))
+        return 0;
+    return mk_fault(
+        reterr, MK_EREFUSED,
+        "version: a renewal must be dated back; compare the signers' clocks and their renew_list");
+}
+
 int mk_signer_judge_extend(struct mk_issuer_signer *s, struct mk_buf *out,
                            const struct mk_peer *asker, const struct mk_issuer_extend *x,
                            struct mk_fault *reterr)
@@ -154,6 +168,8 @@ int mk_signer_judge_extend(struct mk_issuer_signer *s, struct mk_buf *out,
         rv = mk_issuer_read_list(s->network, &base, &s->options.root, x->base, &arena, reterr);
     if (rv == 0)
         rv = rules_version(s, base.version, x->version, reterr);
+    if (rv == 0 && renews)
+        rv = rules_backdated(s, x->version, reterr);
     if (rv == 0)
         mk_issuer_next_list(out, &base, s->roster.epoch, x);
     mk_arena_done(&arena);

@@ -51,6 +51,8 @@ int mk_signer_judge_extend(struct mk_issuer_signer *s, struct mk_buf *out,
 
 /** Brings s->list up to what discovery has. */
 void mk_signer_refresh_list(struct mk_issuer_signer *s);
+/** How far before the present it dates a renewal. */
+uint64_t mk_signer_backdate_ms(const struct mk_issuer_signer *s);
 void mk_signer_renewal_start(struct mk_issuer_signer *s);
 void mk_signer_renewal_stop(struct mk_issuer_signer *s);
 

@@ -257,6 +257,28 @@ static void test_a_revocation_outlasts_days_and_an_outage(void **state)
     assert_true(world_run_until(t.w, is_revoked, &jti, 120000));
 }
 
+/* A renewal that a signer keeps back must not supersede a later revocation. */
+static void test_under_trust_a_signer_gets_no_renewal_with_a_late_date(void **state)
+{
+    struct mk_issuer_request r = {mk_issuer_request_Extend};
+    struct mk_b16 jti = {{7}};
+
+    (void)state;
+    for (unsigned i = 0; i < SIGNERS; i++)
+        assert_int_equal(mk_issuer_book_trust(t.parties[i].network->issuers, &ROOT,
+                                              &(struct mk_trust){MK_TRUST_MAJORITY, 1}, NULL),
+                         0);
+    revoke_ticket(&jti);
+    world_run(t.w, HOUR_MS);
+    mk_signer_refresh_list(t.parties[0].signer);
+    r.u.extend = (struct mk_issuer_extend){t.parties[0].signer->signed_list, now_ms() + 20000};
+    ask(0, r, 1000);
+    expect("dated back");
+    r.u.extend.version = now_ms() - mk_signer_backdate_ms(t.parties[0].signer);
+    ask(0, r, 1000);
+    expect(NULL);
+}
+
 static void deploy(unsigned by)
 {
     struct mk_deployment d = {
@@ -438,6 +460,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_a_revocation_outlasts_days_and_an_outage, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(test_under_trust_a_signer_gets_no_renewal_with_a_late_date,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_year, set_up, tear_down),
     };
 
