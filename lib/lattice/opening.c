@@ -165,7 +165,10 @@ void lattice_opener_step(struct lattice_driver *d)
         return;
     heads = opening_heads(o, &arena);
     memcpy(&list, heads.v, sizeof list);
-    if (lattice_due(d, p, label.slot, list) && opening_is_checked(o)) {
+    /* A leader could otherwise show each member a slot without the best bids, and read the rest. */
+    if (mk_host_sealed(d->host, &OPENER_OF(d)->sighting,
+                       MK_BYTES(heads.v, heads.n * sizeof *heads.v)) &&
+        lattice_due(d, p, label.slot, list) && opening_is_checked(o)) {
         lattice_scalar_draw(d->loop, &nonce);
         if (lattice_shares_make(&shares, &d->seat, &label, heads, &nonce, &arena) == 0)
             lattice_propose_value(d, p, &lattice_shares_type, &shares);

@@ -7,6 +7,8 @@
 #include "lattice/driver.h"
 #include "lattice/seal.h"
 
+#include <mosaik/distrust.h>
+
 #define LATTICE_OPENING_MAX 256u /* ciphertexts */
 
 /** A part of a machine's state. */
@@ -38,6 +40,7 @@ struct lattice_opener {
     struct lattice_driver base;
     const struct lattice_opening *opening;
     struct lattice_proposal shares;
+    struct mk_sighting sighting; /* of the list that is to be opened */
 };
 /** Its start(). MK_EINVALID: its seat is not of this key. */
 int lattice_opener_start(struct lattice_driver *d, struct mk_fault *reterr);

@@ -7,6 +7,7 @@
  * command of a wave. So a flood delays nobody else, and a refusal leaves no gap in its commits. */
 #include "span/driver.h"
 
+#include <mosaik/distrust.h>
 #include <mosaik/distance.h>
 
 #define GRACE_MS 2000u             /* that the leader has before the others send */
@@ -85,18 +86,11 @@ static bool driver_may_send(const struct span_driver *d, uint64_t since_ns)
            mk_now(d->loop) - since_ns >= mk_host_patience_ms(d->host, GRACE_MS, 3) * MK_MS;
 }
 
-/* The source's first commit, if this peer is to send it now. */
-static const struct span_waiting *driver_first(const struct span_driver *d,
-                                               const struct span_source *src)
+/* What lies between the state and a commit that waits. */
+static struct span_skip driver_gap(const struct span_source *src, const struct span_waiting *w)
 {
-    const struct span_waiting *w = span_source_next(src, NULL);
-
-    return w != NULL && src->sent == NULL && driver_may_send(d, w->since_ns) ? w : NULL;
-}
-
-static size_t driver_allowance(const struct span_driver *d, const struct span_source *src)
-{
-    return span_allowance(d->span, &d->span->seats[src->seat]);
+    return (struct span_skip){w->exhibit.pointer.member, (uint8_t)w->surface, src->deployment,
+                              span_source_cursor(src, w->surface).index, w->exhibit.index};
 }
 
 static bool driver_must_enrol(const struct span_driver *d, const struct span_source *src,
@@ -104,6 +98,56 @@ static bool driver_must_enrol(const struct span_driver *d, const struct span_sou
 {
     return w->exhibit.record.some &&
            w->exhibit.record.v.version > d->span->seats[src->seat].record.version;
+}
+
+/* Would the machine leave it waiting, until more peers report the gap before it? */
+static bool driver_is_held(const struct span_driver *d, const struct span_source *src,
+                           const struct span_waiting *w)
+{
+    const struct span_skip gap = driver_gap(src, w);
+
+    return !driver_must_enrol(d, src, w) &&
+           !span_may_skip(d->span, mk_host_trust(d->host), mk_host_roster(d->host), &gap);
+}
+
+/* Reports one gap of the source that is not reported yet. Every surface counts, not only that of
+ * the first commit, or two peers could each wait for the other's report. */
+static void driver_report_gap(struct span_driver *d, struct span_source *src)
+{
+    const struct span_waiting *w = NULL;
+    unsigned seen = 0;
+
+    while ((w = span_source_next(src, w)) != NULL) {
+        const struct span_command c = {span_command_Skip, .u.skip = driver_gap(src, w)};
+        const bool is_first = (seen >> w->surface & 1) == 0;
+
+        seen |= 1u << w->surface;
+        if (!is_first || !driver_is_held(d, src, w) ||
+            span_gap_reported(d->span, mk_host_peer(d->host), &c.u.skip))
+            continue;
+        if (w->after > c.u.skip.after) /* the commits are not gone: the state has gone back */
+            span_source_pause(src, "it is read again from where the sealed log stands");
+        else
+            driver_send(d, &c, NULL);
+        return;
+    }
+}
+
+/* The source's first commit, if this peer is to send it now. */
+static const struct span_waiting *driver_first(const struct span_driver *d,
+                                               const struct span_source *src)
+{
+    const struct span_waiting *w = span_source_next(src, NULL);
+
+    return w != NULL && src->sent == NULL && driver_may_send(d, w->since_ns) &&
+                   !driver_is_held(d, src, w)
+               ? w
+               : NULL;
+}
+
+static size_t driver_allowance(const struct span_driver *d, const struct span_source *src)
+{
+    return span_allowance(d->span, &d->span->seats[src->seat]);
 }
 
 static bool driver_add(struct batch *b, const struct span_waiting *w)
@@ -216,6 +260,10 @@ static void driver_choose(struct span_driver *d)
     if (span_cases_due(d->span) && driver_may_send(d, d->due_ns)) {
         driver_seal(d);
         return;
+    }
+    if (mk_host_tolerates_liars(d->host) && span_revision(d->span) > 0) {
+        for (size_t i = 0; i < d->n_sources && d->executing == 0; i++)
+            driver_report_gap(d, d->sources[i]);
     }
     for (size_t i = 0; i < d->n_sources && d->executing < most && bytes < WAVE_BYTES; i++) {
         struct span_source *src = d->sources[(turn + i) % d->n_sources];

@@ -17,6 +17,7 @@ struct span_waiting {
     struct mk_list node;
     uint64_t since_ns;
     unsigned surface; /* its number among those of the role */
+    uint64_t after;   /* the index before it that the feed gave, or began at */
     size_t size;      /* of pc(exhibit) */
     struct mk_exhibit exhibit;
     struct mk_arena arena;
@@ -27,6 +28,7 @@ struct span_feed {
     struct span_source *source;
     struct coa_follower follower;
     struct mk_id schema;
+    uint64_t last;     /* the index that it gave last, or began at */
     uint64_t received; /* the highest certified index seen */
 };
 

@@ -6,6 +6,7 @@
 #include "span/state.h"
 #include "almanac/almanac.h"
 
+#include <mosaik/distrust.h>
 #include <mosaik/roster.h>
 
 #include <stdio.h>
@@ -78,7 +79,8 @@ void span_own_put(struct mk_buf *out, const struct mk_type *type, const void *co
 static int machine_dispatch(struct span *s, struct mk_apply *a, const struct span_command *c,
                             const struct mk_exhibits *evidence)
 {
-    if ((c->tag == span_command_Observe || c->tag == span_command_Seal) &&
+    if ((c->tag == span_command_Observe || c->tag == span_command_Seal ||
+         c->tag == span_command_Skip) &&
         !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
         return mk_refuse(a, "sender: only this organism's own committee observes and seals");
     if (evidence->n != machine_cites(c))
@@ -93,6 +95,8 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
         return span_apply_enrol(s, a, &c->u.enrol);
     case span_command_Dismiss:
         return span_apply_dismiss(s, a, &c->u.dismiss.member);
+    case span_command_Skip:
+        return span_apply_skip(s, a, &c->u.skip);
     case span_command_Own:
         break;
     }
@@ -104,8 +108,10 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
 static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     const struct mk_evidenced *in = mk_apply_command(a, &mk_evidenced_type, command);
+    const uint32_t last =
+        m->revision > 0 && mk_apply_tolerates_liars(a) ? span_command_Skip : span_command_Own;
     const struct span_command *c =
-        in != NULL ? mk_apply_command(a, &span_command_type, in->command) : NULL;
+        in != NULL ? mk_apply_command_until(a, &span_command_type, last, in->command) : NULL;
     struct span *s = span_of(m);
     int rv = c != NULL ? machine_dispatch(s, a, c, &in->evidence) : MK_EREFUSED;
 
@@ -167,6 +173,7 @@ static void machine_free(struct mk_machine *m)
     span_seats_clear(s);
     coa_table_clear(&s->cards);
     coa_table_clear(&s->barred);
+    coa_table_clear(&s->gaps);
     mk_free(s);
 }
 
@@ -206,6 +213,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
     s->cards = (struct coa_table){&span_card_type, sizeof(struct mk_peer)};
     s->seated = (struct coa_table){&span_seated_type, sizeof(struct mk_member_id)};
     s->barred = (struct coa_table){&span_barred_type, sizeof(struct mk_member_id)};
+    s->gaps = (struct coa_table){&span_gap_type, COA_KEY_SIZE(span_gap, peer)};
     rv = machine_configure(s, frame, reterr);
     if (rv != 0) {
         machine_free(&s->machine);

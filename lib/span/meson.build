@@ -1,4 +1,4 @@
-organisms_src += files('cards.c', 'cases.c', 'clock.c', 'commands.c', 'driver.c', 'frame.c', 'machine.c',
+organisms_src += files('cards.c', 'cases.c', 'clock.c', 'commands.c', 'driver.c', 'frame.c', 'gaps.c', 'machine.c',
   'members.c', 'observe.c', 'page.c', 'report.c', 'snapshot.c', 'source.c', 'vacancies.c')
 organisms_src += custom_target(output: 'page_files.c', input: files('page.html', 'page.js'),
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'society_page_files', meson.current_source_dir(), '@INPUT@'])

@@ -8,6 +8,8 @@
  * again later. At revision 0 the rate held for every role, and what exceeded it was dropped. */
 #include "span/state.h"
 
+#include <mosaik/distrust.h>
+
 #include <string.h>
 
 MK_STRUCT_DEFINE(span_counts, "SpanCounts", SPAN_COUNTS_TABLE)
@@ -196,6 +198,11 @@ static void observe_one(struct span *s, struct mk_apply *a, const struct observe
         return;
     }
     mk_apply_cite(a, &e->pointer, /* resolved= */ true, "");
+    if (!span_may_skip(
+            s, mk_apply_trust(a), mk_apply_roster(a),
+            &(struct span_skip){e->pointer.member, (uint8_t)(cursor - seat->histories[0].cursors),
+                                seat->record.deployment, cursor->index, o->commit.index}))
+        return; /* it waits, like a commit beyond the allowance */
     for (size_t i = 0; i < d.n_signers; i++)
         signers[i] = e->certificate.signatures.v[i].peer;
     d.value = observe_value(&o->commit, mk_apply_arena(a));

@@ -1,7 +1,7 @@
 /* snapshot.c - the frame's state as one datum, with the organism's own snapshot inside (state.h).
  *
  * The codec checks shapes and limits. What it cannot know is checked here, since a snapshot may
- * come from another machine. From revision 1 the table of bars stands before the datum. */
+ * come from another machine. From revision 1 the tables of bars and gaps stand before the datum. */
 #include "span/state.h"
 
 #include <string.h>
@@ -100,8 +100,10 @@ void span_snapshot(const struct mk_machine *m, struct mk_buf *out)
     if (s->inner->ops->snapshot != NULL)
         s->inner->ops->snapshot(s->inner, &inner);
     saved.inner = mk_buf_bytes(&inner);
-    if (m->revision > 0)
+    if (m->revision > 0) {
         coa_table_save(&s->barred, out);
+        coa_table_save(&s->gaps, out);
+    }
     mk_encode(out, &span_saved_type, &saved);
     mk_buf_done(&inner);
     mk_arena_done(&arena);
@@ -179,8 +181,11 @@ int span_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault
     int rv = MK_EMALFORMED;
 
     coa_table_clear(&span_of(m)->barred);
-    if (m->revision > 0)
+    coa_table_clear(&span_of(m)->gaps);
+    if (m->revision > 0) {
         coa_table_load(&span_of(m)->barred, &in);
+        coa_table_load(&span_of(m)->gaps, &in);
+    }
     if (in.failed)
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of the frame is damaged");
     if (mk_decode(&saved, &span_saved_type, MK_BYTES(in.p, in.n), &arena, reterr) == 0)

@@ -58,6 +58,8 @@ static void source_enqueue(struct span_source *src, unsigned surface, const stru
 
     w->since_ns = mk_now(src->driver->loop);
     w->surface = surface;
+    w->after = src->feeds[surface].last;
+    src->feeds[surface].last = e->index;
     w->size = copy.n;
     mk_list_add_tail(&src->queue, &w->node);
     src->queued++;
@@ -134,6 +136,7 @@ static void source_open_feeds(struct span_source *src)
         if (last.retired || !coa_follower_idle(&f->follower))
             continue;
         f->schema = mk_surface_schema(cited[i].spec);
+        f->last = last.index;
         coa_follower_start(&f->follower, src->bond, &cited[i], last.index, &last.commit);
     }
 }

@@ -107,12 +107,22 @@ MK_STRUCT_DECLARE(span_enrol, SPAN_ENROL_TABLE)
 MK_STRUCT_DECLARE(span_dismiss, SPAN_DISMISS_TABLE)
 #define SPAN_OWN_TABLE(F, S) F(S, mk_blob, command)
 MK_STRUCT_DECLARE(span_own, SPAN_OWN_TABLE)
+/** The sender cannot get the commits between `after` and `next` of one surface of a member. Only
+ * where a minority may lie. */
+#define SPAN_SKIP_TABLE(F, S)                                     \
+    F(S, mk_member_id, member)                                    \
+    F(S, mk_u8, surface) /* its number among those of the role */ \
+    F(S, mk_id, deployment)                                       \
+    F(S, mk_u64, after)                                           \
+    F(S, mk_u64, next)
+MK_STRUCT_DECLARE(span_skip, SPAN_SKIP_TABLE)
 #define SPAN_COMMAND_TABLE(F, S)                                                          \
     F(S, Observe, 0, span_observe, observe) /* from the roster; answers pc(SpanCounts) */ \
     F(S, Seal, 1, mk_unit, seal)            /* from the roster; ends what is due */       \
     F(S, Enrol, 2, span_enrol, enrol)       /* a new member, or a newer record of one */  \
     F(S, Dismiss, 3, span_dismiss, dismiss) /* from our operator or the member's */       \
-    F(S, Own, 4, span_own, own)             /* for span_rules.command */
+    F(S, Own, 4, span_own, own)             /* for span_rules.command */                  \
+    F(S, Skip, 5, span_skip, skip)          /* from the roster */
 MK_ENUM_DECLARE(span_command, SPAN_COMMAND_TABLE)
 /** Appends a command as it travels. evidence: one exhibit a pointer of an Observe; else NULL. */
 void span_command_put(struct mk_buf *out, const struct span_command *c,

@@ -3,7 +3,7 @@
  *   machine.c  commands and time           members.c   enrolment and dismissal
  *   observe.c  what becomes of a commit    cases.c     open cases, and their end
  *   cards.c    who is attested             snapshot.c  all of it as bytes
- *   vacancies.c  how seats come back
+ *   vacancies.c  how seats come back      gaps.c      who may pass over commits
  *
  * Whatever has a fixed size is a datum, so the codec writes and checks it in snapshots. */
 #ifndef ORGANISMS_SPAN_STATE_H
@@ -11,6 +11,8 @@
 
 #include "table.h"
 #include "span/span.h"
+
+#include <mosaik/trust.h>
 
 #define SPAN_CARDS_MAX 65536u
 #define SPAN_BARRED_MAX 4096u
@@ -62,6 +64,16 @@ struct span_seat {
     F(S, mk_u8, bars)
 MK_STRUCT_DECLARE(span_barred, SPAN_BARRED_TABLE)
 
+/** A peer's last Skip of a member's surface. */
+#define SPAN_GAP_TABLE(F, S)   \
+    F(S, mk_member_id, member) \
+    F(S, mk_u8, surface)       \
+    F(S, mk_peer, peer)        \
+    F(S, mk_id, deployment)    \
+    F(S, mk_u64, after)        \
+    F(S, mk_u64, next)
+MK_STRUCT_DECLARE(span_gap, SPAN_GAP_TABLE)
+
 /** Where a member sits. */
 #define SPAN_SEATED_TABLE(F, S) \
     F(S, mk_member_id, member)  \
@@ -105,6 +117,7 @@ struct span {
     size_t n_cases;
     struct coa_table cards;  /* of span_card */
     struct coa_table barred; /* of span_barred; from revision 1 */
+    struct coa_table gaps;   /* of span_gap; from revision 1 */
 };
 
 static inline struct span *span_of(const struct mk_machine *m)
@@ -159,6 +172,15 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
                struct span_cursor *cursor, const struct span_datum *d, struct span_counts *counts);
 int span_apply_observe(struct span *s, struct mk_apply *a, const struct span_pointers *pointers,
                        const struct mk_exhibits *evidence);
+
+/* gaps.c */
+int span_apply_skip(struct span *s, struct mk_apply *a, const struct span_skip *skip);
+/** Has that peer said that it cannot get the commits of the gap? */
+bool span_gap_reported(const struct span *s, const struct mk_peer *by, const struct span_skip *gap);
+/** May a cursor move from gap->after to gap->next? */
+bool span_may_skip(const struct span *s, const struct mk_trust *trust, const struct mk_roster *r,
+                   const struct span_skip *gap);
+void span_gaps_forget(struct span *s, const struct mk_member_id *member);
 
 /* cases.c */
 /** Folds d into the case of that key, which is opened if need be. False: there is no room. */

@@ -117,6 +117,7 @@ static void vacancy_clear(struct span *s, struct span_seat *seat)
     if (s->rules.forget_member != NULL)
         s->rules.forget_member(s->inner, (size_t)(seat - s->seats), &barred.member);
     span_cases_forget(s, seat);
+    span_gaps_forget(s, &barred.member);
     span_seat_done(seat);
     coa_table_remove(&s->seated, &barred.member);
 }

@@ -4,9 +4,12 @@
  * A round is due one cadence after the previous one was due, however late that one ran, so delays
  * do not add up. The log carries the due time, so a new leader continues the same schedule. A round
  * opens without waiting for the one before, and observations are sent in batches, so the cadence
- * may be shorter than a commit takes. */
+ * may be shorter than a commit takes.
+ *
+ * Where a minority may lie, only a majority closes a round, and each member keeps its own pace. */
 #include "almanac/internal.h"
 
+#include <mosaik/distrust.h>
 #include <mosaik/distance.h>
 
 #include <inttypes.h>
@@ -17,6 +20,7 @@
 #define DEADLINE_MIN_MS 250u /* a round stays open for half a cadence, within these bounds */
 #define DEADLINE_MAX_MS 1000u
 #define RETRY_MS 100u
+#define PACE_SLACK 64u /* a member's pace is faster than the cadence by one part in so many */
 /* Over long paths, in round trips: a follower hears of a round, waits for its last command, and has
  * its observation committed; before that the leader's waited as well. */
 #define DEADLINE_TRIPS 4u
@@ -43,6 +47,9 @@ struct almanac_driver {
     bool sending, retired, leads;
     uint64_t sent_end, retry_ns; /* rounds before sent_end are repeated only at retry_ns */
     struct plan plan;
+    bool paced;        /* it has signed an observation, so its pace counts */
+    uint64_t pace_seq; /* it may observe this round from pace_ns on */
+    int64_t pace_ns;
     uint64_t deadlines;
     struct mk_took lateness;
 };
@@ -122,6 +129,23 @@ static bool driver_is_overdue(struct almanac_driver *d)
     return d->rounds->next < p->close_before && driver_reached(d, p->close_ns);
 }
 
+/** The end of the rounds before `end` that this member may observe by now. Any member can open
+ * rounds, so each limits what it signs by a token bucket: one round a cadence, and what an outage
+ * of CATCH_UP_MS has missed. Rounds that closed without it count too, but leave it no debt. */
+static uint64_t driver_pace(struct almanac_driver *d, uint64_t end)
+{
+    const int64_t cadence = (int64_t)(d->cadence_ms * MK_MS), step = cadence - cadence / PACE_SLACK;
+    const int64_t now = (int64_t)driver_now(d), full = now - (int64_t)(CATCH_UP_MS * MK_MS);
+    const int64_t closed = (int64_t)mk_min(mk_sub_sat(d->rounds->next, d->pace_seq), UINT16_MAX);
+    int64_t at = d->paced ? d->pace_ns + closed * step : full;
+    uint64_t seq = d->pace_seq = d->rounds->next;
+
+    d->pace_ns = at = at < full ? full : at > now + step ? now + step : at;
+    for (; seq < end && (at <= now || driver_reached(d, (uint64_t)at)); at += step)
+        seq++;
+    return seq;
+}
+
 /* --- commands --------------------------------------------------------------------------------- */
 
 /** Sends this member's observations of the rounds from `first` to before `end`. */
@@ -148,18 +172,21 @@ static void driver_send(struct almanac_driver *d, enum almanac_command_tag tag, 
         c.u.observe = (struct almanac_report){first, d->plan.last_due_ms, {v, end - first}};
     d->deadlines += tag == almanac_command_Tick;
     d->sent_end = end;
+    d->paced = mk_host_tolerates_liars(d->host);
     d->sending = mk_host_execute_value(d->host, &d->exec, &almanac_command_type, &c) == 0;
 }
 
 static void driver_send_next(struct almanac_driver *d)
 {
     const struct almanac_rounds *r = d->rounds;
-    const uint64_t end = d->leads ? d->plan.seq : r->end;
-    uint64_t first = r->next;
+    const bool doubts = mk_host_tolerates_liars(d->host);
+    uint64_t first = r->next, end = d->leads ? d->plan.seq : r->end;
 
+    if (doubts)
+        end = driver_pace(d, end);
     while (first < r->end && almanac_has_observed(r, first, mk_host_peer(d->host)))
         first++;
-    if (d->leads && driver_is_overdue(d))
+    if (d->leads && !doubts && driver_is_overdue(d))
         driver_send(d, almanac_command_Tick, r->next, r->next + 1);
     else if (first < end)
         driver_send(d, almanac_command_Observe, first, end);

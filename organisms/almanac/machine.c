@@ -4,6 +4,7 @@
  * repeat a number. An observation counts by its signature; who sends it does not matter. */
 #include "almanac/internal.h"
 
+#include <mosaik/distrust.h>
 #include <mosaik/cap.h>
 #include <mosaik/roster.h>
 
@@ -161,7 +162,8 @@ static int machine_tick(struct almanac *m, struct mk_apply *a, const struct alma
             return MK_EREFUSED;
     }
     machine_add(&m->rounds, a, t->seq, t->observed_at);
-    machine_close(m, a);
+    if (!mk_apply_tolerates_liars(a)) /* or one member would set the pace, and the time */
+        machine_close(m, a);
     machine_close_observed(m, a);
     return 0;
 }

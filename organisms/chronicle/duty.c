@@ -2,6 +2,7 @@
  */
 #include "chronicle/member.h"
 
+#include <mosaik/distrust.h>
 #include <mosaik/roster.h>
 
 #define DUTY_RETRY_MIN_NS (500 * MK_MS)
@@ -64,6 +65,7 @@ void chronicle_duty_free(struct chronicle_duty *d)
 struct duty_cosigning {
     struct chronicle_duty duty;
     struct mk_exec exec;
+    struct mk_sighting round;
     bool retired;
 };
 
@@ -78,6 +80,15 @@ static const struct chronicle_round *duty_newest_round(const struct chronicle_du
     return d->machine->pending.epoch != 0 ? &d->machine->pending : &d->machine->published;
 }
 
+/** A cosignature outlives the log: on a history that the leader has shown to one member alone, it
+ * would be that member's word for entries that were never written. */
+static bool duty_round_is_sealed(const struct chronicle_duty *d, const struct chronicle_round *r)
+{
+    struct duty_cosigning *c = mk_container_of(d, struct duty_cosigning, duty);
+
+    return mk_host_sealed(d->host, &c->round, MK_BYTES(&r->size, sizeof r->size));
+}
+
 static bool duty_cosign_due(const struct chronicle_duty *d)
 {
     const struct chronicle_round *r = duty_newest_round(d);
@@ -87,7 +98,8 @@ static bool duty_cosign_due(const struct chronicle_duty *d)
     if (r->epoch == 0 || !mk_roster_has(roster, self) ||
         mk_container_of(d, struct duty_cosigning, duty)->retired)
         return false;
-    return r->epoch == roster->epoch ? !chronicle_round_has(r, self) : duty_next_change(d) != NULL;
+    return r->epoch == roster->epoch ? !chronicle_round_has(r, self) && duty_round_is_sealed(d, r)
+                                     : duty_next_change(d) != NULL;
 }
 
 static void duty_cosigned(struct mk_exec *x, int status, const struct mk_outcome *outcome,

@@ -9,6 +9,7 @@
 #include "chronicle/member.h"
 
 #include <inttypes.h>
+#include <mosaik/distrust.h>
 #include <mosaik/roster.h>
 
 #define MACHINE_ENTRIES 0u
@@ -123,7 +124,7 @@ static int machine_cosign(struct chronicle_machine *m, struct mk_apply *a,
         return mk_refuse(a, "unix_s: a cosignature's time is below 2^63");
     if (!chronicle_round_has(r, &c->peer) && r->n < MK_ROSTER_MAX)
         r->v[r->n++] = *c;
-    if (pending && r->n >= mk_roster_majority(roster)) {
+    if (pending && r->n >= mk_trust_quorum(mk_apply_trust(a), roster)) {
         m->published = m->pending;
         m->pending = (struct chronicle_round){0};
         machine_open_round(m);

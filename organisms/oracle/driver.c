@@ -2,12 +2,19 @@
  *
  * Every member follows every source; the one that leads commits. Of a source's pair the newest tick
  * alone waits, so a slow committee skips ticks and holds no queue. What another member committed
- * meanwhile is not sent again: the map of latest says so. */
+ * meanwhile is not sent again: the map of latest says so.
+ *
+ * A lying leader could hold one source at an old price. So where a minority may lie, the others
+ * send what has waited for a while. */
 #include "oracle/oracle.h"
 #include "follower.h"
 #include "trouble.h"
 
+#include <mosaik/distance.h>
+#include <mosaik/distrust.h>
+
 #define PAUSE_NS (2 * MK_S)        /* after a feed has failed */
+#define GRACE_MS 2000u             /* that the leader has before the others send */
 #define COMMAND_BYTES (192u << 10) /* of evidence in one command; the rest waits for the next */
 
 struct oracle_driver;
@@ -23,7 +30,8 @@ struct followed {
     struct mk_fault trouble; /* the last one that was logged */
     struct mk_buf newest;    /* pc of the exhibit that waits; empty: none */
     uint64_t clock;
-    bool sent;
+    uint64_t clock_before; /* at the last review; 0: nothing waited */
+    bool sent, overdue;
 };
 
 struct oracle_driver {
@@ -37,12 +45,14 @@ struct oracle_driver {
     struct followed *v; /* by source, then pair */
     size_t n;
     struct mk_exec exec;
+    struct mk_timer review;
+    bool reviewing;
     bool committing, stopped;
     uint64_t observed, refused, gaps;
 };
 
-/** Is what waits newer than what the component knows already? */
-static bool driver_is_news(const struct oracle_driver *d, const struct followed *f)
+/** Does a tick wait, and is that clock newer than what the component knows already? */
+static bool driver_is_news(const struct oracle_driver *d, const struct followed *f, uint64_t clock)
 {
     const struct mk_surfaces *s = mk_host_surfaces(d->host);
     struct mk_arena arena = {0};
@@ -57,9 +67,14 @@ static bool driver_is_news(const struct oracle_driver *d, const struct followed 
     key = mk_encode_in(&arena, &oracle_source_type, &f->key);
     if (mk_map_get(s, (unsigned)d->content.pairs.n, key, &v) == 0 &&
         mk_decode(&known, &oracle_observed_type, v, &arena, NULL) == 0)
-        news = f->clock > known.evidence.clock;
+        news = clock > known.evidence.clock;
     mk_arena_done(&arena);
     return news;
+}
+
+static bool driver_stands_in(const struct oracle_driver *d)
+{
+    return mk_host_tolerates_liars(d->host) && !mk_host_leads(d->host);
 }
 
 static void driver_commit(struct oracle_driver *d);
@@ -75,7 +90,7 @@ static void driver_answered(struct mk_exec *x, int status, const struct mk_outco
         return;
     if (status == 0) {
         d->observed++;
-    } else if (status != MK_ESTALE) {
+    } else if (status != MK_ESTALE && !driver_stands_in(d)) {
         d->refused++;
         mk_host_log(d->host, "observations were refused: %s", fault->text);
     }
@@ -94,19 +109,23 @@ static void driver_commit(struct oracle_driver *d)
     struct oracle_command c = {.tag = oracle_command_Observe};
     struct mk_buf out = {0};
     struct mk_arena arena = {0};
+    const bool leads = mk_host_leads(d->host);
     size_t n = 0, bytes = 0;
 
-    if (d->committing || !mk_host_leads(d->host))
+    if (d->committing || (!leads && !driver_stands_in(d)))
         return;
-    for (size_t i = 0; i < d->n && n < MK_EVIDENCE_MAX; i++) {
+    /* One stale tick refuses a whole command, and the leader can see to it that there is one. */
+    for (size_t i = 0; i < d->n && n < (leads ? MK_EVIDENCE_MAX : 1); i++) {
         struct followed *f = &d->v[i];
 
-        if (!driver_is_news(d, f) || bytes + f->newest.n > COMMAND_BYTES ||
+        if ((!leads && !f->overdue) || !driver_is_news(d, f, f->clock) ||
+            bytes + f->newest.n > COMMAND_BYTES ||
             mk_decode(&exhibits[n], &mk_exhibit_type, mk_buf_bytes(&f->newest), &arena, NULL) != 0)
             continue;
         bytes += f->newest.n;
         pointers[n] = exhibits[n].pointer;
         f->sent = true;
+        f->overdue = false;
         n++;
     }
     if (n > 0) {
@@ -117,6 +136,31 @@ static void driver_commit(struct oracle_driver *d)
     }
     mk_buf_done(&out);
     mk_arena_done(&arena);
+}
+
+static void driver_plan_review(struct oracle_driver *d)
+{
+    struct mk_env *loop = mk_host_loop(d->host);
+
+    for (size_t i = 0; i < d->n && !d->reviewing && driver_stands_in(d); i++) {
+        d->reviewing = driver_is_news(d, &d->v[i], d->v[i].clock);
+        if (d->reviewing)
+            mk_timer_start(loop, &d->review,
+                           mk_now(loop) + mk_host_patience_ms(d->host, GRACE_MS, 3) * MK_MS);
+    }
+}
+
+static void driver_review(struct mk_timer *t)
+{
+    struct oracle_driver *d = mk_container_of(t, struct oracle_driver, review);
+
+    for (struct followed *f = d->v; f < d->v + d->n; f++) {
+        f->overdue = f->clock_before != 0 && driver_is_news(d, f, f->clock_before);
+        f->clock_before = driver_is_news(d, f, f->clock) ? f->clock : 0;
+    }
+    d->reviewing = false;
+    driver_commit(d);
+    driver_plan_review(d);
 }
 
 /* --- sources --------------------------------------------------------------------------------- */
@@ -131,6 +175,7 @@ static void feed_evidence(struct coa_follower *follower, const struct mk_exhibit
     f->clock = e->pointer.clock;
     f->sent = false;
     driver_commit(f->d);
+    driver_plan_review(f->d);
 }
 
 static void feed_gap(struct coa_follower *follower, uint64_t first, uint64_t last)
@@ -195,6 +240,7 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
     int rv = 0;
 
     d->host = h;
+    d->review.cb = driver_review;
     d->v = mk_alloc(d->content.sources.n * d->content.pairs.n * sizeof *d->v);
     for (size_t i = 0; i < d->content.sources.n && rv == 0; i++)
         rv = driver_follow(d, i, reterr);
@@ -203,7 +249,10 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
 
 static void driver_changed(struct mk_driver *driver)
 {
-    driver_commit(mk_container_of(driver, struct oracle_driver, driver));
+    struct oracle_driver *d = mk_container_of(driver, struct oracle_driver, driver);
+
+    driver_commit(d);
+    driver_plan_review(d);
 }
 
 static void driver_status(const struct mk_driver *driver, struct mk_buf *json)
@@ -243,6 +292,7 @@ static void driver_stop(struct mk_driver *driver)
     struct oracle_driver *d = mk_container_of(driver, struct oracle_driver, driver);
 
     d->stopped = true;
+    mk_timer_stop(&d->review);
     for (size_t i = 0; i < d->n; i++) {
         coa_follower_stop(&d->v[i].follower);
         mk_buf_done(&d->v[i].newest);

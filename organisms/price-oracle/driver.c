@@ -173,12 +173,15 @@ static void driver_vouch_for_new_reports(struct price_oracle_member *m)
     for (uint16_t pair = 0; pair < n_pairs; pair++) {
         struct price_oracle_report r;
 
-        if (m->vouchers[pair].busy)
-            m->reports_index = 0; /* look again when it is answered */
-        else if (price_oracle_report_get(&r, m->machine, s, pair, &arena) &&
-                 r.tick.seq != m->vouchers[pair].last &&
-                 !price_oracle_has_vouched(&r, mk_host_peer(m->host)))
+        if (!price_oracle_report_get(&r, m->machine, s, pair, &arena) ||
+            r.tick.seq == m->vouchers[pair].last ||
+            price_oracle_has_vouched(&r, mk_host_peer(m->host)))
+            continue;
+        if (!m->vouchers[pair].busy &&
+            mk_host_sealed(m->host, &m->reports[pair], MK_BYTES(&r.tick.seq, sizeof r.tick.seq)))
             driver_vouch(m, pair, &r.tick);
+        else
+            m->reports_index = 0; /* look again when it is answered, or sealed */
     }
     mk_arena_done(&arena);
 }

@@ -6,6 +6,7 @@
  * From revision 1 a member whose clock was ahead may go back to the present round. */
 #include "price-oracle/internal.h"
 
+#include <mosaik/distrust.h>
 #include <mosaik/crypto.h>
 #include <mosaik/roster.h>
 #include <stdlib.h>
@@ -36,10 +37,22 @@ static int machine_quote_order(const void *source, const void *quote)
     return *(const uint16_t *)source - ((const struct price_oracle_quote *)quote)->source;
 }
 
+/* A median lies between honest quotes only if the liars are less than half of those who report. So
+ * k liars take 2k + 1 reports: k is as many as cannot fork the committee, and at least one. */
+static size_t machine_least_reports(const struct mk_apply *a)
+{
+    const struct mk_roster *r = mk_apply_roster(a);
+    size_t liars =
+        mk_min(mk_trust_to_fork(mk_apply_trust(a), r), mk_trust_to_forge(mk_apply_trust(a), r)) - 1;
+
+    return mk_apply_tolerates_liars(a) ? 2 * mk_max(liars, 1) + 1 : 0;
+}
+
 /* The committee's value of a source in the round that has just closed. */
-static mk_i128_d machine_value(const struct price_oracle_machine *m, const struct mk_roster *roster,
+static mk_i128_d machine_value(const struct price_oracle_machine *m, const struct mk_apply *a,
                                uint16_t source)
 {
+    const struct mk_roster *roster = mk_apply_roster(a);
     mk_i128_d seen[MK_ROSTER_MAX];
     size_t n = 0;
 
@@ -53,6 +66,8 @@ static mk_i128_d machine_value(const struct price_oracle_machine *m, const struc
         if (q != NULL)
             seen[n++] = q->price;
     }
+    if (n < machine_least_reports(a))
+        return 0;
     return price_oracle_agree(seen, n, m->content.seen_by, roster->peers.n);
 }
 
@@ -65,7 +80,7 @@ static void machine_publish(struct price_oracle_machine *m, struct mk_apply *a, 
     struct price_tick tick;
 
     for (size_t i = 0; i < pair->sources.n; i++)
-        values[i] = machine_value(m, mk_apply_roster(a), (uint16_t)(first_source + i));
+        values[i] = machine_value(m, a, (uint16_t)(first_source + i));
     if (!price_oracle_aggregate(&result, pair, values)) {
         m->progress.skipped++;
         return;

@@ -4,6 +4,8 @@
 
 #include "price-oracle/internal.h"
 
+#include <mosaik/distrust.h>
+
 #define PRICE_ORACLE_ROUNDS_IN_FLIGHT 8u /* beyond which a slow committee skips rounds */
 
 /** A place for one command on its way. */
@@ -37,6 +39,7 @@ struct price_oracle_member {
     uint64_t close_next;
     struct price_oracle_slot observations[PRICE_ORACLE_ROUNDS_IN_FLIGHT], closing,
         vouchers[PRICE_ORACLE_PAIRS_MAX];
+    struct mk_sighting reports[PRICE_ORACLE_PAIRS_MAX];
     uint64_t late;           /* observations whose round was over */
     uint64_t close_due;      /* the last round whose time for observations is over */
     uint64_t reports_index;  /* of the map, when all its reports were vouched for */

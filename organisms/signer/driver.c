@@ -238,6 +238,14 @@ static bool driver_is_seated(const struct signer_driver *d)
            threshold_number(mk_host_roster(d->host)->peers, mk_host_peer(d->host)) != 0;
 }
 
+/* A new record makes a member erase its older shares, or start the signer of that key. */
+static bool driver_record_is_sealed(struct signer_driver *d)
+{
+    const struct signer_record *r = signer_record_of(d->m, SIGNER_CURRENT);
+
+    return r == NULL || mk_host_sealed(d->host, &d->record, MK_ID_BYTES(&r->transcript));
+}
+
 static void driver_serve(struct signer_driver *d)
 {
     d->seated_ms = d->now_ms;
@@ -247,6 +255,8 @@ static void driver_serve(struct signer_driver *d)
         return;
     }
     driver_follow_process(d);
+    if (!driver_record_is_sealed(d))
+        return;
     if (d->booted)
         signer_vault_step(d);
     if (d->booted && d->key->content.key.n > 0) {
@@ -270,7 +280,8 @@ static void driver_step(struct mk_task *task)
     if (mk_host_bond(d->host) != NULL) {
         signer_offer_step(d);
     } else if (d->key->content.key.n == 0 && record != NULL) {
-        driver_hand_over(d, record);
+        if (driver_record_is_sealed(d))
+            driver_hand_over(d, record);
         return;
     } else if (mk_host_marker(d->host).n > 0) {
         signer_tasks_clear(d);

@@ -15,6 +15,7 @@
 #include "signer/machine.h"
 #include "threshold/share_file.h"
 
+#include <mosaik/distrust.h>
 #include <mosaik/distance.h>
 #include <mosaik/member.h>
 #include <mosaik/process.h>
@@ -136,6 +137,7 @@ struct signer_driver {
     struct mk_arena arena;
     uint64_t now_ms; /* this and `leads` are set as each step begins */
     bool leads;
+    struct mk_sighting record; /* of the key's record */
     struct mk_task step;
     struct mk_timer timer;
     uint64_t wake_ms;

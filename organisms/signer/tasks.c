@@ -27,6 +27,7 @@ struct task {
     const char *rule;
     uint64_t since_ms, since_ns;
     uint64_t guard_version; /* that must be durable first */
+    struct mk_sighting sighting;
     struct signer_once once;
     struct signer_signing *signing;
     struct mk_buf partial;
@@ -219,7 +220,8 @@ static void task_advance(struct signer_driver *d, struct task *t, const struct s
     }
     if (t->state == TASK_JUDGING)
         task_judge(d, t, job);
-    if (t->state == TASK_APPROVED && t->guard_version <= d->guard_durable)
+    if (t->state == TASK_APPROVED && t->guard_version <= d->guard_durable &&
+        mk_host_sealed(d->host, &t->sighting, MK_ID_BYTES(&t->binding)))
         task_sign(d, t);
     if (d->leads)
         task_signing(d, t, job); /* while the partials are on their way */

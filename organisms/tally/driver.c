@@ -2,6 +2,8 @@
  * their refunds. Each slot has its own schedule, so one that never finishes holds up no other. */
 #include "tally/internal.h"
 
+#include <mosaik/distrust.h>
+
 #include <inttypes.h>
 
 #define POLLS_A_SLOT 8u
@@ -23,6 +25,7 @@ struct tally_driver {
     struct lattice_input *candidates, *blocks, *accepted;
     struct lattice_proposal take, seen, attest;
     struct coa_table schedules;
+    struct mk_sighting refunds;
     struct tally_watcher watcher;
     bool watching;
     struct evm_address proposer; /* the payee of the slot that is watched */
@@ -142,6 +145,24 @@ static void driver_attest(struct tally_driver *d, const struct tally_open *o)
     lattice_propose(&d->base, &d->attest, &c, NULL, 0);
 }
 
+/** Only the log says that no other slot has divided the same block. */
+static bool driver_refunds_are_sealed(struct tally_driver *d)
+{
+    const struct coa_table *open = &d->machine->slots.open;
+    struct mk_buf digests = {0};
+    bool sealed;
+
+    for (size_t i = 0; i < open->n; i++) {
+        const struct tally_open *o = coa_table_at(open, i);
+
+        if (o->digest.some)
+            mk_buf_put(&digests, &o->digest.v, sizeof o->digest.v);
+    }
+    sealed = digests.n > 0 && mk_host_sealed(d->base.host, &d->refunds, mk_buf_bytes(&digests));
+    mk_buf_done(&digests);
+    return sealed;
+}
+
 static void driver_step(struct lattice_driver *base)
 {
     struct tally_driver *d = DRIVER_OF(base);
@@ -155,7 +176,9 @@ static void driver_step(struct lattice_driver *base)
     }
     if (d->watcher.url != NULL && !d->watching)
         driver_watch(d);
-    for (size_t i = 0; d->signer != 0 && i < slots->open.n; i++)
+    if (d->signer == 0 || !driver_refunds_are_sealed(d))
+        return;
+    for (size_t i = 0; i < slots->open.n; i++)
         driver_attest(d, coa_table_at(&slots->open, i));
 }
 

@@ -47,7 +47,8 @@ static void committee_add(struct sim_committee *c, struct mk_node *node, const s
                                      .found = !c->founded,
                                      .join = !mk_roster_has(&r->roster, self),
                                      .type = service->type,
-                                     .signs = service->signs};
+                                     .signs = service->signs,
+                                     .trust = r->trust};
     struct mk_fault fault = {{0}};
 
     committee_must(service->machine(&o.machine, &start, &fault), &fault);
@@ -173,6 +174,7 @@ static struct mk_id committee_content_hash(const struct sim_committee *c)
 static void committee_deploy(struct sim_committee *c)
 {
     const struct coa_start *s = &c->example.start;
+    const struct mk_trust trust = {(uint8_t)c->options.trust, c->options.trust != MK_TRUST_ALL};
     struct mk_deployment d = {
         .stable_id = s->stable_id,
         .deployment = s->deployment,
@@ -181,17 +183,19 @@ static void committee_deploy(struct sim_committee *c)
         .roster = {.deployment = s->deployment, .epoch = 1, .peers = {c->peers, c->members}},
         .addresses = {c->hints, c->members}};
 
+    mk_deployment_state_trust(&d, &trust, &c->example.arena);
     mk_deployment_sign(&d, &c->operator_);
     mk_encode(&c->record, &mk_deployment_type, &d);
     c->reference = (struct mk_reference){.label = mk_str_of(c->options.service->type),
-                                         .stable_id = d.stable_id,
+                                         .stable_id = s->stable_id,
                                          .has_version0 = true,
                                          .deployment = d.deployment,
                                          .deployed_content = d.content_hash,
                                          .roster = d.roster,
                                          .operator_ = {true, c->operator_.peer},
                                          .addresses = c->hints,
-                                         .n_addresses = c->members};
+                                         .n_addresses = c->members,
+                                         .trust = trust};
 }
 
 static void committee_read_settings(struct sim_committee *c)
@@ -337,6 +341,17 @@ int sim_committee_send(struct sim_committee *c, const struct mk_type *type, cons
     int status;
 
     sim_committee_post(c, type, command, &status);
+    committee_await(c, committee_is_answered, "an answer");
+    return status;
+}
+
+int sim_committee_say(struct sim_committee *c, unsigned i, struct mk_bytes command)
+{
+    int status = SIM_PENDING;
+    struct posted p = {{committee_answered_cb}, c, &status};
+
+    assert_int_equal(mk_host_execute(sim_committee_host(c, i), &p.exec, command), 0);
+    c->pending++;
     committee_await(c, committee_is_answered, "an answer");
     return status;
 }

@@ -36,6 +36,7 @@ struct sim_committee_options {
      * module also by coa_start.coalition. */
     const struct sim_committee *after;
     const struct mk_acl_composition *acl; /* read at each start of a member; NULL: everybody */
+    enum mk_trust_rule trust;             /* from the founding */
 };
 
 struct sim_committee {
@@ -83,6 +84,9 @@ void sim_committee_post(struct sim_committee *c, const struct mk_type *type, con
                         int *status);
 /** Posts it, runs the world until all commands are answered, and returns its status. */
 int sim_committee_send(struct sim_committee *c, const struct mk_type *type, const void *command);
+/** Has member i commit a command in its own name, as a driver with a changed program would, and
+ * runs the world until it is answered. Returns its status, with the rule in c->fault. */
+int sim_committee_say(struct sim_committee *c, unsigned i, struct mk_bytes command);
 /** Hands a command to the leader as if that peer had sent it over a link, and runs the world until
  * it is applied. This makes thousands of writers cheap. 0 with the answer, lent from a; or the code
  * of the refusal, with its rule in c->fault. */

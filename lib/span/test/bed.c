@@ -155,8 +155,10 @@ void bed_open_unrevised(struct bed *b, struct mk_machine *first, struct mk_machi
     e.u.genesis.default_operator = (struct mk_opt_peer){true, b->operator_.peer};
     assert_non_null(first);
     b->surfaces = first->ops->surfaces;
-    b->replicas[0] = mk_state_new(&(struct mk_state_options){organism, organism, &roster, first});
-    b->replicas[1] = mk_state_new(&(struct mk_state_options){organism, organism, &roster, second});
+    b->replicas[0] =
+        mk_state_new(&(struct mk_state_options){organism, organism, &roster, .machine = first});
+    b->replicas[1] =
+        mk_state_new(&(struct mk_state_options){organism, organism, &roster, .machine = second});
     bed_apply(b, &e);
     bed_advance(b, 0);
 }

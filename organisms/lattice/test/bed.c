@@ -1,6 +1,7 @@
 /* bed.c - see bed.h. */
 #include "bed.h"
 
+#include "group/seals.h"
 #include "node/node.h"
 #include "threshold/threshold.h"
 
@@ -161,10 +162,14 @@ static void bed_add(struct lattice_bed *b, struct mk_env *e, struct mk_node *nod
                                      .found = true,
                                      .replica = !start.member,
                                      .type = service->type,
-                                     .signs = service->signs};
+                                     .signs = service->signs,
+                                     .trust = b->trust};
+    struct mk_deployment published = *d;
     struct mk_buf record = {0};
 
-    mk_encode(&record, &mk_deployment_type, d);
+    mk_deployment_state_trust(&published, &b->trust, &b->arena);
+    mk_deployment_sign(&published, &b->plan.operator_);
+    mk_encode(&record, &mk_deployment_type, &published);
     c.record = mk_buf_bytes(&record);
     if (start.member)
         start.settings = bed_settings(b, e, service, &b->plan.seats[o][at], b->plan.settings[o]);
@@ -300,6 +305,12 @@ struct mk_host *lattice_bed_host(struct lattice_bed *b, unsigned member, enum la
     for (unsigned i = 0; at != NULL && i < o; i++)
         at = at->next;
     return at != NULL ? mk_container_of(at, struct mk_host, node) : NULL;
+}
+
+void lattice_bed_withhold_seals(struct lattice_bed *b, enum lattice_organism o, bool withheld)
+{
+    for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++)
+        mk_seals_pause(lattice_bed_host(b, i, o)->group, withheld);
 }
 
 void lattice_bed_run_to(struct lattice_bed *b, uint64_t slot, uint32_t before_ms)

@@ -35,6 +35,7 @@ enum {
 struct lattice_bed {
     struct world *w;
     struct lattice_plan plan; /* with few and short places */
+    struct mk_trust trust;    /* of every organism; set it before the start */
     struct mk_arena arena;
     /* The user's. */
     struct mk_env *loop;
@@ -77,6 +78,9 @@ void lattice_bed_order(struct lattice_bed *b, const struct unseal_order *order);
 /** Has the user send a bid, without waiting for the answer. */
 void lattice_bed_bid(struct lattice_bed *b, uint64_t slot, evm_wei offered,
                      const struct offer_bundle *bundle);
+
+/** While so, that organism commits entries and seals none. */
+void lattice_bed_withhold_seals(struct lattice_bed *b, enum lattice_organism o, bool withheld);
 
 enum lattice_bed_fault {
     BED_KILL,

@@ -140,11 +140,37 @@ static void a_forged_refund_gets_no_signature(void **state)
     chain_close(c);
 }
 
+static void what_is_not_sealed_gets_no_shares_and_no_signature(void **state)
+{
+    struct lattice_bed *b = lattice_bed_new(1, COA_LATTICE_ORGANISMS, 0);
+    struct chain *c = chain_open(b);
+    const struct unseal_pool *pool;
+    uint64_t slot;
+
+    (void)state;
+    b->trust = (struct mk_trust){MK_TRUST_MAJORITY, 1};
+    lattice_bed_start(b);
+    lattice_bed_withhold_seals(b, LATTICE_TALLY, true);
+    assert_true(run_slot(c, FAULTS));
+    slot = c->slot;
+    lattice_bed_run_to(b, slot + 2, 0);
+    assert_non_null(lattice_bed_item(b, LATTICE_TALLY, TALLY_REFUNDS, slot));
+    assert_null(lattice_bed_item(b, LATTICE_TALLY, TALLY_ATTESTATIONS, slot));
+    lattice_bed_withhold_seals(b, LATTICE_TALLY, false);
+    lattice_bed_withhold_seals(b, LATTICE_UNSEAL, true);
+    assert_false(run_slot(c, FAULTS));
+    assert_non_null(lattice_bed_item(b, LATTICE_TALLY, TALLY_ATTESTATIONS, slot));
+    pool = lattice_bed_item(b, LATTICE_UNSEAL, UNSEAL_POOL, lattice_bed_next_slot(b) - 1);
+    assert_int_equal(pool->cause.tag, lattice_cause_Late);
+    chain_close(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(blocks_go_on_after_faults_and_each_is_paid_once),
         cmocka_unit_test(a_forged_refund_gets_no_signature),
+        cmocka_unit_test(what_is_not_sealed_gets_no_shares_and_no_signature),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -177,7 +177,8 @@ static void *bed_boot_member(struct mk_env *e, unsigned at, void *key)
                                      .machine = signer_machine_new(&bed.key),
                                      .found = bed.client == NULL,
                                      .type = signer_service.type,
-                                     .signs = signer_service.signs};
+                                     .signs = signer_service.signs,
+                                     .trust = r->trust};
     struct mk_node *node = NULL;
     char listen[32];
 
@@ -262,6 +263,11 @@ static int bed_key_order(const void *a, const void *b)
 
 void bed_open(uint64_t seed, const char *content, unsigned n)
 {
+    bed_open_with(seed, "", content, n);
+}
+
+void bed_open_with(uint64_t seed, const char *keys, const char *content, unsigned n)
+{
     int rv;
 
     bed_close();
@@ -277,7 +283,7 @@ void bed_open(uint64_t seed, const char *content, unsigned n)
     for (unsigned i = 1; i <= n; i++)
         mk_buf_printf(&own.text, "\"%s@n%u:7000\",",
                       web_hex(MK_ID_BYTES(&bed.keys[i].peer), &bed.arena), i);
-    mk_buf_printf(&own.text, "]\n[content]\ntype = \"signer\"\ncommittee_size = %u\n%s", n,
+    mk_buf_printf(&own.text, "]\n%s[content]\ntype = \"signer\"\ncommittee_size = %u\n%s", keys, n,
                   content);
     if ((rv = bed_read_file()) == MK_ENOTSUP)
         skip();

@@ -51,6 +51,8 @@ extern struct bed bed;
 /** Starts the twin with these lines of [content]. Skips the test where the build lacks the scheme.
  */
 void bed_open(uint64_t seed, const char *content, unsigned n);
+/** The same with these lines before [content]. */
+void bed_open_with(uint64_t seed, const char *keys, const char *content, unsigned n);
 /** Waits for the key. From then on, nodes start with the keyed file. */
 void bed_create(void);
 /** Both, with a fixed seed. */

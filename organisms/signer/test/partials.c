@@ -1,6 +1,9 @@
 /* partials.c - cheats while a signature is made. */
 #include "bed.h"
 
+#include "group/seals.h"
+#include "node/node.h"
+
 #include "compute/card.h"
 #include "net/net.h"
 
@@ -259,6 +262,41 @@ static void test_not_even_the_requester_reads_partials(void **state)
     }
 }
 
+static void withhold_seals(bool withheld)
+{
+    for (unsigned i = 1; i <= bed.n; i++)
+        mk_seals_pause(bed_driver(i)->host->group, withheld);
+}
+
+static void ignore_outcome(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                           const struct mk_fault *fault)
+{
+    (void)x, (void)status, (void)outcome, (void)fault;
+}
+
+static void test_a_request_that_is_not_sealed_gets_no_partial(void **state)
+{
+    struct mk_exec x = {ignore_outcome};
+    struct signer_command request;
+    unsigned before;
+
+    (void)state;
+    bed_open_with(1, "trust = \"majority\"\n", "scheme = 3\nthreshold = 3\n", 4);
+    bed_create();
+    assert_int_equal(bed_sign(BED_TEXT("sealed")), 0);
+    before = bed.partials;
+    withhold_seals(true);
+    request = bed_signed(bed_request("only committed"));
+    assert_int_equal(mk_host_execute_value(bed_driver(1)->host, &x, &signer_command_type, &request),
+                     0);
+    world_run(bed.w, 300);
+    assert_int_equal(bed_machine(1)->jobs.n, 1);
+    assert_int_equal(bed.partials, before);
+    withhold_seals(false);
+    BED_AWAIT(bed_machine(1)->jobs.n == 0);
+    assert_true(bed.partials > before);
+}
+
 const struct CMUnitTest signing_tests[] = {
     cmocka_unit_test(test_a_wrong_partial_names_its_holder_and_others_sign),
     cmocka_unit_test(test_a_holder_who_does_not_prove_is_at_fault),
@@ -270,5 +308,6 @@ const struct CMUnitTest signing_tests[] = {
     cmocka_unit_test(test_two_messages_for_one_presignature_give_no_signature),
     cmocka_unit_test(test_members_verify_a_request_themselves),
     cmocka_unit_test(test_not_even_the_requester_reads_partials),
+    cmocka_unit_test(test_a_request_that_is_not_sealed_gets_no_partial),
     {0},
 };
