@@ -50,6 +50,15 @@ def manuals(_):
             assert counters.get(name) == (kind == 'counter'), f'{folder.name} has no {kind} {name}'
 
 
+def one_member(_):
+    """each manual says what one lying member can do, and the reference's table has each service"""
+    page = ORGANISMS / '../docs/reference/one-member.md'  # a user's folder of services has none
+    for folder, _service in TYPED:
+        section = re.search(r'^## One lying member\n\n(.+?)(?=^## |\Z)', (folder / 'README.md').read_text(), re.S | re.M)
+        assert section and 'trust = "majority"' in section[1], f'{folder.name}/README.md lacks "One lying member"'
+        assert not page.exists() or f'/{folder.name}/README.md#one-lying-member' in page.read_text(), folder.name
+
+
 def examples(_):
     """the program describes each service and has its example"""
     for folder, service in TYPED:
@@ -70,4 +79,4 @@ def commands(_):
             assert re.search(rf'^  (-\w,|   ) {option}\b', text, re.M), (name, option)
 
 
-main(listed, manuals, examples, commands)
+main(listed, manuals, one_member, examples, commands)
