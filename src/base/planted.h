@@ -37,6 +37,9 @@ enum mk_planted {
     MK_PLANTED_UNSIGNED_SEAT,     /* a Seat needs no signature of its peer */
     MK_PLANTED_EAGER_REJOIN,      /* a member that lost its data signs at once */
     MK_PLANTED_LEADER_ERASES,     /* a leader's word stops a member, or erases its log */
+    MK_PLANTED_LOW_ORDER,         /* a removal may end the log below a member's sealed point */
+    MK_PLANTED_FORGOTTEN_ROUND,   /* a restart forgets a confirmation, and the pause */
+    MK_PLANTED_MIXED_GENERATIONS, /* after a removal, Raft is spoken with those who missed it */
     MK_PLANTED_UNSIGNED_WRITE,    /* a command counts without its writer's signature */
     MK_PLANTED_ENDLESS_WRITE,     /* a signed command counts after its end */
     MK_PLANTED_EARLY_EVICTION,    /* a session is forgotten before its latest end */

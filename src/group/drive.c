@@ -17,6 +17,7 @@
  * certificates it does so at once, to each follower as that acknowledges the last entry. */
 #include "base/planted.h"
 #include "group/group_int.h"
+#include "group/removal.h"
 #include "group/seals.h"
 
 #include <stdio.h>
@@ -164,7 +165,8 @@ void mk_drive_close(struct mk_group *g)
 
 static bool drive_speaks_raft(const struct mk_group *g, const struct mk_member *m)
 {
-    return g->drive.raft != NULL && m->up && m->raft_id != 0 && g->rollback.entry == 0;
+    return g->drive.raft != NULL && m->up && m->raft_id != 0 && g->rollback.entry == 0 &&
+           mk_removal_shares_raft(g, m);
 }
 
 static void drive_tell_path(struct mk_group *g, struct mk_member *m)

@@ -8,6 +8,7 @@
  * is harmless. Certificates of the new epoch wait for the Changed entry: before it, no
  * reader could verify them. */
 #include "group/group_int.h"
+#include "group/removal.h"
 #include "group/seals.h"
 
 #include <string.h>
@@ -102,12 +103,15 @@ static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *dr
 {
     const struct mk_roster *old = mk_state_roster_before(g->st);
     struct mk_peer_signature a[MK_ROSTER_MAX], b[MK_ROSTER_MAX];
+    const struct mk_roster_change *known = mk_removal_change(g, draft->roster.epoch);
     struct mk_roster_change c = *draft;
 
     if (mk_now(g->env) < g->epoch.change_ns)
         return;
     c.old = (struct mk_peer_signatures){a, epoch_gather(g, draft, old, a)};
     c.new = (struct mk_peer_signatures){b, epoch_gather(g, draft, &draft->roster, b)};
+    if (known != NULL)
+        c = *known;
     if (c.old.n < mk_trust_quorum(mk_state_trust(g->st), old) ||
         c.new.n < mk_trust_quorum(mk_state_trust(g->st), &draft->roster))
         return;

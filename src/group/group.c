@@ -1,6 +1,7 @@
 /* group.c - opening and closing a member, and connecting it to net, store, witness and readers. */
 #include "group/conflicts.h"
 #include "group/group_int.h"
+#include "group/removal.h"
 #include "group/seals.h"
 #include "group/serve.h"
 #include "group/signed.h"
@@ -8,6 +9,7 @@
 #include "state/retirement.h"
 #include "tickets/copy.h"
 
+#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -125,6 +127,7 @@ static void group_link_up(struct mk_net_watch *w, struct mk_link *l)
     struct mk_group *g = mk_container_of(w, struct mk_group, net_watch);
 
     mk_peers_link_changed(g, mk_link_peer(l));
+    mk_removal_wake(g);
     if (mk_member_of_peer(g, mk_link_peer(l)) == NULL)
         mk_lineage_meet(g, l);
 }
@@ -164,6 +167,22 @@ static void group_evidence_changed(struct mk_witness_watch *x, const struct mk_p
     mk_group_wake(g);
 }
 
+static void group_open_parts(struct mk_group *g, const struct mk_trust *trust)
+{
+    mk_drive_init(g);
+    mk_exec_init(g);
+    mk_admit_init(g);
+    mk_query_init(g);
+    mk_lineage_init(g);
+    mk_pending_init(g);
+    mk_trusted_init(g, trust);
+    mk_reseat_init(g);
+    mk_members_open(g);
+    mk_heads_open(g);
+    mk_overdue_open(g);
+    mk_time_open(g);
+}
+
 static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct mk_store *store,
                                   const struct mk_group_options *o)
 {
@@ -182,26 +201,15 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
     mk_list_init(&g->net_watch.node);
     mk_turn_init(g);
     mk_hub_init(g);
-    mk_drive_init(g);
-    mk_exec_init(g);
-    mk_admit_init(g);
-    mk_query_init(g);
-    mk_lineage_init(g);
     group_copy_options(g, o);
     mk_entropy(e, &so.seed, sizeof so.seed);
-    mk_pending_init(g);
     if (o->retain != NULL)
         so.retain = *o->retain;
     g->st = mk_state_new(&so);
     g->serve_host = (struct mk_serve_host){
         group_host_surfaces, group_host_judge,       group_host_epoch,  group_host_change,
         group_host_interest, group_host_certificate, group_host_lingers};
-    mk_trusted_init(g, &o->trust);
-    mk_reseat_init(g);
-    mk_members_open(g);
-    mk_heads_open(g);
-    mk_overdue_open(g);
-    mk_time_open(g);
+    group_open_parts(g, &o->trust);
     return g;
 }
 
@@ -261,7 +269,7 @@ static int group_check_first_roster(const struct mk_group *g, struct mk_fault *r
         "the first roster, and put the addresses of later members into `peers`");
 }
 
-static int group_start(struct mk_group *g, struct mk_fault *reterr)
+static int group_load(struct mk_group *g, const char *halt, struct mk_fault *reterr)
 {
     int rv;
 
@@ -279,6 +287,7 @@ static int group_start(struct mk_group *g, struct mk_fault *reterr)
     if (rv != 0)
         return rv;
     mk_conflicts_open(g);
+    mk_removal_open(g);
     if (!g->members.v[g->members.self]->in_roster && !g->options.join && !g->found.known &&
         g->life.state != MK_GROUP_DAMAGED)
         return mk_fault(reterr, MK_EINVALID,
@@ -288,11 +297,20 @@ static int group_start(struct mk_group *g, struct mk_fault *reterr)
         rv = group_check_first_roster(g, reterr);
         if (rv == 0)
             rv = group_judge_written(g, reterr);
-        if (rv == 0)
+        if (rv == 0 && halt != NULL)
+            mk_life_halt(g, halt);
+        else if (rv == 0 && !mk_removal_halts(g))
             rv = group_recover(g, reterr);
-        if (rv != 0)
-            return rv;
     }
+    return rv;
+}
+
+static int group_start(struct mk_group *g, struct mk_fault *reterr)
+{
+    int rv = group_load(g, NULL, reterr);
+
+    if (rv != 0)
+        return rv;
     rv = mk_hub_join(g);
     if (rv != 0)
         return mk_fault(reterr, rv, "this process runs that deployment already");
@@ -344,19 +362,8 @@ bool mk_group_expects(const struct mk_group *g, const struct mk_peer *peer)
     return false;
 }
 
-void mk_group_close(struct mk_group *g)
+static void group_close_parts(struct mk_group *g)
 {
-    if (g == NULL)
-        return;
-    mk_net_unwatch(&g->net_watch);
-    if (g->disk != NULL)
-        mk_store_on_damage(g->disk, NULL, NULL);
-    mk_witness_unwatch(&g->witness_watch);
-    mk_quiet_close(g);
-    if (g->disk != NULL)
-        mk_store_on_behind(g->disk, NULL, NULL);
-    mk_candidacy_gone(g);
-    mk_hub_leave(g);
     mk_life_move(g, MK_GROUP_FAILED); /* nothing new is taken */
     mk_query_close(g);
     mk_pending_close(g);
@@ -378,10 +385,49 @@ void mk_group_close(struct mk_group *g)
     mk_trace_close(g);
     mk_course_close(g);
     mk_overdue_close(g);
-    mk_turn_close(g);
-    mk_state_free(g->st);
     for (unsigned i = 0; i < g->members.n; i++)
         mk_free(g->members.v[i]);
+}
+
+void mk_group_reopen(struct mk_group *g, const char *halt)
+{
+    struct mk_trust trust = *mk_seals_trust(g);
+    struct mk_fault why = {{0}};
+    int rv;
+
+    mk_quiet_close(g);
+    mk_candidacy_gone(g);
+    group_close_parts(g);
+    memset((char *)g + offsetof(struct mk_group, members), 0,
+           sizeof *g - offsetof(struct mk_group, members));
+    g->life = (struct mk_life_part){MK_GROUP_BLANK};
+    g->turn.stopped = false;
+    group_open_parts(g, &trust);
+    rv = group_load(g, halt, &why);
+    if (rv != 0)
+        mk_life_give_up(g, rv, why.text);
+    for (unsigned i = 0; i < g->members.n; i++)
+        mk_peers_link_changed(g, &g->members.v[i]->peer);
+    mk_group_changed(g);
+}
+
+void mk_group_close(struct mk_group *g)
+{
+    if (g == NULL)
+        return;
+    mk_net_unwatch(&g->net_watch);
+    if (g->disk != NULL)
+        mk_store_on_damage(g->disk, NULL, NULL);
+    mk_witness_unwatch(&g->witness_watch);
+    mk_quiet_close(g);
+    if (g->disk != NULL)
+        mk_store_on_behind(g->disk, NULL, NULL);
+    mk_candidacy_gone(g);
+    mk_hub_leave(g);
+    mk_removal_close(g);
+    group_close_parts(g);
+    mk_turn_close(g);
+    mk_state_free(g->st);
     mk_arena_done(&g->mem);
     mk_free(g);
 }

@@ -97,6 +97,8 @@ struct mk_group_status {
     uint64_t term, vote, commit, applied, last, epoch, snapshot;
     uint64_t timeout_ms;   /* the election timeout in use; 0 without a log */
     unsigned failed_terms; /* in a row, that ended without a commit */
+    uint64_t generation; /* the epoch in which a removal last began its Raft afresh; 0: none did */
+    bool removable;      /* it has failed, but takes part in a removal, which would bring it back */
     bool has_leader;
     bool quiet; /* nothing to do: it sends nothing (quiet.c) */
     struct mk_peer leader;
@@ -264,6 +266,13 @@ int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
                         const struct mk_peer_signatures *signatures, struct mk_fault *reterr);
 /** The Raft id of this member's disk, and whether it lost data and signs nothing yet. */
 uint64_t mk_group_disk(const struct mk_group *g, bool *ret_silent);
+struct mk_removal_request;
+struct mk_removal_progress;
+/** What mk_node_remove() asks; the signature is this member's over mk_removal_request_message().
+ * ret is lent from the arena. MK_EREFUSED with the rule. */
+int mk_group_remove(struct mk_group *g, struct mk_removal_progress *ret,
+                    const struct mk_removal_request *request, const struct mk_signature *signature,
+                    struct mk_arena *arena, struct mk_fault *reterr);
 /** Stores the commit index now (rollback.c); the lsn at which it is durable. */
 uint64_t mk_group_store_commit(struct mk_group *g);
 

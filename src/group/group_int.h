@@ -355,6 +355,8 @@ void mk_reseat_turn(struct mk_group *g);
 /** Something that steps depend on is another: links, ids, the role. */
 void mk_reseat_look(struct mk_group *g);
 uint64_t mk_reseat_deadline(const struct mk_group *g);
+/** The log is dropped: the next start knows this roster, and no other peers. */
+void mk_reseat_reset(struct mk_group *g, const struct mk_roster *r);
 void mk_reseat_close(struct mk_group *g);
 /** A change was certified: sends it to the peers that lack it. */
 void mk_reseat_certified(struct mk_group *g);
@@ -493,6 +495,7 @@ void mk_rollback_check(struct mk_group *g,
  */
 bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t index,
                                   const struct mk_surfaces *s);
+void mk_rollback_erase(struct mk_group *g); /* from the store: the log is dropped */
 void mk_rollback_close(struct mk_group *g);
 /* snap_take.c */
 void mk_snap_turn(struct mk_group *g); /* takes one when it is time */
@@ -509,6 +512,8 @@ void mk_snap_applied(struct mk_group *g, size_t bytes); /* an entry of that size
 void mk_snap_spent(struct mk_group *g, uint64_t ns);    /* on applying entries */
 /** The state was replaced by a snapshot of that index and size. */
 void mk_snap_loaded(struct mk_group *g, uint64_t index, uint64_t bytes);
+/** Fills in the handle of a snapshot's file. */
+void mk_snap_name(struct mk_snapshot_meta *meta, const struct mk_snap_info *info);
 void mk_snap_vacate(struct mk_group *g); /* the next one keeps no entry below it */
 /** The one at hand is not to be trusted: the next turn takes another, of the state in memory. */
 void mk_snap_again(struct mk_group *g);
@@ -594,6 +599,14 @@ void mk_turn_init(struct mk_group *g);
 void mk_turn_close(struct mk_group *g);
 /** Asserts that the move is allowed. false: it is in that state already, or has failed. */
 bool mk_life_move(struct mk_group *g, enum mk_group_state to);
+/** Stops the member for a removal, which will open it again. */
+void mk_life_halt(struct mk_group *g, const char *why);
+/** As mk_group_fail(), also of a member that has failed, and no removal brings it back. */
+void mk_life_give_up(struct mk_group *g, int err, const char *what);
+bool mk_life_has_given_up(const struct mk_group *g);
+/** Closes the member and opens it from its store, but for its watches and its removal. With a
+ * reason, it stays halted. Not from inside its turn. */
+void mk_group_reopen(struct mk_group *g, const char *halt);
 /** Asks for a turn. */
 void mk_group_wake(struct mk_group *g);
 void mk_group_changed(struct mk_group *g); /* tells the watches */

@@ -4,6 +4,7 @@
 #include "group/beat.h"
 #include "group/group_int.h"
 #include "group/hub_int.h"
+#include "group/removal.h"
 #include "group/serve.h"
 
 #include <stdio.h>
@@ -137,10 +138,12 @@ static unsigned hub_accept_group(struct mk_service *s, struct mk_conv *c, struct
     return close;
 }
 
-static unsigned hub_accept_snapshot(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
-                                    char detail[MK_REASON_MAX])
+/* A conversation whose first message is the deployment's id. */
+static unsigned hub_accept_by_id(struct mk_hub *h, struct mk_conv *c, struct mk_bytes first,
+                                 unsigned (*accept)(struct mk_group *g, struct mk_conv *c,
+                                                    char detail[MK_REASON_MAX]),
+                                 char detail[MK_REASON_MAX])
 {
-    struct mk_hub *h = mk_container_of(s, struct mk_hub, snapshot);
     struct mk_id deployment;
     struct mk_group *g;
 
@@ -148,8 +151,21 @@ static unsigned hub_accept_snapshot(struct mk_service *s, struct mk_conv *c, str
         return MK_CLOSE_MALFORMED;
     memcpy(deployment.b, first.p, first.n);
     g = mk_hub_find(h, &deployment);
-    return g == NULL ? hub_no_such(h, &deployment, NULL, detail)
-                     : mk_snap_give_accept(g, c, detail);
+    return g == NULL ? hub_no_such(h, &deployment, NULL, detail) : accept(g, c, detail);
+}
+
+static unsigned hub_accept_snapshot(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+                                    char detail[MK_REASON_MAX])
+{
+    return hub_accept_by_id(mk_container_of(s, struct mk_hub, snapshot), c, first,
+                            mk_snap_give_accept, detail);
+}
+
+static unsigned hub_accept_removal(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+                                   char detail[MK_REASON_MAX])
+{
+    return hub_accept_by_id(mk_container_of(s, struct mk_hub, removal), c, first, mk_removal_accept,
+                            detail);
 }
 
 static unsigned hub_accept_roster(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
@@ -269,7 +285,9 @@ static struct mk_hub *hub_new(struct mk_env *env, struct mk_net *net)
     h->exec = (struct mk_service){.proto = "exec", .accept = hub_accept_exec};
     h->surface = (struct mk_service){.proto = "surface", .accept = hub_accept_surface};
     h->snapshot = (struct mk_service){.proto = "snapshot", .accept = hub_accept_snapshot};
+    h->removal = (struct mk_service){.proto = "removal", .accept = hub_accept_removal};
     MK_ASSERT(mk_net_serve(net, &h->group) == 0);
+    MK_ASSERT(mk_net_serve(net, &h->removal) == 0);
     MK_ASSERT(mk_net_serve(net, &h->snapshot) == 0);
     MK_ASSERT(mk_net_serve(net, &h->roster) == 0);
     MK_ASSERT(mk_net_serve(net, &h->rosters) == 0);
@@ -330,6 +348,7 @@ static void hub_end(struct mk_hub *h)
     if (!mk_list_empty(&h->groups) || !mk_list_empty(&h->readers) || !mk_list_empty(&h->doors))
         return;
     mk_net_unserve(&h->group);
+    mk_net_unserve(&h->removal);
     mk_net_unserve(&h->snapshot);
     mk_net_unserve(&h->roster);
     mk_net_unserve(&h->rosters);

@@ -11,7 +11,7 @@ struct mk_hub {
     struct mk_net *net;
     struct mk_list groups, readers, doors;
     struct mk_table by_deployment; /* struct mk_group, hub.by_deployment */
-    struct mk_service group, roster, rosters, exec, surface, snapshot;
+    struct mk_service group, roster, rosters, exec, surface, snapshot, removal;
     /* candidacy.c */
     unsigned n_candidates;
     unsigned n_awake;           /* groups that do not rest */

@@ -7,7 +7,8 @@
  * directly. None of them leads back: a member that has voted must never look blank.
  *
  * A member fails when its disk does, or when its log contradicts consensus. It stays failed until
- * it is closed, and the others go on. */
+ * it is closed, and the others go on. Where a minority may lie, a liar may have caused that, so a
+ * removal opens it again, unless its disk is the cause. */
 #include "group/group_int.h"
 
 #include <stdio.h>
@@ -37,13 +38,38 @@ bool mk_life_move(struct mk_group *g, enum mk_group_state to)
 }
 
 /* A dead store answers MK_EIO to everybody: what killed it is the better reason. */
-void mk_group_fail(struct mk_group *g, int err, const char *what)
+static void life_explain(struct mk_group *g, int err, const char *what)
 {
-    if (!mk_life_move(g, MK_GROUP_FAILED))
-        return;
     if (err == MK_EIO && mk_store_status(g->store) != 0)
         err = mk_store_status(g->store);
     snprintf(g->life.failure, sizeof g->life.failure, "%s (%s)", what, mk_strerror(err));
+    mk_group_changed(g);
+}
+
+void mk_group_fail(struct mk_group *g, int err, const char *what)
+{
+    if (mk_life_move(g, MK_GROUP_FAILED))
+        life_explain(g, err, what);
+    if (err == MK_EIO || err == MK_ENOSPACE)
+        g->life.given_up = true;
+}
+
+void mk_life_give_up(struct mk_group *g, int err, const char *what)
+{
+    mk_life_move(g, MK_GROUP_FAILED);
+    life_explain(g, err, what);
+    g->life.given_up = true;
+}
+
+bool mk_life_has_given_up(const struct mk_group *g)
+{
+    return g->life.given_up;
+}
+
+void mk_life_halt(struct mk_group *g, const char *why)
+{
+    mk_life_move(g, MK_GROUP_FAILED);
+    snprintf(g->life.failure, sizeof g->life.failure, "%s", why);
     mk_group_changed(g);
 }
 

@@ -2,6 +2,7 @@
  * Raft configuration. A slot keeps its address until the group closes. Conversations are in
  * peers.c. */
 #include "group/group_int.h"
+#include "group/removal.h"
 
 #include <stdio.h>
 
@@ -185,6 +186,8 @@ void mk_members_roster(struct mk_group *g)
         struct mk_member *m = g->members.v[i];
 
         m->in_roster = m->used && mk_roster_has(&g->reseat.roster, &m->peer);
+        if (m->used && !m->in_roster && i != g->members.self && mk_removal_bars(g, &m->peer))
+            members_slot_free(m);
         if (m->remembered && unaccounted)
             continue;
         if (m->used && !m->in_roster && i != g->members.self && !members_in_configuration(g, m) &&

@@ -26,6 +26,7 @@
  * Other groups of the process are not concerned. */
 #include "base/planted.h"
 #include "group/group_int.h"
+#include "group/removal.h"
 #include "group/seals.h"
 
 #include <mosaik/outcome.h>
@@ -170,6 +171,7 @@ void mk_mend_answered(struct mk_group *g, uint64_t id, const struct mk_outcome *
     for (unsigned i = 0; i < g->members.n; i++)
         mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, "this member starts with an empty log");
     mk_found_anew(g);
+    mk_removal_store_again(g);
     mk_group_changed(g);
 }
 

@@ -10,3 +10,5 @@ mosaik_src += files('admission.c', 'apply.c', 'beat.c', 'candidacy.c', 'course.c
 mosaik_src += files('rejoin.c', 'seals.c', 'sightings.c', 'snap_check.c', 'snap_judge.c', 'snap_load.c',
                     'trusted.c', 'withheld.c')
 mosaik_src += files('admit.c', 'neglect.c', 'signed.c')
+mosaik_src += files('ballot.c', 'removal.c', 'removal_agree.c', 'removal_ask.c', 'removal_log.c',
+                    'removal_restart.c', 'removal_talk.c')

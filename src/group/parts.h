@@ -16,6 +16,7 @@
 struct mk_life_part {
     enum mk_group_state state;
     char failure[160]; /* why, once it is MK_GROUP_FAILED */
+    bool given_up;     /* no removal can bring it back */
 };
 
 /** When the member next works, and who is notified afterwards. */
@@ -396,6 +397,8 @@ struct mk_group {
     struct mk_life_part life;
     struct mk_turn_part turn;
     struct mk_hub_part hub;
+    struct mk_removal *removal; /* NULL under the default trust */
+    /* mk_group_reopen() begins all of these afresh. */
     struct mk_members_part members;
     struct mk_admission_part admission;
     struct mk_found_part found;

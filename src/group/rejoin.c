@@ -119,6 +119,16 @@ bool mk_rejoin_may_seat(const struct mk_group *g, const struct mk_log_point *p)
            (vouched.epoch == p->epoch + 1 && p->index <= vouched.index);
 }
 
+bool mk_rejoin_has_vouched(const struct mk_group *g, uint64_t epoch)
+{
+    return rejoin_vouched(g).epoch >= epoch;
+}
+
+void mk_rejoin_ordered(struct mk_group *g, uint64_t epoch)
+{
+    mk_seals_put(g, FACT_VOUCHED, &mk_position_type, &(struct mk_position){epoch, 0});
+}
+
 static bool rejoin_awaits_newcomers(struct mk_group *g, const struct mk_roster *next)
 {
     const struct mk_roster *old = mk_state_roster_before(g->st);

@@ -27,6 +27,7 @@
  * Failure modes: the leader goes between two steps: the next one sees the same difference.
  * The peer loses its disk again meanwhile: a new Seat, and the learner's id has no seat. */
 #include "group/group_int.h"
+#include "group/removal.h"
 #include "group/seals.h"
 #include "group/written.h"
 
@@ -132,6 +133,7 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
         return rv;
     if (c->roster.epoch - g->plan.roster.epoch >= MK_READER_EPOCHS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "more than %u epochs", MK_READER_EPOCHS_MAX);
+    mk_removal_learn(g, mk_reseat_newest(g), c);
     mk_snap_judge_learn(g, mk_reseat_newest(g), c);
     g->trusted.known = trust; /* the next change is judged by one that this change took */
     mk_encode(&pc, &mk_roster_type, &c->roster);
@@ -146,6 +148,12 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
     mk_members_roster(g);
     mk_group_changed(g);
     return 0;
+}
+
+void mk_reseat_reset(struct mk_group *g, const struct mk_roster *r)
+{
+    reseat_store_roster(g, r, NULL);
+    mk_store_put(g->disk, NULL, FACT_PEERS, MK_BYTES(NULL, 0));
 }
 
 void mk_reseat_close(struct mk_group *g)

@@ -184,6 +184,11 @@ bool mk_rollback_refuses_snapshot(struct mk_group *g, uint64_t from, uint64_t in
     return g->rollback.entry != 0;
 }
 
+void mk_rollback_erase(struct mk_group *g)
+{
+    mk_store_put(g->disk, NULL, FACT_COMMITTED, MK_BYTES(NULL, 0));
+}
+
 void mk_rollback_close(struct mk_group *g)
 {
     mk_store_wait_cancel(&g->rollback.wait);

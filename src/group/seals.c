@@ -397,15 +397,11 @@ void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s)
     seals_reached(g, p);
 }
 
-void mk_seals_rewind(struct mk_group *g, const struct mk_sealed *s)
+void mk_seals_erase(struct mk_group *g)
 {
-    seals_drop_all(g);
-    mk_snap_check_stop(g);
-    g->seals.own = s->point;
-    g->seals.durable = mk_min(g->seals.durable, s->point.index);
-    mk_seals_put(g, FACT_SEALED, &mk_sealed_type, s);
-    g->seals.own_lsn = mk_seals_put(g, FACT_SEAL, &mk_log_point_type, &s->point);
-    mk_sealed_copy(&g->seals.sealed, s);
+    mk_store_put(g->disk, NULL, FACT_SEAL, MK_BYTES(NULL, 0));
+    mk_store_put(g->disk, NULL, FACT_SEALED, MK_BYTES(NULL, 0));
+    mk_store_put(g->disk, NULL, FACT_SNAPSHOT_SEALS, MK_BYTES(NULL, 0));
 }
 
 /* --- our own seals ---------------------------------------------------------------------------- */
@@ -501,10 +497,6 @@ static void seals_await(struct mk_group *g)
             p->sealed_lsn = 0;
             seals_note_durable(g, &p->got.point);
         }
-        /* mk_seals_rewind() stores a sealed point that is applied only afterwards. */
-        if (p->got.point.index == g->seals.sealed.point.index && p->sealed_lsn == 0 &&
-            g->seals.own_lsn <= durable)
-            seals_note_durable(g, &p->got.point);
     }
     mk_store_wait_cancel(&g->seals.wait);
     g->seals.wait.cb = seals_durable;

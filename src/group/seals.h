@@ -32,9 +32,8 @@ bool mk_seals_cover(const struct mk_group *g, uint64_t index);
 bool mk_seals_stalled(const struct mk_group *g);
 /** While paused, the member takes no seal, and signs no seal, head or roster change. Not stored. */
 void mk_seals_pause(struct mk_group *g, bool paused);
-/** The log ends at that sealed point from now on: later seals and points are forgotten, in the
- * store too. */
-void mk_seals_rewind(struct mk_group *g, const struct mk_sealed *s);
+/** Takes the seals of a log that is dropped from the store. The member must open again. */
+void mk_seals_erase(struct mk_group *g);
 /** Puts a fact, and returns its lsn. If the store refuses, the member fails and the lsn never
  * comes. */
 uint64_t mk_seals_put(struct mk_group *g, const char *fact, const struct mk_type *type,
@@ -57,6 +56,10 @@ void mk_withheld_clear(struct mk_group *g);
 
 void mk_rejoin_turn(struct mk_group *g);
 uint64_t mk_rejoin_deadline(const struct mk_group *g);
+/** May this member have signed a change to that epoch? */
+bool mk_rejoin_has_vouched(const struct mk_group *g, uint64_t epoch);
+/** A removal began that epoch: the old roster seals no Seat after its end. */
+void mk_rejoin_ordered(struct mk_group *g, uint64_t epoch);
 void mk_rejoin_close(struct mk_group *g);
 void mk_rejoin_greet(struct mk_member *m);
 void mk_rejoin_asked(struct mk_member *m, const struct mk_position *p);

@@ -8,6 +8,7 @@
  *
  * In every committee it must have the Founding that this member has stored. */
 #include "base/planted.h"
+#include "group/removal.h"
 #include "group/seals.h"
 #include "state/image.h"
 
@@ -46,7 +47,9 @@ static int judge_ended(const struct mk_group *g, const struct mk_sealed *s, stru
         judge_read(g, &end, FACT_ENDED, &mk_log_point_type, &arena) &&
         judge_read(g, &roster, FACT_ENDED_ROSTER, &mk_roster_type, &arena) &&
         (mk_log_point_eq(&end, &s->point) || MK_PLANTED(ENDED_SNAPSHOT)))
-        rv = mk_sealed_check(s, &roster, mk_seals_trust(g), reterr);
+        rv = mk_log_point_eq(&end, &s->point) /* after a removal it has no seals */
+                 ? 0
+                 : mk_sealed_check(s, &roster, mk_seals_trust(g), reterr);
     else
         rv =
             mk_fault(reterr, MK_ESTALE, "it is of epoch %" PRIu64 ", and %" PRIu64 " is the newest",
@@ -68,7 +71,7 @@ int mk_snap_judge_seals(const struct mk_group *g, uint64_t index, const struct m
         return 0;
     if (s->point.index != index || mk_id_is_zero(&s->point.state))
         return mk_fault(reterr, MK_ESIGNATURE, "it has no seals");
-    if (index <= mk_seals_floor(g) || g->seals.paused)
+    if (index <= mk_seals_floor(g) || mk_removal_refuses(g, &s->point))
         return mk_fault(reterr, MK_ESTALE, "this member has sealed a later entry, or is paused");
     if (s->point.epoch != mk_reseat_epoch(g))
         return judge_ended(g, &sealed, reterr);

@@ -84,6 +84,14 @@ static void take_referenced(struct mk_store_wait *w, int status)
     take_end(s);
 }
 
+void mk_snap_name(struct mk_snapshot_meta *meta, const struct mk_snap_info *info)
+{
+    for (unsigned i = 0; i < 8; i++)
+        meta->handle[i] = (uint8_t)(info->size >> (8 * i));
+    memcpy(meta->handle + 8, info->hash.b, sizeof info->hash.b);
+    meta->handle_n = MK_SNAP_HANDLE;
+}
+
 static int take_reference(struct mk_snapping *s, const struct mk_snap_info *info, uint64_t *ret_lsn)
 {
     struct mk_group *g = s->g;
@@ -91,10 +99,7 @@ static int take_reference(struct mk_snapping *s, const struct mk_snap_info *info
     uint64_t keep;
     int rv;
 
-    for (unsigned i = 0; i < 8; i++)
-        s->meta.handle[i] = (uint8_t)(info->size >> (8 * i));
-    memcpy(s->meta.handle + 8, info->hash.b, sizeof info->hash.b);
-    s->meta.handle_n = MK_SNAP_HANDLE;
+    mk_snap_name(&s->meta, info);
     mk_snapshot_meta_encode(&s->meta, &description);
     keep = s->meta.index > s->trailing ? s->meta.index - s->trailing + 1 : 1;
     if (keep < mk_consensus_first(g->drive.raft))

@@ -1,5 +1,6 @@
 /* What a group says about itself: numbers, members, and in words what it waits for. */
 #include "group/group_int.h"
+#include "group/removal.h"
 #include "group/seals.h"
 #include "group/serve.h"
 
@@ -225,6 +226,9 @@ void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
     memset(ret, 0, sizeof *ret);
     ret->state = status_is_before_own_roster(g) ? MK_GROUP_JOINING : g->life.state;
     ret->epoch = g->reseat.roster.epoch;
+    ret->generation = mk_removal_generation(g);
+    ret->removable =
+        g->life.state == MK_GROUP_FAILED && g->removal != NULL && !mk_life_has_given_up(g);
     ret->applied = mk_state_index(g->st);
     ret->time_ms = mk_state_time_ms(g->st);
     ret->forgot = g->drive.n_forgot;

@@ -7,6 +7,7 @@
  * a hundred commands of one loop turn become one proposal, one write, one message to each
  * follower. */
 #include "group/group_int.h"
+#include "group/removal.h"
 #include "group/seals.h"
 
 void mk_group_wake(struct mk_group *g)
@@ -105,6 +106,7 @@ static void turn_run_founded(struct mk_group *g)
     mk_level_turn(g);
     if (commands_wait && mk_state_founding(g->st) != NULL)
         mk_group_wake(g);
+    mk_removal_turn(g);
     mk_seals_turn(g);
     mk_rejoin_turn(g);
     mk_withheld_turn(g);
@@ -126,6 +128,8 @@ static void turn_run(struct mk_task *t)
         mk_mend_turn(g);
         if (g->drive.raft != NULL)
             turn_run_founded(g);
+        else
+            mk_removal_turn(g);
         mk_query_turn(g);
         mk_pending_old(g);
     }

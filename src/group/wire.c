@@ -42,4 +42,5 @@ MK_STRUCT_DEFINE(mk_operate_evidence, "OperateEvidence", MK_OPERATE_EVIDENCE_TAB
 MK_STRUCT_DEFINE(mk_operate_check, "OperateCheck", MK_OPERATE_CHECK_TABLE)
 MK_STRUCT_DEFINE(mk_operate_retire, "OperateRetire", MK_OPERATE_RETIRE_TABLE)
 MK_STRUCT_DEFINE(mk_operate_recover, "RecoverBy", MK_OPERATE_RECOVER_TABLE)
+MK_STRUCT_DEFINE(mk_operate_remove, "OperateRemove", MK_OPERATE_REMOVE_TABLE)
 MK_ENUM_DEFINE(mk_operate, "Operate", MK_OPERATE_TABLE)

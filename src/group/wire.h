@@ -4,6 +4,7 @@
  *   "snapshot" member -> member, from protocol 4 on: the deployment's 32 bytes, then mk_snap_want;
  *              each is answered with a mk_snap_chunk
  *   "roster"   a peer that knows a newer roster -> one that knows an older one: the changes between
+ *   "removal"  member -> member, where a minority may lie: the deployment's 32 bytes, then ballot.h
  *   "beat"     process <-> process: signs of life for the quiet groups that they share
  *   "operate"  operator -> member: one request, one outcome
  *
@@ -14,6 +15,8 @@
 
 #include "collections/seal.h"
 #include "reader/wire.h"
+
+#include <mosaik/removal.h>
 
 #define MK_WIRE_RAFT_MAX (900u << 10) /* bytes of one raft message */
 
@@ -236,6 +239,11 @@ MK_STRUCT_DECLARE(mk_operate_retire, MK_OPERATE_RETIRE_TABLE)
     F(S, mk_recovery, recovery)        \
     F(S, mk_peer_signatures, signatures)
 MK_STRUCT_DECLARE(mk_operate_recover, MK_OPERATE_RECOVER_TABLE)
+/* Signed with the member's own key. The outcome's answer is a pc(RemovalProgress). */
+#define MK_OPERATE_REMOVE_TABLE(F, S) \
+    F(S, mk_removal_request, request) \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(mk_operate_remove, MK_OPERATE_REMOVE_TABLE)
 #define MK_OPERATE_TABLE(F, S)                            \
     F(S, Propose, 0, mk_operate_propose, propose)         \
     F(S, Transfer, 1, mk_operate_transfer, transfer)      \
@@ -244,7 +252,8 @@ MK_STRUCT_DECLARE(mk_operate_recover, MK_OPERATE_RECOVER_TABLE)
     F(S, Recover, 4, mk_id, recover) /* the deployment */ \
     F(S, RecoverBy, 5, mk_operate_recover, recover_by)    \
     F(S, Evidence, 6, mk_operate_evidence, evidence)      \
-    F(S, SetAside, 7, mk_operate_evidence, set_aside)
+    F(S, SetAside, 7, mk_operate_evidence, set_aside)     \
+    F(S, Remove, 8, mk_operate_remove, remove)
 MK_ENUM_DECLARE(mk_operate, MK_OPERATE_TABLE)
 
 #endif /* GROUP_WIRE_H */

@@ -67,6 +67,26 @@ void mk_points_end_epoch(struct mk_state *s)
     mk_points_complete(s);
 }
 
+void mk_state_order(struct mk_state *s, const struct mk_roster *next)
+{
+    struct mk_buf b = {0};
+    struct mk_bytes entry;
+
+    MK_ASSERT(!s->changing);
+    mk_buf_put_str(&b, "mosaik.roster.order.v1");
+    mk_encode(&b, &mk_roster_type, next);
+    entry = mk_buf_bytes(&b);
+    s->index++;
+    mk_rosters_begin(s, next, MK_TRUST_ALL);
+    for (unsigned i = 0; i < mk_state_n_signed(s); i++) { /* due at the next mark */
+        mk_state_surface(s, i)->head_index = mk_state_surface(s, i)->index;
+        mk_state_surface(s, i)->head_time_ms = 0;
+    }
+    mk_points_chain(s, &entry);
+    mk_points_end_epoch(s);
+    mk_buf_done(&b);
+}
+
 void mk_points_put_draft(const struct mk_state *s, struct mk_buf *out)
 {
     struct mk_roster_change draft = s->draft;

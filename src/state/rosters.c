@@ -302,17 +302,11 @@ static void roster_move_over(struct mk_state *s, const struct mk_roster *old,
     memcpy(s->last_ms, last_ms, sizeof last_ms);
 }
 
-void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk_applied *ret)
+void mk_rosters_begin(struct mk_state *s, const struct mk_roster *next, enum mk_trust_rule takes)
 {
-    enum mk_trust_rule takes = MK_TRUST_ALL;
-
-    if (roster_check_proposal(s, p, &takes, NULL) != 0) {
-        ret->refused = true;
-        return;
-    }
     memset(&s->draft, 0, sizeof s->draft);
     roster_ending_heads(s, &s->draft.heads);
-    roster_copy(s, &s->draft.roster, &p->roster);
+    roster_copy(s, &s->draft.roster, next);
     s->before = s->roster;
     roster_move_over(s, &s->before, &s->draft.roster);
     s->roster = s->draft.roster;
@@ -322,6 +316,17 @@ void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk
     s->membership_index = s->index;
     for (unsigned i = 0; i < mk_state_n_signed(s); i++)
         mk_state_surface(s, i)->head_index = UINT64_MAX; /* each gets a head of the new epoch */
+}
+
+void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk_applied *ret)
+{
+    enum mk_trust_rule takes = MK_TRUST_ALL;
+
+    if (roster_check_proposal(s, p, &takes, NULL) != 0) {
+        ret->refused = true;
+        return;
+    }
+    mk_rosters_begin(s, &p->roster, takes);
     ret->membership = ret->epoch = true;
 }
 

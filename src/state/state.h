@@ -82,6 +82,9 @@ struct mk_applied {
 /** Applies the entry at index (above the last one): a frame byte and pc(Logged). */
 void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
                     struct mk_applied *ret);
+/** Ends the epoch at the next index as a Propose would, by the decision of a removal. No entry does
+ * that, so no leader can. No change may be under way. */
+void mk_state_order(struct mk_state *s, const struct mk_roster *next);
 /** An entry that is nothing to the machine (a configuration, a barrier). */
 void mk_state_skip(struct mk_state *s, uint64_t index);
 

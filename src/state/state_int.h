@@ -107,6 +107,8 @@ int mk_state_unauthorised(const struct mk_state *s, const char *what, struct mk_
 void mk_apply_seat(struct mk_state *s, const struct mk_seat *x, struct mk_applied *ret);
 void mk_apply_signed_seat(struct mk_state *s, const struct mk_signed_seat *x,
                           struct mk_applied *ret);
+/** The present entry ends the epoch. */
+void mk_rosters_begin(struct mk_state *s, const struct mk_roster *next, enum mk_trust_rule takes);
 void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk_applied *ret);
 void mk_apply_changed(struct mk_state *s, const struct mk_roster_change *c, struct mk_applied *ret);
 /** Seats, epochs and the peers' clocks as bytes, and back. MK_EMALFORMED. */

@@ -505,6 +505,28 @@ int mk_store_set_snapshot(struct mk_store_group *g, uint64_t *ret_lsn, uint64_t 
     return rv;
 }
 
+/* One turn's records are one frame, so no crash finds the group without its facts. */
+int mk_store_drop_log(struct mk_store_group *g)
+{
+    struct mk_record r = {.kind = MK_REC_REMOVE};
+    struct mk_fact *facts = g->facts;
+    size_t n = g->n_facts;
+    int rv = append_is_allowed(g->store);
+
+    if (rv != 0)
+        return rv;
+    g->facts = NULL;
+    g->n_facts = g->cap_facts = 0;
+    rv = append_add(g, NULL, &r);
+    for (size_t i = 0; i < n; i++) {
+        if (rv == 0)
+            rv = mk_store_put(g, NULL, facts[i].key, mk_buf_bytes(&facts[i].value));
+        mk_buf_done(&facts[i].value);
+    }
+    mk_free(facts);
+    return rv;
+}
+
 int mk_store_remove(struct mk_store_group *g, uint64_t *ret_lsn)
 {
     struct mk_record r = {.kind = MK_REC_REMOVE};

@@ -169,6 +169,10 @@ void mk_store_on_behind(struct mk_store_group *g, bool (*cb)(void *arg, bool pre
 /** The caller appends all its entries again in this turn, from the first on. The slots that hold
  * them now are not kept for them any more. */
 void mk_store_rewriting(struct mk_store_group *g);
+/** Forgets entries, term, vote and the reference to a snapshot, so that the log may go on at any
+ * index. Facts stay, and snapshot files until a later one is referenced or the store opens again.
+ */
+int mk_store_drop_log(struct mk_store_group *g);
 /** Forgets the group: entries, facts, snapshots. g stays valid, and empty. */
 int mk_store_remove(struct mk_store_group *g, uint64_t *ret_lsn);
 

@@ -36,6 +36,7 @@ live_tests = {
   'metrics': [],
   'newcomer': [],
   'owners': [],
+  'removal': [],
   'replicas': [],
   'retire': [ages[0]],
   'rosters': [],

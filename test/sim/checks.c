@@ -3,7 +3,7 @@
 #include "checks.h"
 #include "collections/certificate.h"
 #include "collections/surface.h"
-#include "group/group_int.h"
+#include "group/removal.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -32,6 +32,7 @@ struct settled {
 struct checks {
     struct mk_arena mem;
     uint64_t sessions, committed, led_term;
+    uint64_t generation;    /* of Raft: the newest that a member has begun */
     int leaders[TERMS_MAX]; /* by term: 1 + the member that led it */
     struct mk_buf hashes;   /* struct mk_id by applied index */
     struct settled settled;
@@ -96,12 +97,18 @@ static void check_state(struct cluster *c, struct process *p, uint64_t applied)
                           (unsigned long long)applied);
 }
 
+/* Only the newest generation's logs must agree: a removal drops what was not sealed. */
+static bool is_compared(const struct process *p)
+{
+    return !p->c->deceived && mk_removal_generation(p->group) == p->c->checks->generation;
+}
+
 /* In the middle of a turn: several entries are applied in one. */
 void checks_applied(void *arg, uint64_t index)
 {
     struct process *p = arg;
 
-    if (p->group != NULL)
+    if (p->group != NULL && is_compared(p))
         check_state(p->c, p, index);
 }
 
@@ -312,6 +319,32 @@ static void check_vote(struct process *p, const struct mk_group_status *s)
                           p->i, (unsigned long long)s->last, (unsigned long long)p->blank_at);
 }
 
+static void begin_generation(struct cluster *c, uint64_t generation)
+{
+    struct checks *k = c->checks;
+
+    k->generation = generation;
+    k->committed = k->led_term = k->settled.index = 0;
+    memset(k->leaders, 0, sizeof k->leaders);
+    memset(c->blank, 0, sizeof c->blank);
+    mk_buf_clear(&k->hashes);
+    c->deceived = false;
+}
+
+/* false: its log is not compared. One that has halted for a removal begins again like a process. */
+static bool check_generation(struct cluster *c, struct process *p, const struct mk_group_status *s)
+{
+    if (s->generation > c->checks->generation)
+        begin_generation(c, s->generation);
+    if (s->removable && (p->group->drive.raft == NULL || !is_compared(p))) {
+        p->checked = p->time_ms = p->blank_at = p->conf_last = 0;
+        return false;
+    }
+    if (!is_compared(p))
+        check_certificates(c, p);
+    return is_compared(p);
+}
+
 static void check_step(void *arg)
 {
     struct cluster *c = arg;
@@ -326,8 +359,12 @@ static void check_step(void *arg)
         if (p->group == NULL)
             continue;
         mk_group_glance(p->group, &s);
-        if (s.state == MK_GROUP_FAILED && !excused(c, s.why))
+        if (s.state == MK_GROUP_FAILED && !s.removable && !excused(c, s.why))
             cluster_violation("member %u failed: %s", i, s.why);
+        if (!check_generation(c, p, &s))
+            continue;
+        if (s.removable && !excused(c, s.why))
+            cluster_violation("member %u stopped: %s", i, s.why);
         check_leader(c, i, &s);
         check_vote(p, &s);
         check_state(c, p, s.applied);

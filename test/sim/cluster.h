@@ -100,7 +100,8 @@ struct cluster {
     uint64_t blank[CLUSTER_MEMBERS_MAX]; /* see blank_at, for the next boot */
     bool may_fail;                       /* a member may stop: its disk was made to fail */
     const char *excuse;                  /* ... and may say this, besides full and failing */
-    bool stop;                           /* clients: nothing new */
+    bool deceived; /* a liar has broken Raft: logs and states are not compared until a removal */
+    bool stop;     /* clients: nothing new */
     /* bits of nodes, 0: none: the clients among them read a key from the members among them, the
      * others write it elsewhere (cluster_snatch()) */
     uint64_t snatched;
@@ -137,6 +138,21 @@ void cluster_boot_copy(struct cluster *c, unsigned i, unsigned node);
 /** Proposes the roster whose peers are the members of the bits, signed by a majority of the
  * present one. 0, or why it was refused. */
 int cluster_propose(struct cluster *c, unsigned bits);
+/** The owners of the bits run the removal of `leaving` and the addition of `joining`, and confirm
+ * whatever they are shown. They ask again after a crash. false: not all were done after ms. */
+bool cluster_remove(struct cluster *c, unsigned owners, unsigned leaving, unsigned joining,
+                    uint64_t ms);
+/** One owner's command, a request at a time. */
+struct cluster_owner {
+    unsigned i, leaving, joining;
+    bool declines; /* to confirm */
+    uint64_t epoch;
+    struct mk_id order; /* that was shown last */
+    enum mk_removal_step step;
+    struct mk_fault note;
+};
+/** 0, or the error in `note`. */
+int cluster_owner_ask(struct cluster *c, struct cluster_owner *o, enum mk_removal_action action);
 /** As many as it takes until every peer of the leader's roster votes and nobody else does. */
 bool cluster_until_settled(struct cluster *c, uint64_t ms);
 /** Of the roster that the leader has. */

@@ -1,4 +1,4 @@
-sim_src = files('checks.c', 'citer.c', 'clients.c', 'cluster.c', 'planted.c', 'probe.c', 'shelf.c', 'toy.c', 'sim_cast.c', 'sim_dial.c', 'sim_disk.c', 'sim_env.c', 'sim_inode.c', 'sim_input.c', 'sim_names.c', 'sim_net.c', 'sim_program.c', 'sim_window.c', 'world.c', 'world_disk.c', 'world_paths.c')
+sim_src = files('checks.c', 'citer.c', 'clients.c', 'cluster.c', 'cluster_remove.c', 'planted.c', 'probe.c', 'shelf.c', 'toy.c', 'sim_cast.c', 'sim_dial.c', 'sim_disk.c', 'sim_env.c', 'sim_inode.c', 'sim_input.c', 'sim_names.c', 'sim_net.c', 'sim_program.c', 'sim_window.c', 'world.c', 'world_disk.c', 'world_paths.c')
 sim_lib = static_library('sim', sim_src, include_directories: [inc, include_directories('.')],
                          dependencies: [mosaik_dep])
 seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependencies: mosaik_dep)
@@ -11,7 +11,7 @@ scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [mosaik_dep, cmocka_dep])
 foreach name : ['admission', 'bulk', 'byzantine', 'clocks', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
                 'group', 'leases', 'liars', 'lineage', 'many', 'members', 'notes', 'private', 'quote_cheats', 'quote_readers', 'quotes',
-                'reach', 'readers', 'replicas', 'recovery', 'replay', 'retirement', 'revocation', 'seals', 'shapes', 'slow',
+                'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'retirement', 'revocation', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'versions', 'writes']
   test('scenario_' + name,
     executable('scenario_' + name, 'scenario_' + name + '.c', scenario_extra.get(name, []),

@@ -16,6 +16,7 @@
 #include "node_address.h"
 #include "owners.h"
 #include "recover.h"
+#include "removal.h"
 #include "signing.h"
 
 #include <mosaik/node.h>
@@ -40,6 +41,8 @@ struct input {
     struct mk_peer add[MK_ROSTER_MAX], leaving[MK_ROSTER_MAX], leader;
     const char *remove[MK_ROSTER_MAX], *to; /* leaving and leader as they were typed */
     unsigned n_add, n_remove;
+    const char *order;
+    bool force, yes;
     enum mk_trust_rule takes; /* with the next roster */
     bool transfer, check, recover, accept_loss, wait, trace, json, timeout_given;
     uint32_t timeout_ms;
@@ -47,7 +50,7 @@ struct input {
 
 static bool committee_changes_roster(const struct input *in)
 {
-    return in->n_add + in->n_remove > 0 || in->takes != MK_TRUST_ALL;
+    return in->n_add + in->n_remove > 0 || in->takes != MK_TRUST_ALL || in->force;
 }
 
 static void committee_take_peer(const struct cli_option *o, const char *value)
@@ -80,14 +83,20 @@ static void committee_check_input(const struct input *in)
     committee_check_peer(in->to);
     for (unsigned i = 0; i < in->n_remove; i++)
         committee_check_peer(in->remove[i]);
+    if (in->force &&
+        (s->by.n_keys != 1 || s->by.n_made > 0 || s->message || in->takes != MK_TRUST_ALL))
+        wrong_usage(
+            "--force takes one --key, your own member's, and no --signature, --message or --trust");
+    if ((in->yes || in->order != NULL) && !in->force)
+        wrong_usage("--yes and --order go with --force");
     if (!roster && !in->recover && (s->message || s->by.n_made > 0))
         wrong_usage("--signature and --message go with --add, --remove, --trust or --recover");
     if ((in->transfer || in->check || roster) && !signing_given(s))
         wrong_usage("--key is missing: give the operator's key");
     if (in->check + in->transfer + in->recover + roster > 1)
         wrong_usage("give only one of --check, --transfer, --recover and a roster change");
-    if (in->check && in->wait)
-        wrong_usage("run --wait and --check as two commands");
+    if ((in->check || in->force) && in->wait)
+        wrong_usage("run --wait and %s as two commands", in->check ? "--check" : "--force");
     if (in->accept_loss && (!in->recover || s->by.n_keys + s->by.n_made == 0))
         wrong_usage("--accept-loss needs --recover and the operator's --key");
 }
@@ -108,6 +117,13 @@ static void committee_parse(struct input *in, int argc, char **argv)
          "Take trust = \"majority\" for good, by a roster change; prints the lines for the files",
          .given = &trust},
         {"quorum", 0, "Q", "With --trust: two-thirds, so that two thirds sign", .text = &quorum},
+        {"force", 0, NULL,
+         "Under a trust, change the roster without a leader; a quorum of owners runs this, each "
+         "with their member's --key",
+         .given = &in->force},
+        {"order", 0, "HASH", "With --force: confirm this order and no other, without asking",
+         .text = &in->order},
+        {"yes", 0, NULL, "With --force: confirm any order without asking", .given = &in->yes},
         {"transfer", 'l', "PEER", "Hand leadership to another member, or to PEER",
          .given = &in->transfer, .text = &in->to, .is_value = committee_is_peer},
         {"check", 'x', NULL,
@@ -602,6 +618,17 @@ static int committee_run(struct input *in, struct agent *a, struct component c, 
                             "the ACL of %s does not list %.16s, so it could never vote; add a "
                             "listed peer, or change the ACL with `coalition rotate`",
                             in->component, mk_peer_hex(&in->add[i], hex));
+    if (in->force)
+        return removal_run(&(struct removal){a,
+                                             &c.reference,
+                                             &in->signing.keys[0],
+                                             in->remove,
+                                             in->n_remove,
+                                             {in->add, in->n_add},
+                                             in->order,
+                                             in->yes,
+                                             in->json,
+                                             in->timeout_ms});
     v.survey = mk_survey_new(a->net);
     mk_survey_add(v.survey, &c.reference);
     status = committee_reach(in, a, &c, &v, deadline);

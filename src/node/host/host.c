@@ -405,7 +405,7 @@ static void host_group_changed(struct mk_group_watch *w)
         h->state = s.state;
         host_want_newcomers(h);
     }
-    if (s.state == MK_GROUP_FAILED && !h->failed) {
+    if (s.state == MK_GROUP_FAILED && !s.removable && !h->failed) {
         h->failed = true;
         mk_node_component_failed(h->of, s.why);
     }

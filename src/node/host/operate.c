@@ -85,6 +85,19 @@ static int operate_evidence(struct mk_host *h, struct mk_conv *c,
                      : mk_group_conflict_file(h->group, out, e->number, fault);
 }
 
+static int operate_remove(struct mk_host *h, struct mk_buf *answer,
+                          const struct mk_operate_remove *x, struct mk_fault *fault)
+{
+    struct mk_removal_progress progress;
+    struct mk_arena arena = {0};
+    int rv = mk_group_remove(h->group, &progress, &x->request, &x->signature, &arena, fault);
+
+    if (rv == 0)
+        mk_encode(answer, &mk_removal_progress_type, &progress);
+    mk_arena_done(&arena);
+    return rv;
+}
+
 static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
 {
     switch ((enum mk_operate_tag)o->tag) {
@@ -98,6 +111,8 @@ static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
         return &o->u.evidence.deployment;
     case mk_operate_SetAside:
         return &o->u.set_aside.deployment;
+    case mk_operate_Remove:
+        return &o->u.remove.request.deployment;
     case mk_operate_Check:
         return &o->u.check.deployment;
     case mk_operate_Recover:
@@ -128,6 +143,8 @@ static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct m
         return operate_evidence(h, c, &o->u.evidence, /* set_aside= */ false, out, fault);
     case mk_operate_SetAside:
         return operate_evidence(h, c, &o->u.set_aside, /* set_aside= */ true, out, fault);
+    case mk_operate_Remove:
+        return operate_remove(h, out, &o->u.remove, fault);
     case mk_operate_Check:
         if (!mk_group_obeys(h->group, mk_link_peer(c->link)))
             return mk_fault(

@@ -1,6 +1,6 @@
 /* operate_client.c - asking a committee for another roster or leader, or to retire. */
+#include "group/ballot.h"
 #include "group/conflicts.h"
-#include "group/wire.h"
 #include "state/state.h"
 #include "node/network.h"
 #include <mosaik/conflict.h>
@@ -205,6 +205,27 @@ int mk_node_retire(struct mk_network *n, struct mk_str address, const struct mk_
                                 reterr);
     mk_buf_done(&message);
     return rv != 0 ? rv : operate_until_retired(n, address, &o, timeout_ms, reterr);
+}
+
+int mk_node_remove(struct mk_network *n, struct mk_removal_progress *ret, struct mk_str address,
+                   const struct mk_removal_request *request, const struct mk_key *key,
+                   uint32_t timeout_ms, struct mk_arena *arena, struct mk_fault *reterr)
+{
+    struct mk_operate o = {.tag = mk_operate_Remove, .u.remove = {*request}};
+    struct mk_buf b = {0};
+    int rv = mk_validate(&mk_removal_request_type, request, reterr);
+
+    if (rv != 0)
+        return rv;
+    mk_removal_request_message(&b, request);
+    mk_sign(key, mk_buf_bytes(&b), &o.u.remove.signature);
+    mk_buf_clear(&b);
+    rv = operate_ask(n, &b, address, &o, timeout_ms, reterr);
+    if (rv == 0)
+        rv = mk_decode(ret, &mk_removal_progress_type, mk_arena_bytes(arena, mk_buf_bytes(&b)),
+                       arena, reterr);
+    mk_buf_done(&b);
+    return rv;
 }
 
 int mk_node_transfer(struct mk_network *n, struct mk_str address, const struct mk_id *deployment,
