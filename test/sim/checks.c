@@ -387,7 +387,8 @@ void checks_open(struct cluster *c)
     c->checks->certified = mk_alloc(CERTIFIED_MAX * sizeof(struct certified));
     c->checks->acknowledged = mk_alloc(ACKNOWLEDGED_MAX * sizeof(struct acknowledged));
     c->checks->memory = mk_reader_memory_new(&c->roster);
-    world_on_step(c->w, check_step, c);
+    if (c->o.applied == NULL)
+        world_on_step(c->w, check_step, c);
 }
 
 void checks_close(struct cluster *c)

@@ -48,7 +48,8 @@ static int open_group(struct process *p, struct mk_fault *f)
         .roster = &c->roster,
         .trust = cluster_trust(c),
         .key = &c->keys[p->i],
-        .machine = toy_new_version((c->foreign >> p->i & 1) != 0 ? 2 : 1),
+        .machine = c->o.machine != NULL ? c->o.machine()
+                                        : toy_new_version((c->foreign >> p->i & 1) != 0 ? 2 : 1),
         .acl = c->o.acl != NULL ? c->o.acl : &open_acl,
         .witness = p->witness,
         .found = !c->o.unfounded,
@@ -56,7 +57,7 @@ static int open_group(struct process *p, struct mk_fault *f)
         .snapshot_entries = c->o.snapshot_entries,
         .quiet_ms = c->o.quiet_ms,
         .lease_ms = c->o.lease_ms,
-        .applied = checks_applied,
+        .applied = c->o.applied != NULL ? c->o.applied : checks_applied,
         .applied_arg = p,
         .uncured = c->o.uncured,
         .own_issuer = c->o.own_issuer,
@@ -150,14 +151,18 @@ static int key_cmp(const void *a, const void *b)
     return mk_peer_cmp(&((const struct mk_key *)a)->peer, &((const struct mk_key *)b)->peer);
 }
 
+void cluster_key(struct mk_key *ret, unsigned nth)
+{
+    uint8_t seed[32] = "simulated member";
+
+    seed[16] = (uint8_t)nth;
+    mk_key_from_seed(ret, seed);
+}
+
 static void make_keys(struct cluster *c)
 {
-    for (unsigned i = 0; i < c->n + c->o.clients; i++) {
-        uint8_t seed[32] = "simulated member";
-
-        seed[16] = (uint8_t)i;
-        mk_key_from_seed(i < c->n ? &c->keys[i] : &c->client_keys[i - c->n], seed);
-    }
+    for (unsigned i = 0; i < c->n + c->o.clients; i++)
+        cluster_key(i < c->n ? &c->keys[i] : &c->client_keys[i - c->n], i);
     qsort(c->keys, c->n, sizeof c->keys[0], key_cmp);
     for (unsigned i = 0; i < c->n; i++)
         c->peers[i] = c->keys[i].peer;
@@ -400,6 +405,11 @@ void cluster_lose_disk(struct cluster *c, unsigned i)
 
 int cluster_propose(struct cluster *c, unsigned bits)
 {
+    return cluster_propose_taking(c, bits, MK_TRUST_ALL);
+}
+
+int cluster_propose_taking(struct cluster *c, unsigned bits, enum mk_trust_rule rule)
+{
     int leader = cluster_leader(c);
     struct mk_peer peers[CLUSTER_MEMBERS_MAX];
     struct mk_peer_signature signatures[CLUSTER_MEMBERS_MAX];
@@ -417,7 +427,7 @@ int cluster_propose(struct cluster *c, unsigned bits)
             peers[n++] = c->peers[i];
     memset(&p, 0, sizeof p);
     p.roster = (struct mk_roster){c->deployment, now->epoch + 1, mk_roster_id(now), {peers, n}};
-    mk_proposal_message(&m, &p.roster);
+    mk_trust_proposal_message(&m, &p.roster, rule);
     for (unsigned i = 0; i < c->n; i++) {
         if (!mk_roster_has(now, &c->peers[i]))
             continue;

@@ -59,6 +59,9 @@ struct cluster_options {
     /** What member i shows and believes of quotes; NULL: nothing. */
     void (*attest)(void *arg, unsigned i, struct mk_witness_options *ret);
     void *attest_arg;
+    struct mk_machine *(*machine)(void); /* NULL: the one above */
+    /** Not NULL: no checker runs, and this is called after each entry that a process applies. */
+    void (*applied)(void *process, uint64_t index);
 };
 
 /** A member's process: everything hangs on its env and dies with it. */
@@ -118,6 +121,8 @@ extern const struct mk_surface_spec cluster_surfaces[2];
 /** The signature of the machine, as members name it to each other. */
 struct mk_id cluster_machine_id(void);
 struct mk_trust cluster_trust(const struct cluster *c); /* as its file would have it */
+/** The nth key of every cluster, before its members are sorted. */
+void cluster_key(struct mk_key *ret, unsigned nth);
 struct cluster *cluster_new(const struct cluster_options *o);
 void cluster_free(struct cluster *c);
 
@@ -153,6 +158,8 @@ struct cluster_owner {
 };
 /** 0, or the error in `note`. */
 int cluster_owner_ask(struct cluster *c, struct cluster_owner *o, enum mk_removal_action action);
+/** The same, and the committee takes that trust with it. */
+int cluster_propose_taking(struct cluster *c, unsigned bits, enum mk_trust_rule rule);
 /** As many as it takes until every peer of the leader's roster votes and nobody else does. */
 bool cluster_until_settled(struct cluster *c, uint64_t ms);
 /** Of the roster that the leader has. */

@@ -1,4 +1,4 @@
-sim_src = files('checks.c', 'citer.c', 'clients.c', 'cluster.c', 'cluster_remove.c', 'planted.c', 'probe.c', 'shelf.c', 'toy.c', 'sim_cast.c', 'sim_dial.c', 'sim_disk.c', 'sim_env.c', 'sim_inode.c', 'sim_input.c', 'sim_names.c', 'sim_net.c', 'sim_program.c', 'sim_window.c', 'world.c', 'world_disk.c', 'world_paths.c')
+sim_src = files('checks.c', 'citer.c', 'clients.c', 'cluster.c', 'cluster_remove.c', 'hunt.c', 'planted.c', 'probe.c', 'shelf.c', 'toy.c', 'sim_cast.c', 'sim_dial.c', 'sim_disk.c', 'sim_env.c', 'sim_inode.c', 'sim_input.c', 'sim_names.c', 'sim_net.c', 'sim_program.c', 'sim_window.c', 'world.c', 'world_disk.c', 'world_paths.c')
 sim_lib = static_library('sim', sim_src, include_directories: [inc, include_directories('.')],
                          dependencies: [mosaik_dep])
 seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependencies: mosaik_dep)
@@ -42,3 +42,4 @@ test('swarm_once', swarm, args: ['--once'], protocol: 'tap', suite: ['sim', 'hea
 test('swarm_days', find_program('sh'), args: ['-c', 'exec "$0" --seed 1 --days "${SWARM_DAYS:-100}"', swarm],
      suite: ['sim', 'alone'], timeout: 3600)
 test('swarm_planted', swarm, args: ['--hunt'], protocol: 'tap', suite: ['sim', 'nightly'], timeout: 900, priority: 1)
+subdir('liars')

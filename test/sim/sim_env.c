@@ -49,11 +49,21 @@ static uint64_t sim_now(struct mk_env *e)
     return sim_life_now(sim_life_of(e));
 }
 
+static uint64_t wall_ms_of(const struct world *w, const struct sim_node *n)
+{
+    return (uint64_t)((int64_t)(WALL_START_MS + w->now_ns / MK_MS) + n->wall_offset_ms);
+}
+
+uint64_t world_wall_ms(struct world *w, unsigned i)
+{
+    return wall_ms_of(w, sim_node_get(w, i));
+}
+
 static uint64_t sim_wall_ms(struct mk_env *e)
 {
     struct sim_life *l = sim_life_of(e);
 
-    return (uint64_t)((int64_t)(WALL_START_MS + l->w->now_ns / MK_MS) + l->node->wall_offset_ms);
+    return wall_ms_of(l->w, l->node);
 }
 
 /* --- timers and turns ------------------------------------------------------------------ */

@@ -19,15 +19,12 @@
  * Ends with 1 and a line that repeats the failure. */
 #include "attested.h"
 #include "group/group_int.h"
-#include "planted.h"
+#include "hunt.h"
 #include "watch.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #define DAY_MS 86400000u
 
@@ -272,18 +269,10 @@ static uint64_t run_twice(uint64_t seed)
     return operations;
 }
 
-static uint64_t from_env(const char *name, uint64_t otherwise)
-{
-    const char *text = getenv(name); /* tidy: ok: how many seeds, before any world exists */
-    uint64_t v;
-
-    return text != NULL && mk_str_u64(&v, mk_str_of(text), UINT64_MAX) == 0 ? v : otherwise;
-}
-
 static int all(void)
 {
-    uint64_t from = from_env("SIM_FROM", 1), step = from_env("SIM_STEP", 1);
-    uint64_t seeds = from_env("SIM_SEEDS", 200), operations = 0;
+    uint64_t from = hunt_env("SIM_FROM", 1), step = hunt_env("SIM_STEP", 1);
+    uint64_t seeds = hunt_env("SIM_SEEDS", 200), operations = 0;
 
     printf("1..1\n");
     if (from > seeds) {
@@ -328,59 +317,6 @@ static int again_once(void)
 
 /* --- hunting --------------------------------------------------------------------------------- */
 
-/* In a child of its own: the violation that is hoped for aborts. Its word is in said. */
-static bool child_dies(uint64_t seed, char *said, size_t n)
-{
-    int ends[2], status = 0;
-    uint64_t operations;
-    size_t got = 0;
-    ssize_t more;
-    pid_t child;
-
-    if (pipe(ends) != 0 || (child = fork()) < 0)
-        return false;
-    if (child == 0) {
-        dup2(ends[1], 2);
-        close(ends[0]);
-        cluster_again = NULL;
-        if (bug->code != 0 && !planted_begin(bug))
-            _exit(0);
-        run(seed, &operations);
-        _exit(0);
-    }
-    close(ends[1]);
-    while (got < n - 1 && (more = read(ends[0], said + got, n - 1 - got)) > 0)
-        got += (size_t)more;
-    said[got] = 0;
-    close(ends[0]);
-    return waitpid(child, &status, 0) == child && WIFSIGNALED(status);
-}
-
-/* The line that says what was seen; else the last one. */
-static const char *word_of(char *said)
-{
-    char *at = strstr(said, "violation: "), *end;
-
-    if (at == NULL)
-        at = strstr(said, "assertion failed");
-    if (at == NULL)
-        return "it died";
-    end = strchr(at, '\n');
-    if (end != NULL)
-        *end = 0;
-    return at;
-}
-
-/* Of children, in seconds: what a hunt costs, however busy the machine is. */
-static double cpu_s(void)
-{
-    struct rusage u;
-
-    getrusage(RUSAGE_CHILDREN, &u);
-    return (double)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) +
-           (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6;
-}
-
 /* The seed that caught a bug last is tried first, which saves most of a hunt's time. When a change
  * of the protocol makes it miss, the hunt starts at 1 and prints the seed to put here. */
 static uint64_t hunt_hint(const struct planted *b)
@@ -401,27 +337,13 @@ static uint64_t hunt_hint(const struct planted *b)
     return 2; /* a short one, which catches most of the others */
 }
 
-static bool hunt(const struct planted *b, unsigned number)
+/* A long life costs many times as much as another seed. */
+static void play_short(uint64_t seed)
 {
-    uint64_t seeds = from_env("HUNT_SEEDS", 1000);
-    double from = cpu_s();
-    char said[4096];
+    uint64_t operations;
 
-    bug = b;
-    for (uint64_t i = 0; i <= seeds; i++) {
-        uint64_t seed = i == 0 ? hunt_hint(b) : i;
-
-        /* A long life costs many times as much as another seed. */
-        if (is_long_life(seed) || !child_dies(seed, said, sizeof said))
-            continue;
-        printf("ok %u - %s: caught by seed %llu after %.1f s: %s\n", number, b->name,
-               (unsigned long long)seed, cpu_s() - from, word_of(said));
-        fflush(stdout);
-        return true;
-    }
-    printf("not ok %u - %s: %s, and %llu seeds do not notice\n", number, b->name, b->what,
-           (unsigned long long)seeds);
-    return false;
+    if (!is_long_life(seed))
+        run(seed, &operations);
 }
 
 static int hunts(const char *name)
@@ -435,8 +357,10 @@ static int hunts(const char *name)
     }
     printf("1..%u\n", one != NULL ? 1 : planted_n);
     fflush(stdout);
-    for (unsigned i = 0; i < (one != NULL ? 1 : planted_n); i++)
-        all_caught = hunt(one != NULL ? one : &planted_bugs[i], i + 1) && all_caught;
+    for (unsigned i = 0; i < (one != NULL ? 1 : planted_n); i++) {
+        bug = one != NULL ? one : &planted_bugs[i];
+        all_caught = hunt(bug, i + 1, hunt_hint(bug), play_short) && all_caught;
+    }
     return all_caught ? 0 : 1;
 }
 

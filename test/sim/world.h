@@ -84,6 +84,8 @@ void world_clock_jump(struct world *w, unsigned i, int64_t ms);
 /** True time since the beginning. */
 uint64_t world_time_ns(const struct world *w);
 uint64_t world_time(const struct world *w); /* ms */
+/** What the wall clock of a node shows, unix, also while it is down. */
+uint64_t world_wall_ms(struct world *w, unsigned i);
 /** Fires the next event; false when there is none. */
 bool world_step(struct world *w);
 /** Runs all events of the next ms. */

@@ -1,0 +1,89 @@
+/* hunt.c - see hunt.h. */
+#include "hunt.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+uint64_t hunt_env(const char *name, uint64_t otherwise)
+{
+    const char *text = getenv(name); /* tidy: ok: how many seeds, before any world exists */
+    uint64_t v;
+
+    return text != NULL && mk_str_u64(&v, mk_str_of(text), UINT64_MAX) == 0 ? v : otherwise;
+}
+
+/* In a child of its own: the violation that is hoped for aborts. Its word is in said. */
+static bool child_dies(const struct planted *bug, void (*play)(uint64_t seed), uint64_t seed,
+                       char *said, size_t n)
+{
+    int ends[2], status = 0;
+    size_t got = 0;
+    ssize_t more;
+    pid_t child;
+
+    if (pipe(ends) != 0 || (child = fork()) < 0)
+        return false;
+    if (child == 0) {
+        dup2(ends[1], 2);
+        close(ends[0]);
+        if (bug->code != 0 && !planted_begin(bug))
+            _exit(0);
+        play(seed);
+        _exit(0);
+    }
+    close(ends[1]);
+    while (got < n - 1 && (more = read(ends[0], said + got, n - 1 - got)) > 0)
+        got += (size_t)more;
+    said[got] = 0;
+    close(ends[0]);
+    return waitpid(child, &status, 0) == child && WIFSIGNALED(status);
+}
+
+/* The line that says what was seen; else the last one. */
+static const char *word_of(char *said)
+{
+    char *at = strstr(said, "violation: "), *end;
+
+    if (at == NULL)
+        at = strstr(said, "assertion failed");
+    if (at == NULL)
+        return "it died";
+    end = strchr(at, '\n');
+    if (end != NULL)
+        *end = 0;
+    return at;
+}
+
+/* Of children, in seconds: what a hunt costs, however busy the machine is. */
+static double cpu_s(void)
+{
+    struct rusage u;
+
+    getrusage(RUSAGE_CHILDREN, &u);
+    return (double)(u.ru_utime.tv_sec + u.ru_stime.tv_sec) +
+           (double)(u.ru_utime.tv_usec + u.ru_stime.tv_usec) / 1e6;
+}
+
+bool hunt(const struct planted *bug, unsigned number, uint64_t hint, void (*play)(uint64_t seed))
+{
+    uint64_t seeds = hunt_env("HUNT_SEEDS", 1000);
+    double from = cpu_s();
+    char said[8192];
+
+    fflush(stdout);
+    for (uint64_t i = 0; i <= seeds; i++) {
+        uint64_t seed = i == 0 ? hint : i;
+
+        if (!child_dies(bug, play, seed, said, sizeof said))
+            continue;
+        printf("ok %u - %s: caught by seed %llu after %.1f s: %s\n", number, bug->name,
+               (unsigned long long)seed, cpu_s() - from, word_of(said));
+        return true;
+    }
+    printf("not ok %u - %s: %s, and %llu seeds do not notice\n", number, bug->name, bug->what,
+           (unsigned long long)seeds);
+    return false;
+}
