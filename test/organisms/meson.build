@@ -37,6 +37,7 @@ endforeach
 
 organisms_live += {'examples': files('live_examples.py'), 'issuer': files('live_issuer.py')}
 organisms_live += {'modules': files('live_modules.py')}
+organisms_heavy += {'services_trust': files('live_trust.py')}
 organisms_heavy += {'clock': files('live_clock.py')}
 organisms_heavy += {'backup': files('live_backup.py')}
 organisms_long += {'modules_compilers': files('live_modules_compilers.py')}
