@@ -331,6 +331,46 @@ static void entries_that_are_written_again_do_not_pin_the_log(void **state)
     world_free(w);
 }
 
+/* The log is dropped at every distance from a slot's end, with or without a snapshot before its
+ * end. */
+static void a_dropped_log_keeps_its_facts(void **state)
+{
+    static const uint8_t bytes[30000];
+    struct mk_id id = group_id(0);
+
+    (void)state;
+    segment_bytes = 64u << 10;
+    for (unsigned k = 0; k < 48; k++) {
+        struct mk_store_entry e = {1, 1, 1, {bytes, 5000}};
+        struct world *w = world_new(k);
+        struct mk_store_group *g = mk_store_group(boot(w)->store, &id);
+        uint64_t snapshot = k % 2 * 2;
+        struct mk_store_state st;
+        struct mk_bytes fact;
+
+        assert_int_equal(mk_store_put(g, NULL, "fact", MK_BYTES(bytes, sizeof bytes)), 0);
+        assert_int_equal(mk_store_set_term(g, NULL, 9, 9), 0);
+        for (; e.index < 5 + k / 2; e.index++) {
+            assert_int_equal(mk_store_append(g, NULL, &e), 0);
+            world_run(w, 20);
+        }
+        assert_int_equal(mk_store_set_snapshot(g, NULL, 4, MK_BYTES("old", 3), 4, false), 0);
+        settle(w);
+        assert_int_equal(mk_store_drop_log(g), 0);
+        if (snapshot != 0)
+            assert_int_equal(mk_store_set_snapshot(g, NULL, 2, MK_BYTES("new", 3), 3, true), 0);
+        settle(w);
+        world_crash(w, 0);
+        g = mk_store_group(restart(w)->store, &id);
+        mk_store_state(g, &st);
+        assert_string_equal(mk_store_damage(g), "");
+        assert_true(st.term == 0 && st.snapshot_index == snapshot && st.last_index == snapshot);
+        assert_int_equal(mk_store_get(g, &fact, "fact"), 0);
+        assert_int_equal(fact.n, sizeof bytes);
+        world_free(w);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -343,6 +383,7 @@ int main(void)
         cmocka_unit_test(a_turn_is_one_write),
         cmocka_unit_test(a_group_that_is_not_run_does_not_pin_the_log),
         cmocka_unit_test(entries_that_are_written_again_do_not_pin_the_log),
+        cmocka_unit_test(a_dropped_log_keeps_its_facts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
