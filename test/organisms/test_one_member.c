@@ -112,7 +112,7 @@ static void test_a_sighting_waits_for_its_own_entry_of_its_own_history(void **st
 
     point = h->group->seals.sealed;
     sealed = mk_sealed_of(&point);
-    mk_seals_rewind(h->group, &sealed);
+    mk_seals_installed(h->group, &sealed); /* as when a snapshot replaces its state */
     assert_int_equal(sim_committee_say(t.c, follower(1), old), MK_EREFUSED);
     assert_false(mk_host_sealed(h, &first, old));
     withhold_seals(false);
