@@ -10,6 +10,9 @@
  * beginning has gone into a snapshot. Consensus starts when that is durable; only then does the
  * founder send it. A blank member's hello counts as such a request.
  *
+ * Where a minority may lie, a liar could show a member that lost its disk a Founding with its fresh
+ * id, and it would sign at once. So that one waits until a quorum of the others have no other.
+ *
  * Failure modes: the founder dies before it stored: nothing happened. It dies after
  * some have it: they found the group with a majority of it, and give it to the rest.
  * A member draws another id between its hello and the Founding: it has lost its disk. */
@@ -94,6 +97,7 @@ void mk_found_forget(struct mk_group *g)
 {
     g->found.named = g->found.known = false;
     g->found.raft_id = 0;
+    g->found.offer = MK_ZERO_ID;
 }
 
 void mk_found_anew(struct mk_group *g)
@@ -259,10 +263,41 @@ static void found_give(struct mk_group *g, struct mk_member *m)
     m->given = mk_member_send(m, &msg);
 }
 
+/* Does it list our present id? Where later rosters are proven the group was founded long ago, and
+ * nothing that we are told begins a log of our own: it comes from the others. */
+static bool found_is_seated(const struct mk_group *g, const struct mk_founding *f)
+{
+    if (g->reseat.ahead.epoch > g->reseat.roster.epoch)
+        return false;
+    for (size_t i = 0; i < f->roster.peers.n; i++)
+        if (mk_peer_eq(&f->roster.peers.v[i], mk_net_self(g->net)))
+            return f->raft_ids.v[i] == g->found.raft_id;
+    return false;
+}
+
+/* Has a quorum of the others shown the same, or is still blank with the id that it lists? */
+static bool found_offer_is_backed(struct mk_group *g)
+{
+    const struct mk_founding *f = &g->found.founding;
+    size_t n = 0;
+
+    if (g->found.known || mk_id_is_zero(&g->found.offer) || !found_is_seated(g, f))
+        return false;
+    for (size_t i = 0; i < f->roster.peers.n; i++) {
+        const struct mk_member *m = mk_member_of_peer(g, &f->roster.peers.v[i]);
+
+        n += m != NULL && (mk_id_eq(&m->offer, &g->found.offer) ||
+                           (m->up && !m->founded && m->raft_id == f->raft_ids.v[i]));
+    }
+    return n >= mk_trust_quorum(mk_seals_trust(g), &f->roster);
+}
+
 void mk_found_turn(struct mk_group *g)
 {
     if (found_is_possible(g))
         found_committee(g);
+    if (found_offer_is_backed(g))
+        found_store_founding(g, &g->found.founding);
     if (g->drive.raft == NULL)
         return;
     for (unsigned i = 0; i < g->members.n; i++) {
@@ -290,18 +325,6 @@ static bool found_as_planned(const struct mk_group *g, const struct mk_founding 
     mk_buf_done(&theirs);
     return same && f->raft_ids.n == f->roster.peers.n &&
            found_distinct(f->raft_ids.v, f->raft_ids.n);
-}
-
-/* Does it list our present id? Where later rosters are proven the group was founded long ago, and
- * nothing that we are told begins a log of our own: it comes from the others. */
-static bool found_is_seated(const struct mk_group *g, const struct mk_founding *f)
-{
-    if (g->reseat.ahead.epoch > g->reseat.roster.epoch)
-        return false;
-    for (size_t i = 0; i < f->roster.peers.n; i++)
-        if (mk_peer_eq(&f->roster.peers.v[i], mk_net_self(g->net)))
-            return f->raft_ids.v[i] == g->found.raft_id;
-    return false;
 }
 
 static void found_join_stored(struct mk_store_wait *w, int status)
@@ -370,6 +393,18 @@ void mk_found_compare(struct mk_group *g)
     mk_buf_done(&pc);
 }
 
+static void found_keep_offer(struct mk_group *g, struct mk_member *m, const struct mk_founding *f)
+{
+    struct mk_buf pc = {0};
+
+    mk_encode(&pc, &mk_founding_type, f);
+    mk_arena_done(&g->found.mem);
+    MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
+    g->found.offer = m->offer = mk_hash(mk_buf_bytes(&pc));
+    mk_buf_done(&pc);
+    mk_group_wake(g);
+}
+
 void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_founding *f)
 {
     if (g->found.known || g->life.state == MK_GROUP_DAMAGED)
@@ -381,9 +416,10 @@ void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_
                  "differ)");
         return;
     }
-    if (found_is_seated(g, f)) {
+    if (!found_is_seated(g, f))
+        found_join(g, f);
+    else if (mk_trusted_doubts(g))
+        found_keep_offer(g, m, f);
+    else
         found_store_founding(g, f);
-        return;
-    }
-    found_join(g, f);
 }

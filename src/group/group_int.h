@@ -64,6 +64,7 @@ struct mk_member {
     unsigned estranged; /* the close code, when it was refused, or refused us, for its version or
                          * for a log that it has lost; else 0 */
     bool given;         /* it was given the Founding on this conversation */
+    struct mk_id offer; /* found.c: the hash of the Founding that it has shown us */
     bool refused;       /* by a clause: ours or its */
     bool turned_away;   /* it refused us when we greeted it last */
     bool shown;         /* on this link: it and we know the same roster */

@@ -58,6 +58,7 @@ struct mk_found_part {
     bool known;     /* the Founding is durable here, or being made so */
     bool sign_wait; /* the member came with an empty disk, and signs nothing yet */
     struct mk_founding founding;
+    struct mk_id offer; /* unless known: the hash of that, which waits for a quorum; ZERO: none */
     struct mk_arena mem;
     struct mk_store_wait wait;
 };

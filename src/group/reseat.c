@@ -135,7 +135,7 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
         return mk_fault(reterr, MK_ELIMIT, "more than %u epochs", MK_READER_EPOCHS_MAX);
     mk_removal_learn(g, mk_reseat_newest(g), c);
     mk_snap_judge_learn(g, mk_reseat_newest(g), c);
-    g->trusted.known = trust; /* the next change is judged by one that this change took */
+    mk_trusted_learn(g, c);
     mk_encode(&pc, &mk_roster_type, &c->roster);
     mk_arena_done(&g->reseat.ahead_mem); /* of the one before */
     copy = mk_arena_copy(&g->reseat.ahead_mem, pc.p, pc.n);

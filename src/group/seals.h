@@ -105,6 +105,8 @@ void mk_trusted_init(struct mk_group *g, const struct mk_trust *file);
 int mk_trusted_open(struct mk_group *g, struct mk_fault *reterr);
 /** Stores the state's trust, if it has one that is not stored. */
 void mk_trusted_store(struct mk_group *g);
+/** The same for one that a verified change brings. */
+void mk_trusted_learn(struct mk_group *g, const struct mk_roster_change *c);
 /** The trust in a member's hello. 0, or the close code that refuses it. */
 unsigned mk_trusted_judge(const struct mk_member *m, const struct mk_trust *theirs,
                           char detail[MK_REASON_MAX]);

@@ -2,9 +2,10 @@
  *
  * A committee that is founded with the trust has it only from its members' files, since it enters
  * no id. So each member stores it with the Founding, compares it with its file at every start, and
- * names it in its hello. One that a roster change brought is stored when that entry is applied.
- * Files and members may still lack that one, since they learn it from the log. */
+ * names it in its hello. One that a roster change brought is stored when that entry is applied, or
+ * the change is shown. Files and members may still lack that one, since they learn it later. */
 #include "group/seals.h"
+#include "collections/certificate.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -87,15 +88,29 @@ int mk_trusted_open(struct mk_group *g, struct mk_fault *reterr)
     return 0;
 }
 
+static void trusted_put(struct mk_group *g, const struct mk_trust *t)
+{
+    struct mk_trust stored = trusted_stored(g);
+
+    if (!trusted_is_same(&stored, t))
+        mk_seals_put(g, FACT_TRUST, &mk_trust_type, t);
+}
+
 void mk_trusted_store(struct mk_group *g)
 {
-    struct mk_trust stored;
+    if (mk_state_tolerates_liars(g->st))
+        trusted_put(g, mk_state_trust(g->st));
+}
 
-    if (!mk_state_tolerates_liars(g->st))
+/* Nobody shows a member a change twice, so a restart must not forget what it brought. */
+void mk_trusted_learn(struct mk_group *g, const struct mk_roster_change *c)
+{
+    struct mk_trust taken = mk_change_trust(c);
+
+    if (taken.rule == MK_TRUST_ALL)
         return;
-    stored = trusted_stored(g);
-    if (!trusted_is_same(&stored, mk_state_trust(g->st)))
-        mk_seals_put(g, FACT_TRUST, &mk_trust_type, mk_state_trust(g->st));
+    g->trusted.known = mk_trust_join(&g->trusted.known, &taken);
+    trusted_put(g, &taken);
 }
 
 unsigned mk_trusted_judge(const struct mk_member *m, const struct mk_trust *theirs,

@@ -359,6 +359,12 @@ static void state_apply_logged(struct mk_state *s, const struct mk_logged *e,
     }
 }
 
+/* A lying first leader can put anything in the place of the Founding. */
+static bool state_is_premature(const struct mk_state *s, const struct mk_logged *e)
+{
+    return !s->founded && e->tag != mk_logged_Genesis && mk_state_tolerates_liars(s);
+}
+
 void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
                     struct mk_applied *ret)
 {
@@ -369,7 +375,8 @@ void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
     s->index = index;
     memset(ret, 0, sizeof *ret);
     if (entry.n < 1 ||
-        mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &arena, NULL) != 0)
+        mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &arena, NULL) != 0 ||
+        state_is_premature(s, &e))
         ret->refused = true;
     else
         state_apply_logged(s, &e, ret);
@@ -378,6 +385,8 @@ void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
     if (ret->marked)
         ret->heads = state_due_heads(s);
     if (mk_state_tolerates_liars(s)) {
+        if (ret->epoch && s->trust.since == s->roster.epoch)
+            s->log = mk_state_hash(s); /* it stands for the entries before, which have no chain */
         mk_points_chain(s, &entry);
         if (ret->epoch)
             mk_points_end_epoch(s);

@@ -428,6 +428,36 @@ static void a_member_that_lost_its_disk_counts_as_down(void **state)
     needs_rule(a_wiped_member_stands_in_for_one_that_does_not_seal, MK_PLANTED_EAGER_REJOIN);
 }
 
+/* With the liar they would make a quorum, and certify a second history from its first entry. */
+static void wiped_members_are_not_founded_anew(void **state)
+{
+    struct cluster *c = committee(14, MK_TRUST_MAJORITY, 0);
+    unsigned wiped[] = {follower(c, 0), follower(c, 1)}, honest = follower(c, 2);
+    struct mk_raft_ids *shown = &leader_of(c)->found.founding.raft_ids, real = *shown;
+    uint64_t ids[4];
+
+    (void)state;
+    stop_checking(c);
+    memcpy(ids, real.v, sizeof ids);
+    shown->v = ids;
+    for (unsigned k = 0; k < 2; k++) {
+        world_cut(c->w, honest, wiped[k]);
+        world_cut(c->w, wiped[k], honest);
+        world_crash(c->w, wiped[k]);
+        cluster_lose_disk(c, wiped[k]);
+        ids[wiped[k]] = cluster_group(c, wiped[k])->found.raft_id;
+    }
+    world_run(c->w, 5000);
+    for (unsigned k = 0; k < 2; k++)
+        assert_false(cluster_group(c, wiped[k])->found.known);
+    world_heal(c->w);
+    world_run(c->w, 15000);
+    for (unsigned k = 0; k < 2; k++)
+        assert_true(cluster_group(c, wiped[k])->found.sign_wait);
+    *shown = real;
+    cluster_free(c);
+}
+
 static bool a_leaders_word_damages_a_member(void)
 {
     struct cluster *c = committee(9, MK_TRUST_MAJORITY, 0);
@@ -540,6 +570,47 @@ static void propose_trust(struct cluster *c)
     assert_int_equal(mk_group_propose(leader_of(c), &p, NULL), 0);
 }
 
+static struct mk_log_point take_trust_after(const char *value)
+{
+    struct cluster *c = committee(15, MK_TRUST_ALL, 0);
+    struct mk_log_point end;
+
+    assert_int_equal(cluster_set(c, "k", value, 3000), 0);
+    propose_trust(c);
+    world_run(c->w, 1000);
+    assert_true(mk_change_end(mk_group_change(leader_of(c), 2), &end));
+    cluster_free(c);
+    return end;
+}
+
+/* A removal rebuilds the state from another member's entries, and judges them by that hash. */
+static void the_log_hash_covers_the_history_before_the_trust(void **state)
+{
+    struct mk_log_point a = take_trust_after("a"), b = take_trust_after("b");
+
+    (void)state;
+    assert_int_equal(a.index, b.index);
+    assert_false(mk_id_eq(&a.log, &b.log));
+}
+
+static void a_trust_that_the_chain_has_shown_outlasts_a_crash(void **state)
+{
+    struct cluster *c = committee(16, MK_TRUST_ALL, 0);
+    unsigned away = follower(c, 0);
+
+    (void)state;
+    world_isolate(c->w, away);
+    propose_trust(c);
+    world_run(c->w, 1000);
+    assert_int_equal(
+        mk_reseat_learn(cluster_group(c, away), mk_group_change(leader_of(c), 2), NULL), 0);
+    world_run(c->w, 500);
+    world_crash(c->w, away);
+    world_restart(c->w, away);
+    assert_int_equal(mk_seals_trust(cluster_group(c, away))->since, 2);
+    cluster_free(c);
+}
+
 /* No file names the trust. One member misses the change, and another loses its disk after it. */
 static void sealing_begins_at_the_change_that_brings_the_trust(void **state)
 {
@@ -582,9 +653,12 @@ int main(void)
         cmocka_unit_test(an_ended_epoch_has_one_snapshot),
         cmocka_unit_test(a_seat_needs_its_peers_signature),
         cmocka_unit_test(a_member_that_lost_its_disk_counts_as_down),
+        cmocka_unit_test(wiped_members_are_not_founded_anew),
         cmocka_unit_test(a_leaders_word_erases_and_stops_nothing),
         cmocka_unit_test(a_damaged_member_is_refilled_once_a_quorum_is_there),
         cmocka_unit_test(a_file_changes_no_trust),
+        cmocka_unit_test(the_log_hash_covers_the_history_before_the_trust),
+        cmocka_unit_test(a_trust_that_the_chain_has_shown_outlasts_a_crash),
         cmocka_unit_test(sealing_begins_at_the_change_that_brings_the_trust),
     };
 

@@ -198,6 +198,20 @@ static void test_the_signature_covers_every_field(void **state)
     }
 }
 
+/* The first leader can replace entry 2, which nobody knows to be committed yet. */
+static void test_nothing_runs_before_the_founding(void **state)
+{
+    const struct mk_write_command c = {1, 1, MINUTE, MK_BYTES("a", 1)};
+    struct mk_logged e = {mk_logged_Write, .u.write = {{&c, 1}}};
+
+    (void)state;
+    mk_state_free(bed.s);
+    bed.s = state_new();
+    mk_write_sign(&e.u.write, &bed.members[0], &bed.roster.deployment);
+    apply(&e);
+    assert_int_equal(bed.runs['a'], 0);
+}
+
 static void test_an_admission_takes_two_members(void **state)
 {
     const struct mk_peer *w = &bed.writers[0].peer;
@@ -335,6 +349,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_the_signature_covers_every_field, bed_open, bed_close),
+        cmocka_unit_test_setup_teardown(test_nothing_runs_before_the_founding, bed_open, bed_close),
         cmocka_unit_test_setup_teardown(test_an_admission_takes_two_members, bed_open, bed_close),
         cmocka_unit_test_setup_teardown(test_a_command_has_an_end, bed_open, bed_close),
         cmocka_unit_test_setup_teardown(test_a_flood_forgets_no_session_before_its_end, bed_open,

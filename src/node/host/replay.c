@@ -76,7 +76,8 @@ static void replay_walk_entry(struct mk_replay *r, const struct mk_store_entry *
 {
     struct mk_chain_link link = {0};
 
-    if (!mk_state_tolerates_liars(r->state))
+    /* At the change that brings the trust, the chain begins with the state hash. */
+    if (!mk_state_tolerates_liars(r->state) || (e->index > 1 && mk_id_is_zero(before)))
         return;
     if (r->entries.links.n == 0)
         r->entries.run = (struct mk_run){mk_log_surface(), e->index - 1, *before};
