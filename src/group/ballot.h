@@ -18,11 +18,13 @@ MK_STRUCT_DECLARE(mk_voter, MK_VOTER_TABLE)
 MK_SEQ_DECLARE(mk_voters, mk_voter) /* sorted by peer */
 
 /* The log is kept up to `point`. In an epoch without a sealed point that is the end of the epoch
- * before, and `change` is the entry that follows it. */
+ * before, and `change` is the entry that follows it. `wish` is the roster that the owners ask for.
+ * `next` is the same, or that of a Propose which a member says is at the point. */
 #define MK_REMOVAL_ORDER_TABLE(F, S)                           \
     F(S, mk_log_point, point)                                  \
     F(S, mk_opt_order_change, change)                          \
     F(S, mk_roster, next)                                      \
+    F(S, mk_roster, wish)                                      \
     F(S, mk_voters, voters) /* the first Raft configuration */ \
     F(S, mk_bool, frees)    /* voters that came with an empty disk may sign */
 MK_STRUCT_DECLARE(mk_removal_order, MK_REMOVAL_ORDER_TABLE)

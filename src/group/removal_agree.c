@@ -69,6 +69,7 @@ bool mk_agree_is_sound(const struct mk_removal *r, const struct mk_ballot *b)
     struct mk_log_point end;
 
     if (!mk_removal_order_continues(&o->next, mk_removal_roster(r)) ||
+        !mk_removal_order_continues(&o->wish, mk_removal_roster(r)) ||
         mk_removal_order_configuration(o, &voters) != 0)
         return false;
     if (!o->change.some)
@@ -78,25 +79,37 @@ bool mk_agree_is_sound(const struct mk_removal *r, const struct mk_ballot *b)
            mk_change_end(&o->change.v, &end) && mk_log_point_eq(&end, &o->point);
 }
 
+static bool agree_is_same_roster(const struct mk_roster *a, const struct mk_roster *b)
+{
+    struct mk_id x = mk_roster_id(a), y = mk_roster_id(b);
+
+    return mk_id_eq(&x, &y);
+}
+
 /* --- proposing -------------------------------------------------------------------------------- */
 
-/* Members that are to leave count only where the others are too few: a liar could keep the proposal
- * moving. */
-void mk_agree_willing(const struct mk_removal *r, struct mk_stances *ret,
-                      const struct mk_roster *wish)
+/* A liar could keep the proposal moving, or a fetch going. */
+bool mk_agree_heeds(const struct mk_removal *r, const struct mk_roster *wish,
+                    const struct mk_peer *peer)
 {
     const struct mk_roster *roster = mk_removal_roster(r);
-    struct mk_id id = mk_roster_id(wish);
-    struct mk_stances all;
     size_t staying = 0;
 
     for (size_t i = 0; i < roster->peers.n; i++)
         staying += mk_roster_has(wish, &roster->peers.v[i]);
-    mk_talk_stances(r, &all, roster);
+    return staying < mk_removal_quorum(r) || mk_roster_has(wish, peer);
+}
+
+void mk_agree_willing(const struct mk_removal *r, struct mk_stances *ret,
+                      const struct mk_roster *wish)
+{
+    struct mk_id id = mk_roster_id(wish);
+    struct mk_stances all;
+
+    mk_talk_stances(r, &all, mk_removal_roster(r));
     ret->n = 0;
     for (size_t i = 0; i < all.n; i++) {
-        if (!mk_id_eq(&all.v[i]->record.wish, &id) ||
-            (staying >= mk_removal_quorum(r) && !mk_roster_has(wish, &all.peers[i])))
+        if (!mk_id_eq(&all.v[i]->record.wish, &id) || !mk_agree_heeds(r, wish, &all.peers[i]))
             continue;
         ret->peers[ret->n] = all.peers[i];
         ret->v[ret->n++] = all.v[i];
@@ -164,14 +177,13 @@ static const struct mk_ballot *agree_adopt(const struct mk_removal *r,
                                            const struct mk_removal_order *fresh,
                                            const struct mk_stances *willing)
 {
-    struct mk_id next = mk_roster_id(&fresh->next);
     const struct mk_ballot *best = NULL;
 
     for (size_t i = 0; i < willing->n; i++) {
         const struct mk_ballot *b = mk_removal_current(r, &willing->v[i]->record.confirmed);
-        struct mk_id theirs = b != NULL ? mk_roster_id(&b->order.next) : MK_ZERO_ID;
 
-        if (b != NULL && mk_id_eq(&theirs, &next) &&
+        if (b != NULL && agree_is_same_roster(&b->order.next, &fresh->next) &&
+            agree_is_same_roster(&b->order.wish, &fresh->wish) &&
             !agree_is_below(&b->order.point, &fresh->point) && (fresh->frees || !b->order.frees) &&
             (best == NULL || b->round > best->round))
             best = b;
@@ -206,15 +218,13 @@ static int agree_choose_order(const struct mk_removal *r, struct mk_proposed *re
                               const struct mk_stances *willing, struct mk_fault *reterr)
 {
     struct mk_ballot *b = &ret->ballot;
-    struct mk_id wish = mk_roster_id(&b->order.next), next;
     const struct mk_ballot *adopted;
 
     if (!agree_choose_point(b, willing))
         return mk_fault(reterr, MK_EREFUSED,
                         "these members have sealed nothing, so nothing was certified: found a new "
                         "committee in empty directories");
-    next = mk_roster_id(&b->order.next);
-    agree_choose_voters(r, ret, willing, !mk_id_eq(&next, &wish));
+    agree_choose_voters(r, ret, willing, !agree_is_same_roster(&b->order.next, &b->order.wish));
     if (b->order.voters.n == 0)
         return mk_fault(reterr, MK_ENOMAJORITY, "no owner of a member that stays has asked yet");
     adopted = agree_adopt(r, &b->order, willing);
@@ -240,7 +250,8 @@ int mk_agree_propose(const struct mk_removal *r, struct mk_proposed *ret,
             return mk_fault(reterr, MK_ENOMAJORITY,
                             "%.16s does not hear enough of the others yet: it needs a link to each",
                             MK_HEX(&willing.peers[i]));
-    ret->ballot = lock != NULL ? *lock : (struct mk_ballot){.order.next = *wish};
+    ret->ballot =
+        lock != NULL ? *lock : (struct mk_ballot){.order = {.next = *wish, .wish = *wish}};
     if (lock == NULL)
         rv = agree_choose_order(r, ret, &willing, reterr);
     ret->ballot.signatures = (struct mk_peer_signatures){0};

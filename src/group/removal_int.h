@@ -43,6 +43,8 @@ struct mk_rebuild {
     unsigned attempts; /* with other members */
     struct mk_peer source;
     uint64_t until_ns;      /* its answer is awaited, or the next attempt */
+    uint64_t over_ns;       /* the attempt ends, however well its source answers */
+    unsigned overruns;      /* attempts that ended so */
     struct mk_buf snapshot; /* the chunks that have come */
     uint64_t chunk;
 };
@@ -129,6 +131,9 @@ struct mk_proposed {
     struct mk_ballot ballot; /* without signatures; borrows the stances and what follows */
     struct mk_voter voters[MK_ROSTER_MAX];
 };
+/** Members that are to leave count only where those that stay are too few. */
+bool mk_agree_heeds(const struct mk_removal *r, const struct mk_roster *wish,
+                    const struct mk_peer *peer);
 /** The members whose owners ask for that roster, and whose word counts for it. */
 void mk_agree_willing(const struct mk_removal *r, struct mk_stances *ret,
                       const struct mk_roster *wish);

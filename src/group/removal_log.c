@@ -17,6 +17,8 @@
 #define SLICE_ENTRIES 256u /* of a turn, or of a message */
 #define SLICE_BYTES (256u << 10)
 #define ANSWER_MS 5000u
+#define ATTEMPT_NS (10 * MK_S) /* doubles when it runs out: a liar's snapshot need never end */
+#define DOUBLINGS_MAX 12u
 #define AGAIN_NS (100 * MK_MS)
 
 /* --- our entries ------------------------------------------------------------------------------ */
@@ -124,15 +126,16 @@ static void log_give_up(struct mk_removal *r)
     mk_buf_done(&r->rebuild.snapshot);
 }
 
-/* true: the state stands at the point's index, so this attempt is over. */
+/* true: the state stands at the point's index, so this attempt is over. An entry with the bytes of
+ * an earlier order gives the same log hash, but not the same epoch. */
 static bool log_arrives(struct mk_removal *r)
 {
-    const struct mk_state *s = r->g->st;
+    struct mk_log_point at;
 
-    if (mk_state_index(s) < r->rebuild.target.index)
+    if (mk_state_index(r->g->st) < r->rebuild.target.index)
         return false;
-    if (mk_state_index(s) == r->rebuild.target.index &&
-        mk_id_eq(mk_state_log_hash(s), &r->rebuild.target.log))
+    mk_state_point(r->g->st, !mk_id_is_zero(&r->rebuild.target.state), &at);
+    if (mk_log_point_eq(&at, &r->rebuild.target))
         r->rebuild.step = MK_REBUILD_REACHED;
     else
         log_give_up(r);
@@ -185,13 +188,15 @@ static void log_attempt(struct mk_removal *r)
     struct mk_party *p = r->n_parties > 0 ? r->parties[attempt % r->n_parties] : NULL;
     bool based;
 
-    if (p == NULL || !p->stance.record.decision.some) {
+    if (p == NULL || !p->stance.record.decision.some ||
+        !mk_agree_heeds(r, &mk_removal_pending(r)->wish, &p->peer)) {
         log_give_up(r);
         return;
     }
     based = attempt / r->n_parties % 2 == 0 ? log_load_own(r) : mk_rebuild_pristine(r);
     r->rebuild.step = MK_REBUILD_FETCHING;
     r->rebuild.source = p->peer;
+    r->rebuild.over_ns = mk_clock(r->g->env) + (ATTEMPT_NS << r->rebuild.overruns);
     log_want(p, based ? mk_state_index(r->g->st) + 1 : 0);
 }
 
@@ -202,8 +207,10 @@ uint64_t mk_rebuild_turn(struct mk_removal *r, bool fetch)
 
     if (b->step == MK_REBUILD_OWN)
         log_apply_own(r);
-    if (b->step == MK_REBUILD_FETCHING && (now >= b->until_ns || !fetch))
+    if (b->step == MK_REBUILD_FETCHING && (now >= mk_min(b->until_ns, b->over_ns) || !fetch)) {
+        b->overruns += now >= b->over_ns && b->overruns < DOUBLINGS_MAX;
         log_give_up(r);
+    }
     if (b->step == MK_REBUILD_LACKING && now >= b->until_ns && fetch)
         log_attempt(r);
     return b->step == MK_REBUILD_OWN ? now : b->until_ns;

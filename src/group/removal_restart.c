@@ -227,7 +227,8 @@ static void restart_apply_change(struct mk_state *s, const struct mk_roster_chan
 }
 
 /* The state stands at the point. A Propose there is completed, whatever the order says of the next
- * roster. So is one before it, where the point is the first Seat of a new peer. */
+ * roster. So is one before it, where the point is the first Seat of a new peer. Without one, the
+ * owners' wish counts, since `next` may rest on one member's word. */
 static void restart_sign(struct mk_removal *r, const struct mk_removal_order *o)
 {
     struct mk_state *s = r->g->st;
@@ -237,7 +238,7 @@ static void restart_sign(struct mk_removal *r, const struct mk_removal_order *o)
     if (o->change.some)
         restart_apply_change(s, &o->change.v);
     if (mk_state_draft(s) == NULL)
-        mk_state_order(s, &o->next);
+        mk_state_order(s, &o->wish);
     if (mk_change_end(mk_state_draft(s), &end) && end.index < mk_state_index(s)) {
         mk_rebuild_begin(r, &end);
         return;
