@@ -83,6 +83,10 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
          c->tag == span_command_Skip) &&
         !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
         return mk_refuse(a, "sender: only this organism's own committee observes and seals");
+    /* A liar can hold the revision back, and have commits dropped by the old rules. */
+    if (c->tag == span_command_Observe && span_revision(s) == 0 && mk_apply_tolerates_liars(a))
+        return mk_refuse(a, "revision: under a trust nothing is observed before revision 1; "
+                            "upgrade and start every member");
     if (evidence->n != machine_cites(c))
         return mk_refuse(a, "evidence: %zu pieces for %zu pointers", evidence->n, machine_cites(c));
     switch ((enum span_command_tag)c->tag) {

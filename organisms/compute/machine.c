@@ -6,6 +6,7 @@
 #include "almanac/almanac.h"
 
 #include <mosaik/deployment.h>
+#include <mosaik/distrust.h>
 #include <mosaik/proof.h>
 
 #include <inttypes.h>
@@ -301,8 +302,9 @@ static int machine_score(struct compute *c, struct mk_apply *a, struct mk_bytes 
 static int machine_tick(struct compute *c, struct mk_apply *a, const struct mk_exhibit *e)
 {
     const struct mk_id *almanac = &c->content.clock.u.tick.almanac;
-    struct mk_evidence_anchor anchor = {e->stable_id, .surfaces = &almanac_evidence,
-                                        .n_surfaces = 1, .knows_trust = c->machine.revision >= 1};
+    struct mk_evidence_anchor anchor = {
+        e->stable_id, .surfaces = &almanac_evidence, .n_surfaces = 1,
+        .knows_trust = c->machine.revision >= 1 || mk_apply_tolerates_liars(a)};
     struct mk_resolved tick;
     struct mk_fault fault;
 

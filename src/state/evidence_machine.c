@@ -84,7 +84,8 @@ static int evidenced_resolve_one(struct evidenced *x, struct mk_apply *a, size_t
         return evidenced_unresolved(a, i, p, "the commit is larger than this machine takes");
     if (x->hooks->anchor(x->inner, a, &all->v[i].stable_id, &anchor) != 0)
         return evidenced_unresolved(a, i, p, "its member is none that is listened to here");
-    anchor.knows_trust = x->machine.revision >= 1;
+    /* A liar can hold the revision back. */
+    anchor.knows_trust = x->machine.revision >= 1 || mk_state_tolerates_liars(a->s);
     rv = mk_evidence_resolve(&x->book, &anchor, &all->v[i], ret, &why);
     /* At revision 0, one source that is deployed anew often enough shuts out every later one. */
     if (rv == MK_ELIMIT && x->machine.revision >= 1 && mk_evidence_book_forget_oldest(&x->book))

@@ -233,16 +233,15 @@ static int say_to_frame(unsigned i, struct span_command c, const struct mk_exhib
     return sim_committee_say(t.c, i, mk_arena_keep_bytes(&t.arena, &command));
 }
 
-static void test_one_member_cannot_pass_over_a_commit(void **state)
+/* The frame has taken the first of three commits, and its drivers have stopped. */
+static struct mk_exhibit third_commit(void)
 {
     static const struct mk_evidence_feed_cbs cbs = {keep_exhibit};
     const struct mk_surface_spec spec = price_feed_surface("EUR/USD");
     const struct mk_evidence_surface surface = {&spec, "seq"};
-    struct span_command skip = {span_command_Skip}, observe = {span_command_Observe};
     struct mk_exhibit last = {.index = 0};
     struct mk_evidence_feed *feed;
 
-    (void)state;
     open_source();
     found_observer(&correlate_service, CORRELATE);
     quote();
@@ -254,6 +253,31 @@ static void test_one_member_cannot_pass_over_a_commit(void **state)
     mk_evidence_feed_open(t.source->bond, &feed, &surface, 0, NULL, &cbs, &last);
     AWAIT(last.index == 3);
     mk_evidence_feed_close(feed);
+    return last;
+}
+
+/* As if a liar had said from the start that it knows no later one. */
+static void test_the_frame_observes_nothing_at_revision_0(void **state)
+{
+    const struct mk_exhibit last = third_commit();
+    const struct span_command observe = {span_command_Observe,
+                                         .u.observe.pointers = {&last.pointer, 1}};
+
+    (void)state;
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        host(i)->machine->revision = 0;
+        for (unsigned k = 0; k < MEMBERS; k++)
+            host(i)->group->members.v[k]->revisions[0] = 0;
+    }
+    assert_int_equal(say_to_frame(0, observe, &last), MK_EREFUSED);
+}
+
+static void test_one_member_cannot_pass_over_a_commit(void **state)
+{
+    struct span_command skip = {span_command_Skip}, observe = {span_command_Observe};
+    const struct mk_exhibit last = third_commit();
+
+    (void)state;
     observe.u.observe.pointers = (struct span_pointers){&last.pointer, 1};
     skip.u.skip = (struct span_skip){last.pointer.member, 0, t.source->reference.deployment, 1, 3};
 
@@ -384,6 +408,7 @@ int main(void)
         TEST(test_one_member_sets_neither_the_pace_nor_the_time_of_ticks),
         TEST(test_ticks_keep_their_schedule_through_an_election),
         TEST(test_a_leader_cannot_keep_a_source_from_the_oracle),
+        TEST(test_the_frame_observes_nothing_at_revision_0),
         TEST(test_one_member_cannot_pass_over_a_commit),
         TEST(test_commits_that_are_gone_are_passed_over),
         TEST(test_no_checkpoint_is_cosigned_before_it_is_sealed),

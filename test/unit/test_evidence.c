@@ -6,6 +6,7 @@
 #include "collections/certificate.h"
 #include "collections/surface.h"
 #include "state/state.h"
+#include "state/writes.h"
 #include "oracle/oracle.h"
 
 #include <stdio.h>
@@ -32,6 +33,7 @@ struct bed {
     struct mk_chain_link links[64];
     /* the group */
     struct mk_roster own;
+    struct mk_trust trust;
     struct mk_state *s;
     uint64_t index, number;
     struct mk_applied last;
@@ -48,6 +50,7 @@ static struct mk_state *state_of(struct bed *b)
     return mk_state_new(&(struct mk_state_options){.deployment = b->own.deployment,
                                                    .stable_id = MK_UNIVERSE,
                                                    .roster = &b->own,
+                                                   .trust = b->trust,
                                                    .machine = citer_new(&b->anchor),
                                                    .seed = 4});
 }
@@ -71,12 +74,25 @@ static void append(struct bed *b, uint64_t v)
     mk_buf_done(&item);
 }
 
-static struct bed *bed_new(void)
+static void found(struct bed *b)
 {
     static const uint64_t ids[1] = {7};
-    struct bed *b = mk_alloc(sizeof *b);
     struct mk_logged genesis = {.tag = mk_logged_Genesis};
     struct mk_buf out = {0};
+
+    mk_state_free(b->s);
+    b->s = state_of(b);
+    genesis.u.genesis = (struct mk_founding){
+        .deployment = b->own.deployment, .roster = b->own, .raft_ids = {ids, 1}};
+    mk_buf_put_u8(&out, 0);
+    mk_encode(&out, &mk_logged_type, &genesis);
+    mk_state_apply(b->s, ++b->index, mk_buf_bytes(&out), &b->last);
+    mk_buf_done(&out);
+}
+
+static struct bed *bed_new(void)
+{
+    struct bed *b = mk_alloc(sizeof *b);
 
     for (unsigned i = 0; i < PEERS + 2; i++) {
         uint8_t seed[32] = {(uint8_t)(i + 1)};
@@ -104,13 +120,7 @@ static struct bed *bed_new(void)
                                             .n_surfaces = 1};
     b->own = (struct mk_roster){
         .deployment = mk_id_of_text(MK_STR("citer")), .epoch = 1, .peers = {b->peers, 1}};
-    b->s = state_of(b);
-    genesis.u.genesis = (struct mk_founding){
-        .deployment = b->own.deployment, .roster = b->own, .raft_ids = {ids, 1}};
-    mk_buf_put_u8(&out, 0);
-    mk_encode(&out, &mk_logged_type, &genesis);
-    mk_state_apply(b->s, ++b->index, mk_buf_bytes(&out), &b->last);
-    mk_buf_done(&out);
+    found(b);
     return b;
 }
 
@@ -171,13 +181,20 @@ static int execute(struct bed *b, struct mk_bytes command)
         .tag = mk_logged_Execute,
         .u.execute = {
             .sender = b->peers[0], .session = ++b->number, .number = 1, .command = command}};
+    const struct mk_write_command c = {b->number, 1, 1000, command};
     struct mk_arena arena = {0};
     struct mk_buf out = {0};
     struct mk_outcome o;
 
+    if (b->trust.rule != MK_TRUST_ALL) {
+        e = (struct mk_logged){mk_logged_Write, .u.write = {{&c, 1}}};
+        mk_write_sign(&e.u.write, &b->keys[0], &b->own.deployment);
+    }
     mk_buf_put_u8(&out, 0);
     mk_encode(&out, &mk_logged_type, &e);
     mk_state_apply(b->s, ++b->index, mk_buf_bytes(&out), &b->last);
+    if (b->last.n_commands > 0)
+        b->last = b->last.commands[0];
     mk_buf_done(&out);
     assert_int_equal(mk_decode(&o, &mk_outcome_type, b->last.outcome, &arena, NULL), 0);
     snprintf(b->rule, sizeof b->rule, "%.*s", (int)o.rule.n, o.rule.p);
@@ -403,6 +420,26 @@ static void test_rosters(void **state)
     bed_free(b);
 }
 
+/* A liar keeps its committee at revision 0, and the source's operator names keys of its own. */
+static void test_a_trust_is_heeded_at_any_revision(void **state)
+{
+    struct bed *b = bed_new();
+    struct mk_exhibit e;
+
+    (void)state;
+    b->anchor.first = &b->first;
+    b->anchor.trust = b->trust = (struct mk_trust){MK_TRUST_MAJORITY, 1};
+    found(b);
+    b->record.roster.peers = (struct mk_peers){b->peers + PEERS, 1};
+    sign_record(b);
+    append(b, 10);
+    e = exhibit(b, 1, 1, 1u << PEERS);
+    assert_refused(b, &e, "2 of 3 members are needed");
+    e = exhibit(b, 1, 1, 3);
+    assert_int_equal(cite(b, &e, 1), 0);
+    bed_free(b);
+}
+
 static void test_two_histories(void **state)
 {
     struct bed *b = bed_new(), *other = bed_new();
@@ -596,6 +633,7 @@ int main(void)
         cmocka_unit_test(test_unresolved),
         cmocka_unit_test(test_what_came_beside),
         cmocka_unit_test(test_rosters),
+        cmocka_unit_test(test_a_trust_is_heeded_at_any_revision),
         cmocka_unit_test(test_two_histories),
         cmocka_unit_test(test_a_full_book_forgets_all_but_a_liar),
         cmocka_unit_test(test_snapshot),
