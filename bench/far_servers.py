@@ -76,8 +76,8 @@ class Side:
 class Ours(Side):
     """Members of kv_node."""
 
-    def __init__(self, b: Bench, wan: Wan, n: int, rtt_ms: float) -> None:
-        self.env = {'KV_NET': wan.ip['m0'].rpartition('.')[0]}
+    def __init__(self, b: Bench, wan: Wan, n: int, rtt_ms: float, **env: str) -> None:
+        self.env = {'KV_NET': wan.ip['m0'].rpartition('.')[0], **env}
         self.contacts = wan.run('desk', *b.command('kv_load', 'addresses', n, PORT), env=self.env).out.split()
         super().__init__(b, wan, n, rtt_ms)
 

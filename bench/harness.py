@@ -62,11 +62,11 @@ class Bench:
         return rounds
 
     def row(self, name: str, pairs: Sequence[tuple[float, float]], needed: str) -> None:
-        """Prints the medians of (ours, baseline) and of their ratios. `needed` reads like '>= 0.7'."""
+        """Prints the medians of (ours, baseline) and of their ratios. `needed` reads like '>= 0.7', or is empty."""
         ours, baseline = (median(side) for side in zip(*pairs))
         ratio = median(a / b for a, b in pairs)
-        relation, bound = needed.split()
-        verdict = 'ok' if RELATIONS[relation](ratio, float(bound)) else 'SHORT'
+        relation, _, bound = needed.partition(' ')
+        verdict = '' if not needed else 'ok' if RELATIONS[relation](ratio, float(bound)) else 'SHORT'
         if self.json:
             print(json.dumps({'row': name, 'ours': ours, 'peer': baseline, 'ratio': ratio, 'needed': needed}))
         else:

@@ -108,6 +108,8 @@ void kv_group_init(struct kv_group *g, const struct kv_committee *c, unsigned nu
     g->content = mk_derive(&g->stable_id, MK_STR("content"));
     g->roster = (struct mk_roster){
         .deployment = g->deployment, .epoch = 1, .peers = {(struct mk_peer *)c->peers, c->n}};
+    if (getenv("KV_TRUST") != NULL)
+        g->trust = (struct mk_trust){MK_TRUST_MAJORITY, 1};
 }
 
 struct mk_reference kv_reference(const struct kv_committee *c, const struct kv_group *g)
@@ -118,6 +120,7 @@ struct mk_reference kv_reference(const struct kv_committee *c, const struct kv_g
                                  .deployment = g->deployment,
                                  .deployed_content = g->content,
                                  .roster = g->roster,
+                                 .trust = g->trust,
                                  .addresses = c->address_list,
                                  .n_addresses = c->n};
 }

@@ -36,6 +36,7 @@ struct kv_group {
     char label[24];
     struct mk_id stable_id, deployment, content;
     struct mk_roster roster; /* peers borrowed of the committee */
+    struct mk_trust trust;   /* "majority" with KV_TRUST in the environment */
 };
 void kv_group_init(struct kv_group *g, const struct kv_committee *c, unsigned number);
 /** Both are borrowed by the reference. */

@@ -5,7 +5,8 @@
  *
  * A fifth argument of `load` spreads its writes and keys over that many groups. With KV_COLLECTIONS
  * in the environment the members run the machine of collections, and this client sends what the
- * variable says: "write" or "transaction". With KV_CERTIFIED a write waits for its certificate. */
+ * variable says: "write" or "transaction". With KV_CERTIFIED a write waits for its certificate.
+ * KV_CLIENTS spreads the writes over that many clients, each with a key and links of its own. */
 #include "kv.h"
 #include "workload.h"
 
@@ -21,9 +22,9 @@ static struct workload workload;
 static struct mk_exec execs[WORKLOAD_SLOTS];
 static struct mk_env *loop;
 static enum mk_step step;
-static struct mk_network *net;
-static struct mk_bond *bonds[KV_GROUPS_MAX];
-static unsigned n_groups = 1;
+static struct mk_network *nets[KV_GROUPS_MAX];
+static struct mk_bond *bonds[KV_GROUPS_MAX]; /* of each client to each group */
+static unsigned n_groups = 1, n_clients = 1, n_bonds;
 
 static void encode_put(struct mk_buf *out, const struct kv_put *put)
 {
@@ -67,7 +68,7 @@ static bool load_write(unsigned slot, const char *key, const uint8_t *value, siz
     encode(&command,
            &(struct kv_put){MK_BYTES(key, WORKLOAD_KEY_BYTES), MK_BYTES(value, value_bytes)});
     execs[slot].cb = load_answered_cb;
-    return mk_execute(bonds[slot % n_groups], &execs[slot], mk_buf_bytes(&command), step,
+    return mk_execute(bonds[slot % n_bonds], &execs[slot], mk_buf_bytes(&command), step,
                       TIMEOUT_MS) == 0;
 }
 
@@ -85,18 +86,24 @@ static void load_stop_cb(void *arg, int signo)
 
 static int load_bind(const struct kv_committee *c, struct mk_fault *reterr)
 {
-    for (unsigned i = 0; i < n_groups; i++) {
+    for (unsigned i = 0; i < n_clients; i++) {
+        int rv = mk_network_open(loop, &nets[i], &(struct mk_network_options){0}, reterr);
+
+        if (rv != 0)
+            return rv;
+    }
+    for (unsigned i = 0; i < n_bonds; i++) {
         struct kv_group g;
         struct mk_reference ref;
         int rv;
 
-        kv_group_init(&g, c, i);
+        kv_group_init(&g, c, i % n_groups);
         ref = kv_reference(c, &g);
-        rv = mk_bond_open(net, &bonds[i], &ref, reterr);
+        rv = mk_bond_open(nets[i / n_groups], &bonds[i], &ref, reterr);
         if (rv != 0)
             return rv;
     }
-    for (unsigned i = 0; i < n_groups; i++) {
+    for (unsigned i = 0; i < n_bonds; i++) {
         int rv = mk_bond_wait(bonds[i], 30000, reterr);
 
         if (rv != 0)
@@ -107,14 +114,17 @@ static int load_bind(const struct kv_committee *c, struct mk_fault *reterr)
 
 int main(int argc, char **argv)
 {
-    const char *collections = getenv("KV_COLLECTIONS");
+    const char *collections = getenv("KV_COLLECTIONS"), *clients = getenv("KV_CLIENTS");
     struct kv_committee c;
     struct mk_fault fault = {{0}};
     int status;
 
     if (argc > 8)
         n_groups = (unsigned)strtoul(argv[8], NULL, 10);
-    if (argc < 4 || n_groups == 0 || n_groups > KV_GROUPS_MAX) {
+    if (clients != NULL)
+        n_clients = (unsigned)strtoul(clients, NULL, 10);
+    n_bonds = n_groups * n_clients;
+    if (argc < 4 || n_groups == 0 || n_clients == 0 || n_groups > KV_GROUPS_MAX / n_clients) {
         fprintf(stderr, "usage: kv_load MODE MEMBERS BASE_PORT ARGUMENT...\n");
         return 2;
     }
@@ -132,16 +142,15 @@ int main(int argc, char **argv)
         return 0;
     }
     step = getenv("KV_CERTIFIED") != NULL ? MK_STEP_CERTIFIED : MK_STEP_COMMITTED;
-    if (mk_loop_open(&loop, NULL, &fault) != 0 ||
-        mk_network_open(loop, &net, &(struct mk_network_options){0}, &fault) != 0 ||
-        load_bind(&c, &fault) != 0) {
+    if (mk_loop_open(&loop, NULL, &fault) != 0 || load_bind(&c, &fault) != 0) {
         fprintf(stderr, "kv_load: %s\n", fault.text);
         return 1;
     }
     if (strcmp(argv[1], "pace") == 0)
         mk_loop_on_signal(loop, load_stop_cb, NULL);
     status = workload_run(&workload, argv[1], argc - 4, argv + 4);
-    mk_network_close(net);
+    for (unsigned i = 0; i < n_clients; i++)
+        mk_network_close(nets[i]);
     mk_loop_free(loop);
     return status;
 }

@@ -66,6 +66,7 @@ static int add_group(struct mk_node *node, const struct kv_committee *c, unsigne
                                                       .content_hash = g.content,
                                                       .deployment = g.deployment,
                                                       .roster = &g.roster,
+                                                      .trust = g.trust,
                                                       .addresses = c->address_list,
                                                       .n_addresses = c->n,
                                                       .acl = &open,

@@ -1,0 +1,26 @@
+"""Four members with trust = "majority", against three without it. The last row needs root."""
+import dataclasses
+
+from harness import Bench, Figures
+from rows.distance import RTT_MS, certified_trips
+from servers import WARM_S, Committee
+
+OUTSTANDING = 64
+STEPS = {'committed': {}, 'certified': {'KV_CERTIFIED': '1'}}
+
+
+def rates(b: Bench, members: int, clients: int, **env: str) -> Figures:
+    """Writes a second on a new committee, by the step that the clients wait for."""
+    with Committee(b, members=members, **env) as committee:
+        return {step: committee.client('load', OUTSTANDING, WARM_S / 2, b.seconds, KV_CLIENTS=str(clients), **wait)['rate']
+                for step, wait in STEPS.items()}
+
+
+def rows_trust(b: Bench) -> None:
+    b = dataclasses.replace(b, rounds=min(b.rounds, 3), seconds=b.seconds / 3)
+    for clients, who, needed in ((1, '1 client', '>= 0.5'), (OUTSTANDING, f'{OUTSTANDING} clients', '')):
+        rounds = b.alternate(lambda: rates(b, 4, clients, KV_TRUST='1'), lambda: rates(b, 3, clients))
+        for ours, baseline in (('committed', 'committed'), ('certified', 'certified'), ('certified', 'committed')):
+            b.compare(f'trust, {who}: {ours} writes/s against {baseline} without', rounds, ours,
+                      needed if ours == baseline else '', baseline)
+    b.row(f'trust, {RTT_MS} ms: round trips of a certified write', [(certified_trips(b, 4, KV_TRUST='1'), 3.8)], '<= 1')
