@@ -26,14 +26,19 @@ static void set_paths(struct cluster *c, unsigned node, struct world_link link)
             set_path(c, node, i, link);
 }
 
-static struct cluster *founded(uint64_t seed, unsigned n, struct world_link link)
+static struct cluster *founded_with(const struct cluster_options *o, struct world_link link)
 {
-    struct cluster *c = cluster_new(&(struct cluster_options){.seed = seed, .n = n});
+    struct cluster *c = cluster_new(o);
 
     world_link(c->w, WORLD_ALL, WORLD_ALL, link);
     assert_true(cluster_until_ready(c, 60000));
     assert_true(cluster_until_settled(c, 120000));
     return c;
+}
+
+static struct cluster *founded(uint64_t seed, unsigned n, struct world_link link)
+{
+    return founded_with(&(struct cluster_options){.seed = seed, .n = n}, link);
 }
 
 static uint64_t write_ms(struct reader *r, const char *command, enum mk_want want)
@@ -84,6 +89,50 @@ static void test_a_certified_write_takes_three_round_trips(void **state)
         assert_int_equal(r->n_said, 0);
         finish(r);
     }
+}
+
+/* Seals add half a round trip. The pauses let the group rest, and its time fall behind. */
+static void test_a_sealed_write_takes_three_and_a_half_round_trips(void **state)
+{
+    static const unsigned pauses_ms[] = {0, 0, 0, 7000, 7000, 70000, 0, 200000, 0};
+
+    (void)state;
+    for (unsigned k = 0; k < 4; k += unit_stride()) {
+        const struct cluster_options o = {
+            .seed = 3500 + k, .n = 4 + k % 2, .trust = MK_TRUST_MAJORITY};
+        unsigned rtt = k < 2 ? 160 : 600;
+        struct reader *r = client_of(founded_with(&o, link_of(rtt, 0)), link_of(rtt, 0));
+
+        write_ms(r, "set k 3", MK_WANT_CERTIFIED);
+        for (unsigned i = 0; i < MK_COUNT(pauses_ms); i++) {
+            world_run(r->c->w, pauses_ms[i]);
+            assert_in_range(write_ms(r, i % 2 ? "set k 1" : "set k 2", MK_WANT_CERTIFIED), 3 * rtt,
+                            38 * rtt / 10);
+        }
+        world_run(r->c->w, 400000); /* so far behind that the time must advance first */
+        assert_in_range(write_ms(r, "set k 4", MK_WANT_CERTIFIED), 3 * rtt, 7 * rtt);
+        assert_int_equal(r->n_said, 0);
+        finish(r);
+    }
+}
+
+/* Marks are spaced meanwhile, so a write may wait for the next one. */
+static void test_sealed_writes_are_no_slower_beside_others(void **state)
+{
+    const struct cluster_options o = {.seed = 3510, .n = 4, .trust = MK_TRUST_MAJORITY};
+    struct reader *r = client_of(founded_with(&o, link_of(160, 0)), link_of(160, 0));
+    const unsigned gap_ms = 8, most = 38 * 160 / 10 / gap_ms;
+    static struct call calls[300];
+
+    (void)state;
+    for (unsigned i = 0; i < MK_COUNT(calls) + most; i++) {
+        if (i >= most)
+            assert_true(calls[i - most].n == 1 && calls[i - most].status == 0);
+        if (i < MK_COUNT(calls))
+            reader_start(r, &calls[i], i % 2 ? "set k 1" : "set k 2", MK_WANT_CERTIFIED, 10000);
+        world_run(r->c->w, gap_ms);
+    }
+    finish(r);
 }
 
 static void test_many_writes_take_two_round_trips_each(void **state)
@@ -269,6 +318,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_certified_write_takes_three_round_trips),
+        cmocka_unit_test(test_a_sealed_write_takes_three_and_a_half_round_trips),
+        cmocka_unit_test(test_sealed_writes_are_no_slower_beside_others),
         cmocka_unit_test(test_many_writes_take_two_round_trips_each),
         cmocka_unit_test(test_certificates_come_while_writes_go_on),
         cmocka_unit_test(test_a_near_client_stays_with_a_member_that_is_far_from_the_rest),
