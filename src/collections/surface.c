@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/planted.h"
 #include "collections/history.h"
+#include "collections/versions.h"
 
 #include <string.h>
 
@@ -153,6 +154,7 @@ void mk_surfaces_done(struct mk_surfaces *s)
 {
     for (unsigned i = 0; i < s->n; i++) {
         mk_view_done(&s->v[i].view);
+        mk_versions_free(s->v[i].versions);
         mk_trie_done(&s->v[i].map);
         mk_history_free(s->v[i].history);
     }
@@ -367,16 +369,6 @@ struct mk_id mk_surfaces_hash(struct mk_surfaces *s)
     return mk_hasher_end(&h);
 }
 
-static void surface_hash_versions(const struct mk_surface *s, struct mk_hasher *h)
-{
-    struct mk_bytes key, value;
-    struct mk_trie_walk walk;
-
-    mk_trie_walk_begin(&walk, &s->map);
-    while (mk_trie_walk_next(&walk, &key, &value))
-        mk_hasher_put_u64le(h, mk_key_version(walk.version, s->versions_from));
-}
-
 struct mk_id mk_surfaces_hash_whole(struct mk_surfaces *s)
 {
     struct mk_id roots = mk_surfaces_hash(s);
@@ -385,9 +377,10 @@ struct mk_id mk_surfaces_hash_whole(struct mk_surfaces *s)
     mk_hasher_init(&h);
     mk_hasher_put(&h, roots.b, sizeof roots.b);
     for (unsigned i = 0; i < mk_surfaces_live(s) && !MK_PLANTED(UNHASHED_VERSIONS); i++) {
+        struct mk_id versions = s->versioned ? mk_versions_hash(&s->v[i]) : MK_ZERO_ID;
+
         mk_hasher_put_u64le(&h, s->v[i].history->n_window);
-        if (s->versioned)
-            surface_hash_versions(&s->v[i], &h);
+        mk_hasher_put(&h, versions.b, sizeof versions.b);
     }
     return mk_hasher_end(&h);
 }

@@ -28,6 +28,7 @@ struct mk_surface {
     struct mk_view view; /* of map, with what its shape needs beside it */
     bool retired;
     uint64_t versions_from; /* see mk_key_version(); 0 after a restore, which has it applied */
+    struct mk_versions *versions; /* their hash, as far as it was computed; private */
     /* History: a ring of commits, oldest first; private. */
     struct mk_history *history;
     /* For heads: index and machine time at the last head that was signed here. */
@@ -132,7 +133,7 @@ void mk_surfaces_fill_free(struct mk_surfaces_filler *f); /* given up; NULL is f
 /** H over all surfaces' (index, commit, state root): replicas must agree at every log index. */
 struct mk_id mk_surfaces_hash(struct mk_surfaces *s);
 /** H over that and all else of them that a machine can read: the keys' versions, and how many
- * commits it sees. Walks every key of versioned surfaces. */
+ * commits it sees. Walks every key of versioned surfaces, unless that was done (versions.h). */
 struct mk_id mk_surfaces_hash_whole(struct mk_surfaces *s);
 
 #endif

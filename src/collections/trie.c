@@ -386,6 +386,7 @@ bool mk_trie_walk_next(struct mk_trie_walk *w, struct mk_bytes *ret_key, struct 
     n = w->stack[--w->n];
     while (!is_leaf(n)) {
         w->stack[w->n++] = as_branch(n)->child[1];
+        __builtin_prefetch(as_branch(n)->child[1]);
         n = as_branch(n)->child[0];
     }
     l = as_leaf(n);

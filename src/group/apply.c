@@ -7,6 +7,7 @@
  * Where consensus had something to write or to say in this turn, applying waits for the
  * next one: the disk and the other members then work while we do. */
 #include "base/planted.h"
+#include "collections/versions.h"
 #include "group/group_int.h"
 #include "group/seals.h"
 #include "group/serve.h"
@@ -15,6 +16,7 @@
 #define APPLY_SLICE 2048u           /* entries of one turn */
 #define APPLY_SLICE_NS (25 * MK_MS) /* a machine that verifies signatures reaches this first */
 #define APPLY_CLOCK_EVERY 32u       /* entries */
+#define APPLY_SLICE_KEYS 16384u     /* whose versions are hashed in one turn */
 #define APPLY_WAITS 3u              /* turns that applying waits for consensus */
 
 static void apply_command(struct mk_group *g, uint64_t index, const struct mk_applied *a)
@@ -102,6 +104,16 @@ static bool apply_must_yield(struct mk_group *g, uint64_t applied)
                                       mk_clock(g->env) >= mk_now(g->env) + APPLY_SLICE_NS);
 }
 
+/* The state hash at these entries covers the version of every key. They wait until that part is
+ * ready, so that heartbeats go on meanwhile. */
+static bool apply_is_prepared(struct mk_group *g, const struct mk_entry *e)
+{
+    if (!mk_state_tolerates_liars(g->st) || e->type != MK_ENTRY_COMMAND || e->blob->n < 2 ||
+        (e->blob->p[1] != mk_logged_Check && e->blob->p[1] != mk_logged_Propose))
+        return true;
+    return mk_versions_prepare(mk_state_surfaces(g->st), APPLY_SLICE_KEYS);
+}
+
 void mk_apply_turn(struct mk_group *g)
 {
     uint64_t index = mk_state_index(g->st), from = index, began;
@@ -120,6 +132,9 @@ void mk_apply_turn(struct mk_group *g)
 
         if (e == NULL)
             break; /* a snapshot that covers it is being fetched */
+        g->apply.yielded = !apply_is_prepared(g, e);
+        if (g->apply.yielded)
+            break;
         apply_entry(g, ++index, e);
         if (g->options.applied != NULL)
             g->options.applied(g->options.applied_arg, index);

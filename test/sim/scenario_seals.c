@@ -5,6 +5,7 @@
 #include "base/planted.h"
 #include "cluster.h"
 #include "collections/history.h"
+#include "collections/versions.h"
 #include "group/seals.h"
 #include "state/image.h"
 #include "state/state_int.h"
@@ -316,6 +317,38 @@ static bool a_version_or_a_history_changes_unseen(void)
     map->history->n_window++;
     cluster_free(c);
     return mk_id_eq(&honest, &versions) || mk_id_eq(&honest, &history);
+}
+
+static bool is_walking(void *arg)
+{
+    struct mk_group *g = arg;
+
+    return g->st->surfaces.v[CLUSTER_MAP].versions != NULL;
+}
+
+/* One member walks at once, so the seals show that slices give the same hash. */
+static void a_check_walks_a_large_map_in_slices(void **state)
+{
+    struct cluster *c = committee(5, MK_TRUST_MAJORITY, 0);
+    struct mk_group *g = leader_of(c), *hasty = cluster_group(c, follower(c, 0));
+    uint64_t check = mk_state_index(g->st) + 1;
+
+    (void)state;
+    stop_checking(c);
+    for (unsigned i = 0; i < c->n; i++) {
+        struct mk_surfaces *s = &cluster_group(c, i)->st->surfaces;
+
+        s->versioned = true;
+        for (uint32_t key = 0; key < 40000; key++)
+            mk_trie_set(&s->v[CLUSTER_MAP].map, MK_BYTES(&key, sizeof key), MK_BYTES("v", 1));
+    }
+    assert_true(mk_versions_prepare(&hasty->st->surfaces, SIZE_MAX));
+    assert_int_equal(mk_group_check(g, 0, NULL), 0);
+    assert_true(world_run_until(c->w, is_walking, g, 1000));
+    assert_false(mk_versions_prepare(&g->st->surfaces, 0));
+    world_run(c->w, 500);
+    assert_in_range(hasty->seals.sealed.point.index, check, UINT64_MAX);
+    cluster_free(c);
 }
 
 static void the_state_hash_covers_all_that_a_machine_reads(void **state)
@@ -650,6 +683,7 @@ int main(void)
         cmocka_unit_test(a_leader_cannot_invent_a_roster),
         cmocka_unit_test(no_committee_takes_another_founding),
         cmocka_unit_test(the_state_hash_covers_all_that_a_machine_reads),
+        cmocka_unit_test(a_check_walks_a_large_map_in_slices),
         cmocka_unit_test(an_ended_epoch_has_one_snapshot),
         cmocka_unit_test(a_seat_needs_its_peers_signature),
         cmocka_unit_test(a_member_that_lost_its_disk_counts_as_down),
