@@ -9,7 +9,8 @@
  * refusal, and a command without a commit, has nothing to prove and ends with step one.
  *
  * A signed command always has its receipt to prove. One proof covers all receipts up to the
- * certificate, so the answers that follow it need none of their own.
+ * certificate, so the answers that follow it need none of their own. A receipt also vouches for the
+ * command's commits, so a surface's certificate is sent once, and without the hashes between.
  *
  * A client holds at most MK_EXECUTING_MAX requests here, its answers are bounded by the
  * outbox; above either it gets an error or is closed as too slow. */
@@ -559,13 +560,26 @@ static void exec_send_chain(struct mk_exec_conv *x, uint64_t id)
     }
 }
 
+static void exec_send_proof(struct mk_group *g, const struct mk_waiter *w,
+                            const struct mk_commit_ref *ref)
+{
+    struct mk_buf outcome = {0}, proof = {0};
+
+    mk_outcome_plain(&outcome, 0, "");
+    mk_put_varint(&proof, 1);
+    exec_put_proof(g, ref, &proof);
+    exec_send_answer(w->client, w->id, MK_EXEC_STEP_PROOF, mk_buf_bytes(&outcome),
+                     mk_buf_bytes(&proof));
+    mk_buf_done(&outcome);
+    mk_buf_done(&proof);
+}
+
 /* The proof of the commit before the receipt has it as its first link. false: it is not retained.
  */
 static bool exec_send_receipts(struct mk_group *g, const struct mk_waiter *w)
 {
     const struct mk_surface *s = mk_state_surface(g->st, exec_receipts(g));
     struct mk_commit_ref before = {.surface = s->id, .index = w->receipt - 1};
-    struct mk_buf outcome = {0}, proof = {0};
     struct mk_exec_conv *x = w->client;
 
     if (w->receipt > x->proven_after && w->receipt <= x->proven_to)
@@ -573,15 +587,30 @@ static bool exec_send_receipts(struct mk_group *g, const struct mk_waiter *w)
     if (mk_surface_hash_at(s, before.index, &before.commit) != 0 ||
         exec_receipts_certified(g) - before.index > MK_WIRE_BATCH_MAX)
         return false;
-    mk_outcome_plain(&outcome, 0, "");
-    mk_put_varint(&proof, 1);
-    exec_put_proof(g, &before, &proof);
-    exec_send_answer(x, w->id, MK_EXEC_STEP_RECEIPTS, mk_buf_bytes(&outcome), mk_buf_bytes(&proof));
+    exec_send_proof(g, w, &before);
     x->proven_after = before.index;
     x->proven_to = exec_receipts_certified(g);
-    mk_buf_done(&outcome);
-    mk_buf_done(&proof);
     return true;
+}
+
+static void exec_answer_signed(struct mk_group *g, const struct mk_waiter *w,
+                               const struct mk_outcome *o)
+{
+    if (!exec_send_receipts(g, w)) {
+        exec_error(w->client, w->id, MK_EXEC_STEP_TURNED_AWAY, MK_ETIMEDOUT,
+                   "its receipt is not retained any more");
+        return;
+    }
+    for (size_t i = 0; i < o->commits.n; i++) {
+        int n = exec_surface_number(g, &o->commits.v[i].surface);
+        const struct mk_head *h = &g->heads.surfaces[n].certificate.head;
+
+        if (o->commits.v[i].index < w->client->unshown[n])
+            continue;
+        exec_send_proof(g, w, &(struct mk_commit_ref){h->surface, h->index, h->commit});
+        w->client->unshown[n] = h->index + 1;
+    }
+    mk_exec_plain(w->client, w->id, 2, mk_buf_bytes(&w->outcome));
 }
 
 static void exec_answer_certified(struct mk_group *g, struct mk_waiter *w,
@@ -590,9 +619,8 @@ static void exec_answer_certified(struct mk_group *g, struct mk_waiter *w,
     struct mk_buf proofs = {0};
 
     exec_send_chain(w->client, w->id);
-    if (w->is_signed && !exec_send_receipts(g, w)) {
-        exec_error(w->client, w->id, MK_EXEC_STEP_TURNED_AWAY, MK_ETIMEDOUT,
-                   "its receipt is not retained any more");
+    if (w->is_signed) {
+        exec_answer_signed(g, w, o);
         return;
     }
     mk_put_varint(&proofs, o->commits.n);

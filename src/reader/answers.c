@@ -117,7 +117,7 @@ static void answers_on_bad_proof(struct mk_client *c, struct mk_client_call *k, 
 {
     if (rv == MK_ESIGNATURE)
         mk_client_drop_member(c, MK_CLOSE_CONFLICT, fault->text, /* lied= */ true);
-    else if (rv == MK_ENOTFOUND || k == NULL || (k->barrier && rv == MK_EUNKNOWN))
+    else if (rv == MK_ENOTFOUND || k == NULL)
         mk_client_drop_member(c, MK_CLOSE_NONE, fault->text, /* lied= */ false);
     else
         mk_client_call_end(k, rv, NULL, fault);
@@ -133,7 +133,8 @@ static void answers_on_certified(struct mk_client *c, struct mk_client_call *k,
     if (rv == 0 && k->barrier && a->outcome.status == 0 && a->outcome.commits.n != 1)
         rv = mk_fault(&fault, MK_ESIGNATURE, "a barrier that names no commit");
     if (rv == 0)
-        rv = mk_commit_proofs_check(c->memory, &a->outcome, &a->proofs, &fault);
+        rv = k->is_signed ? mk_signing_check_heads(c, &a->outcome, &fault)
+                          : mk_commit_proofs_check(c->memory, &a->outcome, &a->proofs, &fault);
     if (rv != 0)
         answers_on_bad_proof(c, k, rv, &fault);
     else if (k->is_signed)
@@ -143,8 +144,8 @@ static void answers_on_certified(struct mk_client *c, struct mk_client_call *k,
 }
 
 /* After a failure the answers that rest on it must not be taken for lies. */
-static void answers_on_receipts(struct mk_client *c, struct mk_client_call *k,
-                                const struct mk_commit_proofs *proofs)
+static void answers_on_proof(struct mk_client *c, struct mk_client_call *k,
+                             const struct mk_commit_proofs *proofs)
 {
     struct mk_fault fault;
     int rv = mk_signing_learn(c, proofs, &fault);
@@ -195,8 +196,8 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
         answers_on_change(c, a->outcome.answer);
         return;
     }
-    if (a->step == MK_EXEC_STEP_RECEIPTS) {
-        answers_on_receipts(c, k, &a->proofs);
+    if (a->step == MK_EXEC_STEP_PROOF) {
+        answers_on_proof(c, k, &a->proofs);
         return;
     }
     if (k == NULL || !k->with_member)

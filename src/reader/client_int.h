@@ -99,11 +99,15 @@ struct mk_bytes mk_client_call_command(const struct mk_client_call *k);
 
 /** Sends this call, and the next ones that are ready, under one signature. As mk_conv_send(). */
 int mk_signing_send(struct mk_client_call *first);
-/** A member's proof of receipts. As mk_commit_proofs_check(), but never MK_EUNKNOWN. */
+/** A member's proof of receipts or of a head. As mk_commit_proofs_check(), but never MK_EUNKNOWN.
+ */
 int mk_signing_learn(struct mk_client *c, const struct mk_commit_proofs *proofs,
                      struct mk_fault *reterr);
 /** Does a receipt of the last proof give the call this outcome? 0; MK_ESIGNATURE. */
 int mk_signing_check(struct mk_client_call *k, const struct mk_outcome *o, struct mk_fault *reterr);
+/** Does the client's memory hold a certificate at or after each commit? 0; MK_ENOTFOUND. */
+int mk_signing_check_heads(const struct mk_client *c, const struct mk_outcome *o,
+                           struct mk_fault *reterr);
 /** The member in use turned the call away. Have so many done that, alike, that one is honest? */
 bool mk_signing_turned_away(struct mk_client_call *k, int status);
 

@@ -68,15 +68,18 @@ int mk_signing_learn(struct mk_client *c, const struct mk_commit_proofs *proofs,
 {
     const struct mk_id surface = mk_receipts_id(&c->component.stable_id);
     const struct mk_commit_proof *p = proofs->v;
+    bool receipts = proofs->n == 1 && mk_id_eq(&p->commit.surface, &surface);
     int rv;
 
-    if (proofs->n != 1 || !mk_id_eq(&p->commit.surface, &surface) ||
-        !mk_trust_tolerates_liars(&c->component.trust, p->certificate.head.epoch))
-        return mk_fault(reterr, MK_ESIGNATURE, "a proof of something else than receipts");
+    if (proofs->n != 1 ||
+        (receipts && !mk_trust_tolerates_liars(&c->component.trust, p->certificate.head.epoch)))
+        return mk_fault(reterr, MK_ESIGNATURE, "a proof of neither receipts nor a head");
     rv = mk_commit_proofs_check(c->memory, &(struct mk_outcome){.commits = {&p->commit, 1}}, proofs,
                                 reterr);
     if (rv != 0)
         return rv == MK_EUNKNOWN ? MK_ENOTFOUND : rv;
+    if (!receipts)
+        return 0;
     mk_buf_clear(&c->receipts);
     for (size_t i = 0; i < p->between.n; i++)
         mk_buf_put(&c->receipts, p->between.v[i].payload.b, sizeof(struct mk_id));
@@ -104,6 +107,19 @@ int mk_signing_check(struct mk_client_call *k, const struct mk_outcome *o, struc
         if (mk_id_eq(&proven[i], &hash))
             return 0;
     return mk_fault(reterr, MK_ESIGNATURE, "an answer that has no certified receipt");
+}
+
+/* The receipt proves the commits. The heads keep a later read from going back behind them. */
+int mk_signing_check_heads(const struct mk_client *c, const struct mk_outcome *o,
+                           struct mk_fault *reterr)
+{
+    const struct mk_certificate *newest;
+
+    for (size_t i = 0; i < o->commits.n; i++)
+        if (mk_reader_newest(c->memory, &o->commits.v[i].surface, &newest) != 0 ||
+            newest->head.index < o->commits.v[i].index)
+            return mk_fault(reterr, MK_ENOTFOUND, "an answer whose commits have no certificate");
+    return 0;
 }
 
 bool mk_signing_turned_away(struct mk_client_call *k, int status)

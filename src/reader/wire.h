@@ -79,8 +79,9 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
 /* Of a signed command, in the place of step 1: it has no receipt, and may yet be applied until its
  * end. Every step 1 of a certified one is followed by a step 2, also if the machine refused it. */
 #define MK_EXEC_STEP_TURNED_AWAY 5u
-/* One proof, whose links are the receipts of the steps 2 that follow it. */
-#define MK_EXEC_STEP_RECEIPTS 6u
+/* One proof for the signed commands whose steps 2 follow it, and have none of their own. Either its
+ * links are their receipts, or its certificate covers their commits to another surface. */
+#define MK_EXEC_STEP_PROOF 6u
 #define MK_EXEC_ANSWER_TABLE(F, S) \
     F(S, mk_u64, id)               \
     F(S, mk_u8, step)              \

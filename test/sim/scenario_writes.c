@@ -1,6 +1,7 @@
 /* Signed commands and certified answers (spec/trust.md), with one member of four that lies. A lie
  * is told twice: with the rule that stops it, and with that rule left out. */
 #include "base/planted.h"
+#include "group/exec.h"
 #include "group/signed.h"
 #include "readers.h"
 
@@ -326,6 +327,25 @@ static void test_a_member_answers_for_the_committee(void **state)
         1, &(struct mk_outcome){(uint32_t)-MK_EUNKNOWN, mk_str_of(MK_SESSION_NEVER_APPLIED)}));
 }
 
+/* Without it the writer would believe a later proof of the state before its write. */
+static void test_a_member_keeps_the_certificate_of_a_commit_back(void **state)
+{
+    struct cluster *c = founded(16, 0);
+    struct reader *r = reader_new(c, READER_NODE);
+    struct mk_group *liar = leader_of(c);
+    struct call x;
+
+    (void)state;
+    reach_only(c, (unsigned)cluster_leader(c));
+    assert_int_equal(reader_execute(r, &x, "set a 2", MK_WANT_CERTIFIED), 0);
+    mk_list_each_of (struct mk_exec_conv, client, &liar->exec.clients, node)
+        client->unshown[CLUSTER_MAP] = UINT64_MAX;
+    assert_int_equal(reader_execute(r, &x, "set a 3", MK_WANT_CERTIFIED), 0);
+    assert_true(said(r, "commits have no certificate"));
+    reader_free(r);
+    cluster_free(c);
+}
+
 /* --- fresh reads -------------------------------------------------------------------------------
  */
 
@@ -461,6 +481,7 @@ int main(void)
         cmocka_unit_test(test_histories_through_crashes),
         cmocka_unit_test(test_a_member_uses_anothers_name),
         cmocka_unit_test(test_a_member_answers_for_the_committee),
+        cmocka_unit_test(test_a_member_keeps_the_certificate_of_a_commit_back),
         cmocka_unit_test(test_a_barrier_excludes_old_proofs),
         cmocka_unit_test(test_a_leader_passes_a_command_over),
         cmocka_unit_test(test_a_leader_passes_a_clock_reading_over),
