@@ -433,6 +433,14 @@ static bool drive_commit_is_awaited(const struct mk_group *g)
     return g->marks.interest > 0;
 }
 
+/* Entries that are under way will tell of the commit later. Seals leave no time for that wait. */
+static bool drive_may_nudge(const struct mk_group *g, uint64_t commit, bool due)
+{
+    if (mk_consensus_last(g->drive.raft) == commit)
+        return due || drive_commit_is_awaited(g);
+    return due && mk_state_tolerates_liars(g->st) && drive_commit_is_awaited(g);
+}
+
 static void drive_nudge(struct mk_group *g)
 {
     uint64_t commit = mk_consensus_commit(g->drive.raft);
@@ -441,8 +449,7 @@ static void drive_nudge(struct mk_group *g)
 
     if (due)
         g->drive.nudge_ns = 0;
-    if (!recent || !mk_group_leads(g) || mk_consensus_last(g->drive.raft) != commit ||
-        !(due || drive_commit_is_awaited(g)))
+    if (!recent || !mk_group_leads(g) || !drive_may_nudge(g, commit, due))
         return;
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
