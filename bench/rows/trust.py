@@ -17,9 +17,9 @@ def rates(b: Bench, members: int, clients: int, **env: str) -> Figures:
 
 
 def rows_trust(b: Bench) -> None:
-    b = dataclasses.replace(b, rounds=min(b.rounds, 3), seconds=b.seconds / 3)
-    for clients, who, needed in ((1, '1 client', '>= 0.5'), (OUTSTANDING, f'{OUTSTANDING} clients', '')):
-        rounds = b.alternate(lambda: rates(b, 4, clients, KV_TRUST='1'), lambda: rates(b, 3, clients))
+    for clients, who, n_rounds, needed in ((1, '1 client', 3, '>= 0.5'), (OUTSTANDING, f'{OUTSTANDING} clients', 1, '')):
+        short = dataclasses.replace(b, rounds=min(b.rounds, n_rounds), seconds=b.seconds / 3)
+        rounds = short.alternate(lambda: rates(short, 4, clients, KV_TRUST='1'), lambda: rates(short, 3, clients))
         for ours, baseline in (('committed', 'committed'), ('certified', 'certified'), ('certified', 'committed')):
             b.compare(f'trust, {who}: {ours} writes/s against {baseline} without', rounds, ours,
                       needed if ours == baseline else '', baseline)
