@@ -241,8 +241,6 @@ struct mk_seals_part {
     uint64_t bytes, sealed_bytes;    /* of entries applied: all, and up to the sealed point */
     uint64_t waits_ns;               /* since when a mark waits and nothing was sealed; 0: none */
     uint64_t command;                /* the last entry that may have changed the machine's state */
-    uint64_t awaited;                /* the lowest index that a driver waits for, if is_awaited */
-    bool is_awaited;
     bool paused;
     struct mk_store_wait wait;
 };
@@ -257,6 +255,13 @@ struct mk_rejoin_part {
     uint64_t epoch, until_ns; /* how long the new peers of that epoch are waited for */
     uint64_t lsn;             /* of the fact that no more Seats are sealed */
     struct mk_store_wait wait;
+};
+
+/** What drivers wait for to be sealed. It outlasts a removal. */
+struct mk_sightings_part {
+    uint64_t histories; /* how often the applied state was replaced by another */
+    uint64_t awaited;   /* the lowest index that a driver waits for, if is_awaited */
+    bool is_awaited;
 };
 
 /** The trust that is stored, or else the file's. */
@@ -372,7 +377,7 @@ struct mk_group {
     struct mk_store *store;
     struct mk_store_group *disk;
     struct mk_state *st;
-    uint64_t histories; /* how often the applied state was replaced by another */
+    struct mk_sightings_part sightings;
     struct mk_serve *serve;
     struct mk_serve_host serve_host;
     struct mk_arena mem;

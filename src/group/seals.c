@@ -381,7 +381,7 @@ static void seals_drop_all(struct mk_group *g)
     seals_drop_if(g, NULL);
     mk_withheld_clear(g);
     g->seals.marked = g->seals.waits_ns = g->seals.command = 0;
-    g->histories++;
+    mk_sightings_void(g);
 }
 
 void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s)

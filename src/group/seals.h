@@ -44,6 +44,8 @@ bool mk_seals_stored(const struct mk_group *g, struct mk_sealed_copy *ret, const
 /* --- sightings.c ---------------------------------------------------------------------------- */
 
 void mk_sightings_turn(struct mk_group *g);
+/** The applied state was replaced: what drivers have seen counts no more. */
+void mk_sightings_void(struct mk_group *g);
 
 /* --- withheld.c ----------------------------------------------------------------------------- */
 

@@ -9,7 +9,7 @@
 
 bool mk_group_sealed(struct mk_group *g, struct mk_sighting *s, struct mk_bytes fact)
 {
-    const uint64_t history = g->histories + 1; /* so that a new sighting is of none */
+    const uint64_t history = g->sightings.histories + 1; /* so that a new sighting is of none */
     struct mk_id hash;
 
     /* A log from before the trust was taken is the leader's word, and is never sealed. */
@@ -20,15 +20,21 @@ bool mk_group_sealed(struct mk_group *g, struct mk_sighting *s, struct mk_bytes 
         *s = (struct mk_sighting){hash, history, g->seals.command};
     if (mk_seals_cover(g, s->index))
         return true;
-    g->seals.awaited = g->seals.is_awaited ? mk_min(g->seals.awaited, s->index) : s->index;
-    g->seals.is_awaited = true;
+    g->sightings.awaited =
+        g->sightings.is_awaited ? mk_min(g->sightings.awaited, s->index) : s->index;
+    g->sightings.is_awaited = true;
     return false;
+}
+
+void mk_sightings_void(struct mk_group *g)
+{
+    g->sightings.histories++;
 }
 
 void mk_sightings_turn(struct mk_group *g)
 {
-    if (g->seals.is_awaited && mk_seals_cover(g, g->seals.awaited)) {
-        g->seals.is_awaited = false;
+    if (g->sightings.is_awaited && mk_seals_cover(g, g->sightings.awaited)) {
+        g->sightings.is_awaited = false;
         mk_group_changed(g);
     }
 }
