@@ -12,7 +12,7 @@
  *
  * A link whose ping is overdue is doubted (liveness.c): it stays up while a replacement is
  * dialed. A dead connection is thus replaced, and a slow peer answers first and keeps its link.
- * While a link is relayed, the addresses are still tried. */
+ * While a link is relayed, the addresses are still tried, with a back-off that begins anew. */
 #include "net/dial.h"
 
 #include <stdio.h>
@@ -277,6 +277,16 @@ void mk_dial_doubt(struct mk_link *l, bool doubted)
     }
 }
 
+/* A relayed link shows that the peer is back, so earlier failures say nothing about it. */
+static void dial_retry_addresses(struct net_dialer *d)
+{
+    mk_list_each_of (struct net_route, r, &d->addresses, node) {
+        r->backoff_ms = NET_DIAL_MIN_MS;
+        if (!dial_is_busy(r))
+            r->due_ns = mk_now(d->net->env);
+    }
+}
+
 void mk_dial_link_up(struct mk_net *net, struct mk_link *l)
 {
     struct net_route *r = l->route;
@@ -288,6 +298,8 @@ void mk_dial_link_up(struct mk_net *net, struct mk_link *l)
     mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
         if (!dial_is_for(d, &l->peer))
             continue;
+        if (l->path.kind == MK_PATH_RELAYED)
+            dial_retry_addresses(d);
         mk_dial_plan(d);
         d->pub->last_close = MK_CLOSE_NONE;
         d->pub->last_detail[0] = d->refusal[0] = '\0';
@@ -430,6 +442,9 @@ bool mk_dial_waits(const struct mk_dial *pub, char ret[MK_REASON_MAX])
     ms = r != NULL ? (mk_now(d->net->env) - r->began_ns) / MK_MS : 0;
     if (r == NULL)
         snprintf(ret, MK_REASON_MAX, "no address of this peer is known%s%.200s", also, d->refusal);
+    else if (r->connecting && r->connect.why[0] != '\0') /* the proxy failed, and is passed by */
+        snprintf(ret, MK_REASON_MAX, "%.48s: no direct connection after %u ms: %.160s", r->address,
+                 (unsigned)ms, r->connect.why);
     else if (r->connecting)
         snprintf(ret, MK_REASON_MAX, "%.80s: no connection%s after %llu ms%s%.100s", r->address,
                  r->connect.proxied ? " through the proxy" : "", ms, also, d->refusal);

@@ -111,6 +111,17 @@ def microsocks(wan, committee):
     judge_proxy(wan, committee, 'socks5', address, 'refused the login')
 
 
+def wrong_proxy(wan, committee):
+    """a proxy that cannot be used is named once, also while the direct attempt is under way"""
+    gateway = wan.ip['clerk'].rpartition('.')[0] + '.1'
+    for url, cause in (f'https://{gateway}:9', 'must begin with http:// or socks5://'), (f'{gateway}:9', 'cannot be reached'):
+        def is_named():
+            err = committee.run('clerk', 'get', 'key', '--timeout', 2, env={'HTTPS_PROXY': url}).err  # noqa: B023
+            assert 'coalition up' not in err, err
+            return err.count(cause) == 1 and err.count('likewise') == 2  # noqa: B023
+        until(is_named, cause)
+
+
 def own_relay(wan, committee):
     """a node that only relays keeps the two members behind NAT a majority"""
     (wan.dir / 'desk').mkdir()
@@ -128,7 +139,7 @@ def own_relay(wan, committee):
 
 
 def main():
-    cases = [founding, transfer, doors, tinyproxy, microsocks, own_relay]
+    cases = [founding, transfer, doors, tinyproxy, microsocks, wrong_proxy, own_relay]
     try:
         with Wan(os.environ['MK_WIRE'], 'a home1 home2 office desk', rtt_ms=40) as wan:
             for gateway, host in ('home1', 'b'), ('home1', 'ann'), ('home2', 'c'), ('home2', 'ben'):

@@ -188,6 +188,27 @@ static void test_a_direct_link_replaces_it(void **state)
     }
 }
 
+/* The back-off has grown while the target was away. It is back, and calls through the relay. */
+static void test_a_relayed_link_ends_the_back_off(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 4; seed++) {
+        struct scene *s = scene_new(seed);
+        struct mk_dial back;
+
+        world_nat(s->bed->w, TARGET, 0);
+        mk_net_dial(s->p[ASKER].net, &s->dial, &s->p[TARGET].key.peer, "n1:7999");
+        bed_run(s->bed, 100000);
+        assert_int_equal(mk_net_listen(s->p[TARGET].net, "n1:7999", NULL), 0);
+        mk_net_dial(s->p[TARGET].net, &back, &s->p[ASKER].key.peer, NULL);
+        mk_dial_use_relays(&back, true);
+        assert_true(bed_until(s->bed, is_linked, s, 2000));
+        assert_true(bed_until(s->bed, is_direct, s, 6 * RTT_MS));
+        mk_net_undial(&back);
+        scene_free(s);
+    }
+}
+
 static void test_a_near_relay_does_not_beat_a_far_address(void **state)
 {
     struct scene *s = scene_new(6);
@@ -331,6 +352,7 @@ int main(void)
         cmocka_unit_test(test_two_nats),
         cmocka_unit_test(test_the_rate_binds_guests_alone),
         cmocka_unit_test(test_a_direct_link_replaces_it),
+        cmocka_unit_test(test_a_relayed_link_ends_the_back_off),
         cmocka_unit_test(test_a_near_relay_does_not_beat_a_far_address),
         cmocka_unit_test(test_a_silent_relay_is_replaced),
         cmocka_unit_test(test_refusals),

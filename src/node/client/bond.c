@@ -440,6 +440,16 @@ static bool bond_only_others_run(const struct mk_bond *b)
     return false;
 }
 
+/** Does this detail end with a failure of the proxy that `said` has already? */
+static bool bond_repeats_proxy(const char *said, const char *detail)
+{
+    for (const char *p = detail; (p = strstr(p, ": ")) != NULL; p++) {
+        if (strstr(p, "proxy") != NULL && strstr(said, p) != NULL)
+            return true;
+    }
+    return false;
+}
+
 /** What a person should know while it is not ready: each member and how its last dial ended. */
 static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
 {
@@ -470,12 +480,16 @@ static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
                                 MK_HEX(&b->component.deployment));
     for (size_t i = 0; i < b->n_members && used < cap - 1; i++) {
         const struct mk_peer *p = &b->members[i];
+        struct mk_fault why;
 
         if (mk_net_link(b->network->net, p) != NULL)
             continue;
         mk_discovery_diagnose(b->network->discovery, p, &close, detail);
+        why = mk_close_explain(close, detail);
+        if (bond_repeats_proxy(out, detail))
+            mk_fault(&why, 0, "likewise");
         used += (size_t)snprintf(out + used, cap - used, "%s%.16s: %s", used > 0 ? "; " : "",
-                                 MK_HEX(p), mk_close_explain(close, detail).text);
+                                 MK_HEX(p), why.text);
     }
 }
 
