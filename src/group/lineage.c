@@ -24,7 +24,7 @@
  *
  * Failure modes: a roster of the same epoch that is another one, or a change that does not continue
  * ours: somebody's history was forked or rolled back; the conversation ends, and both name it. A
- * bad signature ends it at the first. A silent peer is dropped after SHOW_LIFE_NS; of more than
+ * bad signature ends it at the first. A silent peer is dropped after SHOW_LIFE_MS; of more than
  * MK_SHOWINGS_MAX at once the oldest that showed nothing for SHOW_WAIT_NS makes room, else the next
  * is told to come again. A peer of a build that does not serve the protocol refuses it: nothing is
  * lost, it is asked again seldom. */
@@ -33,21 +33,26 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SHOW_LIFE_NS (5 * MK_S) /* without a new roster, a conversation lives so long */
-#define SHOW_WAIT_NS MK_S       /* ... and so long where others wait */
-#define SHOW_AFTER_MS 300u      /* a linked peer that is not up after it is shown what we know */
-#define SHOW_AGAIN_MS 2000u     /* and again, doubling up to */
-#define FORMER_EPOCHS 256u      /* so many newest rosters are searched for a former peer */
+#define SHOW_LIFE_MS 5000u  /* without a new roster, a conversation lives so long at least */
+#define SHOW_WAIT_NS MK_S   /* ... and so long where others wait */
+#define SHOW_AFTER_MS 300u  /* a linked peer that is not up after it is shown what we know */
+#define SHOW_AGAIN_MS 2000u /* and again, doubling up to */
+#define FORMER_EPOCHS 256u  /* so many newest rosters are searched for a former peer */
 #define OWN_MAX (2 * MK_MEMBERS_MAX) /* conversations that we open at once */
 
 struct mk_showing {
     struct mk_list node;
     struct mk_group *g;
     struct mk_conv *conv;
-    bool ours;  /* we opened it */
-    bool asked; /* we said what we know, and were given nothing since */
-    uint64_t until_ns;
+    bool ours;         /* we opened it */
+    bool asked;        /* we said what we know, and were given nothing since */
+    uint64_t moved_ns; /* when it began, or last brought a roster */
 };
+
+static uint64_t lineage_until_ns(const struct mk_showing *s)
+{
+    return s->moved_ns + mk_link_patience_ns(s->conv->link, SHOW_LIFE_MS, 4);
+}
 
 static uint64_t lineage_epoch_of(const struct mk_group *g)
 {
@@ -240,7 +245,7 @@ static bool lineage_on_change(struct mk_showing *s, const struct mk_roster_chang
         return lineage_send_known(s);
     if (mk_reseat_learn(g, c, &f) != 0)
         return lineage_finish(s, MK_CLOSE_CONFLICT, f.text);
-    s->until_ns = mk_now(g->env) + SHOW_LIFE_NS;
+    s->moved_ns = mk_now(g->env);
     return lineage_send_known(s);
 }
 
@@ -291,7 +296,7 @@ static struct mk_showing *lineage_showing_new(struct mk_group *g, bool ours)
 
     s->g = g;
     s->ours = ours;
-    s->until_ns = mk_now(g->env) + SHOW_LIFE_NS;
+    s->moved_ns = mk_now(g->env);
     mk_list_add_tail(&g->lineage.showings, &s->node);
     g->lineage.n_showings[ours]++;
     return s;
@@ -326,10 +331,10 @@ static bool lineage_make_room(struct mk_group *g)
     struct mk_showing *oldest = NULL;
 
     mk_list_each_of (struct mk_showing, s, &g->lineage.showings, node) {
-        if (!s->ours && (oldest == NULL || s->until_ns < oldest->until_ns))
+        if (!s->ours && (oldest == NULL || s->moved_ns < oldest->moved_ns))
             oldest = s;
     }
-    if (oldest == NULL || mk_now(g->env) + SHOW_LIFE_NS < oldest->until_ns + SHOW_WAIT_NS)
+    if (oldest == NULL || mk_now(g->env) < oldest->moved_ns + SHOW_WAIT_NS)
         return false;
     lineage_finish(oldest, MK_CLOSE_BUSY, "others wait");
     return true;
@@ -410,7 +415,7 @@ void mk_lineage_offer(struct mk_member *m)
 void mk_lineage_turn(struct mk_group *g)
 {
     mk_list_each_of (struct mk_showing, s, &g->lineage.showings, node) {
-        if (mk_now(g->env) >= s->until_ns)
+        if (mk_now(g->env) >= lineage_until_ns(s))
             lineage_finish(s, MK_CLOSE_IDLE, "no roster came for too long");
     }
 }
@@ -420,7 +425,7 @@ uint64_t mk_lineage_deadline(const struct mk_group *g)
     uint64_t at = UINT64_MAX;
 
     mk_list_each_of (const struct mk_showing, s, &g->lineage.showings, node)
-        at = s->until_ns < at ? s->until_ns : at;
+        at = mk_min(at, lineage_until_ns(s));
     return at;
 }
 
