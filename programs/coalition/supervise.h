@@ -21,6 +21,7 @@ struct child {
     unsigned same;        /* how often it ended by itself, soon and for this very reason */
     uint64_t started_ms;  /* monotonic */
     uint64_t log_from;    /* where this run's part of the log begins */
+    uint64_t log_read;    /* how far our caller has followed the log */
     uint64_t start_at_ms; /* when to start it again; monotonic */
 };
 

@@ -161,4 +161,24 @@ def odd_texts(folder):
             until(lambda: os.path.exists(mark), 'the source runs')
 
 
-frame.main(reasons, ports, bit, odd_texts)
+def outside(folder):
+    """`up` warns of a member that was removed or has another key, and its log says what to do"""
+    def warns(up, member):
+        until(lambda: f'warning: {member} is not on the roster' in up.said(), f'the warning of {member}')
+    with start(folder) as up:
+        until(lambda: run('committee', up.file, '-c', 'atlas')[0] == 0, 'all members to vote')
+        assert 'warning' not in up.said(), up.said()
+        facts('committee', up.file, '-c', 'atlas', '--remove', up.members['atlas-3']['peer'], '--key', up.key, '--wait')
+        warns(up, 'atlas-3')
+    with start(folder) as up:
+        warns(up, 'atlas-3')
+        assert up.said().count('warning') == 1, up.said()
+        home = Path(up.dir, 'atlas-2')
+        (home / 'node.key').unlink()
+        facts('key', 'new', home / 'node.key')
+        up.kill(['atlas-2'])
+        warns(up, 'atlas-2')
+        assert 'If the key file was replaced, put the old one back' in (home / 'log').read_text()
+
+
+frame.main(reasons, ports, bit, odd_texts, outside)

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
@@ -105,6 +106,31 @@ static void member_report_end(void *arg, struct child *c)
            (double)again_ms / 1000, c->log_path, helps[0] != '\0' ? "\n           " : "", helps);
 }
 
+/* A removed member learns that from the others, some time after its start. So its log is followed,
+ * which costs the committee nothing. */
+static void member_report_outside(struct child *c)
+{
+    FILE *log = fopen(c->log_path, "re");
+    char *line = NULL;
+    size_t size = 0;
+    ssize_t n;
+
+    if (log == NULL)
+        return;
+    c->log_read = mk_max(c->log_read, c->log_from);
+    (void)fseeko(log, (off_t)c->log_read, SEEK_SET);
+    while ((n = getline(&line, &size, log)) > 0 && line[n - 1] == '\n') {
+        c->log_read += (uint64_t)n;
+        if (strstr(line, ": outside, term ") != NULL)
+            complain(STATUS_DONE,
+                     "warning: %s is not on the roster, and has no vote (log: %s). `up` starts the "
+                     "first members only; run a later one with `coalition node --join`",
+                     c->name, c->log_path);
+    }
+    free(line);
+    fclose(log);
+}
+
 void up_complain_ends(struct up *u)
 {
     up_tend(u);
@@ -195,4 +221,6 @@ void up_tend(struct up *u)
 {
     up_renew_tickets(u);
     children_tend(&u->children, member_report_end, member_report_start, u);
+    for (unsigned i = 0; i < u->children.n; i++)
+        member_report_outside(&u->children.v[i]);
 }

@@ -190,6 +190,10 @@ void mk_host_log(struct mk_host *h, const char *fmt, ...)
 }
 
 #define REFUSED_EVERY_NS (10 * MK_S)
+#define WHY_OUTSIDE                                                                               \
+    "this node's key is not on the roster. Stop a removed member; add a new one with `coalition " \
+    "committee --add`. If the key file was replaced, put the old one back, or start with --join " \
+    "and an empty `dir`"
 
 /** What was found on the disk, and that it was mended. */
 static void host_log_damage(struct mk_host *h, const struct mk_group_status *s)
@@ -208,6 +212,7 @@ static void host_log_roles(struct mk_host *h, const struct mk_group_status *s)
 {
     uint64_t refusals = 0, now = mk_now(h->of->env);
     struct mk_refusal r, last = {0};
+    const char *why = s->state == MK_GROUP_OUTSIDE ? WHY_OUTSIDE : s->why;
 
     if (s->state != h->seen_state || (s->state == MK_GROUP_LEADING && s->term != h->seen_term))
         mk_node_log(h->of, h, "state",
@@ -215,7 +220,7 @@ static void host_log_roles(struct mk_host *h, const struct mk_group_status *s)
                         s->state == MK_GROUP_DAMAGED,
                     "%s, term %llu, applied %llu%s%s", mk_group_state_name(s->state),
                     (unsigned long long)s->term, (unsigned long long)s->applied,
-                    s->why[0] != '\0' ? ": " : "", s->why);
+                    why[0] != '\0' ? ": " : "", why);
     h->seen_state = s->state;
     h->seen_term = s->term;
     for (unsigned i = 0; mk_group_refusal(h->group, i, &r); i++) {
