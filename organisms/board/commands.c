@@ -87,7 +87,12 @@ static int command_send(struct coa_tool *t, enum board_command_tag tag)
 
 static int command_post(struct coa_tool *t)
 {
-    return command_send(t, board_command_Post);
+    int status = command_send(t, board_command_Post);
+
+    if (status == 0 && !t->json && !coa_tool_has(t, "--key"))
+        coa_tool_note(t, "warning: without --key the task belongs to a key that is not kept, so "
+                         "only the operator can cancel it");
+    return status;
 }
 
 static int command_mark(struct coa_tool *t)

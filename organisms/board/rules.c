@@ -125,10 +125,13 @@ static int rules_refuse_state(const struct board_machine *b, struct mk_apply *a,
 static int rules_check_holder(const struct board_machine *b, struct mk_apply *a,
                               const struct board_entry *e, uint32_t fence)
 {
-    bool holds = e->task.state.tag == board_state_Held && e->task.fence == fence &&
+    bool holds = e->task.state.tag == board_state_Held &&
                  mk_peer_eq(&e->task.state.u.held.by, mk_apply_sender(a));
 
-    return holds ? 0 : rules_refuse_state(b, a, e);
+    if (holds && e->task.fence != fence && board_is_revised(b))
+        return mk_refuse(a, "held: the fence is wrong: this key has the task with fence %u, not %u",
+                         e->task.fence, fence);
+    return holds && e->task.fence == fence ? 0 : rules_refuse_state(b, a, e);
 }
 
 static int rules_check_claims(const struct board_machine *b, struct mk_apply *a)

@@ -202,6 +202,8 @@ static int commands_request(struct coa_tool *t)
     mk_key_done(&spare);
     if (status != 0)
         return status;
+    if (!t->json && !coa_tool_has(t, "--key"))
+        coa_tool_note(t, "warning: without --key the grant belongs to a key that is not kept");
     if (t->json)
         coa_tool_say(t, &compute_rental_type, &r);
     else

@@ -70,6 +70,8 @@ int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *
 /** Both steps. */
 int agent_bond_by(struct agent *a, const char *name, uint64_t *deadline,
                   struct component *ret_component, struct mk_bond **ret);
+/** timeout_ms, or longer where the members are far and --timeout was not given. */
+uint32_t agent_patience_ms(const struct mk_bond *bond, uint32_t timeout_ms);
 /** What to do when no member answered. It may ask the file's `peers` for a second. */
 const char *agent_silence_advice(struct agent *a);
 /** A surface of a component by name. */

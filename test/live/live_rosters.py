@@ -120,6 +120,7 @@ def founded(h):
     h.start('abc', '--found')
     h.publish('first')
     says(0, 'every member votes', h.committee)
+    says(0, 'it can spare any one member', h.committee)
 
 
 def one_stopped(h):

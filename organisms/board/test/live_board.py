@@ -5,6 +5,7 @@
 """
 import asyncio
 import json
+import re
 import sys
 import tempfile
 import urllib.request
@@ -56,6 +57,10 @@ def careless(up, stack):
     assert 'cap="unfinished_tasks",at_limit="refuses"} 20\n' in get(up, '/metrics')
     assert get(up, '/readyz') == 'ready\nboard: unfinished_tasks is nearly full, 20 of 25\n'
     other.cancel(other.post(b'real work'), 'no need')
+    for option in (), ('--key', up.key), ('--json',):
+        status, out, err = run('board', 'post', up.file, 'board', '--body', 'whose', *option, *WAIT)
+        assert (status, err.count('warning: without --key')) == (0, 0 if option else 1), err
+        ask('board', 'cancel', up.file, 'board', '--task', re.findall('[0-9a-f]{64}', out)[0], '--key', up.key, *WAIT)
     assert refusal(lambda: other.cancel(tasks[0])).startswith('author: ')
     assert ask('board', 'cancel', up.file, 'board', '--author', flood.bond.agent.peer, '--reason', 'a loop',
                '--key', up.key, *WAIT) == {'cancelled': 20}

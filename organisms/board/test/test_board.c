@@ -88,6 +88,7 @@ static void test_one_of_two_claimers_finishes(void **state) /* 32 */
     expect("held", bob, Done, done, task, 1);
     assert_memory_equal(t->outcome.rule.p + strlen("held: "), mk_peer_hex(&ann->peer, hex), 64);
     expect("held", ann, Done, done, task, 2);
+    assert_true(mk_str_starts(t->outcome.rule, "held: the fence is wrong"));
     expect("", ann, Done, done, task, 1, MK_BYTES("ok", 2));
     assert_true(mk_id_eq(&last.task.state.u.done.result, &hash));
     expect("done", bob, Claim, claim, task);

@@ -4,6 +4,7 @@
 
 #include <coalition/service.h>
 #include <mosaik/distance.h>
+#include <mosaik/http_guard.h>
 #include <mosaik/node.h>
 
 #include <stdio.h>
@@ -232,6 +233,24 @@ int agent_find(struct agent *a, const char *name, struct component *ret)
 #define PEERS_ASK_MS 1000u
 #define ADVICE_UP "if `coalition up` runs this file, give up's directory instead"
 #define ADVICE_DOWN "check that the nodes run and are reachable"
+#define ADVICE_REPLACED \
+    ADVICE_DOWN "; if all first members were replaced, name a present one in `peers`"
+
+/** A file that names a member on another machine is not one that `up` runs. */
+static bool agent_may_run_here(struct agent *a)
+{
+    struct mk_status_answer *members;
+    size_t n = agent_members(a, &members);
+
+    for (size_t i = 0; i < n; i++) {
+        struct mk_str where = members[i].address;
+
+        mk_str_cut(&where, '@');
+        if (where.n > 0 && !mk_http_is_loopback(where))
+            return false;
+    }
+    return true;
+}
 
 const char *agent_silence_advice(struct agent *a)
 {
@@ -250,9 +269,9 @@ const char *agent_silence_advice(struct agent *a)
     if (answered)
         return "the file's `peers` answer, but led to no member of this deployment; compare "
                "the file with theirs, using `coalition diff`";
-    return a->of_up ? ADVICE_DOWN
-                    : ADVICE_DOWN
-               "; if all first members were replaced, name a present one in `peers`; " ADVICE_UP;
+    if (a->of_up)
+        return ADVICE_DOWN;
+    return agent_may_run_here(a) ? ADVICE_REPLACED "; " ADVICE_UP : ADVICE_REPLACED;
 }
 
 static bool agent_is_only_member(const struct agent *a, const struct mk_reference *r)
@@ -311,6 +330,11 @@ int agent_bond_open(struct agent *a, const char *name, struct component *ret_com
     return complain_of(mk_bond_open(a->net, ret, &ret_component->reference, &fault), &fault);
 }
 
+uint32_t agent_patience_ms(const struct mk_bond *bond, uint32_t timeout_ms)
+{
+    return timeout_was_given() ? timeout_ms : mk_bond_patience_ms(bond, timeout_ms, COMMAND_TRIPS);
+}
+
 int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *bond,
                     uint64_t *deadline)
 {
@@ -318,7 +342,7 @@ int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *
     int rv = mk_bond_wait(bond, left_until(*deadline), &fault);
 
     if (rv == 0 && !timeout_was_given())
-        *deadline = mk_max(*deadline, deadline_in(mk_bond_patience_ms(bond, 0, COMMAND_TRIPS)));
+        *deadline = mk_max(*deadline, deadline_in(agent_patience_ms(bond, 0)));
     if (agent_is_only_member(a, &c->reference) && status_of(rv) == STATUS_TIMEOUT)
         return agent_refuse_own_key(&c->reference);
     if (rv == MK_EUNREACHABLE && strstr(fault.text, MK_PHRASE_NOT_RUN) != NULL)
@@ -330,7 +354,7 @@ int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *
     if (a->shortcut != NULL && status_of(rv) == STATUS_TIMEOUT)
         return complain(STATUS_TIMEOUT, "%s; is `coalition up %s` running?", fault.text,
                         a->shortcut);
-    if (rv == MK_EUNREACHABLE && !a->of_up)
+    if (rv == MK_EUNREACHABLE && !a->of_up && agent_may_run_here(a))
         return complain(status_of(rv), "%s; " ADVICE_UP, fault.text);
     return complain_of(rv, &fault);
 }

@@ -109,7 +109,7 @@ static void stream_print_item(const struct mk_surface_spec *spec, uint64_t index
 }
 
 /** One item, or none in time: *ret_n counts it. */
-static int stream_tail_one(const struct input *in, struct mk_feed *feed,
+static int stream_tail_one(const struct input *in, struct mk_feed *feed, uint32_t timeout_ms,
                            const struct mk_surface_spec *spec, uint64_t *ret_n)
 {
     struct mk_arena arena = {0};
@@ -118,7 +118,7 @@ static int stream_tail_one(const struct input *in, struct mk_feed *feed,
     uint64_t index;
     struct mk_feed_cursor before, here;
     bool placed = mk_feed_cursor(feed, &before);
-    int rv = mk_feed_next_wait(feed, &item, &index, in->reach.timeout_ms, &arena, &fault);
+    int rv = mk_feed_next_wait(feed, &item, &index, timeout_ms, &arena, &fault);
 
     if (placed && mk_feed_cursor(feed, &here) && !mk_id_eq(&before.deployment, &here.deployment))
         fprintf(stderr, "new deployment: the old one was read up to item %" PRIu64 "\n",
@@ -171,7 +171,7 @@ static int stream_tail_committee(const struct input *in)
     if (rv == 0)
         mk_feed_open(bond, &feed, spec, &o, NULL, NULL);
     while (rv == 0 && (in->count == 0 || n < in->count))
-        rv = stream_tail_one(in, feed, spec, &n);
+        rv = stream_tail_one(in, feed, agent_patience_ms(bond, in->reach.timeout_ms), spec, &n);
     mk_feed_close(feed);
     agent_close(&a);
     return rv;

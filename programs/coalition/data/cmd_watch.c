@@ -248,7 +248,7 @@ static void watch_reached(struct watch *w, struct watched *x, const struct mk_bo
                   NULL);
     x->unreachable = false;
     x->epoch = st->epoch;
-    x->patience = deadline_in(w->reach.timeout_ms);
+    x->patience = deadline_in(agent_patience_ms(x->bond, w->reach.timeout_ms));
 }
 
 static void watch_missed(struct watch *w, struct watched *x, const struct mk_bond_status *st)

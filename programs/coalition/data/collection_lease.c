@@ -193,6 +193,9 @@ static int lease_run(struct lease_call *c, uint64_t deadline, struct mk_fault *f
         return rv;
     if (lease_is(c, "keep-alive") && !c->once)
         return lease_keep(c, &info, fault);
+    if (lease_is(c, "grant") && !c->words.json && c->reach.key == NULL)
+        complain(STATUS_DONE, "warning: without --key the lease belongs to a key that is not kept, "
+                              "so nobody can keep it alive");
     lease_print(c, &info);
     return 0;
 }
@@ -373,7 +376,7 @@ static int lock_take(struct lease_call *c, const struct mk_surface_spec *spec,
     int status, rv;
 
     c->lease = mk_lease_open(c->bond, &c->options);
-    rv = mk_lease_wait(c->lease, c->reach.timeout_ms, &fault);
+    rv = mk_lease_wait(c->lease, agent_patience_ms(c->bond, c->reach.timeout_ms), &fault);
     if (rv != 0)
         return complain_of(rv, &fault);
     do
@@ -384,7 +387,8 @@ static int lock_take(struct lease_call *c, const struct mk_surface_spec *spec,
              : c->command != NULL ? lock_run(c, token)
                                   : lock_hold(c, token);
     if (mk_lease_state(c->lease) == MK_LEASE_HELD &&
-        mk_lease_revoke_wait(c->bond, mk_lease_id(c->lease), c->reach.timeout_ms, &fault) != 0)
+        mk_lease_revoke_wait(c->bond, mk_lease_id(c->lease),
+                             agent_patience_ms(c->bond, c->reach.timeout_ms), &fault) != 0)
         complain(STATUS_DONE, "warning: the lock's lease was not revoked: %s", fault.text);
     return status;
 }

@@ -473,6 +473,8 @@ static void committee_print_view(const struct input *in, const struct view *v)
     json_array_foreach(json_object_get(c, "members"), i, m) committee_print_member(h, m);
     if (h->n <= 2)
         printf("  a committee of %u cannot spare a member: it stops while one is away\n", h->n);
+    else if (h->verdict.why[0] == '\0' && !committee_is_retired(v))
+        printf("  it can spare any one member\n");
     if (in->trace)
         committee_print_course(v->course);
 }
