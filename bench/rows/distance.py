@@ -144,7 +144,9 @@ def rows_distance_writes(b: Bench) -> None:
     for n in SIZES:
         ours, etcd = side_by_side([functools.partial(write_rate, b, side, n) for side in (Ours, Etcd)])
         b.row(f'{n} members, {RTT_MS} ms, 64 outstanding: commits/s against etcd', [(ours, etcd)], '>= 1.0')
-    for name, trips, most in (('a certified write', certified_trips, 3.2), ('a cold `get`', cold_get_trips, 5)):
+    rows: list[tuple[str, Callable[[Bench, int], float], float]] = [
+        ('a certified write', certified_trips, 3.2), ('a cold `get`', cold_get_trips, 5)]
+    for name, trips, most in rows:
         for n, value in zip(SIZES, side_by_side([functools.partial(trips, b, n) for n in SIZES])):
             b.row(f'{n} members, {RTT_MS} ms: round trips of {name}', [(value, most)], '<= 1')
 

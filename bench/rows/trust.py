@@ -6,12 +6,12 @@ from rows.distance import RTT_MS, certified_trips
 from servers import WARM_S, Committee
 
 OUTSTANDING = 64
-STEPS = {'committed': {}, 'certified': {'KV_CERTIFIED': '1'}}
+STEPS: dict[str, dict[str, str]] = {'committed': {}, 'certified': {'KV_CERTIFIED': '1'}}
 
 
 def rates(b: Bench, members: int, clients: int, **env: str) -> Figures:
     """Writes a second on a new committee, by the step that the clients wait for."""
-    with Committee(b, members=members, **env) as committee:
+    with Committee(b, 1, members, **env) as committee:
         return {step: committee.client('load', OUTSTANDING, WARM_S / 2, b.seconds, KV_CLIENTS=str(clients), **wait)['rate']
                 for step, wait in STEPS.items()}
 
