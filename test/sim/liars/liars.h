@@ -13,6 +13,7 @@ enum lie {
     LIE_STRANGER,
     LIE_LATE,
     LIE_REPLAY,
+    LIE_FLOOD,
     LIE_TIME,
     LIE_ROSTER,
     LIE_SEAT,
@@ -45,9 +46,10 @@ void liars_free(struct liars *l); /* after the cluster */
 void liars_applied(struct liars *l, struct process *p, uint64_t index);
 /** The liars may have one honest member lose its disk, at the moment that suits them. */
 void liars_may_wipe(struct liars *l);
-/** Draws a lie, and runs the world while it is told. Honest members may be down afterwards, and the
- * last lie may go on. */
-void liars_lie(struct liars *l);
+/** Never LIE_FLOOD, which costs as much as many seeds. */
+enum lie liars_draw_lie(struct liars *l);
+/** Runs the world while it is told. It may go on afterwards, until the next one. */
+void liars_tell(struct liars *l, enum lie lie);
 
 /** Now and then, those that lead log a lawful command. */
 void liars_write(struct liars *l);

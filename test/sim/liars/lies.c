@@ -6,10 +6,11 @@
 #include "state/writes.h"
 #include "writers.h"
 
+#include <mosaik/cap.h>
+
 #define DAY_MS 86400000u
 #define MOMENT_MS 60u /* in which an entry is committed, sealed and certified */
 #define FALSE_RAFT_ID 4242u
-#define FLOOD_ONE_IN 40u     /* of replays: a flood costs as much as ten seeds */
 #define SESSIONS_FROM 10000u /* of single commands; those of a flood are below zero */
 
 static void run(struct liars *l, uint64_t ms)
@@ -143,13 +144,14 @@ static void log_late(struct liars *l, struct face *f, struct mk_group *g)
     face_log(l, g, LIE_LATE, &w.entry);
 }
 
-/* So many sessions that the table is full. */
+/* So many sessions that the table is full, with the members' reserve. */
 static void flood(struct liars *l, struct mk_group *g)
 {
     struct mk_write_command v[MK_WRITE_COMMANDS_MAX];
     struct mk_logged e = {mk_logged_Write, .u.write.commands = {v, MK_COUNT(v)}};
+    const struct mk_cap cap = {.allowed = MK_SESSIONS_MAX};
 
-    for (uint64_t session = 1; session <= MK_SESSIONS_MAX;) {
+    for (uint64_t session = 1; session <= cap.allowed + mk_cap_reserve(&cap);) {
         for (size_t i = 0; i < MK_COUNT(v); i++)
             v[i] = (struct mk_write_command){0 - session++, 1, wall_ms(l) + MK_WRITE_LIFE_MS};
         mk_write_sign(&e.u.write, g->key, &l->c->deployment);
@@ -158,18 +160,30 @@ static void flood(struct liars *l, struct mk_group *g)
 }
 
 /* An honest writer's command, and the same again. */
-static void replay(struct liars *l, struct face *f, struct mk_group *g)
+static void log_twice(struct liars *l, struct mk_group *g, enum lie lie)
 {
     struct mk_key writer;
     struct written w;
 
-    (void)f;
     writers_key(&writer, 0);
     write_as(l, &w, &writer, wall_ms(l) + MK_WRITE_LIFE_MS, UINT64_MAX);
     face_log(l, g, LIES, &w.entry);
-    if (liars_draw(l, FLOOD_ONE_IN) == 0)
+    if (lie == LIE_FLOOD)
         flood(l, g);
-    face_log(l, g, LIE_REPLAY, &w.entry);
+    face_log(l, g, lie, &w.entry);
+}
+
+static void replay(struct liars *l, struct face *f, struct mk_group *g)
+{
+    (void)f;
+    log_twice(l, g, LIE_REPLAY);
+}
+
+static void replay_after_flood(struct liars *l, struct face *f, struct mk_group *g)
+{
+    (void)f;
+    log_twice(l, g, LIE_FLOOD);
+    run(l, 4 * MOMENT_MS);
 }
 
 /* --- the group's own entries ------------------------------------------------------------------ */
@@ -255,11 +269,22 @@ static void forge_command(struct liars *l, struct mk_state *s)
         s, &(struct mk_execute){l->c->peers[draw_honest(l)], 1, 1, ledger_command(&serial)}, &a);
 }
 
+/* Only the last commit of the stream is left for the machine to read. */
 static void forge_history(struct liars *l, struct mk_state *s)
 {
+    struct mk_surface *stream = &s->surfaces.v[LEDGER_STREAM];
+    struct mk_buf payload = {0};
+    struct mk_commit last;
+    struct mk_id before;
+
     (void)l;
-    for (unsigned i = 0; i < LEDGER_SURFACES; i++)
-        s->surfaces.v[i].history->n_window -= s->surfaces.v[i].history->n_window > 0;
+    if (stream->index == 0 || mk_surface_commit_at(stream, stream->index, &last) != 0 ||
+        mk_surface_hash_at(stream, stream->index - 1, &before) != 0)
+        return;
+    mk_buf_put(&payload, last.payload.p, last.payload.n);
+    mk_history_reset(stream->history, &before);
+    mk_history_push(stream->history, &last.hash, mk_buf_bytes(&payload), false);
+    mk_buf_done(&payload);
 }
 
 static void forge_roster(struct liars *l, struct mk_state *s)
@@ -559,6 +584,7 @@ static const struct {
     [LIE_STRANGER] = {"a stranger admitted", admit_stranger, 2, true},
     [LIE_LATE] = {"a command after its end", log_late, 1, true},
     [LIE_REPLAY] = {"a command logged twice", replay, 1, true},
+    [LIE_FLOOD] = {"the same after a flood of sessions", replay_after_flood, 0, true},
     [LIE_TIME] = {"false times", give_false_times, 2, true},
     [LIE_ROSTER] = {"an invented roster", invent_roster, 2, true},
     [LIE_SEAT] = {"a false seat", unseat, 1, true},
@@ -580,7 +606,7 @@ const char *lie_name(enum lie lie)
     return lies[lie].name;
 }
 
-static enum lie draw_lie(struct liars *l)
+enum lie liars_draw_lie(struct liars *l)
 {
     uint64_t all = 0, at;
     enum lie lie = 0;
@@ -620,9 +646,8 @@ static void regroup(struct liars *l)
     run(l, MOMENT_MS);
 }
 
-void liars_lie(struct liars *l)
+void liars_tell(struct liars *l, enum lie lie)
 {
-    enum lie lie = draw_lie(l);
     struct face *f = &l->faces[liars_draw(l, l->n_liars)];
     struct mk_group *g = NULL;
 

@@ -1,11 +1,11 @@
 swarm_liars = executable('swarm_liars',
-  'audit.c', 'faces.c', 'ledger.c', 'lies.c', 'signatures.c', 'swarm.c', 'writers.c',
+  'audit.c', 'faces.c', 'ledger.c', 'lies.c', 'life.c', 'signatures.c', 'swarm.c', 'writers.c',
   include_directories: inc, dependencies: [mosaik_dep, sim_dep],
   link_args: '-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached,--wrap=mk_roster_change_message')
 foreach mode : ['four', 'seven', 'three', 'honest']
   test('liars_' + mode, swarm_liars, args: [mode], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900)
   test('liars_' + mode + '_full', swarm_liars, args: [mode, '--full'], protocol: 'tap',
-       suite: ['sim', 'nightly'], timeout: 3600)
+       suite: ['sim', 'nightly'], timeout: 14400)
 endforeach
 test('liars_planted', swarm_liars, args: ['four', '--hunt'], protocol: 'tap', suite: ['sim', 'nightly'],
      timeout: 900)
