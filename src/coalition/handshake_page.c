@@ -41,14 +41,14 @@ static const char style[] =
     "@media(min-width:44rem){dl>div{display:grid;grid-template-columns:10rem 1fr;gap:.75rem}"
     "dt{margin-top:.2rem}}\n"
     "@page{size:A4;margin:7mm}\n"
-    "@media print{:root{color-scheme:light}body{font-size:6.1pt;line-height:1.12;max-width:none;"
+    "@media print{:root{color-scheme:light}body{font-size:6.1pt;line-height:1.08;max-width:none;"
     "padding:0;column-count:2;column-gap:5mm}h1{font-size:11pt;margin:0}h2{font-size:8pt;"
     "margin:3pt 0 1pt;border-width:1px;break-after:avoid}h3{font-size:7pt;margin:0;"
     "break-after:avoid}article{border:0;padding:0;margin:1pt 0 2.5pt}dl>div{display:block}"
     "dl>div.s{display:inline}dl>div.s+div.s::before{content:' \\00b7  '}"
     "dt{display:inline;font-size:inherit;margin:0}dt::after{content:': '}dd{display:inline}"
     "dd>div{display:inline}dd>div+div::before{content:' \\00b7 '}code{font-size:5.5pt;"
-    "line-height:1.1}.k{font-size:inherit}details,.layout{display:none!important}"
+    "line-height:1.06}.k{font-size:inherit}details,.layout{display:none!important}"
     "th,td{padding:0;border:0}th{width:68%}th+th{width:auto}td>div{display:inline}td>div+div::"
     "before{content:', '}"
     "p{margin:1pt 0}a{color:inherit}}\n"
@@ -189,13 +189,27 @@ static bool page_is_short(const json_t *v)
            (json_is_string(v) && json_string_length(v) <= 40);
 }
 
+/* The rule and its two numbers fit a line; the JSON has the rest. */
+static void page_put_trust(struct mk_buf *out, const json_t *trust)
+{
+    page_put_string(out, json_object_get(trust, "rule"));
+    if (json_object_get(trust, "to_forge") != NULL)
+        mk_buf_printf(out, " (members to forge: %lld, to fork: %lld)",
+                      (long long)json_integer_value(json_object_get(trust, "to_forge")),
+                      (long long)json_integer_value(json_object_get(trust, "to_fork")));
+}
+
 static void page_put_row(struct mk_buf *out, const char *key, const json_t *v)
 {
-    mk_buf_put_str(out, page_is_short(v) ? "<div class=\"s\"><dt>" : "<div><dt>");
+    bool trust = strcmp(key, "trust") == 0 && json_is_object(v);
+
+    mk_buf_put_str(out, trust || page_is_short(v) ? "<div class=\"s\"><dt>" : "<div><dt>");
     page_put_label(out, key);
     mk_buf_put_str(out, "</dt><dd>");
     if (strcmp(key, "acl") == 0 && json_array_size(v) == 0)
         mk_buf_put_str(out, "open to everyone");
+    else if (trust)
+        page_put_trust(out, v);
     else
         page_put_value(out, v);
     mk_buf_put_str(out, "</dd></div>\n");
