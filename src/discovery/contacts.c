@@ -244,6 +244,8 @@ static uint64_t contact_advance(struct mk_discovery *d, struct mk_contact *c, bo
         c->is_lan = false;
         d->n_lan--;
     }
+    if (c->is_hint && linked && !c->dialing)
+        contact_dial(d, c); /* it dialed first, but only a peer that we dial serves as our relay */
     if (c->is_hint || c->is_lan)
         return linked ? UINT64_MAX : contact_hint(d, c, alone);
     if (c->is_neighbour && linked && contact_talks(d, c))

@@ -62,6 +62,8 @@ def single_points(wan, committee):
 
 def spare_relay(wan, committee):
     """with a second relay it is healthy, though the third member still carries their link"""
+    # It dials b before b tries it again, and must count as b's relay all the same.
+    (wan.dir / 'relay.toml').write_text(f'{RELAY}peers = ["{committee.peer["b"]}@{wan.ip["b"]}:{PORT}"]\n')
     committee.process['relay'] = wan.start('relay', PROGRAM, 'node', 'relay.toml')
     ran = committee.run('desk', 'committee', '--wait')
     assert ran.status == 0, ran
@@ -82,7 +84,6 @@ def main():
         with Wan(sys.argv[2], 'a b gateway desk relay', RTT_MS) as wan:
             wan.behind('gateway', 'c')
             relay = f'{wan.run("relay", PROGRAM, "key", "new", "relay.key").out.strip()}@{wan.ip["relay"]}:{PORT}'
-            (wan.dir / 'relay.toml').write_text(RELAY)
             # The members relay for no guest, so the desk's questions are passed on.
             committee = Committee(wan, PROGRAM, 'a b c', address={'c': f'{wan.ip["gateway"]}:{PORT}'},
                                   node=f'peers = ["{relay}"]\nrelay = {{ peers = 0 }}\n')

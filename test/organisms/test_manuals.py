@@ -56,7 +56,8 @@ def one_member(_):
     for folder, _service in TYPED:
         section = re.search(r'^## One lying member\n\n(.+?)(?=^## |\Z)', (folder / 'README.md').read_text(), re.S | re.M)
         assert section and 'trust = "majority"' in section[1], f'{folder.name}/README.md lacks "One lying member"'
-        assert not page.exists() or f'/{folder.name}/README.md#one-lying-member' in page.read_text(), folder.name
+        assert not page.exists() or f'/{folder.name}/README.md#one-lying-member' in page.read_text(), \
+            f'add a row that links to {folder.name}/README.md#one-lying-member to docs/reference/one-member.md'
 
 
 def examples(_):
