@@ -243,7 +243,7 @@ static void talk_open(struct mk_party *p, struct mk_link *l)
         .message = talk_out_message, .writable = talk_out_writable, .closed = talk_out_closed};
     struct mk_group *g = p->r->g;
 
-    p->retry_ms = mk_min(mk_max(2 * p->retry_ms, RETRY_MIN_MS), MK_REFUSED_RETRY_MS);
+    p->retry_ms = mk_min(mk_max(2ull * p->retry_ms, RETRY_MIN_MS), MK_REFUSED_RETRY_MS);
     p->retry_ns = mk_now(g->env) + p->retry_ms * MK_MS;
     p->told = false;
     if (mk_conv_open(l, &p->out.conv, "removal", MK_BYTES(g->deployment.b, sizeof g->deployment.b),

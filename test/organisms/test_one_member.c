@@ -130,7 +130,7 @@ static void test_one_member_sets_neither_the_pace_nor_the_time_of_ticks(void **s
     (void)state;
     found(&almanac_service, NULL);
     before = length(ALMANAC_TICKS);
-    world_run(t.w, 8 * CADENCE_MS);
+    world_run(t.w, 8ull * CADENCE_MS);
     assert_in_range(length(ALMANAC_TICKS) - before, 7, 9);
 
     liar = follower(1);

@@ -305,6 +305,7 @@ void liars_applied(struct liars *l, struct process *p, uint64_t index)
 {
     struct mk_group *g = p->group;
 
+    MK_ASSERT(g != NULL);
     if ((l->members >> p->i & 1) == 0) {
         take_bait(l, mk_consensus_entry(g->drive.raft, index));
         note_log(&l->logs[p->i], index, mk_state_log_hash(g->st));

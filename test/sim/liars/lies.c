@@ -9,7 +9,7 @@
 #include <mosaik/cap.h>
 
 #define DAY_MS 86400000u
-#define MOMENT_MS 60u /* in which an entry is committed, sealed and certified */
+#define MOMENT_MS 60ull /* in which an entry is committed, sealed and certified */
 #define FALSE_RAFT_ID 4242u
 #define SESSIONS_FROM 10000u /* of single commands; those of a flood are below zero */
 

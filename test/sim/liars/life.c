@@ -201,7 +201,7 @@ static bool ask_for_removal(struct life *x, unsigned spare)
     const uint64_t unrest_ms = draw(x, 2) * draw(x, 1000), liars_ask = draw(x, 3);
     const unsigned members = honest(x), victim = 1u << draw_member(x, members);
     struct cluster_owner v[CLUSTER_MEMBERS_MAX];
-    uint64_t from_ms[CLUSTER_MEMBERS_MAX], sure_ms[CLUSTER_MEMBERS_MAX];
+    uint64_t from_ms[CLUSTER_MEMBERS_MAX] = {0}, sure_ms[CLUSTER_MEMBERS_MAX] = {0};
 
     audit_allow_roster(x->audit, members | spare);
     for (unsigned i = 0; i < x->c->n; i++) {
