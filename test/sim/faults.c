@@ -88,6 +88,7 @@ void plan_trust(struct plan *plan)
     plan->o.trust = MK_TRUST_MAJORITY;
     plan->o.n = plan->o.n == 5 ? 5 : 4;
     plan->o.old = 0;
+    plan->calm_ms /= 10; /* each write costs real signatures */
 }
 
 void plan_distance(struct plan *plan)

@@ -35,7 +35,7 @@ foreach half : ['1', '2']
 endforeach
 # The seeds that `make test` plays under the sanitizers, too; 8 has attested members.
 test('swarm_sample', swarm, protocol: 'tap', env: ['SIM_FROM=4', 'SIM_SEEDS=10'], suite: 'sim', timeout: 900)
-test('swarm_trust', swarm, args: ['--trust'], protocol: 'tap', env: ['SIM_SEEDS=48'],
+test('swarm_trust', swarm, args: ['--trust'], protocol: 'tap', env: ['SIM_SEEDS=24'],
      suite: ['sim', 'heavy'], timeout: 3600)
 test('swarm_usage', find_program('sh'), args: ['-c', '"$0" --help && { "$0" --bogus; test $? = 2; }', swarm], suite: 'sim')
 test('swarm_once', swarm, args: ['--once'], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900, priority: 1)

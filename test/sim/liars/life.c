@@ -200,6 +200,9 @@ static bool ask_for_removal(struct life *x, unsigned spare)
     const uint64_t epoch = audit_epoch(x->audit), began = world_time(x->c->w);
     const uint64_t unrest_ms = draw(x, 2) * draw(x, 1000), liars_ask = draw(x, 3);
     const unsigned members = honest(x), victim = 1u << draw_member(x, members);
+    /* The audit counts a change once the liars could complete it. Until they do, the owner of a
+     * member that it replaces is still needed. */
+    const unsigned owners = members | (((1u << x->mode->n) - 1) & ~x->liar_bits);
     struct cluster_owner v[CLUSTER_MEMBERS_MAX];
     uint64_t from_ms[CLUSTER_MEMBERS_MAX] = {0}, sure_ms[CLUSTER_MEMBERS_MAX] = {0};
 
@@ -215,7 +218,7 @@ static bool ask_for_removal(struct life *x, unsigned spare)
     for (uint64_t ms = 0; audit_epoch(x->audit) == epoch; ms = world_time(x->c->w) - began) {
         for (unsigned i = 0; i < x->c->n; i++) {
             v[i].declines = ms < sure_ms[i];
-            if (ms >= from_ms[i] && (has(members, i) || (has(x->liar_bits, i) && liars_ask > 0)))
+            if (ms >= from_ms[i] && (has(owners, i) || (has(x->liar_bits, i) && liars_ask > 0)))
                 (void)cluster_owner_ask(x->c, &v[i], MK_REMOVAL_ASK);
         }
         world_run(x->c->w, ms < unrest_ms ? draw(x, 20) : 40);
