@@ -50,6 +50,11 @@ static uint64_t removal_ended(const struct mk_removal *r)
     return epoch;
 }
 
+bool mk_removal_has_ended(const struct mk_group *g, uint64_t epoch)
+{
+    return g->removal != NULL && removal_ended(g->removal) >= epoch;
+}
+
 static bool removal_is_paused(const struct mk_removal *r)
 {
     return r->holds || removal_ended(r) >= mk_removal_roster(r)->epoch;

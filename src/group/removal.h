@@ -12,6 +12,8 @@ void mk_removal_close(struct mk_group *g);
 /** true: an order is decided and not carried out. The member has stopped for it, and its stored log
  * must not be opened. */
 bool mk_removal_halts(struct mk_group *g);
+/** Has this member confirmed an end of that epoch? Then it seals nothing of it, ever. */
+bool mk_removal_has_ended(const struct mk_group *g, uint64_t epoch);
 /** Part of the turn, between applying and sealing. */
 void mk_removal_turn(struct mk_group *g);
 void mk_removal_wake(struct mk_group *g); /* a link came up */

@@ -14,6 +14,7 @@
  * Failure modes: without a quorum points pile up to a limit, and the leader proposes no commands.
  * A seal on another log is not counted. */
 #include "group/conflicts.h"
+#include "group/removal.h"
 #include "group/seals.h"
 #include "base/planted.h"
 
@@ -462,6 +463,11 @@ static void seals_sign(struct mk_group *g)
 
         if (p->own != OWN_STORING || p->own_lsn > mk_store_durable(g->store))
             continue;
+        /* The pause ends with the next epoch, when points of the last one may still be open. */
+        if (mk_removal_has_ended(g, p->got.point.epoch)) {
+            p->own = OWN_SKIPPED;
+            continue;
+        }
         p->own = OWN_SENT;
         mk_log_point_sign(g->key, &p->got.point, &p->signature);
         seals_count(p, mk_net_self(g->net), &p->signature, true);

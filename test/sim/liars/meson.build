@@ -7,5 +7,7 @@ foreach mode : ['four', 'seven', 'three', 'honest']
   test('liars_' + mode + '_full', swarm_liars, args: [mode, '--full'], protocol: 'tap',
        suite: ['sim', 'nightly'], timeout: 14400)
 endforeach
+# A member that had confirmed a removal sealed a first Seat of the ended epoch when its pause was over.
+test('liars_late_seal', swarm_liars, args: ['four', '--seed', '5377'], suite: 'sim')
 test('liars_planted', swarm_liars, args: ['four', '--hunt'], protocol: 'tap', suite: ['sim', 'nightly'],
      timeout: 900)
