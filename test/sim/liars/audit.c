@@ -457,6 +457,11 @@ void audit_check_disks(const struct audit *a)
 
 /* --- the audit -------------------------------------------------------------------------------- */
 
+void audit_lose_confirmation(struct audit *a, unsigned member)
+{
+    a->ended[member] = 0;
+}
+
 void audit_allow_roster(struct audit *a, unsigned members)
 {
     a->allowed[members] = true;

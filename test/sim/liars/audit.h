@@ -17,6 +17,9 @@ void audit_free(struct audit *a);
 /** A command that `sender` is about to sign: returns its serial number. It may be applied once in
  * a history, before end_ms. With an end of 0 it never may, as that of a stranger. */
 uint64_t audit_command(struct audit *a, const struct mk_peer *sender, uint64_t end_ms);
+/** The member crashes while it stores a step of a removal. A confirmation leaves only after that.
+ */
+void audit_lose_confirmation(struct audit *a, unsigned member);
 /** The owners want the roster of these bits. */
 void audit_allow_roster(struct audit *a, unsigned members);
 

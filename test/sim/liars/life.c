@@ -1,6 +1,6 @@
 /* life.c - see life.h. */
 #include "life.h"
-#include "group/group_int.h"
+#include "group/removal_int.h"
 #include "ledger.h"
 #include "writers.h"
 
@@ -89,8 +89,12 @@ static void heal(struct life *x)
 
 static void crash(struct life *x, unsigned i)
 {
+    const struct mk_group *g = cluster_group(x->c, i);
+
     if (!world_is_up(x->c->w, i))
         return;
+    if (g != NULL && g->removal != NULL && g->removal->lsn > mk_store_durable(g->store))
+        audit_lose_confirmation(x->audit, i);
     world_crash(x->c->w, i);
     tally.events[EVENT_CRASH]++;
 }
