@@ -55,6 +55,13 @@ def named(c):
     return [h for h in c.hosts if ran.status == 1 and any(c.peer[h] in line for line in lines)]
 
 
+def store_certificates(c):
+    """A member stores its newest ones with a write, at most once a second."""
+    due = time.monotonic() + 1.1
+    until(lambda: time.monotonic() > due, 'the next store to be due')
+    put(c, 'desk', 'padding', 'x')
+
+
 def lose_a_write(wan, c, others):
     """`a` and all but `c` certify a write. Then `a` is back at an older image, and only with `c`."""
     c.found()
@@ -64,6 +71,7 @@ def lose_a_write(wan, c, others):
     wan.cut('c', f'a {others} desk')
     put(c, 'desk', 'balance', '0')
     assert c.run('desk', 'get', 'balance', '--proof', 'first').status == 0
+    store_certificates(c)
     restore(c, 'a', 'image')
     wan.cut(others, 'a desk')
     wan.cut('c', 'a desk', cut=False)
@@ -78,6 +86,7 @@ def forked(organism, own_keys):
         for value in '123':
             put(c, 'desk', 'other', value)
         assert c.run('desk', 'get', 'other', '--proof', 'second').status == 0
+        store_certificates(c)
         assert judge(c, 'first', 'first')[0] == 0
         assert judge(c, 'first', 'second')[0] == 3
         for words in ['first', 'second', '--store', 'c'], ['--store', 'b', '--store', 'c']:
