@@ -2,6 +2,7 @@
 #
 #     make demo     installs what is missing, builds, plays the demonstration
 #     make test     the same, then runs the tests
+#     make interop  tests against outside programs that are slow to build (tools/outside)
 #     make demo-society     a whole coalition with agents, on a page; STAY=1 keeps it running
 #     make demo-oracle      a price holds while one exchange lies and another dies
 #     make demo-signer      a threshold key is born, signs and moves
@@ -26,7 +27,7 @@ PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-market demo-signer practice-market test nightly soak year day bench check format clean help
+.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-market demo-signer practice-market test interop nightly soak year day bench check format clean help
 
 all: build
 
@@ -107,6 +108,14 @@ test:
 	@tools/blst try
 	@tools/npm try
 	@tools/run-tests $(STAGES)
+
+# ONLY="NAME..." installs only those programs; the tests that need another say "skipped".
+interop:
+	@tools/setup test npm sandbox
+	@tools/blst fetch
+	@tools/npm install
+	@tools/outside install $(ONLY)
+	@tools/run-tests interop
 
 # The long variants: a night on two cores. docs/development/testing.md lists the stages and their variables.
 nightly:

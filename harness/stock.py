@@ -1,4 +1,4 @@
-"""Where a test finds other people's programs: the sets that `tools/npm install` unpacks."""
+"""Where a test finds other people's programs: what `tools/npm` and `tools/outside` install."""
 import os
 import pathlib
 import shutil
@@ -18,3 +18,11 @@ def node_modules(name):
 def node_env(name):
     """An environment in which node's require() finds the packages of a set."""
     return dict(os.environ, NODE_PATH=str(node_modules(name)))
+
+
+def outside(name):
+    """The folder that test/outside/NAME/install filled; without it the case is skipped."""
+    folder = SETS.parent / 'outside' / name
+    if not (folder / 'installed').exists():
+        raise Missing(f'needs `tools/outside install {name}`')
+    return folder

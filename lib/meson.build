@@ -5,6 +5,7 @@ organisms_tests = {}    # {test: files of a cmocka program}
 organisms_live = {}     # {test: a Python file that speaks TAP}
 organisms_heavy = {}    # the same, run by CI but not by `make test`
 organisms_long = {}     # the same, run by `make nightly` alone
+organisms_interop = {} # live tests against the programs of tools/outside: `make interop`
 organisms_bench = {}    # {NAME: files of the program bench/NAME_bench}
 organisms_vectors = []  # files with sections for the judge of vectors
 foreach folder : ['kit', 'web', 'tlog', 'evm', 'threshold', 'credentials', 'voice', 'span', 'society',

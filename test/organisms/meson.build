@@ -51,14 +51,15 @@ organisms_first = ['examples', 'modules', 'searcher_market', 'bridge_clouds']
 # A live test gets the program as its argument, and can import harness/, the Python package and the demos' stories.
 organisms_path = 'PYTHONPATH=' + ':'.join([root / 'python', root / 'demos/market', root / 'demos/society'])
 if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
-  foreach name, script : organisms_live + organisms_heavy + organisms_long
+  foreach name, script : organisms_live + organisms_heavy + organisms_long + organisms_interop
     suites = name in organisms_heavy ? ['live', 'services', 'heavy'] : ['live', 'services']
+    suites = name in organisms_interop ? ['live', 'interop'] : suites
     test('live_' + name, python, args: [apart, script, coalition_exe], depends: [wire, mosaik_ffi, run_exe, adaptive_exe, clock_shift],
          env: organisms_env + python_env + [organisms_path, 'MK_WIRE=' + wire.full_path(),
                                             'MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',
          priority: name in organisms_first ? 2 : 0,
          suite: name in organisms_long ? ['live', 'nightly'] : suites,
-         timeout: name in organisms_long ? 1800 : 600)
+         timeout: name in organisms_long + organisms_interop ? 1800 : 600)
   endforeach
 endif
 test('live_day', python, args: [apart, files('../society/day.py'), coalition_exe], depends: [mosaik_ffi, run_exe],
