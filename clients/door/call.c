@@ -284,7 +284,7 @@ static json_t *call_check(json_t *schema, json_t *arguments, bool raw, struct mk
         return offered;
     if (extra != NULL)
         json_object_del(offered, "extra");
-    checked = door_schema_check(schema, offered, reterr);
+    checked = door_schema_check(schema, offered, raw, reterr);
     if (checked != NULL && extra != NULL)
         json_object_set(checked, "extra", extra);
     json_decref(offered);

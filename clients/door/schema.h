@@ -9,8 +9,12 @@
 
 /** {instructions, errors: {code: advice}, tools: {name: its entry of tools/list}}. */
 json_t *door_schema_load(void);
-/** A copy of a call's arguments with defaults filled in. NULL: reterr names the wrong one. */
-json_t *door_schema_check(json_t *tool, json_t *arguments, struct mk_fault *reterr);
+/** Does this inputSchema require that argument? */
+bool door_schema_requires(const json_t *input, const char *name);
+/** A copy of a call's arguments with defaults filled in (arguments.c). null is left out. Unless
+ * exact, so is "" for an optional argument, and a value of another type is read as what it spells:
+ * "5", "true", "[1, 2]", or one item for a list. NULL: reterr names the wrong one. */
+json_t *door_schema_check(json_t *tool, json_t *arguments, bool exact, struct mk_fault *reterr);
 /** {error: {code, what, next}}. */
 json_t *door_schema_error(const json_t *schema, const char *code, const char *what);
 

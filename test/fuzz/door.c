@@ -23,7 +23,7 @@ bool fuzz_door(const uint8_t *p, size_t n)
     json_decref(door_mandate_read("mandate", MK_BYTES(p, n), NULL));
     json_object_foreach(json_object_get(schema, "tools"), name, tool)
     {
-        json_t *checked = door_schema_check(tool, input, NULL);
+        json_t *checked = door_schema_check(tool, input, false, NULL);
 
         FUZZ_CHECK(web_get_number(checked, "limit") <= 50);
         accepted |= door_ref_parse(&ref, web_get_str(checked, "after"));

@@ -48,6 +48,71 @@ static void test_pages_are_bounded(void **state)
     }
 }
 
+/* JSON that is written with single quotes. */
+static json_t *test_json(const char *text)
+{
+    struct mk_buf b = {0};
+    json_t *v;
+
+    for (; *text != '\0'; text++)
+        mk_buf_put_u8(&b, *text == '\'' ? '"' : (uint8_t)*text);
+    v = door_parse(mk_buf_bytes(&b));
+    mk_buf_done(&b);
+    return v;
+}
+
+static void test_arguments_are_read_as_meant(void **state)
+{
+    static const char tool[] =
+        "{'inputSchema': {'required': ['text'], 'properties': {'text': {'type': 'string'},"
+        "'key': {'type': 'string'}, 'kind': {'type': 'string', 'enum': ['say', 'done']},"
+        "'n': {'type': 'integer', 'minimum': 1, 'maximum': 9}, 'flag': {'type': 'boolean'},"
+        "'tags': {'type': 'array', 'items': {'type': 'string'}, 'maxItems': 2},"
+        "'sums': {'type': 'array', 'items': {'type': 'integer'}, 'minItems': 1}}}}";
+    /* What is sent, and what a step sees or how the refusal begins. */
+    static const char *const cases[][2] = {
+        {"{'text': '', 'key': '', 'kind': '', 'n': '', 'flag': '', 'tags': '', 'sums': []}",
+         "{'text': ''}"},
+        {"{'text': 'null', 'key': null, 'kind': 'None', 'n': 'null'}", "{'text': 'null'}"},
+        {"{'text': ' ', 'n': ' 5', 'flag': 'False', 'kind': 'DONE'}",
+         "{'text': ' ', 'n': 5, 'flag': false, 'kind': 'done'}"},
+        {"{'text': 4, 'key': [0.1], 'n': '3.0'}", "{'text': '4', 'key': '[0.1]', 'n': 3}"},
+        {"{'text': 'a', 'tags': '[\\'x\\', \\'\\']', 'sums': ['1', 2.0]}",
+         "{'text': 'a', 'tags': ['x'], 'sums': [1, 2]}"},
+        {"{'text': 'a', 'tags': '7', 'sums': '7'}", "{'text': 'a', 'tags': ['7'], 'sums': [7]}"},
+        {"'{\\'text\\': \\'a\\'}'", "{'text': 'a'}"},
+        {"{'text': null}", "text: it is missing"},
+        {"{'text': 'a', 'n': '10'}", "n: an integer, 1 to 9"},
+        {"{'text': 'a', 'n': '1.5'}", "n: an integer"},
+        {"{'text': 'a', 'n': 'five'}", "n: an integer"},
+        {"{'text': 'a', 'flag': 'perhaps'}", "flag: true or false"},
+        {"{'text': 'a', 'kind': 'sing'}", "kind: one of say, done"},
+        {"{'text': 'a', 'sums': [1, '', 3]}", "sums: an integer"},
+        {"{'text': 'a', 'tags': '[1, 2, 3]'}", "tags: a list of 0 to 2"},
+        {"{'text': 'a', 'other': 1}", "other: the tool has no such"},
+        {"[]", "arguments: an object"}};
+    json_t *schema = test_json(tool), *empty = test_json("{'text': 'a', 'key': ''}"), *kept;
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(cases); i++) {
+        struct mk_fault fault = {""};
+        json_t *sent = test_json(cases[i][0]), *meant = test_json(cases[i][1]);
+        json_t *read = door_schema_check(schema, sent, false, &fault);
+
+        if (meant != NULL ? !json_equal(read, meant)
+                          : read != NULL || strstr(fault.text, cases[i][1]) != fault.text)
+            fail_msg("%s: %s", cases[i][0], fault.text);
+        json_decref(read);
+        json_decref(meant);
+        json_decref(sent);
+    }
+    kept = door_schema_check(schema, empty, true, NULL);
+    assert_true(json_equal(kept, empty));
+    json_decref(kept);
+    json_decref(empty);
+    json_decref(schema);
+}
+
 static json_t *test_mandate(const char *text, struct mk_fault *fault)
 {
     return door_mandate_read("m", MK_BYTES(text, strlen(text)), fault);
@@ -223,10 +288,14 @@ static void test_a_majority_speaks(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pages_are_bounded),  cmocka_unit_test(test_mandate_file),
-        cmocka_unit_test(test_no_day_overspends),  cmocka_unit_test(test_consent_expires),
-        cmocka_unit_test(test_a_majority_speaks),  cmocka_unit_test(test_deeds_agree_with_a_list),
+        cmocka_unit_test(test_pages_are_bounded),
+        cmocka_unit_test(test_mandate_file),
+        cmocka_unit_test(test_no_day_overspends),
+        cmocka_unit_test(test_consent_expires),
+        cmocka_unit_test(test_a_majority_speaks),
+        cmocka_unit_test(test_deeds_agree_with_a_list),
         cmocka_unit_test(test_a_purse_levels_off),
+        cmocka_unit_test(test_arguments_are_read_as_meant),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
