@@ -103,9 +103,46 @@ int door_catalog_open(struct door_catalog *c, struct mk_env *loop, const char *p
     return 0;
 }
 
-int door_catalog_add(struct door_catalog *c, struct door_component **ret, const char *path,
+const char *door_catalog_path(const char *with)
+{
+    size_t n = strcspn(with, "=/");
+
+    return with[n] == '=' && !door_path_exists(with) ? with + n + 1 : with;
+}
+
+static bool catalog_is_other(const struct door_component *k, const struct mk_reference *r)
+{
+    if (k->reference.operator_.some && r->operator_.some)
+        return !mk_peer_eq(&k->reference.operator_.v, &r->operator_.v);
+    return k->added != NULL && !mk_id_eq(&k->reference.deployment, &r->deployment);
+}
+
+/* A stable id is the hash of a name that each owner chooses, and surfaces and Deployments go by it.
+ * So two agents of one name cannot be told apart, whatever they are called here. */
+static int catalog_admit(const struct door_catalog *c, const struct mk_reference *r,
+                         struct mk_str name, const char *path, struct mk_fault *reterr)
+{
+    const struct door_component *same = door_component_of(c, &r->stable_id);
+    const struct door_component *named = door_component_named(c, name);
+
+    if (same != NULL && catalog_is_other(same, r))
+        return mk_fault(reterr, MK_EINVALID,
+                        "two agents have one name, and so one stable id; leave one out, or have "
+                        "its owner choose another name: %s and %s",
+                        path, same->added != NULL ? same->added : same->name);
+    if (named != NULL && named != same)
+        return mk_fault(reterr, MK_EINVALID, "%s: the name %s is taken; choose another", path,
+                        named->name);
+    if (name.n > MK_NAME_MAX)
+        return mk_fault(reterr, MK_EINVALID, "%s: a name has at most %u bytes", path, MK_NAME_MAX);
+    return 0;
+}
+
+int door_catalog_add(struct door_catalog *c, struct door_component **ret, const char *with,
                      struct mk_fault *reterr)
 {
+    const char *path = door_catalog_path(with);
+    const struct mk_str name = {with, path != with ? (size_t)(path - with) - 1 : 0};
     const char *inside = mk_files_join(&c->arena, path, MK_STR("agent.toml"));
     struct door_extra *extra = mk_arena_take(&c->arena, sizeof *extra);
     struct door_component *added;
@@ -121,7 +158,15 @@ int door_catalog_add(struct door_catalog *c, struct door_component **ret, const 
         only.organism == NULL)
         return mk_fault(reterr, MK_EINVALID, "%s: expected an organism file or an agent's HOME",
                         path);
-    added = catalog_put(c, &only);
+    rv = catalog_admit(c, &only.reference, name, path, reterr);
+    if (rv != 0)
+        return rv;
+    if (name.n > 0)
+        only.reference.label = mk_arena_str(&c->arena, name);
+    added = door_component_of(c, &only.reference.stable_id);
+    if (added == NULL || (added->bond == NULL && added->hosted == NULL)) /* else it is in use */
+        added = catalog_put(c, &only);
+    added->added = mk_arena_str(&c->arena, mk_str_of(path)).p;
     if (ret != NULL)
         *ret = added;
     return 0;

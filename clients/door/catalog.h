@@ -15,6 +15,7 @@ struct door_component {
     const char *name; /* its role; "oracle/2" for the second of a role */
     struct mk_reference reference;
     const struct coa_organism_file *organism; /* NULL: a module, or its file is not at hand */
+    const char *added;                        /* the path that door_catalog_add() read; or NULL */
     /* The rest belongs to a running door. */
     struct door *door;
     struct door_hosted *hosted; /* its present deployment, if that runs in this process */
@@ -47,10 +48,13 @@ struct door_catalog {
 /** Reads what coa_file_open() reads. End with door_catalog_done(), also after a failure. */
 int door_catalog_open(struct door_catalog *c, struct mk_env *loop, const char *path,
                       struct mk_fault *reterr);
-/** Adds an organism file, or the agent.toml of a HOME. It keeps its role where the coalition
- * references it, and goes by its own name otherwise. ret may be NULL. */
-int door_catalog_add(struct door_catalog *c, struct door_component **ret, const char *path,
+/** Adds an organism file, or the agent.toml of a HOME, as PATH or NAME=PATH. It keeps its role
+ * where the coalition references it, and goes by NAME or its own name otherwise. ret may be NULL.
+ * MK_EINVALID: another agent has its stable id, or NAME. */
+int door_catalog_add(struct door_catalog *c, struct door_component **ret, const char *with,
                      struct mk_fault *reterr);
+/** The PATH of NAME=PATH. A file whose name has a `=` is taken whole. */
+const char *door_catalog_path(const char *with);
 /** Adds the organism under which an agent tries its candidates. */
 struct door_component *door_catalog_add_shadow(struct door_catalog *c,
                                                const struct door_component *agent);

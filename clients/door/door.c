@@ -2,7 +2,6 @@
 #include "door/internal.h"
 
 #include <mosaik/files.h>
-#include <mosaik/ticket.h>
 
 #include <string.h>
 
@@ -18,37 +17,29 @@ static int door_expect(const struct door *d, const struct door_options *o, struc
     return 0;
 }
 
-static int door_read_ticket(struct door *d, struct mk_bytes *ret, const char *path,
-                            struct mk_fault *reterr)
+void door_log(struct door *d, const char *fmt, ...)
 {
-    struct mk_ticket ticket;
-    int rv = coa_disk_read(d->loop, ret, path, MK_TICKET_MAX, &d->catalog.arena, reterr);
+    char line[2 * MK_FAULT_MAX];
+    va_list args;
 
-    if (rv == 0 && mk_decode(&ticket, &mk_ticket_type, *ret, NULL, NULL) != 0)
-        rv = mk_fault(reterr, MK_EINVALID, "%s: not a ticket of `coalition tickets issue`", path);
-    return rv == 0 ? 0 : MK_EINVALID;
+    va_start(args, fmt);
+    vsnprintf(line, sizeof line, fmt, args);
+    va_end(args);
+    if (d->log != NULL)
+        d->log(d, line);
 }
 
-static int door_read_tickets(struct door *d, struct mk_network_options *io,
-                             const struct door_options *o, struct mk_fault *reterr)
+json_t *door_offered(struct door *d)
 {
-    struct mk_arena *arena = &d->catalog.arena;
-    struct mk_bytes *tickets = mk_arena_take(arena, MK_TICKETS_MAX * sizeof *tickets);
-    json_t *paths = o->home != NULL
-                        ? door_folder_list(mk_files_join(arena, o->home, MK_STR("tickets")))
-                        : json_array();
-    int rv = 0;
+    json_t *names = json_array(), *tool;
+    const char *name;
 
-    for (const char *const *path = o->tickets; path != NULL && *path != NULL; path++)
-        json_array_append_new(paths, json_string_nocheck(*path));
-    io->tickets = tickets;
-    io->n_tickets = json_array_size(paths);
-    if (io->n_tickets > MK_TICKETS_MAX)
-        rv = mk_fault(reterr, MK_ELIMIT, "an agent shows at most %u tickets", MK_TICKETS_MAX);
-    for (size_t i = 0; i < io->n_tickets && rv == 0; i++)
-        rv = door_read_ticket(d, &tickets[i], json_string_value(json_array_get(paths, i)), reterr);
-    json_decref(paths);
-    return rv;
+    json_object_foreach(json_object_get(d->schema, "tools"), name, tool)
+    {
+        if (door_offers(d, name))
+            json_array_append_new(names, json_string(name));
+    }
+    return names;
 }
 
 static int door_add_replica(struct door *d, const char *text, struct mk_fault *reterr)
@@ -85,11 +76,24 @@ static void door_hint(struct door *d)
     }
 }
 
+int door_add(struct door *d, const char *with, struct mk_fault *reterr)
+{
+    int rv = door_catalog_add(&d->catalog, NULL, with, reterr);
+
+    if (rv == 0)
+        door_hint(d);
+    return rv;
+}
+
 static int door_connect(struct door *d, const struct door_options *o, struct mk_fault *reterr)
 {
     struct mk_network_options net = {.key = &d->key};
-    int rv = door_read_tickets(d, &net, o, reterr);
+    int rv = 0;
 
+    for (const char *const *path = o->tickets; rv == 0 && path != NULL && *path != NULL; path++)
+        rv = door_tickets_name(d, *path, reterr);
+    if (rv == 0)
+        rv = door_tickets_read(d, &net, reterr);
     if (rv == 0 && o->attest != NULL) {
         rv = credentials_attest_read(&d->attest, d->loop, o->attest, /* of_node= */ false, reterr);
         net.witness = &d->attest.options;
@@ -119,8 +123,24 @@ static int door_open_loop(struct door *d, const struct door_options *o, struct m
     return mk_loop_open(&d->loop, o->home != NULL && !o->offline ? state : NULL, reterr);
 }
 
-int door_open(struct door **ret, const struct door_options *o, struct mk_fault *reterr)
+static int door_find_file(struct door *d, struct door_options *io, struct mk_fault *reterr)
 {
+    if (io->file != NULL)
+        return 0;
+    if (io->home == NULL)
+        return mk_fault(reterr, MK_EINVALID, "name a coalition's file, or an agent's HOME");
+    io->file = mk_files_join(&d->catalog.arena, io->home, MK_STR("coalition.toml"));
+    if (!door_path_exists(io->file))
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s has no coalition.toml, which `coalition agent join` writes; name the "
+                        "coalition's file",
+                        io->home);
+    return 0;
+}
+
+int door_open(struct door **ret, const struct door_options *given, struct mk_fault *reterr)
+{
+    struct door_options options = *given, *o = &options;
     struct door *d = mk_alloc(sizeof *d);
     int rv = door_open_loop(d, o, reterr);
 
@@ -131,6 +151,10 @@ int door_open(struct door **ret, const struct door_options *o, struct mk_fault *
                        json_object_get(d->schema, "later_tools"));
     d->counts = json_object();
     d->timeout_ms = o->timeout_ms;
+    d->upkeep = (struct door_upkeep){
+        .named_tickets = json_object(), .added = json_object(), .troubles = json_object()};
+    if (rv == 0)
+        rv = door_find_file(d, o, reterr);
     if (rv == 0)
         rv = door_catalog_open(&d->catalog, d->loop, o->file, reterr);
     if (rv == 0 && o->expect != NULL)
@@ -152,6 +176,8 @@ int door_open(struct door **ret, const struct door_options *o, struct mk_fault *
         return rv;
     }
     d->opened_ns = mk_now(d->loop);
+    if (o->home != NULL && !o->offline)
+        door_upkeep_start(d);
     *ret = d;
     return 0;
 }
@@ -161,6 +187,7 @@ void door_close(struct door *d)
     if (d == NULL)
         return;
     door_broker_close(d);
+    door_upkeep_done(&d->upkeep);
     for (struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next)
         mk_archive_close(s->archive);
     mk_network_close(d->home.reader);

@@ -10,7 +10,7 @@
 #define DOOR_TIMEOUT_MS 5000u
 
 struct door_options {
-    const char *file;
+    const char *file;           /* NULL: HOME/coalition.toml */
     const char *home;           /* NULL: a guest, who only reads */
     const char *expect;         /* the fingerprint in hex; NULL: the file is believed */
     const char *const *tickets; /* paths, ending with NULL; or NULL */

@@ -1,9 +1,12 @@
 /* folder.c - see folder.h. */
 #include "door/folder.h"
 
+#include <mosaik/files.h>
+
 #include <dirent.h>
 #include <errno.h>
 #include <libgen.h>
+#include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -24,6 +27,13 @@ static void folder_sync_parent(const char *path)
 bool door_path_exists(const char *path)
 {
     return access(path, F_OK) == 0;
+}
+
+const char *door_path_absolute(struct mk_arena *a, const char *path)
+{
+    char here[PATH_MAX];
+
+    return mk_files_join(a, getcwd(here, sizeof here), mk_str_of(path));
 }
 
 int door_folder_make(const char *path, struct mk_fault *reterr)
@@ -48,8 +58,16 @@ json_t *door_folder_list(const char *path)
     if (folder == NULL)
         return paths;
     for (struct dirent *e; (e = readdir(folder)) != NULL;) {
-        if (e->d_name[0] != '.')
-            json_array_append_new(paths, json_sprintf("%s/%s", path, e->d_name));
+        struct mk_buf inside = {0};
+        size_t at = json_array_size(paths);
+
+        if (e->d_name[0] == '.')
+            continue;
+        mk_buf_printf(&inside, "%s/%s", path, e->d_name);
+        while (at > 0 && strcmp(web_str(json_array_get(paths, at - 1)).p, mk_buf_text(&inside)) > 0)
+            at--;
+        json_array_insert_new(paths, at, json_string_nocheck(mk_buf_text(&inside)));
+        mk_buf_done(&inside);
     }
     closedir(folder);
     return paths;

@@ -5,9 +5,11 @@
 #include "door/text.h"
 
 bool door_path_exists(const char *path);
+/** The path as it is from any working directory; lent from a. */
+const char *door_path_absolute(struct mk_arena *a, const char *path);
 /** Makes a folder for its owner alone; an empty one may be there. MK_EEXISTS, MK_EINVALID. */
 int door_folder_make(const char *path, struct mk_fault *reterr);
-/** The paths in a folder that are not hidden, as a list; given. Empty without the folder. */
+/** The paths in a folder that are not hidden, as a sorted list; given. Empty without the folder. */
 json_t *door_folder_list(const char *path);
 
 #endif

@@ -119,6 +119,17 @@ const char *door_home_file(struct door *d, const char *name)
     return mk_files_join(&d->catalog.arena, d->home.path, mk_str_of(name));
 }
 
+json_t *door_home_list(const struct door *d, const char *name)
+{
+    struct mk_arena arena = {0};
+    json_t *paths = d->home.path != NULL
+                        ? door_folder_list(mk_files_join(&arena, d->home.path, mk_str_of(name)))
+                        : json_array();
+
+    mk_arena_done(&arena);
+    return paths;
+}
+
 int door_read_file(struct door *d, struct mk_bytes *ret, const char *path, struct mk_fault *reterr)
 {
     return coa_disk_read(d->loop, ret, path, COA_FILE_MAX, &d->catalog.arena, reterr);
@@ -160,7 +171,7 @@ int door_home_read(struct door *d, const char *path, struct mk_fault *reterr)
     json_t *mandate;
     int rv;
 
-    h->path = mk_arena_str(&d->catalog.arena, mk_str_of(path)).p;
+    h->path = door_path_absolute(&d->catalog.arena, path);
     h->mandate_path = door_home_file(d, "mandate.toml");
     rv = credentials_key_read(d->loop, &d->key, door_home_file(d, "peer.key"), reterr);
     if (rv == 0)

@@ -14,6 +14,7 @@
 #include "door/journal.h"
 #include "door/mandate.h"
 #include "door/schema.h"
+#include "door/upkeep.h"
 #include "voice/voice.h"
 
 #include <mosaik/world.h>
@@ -53,7 +54,9 @@ struct door {
     struct credentials_attest attest;
     struct door_catalog catalog;
     struct door_home home;
-    struct door_broker *broker; /* NULL: a guest, or the coalition has none */
+    struct door_upkeep upkeep;
+    void (*log)(struct door *d, const char *line); /* may be NULL */
+    struct door_broker *broker;                    /* NULL: a guest, or the coalition has none */
     json_t *schema;
     json_t *counts; /* of calls, by their labels in Prometheus' text */
     uint64_t answered, busy_ms;
@@ -112,6 +115,15 @@ struct door_call {
     struct mk_fault fault;
     struct mk_buf answer;
 };
+
+/* --- the door (door.c) ------------------------------------------------------------------------ */
+
+/** A line for whoever runs the door. It must hold no secret, and no words of others. */
+void door_log(struct door *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+/** door_catalog_add() while the door runs. */
+int door_add(struct door *d, const char *with, struct mk_fault *reterr);
+/** The names of the tools that door_offers(); given. */
+json_t *door_offered(struct door *d);
 
 /* --- calls (call.c) --------------------------------------------------------------------------- */
 
@@ -220,6 +232,8 @@ int door_home_read(struct door *d, const char *path, struct mk_fault *reterr);
 int door_home_start(struct door *d, const struct mk_network_options *o, struct mk_fault *reterr);
 /** A path in HOME; lent until the door closes. */
 const char *door_home_file(struct door *d, const char *name);
+/** door_folder_list() of a folder in HOME; empty for a guest. */
+json_t *door_home_list(const struct door *d, const char *name);
 /** Reads a small file, which is lent for as long. Fails as mk_files_read(). */
 int door_read_file(struct door *d, struct mk_bytes *ret, const char *path, struct mk_fault *reterr);
 /** Reads operator.key, which is in memory only while it signs. MK_EINVALID: it is another's. */

@@ -2,6 +2,7 @@ organisms_src += files('a2a.c', 'acts.c', 'answer.c', 'ask.c', 'bid.c', 'call.c'
   'folder.c', 'home.c', 'http.c', 'items.c', 'journal.c', 'mandate.c', 'mcp.c', 'mcp_resources.c', 'mcp_tools.c',
   'purse.c', 'read.c', 'rpc.c', 'schema.c', 'service.c', 'speak.c', 'stdio.c', 'surfaces.c', 'tasks.c',
   'text.c')
+organisms_src += files('tickets.c', 'upkeep.c')
 organisms_src += files('deeds.c', 'hosting.c', 'life.c', 'rent.c', 'rules.c', 'trial.c')
 organisms_src += files('arguments.c')
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',

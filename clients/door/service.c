@@ -335,7 +335,7 @@ static const char *const trial_help[] = {
 
 static const struct coa_command commands[] = {
     {"mcp",
-     "COALITION [--home HOME | --key FILE] [--with FILE...] [--expect HEX] [--listen ADDR] "
+     "[COALITION] [--home HOME | --key FILE] [--with FILE...] [--expect HEX] [--listen ADDR] "
      "[--token FILE | --issuer JWK] [--auth-server URL] [--url URL] " USAGE_REACH,
      "Serve a coalition to MCP clients, and its board to A2A clients.", NULL, service_mcp, mcp_help,
      true},
@@ -343,7 +343,7 @@ static const struct coa_command commands[] = {
      "NAME -o HOME [--mission TEXT] [--speaks STREAM...] [--judge NAME...] [--listen ADDR]",
      "Make an agent's folder: keys, constitution and mandate.", "name, stable_id, peer",
      service_new, new_help, true},
-    {"agent card", "COALITION [--home HOME] --url URL", "Print the signed A2A agent card.", NULL,
+    {"agent card", "[COALITION] [--home HOME] --url URL", "Print the signed A2A agent card.", NULL,
      service_card, card_help, true},
     {"check answer", "RESULT --file COALITION [--with FILE...]",
      "Check offline that a saved MCP result was certified.", "certified, signers, members",
