@@ -1,0 +1,127 @@
+/* machine.c - the workspace's machine: which rule takes a command, and when things end. */
+#include "workspace/state.h"
+
+MK_STRUCT_DEFINE(workspace_posted, "WorkspacePosted", WORKSPACE_POSTED_TABLE)
+MK_STRUCT_DEFINE(workspace_author, "WorkspaceAuthor", WORKSPACE_AUTHOR_TABLE)
+MK_STRUCT_DEFINE(workspace_totals, "WorkspaceTotals", WORKSPACE_TOTALS_TABLE)
+
+static struct workspace_machine *machine_of(const struct mk_machine *m)
+{
+    return mk_container_of(m, struct workspace_machine, base.machine);
+}
+
+struct workspace_entries workspace_entries_of(struct mk_apply *a, unsigned surface)
+{
+    const struct mk_surface_spec *spec = &workspace_surfaces[surface];
+    const struct mk_surfaces *s = mk_apply_surfaces(a);
+    struct mk_arena *arena = mk_apply_arena(a);
+    struct workspace_entries all = {
+        mk_arena_take(arena, (mk_map_count(s, surface) + 1) * sizeof *all.v)};
+    struct mk_id cursor = {0};
+    struct mk_bytes key, value;
+
+    while (mk_map_next(s, surface, &cursor, &key, &value)) {
+        all.v[all.n].key = mk_decode_in(arena, spec->key, mk_arena_bytes(arena, key));
+        all.v[all.n].value = mk_decode_in(arena, spec->value, mk_arena_bytes(arena, value));
+        all.n += all.v[all.n].key != NULL && all.v[all.n].value != NULL;
+    }
+    return all;
+}
+
+bool workspace_is_due(struct workspace_machine *w, const struct mk_apply *a, uint64_t ms)
+{
+    if (ms > mk_apply_time_ms(a))
+        w->totals.due_ms = mk_min(w->totals.due_ms, ms);
+    return ms <= mk_apply_time_ms(a);
+}
+
+static int machine_answer(struct mk_apply *a, unsigned surface, int rv)
+{
+    const uint64_t version = mk_surface_index(mk_apply_surfaces(a), surface);
+
+    if (rv == 0)
+        mk_apply_answer(a, &mk_u64_type, &version);
+    return rv;
+}
+
+static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
+{
+    const struct workspace_command *c = mk_apply_command(a, &workspace_command_type, command);
+    struct workspace_machine *w = machine_of(m);
+
+    if (c == NULL)
+        return MK_EREFUSED;
+    if (mk_apply_sender(a) == NULL)
+        return mk_refuse(a, "sender: a command needs one");
+    switch ((enum workspace_command_tag)c->tag) {
+    case workspace_command_Take:
+        return machine_answer(a, WORKSPACE_HOLDS, workspace_take(w, a, &c->u.take));
+    case workspace_command_Release:
+        return machine_answer(a, WORKSPACE_HOLDS, workspace_release(a, &c->u.release));
+    case workspace_command_Post:
+        return workspace_post(w, a, &c->u.post);
+    case workspace_command_Begin:
+        return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_begin(w, a, &c->u.begin));
+    case workspace_command_Put:
+        return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_put(a, &c->u.put));
+    case workspace_command_Finish:
+        return machine_answer(a, WORKSPACE_ARTIFACTS,
+                              workspace_finish(w, a, &c->u.finish.artifact));
+    case workspace_command_Drop:
+        break;
+    }
+    return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_drop(w, a, &c->u.drop.artifact));
+}
+
+static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
+{
+    struct workspace_machine *w = machine_of(m);
+
+    if (mk_apply_time_ms(a) < w->totals.due_ms)
+        return;
+    w->totals.due_ms = UINT64_MAX;
+    workspace_expire_holds(w, a);
+    workspace_expire_mail(w, a);
+    workspace_expire_artifacts(w, a);
+}
+
+static uint64_t machine_waits_for(const struct mk_machine *m)
+{
+    return machine_of(m)->totals.due_ms;
+}
+
+static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    mk_caps_put(io, workspace_holds_cap(s));
+    mk_caps_put(io, workspace_mail_cap(machine_of(m)));
+    mk_caps_put(io, workspace_artifacts_cap(s));
+    mk_caps_put(io, workspace_bytes_cap(machine_of(m)));
+}
+
+int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
+                           struct mk_fault *reterr)
+{
+    static const struct mk_machine_ops ops = {.name = "workspace",
+                                              .version = 1,
+                                              .surfaces = workspace_surfaces,
+                                              .n_surfaces = WORKSPACE_SURFACES,
+                                              .apply = machine_apply,
+                                              .query = workspace_query,
+                                              .snapshot = society_machine_snapshot,
+                                              .restore = society_machine_restore,
+                                              .advanced = machine_advanced,
+                                              .waits_for = machine_waits_for,
+                                              .free = society_machine_free,
+                                              .caps = machine_caps};
+    struct workspace_machine *w = mk_alloc(sizeof *w);
+
+    (void)reterr;
+    w->base = (struct society_machine){{&ops}, &workspace_totals_type, &w->totals};
+    w->terms = *(const struct workspace_content *)s->content;
+    w->totals.due_ms = 1; /* so that a new committee learns the time */
+    society_machine_table(&w->base, &w->posted, &workspace_posted_type, sizeof(struct mk_id));
+    society_machine_table(&w->base, &w->authors, &workspace_author_type, sizeof(struct mk_peer));
+    *ret = &w->base.machine;
+    return 0;
+}

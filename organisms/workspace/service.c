@@ -1,0 +1,35 @@
+/* service.c - the workspace as a service (coalition/service.h). It has no driver. */
+#include "workspace/state.h"
+
+#define KEEP_MAX (365 * COA_DAY_MS)
+/* With the operator's reserve this stays within the 16 MiB and 65,536 items of the stream. */
+#define MAIL_KIB_MAX (12u << 10)
+#define ARTIFACTS_MIB_MAX 960u /* with the reserve, a replica can still copy the map `chunks` */
+
+static int service_check(const void *content, struct mk_fault *reterr)
+{
+    const struct workspace_content *w = content;
+
+    if (w->keep < COA_SECOND_MS || w->keep > KEEP_MAX)
+        return mk_fault(reterr, MK_EMALFORMED, "keep: keep must be \"1s\" to \"365d\"");
+    if (w->mail_kib == 0 || w->mail_kib > MAIL_KIB_MAX)
+        return mk_fault(reterr, MK_EMALFORMED, "mail_kib: mail_kib must be 1 to %u", MAIL_KIB_MAX);
+    if (w->artifacts_mib == 0 || w->artifacts_mib > ARTIFACTS_MIB_MAX)
+        return mk_fault(reterr, MK_EMALFORMED, "artifacts_mib: artifacts_mib must be 1 to %u",
+                        ARTIFACTS_MIB_MAX);
+    return 0;
+}
+
+static const struct workspace_content defaults = {
+    .keep = 7 * COA_DAY_MS, .mail_kib = MAIL_KIB_MAX, .artifacts_mib = 512, .quota_mib = 192};
+
+const struct coa_service workspace_service = {
+    .type = "workspace",
+    .about =
+        "Keeps a team's holds on files, its mail and its artifacts, each under its owner's key.",
+    .content = {.type = &workspace_content_type, .defaults = &defaults, .check = service_check},
+    COA_SURFACES(workspace_surfaces),
+    .machine = workspace_machine_open,
+    .command = &workspace_command_type,
+    .query = &workspace_query_type,
+};

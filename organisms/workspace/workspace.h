@@ -1,0 +1,137 @@
+/* workspace.h - what agents of different owners share while they work: holds on names, mail and
+ * artifacts. Each entry belongs to the key that made it. README.md in this folder is the manual. */
+#ifndef ORGANISMS_WORKSPACE_H
+#define ORGANISMS_WORKSPACE_H
+
+#include "voice/voice.h"
+
+#include <coalition/service.h>
+
+#define WORKSPACE_NAME_MAX 200u /* bytes of a held name, or of an artifact's file name */
+#define WORKSPACE_NAMES_MAX 16u /* of one command */
+#define WORKSPACE_HOLDS_MAX 1024u
+#define WORKSPACE_HOLDS_OF_KEY 128u
+#define WORKSPACE_HOLD_MS (9 * COA_HOUR_MS) /* the furthest that a hold may end */
+
+#define WORKSPACE_ATTACHMENTS_MAX 8u
+#define WORKSPACE_LETTER_MAX (32u << 10)
+#define WORKSPACE_LETTER_TAG "workspace.letter"
+
+#define WORKSPACE_ARTIFACT_MAX (64u << 20)
+#define WORKSPACE_ARTIFACTS_MAX 4096u
+#define WORKSPACE_CHUNK (60u << 10) /* it fits the answer to a query */
+#define WORKSPACE_UPLOAD_MS COA_HOUR_MS
+
+#define WORKSPACE_CONTENT_TABLE(F, S)             \
+    F(S, coa_ms, keep) /* mail, artifacts */      \
+    F(S, mk_u32, mail_kib)                        \
+    F(S, mk_u32, artifacts_mib) /* of all keys */ \
+    F(S, mk_u32, quota_mib)     /* of one key */
+MK_STRUCT_DECLARE(workspace_content, WORKSPACE_CONTENT_TABLE)
+
+/* --- surfaces --------------------------------------------------------------------------------- */
+
+MK_TEXT_DECLARE(workspace_name)
+MK_SEQ_DECLARE(workspace_names, workspace_name)
+MK_SEQ_DECLARE(workspace_attachments, mk_id)
+MK_BLOB_DECLARE(workspace_data)
+
+#define WORKSPACE_HOLD_TABLE(F, S) \
+    F(S, mk_peer, holder)          \
+    F(S, mk_u64, until_ms)         \
+    F(S, mk_u64, fence) /* greater than that of every earlier hold; a renewal keeps it */
+MK_STRUCT_DECLARE(workspace_hold, WORKSPACE_HOLD_TABLE)
+#define WORKSPACE_LAPSE_TABLE(F, S) \
+    F(S, workspace_name, name)      \
+    F(S, workspace_hold, hold)
+MK_STRUCT_DECLARE(workspace_lapse, WORKSPACE_LAPSE_TABLE)
+
+/** Signed by its author with WORKSPACE_LETTER_TAG, for one deployment (mk_sign_value()). */
+#define WORKSPACE_LETTER_TABLE(F, S)                             \
+    F(S, mk_peer, author)                                        \
+    F(S, mk_opt_peer, to)                                        \
+    F(S, mk_u64, sent_ms)                                        \
+    F(S, voice_act, act) /* as the author's own stream has it */ \
+    F(S, workspace_attachments, attachments)                     \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(workspace_letter, WORKSPACE_LETTER_TABLE)
+
+/** Each owner has a copy of its own, so nobody can occupy or remove another's. */
+#define WORKSPACE_COPY_TABLE(F, S)                  \
+    F(S, mk_id, artifact) /* BLAKE3 of the bytes */ \
+    F(S, mk_peer, owner)
+MK_STRUCT_DECLARE(workspace_copy, WORKSPACE_COPY_TABLE)
+#define WORKSPACE_ARTIFACT_TABLE(F, S) \
+    F(S, mk_u32, bytes)                \
+    F(S, workspace_name, name)         \
+    F(S, mk_u64, until_ms)             \
+    F(S, mk_bool, whole) /* the machine has checked its hash */
+MK_STRUCT_DECLARE(workspace_artifact, WORKSPACE_ARTIFACT_TABLE)
+#define WORKSPACE_PLACE_TABLE(F, S) \
+    F(S, workspace_copy, copy)      \
+    F(S, mk_u32, index)
+MK_STRUCT_DECLARE(workspace_place, WORKSPACE_PLACE_TABLE)
+
+enum {
+    WORKSPACE_HOLDS,
+    WORKSPACE_LAPSES,
+    WORKSPACE_MAIL,
+    WORKSPACE_ARTIFACTS,
+    WORKSPACE_CHUNKS,
+    WORKSPACE_SURFACES
+};
+extern const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES];
+
+/* --- commands and queries --------------------------------------------------------------------- */
+
+/* The sender states the end, since the machine's time stands still while its committee is idle. */
+#define WORKSPACE_TAKE_TABLE(F, S) \
+    F(S, workspace_names, names)   \
+    F(S, mk_u64, until_ms)
+MK_STRUCT_DECLARE(workspace_take, WORKSPACE_TAKE_TABLE)
+#define WORKSPACE_RELEASE_TABLE(F, S) F(S, workspace_names, names) /* "**": all of the sender's */
+MK_STRUCT_DECLARE(workspace_release, WORKSPACE_RELEASE_TABLE)
+#define WORKSPACE_BEGIN_TABLE(F, S) \
+    F(S, mk_id, artifact)           \
+    F(S, mk_u32, bytes)             \
+    F(S, workspace_name, name)
+MK_STRUCT_DECLARE(workspace_begin, WORKSPACE_BEGIN_TABLE)
+#define WORKSPACE_PUT_TABLE(F, S) \
+    F(S, mk_id, artifact)         \
+    F(S, mk_u32, index)           \
+    F(S, workspace_data, data)
+MK_STRUCT_DECLARE(workspace_put, WORKSPACE_PUT_TABLE)
+#define WORKSPACE_WHICH_TABLE(F, S) F(S, mk_id, artifact)
+MK_STRUCT_DECLARE(workspace_which, WORKSPACE_WHICH_TABLE)
+
+/** Each may be repeated. The answer is a u64: the version of `holds` or `artifacts` that shows the
+ * outcome, or the letter's index in `mail`. MK_ESTALE: another key holds one of the names. */
+#define WORKSPACE_COMMAND_TABLE(F, S)            \
+    F(S, Take, 0, workspace_take, take)          \
+    F(S, Release, 1, workspace_release, release) \
+    F(S, Post, 2, workspace_letter, post)        \
+    F(S, Begin, 3, workspace_begin, begin)       \
+    F(S, Put, 4, workspace_put, put)             \
+    F(S, Finish, 5, workspace_which, finish)     \
+    F(S, Drop, 6, workspace_which, drop)
+MK_ENUM_DECLARE(workspace_command, WORKSPACE_COMMAND_TABLE)
+
+#define WORKSPACE_QUERY_TABLE(F, S)                                               \
+    F(S, Stored, 0, workspace_copy, stored) /* a byte for each chunk; 1: it is */ \
+    F(S, Chunk, 1, workspace_place, chunk)  /* its bytes as they are */
+MK_ENUM_DECLARE(workspace_query, WORKSPACE_QUERY_TABLE)
+
+/** The number of chunks of an artifact of that size, and the size of one of them. */
+uint32_t workspace_chunks(uint32_t bytes);
+uint32_t workspace_chunk_bytes(uint32_t bytes, uint32_t index);
+
+/* --- names (names.c) -------------------------------------------------------------------------- */
+
+/** The one spelling of a path or glob; lent from a. Returns NULL, or the rule that it breaks. */
+const char *workspace_name_normal(struct mk_str *ret, struct mk_str name, struct mk_arena *a);
+/** Can two names in that spelling mean the same file? In doubt they can. */
+bool workspace_names_overlap(struct mk_str x, struct mk_str y);
+
+extern const struct coa_service workspace_service;
+
+#endif
