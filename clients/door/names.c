@@ -1,0 +1,110 @@
+/* names.c - see names.h. */
+#include "door/names.h"
+#include "agent/agent.h"
+#include "door/internal.h"
+
+#include <ctype.h>
+#include <string.h>
+
+const struct mk_surface_spec door_names_spec = {
+    .kind = MK_SURFACE_MAP, .name = "names", .key = &mk_text_type, .value = &mk_peer_type};
+
+bool door_name_is_valid(struct mk_str name)
+{
+    for (size_t i = 0; i < name.n; i++) {
+        const char x = name.p[i];
+
+        if (x < 1 || x > '~' || !(isalnum(x) || (i > 0 && strchr("-_.", x) != NULL)))
+            return false;
+    }
+    return name.n > 0 && name.n <= DOOR_MEMBER_NAME_MAX;
+}
+
+/* NULL: there is no such map, or the door is offline. */
+static struct door_surface *names_follow(struct door *d)
+{
+    struct door_surface *s = door_surface_like(&d->catalog, NULL, &door_names_spec);
+
+    if (s == NULL || d->net == NULL || door_follow(d, s) == NULL)
+        return NULL;
+    return s;
+}
+
+bool door_need_names(struct door_call *c)
+{
+    struct door_surface *s = names_follow(c->door);
+    const struct mk_archive_status *status = s != NULL ? mk_archive_status(s->archive) : NULL;
+
+    if (status != NULL && status->error == MK_EREFUSED && door_every(c, c->door->timeout_ms)) {
+        mk_archive_close(s->archive); /* a refusal may have passed */
+        s->archive = NULL;
+        status = door_follow(c->door, s);
+    }
+    return status == NULL || status->newest != NULL || status->error != 0 ||
+           !door_before(c, c->door->timeout_ms / 2);
+}
+
+struct known {
+    struct mk_id cursor;
+    bool in_files;
+    const struct door_component *component;
+    struct mk_str name;
+    struct mk_peer peer;
+};
+
+static bool names_next_member(struct door *d, struct known *io)
+{
+    const struct door_surface *s = io->in_files ? NULL : names_follow(d);
+    struct mk_bytes key, value;
+
+    while (s != NULL && mk_archive_status(s->archive)->newest != NULL &&
+           mk_archive_each(door_present(s), &io->cursor, &key, &value)) {
+        if (mk_decode(&io->name, &mk_text_type, key, NULL, NULL) == 0 &&
+            mk_decode(&io->peer, &mk_peer_type, value, NULL, NULL) == 0 &&
+            door_name_is_valid(io->name))
+            return true;
+    }
+    return false;
+}
+
+/* The society's members, then the agents whose files name one key. *io begins all zero. */
+static bool names_next(struct door *d, struct known *io)
+{
+    const struct door_component *k;
+
+    if (names_next_member(d, io))
+        return true;
+    k = io->in_files ? io->component->next : d->catalog.components;
+    while (k != NULL && (k->organism == NULL || k->organism->service != &agent_service ||
+                         k->reference.roster.peers.n != 1))
+        k = k->next;
+    if (k != NULL)
+        *io = (struct known){.in_files = true,
+                             .component = k,
+                             .name = mk_str_of(k->name),
+                             .peer = k == d->home.component ? d->key.peer
+                                                            : k->reference.roster.peers.v[0]};
+    return k != NULL;
+}
+
+json_t *door_name_of(struct door *d, const struct mk_peer *peer)
+{
+    for (struct known k = {0}; names_next(d, &k);) {
+        if (mk_peer_eq(&k.peer, peer))
+            return json_stringn(k.name.p, k.name.n);
+    }
+    return json_sprintf("%.8s", MK_HEX(peer));
+}
+
+bool door_peer_named(struct door *d, struct mk_peer *ret, struct mk_str name)
+{
+    if (mk_peer_unhex(ret, name) == 0)
+        return true;
+    for (struct known k = {0}; names_next(d, &k);) {
+        if (k.name.n == name.n && strncasecmp(k.name.p, name.p, name.n) == 0) {
+            *ret = k.peer;
+            return true;
+        }
+    }
+    return false;
+}
