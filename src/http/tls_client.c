@@ -11,6 +11,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define TLS_RECORD_MAX 16384u
@@ -83,11 +84,35 @@ static SSL_CTX *tls_context(int oldest_version)
     return ctx;
 }
 
+/* An OpenSSL that came in a wheel looks for roots where the system that built it had them. */
+static void tls_add_distribution_roots(SSL_CTX *ctx)
+{
+    static const char *const bundles[] = {
+        "/etc/ssl/certs/ca-certificates.crt",                /* Debian, Ubuntu, Arch */
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora, RHEL */
+        "/etc/pki/tls/certs/ca-bundle.crt",
+        "/etc/ssl/ca-bundle.pem", /* SUSE */
+        "/etc/ssl/cert.pem",
+    };
+
+    if (getenv("SSL_CERT_FILE") != NULL || /* tidy: ok, OpenSSL reads both: the user's choice */
+        getenv("SSL_CERT_DIR") != NULL ||  /* tidy: ok, the same */
+        sk_X509_OBJECT_num(X509_STORE_get0_objects(SSL_CTX_get_cert_store(ctx))) > 0)
+        return;
+    for (size_t i = 0; i < MK_COUNT(bundles); i++) {
+        if (SSL_CTX_load_verify_file(ctx, bundles[i]) == 1)
+            break;
+    }
+    ERR_clear_error();
+}
+
 static void tls_make_by_roots(void)
 {
     tls_by_roots = tls_context(TLS1_2_VERSION);
-    if (tls_by_roots != NULL)
-        SSL_CTX_set_default_verify_paths(tls_by_roots);
+    if (tls_by_roots == NULL)
+        return;
+    SSL_CTX_set_default_verify_paths(tls_by_roots);
+    tls_add_distribution_roots(tls_by_roots);
 }
 
 static void tls_make_by_pins(void)

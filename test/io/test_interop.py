@@ -70,19 +70,43 @@ def plain_client():
     assert output(PEER, 'post', f'http://localhost:{port}/a?b', 'c') == b'200 /a?bC'
 
 
-def tls_client():
-    """our client and ssl: roots, names, and a pin as the openssl program computes it"""
+def tls_server():
+    """The port of a server whose new certificate and key are cert.pem and key.pem."""
     output(*'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem '
            '-out cert.pem -subj /CN=test -addext subjectAltName=DNS:localhost'.split())
-    pin = hashlib.sha256(output(*'openssl pkey -in key.pem -pubout -outform der'.split())).hexdigest()
     tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     tls.load_cert_chain('cert.pem', 'key.pem')
-    url, trusting = f'https://localhost:{python_server(tls)}', {**os.environ, 'SSL_CERT_FILE': 'cert.pem'}
+    return python_server(tls)
+
+
+def tls_client():
+    """our client and ssl: roots, names, and a pin as the openssl program computes it"""
+    url, trusting = f'https://localhost:{tls_server()}', {**os.environ, 'SSL_CERT_FILE': 'cert.pem'}
+    pin = hashlib.sha256(output(*'openssl pkey -in key.pem -pubout -outform der'.split())).hexdigest()
     assert output(PEER, 'post', url, 'x' * 100000, env=trusting) == b'200 /' + b'X' * 100000
     assert output(PEER, 'post', url, 'x', pin) == b'200 /X'
     assert b'self-signed' in output(PEER, 'post', url, 'x')
     assert b'mismatch' in output(PEER, 'post', url.replace('localhost', '127.0.0.1'), 'x', env=trusting)
     assert b'pinned key' in output(PEER, 'post', url, 'x', '0' * 64, env=trusting)
+
+
+def foreign_roots():
+    """the roots of other distributions are found, unless the user names others"""
+    if subprocess.run(['unshare', '-rm', 'mount', '-t', 'tmpfs', 'none', '/etc'], capture_output=True).returncode != 0:
+        raise Missing('this user may have no mount namespace')
+    url = f'https://localhost:{tls_server()}'
+    plain = {k: v for k, v in os.environ.items() if not k.startswith('SSL_CERT_')}
+    script = """mount -t tmpfs none /etc && echo 127.0.0.1 localhost >/etc/hosts &&
+                mkdir -p "${0%/*}" && cp cert.pem "$0" && exec "$@" """
+
+    def post(bundle, **env):
+        return output('unshare', '-rm', 'sh', '-c', script, bundle, PEER, 'post', url, 'x', env={**plain, **env})
+
+    for bundle in '/etc/pki/tls/certs/ca-bundle.crt', '/etc/ssl/ca-bundle.pem':
+        assert post(bundle) == b'200 /X', bundle
+        assert b'self-signed' in post(bundle, SSL_CERT_FILE='/dev/null')
+        assert b'self-signed' in post(bundle, SSL_CERT_DIR='.')
+    assert b'self-signed' in post('/etc/elsewhere.pem')
 
 
 def python_client():
@@ -132,4 +156,4 @@ def crowded_node():
             assert node.wait(PATIENCE) == 0
 
 
-main(plain_client, tls_client, python_client, curl_client, crowded_node)
+main(plain_client, tls_client, foreign_roots, python_client, curl_client, crowded_node)
