@@ -4,8 +4,8 @@
 #include "service_commands.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -28,12 +28,37 @@ static int spawn_wait(pid_t child, const sigset_t *signals)
     return WIFEXITED(status) ? WEXITSTATUS(status) : SPAWN_SIGNALLED + WTERMSIG(status);
 }
 
+/* Returns 0 or an errno. posix_spawn() can change the folder only since glibc 2.29, and the wheel
+ * runs on older ones. */
+static int spawn_child(const char *folder, const char *const *argv, const sigset_t *mask,
+                       pid_t *ret)
+{
+    int report[2], error = 0;
+
+    if (pipe2(report, O_CLOEXEC) != 0)
+        return errno;
+    *ret = fork();
+    if (*ret == 0) {
+        sigprocmask(SIG_SETMASK, mask, NULL);
+        if (chdir(folder) == 0)
+            execvp(argv[0], (char *const *)argv);
+        error = errno;
+        (void)!write(report[1], &error, sizeof error);
+        _exit(EXIT_FAILURE);
+    }
+    if (*ret < 0)
+        error = errno;
+    close(report[1]);
+    if (*ret > 0 && TEMP_FAILURE_RETRY(read(report[0], &error, sizeof error)) > 0)
+        waitpid(*ret, NULL, 0);
+    close(report[0]);
+    return error;
+}
+
 static int spawn_in(const char *folder, const char *const *argv)
 {
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
     sigset_t signals, before;
-    pid_t child;
+    pid_t child = 0;
     int rv;
 
     sigemptyset(&signals);
@@ -42,14 +67,7 @@ static int spawn_in(const char *folder, const char *const *argv)
     sigaddset(&signals, SIGTERM);
     sigaddset(&signals, SIGHUP);
     sigprocmask(SIG_BLOCK, &signals, &before);
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setsigmask(&attributes, &before);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_addchdir_np(&actions, folder);
-    rv = posix_spawnp(&child, argv[0], &actions, &attributes, (char *const *)argv, environ);
-    posix_spawn_file_actions_destroy(&actions);
-    posix_spawnattr_destroy(&attributes);
+    rv = spawn_child(folder, argv, &before, &child);
     rv = rv == 0
              ? spawn_wait(child, &signals)
              : complain(EXIT_FAILURE, "cannot run %s: %s; is it installed?", argv[0], strerror(rv));
