@@ -11,7 +11,7 @@
 #     make practice-market  a chain with pools, a lattice and orders, for a searcher of your own
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
 #     make package  Debian packages, a wheel and a source archive, in dist/ (docs/how-to/install.md)
-#     make wheel    the wheel alone
+#     make wheel    the wheel alone; with micromamba for glibc 2.17, unless PORTABLE=no
 #
 # As root they install what they need; otherwise through sudo, or they print
 # the one command to run and end with 2. SETUP=no installs nothing.
@@ -48,8 +48,7 @@ install:
 	@case "$$(id -u):$(DESTDIR):$(abspath $(PREFIX))" in 0::/usr | 0::/usr/local) system/postinst configure ;; esac
 	@echo "install: done, in $(DESTDIR)$(abspath $(PREFIX))"
 
-package:
-	@tools/setup package
+package: wheel
 	@rm -rf build-release/stage
 	@$(MAKE) --no-print-directory install PREFIX=/usr DESTDIR=build-release/stage
 	@tools/package build-release/stage dist
@@ -57,8 +56,7 @@ package:
 wheel:
 	@tools/setup package
 	@tools/blst try
-	@tools/build build-release -j $(JOBS) --buildtype=release $(LIBRARY)
-	@tools/package --wheel build-release/$(LIBRARY) dist
+	@tools/package --wheel dist -j $(JOBS)
 
 demo:
 	@tools/setup test
@@ -159,7 +157,7 @@ format:
 	@tools/check-format --write || [ $$? -eq 77 ]
 
 clean:
-	rm -rf build build-asan build-tsan build-fuzz build-release dist
+	rm -rf build build-asan build-tsan build-fuzz build-release build-portable dist
 
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile

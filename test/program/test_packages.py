@@ -46,7 +46,7 @@ def lacking(folder):
     p = subprocess.run([sys.executable, '-Bc', 'from packages import backend; backend.build_wheel(".")'],
                        cwd=folder, env={**ENV, 'PATH': folder, 'PYTHONPATH': ROOT + '/tools'},
                        capture_output=True, text=True)
-    assert p.returncode == 1 and p.stderr.startswith('missing: meson ninja'), p
+    assert p.returncode == 1 and p.stderr.startswith('missing: meson, ninja') and 'libuv' in p.stderr, p
     assert 'make setup' in p.stderr, p
 
 

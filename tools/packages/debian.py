@@ -65,9 +65,9 @@ def build(stage: Path, out: Path) -> list[Path]:
         run('strip', *binaries)
 
         # libraft goes inside: Debian 12 has a safe version only in its backports.
-        raft = {name: path for name, path in libraries.loaded_by(binaries[0]).items()
-                if name.startswith('libraft.')}
-        needs = [need for need in dependencies([*binaries, *raft.values()], Path(folder))
+        raft = libraries.of_debian({name: path for name, path in libraries.loaded_by(binaries[0]).items()
+                                    if name.startswith('libraft.')})
+        needs = [need for need in dependencies([*binaries, *raft.shared.values()], Path(folder))
                  if not need.startswith('libraft')]
         libraries.bundle(raft, runtime / 'usr/lib/coalition', binaries)
         llhttp = '-lllhttp' in next(development.rglob('coalition.pc')).read_text()
@@ -76,7 +76,7 @@ def build(stage: Path, out: Path) -> list[Path]:
                     Depends=', '.join([*needs, 'passwd']), Recommends='ca-certificates',
                     Suggests='python3',
                     Description=f'{SUMMARY}\n The program, its systemd unit and the Python package.'),
-            archive(development, out, libraries.notices({}), Version=version, Section='libdevel',
-                    Depends=f'coalition (= {version}), {DEVELOPMENT}' + ', libllhttp-dev' * llhttp,
+            archive(development, out, libraries.notices(libraries.of_debian({})), Version=version,
+                    Section='libdevel', Depends=f'coalition (= {version}), {DEVELOPMENT}' + ', libllhttp-dev' * llhttp,
                     Description=f'{SUMMARY} (development)\n Headers and static libraries.'),
         ]

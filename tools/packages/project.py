@@ -7,6 +7,8 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+PROGRAM = 'programs/coalition/coalition'  # both in a build folder
+LIBRARY = 'src/ffi/libmosaik_ffi.so'
 
 
 def declared(key: str) -> str:
@@ -32,6 +34,12 @@ def run(*command: str | Path, cwd: Path | None = None) -> str:
     if done.returncode != 0:
         sys.exit(f'{done.stderr}package: failed: {" ".join(map(str, command))}')
     return done.stdout.strip()
+
+
+def compile_product(build: Path, env: dict[str, str], *options: str) -> bool:
+    """A release build of the program and the library; the options are those of tools/build."""
+    return subprocess.run([ROOT / 'tools/build', build, *options, '--buildtype=release', PROGRAM, LIBRARY],
+                          env=env).returncode == 0
 
 
 def files_below(folder: Path) -> list[Path]:

@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""An installed wheel is all that an owner needs. Speaks TAP.
+
+The wheel is that of the build under test, or the file that WHEEL names.
+"""
+import functools
+import json
+import os
+import re
+import subprocess
+import tempfile
+from pathlib import Path
+
+import frame
+import program
+import wheel_bed
+from frame import PATIENCE
+
+HOME = tempfile.TemporaryDirectory(suffix=' of an owner')  # one installation for all cases
+CARRIED = 'uv', 'ssl', 'crypto', 'sodium', 'secp256k1', 'jansson'
+USE = """import ssl, sys, coalition, coalition.aio
+with coalition.Agent():
+    print(open('/proc/self/maps').read())
+import mosaik.codec
+assert mosaik.Agent is coalition.Agent and mosaik.codec is coalition.codec
+"""
+
+
+@functools.cache
+def bin():
+    named = os.environ.get('WHEEL')
+    return wheel_bed.pip_install(HOME.name, named) if named else wheel_bed.installed(HOME.name)
+
+
+def output(folder, *command, **options):
+    return subprocess.check_output(command, cwd=folder, env=wheel_bed.environment(bin()), text=True,
+                                   timeout=PATIENCE, **options)
+
+
+def loads_its_own(maps, folder):
+    for name in CARRIED:
+        assert re.search(rf'{re.escape(str(bin().parent))}/.*{folder}/lib{name}-', maps), (name, maps)
+
+
+def serves(folder):
+    """the program needs no Python and only its own libraries, also through a link as pipx makes it"""
+    link = Path(folder, 'coalition')
+    link.symlink_to(bin() / 'coalition')
+    assert link.read_bytes().startswith(b'\x7fELF')
+    program.use_program(str(link))
+    with program.Up(folder, os.path.join(frame.ROOT, 'examples/map.toml'), env={}) as up:
+        output(folder, 'coalition', 'put', up.dir, 'greeting', 'hello')
+        assert output(folder, 'coalition', 'get', up.dir, 'greeting') == 'hello\n'
+        maps = Path(f'/proc/{up.pid(next(iter(up.members)))}/maps').read_text()
+        loads_its_own(maps, 'lib/coalition')
+        assert not re.search(r' /(usr/)?lib\S*/lib(raft|uv|ssl|crypto|sodium|secp|jansson|expat|utf8|llhttp)', maps), maps
+        output(folder, 'coalition', 'agent', 'new', 'scout', '-o', 'scout')
+        hello = {'jsonrpc': '2.0', 'id': 1, 'method': 'initialize', 'params': {
+            'protocolVersion': '2025-06-18', 'capabilities': {}, 'clientInfo': {'name': 'test', 'version': '1'}}}
+        answer = output(folder, 'coalition', 'mcp', up.file, '--home', 'scout', input=json.dumps(hello) + '\n')
+        assert 'tools' in json.loads(answer)['result']['capabilities'], answer
+
+
+def imports(folder):
+    """the Python package loads its own libraries, also beside Python's OpenSSL"""
+    loads_its_own(output(folder, 'python', '-c', USE), 'coalition.libs')
+
+
+def licences(folder):
+    """each library inside has its notice"""
+    info, = bin().parent.glob('lib/*/site-packages/coalition-*.dist-info')
+    included = ' '.join(re.findall(r'^==== Included: (.*) ====$', (info / 'NOTICE').read_text(), re.M))
+    for name in 'raft', 'uv', 'ssl', 'sodium', 'secp256k1', 'jansson', 'expat', 'utf8proc', 'toml++', 'BLAKE3', 'llhttp':
+        assert name in included, (name, included)
+    assert 'TERMS AND CONDITIONS' in (info / 'licenses/Apache-2.0').read_text()
+
+
+frame.main(serves, imports, licences)
