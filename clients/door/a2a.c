@@ -103,7 +103,11 @@ static void a2a_send_message(struct door_exchange *x)
         door_rpc_fail(x, A2A_UNSUPPORTED, "A task takes no further messages", NULL);
     else if (text == NULL)
         door_rpc_fail(x, A2A_CONTENT_TYPE, "All parts of a message must be text", NULL);
-    else
+    else if (door_rpc_admit(
+                 x, json_is_true(json_object_get(json_object_get(x->params, "configuration"),
+                                                 "returnImmediately"))
+                        ? RPC_SHORT
+                        : RPC_SENDER))
         door_call(x->client->door, &x->request, door_post_task.name, arguments);
     json_decref(arguments);
 }
@@ -111,7 +115,7 @@ static void a2a_send_message(struct door_exchange *x)
 void door_a2a_receive(struct door_client *client, const struct mk_http_message *http)
 {
     json_t *message = door_parse(http->body);
-    struct door_exchange *x = door_rpc_begin(client, message);
+    struct door_exchange *x = door_rpc_begin(client, message, NULL);
 
     json_decref(message);
     if (x == NULL)

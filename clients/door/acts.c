@@ -206,12 +206,16 @@ static bool acts_ask(struct door_call *c, const struct door_found *about)
                       ? door_ref(about->surface->name, about->ref.index, &about->pointer.commit)
                       : NULL;
     uint64_t cost = c->microusd;
+    struct mk_buf text = {0};
 
-    c->question =
-        json_sprintf("%s wants to %s%s%s, for up to %" PRIu64 " micro-dollars ($%" PRIu64
-                     ".%06" PRIu64 "). Allow this once?",
-                     c->door->home.component->name, c->tool->name, ref != NULL ? " on " : "",
-                     web_str(ref).p, cost, cost / MICRO, cost % MICRO);
+    mk_buf_printf(&text, "%s wants to %s%s%s", c->door->home.component->name, c->tool->name,
+                  ref != NULL ? " on " : "", web_str(ref).p);
+    if (cost > 0)
+        mk_buf_printf(&text, ", for up to %" PRIu64 " micro-dollars ($%" PRIu64 ".%06" PRIu64 ")",
+                      cost, cost / MICRO, cost % MICRO);
+    mk_buf_put_str(&text, ". Allow this once?");
+    door_put_arguments(&text, c->arguments);
+    c->question = web_json_string(&text);
     json_decref(ref);
     return door_fail(c, "consent", "%s: no person has allowed it", c->tool->name);
 }

@@ -1,18 +1,24 @@
 /* answer.c - a saved answer, judged offline (catalog.h).
  *
  * The page is made again from the proof and must equal what was shown. The proof cannot cover
- * `more`, `age_ms`, or the indices in `cites`, which the door knew from elsewhere. */
+ * `more`, `age_ms`, or the indices in `cites`, which the door knew from elsewhere. Nor does it
+ * cover names: the verdict says whom they stand for. */
 #include "door/catalog.h"
 
 #include <mosaik/base64.h>
 
-#define AGE_MAX_MS (1ll << 53)
+#include <string.h>
+
+#define NUMBER_MAX (1ll << 53)
 
 struct answer {
     const struct door_catalog *catalog;
     const struct door_surface *surface;
     struct mk_answer_proof proof;
     unsigned members;
+    struct door_legend legend;
+    json_t *words;    /* the saved legend; lent */
+    json_t *unproven; /* those of its words that were taken on trust */
     struct mk_buf encoded;
     struct mk_arena arena;
 };
@@ -53,26 +59,51 @@ static void answer_put_cites(const struct answer *a, json_t *item, json_t *shown
     door_put_cites(item, cites, &pointers);
 }
 
-static json_t *answer_age(const json_t *shown)
+static size_t answer_number(const json_t *item, const char *key)
 {
-    bool possible = json_number_value(shown) >= 0 && json_number_value(shown) < AGE_MAX_MS;
+    double n = json_number_value(json_object_get(item, key));
 
-    return json_integer(possible ? (json_int_t)json_number_value(shown) : 0);
+    return n >= 0 && n < NUMBER_MAX ? (size_t)n : 0;
 }
 
-static json_t *answer_remake(const struct answer *a, json_t *first_shown)
+/* A word that the proof or the files contradict is not taken, so its item differs. */
+static json_t *answer_word(struct door_legend *l, const char *hex,
+                           const struct mk_evidence_pointer *p)
 {
+    struct answer *a = mk_container_of(l, struct answer, legend);
+    json_t *word = json_object_get(a->words, hex);
+    const struct door_surface *s = p != NULL ? door_surface_of(a->catalog, &p->surface) : NULL;
+    const struct door_component *k = door_legend_member(a->catalog, hex);
+    struct door_ref ref;
+
+    if (!json_is_string(word) ||
+        (p != NULL && !(door_ref_parse(&ref, web_str(word)) && door_ref_names(&ref, &p->commit))))
+        return NULL;
+    if (s != NULL)
+        return door_ref(s->name, ref.index, &p->commit);
+    if (k == NULL || !mk_str_is(web_str(word), k->name))
+        json_object_set_new(a->unproven, p != NULL ? MK_HEX(&p->commit) : hex,
+                            door_shown(word, MK_NAME_MAX, ""));
+    return json_incref(word);
+}
+
+static json_t *answer_remake(struct answer *a, json_t *first_shown, bool first_release)
+{
+    bool verified = json_object_get(first_shown, "certified") != NULL;
+    struct door_layout layout = {verified && !first_release, .first_release = first_release};
     json_t *items, *first, *page;
 
-    if (json_object_get(first_shown, "certified") == NULL) {
+    if (!verified) {
         items = door_items(a->surface, &a->proof, false);
     } else {
         items = door_items_certified(a->surface, &a->proof, false, a->members);
         first = json_array_get(items, 0);
-        json_object_set_new(first, "age_ms", answer_age(json_object_get(first_shown, "age_ms")));
+        web_set_number(first, "age_ms", answer_number(first_shown, "age_ms"));
         answer_put_cites(a, first, json_object_get(first_shown, "cites"));
     }
-    page = door_page(items, SIZE_MAX);
+    layout.offset = layout.whole ? answer_number(first_shown, "offset") : 0;
+    door_legend_apply(&a->legend, items);
+    page = door_page_in(items, SIZE_MAX, &layout);
     json_decref(items);
     return page;
 }
@@ -103,10 +134,11 @@ static json_t *answer_as_reals(const json_t *v)
     return copy;
 }
 
-static int answer_compare(const struct answer *a, json_t *page, struct mk_fault *reterr)
+static int answer_compare(struct answer *a, json_t *page, bool first_release,
+                          struct mk_fault *reterr)
 {
     json_t *shown = answer_as_reals(json_object_get(page, "items"));
-    json_t *remade = answer_remake(a, json_array_get(shown, 0));
+    json_t *remade = answer_remake(a, json_array_get(shown, 0), first_release);
     json_t *proven = answer_as_reals(json_object_get(remade, "items"));
     int rv = 0;
 
@@ -153,16 +185,18 @@ static json_t *answer_verdict(const struct answer *a, const json_t *page)
 
     for (size_t i = 0; i < by->n; i++)
         json_array_append_new(signers, json_string(MK_HEX(&by->v[i].peer)));
-    return json_pack("{s:i,s:o,s:i}", "certified",
+    return json_pack("{s:i,s:o,s:i,s:O*}", "certified",
                      (int)json_array_size(json_object_get(page, "items")), "signers", signers,
-                     "members", (int)a->members);
+                     "members", (int)a->members, "names",
+                     json_object_size(a->unproven) > 0 ? a->unproven : NULL);
 }
 
 int door_answer_check(const struct door_catalog *c, json_t **ret, json_t *answer,
                       struct mk_fault *reterr)
 {
     json_t *pages = answer_pages(answer), *result = answer;
-    struct answer a = {.catalog = c};
+    struct answer a = {
+        .catalog = c, .legend = {answer_word, json_object()}, .unproven = json_object()};
     int rv;
 
     if (json_array_size(pages) == 0) {
@@ -176,11 +210,17 @@ int door_answer_check(const struct door_catalog *c, json_t **ret, json_t *answer
     else
         rv = answer_read_proof(
             &a, json_object_get(json_object_get(result, "_meta"), DOOR_PROOF_KEY), reterr);
-    for (size_t i = 0; i < json_array_size(pages) && rv == 0; i++)
-        rv = answer_compare(&a, json_array_get(pages, i), reterr);
+    a.words = json_object_get(json_object_get(result, "_meta"), DOOR_LEGEND_KEY);
+    for (size_t i = 0; i < json_array_size(pages) && rv == 0; i++) {
+        rv = answer_compare(&a, json_array_get(pages, i), false, reterr);
+        if (rv != 0 && a.words == NULL)
+            rv = answer_compare(&a, json_array_get(pages, i), true, NULL) == 0 ? 0 : rv;
+    }
     if (rv == 0)
         *ret = answer_verdict(&a, json_array_get(pages, 0));
     json_decref(pages);
+    json_decref(a.legend.used);
+    json_decref(a.unproven);
     mk_buf_done(&a.encoded);
     mk_arena_done(&a.arena);
     return rv;

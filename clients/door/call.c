@@ -67,7 +67,15 @@ bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
 
     if (by->hosted != NULL)
         return door_fail(c, code, "%s", fault->text);
-    door_fail(c, code, "%s: %s; its reason is under `untrusted`", by->name, code);
+    if (door_is_acl_refusal(err, fault)) {
+        struct door_component *k = door_component_of(&c->door->catalog, &by->reference.stable_id);
+        bool writes = fault == &c->fault && !c->queried;
+
+        *(writes ? &k->refuses_writes : &k->refuses_reads) = true;
+        door_fail(c, code, "%s", door_ticket_advice(c->door, k, writes, &c->arena));
+    } else {
+        door_fail(c, code, "%s: %s; its reason is under `untrusted`", by->name, code);
+    }
     said = json_string(fault->text);
     json_object_set_new(json_object_get(c->result, "error"), "untrusted",
                         door_shown(said, MK_FAULT_MAX, ""));
@@ -99,6 +107,8 @@ static void call_sent(struct mk_exec *x, int status, const struct mk_outcome *ou
     c->sent |= !c->querying;
     c->queried = c->querying;
     c->querying = false;
+    if (status == 0 && !c->queried)
+        c->sent_to->refuses_writes = false;
     c->status =
         mk_fault(&c->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
     mk_buf_clear(&c->answer);
@@ -115,6 +125,7 @@ void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_b
 
     c->sending = true;
     c->sent = false;
+    c->sent_to = to;
     if (to->hosted == NULL)
         rv = mk_execute(to->bond, &c->exec, command, MK_STEP_RELIABLE, d->timeout_ms);
     else if (to->hosted->host != NULL)
@@ -164,6 +175,7 @@ void door_call_free(struct door_call *c)
     json_decref(c->arguments);
     json_decref(c->result);
     json_decref(c->proof);
+    json_decref(c->legend);
     json_decref(c->scratch);
     json_decref(c->record);
     json_decref(c->question);
@@ -195,7 +207,8 @@ static void call_end(struct door_call *c)
         c->request = NULL;
         r->call = NULL;
         call_count(c);
-        r->done(r, &(struct door_answer){c->result, c->proof, json_string_value(c->question)});
+        r->done(r, &(struct door_answer){c->result, c->proof, json_string_value(c->question),
+                                         c->legend});
     }
     if (!c->sending)
         door_call_free(c);

@@ -92,6 +92,13 @@ json_t *door_card_new(const struct door_card_facts *f, const char *url, const st
                                       "Puts the message on the board. An agent of this society "
                                       "takes it; its result is the artifact.",
                                       "tags", "tasks"));
+    else
+        json_object_set_new(card, "skills",
+                            json_pack("[{s:s,s:s,s:s,s:[s]}]", "id", "read", "name", "Show tasks",
+                                      "description",
+                                      "Lists the tasks of this society's board, if it has one, "
+                                      "with their results. It takes no new ones.",
+                                      "tags", "tasks"));
     json_object_set_new(card, "signatures", json_array());
     door_card_sign(card, url, key, NULL, 0);
     return card;

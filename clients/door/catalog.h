@@ -21,6 +21,7 @@ struct door_component {
     struct door_hosted *hosted; /* its present deployment, if that runs in this process */
     struct mk_bond *bond;       /* NULL until it is first needed */
     struct mk_bond_watch watch;
+    bool refuses_reads, refuses_writes; /* its ACL did, at the last try with the present tickets */
 };
 
 struct door_surface {
@@ -96,11 +97,31 @@ void door_pointers_of(struct door_pointers *ret, const struct door_surface *s,
 /** Sets `cites` (taken), and `unresolved` to the number of pointers that have no ref in it. */
 void door_put_cites(json_t *item, json_t *cites, const struct door_pointers *of);
 
+/** Does this stored key begin so, as its items show it? */
+bool door_key_begins(const struct door_surface *s, struct mk_bytes key, struct mk_str prefix);
+
+/* --- names and refs in items (legend.c) ------------------------------------------------------- */
+
+/** Beside a page stands its legend, {hex: word}: what it shows in the place of ids and pointers. */
+#define DOOR_LEGEND_KEY "coalition/legend"
+struct door_legend {
+    /** The word for a peer or member id, or for `pointer` where that is not NULL; given. NULL: the
+     * value stays as it is. */
+    json_t *(*word)(struct door_legend *l, const char *hex,
+                    const struct mk_evidence_pointer *pointer);
+    json_t *used; /* an object of the caller, which gets the words */
+};
+/** Replaces pointers, and the ids in `to`, `from`, `by` and `author`, in the items' `untrusted`. */
+void door_legend_apply(struct door_legend *l, json_t *io_items);
+/** The component whose member id this is; or NULL. */
+const struct door_component *door_legend_member(const struct door_catalog *c, const char *hex);
+
 /* --- saved answers (answer.c) ----------------------------------------------------------------- */
 
 #define DOOR_PROOF_KEY "coalition/proof"
 /** Judges the result of a tool or resource, bare or in its JSON-RPC answer. *ret is given: it
  * has `certified`, the number of items shown, their `signers`, and the roster's size as `members`.
+ * `names` has the part of its legend that neither the proof nor the files bear out, if any.
  * MK_EMALFORMED: it is no result; any other error names what was not certified. */
 int door_answer_check(const struct door_catalog *c, json_t **ret, json_t *answer,
                       struct mk_fault *reterr);

@@ -7,7 +7,7 @@
 
 #include "door/catalog.h"
 
-#define DOOR_TIMEOUT_MS 5000u
+#define DOOR_TIMEOUT_MS 4000u /* some clients give up after 5 s, and would never see the error */
 
 struct door_options {
     const char *file;           /* NULL: HOME/coalition.toml */
@@ -33,6 +33,7 @@ struct door_answer {
     json_t *value;        /* what the tool gives, or {error} */
     json_t *proof;        /* base64url of pc(AnswerProof); or NULL */
     const char *question; /* with the error `consent`: if a person agrees, call again `confirmed` */
+    json_t *legend;       /* of the page that `proof` proves (catalog.h); or NULL */
 };
 
 /** Memory of the caller, in place until done() or door_cancel(). */

@@ -1,7 +1,8 @@
 /* http.c - the door on loopback: MCP's streamable HTTP, A2A, the card, and who may come in.
  *
  * Each request is a client of its own. Its answer is JSON, or an event stream if something is sent
- * before the response. Host and Origin are checked first, since any web page can reach loopback. */
+ * before the response. Host and Origin are checked first, since any web page can reach loopback.
+ * A page of an allowed origin may read the answers (CORS), and needs the token as anybody does. */
 #include "door/card.h"
 #include "door/rpc.h"
 #include "web/http.h"
@@ -10,11 +11,18 @@
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
+#include <time.h>
 
 #define METADATA_PATH "/.well-known/oauth-protected-resource"
 #define TOKEN_BYTES 32u
 #define TOKEN_DIGITS_MIN 16u
 #define NONCE_DIGITS_MAX 128u
+#define FIELDS_MAX 12u
+#define CARD_CACHING "max-age=60"
+#define PREFLIGHT_S "600"
+#define SESSION "Mcp-Session-Id"
+/* Requests that are answered at once find room whatever else is under way. */
+#define REQUESTS_MAX (RPC_CALLS_MAX + 2 * RPC_WAITS_MAX + 1)
 #define HEX_DIGITS "0123456789abcdefABCDEF"
 
 struct server {
@@ -24,58 +32,175 @@ struct server {
     struct mk_id token;       /* its hash */
     struct mk_jwt_keys *keys; /* instead of the token */
     struct mk_list visits;
+    unsigned load[RPC_KINDS];
+    struct mk_str *origins; /* of --origin; ends with a zero */
+    struct mk_id card;      /* the hash of the card that was served last */
+    time_t card_since;
+};
+
+/* A request, and the head of its answer so far. */
+struct reply {
+    struct mk_http_asked *asked;
+    struct mk_http_field fields[FIELDS_MAX];
+    size_t n;
+    bool cached;
+    struct mk_arena arena;
 };
 
 struct visit {
     struct door_client client;
     struct mk_list node;
-    struct mk_http_asked *asked;
+    struct server *server;
+    struct reply reply;
+    struct mk_id session; /* the hash of its Mcp-Session-Id, or of none */
     bool streams;
 };
 
 /* --- answering -------------------------------------------------------------------------------- */
 
-static void http_refuse(struct mk_http_asked *a, unsigned status, const char *why,
-                        const struct mk_http_field *extra)
+static void http_field(struct reply *r, const char *name, const char *value)
 {
-    web_answer_json(a, status, json_pack("{s:s}", "message", why), extra);
+    r->fields[r->n++] =
+        (struct mk_http_field){mk_str_of(name), mk_arena_str(&r->arena, mk_str_of(value))};
+}
+
+/* type NULL: it has no body. An answer of the type WEB_EVENTS goes on. */
+static void http_answer(struct reply *r, unsigned status, const char *type, struct mk_bytes body)
+{
+    if (type != NULL)
+        http_field(r, "Content-Type", type);
+    http_field(r, "X-Content-Type-Options", "nosniff");
+    http_field(r, "Cache-Control", r->cached ? CARD_CACHING : "no-store");
+    http_field(r, "Vary", "Origin");
+    mk_http_answer(
+        r->asked,
+        &(struct mk_http_message){status, .fields = r->fields, .n_fields = r->n, .body = body},
+        /* more= */ type != NULL && strcmp(type, WEB_EVENTS) == 0);
+}
+
+static void http_answer_json(struct reply *r, unsigned status, json_t *taken)
+{
+    struct mk_buf body = {0};
+
+    web_put(&body, taken);
+    http_answer(r, status, "application/json", mk_buf_bytes(&body));
+    mk_buf_done(&body);
+}
+
+static void http_refuse(struct reply *r, unsigned status, const char *why)
+{
+    http_answer_json(r, status, json_pack("{s:s}", "message", why));
+}
+
+/* RFC 6750. error is NULL where no token was shown. */
+static void http_challenge(const struct server *s, struct reply *r, const char *error,
+                           const char *scope)
+{
+    struct mk_buf text = {0};
+
+    mk_buf_put_str(&text, "Bearer realm=\"coalition\"");
+    if (error != NULL)
+        mk_buf_printf(&text, ", error=\"%s\"", error);
+    if (s->keys != NULL)
+        mk_buf_printf(&text, ", scope=\"%s\"", scope);
+    if (s->auth_server != NULL)
+        mk_buf_printf(&text, ", resource_metadata=\"%s" METADATA_PATH "\"", s->url);
+    http_field(r, "WWW-Authenticate", mk_buf_text(&text));
+    mk_buf_done(&text);
 }
 
 static void http_end_visit(struct visit *v)
 {
     door_rpc_drop_all(&v->client);
     mk_list_del(&v->node);
+    mk_arena_done(&v->reply.arena);
     mk_free(v);
 }
 
-static void http_event(struct visit *v, json_t *message)
+static void http_begin_stream(struct visit *v)
 {
-    if (!v->streams)
-        web_answer(v->asked, 200, WEB_EVENTS, "", WEB_FIELD("X-Accel-Buffering", "no"));
+    if (v->streams)
+        return;
     v->streams = true;
-    web_send_event(v->asked, (struct web_event){0}, json_incref(message));
+    http_field(&v->reply, "X-Accel-Buffering", "no");
+    http_answer(&v->reply, 200, WEB_EVENTS, (struct mk_bytes){0});
+}
+
+static void http_end_stream(struct visit *v)
+{
+    http_begin_stream(v);
+    mk_http_part(v->reply.asked, (struct mk_bytes){0});
+    http_end_visit(v);
+}
+
+/* The door keeps nothing of a session. Its id only tells whose request a cancellation means. */
+static void http_open_session(struct visit *v)
+{
+    struct mk_b16 id;
+
+    mk_entropy(v->client.door->loop, &id, sizeof id);
+    http_field(&v->reply, SESSION, MK_HEX(&id));
 }
 
 static void http_send(struct door_client *client, json_t *message, unsigned status)
 {
     struct visit *v = mk_container_of(client, struct visit, client);
 
-    if (status == 0 || v->streams)
-        http_event(v, message);
-    if (status == 0)
+    if (status == 0 || v->streams) {
+        http_begin_stream(v);
+        web_send_event(v->reply.asked, (struct web_event){0}, json_incref(message));
+        if (status != 0)
+            http_end_stream(v);
         return;
-    if (v->streams)
-        mk_http_part(v->asked, (struct mk_bytes){0});
-    else
-        web_answer_json(v->asked, status, json_incref(message), NULL);
+    }
+    if (client->greeted)
+        http_open_session(v);
+    else if (status == 403)
+        http_challenge(v->server, &v->reply, "insufficient_scope", "write");
+    else if (status == 503)
+        http_field(&v->reply, "Retry-After", "1");
+    http_answer_json(&v->reply, status, json_incref(message));
     http_end_visit(v);
+}
+
+static bool http_may_cancel(const struct visit *by, struct visit *v, const json_t *id)
+{
+    if (v == by || strcmp(v->client.caller, by->client.caller) != 0 ||
+        !mk_id_eq(&v->session, &by->session))
+        return false;
+    mk_list_each_of (const struct door_exchange, x, &v->client.exchanges, node) {
+        if (json_equal(x->id, id))
+            return true;
+    }
+    return false;
+}
+
+/* Clients without a session may share a token and an id. Then nobody knows whose request is meant.
+ */
+static void http_cancels(struct door_client *client, const json_t *id)
+{
+    const struct visit *by = mk_container_of(client, struct visit, client);
+    struct mk_list *visits = &by->server->visits;
+    struct visit *meant = NULL;
+    unsigned n = 0;
+
+    mk_list_each_of (struct visit, v, visits, node) {
+        if (http_may_cancel(by, v, id) && ++n == 1)
+            meant = v;
+    }
+    if (n == 1)
+        door_mcp_cancel(&meant->client, id); /* which ends its visit if a batch is answered by it */
+    mk_list_each_of (struct visit, v, visits, node) {
+        if (v != by && mk_list_empty(&v->client.exchanges))
+            http_end_stream(v);
+    }
 }
 
 /* a NULL: all of them. */
 static void http_gone(struct mk_http_server *http, struct mk_http_asked *a)
 {
     mk_list_each_of (struct visit, v, &mk_container_of(http, struct server, http)->visits, node) {
-        if (a == NULL || v->asked == a)
+        if (a == NULL || v->reply.asked == a)
             http_end_visit(v);
     }
 }
@@ -92,16 +217,45 @@ static bool http_skip(struct mk_str *io, const char *prefix)
     return true;
 }
 
+struct mk_str door_query_value(const struct mk_http_message *m, const char *name)
+{
+    struct mk_str query = m->target;
+
+    for (mk_str_cut(&query, '?'); query.n > 0;) {
+        struct mk_str pair = mk_str_cut(&query, '&');
+
+        if (http_skip(&pair, name) && http_skip(&pair, "="))
+            return pair;
+    }
+    return MK_STR("");
+}
+
 static bool http_is_ours(const struct server *s, const struct mk_http_message *m)
 {
     struct mk_str host = mk_http_value(m, "Host"), origin = mk_http_value(m, "Origin");
     const char *authority = strstr(s->url, "://") + strlen("://");
     struct mk_str own_host = {authority, strcspn(authority, "/")};
     struct mk_str own_origin = {s->url, (size_t)(authority - s->url) + own_host.n};
+    bool allowed =
+        origin.p == NULL || mk_str_eq(origin, own_origin) || mk_http_is_loopback_origin(origin);
 
-    return (mk_http_is_loopback(host) || mk_str_eq(host, own_host)) &&
-           (origin.p == NULL || mk_str_eq(origin, own_origin) ||
-            mk_http_is_loopback_origin(origin));
+    for (const struct mk_str *o = s->origins; o->p != NULL; o++)
+        allowed |= origin.n == o->n && strncasecmp(origin.p, o->p, o->n) == 0;
+    return allowed && (mk_http_is_loopback(host) || mk_str_eq(host, own_host));
+}
+
+/* A browser shows no token here. It is allowed all fields, since MCP has Mcp-Param-* too. */
+static void http_preflight(struct reply *r, const struct mk_http_message *m)
+{
+    struct mk_str fields = mk_http_value(m, "Access-Control-Request-Headers");
+
+    http_field(r, "Access-Control-Allow-Methods", "GET, POST, DELETE");
+    if (fields.n > 0)
+        http_field(r, "Access-Control-Allow-Headers", mk_arena_str(&r->arena, fields).p);
+    if (mk_http_value(m, "Access-Control-Request-Private-Network").n > 0)
+        http_field(r, "Access-Control-Allow-Private-Network", "true");
+    http_field(r, "Access-Control-Max-Age", PREFLIGHT_S);
+    http_answer(r, 204, NULL, (struct mk_bytes){0});
 }
 
 static bool http_has_scope(const json_t *claims, const char *scope)
@@ -155,41 +309,49 @@ static unsigned http_admit(const struct server *s, struct door_client *io,
     return mk_secret_eq(hash.b, s->token.b, sizeof hash.b) ? 0 : 401;
 }
 
-static void http_challenge(const struct server *s, struct mk_http_asked *a, unsigned status)
-{
-    struct mk_buf challenge = {0};
-
-    mk_buf_printf(&challenge, "Bearer error=\"%s\"",
-                  status == 401 ? "invalid_token" : "insufficient_scope");
-    if (s->auth_server != NULL)
-        mk_buf_printf(&challenge, ", resource_metadata=\"%s" METADATA_PATH "\"", s->url);
-    http_refuse(a, status,
-                s->keys != NULL
-                    ? "A JWT is required, with this door's URL as aud and the scope read or write"
-                    : "Send the line of this door's --token file as a bearer token",
-                WEB_FIELD("WWW-Authenticate", mk_buf_text(&challenge)));
-    mk_buf_done(&challenge);
-}
-
 /* --- pages ------------------------------------------------------------------------------------ */
 
-static void http_card(struct server *s, struct mk_http_asked *a, struct mk_str target,
-                      struct mk_arena *arena)
+/* card is taken. */
+static void http_cached_card(struct server *s, struct reply *r, const struct mk_http_message *m,
+                             json_t *card)
 {
-    const char *query = strstr(mk_arena_str(arena, target).p, "nonce=");
-    const char *digits = query != NULL ? query + strlen("nonce=") : "";
-    struct mk_str nonce = {digits, strcspn(digits, "&")};
+    const char *held = mk_arena_str(&r->arena, mk_http_value(m, "If-None-Match")).p, *tag;
+    struct mk_buf body = {0};
+    char date[sizeof "Sun, 06 Nov 1994 08:49:37 GMT"];
+    struct mk_id hash;
+    struct tm utc;
+
+    web_put(&body, card);
+    hash = mk_hash(mk_buf_bytes(&body));
+    if (!mk_id_eq(&hash, &s->card))
+        s->card_since = (time_t)(mk_wall_ms(s->door->loop) / 1000);
+    s->card = hash;
+    tag = mk_arena_printf(&r->arena, "\"%s\"", MK_HEX(&hash));
+    r->cached = true;
+    http_field(r, "ETag", tag);
+    if (strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S GMT", gmtime_r(&s->card_since, &utc)) >
+        0)
+        http_field(r, "Last-Modified", date);
+    http_answer(r, strstr(held, tag) != NULL ? 304 : 200, "application/json", mk_buf_bytes(&body));
+    mk_buf_done(&body);
+}
+
+static void http_card(struct server *s, struct reply *r, const struct mk_http_message *m)
+{
+    struct mk_str nonce = mk_arena_str(&r->arena, door_query_value(m, "nonce"));
     json_t *card;
 
-    if (nonce.n > NONCE_DIGITS_MAX || strspn(digits, HEX_DIGITS) != nonce.n) {
-        http_refuse(a, 400, "nonce: up to 128 hex digits", NULL);
+    if (nonce.n > NONCE_DIGITS_MAX || strspn(nonce.p, HEX_DIGITS) != nonce.n) {
+        http_refuse(r, 400, "nonce: up to 128 hex digits");
         return;
     }
     card = door_card_of(s->door, s->url);
-    if (nonce.n > 0)
-        door_card_sign(card, s->url, &s->door->key, mk_arena_str(arena, nonce).p,
-                       mk_wall_ms(s->door->loop));
-    web_answer_json(a, 200, card, NULL);
+    if (nonce.n == 0) {
+        http_cached_card(s, r, m, card);
+        return;
+    }
+    door_card_sign(card, s->url, &s->door->key, nonce.p, mk_wall_ms(s->door->loop));
+    http_answer_json(r, 200, card);
 }
 
 /* RFC 9728. */
@@ -200,7 +362,7 @@ static json_t *http_metadata(const struct server *s)
                      "bearer_methods_supported", "header");
 }
 
-static void http_metrics(const struct door *d, struct mk_http_asked *a)
+static void http_metrics(const struct door *d, struct reply *r)
 {
     struct mk_buf text = {0};
     const char *labels;
@@ -217,63 +379,89 @@ static void http_metrics(const struct door *d, struct mk_http_asked *a)
                   "coalition_door_seconds_sum %" PRIu64 "e-3\ncoalition_door_seconds_count %" PRIu64
                   "\n",
                   d->busy_ms, d->answered);
-    web_answer(a, 200, "text/plain; version=0.0.4", mk_buf_text(&text), NULL);
+    http_answer(r, 200, "text/plain; version=0.0.4", mk_buf_bytes(&text));
     mk_buf_done(&text);
 }
 
-static void http_visit(struct server *s, struct mk_http_asked *a, const struct mk_http_message *m,
+/* The visit takes the reply. */
+static void http_visit(struct server *s, struct reply *r, const struct mk_http_message *m,
                        const struct door_client *who, bool a2a)
 {
     struct visit *v = mk_alloc(sizeof *v);
 
-    v->client = *who;
-    v->asked = a;
+    *v = (struct visit){*who, .server = s, .reply = *r,
+                        .session = mk_hash(mk_str_bytes(mk_http_value(m, SESSION)))};
+    *r = (struct reply){0};
     mk_list_init(&v->client.exchanges);
     mk_list_add_tail(&s->visits, &v->node);
     if (a2a) {
         door_a2a_receive(&v->client, m);
     } else if (!door_mcp_receive(&v->client, m->body, m)) {
-        mk_http_answer(a, &(struct mk_http_message){.status = 202}, false);
+        http_answer(&v->reply, 202, NULL, (struct mk_bytes){0});
         http_end_visit(v);
     }
 }
 
-static void http_private(struct server *s, struct mk_http_asked *a, const struct mk_http_message *m,
+static void http_private(struct server *s, struct reply *r, const struct mk_http_message *m,
                          struct mk_str path)
 {
-    struct door_client who = {.door = s->door, .send = http_send, .http = true};
+    struct door_client who = {.door = s->door,
+                              .send = http_send,
+                              .http = true,
+                              .shared_load = s->load,
+                              .cancels = http_cancels};
     unsigned refusal = http_admit(s, &who, m);
 
-    if (refusal != 0)
-        http_challenge(s, a, refusal);
-    else if (mk_str_is(path, "/metrics"))
-        http_metrics(s->door, a);
-    else if (!mk_str_is(m->method, "POST"))
-        http_refuse(a, 405, "Use POST", WEB_FIELD("Allow", "POST"));
-    else
-        http_visit(s, a, m, &who, mk_str_is(path, "/a2a"));
+    if (refusal != 0) {
+        http_challenge(s, r,
+                       refusal == 403                            ? "insufficient_scope"
+                       : mk_http_value(m, "Authorization").n > 0 ? "invalid_token"
+                                                                 : NULL,
+                       "read write");
+        http_refuse(
+            r, refusal,
+            s->keys != NULL
+                ? "A JWT is required, with this door's URL as aud and the scope read or write"
+                : "Send the line of this door's --token file as a bearer token");
+    } else if (mk_str_is(path, "/metrics")) {
+        http_metrics(s->door, r);
+    } else if (!mk_str_is(m->method, "POST")) {
+        http_field(r, "Allow", "POST");
+        http_refuse(r, 405, "Use POST");
+    } else {
+        http_visit(s, r, m, &who, mk_str_is(path, "/a2a"));
+    }
 }
 
 static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
                        const struct mk_http_message *m)
 {
     struct server *s = mk_container_of(http, struct server, http);
-    struct mk_arena arena = {0};
-    struct mk_str path = mk_http_path(m, &arena);
+    struct reply r = {a};
+    struct mk_str path = mk_http_path(m, &r.arena), origin = mk_http_value(m, "Origin");
+    bool ours = http_is_ours(s, m);
 
-    if (!http_is_ours(s, m))
-        http_refuse(a, 403, "Host and Origin must be loopback or the door's --url", NULL);
+    path.n -= path.n > 1 && path.p[path.n - 1] == '/';
+    if (ours && origin.n > 0) {
+        http_field(&r, "Access-Control-Allow-Origin", mk_arena_str(&r.arena, origin).p);
+        http_field(&r, "Access-Control-Expose-Headers",
+                   "WWW-Authenticate, Retry-After, ETag, " SESSION);
+    }
+    if (!ours)
+        http_refuse(&r, 403, "Host and Origin must be loopback, the door's --url, or an --origin");
+    else if (mk_str_is(m->method, "OPTIONS"))
+        http_preflight(&r, m);
     else if (mk_str_is(path, "/mcp") || mk_str_is(path, "/a2a") || mk_str_is(path, "/metrics"))
-        http_private(s, a, m, path);
+        http_private(s, &r, m, path);
     else if (mk_str_is(path, DOOR_CARD_PATH))
-        http_card(s, a, m->target, &arena);
+        http_card(s, &r, m);
     else if (mk_str_is(path, DOOR_JWKS_PATH))
-        web_answer_json(a, 200, door_card_jwks(&s->door->key.peer), NULL);
+        http_answer_json(&r, 200, door_card_jwks(&s->door->key.peer));
     else if (s->auth_server != NULL && http_skip(&path, METADATA_PATH))
-        web_answer_json(a, 200, http_metadata(s), NULL);
+        http_answer_json(&r, 200, http_metadata(s));
     else
-        http_refuse(a, 404, "MCP is at /mcp, A2A at /a2a", NULL);
-    mk_arena_done(&arena);
+        http_refuse(&r, 404, "MCP is at /mcp, A2A at /a2a");
+    mk_arena_done(&r.arena);
 }
 
 /* --- starting: each function returns an exit status ------------------------------------------- */
@@ -328,12 +516,33 @@ static int http_read_issuer(struct server *s, struct coa_tool *t, const char *pa
     return status;
 }
 
+static int http_read_origins(struct server *s, struct coa_tool *t)
+{
+    unsigned n = coa_tool_count(t, "--origin");
+
+    s->origins = mk_arena_take(&t->arena, (n + 1) * sizeof *s->origins);
+    s->origins[n] = (struct mk_str){0};
+    while (n-- > 0) {
+        struct mk_str origin = mk_str_of(coa_tool_word(t, "--origin", n)), host = origin;
+        size_t scheme = mk_str_cut(&host, ':').n;
+        size_t length = mk_str_skip(&host, "//") ? strcspn(host.p, "/*?#@ ") : 0;
+
+        if (scheme == 0 || length == 0 || (length < host.n && strcmp(host.p + length, "/") != 0))
+            return coa_tool_misuse(
+                t, "--origin: expected a scheme and a host, such as https://app.example");
+        s->origins[n] = (struct mk_str){origin.p, origin.n - (host.n - length)};
+    }
+    return 0;
+}
+
 static int http_configure(struct server *s, struct coa_tool *t, const char *listen)
 {
     const char *token = coa_tool_word(t, "--token", 0), *issuer = coa_tool_word(t, "--issuer", 0);
     int status = door_tool_url(t, "--url", &s->url);
 
     s->auth_server = coa_tool_word(t, "--auth-server", 0);
+    if (status == 0)
+        status = http_read_origins(s, t);
     if (status != 0)
         return status;
     if (!mk_http_is_loopback(mk_str_of(listen)))
@@ -349,7 +558,7 @@ static int http_configure(struct server *s, struct coa_tool *t, const char *list
 
 int door_serve_http(struct door *d, struct coa_tool *t)
 {
-    struct server s = {{http_asked, http_gone, RPC_MESSAGE_MAX, RPC_CALLS_MAX}, d};
+    struct server s = {{http_asked, http_gone, RPC_MESSAGE_MAX, REQUESTS_MAX}, d};
     const char *listen = coa_tool_word(t, "--listen", 0);
     int status = http_configure(&s, t, listen);
     char local[MK_ADDRESS_MAX];

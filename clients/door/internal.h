@@ -91,7 +91,7 @@ struct door_call {
     struct door *door;
     const struct door_tool *tool;
     struct door_request *request; /* NULL: a duty, or nobody waits any more */
-    json_t *arguments, *result, *proof;
+    json_t *arguments, *result, *proof, *legend;
     json_t *scratch;       /* an object for the step */
     struct mk_arena arena; /* emptied after each step */
     bool is_duty, raw;
@@ -109,6 +109,7 @@ struct door_call {
     bool resumed;      /* an earlier call began it, and may have been committed */
     json_t *question;  /* for a person */
     struct mk_exec exec;
+    struct door_component *sent_to;
     bool sending, sent;     /* no step runs while sending */
     bool querying, queried; /* the last that was sent is a query; and its answer has come */
     int status;             /* of what was sent */
@@ -158,6 +159,11 @@ json_t *door_extra(const struct door_call *c, const char *key);
 
 /** Begins to follow a surface, unless the door does. NULL: its component cannot be bound. */
 const struct mk_archive_status *door_follow(struct door *d, struct door_surface *s);
+/** Did an ACL refuse, rather than a machine's rule? */
+bool door_is_acl_refusal(int err, const struct mk_fault *fault);
+/** What to ask for after such a refusal; lent from a. */
+const char *door_ticket_advice(const struct door *d, const struct door_component *k, bool writes,
+                               struct mk_arena *a);
 /** Its verified copy is here. */
 bool door_need(struct door_call *c, struct door_surface *s);
 /** And its committee answers, so the copy is current. */

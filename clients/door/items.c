@@ -236,3 +236,23 @@ bool door_key_parse(struct mk_bytes *ret, const struct door_surface *s, struct m
     *ret = mk_encode_in(a, t, value);
     return true;
 }
+
+bool door_key_begins(const struct door_surface *s, struct mk_bytes key, struct mk_str prefix)
+{
+    const struct mk_type *t = s->spec.key;
+    bool hex = t == NULL || items_is_hex(t);
+    json_t *shown = hex ? web_json_hex(key) : items_decode(t, key, NULL);
+    struct mk_buf text = {0};
+    bool begins;
+
+    if (json_is_string(shown))
+        mk_buf_put(&text, json_string_value(shown), json_string_length(shown));
+    else
+        web_dump(&text, shown, JSON_ENCODE_ANY);
+    if (hex)
+        mk_str_skip(&prefix, HEX_KEY);
+    begins = text.n >= prefix.n && mk_bytes_eq(MK_BYTES(text.p, prefix.n), mk_str_bytes(prefix));
+    mk_buf_done(&text);
+    json_decref(shown);
+    return begins;
+}

@@ -30,6 +30,12 @@ static bool mcp_is_legacy(struct mk_str version)
     return *v != NULL;
 }
 
+/* An HTTP request without a version is of 2025-03-26. */
+static bool mcp_has_batches(struct mk_str version)
+{
+    return version.n == 0 || mk_str_is(version, "2025-03-26") || mk_str_is(version, "2024-11-05");
+}
+
 static json_t *mcp_server_info(void)
 {
     return json_pack("{s:s,s:s}", "name", "coalition", "version", MK_RELEASE);
@@ -41,6 +47,12 @@ json_t *door_mcp_text(const json_t *value)
 
     web_dump(&text, value, 0);
     return web_json_string(&text);
+}
+
+json_t *door_mcp_proof(const struct door_answer *a)
+{
+    return json_pack("{s:O,s:O*}", DOOR_PROOF_KEY, a->proof, DOOR_LEGEND_KEY,
+                     json_object_size(a->legend) > 0 ? a->legend : NULL);
 }
 
 void door_mcp_reply(struct door_exchange *x, json_t *result, int ttl_ms)
@@ -78,6 +90,7 @@ static void mcp_initialize(struct door_exchange *x)
     json_t *result = mcp_greeting(x);
 
     x->client->greeted = true;
+    x->client->batches = asked.n > 0 && mcp_has_batches(asked);
     x->client->can_elicit = door_mcp_can_elicit(json_object_get(x->params, "capabilities"));
     json_object_set_new(result, "protocolVersion",
                         json_string(mcp_is_legacy(asked) ? asked.p : legacy[0]));
@@ -102,7 +115,7 @@ static void mcp_dispatch(struct door_exchange *x)
         {"tools/list", door_mcp_list_tools, true},
         {"server/discover", mcp_discover, true},
         {"initialize", mcp_initialize, !x->modern},
-        {"ping", mcp_ping, true},
+        {"ping", mcp_ping, !x->modern},
         {"resources/list", door_mcp_list_resources, true},
         {"resources/templates/list", door_mcp_list_templates, true},
         {"resources/read", door_mcp_read_resource, true},
@@ -142,8 +155,7 @@ static bool mcp_headers_agree(const struct door_exchange *x, const struct mk_htt
                         : web_is(x->message, "method", "resources/read") ? "uri"
                                                                          : NULL;
 
-    return mk_str_is(mk_http_value(http, "MCP-Protocol-Version"), MODERN) &&
-           mcp_header_is(http, "Mcp-Method", json_object_get(x->message, "method")) &&
+    return mcp_header_is(http, "Mcp-Method", json_object_get(x->message, "method")) &&
            (named == NULL || mcp_header_is(http, "Mcp-Name", json_object_get(x->params, named)));
 }
 
@@ -159,21 +171,36 @@ static void mcp_request(struct door_exchange *x, const struct mk_http_message *h
 
     x->modern = version != NULL || (header.n > 0 && !mcp_is_legacy(header));
     if (x->modern ? !stated : !greeted)
-        door_rpc_fail(x, RPC_PARAMS,
-                      "_meta: " MCP_META
-                      "protocolVersion and clientCapabilities are required; older "
-                      "clients begin with initialize",
+        door_rpc_refuse(x, 400, RPC_PARAMS,
+                        "_meta: " MCP_META
+                        "protocolVersion and clientCapabilities are required; older "
+                        "clients begin with initialize",
+                        NULL);
+    else if (x->batch != NULL && (x->modern || web_is(x->message, "method", "initialize")))
+        door_rpc_fail(x, RPC_INVALID, "Invalid request: this one cannot be part of a batch", NULL);
+    else if (x->modern && http != NULL && !mk_str_eq(header, web_str(version)))
+        door_rpc_fail(x, MCP_HEADER_MISMATCH,
+                      "Header mismatch: MCP-Protocol-Version must repeat the version in _meta",
                       NULL);
     else if (x->modern && !mk_str_is(web_str(version), MODERN))
         door_rpc_fail(x, MCP_VERSION, "Unsupported protocol version",
                       json_pack("{s:o,s:O}", "supported", mcp_versions(), "requested", version));
     else if (x->modern && http != NULL && !mcp_headers_agree(x, http))
-        door_rpc_fail(
-            x, MCP_HEADER_MISMATCH,
-            "Header mismatch: MCP-Protocol-Version, Mcp-Method and Mcp-Name must repeat the body",
-            NULL);
+        door_rpc_fail(x, MCP_HEADER_MISMATCH,
+                      "Header mismatch: Mcp-Method and Mcp-Name must repeat the body", NULL);
     else
         mcp_dispatch(x);
+}
+
+/* Only one is ended, since the end of an exchange may be that of its client. */
+void door_mcp_cancel(struct door_client *client, const json_t *id)
+{
+    mk_list_each_of (struct door_exchange, x, &client->exchanges, node) {
+        if (json_equal(x->id, id)) {
+            door_rpc_drop(x);
+            return;
+        }
+    }
 }
 
 /* Of all notifications and responses, only a cancellation and a person's answer matter. */
@@ -181,28 +208,48 @@ static void mcp_notice(struct door_client *client, json_t *message)
 {
     json_t *cancelled = json_object_get(json_object_get(message, "params"), "requestId");
 
+    if (web_is(message, "method", "notifications/cancelled"))
+        (client->cancels != NULL ? client->cancels : door_mcp_cancel)(client, cancelled);
     mk_list_each_of (struct door_exchange, x, &client->exchanges, node) {
-        if (web_is(message, "method", "notifications/cancelled") && json_equal(x->id, cancelled))
-            door_rpc_drop(x);
-        else if (x->question != 0 && x->question == web_get_number(message, "id"))
+        if (x->question != 0 && x->question == web_get_number(message, "id"))
             door_mcp_decide(x, json_object_get(message, "result"));
     }
+}
+
+static bool mcp_message(struct door_client *client, json_t *message,
+                        const struct mk_http_message *http, struct door_batch *batch)
+{
+    bool notice = json_object_get(message, "method") != NULL
+                      ? json_object_get(message, "id") == NULL
+                      : json_object_get(message, "result") != NULL ||
+                            json_object_get(message, "error") != NULL;
+    struct door_exchange *x = notice ? NULL : door_rpc_begin(client, message, batch);
+
+    if (notice)
+        mcp_notice(client, message);
+    else if (x != NULL)
+        mcp_request(x, http);
+    return !notice;
 }
 
 bool door_mcp_receive(struct door_client *client, struct mk_bytes text,
                       const struct mk_http_message *http)
 {
     json_t *message = door_parse(text);
-    bool notice = json_object_get(message, "method") != NULL
-                      ? json_object_get(message, "id") == NULL
-                      : json_object_get(message, "result") != NULL ||
-                            json_object_get(message, "error") != NULL;
-    struct door_exchange *x = notice ? NULL : door_rpc_begin(client, message);
+    size_t n = json_array_size(message);
+    bool answered, batches = http != NULL
+                                 ? mcp_has_batches(mk_http_value(http, "MCP-Protocol-Version"))
+                                 : client->batches;
 
-    if (notice)
-        mcp_notice(client, message);
-    else if (x != NULL)
-        mcp_request(x, http);
+    if (batches && n > 0 && n <= RPC_CALLS_MAX) {
+        struct door_batch *batch = door_rpc_batch();
+
+        for (size_t i = 0; i < n; i++)
+            mcp_message(client, json_array_get(message, i), http, batch);
+        answered = door_rpc_batch_end(client, batch);
+    } else {
+        answered = mcp_message(client, message, http, NULL);
+    }
     json_decref(message);
-    return !notice;
+    return answered;
 }

@@ -81,8 +81,7 @@ static void resources_read_done(struct door_request *r, const struct door_answer
     }
     content = json_pack("{s:s,s:s,s:o}", "uri", web_get_text(x->params, "uri"), "mimeType", MIME,
                         "text", door_mcp_text(a->value));
-    door_mcp_reply(
-        x, json_pack("{s:[o],s:{s:O}}", "contents", content, "_meta", DOOR_PROOF_KEY, a->proof), 0);
+    door_mcp_reply(x, json_pack("{s:[o],s:o}", "contents", content, "_meta", door_mcp_proof(a)), 0);
 }
 
 void door_mcp_read_resource(struct door_exchange *x)
@@ -90,7 +89,7 @@ void door_mcp_read_resource(struct door_exchange *x)
     struct door_surface *s = resources_named(x);
     json_t *arguments;
 
-    if (s == NULL)
+    if (s == NULL || !door_rpc_admit(x, RPC_SHORT))
         return;
     arguments = json_pack("{s:s}", "surface", s->name);
     x->request.done = resources_read_done;
@@ -137,8 +136,11 @@ void door_mcp_listen(struct door_exchange *x)
 {
     json_t *wanted =
         json_object_get(json_object_get(x->params, "notifications"), "resourceSubscriptions");
-    json_t *granted = json_array();
+    json_t *granted;
 
+    if (!door_rpc_admit(x, RPC_WAIT))
+        return;
+    granted = json_array();
     x->watched = json_object();
     for (size_t i = 0; i < json_array_size(wanted); i++) {
         const char *uri = web_str(json_array_get(wanted, i)).p;
@@ -175,8 +177,7 @@ void door_mcp_subscribe(struct door_exchange *x)
         door_rpc_reply(x, json_object());
         return;
     }
-    door_rpc_send(x->client, json_pack("{s:O,s:{}}", "id", x->id, "result"));
-    x->id = NULL; /* it is answered, so nobody can cancel it */
+    door_rpc_acknowledge(x, json_object());
     x->watched = json_pack("{s:I}", uri, resources_index(x, uri));
     resources_look(&x->timer);
 }

@@ -107,8 +107,11 @@ static void tools_unanswered(struct mk_timer *t)
 static void tools_ask_legacy(struct door_exchange *x, const char *question)
 {
     struct mk_env *loop = x->client->door->loop;
-    json_t *request = tools_elicitation(question);
+    json_t *request;
 
+    if (!door_rpc_admit(x, RPC_WAIT))
+        return;
+    request = tools_elicitation(question);
     x->question = ++x->client->questions;
     web_set_number(request, "id", x->question);
     door_rpc_send(x->client, request);
@@ -118,15 +121,16 @@ static void tools_ask_legacy(struct door_exchange *x, const char *question)
 
 /* --- calls ------------------------------------------------------------------------------------ */
 
-static void tools_reply(struct door_exchange *x, json_t *value, json_t *proof)
+static void tools_reply(struct door_exchange *x, const struct door_answer *a)
 {
+    json_t *value = a->value;
     json_t *result = json_pack("{s:[{s:s,s:o}],s:O}", "content", "type", "text", "text",
                                door_mcp_text(value), "structuredContent", value);
 
     if (json_object_get(value, "error") != NULL)
         json_object_set_new(result, "isError", json_true());
-    if (proof != NULL)
-        json_object_set_new(result, "_meta", json_pack("{s:O}", DOOR_PROOF_KEY, proof));
+    if (a->proof != NULL)
+        json_object_set_new(result, "_meta", door_mcp_proof(a));
     door_mcp_reply(x, result, -1);
 }
 
@@ -139,7 +143,7 @@ static void tools_done(struct door_request *r, const struct door_answer *a)
     else if (a->question != NULL && x->client->can_elicit)
         tools_ask_legacy(x, a->question);
     else
-        tools_reply(x, a->value, a->proof);
+        tools_reply(x, a);
 }
 
 static void tools_waiting(struct door_request *r)
@@ -171,6 +175,9 @@ static void tools_start(struct door_exchange *x, bool confirmed)
                                        .confirmed = confirmed,
                                        .trace = strlen(trace) == TRACEPARENT_BYTES ? trace : NULL};
     door_call(x->client->door, &x->request, tools_name(x), json_object_get(x->params, "arguments"));
+    /* Its first step comes later, so a call that is turned away here has done nothing. */
+    door_rpc_admit(x,
+                   web_get_number(x->request.call->arguments, "wait_s") > 0 ? RPC_WAIT : RPC_SHORT);
 }
 
 void door_mcp_decide(struct door_exchange *x, const json_t *elicited)
@@ -185,7 +192,7 @@ void door_mcp_decide(struct door_exchange *x, const json_t *elicited)
         return;
     }
     error = door_schema_error(x->client->door->schema, "consent", "the person did not allow it");
-    tools_reply(x, error, NULL);
+    tools_reply(x, &(struct door_answer){error});
     json_decref(error);
 }
 
@@ -201,9 +208,11 @@ void door_mcp_call_tool(struct door_exchange *x)
     bool resumes = x->modern && json_object_get(x->params, "requestState") != NULL;
     struct mk_id key = tools_consent_key(x->client->door);
 
-    if (!tools_offered(x->client, tools_name(x)))
+    if (!door_offers(x->client->door, tools_name(x)))
         door_rpc_fail(x, RPC_PARAMS, "Unknown tool: tools/list has those that the mandate offers",
                       NULL);
+    else if (!tools_offered(x->client, tools_name(x)))
+        door_rpc_refuse(x, 403, RPC_PARAMS, "This tool needs a token of the scope write", NULL);
     else if (resumes && !door_consent_holds(&key, x->client->caller, x->params,
                                             mk_wall_ms(x->client->door->loop)))
         door_rpc_fail(x, RPC_PARAMS,

@@ -1,9 +1,11 @@
 /* read.c - the tools that only read: overview, read, verify. They answer from the archives. */
 #include "door/internal.h"
+#include "door/names.h"
 
 #include <mosaik/clock.h>
 
 #define LIMIT_MAX 50u        /* as in tools.json */
+#define CITED_MS 1000u       /* that a page waits for a surface which it cites */
 #define OVERVIEW_SPARE 2000u /* bytes for the longest item and `next` */
 
 /* --- overview --------------------------------------------------------------------------------- */
@@ -42,19 +44,31 @@ static bool read_applies(const struct door *d, const struct door_tool *t,
     return t->target(d) == s || (t->acts_on != NULL && t->acts_on(d, s));
 }
 
-static json_t *read_describe(struct door *d, const struct door_surface *s, json_t *may)
+/* Why a surface cannot be read, or NULL. */
+static const char *read_obstacle(struct door_call *c, const struct door_surface *s)
 {
-    const struct mk_reference *r = &s->component->reference;
-    const char *why_not = NULL, *tool, *type = s->spec.value->name;
+    const struct mk_archive_status *held =
+        s->archive != NULL ? mk_archive_status(s->archive) : NULL;
+    const struct door_component *k = s->component;
+
+    if (!k->reference.has_version0 && !k->reference.operator_.some)
+        return "the file states neither its committee nor its operator";
+    if (k->refuses_reads || (held != NULL && door_is_acl_refusal(held->error, &held->fault)))
+        return door_ticket_advice(c->door, k, false, &c->arena);
+    return held != NULL && held->error != 0 ? mk_strerror(held->error) : NULL;
+}
+
+static json_t *read_describe(struct door_call *c, const struct door_surface *s, json_t *may)
+{
+    const struct door *d = c->door;
+    const char *why_not = read_obstacle(c, s), *tool, *type = s->spec.value->name;
     struct mk_str holds = type != NULL && type[0] != '\0' ? mk_str_of(type) : s->layout;
     json_t *can = json_array(), *rate;
 
-    if (!r->has_version0 && !r->operator_.some)
-        why_not = "the file states neither its committee nor its operator";
-    else if (s->archive != NULL && mk_archive_status(s->archive)->error != 0)
-        why_not = mk_strerror(mk_archive_status(s->archive)->error);
-    else
+    if (why_not == NULL)
         json_array_append_new(can, json_string("read"));
+    if (why_not == NULL && s->component->refuses_writes)
+        why_not = door_ticket_advice(d, s->component, true, &c->arena);
     json_object_foreach(may, tool, rate)
     {
         if (why_not == NULL && read_applies(d, door_tool_named(tool), s))
@@ -86,7 +100,7 @@ static void read_overview(struct door_call *c)
                   web_json_hex(MK_ID_BYTES(&catalog->fingerprint)), "you", you, "items", items);
     for (used = door_size(c->result); s != NULL && used < DOOR_PAGE_BYTES - OVERVIEW_SPARE;
          s = s->next) {
-        json_t *item = read_describe(c->door, s, json_object_get(you, "may"));
+        json_t *item = read_describe(c, s, json_object_get(you, "may"));
 
         used += door_size(item) + 1;
         json_array_append_new(items, item);
@@ -99,10 +113,98 @@ static void read_overview(struct door_call *c)
 
 /* --- read ------------------------------------------------------------------------------------- */
 
-/* Answers with as many of the items (taken) as fit, and with their proof. Returns how many. */
+/* The ref of a stream's item, by its clock, which ascends; or NULL. Most clocks are the index. */
+static json_t *read_find_cited(const struct door_surface *s, const struct mk_evidence_pointer *p)
+{
+    uint64_t low = mk_archive_status(s->archive)->first, high = mk_archive_status(s->archive)->last;
+    struct mk_id commit;
+
+    if (mk_archive_item(s->archive, p->clock, NULL, &commit) && mk_id_eq(&commit, &p->commit))
+        return door_ref_at(s, p->clock);
+    while (low < high) {
+        uint64_t middle = low + (high - low) / 2;
+
+        if (mk_archive_pointer(s->archive, middle).clock < p->clock)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return mk_archive_item(s->archive, low, NULL, &commit) && mk_id_eq(&commit, &p->commit)
+               ? door_ref_at(s, low)
+               : NULL;
+}
+
+static bool read_is_coming(const struct mk_archive_status *held,
+                           const struct mk_evidence_pointer *p)
+{
+    return held != NULL && held->error == 0 &&
+           (held->newest == NULL || p->clock >= held->newest->head.index);
+}
+
+struct naming {
+    struct door_legend legend;
+    struct door_call *call;
+    bool has_peers;
+    bool coming; /* a cited item is still on its way */
+};
+
+/* A stranger keeps its whole id. */
+static json_t *read_name(struct naming *n, const char *hex)
+{
+    const struct door_component *k = door_legend_member(&n->call->door->catalog, hex);
+    struct mk_peer peer, named;
+    json_t *name;
+
+    if (mk_peer_unhex(&peer, mk_str_of(hex)) != 0)
+        return k != NULL ? json_string(k->name) : NULL;
+    n->has_peers = true;
+    name = door_name_of(n->call->door, &peer);
+    if (door_peer_named(n->call->door, &named, web_str(name)) && mk_peer_eq(&named, &peer))
+        return name;
+    json_decref(name);
+    return NULL;
+}
+
+static json_t *read_word(struct door_legend *l, const char *hex,
+                         const struct mk_evidence_pointer *p)
+{
+    struct naming *n = mk_container_of(l, struct naming, legend);
+    struct door_surface *s =
+        p != NULL ? door_surface_of(&n->call->door->catalog, &p->surface) : NULL;
+    const struct mk_archive_status *held;
+    json_t *ref;
+
+    if (s == NULL)
+        return p == NULL ? read_name(n, hex) : NULL;
+    if (mk_surface_keyed(s->spec.kind))
+        return p->clock < DOOR_INDEX_END ? door_ref(s->name, p->clock, &p->commit) : NULL;
+    held = door_follow(n->call->door, s);
+    ref = held != NULL ? read_find_cited(s, p) : NULL;
+    n->coming |= ref == NULL && read_is_coming(held, p);
+    return ref;
+}
+
+/* Puts names and refs into the items, and sets the call's legend. False: it must wait. */
+static bool read_put_names(struct door_call *c, json_t *io_items)
+{
+    struct naming n = {{read_word, json_object()}, c};
+
+    door_legend_apply(&n.legend, io_items);
+    json_decref(c->legend);
+    c->legend = n.legend.used;
+    if (n.coming && !web_has(c->scratch, "cited_ms"))
+        web_set_number(c->scratch, "cited_ms", mk_min(c->elapsed_ms + CITED_MS, c->limit_ms));
+    return (!n.coming || !door_before(c, web_get_number(c->scratch, "cited_ms"))) &&
+           (!n.has_peers || door_need_names(c));
+}
+
+/* Answers with as many of the items (taken) as fit, and with their proof. Returns how many; 0 also
+ * where the call must wait. */
 static size_t read_answer(struct door_call *c, const struct door_surface *s,
                           struct mk_answer_proof *p, json_t *items)
 {
+    const struct door_layout layout = {c->tool == &door_verify,
+                                       web_get_number(c->arguments, "offset")};
     size_t n = json_array_size(items);
 
     if (c->raw) {
@@ -113,8 +215,11 @@ static size_t read_answer(struct door_call *c, const struct door_surface *s,
                       web_json_hex(MK_ID_BYTES(&mk_answer_certificate(p)->head.deployment)));
         return n;
     }
-    c->result = door_page(items, n);
+    if (read_put_names(c, items))
+        c->result = door_page_in(items, n, &layout);
     json_decref(items);
+    if (c->result == NULL)
+        return 0;
     n = json_array_size(json_object_get(c->result, "items"));
     if (p->tag == mk_answer_proof_Items)
         p->u.items.payloads.n = n - 1;
@@ -211,19 +316,20 @@ static void read_entries(struct door_call *c, struct door_surface *s, const stru
     struct mk_archive_state *state =
         after == NULL || mk_id_is_zero(&cursor) ? NULL : mk_archive_state(s->archive, after->index);
     size_t limit = web_get_number(c->arguments, "limit"), n = 0, shown;
+    struct mk_str prefix = web_get_str(c->arguments, "prefix");
     struct mk_bytes keys[LIMIT_MAX + 1], value;
     struct mk_answer_proof proof;
 
     state = state != NULL ? state : door_present(s);
     while (n <= limit && mk_archive_each(state, &cursor, &keys[n], &value))
-        n++;
+        n += prefix.n == 0 || door_key_begins(s, keys[n], prefix);
     if (n == 0) {
         read_nothing(c, s);
         return;
     }
     mk_archive_prove_entries(s->archive, state, &proof, keys, n < limit ? n : limit, &c->arena);
     shown = read_answer(c, s, &proof, door_items(s, &proof, c->raw));
-    if (shown < n) {
+    if (shown > 0 && shown < n) {
         cursor = mk_hash(keys[shown - 1]);
         json_object_set_new(
             c->result, "next",
@@ -264,6 +370,8 @@ static void read_step(struct door_call *c)
     c->limit_ms = mk_max(c->limit_ms, read_wait_ms(c));
     if (s == NULL)
         door_fail(c, "not_found", "surface: the coalition has none of that name");
+    else if (web_has(c->arguments, "prefix") && !mk_surface_keyed(s->spec.kind))
+        door_fail(c, "argument", "prefix: a stream has no keys");
     else if (text != NULL &&
              (!door_ref_parse(&after, web_str(text)) || !mk_str_is(after.surface, s->name)))
         door_fail(c, "argument", "after: a ref of %s", s->name);
@@ -276,16 +384,17 @@ static void read_step(struct door_call *c)
 
 /* --- verify ----------------------------------------------------------------------------------- */
 
-/* The ref of a cited commit; NULL: it is not held. Most clocks are the index. */
+/* The ref of a cited commit; NULL: it is not held. */
 static json_t *read_resolve(const struct door_surface *s, const struct mk_evidence_pointer *p)
 {
-    const struct mk_archive_status *held = mk_archive_status(s->archive);
+    json_t *ref = read_find_cited(s, p);
     struct mk_archive_state *state;
     struct mk_id commit;
 
-    if (mk_archive_item(s->archive, p->clock, NULL, &commit) && mk_id_eq(&commit, &p->commit))
-        return door_ref_at(s, p->clock);
-    for (uint64_t i = held->last; mk_archive_item(s->archive, i, NULL, &commit); i--) {
+    if (ref != NULL)
+        return ref;
+    for (uint64_t i = mk_archive_status(s->archive)->last;
+         mk_archive_item(s->archive, i, NULL, &commit); i--) {
         if (mk_id_eq(&commit, &p->commit))
             return door_ref_at(s, i);
     }
@@ -308,8 +417,8 @@ static json_t *read_cites(struct door_call *c, const struct door_pointers *point
 
         if (ref != NULL)
             json_array_append_new(refs, ref);
-        else if (held != NULL && held->error == 0)
-            coming |= held->newest == NULL || p->clock >= held->newest->head.index;
+        else
+            coming |= read_is_coming(held, p);
     }
     if (!coming || !door_before(c, c->limit_ms))
         return refs;

@@ -9,7 +9,16 @@
 #include <mosaik/jwt.h>
 
 #define RPC_MESSAGE_MAX (1u << 20)
-#define RPC_CALLS_MAX 64u
+#define RPC_CALLS_MAX 64u  /* short ones at a time; also the messages of a batch */
+#define RPC_WAITS_MAX 256u /* of each of the other kinds */
+
+/** Each kind has a limit of its own, so those who wait keep out nobody whom they wait for. */
+enum rpc_kind {
+    RPC_SHORT,
+    RPC_WAIT,   /* for news, or for a person */
+    RPC_SENDER, /* for the end of a task of A2A */
+    RPC_KINDS
+};
 
 enum rpc_error {
     RPC_PARSE = -32700,
@@ -22,6 +31,7 @@ enum rpc_error {
     MCP_VERSION = -32022,
     A2A_NO_TASK = -32001,
     A2A_NOT_CANCELABLE = -32002,
+    A2A_NO_PUSH = -32003,
     A2A_UNSUPPORTED = -32004,
     A2A_CONTENT_TYPE = -32005,
     A2A_VERSION = -32009,
@@ -37,6 +47,11 @@ struct door_client {
     bool greeted, can_elicit; /* by `initialize` */
     uint64_t questions;       /* asked so far */
     struct mk_list exchanges;
+    bool batches;             /* its version of MCP has them */
+    unsigned load[RPC_KINDS]; /* its exchanges that are under way */
+    unsigned *shared_load;    /* where they count instead; or NULL */
+    /** Called with the id of a request that it cancels, where that came another way; or NULL. */
+    void (*cancels)(struct door_client *client, const json_t *id);
 };
 
 /** A request, from its arrival to its response. */
@@ -51,20 +66,35 @@ struct door_exchange {
     uint64_t question; /* the id of what a legacy client was asked; 0: nothing */
     json_t *watched;   /* of a subscription: {uri: the index last told} */
     struct mk_timer timer;
+    struct door_batch *batch; /* that waits for its response; or NULL */
+    unsigned *counted;        /* in its client's load; or NULL */
 };
 #define DOOR_EXCHANGE_OF(r) mk_container_of(r, struct door_exchange, request)
 
 /* --- rpc.c ------------------------------------------------------------------------------------ */
 
-/** Begins an exchange; message is NULL where it was no JSON. NULL: it has been refused. */
-struct door_exchange *door_rpc_begin(struct door_client *client, json_t *message);
-/** These three end it. result and data (may be NULL) are taken. */
+/** Gathers the responses to a list of messages. Given: door_rpc_batch_end() after the last of them.
+ * That is false if no response follows. */
+struct door_batch *door_rpc_batch(void);
+bool door_rpc_batch_end(struct door_client *client, struct door_batch *b);
+
+/** Begins an exchange; message is NULL where it was no JSON, batch where it came alone. NULL: it
+ * has been refused. */
+struct door_exchange *door_rpc_begin(struct door_client *client, json_t *message,
+                                     struct door_batch *batch);
+/** Counts an exchange that is not answered at once. False: there are too many, and it has ended. */
+bool door_rpc_admit(struct door_exchange *x, enum rpc_kind kind);
+/** Responds with a result (taken), and keeps the exchange, which nobody can cancel any more. */
+void door_rpc_acknowledge(struct door_exchange *x, json_t *result);
+/** These four end it. result and data (may be NULL) are taken. status is HTTP's. */
 void door_rpc_reply(struct door_exchange *x, json_t *result);
 void door_rpc_fail(struct door_exchange *x, enum rpc_error code, const char *text, json_t *data);
+void door_rpc_refuse(struct door_exchange *x, unsigned status, enum rpc_error code,
+                     const char *text, json_t *data);
 void door_rpc_drop(struct door_exchange *x);
 void door_rpc_drop_all(struct door_client *client);
-/** Sends a message (taken) that is not the end of an exchange. */
-void door_rpc_send(struct door_client *client, json_t *message);
+/** Sends a message of these members (taken) that is not the end of an exchange. */
+void door_rpc_send(struct door_client *client, json_t *members);
 
 /* --- the protocols ---------------------------------------------------------------------------- */
 
@@ -73,11 +103,15 @@ void door_rpc_send(struct door_client *client, json_t *message);
 /** http is NULL on stdio. false: it was a notification or a response, so no response follows. */
 bool door_mcp_receive(struct door_client *client, struct mk_bytes text,
                       const struct mk_http_message *http);
+/** Ends the exchange of that id, without a response. */
+void door_mcp_cancel(struct door_client *client, const json_t *id);
 void door_a2a_receive(struct door_client *client, const struct mk_http_message *http);
 
 /** Ends an exchange with a result (taken) as its version of MCP wants it. ttl_ms < 0: not
  * cacheable. */
 void door_mcp_reply(struct door_exchange *x, json_t *result, int ttl_ms);
+/** The `_meta` of an answer that has a proof; given. */
+json_t *door_mcp_proof(const struct door_answer *a);
 /** A value as the text of a result; given. */
 json_t *door_mcp_text(const json_t *value);
 /** Can a client of these capabilities show a form to a person? */
@@ -103,5 +137,8 @@ void door_mcp_unsubscribe(struct door_exchange *x);
 
 int door_serve_stdio(struct door *d, struct coa_tool *t);
 int door_serve_http(struct door *d, struct coa_tool *t);
+
+/** A parameter of a request's query, not decoded; lent as m is. Empty without it. */
+struct mk_str door_query_value(const struct mk_http_message *m, const char *name);
 
 #endif

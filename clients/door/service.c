@@ -71,7 +71,8 @@ static int service_open(struct coa_tool *t, struct door **ret, struct door_optio
 
 static int service_mcp(struct coa_tool *t)
 {
-    static const char *const of_http[] = {"--token", "--issuer", "--auth-server", "--url", NULL};
+    static const char *const of_http[] = {"--token", "--issuer", "--auth-server",
+                                          "--url",   "--origin", NULL};
     struct door_options o = {coa_tool_word(t, "COALITION", 0), coa_tool_word(t, "--home", 0)};
     bool http = coa_tool_has(t, "--listen");
     int status = 0;
@@ -144,7 +145,8 @@ static int service_check_answer(struct coa_tool *t)
     int rv, status = coa_tool_read(t, path, false, &text);
     struct door *d = NULL;
     struct mk_buf line = {0};
-    json_t *answer, *verdict;
+    json_t *answer, *verdict, *name;
+    const char *hex;
 
     if (status == 0)
         status = service_open(t, &d, o);
@@ -161,6 +163,10 @@ static int service_check_answer(struct coa_tool *t)
     web_dump(&line, t->json ? verdict : json_object_get(verdict, "certified"), 0);
     coa_tool_print(t, "%s%.*s", t->json ? "" : "items certified: ", (int)line.n,
                    (const char *)line.p);
+    json_object_foreach(t->json ? NULL : json_object_get(verdict, "names"), hex, name)
+    {
+        coa_tool_print(t, "not certified: that %s is called %s", hex, json_string_value(name));
+    }
     mk_buf_done(&line);
     json_decref(verdict);
     return 0;
@@ -298,7 +304,7 @@ static int service_check_card(struct coa_tool *t)
     "--key: Read as this peer instead of under a fresh key", "--ticket: A ticket to show", \
         "--attest: Show and verify TDX quotes as this file says",                          \
         "--through: Read a component through a replica: ROLE=PEER@host:port",              \
-        "--timeout: Seconds that a call waits for a committee (5)"
+        "--timeout: Seconds that a call waits for a committee (4)"
 #define HELP_URL "--url: Where others reach the door"
 
 static const char *const mcp_help[] = {
@@ -311,6 +317,7 @@ static const char *const mcp_help[] = {
     "--issuer: Admit JWTs that are signed by this JWK or JWK set",
     "--auth-server: Tell clients where they get such a JWT",
     HELP_URL ", through a proxy",
+    "--origin: Also let web pages of this origin call the door",
     NULL};
 static const char *const new_help[] = {
     "-o: The new folder",
@@ -336,7 +343,7 @@ static const char *const trial_help[] = {
 static const struct coa_command commands[] = {
     {"mcp",
      "[COALITION] [--home HOME | --key FILE] [--with FILE...] [--expect HEX] [--listen ADDR] "
-     "[--token FILE | --issuer JWK] [--auth-server URL] [--url URL] " USAGE_REACH,
+     "[--token FILE | --issuer JWK] [--auth-server URL] [--url URL] [--origin URL...] " USAGE_REACH,
      "Serve a coalition to MCP clients, and its board to A2A clients.", NULL, service_mcp, mcp_help,
      true},
     {"agent new",
@@ -346,7 +353,7 @@ static const struct coa_command commands[] = {
     {"agent card", "[COALITION] [--home HOME] --url URL", "Print the signed A2A agent card.", NULL,
      service_card, card_help, true},
     {"check answer", "RESULT --file COALITION [--with FILE...]",
-     "Check offline that a saved MCP result was certified.", "certified, signers, members",
+     "Check offline that a saved MCP result was certified.", "certified, signers, members, names",
      service_check_answer, answer_help, true},
     {"check card", "URL [--file COALITION]", "Check that a door holds the key of its agent card.",
      "coalition, stable_id, peer", service_check_card, check_card_help},

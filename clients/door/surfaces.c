@@ -4,6 +4,7 @@
 #include <mosaik/clock.h>
 
 #include <inttypes.h>
+#include <string.h>
 
 #define STARTING_MS 10000u /* until then, a committee without a link may just not be found yet */
 #define SILENT_MS 7000u    /* members renew a followed head every 5 s */
@@ -30,6 +31,23 @@ const struct mk_archive_status *door_follow(struct door *d, struct door_surface 
     if (s->archive == NULL)
         s->archive = mk_archive_open(k->bond, &s->spec, door_wake, d);
     return mk_archive_status(s->archive);
+}
+
+bool door_is_acl_refusal(int err, const struct mk_fault *fault)
+{
+    const char *clause = err == MK_EREFUSED ? strstr(fault->text, MK_PHRASE_CLAUSE) : NULL;
+
+    return clause != NULL && strspn(clause + strlen(MK_PHRASE_CLAUSE), "0123456789") > 0;
+}
+
+const char *door_ticket_advice(const struct door *d, const struct door_component *k, bool writes,
+                               struct mk_arena *a)
+{
+    return mk_arena_printf(a,
+                           "%s does not let you %s. Ask its operator for an invitation, or a "
+                           "ticket: --sub %s --aud %s%s",
+                           k->name, writes ? "act" : "in", MK_HEX(&d->key.peer),
+                           MK_HEX(&k->reference.stable_id), writes ? " --scope write" : "");
 }
 
 static bool surfaces_wait(struct door_call *c, const struct door_surface *s)
@@ -64,6 +82,8 @@ bool door_need(struct door_call *c, struct door_surface *s)
         return door_fail(c, "unreachable",
                          "%s: the file states neither its committee nor its operator",
                          s->component->name);
+    if (status->error == 0 && status->newest != NULL)
+        s->component->refuses_reads = false;
     if (status->error == 0 || (status->error == MK_ERETIRED && status->newest != NULL))
         return surfaces_is_loaded(s) || surfaces_wait(c, s);
     door_fail_by(c, s->component, status->error, &status->fault);

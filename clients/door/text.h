@@ -7,6 +7,7 @@
 
 #define DOOR_PAGE_BYTES 12000u
 #define DOOR_CHECK_BYTES 4u
+#define DOOR_INDEX_END UINT64_C(1000000000000000000) /* no ref has so high an index */
 
 /* --- JSON ------------------------------------------------------------------------------------- */
 
@@ -38,9 +39,21 @@ bool door_ref_names(const struct door_ref *r, const struct mk_id *commit);
 /** Characters of valid UTF-8. */
 size_t door_characters(struct mk_str s);
 /** A copy in which invisible characters are written \u{...}, and strings are cut at `most`
- * characters with a pointer to ref. */
+ * characters with a pointer to ref. CR LF stays. The backslash of a literal \u{ is written \u{5c},
+ * so the text can be restored. */
 json_t *door_shown(json_t *value, size_t most, const char *ref);
+
+/** How a page shows long strings. */
+struct door_layout {
+    bool whole;         /* its one item fills the page, and has `next_offset` if more follows */
+    size_t offset;      /* with whole: the character at which they begin */
+    bool first_release; /* escaped as in answers that were saved then */
+};
 /** {items, next, more}: as many of the items as fit, at least one, with `untrusted` shown. */
 json_t *door_page(json_t *items, size_t limit);
+json_t *door_page_in(json_t *items, size_t limit, const struct door_layout *layout);
+
+/** A call's arguments for the person who allows it: a line each, quoted, escaped and shortened. */
+void door_put_arguments(struct mk_buf *out, json_t *arguments);
 
 #endif

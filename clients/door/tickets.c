@@ -100,6 +100,8 @@ int door_tickets_renew(struct door *d, struct mk_fault *reterr)
 
     if (rv == 0 && !mk_id_eq(&w.digest, &d->upkeep.shown)) {
         rv = mk_network_renew(d->net, w.v, w.n, reterr);
+        for (struct door_component *k = d->catalog.components; k != NULL; k = k->next)
+            k->refuses_reads = k->refuses_writes = false;
         door_wake(d);
     }
     if (rv == 0)

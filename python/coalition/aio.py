@@ -130,11 +130,12 @@ class Agent:
             raise
 
     async def read(self, surface: str, *, key: Any = None, after: Optional[str] = None, limit: int = 10,
-                   wait: int = 0) -> list[Item]:
-        """The newest items, or those after a ref, oldest first; or a collection's entries. It waits
-        up to `wait` seconds for one. NotFound: the key is absent. For more than 50, use follow()."""
+                   wait: int = 0, prefix: Optional[str] = None) -> list[Item]:
+        """The newest items, or those after a ref, oldest first; or a collection's entries, whose keys
+        begin with `prefix`. It waits up to `wait` seconds for one. NotFound: the key is absent. For
+        more than 50, use follow()."""
         return _items(await self._call('read', surface=surface, key=await self._key(surface, key), limit=limit,
-                                       after=surface + after if after == OLDEST else after, wait_s=wait))
+                                       after=surface + after if after == OLDEST else after, wait_s=wait, prefix=prefix))
 
     async def verify(self, ref: str, *, key: Any = None) -> Item:
         """The item behind a ref, with who certified it and what it cites."""

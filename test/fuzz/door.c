@@ -12,11 +12,13 @@ bool fuzz_door(const uint8_t *p, size_t n)
     json_t *input = door_parse(MK_BYTES(p, n)), *schema = door_schema_load();
     json_t *items = json_pack("[{s:s,s:O?}]", "ref", "r", "untrusted", input);
     json_t *page = door_page(items, 1), *text = door_mcp_text(page), *tool;
+    json_t *whole = door_page_in(items, 1, &(struct door_layout){true, n / 2});
     struct door_card_subject subject;
     struct door_ref ref;
     bool accepted = false;
     const char *name;
 
+    FUZZ_CHECK(door_size(json_array_get(json_object_get(whole, "items"), 0)) <= DOOR_PAGE_BYTES);
     FUZZ_CHECK(strstr(json_string_value(text), "\u202e") == NULL);
     FUZZ_CHECK(door_card_check(&subject, input, "http://a", "00", NULL) != 0);
     FUZZ_CHECK(!door_consent_holds(&MK_ZERO_ID, "a", input, 0));
@@ -30,6 +32,7 @@ bool fuzz_door(const uint8_t *p, size_t n)
         json_decref(checked);
     }
     json_decref(text);
+    json_decref(whole);
     json_decref(page);
     json_decref(items);
     json_decref(schema);

@@ -51,16 +51,12 @@ def cards(bed):
 def admission(bed):
     """a web page, a token of another door, and too much are turned away (18, 19)"""
     with web(bed) as door, WebDoor(bed.file, token=str(bed.folder / 'other')) as other:
-        ping = door.request('ping')
+        ping = door.request('server/discover')
         for status, name, value in ((200, 'Origin', door.url), (403, 'Origin', 'https://page.example'),
                                     (403, 'Host', 'localhost.page.example'), (400, 'Mcp-Method', 'tools/list'),
                                     (401, 'Authorization', f'Bearer {other.token}'), (413, 'Content-Length', '2000000')):
             assert door.open('/mcp', ping, **{name: value}).status == status, name
         assert door.open('/mcp').status == 405 and (bed.folder / 'token').stat().st_mode & 0o77 == 0
-        streams = [door.open('/mcp', door.request('subscriptions/listen')) for _ in range(64)]
-        assert door.open('/mcp', ping).status == 503
-        streams.pop().close()
-        until(lambda: door.open('/mcp', ping).status == 200, 'a free place')
         door.tool('overview')
         assert b'calls_total{tool="overview",code="ok"} 1' in door.open('/metrics').read()
 

@@ -248,7 +248,7 @@ def wire(bed):
         read = door.send(door.calling('read', {'surface': 'weather:days', 'wait_s': 50}, meta={'progressToken': 'p'}))
         assert door.receive()['method'] == 'notifications/progress'
         door.send({'jsonrpc': '2.0', 'method': 'notifications/cancelled', 'params': {'requestId': read['id']}})
-        door.rpc('ping')
+        door.rpc('server/discover')
         door.others.clear()
         bed.append('days', {'seq': 1, 'rain': True})
         assert door.newest('weather:days') and not door.others
@@ -313,7 +313,10 @@ def tickets(bed):
     with Running(folder, gated_file(folder)) as up:
         with Door(up.file, '--home', home) as door:
             assert 'clause 0' in door.fails('refused', 'read', surface='atlas:cards')['untrusted']
-            peer = door.tool('overview')['you']['peer']
+            seen = door.tool('overview')
+            peer = seen['you']['peer']
+            cards, = [item for item in seen['items'] if item['surface'] == 'atlas:cards']
+            assert cards['can'] == [] and f'ticket: --sub {peer} --aud ' in cards['why_not'], cards
         checked('tickets', 'issue', up.file, *signers(up), '--sub', peer, '--aud', 'atlas', '--scope', 'read',
                 '-o', f'{home}/tickets/atlas')
         for who in ['--home', home], ['--key', f'{home}/peer.key', '--ticket', f'{home}/tickets/atlas']:

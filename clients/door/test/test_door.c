@@ -48,6 +48,33 @@ static void test_pages_are_bounded(void **state)
     }
 }
 
+/* A long list has no long string, so it is paged as its JSON text. */
+static void test_verify_pages_any_value(void **state)
+{
+    json_t *list = json_array(), *items = json_pack("[{s:o}]", "untrusted", list), *restored;
+    struct door_layout layout = {.whole = true};
+    struct mk_buf text = {0};
+
+    (void)state;
+    for (int i = 0; i < 9000; i++)
+        json_array_append_new(list, json_integer(i));
+    do {
+        json_t *page = door_page_in(items, 1, &layout);
+        json_t *item = json_array_get(json_object_get(page, "items"), 0);
+        const char *shown = web_get_text(item, "untrusted");
+
+        assert_true(door_size(item) <= DOOR_PAGE_BYTES);
+        mk_buf_put(&text, shown, strcspn(shown, " "));
+        layout.offset = web_get_number(item, "next_offset");
+        json_decref(page);
+    } while (layout.offset > 0);
+    restored = door_parse(mk_buf_bytes(&text));
+    assert_true(json_equal(restored, list));
+    json_decref(restored);
+    json_decref(items);
+    mk_buf_done(&text);
+}
+
 /* JSON that is written with single quotes. */
 static json_t *test_json(const char *text)
 {
@@ -295,6 +322,7 @@ int main(void)
         cmocka_unit_test(test_a_majority_speaks),
         cmocka_unit_test(test_deeds_agree_with_a_list),
         cmocka_unit_test(test_a_purse_levels_off),
+        cmocka_unit_test(test_verify_pages_any_value),
         cmocka_unit_test(test_arguments_are_read_as_meant),
     };
 
