@@ -6,6 +6,8 @@
 #include <ctype.h>
 #include <string.h>
 
+#define AGENTS_MS 1000u
+
 const struct mk_surface_spec door_names_spec = {
     .kind = MK_SURFACE_MAP, .name = "names", .key = &mk_text_type, .value = &mk_peer_type};
 
@@ -30,6 +32,47 @@ static struct door_surface *names_follow(struct door *d)
     return s;
 }
 
+static bool names_is_agent(const struct door_component *k)
+{
+    return k->organism != NULL && k->organism->service == &agent_service;
+}
+
+/* The one key of an agent. Where its file names none, that is who certifies its streams. */
+static const struct mk_peer *names_key_of(const struct door *d, const struct door_component *k)
+{
+    if (k == d->home.component)
+        return &d->key.peer;
+    if (!names_is_agent(k))
+        return NULL;
+    if (k->reference.roster.peers.n == 1)
+        return &k->reference.roster.peers.v[0];
+    for (const struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next) {
+        const struct mk_certificate *newest =
+            s->component == k && s->archive != NULL ? mk_archive_status(s->archive)->newest : NULL;
+
+        if (newest != NULL && mk_archive_members(s->archive, newest) == 1)
+            return &newest->signatures.v[0].peer;
+    }
+    return NULL;
+}
+
+/* Only the call that begins to follow an agent waits for it, since the agent may be away. */
+static bool names_need_agents(struct door_call *c)
+{
+    bool unknown = false;
+
+    for (struct door_surface *s = c->door->catalog.surfaces; s != NULL; s = s->next) {
+        if (c->door->net == NULL || !names_is_agent(s->component) ||
+            names_key_of(c->door, s->component) != NULL)
+            continue;
+        unknown = true;
+        if (s->component->bond == NULL && door_follow(c->door, s) != NULL)
+            web_set_number(c->scratch, "agents_ms",
+                           mk_min(c->elapsed_ms + AGENTS_MS, c->limit_ms / 2));
+    }
+    return !unknown || !door_before(c, web_get_number(c->scratch, "agents_ms"));
+}
+
 bool door_need_names(struct door_call *c)
 {
     struct door_surface *s = names_follow(c->door);
@@ -40,8 +83,8 @@ bool door_need_names(struct door_call *c)
         s->archive = NULL;
         status = door_follow(c->door, s);
     }
-    return status == NULL || status->newest != NULL || status->error != 0 ||
-           !door_before(c, c->door->timeout_ms / 2);
+    return names_need_agents(c) && (status == NULL || status->newest != NULL || status->error != 0 ||
+           !door_before(c, c->door->timeout_ms / 2));
 }
 
 struct known {
@@ -67,7 +110,7 @@ static bool names_next_member(struct door *d, struct known *io)
     return false;
 }
 
-/* The society's members, then the agents whose files name one key. *io begins all zero. */
+/* The society's members, then the agents that have one key. *io begins all zero. */
 static bool names_next(struct door *d, struct known *io)
 {
     const struct door_component *k;
@@ -75,15 +118,10 @@ static bool names_next(struct door *d, struct known *io)
     if (names_next_member(d, io))
         return true;
     k = io->in_files ? io->component->next : d->catalog.components;
-    while (k != NULL && (k->organism == NULL || k->organism->service != &agent_service ||
-                         k->reference.roster.peers.n != 1))
+    while (k != NULL && names_key_of(d, k) == NULL)
         k = k->next;
     if (k != NULL)
-        *io = (struct known){.in_files = true,
-                             .component = k,
-                             .name = mk_str_of(k->name),
-                             .peer = k == d->home.component ? d->key.peer
-                                                            : k->reference.roster.peers.v[0]};
+        *io = (struct known){.in_files = true, .component = k, .name = mk_str_of(k->name), .peer = *names_key_of(d, k)};
     return k != NULL;
 }
 
