@@ -110,8 +110,12 @@ const char *door_catalog_path(const char *with)
     return with[n] == '=' && !door_path_exists(with) ? with + n + 1 : with;
 }
 
-static bool catalog_is_other(const struct door_component *k, const struct mk_reference *r)
+static bool catalog_is_other(const struct door_catalog *c, const struct door_component *k,
+                             const struct mk_reference *r)
 {
+    /* Where a coalition's reference names no operator, it has the coalition's. */
+    if (k->organism == NULL && mk_peer_eq(&k->reference.operator_.v, &c->file.operator.v))
+        return false;
     if (k->reference.operator_.some && r->operator_.some)
         return !mk_peer_eq(&k->reference.operator_.v, &r->operator_.v);
     return k->added != NULL && !mk_id_eq(&k->reference.deployment, &r->deployment);
@@ -125,7 +129,7 @@ static int catalog_admit(const struct door_catalog *c, const struct mk_reference
     const struct door_component *same = door_component_of(c, &r->stable_id);
     const struct door_component *named = door_component_named(c, name);
 
-    if (same != NULL && catalog_is_other(same, r))
+    if (same != NULL && catalog_is_other(c, same, r))
         return mk_fault(reterr, MK_EINVALID,
                         "two agents have one name, and so one stable id; leave one out, or have "
                         "its owner choose another name: %s and %s",
