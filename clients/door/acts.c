@@ -62,8 +62,8 @@ static void acts_keep(void *arg, json_t *record)
 
 static struct door_deed acts_deed(const json_t *record)
 {
-    return (struct door_deed){web_get_text(record, "tool"), web_get_number(record, "at"),
-                              web_get_number(record, "microusd")};
+    return (struct door_deed){web_get_text(record, web_has(record, "as") ? "as" : "tool"),
+                              web_get_number(record, "at"), web_get_number(record, "microusd")};
 }
 
 /* An act counts against the mandate unless it is known to have failed. */
@@ -139,9 +139,17 @@ static void acts_start_duty(struct door *d, json_t *record)
 
 /* --- one act ---------------------------------------------------------------------------------- */
 
+/* What the mandate counts it as: "say", or "write memory:notes". */
+static const char *acts_kind(struct door_call *c)
+{
+    if (c->tool->scope == NULL)
+        return c->tool->name;
+    return mk_arena_printf(&c->arena, "%s %s", c->tool->name, c->tool->scope(c->arguments));
+}
+
 static bool acts_judge(struct door_call *c, struct door_verdict *ret)
 {
-    struct door_deed deed = {c->tool->name, mk_wall_ms(c->door->loop), c->microusd};
+    struct door_deed deed = {acts_kind(c), mk_wall_ms(c->door->loop), c->microusd};
     struct mk_fault fault;
     json_t *mandate = door_mandate(c->door, &fault);
     uint64_t retry_s;
@@ -232,6 +240,8 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
                           "tool", c->tool->name, "once", json_object_get(c->arguments, "once"),
                           "arguments", acts_digest(c->arguments), "microusd",
                           (json_int_t)c->microusd, "trace", c->request->trace);
+    if (c->tool->scope != NULL)
+        json_object_set_new(c->record, "as", json_string(acts_kind(c)));
     acts_sweep(c->door);
     acts_keep(c->door, c->record);
     acts_count(c->door, c->record);

@@ -1,6 +1,6 @@
 /* call.c - the life of one call: its steps, its deadline, its one command in flight (internal.h).
  */
-#include "door/internal.h"
+#include "door/sharing.h"
 
 #include <string.h>
 
@@ -10,7 +10,7 @@
 static const struct door_tool *const tools[] = {
     &door_overview, &door_read,      &door_verify,      &door_say,         &door_forecast,
     &door_label,    &door_post_task, &door_take_task,   &door_finish_task, &door_review_task,
-    &door_bid,      &door_ask,       &door_task_status, &door_purse};
+    &door_bid,      &door_ask,       &door_task_status, &door_purse, &door_write, &door_hold, &door_wait, &door_attach, &door_fetch, &door_detach};
 
 const struct door_tool *door_tool_named(const char *name)
 {
@@ -35,9 +35,16 @@ bool door_offers(struct door *d, const char *name)
     if (tool == NULL || call_schema(d, name) == NULL)
         return false;
     if (tool->target == NULL)
-        return true;
+        return tool->offered == NULL || tool->offered(d);
     mandate = door_mandate(d, NULL);
     offered = door_mandate_offers(mandate, name) && tool->target(d) != NULL;
+    if (offered && tool->in_scope != NULL) {
+        const struct door_surface *s = d->catalog.surfaces;
+
+        while (s != NULL && !tool->in_scope(json_object_get(mandate, "may"), s))
+            s = s->next;
+        offered = s != NULL;
+    }
     json_decref(mandate);
     return offered;
 }
@@ -180,6 +187,7 @@ void door_call_free(struct door_call *c)
     json_decref(c->record);
     json_decref(c->question);
     mk_buf_done(&c->answer);
+    door_transfer_free(c->transfer);
     mk_free(c);
 }
 

@@ -2,6 +2,7 @@
 #include "door/catalog.h"
 #include "agent/life.h"
 #include "door/folder.h"
+#include "workspace/workspace.h"
 
 #include <mosaik/files.h>
 
@@ -45,11 +46,15 @@ static void catalog_put_surface(struct door_catalog *c, struct door_component *o
                                 const struct coa_surface *declared)
 {
     struct door_surface s = {.component = of, .layout = declared->layout}, **at = &c->surfaces;
+    struct mk_id chunks;
 
     if (coa_surface_spec(&s.spec, declared, &c->arena, NULL) != 0)
         return;
     s.name = door_surface_name(mk_str_of(of->name), declared->name, &c->arena);
     s.id = mk_surface_id(&s.spec, &of->reference.stable_id);
+    chunks = mk_surface_id(&workspace_surfaces[WORKSPACE_CHUNKS], &of->reference.stable_id);
+    if (mk_id_eq(&s.id, &chunks)) /* reading it would copy every artifact */
+        return;
     while (*at != NULL && !mk_id_eq(&(*at)->id, &s.id))
         at = &(*at)->next;
     if (*at == NULL)

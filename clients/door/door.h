@@ -43,6 +43,7 @@ struct door_request {
     bool raw;                                /* for programs: see door_items() */
     bool confirmed;
     const char *trace;      /* a W3C traceparent for the journal; may be NULL */
+    uint64_t progress, total; /* bytes of an artifact, for waiting(); else 0 */
     struct door_call *call; /* private; NULL while none is in flight */
 };
 /** Calls a tool by its name without the prefix. arguments are copied and may be NULL. */

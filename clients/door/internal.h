@@ -74,6 +74,12 @@ struct door_tool {
     void (*duty)(struct door_call *c);
     /* Does it act on items of this surface? May be NULL. */
     bool (*acts_on)(const struct door *d, const struct door_surface *s);
+    /* Where the mandate has a rate for each surface: the one that a call names, and whether the
+     * mandate's `may` names s. Else NULL. */
+    const char *(*scope)(const json_t *arguments);
+    bool (*in_scope)(const json_t *may, const struct door_surface *s);
+    /* Of a tool that only reads: is it of use here? NULL: always. */
+    bool (*offered)(const struct door *d);
 };
 extern const struct door_tool door_overview, door_read, door_verify, door_say, door_forecast,
     door_label, door_post_task, door_take_task, door_finish_task, door_review_task, door_bid,
@@ -115,7 +121,9 @@ struct door_call {
     int status;             /* of what was sent */
     struct mk_fault fault;
     struct mk_buf answer;
+    struct door_transfer *transfer; /* of an artifact (transfer.h); or NULL */
 };
+void door_transfer_free(struct door_transfer *t);
 
 /* --- the door (door.c) ------------------------------------------------------------------------ */
 

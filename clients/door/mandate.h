@@ -5,8 +5,12 @@
 #include "door/deeds.h"
 #include "door/text.h"
 
-/** {until, may: {tool: "confirm 5/h"}, per_act, per_day, confirm_over} of a file's text; given.
- * NULL: reterr has the place and the rule. */
+#define DOOR_MEMORY "memory:notes" /* where `write` goes unless it names a surface */
+#define DOOR_OUTBOX "outbox"       /* folders of HOME */
+#define DOOR_INBOX "inbox"
+
+/** {until, may: {tool: "confirm 5/h", write: {surface: rate}}, folders, per_act, per_day,
+ * confirm_over} of a file's text; given. NULL: reterr has the place and the rule. */
 json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_fault *reterr);
 bool door_mandate_offers(const json_t *mandate, const char *tool);
 
@@ -15,6 +19,7 @@ struct door_verdict {
     uint64_t retry_ms;   /* of "rate" */
     bool confirm;        /* a person must allow it */
 };
+/** A deed of `write` is named "write SURFACE". One of `say` is bound by the rate of `mail` too. */
 struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds *past,
                                        const struct door_deed *deed);
 /** What may still be spent, counting the 24 hours up to now. */

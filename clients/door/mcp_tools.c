@@ -150,12 +150,16 @@ static void tools_waiting(struct door_request *r)
 {
     struct door_exchange *x = DOOR_EXCHANGE_OF(r);
     json_t *token = json_object_get(x->meta, "progressToken");
+    char message[MK_NAME_MAX] = "waiting";
 
+    if (r->total > 0)
+        snprintf(message, sizeof message, "%llu of %llu bytes", (unsigned long long)r->progress,
+                 (unsigned long long)r->total);
     if (token != NULL)
         door_rpc_send(x->client,
                       json_pack("{s:s,s:{s:O,s:i,s:s}}", "method", "notifications/progress",
                                 "params", "progressToken", token, "progress", (int)++x->progress,
-                                "message", "waiting"));
+                                "message", message));
 }
 
 /* The tool's name without its prefix; "" where that is missing. */

@@ -6,11 +6,13 @@ organisms_src += files('tickets.c', 'upkeep.c')
 organisms_src += files('deeds.c', 'hosting.c', 'life.c', 'rent.c', 'rules.c', 'trial.c')
 organisms_src += files('names.c')
 organisms_src += files('arguments.c', 'legend.c')
+organisms_src += files('artifact.c', 'hold.c', 'mail.c', 'outbox.c', 'sharing.c', 'transfer.c', 'wait.c', 'write.c')
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])
 organisms_tests += {'door': files('test/test_door.c')}
 organisms_live += {'door_mcp': files('test/live_mcp.py'), 'door_http': files('test/live_http.py'),
                    'door_aio': files('test/live_aio.py')}
 organisms_live += {'door_protocol': files('test/live_protocol.py')}
+organisms_live += {'door_sharing': files('test/live_sharing.py')}
 organisms_heavy += {'door_reach': files('test/live_reach.py')}
 organisms_vectors += files('test/vectors.c')

@@ -1,6 +1,6 @@
 /* read.c - the tools that only read: overview, read, verify. They answer from the archives. */
-#include "door/internal.h"
 #include "door/names.h"
+#include "door/sharing.h"
 
 #include <mosaik/clock.h>
 
@@ -39,8 +39,10 @@ static const char *read_note(struct mk_str holds)
 }
 
 static bool read_applies(const struct door *d, const struct door_tool *t,
-                         const struct door_surface *s)
+                         const struct door_surface *s, const json_t *may)
 {
+    if (t->in_scope != NULL)
+        return t->in_scope(may, s);
     return t->target(d) == s || (t->acts_on != NULL && t->acts_on(d, s));
 }
 
@@ -71,7 +73,7 @@ static json_t *read_describe(struct door_call *c, const struct door_surface *s, 
         why_not = door_ticket_advice(d, s->component, true, &c->arena);
     json_object_foreach(may, tool, rate)
     {
-        if (why_not == NULL && read_applies(d, door_tool_named(tool), s))
+        if (why_not == NULL && read_applies(d, door_tool_named(tool), s, may))
             json_array_append_new(can, json_string(tool));
     }
     return json_pack("{s:s,s:s,s:s%,s:o,s:s*,s:s*}", "surface", s->name, "kind",
@@ -94,6 +96,10 @@ static void read_overview(struct door_call *c)
         return;
     }
     you = read_you(c);
+    if (after == NULL && !door_put_held(c, you)) {
+        json_decref(you);
+        return;
+    }
     items = json_array();
     c->result =
         json_pack("{s:{s:s%,s:o},s:o,s:o}", "coalition", "name", name.p, name.n, "fingerprint",

@@ -2,13 +2,18 @@
  *
  * The record holds the hash of the word without its `seq`, and where the stream stood. The machine
  * takes only the next `seq`, and a word is sent with that number only after all earlier items were
- * searched for it. So it appears at most once, however often it is sent. */
+ * searched for it. So it appears at most once, however often it is sent.
+ *
+ * `say` then posts the act as a letter (mail.c). Where it cannot, only this door serves the act, so
+ * one that is addressed to somebody keeps the door running for a while. */
 #include "agent/agent.h"
-#include "door/internal.h"
+#include "door/names.h"
+#include "door/sharing.h"
 
 #include <string.h>
 #include <strings.h>
 
+#define UNMAILED_MS 3600000u
 #define ROSTER_LEAD 256u /* words by which the majority of a roster may be ahead of this member */
 
 static struct door_surface *speak_stream(const struct door *d, enum voice_stream stream)
@@ -34,6 +39,25 @@ static struct mk_id speak_digest(struct mk_bytes word)
     return mk_hash(MK_BYTES(r.p, r.n));
 }
 
+static void speak_conclude(struct door_call *c, const struct door_surface *s, uint64_t index)
+{
+    if (!web_has(c->record, "letter")) {
+        c->result = json_pack("{s:o,s:s*}", "ref", door_ref_at(s, index), "note",
+                              web_has(c->record, "due")
+                                  ? "Not mailed: it is read from your own stream, while your door "
+                                    "runs. That is for another hour at least."
+                                  : NULL);
+        return;
+    }
+    if (!web_has(c->scratch, "said")) {
+        web_set_number(c->scratch, "said", index);
+        json_object_del(c->scratch, "seq"); /* the next word's turn */
+        c->limit_ms = c->elapsed_ms + c->door->timeout_ms;
+        door_wake(c->door);
+    }
+    door_mail_post(c, s, index);
+}
+
 static bool speak_was_said(struct door_call *c, const struct door_surface *s)
 {
     struct mk_id wanted = web_get_id(c->record, "word");
@@ -45,7 +69,7 @@ static bool speak_was_said(struct door_call *c, const struct door_surface *s)
         struct mk_id digest = speak_digest(word);
 
         if (mk_id_eq(&digest, &wanted)) {
-            c->result = json_pack("{s:o}", "ref", door_ref_at(s, i));
+            speak_conclude(c, s, i);
             return true;
         }
     }
@@ -107,6 +131,7 @@ static void speak_send(struct door_call *c, enum voice_stream stream, const void
     digest = speak_digest(speak.payload);
     note = json_pack("{s:o,s:I}", "word", web_json_hex(MK_ID_BYTES(&digest)), "from",
                      (json_int_t)from);
+    json_object_update(note, json_object_get(c->scratch, "note"));
     if (door_act_begin(c, note, about) && !speak_was_said(c, s)) {
         web_set_number(c->scratch, "seq", held->last + 1);
         agent_speak_sign(&speak, &held->newest->head.deployment, &c->door->key);
@@ -116,16 +141,74 @@ static void speak_send(struct door_call *c, enum voice_stream stream, const void
 
 /* --- say -------------------------------------------------------------------------------------- */
 
-static bool speak_addressee(struct door_call *c, struct voice_opt_member *ret)
+/* An act names a member by its stable id. One that is known only by its key goes by that. */
+static bool speak_addressee(struct door_call *c, struct voice_opt_member *ret,
+                            struct mk_opt_peer *ret_peer)
 {
-    struct mk_str to = web_get_str(c->arguments, "to");
+    struct mk_str to = mk_str_trim(web_get_str(c->arguments, "to"));
     const struct door_component *k = door_component_named(&c->door->catalog, to);
 
-    ret->some = to.n > 0;
+    *ret_peer = (struct mk_opt_peer){0};
+    if (to.n == 0)
+        return true;
+    if (!door_need_names(c))
+        return false;
+    ret_peer->some = door_peer_named(c->door, &ret_peer->v, to);
+    ret->some = true;
     if (k != NULL)
         ret->v = mk_member_id_of(&k->reference.stable_id);
-    else if (ret->some && mk_unhex(ret->v.b, sizeof ret->v.b, to.p, to.n) != 0)
-        return door_fail(c, "argument", "to: a component's name, or a member id of 40 hex digits");
+    else if (ret_peer->some)
+        memcpy(ret->v.b, ret_peer->v.b, sizeof ret->v.b);
+    else if (mk_unhex(ret->v.b, sizeof ret->v.b, to.p, to.n) != 0)
+        ret->some = false;
+    /* A member who has just joined may not be in the copy of the names yet. */
+    if (ret->some || strcasecmp(web_get_text(c->arguments, "to"), "all") == 0)
+        return true;
+    return (door_surface_like(&c->door->catalog, NULL, &door_names_spec) == NULL ||
+            door_patience_ended(c)) &&
+           door_fail(c, "argument", "to: a member's name, or a member id of 40 hex digits");
+}
+
+/* Notes for the record how the act is to reach those who are away. */
+static bool speak_plan_delivery(struct door_call *c, const struct voice_act *act,
+                                const struct mk_opt_peer *to)
+{
+    const bool is_own = !json_is_true(door_extra(c, "shadow"));
+    struct door_surface *mail = is_own ? door_mail(c->door) : NULL;
+    json_t *note = NULL;
+    struct mk_ids attachments;
+
+    if (c->record != NULL)
+        return true;
+    if (!door_attachments(c, &attachments) || (mail != NULL && !door_need_time(c, mail)))
+        return false;
+    if (mail == NULL && attachments.n > 0)
+        return door_fail(c, "argument",
+                         "attachments: they need a workspace, and `mail` in mandate.toml");
+    if (mail != NULL)
+        note = json_pack("{s:{s:I,s:s*}}", "letter", "sent_ms", (json_int_t)door_time_ms(mail), "to",
+                         to->some ? MK_HEX(&to->v) : NULL);
+    else if (is_own && act->to.some)
+        note = json_pack("{s:I}", "due", (json_int_t)(mk_wall_ms(c->door->loop) + UNMAILED_MS));
+    json_object_set_new(c->scratch, "note", note != NULL ? note : json_object());
+    return true;
+}
+
+static void speak_stay(struct door_call *c)
+{
+    if (mk_wall_ms(c->door->loop) >= web_get_number(c->record, "due"))
+        c->result = json_object();
+}
+
+/* The act behind a ref of an agent's stream, or of the mail. */
+static bool speak_cited(struct door_call *c, struct voice_act *ret, const struct door_found *f)
+{
+    struct workspace_letter letter;
+
+    if (!door_decode(&letter, f->surface, &workspace_surfaces[WORKSPACE_MAIL], f->ref.index,
+                     &c->arena))
+        return door_decode(ret, f->surface, &voice_surfaces[VOICE_ACTS], f->ref.index, &c->arena);
+    *ret = letter.act;
     return true;
 }
 
@@ -141,7 +224,7 @@ static void speak_continue(struct door_call *c, struct voice_act *io)
         mk_derive(&c->door->home.component->reference.stable_id, web_get_str(c->arguments, "once"));
     for (size_t i = json_array_size(refs); i-- > 0;) {
         if (!door_find(c, &f, "cites", json_array_get(refs, i)) ||
-            !door_decode(&cited, f.surface, &voice_surfaces[VOICE_ACTS], f.ref.index, &c->arena))
+            !speak_cited(c, &cited, &f))
             continue;
         io->thread = cited.thread;
         if (io->kind.tag != voice_kind_Say && cited.hops >= io->hops)
@@ -163,8 +246,10 @@ static void speak_say(struct door_call *c)
 {
     struct mk_str text = web_get_str(c->arguments, "text");
     struct voice_act act = {.seq = speak_next(c), .body = mk_str_bytes(text)};
+    struct mk_opt_peer to;
 
-    if (act.seq == 0 || !speak_addressee(c, &act.to) || !door_cites(c, &act.cites, NULL))
+    if (act.seq == 0 || !speak_addressee(c, &act.to, &to) || !door_cites(c, &act.cites, NULL) ||
+        !speak_plan_delivery(c, &act, &to))
         return;
     for (size_t i = 0; i < voice_kind_type.n_fields; i++) {
         if (strcasecmp(voice_kind_type.fields[i].name, web_get_text(c->arguments, "kind")) == 0)
@@ -269,7 +354,7 @@ static struct door_surface *speak_opinions(const struct door *d)
     return speak_stream(d, VOICE_OPINIONS);
 }
 
-const struct door_tool door_say = {"say", speak_say, speak_acts};
+const struct door_tool door_say = {"say", speak_say, speak_acts, speak_stay};
 const struct door_tool door_forecast = {"forecast", speak_forecast, speak_forecasts,
                                         .acts_on = speak_answers};
 const struct door_tool door_label = {"label", speak_label, speak_opinions};

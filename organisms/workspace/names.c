@@ -100,6 +100,16 @@ static struct mk_str names_simplify(char *out, struct mk_str segment)
     return (struct mk_str){out, n};
 }
 
+/* Tools differ in what "**.c" means, so it may mean any path. */
+static bool names_has_two_stars(struct mk_str segment)
+{
+    for (size_t i = 1; i < segment.n; i++) {
+        if (segment.p[i - 1] == '*' && segment.p[i] == '*')
+            return true;
+    }
+    return false;
+}
+
 static bool names_is_deep(const struct glob *g, size_t i)
 {
     return i < g->n && g->v[i].p == NULL;
@@ -115,7 +125,7 @@ static void names_parse(struct glob *ret, struct mk_str name)
     for (ret->n = 0; name.p != NULL && ret->n < SEGMENTS_MAX - 1; out += segment.n) {
         segment = mk_str_cut(&name, '/');
         ret->v[ret->n++] =
-            mk_str_is(segment, "**") ? (struct mk_str){0} : names_simplify(out, segment);
+            names_has_two_stars(segment) ? (struct mk_str){0} : names_simplify(out, segment);
     }
     if (segment.n < 2 || memchr(segment.p + 1, '.', segment.n - 1) == NULL)
         ret->v[ret->n++] = (struct mk_str){0};

@@ -31,7 +31,9 @@ def exception_of(error: dict[str, Any]) -> Exception:
     if error['code'] == 'argument':
         return ValueError(what)
     if error['code'] in _CODES:
-        return fail(_CODES[error['code']], what)
+        failure = fail(_CODES[error['code']], what)
+        failure.details = error
+        return failure
     forbidden = Forbidden(_CODES['refused'], what)
     forbidden.retry = error.get('retry_s')
     return forbidden

@@ -244,6 +244,7 @@ class MosaikError(Exception):
     """What the library refused or could not do: a code of mosaik/error.h, and one line."""
 
     code = 0
+    details: Optional[dict[str, Any]] = None  # of an error of coalition.aio: all that the tool said
 
     def __init__(self, code: int, text: str) -> None:
         super().__init__(text)

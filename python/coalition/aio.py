@@ -18,10 +18,11 @@ from typing import Any, AsyncIterator, Awaitable, Callable, Mapping, Optional, S
 from ._checked import checked, whole
 from ._door import Door, Forbidden, exception_of
 from ._library import MosaikError, NotFound, Unreachable
+from ._sharing import News, Sharing
 from .agent import Path
 from .layout import type_of
 
-__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'Policy', 'Purse', 'Task', 'live']
+__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'News', 'Policy', 'Purse', 'Task', 'live']
 
 OLDEST = '#0~00000000'  # as `after`: from the oldest item that is kept
 _PAGE, _WAIT_S = 50, 50  # the most that one read allows
@@ -65,7 +66,7 @@ class Answer:
     text: str
 
 
-class Agent:
+class Agent(Sharing):
     """One agent in one coalition; use it with `async with`. It runs on the event loop, so give long
     computations to asyncio.to_thread(). Cancelling a call ends its wait.
 
@@ -153,9 +154,9 @@ class Agent:
         return str((await self._call(tool, once=secrets.token_hex(16) if once is None else once, **arguments))['ref'])
 
     async def say(self, text: str, *, kind: str = 'say', to: Optional[str] = None, cites: Sequence[str] = (),
-                  once: Optional[str] = None) -> str:
-        """Publishes an act under the agent's name."""
-        return await self._act('say', once, text=text, kind=kind, to=to, cites=cites)
+                  once: Optional[str] = None, attachments: Sequence[str] = ()) -> str:
+        """Publishes an act under the agent's name, and mails it where the mandate has `mail`."""
+        return await self._act('say', once, text=text, kind=kind, to=to, cites=cites, attachments=attachments)
 
     async def forecast(self, question: str, percent: Sequence[float], *, cites: Sequence[str] = (),
                        once: Optional[str] = None) -> str:

@@ -2,7 +2,7 @@
 year_lib = static_library('year',
   'cases.c', 'run.c', 'workloads.c', 'blocks.c', 'board.c', 'broker.c', 'chronicle.c', 'collections.c',
   'compute.c', 'fabric.c', 'feeds.c', 'frame.c', 'lattices.c', 'market.c', 'modules.c', 'outlets.c', 'sealed.c',
-  'searcher.c', 'signer.c', 'slots.c', 'voices.c',
+  'searcher.c', 'signer.c', 'slots.c', 'voices.c', 'workspace.c',
   '../../lib/span/test/bed.c', '../unit/forge.c',
   include_directories: organisms_test_inc, dependencies: organisms_test_deps)
 year_link_args = []

@@ -40,6 +40,7 @@
     ADD(unseal)        \
     ADD(vote)          \
     ADD(watchdog)      \
+    ADD(workspace)     \
     ADD(zipnet)        \
     /* the end */
 /* clang-format on */

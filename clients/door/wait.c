@@ -1,0 +1,216 @@
+/* wait.c - the tool `wait`, and what the agent holds for `overview`.
+ *
+ * A cursor is an index in each of three streams. HOME/wait.json keeps it by deployment and stream,
+ * and is written in the step that answers. So of two calls that wait, one gets each item. A source
+ * that is down keeps its index, and holds up neither the others nor the answer. */
+#include "door/names.h"
+#include "door/sharing.h"
+
+#include <mosaik/files.h>
+
+#include <inttypes.h>
+
+#define ROWS_MAX 20u
+#define PAGE_BYTES (DOOR_PAGE_BYTES / 2) /* it is full after the row that passes this */
+
+enum { SOURCE_MAIL, SOURCE_LAPSES, SOURCE_BOARD, SOURCES };
+
+struct source {
+    struct door_surface *surface;
+    const struct mk_archive_status *status; /* NULL: its copy is not here */
+    char key[MK_ID_HEX];                    /* in the file */
+    uint64_t from, at;
+};
+
+/* --- the cursor ------------------------------------------------------------------------------- */
+
+static const char *wait_path(struct door_call *c)
+{
+    return mk_files_join(&c->arena, c->door->home.path, MK_STR("wait.json"));
+}
+
+/* Given. Without the file everything that is kept is news. */
+static json_t *wait_load(struct door_call *c)
+{
+    struct mk_buf text = {0};
+    json_t *stored = NULL;
+
+    if (mk_files_read(c->door->loop, &text, wait_path(c), 0, COA_FILE_MAX, NULL) == 0)
+        stored = web_parse(mk_buf_bytes(&text), NULL);
+    mk_buf_done(&text);
+    if (json_is_object(stored))
+        return stored;
+    json_decref(stored);
+    return json_object();
+}
+
+static bool wait_place(struct door_call *c, struct source *sources, const json_t *stored)
+{
+    struct mk_str after = web_get_str(c->arguments, "after");
+    const bool given = after.n > 0;
+
+    for (struct source *s = sources; s < sources + SOURCES; s++) {
+        struct mk_str part = after.p != NULL ? mk_str_cut(&after, '.') : MK_STR("");
+
+        if (s->status != NULL) {
+            struct mk_id key = mk_derive(&s->status->newest->head.deployment,
+                                         mk_str_of(s->surface->spec.name));
+
+            s->from = web_get_number(stored, mk_id_hex(&key, s->key));
+        }
+        if (given && !mk_str_is(part, "-") && mk_str_u64(&s->from, part, INT64_MAX) != 0)
+            return door_fail(c, "argument", "after: `next` of an earlier wait, or leave it out");
+        s->at = s->from;
+    }
+    return true;
+}
+
+/* A source that was not reached is "-": the next call takes its index from the file. */
+static json_t *wait_next(const struct source *sources)
+{
+    struct mk_buf text = {0};
+
+    for (const struct source *s = sources; s < sources + SOURCES; s++) {
+        mk_buf_put_str(&text, s > sources ? "." : "");
+        if (s->status != NULL || s->at > 0)
+            mk_buf_printf(&text, "%" PRIu64, s->at);
+        else
+            mk_buf_put_str(&text, "-");
+    }
+    return web_json_string(&text);
+}
+
+/* The file neither goes back nor skips what an `after` passed over. */
+static bool wait_store(struct door_call *c, const struct source *sources, json_t *stored)
+{
+    struct mk_buf text = {0};
+    struct mk_fault fault;
+    bool moved = false;
+    int rv = 0;
+
+    for (const struct source *s = sources; s < sources + SOURCES; s++) {
+        const uint64_t was = web_get_number(stored, s->key);
+
+        if (s->status != NULL && s->from <= was && was < s->at) {
+            web_set_number(stored, s->key, s->at);
+            moved = true;
+        }
+    }
+    web_dump(&text, stored, 0);
+    if (moved)
+        rv = mk_files_write(c->door->loop, wait_path(c), 0, mk_buf_bytes(&text), &fault);
+    mk_buf_done(&text);
+    return rv == 0 || door_fail(c, "refused", "%s", fault.text);
+}
+
+/* --- news ------------------------------------------------------------------------------------- */
+
+static json_t *wait_lapse_row(struct door_call *c, const struct door_surface *s, uint64_t index)
+{
+    struct workspace_lapse lapse;
+
+    if (!door_decode(&lapse, s, &workspace_surfaces[WORKSPACE_LAPSES], index, &c->arena) ||
+        !mk_peer_eq(&lapse.hold.holder, &c->door->key.peer))
+        return NULL;
+    return json_pack("{s:s,s:s%,s:I,s:o}", "news", "hold_lost", "name", lapse.name.p, lapse.name.n,
+                     "fence", (json_int_t)lapse.hold.fence, "ref", door_ref_at(s, index));
+}
+
+static bool wait_is_full(const json_t *rows)
+{
+    return json_array_size(rows) >= ROWS_MAX || door_size(rows) >= PAGE_BYTES;
+}
+
+static void wait_read(struct door_call *c, struct source *s, json_t *rows,
+                      json_t *(*row_of)(struct door_call *, const struct door_surface *, uint64_t))
+{
+    bool full = wait_is_full(rows);
+
+    if (s->status == NULL || s->status->first > s->status->last || full)
+        return;
+    if (s->at > 0 && s->at + 1 < s->status->first)
+        json_array_append_new(rows,
+                              json_pack("{s:s,s:s}", "news", "missed", "surface", s->surface->name));
+    for (s->at = mk_max(s->at, s->status->first - 1); s->at < s->status->last && !full;) {
+        json_t *row = row_of(c, s->surface, ++s->at);
+
+        if (row != NULL) {
+            json_array_append_new(rows, row);
+            full = wait_is_full(rows);
+        }
+    }
+}
+
+/* Silence is news only if the sources are known to be current. */
+static bool wait_has_ended(struct door_call *c, const struct source *sources, uint64_t wait_ms)
+{
+    if (door_before(c, wait_ms))
+        return false;
+    for (const struct source *s = sources; s < sources + SOURCES; s++) {
+        if (s->surface != NULL && !door_need_current(c, s->surface))
+            return false;
+    }
+    return true;
+}
+
+static void wait_answer(struct door_call *c, struct source *sources, json_t *stored, bool coming)
+{
+    const uint64_t wait_ms = 1000 * web_get_number(c->arguments, "wait_s");
+    json_t *rows = json_array();
+
+    c->limit_ms = mk_max(c->limit_ms, wait_ms);
+    wait_read(c, &sources[SOURCE_LAPSES], rows, wait_lapse_row);
+    wait_read(c, &sources[SOURCE_MAIL], rows, door_mail_row);
+    if (c->result == NULL && (!coming || door_patience_ended(c)) &&
+        (json_array_size(rows) > 0 || wait_has_ended(c, sources, wait_ms)) &&
+        wait_store(c, sources, stored))
+        c->result = json_pack("{s:O,s:o,s:b}", "items", rows, "next", wait_next(sources), "more",
+                              wait_is_full(rows));
+    json_decref(rows);
+}
+
+static bool wait_is_offered(const struct door *d)
+{
+    return d->home.component != NULL &&
+           (door_workspace(d, WORKSPACE_MAIL) != NULL);
+}
+
+static void wait_step(struct door_call *c)
+{
+    struct door *d = c->door;
+    struct source sources[SOURCES] = {[SOURCE_MAIL] = {door_workspace(d, WORKSPACE_MAIL)},
+                                      [SOURCE_LAPSES] = {door_workspace(d, WORKSPACE_LAPSES)},
+                                      [SOURCE_BOARD] = {NULL}};
+    bool coming = !door_need_names(c);
+    json_t *stored;
+
+    if (!wait_is_offered(d)) {
+        door_fail(c, "not_found", "wait: it needs a HOME, and a board or a workspace");
+        return;
+    }
+    for (struct source *s = sources; s < sources + SOURCES; s++)
+        s->status = door_peek(d, s->surface, &coming);
+    stored = wait_load(c);
+    if (wait_place(c, sources, stored))
+        wait_answer(c, sources, stored, coming);
+    json_decref(stored);
+}
+
+const struct door_tool door_wait = {"wait", wait_step, .offered = wait_is_offered};
+
+/* --- overview --------------------------------------------------------------------------------- */
+
+/* A list that is missing is not known; an empty one is. */
+bool door_put_held(struct door_call *c, json_t *you)
+{
+    struct door *d = c->door;
+    struct door_surface *holds = door_workspace(d, WORKSPACE_HOLDS);
+    json_t *may = json_object_get(you, "may");
+    bool coming = false;
+
+    if (web_has(may, "hold") && door_peek(d, holds, &coming) != NULL)
+        json_object_set_new(you, "holds", door_holds_of(c, holds));
+    if (web_has(may, "attach"))
+        json_object_set_new(you, "attach_from", door_outbox_folders(d));
+    return !coming || door_patience_ended(c);
+}

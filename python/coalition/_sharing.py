@@ -1,0 +1,79 @@
+"""The methods of coalition.aio.Agent for memory, holds, news and artifacts (docs/reference/work.md)."""
+from __future__ import annotations
+
+import contextlib
+import os
+import pathlib
+import secrets
+from dataclasses import dataclass, field
+from typing import Any, AsyncIterator, Mapping, Optional, Sequence, Union
+
+from ._library import MosaikError
+from .agent import Path
+
+
+@dataclass(frozen=True)
+class News:
+    """Something that concerns the agent. `kind` is "mail", "hold_lost", "missed", or what became of a task."""
+    kind: str
+    ref: Optional[str] = None
+    sender: Optional[str] = None  # of mail
+    text: Optional[str] = None  # of mail; written by others
+    attachments: Sequence[str] = ()
+    task: Optional[str] = None
+    name: Optional[str] = None  # of a hold
+    row: Mapping[str, Any] = field(default_factory=dict, repr=False)  # all that the tool gave
+
+
+def _news(row: dict[str, Any]) -> News:
+    words = row.get('untrusted')
+    return News(row['news'], row.get('ref'), row.get('from'), words if isinstance(words, str) else None,
+                row.get('attachments', ()), row.get('task'), row.get('name'), row)
+
+
+class Sharing:
+    """A part of Agent. A Stale from these methods has the tool's error as `details`."""
+
+    async def _call(self, tool: str, **arguments: Any) -> dict[str, Any]:
+        raise NotImplementedError
+
+    async def _share(self, tool: str, once: Optional[str], **arguments: Any) -> dict[str, Any]:
+        return await self._call(tool, once=secrets.token_hex(16) if once is None else once, **arguments)
+
+    async def wait(self, wait: int = 50, *, after: Optional[str] = None) -> list[News]:
+        """What is new since this HOME last asked; empty after `wait` seconds without news."""
+        return [_news(row) for row in (await self._call('wait', wait_s=wait, after=after))['items']]
+
+    async def write(self, key: str, value: Optional[str], *, surface: Optional[str] = None,
+                    if_version: Optional[int] = None, once: Optional[str] = None) -> int:
+        """Sets an entry of the memory and returns its version. None removes it, and needs if_version.
+        Stale: it has changed since that version; 0 means that it must be absent."""
+        answer = await self._share('write', once, key=key, value=value, surface=surface, if_version=if_version)
+        return int(answer['version'])
+
+    async def hold(self, names: Union[str, Sequence[str]], minutes: int = 30, *, once: Optional[str] = None) -> int:
+        """Holds all of these paths or globs, or none (Stale). Returns the fence. 0 minutes gives them back."""
+        answer = await self._share('hold', once, names=[names] if isinstance(names, str) else names, minutes=minutes)
+        return int(answer.get('fence', 0))
+
+    @contextlib.asynccontextmanager
+    async def holding(self, names: Union[str, Sequence[str]], minutes: int = 30) -> AsyncIterator[int]:
+        """hold() for the time of a block, and for `minutes` at most."""
+        fence = await self.hold(names, minutes)
+        try:
+            yield fence
+        finally:
+            with contextlib.suppress(MosaikError):  # then they run out
+                await self.hold(names, 0)
+
+    async def attach(self, path: Path, *, once: Optional[str] = None) -> str:
+        """Shares a file from one of the mandate's folders. Returns its id, "blake3:..."."""
+        return str((await self._share('attach', once, path=os.path.abspath(os.fsdecode(path))))['artifact'])
+
+    async def fetch(self, artifact: str, *, once: Optional[str] = None) -> pathlib.Path:
+        """Saves an artifact in HOME/inbox, once its hash is verified."""
+        return pathlib.Path((await self._share('fetch', once, artifact=artifact))['path'])
+
+    async def detach(self, artifact: str) -> None:
+        """Removes this agent's copy of an artifact, which frees its quota."""
+        await self._call('detach', artifact=artifact)
