@@ -13,10 +13,18 @@ from pathlib import Path
 import program
 from tap import Missing
 
+# A program that uses the package under both of its names, and prints its own memory map.
+USE = """import ssl, coalition, coalition.aio
+with coalition.Agent():
+    print(open('/proc/self/maps').read())
+import mosaik.codec
+assert mosaik.Agent is coalition.Agent and mosaik.codec is coalition.codec
+"""
+
 
 def environment(bin):
     """An owner's: that folder first on PATH, and nothing that leads into the tree."""
-    env = {k: v for k, v in os.environ.items() if k not in ('COALITION', 'MOSAIK_LIBRARY', 'PYTHONPATH')}
+    env = {k: v for k, v in os.environ.items() if k not in ('COALITION', 'MOSAIK_LIBRARY', 'PYTHONPATH', 'LD_LIBRARY_PATH')}
     return dict(env, PATH=f'{bin}:/usr/bin:/bin')
 
 
@@ -25,7 +33,7 @@ def pip_install(folder, what):
     bin = Path(folder, 'venv/bin').absolute()
     if subprocess.run([sys.executable, '-m', 'venv', bin.parent], capture_output=True).returncode != 0:
         raise Missing('python3-venv is not installed')
-    subprocess.run([bin / 'pip', 'install', '--quiet', '--no-index', '--disable-pip-version-check', what],
+    subprocess.run([bin / 'python', '-m', 'pip', 'install', '--quiet', '--no-index', '--disable-pip-version-check', what],
                    env=dict(environment(bin), PATH=os.environ['PATH']), stdout=sys.stderr, check=True)
     return bin
 

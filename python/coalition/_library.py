@@ -326,6 +326,18 @@ def _asked() -> Optional[str]:
     return path if os.path.exists(path) else None
 
 
+def find_program() -> str:
+    """The program that came in one wheel with this package, which is not on PATH unless its
+    environment is activated; otherwise the name to look for there."""
+    here = os.path.dirname(os.path.abspath(__file__))
+    if os.path.exists(os.path.join(here, 'libmosaik_ffi.so')):
+        for prefix in '..', '../../../..':  # pip's --target, and PREFIX/lib/python3.N/site-packages
+            path = os.path.normpath(os.path.join(here, prefix, 'bin', 'coalition'))
+            if os.path.isfile(path):
+                return path
+    return 'coalition'
+
+
 class _Library:
     """Attributes are the functions, without the prefix mkf_."""
 

@@ -26,6 +26,8 @@ from dataclasses import dataclass, field
 from fractions import Fraction
 from typing import IO, Any, Iterable, Optional, Sequence, Union
 
+from ._library import find_program
+
 BPS = 10_000
 _RESERVE_LIMIT = 2**112
 _WEI_A_COIN = 10**18
@@ -279,7 +281,7 @@ def serve(policy: Policy) -> None:
 def run(node_file: Union[str, os.PathLike[str]], policy: Policy, program: str = 'coalition') -> None:
     """Runs the bot of a node file until it ends or Ctrl-C is pressed. CalledProcessError: it failed, and said why."""
     ours, theirs = socket.socketpair()
-    command = [program, 'searcher', 'run', os.fspath(node_file), '--policy', 'fd:0']
+    command = [find_program() if program == 'coalition' else program, 'searcher', 'run', os.fspath(node_file), '--policy', 'fd:0']
     with ours, theirs, subprocess.Popen(command, stdin=theirs.fileno()) as bot:
         theirs.close()
         # The bot ends when the socket closes.

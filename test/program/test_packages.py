@@ -5,40 +5,30 @@ import os
 import re
 import subprocess
 import sys
+from pathlib import Path
 
 import frame
+import wheel_bed
 from frame import ROOT
+from wheel_bed import USE
 
 ENV = {k: v for k, v in os.environ.items() if k not in ('MOSAIK_LIBRARY', 'PYTHONPATH')}
-USE = """import ssl, coalition
-with coalition.Agent():
-    print(open('/proc/self/maps').read())
-import mosaik.codec
-assert mosaik.Agent is coalition.Agent and mosaik.codec is coalition.codec
-"""
 
 
 def output(folder, *command, **env):
-    return subprocess.check_output(command, cwd=folder, env={**ENV, **env}, text=True)
+    p = subprocess.run(command, cwd=folder, env={**ENV, **env}, stdout=subprocess.PIPE, text=True)
+    assert p.returncode == 0, (command, p.stdout[-4000:])
+    return p.stdout
 
 
 @functools.cache
 def packages():
-    return re.findall(r'^package: (\S+)', output(ROOT, 'make', 'package'), re.M)
+    return re.findall(r'^package: (\S+) \(', output(ROOT, 'make', 'package'), re.M)
 
 
 def made(part):
     path, = (p for p in packages() if part in p)
     return os.path.join(ROOT, path)
-
-
-def pip_install(folder, what):
-    """Installs it into a new environment, and returns the memory map of a program that uses it."""
-    output(folder, sys.executable, '-m', 'venv', 'env')
-    output(folder, 'env/bin/pip', 'install', '--no-index', what)
-    maps = output(folder, 'env/bin/python', '-c', USE)
-    assert 'site-packages/coalition/libmosaik_ffi.so' in maps, maps
-    return maps
 
 
 def lacking(folder):
@@ -76,21 +66,58 @@ def debian(folder):
     assert os.path.isfile(folder + '/usr/share/doc/coalition/organisms/board/README.md')
 
 
+def passes_as_installed(folder, *python):
+    """That Python installs the wheel, and test_wheel.py tries it."""
+    output(folder, *python, ROOT + '/harness/apart.py', ROOT + '/test/program/test_wheel.py', frame.PROGRAM,
+           WHEEL=made('-manylinux_'))
+
+
 def wheel(folder):
-    """the wheel loads its own libraries, also beside Python's OpenSSL"""
-    maps = pip_install(folder, made('-manylinux_'))
-    for name in 'raft', 'uv', 'ssl', 'crypto', 'sodium', 'jansson':
-        assert f'coalition.libs/lib{name}-' in maps, name
+    """the wheel is all that an owner needs"""
+    passes_as_installed(folder, sys.executable)
 
 
-def checkout(folder):
-    """pip installs the checkout"""
-    pip_install(folder, ROOT)
+def stock_tools(folder):
+    """auditwheel confirms the wheel's tag, and pipx puts the program on PATH"""
+    output(folder, sys.executable, '-m', 'venv', 'tools')
+    output(folder, 'tools/bin/pip', 'install', 'auditwheel==6.8.2', 'pipx==1.21.8')
+    path = made('-manylinux_')
+    needed = re.search(r'platform\s+tag:\s+"manylinux_2_(\d+)', output(folder, 'tools/bin/auditwheel', 'show', path))
+    assert needed and int(needed[1]) <= int(re.search(r'manylinux_2_(\d+)', path)[1]), needed
+    output(folder, 'tools/bin/pipx', 'install', path, PIPX_HOME=folder + '/pipx', PIPX_BIN_DIR=folder + '/bin',
+           PIPX_MAN_DIR=folder + '/man')
+    assert output(folder, 'coalition', '--version', PATH=folder + '/bin').split()[1] in path
+
+
+def old_glibc(folder):
+    """the wheel installs and works in a root that has only glibc 2.17 and a Python"""
+    if 'manylinux_2_17' not in made('-manylinux_'):
+        raise frame.Missing('the wheel was built without micromamba')
+    sysroot, = Path(os.environ.get('PORTABLE_DIR') or ROOT + '/build-portable').glob('toolchain/*/sysroot')
+    output(folder, 'micromamba', 'create', '-y', '-p', folder + '/python', '--override-channels', '-c', 'conda-forge',
+           'python=3.11.17', CONDA_OVERRIDE_GLIBC='2.17')
+    script = """set -e; mkdir -p root/lib64 root/tmp; mount --bind "$0/lib64" root/lib64
+        for d in /proc /dev "$PWD/python" "$1"; do mkdir -p "root$d"; mount --rbind "$d" "root$d"; done
+        shift; exec unshare --root=root "$@" """
+    inside = 'unshare', '-rm', 'sh', '-c', script, sysroot, ROOT, folder + '/python/bin/python'
+    assert output(folder, *inside, '-c', 'import os; print(os.confstr("CS_GNU_LIBC_VERSION"))') == 'glibc 2.17\n'
+    passes_as_installed(folder, *inside)
+
+
+def from_source(folder, what):
+    bin = wheel_bed.pip_install(folder, what)
+    assert 'site-packages/coalition/libmosaik_ffi.so' in output(folder, bin / 'python', '-c', USE)
+    assert output(folder, bin / 'coalition', '--version').startswith('coalition ')
+
+
+def git_url(folder):
+    """pip installs program and package from a git URL"""
+    from_source(folder, 'git+' + Path(ROOT).as_uri())
 
 
 def archive(folder):
     """pip installs the source archive"""
-    pip_install(folder, made('.tar.gz'))
+    from_source(folder, made('.tar.gz'))
 
 
-frame.main(lacking, *([debian, wheel, checkout, archive] if os.environ.get('TEST_PACKAGES') else []))
+frame.main(lacking, *([debian, wheel, stock_tools, old_glibc, git_url, archive] if os.environ.get('TEST_PACKAGES') else []))

@@ -18,12 +18,6 @@ from frame import PATIENCE
 
 HOME = tempfile.TemporaryDirectory(suffix=' of an owner')  # one installation for all cases
 CARRIED = 'uv', 'ssl', 'crypto', 'sodium', 'secp256k1', 'jansson'
-USE = """import ssl, sys, coalition, coalition.aio
-with coalition.Agent():
-    print(open('/proc/self/maps').read())
-import mosaik.codec
-assert mosaik.Agent is coalition.Agent and mosaik.codec is coalition.codec
-"""
 
 
 @functools.cache
@@ -63,7 +57,14 @@ def serves(folder):
 
 def imports(folder):
     """the Python package loads its own libraries, also beside Python's OpenSSL"""
-    loads_its_own(output(folder, 'python', '-c', USE), 'coalition.libs')
+    loads_its_own(output(folder, 'python', '-c', wheel_bed.USE), 'coalition.libs')
+
+
+def finds_program(folder):
+    """the Python package finds the program of an environment that is not activated"""
+    found = subprocess.check_output([bin() / 'python', '-c', 'from coalition import _library; print(_library.find_program())'],
+                                    cwd=folder, env={}, text=True)
+    assert found == f'{bin()}/coalition\n', found
 
 
 def licences(folder):
@@ -75,4 +76,4 @@ def licences(folder):
     assert 'TERMS AND CONDITIONS' in (info / 'licenses/Apache-2.0').read_text()
 
 
-frame.main(serves, imports, licences)
+frame.main(serves, imports, finds_program, licences)
