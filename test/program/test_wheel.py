@@ -21,9 +21,13 @@ CARRIED = 'uv', 'ssl', 'crypto', 'sodium', 'secp256k1', 'jansson'
 
 
 @functools.cache
+def wheel():
+    return os.environ.get('WHEEL') or wheel_bed.of_build(HOME.name)
+
+
+@functools.cache
 def bin():
-    named = os.environ.get('WHEEL')
-    return wheel_bed.pip_install(HOME.name, named) if named else wheel_bed.installed(HOME.name)
+    return wheel_bed.pip_install(HOME.name, wheel())
 
 
 def output(folder, *command, **options):
@@ -67,6 +71,12 @@ def finds_program(folder):
     assert found == f'{bin()}/coalition\n', found
 
 
+def in_a_folder(folder):
+    """the program also runs where pip's --target puts it, and knows its build"""
+    output(folder, 'python', '-m', 'pip', 'install', '--no-index', '--no-compile', '--target', 'here', wheel())
+    assert re.fullmatch(r'coalition \S+ \(build [0-9a-f]+\)\n', output(folder, 'here/bin/coalition', '--version'))
+
+
 def licences(folder):
     """each library inside has its notice"""
     info, = bin().parent.glob('lib/*/site-packages/coalition-*.dist-info')
@@ -76,4 +86,4 @@ def licences(folder):
     assert 'TERMS AND CONDITIONS' in (info / 'licenses/Apache-2.0').read_text()
 
 
-frame.main(serves, imports, finds_program, licences)
+frame.main(serves, imports, finds_program, in_a_folder, licences)

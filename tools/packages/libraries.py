@@ -57,8 +57,9 @@ def without_prefix(library: bytes, prefix: Path | None) -> bytes:
                   library)
 
 
-def bundle(foreign: Foreign, folder: Path, users: list[Path], also: str = '') -> None:
-    """Copies the libraries into folder and makes users load the copies. also: a place where users look first.
+def bundle(foreign: Foreign, folder: Path, users: list[Path], installed: tuple[str, ...] = ()) -> None:
+    """Copies the libraries into folder and makes users load the copies. installed: where the copies are
+    after installation, seen from users, if that moves them.
 
     Each copy gets a new soname, because a process has one library of a name and may hold the
     system's already: Python loads OpenSSL, for example.
@@ -76,7 +77,7 @@ def bundle(foreign: Foreign, folder: Path, users: list[Path], also: str = '') ->
         for name in needed:
             run('patchelf', '--replace-needed', name, copies[name].name, user)
         if needed:
-            places = [also] * bool(also and user in users) + [os.path.relpath(folder, user.parent)]
+            places = [*(installed if user in users else ()), os.path.relpath(folder, user.parent)]
             run('patchelf', '--set-rpath', ':'.join(f'$ORIGIN/{place}' for place in places), user)
 
 

@@ -76,9 +76,10 @@ class Toolchain:
         return self.prefix / 'bin' / f'{TRIPLE}-{name}'
 
     def install(self) -> None:
-        """Does nothing when it is there with the same pins."""
-        stamp, pins = self.prefix / 'pins', '\n'.join([*PACKAGES, RAFT_SHA256, (NEWER / 'newer.c').read_text()])
-        if stamp.exists() and stamp.read_text() == pins:
+        """Does nothing when the same recipe of the same checkout made it."""
+        stamp = self.prefix / 'recipe'
+        recipe = os.fsencode(ROOT) + Path(__file__).read_bytes() + (NEWER / 'newer.c').read_bytes()
+        if stamp.exists() and stamp.read_bytes() == recipe:
             return
         print(f'package: installing a toolchain for glibc {GLIBC} into {self.prefix}', flush=True)
         for folder in self.prefix, self.build:
@@ -89,7 +90,7 @@ class Toolchain:
         with tempfile.TemporaryDirectory() as work:
             self.add_raft(fetch_raft(Path(work)))
         self.add_archive('newer', [NEWER / 'newer.c'], '-fvisibility=hidden')
-        stamp.write_text(pins)
+        stamp.write_bytes(recipe)
 
     def keep_notices(self) -> None:
         """The licences are in micromamba's cache alone, which may be cleaned before the next build."""
@@ -121,7 +122,7 @@ class Toolchain:
         cache = 'ccache ' if shutil.which('ccache') else ''
         include = ['-isystem', str(self.prefix / 'include'), '-fstack-protector-strong']
         # Old systems have no libstdc++ for C++17.
-        link = [f'-L{self.lib}', '-static-libstdc++', '-static-libgcc', '-Wl,-z,relro,-z,now',
+        link = [f'-L{self.lib}', '-static-libstdc++', '-static-libgcc', '-Wl,-z,relro,-z,now,--build-id',
                 '-Wl,--whole-archive,-lnewer,--no-whole-archive', '-lrt', '-ldl']
         env = {k: v for k, v in os.environ.items() if k not in ('PKG_CONFIG_PATH', 'CC_LD', 'CXX_LD', 'CPPFLAGS')}
         env.update(CC=cache + shlex.quote(str(self.tool('gcc'))), CXX=cache + shlex.quote(str(self.tool('g++'))),

@@ -50,7 +50,8 @@ def lay_out_binaries(tree: Path, compiled: Path, foreign: libraries.Foreign) -> 
     run('strip', '-o', program, compiled / PROGRAM)
     run('strip', '-o', library, compiled / LIBRARY)
     if foreign.shared:
-        libraries.bundle(foreign, tree / DATA / 'data/lib/coalition', [program], also='../lib/coalition')
+        # pip's --target drops lib/, and puts bin/ beside the library's copies.
+        libraries.bundle(foreign, tree / DATA / 'data/lib/coalition', [program], ('../lib/coalition', '../coalition.libs'))
         libraries.bundle(foreign, tree / 'coalition.libs', [library])
 
 
