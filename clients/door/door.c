@@ -1,5 +1,6 @@
 /* door.c - opening and closing a door (door.h). */
 #include "door/internal.h"
+#include "door/tasks.h"
 
 #include <mosaik/files.h>
 
@@ -200,6 +201,7 @@ void door_close(struct door *d)
     if (d->loop != NULL)
         mk_loop_turn(d->loop, 0); /* sends the farewells */
     mk_loop_free(d->loop);
+    door_board_close(d);
     credentials_attest_done(&d->attest);
     door_journal_close(&d->home.acts_file);
     door_journal_close(&d->home.purse_file);

@@ -57,6 +57,7 @@ struct door {
     struct door_upkeep upkeep;
     void (*log)(struct door *d, const char *line); /* may be NULL */
     struct door_broker *broker;                    /* NULL: a guest, or the coalition has none */
+    struct door_board_state *board;                /* NULL until a call needs the board */
     json_t *schema;
     json_t *counts; /* of calls, by their labels in Prometheus' text */
     uint64_t answered, busy_ms;
@@ -84,6 +85,7 @@ struct door_tool {
 extern const struct door_tool door_overview, door_read, door_verify, door_say, door_forecast,
     door_label, door_post_task, door_take_task, door_finish_task, door_review_task, door_bid,
     door_ask;
+extern const struct door_tool door_tasks;
 extern const struct door_tool door_task_status, door_purse; /* for A2A and Python; MCP lacks them */
 extern const struct door_tool door_life_tools[]; /* for Python with a HOME; ends with a zero */
 /** Of {nonce, deadline}: {request, unit_ms, prices by provider}; and sending that request. */

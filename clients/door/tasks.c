@@ -1,96 +1,66 @@
-/* tasks.c - the board's tools: posting, taking, finishing and cancelling, and a task's status.
+/* tasks.c - the board's acts: posting, taking, finishing and reviewing (tasks.h).
  *
  * An act's record names its task and where the stream `traces` stood. The act is done when the
- * agent's own trace appears after that. Sending it again is safe: a post has a nonce, a held task
- * cannot be claimed, and a result needs the present fence. */
-#include "board/board.h"
-#include "door/internal.h"
+ * agent's own trace appears after that. Sending it again is safe: a post has a nonce, a claim of
+ * one's own task only extends it, and results and verdicts need the present fence. */
+#include "door/tasks.h"
+
+#include "door/names.h"
+#include "door/sharing.h"
 #include "society/numbers.h"
 
 #include <mosaik/refusal.h>
 
 #define RENEWALS_PER_LEASE 3u
+#define RETRY_MS 1000u /* until a waiting call tries again the tasks that it has lost */
 #define EVENT(name) (1u << board_event_##name) /* in a set of events */
 
-/* The coalition's first board, as one step sees it. */
-struct view {
-    struct door_call *call;
-    struct door_surface *traces;
-    struct mk_archive_state *tasks;
-    const struct mk_head *head; /* of traces */
-    const struct board *terms;
-};
-
-static struct door_surface *tasks_target(const struct door *d)
+static bool tasks_view(struct door_board *ret, struct door_call *c)
 {
-    struct door_surface *s = door_surface_like(&d->catalog, NULL, &board_surfaces[BOARD_TRACES]);
-
-    return s != NULL && s->component->organism->service == &board_service ? s : NULL;
+    return door_board_view(ret, c) && door_board_need(ret, BOARD_TRACES) != NULL;
 }
 
-static bool tasks_view(struct view *ret, struct door_call *c)
+static const struct mk_head *tasks_head(const struct door_board *v)
 {
-    struct door_surface *traces = tasks_target(c->door), *tasks;
-
-    *ret = (struct view){c, traces};
-    if (traces == NULL)
-        return door_fail(c, "not_found", "the coalition has no board");
-    tasks = door_surface_like(&c->door->catalog, traces->component, &board_surfaces[BOARD_TASKS]);
-    if (!door_need(c, traces) || !door_need(c, tasks))
-        return false;
-    ret->tasks = door_present(tasks);
-    ret->head = &mk_archive_status(traces->archive)->newest->head;
-    ret->terms = traces->component->organism->content;
-    return true;
+    return &mk_archive_status(v->traces->archive)->newest->head;
 }
 
-static bool tasks_get(const struct view *v, struct board_task *ret, const struct mk_id *id)
+/* Has the act left a trace of one of these events? */
+static bool tasks_traced(const struct door_board *v, struct board_trace *ret, unsigned events)
 {
-    struct mk_bytes value;
+    const struct door_call *c = v->call;
+    const struct mk_id id = web_get_id(c->record, "task");
 
-    return mk_archive_get(v->tasks, MK_ID_BYTES(id), &value) == 0 &&
-           mk_decode(ret, &board_task_type, value, NULL, NULL) == 0;
-}
-
-static bool tasks_is_ours(const struct view *v, struct board_task *ret, const struct mk_id *id)
-{
-    return tasks_get(v, ret, id) && ret->state.tag == board_state_Held &&
-           mk_peer_eq(&ret->state.u.held.by, &v->call->door->key.peer);
-}
-
-/* The newest trace of that task and one of these events after the index `from`. author NULL:
- * anybody's. */
-static bool tasks_search(const struct view *v, struct board_trace *ret, const struct mk_id *id,
-                         unsigned events, const struct mk_peer *author, uint64_t from)
-{
-    const struct mk_archive *archive = v->traces->archive;
-    struct mk_bytes item;
-
-    for (uint64_t i = mk_archive_status(archive)->last;
-         i > from && mk_archive_item(archive, i, &item, NULL); i--) {
-        if (mk_decode(ret, &board_trace_type, item, &v->call->arena, NULL) == 0 && ret->seq == i &&
-            (events & 1u << ret->event.tag) != 0 && mk_id_eq(&ret->task, id) &&
-            (author == NULL || mk_peer_eq(author, &ret->author)))
+    for (uint64_t i = mk_archive_status(v->traces->archive)->last;
+         c->record != NULL && i > web_get_number(c->record, "from") && door_board_trace(v, ret, i);
+         i--) {
+        if ((events & 1u << ret->event.tag) != 0 && mk_id_eq(&ret->task, &id) &&
+            mk_peer_eq(&ret->author, &c->door->key.peer))
             return true;
     }
     return false;
 }
 
-/* Has the act left its trace? The map must have caught up too, for the agent's next call. */
-static bool tasks_happened(const struct view *v, struct board_trace *ret, unsigned events)
+/* The card of the act's task, once it has caught up with that trace. */
+static bool tasks_recorded(struct door_board *v, const struct board_card **ret, uint64_t seq)
+{
+    const struct mk_id id = web_get_id(v->call->record, "task");
+
+    return door_board_card(v, ret, "task", &id, sizeof id) && (*ret)->seq >= seq;
+}
+
+/* The board's answer, once the act's command has been taken and its traces are here. */
+static bool tasks_answered(const struct door_board *v, struct board_entry *ret)
 {
     const struct door_call *c = v->call;
-    struct mk_id id = web_get_id(c->record, "task");
-    struct board_task task;
 
-    if (c->record == NULL ||
-        !tasks_search(v, ret, &id, events, &c->door->key.peer, web_get_number(c->record, "from")))
-        return false;
-    return tasks_get(v, &task, &id) ? task.seq >= ret->seq : c->resumed;
+    return c->sent && !c->queried && c->status == 0 &&
+           mk_decode(ret, &board_entry_type, mk_buf_bytes(&c->answer), NULL, NULL) == 0 &&
+           ret->task.seq <= tasks_head(v)->index;
 }
 
 /* false where the command is out: it then fails the call, or its trace is still to come. */
-static bool tasks_unsent(const struct view *v)
+static bool tasks_unsent(const struct door_board *v)
 {
     struct door_call *c = v->call;
 
@@ -99,115 +69,190 @@ static bool tasks_unsent(const struct view *v)
     return !c->sent;
 }
 
-static void tasks_send(const struct view *v, const struct mk_id *id,
-                       const struct board_command *command, const struct door_found *about)
+/* The task's first trace, to cite it and to show it to a person; NULL: it is held no more. */
+static const struct door_found *tasks_posting(const struct door_board *v,
+                                              const struct board_card *card)
 {
-    json_t *note = json_pack("{s:o,s:I}", "task", web_json_hex(MK_ID_BYTES(id)), "from",
-                             (json_int_t)v->head->index);
+    struct door_found *found = mk_arena_take(&v->call->arena, sizeof *found);
 
-    if (v->call->record != NULL)
-        json_object_del(note, "from");
-    if (door_act_begin(v->call, note, about))
-        door_send(v->call, v->traces->component, &board_command_type, command);
+    *found = (struct door_found){.ref.index = card->posted, .surface = v->traces};
+    if (!mk_archive_item(v->traces->archive, card->posted, &found->payload, NULL))
+        return NULL;
+    found->pointer = mk_archive_pointer(v->traces->archive, card->posted);
+    return found;
 }
 
-static bool tasks_body(struct door_call *c, struct mk_bytes *ret, const char *name)
-{
-    struct mk_str text = web_get_str(c->arguments, name);
-
-    *ret = mk_str_bytes(text);
-    return text.n <= BOARD_BODY_MAX ||
-           door_fail(c, "argument", "%s: at most %u bytes of UTF-8", name, BOARD_BODY_MAX);
-}
-
-/* The task that this door holds under that ref, whose trace may have left the archive since. */
-static bool tasks_held_as(const struct door *d, struct mk_id *ret, const json_t *ref)
-{
-    mk_list_each_of (const struct door_call, duty, &d->calls, node) {
-        if (duty->is_duty && duty->tool == &door_take_task &&
-            json_equal(ref, json_object_get(json_object_get(duty->record, "outcome"), "ref"))) {
-            *ret = web_get_id(duty->record, "task");
-            return true;
-        }
-    }
-    return false;
-}
-
-/* The task that the argument `task` names, by its id or a trace's ref. *ret_found is that trace, or
- * NULL where the archive lacks it. */
-static bool tasks_named(const struct view *v, struct mk_id *ret,
-                        const struct door_found **ret_found)
+/* card is NULL for a post. */
+static void tasks_send(const struct door_board *v, const struct mk_id *id,
+                       const struct board_command *command, const struct board_card *card)
 {
     struct door_call *c = v->call;
-    json_t *name = json_object_get(c->arguments, "task");
-    struct door_found *found = mk_arena_take(&c->arena, sizeof *found);
-    struct board_trace trace;
-    struct door_ref ref;
+    json_t *note =
+        json_pack("{s:o,s:o*,s:I}", "task", web_json_hex(MK_ID_BYTES(id)), "name",
+                  card != NULL ? door_task_name(card) : NULL, "from", (json_int_t)tasks_head(v)->index);
 
-    *ret_found = NULL;
-    *ret = web_get_id(c->arguments, "task");
-    if (!mk_id_is_zero(ret))
-        return true;
-    if (door_ref_parse(&ref, web_str(name)) &&
-        ref.index < mk_archive_status(v->traces->archive)->first &&
-        tasks_held_as(c->door, ret, name))
-        return true;
-    if (!door_find(c, found, "task", name))
+    if (c->record != NULL)
+        json_object_del(note, "from");
+    if (!door_act_begin(c, note, card != NULL ? tasks_posting(v, card) : NULL))
+        return;
+    door_send(c, v->traces->component, &board_command_type, command);
+    door_board_ask_again(c);
+}
+
+/* Fails the call because of the task's state, and says what can be done in that state. */
+static void tasks_refuse(const struct door_board *v, const struct board_card *card, const char *what)
+{
+    static const char *const next[BOARD_STAGES] = {
+        "Take it with coalition_take_task first.",
+        "It becomes ready when the tasks of its `after` are done. Take another meanwhile.",
+        "Somebody is working on it. Go on with another task.",
+        "Its result waits for its author's review. Go on with another task.",
+        "coalition_tasks shows its result.",
+        "Its author can open it again with the verdict redo.",
+        "Stop working on it."};
+    struct door_call *c = v->call;
+
+    door_fail(c, "stale", "task: %s; its state is %s", what, door_task_state(v, card));
+    json_object_set_new(json_object_get(c->result, "error"), "next",
+                        json_string(next[board_stage_at(card, v->copy.now_ms)]));
+}
+
+static void tasks_succeed(const struct door_board *v, const char *state, uint64_t seq)
+{
+    v->call->result = json_pack("{s:O*,s:s,s:o*}", "task", json_object_get(v->call->record, "name"),
+                                "state", state, "ref", door_ref_at(v->traces, seq));
+}
+
+/* --- arguments -------------------------------------------------------------------------------- */
+
+static bool tasks_bytes(struct door_call *c, struct mk_bytes *ret, const char *name, unsigned most)
+{
+    *ret = mk_str_bytes(web_get_str(c->arguments, name));
+    return ret->n <= most || door_fail(c, "argument", "%s: at most %u bytes of UTF-8", name, most);
+}
+
+static bool tasks_tags(struct door_call *c, struct board_tags *ret)
+{
+    json_t *list = json_object_get(c->arguments, "tags");
+    struct mk_str *tags = mk_arena_take(&c->arena, BOARD_TAGS_MAX * sizeof *tags);
+
+    *ret = (struct board_tags){tags, mk_min(json_array_size(list), BOARD_TAGS_MAX)};
+    for (size_t i = 0; i < ret->n; i++)
+        tags[i] = web_str(json_array_get(list, i));
+    return mk_validate(&board_tags_type, ret, NULL) == 0 ||
+           door_fail(c, "argument", "tags: each has at most %u bytes of UTF-8", BOARD_TAG_MAX);
+}
+
+static bool tasks_attachments(struct door_call *c, struct board_attachments *ret)
+{
+    struct mk_ids ids;
+
+    if (!door_attachments(c, &ids))
         return false;
-    if (found->surface != v->traces ||
-        mk_decode(&trace, &board_trace_type, found->payload, &c->arena, NULL) != 0)
-        return door_fail(c, "argument", "task: a ref of %s", v->traces->name);
-    *ret = trace.task;
-    *ret_found = found;
+    *ret = (struct board_attachments){ids.v, ids.n};
     return true;
 }
 
-/* Asks the board, once. True: c->status and c->answer are those of this query. */
-static bool tasks_asked(const struct view *v, struct board_query query)
+static bool tasks_after(struct door_board *v, struct board_after *ret)
 {
-    if (v->call->queried)
-        return true;
-    if (door_need_current(v->call, v->traces))
-        door_query(v->call, v->traces->component, &board_query_type, &query);
-    return false;
+    json_t *list = json_object_get(v->call->arguments, "after");
+    struct mk_id *ids = mk_arena_take(&v->call->arena, BOARD_AFTER_MAX * sizeof *ids);
+    const struct board_card *card;
+
+    *ret = (struct board_after){ids, mk_min(json_array_size(list), BOARD_AFTER_MAX)};
+    for (size_t i = 0; i < ret->n; i++) {
+        if (!door_board_find(v, &card, "after", json_array_get(list, i)))
+            return false;
+        ids[i] = card->id;
+    }
+    return true;
 }
 
-/* --- posting, finishing ----------------------------------------------------------------------- */
+static bool tasks_named(struct door_board *v, const struct board_card **ret)
+{
+    return door_board_find(v, ret, "task", json_object_get(v->call->arguments, "task"));
+}
+
+static bool tasks_need_revision(const struct door_board *v, const char *what)
+{
+    return v->revised ||
+           door_fail(v->call, "refused",
+                     "%s: the board offers that once every member of its committee is upgraded", what);
+}
+
+/* --- posting ---------------------------------------------------------------------------------- */
+
+/* A plain post needs nothing of the board but its traces, and is one that revision 0 knows. */
+static bool tasks_plan(struct door_board *v, struct board_command *ret)
+{
+    struct door_call *c = v->call;
+    struct board_plan plan = {.review = json_is_true(json_object_get(c->arguments, "review"))};
+
+    if (!tasks_bytes(c, &plan.body, "text", BOARD_BODY_MAX) || !tasks_tags(c, &plan.tags) ||
+        !tasks_attachments(c, &plan.attachments) || !door_cites(c, &plan.cites, NULL))
+        return false;
+    if (!plan.review && plan.tags.n == 0 && plan.attachments.n == 0 &&
+        json_array_size(json_object_get(c->arguments, "after")) == 0) {
+        *ret = (struct board_command){board_command_Post, .u.post = {0, plan.body, plan.cites}};
+        return true;
+    }
+    if (!tasks_view(v, c) || !tasks_need_revision(v, "after, tags, review, attachments") ||
+        !tasks_after(v, &plan.after))
+        return false;
+    *ret = (struct board_command){board_command_Plan, .u.plan = plan};
+    return true;
+}
+
+static void tasks_posted(struct door_call *c)
+{
+    const struct board_card *card;
+    struct door_board v;
+
+    if (tasks_view(&v, c) && tasks_recorded(&v, &card, 0))
+        c->result = json_pack("{s:o,s:o*,s:s}", "task", door_task_name(card), "ref",
+                              door_ref_at(v.traces, card->posted), "id", MK_HEX(&card->id));
+}
 
 static void tasks_post(struct door_call *c)
 {
-    struct board_command command = {.tag = board_command_Post};
-    struct board_post *post = &command.u.post;
+    struct door_board v = {c, door_board_traces(c->door)};
+    struct board_command command;
+    struct board_entry answer;
     struct board_trace trace;
+    uint64_t nonce;
     struct mk_id id;
-    struct view v;
 
-    if (!tasks_view(&v, c))
+    if (!door_need(c, v.traces))
         return;
-    if (tasks_happened(&v, &trace, EVENT(Posted))) {
-        c->result = json_pack("{s:o,s:s}", "ref", door_ref_at(v.traces, trace.seq), "id",
-                              web_get_text(c->record, "task"));
+    if (tasks_traced(&v, &trace, EVENT(Posted)) || tasks_answered(&v, &answer)) {
+        tasks_posted(c);
         return;
     }
-    if (!tasks_unsent(&v) || !tasks_body(c, &post->body, "text") ||
-        !door_cites(c, &post->cites, NULL))
+    if (!tasks_unsent(&v) || !tasks_plan(&v, &command))
         return;
     /* `from` tells this post from one that had the same `once` on an earlier day. */
     id = door_act_secret(c->door, c->arguments,
-                         c->record != NULL ? web_get_number(c->record, "from") : v.head->index);
-    post->nonce = mk_read_u64le(&(struct mk_reader){id.b, sizeof id.b});
-    id = society_posted_id("task|", &v.head->deployment, &c->door->key.peer, post->nonce);
+                         c->record != NULL ? web_get_number(c->record, "from")
+                                           : tasks_head(&v)->index);
+    nonce = mk_read_u64le(&(struct mk_reader){id.b, sizeof id.b});
+    *(command.tag == board_command_Plan ? &command.u.plan.nonce : &command.u.post.nonce) = nonce;
+    id = society_posted_id("task|", &tasks_head(&v)->deployment, &c->door->key.peer, nonce);
     tasks_send(&v, &id, &command, NULL);
 }
 
-static enum board_command_tag tasks_outcome(const json_t *arguments)
+/* --- finishing -------------------------------------------------------------------------------- */
+
+static bool tasks_holds(const struct door_board *v, const struct board_card *card)
 {
-    if (json_object_get(arguments, "outcome") == NULL)
-        return json_object_get(arguments, "result") != NULL ? board_command_Done
-                                                            : board_command_Release;
-    return web_is(arguments, "outcome", "done")     ? board_command_Done
-           : web_is(arguments, "outcome", "failed") ? board_command_Fail
-                                                    : board_command_Release;
+    return card->stage.tag == board_stage_Held && board_is_worker(card, &v->call->door->key.peer);
+}
+
+static bool tasks_hands_in(const json_t *arguments)
+{
+    if (web_has(arguments, "outcome"))
+        return web_is(arguments, "outcome", "done");
+    return web_has(arguments, "result") ||
+           json_array_size(json_object_get(arguments, "attachments")) > 0;
 }
 
 /* A reason that is too long is cut, since the failure matters more than its wording. */
@@ -220,97 +265,183 @@ static struct mk_str tasks_reason(struct mk_bytes text)
     return (struct mk_str){(const char *)text.p, n};
 }
 
-static void tasks_finish(struct door_call *c)
+/* Revision 0 knows no failure and no reasons, so there both are a plain giving back. */
+static struct board_command tasks_ending(const struct door_board *v, const struct board_submit *s)
 {
-    struct board_command command = {.tag = tasks_outcome(c->arguments)};
-    const struct door_found *found;
-    struct board_done done = {0};
-    struct board_trace trace;
-    struct board_task task;
-    struct view v;
+    const json_t *arguments = v->call->arguments;
 
-    if (!tasks_view(&v, c))
-        return;
-    if (tasks_happened(&v, &trace,
-                       command.tag == board_command_Done ? EVENT(Done)
-                                                         : EVENT(Released) | EVENT(Lapsed))) {
-        c->result = json_pack("{s:o}", "ref", door_ref_at(v.traces, trace.seq));
-        return;
-    }
-    if (!tasks_unsent(&v) || !tasks_named(&v, &done.task, &found) ||
-        !tasks_body(c, &done.result, "result") || !door_cites(c, &done.cites, found))
-        return;
-    if (!tasks_is_ours(&v, &task, &done.task)) {
-        door_fail(c, "stale", "task: you do not hold it");
-        return;
-    }
-    done.fence = task.fence;
-    if (command.tag == board_command_Done)
-        command.u.done = done;
-    else if (command.tag == board_command_Fail)
-        command.u.fail = (struct board_fail){done.task, done.fence, tasks_reason(done.result)};
-    else
-        command.u.release = (struct board_fenced){done.task, done.fence};
-    tasks_send(&v, &done.task, &command, found);
+    if (tasks_hands_in(arguments) && v->revised)
+        return (struct board_command){board_command_Submit, .u.submit = *s};
+    if (tasks_hands_in(arguments))
+        return (struct board_command){board_command_Done,
+                                      .u.done = {s->task, s->fence, s->result, s->cites}};
+    if (!v->revised)
+        return (struct board_command){board_command_Release, .u.release = {s->task, s->fence}};
+    return (struct board_command){web_is(arguments, "outcome", "failed") ? board_command_Fail
+                                                                         : board_command_GiveBack,
+                                  .u.fail = {s->task, s->fence, tasks_reason(s->result)}};
 }
 
-/* Cancelling twice leaves no second trace, so the board's answer says which trace to wait for. */
-static void tasks_review(struct door_call *c)
+/* The card of a done task is not looked at, so that a worker need not follow `finished`. */
+static void tasks_finished(struct door_board *v, const struct board_trace *trace)
 {
-    struct board_command command = {board_command_Cancel,
-                                    .u.cancel = {.reason = web_get_str(c->arguments, "text")}};
-    const struct door_found *found;
-    struct board_entry answer;
-    struct view v;
+    const struct board_card *card;
+
+    if (trace->event.tag == board_event_Done && v->revised)
+        tasks_succeed(v, board_stage_names[board_stage_Done], trace->seq);
+    else if (tasks_recorded(v, &card, trace->seq))
+        tasks_succeed(v, door_task_state(v, card), trace->seq);
+}
+
+static void tasks_finish(struct door_call *c)
+{
+    const struct board_card *card;
+    struct board_submit s = {0};
+    struct board_command command;
+    struct board_trace trace;
+    struct door_board v;
 
     if (!tasks_view(&v, c))
         return;
-    if (tasks_unsent(&v)) {
-        if (tasks_named(&v, &command.u.cancel.task, &found))
-            tasks_send(&v, &command.u.cancel.task, &command, found);
-    } else if (c->status == 0 &&
-               mk_decode(&answer, &board_entry_type, mk_buf_bytes(&c->answer), NULL, NULL) == 0 &&
-               answer.task.seq <= v.head->index) {
-        c->result = json_pack("{s:o*}", "ref", door_ref_at(v.traces, answer.task.seq));
+    if (tasks_traced(&v, &trace,
+                     tasks_hands_in(c->arguments) ? EVENT(Done) | EVENT(Marked)
+                                                  : EVENT(Released) | EVENT(Lapsed))) {
+        tasks_finished(&v, &trace);
+        return;
+    }
+    if (!tasks_unsent(&v) || !tasks_named(&v, &card) ||
+        !tasks_bytes(c, &s.result, "result", BOARD_BODY_MAX) ||
+        !tasks_attachments(c, &s.attachments) ||
+        (s.attachments.n > 0 && !tasks_need_revision(&v, "attachments")) ||
+        !door_cites(c, &s.cites, tasks_posting(&v, card)))
+        return;
+    if (!tasks_holds(&v, card)) {
+        tasks_refuse(&v, card, "you do not hold it");
+        return;
+    }
+    s.task = card->id;
+    s.fence = card->fence;
+    command = tasks_ending(&v, &s);
+    tasks_send(&v, &card->id, &command, card);
+}
+
+/* --- reviewing -------------------------------------------------------------------------------- */
+
+static bool tasks_verdict(const struct door_board *v, struct board_command *ret,
+                          const struct board_card *card)
+{
+    struct door_call *c = v->call;
+    const bool redo = web_is(c->arguments, "verdict", "redo");
+    struct board_fail verdict = {card->id, card->fence, web_get_str(c->arguments, "text")};
+    struct mk_bytes text;
+
+    if (!tasks_bytes(c, &text, "text", BOARD_REASON_MAX))
+        return false;
+    if (web_is(c->arguments, "verdict", "cancel")) {
+        *ret = (struct board_command){board_command_Cancel, .u.cancel = {card->id, verdict.reason}};
+        return tasks_need_revision(v, "cancel");
+    }
+    if (!mk_peer_eq(&card->author, &c->door->key.peer))
+        return door_fail(c, "refused", "task: only its author may review it");
+    if (redo && card->stage.tag == board_stage_Failed) {
+        *ret = (struct board_command){board_command_Release, .u.release = {card->id}};
+        return true;
+    }
+    *ret = (struct board_command){redo ? board_command_Redo : board_command_Accept,
+                                  .u.accept = verdict};
+    if (card->stage.tag != board_stage_Submitted)
+        tasks_refuse(v, card, "no result waits for a review");
+    return c->result == NULL;
+}
+
+/* Accepting leaves the worker's trace, and cancelling twice leaves none. So the state tells. */
+static void tasks_review(struct door_call *c)
+{
+    const struct board_card *card;
+    struct board_command command;
+    struct board_entry answer;
+    struct board_trace trace;
+    struct door_board v;
+
+    if (!tasks_view(&v, c))
+        return;
+    if (tasks_traced(&v, &trace, EVENT(Released)) && web_is(c->arguments, "verdict", "redo")) {
+        tasks_finished(&v, &trace);
+    } else if (tasks_answered(&v, &answer)) {
+        if (tasks_recorded(&v, &card, 0) && card->stage.tag >= board_stage_Done)
+            tasks_succeed(&v, door_task_state(&v, card), answer.task.seq);
+    } else if (tasks_unsent(&v) && tasks_named(&v, &card)) {
+        if (card->stage.tag == board_stage_Done && web_is(c->arguments, "verdict", "accept") &&
+            mk_peer_eq(&card->author, &c->door->key.peer))
+            c->result = json_pack("{s:o,s:s,s:o*}", "task", door_task_name(card), "state",
+                                  door_task_state(&v, card), "ref", door_ref_at(v.traces, card->seq));
+        else if (tasks_verdict(&v, &command, card))
+            tasks_send(&v, &card->id, &command, card);
     }
 }
 
 /* --- taking ----------------------------------------------------------------------------------- */
 
-/* The first of the board's suggestions that this call has not lost to another agent. Only the board
- * knows what this agent gave back, and a suggestion needs no proof: the claim is certified. */
-static bool tasks_choose(const struct view *v, struct mk_id *ret)
+static uint64_t tasks_wait_ms(const struct door_call *c)
+{
+    return COA_SECOND_MS * web_get_number(c->arguments, "wait_s");
+}
+
+static uint64_t tasks_claim_ms(const struct door_call *c)
+{
+    return COA_MINUTE_MS * web_get_number(c->arguments, "minutes");
+}
+
+/* The tasks that this call has lost to other agents. */
+static struct mk_ids tasks_lost(struct door_call *c)
+{
+    json_t *lost = json_object_get(c->scratch, "lost");
+    struct mk_id *ids = mk_arena_take(&c->arena, (json_array_size(lost) + 1) * sizeof *ids);
+
+    for (size_t i = 0; i < json_array_size(lost); i++)
+        mk_id_unhex(&ids[i], web_str(json_array_get(lost, i)));
+    return (struct mk_ids){ids, json_array_size(lost)};
+}
+
+static void tasks_none_is_ready(struct door_board *v)
 {
     struct door_call *c = v->call;
-    json_t *left = json_object_get(c->scratch, "suggested");
-    struct mk_ids ids;
+    size_t n[BOARD_STAGES] = {0};
 
-    if (json_array_size(left) == 0) {
-        if (!tasks_asked(v, (struct board_query){board_query_Next, .u.next = {c->door->key.peer}}))
-            return false;
-        if (c->status != 0)
-            return door_fail_by(c, v->traces->component, c->status, &c->fault);
-        if (mk_decode(&ids, &mk_ids_type, mk_buf_bytes(&c->answer), &c->arena, NULL) != 0 ||
-            ids.n == 0) {
-            c->status = MK_ESTALE; /* any claim of this call was refused, so its act is settled */
-            return door_fail(c, "not_found", "task: none is open");
-        }
-        json_object_set_new(c->scratch, "suggested", left = json_array());
-        for (size_t i = 0; i < ids.n; i++)
-            json_array_append_new(left,
-                                  json_pack("{s:o}", "id", web_json_hex(MK_ID_BYTES(&ids.v[i]))));
-    }
-    *ret = web_get_id(json_array_get(left, 0), "id");
-    return true;
+    for (size_t i = 0; i < v->copy.n; i++)
+        n[board_stage_at(&v->copy.cards[i], v->copy.now_ms)]++;
+    door_fail(c, "not_found", "task: none is open%s; %zu are blocked, %zu held, %zu in review",
+              web_has(c->arguments, "tags") ? " with one of these tags" : "", n[board_stage_Blocked],
+              n[board_stage_Held], n[board_stage_Submitted]);
+    json_object_set_new(json_object_get(c->result, "error"), "next",
+                        json_string("With wait_s this call waits for one."));
+}
+
+static bool tasks_choose(struct door_board *v, const struct board_card **ret)
+{
+    struct door_call *c = v->call;
+    struct board_pick pick = {c->door->key.peer};
+
+    if (!tasks_tags(c, &pick.tags))
+        return false;
+    *ret = board_copy_pick(&v->copy, &pick, tasks_lost(c), v->terms->half_life);
+    if (*ret != NULL)
+        return true;
+    if (!door_before(c, tasks_wait_ms(c)))
+        tasks_none_is_ready(v);
+    else if (door_every(c, RETRY_MS))
+        json_object_del(c->scratch, "lost");
+    return false;
 }
 
 /* Did the claim fail because of the task's state? The board's rules begin with that state. */
 static bool tasks_claim_lost(struct door_call *c)
 {
-    static const char *const states[] = {"held", "done", "parked"};
+    static const char *const states[] = {"held", "done", "parked", "open", "task"};
     struct board_entry answer;
 
-    if (mk_decode(&answer, &board_entry_type, mk_buf_bytes(&c->answer), NULL, NULL) == 0)
+    if (c->status == 0 &&
+        mk_decode(&answer, &board_entry_type, mk_buf_bytes(&c->answer), NULL, NULL) == 0)
         return answer.task.state.tag == board_state_Parked;
     for (size_t i = 0; c->status == MK_EREFUSED && i < MK_COUNT(states); i++) {
         if (mk_fault_is(&c->fault, states[i]))
@@ -319,156 +450,133 @@ static bool tasks_claim_lost(struct door_call *c)
     return false;
 }
 
-static void tasks_taken(const struct view *v, const struct board_trace *claimed)
+/* A text, also of bytes that are no UTF-8, and for a model within one page. */
+static json_t *tasks_text(const struct door_board *v, struct mk_bytes body, json_t *name)
 {
-    struct door_call *c = v->call;
-    uint64_t due =
-        mk_wall_ms(c->door->loop) + COA_MINUTE_MS * web_get_number(c->arguments, "minutes");
-    struct board_trace posted;
-    json_t *ref, *body, *shown;
+    json_t *exact, *shown = NULL;
 
-    /* A claim repeats the task where its Posted is about to be dropped, or has been. */
-    if (claimed->body.n > 0 || !tasks_search(v, &posted, &claimed->task, EVENT(Posted), NULL, 0))
-        posted = *claimed;
-    ref = door_ref_at(v->traces, posted.seq);
-    body = mk_utf8_valid(posted.body.p, posted.body.n) ? door_body(posted.body)
-                                                       : web_json_hex(posted.body);
-    shown = door_shown(body, DOOR_PAGE_BYTES, json_string_value(ref));
-    for (size_t most = DOOR_PAGE_BYTES / 2; json_string_length(shown) > DOOR_PAGE_BYTES;
+    if (v->call->raw)
+        return door_body(body);
+    exact = mk_utf8_valid(body.p, body.n) ? door_body(body) : web_json_hex(body);
+    for (size_t most = DOOR_PAGE_BYTES; shown == NULL || json_string_length(shown) > DOOR_PAGE_BYTES;
          most /= 2) {
         json_decref(shown);
-        shown = door_shown(body, most, json_string_value(ref));
+        shown = door_shown(exact, most, json_string_value(name));
     }
-    json_decref(body);
-    c->result = json_pack("{s:o,s:o}", "ref", ref, "untrusted", shown);
-    json_object_update_new(c->record, json_pack("{s:I,s:I}", "due", (json_int_t)due, "fence",
-                                                (json_int_t)claimed->fence));
+    json_decref(exact);
+    return shown;
+}
+
+static void tasks_taken(struct door_board *v, const struct board_card *card)
+{
+    struct door_call *c = v->call;
+    struct door_task_texts texts;
+    json_t *details, *ref;
+
+    if (!door_task_texts(v, &texts, card) || (details = door_task_details(v, card)) == NULL)
+        return;
+    ref = json_object_get(details, "ref");
+    c->result = json_pack("{s:o,s:o,s:O,s:o*}", "task", door_task_name(card), "by",
+                          door_name_of(c->door, &card->author), "minutes",
+                          json_object_get(c->arguments, "minutes"), "uncertified",
+                          texts.uncertified ? json_true() : NULL);
+    json_object_update(c->result, details);
+    json_object_set_new(c->result, "untrusted",
+                        tasks_text(v, texts.body.v, ref != NULL ? ref : json_object_get(c->result, "task")));
+    json_decref(details);
+    if (!v->revised)
+        json_object_update_new(
+            c->record, json_pack("{s:I,s:I}", "due",
+                                 (json_int_t)(mk_wall_ms(c->door->loop) + tasks_claim_ms(c)), "fence",
+                                 (json_int_t)card->fence));
+}
+
+static void tasks_claim(struct door_board *v, const struct board_card *card)
+{
+    struct board_command command = {board_command_Take,
+                                    .u.take = {card->id, tasks_claim_ms(v->call)}};
+
+    if (!v->revised && tasks_holds(v, card))
+        command = (struct board_command){board_command_Renew, .u.renew = {card->id, card->fence}};
+    else if (!v->revised)
+        command = (struct board_command){board_command_Claim, .u.claim = {card->id}};
+    tasks_send(v, &card->id, &command, card);
+}
+
+/* More time leaves no trace, so there the card tells. */
+static bool tasks_has_claimed(struct door_board *v)
+{
+    struct door_call *c = v->call;
+    const struct board_card *card;
+    struct board_entry answer;
+    struct board_trace trace;
+
+    if (tasks_traced(v, &trace, EVENT(Claimed))) {
+        if (tasks_recorded(v, &card, trace.seq))
+            tasks_taken(v, card);
+        return true;
+    }
+    if (!c->queried && (!tasks_answered(v, &answer) || answer.task.state.tag != board_state_Held))
+        return false;
+    if (tasks_recorded(v, &card, 0) && board_is_worker(card, &c->door->key.peer))
+        tasks_taken(v, card);
+    return true;
 }
 
 static void tasks_take(struct door_call *c)
 {
-    bool named = json_object_get(c->arguments, "task") != NULL;
-    struct board_command command = {board_command_Claim,
-                                    .u.claim = {web_get_id(c->record, "task")}};
-    struct mk_id *id = &command.u.claim.task;
-    struct board_trace claimed;
-    struct board_task task;
-    const struct door_found *found = NULL;
-    struct view v;
+    const bool named = web_has(c->arguments, "task");
+    const struct board_card *card;
+    struct door_board v;
 
-    if (!tasks_view(&v, c))
+    c->limit_ms = tasks_wait_ms(c) + c->door->timeout_ms;
+    if (!tasks_view(&v, c) || tasks_has_claimed(&v))
         return;
-    if (tasks_happened(&v, &claimed, EVENT(Claimed))) {
-        tasks_taken(&v, &claimed);
-        return;
-    }
     if (c->sent && !c->resumed && tasks_claim_lost(c)) {
         c->status = MK_ESTALE;
         c->sent = named; /* otherwise the next best one is tried */
-        json_array_remove(json_object_get(c->scratch, "suggested"), 0);
+        if (!web_has(c->scratch, "lost"))
+            json_object_set_new(c->scratch, "lost", json_array());
+        json_array_append(json_object_get(c->scratch, "lost"), json_object_get(c->record, "task"));
     }
-    if (!tasks_unsent(&v) ||
-        (!c->resumed && !(named ? tasks_named(&v, id, &found) : tasks_choose(&v, id))))
+    if (!tasks_unsent(&v) || !(c->resumed ? tasks_recorded(&v, &card, 0)
+                               : named    ? tasks_named(&v, &card)
+                                          : tasks_choose(&v, &card)))
         return;
-    if (!c->resumed && tasks_is_ours(&v, &task, id) &&
-        !board_claimable(&task, door_time_ms(v.traces)))
-        door_fail(c, "stale", "task: you hold it already");
-    else
-        tasks_send(&v, id, &command, found);
+    if (c->resumed || tasks_holds(&v, card) ||
+        board_stage_at(card, v.copy.now_ms) == board_stage_Open)
+        tasks_claim(&v, card);
+    else if (card->stage.tag >= board_stage_Done || !door_before(c, tasks_wait_ms(c)))
+        tasks_refuse(&v, card, "it cannot be taken");
 }
 
-/* Renews the lease until the task is finished or lost, and gives it back when `due` has come. */
+/* At revision 0 a claim lasts one lease, so the door renews it until `due`. Then it lets the lease
+ * end and does not give the task back, since a late result counts until somebody else claims. */
 static void tasks_hold(struct door_call *c)
 {
-    struct board_fenced held = {web_get_id(c->record, "task"),
-                                (uint32_t)web_get_number(c->record, "fence")};
-    bool over = mk_wall_ms(c->door->loop) >= web_get_number(c->record, "due");
-    struct board_command command = {over ? board_command_Release : board_command_Renew,
-                                    .u.renew = held};
-    struct board_task task = {0};
-    struct view v;
-
-    if (!tasks_view(&v, c))
-        return;
-    if (!tasks_is_ours(&v, &task, &held.task) || task.fence != held.fence)
-        c->result = json_object();
-    else if (door_every(c, v.terms->lease / RENEWALS_PER_LEASE))
-        door_send(c, v.traces->component, &board_command_type, &command);
-}
-
-/* --- status ----------------------------------------------------------------------------------- */
-
-/* Its trace has the result while that is retained, and the board for longer. The certified hash
- * vouches for what the board says. False: the board has not answered yet. */
-static bool tasks_put_result(const struct view *v, json_t *status, const struct mk_id *id,
-                             const struct board_task *task)
-{
-    struct door_call *c = v->call;
-    struct board_trace done;
-    struct board_entry e;
-
-    if (tasks_search(v, &done, id, EVENT(Done), NULL, task->seq - 1))
-        return json_object_update_new(status, json_pack("{s:o,s:o}", "ref",
-                                                        door_ref_at(v->traces, done.seq), "result",
-                                                        door_body(done.body))) == 0;
-    if (!tasks_asked(v, (struct board_query){board_query_Show, .u.show = {*id}}))
-        return false;
-    if (c->status != 0)
-        return door_fail_by(c, v->traces->component, c->status, &c->fault);
-    if (mk_decode(&e, &board_entry_type, mk_buf_bytes(&c->answer), NULL, NULL) != 0)
-        e = (struct board_entry){0};
-    e.task = *task;
-    if (board_result_is_gone(&e))
-        return door_fail(c, "not_found",
-                         "The task is done, but newer results have displaced its result");
-    return json_object_set_new(status, "result", door_body(e.body)) == 0;
-}
-
-/* A board of the first release refuses the query, and has nothing cancelled. */
-static bool tasks_put_cancelled(const struct view *v, json_t *status, const struct mk_id *id)
-{
-    struct door_call *c = v->call;
-    struct board_opt_outcome last;
-
-    if (!tasks_asked(v, (struct board_query){board_query_Outcome, .u.outcome = {*id}}))
-        return false;
-    if (mk_decode(&last, &board_opt_outcome_type, mk_buf_bytes(&c->answer), NULL, NULL) == 0 &&
-        last.some && last.v.cause.tag == board_cause_Cancelled)
-        json_object_set_new(status, "cancelled", json_true());
-    return true;
-}
-
-/* Of {id, wait} it gives {id, state, cancelled?, ref?, result?}. With wait, once it has ended. */
-static void tasks_status(struct door_call *c)
-{
-    struct mk_id id = web_get_id(c->arguments, "id");
+    const struct board_fenced held = {web_get_id(c->record, "task"),
+                                      (uint32_t)web_get_number(c->record, "fence")};
+    const struct door_board v = {c, door_board_traces(c->door)};
+    const struct door_surface *tasks = v.traces != NULL ? door_board_need(&v, BOARD_TASKS) : NULL;
+    const struct board *terms;
     struct board_task task;
-    json_t *status;
-    struct view v;
+    struct mk_bytes value;
 
-    if (!tasks_view(&v, c))
+    if (v.traces == NULL || mk_wall_ms(c->door->loop) >= web_get_number(c->record, "due"))
+        c->result = json_object();
+    if (tasks == NULL || c->result != NULL)
         return;
-    if (!tasks_get(&v, &task, &id)) {
-        door_fail(c, "not_found", "The board has no such task");
-        return;
-    }
-    if (json_is_true(json_object_get(c->arguments, "wait")) && task.state.tag <= board_state_Held) {
-        c->limit_ms = UINT64_MAX;
-        return;
-    }
-    if (task.seq > v.head->index)
-        return;
-    status =
-        json_pack("{s:o,s:i}", "id", web_json_hex(MK_ID_BYTES(&id)), "state", (int)task.state.tag);
-    if (task.state.tag == board_state_Done
-            ? tasks_put_result(&v, status, &id, &task)
-            : task.state.tag != board_state_Parked || tasks_put_cancelled(&v, status, &id))
-        c->result = json_incref(status);
-    json_decref(status);
+    terms = v.traces->component->organism->content;
+    if (mk_archive_get(door_present(tasks), MK_ID_BYTES(&held.task), &value) != 0 ||
+        mk_decode(&task, &board_task_type, value, NULL, NULL) != 0 ||
+        task.state.tag != board_state_Held || task.fence != held.fence)
+        c->result = json_object();
+    else if (door_every(c, terms->lease / RENEWALS_PER_LEASE))
+        door_send(c, v.traces->component, &board_command_type,
+                  &(struct board_command){board_command_Renew, .u.renew = held});
 }
 
-const struct door_tool door_post_task = {"post_task", tasks_post, tasks_target};
-const struct door_tool door_take_task = {"take_task", tasks_take, tasks_target, tasks_hold};
-const struct door_tool door_finish_task = {"finish_task", tasks_finish, tasks_target};
-const struct door_tool door_review_task = {"review_task", tasks_review, tasks_target};
-const struct door_tool door_task_status = {"task_status", tasks_status};
+const struct door_tool door_post_task = {"post_task", tasks_post, door_board_traces};
+const struct door_tool door_take_task = {"take_task", tasks_take, door_board_traces, tasks_hold};
+const struct door_tool door_finish_task = {"finish_task", tasks_finish, door_board_traces};
+const struct door_tool door_review_task = {"review_task", tasks_review, door_board_traces};

@@ -7,12 +7,14 @@
 
 #define STREAK_TASKS 16u /* that one peer can park without finishing any */
 
-static void endings_note(const struct board_machine *b, struct mk_apply *a,
+static void endings_note(struct board_machine *b, struct mk_apply *a,
                          const struct board_entry *e, struct board_outcome outcome)
 {
     outcome.seq = e->task.seq;
-    if (board_is_revised(b))
-        mk_apply_set(a, BOARD_OUTCOMES, &e->id, &outcome);
+    if (!board_is_revised(b))
+        return;
+    mk_apply_set(a, BOARD_OUTCOMES, &e->id, &outcome);
+    board_card_note(b, &e->id, &outcome);
 }
 
 /* The outcome is NULL where that of the last attempt says why. */
@@ -29,8 +31,10 @@ static void endings_park(struct board_machine *b, struct mk_apply *a, struct boa
                                      .body = mk_str_bytes(final ? outcome->reason : MK_STR(""))});
     if (outcome != NULL)
         endings_note(b, a, e, *outcome);
-    if (final)
+    if (final) {
+        board_keep(&b->bodies, &b->totals.body_bytes, &e->id, e->body);
         e->body.n = 0;
+    }
     board_put_away(b, a, e, final ? &b->cancelled : &b->parked);
 }
 
@@ -94,12 +98,12 @@ bool board_lapse(struct board_machine *b, struct mk_apply *a, struct board_entry
 }
 
 /* Released clients give back what they fail at, so giving the same task back again is a failure. */
-void board_give_back(struct board_machine *b, struct mk_apply *a, struct board_entry *e)
+void board_give_back(struct board_machine *b, struct mk_apply *a, struct board_entry *e, struct mk_str reason)
 {
     bool again =
         coa_table_find(&b->returns, &(struct board_touch){e->task.state.u.held.by, e->id}) != NULL;
 
-    endings_attempt(b, a, e, (struct board_outcome){.cause.tag = board_cause_GivenBack},
+    endings_attempt(b, a, e, (struct board_outcome){.cause.tag = board_cause_GivenBack, .reason = reason},
                     again && endings_blames_task(b, e));
 }
 
@@ -109,6 +113,15 @@ void board_fail(struct board_machine *b, struct mk_apply *a, struct board_entry 
     endings_attempt(b, a, e,
                     (struct board_outcome){.cause.tag = board_cause_Failed, .reason = reason},
                     endings_blames_task(b, e));
+}
+
+/* The author's wish is no fault of the task, so it costs no attempt, and the worker may go on. */
+void board_redo(struct board_machine *b, struct mk_apply *a, struct board_entry *e, struct mk_str reason)
+{
+    board_let_go(b, e);
+    board_trace(b, a, e, (struct board_trace){.author = e->task.author, .event.tag = board_event_Released, .body = mk_str_bytes(reason)});
+    endings_note(b, a, e, (struct board_outcome){.cause.tag = board_cause_Redo, .by = e->task.author, .reason = reason});
+    board_start_expiry(b, e);
 }
 
 /* --- tasks ------------------------------------------------------------------------------------ */
@@ -131,7 +144,7 @@ void board_expire(struct board_machine *b, struct mk_apply *a)
         if (oldest == NULL || b->totals.running_ms - oldest->at_ms < b->terms.expire)
             return;
         e = board_find(b, &oldest->task);
-        if (board_claimable(&e->task, b->progress.now_ms))
+        if (board_claimable(&e->task, b->progress.now_ms) || board_card_of(b, &e->id)->stuck != 0)
             endings_park(
                 b, a, e,
                 &(struct board_outcome){.cause.tag = board_cause_Expired, .by = e->task.author});

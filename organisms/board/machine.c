@@ -5,13 +5,13 @@
  * while a lease runs, and a jump at such a moment is not counted against anything. */
 #include "board/state.h"
 
+#include "board/listing.h"
 #include "span/page.h"
-
-#include <string.h>
 
 MK_STRUCT_DEFINE(board_touch, "BoardTouch", BOARD_TOUCH_TABLE)
 MK_STRUCT_DEFINE(board_origin, "BoardOrigin", BOARD_ORIGIN_TABLE)
 MK_STRUCT_DEFINE(board_kept, "BoardKept", BOARD_KEPT_TABLE)
+MK_STRUCT_DEFINE(board_edge, "BoardEdge", BOARD_EDGE_TABLE)
 MK_STRUCT_DEFINE(board_streak, "BoardStreak", BOARD_STREAK_TABLE)
 MK_STRUCT_DEFINE(board_totals, "BoardTotals", BOARD_TOTALS_TABLE)
 MK_STRUCT_DEFINE(board_progress, "BoardProgress", BOARD_PROGRESS_TABLE)
@@ -35,15 +35,24 @@ static void machine_redate_tasks(struct board_machine *b, struct mk_apply *a,
         if (recent)
             e->task.at_ms = b->progress.now_ms;
         if (running || recent)
-            mk_apply_set(a, BOARD_TASKS, &e->id, &e->task);
+            board_publish(b, a, e);
     }
+}
+
+/* Spares a walk through all done tasks at each command that ends an idle time. */
+static bool machine_may_have_just_finished(const struct board_machine *b, const struct mk_apply *a, uint64_t before)
+{
+    const struct board_tally all = board_tally_of(mk_apply_surfaces(a), &(struct mk_peer){{0}});
+
+    return all.done == 0 || before - board_find(b, &all.newest)->task.at_ms < BOARD_STEP_MS;
 }
 
 static void machine_redate(struct board_machine *b, struct mk_apply *a, uint64_t before)
 {
     machine_redate_tasks(b, a, &b->unfinished, before);
     machine_redate_tasks(b, a, &b->parked, before);
-    machine_redate_tasks(b, a, &b->done, before);
+    if (machine_may_have_just_finished(b, a, before))
+        machine_redate_tasks(b, a, &b->done, before);
     machine_redate_tasks(b, a, &b->cancelled, before);
     for (size_t i = 0; i < b->marks.n; i++) {
         struct board_touch *mark = coa_table_at(&b->marks, i);
@@ -64,6 +73,7 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
         machine_redate(b, a, before);
     if (board_is_revised(b) && before > 0)
         b->totals.running_ms += mk_min(b->progress.now_ms - before, BOARD_EXPIRY_STEP_MS);
+    board_accept_overdue(b, a);
     board_expire(b, a);
     board_sweep(b, a);
     /* Time catches up one member at a time, so a short step or a jump may precede another jump. */
@@ -81,48 +91,32 @@ static uint64_t machine_waits_for(const struct mk_machine *m)
 
 /* --- queries ---------------------------------------------------------------------------------- */
 
-/* Compare with machine_precedes(). */
-struct rank {
-    uint64_t returned; /* 0, or 1 + the task's last seq, if the agent gave it back or failed it */
-    struct board_order order;
-};
-
-/* What the agent has returned comes last, and of that what has waited longest first. So it goes
- * round those tasks, and does not spend all attempts of one while others could try it. */
-static bool machine_precedes(const struct rank *x, const struct rank *y)
-{
-    if (x->returned != y->returned)
-        return x->returned < y->returned;
-    return memcmp(&x->order, &y->order, sizeof x->order) < 0;
-}
-
-static struct rank machine_rank(const struct board_machine *b, const struct board_entry *e,
+static struct board_rank machine_rank(const struct board_machine *b, const struct board_entry *e,
                                 const struct mk_peer *agent)
 {
     bool returned = e->task.fence > 0 &&
                     coa_table_find(&b->returns, &(struct board_touch){*agent, e->id}) != NULL;
 
-    return (struct rank){
+    return (struct board_rank){
         returned ? 1 + e->task.seq : 0,
         board_order(&e->id, &e->task, agent, b->progress.now_ms, b->terms.half_life)};
 }
 
-static void machine_next(const struct board_machine *b, const struct mk_peer *agent,
-                         struct mk_buf *answer)
+static void machine_next(const struct board_machine *b, const struct mk_peer *agent, struct board_tags tags, struct mk_buf *answer)
 {
     size_t n = 0, candidates = board_pause_ms(b, agent) > 0 ? 0 : b->unfinished.n;
-    struct rank ranks[BOARD_NEXT_MAX + 1];
+    struct board_rank ranks[BOARD_NEXT_MAX + 1];
     struct mk_id ids[BOARD_NEXT_MAX + 1];
 
     for (size_t i = 0; i < candidates; i++) {
         const struct board_entry *e = coa_table_at(&b->unfinished, i);
-        struct rank rank;
+        struct board_rank rank;
         size_t at = n;
 
-        if (!board_claimable(&e->task, b->progress.now_ms))
+        if (!board_claimable(&e->task, b->progress.now_ms) || (tags.n > 0 && !(board_is_revised(b) && board_has_any_tag(board_card_of(b, &e->id), tags))))
             continue;
         rank = machine_rank(b, e, agent);
-        for (; at > 0 && machine_precedes(&rank, &ranks[at - 1]); at--) {
+        for (; at > 0 && board_precedes(&rank, &ranks[at - 1]); at--) {
             ranks[at] = ranks[at - 1];
             ids[at] = ids[at - 1];
         }
@@ -133,28 +127,49 @@ static void machine_next(const struct board_machine *b, const struct mk_peer *ag
     mk_encode(answer, &mk_ids_type, &(struct mk_ids){ids, n});
 }
 
-/* The result in a done task's last trace, while that is retained; else nothing. Lent from s. */
-static struct mk_bytes machine_traced_result(const struct mk_surfaces *s,
-                                             const struct board_entry *e, struct mk_arena *arena)
+/* The body of a trace, while that is retained; else nothing. Lent from s. */
+static struct mk_bytes machine_traced(const struct mk_surfaces *s, uint64_t seq, struct mk_arena *arena)
 {
     const struct board_trace *trace = NULL;
     struct mk_bytes item;
 
-    if (mk_stream_get(s, BOARD_TRACES, e->task.seq, &item) == 0)
+    if (mk_stream_get(s, BOARD_TRACES, seq, &item) == 0)
         trace = mk_decode_in(arena, &board_trace_type, item);
     return trace != NULL ? trace->body : MK_BYTES(NULL, 0);
 }
 
-static void machine_show(const struct board_machine *b, const struct mk_surfaces *s,
-                         struct board_entry e, struct mk_buf *answer)
+static struct board_texts machine_texts(const struct board_machine *b, const struct mk_surfaces *s, const struct board_entry *e, struct mk_arena *arena)
 {
-    const struct board_kept *kept = coa_table_find(&b->results, &e.id);
+    const struct board_kept *body = coa_table_find(&b->bodies, &e->id);
+    const struct board_kept *result = coa_table_find(&b->results, &e->id);
+    const struct board_submit *submitted = coa_table_find(&b->submissions, &e->id);
+    struct board_texts texts = {body != NULL ? body->bytes : e->body};
+
+    if (submitted != NULL)
+        texts.result = submitted->result;
+    else if (e->task.state.tag == board_state_Done)
+        texts.result = result != NULL ? result->bytes : machine_traced(s, e->task.seq, arena);
+    return texts;
+}
+
+static void machine_show(const struct board_machine *b, const struct mk_surfaces *s,
+                         struct board_entry e, bool as_texts, struct mk_buf *answer)
+{
     struct mk_arena arena = {0};
+    const struct board_texts texts = machine_texts(b, s, &e, &arena);
 
     if (e.task.state.tag == board_state_Done)
-        e.body = kept != NULL ? kept->result : machine_traced_result(s, &e, &arena);
-    mk_encode(answer, &board_entry_type, &e);
+        e.body = texts.result;
+    if (as_texts)
+        mk_encode(answer, &board_texts_type, &texts);
+    else
+        mk_encode(answer, &board_entry_type, &e);
     mk_arena_done(&arena);
+}
+
+static void machine_heads(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_buf *answer)
+{
+    mk_encode(answer, &board_heads_type, &(struct board_heads){m->revision, mk_surface_index(s, BOARD_TASKS), mk_surface_index(s, BOARD_TRACES), mk_surface_index(s, BOARD_BACKLOG), mk_surface_index(s, BOARD_FINISHED), mk_surface_index(s, BOARD_TALLIES)});
 }
 
 static void machine_outcome(const struct mk_surfaces *s, const struct mk_id *task,
@@ -171,9 +186,9 @@ static void machine_summary(const struct board_machine *b, struct mk_buf *answer
     const size_t held = board_running(b, (struct coa_range){0, b->holds.n});
     struct society_count counts[] = {{MK_STR("done"), b->done.n},
                                      {MK_STR("held"), held},
-                                     {MK_STR("open"), b->unfinished.n - held},
+                                     {MK_STR("open"), board_unclaimed(b) + b->holds.n - held},
                                      {MK_STR("parked"), b->parked.n},
-                                     {MK_STR("cancelled"), b->cancelled.n}};
+                                     {MK_STR("cancelled"), b->cancelled.n}, {MK_STR("blocked"), b->totals.blocked}, {MK_STR("review"), b->submissions.n}};
     struct mk_id overdue[SOCIETY_OVERDUE_MAX];
     size_t n = 0, skip = mk_sub_sat(b->holds.n - held, SOCIETY_OVERDUE_MAX);
 
@@ -191,32 +206,30 @@ static void machine_summary(const struct board_machine *b, struct mk_buf *answer
               &(struct society_summary){{counts, MK_COUNT(counts)}, {overdue, n}});
 }
 
-static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
-                         struct mk_buf *answer, struct mk_fault *reterr)
+static int machine_answer(const struct board_machine *b, const struct mk_surfaces *s, struct board_query q, struct mk_buf *answer, struct mk_fault *reterr)
 {
-    const struct board_machine *b = board_machine_of(m);
     const struct board_entry *e;
-    struct board_query q;
 
-    if (mk_bytes_eq(query, SOCIETY_SUMMARY_QUERY)) {
-        machine_summary(b, answer);
-        return 0;
-    }
-    if (mk_decode(&q, &board_query_type, query, NULL, reterr) != 0)
-        return MK_EMALFORMED;
     switch ((enum board_query_tag)q.tag) {
     case board_query_Next:
-        machine_next(b, &q.u.next.peer, answer);
+        machine_next(b, &q.u.next.peer, (struct board_tags){0}, answer);
+        break;
+    case board_query_Pick:
+        machine_next(b, &q.u.pick.peer, q.u.pick.tags, answer);
+        break;
+    case board_query_Heads:
+        machine_heads(&b->base.machine, s, answer);
         break;
     case board_query_Show:
     case board_query_Outcome:
-        e = board_find(b, q.tag == board_query_Show ? &q.u.show.task : &q.u.outcome.task);
+    case board_query_Texts:
+        e = board_find(b, &q.u.show.task); /* the three have one type */
         if (e == NULL)
             return mk_fault(reterr, MK_EREFUSED, "task: this board has none of that id");
-        if (q.tag == board_query_Show)
-            machine_show(b, s, *e, answer);
-        else
+        if (q.tag == board_query_Outcome)
             machine_outcome(s, &e->id, answer);
+        else
+            machine_show(b, s, *e, q.tag == board_query_Texts, answer);
         break;
     case board_query_Terms:
         mk_encode(answer, &board_type, &b->terms);
@@ -225,19 +238,55 @@ static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, stru
     return 0;
 }
 
+static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
+                         struct mk_buf *answer, struct mk_fault *reterr)
+{
+    struct mk_arena arena = {0};
+    struct board_query q;
+    int rv = 0;
+
+    if (mk_bytes_eq(query, SOCIETY_SUMMARY_QUERY))
+        machine_summary(board_machine_of(m), answer);
+    else if (mk_decode(&q, &board_query_type, query, &arena, reterr) == 0)
+        rv = machine_answer(board_machine_of(m), s, q, answer, reterr);
+    else
+        rv = MK_EMALFORMED;
+    mk_arena_done(&arena);
+    return rv;
+}
+
 /* --- revision 1 ------------------------------------------------------------------------------- */
 
-/* Open tasks get their whole time until they expire, and results are saved from the traces. */
+/* A done task's body and result are saved from the traces, where those still have them. */
+static void machine_adopt(struct board_machine *b, struct mk_apply *a, const struct board_entry *e)
+{
+    const struct mk_surfaces *s = mk_apply_surfaces(a);
+    const bool done = e->task.state.tag == board_state_Done;
+    struct mk_arena arena = {0};
+    const struct mk_bytes body = done ? machine_traced(s, e->posted, &arena) : e->body;
+
+    board_card_open(b, e, &(struct board_plan){.body = body});
+    if (done) {
+        board_keep(&b->bodies, &b->totals.body_bytes, &e->id, body);
+        board_keep(&b->results, &b->totals.result_bytes, &e->id, machine_traced(s, e->task.seq, &arena));
+        board_card_hand_in(b, &e->id, &(struct board_handed){e->task.seq, e->task.state.u.done.result});
+    }
+    board_publish(b, a, e);
+    mk_arena_done(&arena);
+}
+
+/* Each task gets a card, and open ones their whole time until they expire. */
 static void machine_revised(struct mk_machine *m, struct mk_apply *a)
 {
     struct board_machine *b = board_machine_of(m);
+    const struct coa_table *tables[] = {&b->unfinished, &b->parked, &b->done};
     const struct board_entry *e;
 
     for (e = coa_table_oldest(&b->unfinished); e != NULL; e = coa_table_newer(e))
         board_start_expiry(b, e);
-    for (e = coa_table_oldest(&b->done); e != NULL; e = coa_table_newer(e))
-        board_keep_result(b, &e->id,
-                          machine_traced_result(mk_apply_surfaces(a), e, mk_apply_arena(a)));
+    for (size_t i = 0; i < MK_COUNT(tables); i++)
+        for (e = coa_table_oldest(tables[i]); e != NULL; e = coa_table_newer(e))
+            machine_adopt(b, a, e);
 }
 
 int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
@@ -269,6 +318,10 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
     society_machine_table(&b->base, &b->origins, &board_origin_type, sizeof(struct mk_id));
     society_machine_table(&b->base, &b->results, &board_kept_type, sizeof(struct mk_id));
     society_machine_table(&b->base, &b->streaks, &board_streak_type, sizeof(struct mk_peer));
+    society_machine_table(&b->base, &b->bodies, &board_kept_type, sizeof(struct mk_id));
+    society_machine_table(&b->base, &b->cards, &board_card_type, sizeof(struct mk_id));
+    society_machine_table(&b->base, &b->edges, &board_edge_type, COA_KEY_SIZE(board_edge, task));
+    society_machine_table(&b->base, &b->submissions, &board_submit_type, sizeof(struct mk_id));
     *ret = &b->base.machine;
     return 0;
 }

@@ -45,24 +45,25 @@ void board_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct 
     mk_caps_put(io, (struct mk_cap){"done_tasks", b->done.n, retention_done_max(b), .rolls = true});
     mk_caps_put(io, (struct mk_cap){"result_bytes", b->totals.result_bytes,
                                     retention_result_bytes_max(b), .rolls = true});
+    mk_caps_put(io, (struct mk_cap){"body_bytes", b->totals.body_bytes, retention_result_bytes_max(b), .rolls = true});
 }
 
 /* --- forgetting ------------------------------------------------------------------------------- */
 
-void board_keep_result(struct board_machine *b, const struct mk_id *task, struct mk_bytes result)
+void board_keep(struct coa_table *t, uint64_t *io_bytes, const struct mk_id *task, struct mk_bytes bytes)
 {
-    if (result.n == 0)
+    if (bytes.n == 0)
         return;
-    coa_table_put(&b->results, &(struct board_kept){*task, result});
-    b->totals.result_bytes += result.n;
+    coa_table_put(t, &(struct board_kept){*task, bytes});
+    *io_bytes += bytes.n;
 }
 
-static void retention_drop_result(struct board_machine *b, const struct board_kept *kept)
+static void retention_drop(struct coa_table *t, uint64_t *io_bytes, const struct board_kept *kept)
 {
     if (kept == NULL)
         return;
-    b->totals.result_bytes -= kept->result.n;
-    coa_table_remove(&b->results, kept);
+    *io_bytes -= kept->bytes.n;
+    coa_table_remove(t, kept);
 }
 
 static bool retention_is_over(const struct board_machine *b, uint64_t at_ms, uint64_t life_ms)
@@ -78,9 +79,12 @@ static void retention_forget_tasks(struct board_machine *b, struct mk_apply *a, 
     while ((e = coa_table_oldest(t)) != NULL &&
            (t->n > limit || retention_is_over(b, e->task.at_ms, b->terms.keep))) {
         mk_apply_set(a, BOARD_TASKS, &e->id, NULL);
-        if (board_is_revised(b))
+        if (board_is_revised(b)) {
             mk_apply_set(a, BOARD_OUTCOMES, &e->id, NULL);
-        retention_drop_result(b, coa_table_find(&b->results, &e->id));
+            board_card_forget(b, a, e);
+        }
+        retention_drop(&b->results, &b->totals.result_bytes, coa_table_find(&b->results, &e->id));
+        retention_drop(&b->bodies, &b->totals.body_bytes, coa_table_find(&b->bodies, &e->id));
         coa_table_remove(&b->origins, &e->id);
         coa_table_remove(t, e);
     }
@@ -102,7 +106,9 @@ void board_sweep(struct board_machine *b, struct mk_apply *a)
     retention_forget_tasks(b, a, &b->cancelled, b->terms.open);
     retention_forget_tasks(b, a, &b->done, retention_done_max(b));
     while (b->totals.result_bytes > retention_result_bytes_max(b))
-        retention_drop_result(b, coa_table_oldest(&b->results));
+        retention_drop(&b->results, &b->totals.result_bytes, coa_table_oldest(&b->results));
+    while (b->totals.body_bytes > retention_result_bytes_max(b))
+        retention_drop(&b->bodies, &b->totals.body_bytes, coa_table_oldest(&b->bodies));
     retention_forget_touches(b, &b->marks, b->terms.half_life);
     retention_forget_touches(b, &b->returns, b->terms.expire);
     while ((streak = coa_table_oldest(&b->streaks)) != NULL &&
@@ -120,6 +126,7 @@ uint64_t board_sweep_due(const struct board_machine *b)
     const struct board_touch *waiting = coa_table_oldest(&b->authors);
     uint64_t due = mark != NULL ? mk_add_sat(mark->at_ms, b->terms.half_life) : UINT64_MAX, left;
 
+    due = mk_min(due, board_review_due(b));
     for (size_t i = 0; i < MK_COUNT(ended); i++)
         if (ended[i] != NULL)
             due = mk_min(due, mk_add_sat(ended[i]->task.at_ms, b->terms.keep));

@@ -64,6 +64,7 @@ void board_let_go(struct board_machine *b, struct board_entry *e)
     if (e->task.state.tag != board_state_Held)
         return;
     coa_table_remove(&b->holds, &(struct board_touch){e->task.state.u.held.by, e->id});
+    coa_table_remove(&b->submissions, &e->id);
     e->task.state.tag = board_state_Open;
 }
 
@@ -79,11 +80,13 @@ void board_put_away(struct board_machine *b, struct mk_apply *a, struct board_en
 {
     struct coa_table *from =
         coa_table_find(&b->unfinished, e) != NULL ? &b->unfinished : &b->parked;
+    const struct board_entry *moved;
 
     rules_stamp(b, &e->task);
-    mk_apply_set(a, BOARD_TASKS, &e->id, &e->task);
     coa_table_remove(&b->authors, &(struct board_touch){e->task.author, e->id});
-    coa_table_remove(from, coa_table_put(to, e));
+    moved = coa_table_put(to, e);
+    coa_table_remove(from, moved);
+    board_publish(b, a, moved);
 }
 
 /* --- checks ----------------------------------------------------------------------------------- */
@@ -105,8 +108,13 @@ static int rules_refuse_state(const struct board_machine *b, struct mk_apply *a,
 {
     const struct board_task *task = &e->task;
     const struct board_state *s = &task->state;
+    const struct board_card *card = board_card_of(b, &e->id);
     char hex[MK_ID_HEX];
 
+    if (card != NULL && card->stage.tag == board_stage_Blocked)
+        return mk_refuse(a, "held: this task is blocked until those before it are done");
+    if (card != NULL && card->stage.tag == board_stage_Submitted)
+        return mk_refuse(a, "done: this task has a result, which waits for its author's review");
     switch ((enum board_state_tag)s->tag) {
     case board_state_Held:
         return mk_refuse(a, "held: %s has this task until %llu, with fence %u",
@@ -122,11 +130,15 @@ static int rules_refuse_state(const struct board_machine *b, struct mk_apply *a,
     return mk_refuse(a, "open: nobody holds this task; claim it first");
 }
 
+static bool rules_is_holder(const struct board_machine *b, const struct mk_apply *a, const struct board_entry *e)
+{
+    return e->task.state.tag == board_state_Held && mk_peer_eq(&e->task.state.u.held.by, mk_apply_sender(a)) && !board_is_submitted(b, &e->id);
+}
+
 static int rules_check_holder(const struct board_machine *b, struct mk_apply *a,
                               const struct board_entry *e, uint32_t fence)
 {
-    bool holds = e->task.state.tag == board_state_Held &&
-                 mk_peer_eq(&e->task.state.u.held.by, mk_apply_sender(a));
+    bool holds = rules_is_holder(b, a, e);
 
     if (holds && e->task.fence != fence && board_is_revised(b))
         return mk_refuse(a, "held: the fence is wrong: this key has the task with fence %u, not %u",
@@ -188,34 +200,41 @@ static int rules_check_may_cancel(struct mk_apply *a, const struct mk_peer *auth
 
 /* --- commands --------------------------------------------------------------------------------- */
 
-static struct mk_id rules_digest(struct mk_apply *a, const struct board_post *post)
+static struct mk_id rules_digest(struct mk_apply *a, const struct board_plan *plan)
 {
-    return mk_hash(mk_encode_in(mk_apply_arena(a), &board_post_type, post));
+    return mk_hash(mk_encode_in(mk_apply_arena(a), &board_plan_type, plan));
 }
 
 static int rules_post(struct board_machine *b, struct mk_apply *a, const struct mk_id *id,
-                      const struct board_post *post)
+                      const struct board_plan *plan)
 {
-    struct board_entry e = {
-        *id, {.author = *mk_apply_sender(a), .at_ms = b->progress.now_ms}, .body = post->body};
+    const struct board_entry posted = {
+        *id, {.author = *mk_apply_sender(a), .at_ms = b->progress.now_ms}, .body = plan->body};
+    struct board_entry *e;
 
+    for (size_t i = 0; i < plan->after.n; i++)
+        if (board_find(b, &plan->after.v[i]) == NULL)
+            return mk_refuse(a, "after: this board has no task %s", MK_HEX(&plan->after.v[i]));
     if (rules_check_room(b, a) != 0)
         return MK_EREFUSED;
     if (board_is_revised(b))
         coa_table_put(&b->origins,
-                      &(struct board_origin){*id, rules_digest(a, post), b->totals.traced});
-    rules_trace(b, a, &e,
+                      &(struct board_origin){*id, rules_digest(a, plan), b->totals.traced});
+    e = coa_table_put(&b->unfinished, &posted);
+    rules_trace(b, a, e,
                 (struct board_trace){
-                    .event.tag = board_event_Posted, .body = post->body, .cites = post->cites});
-    e.posted = e.task.seq;
-    coa_table_put(&b->unfinished, &e);
-    board_start_expiry(b, &e);
+                    .event.tag = board_event_Posted, .body = plan->body, .cites = plan->cites});
+    e->posted = e->task.seq;
+    if (board_is_revised(b))
+        board_card_open(b, e, plan);
+    board_open_or_block(b, e);
+    board_start_expiry(b, e);
     return 0;
 }
 
 /* Of a task from before revision 1 only the body is known, and only until it has ended for good. */
 static bool rules_is_retry(const struct board_machine *b, struct mk_apply *a,
-                           const struct board_entry *e, const struct board_post *post)
+                           const struct board_entry *e, const struct board_plan *post)
 {
     const struct board_origin *origin = coa_table_find(&b->origins, &e->id);
     struct mk_id digest = rules_digest(a, post);
@@ -227,7 +246,7 @@ static bool rules_is_retry(const struct board_machine *b, struct mk_apply *a,
 }
 
 static int rules_post_again(const struct board_machine *b, struct mk_apply *a,
-                            const struct board_entry *e, const struct board_post *post)
+                            const struct board_entry *e, const struct board_plan *post)
 {
     if (!board_is_revised(b) || rules_is_retry(b, a, e, post))
         return 0;
@@ -269,10 +288,9 @@ static struct mk_bytes rules_body_to_repeat(const struct board_machine *b,
     return board_is_revised(b) && far ? e->body : MK_BYTES(NULL, 0);
 }
 
-static int rules_claim(struct board_machine *b, struct mk_apply *a, struct board_entry *e)
+static int rules_claim(struct board_machine *b, struct mk_apply *a, struct board_entry *e, uint64_t ms)
 {
-    const struct board_held held = {*mk_apply_sender(a),
-                                    mk_add_sat(b->progress.now_ms, b->terms.lease)};
+    const struct board_held held = {*mk_apply_sender(a), mk_add_sat(b->progress.now_ms, ms)};
 
     if (!board_claimable(&e->task, b->progress.now_ms))
         return rules_refuse_state(b, a, e);
@@ -287,25 +305,38 @@ static int rules_claim(struct board_machine *b, struct mk_apply *a, struct board
     rules_trace(b, a, e,
                 (struct board_trace){.event.tag = board_event_Claimed,
                                      .body = rules_body_to_repeat(b, e, a)});
+    if (board_is_revised(b))
+        board_card_of(b, &e->id)->claimed = e->task.seq;
     return 0;
 }
 
 static int rules_renew(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
-                       uint32_t fence)
+                       uint32_t fence, uint64_t ms)
 {
+    uint64_t *until_ms = &e->task.state.u.held.until_ms;
+
     /* An ended lease has stopped counting against `claims`, so it needs room to come back. */
     if (rules_check_holder(b, a, e, fence) != 0 ||
         (board_claimable(&e->task, b->progress.now_ms) && rules_check_claims(b, a) != 0))
         return MK_EREFUSED;
-    e->task.state.u.held.until_ms = mk_add_sat(b->progress.now_ms, b->terms.lease);
+    *until_ms = mk_max(board_is_revised(b) ? *until_ms : 0, mk_add_sat(b->progress.now_ms, ms));
     return 0;
+}
+
+static int rules_take(struct board_machine *b, struct mk_apply *a, struct board_entry *e, uint64_t ms)
+{
+    const uint64_t longest = mk_max(b->terms.longest_claim, b->terms.lease);
+
+    if (ms < COA_SECOND_MS || ms > longest)
+        return mk_refuse(a, "duration: a claim lasts 1 to %llu s; take the task again for more", (unsigned long long)(longest / COA_SECOND_MS));
+    return rules_is_holder(b, a, e) ? rules_renew(b, a, e, e->task.fence, ms) : rules_claim(b, a, e, ms);
 }
 
 static int rules_reopen(struct board_machine *b, struct mk_apply *a, struct board_entry *e)
 {
     if (rules_check_room(b, a) != 0)
         return MK_EREFUSED;
-    e->task.state.tag = board_state_Open;
+    board_open_or_block(b, e);
     e->task.lapsed = 0;
     rules_trace(b, a, e, (struct board_trace){.event.tag = board_event_Released});
     board_start_expiry(b, e);
@@ -314,13 +345,13 @@ static int rules_reopen(struct board_machine *b, struct mk_apply *a, struct boar
 }
 
 static int rules_release(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
-                         uint32_t fence)
+                         uint32_t fence, struct mk_str reason)
 {
     if (coa_table_find(&b->parked, e) != NULL && mk_peer_eq(&e->task.author, mk_apply_sender(a)))
         return rules_reopen(b, a, e);
     if (rules_check_holder(b, a, e, fence) != 0)
         return MK_EREFUSED;
-    board_give_back(b, a, e);
+    board_give_back(b, a, e, reason);
     return 0;
 }
 
@@ -333,24 +364,23 @@ static int rules_fail(struct board_machine *b, struct mk_apply *a, struct board_
     return 0;
 }
 
-static int rules_done(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
-                      const struct board_done *done)
+static int rules_submit(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                        const struct board_submit *submit)
 {
-    if (rules_check_holder(b, a, e, done->fence) != 0)
+    if (rules_check_holder(b, a, e, submit->fence) != 0)
         return MK_EREFUSED;
-    board_let_go(b, e);
-    e->task.state = (struct board_state){board_state_Done,
-                                         .u.done = {*mk_apply_sender(a), mk_hash(done->result)}};
-    e->body.n = 0;
-    rules_trace(b, a, e,
-                (struct board_trace){
-                    .event.tag = board_event_Done, .body = done->result, .cites = done->cites});
-    if (board_is_revised(b)) {
-        board_keep_result(b, &e->id, done->result);
-        mk_apply_set(a, BOARD_OUTCOMES, &e->id, NULL);
-        coa_table_remove(&b->streaks, mk_apply_sender(a));
-    }
-    board_put_away(b, a, e, &b->done);
+    board_hand_in(b, a, e, submit);
+    return 0;
+}
+
+static int rules_review(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                        const struct board_fail *verdict, bool accept)
+{
+    if (!mk_peer_eq(&e->task.author, mk_apply_sender(a)))
+        return mk_refuse(a, "author: only a task's author may review it");
+    if (!board_is_submitted(b, &e->id) || e->task.fence != verdict->fence)
+        return mk_refuse(a, "review: no result with fence %u waits for a review", verdict->fence);
+    (accept ? board_accept : board_redo)(b, a, e, verdict->reason);
     return 0;
 }
 
@@ -383,52 +413,69 @@ static int rules_cancel_all(struct board_machine *b, struct mk_apply *a,
     return 0;
 }
 
-static int rules_dispatch(struct board_machine *b, struct mk_apply *a, const struct mk_id *id,
+static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                           const struct board_command *c)
 {
-    struct board_entry *e = board_find(b, id);
+    const struct board_done *done = &c->u.done;
 
     if (e == NULL)
-        return c->tag == board_command_Post ? rules_post(b, a, id, &c->u.post)
-                                            : mk_refuse(a, "task: this board has none of that id");
+        return mk_refuse(a, "task: this board has none of that id");
     switch ((enum board_command_tag)c->tag) {
-    case board_command_Post:
-        return rules_post_again(b, a, e, &c->u.post);
     case board_command_Mark:
         return rules_mark(b, a, e, &c->u.mark);
     case board_command_Claim:
-        return rules_claim(b, a, e);
+        return rules_claim(b, a, e, b->terms.lease);
+    case board_command_Take:
+        return rules_take(b, a, e, c->u.take.ms);
     case board_command_Renew:
-        return rules_renew(b, a, e, c->u.renew.fence);
+        return rules_renew(b, a, e, c->u.renew.fence, b->terms.lease);
     case board_command_Release:
-        return rules_release(b, a, e, c->u.release.fence);
+        return rules_release(b, a, e, c->u.release.fence, MK_STR(""));
+    case board_command_GiveBack:
+        return rules_release(b, a, e, c->u.give_back.fence, c->u.give_back.reason);
     case board_command_Done:
-        return rules_done(b, a, e, &c->u.done);
+        return rules_submit(b, a, e, &(struct board_submit){done->task, done->fence, done->result, done->cites});
+    case board_command_Submit:
+        return rules_submit(b, a, e, &c->u.submit);
+    case board_command_Accept:
+        return rules_review(b, a, e, &c->u.accept, /* accept= */ true);
+    case board_command_Redo:
+        return rules_review(b, a, e, &c->u.redo, /* accept= */ false);
     case board_command_Fail:
         return rules_fail(b, a, e, &c->u.fail);
     case board_command_Cancel:
         return rules_cancel(b, a, e, c->u.cancel.reason);
+    case board_command_Post:
+    case board_command_Plan:
     case board_command_CancelAll:
-        break; /* it names no task */
+        break; /* they name no task */
     }
     return 0;
 }
 
+static int rules_plan(struct board_machine *b, struct mk_apply *a, struct mk_id *ret_id, const struct board_command *c)
+{
+    const struct board_post *post = &c->u.post;
+    const struct board_plan plan = c->tag == board_command_Plan ? c->u.plan : (struct board_plan){post->nonce, post->body, post->cites};
+    const struct board_entry *e;
+
+    *ret_id = society_posted_id("task|", mk_apply_deployment(a), mk_apply_sender(a), plan.nonce);
+    e = board_find(b, ret_id);
+    return e == NULL ? rules_post(b, a, ret_id, &plan) : rules_post_again(b, a, e, &plan);
+}
+
 static int rules_on_task(struct board_machine *b, struct mk_apply *a, const struct board_command *c)
 {
-    /* All these commands but Post begin with the task's id. */
-    struct mk_id id = c->tag == board_command_Post
-                          ? society_posted_id("task|", mk_apply_deployment(a), mk_apply_sender(a),
-                                              c->u.post.nonce)
-                          : c->u.claim.task;
+    const bool posts = c->tag == board_command_Post || c->tag == board_command_Plan;
+    struct mk_id id = posts ? MK_ZERO_ID : c->u.claim.task; /* all others begin with it */
     struct board_entry answer;
 
-    if (rules_dispatch(b, a, &id, c) != 0)
+    if ((posts ? rules_plan(b, a, &id, c) : rules_dispatch(b, a, board_find(b, &id), c)) != 0)
         return MK_EREFUSED;
     answer = *board_find(b, &id);
-    if (c->tag != board_command_Claim)
+    if (c->tag != board_command_Claim && c->tag != board_command_Take)
         answer.body.n = 0;
-    mk_apply_set(a, BOARD_TASKS, &id, &answer.task);
+    board_publish(b, a, &answer);
     mk_apply_answer(a, &board_entry_type, &answer);
     return 0;
 }
@@ -437,7 +484,7 @@ int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes comman
 {
     struct board_machine *b = board_machine_of(m);
     const struct board_command *c = mk_apply_command_until(
-        a, &board_command_type, board_is_revised(b) ? board_command_CancelAll : board_command_Done,
+        a, &board_command_type, board_is_revised(b) ? board_command_Redo : board_command_Done,
         command);
 
     if (c == NULL || (c->tag == board_command_CancelAll ? rules_cancel_all(b, a, &c->u.cancel_all)

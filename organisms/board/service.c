@@ -31,15 +31,17 @@ static int service_check(const void *content, struct mk_fault *reterr)
     if (b->results_mib == 0 || b->results_mib > RESULTS_MIB_MAX)
         return mk_fault(reterr, MK_EMALFORMED, "results_mib: results_mib must be 1 to %u",
                         RESULTS_MIB_MAX);
+    if (b->review < COA_SECOND_MS)
+        return mk_fault(reterr, MK_EMALFORMED, "review: review must be at least \"1s\"");
     return 0;
 }
 
 static void service_metrics(const struct mk_driver *d, struct mk_metrics *out)
 {
-    static const char *const states[] = {"open", "held", "done", "parked", "cancelled"};
+    static const char *const states[] = {"open", "held", "done", "parked", "cancelled", "blocked", "review"};
     const struct board_machine *b = board_machine_of(society_reported(d));
-    const size_t counts[] = {b->unfinished.n - b->holds.n, b->holds.n, b->done.n, b->parked.n,
-                             b->cancelled.n};
+    const size_t counts[] = {board_unclaimed(b), b->holds.n, b->done.n, b->parked.n,
+                             b->cancelled.n, b->totals.blocked, b->submissions.n};
 
     for (size_t i = 0; i < MK_COUNT(counts); i++)
         mk_metric_put(out, &metrics[METRIC_TASKS], &states[i], counts[i]);
@@ -50,8 +52,9 @@ static void service_status(const struct mk_driver *d, struct mk_buf *json)
 {
     const struct board_machine *b = board_machine_of(society_reported(d));
 
-    mk_buf_printf(json, "\"open\":%zu,\"held\":%zu,\"done\":%zu,\"parked\":%zu,\"cancelled\":%zu",
-                  b->unfinished.n - b->holds.n, b->holds.n, b->done.n, b->parked.n, b->cancelled.n);
+    mk_buf_printf(json, "\"open\":%zu,\"held\":%zu,\"done\":%zu,\"parked\":%zu,\"cancelled\":%zu,"
+"\"blocked\":%zu,\"review\":%zu",
+                  board_unclaimed(b), b->holds.n, b->done.n, b->parked.n, b->cancelled.n, (size_t)b->totals.blocked, b->submissions.n);
 }
 
 static int service_driver(struct mk_driver **ret, const struct coa_start *s,
@@ -70,7 +73,7 @@ static const struct board_content defaults = {.half_life = 10 * COA_MINUTE_MS,
                                               .mark = 1000,
                                               .keep = 7 * COA_DAY_MS,
                                               .expire = 30 * COA_DAY_MS,
-                                              .results_mib = 128};
+                                              .results_mib = 128, .review = COA_DAY_MS, .longest_claim = 8 * COA_HOUR_MS};
 
 const struct coa_service board_service = {
     .type = "board",
@@ -78,7 +81,7 @@ const struct coa_service board_service = {
     .content = {.type = &board_content_type,
                 .defaults = &defaults,
                 .check = service_check,
-                .n_added = 2},
+                .n_added = 4},
     COA_SURFACES(board_all_surfaces),
     .machine = board_machine_open,
     .driver = service_driver,

@@ -17,6 +17,17 @@ MK_TEXT_DEFINE(board_reason, BOARD_REASON_MAX, 0)
 MK_ENUM_DEFINE(board_cause, "BoardCause", BOARD_CAUSE_TABLE)
 MK_STRUCT_DEFINE(board_outcome, "BoardOutcome", BOARD_OUTCOME_TABLE)
 MK_OPTION_DEFINE(board_opt_outcome, board_outcome)
+MK_SEQ_DEFINE(board_after, mk_id, BOARD_AFTER_MAX, 0)
+MK_TEXT_DEFINE(board_tag, BOARD_TAG_MAX, 0)
+MK_SEQ_DEFINE(board_tags, board_tag, BOARD_TAGS_MAX, 0)
+MK_SEQ_DEFINE(board_attachments, mk_id, BOARD_ATTACHMENTS_MAX, 0)
+MK_TEXT_DEFINE(board_title, BOARD_TITLE_MAX, 0)
+MK_SEQ_DEFINE(board_returned, mk_peer, BOARD_RETURNED_MAX, 0)
+MK_ENUM_DEFINE(board_stage, "BoardStage", BOARD_STAGE_TABLE)
+MK_STRUCT_DEFINE(board_handed, "BoardHanded", BOARD_HANDED_TABLE)
+MK_OPTION_DEFINE(board_opt_handed, board_handed)
+MK_STRUCT_DEFINE(board_card, "BoardCard", BOARD_CARD_TABLE)
+MK_STRUCT_DEFINE(board_tally, "BoardTally", BOARD_TALLY_TABLE)
 MK_STRUCT_DEFINE(board_post, "BoardPost", BOARD_POST_TABLE)
 MK_STRUCT_DEFINE(board_mark, "BoardMark", BOARD_MARK_TABLE)
 MK_STRUCT_DEFINE(board_claim, "BoardClaim", BOARD_CLAIM_TABLE)
@@ -25,9 +36,15 @@ MK_STRUCT_DEFINE(board_done, "BoardDone", BOARD_DONE_TABLE)
 MK_STRUCT_DEFINE(board_fail, "BoardFail", BOARD_FAIL_TABLE)
 MK_STRUCT_DEFINE(board_cancel, "BoardCancel", BOARD_CANCEL_TABLE)
 MK_STRUCT_DEFINE(board_cancel_all, "BoardCancelAll", BOARD_CANCEL_ALL_TABLE)
+MK_STRUCT_DEFINE(board_plan, "BoardPlan", BOARD_PLAN_TABLE)
+MK_STRUCT_DEFINE(board_take, "BoardTake", BOARD_TAKE_TABLE)
+MK_STRUCT_DEFINE(board_submit, "BoardSubmit", BOARD_SUBMIT_TABLE)
 MK_ENUM_DEFINE(board_command, "BoardCommand", BOARD_COMMAND_TABLE)
 MK_STRUCT_DEFINE(board_entry, "BoardEntry", BOARD_ENTRY_TABLE)
 MK_STRUCT_DEFINE(board_next, "BoardNext", BOARD_NEXT_TABLE)
+MK_STRUCT_DEFINE(board_pick, "BoardPick", BOARD_PICK_TABLE)
+MK_STRUCT_DEFINE(board_texts, "BoardTexts", BOARD_TEXTS_TABLE)
+MK_STRUCT_DEFINE(board_heads, "BoardHeads", BOARD_HEADS_TABLE)
 MK_ENUM_DEFINE(board_query, "BoardQuery", BOARD_QUERY_TABLE)
 
 #define FIRST_SURFACES                                                                        \
@@ -36,14 +53,16 @@ MK_ENUM_DEFINE(board_query, "BoardQuery", BOARD_QUERY_TABLE)
         .kind = MK_SURFACE_STREAM, .name = "traces", .value = &board_trace_type               \
     }
 
+#define LATER_MAP(text, K, V) \
+    {.kind = MK_SURFACE_MAP, .name = (text), .key = &K##_type, .value = &V##_type, .since = 1}
+
 const struct mk_surface_spec board_surfaces[BOARD_SURFACES] = {FIRST_SURFACES};
 const struct mk_surface_spec board_all_surfaces[BOARD_ALL_SURFACES] = {
     FIRST_SURFACES,
-    {.kind = MK_SURFACE_MAP,
-     .name = "outcomes",
-     .key = &mk_id_type,
-     .value = &board_outcome_type,
-     .since = 1},
+    LATER_MAP("outcomes", mk_id, board_outcome),
+    LATER_MAP("backlog", mk_id, board_card),
+    LATER_MAP("finished", mk_id, board_card),
+    LATER_MAP("tallies", mk_peer, board_tally),
 };
 
 uint64_t board_strength(const struct board_task *task, uint64_t now_ms, uint64_t half_life)

@@ -82,6 +82,15 @@ static int board_finish_largest(struct run *r, const struct mk_key *worker)
     return board_finish_with(r, worker, worker, BOARD_BODY_MAX);
 }
 
+static int board_cancel_largest(struct run *r, const struct mk_key *author)
+{
+    struct board_command cancel = {board_command_Cancel};
+
+    run_must(r, board_post_largest(r, author));
+    cancel.u.cancel.task = ((const struct board_entry *)run_answer(r, &board_entry_type))->id;
+    return run_send(r, author, &cancel);
+}
+
 static int board_fail(struct run *r, const struct mk_key *author)
 {
     const struct mk_key *worker = run_stranger(r);
@@ -115,6 +124,7 @@ static const struct fill fills[] = {
     {"marks", board_mark, .large = "half_life = \"1d\"", .slow = true, .reserve = true},
     {"parked_tasks", board_fail, "attempts = 1\nopen = 40", "attempts = 1\nopen = 16384"},
     {"result_bytes", board_finish_largest, "results_mib = 1"},
+    {"body_bytes", board_cancel_largest, "results_mib = 1"},
     {"done_tasks", .slow = true},
     {0},
 };

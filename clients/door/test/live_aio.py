@@ -126,19 +126,6 @@ async def long_journals(bed):
     assert await cost() < 10 * few
 
 
-@asynchronous
-async def minutes(bed):
-    """a task is given back when its minutes end"""
-    journal = pathlib.Path(home := bed.home(), 'acts.jsonl')
-    async with agent(bed, home=home) as me:
-        await me._take(posted := await me.post_task('slow'), 1)
-    record = json.loads(journal.read_text().splitlines()[-1])
-    journal.write_text(json.dumps({**record, 'due': record['due'] - 59_000}) + '\n')
-    async with agent(bed, home=home) as me:
-        traces = me.follow('board:traces', after=posted)
-        assert [(await traces.__anext__()).value['event'] for _ in range(2)] == ['Claimed', 'Released']
-
-
 def start_replica(bed, role, source):
     """Its process, and the door's option for it."""
     peer, port = ask('key', 'new', str(bed.folder / f'{role}.key'))['peer'], free_port()
@@ -285,5 +272,5 @@ def forks(bed):
         coalition.Agent(key=bytes(32), dir=folder, listen=address, components=True).close()
 
 
-play_in_society(names, reads, acts, long_journals, minutes, busy_replica, replica, prophet, triangle, roster, *[queue] * LONG,
+play_in_society(names, reads, acts, long_journals, busy_replica, replica, prophet, triangle, roster, *[queue] * LONG,
                 descriptor, forks, interrupted)

@@ -87,7 +87,7 @@ def issuer(bed):
 
 
 def a2a(bed):
-    """a message is one task, whose lease the door renews and whose states A2A shows"""
+    """a message is one task, whose claim can be extended and whose states A2A shows"""
     with web(bed, '--home', bed.home()) as door:
         def call(method, version='1.0', **params):
             answer = json.load(door.open('/a2a', door.request(method, **params), **{'A2A-Version': version}))
@@ -101,11 +101,12 @@ def a2a(bed):
         assert task['status']['state'] == 'TASK_STATE_SUBMITTED'
         taken = door.tool('take_task', once='t')
         assert call('GetTask', id=task['id'])['status']['state'] == 'TASK_STATE_WORKING'
-        ends = set()
-        until(lambda: ends.add(lease()['Held']['until_ms']) or len(ends) == 3, 'renewals')
+        end = lease()['Held']['until_ms']
+        door.tool('take_task', once='more', task=taken['ref'], minutes=30)
+        assert int(lease()['Held']['until_ms']) >= int(end) + 20 * 60_000
         done = door.tool('finish_task', once='f', task=taken['ref'], result='4')
         artifact, = call('SendMessage', message=message)['task']['artifacts']
-        assert (artifact['parts'], artifact['metadata']) == ([{'text': '4'}], done)
+        assert (artifact['parts'], artifact['metadata']) == ([{'text': '4'}], {'ref': done['ref']})
         door.fails('stale', 'take_task', once='u', task=taken['ref'])
         assert [call('GetTask', id='0'), call('CancelTask'), call('ListTasks'), call('GetTask', '0.3')] == [-32001, -32002, -32004, -32009]
 

@@ -95,7 +95,8 @@ def page(up, stack):
     def summary():
         return json.loads(get(up, '/society.json'))['streams'][0]['summary']
     until(lambda: summary()['overdue'] == [task.id], 'the lease to end')
-    assert {c['state']: c['n'] for c in summary()['counts']} == {'done': 4, 'held': 0, 'open': 1, 'parked': 1, 'cancelled': 20}
+    assert {c['state']: c['n'] for c in summary()['counts']} == {'done': 4, 'held': 0, 'open': 1, 'parked': 1, 'cancelled': 20,
+                                                                'blocked': 0, 'review': 0}
     task.done()
 
 

@@ -1,0 +1,337 @@
+/* listing.c - see listing.h. */
+#include "board/listing.h"
+
+#include <mosaik/text.h>
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+const char *const board_stage_names[BOARD_STAGES] = {"ready", "blocked", "held",     "review",
+                                                     "done",  "failed",  "cancelled"};
+
+/* --- one card --------------------------------------------------------------------------------- */
+
+enum board_stage_tag board_stage_at(const struct board_card *card, uint64_t now_ms)
+{
+    return card->stage.tag == board_stage_Held && card->until_ms <= now_ms ? board_stage_Open
+                                                                           : card->stage.tag;
+}
+
+void board_card_follow(struct board_card *io, const struct board_task *task,
+                       enum board_stage_tag stage)
+{
+    const bool held = stage == board_stage_Held || stage == board_stage_Submitted;
+
+    if (io->worker.some && stage != board_stage_Done && (!held || task->fence != io->fence))
+        io->former = io->worker;
+    io->stage.tag = stage;
+    io->worker = held                        ? (struct mk_opt_peer){true, task->state.u.held.by}
+                 : stage == board_stage_Done ? (struct mk_opt_peer){true, task->state.u.done.by}
+                                             : (struct mk_opt_peer){0};
+    io->until_ms = held ? task->state.u.held.until_ms : 0;
+    io->fence = task->fence;
+    io->lapsed = task->lapsed;
+    io->strength = task->strength;
+    io->at_ms = task->at_ms;
+}
+
+void board_card_return(struct board_card *io, const struct mk_peer *by,
+                       struct mk_peer room[BOARD_RETURNED_MAX])
+{
+    size_t n = 0;
+
+    room[n++] = *by;
+    for (size_t i = 0; i < io->returned.n && n < BOARD_RETURNED_MAX; i++)
+        if (!mk_peer_eq(&io->returned.v[i], by))
+            room[n++] = io->returned.v[i];
+    io->returned = (struct board_returned){room, n};
+}
+
+struct mk_str board_title_of(struct mk_bytes body)
+{
+    struct mk_str rest = mk_str_trim((struct mk_str){(const char *)body.p, body.n});
+    struct mk_str line = mk_str_trim(mk_str_cut(&rest, '\n'));
+    size_t n = mk_min(line.n, BOARD_TITLE_MAX);
+
+    while (n > 0 && n < line.n && ((uint8_t)line.p[n] & 0xc0) == 0x80)
+        n--;
+    return n > 0 && mk_utf8_valid(line.p, n) ? (struct mk_str){line.p, n} : MK_STR("");
+}
+
+bool board_has_any_tag(const struct board_card *card, struct board_tags tags)
+{
+    for (size_t i = 0; i < tags.n; i++)
+        for (size_t k = 0; k < card->tags.n; k++)
+            if (mk_str_eq(tags.v[i], card->tags.v[k]))
+                return true;
+    return tags.n == 0;
+}
+
+bool board_is_worker(const struct board_card *card, const struct mk_peer *peer)
+{
+    return card->worker.some && mk_peer_eq(&card->worker.v, peer);
+}
+
+struct board_name board_name(const struct mk_id *id, unsigned bytes)
+{
+    struct board_name name = {"t-"};
+
+    mk_hex(name.text + strlen("t-"), id->b, mk_min(bytes, sizeof id->b));
+    return name;
+}
+
+bool board_name_parse(struct mk_id *ret, unsigned *ret_bytes, struct mk_str text)
+{
+    mk_str_skip(&text, "t-");
+    *ret = MK_ZERO_ID;
+    *ret_bytes = (unsigned)(text.n / 2);
+    return text.n / 2 >= BOARD_NAME_BYTES && text.n / 2 <= sizeof ret->b &&
+           mk_unhex(ret->b, text.n / 2, text.p, text.n) == 0;
+}
+
+/* --- finding ---------------------------------------------------------------------------------- */
+
+static int listing_by_age(const void *x, const void *y)
+{
+    const struct board_card *a = x, *b = y;
+
+    return (a->posted > b->posted) - (a->posted < b->posted);
+}
+
+void board_sort_cards(struct board_card *cards, size_t n)
+{
+    if (n > 0)
+        qsort(cards, n, sizeof *cards, listing_by_age);
+}
+
+static int listing_get(const struct board_copy *c, void *ret, unsigned surface, struct mk_bytes key)
+{
+    struct mk_bytes value;
+    int rv = c->get != NULL ? c->get(c->arg, surface, key, &value) : MK_ENOTFOUND;
+
+    return rv != 0 ? rv : mk_decode(ret, board_all_surfaces[surface].value, value, c->arena, NULL);
+}
+
+static int listing_tally(const struct board_copy *c, struct board_tally *ret,
+                         const struct mk_peer *author)
+{
+    const struct mk_peer key = author != NULL ? *author : (struct mk_peer){{0}};
+    int rv = listing_get(c, ret, BOARD_TALLIES, MK_ID_BYTES(&key));
+
+    if (rv == MK_ENOTFOUND)
+        *ret = (struct board_tally){0};
+    return rv == MK_ENOTFOUND ? 0 : rv;
+}
+
+static int listing_done(const struct board_copy *c, const struct board_card **ret,
+                        const struct mk_id *id)
+{
+    struct board_card *card = mk_arena_take(c->arena, sizeof *card);
+    int rv = listing_get(c, card, BOARD_FINISHED, MK_ID_BYTES(id));
+
+    *ret = rv == 0 ? card : NULL;
+    return rv;
+}
+
+int board_copy_older(const struct board_copy *c, const struct board_card **io,
+                     const struct mk_peer *author)
+{
+    const struct board_card *newer = *io;
+    const struct mk_opt_id *link;
+    struct board_tally tally;
+    int rv;
+
+    *io = NULL;
+    if (newer == NULL) {
+        rv = listing_tally(c, &tally, author);
+        if (rv == 0 && tally.done > 0)
+            rv = listing_done(c, io, &tally.newest);
+        return rv == MK_ENOTFOUND ? MK_ESTALE : rv;
+    }
+    link = author != NULL ? &newer->older_own : &newer->older;
+    rv = link->some ? listing_done(c, io, &link->v) : 0;
+    /* The id of a forgotten task may have been posted again, and would lead round in a circle. */
+    if (*io != NULL && (*io)->result.v.seq >= newer->result.v.seq)
+        *io = NULL;
+    return rv == MK_ENOTFOUND ? 0 : rv;
+}
+
+/* A name may have more digits than it needs. Where it then fits two tasks, it is the later one's,
+ * whose own name is the longer. True: no other task can fit better. */
+static bool listing_consider(const struct board_card **io, const struct board_card *card,
+                             const struct mk_id *id, unsigned bytes)
+{
+    if (card->name_bytes > bytes || memcmp(&card->id, id, bytes) != 0)
+        return false;
+    if (*io == NULL || (*io)->name_bytes < card->name_bytes)
+        *io = card;
+    return card->name_bytes == bytes || bytes == sizeof *id;
+}
+
+int board_copy_find(const struct board_copy *c, const struct board_card **ret,
+                    const struct mk_id *id, unsigned bytes)
+{
+    const struct board_card *done = NULL;
+    int rv;
+
+    *ret = NULL;
+    for (size_t i = 0; i < c->n; i++)
+        if (listing_consider(ret, &c->cards[i], id, bytes))
+            return 0;
+    if (bytes == sizeof *id)
+        return listing_done(c, ret, id);
+    do
+        rv = board_copy_older(c, &done, NULL);
+    while (done != NULL && !listing_consider(ret, done, id, bytes));
+    return rv == 0 && *ret == NULL ? MK_ENOTFOUND : rv;
+}
+
+/* --- choosing --------------------------------------------------------------------------------- */
+
+bool board_precedes(const struct board_rank *x, const struct board_rank *y)
+{
+    if (x->returned != y->returned)
+        return x->returned < y->returned;
+    return memcmp(&x->order, &y->order, sizeof x->order) < 0;
+}
+
+static struct board_rank listing_rank(const struct board_card *card, const struct mk_peer *peer,
+                                      uint64_t now_ms, uint64_t half_life)
+{
+    const struct board_task task = {.strength = card->strength, .at_ms = card->at_ms};
+    bool returned = board_is_worker(card, peer); /* it has let the lease end */
+
+    for (size_t i = 0; i < card->returned.n; i++)
+        returned |= mk_peer_eq(&card->returned.v[i], peer);
+    return (struct board_rank){returned ? 1 + card->seq : 0,
+                               board_order(&card->id, &task, peer, now_ms, half_life)};
+}
+
+static bool listing_has(struct mk_ids ids, const struct mk_id *id)
+{
+    for (size_t i = 0; i < ids.n; i++)
+        if (mk_id_eq(&ids.v[i], id))
+            return true;
+    return false;
+}
+
+const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_pick *pick,
+                                         struct mk_ids except, uint64_t half_life)
+{
+    const struct board_card *best = NULL;
+    struct board_rank best_rank = {0}, rank;
+
+    for (size_t i = 0; i < c->n; i++) {
+        const struct board_card *card = &c->cards[i];
+
+        if (board_stage_at(card, c->now_ms) != board_stage_Open ||
+            !board_has_any_tag(card, pick->tags) || listing_has(except, &card->id))
+            continue;
+        rank = listing_rank(card, &pick->peer, c->now_ms, half_life);
+        if (best == NULL || board_precedes(&rank, &best_rank)) {
+            best = card;
+            best_rank = rank;
+        }
+    }
+    return best;
+}
+
+/* --- lists ------------------------------------------------------------------------------------ */
+
+bool board_filter_by_word(struct board_filter *io, struct mk_str word, const struct mk_peer *me)
+{
+    io->stages = mk_str_is(word, "open") ? BOARD_UNFINISHED : 0;
+    for (unsigned i = 0; i < BOARD_STAGES; i++)
+        if (mk_str_is(word, board_stage_names[i]) || mk_str_is(word, "all"))
+            io->stages |= 1u << i;
+    if (me != NULL && mk_str_is(word, "mine")) {
+        io->stages = BOARD_UNFINISHED;
+        io->worker = me;
+    } else if (me != NULL && mk_str_is(word, "posted")) {
+        io->stages = BOARD_ANY_STAGE;
+        io->author = me;
+    }
+    return io->stages != 0;
+}
+
+static bool listing_passes(const struct board_filter *f, const struct board_card *card)
+{
+    return (f->author == NULL || mk_peer_eq(f->author, &card->author)) &&
+           (f->worker == NULL || board_is_worker(card, f->worker)) &&
+           board_has_any_tag(card, (struct board_tags){&f->tag, f->tag.n > 0});
+}
+
+/* False: the page is full, and this card begins the next. That is named by where it was posted if
+ * it is in the backlog, and else by its id. */
+static bool listing_add(const struct board_copy *c, struct board_page *io,
+                        const struct board_filter *f, const struct board_card *card,
+                        bool in_backlog)
+{
+    if (io->n < f->limit)
+        io->cards[io->n++] = card;
+    else if (io->next == NULL)
+        io->next = in_backlog ? mk_arena_printf(c->arena, "%" PRIu64, card->posted)
+                              : mk_arena_hex(c->arena, card->id.b, sizeof card->id.b);
+    return io->next == NULL;
+}
+
+static int listing_count_done(const struct board_copy *c, size_t *io, const struct board_filter *f)
+{
+    const struct board_card *card = NULL;
+    struct board_tally tally;
+    int rv;
+
+    if (f->tag.n == 0) {
+        rv = listing_tally(c, &tally, f->author);
+        *io += rv == 0 ? tally.done : 0;
+        return rv;
+    }
+    while ((rv = board_copy_older(c, &card, f->author)) == 0 && card != NULL)
+        *io += listing_passes(f, card);
+    return rv;
+}
+
+/* from: NULL for the newest. If it is forgotten, so are all older ones. */
+static int listing_add_done(const struct board_copy *c, struct board_page *io,
+                            const struct board_filter *f, const struct mk_id *from)
+{
+    const struct board_card *card = NULL;
+    int rv = from != NULL ? listing_done(c, &card, from) : board_copy_older(c, &card, f->author);
+
+    while (card != NULL && (!listing_passes(f, card) || listing_add(c, io, f, card, false)))
+        rv = board_copy_older(c, &card, f->author);
+    return rv == MK_ENOTFOUND ? 0 : rv;
+}
+
+int board_copy_list(const struct board_copy *c, struct board_page *ret,
+                    const struct board_filter *f)
+{
+    const bool wants_done = (f->stages & BOARD_STAGE(Done)) != 0 && f->worker == NULL;
+    struct mk_id from_done;
+    const bool among_done = f->after.n > 0 && mk_id_unhex(&from_done, f->after) == 0;
+    uint64_t from = among_done ? UINT64_MAX : 0;
+    int rv = 0;
+
+    if (f->after.n > 0 && !among_done && mk_str_u64(&from, f->after, UINT64_MAX) != 0)
+        return MK_EINVALID;
+    *ret = (struct board_page){mk_arena_take(c->arena, f->limit * sizeof(struct board_card *))};
+    ret->counts_done = wants_done || (f->tag.n == 0 && f->worker == NULL);
+    for (size_t i = 0; i < c->n; i++) {
+        const struct board_card *card = &c->cards[i];
+        const enum board_stage_tag stage = board_stage_at(card, c->now_ms);
+
+        if (!listing_passes(f, card))
+            continue;
+        ret->counts[stage]++;
+        if ((f->stages & 1u << stage) != 0 && card->posted >= from)
+            listing_add(c, ret, f, card, true);
+    }
+    if (ret->counts_done)
+        rv = listing_count_done(c, &ret->counts[board_stage_Done], f);
+    if (rv == 0 && wants_done && ret->next == NULL)
+        rv = listing_add_done(c, ret, f, among_done ? &from_done : NULL);
+    for (unsigned i = 0; i < BOARD_STAGES; i++)
+        ret->total += (f->stages & 1u << i) != 0 ? ret->counts[i] : 0;
+    return rv;
+}

@@ -1,0 +1,96 @@
+/* listing.h - lists of tasks by state, and tasks by name, from a reader's copies of a board's maps.
+ *
+ * A list costs as much as the backlog and its own page. Only a tag among done tasks, and the name
+ * of one that was done long ago, take a walk through `finished`. */
+#ifndef ORGANISMS_BOARD_LISTING_H
+#define ORGANISMS_BOARD_LISTING_H
+
+#include "board/board.h"
+
+#define BOARD_STAGES (board_stage_Cancelled + 1u)
+#define BOARD_STAGE(name) (1u << board_stage_##name) /* in a set of stages */
+#define BOARD_ANY_STAGE ((1u << BOARD_STAGES) - 1)
+#define BOARD_UNFINISHED (BOARD_STAGE(Done) - 1)
+
+/** "ready", "blocked", "held", "review", "done", "failed", "cancelled" */
+extern const char *const board_stage_names[BOARD_STAGES];
+/** Its stage; but a task whose lease has ended is Open, since anybody may take it. */
+enum board_stage_tag board_stage_at(const struct board_card *card, uint64_t now_ms);
+/** Copies into a card what it repeats of the map `tasks`. */
+void board_card_follow(struct board_card *io, const struct board_task *task,
+                       enum board_stage_tag stage);
+/** Notes that a peer gave the task back. The card then borrows room. */
+void board_card_return(struct board_card *io, const struct mk_peer *by,
+                       struct mk_peer room[BOARD_RETURNED_MAX]);
+/** How a body's first line begins; lent from it. Empty if that is not UTF-8. */
+struct mk_str board_title_of(struct mk_bytes body);
+/** Does the task have one of these tags, or is there none to ask for? */
+bool board_has_any_tag(const struct board_card *card, struct board_tags tags);
+bool board_is_worker(const struct board_card *card, const struct mk_peer *peer);
+
+/** A short id, "t-49673f4e". That of a task which is kept is nobody else's. */
+struct board_name {
+    char text[sizeof "t-" + MK_ID_HEX];
+};
+struct board_name board_name(const struct mk_id *id, unsigned bytes);
+/** Reads a short id, or a whole one; *ret is zero after *ret_bytes. False: it is neither. */
+bool board_name_parse(struct mk_id *ret, unsigned *ret_bytes, struct mk_str text);
+
+/** Where a task stands for one agent. What it has given back comes last, and of that what has
+ * waited longest first. So it goes round those tasks, and does not spend all attempts of one. */
+struct board_rank {
+    uint64_t returned; /* 0, or 1 + the task's last seq, if the agent gave it back or failed it */
+    struct board_order order;
+};
+bool board_precedes(const struct board_rank *x, const struct board_rank *y);
+
+/** A reader's certified copies. */
+struct board_copy {
+    const struct board_card *cards; /* of `backlog`, in the order of board_sort_cards() */
+    size_t n;
+    uint64_t now_ms;
+    /** Reads an entry of BOARD_FINISHED or BOARD_TALLIES. Returns 0 or MK_ENOTFOUND. Any other
+     * error ends the function that asked, which returns it. NULL: both are empty. */
+    int (*get)(void *arg, unsigned surface, struct mk_bytes key, struct mk_bytes *ret);
+    void *arg;
+    struct mk_arena *arena; /* lends all results */
+};
+/** Oldest first. */
+void board_sort_cards(struct board_card *cards, size_t n);
+/** The task whose id, or short id, has these bytes. MK_ENOTFOUND. MK_ESTALE, here and below: the
+ * copy of `finished` is behind that of `tallies`. */
+int board_copy_find(const struct board_copy *c, const struct board_card **ret,
+                    const struct mk_id *id, unsigned bytes);
+/** Steps through the done tasks of an author (NULL: of all), newest first. Start with *io NULL; it
+ * is NULL again at the end. */
+int board_copy_older(const struct board_copy *c, const struct board_card **io,
+                     const struct mk_peer *author);
+/** What that peer should take of the ready tasks with one of the tags, or NULL. What it gave back
+ * comes last. It passes over the tasks of `except`. */
+const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_pick *pick,
+                                         struct mk_ids except, uint64_t half_life);
+
+struct board_filter {
+    unsigned stages;                       /* a set of BOARD_STAGE() */
+    const struct mk_peer *author, *worker; /* NULL: anybody */
+    struct mk_str tag;                     /* empty: any */
+    struct mk_str after;                   /* `next` of the page before, or empty */
+    size_t limit;                          /* at least 1 */
+};
+/** Sets the stages, author and worker for a word: a stage's name, "open" (unfinished), "all", and
+ * "mine" or "posted", which need `me`. False: it is none of them. */
+bool board_filter_by_word(struct board_filter *io, struct mk_str word, const struct mk_peer *me);
+
+struct board_page {
+    const struct board_card **cards; /* the backlog oldest first, then done tasks newest first */
+    size_t n;
+    size_t total;                /* on all pages */
+    size_t counts[BOARD_STAGES]; /* of what the filter lets through but for its stages */
+    bool counts_done; /* false: nobody asked for done tasks, and they would take a walk */
+    const char *next; /* NULL: this is the last page */
+};
+/** MK_EINVALID: `after` is no page's `next`. */
+int board_copy_list(const struct board_copy *c, struct board_page *ret,
+                    const struct board_filter *f);
+
+#endif /* ORGANISMS_BOARD_LISTING_H */
