@@ -34,7 +34,8 @@ static bool artifact_parse(struct door_call *c, struct mk_id *ret, const char *a
 
     mk_str_skip(&digits, DOOR_ARTIFACT_PREFIX);
     return mk_id_unhex(ret, digits) == 0 ||
-           door_fail(c, "argument", "%s: \"" DOOR_ARTIFACT_PREFIX "\" and 64 hex digits, as attach gives it",
+           door_fail(c, "argument",
+                     "%s: \"" DOOR_ARTIFACT_PREFIX "\" and 64 hex digits, as attach gives it",
                      argument);
 }
 
@@ -149,7 +150,8 @@ static void artifact_attached(struct door_call *c, const struct door_surface *s)
     if (mk_archive_get(door_present(s), key, &value) != 0 ||
         mk_decode(&kept, &workspace_artifact_type, value, NULL, NULL) != 0 || !kept.whole) {
         door_act_settle(c);
-        door_fail(c, "stale", "the artifact was removed while it was being attached");
+        door_fail(c, "stale",
+                  "the upload was removed, or had a wrong chunk from before; attach again");
         return;
     }
     c->result = json_pack("{s:o,s:I,s:I}", "artifact", artifact_shown(&t->copy.artifact), "bytes",
@@ -226,9 +228,9 @@ static bool artifact_name_files(struct door_call *c, const struct mk_id *id, str
     json_object_set_new(c->scratch, "name", door_shown(given, WORKSPACE_NAME_MAX, ""));
     json_decref(given);
     json_object_set_new(c->scratch, "part", json_sprintf("%s/.%s.part", inbox, MK_HEX(id)));
-    json_object_set_new(c->scratch, "path",
-                        json_sprintf("%s/%.*s%.*s", inbox, NAME_DIGITS, MK_HEX(id),
-                                     (int)extension.n, extension.p));
+    json_object_set_new(
+        c->scratch, "path",
+        json_sprintf("%s/%.*s%.*s", inbox, NAME_DIGITS, MK_HEX(id), (int)extension.n, extension.p));
     return true;
 }
 
@@ -241,9 +243,9 @@ static bool artifact_is_whole(const struct door_transfer *t)
 
 static void artifact_fetched(struct door_call *c)
 {
-    c->result = json_pack("{s:O*,s:I,s:O}", "path", json_object_get(c->scratch, "path"), "bytes",
-                          (json_int_t)c->transfer->bytes, "untrusted",
-                          json_object_get(c->scratch, "name"));
+    c->result =
+        json_pack("{s:O*,s:I,s:O}", "path", json_object_get(c->scratch, "path"), "bytes",
+                  (json_int_t)c->transfer->bytes, "untrusted", json_object_get(c->scratch, "name"));
 }
 
 /* Two calls would write one file, so the second waits and then finds it. */
@@ -289,7 +291,8 @@ static bool artifact_resume(struct door_call *c)
     return true;
 }
 
-/* Writes what has come from `at` on. The last write also ends the file there and makes it durable. */
+/* Writes what has come from `at` on. The last write also ends the file there and makes it durable.
+ */
 static bool artifact_save(struct door_call *c, size_t at, bool last)
 {
     const struct mk_buf *data = &c->transfer->data;
@@ -327,7 +330,8 @@ static void artifact_fetch(struct door_call *c)
     if (!artifact_is_whole(c->transfer)) {
         unlink(part);
         door_act_settle(c);
-        door_fail(c, "stale", "artifact: the bytes had another hash and were discarded; fetch again");
+        door_fail(c, "stale",
+                  "artifact: the bytes had another hash and were discarded; fetch again");
     } else if (rename(part, web_get_text(c->scratch, "path")) != 0) {
         artifact_fail_file(c);
     } else {
@@ -337,7 +341,8 @@ static void artifact_fetch(struct door_call *c)
 
 /* --- detach ----------------------------------------------------------------------------------- */
 
-/* It only undoes what the agent attached, so whoever may attach may do it, as often as they like. */
+/* It only undoes what the agent attached, so whoever may attach may do it, as often as they like.
+ */
 static void artifact_detach(struct door_call *c)
 {
     struct workspace_command drop = {workspace_command_Drop};

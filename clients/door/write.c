@@ -36,8 +36,8 @@ static bool write_encode(struct door_call *c, struct change *io)
     if (!is_text && coa_read_json(value, t, "value", text, &c->arena, &fault) != 0)
         return door_fail(c, "argument", "value: JSON, as the entries of %s show it",
                          io->surface->name);
-    io->value.v = is_text ? mk_encode_in(&c->arena, &mk_text_type, &text)
-                          : mk_encode_in(&c->arena, t, value);
+    io->value.v =
+        is_text ? mk_encode_in(&c->arena, &mk_text_type, &text) : mk_encode_in(&c->arena, t, value);
     return true;
 }
 
@@ -48,7 +48,8 @@ static const char *write_scope(const json_t *arguments)
 
 static bool write_read(struct door_call *c, struct change *ret)
 {
-    *ret = (struct change){door_surface_named(&c->door->catalog, mk_str_of(write_scope(c->arguments)))};
+    *ret = (struct change){
+        door_surface_named(&c->door->catalog, mk_str_of(write_scope(c->arguments)))};
     if (ret->surface == NULL || !write_fits(ret->surface))
         return door_fail(c, "not_found", "surface: the coalition has no such map to write to");
     if (!door_key_parse(&ret->key, ret->surface, web_get_str(c->arguments, "key"), &c->arena) ||
@@ -65,7 +66,8 @@ static void write_guard(struct mk_txn *t, const struct door_call *c, const struc
 
     if (web_get_u64(&seen, c->arguments, "if_version") && seen > 0) {
         mk_txn_if(t, spec, w->key, MK_TXN_KEY_VERSION, MK_TXN_GREATER, 0);
-        mk_txn_if(t, spec, (struct mk_bytes){0}, MK_TXN_SURFACE_VERSION, MK_TXN_GREATER_EQUAL, seen);
+        mk_txn_if(t, spec, (struct mk_bytes){0}, MK_TXN_SURFACE_VERSION, MK_TXN_GREATER_EQUAL,
+                  seen);
     }
     if (c->resumed || web_has(c->arguments, "if_version"))
         mk_txn_if(t, spec, w->key, MK_TXN_KEY_VERSION, MK_TXN_LESS_EQUAL, seen);
@@ -140,8 +142,9 @@ static void write_conclude(struct door_call *c, const struct change *w)
         write_conflict(c, w, present);
         return;
     }
-    /* The write's own version, since the copy may have a later write of the same key already. */
-    c->result = json_pack("{s:o,s:I}", "ref", door_ref(s->name, head->index, &head->commit),
+    /* The copy may show a later write of the same key already, and its ref would vouch for that. */
+    c->result = json_pack("{s:o*,s:I}", "ref",
+                          as_written ? door_ref(s->name, head->index, &head->commit) : NULL,
                           "version", (json_int_t)(w->value.some ? outcome.steps.v[0].version : 0));
 }
 

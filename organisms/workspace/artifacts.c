@@ -136,15 +136,18 @@ int workspace_drop(struct workspace_machine *w, struct mk_apply *a, const struct
     return begun != NULL ? artifacts_remove(w, a, &copy, begun->bytes) : 0;
 }
 
-void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a)
+void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a,
+                                const struct mk_peer *evicted)
 {
     const struct workspace_entries all = workspace_entries_of(a, WORKSPACE_ARTIFACTS);
 
     for (const struct workspace_entry *e = all.v; e < all.v + all.n; e++) {
         const struct workspace_artifact *artifact = e->value;
+        const struct workspace_copy *copy = e->key;
 
-        if (workspace_is_due(w, a, artifact->until_ms))
-            artifacts_remove(w, a, e->key, artifact->bytes);
+        if (workspace_is_due(w, a, artifact->until_ms) ||
+            (evicted != NULL && mk_peer_eq(evicted, &copy->owner)))
+            artifacts_remove(w, a, copy, artifact->bytes);
     }
 }
 

@@ -1,4 +1,4 @@
-/* holds.c - the rules of holds: all names or none, and only their holder or time ends them. */
+/* holds.c - the rules of holds: all names or none, and no other member ends them. */
 #include "workspace/state.h"
 
 struct mk_cap workspace_holds_cap(const struct mk_surfaces *s)
@@ -84,7 +84,8 @@ int workspace_release(struct mk_apply *a, const struct workspace_release *c)
     return rv;
 }
 
-void workspace_expire_holds(struct workspace_machine *w, struct mk_apply *a)
+void workspace_expire_holds(struct workspace_machine *w, struct mk_apply *a,
+                            const struct mk_peer *evicted)
 {
     const struct workspace_entries all = workspace_entries_of(a, WORKSPACE_HOLDS);
 
@@ -92,7 +93,8 @@ void workspace_expire_holds(struct workspace_machine *w, struct mk_apply *a)
         const struct workspace_lapse lapse = {*(const struct mk_str *)e->key,
                                               *(const struct workspace_hold *)e->value};
 
-        if (workspace_is_due(w, a, lapse.hold.until_ms)) {
+        if (workspace_is_due(w, a, lapse.hold.until_ms) ||
+            (evicted != NULL && mk_peer_eq(evicted, &lapse.hold.holder))) {
             mk_apply_set(a, WORKSPACE_HOLDS, e->key, NULL);
             mk_apply_append(a, WORKSPACE_LAPSES, &lapse);
         }

@@ -44,6 +44,15 @@ static int machine_answer(struct mk_apply *a, unsigned surface, int rv)
     return rv;
 }
 
+static int machine_evict(struct workspace_machine *w, struct mk_apply *a, const struct mk_peer *key)
+{
+    if (!mk_apply_is_operator(a, mk_apply_sender(a)))
+        return mk_refuse(a, "operator: only the workspace's operator evicts");
+    workspace_expire_holds(w, a, key);
+    workspace_expire_artifacts(w, a, key);
+    return 0;
+}
+
 static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     const struct workspace_command *c = mk_apply_command(a, &workspace_command_type, command);
@@ -67,6 +76,8 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
     case workspace_command_Finish:
         return machine_answer(a, WORKSPACE_ARTIFACTS,
                               workspace_finish(w, a, &c->u.finish.artifact));
+    case workspace_command_Evict:
+        return machine_answer(a, WORKSPACE_HOLDS, machine_evict(w, a, &c->u.evict.key));
     case workspace_command_Drop:
         break;
     }
@@ -80,9 +91,9 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
     if (mk_apply_time_ms(a) < w->totals.due_ms)
         return;
     w->totals.due_ms = UINT64_MAX;
-    workspace_expire_holds(w, a);
+    workspace_expire_holds(w, a, NULL);
     workspace_expire_mail(w, a);
-    workspace_expire_artifacts(w, a);
+    workspace_expire_artifacts(w, a, NULL);
 }
 
 static uint64_t machine_waits_for(const struct mk_machine *m)

@@ -20,6 +20,23 @@ static int service_check(const void *content, struct mk_fault *reterr)
     return 0;
 }
 
+static int service_evict(struct coa_tool *t)
+{
+    struct workspace_command evict = {workspace_command_Evict};
+    int status = coa_tool_value(t, "PEER", 0, &mk_peer_type, &evict.u.evict.key);
+    struct mk_bond *bond;
+
+    if (status == 0)
+        status = coa_tool_bond(t, coa_tool_word(t, "ORGANISM", 0), NULL, &bond);
+    return status != 0 ? status : coa_tool_execute(t, bond, &workspace_command_type, &evict, NULL);
+}
+
+static const char *const evict_help[] = {"--key: The operator's key", NULL};
+static const struct coa_command commands[] = {{"workspace evict", "ORGANISM PEER --key FILE",
+                                               "End a key's holds and remove its artifacts.", NULL,
+                                               service_evict, evict_help},
+                                              {0}};
+
 static const struct workspace_content defaults = {
     .keep = 7 * COA_DAY_MS, .mail_kib = MAIL_KIB_MAX, .artifacts_mib = 512, .quota_mib = 192};
 
@@ -30,6 +47,7 @@ const struct coa_service workspace_service = {
     .content = {.type = &workspace_content_type, .defaults = &defaults, .check = service_check},
     COA_SURFACES(workspace_surfaces),
     .machine = workspace_machine_open,
+    .commands = commands,
     .command = &workspace_command_type,
     .query = &workspace_query_type,
 };

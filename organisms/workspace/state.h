@@ -46,7 +46,9 @@ bool workspace_is_due(struct workspace_machine *w, const struct mk_apply *a, uin
 struct mk_cap workspace_holds_cap(const struct mk_surfaces *s);
 int workspace_take(struct workspace_machine *w, struct mk_apply *a, const struct workspace_take *c);
 int workspace_release(struct mk_apply *a, const struct workspace_release *c);
-void workspace_expire_holds(struct workspace_machine *w, struct mk_apply *a);
+/** Ends those that are due, and all of the key `evicted`, which may be NULL. */
+void workspace_expire_holds(struct workspace_machine *w, struct mk_apply *a,
+                            const struct mk_peer *evicted);
 
 struct mk_cap workspace_mail_cap(const struct workspace_machine *w);
 int workspace_post(struct workspace_machine *w, struct mk_apply *a,
@@ -60,7 +62,8 @@ int workspace_begin(struct workspace_machine *w, struct mk_apply *a,
 int workspace_put(struct mk_apply *a, const struct workspace_put *c);
 int workspace_finish(struct workspace_machine *w, struct mk_apply *a, const struct mk_id *artifact);
 int workspace_drop(struct workspace_machine *w, struct mk_apply *a, const struct mk_id *artifact);
-void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a);
+void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a,
+                                const struct mk_peer *evicted);
 int workspace_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
                     struct mk_buf *answer, struct mk_fault *reterr);
 

@@ -103,6 +103,8 @@ MK_STRUCT_DECLARE(workspace_begin, WORKSPACE_BEGIN_TABLE)
 MK_STRUCT_DECLARE(workspace_put, WORKSPACE_PUT_TABLE)
 #define WORKSPACE_WHICH_TABLE(F, S) F(S, mk_id, artifact)
 MK_STRUCT_DECLARE(workspace_which, WORKSPACE_WHICH_TABLE)
+#define WORKSPACE_WHOSE_TABLE(F, S) F(S, mk_peer, key)
+MK_STRUCT_DECLARE(workspace_whose, WORKSPACE_WHOSE_TABLE)
 
 /** Each may be repeated. The answer is a u64: the version of `holds` or `artifacts` that shows the
  * outcome, or the letter's index in `mail`. MK_ESTALE: another key holds one of the names. */
@@ -113,7 +115,8 @@ MK_STRUCT_DECLARE(workspace_which, WORKSPACE_WHICH_TABLE)
     F(S, Begin, 3, workspace_begin, begin)       \
     F(S, Put, 4, workspace_put, put)             \
     F(S, Finish, 5, workspace_which, finish)     \
-    F(S, Drop, 6, workspace_which, drop)
+    F(S, Drop, 6, workspace_which, drop)         \
+    F(S, Evict, 7, workspace_whose, evict)
 MK_ENUM_DECLARE(workspace_command, WORKSPACE_COMMAND_TABLE)
 
 #define WORKSPACE_QUERY_TABLE(F, S)                                               \

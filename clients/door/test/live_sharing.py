@@ -20,6 +20,7 @@ from tap import PATIENCE, play, until
 
 import mosaik
 from coalition import aio
+from coalition.layout import type_of
 
 
 class Team:
@@ -164,6 +165,28 @@ def artifacts(team):
         b.fails('not_found', 'say', once=once(), text='x', attachments=['blake3:' + '0' * 64])
 
 
+def resuming(team):
+    """attach sends only the chunks that are missing; the operator evicts what a key left behind"""
+    alice = team.member('alice')
+    data = random.Random(2).randbytes(200_000)
+    (alice / 'outbox/data').write_bytes(data)
+    with team.door(alice) as a:
+        artifact = a.tool('attach', once=once(), path='data')['artifact']
+        a.tool('hold', once=once(), names=['left/behind'])
+        peer = a.tool('overview')['you']['peer']
+        assert run('workspace', 'evict', team.up.file, peer, '--key', team.up.key)[0] == 0
+        assert news(a, 'hold_lost')[0]['name'] == 'left/behind'
+    digest = bytes.fromhex(artifact.removeprefix('blake3:'))
+    u32 = type_of('u32').encode
+    with mosaik.Agent(key=bytes.fromhex((alice / 'peer.key').read_text().split()[1])) as agent:  # an upload that ended after a wrong first chunk
+        bond = agent.bind_file(team.up.file, 'workspace').wait(PATIENCE)
+        bond.execute(b'\3' + digest + u32(len(data)) + b'\0', timeout=PATIENCE)
+        bond.execute(b'\4' + digest + u32(0) + type_of('bytes').encode(bytes(60 << 10)), timeout=PATIENCE)
+    with team.door(alice) as a:
+        a.fails('stale', 'attach', once=once(), path='data')
+        assert a.tool('attach', once=once(), path='data')['artifact'] == artifact
+
+
 def folders(team):
     """only plain files of the mandate's folders leave, and none past 64 MiB"""
     alice = team.member('alice')
@@ -223,4 +246,4 @@ def python(team):
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
     bed = Team(scratch)
     with bed.up:
-        sys.exit(1 if play([memory, holds, mail, artifacts, folders, python], bed) else 0)
+        sys.exit(1 if play([memory, holds, mail, artifacts, resuming, folders, python], bed) else 0)

@@ -320,6 +320,19 @@ static void test_a_key_has_a_quota_which_an_abandoned_upload_frees(void **state)
     assert_int_equal(begin(BOB, MK_UNIVERSE, 1u << 20), 0);
 }
 
+static void test_only_the_operator_evicts(void **state)
+{
+    const struct workspace_command evict = {workspace_command_Evict, .u.evict = {BOB->peer}};
+
+    (void)state;
+    assert_int_equal(take(BOB, "a", "b", 60000) | take(ALICE, "c", "c", 60000), 0);
+    assert_int_equal(begin(BOB, MK_ZERO_ID, 1) | begin(ALICE, MK_ZERO_ID, 1), 0);
+    assert_int_equal(send_as(ALICE, evict), MK_EREFUSED);
+    assert_int_equal(send_as(&t->operator_, evict), 0);
+    assert_true(count(WORKSPACE_HOLDS) == 1 && count(WORKSPACE_ARTIFACTS) == 1);
+    assert_int_equal(commits(WORKSPACE_LAPSES), 2);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, open_twins, close_twins)
 
 int main(void)
@@ -333,6 +346,7 @@ int main(void)
         CASE(test_a_flood_of_mail_stops_its_author_alone),
         CASE(test_nobody_spoils_blocks_or_removes_anothers_artifact),
         CASE(test_a_key_has_a_quota_which_an_abandoned_upload_frees),
+        CASE(test_only_the_operator_evicts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
