@@ -296,8 +296,9 @@ static bool artifact_resume(struct door_call *c)
 static bool artifact_save(struct door_call *c, size_t at, bool last)
 {
     const struct mk_buf *data = &c->transfer->data;
-    const int fd = open(web_get_text(c->scratch, "part"),
-                        O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
+    const char *part = web_get_text(c->scratch, "part");
+    const int flags = O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+    const int fd = open(part, flags, 0600); /* tidy: ok, a user's file */
     bool saved = fd >= 0;
 
     while (saved && at < data->n) {

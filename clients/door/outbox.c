@@ -7,7 +7,6 @@
 
 #include <mosaik/files.h>
 
-#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -71,6 +70,7 @@ static bool outbox_allows(const struct door *d, const json_t *folders, const cha
 static int outbox_open(struct door_call *c, const json_t *folders, struct mk_str path,
                        char ret_real[PATH_MAX])
 {
+    const int flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
     char opened[PATH_MAX];
 
     for (size_t i = 0; i < json_array_size(folders) && memchr(path.p, 0, path.n) == NULL; i++) {
@@ -81,8 +81,9 @@ static int outbox_open(struct door_call *c, const json_t *folders, struct mk_str
         if (realpath(joined, ret_real) == NULL || !outbox_allows(c->door, folders, ret_real) ||
             stat(ret_real, &st) != 0 || !S_ISREG(st.st_mode))
             continue;
-        fd = open(ret_real, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-        if (fd >= 0 && realpath(mk_arena_printf(&c->arena, "/proc/self/fd/%d", fd), opened) != NULL &&
+        fd = open(ret_real, flags); /* tidy: ok, a user's file */
+        if (fd >= 0 &&
+            realpath(mk_arena_printf(&c->arena, "/proc/self/fd/%d", fd), opened) != NULL &&
             strcmp(opened, ret_real) == 0)
             return fd;
         if (fd >= 0)
@@ -96,7 +97,8 @@ static bool outbox_has_key(struct mk_bytes b)
     const size_t mark = strlen(KEY_MARK), digits = MK_ID_HEX - 1;
     struct mk_id seed;
 
-    for (const uint8_t *p = b.p; b.n > 0 && (p = memmem(p, b.n - (size_t)(p - b.p), KEY_MARK, mark));) {
+    for (const uint8_t *p = b.p;
+         b.n > 0 && (p = memmem(p, b.n - (size_t)(p - b.p), KEY_MARK, mark));) {
         p += mark;
         if (b.n - (size_t)(p - b.p) >= digits &&
             mk_id_unhex(&seed, (struct mk_str){(const char *)p, digits}) == 0) {
@@ -115,12 +117,14 @@ static bool outbox_read_open(struct door_call *c, struct mk_buf *out, int fd)
     if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode))
         return door_fail(c, "argument", "path: it is no regular file");
     if (st.st_size > WORKSPACE_ARTIFACT_MAX)
-        return door_fail(c, "argument",
-                         "path: it has %lld bytes, and an artifact has %u MiB at most; send a URL or "
-                         "a commit with its hash instead",
-                         (long long)st.st_size, WORKSPACE_ARTIFACT_MAX >> 20);
+        return door_fail(
+            c, "argument",
+            "path: it has %lld bytes, and an artifact has %u MiB at most; send a URL or "
+            "a commit with its hash instead",
+            (long long)st.st_size, WORKSPACE_ARTIFACT_MAX >> 20);
     if (st.st_nlink > 1)
-        return door_fail(c, "mandate", "path: it has a hard link, which may be outside the folders");
+        return door_fail(c, "mandate",
+                         "path: it has a hard link, which may be outside the folders");
     mk_buf_reserve(out, (size_t)st.st_size + 1);
     while (n > 0 && out->n <= (size_t)st.st_size) {
         n = read(fd, out->p + out->n, (size_t)st.st_size + 1 - out->n);

@@ -5,6 +5,7 @@
  * that is down keeps its index, and holds up neither the others nor the answer. */
 #include "door/names.h"
 #include "door/sharing.h"
+#include "door/tasks.h"
 
 #include <mosaik/files.h>
 
@@ -52,9 +53,9 @@ static bool wait_place(struct door_call *c, struct source *sources, const json_t
     for (struct source *s = sources; s < sources + SOURCES; s++) {
         struct mk_str part = after.p != NULL ? mk_str_cut(&after, '.') : MK_STR("");
 
-        if (s->status != NULL) {
-            struct mk_id key = mk_derive(&s->status->newest->head.deployment,
-                                         mk_str_of(s->surface->spec.name));
+        if (s->surface != NULL && s->status != NULL) {
+            struct mk_id key =
+                mk_derive(&s->status->newest->head.deployment, mk_str_of(s->surface->spec.name));
 
             s->from = web_get_number(stored, mk_id_hex(&key, s->key));
         }
@@ -129,8 +130,8 @@ static void wait_read(struct door_call *c, struct source *s, json_t *rows,
     if (s->status == NULL || s->status->first > s->status->last || full)
         return;
     if (s->at > 0 && s->at + 1 < s->status->first)
-        json_array_append_new(rows,
-                              json_pack("{s:s,s:s}", "news", "missed", "surface", s->surface->name));
+        json_array_append_new(
+            rows, json_pack("{s:s,s:s}", "news", "missed", "surface", s->surface->name));
     for (s->at = mk_max(s->at, s->status->first - 1); s->at < s->status->last && !full;) {
         json_t *row = row_of(c, s->surface, ++s->at);
 
@@ -139,6 +140,24 @@ static void wait_read(struct door_call *c, struct source *s, json_t *rows,
             full = wait_is_full(rows);
         }
     }
+}
+
+/* False: the board has not answered yet. */
+static bool wait_read_board(struct door_call *c, struct source *s, json_t *rows)
+{
+    json_t *news = json_array();
+    struct door_board board;
+    uint64_t at = s->at;
+    bool told = s->status == NULL || wait_is_full(rows) ||
+                (door_board_peek(&board, c) &&
+                 door_board_news(&board, news, &at, ROWS_MAX - json_array_size(rows)));
+
+    if (told) {
+        json_array_extend(rows, news);
+        s->at = at;
+    }
+    json_decref(news);
+    return told;
 }
 
 /* Silence is news only if the sources are known to be current. */
@@ -161,6 +180,7 @@ static void wait_answer(struct door_call *c, struct source *sources, json_t *sto
     c->limit_ms = mk_max(c->limit_ms, wait_ms);
     wait_read(c, &sources[SOURCE_LAPSES], rows, wait_lapse_row);
     wait_read(c, &sources[SOURCE_MAIL], rows, door_mail_row);
+    coming |= !wait_read_board(c, &sources[SOURCE_BOARD], rows);
     if (c->result == NULL && (!coming || door_patience_ended(c)) &&
         (json_array_size(rows) > 0 || wait_has_ended(c, sources, wait_ms)) &&
         wait_store(c, sources, stored))
@@ -172,7 +192,7 @@ static void wait_answer(struct door_call *c, struct source *sources, json_t *sto
 static bool wait_is_offered(const struct door *d)
 {
     return d->home.component != NULL &&
-           (door_workspace(d, WORKSPACE_MAIL) != NULL);
+           (door_workspace(d, WORKSPACE_MAIL) != NULL || door_board_traces(d) != NULL);
 }
 
 static void wait_step(struct door_call *c)
@@ -180,7 +200,7 @@ static void wait_step(struct door_call *c)
     struct door *d = c->door;
     struct source sources[SOURCES] = {[SOURCE_MAIL] = {door_workspace(d, WORKSPACE_MAIL)},
                                       [SOURCE_LAPSES] = {door_workspace(d, WORKSPACE_LAPSES)},
-                                      [SOURCE_BOARD] = {NULL}};
+                                      [SOURCE_BOARD] = {door_board_traces(d)}};
     bool coming = !door_need_names(c);
     json_t *stored;
 
@@ -206,10 +226,17 @@ bool door_put_held(struct door_call *c, json_t *you)
     struct door *d = c->door;
     struct door_surface *holds = door_workspace(d, WORKSPACE_HOLDS);
     json_t *may = json_object_get(you, "may");
+    struct door_board board;
     bool coming = false;
 
     if (web_has(may, "hold") && door_peek(d, holds, &coming) != NULL)
         json_object_set_new(you, "holds", door_holds_of(c, holds));
+    if (web_has(may, "take_task") && door_peek(d, door_board_traces(d), &coming) != NULL) {
+        if (door_board_peek(&board, c))
+            json_object_set_new(you, "tasks", door_tasks_held(&board));
+        else
+            coming = true;
+    }
     if (web_has(may, "attach"))
         json_object_set_new(you, "attach_from", door_outbox_folders(d));
     return !coming || door_patience_ended(c);

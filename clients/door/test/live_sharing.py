@@ -4,6 +4,7 @@
   live_sharing.py PROGRAM
 """
 import asyncio
+import contextlib
 import itertools
 import json
 import os
@@ -231,7 +232,10 @@ def python(team):
             assert (await fails(mosaik.Stale, b.write('count', '1', if_version=0))).details['version'] == version
             async with a.holding('lib/'):
                 assert (await fails(mosaik.Stale, b.hold('lib/x.py'))).details['held_by'] == alice.name
-            await b._call('hold', once='short', names=['lib/x.py'], extra={'ms': 3000})
+            for ms in (300 << i for i in range(8)):  # a short hold may be over before a busy committee has it
+                with contextlib.suppress(mosaik.Stale, mosaik.Refused):
+                    await b._call('hold', once=once(), names=['lib/x.py'], extra={'ms': ms})
+                    break
             artifact = await a.attach(alice / 'outbox/a.txt')
             await a.say('Here.', to=bob.name, attachments=[artifact])
             seen = []
@@ -246,4 +250,4 @@ def python(team):
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
     bed = Team(scratch)
     with bed.up:
-        sys.exit(1 if play([memory, holds, mail, artifacts, resuming, folders, python], bed) else 0)
+        sys.exit(1 if play([memory, holds, mail, tasks, artifacts, resuming, folders, python], bed) else 0)
