@@ -88,10 +88,10 @@ static int ledger_insert(struct mk_ledger_shard *s, const struct mk_issued *t,
     return 0;
 }
 
-int mk_ledger_add(struct mk_ledger *l, struct mk_note *note, const struct mk_issued *ticket,
-                  uint64_t now_s, struct mk_fault *reterr)
+int mk_ledger_add(struct mk_ledger *l, struct mk_note *note, const struct mk_issued *tickets,
+                  size_t n, uint64_t now_s, struct mk_fault *reterr)
 {
-    const unsigned shard = mk_ledger_shard_of(&ticket->sub);
+    const unsigned shard = mk_ledger_shard_of(&tickets->sub);
     struct mk_ledger_shard *s = &l->shards[shard];
     char name[MK_NOTE_NAME_MAX];
     struct mk_issued_list list;
@@ -101,7 +101,8 @@ int mk_ledger_add(struct mk_ledger *l, struct mk_note *note, const struct mk_iss
     if (rv != 0)
         return rv;
     s->n = list.n;
-    rv = ledger_insert(s, ticket, reterr);
+    for (size_t i = 0; rv == 0 && i < n; i++)
+        rv = ledger_insert(s, &tickets[i], reterr);
     if (rv != 0)
         return rv;
     mk_encode(&bytes, &mk_issued_list_type, &(struct mk_issued_list){s->v, s->n});

@@ -41,15 +41,19 @@ static int rules_acl(struct mk_issuer_signer *s, const struct mk_bearer *asker,
     return mk_fault(reterr, verdict.pending ? MK_EFULL : MK_EREFUSED, "%s", verdict.reason);
 }
 
+int mk_signer_judge_denied(const struct mk_issuer_signer *s, const struct mk_peer *bearer,
+                           struct mk_fault *reterr)
+{
+    if (mk_peer_among(bearer, s->options.policy.deny.v, s->options.policy.deny.n))
+        return mk_fault(reterr, MK_EREFUSED, "deny: it issues no tickets to this peer");
+    return 0;
+}
+
 static int rules_policy(const struct mk_issuer_policy *p, const struct mk_claims *c,
                         struct mk_fault *reterr)
 {
     bool serves = p->audiences.n == 0;
 
-    for (size_t i = 0; i < p->deny.n; i++) {
-        if (mk_peer_eq(&p->deny.v[i], &c->sub))
-            return mk_fault(reterr, MK_EREFUSED, "deny: it issues no tickets to this peer");
-    }
     for (size_t i = 0; i < p->audiences.n; i++)
         serves |= mk_id_eq(&p->audiences.v[i], &c->aud);
     if (!serves)
@@ -91,6 +95,8 @@ static int rules_applicant(struct mk_issuer_signer *s, const struct mk_bearer *a
         return mk_fault(reterr, MK_EREFUSED,
                         "sub: only the issuer's operator may ask for another peer");
     rv = rules_acl(s, asker, reterr);
+    if (rv == 0)
+        rv = mk_signer_judge_denied(s, &c->sub, reterr);
     if (rv == 0)
         rv = rules_policy(&s->options.policy, c, reterr);
     return rv != 0 ? rv : rules_not_revoked(s, &c->sub, now_s, reterr);

@@ -28,7 +28,8 @@ struct call {
     struct mk_conv *conv;
     struct mk_ballot *ballot;
     struct mk_note note;
-    struct mk_issued ticket;
+    struct mk_issued tickets[MK_TICKETS_MAX];
+    size_t n_tickets;
     struct mk_buf answer;
     struct mk_fault fault;
 };
@@ -73,12 +74,16 @@ static void signer_answer(struct call *c, int status)
 static void signer_recorded_cb(struct mk_note *note, int status)
 {
     struct call *c = mk_container_of(note, struct call, note);
+    const struct mk_issued *t = c->tickets;
     char until[MK_DATE_TEXT];
 
-    if (status == 0) {
-        mk_signer_log(c->signer, false, "signed ticket %s of %s for %s until %s",
-                      MK_HEX(&c->ticket.jti), MK_HEX(&c->ticket.sub), MK_HEX(&c->ticket.aud),
-                      mk_date_text(c->ticket.exp, until));
+    mk_date_text(t->exp, until);
+    if (status == 0 && c->n_tickets == 1) {
+        mk_signer_log(c->signer, false, "signed ticket %s of %s for %s until %s", MK_HEX(&t->jti),
+                      MK_HEX(&t->sub), MK_HEX(&t->aud), until);
+    } else if (status == 0) {
+        mk_signer_log(c->signer, false, "signed %zu tickets of %.16s until %s", c->n_tickets,
+                      MK_HEX(&t->sub), until);
     } else {
         mk_fault(&c->fault, status, "it cannot record the ticket: %s", mk_strerror(status));
         mk_signer_log(c->signer, true, "%s", c->fault.text);
@@ -86,20 +91,35 @@ static void signer_recorded_cb(struct mk_note *note, int status)
     signer_answer(c, status);
 }
 
+static int signer_record(struct mk_issuer_signer *s, struct call *c)
+{
+    int rv;
+
+    c->note.cb = signer_recorded_cb;
+    rv = mk_ledger_add(&s->ledger, &c->note, c->tickets, c->n_tickets,
+                       mk_wall_ms(s->network->env) / 1000, &c->fault);
+    return rv != 0 ? rv : ANSWERS_LATER;
+}
+
 static int signer_issue(struct mk_issuer_signer *s, struct call *c, const struct mk_issuer_issue *x)
 {
     struct mk_signature signature;
-    int rv = mk_signer_judge_issue(s, &c->ticket, &c->asker, x, &c->fault);
+    int rv = mk_signer_judge_issue(s, c->tickets, &c->asker, x, &c->fault);
 
-    c->note.cb = signer_recorded_cb;
-    if (rv == 0)
-        rv = mk_ledger_add(&s->ledger, &c->note, &c->ticket, mk_wall_ms(s->network->env) / 1000,
-                           &c->fault);
     if (rv != 0)
         return rv;
+    c->n_tickets = 1;
     mk_ticket_sign(&s->network->key, &s->options.root, s->roster.epoch, x->claims, &signature);
     mk_encode(&c->answer, &mk_signature_type, &signature);
-    return ANSWERS_LATER;
+    return signer_record(s, c);
+}
+
+static int signer_apply(struct mk_issuer_signer *s, struct call *c, struct mk_bytes application)
+{
+    int rv = mk_signer_grant(s, &c->answer, c->tickets, &c->n_tickets, &c->asker, application,
+                             &c->fault);
+
+    return rv != 0 || c->n_tickets == 0 ? rv : signer_record(s, c);
 }
 
 static int signer_extend(struct mk_issuer_signer *s, struct call *c,
@@ -167,6 +187,8 @@ static int signer_dispatch(struct mk_issuer_signer *s, struct call *c,
         return signer_extend(s, c, &r->u.extend);
     case mk_issuer_request_Exchange:
         return signer_exchange(s, c, r->u.exchange.list);
+    case mk_issuer_request_Apply:
+        return signer_apply(s, c, r->u.apply.application);
     case mk_issuer_request_Records:
         break;
     }

@@ -7,6 +7,8 @@
 #include "issuance/poll.h"
 #include "node/caps.h"
 
+#include <mosaik/registrar.h>
+
 struct mk_issuer_signer {
     struct mk_network *network;
     struct mk_issuer_options options;
@@ -18,6 +20,7 @@ struct mk_issuer_signer {
     struct mk_capped capped;
     struct mk_list calls; /* that wait for the disk */
     unsigned n_calls;
+    struct mk_registrar *registrar; /* NULL: it takes no applications */
 
     /* The newest revocation list, which stays here after it has lapsed. */
     struct mk_ticket_revocations list;
@@ -41,6 +44,8 @@ void mk_signer_forget_own(struct mk_service *s, const struct mk_ballot *b);
 
 int mk_signer_judge_operator(const struct mk_issuer_signer *s, const struct mk_peer *asker,
                              struct mk_fault *reterr);
+int mk_signer_judge_denied(const struct mk_issuer_signer *s, const struct mk_peer *bearer,
+                           struct mk_fault *reterr);
 int mk_signer_judge_issue(struct mk_issuer_signer *s, struct mk_issued *ret,
                           const struct mk_peer *asker, const struct mk_issuer_issue *x,
                           struct mk_fault *reterr);
@@ -48,6 +53,12 @@ int mk_signer_judge_issue(struct mk_issuer_signer *s, struct mk_issued *ret,
 int mk_signer_judge_extend(struct mk_issuer_signer *s, struct mk_buf *out,
                            const struct mk_peer *asker, const struct mk_issuer_extend *x,
                            struct mk_fault *reterr);
+
+/** Asks the registrar, and appends pc(Granted). ret gets what must be recorded before it leaves. */
+int mk_signer_grant(struct mk_issuer_signer *s, struct mk_buf *out,
+                    struct mk_issued ret[MK_TICKETS_MAX], size_t *ret_n,
+                    const struct mk_peer *asker, struct mk_bytes application,
+                    struct mk_fault *reterr);
 
 /** Brings s->list up to what discovery has. */
 void mk_signer_refresh_list(struct mk_issuer_signer *s);

@@ -14,6 +14,7 @@ MK_STRUCT_DEFINE(mk_issuer_policy, "IssuerPolicy", MK_ISSUER_POLICY_TABLE)
 MK_STRUCT_DEFINE(mk_issuer_issue, "IssuerIssue", MK_ISSUER_ISSUE_TABLE)
 MK_STRUCT_DEFINE(mk_issuer_extend, "IssuerExtend", MK_ISSUER_EXTEND_TABLE)
 MK_STRUCT_DEFINE(mk_issuer_exchange, "IssuerExchange", MK_ISSUER_EXCHANGE_TABLE)
+MK_STRUCT_DEFINE(mk_issuer_applied, "IssuerApply", MK_ISSUER_APPLY_TABLE)
 MK_ENUM_DEFINE(mk_issuer_request, "IssuerRequest", MK_ISSUER_REQUEST_TABLE)
 
 const char *mk_issuer_protocol(const struct mk_id *root, char out[MK_NET_PROTO_MAX])

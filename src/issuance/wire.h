@@ -28,12 +28,17 @@ MK_STRUCT_DECLARE(mk_issuer_extend, MK_ISSUER_EXTEND_TABLE)
 #define MK_ISSUER_EXCHANGE_TABLE(F, S) F(S, mk_blob, list)
 MK_STRUCT_DECLARE(mk_issuer_exchange, MK_ISSUER_EXCHANGE_TABLE)
 
+/** Answered with pc(Granted). */
+#define MK_ISSUER_APPLY_TABLE(F, S) F(S, mk_blob, application)
+MK_STRUCT_DECLARE(mk_issuer_applied, MK_ISSUER_APPLY_TABLE)
+
 /** Records is answered with pc(mk_issued_list). */
 #define MK_ISSUER_REQUEST_TABLE(F, S)               \
     F(S, Issue, 0, mk_issuer_issue, issue)          \
     F(S, Extend, 1, mk_issuer_extend, extend)       \
     F(S, Exchange, 2, mk_issuer_exchange, exchange) \
-    F(S, Records, 3, mk_unit, records)
+    F(S, Records, 3, mk_unit, records) \
+    F(S, Apply, 4, mk_issuer_applied, apply)
 MK_ENUM_DECLARE(mk_issuer_request, MK_ISSUER_REQUEST_TABLE)
 
 /** Returns out. */
