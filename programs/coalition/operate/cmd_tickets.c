@@ -81,7 +81,7 @@ static void tickets_parse(struct input *in, int argc, char **argv)
          "The bearer's peer id (request: by default your own; revoke: all its tickets)",
          .text = &in->sub},
         {"aud", 'a', "ID",
-         "issue, request: the component's stable id, or the kind of a module that FILE ships",
+         "issue, request: a component of FILE by role, name or kind, or any stable id",
          .text = &in->aud},
         {"scope", 'c', "SCOPE", "issue, request: read, write, or \"read write\" (default)",
          .text = &in->scope},
@@ -165,19 +165,24 @@ static int tickets_take_scope(struct mk_claims *c, const char *scope)
 
 static int tickets_take_audience(struct mk_claims *c, const struct issuer *i, const char *aud)
 {
+    struct coa_component named;
     enum coa_module_kind kind;
+    struct mk_arena arena = {0};
+    struct mk_fault fault;
+    int rv;
 
     if (mk_id_unhex(&c->aud, mk_str_of(aud)) == 0)
         return 0;
-    if (coa_module_kind_of(&kind, mk_str_of(aud)) != 0)
-        return complain(
-            STATUS_USAGE,
-            "--aud is \"%s\"; it must be a stable id of 64 hex digits, without 0x, or "
-            "the kind of a module; `coalition freeze` prints the stable id of each role",
-            aud);
-    if (!i->ids.modules[kind].shipped)
+    rv = coa_file_component(&named, &i->f, aud, &arena, &fault);
+    mk_arena_done(&arena);
+    if (rv != 0 && coa_module_kind_of(&kind, mk_str_of(aud)) == 0)
         return complain(STATUS_CHECK, "--aud: the coalition does not ship %s", aud);
-    c->aud = i->ids.modules[kind].module_root;
+    if (rv != 0)
+        return complain(STATUS_USAGE,
+                        "--aud is \"%s\"; it must be a stable id of 64 hex digits, without 0x, or "
+                        "a component of the file: %s",
+                        aud, fault.text);
+    c->aud = named.reference.stable_id;
     return 0;
 }
 
