@@ -39,6 +39,7 @@
     ADD(searcher)      \
     ADD(shards)        \
     ADD(signer)        \
+    ADD(society)       \
     ADD(swarm)         \
     ADD(tally)         \
     ADD(tlog)          \

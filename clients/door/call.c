@@ -8,9 +8,11 @@
 #define TICK_MS 1000u /* between two steps at most, and between two notices of progress */
 
 static const struct door_tool *const tools[] = {
-    &door_overview, &door_read,      &door_verify,      &door_say,         &door_forecast,
-    &door_label,    &door_post_task, &door_take_task,   &door_finish_task, &door_review_task,
-    &door_bid,      &door_ask,       &door_tasks, &door_task_status, &door_purse, &door_write, &door_hold, &door_wait, &door_attach, &door_fetch, &door_detach};
+    &door_overview, &door_read,      &door_verify,    &door_say,         &door_forecast,
+    &door_label,    &door_post_task, &door_take_task, &door_finish_task, &door_review_task,
+    &door_bid,      &door_ask,       &door_tasks,     &door_task_status, &door_purse,
+    &door_write,    &door_hold,      &door_wait,      &door_attach,      &door_fetch,
+    &door_detach};
 
 const struct door_tool *door_tool_named(const char *name)
 {
@@ -79,6 +81,7 @@ bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
         bool writes = fault == &c->fault && !c->queried;
 
         *(writes ? &k->refuses_writes : &k->refuses_reads) = true;
+        door_member_note_refusal(c);
         door_fail(c, code, "%s", door_ticket_advice(c->door, k, writes, &c->arena));
     } else {
         door_fail(c, code, "%s: %s; its reason is under `untrusted`", by->name, code);
@@ -244,7 +247,7 @@ static void call_run(struct mk_task *t)
         call_step(c);
     if (c->result == NULL && !door_before(c, c->limit_ms))
         door_fail(c, "unreachable", "no certified answer within %u ms", c->door->timeout_ms);
-    if (c->result != NULL) {
+    if (c->result != NULL && door_member_may_answer(c)) {
         call_end(c);
         return;
     }

@@ -172,6 +172,8 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
         credentials_key_draw(d->loop, &d->key);
     if (rv == 0 && !o->offline)
         rv = door_connect(d, o, reterr);
+    if (rv == 0 && !o->offline && o->home != NULL)
+        rv = door_member_open(d, reterr);
     if (rv != 0) {
         door_close(d);
         return rv;
@@ -188,6 +190,7 @@ void door_close(struct door *d)
     if (d == NULL)
         return;
     door_broker_close(d);
+    door_member_close(d);
     door_upkeep_done(&d->upkeep);
     for (struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next)
         mk_archive_close(s->archive);

@@ -42,9 +42,9 @@ struct door_request {
     void (*waiting)(struct door_request *r); /* about once a second; may be NULL */
     bool raw;                                /* for programs: see door_items() */
     bool confirmed;
-    const char *trace;      /* a W3C traceparent for the journal; may be NULL */
+    const char *trace;        /* a W3C traceparent for the journal; may be NULL */
     uint64_t progress, total; /* bytes of an artifact, for waiting(); else 0 */
-    struct door_call *call; /* private; NULL while none is in flight */
+    struct door_call *call;   /* private; NULL while none is in flight */
 };
 /** Calls a tool by its name without the prefix. arguments are copied and may be NULL. */
 void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments);
@@ -53,5 +53,17 @@ void door_cancel(struct door_request *r);
 
 /** Does the coalition have this tool's organism, and does the mandate offer it? */
 bool door_offers(struct door *d, const char *tool);
+
+/* --- making a HOME (home.c) ------------------------------------------------------------------- */
+
+struct door_home_plan {
+    const char *path, *name, *mission;
+    const char *listen;                        /* "host:port"; NULL: any port of loopback */
+    const char *const *speaks, *const *judges; /* each ends with NULL */
+    const char *mandate;                       /* its text; NULL: door_home_first_mandate() */
+};
+int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct door_home_plan *plan,
+                   struct mk_fault *reterr);
+const char *door_home_first_mandate(void);
 
 #endif

@@ -44,6 +44,11 @@ static const char first_mandate[] =
 
 /* --- making ----------------------------------------------------------------------------------- */
 
+const char *door_home_first_mandate(void)
+{
+    return first_mandate;
+}
+
 static void home_put_list(struct mk_buf *out, const char *key, const char *const *texts)
 {
     coa_toml_put(out, "%s = [", key);
@@ -107,7 +112,7 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
     coa_disk_save(&w, 0, "agent.deployment");
     coa_disk_save_key(&w, &peer, "peer.key");
     coa_disk_save_key(&w, &operator_, "operator.key");
-    mk_buf_put_str(&w.text, first_mandate);
+    mk_buf_put_str(&w.text, plan->mandate != NULL ? plan->mandate : first_mandate);
     coa_disk_save(&w, 0, "mandate.toml");
     w.text = constitution;
     coa_disk_save(&w, 0, "agent.toml"); /* it comes last, since it marks a whole HOME */

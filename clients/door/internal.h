@@ -13,6 +13,7 @@
 #include "door/folder.h"
 #include "door/journal.h"
 #include "door/mandate.h"
+#include "door/member.h"
 #include "door/schema.h"
 #include "door/upkeep.h"
 #include "voice/voice.h"
@@ -55,6 +56,7 @@ struct door {
     struct door_catalog catalog;
     struct door_home home;
     struct door_upkeep upkeep;
+    struct door_member *member;                    /* NULL: it has joined no society */
     void (*log)(struct door *d, const char *line); /* may be NULL */
     struct door_broker *broker;                    /* NULL: a guest, or the coalition has none */
     struct door_board_state *board;                /* NULL until a call needs the board */
@@ -235,13 +237,6 @@ void door_broker_close(struct door *d);
 
 /* --- HOME (home.c) ---------------------------------------------------------------------------- */
 
-struct door_home_plan {
-    const char *path, *name, *mission;
-    const char *listen;                        /* "host:port"; NULL: any port of loopback */
-    const char *const *speaks, *const *judges; /* each ends with NULL */
-};
-int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct door_home_plan *plan,
-                   struct mk_fault *reterr);
 /** Reads the key and the constitution. */
 int door_home_read(struct door *d, const char *path, struct mk_fault *reterr);
 /** Starts the component. Its node's network becomes the door's. */

@@ -4,7 +4,7 @@ organisms_src += files('a2a.c', 'acts.c', 'answer.c', 'ask.c', 'bid.c', 'call.c'
   'text.c')
 organisms_src += files('tickets.c', 'upkeep.c')
 organisms_src += files('deeds.c', 'hosting.c', 'life.c', 'rent.c', 'rules.c', 'trial.c')
-organisms_src += files('names.c')
+organisms_src += files('member.c', 'names.c')
 organisms_src += files('arguments.c', 'legend.c')
 organisms_src += files('artifact.c', 'hold.c', 'mail.c', 'outbox.c', 'sharing.c', 'transfer.c', 'wait.c', 'write.c')
 organisms_src += files('tasks_first.c', 'tasks_show.c', 'tasks_view.c')

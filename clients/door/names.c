@@ -2,25 +2,14 @@
 #include "door/names.h"
 #include "agent/agent.h"
 #include "door/internal.h"
+#include "membership/wire.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #define AGENTS_MS 1000u
 
 const struct mk_surface_spec door_names_spec = {
     .kind = MK_SURFACE_MAP, .name = "names", .key = &mk_text_type, .value = &mk_peer_type};
-
-bool door_name_is_valid(struct mk_str name)
-{
-    for (size_t i = 0; i < name.n; i++) {
-        const char x = name.p[i];
-
-        if (x < 1 || x > '~' || !(isalnum(x) || (i > 0 && strchr("-_.", x) != NULL)))
-            return false;
-    }
-    return name.n > 0 && name.n <= DOOR_MEMBER_NAME_MAX;
-}
 
 /* NULL: there is no such map, or the door is offline. */
 static struct door_surface *names_follow(struct door *d)
@@ -83,8 +72,8 @@ bool door_need_names(struct door_call *c)
         s->archive = NULL;
         status = door_follow(c->door, s);
     }
-    return names_need_agents(c) && (status == NULL || status->newest != NULL || status->error != 0 ||
-           !door_before(c, c->door->timeout_ms / 2));
+    return names_need_agents(c) && (status == NULL || status->newest != NULL ||
+                                    status->error != 0 || !door_before(c, c->door->timeout_ms / 2));
 }
 
 struct known {
@@ -104,7 +93,7 @@ static bool names_next_member(struct door *d, struct known *io)
            mk_archive_each(door_present(s), &io->cursor, &key, &value)) {
         if (mk_decode(&io->name, &mk_text_type, key, NULL, NULL) == 0 &&
             mk_decode(&io->peer, &mk_peer_type, value, NULL, NULL) == 0 &&
-            door_name_is_valid(io->name))
+            membership_name_is_valid(io->name))
             return true;
     }
     return false;
@@ -121,7 +110,10 @@ static bool names_next(struct door *d, struct known *io)
     while (k != NULL && names_key_of(d, k) == NULL)
         k = k->next;
     if (k != NULL)
-        *io = (struct known){.in_files = true, .component = k, .name = mk_str_of(k->name), .peer = *names_key_of(d, k)};
+        *io = (struct known){.in_files = true,
+                             .component = k,
+                             .name = mk_str_of(k->name),
+                             .peer = *names_key_of(d, k)};
     return k != NULL;
 }
 

@@ -8,13 +8,7 @@
 struct door;
 struct door_call;
 
-#define DOOR_MEMBER_NAME_MAX 32u
-
 extern const struct mk_surface_spec door_names_spec;
-
-/** Letters and digits of ASCII, then also `-`, `_` and `.`. So a name is safe as a file's, and is
- * shown outside `untrusted`. */
-bool door_name_is_valid(struct mk_str name);
 
 /** Call it in a step before the two below. It waits a moment for the map, and never fails. */
 bool door_need_names(struct door_call *c);

@@ -76,8 +76,11 @@ static bool surfaces_is_loaded(const struct door_surface *s)
 
 bool door_need(struct door_call *c, struct door_surface *s)
 {
-    const struct mk_archive_status *status = door_follow(c->door, s);
+    const struct mk_archive_status *status;
 
+    if (s->component->hosted == NULL && !door_need_membership(c))
+        return false;
+    status = door_follow(c->door, s);
     if (status == NULL)
         return door_fail(c, "unreachable",
                          "%s: the file states neither its committee nor its operator",

@@ -9,7 +9,7 @@
 /* A chore is a tool's step that runs without a caller, a record or a deadline, for as long as a
  * door with a HOME is open. Once it has a result it is begun again at the next second, so it paces
  * itself with door_before() and door_every(). No chore keeps a door from ending. */
-static const struct door_tool *const chores[] = {NULL};
+static const struct door_tool *const chores[] = {&door_member_chore, NULL};
 
 void door_upkeep_trouble(struct door *d, const char *path, const char *why)
 {

@@ -7,10 +7,13 @@
 #include "program.h"
 #include "releases.h"
 
+#include "society/society.h"
+
 #include <mosaik/reach.h>
 #include <mosaik/loop.h>
 #include <mosaik/member.h>
 #include <mosaik/node.h>
+#include <mosaik/text.h>
 #include <mosaik/wallet.h>
 
 #include <stdio.h>
@@ -39,7 +42,8 @@ struct running {
     uint64_t retry_s[MK_WALLET_MAX];    /* when to ask their issuers again */
     struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
     unsigned n_signers;
-    const char *found_mark; /* see host_found_mark(); NULL: there is none */
+    struct society_node *society; /* NULL: the folder is no society's */
+    const char *found_mark;       /* see host_found_mark(); NULL: there is none */
     bool stop;
 };
 
@@ -85,9 +89,11 @@ static void node_failed_cb(void *arg, const char *why)
     r->stop = true;
 }
 
-static bool node_is_stopped(void *arg)
+static bool node_is_wanted(void *arg)
 {
-    return ((struct running *)arg)->stop;
+    const struct running *r = arg;
+
+    return r->stop || society_node_is_due(r->society);
 }
 
 /* --- tickets, at the start and when their files change --------------------------------------- */
@@ -174,12 +180,26 @@ static void node_take_releases(struct running *r)
         node_warn(r, "release", "a deployment was not started; mend it and restart", fault.text);
 }
 
+static void node_serve_society(struct running *r)
+{
+    struct mk_buf news = {0};
+
+    society_node_work(r->society, &news);
+    if (news.n > 0 && fputs(mk_buf_text(&news), stdout) >= 0)
+        fflush(stdout); /* the node goes on if nobody reads it */
+    clearerr(stdout);
+    mk_buf_done(&news);
+}
+
 static void node_run_until_stopped(struct running *r)
 {
     r->releases = releases_new(r->loop, r->config, &r->file, &r->key.peer);
     node_take_releases(r);
-    while (!mk_loop_run_until(r->loop, node_is_stopped, r,
-                              node_log_flush() ? TICKETS_LOOK_MS : LOG_RETRY_MS)) {
+    for (;;) {
+        mk_loop_run_until(r->loop, node_is_wanted, r,
+                          node_log_flush() ? TICKETS_LOOK_MS : LOG_RETRY_MS);
+        if (r->stop)
+            return;
         node_take_releases(r);
         if (r->renew_tickets)
             node_request_tickets(r);
@@ -189,6 +209,7 @@ static void node_run_until_stopped(struct running *r)
             r->found_mark = NULL;
         if (releases_may_found(r->releases) && mk_node_ready(r->node, NULL))
             releases_mark_founded(r->releases);
+        node_serve_society(r);
     }
 }
 
@@ -326,6 +347,8 @@ static void node_close_all(struct running *r)
 {
     while (r->n_signers > 0)
         mk_issuer_signer_close(r->signers[--r->n_signers]);
+    society_node_close(r->society);
+    r->society = NULL;
     mk_node_close(r->node);
     if (r->loop != NULL)
         mk_loop_turn(r->loop, 0); /* what closing left for the end of a turn */
@@ -334,6 +357,24 @@ static void node_close_all(struct running *r)
     mk_key_done(&r->key);
     r->node = NULL;
     r->loop = NULL;
+}
+
+static int node_open_society(struct running *r, struct mk_fault *fault)
+{
+    const char *slash = strrchr(r->config, '/');
+    const struct society_node_options o = {
+        .loop = r->loop,
+        .node = r->node,
+        .key = &r->key,
+        .signer = r->n_signers > 0 ? r->signers[0] : NULL,
+        .folder = slash != NULL
+                      ? mk_arena_printf(&r->arena, "%.*s", (int)(slash - r->config), r->config)
+                      : ".",
+        .listen = r->file.listen.p,
+        .log = node_log_line,
+        .log_arg = r};
+
+    return society_node_open(&r->society, &o, fault);
 }
 
 static int node_open_all(struct running *r, struct mk_fault *fault)
@@ -346,7 +387,8 @@ static int node_open_all(struct running *r, struct mk_fault *fault)
         return rv;
     use.net = mk_node_network(r->node);
     r->use = use;
-    return each_component(r->config, &r->file, use, &r->arena, fault);
+    rv = each_component(r->config, &r->file, use, &r->arena, fault);
+    return rv != 0 ? rv : node_open_society(r, fault);
 }
 
 /* The log or a snapshot is damaged, and we are told to begin anew in that case. */

@@ -1,0 +1,28 @@
+/* member.h - the door of an agent that has joined a society. It renews its tickets, and says why
+ * when the membership is over. Without HOME/membership.json all of this does nothing. */
+#ifndef DOOR_MEMBER_H
+#define DOOR_MEMBER_H
+
+#include <mosaik/error.h>
+
+#include <stdbool.h>
+
+struct door;
+struct door_call;
+struct door_tool;
+
+int door_member_open(struct door *d, struct mk_fault *reterr);
+void door_member_close(struct door *d);
+/** The chore that renews. */
+extern const struct door_tool door_member_chore;
+
+/** Before another's committee is asked: waits for the issuer if the tickets have run out, and fails
+ * if the agent is no member. */
+bool door_need_membership(struct door_call *c);
+/** Notes that an ACL has refused the call. */
+void door_member_note_refusal(struct door_call *c);
+/** Of a call that has a result: false while it waits to hear the issuer's reason for that refusal.
+ * It then replaces the result, or takes it back if new tickets have come. */
+bool door_member_may_answer(struct door_call *c);
+
+#endif

@@ -1,0 +1,291 @@
+/* found.c - `society new` and `society run`: a host's folder, which holds ordinary files. */
+#include "credentials/credentials.h"
+#include "door/door.h"
+#include "internal.h"
+#include "toml_out.h"
+
+#include <coalition/bind.h>
+
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#define PORT "7700"
+#define LIFE_MIN_MS (3 * COA_SECOND_MS)
+
+static const struct role {
+    const char *name, *about, *body;
+} roles[] = {
+    {"board", "The tasks.", "[content]\ntype = \"board\"\n"},
+    {"memory", "Notes that every member may read and write.",
+     "[[surface]]\nkind = \"map\"\nname = \"notes\"\nlayout = \"str>str\"\n"},
+    {"workspace", "Holds on files, mail and artifacts.", "[content]\ntype = \"workspace\"\n"},
+    {SOCIETY_NAMES, "The members' keys by name. Agents get a ticket that only reads it.",
+     "[[surface]]\nkind = \"map\"\nname = \"names\"\nlayout = \"str>peer\"\n"},
+};
+
+static int found_check_settings(const void *value, struct mk_fault *reterr)
+{
+    const uint64_t life_ms = ((const struct society_settings *)value)->ticket_life;
+
+    if (life_ms >= LIFE_MIN_MS && life_ms <= MK_TICKET_DAYS_MAX * COA_DAY_MS)
+        return 0;
+    return mk_fault(reterr, MK_EMALFORMED, "ticket_life: expected 3s to %ud", MK_TICKET_DAYS_MAX);
+}
+
+MK_STRUCT_DEFINE(society_settings, "SocietySettings", SOCIETY_SETTINGS_TABLE)
+const struct coa_form society_settings_form = {&society_settings_type, .needs = "ticket_life",
+                                               .check = found_check_settings};
+
+/* --- addresses -------------------------------------------------------------------------------- */
+
+static bool found_is_wildcard(const char *address)
+{
+    return strncmp(address, "0.0.0.0:", 8) == 0 || strncmp(address, "[::]:", 5) == 0;
+}
+
+static int found_address(struct coa_tool *t, const char **ret, const char *option, const char *port)
+{
+    const char *word = coa_tool_word(t, option, 0), *colon = strrchr(word, ':');
+    const struct mk_peer anybody = {{1}};
+    struct coa_contact contact;
+    struct mk_fault fault;
+
+    *ret = colon != NULL && strchr(colon, ']') == NULL
+               ? word
+               : mk_arena_printf(&t->arena, "%s:%s", word, port);
+    if (coa_contact_parse(&contact,
+                          mk_str_of(mk_arena_printf(&t->arena, "%s@%s", MK_HEX(&anybody), *ret)),
+                          &fault) == 0)
+        return 0;
+    return coa_tool_misuse(t, "%s: %.*s; write it as host.example:" PORT, option,
+                           (int)strcspn(fault.text, ";"), fault.text);
+}
+
+int society_place(struct coa_tool *t, struct society_place *ret)
+{
+    const int status = found_address(t, &ret->at, "--at", PORT);
+    const char *port = strrchr(ret->at, ':') + 1;
+
+    if (status != 0)
+        return status;
+    if (found_is_wildcard(ret->at))
+        return coa_tool_misuse(t, "--at: give the name or address that others dial");
+    if (coa_tool_has(t, "--listen"))
+        return found_address(t, &ret->listen, "--listen", port);
+    if (strncmp(ret->at, "127.", 4) == 0 || strncmp(ret->at, "[::1]:", 6) == 0)
+        ret->listen = ret->at;
+    else
+        ret->listen = mk_arena_printf(&t->arena, "%s:%s",
+                                      strncmp(ret->at, "localhost:", 10) == 0 ? "127.0.0.1"
+                                      : ret->at[0] == '['                     ? "[::]"
+                                                                              : "0.0.0.0",
+                                      port);
+    return 0;
+}
+
+struct mk_str society_nearby(const struct mk_peer *peer, const char *listen, struct mk_arena *a)
+{
+    const bool wild = found_is_wildcard(listen);
+
+    return mk_str_of(mk_arena_printf(a, "%s@%s%s", MK_HEX(peer),
+                                     !wild              ? ""
+                                     : listen[0] == '[' ? "[::1]"
+                                                        : "127.0.0.1",
+                                     wild ? strrchr(listen, ':') : listen));
+}
+
+/* --- files ------------------------------------------------------------------------------------ */
+
+int society_write_node_file(struct coa_tool *t, const struct membership *m,
+                            const struct society_place *p, bool founder)
+{
+    struct mk_fault fault;
+    struct coa_disk_writer w = {t->loop, m->folder, &fault};
+
+    coa_toml_put(&w.text,
+                 "# This host's node. `coalition society run` starts it.\n"
+                 "key = \"node.key\"\nlisten = \"%s\"\nadvertise = \"%s\"\ndir = \"state\"\n"
+                 "coalition = \"" MEMBERSHIP_COALITION "\"\ncomponents = [\n",
+                 p->listen, p->at);
+    if (founder)
+        coa_toml_put(&w.text, "    { file = \"" MEMBERSHIP_COALITION
+                              "\", component = \"ticket_issuer\" },\n");
+    for (size_t i = 1; i < m->charter->files.n; i++)
+        coa_toml_put(&w.text, "    { file = \"%s\" },\n", m->charter->files.v[i].name.p);
+    coa_toml_put(&w.text, "]\n");
+    coa_disk_save(&w, 0, "node.toml");
+    return coa_tool_fail(t, w.error, &fault);
+}
+
+struct founding {
+    struct mk_str name;
+    struct society_place place;
+    struct mk_key node, operator_;
+    const char *contact;
+    struct mk_arena *arena;
+};
+
+static struct mk_str found_organism_name(const struct founding *f, const struct role *r)
+{
+    return mk_str_of(mk_arena_printf(f->arena, "%s.%s", f->name.p, r->name));
+}
+
+static struct mk_str found_coalition(const struct founding *f)
+{
+    struct mk_buf out = {0};
+
+    coa_toml_put(&out,
+                 "# The society. Every member has a copy; the founder's node keeps `peers`.\n");
+    coa_toml_head(&out, NULL, f->name, &f->operator_.peer);
+    coa_toml_put(&out,
+                 "peers = [\"%s\"]\n\n[ticket_issuer]\nname = \"%s.tickets\"\n"
+                 "acl = [{ require = \"peers\", peers = [\"%s\"] }]\ncommittee = [\"%s\"]\n",
+                 f->contact, f->name.p, MK_HEX(&f->node.peer), f->contact);
+    for (const struct role *r = roles; r < roles + MK_COUNT(roles); r++) {
+        const struct mk_id id =
+            coa_organism_stable_id(&(struct coa_organism_config){found_organism_name(f, r)});
+
+        coa_toml_organism(&out, "organism", mk_str_of(r->name), &id, NULL,
+                          mk_arena_printf(f->arena, "%s" MEMBERSHIP_ORGANISM, r->name));
+    }
+    return mk_arena_keep(f->arena, &out);
+}
+
+static struct membership_file found_organism(const struct founding *f, const struct role *r,
+                                             const struct mk_id *root)
+{
+    struct mk_buf out = {0};
+
+    coa_toml_put(&out, "# %s\n", r->about);
+    coa_toml_head(&out, "organism", found_organism_name(f, r), &f->operator_.peer);
+    coa_toml_put(&out,
+                 "committee = [\"%s\"]\n"
+                 "acl = [{ require = \"issuer\", root = \"%s\" }, { require = \"readers\" }]\n\n",
+                 f->contact, MK_HEX(root));
+    mk_buf_put_str(&out, r->body);
+    return (struct membership_file){
+        mk_str_of(mk_arena_printf(f->arena, "%s" MEMBERSHIP_ORGANISM, r->name)),
+        mk_arena_keep(f->arena, &out)};
+}
+
+static int found_charter(struct membership_charter **ret, const struct founding *f,
+                         struct mk_fault *reterr)
+{
+    struct membership_file v[1 + MK_COUNT(roles)] = {
+        {MK_STR(MEMBERSHIP_COALITION), found_coalition(f)}};
+    struct coa_coalition_file parsed;
+    struct mk_id root;
+    const int rv =
+        coa_coalition_file_parse(&parsed, v->name.p, mk_str_bytes(v->text), NULL, reterr);
+
+    if (rv != 0)
+        return rv;
+    root = coa_tickets_root(&parsed.config);
+    coa_coalition_file_done(&parsed);
+    for (size_t i = 0; i < MK_COUNT(roles); i++)
+        v[1 + i] = found_organism(f, &roles[i], &root);
+    return membership_charter_parse(ret, &(struct membership_files){v, MK_COUNT(v)}, reterr);
+}
+
+/* membership.json comes last, since it marks a whole folder. */
+static int found_write(struct membership *m, const struct founding *f, struct mk_fault *reterr)
+{
+    const uint64_t now_s = society_now_s(m->loop);
+    struct coa_disk_writer w = {m->loop, m->folder, reterr, door_folder_make(m->folder, reterr)};
+    struct society_records records = {m->loop, m->folder};
+    const struct society_record founder = {.name = m->state.name,
+                                           .host = true,
+                                           .secret = m->charter->digest,
+                                           .invitation = m->charter->digest,
+                                           .invited_s = now_s,
+                                           .peer = {true, f->node.peer},
+                                           .joined_s = now_s,
+                                           .address = mk_str_of(f->place.at),
+                                           .seated = true};
+
+    coa_disk_save_key(&w, &f->node, "node.key");
+    coa_disk_save_key(&w, &f->operator_, "operator.key");
+    mk_buf_put_str(&w.text, door_home_first_mandate());
+    coa_disk_save(&w, 0, "mandate.toml");
+    mk_buf_put_str(&w.text, "# Members renew their tickets after a third of this time. While the "
+                            "founder's host is down,\n# other hosts serve them for the rest.\n"
+                            "ticket_life = \"7d\"\n");
+    coa_disk_save(&w, 0, SOCIETY_SETTINGS);
+    coa_disk_save(&w, 0, "state/found-once");
+    if (w.error == 0)
+        w.error = membership_charter_write(m->charter, m->loop, m->folder, reterr);
+    if (w.error == 0)
+        w.error = society_records_save(&records, &founder, reterr);
+    society_records_done(&records);
+    return w.error != 0 ? w.error : membership_write_state(m, reterr);
+}
+
+static void found_print(struct coa_tool *t, const struct membership *m, const struct founding *f)
+{
+    const struct mk_id *fingerprint = &m->charter->ids.coalition_id;
+
+    if (t->json) {
+        web_print(t, json_pack("{s:s, s:s, s:o}", "society", f->name.p, "fingerprint",
+                               MK_HEX(fingerprint), "dir", mk_json_string(m->folder)));
+        return;
+    }
+    coa_tool_print(t,
+                   "Made the society %s in %s. Only those whom you invite can read or write.\n"
+                   "  fingerprint  %s\n  address      %s (open this TCP port; guests need none)\n\n"
+                   "Next, and leave it running:\n  coalition society run %s",
+                   f->name.p, m->folder, MK_HEX(fingerprint), f->place.at,
+                   society_quote(&t->arena, m->folder));
+}
+
+int society_new(struct coa_tool *t)
+{
+    struct founding f = {.arena = &t->arena};
+    struct membership m = {t->loop, .state.name = MK_STR("founder")};
+    struct mk_fault fault;
+    int status = society_name(t, &f.name, "NAME");
+
+    if (status == 0)
+        status = society_place(t, &f.place);
+    if (status != 0)
+        return status;
+    m.folder = coa_tool_word_or(t, "-o", f.name.p);
+    credentials_key_draw(t->loop, &f.node);
+    credentials_key_draw(t->loop, &f.operator_);
+    f.contact = mk_arena_printf(&t->arena, "%s@%s", MK_HEX(&f.node.peer), f.place.at);
+    m.state.nearby = society_nearby(&f.node.peer, f.place.listen, &t->arena);
+    status = coa_tool_fail(t, found_charter(&m.charter, &f, &fault), &fault);
+    if (status == 0)
+        status = coa_tool_fail(t, found_write(&m, &f, &fault), &fault);
+    if (status == 0)
+        status = society_write_node_file(t, &m, &f.place, true);
+    if (status == 0)
+        found_print(t, &m, &f);
+    mk_key_done(&f.node);
+    mk_key_done(&f.operator_);
+    membership_done(&m);
+    return status;
+}
+
+/* --- running ---------------------------------------------------------------------------------- */
+
+int society_run(struct coa_tool *t)
+{
+    const char *dir = coa_tool_word(t, "DIR", 0), *program = society_program(&t->arena);
+    const char *file = mk_arena_printf(&t->arena, "%s%s/node.toml", dir[0] == '-' ? "./" : "", dir);
+    const char *argv[] = {program, "node", file, society_is_founder(t, dir) ? NULL : "--join",
+                          NULL};
+    struct membership m = {0};
+    const int status = society_open(t, &m, dir);
+
+    membership_done(&m);
+    if (status != 0)
+        return status;
+    if (!door_path_exists(file))
+        return coa_tool_error(t, MK_EINVALID,
+                              "%s has no node.toml, so it is no host's folder; an agent needs only "
+                              "its MCP client",
+                              dir);
+    execvp(program, (char *const *)argv);
+    return coa_tool_error(t, MK_EIO, "cannot run %s: %s", program, strerror(errno));
+}

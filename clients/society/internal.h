@@ -1,0 +1,129 @@
+/* internal.h - what the files of clients/society share. Functions of a coa_tool return an exit
+ * status. */
+#ifndef SOCIETY_INTERNAL_H
+#define SOCIETY_INTERNAL_H
+
+#include "door/folder.h"
+#include "invitation.h"
+#include "records.h"
+#include "society.h"
+
+#include <mosaik/text.h>
+#include <mosaik/world.h>
+
+#define SOCIETY_NAMES "names" /* the role that guests only read */
+#define SOCIETY_SETTINGS "tickets.toml"
+
+/** The arguments of "%.*s". */
+#define SOCIETY_STR(s) (int)(s).n, (s).p
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+int society_new(struct coa_tool *t);
+int society_run(struct coa_tool *t);
+int society_invite(struct coa_tool *t);
+int society_add_host(struct coa_tool *t);
+int society_host(struct coa_tool *t);
+int society_members(struct coa_tool *t);
+int society_remove(struct coa_tool *t);
+int society_join(struct coa_tool *t);
+int society_leave(struct coa_tool *t);
+
+/* --- what commands share (service.c) ---------------------------------------------------------- */
+
+uint64_t society_now_s(struct mk_env *loop);
+/** Reads a member's folder. End with membership_done(), also after a failure. */
+int society_open(struct coa_tool *t, struct membership *ret, const char *folder);
+/** Has the folder the list of members? */
+bool society_is_founder(struct coa_tool *t, const char *folder);
+/** A word that must be a valid name. */
+int society_name(struct coa_tool *t, struct mk_str *ret, const char *word);
+/** --timeout. */
+int society_timeout(struct coa_tool *t, uint32_t *ret_ms);
+/** A word as a shell takes it; lent from a. */
+const char *society_quote(struct mk_arena *a, const char *word);
+/** The absolute path of this program; lent from a. */
+const char *society_program(struct mk_arena *a);
+
+/* --- a host's folder (found.c) ---------------------------------------------------------------- */
+
+struct society_place {
+    const char *at, *listen; /* "host:port" */
+};
+/** Of --at and --listen. */
+int society_place(struct coa_tool *t, struct society_place *ret);
+/** The contact at which the machine itself reaches a node; lent from a. */
+struct mk_str society_nearby(const struct mk_peer *peer, const char *listen, struct mk_arena *a);
+int society_write_node_file(struct coa_tool *t, const struct membership *m,
+                            const struct society_place *p, bool founder);
+
+#define SOCIETY_SETTINGS_TABLE(F, S) F(S, coa_ms, ticket_life)
+MK_STRUCT_DECLARE(society_settings, SOCIETY_SETTINGS_TABLE)
+extern const struct coa_form society_settings_form;
+
+/* --- inviting (invite.c) ---------------------------------------------------------------------- */
+
+/** Records an invitation by --name, --days and the like, and writes it to path unless that is NULL.
+ * *io has `host` set and maybe `until_s`; it is lent from t and m. */
+int society_offer(struct coa_tool *t, struct society_invitation *io, const struct membership *m,
+                  const char *path);
+
+/* --- consent (members.c, seats.c) ------------------------------------------------------------- */
+
+/** On another host than the founder's: agrees that this host gets, or loses, its seat. */
+int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str name, bool seat);
+/** The file whose presence says so; lent from a. */
+const char *society_consent_path(struct mk_arena *a, const char *folder, const struct mk_peer *peer,
+                                 bool seat);
+
+/* --- the running node (node.c, registrar.c, seats.c) ------------------------------------------ */
+
+/** What the founder last heard from another host's node. */
+struct society_heard {
+    struct mk_peer peer;
+    uint64_t at_ns;
+    struct membership_consents consents;
+    struct mk_arena arena;
+};
+
+struct society_node {
+    struct society_node_options o;
+    struct membership_renewer renewer; /* its m is read again whenever the loop runs */
+    struct mk_timer timer;
+    bool due, ready;
+    struct mk_buf news;
+    struct mk_fault troubles[3];
+    struct membership_proposals proposals;
+    struct mk_arena seats_arena; /* of those, or of the renewer's consents */
+    struct mk_id told;           /* the hash of the last proposals that the owner was told of */
+
+    /* The founder's. */
+    struct mk_registrar registrar;
+    struct society_settings settings;
+    struct society_records records; /* likewise */
+    struct mk_id names;             /* the hash of what was last written to the map */
+    struct society_heard heard[MEMBERSHIP_HOSTS_MAX];
+};
+
+/** A line for the person who started the node. */
+void society_tell(struct society_node *s, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
+/** Opens a network under the operator's key, with a hint of this node. Wipe *ret_key after it is
+ * closed, also after a failure. */
+int society_operator_open(struct society_node *s, struct mk_network **ret, struct mk_key *ret_key,
+                          struct mk_fault *reterr);
+
+int society_registrar_decide(struct mk_registrar *r, struct mk_grant *ret,
+                             const struct mk_peer *applicant, struct mk_bytes application,
+                             struct mk_arena *arena, struct mk_fault *reterr);
+/** Reads the records, and revokes the tickets of those who were removed or have left. */
+int society_registrar_sync(struct society_node *s, struct mk_fault *reterr);
+
+/** The founder's: takes one step towards the rosters that the records ask for. It blocks. */
+int society_seats_work(struct society_node *s, struct mk_fault *reterr);
+void society_seats_hear(struct society_node *s, const struct mk_peer *host,
+                        const struct membership_consents *consents);
+/** Another host's: signs those of the proposals to which its owner has agreed. */
+void society_seats_sign(struct society_node *s, const struct membership_proposals *proposals);
+
+#endif

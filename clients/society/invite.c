@@ -1,0 +1,250 @@
+/* invite.c - `society invite` and `society add-host`. They only write files, so the host need not
+ * be running. */
+#include "door/mandate.h"
+#include "internal.h"
+
+#include <string.h>
+
+#define DAYS 30u
+#define EXPIRES_MS (7 * COA_DAY_MS)
+
+static int invite_until(struct coa_tool *t, uint64_t *ret_s)
+{
+    uint16_t days = DAYS;
+    const int status = coa_tool_value(t, "--days", 0, &mk_u16_type, &days);
+
+    *ret_s = days != 0 ? society_now_s(t->loop) + days * (COA_DAY_MS / 1000) : 0;
+    return status;
+}
+
+static int invite_read_mandate(struct coa_tool *t, struct mk_str *ret, const char *dir)
+{
+    const char *path =
+        coa_tool_word_or(t, "--mandate", mk_files_join(&t->arena, dir, MK_STR("mandate.toml")));
+    struct mk_fault fault;
+    struct mk_bytes text;
+    const int status = coa_tool_read(t, path, false, &text);
+    json_t *mandate = status == 0 ? door_mandate_read(path, text, &fault) : NULL;
+
+    if (mandate == NULL)
+        return status != 0 ? status : coa_tool_fail(t, MK_EINVALID, &fault);
+    json_decref(mandate);
+    *ret = mk_bytes_str(mk_without_bom(text));
+    return 0;
+}
+
+/* An earlier record of the name must have ended, or be an unused invitation. */
+static int invite_check_name(struct coa_tool *t, const struct society_records *r,
+                             const struct membership *m, const struct society_invitation *x)
+{
+    const struct coa_organism_refs *organisms = &m->charter->coalition.config.organisms;
+    const struct society_record *same = society_records_named(r, x->name, x->host);
+    const uint64_t now_s = society_now_s(t->loop);
+    size_t hosts = 0;
+
+    for (size_t i = 0; i < organisms->n; i++) {
+        if (mk_str_eq(organisms->v[i].role, x->name) ||
+            mk_str_eq(m->charter->organisms[i].config.name, x->name))
+            return coa_tool_misuse(t, "--name: %s is a part of the society; choose another",
+                                   x->name.p);
+    }
+    if (same != NULL && society_record_admits(same, now_s))
+        return coa_tool_error(
+            t, MK_EEXISTS,
+            "%.*s is a %s already; choose another --name, or first run `coalition "
+            "society remove %s %s%s`%s",
+            SOCIETY_STR(same->name), x->host ? "host" : "member",
+            society_quote(&t->arena, m->folder), x->name.p, x->host ? " --host" : "",
+            x->host ? "" : "; --extend gives it more days");
+    for (const struct society_record *y = r->v; y < r->v + r->n; y++)
+        hosts += y->host && y != same &&
+                 (y->seated || society_record_standing(y, now_s) == membership_standing_Member);
+    if (x->host && hosts >= MEMBERSHIP_HOSTS_MAX)
+        return coa_tool_error(t, MK_EREFUSED, "a society has at most %u hosts; remove one first",
+                              MEMBERSHIP_HOSTS_MAX);
+    return 0;
+}
+
+static int invite_write(struct coa_tool *t, const struct society_invitation *x,
+                        const struct membership *m, const char *path)
+{
+    struct mk_buf text = {0};
+    char date[MK_DATE_TEXT];
+    int status;
+
+    mk_buf_printf(&text,
+                  "An invitation for %s to %s the society %.*s.\n"
+                  "Keep it secret: anybody can use it, once, until %s.\n"
+                  "Save this text as %s.invite, and run:\n\n    coalition %s %s.invite%s\n\n",
+                  x->name.p, x->host ? "host" : "join",
+                  SOCIETY_STR(m->charter->coalition.config.instance_name),
+                  mk_date_text(x->expires_s, date), x->name.p,
+                  x->host ? "society host" : "agent join", x->name.p,
+                  x->host ? " --at YOUR_HOST" : "");
+    society_invitation_put(&text, x);
+    status = coa_tool_write(t, path, true, mk_buf_bytes(&text));
+    mk_buf_wipe(&text);
+    return status;
+}
+
+/* Records are ordered by invited_s, so no two get the same. */
+static int invite_record(struct society_records *r, const struct society_invitation *x,
+                         struct mk_fault *reterr)
+{
+    struct society_record *same = society_records_named(r, x->name, x->host);
+    const struct society_record record = {
+        .name = x->name,
+        .host = x->host,
+        .secret = mk_hash(MK_BYTES(x->secret.b, sizeof x->secret.b)),
+        .invitation = society_invitation_digest(x),
+        .invited_s = mk_max(society_now_s(r->loop), r->n > 0 ? r->v[r->n - 1].invited_s + 1 : 0),
+        .expires_s = x->expires_s,
+        .until_s = x->until_s};
+    int rv = 0;
+
+    if (same != NULL && !same->peer.some && same->ended == membership_standing_Member)
+        rv = society_records_end(r, same, membership_standing_Withdrawn, reterr);
+    return rv != 0 ? rv : society_records_save(r, &record, reterr);
+}
+
+int society_offer(struct coa_tool *t, struct society_invitation *io, const struct membership *m,
+                  const char *path)
+{
+    struct society_records records = {t->loop, m->folder};
+    uint64_t expires_ms = EXPIRES_MS;
+    struct mk_fault fault;
+    int status = coa_tool_value(t, "--expires", 0, &coa_ms_type, &expires_ms);
+
+    if (status == 0 && expires_ms < COA_SECOND_MS)
+        status = coa_tool_misuse(t, "--expires: expected a time such as 2h or 7d");
+    if (status == 0 && !io->host)
+        status = invite_read_mandate(t, &io->mandate, m->folder);
+    io->expires_s = society_now_s(t->loop) + expires_ms / 1000;
+    if (io->until_s != 0)
+        io->expires_s = mk_min(io->expires_s, io->until_s);
+    io->files = m->charter->files;
+    mk_entropy(t->loop, &io->secret, sizeof io->secret);
+    if (status == 0)
+        status = coa_tool_fail(t, mk_validate(&society_invitation_type, io, &fault), &fault);
+    if (status == 0)
+        status = coa_tool_fail(t, society_records_lock(&records, &fault), &fault);
+    if (status == 0)
+        status = invite_check_name(t, &records, m, io);
+    if (status == 0 && path != NULL && door_path_exists(path))
+        status =
+            coa_tool_error(t, MK_EEXISTS, "%s exists; delete it, or name another file by -o", path);
+    if (status == 0 && path != NULL)
+        status = invite_write(t, io, m, path);
+    if (status == 0) {
+        status = coa_tool_fail(t, invite_record(&records, io, &fault), &fault);
+        if (status != 0 && path != NULL)
+            mk_files_remove(t->loop, path, 0);
+    }
+    society_records_done(&records);
+    return status;
+}
+
+static void invite_print(struct coa_tool *t, const struct society_invitation *x,
+                         const struct membership *m, const char *path)
+{
+    const struct mk_id *fingerprint = &m->charter->ids.coalition_id;
+    char date[MK_DATE_TEXT];
+    const char *file;
+
+    if (t->json) {
+        web_print(t, json_pack("{s:s, s:o, s:s, s:I, s:I}", "name", x->name.p, "file",
+                               path != NULL ? mk_json_string(path) : json_null(), "fingerprint",
+                               MK_HEX(fingerprint), "expires_s", (json_int_t)x->expires_s,
+                               "until_s", (json_int_t)x->until_s));
+        return;
+    }
+    if (path != NULL)
+        coa_tool_print(t, "Wrote %s. Anybody who has it can use it, once, until %s.", path,
+                       mk_date_text(x->expires_s, date));
+    if (!x->host)
+        coa_tool_print(t, "%s's membership lasts until %s.", x->name.p,
+                       x->until_s != 0 ? mk_date_text(x->until_s, date) : "you remove it");
+    if (path == NULL)
+        return;
+    file = society_quote(&t->arena, strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path);
+    coa_tool_print(t,
+                   "\nNext, send it to %s in private, who runs:\n  coalition %s %s%s\n"
+                   "and should see this fingerprint:\n  %s",
+                   x->name.p, x->host ? "society host" : "agent join", file,
+                   x->host ? " --at THEIR_HOST" : "", MK_HEX(fingerprint));
+    if (x->host)
+        coa_tool_print(t,
+                       membership_charter_tolerates_liars(m->charter)
+                           ? "\nThe seat also needs a majority of the hosts. Each of their owners "
+                             "agrees by:\n  coalition society add-host DIR --name %s"
+                           : "\n%s gets the seat once that host runs. Two hosts stop while either "
+                             "is down.\nThree go on without one, and from then on a majority of "
+                             "them decides on seats.",
+                       x->name.p);
+}
+
+static int invite_extend(struct coa_tool *t, const struct society_invitation *x,
+                         const struct membership *m)
+{
+    struct society_records records = {t->loop, m->folder};
+    struct society_record *member = NULL;
+    struct mk_fault fault;
+    int rv = society_records_lock(&records, &fault);
+
+    if (rv == 0)
+        member = society_records_named(&records, x->name, false);
+    if (member != NULL && member->peer.some && member->ended == membership_standing_Member &&
+        society_records_of(&records, &member->peer.v, society_now_s(t->loop)) == member) {
+        member->until_s = x->until_s;
+        rv = society_records_save(&records, member, &fault);
+    } else if (rv == 0) {
+        rv = mk_fault(&fault, MK_ENOTFOUND, "%s is no member; leave out --extend to invite it",
+                      x->name.p);
+    }
+    society_records_done(&records);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static int invite_run(struct coa_tool *t, struct society_invitation *x, const struct membership *m)
+{
+    const char *path = NULL;
+    int status;
+
+    if (!society_is_founder(t, m->folder))
+        return x->host ? society_agree(t, m, x->name, true)
+                       : coa_tool_error(t, MK_EREFUSED,
+                                        "only the founder invites, in the folder of `society new`");
+    if (!coa_tool_has(t, "--extend"))
+        path = coa_tool_word_or(t, "-o", mk_arena_printf(&t->arena, "%s.invite", x->name.p));
+    status = path != NULL ? society_offer(t, x, m, path) : invite_extend(t, x, m);
+    if (status == 0)
+        invite_print(t, x, m, path);
+    return status;
+}
+
+static int invite_command(struct coa_tool *t, bool host)
+{
+    struct society_invitation x = {.host = host};
+    struct membership m = {0};
+    int status = society_name(t, &x.name, "--name");
+
+    if (status == 0 && !host)
+        status = invite_until(t, &x.until_s);
+    if (status == 0)
+        status = society_open(t, &m, coa_tool_word(t, "DIR", 0));
+    if (status == 0)
+        status = invite_run(t, &x, &m);
+    mk_wipe(&x.secret, sizeof x.secret);
+    membership_done(&m);
+    return status;
+}
+
+int society_invite(struct coa_tool *t)
+{
+    return invite_command(t, false);
+}
+
+int society_add_host(struct coa_tool *t)
+{
+    return invite_command(t, true);
+}

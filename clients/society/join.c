@@ -1,0 +1,447 @@
+/* join.c - using an invitation, by `agent join` or `society host`; and `agent leave`.
+ *
+ * The key is on disk before the secret is spent on it, and the issuer takes the same secret from
+ * the same key again. So a join that broke off anywhere can be repeated. */
+#include "credentials/credentials.h"
+#include "door/door.h"
+#include "door/mandate.h"
+#include "internal.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#define EXPECT_DIGITS_MIN 16u
+
+struct joining {
+    struct coa_tool *t;
+    const char *path;
+    struct society_invitation invitation;
+    struct membership m;
+    struct membership inviter; /* of the founder's own agent */
+    struct society_place place;
+    struct mk_key key;
+    bool has_key;
+    uint32_t timeout_ms;
+    struct membership_call call;
+};
+
+static const char *join_file(const struct joining *j, const char *name)
+{
+    return mk_files_join(&j->t->arena, j->m.folder, mk_str_of(name));
+}
+
+static bool join_has(const struct joining *j, const char *name)
+{
+    return door_path_exists(join_file(j, name));
+}
+
+static const char *join_key_name(const struct joining *j)
+{
+    return j->invitation.host ? "node.key" : "peer.key";
+}
+
+static struct mk_str join_society(const struct membership *m)
+{
+    return m->charter->coalition.config.instance_name;
+}
+
+/* --- before anything is written --------------------------------------------------------------- */
+
+static int join_read_invitation(struct joining *j, bool host)
+{
+    struct coa_tool *t = j->t;
+    struct society_invitation *x = &j->invitation;
+    struct mk_fault fault;
+    struct mk_bytes text;
+    int rv, status;
+
+    if (coa_tool_has(t, "--name"))
+        return coa_tool_misuse(t,
+                               "--name goes with the society's folder; an invitation has a name");
+    status = coa_tool_read(t, j->path, false, &text);
+    if (status != 0)
+        return status;
+    rv = society_invitation_read(x, text, &t->arena, &fault);
+    if (rv == 0 && x->host != host)
+        rv = mk_fault(&fault, MK_EINVALID, "it %s; use it with `coalition %s`",
+                      host ? "invites an agent" : "offers a host's seat",
+                      host ? "agent join" : "society host");
+    if (rv == 0)
+        rv = membership_charter_parse(&j->m.charter, &x->files, &fault);
+    if (rv == 0 && !host) {
+        json_t *mandate = door_mandate_read("its mandate", mk_str_bytes(x->mandate), &fault);
+
+        rv = mandate != NULL ? 0 : MK_EINVALID;
+        json_decref(mandate);
+    }
+    return rv != 0 ? coa_tool_error(t, rv, "%s: %s", j->path, fault.text) : 0;
+}
+
+/* The founder's own agent reaches the host as the machine itself does, since a NAT may not hairpin.
+ */
+static int join_read_own(struct joining *j)
+{
+    struct mk_fault fault;
+    int status = coa_tool_has(j->t, "--name")
+                     ? society_name(j->t, &j->invitation.name, "--name")
+                     : coa_tool_misuse(j->t, "--name is missing: what is your own agent called?");
+
+    if (status == 0)
+        status = society_open(j->t, &j->inviter, j->path);
+    if (status != 0)
+        return status;
+    j->m.state.nearby = j->inviter.state.nearby;
+    return coa_tool_fail(
+        j->t, membership_charter_parse(&j->m.charter, &j->inviter.charter->files, &fault), &fault);
+}
+
+static int join_check_expected(const struct joining *j)
+{
+    const char *expected = coa_tool_word(j->t, "--expect", 0);
+    char hex[MK_ID_HEX];
+
+    mk_id_hex(&j->m.charter->ids.coalition_id, hex);
+    if (expected != NULL && strlen(expected) < EXPECT_DIGITS_MIN)
+        return coa_tool_misuse(j->t, "--expect: give %u digits or more", EXPECT_DIGITS_MIN);
+    if (expected != NULL && strncasecmp(hex, expected, strlen(expected)) != 0)
+        return coa_tool_error(j->t, MK_EIDENTITY,
+                              "%s is for the fingerprint %s, not for the expected one", j->path,
+                              hex);
+    return 0;
+}
+
+/* The folder may be new, one of `agent new`, or one of this society. */
+static int join_check_folder(struct joining *j)
+{
+    struct coa_tool *t = j->t;
+    struct membership_charter *present = NULL;
+    json_t *inside = door_folder_list(j->m.folder);
+    bool fits = json_array_size(inside) == 0;
+    struct mk_fault fault;
+
+    json_decref(inside);
+    j->has_key = join_has(j, join_key_name(j)) && (j->invitation.host || join_has(j, "agent.toml"));
+    if (j->has_key && !join_has(j, MEMBERSHIP_COALITION))
+        fits = !join_has(j, "node.toml");
+    else if (j->has_key && !society_is_founder(t, j->m.folder) &&
+             membership_charter_read(&present, t->loop, j->m.folder, NULL) == 0)
+        fits = mk_id_eq(&present->ids.coalition_id, &j->m.charter->ids.coalition_id);
+    if (fits && present != NULL) { /* it may know more hosts, and a higher trust */
+        membership_charter_free(j->m.charter);
+        j->m.charter = present;
+    } else {
+        membership_charter_free(present);
+    }
+    if (!fits)
+        return coa_tool_error(
+            t, MK_EEXISTS, "%s is in use for something else; name a new folder by -o", j->m.folder);
+    if (!j->has_key)
+        return 0;
+    return coa_tool_fail(
+        t, credentials_key_read(t->loop, &j->key, join_file(j, join_key_name(j)), &fault), &fault);
+}
+
+/* --- asking ----------------------------------------------------------------------------------- */
+
+static int join_refused(const struct joining *j)
+{
+    const struct membership_status *s = &j->call.answer.status;
+    const char *what = "is not known to its issuer", *next = "ask for a new one";
+    char date[MK_DATE_TEXT];
+
+    switch (s->standing) {
+    case membership_standing_Member:
+        return 0;
+    default:
+        break;
+    case membership_standing_Used:
+        what = "was used";
+        next = "if that was you, repeat the command with the same -o; if not, ask the founder to "
+               "remove that member and to invite you again";
+        break;
+    case membership_standing_Removed:
+        what = "is spent: its member was removed";
+        break;
+    case membership_standing_Left:
+        what = "is spent: its member left";
+        break;
+    case membership_standing_Ended:
+        what = "is spent: its membership ended";
+        break;
+    case membership_standing_Expired:
+        what = "expired";
+        break;
+    case membership_standing_Withdrawn:
+        what = "was withdrawn, or replaced by a newer one,";
+        break;
+    case membership_standing_Altered:
+        what = "was altered after it was written";
+        next = "ask for a new one, by another way";
+        break;
+    case membership_standing_Twice:
+        what = "cannot go to this folder, which is a member by another one";
+        next = "name a new folder by -o";
+        break;
+    }
+    return coa_tool_error(j->t, MK_EREFUSED, "%s: the invitation %s%s%s; %s", j->path, what,
+                          s->since_s != 0 ? " at " : "",
+                          s->since_s != 0 ? mk_date_text(s->since_s, date) : "", next);
+}
+
+static int join_send(struct joining *j, const struct membership_request *r)
+{
+    const int rv =
+        membership_call_wait(&j->call, &j->m, j->has_key ? &j->key : NULL, r, j->timeout_ms);
+    const char *why = strstr(j->call.fault.text, ": ");
+
+    if (rv != MK_EUNREACHABLE && rv != MK_ENOMAJORITY)
+        return coa_tool_fail(j->t, rv, &j->call.fault);
+    return coa_tool_error(j->t, rv,
+                          "the society's host at %s does not answer%s; is `coalition society run` "
+                          "running there, with that port open? Then repeat this command",
+                          strchr(j->m.charter->founder.address.p, '@') + 1, why != NULL ? why : "");
+}
+
+static int join_ask(struct joining *j, bool trial)
+{
+    struct membership_request r = {
+        membership_request_Join,
+        .u.join = {j->invitation.secret, society_invitation_digest(&j->invitation),
+                   mk_str_of(j->invitation.host ? j->place.at : ""), trial}};
+    const int status = join_send(j, &r);
+
+    mk_wipe(&r, sizeof r);
+    return status != 0 ? status : join_refused(j);
+}
+
+static void join_show(const struct joining *j)
+{
+    const struct society_invitation *x = &j->invitation;
+    const struct membership_charter *c = j->m.charter;
+    char date[MK_DATE_TEXT];
+
+    coa_tool_print(j->t,
+                   "An invitation for %.*s to %s the society %.*s.\n  host         %s\n"
+                   "  fingerprint  %s\n  until        %s\n"
+                   "Compare the fingerprint with the founder's, by another way than the "
+                   "invitation came.\n",
+                   SOCIETY_STR(x->name), x->host ? "host" : "join",
+                   SOCIETY_STR(join_society(&j->m)), strchr(c->founder.address.p, '@') + 1,
+                   MK_HEX(&c->ids.coalition_id),
+                   x->until_s != 0 ? mk_date_text(x->until_s, date) : "further notice");
+    if (x->host)
+        coa_tool_print(j->t,
+                       "Your machine will keep all of the society's data, and sign for it at %s.\n"
+                       "With two hosts the society stops while yours is down. You may stop at any "
+                       "time.\n",
+                       j->place.at);
+    else if (j->has_key)
+        coa_tool_print(j->t, "The agent keeps its key and %s.\n", join_file(j, "mandate.toml"));
+    else
+        coa_tool_print(j->t, "The proposed mandate, which is yours to change in %s:\n\n%.*s",
+                       join_file(j, "mandate.toml"), SOCIETY_STR(x->mandate));
+}
+
+static int join_confirm(const struct joining *j)
+{
+    char line[16] = "";
+
+    if (!j->t->json)
+        join_show(j);
+    if (coa_tool_has(j->t, "--yes"))
+        return 0;
+    if (j->t->json || !isatty(STDIN_FILENO) || strcmp(j->path, "-") == 0)
+        return coa_tool_error(j->t, MK_EINVALID,
+                              "nothing was done; to accept, repeat the command with --yes");
+    fputs("Accept? [y/N] ", stderr);
+    fflush(stderr);
+    if (fgets(line, sizeof line, stdin) != NULL && (line[0] == 'y' || line[0] == 'Y'))
+        return 0;
+    return coa_tool_error(j->t, MK_EREFUSED, "nothing was done; the invitation stays good");
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+static int join_make_key(struct joining *j, struct mk_fault *reterr)
+{
+    static const char *const speaks[] = {"acts", NULL}, *const judges[] = {NULL};
+    struct coa_tool *t = j->t;
+    const struct door_home_plan plan = {
+        j->m.folder,
+        mk_arena_str(&t->arena, j->invitation.name).p,
+        mk_arena_printf(&t->arena, "Work in the society %.*s.", SOCIETY_STR(join_society(&j->m))),
+        .speaks = speaks,
+        .judges = judges,
+        .mandate = mk_arena_str(&t->arena, j->invitation.mandate).p};
+    struct coa_disk_writer w = {t->loop, j->m.folder, reterr};
+    struct mk_peer peer;
+
+    j->has_key = true;
+    if (!j->invitation.host) {
+        w.error = door_home_make(t->loop, &peer, &plan, reterr);
+        return w.error != 0
+                   ? w.error
+                   : credentials_key_read(t->loop, &j->key, join_file(j, "peer.key"), reterr);
+    }
+    w.error = door_folder_make(j->m.folder, reterr);
+    credentials_key_draw(t->loop, &j->key);
+    coa_disk_save_key(&w, &j->key, "node.key");
+    return w.error;
+}
+
+static int join_keep(struct joining *j, struct mk_fault *reterr)
+{
+    int rv = membership_charter_write(j->m.charter, j->t->loop, j->m.folder, reterr);
+
+    j->m.state.name = j->invitation.name;
+    j->m.state.status.standing = membership_standing_Unknown; /* so the answer is news */
+    return rv != 0 ? rv : membership_keep(&j->m, &j->call, reterr);
+}
+
+/* Is the founder's own agent a member already? Then the command only prints its entry again. */
+static int join_own(struct joining *j, bool *ret_done)
+{
+    int status = join_send(j, &(struct membership_request){membership_request_Renew});
+
+    *ret_done = status == 0 && j->call.answer.status.standing == membership_standing_Member;
+    if (*ret_done && membership_read(&j->m, j->t->loop, j->m.folder, NULL) == 0 &&
+        !mk_str_eq(j->m.state.name, j->invitation.name))
+        return coa_tool_error(j->t, MK_EEXISTS, "%s is the member %.*s; name a new folder by -o",
+                              j->m.folder, SOCIETY_STR(j->m.state.name));
+    return status != 0 || *ret_done ? status
+                                    : society_offer(j->t, &j->invitation, &j->inviter, NULL);
+}
+
+static int join_run(struct joining *j, bool host)
+{
+    struct coa_tool *t = j->t;
+    const bool own = !host && society_is_founder(t, j->path);
+    struct mk_fault fault;
+    bool done = false;
+    int status = society_timeout(t, &j->timeout_ms);
+
+    if (status == 0)
+        status = own ? join_read_own(j) : join_read_invitation(j, host);
+    if (status != 0)
+        return status;
+    j->m.folder = coa_tool_word_or(
+        t, "-o", mk_arena_str(&t->arena, host ? join_society(&j->m) : j->invitation.name).p);
+    status = join_check_expected(j);
+    if (status == 0)
+        status = join_check_folder(j);
+    if (status == 0)
+        status = own ? join_own(j, &done) : join_ask(j, true);
+    if (status == 0 && !own)
+        status = join_confirm(j);
+    if (status == 0 && !j->has_key)
+        status = coa_tool_fail(t, join_make_key(j, &fault), &fault);
+    if (status == 0 && !done)
+        status = join_ask(j, false);
+    return status != 0 ? status : coa_tool_fail(t, join_keep(j, &fault), &fault);
+}
+
+static int join_done(struct joining *j, int status)
+{
+    mk_wipe(&j->invitation.secret, sizeof j->invitation.secret);
+    mk_key_done(&j->key);
+    membership_call_done(&j->call);
+    membership_done(&j->m);
+    membership_done(&j->inviter);
+    return status;
+}
+
+static json_t *join_facts(const struct joining *j, const char *key)
+{
+    const struct mk_str society = join_society(&j->m), name = j->m.state.name;
+
+    return json_pack("{s:s%, s:s, s:s%, s:o}", "society", society.p, society.n, "fingerprint",
+                     MK_HEX(&j->m.charter->ids.coalition_id), "name", name.p, name.n, key,
+                     mk_json_string(door_path_absolute(&j->t->arena, j->m.folder)));
+}
+
+static void join_print_entry(const struct joining *j)
+{
+    struct coa_tool *t = j->t;
+    const char *home = door_path_absolute(&t->arena, j->m.folder);
+    json_t *entry = json_pack("{s:{s:{s:o, s:[s, s, o]}}}", "mcpServers", "coalition", "command",
+                              mk_json_string(society_program(&t->arena)), "args", "mcp", "--home",
+                              mk_json_string(home));
+
+    if (t->json) {
+        json_object_update_new(entry, join_facts(j, "home"));
+        json_object_set_new(entry, "peer", json_string(MK_HEX(&j->key.peer)));
+    } else {
+        coa_tool_print(t,
+                       "%.*s is a member of %.*s. Its key and its mandate are in %s.\n\n"
+                       "Next, add this to your MCP client's configuration:\n",
+                       SOCIETY_STR(j->m.state.name), SOCIETY_STR(join_society(&j->m)), home);
+    }
+    web_print(t, entry);
+}
+
+int society_join(struct coa_tool *t)
+{
+    struct joining j = {t, coa_tool_word(t, "INVITATION", 0), .m.loop = t->loop};
+    const int status = join_run(&j, false);
+
+    if (status == 0)
+        join_print_entry(&j);
+    return join_done(&j, status);
+}
+
+int society_host(struct coa_tool *t)
+{
+    struct joining j = {t, coa_tool_word(t, "INVITATION", 0), .m.loop = t->loop};
+    int status = society_place(t, &j.place);
+
+    if (status == 0)
+        status = join_run(&j, true);
+    if (status == 0)
+        status = society_write_node_file(t, &j.m, &j.place, false);
+    if (status == 0 && t->json)
+        web_print(t, join_facts(&j, "dir"));
+    else if (status == 0)
+        coa_tool_print(t,
+                       "Made %s. Open the TCP port of %s.\n\nNext, and leave it running:\n"
+                       "  coalition society run %s",
+                       j.m.folder, j.place.at, society_quote(&t->arena, j.m.folder));
+    return join_done(&j, status);
+}
+
+/* --- leaving ---------------------------------------------------------------------------------- */
+
+/* The folder changes first, so that leaving depends on nobody. */
+int society_leave(struct coa_tool *t)
+{
+    struct joining j = {t, coa_tool_word(t, "HOME", 0)};
+    struct membership_status *s = &j.m.state.status;
+    struct mk_fault fault;
+    int status = society_timeout(t, &j.timeout_ms);
+
+    if (status == 0)
+        status = society_open(t, &j.m, j.path);
+    if (status == 0 && !join_has(&j, "agent.toml"))
+        status = coa_tool_error(t, MK_EINVALID,
+                                "%s is a host's folder; a host leaves by stopping `society run`",
+                                j.path);
+    if (status == 0)
+        status = coa_tool_fail(
+            t, credentials_key_read(t->loop, &j.key, join_file(&j, "peer.key"), &fault), &fault);
+    if (status == 0 && s->standing != membership_standing_Left) {
+        *s = (struct membership_status){membership_standing_Left, society_now_s(t->loop)};
+        status = coa_tool_fail(t, membership_write_state(&j.m, &fault), &fault);
+    }
+    if (status != 0)
+        return join_done(&j, status);
+    if (membership_call_wait(&j.call, &j.m, &j.key,
+                             &(struct membership_request){membership_request_Leave},
+                             j.timeout_ms) != 0)
+        coa_tool_note(t, "warning: the society's host was not told, so it still lists this agent; "
+                         "repeat the command later to tell it");
+    coa_tool_print(t,
+                   "%.*s has left %.*s, and its tickets are deleted. What it wrote stays there.\n"
+                   "Next, take its entry out of your MCP client's configuration.",
+                   SOCIETY_STR(j.m.state.name), SOCIETY_STR(join_society(&j.m)));
+    return join_done(&j, 0);
+}

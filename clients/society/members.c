@@ -1,0 +1,319 @@
+/* members.c - `society members` and `society remove`, and a host's consent to a change of seats. */
+#include "internal.h"
+#include "web/json.h"
+
+#include <string.h>
+
+#define REASON_MAX 200u
+
+/* --- listing ---------------------------------------------------------------------------------- */
+
+static json_t *members_row(struct mk_str name, bool host, const char *state,
+                           const struct mk_peer *peer)
+{
+    return json_pack("{s:s%, s:s, s:s, s:o}", "name", name.p, name.n, "role",
+                     host ? "host" : "agent", "state", state, "peer",
+                     peer != NULL ? json_string(MK_HEX(peer)) : json_null());
+}
+
+static json_t *members_host(const struct membership_host *h)
+{
+    json_t *row = members_row(h->name, true,
+                              !h->wanted  ? "leaving"
+                              : h->seated ? "seated"
+                                          : "waiting",
+                              &h->peer);
+
+    json_object_set_new(row, "address", json_stringn(h->address.p, h->address.n));
+    return row;
+}
+
+static json_t *members_record(const struct society_record *x, uint64_t now_s)
+{
+    static const char *const states[] = {
+        [membership_standing_Removed] = "removed",     [membership_standing_Left] = "left",
+        [membership_standing_Ended] = "ended",         [membership_standing_Expired] = "expired",
+        [membership_standing_Withdrawn] = "withdrawn", [membership_standing_Twice] = NULL};
+    const char *state = states[society_record_standing(x, now_s)];
+    json_t *row = members_row(x->name, x->host,
+                              state != NULL  ? state
+                              : x->peer.some ? "member"
+                                             : "invited",
+                              x->peer.some ? &x->peer.v : NULL);
+    const uint64_t until_s = x->ended_s != 0 ? x->ended_s
+                             : x->peer.some  ? x->until_s
+                                             : x->expires_s;
+
+    if (until_s != 0)
+        web_set_number(row, "until_s", until_s);
+    return row;
+}
+
+static void members_print_trust(struct coa_tool *t, const struct membership *m,
+                                const struct membership_hosts *hosts)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < hosts->n; i++)
+        n += hosts->v[i].seated;
+    if (membership_charter_tolerates_liars(m->charter))
+        coa_tool_print(t,
+                       "A certificate is the word of %zu of the %zu hosts (trust = \"majority\"). "
+                       "It takes %zu to forge one, and %zu to show two histories.",
+                       n / 2 + 1, n, (n + 1) / 2, 2 * (n / 2 + 1) - n);
+    else if (n > 1)
+        coa_tool_print(t, "A certificate is the word of any one host: each can forge or withhold "
+                          "anything. With three hosts none can forge alone.");
+    else
+        coa_tool_print(t, "A certificate is the founder's word alone: its host can forge or "
+                          "withhold anything. With three hosts (`society add-host`) none can "
+                          "forge alone.");
+    coa_tool_print(t,
+                   "The founder alone admits and removes agents. Every host can read everything.");
+}
+
+static void members_print(struct coa_tool *t, const struct membership *m, json_t *rows)
+{
+    int width = (int)strlen("NAME");
+
+    for (size_t i = 0; i < json_array_size(rows); i++)
+        width = (int)mk_max((size_t)width, web_get_str(json_array_get(rows, i), "name").n);
+    coa_tool_print(t, "%.*s, fingerprint %s\n\n%-*s  ROLE   STATE      KEY       UNTIL OR AT",
+                   SOCIETY_STR(m->charter->coalition.config.instance_name),
+                   MK_HEX(&m->charter->ids.coalition_id), width, "NAME");
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        char date[MK_DATE_TEXT];
+
+        coa_tool_print(t, "%-*s  %-5s  %-9s  %-8.8s  %s", width, web_get_text(row, "name"),
+                       web_get_text(row, "role"), web_get_text(row, "state"),
+                       web_get_text(row, "peer"),
+                       web_has(row, "until_s") ? mk_date_text(web_get_number(row, "until_s"), date)
+                       : web_has(row, "address") ? web_get_text(row, "address")
+                                                 : "-");
+    }
+    coa_tool_print(t, "%s", "");
+}
+
+static void members_list(struct coa_tool *t, const struct membership *m,
+                         const struct society_records *r)
+{
+    const struct membership_hosts hosts =
+        r->v != NULL ? society_records_hosts(r, &t->arena) : m->state.status.hosts;
+    const struct mk_str society = m->charter->coalition.config.instance_name;
+    const uint64_t now_s = society_now_s(t->loop);
+    json_t *rows = json_array();
+    char why[MK_FAULT_MAX];
+
+    for (size_t i = 0; i < hosts.n; i++)
+        json_array_append_new(rows, members_host(&hosts.v[i]));
+    for (size_t i = 0; i < r->n; i++) {
+        const struct society_record *x = &r->v[i];
+
+        if (!(x->host && society_record_admits(x, now_s)) &&
+            society_records_named(r, x->name, x->host) == x)
+            json_array_append_new(rows, members_record(x, now_s));
+    }
+    if (m->state.status.standing != membership_standing_Member)
+        coa_tool_note(t, "warning: %s", membership_explain(m, why));
+    if (t->json) {
+        web_print(t, json_pack("{s:s%, s:s, s:s, s:o}", "society", society.p, society.n,
+                               "fingerprint", MK_HEX(&m->charter->ids.coalition_id), "trust",
+                               membership_charter_tolerates_liars(m->charter) ? "majority" : "all",
+                               "members", rows));
+        return;
+    }
+    members_print(t, m, rows);
+    members_print_trust(t, m, &hosts);
+    if (r->v == NULL)
+        coa_tool_print(t, "This folder knows the hosts as of its last renewal. The agents are in "
+                          "the map `names`.");
+    json_decref(rows);
+}
+
+int society_members(struct coa_tool *t)
+{
+    struct society_records records = {t->loop, coa_tool_word(t, "DIR", 0)};
+    struct membership m = {0};
+    struct mk_fault fault;
+    int status = society_open(t, &m, records.dir);
+
+    if (status == 0 && society_is_founder(t, m.folder))
+        status = coa_tool_fail(t, society_records_refresh(&records, &fault), &fault);
+    if (records.skipped.text[0] != '\0')
+        coa_tool_note(t, "warning: a member is left out: %s", records.skipped.text);
+    if (status == 0)
+        members_list(t, &m, &records);
+    society_records_done(&records);
+    membership_done(&m);
+    return status;
+}
+
+/* --- another host's consent ------------------------------------------------------------------- */
+
+int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str name, bool seat)
+{
+    const struct membership_hosts *hosts = &m->state.status.hosts;
+    const struct membership_host *h = hosts->v;
+    struct mk_fault fault;
+    int rv;
+
+    if (!door_path_exists(mk_files_join(&t->arena, m->folder, MK_STR("node.toml"))))
+        return coa_tool_error(t, MK_EREFUSED, "%s is an agent's folder; ask the founder",
+                              m->folder);
+    while (h < hosts->v + hosts->n &&
+           !(h->name.n == name.n && strncasecmp(h->name.p, name.p, name.n) == 0))
+        h++;
+    if (h == hosts->v + hosts->n)
+        return coa_tool_error(t, MK_ENOTFOUND, "this host knows no host %s; %s", name.p,
+                              seat
+                                  ? "the founder offers the seat first, that owner accepts it, and "
+                                    "your own host must be running to hear of it"
+                                  : "only the founder removes agents");
+    mk_files_remove(t->loop, society_consent_path(&t->arena, m->folder, &h->peer, !seat), 0);
+    rv = mk_files_write(t->loop, society_consent_path(&t->arena, m->folder, &h->peer, seat), 0,
+                        mk_str_bytes(h->name), &fault);
+    if (rv == 0 && t->json)
+        web_print(t, members_host(h));
+    else if (rv == 0)
+        coa_tool_print(
+            t,
+            "You agree that %s (key %.16s, at %.*s) %s.\nThat happens once the founder "
+            "and a majority of the hosts agree; `coalition society members %s` shows it.",
+            name.p, MK_HEX(&h->peer), SOCIETY_STR(h->address),
+            seat ? "gets a seat" : "loses its seat", society_quote(&t->arena, m->folder));
+    return coa_tool_fail(t, rv, &fault);
+}
+
+/* --- removing --------------------------------------------------------------------------------- */
+
+static int members_check_seat(struct coa_tool *t, const struct membership *m,
+                              const struct society_records *r, const struct society_record *x)
+{
+    const struct membership_hosts hosts = society_records_hosts(r, &t->arena);
+    size_t others = 0;
+
+    for (size_t i = 0; i < hosts.n; i++)
+        others +=
+            hosts.v[i].seated && hosts.v[i].wanted && !mk_peer_eq(&hosts.v[i].peer, &x->peer.v);
+    if (mk_peer_eq(&x->peer.v, &m->charter->founder.peer))
+        return coa_tool_error(t, MK_EREFUSED,
+                              "the founder's host issues the tickets, so it cannot be removed");
+    if (membership_charter_tolerates_liars(m->charter) && others < MK_TRUST_MEMBERS_MIN)
+        return coa_tool_error(t, MK_EREFUSED,
+                              "trust = \"majority\" needs %u hosts; seat another one first, by "
+                              "`coalition society add-host`",
+                              MK_TRUST_MEMBERS_MIN);
+    return 0;
+}
+
+static int members_end(struct coa_tool *t, struct society_record *ret, const struct membership *m,
+                       struct mk_str name)
+{
+    struct society_records r = {t->loop, m->folder};
+    struct society_record *x = NULL;
+    struct mk_fault fault;
+    int status = coa_tool_fail(t, society_records_lock(&r, &fault), &fault);
+
+    if (status == 0)
+        x = society_records_named(&r, name, coa_tool_has(t, "--host"));
+    if (x == NULL) {
+        if (status == 0)
+            status = coa_tool_error(t, MK_ENOTFOUND, "there is no %s %s; %s",
+                                    coa_tool_has(t, "--host") ? "host" : "agent", name.p,
+                                    society_records_named(&r, name, true) != NULL
+                                        ? "for the host of that name, add --host"
+                                        : "`coalition society members` lists them");
+        society_records_done(&r);
+        return status;
+    }
+    if (x->seated)
+        status = members_check_seat(t, m, &r, x);
+    if (status == 0 && x->ended == membership_standing_Member) {
+        const membership_standing_d how =
+            x->peer.some ? membership_standing_Removed : membership_standing_Withdrawn;
+
+        x->reason = mk_str_of(coa_tool_word_or(t, "--reason", ""));
+        status = coa_tool_fail(t, society_records_end(&r, x, how, &fault), &fault);
+    }
+    mk_datum_copy(ret, &society_record_type, x, &t->arena);
+    society_records_done(&r);
+    return status;
+}
+
+/* The record alone decides. The host is only asked to act on it now instead of within a second. */
+static int members_revoke(struct coa_tool *t, const struct membership *m, const char *name,
+                          uint32_t timeout_ms)
+{
+    struct membership_call call = {0};
+    int rv = membership_call_wait(
+        &call, m, NULL, &(struct membership_request){membership_request_Sync}, timeout_ms);
+
+    if (rv == 0)
+        coa_tool_print(t,
+                       "Removed %s: its tickets are revoked, for reading too.\nIts claims and "
+                       "holds end with their leases. What it has read, it keeps.",
+                       name);
+    else if (rv == MK_EUNREACHABLE)
+        coa_tool_print(
+            t,
+            "Removed %s. The host is not running; it revokes the tickets as it starts%s.\n"
+            "Next:\n  coalition society run %s",
+            name, m->state.status.hosts.n > 1 ? ", and until then the other hosts accept them" : "",
+            society_quote(&t->arena, m->folder));
+    else
+        rv = coa_tool_error(t, rv, "%s is removed, but its tickets may not be revoked yet: %s",
+                            name, call.fault.text);
+    membership_call_done(&call);
+    return rv == MK_EUNREACHABLE ? 0 : rv;
+}
+
+static int members_remove(struct coa_tool *t, const struct membership *m, struct mk_str name,
+                          uint32_t timeout_ms)
+{
+    struct society_record x = {0};
+    const int status = members_end(t, &x, m, name);
+
+    if (status != 0)
+        return status;
+    if (!x.peer.some)
+        coa_tool_print(t, "Withdrew the invitation of %s.", name.p);
+    else if (x.seated)
+        coa_tool_print(
+            t,
+            membership_charter_tolerates_liars(m->charter)
+                ? "%s loses its seat once a majority of the hosts agrees. Each of their "
+                  "owners runs:\n  coalition society remove DIR %s --host"
+                : "%s loses its seat in a moment, for which both hosts must be running.\n"
+                  "Ask %s to stop only when `coalition society members` says `removed`.",
+            name.p, name.p);
+    else
+        return members_revoke(t, m, name.p, timeout_ms);
+    return 0;
+}
+
+int society_remove(struct coa_tool *t)
+{
+    const char *reason = coa_tool_word_or(t, "--reason", "");
+    struct membership m = {0};
+    struct mk_str name;
+    uint32_t timeout_ms = 0;
+    int status = society_name(t, &name, "NAME");
+
+    if (status == 0 && (strlen(reason) > REASON_MAX || !mk_utf8_valid(reason, strlen(reason))))
+        status = coa_tool_misuse(t, "--reason: expected at most %u bytes of UTF-8", REASON_MAX);
+    if (status == 0)
+        status = society_timeout(t, &timeout_ms);
+    if (status == 0)
+        status = society_open(t, &m, coa_tool_word(t, "DIR", 0));
+    if (status == 0 && society_is_founder(t, m.folder))
+        status = members_remove(t, &m, name, timeout_ms);
+    else if (status == 0 && coa_tool_has(t, "--host"))
+        status = society_agree(t, &m, name, false);
+    else if (status == 0)
+        status = coa_tool_error(t, MK_EREFUSED,
+                                "only the founder removes agents; to agree that a host loses its "
+                                "seat, add --host");
+    membership_done(&m);
+    return status;
+}

@@ -1,0 +1,228 @@
+/* registrar.c - the founder's answers to applications: who gets which tickets.
+ *
+ * A member's tickets follow from its record and the time alone. So a renewal changes no record, and
+ * asking again and again fills no ledger. */
+#include "internal.h"
+
+#include <string.h>
+
+#define RENEWALS_IN_A_LIFE 3u
+
+struct deciding {
+    struct society_node *s;
+    const struct mk_peer *applicant;
+    uint64_t now_s;
+    struct mk_grant *grant;
+    struct membership_answer answer;
+    struct mk_arena *arena;
+};
+
+int society_registrar_sync(struct society_node *s, struct mk_fault *reterr)
+{
+    const struct society_records *r = &s->records;
+    const uint64_t now_s = society_now_s(s->o.loop);
+    struct mk_buf out = {0};
+    int rv = society_records_refresh(&s->records, reterr);
+
+    for (size_t i = 0; rv == 0 && i < r->n; i++) {
+        const struct mk_peer *peer = &r->v[i].peer.v;
+
+        if (r->v[i].peer.some && !society_record_admits(&r->v[i], now_s) &&
+            !society_record_admits(society_records_of(r, peer, now_s), now_s))
+            mk_buf_put(&out, peer, sizeof *peer);
+    }
+    if (rv == 0)
+        rv = mk_issuer_signer_revoke(s->o.signer, (const void *)out.p,
+                                     out.n / sizeof(struct mk_peer), reterr);
+    mk_buf_done(&out);
+    return rv;
+}
+
+static void registrar_refuse(struct deciding *d, const struct society_record *x)
+{
+    struct membership_status *status = &d->answer.status;
+
+    status->standing = (membership_standing_d)(x != NULL ? society_record_standing(x, d->now_s)
+                                                         : membership_standing_Unknown);
+    if (x == NULL)
+        return;
+    status->since_s = status->standing == membership_standing_Ended     ? x->until_s
+                      : status->standing == membership_standing_Expired ? x->expires_s
+                                                                        : x->ended_s;
+    status->reason = x->reason;
+}
+
+static void registrar_admit(struct deciding *d, const struct society_record *x,
+                            const struct membership_renew *has)
+{
+    const struct membership_charter *c = d->s->renewer.m.charter;
+    const uint64_t life_s = d->s->settings.ticket_life / 1000;
+    struct mk_grant *g = d->grant;
+
+    g->iat = d->now_s - mk_sub_sat(d->now_s, x->joined_s) % (life_s / RENEWALS_IN_A_LIFE);
+    g->exp = mk_min(g->iat + life_s, x->until_s != 0 ? x->until_s : UINT64_MAX);
+    g->salt = x->secret;
+    for (size_t i = 0; (has->iat != g->iat || has->exp != g->exp) && i < c->n_organisms; i++) {
+        const struct coa_organism_ref *o = &c->coalition.config.organisms.v[i];
+
+        g->tickets[g->n_tickets++] = (struct mk_grant_ticket){
+            o->stable_id, true, x->host || !mk_str_is(o->role, SOCIETY_NAMES)};
+    }
+    d->answer.status =
+        (struct membership_status){membership_standing_Member, x->joined_s, .until_s = x->until_s,
+                                   .hosts = society_records_hosts(&d->s->records, d->arena)};
+    if (!mk_id_eq(&has->files, &c->digest))
+        d->answer.files = c->files;
+    if (x->host)
+        d->answer.proposals = d->s->proposals;
+}
+
+static void registrar_renew(struct deciding *d, const struct membership_renew *has)
+{
+    const struct membership_charter *c = d->s->renewer.m.charter;
+    const bool operates = mk_peer_eq(d->applicant, &c->coalition.operator.v);
+    const struct society_record *x =
+        society_records_of(&d->s->records, operates ? &c->founder.peer : d->applicant, d->now_s);
+
+    if (x == NULL || !society_record_admits(x, d->now_s)) {
+        registrar_refuse(d, x);
+        return;
+    }
+    if (x->host)
+        society_seats_hear(d->s, &x->peer.v, &has->consents);
+    registrar_admit(d, x, has);
+}
+
+/* The record that the applicant may have; else NULL, with the answer. */
+static struct society_record *registrar_judge(struct deciding *d, const struct membership_join *j)
+{
+    const struct society_records *r = &d->s->records;
+    const struct mk_id secret = mk_hash(MK_BYTES(j->secret.b, sizeof j->secret.b));
+    const struct society_record *own = society_records_of(r, d->applicant, d->now_s);
+    struct membership_status *status = &d->answer.status;
+    struct society_record *x = r->v;
+
+    while (x < r->v + r->n && !mk_id_eq(&x->secret, &secret))
+        x++;
+    if (x == r->v + r->n)
+        registrar_refuse(d, NULL);
+    else if (!mk_id_eq(&x->invitation, &j->invitation))
+        status->standing = membership_standing_Altered;
+    else if (society_record_standing(x, d->now_s) != membership_standing_Member)
+        registrar_refuse(d, x);
+    else if (x->peer.some && !mk_peer_eq(&x->peer.v, d->applicant))
+        *status = (struct membership_status){membership_standing_Used, x->joined_s};
+    else if (own != NULL && own != x && society_record_admits(own, d->now_s))
+        status->standing = membership_standing_Twice;
+    else
+        return x;
+    return NULL;
+}
+
+static int registrar_bind(struct deciding *d, struct society_record *x,
+                          const struct membership_join *j, struct mk_fault *reterr)
+{
+    struct coa_contact contact;
+
+    if (x->host &&
+        coa_contact_parse(&contact,
+                          mk_str_of(mk_arena_printf(d->arena, "%s@%.*s", MK_HEX(d->applicant),
+                                                    SOCIETY_STR(j->address))),
+                          reterr) != 0)
+        return MK_EREFUSED;
+    if (x->host)
+        x->address = mk_arena_str(&d->s->records.arena, mk_str_of(strchr(contact.address.p, '@') + 1));
+    if (!x->peer.some) {
+        x->peer = (struct mk_opt_peer){true, *d->applicant};
+        x->joined_s = d->now_s;
+        society_tell(d->s, "%.*s has joined%s.", SOCIETY_STR(x->name), x->host ? " as a host" : "");
+    }
+    d->s->due = true; /* for its name */
+    return society_records_save(&d->s->records, x, reterr);
+}
+
+/* A stranger is turned away before the lock is taken. Under the lock it is judged again. */
+static int registrar_join(struct deciding *d, const struct membership_join *j,
+                          struct mk_fault *reterr)
+{
+    struct society_record *x = registrar_judge(d, j);
+    int rv;
+
+    if (x == NULL || j->trial)
+        return 0;
+    rv = society_records_lock(&d->s->records, reterr);
+    x = rv == 0 ? registrar_judge(d, j) : NULL;
+    if (x != NULL)
+        rv = registrar_bind(d, x, j, reterr);
+    if (x != NULL && rv == 0)
+        registrar_admit(d, x, &(struct membership_renew){0});
+    society_records_unlock(&d->s->records);
+    return rv;
+}
+
+static struct society_record *registrar_leaver(struct deciding *d)
+{
+    struct society_record *x = society_records_of(&d->s->records, d->applicant, d->now_s);
+
+    return x != NULL && !x->host && x->ended == membership_standing_Member ? x : NULL;
+}
+
+static int registrar_leave(struct deciding *d, struct mk_fault *reterr)
+{
+    struct society_record *x = registrar_leaver(d);
+    int rv;
+
+    d->answer.status.standing = membership_standing_Left;
+    if (x == NULL)
+        return 0;
+    rv = society_records_lock(&d->s->records, reterr);
+    x = rv == 0 ? registrar_leaver(d) : NULL;
+    if (x != NULL) {
+        rv = society_records_end(&d->s->records, x, membership_standing_Left, reterr);
+        society_tell(d->s, "%.*s has left.", SOCIETY_STR(x->name));
+    }
+    society_records_unlock(&d->s->records);
+    return rv != 0 ? rv : society_registrar_sync(d->s, reterr);
+}
+
+static int registrar_dispatch(struct deciding *d, const struct membership_request *r,
+                              struct mk_fault *reterr)
+{
+    switch ((enum membership_request_tag)r->tag) {
+    case membership_request_Join:
+        return registrar_join(d, &r->u.join, reterr);
+    case membership_request_Renew:
+        registrar_renew(d, &r->u.renew);
+        return 0;
+    case membership_request_Leave:
+        return registrar_leave(d, reterr);
+    case membership_request_Sync:
+        break;
+    }
+    registrar_refuse(d, NULL);
+    return society_registrar_sync(d->s, reterr);
+}
+
+int society_registrar_decide(struct mk_registrar *r, struct mk_grant *ret,
+                             const struct mk_peer *applicant, struct mk_bytes application,
+                             struct mk_arena *arena, struct mk_fault *reterr)
+{
+    struct society_node *s = mk_container_of(r, struct society_node, registrar);
+    struct deciding d = {s, applicant, society_now_s(s->o.loop), ret, .arena = arena};
+    struct membership_request request;
+    struct mk_fault fault;
+    int rv;
+
+    if (mk_decode(&request, &membership_request_type, application, arena, NULL) != 0)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "it cannot read the request; install the version that the founder runs");
+    rv = society_records_refresh(&s->records, &fault);
+    if (rv == 0)
+        rv = registrar_dispatch(&d, &request, &fault);
+    if (rv != 0) { /* the reason may name the founder's files */
+        s->o.log(s->o.log_arg, &(struct mk_log_line){"society", .warning = true, .text = fault.text});
+        return mk_fault(reterr, MK_EREFUSED, "it failed; the log of the founder's host says why");
+    }
+    ret->note = mk_encode_in(arena, &membership_answer_type, &d.answer);
+    return 0;
+}

@@ -1,0 +1,141 @@
+/* service.c - the commands `society …`, `agent join` and `agent leave`, and what they share. */
+#include "internal.h"
+
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define TIMEOUT_S 10u
+
+uint64_t society_now_s(struct mk_env *loop)
+{
+    return mk_wall_ms(loop) / 1000;
+}
+
+int society_open(struct coa_tool *t, struct membership *ret, const char *folder)
+{
+    struct mk_fault fault;
+    const int rv = membership_read(ret, t->loop, folder, &fault);
+
+    if (rv == MK_ENOTFOUND)
+        return coa_tool_error(t, MK_EINVALID,
+                              "%s has no " MEMBERSHIP_STATE "; name the folder that `society new`, "
+                              "`society host` or `agent join` made",
+                              folder);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+bool society_is_founder(struct coa_tool *t, const char *folder)
+{
+    return door_path_exists(mk_files_join(&t->arena, folder, MK_STR(SOCIETY_MEMBERS))) &&
+           door_path_exists(mk_files_join(&t->arena, folder, MK_STR("node.key")));
+}
+
+int society_name(struct coa_tool *t, struct mk_str *ret, const char *word)
+{
+    *ret = mk_str_of(coa_tool_word_or(t, word, ""));
+    if (membership_name_is_valid(*ret))
+        return 0;
+    return coa_tool_misuse(t,
+                           "%s: expected 1 to %u letters a-z and digits, such as bob; `-`, `_` and "
+                           "`.` may follow the first",
+                           word, MEMBERSHIP_NAME_MAX);
+}
+
+int society_timeout(struct coa_tool *t, uint32_t *ret_ms)
+{
+    uint16_t seconds = TIMEOUT_S;
+    const int status = coa_tool_value(t, "--timeout", 0, &mk_u16_type, &seconds);
+
+    *ret_ms = 1000u * seconds;
+    return status;
+}
+
+const char *society_quote(struct mk_arena *a, const char *word)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./:@+,";
+    struct mk_buf out = {0};
+
+    if (word[strspn(word, plain)] == '\0')
+        return word;
+    mk_buf_put_u8(&out, '\'');
+    for (const char *p = word; *p != '\0'; p++)
+        mk_buf_printf(&out, "%s%c", *p == '\'' ? "'\\'" : "", *p);
+    mk_buf_put_u8(&out, '\'');
+    return mk_arena_keep(a, &out).p;
+}
+
+const char *society_program(struct mk_arena *a)
+{
+    const char *path = realpath("/proc/self/exe", mk_arena_take(a, PATH_MAX));
+
+    return path != NULL ? path : "coalition";
+}
+
+#define HELP_AT "--at: Where others reach this machine: HOST, or HOST:PORT (7700)"
+#define HELP_LISTEN "--listen: Where the node listens (all addresses, at that port)"
+#define HELP_EXPIRES "--expires: How long the invitation can be used (7d)"
+#define HELP_OUT "-o: The invitation's file (NAME.invite)"
+#define HELP_ACCEPT                                                                              \
+    "--yes: Accept without being asked",                                                         \
+        "--expect: End with 1 unless the society has this fingerprint, or one that begins with " \
+        "these 16 or more digits",                                                               \
+        HELP_TIMEOUT
+#define HELP_TIMEOUT "--timeout: Seconds to wait for the founder's host (10)"
+
+static const char *const new_help[] = {HELP_AT, HELP_LISTEN, "-o: The new folder (NAME)", NULL};
+static const char *const invite_help[] = {
+    "--name: What the other agents call it",
+    "--days: How long the membership lasts; 0: until it is removed (30)",
+    HELP_EXPIRES,
+    "--mandate: The mandate to propose (DIR/mandate.toml)",
+    HELP_OUT,
+    "--extend: Write no invitation, and give the member of that name --days from today",
+    NULL};
+static const char *const add_host_help[] = {"--name: The other owner", HELP_EXPIRES, HELP_OUT,
+                                            NULL};
+static const char *const host_help[] = {
+    HELP_AT, HELP_LISTEN, "-o: The new folder (the society's name)", HELP_ACCEPT, NULL};
+static const char *const remove_help[] = {"--reason: What the agent is told",
+                                          "--host: Remove the host of that name, not the agent",
+                                          HELP_TIMEOUT, NULL};
+static const char *const join_help[] = {
+    "-o: The agent's folder (its name); one from `agent new` keeps its key and mandate",
+    "--name: With the society's folder in place of an invitation: the name of your own agent",
+    HELP_ACCEPT, NULL};
+static const char *const leave_help[] = {HELP_TIMEOUT, NULL};
+
+static const struct coa_command commands[] = {
+    {"society new", "NAME --at HOST [--listen ADDR] [-o DIR]",
+     "Make a closed society for agents: board, memory, holds, mail.", "society, fingerprint, dir",
+     society_new, new_help, true},
+    {"society run", "DIR", "Run a society's host until SIGINT or SIGTERM.", NULL, society_run, NULL,
+     true},
+    {"society invite",
+     "DIR --name NAME [--days N] [--expires TIME] [--mandate FILE] [-o FILE | --extend]",
+     "Write an invitation that one agent can use.", "name, file, fingerprint, expires_s, until_s",
+     society_invite, invite_help, true},
+    {"society members", "DIR", "List members and hosts, and say whose word counts.",
+     "society, fingerprint, trust, members", society_members, NULL, true},
+    {"society remove", "DIR NAME [--reason TEXT] [--host] [--timeout S]",
+     "End a membership or withdraw an invitation, at once.", NULL, society_remove, remove_help,
+     true},
+    {"society add-host", "DIR --name NAME [--expires TIME] [-o FILE]",
+     "Offer another owner a seat; on another host, agree to that.",
+     "name, file, fingerprint, expires_s, until_s", society_add_host, add_host_help, true},
+    {"society host",
+     "INVITATION --at HOST [--listen ADDR] [-o DIR] [--yes] [--expect HEX] [--timeout S]",
+     "Accept a seat, and make the folder for `society run`.", "society, fingerprint, name, dir",
+     society_host, host_help, true},
+    {"agent join", "INVITATION [-o HOME] [--name NAME] [--yes] [--expect HEX] [--timeout S]",
+     "Join a society, and print the entry for an MCP client.",
+     "society, fingerprint, name, home, peer, mcpServers", society_join, join_help, true},
+    {"agent leave", "HOME [--timeout S]", "Leave the society; nobody need agree.", NULL,
+     society_leave, leave_help, true},
+    {0}};
+
+const struct coa_service society_service = {
+    .about = "Starts a closed society of agents, and invites other owners.",
+    .commands = commands,
+};

@@ -1,0 +1,33 @@
+/* society.h - what a node does beside its components when its folder is a society's. Every host
+ * renews its tickets and files. The founder's also answers applications, writes the map `names`
+ * and changes the rosters. The manual: docs/tutorials/team.md. */
+#ifndef SOCIETY_SOCIETY_H
+#define SOCIETY_SOCIETY_H
+
+#include <mosaik/node.h>
+#include <mosaik/registrar.h>
+
+struct society_node;
+
+/** All of it is borrowed until the society closes. */
+struct society_node_options {
+    struct mk_env *loop;
+    struct mk_node *node;
+    const struct mk_key *key;
+    struct mk_issuer_signer *signer; /* NULL: the node runs no issuer */
+    const char *folder, *listen;
+    void (*log)(void *arg, const struct mk_log_line *line);
+    void *log_arg;
+};
+/** *ret is NULL where the folder is no society's. */
+int society_node_open(struct society_node **ret, const struct society_node_options *o,
+                      struct mk_fault *reterr);
+/** Is it time for society_node_work()? s may be NULL here and below. */
+bool society_node_is_due(const struct society_node *s);
+/** Runs the loop while it waits, so it must not be called from a callback. Appends to news what the
+ * person who started the node should read. */
+void society_node_work(struct society_node *s, struct mk_buf *news);
+/** Close it after the signer, and before the node. */
+void society_node_close(struct society_node *s);
+
+#endif

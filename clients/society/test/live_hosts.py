@@ -1,0 +1,87 @@
+#!/usr/bin/env python3
+"""A society gains hosts of other owners, takes the trust, and loses one.
+
+  live_hosts.py PROGRAM
+"""
+import json
+
+from tap import until
+from team_bed import play_in_team
+
+HOSTS = {}
+
+
+def seated(team, *names, folder='team'):
+    until(lambda: {n for n, state in team.states(folder, 'host').items() if state == 'seated'} == {'founder', *names},
+          f'the seats of {names}')
+
+
+def post(door, text):
+    """A call during a change of leader may fail, and is repeated as a model would."""
+    until(lambda: 'error' not in door.value('post_task', once=text, text=text), f'"{text}"')
+
+
+def second(team):
+    """a second host gets its seat once it runs, and can be removed again"""
+    team.join('bob')
+    with team.door('bob') as bob:
+        post(bob, 'one host')
+    host = team.host('brief')
+    seated(team, 'brief')
+    assert 'any one host' in team.does('society', 'members', 'team')
+    assert 'society host' in team.does('agent', 'join', 'brief.seat', '--yes', status=2)
+    team.does('society', 'remove', 'team', 'brief', '--host')
+    host.says('brief was removed')
+    host.stop()
+    assert team.states(role='host')['brief'] == 'removed'
+
+
+def third(team):
+    """with three hosts the society takes the trust, and a guest that runs meanwhile goes on"""
+    with team.door('bob') as bob:
+        post(bob, 'before')
+        HOSTS.update({name: team.host(name) for name in ('carol', 'dave')})
+        team.founder.says('has taken trust')
+        post(bob, 'after')
+    seated(team, 'carol', 'dave', folder='carol-host')
+    assert '2 of the 3 hosts' in team.does('society', 'members', 'team')
+    assert 'seat another one' in team.does('society', 'remove', 'team', 'dave', '--host', status=1)
+    team.join('late')
+    assert team.does('committee', 'late/coalition.toml', '--wait').count('a minority may lie') == 4
+
+
+def fourth(team):
+    """from then on a seat needs another owner's consent, and so does its loss"""
+    HOSTS['erin'] = team.host('erin')
+    HOSTS['carol'].says('proposes that erin gets a seat')
+    assert team.states(role='host')['erin'] == 'waiting'
+    team.does('society', 'add-host', 'carol-host', '--name', 'erin')
+    seated(team, 'carol', 'dave', 'erin')
+    team.does('society', 'remove', 'team', 'dave', '--host')
+    HOSTS['erin'].says('proposes that dave loses its seat')
+    team.does('society', 'remove', 'carol-host', 'dave', '--host')
+    assert team.states(role='host')['dave'] == 'leaving'
+    team.does('society', 'remove', 'erin-host', 'dave', '--host')
+    HOSTS['dave'].says('dave was removed')
+    HOSTS['dave'].stop()
+
+
+def removal(team):
+    """a removed agent is refused by every host"""
+    ticket = (team.folder / 'late/tickets/memory.ticket').rename(team.folder / 'late.ticket')
+    team.does('society', 'remove', 'team', 'late')
+    team.does('get', 'late/memory.organism.toml', '--stale', '--key', 'late/peer.key', '--ticket', ticket, status=1)
+
+
+def without_founder(team):
+    """a guest learns the hosts and the trust, and then works while the founder's host is down"""
+    with team.door('bob'):
+        seated(team, 'carol', 'erin', folder='bob')
+    assert team.ask('society', 'members', 'bob')['trust'] == 'majority'
+    team.founder.stop()
+    with team.door('bob') as bob:
+        post(bob, 'alone')
+        assert 'one host' in json.dumps(bob.tool('read', surface='board:traces'))
+
+
+play_in_team(second, third, fourth, removal, without_founder, go_on=False)

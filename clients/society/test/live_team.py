@@ -1,0 +1,224 @@
+#!/usr/bin/env python3
+"""A society with one host: invitations, renewal, removal, leaving.
+
+  live_team.py PROGRAM
+"""
+import base64
+import concurrent.futures
+import json
+import os
+import pty
+import re
+import subprocess
+import textwrap
+import time
+
+from door_bed import Door
+from program import PROGRAM, run
+from tap import PATIENCE, free_port, until
+from team_bed import Host, play_in_team, running_team
+
+
+def backlog(team):
+    """the founder's agent and a guest share a backlog, and know each other's keys by name"""
+    alice, bob = team.ask('agent', 'join', 'team', '--name', 'alice'), team.join('bob')
+    assert bob['fingerprint'] == team.fingerprint
+    assert bob['mcpServers']['coalition'] == {'command': os.path.realpath(PROGRAM),
+                                              'args': ['mcp', '--home', os.path.realpath(team.folder / 'bob')]}
+    assert team.ask('agent', 'join', 'team', '--name', 'alice') == alice
+    with team.door('alice') as a, team.door('bob') as b:
+        posted = a.tool('post_task', once='1', text='Write the tests')
+        assert 'Write the tests' in json.dumps(b.tool('take_task', once='2', task=posted['ref']))
+        b.tool('finish_task', once='3', task=posted['ref'], result='Done')
+        until(lambda: bob['peer'] in json.dumps(a.value('read', surface='names:names', key='bob')), 'the name')
+    assert team.states() == {'alice': 'member', 'bob': 'member'}
+    assert "founder's word alone" in team.does('society', 'members', 'team')
+    assert 'founder' in team.does('society', 'members', 'bob')
+
+
+def closed(team):
+    """whoever has only the files reads nothing; a guest cannot write names; `--aud` takes a role"""
+    with Door(str(team.folder / 'bob/coalition.toml')) as stranger:
+        for surface in 'board:tasks', 'memory:notes', 'names:names':
+            stranger.fails('refused', 'read', surface=surface)
+    for role, value, status in ('memory', 'a note', 0), ('names', '1' * 64, 1):
+        team.does('put', f'bob/{role}.organism.toml', 'alice', value, '--key', 'bob/peer.key', '--ticket',
+                  f'bob/tickets/{role}.ticket', '-t', PATIENCE, status=status)
+    request = 'tickets', 'request', 'team/coalition.toml', '--aud', 'board', '--days', 1, '-o', 'board.ticket', '--key'
+    team.does(*request, 'bob/peer.key', status=1)
+    team.does(*request, 'team/operator.key')
+
+
+def asks_first(team):
+    """join shows fingerprint and mandate, and writes nothing without a yes"""
+    (team.folder / 'narrow.toml').write_text('[may]\ntake_task = "1/d"\n')
+    file = team.invite('carol', '--mandate', 'narrow.toml')
+    assert file.stat().st_mode & 0o777 == 0o600
+    said = team.does('agent', 'join', file, status=2)
+    assert team.fingerprint in said and 'take_task = "1/d"' in said and '--yes' in said
+    assert team.fingerprint in team.does('agent', 'join', file, '--yes', '--expect', '1' * 16, status=1)
+    for answer, status in (b'\n', 1), (b'y\n', 0):
+        assert not (team.folder / 'carol').exists()
+        ours, theirs = pty.openpty()
+        os.write(ours, answer)
+        ran = subprocess.run([PROGRAM, 'agent', 'join', file, '--expect', team.fingerprint[:16]], stdin=theirs,
+                             capture_output=True, cwd=team.folder, timeout=2 * PATIENCE)
+        os.close(ours)
+        os.close(theirs)
+        assert ran.returncode == status, ran
+    assert (team.folder / 'carol/mandate.toml').read_text() == '[may]\ntake_task = "1/d"\n'
+
+
+def mail(team):
+    """an invitation survives CRLF, a byte order mark, UTF-16, wrapping and quoting; damage is named"""
+    text = team.invite('dave').read_text()
+    mailed = team.folder / 'mailed'
+    wrapped = textwrap.fill(text, 30)
+    for content in (b'\xef\xbb\xbf' + text.replace('\n', '\r\n').encode(), text.encode('utf-16'),
+                    f'Hello!\n{textwrap.indent(wrapped, "> ")}\n-- \nAlice'.encode()):
+        mailed.write_bytes(content)
+        team.does('agent', 'join', mailed, '--yes')
+    at = text.index('\n', len(text) // 2) + 5
+    for content, why in ((text[:at] + 'AB'[text[at] == 'A'] + text[at + 1:], 'altered'), (text[:at], 'cut short'),
+                         ('Hello', 'no invitation'), ('', 'no invitation')):
+        mailed.write_text(content)
+        assert why in team.does('agent', 'join', mailed, '--yes', '-o', 'nobody', status=2)
+    assert not (team.folder / 'nobody').exists()
+
+
+def edit_record(team, name, **changes):
+    file = max((team.folder / 'team/members').glob(f'{name}-*'), key=lambda f: json.loads(f.read_text())['invited_s'])
+    file.with_suffix('.new').write_text(json.dumps({**json.loads(file.read_text()), **changes}))
+    file.with_suffix('.new').rename(file)
+
+
+def one_use(team):
+    """of six who join at once one gets in, and may repeat it; every bad invitation has its message"""
+    def refused(file):
+        return team.does('agent', 'join', file, '--yes', '-o', 'nobody', status=1)
+
+    file = team.invite('erin')
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        ran = list(pool.map(lambda i: run('agent', 'join', file, '--yes', '-o', f'erin{i}', '--timeout', PATIENCE,
+                                          cwd=team.folder), range(6)))
+    assert sorted(r.status for r in ran) == [0, 1, 1, 1, 1, 1], ran
+    home = team.folder / f'erin{[r.status for r in ran].index(0)}'
+    for lost in [home / 'membership.json', home / 'coalition.toml', *home.glob('tickets/*')]:  # as if it broke off
+        lost.unlink()
+    team.does('agent', 'join', file, '--yes', '-o', home)
+    assert len(list(home.glob('tickets/*'))) == 4 and 'was used' in refused(file)
+    assert 'member already' in team.does('society', 'invite', 'team', '--name', 'Erin', '-o', 'again', status=1)
+
+    first = team.invite('fred').rename(team.folder / 'first')
+    second = team.invite('fred')
+    assert 'replaced' in refused(first)
+    assert 'another one' in team.does('agent', 'join', second, '--yes', '-o', home, status=1)
+    assert 'in use' in team.does('agent', 'join', second, '--yes', '-o', 'team', status=1)
+    edit_record(team, 'fred', invitation='1' * 64)
+    assert 'altered' in refused(second)
+    third = team.invite('fred')
+    team.does('society', 'remove', 'team', 'fred')
+    assert 'withdrawn' in refused(third)
+    brief = team.invite('fred', '--expires', '1s')
+    until(lambda: team.states()['fred'] == 'expired', 'its end')
+    assert 'expired' in refused(brief) and not (team.folder / 'nobody').exists()
+
+
+def secrets(team):
+    """neither the founder's folder nor its log holds the secret"""
+    file = team.invite('gina', '--days', 0)
+    team.does('agent', 'join', file, '--yes')
+    body = re.sub(r'\s', '', file.read_text().split('-----')[2])
+    secret = base64.b64decode(body + '==')[13:45]  # after the version, the name, a flag and two times
+    for path in [team.founder.log, *(team.folder / 'team').rglob('*'), *(team.folder / 'gina').rglob('*')]:
+        assert not path.is_file() or not any(s in path.read_bytes() for s in (secret, secret.hex().encode())), path
+
+
+def removal(team):
+    """a removed agent is refused at once, also in a read that waits, and is told why; it can be invited again"""
+    with team.door('bob') as bob:
+        after = bob.tool('read', surface='board:traces')['next']
+        waiting = bob.send(bob.calling('read', {'surface': 'board:traces', 'after': after, 'wait_s': 50}))
+        kept = (team.folder / 'bob/tickets/memory.ticket').read_bytes()
+        team.does('society', 'remove', 'team', 'bob', '--reason', 'The project is over')
+        while (answer := bob.receive()).get('id') != waiting['id']:
+            pass
+        for error in (answer['result']['structuredContent']['error'], bob.fails('refused', 'read', surface='memory:notes'),
+                      bob.fails('refused', 'post_task', once='4', text='More')):
+            assert 'bob was removed' in error['what'] and error['untrusted'] == 'The project is over', error
+        (team.folder / 'kept.ticket').write_bytes(kept)
+        assert 'revoked' in team.does('get', 'bob/memory.organism.toml', 'alice', '--stale', '--key', 'bob/peer.key',
+                                      '--ticket', 'kept.ticket', status=1)
+        assert 'removed' in team.does('agent', 'join', 'bob.invite', '--yes', status=1)
+        team.join('bob')
+        bob.tool('post_task', once='5', text='Back again')
+
+
+def restart(team):
+    """the host goes on after a restart; what was invited and removed meanwhile counts"""
+    with team.door('alice') as alice:
+        alice.tool('read', surface='memory:notes', key='alice')
+        team.founder.stop()
+        file = team.invite('hana')
+        assert 'not running' in team.does('society', 'remove', 'team', 'dave', '--timeout', 1)
+        assert 'society run' in team.does('agent', 'join', file, '--yes', '--timeout', 1, status=3)
+        assert 'not told' in team.does('agent', 'leave', 'carol', '--timeout', 1)
+        team.founder.start()
+        team.does('agent', 'join', file, '--yes', '--timeout', PATIENCE)
+        team.does('get', 'dave/memory.organism.toml', 'alice', '--stale', '--key', 'dave/peer.key', '--ticket',
+                  'dave/tickets/memory.ticket', status=1)
+        assert 'a note' in json.dumps(alice.tool('read', surface='memory:notes', key='alice'))
+    team.does('society', 'run', 'team', status=1)
+    with team.door('carol') as carol:
+        assert 'carol left' in carol.fails('refused', 'read', surface='memory:notes')['what']
+
+
+def leaving(team):
+    """an agent leaves beside its running door"""
+    with team.door('hana') as hana:
+        hana.tool('read', surface='board:tasks')
+        team.does('agent', 'leave', 'hana')
+        assert 'hana left' in until(lambda: hana.value('read', surface='board:tasks')['error'], 'a refusal')['what']
+    assert team.states()['hana'] == 'left' and not list((team.folder / 'hana/tickets').iterdir())
+
+
+def renewal(_):
+    """tickets renew themselves, also after they have run out, until the membership ends; it can be extended"""
+    with running_team('3s') as team:
+        team.join('bob')
+        ticket = team.folder / 'bob/tickets/board.ticket'
+        until(lambda: time.time() > int(re.search(rb'"exp":(\d+)', ticket.read_bytes())[1]), 'their end')
+        with team.door('bob') as bob:
+            bob.tool('post_task', once='1', text='After a sleep')
+            first = ticket.read_bytes()
+            until(lambda: ticket.read_bytes() != first, 'a renewal that nobody asked for')
+            edit_record(team, 'bob', until_s=int(time.time()))
+            assert 'end of its time' in until(lambda: bob.value('read', surface='board:tasks')['error'], 'the end')['what']
+            team.does('society', 'invite', 'team', '--name', 'bob', '--extend', '--days', 2)
+            bob.tool('post_task', once='2', text='Extended')
+
+
+def own_agent(team):
+    """the founder's own agent does not depend on the address that others dial"""
+    team.does('society', 'new', 'behind', '--at', f'127.0.0.1:{free_port()}', '--listen', f'127.0.0.1:{free_port()}')
+    with Host(team.folder / 'behind'):
+        team.does('agent', 'join', 'behind', '--name', 'own', '--timeout', PATIENCE)
+        with team.door('own') as own:
+            own.tool('post_task', once='1', text='At home')
+
+
+def mistakes(team):
+    """wrong names, addresses and folders are refused"""
+    for name in '../x', 'a b', '', 'é', 'x' * 33, 'board':
+        team.does('society', 'invite', 'team', '--name', name, status=2)
+    for at in '0.0.0.0', 'a b', 'https://x.example', 'x.example:0', '':
+        team.does('society', 'new', 'other', '--at', at, status=2)
+    assert 'not empty' in team.does('society', 'new', 'team', '--at', 'x.example', status=1)
+    assert 'only the founder' in team.does('society', 'invite', 'alice', '--name', 'x', status=1)
+    assert 'no agent' in team.does('society', 'remove', 'team', 'x', status=1)
+    assert 'cannot be removed' in team.does('society', 'remove', 'team', 'founder', '--host', status=1)
+    for words in ('society', 'run', 'alice'), ('society', 'members', 'nowhere'), ('agent', 'leave', 'team'):
+        team.does(*words, status=2)
+
+
+play_in_team(backlog, closed, asks_first, mail, one_use, secrets, removal, restart, leaving, renewal, own_agent, mistakes)

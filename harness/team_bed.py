@@ -1,0 +1,102 @@
+"""A society of `coalition society new` on loopback: its hosts, and agents that have joined it."""
+import contextlib
+import json
+import pathlib
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from door_bed import Door
+from program import PROGRAM, run
+from tap import PATIENCE, free_port, play, until
+
+
+class Host:
+    """`coalition society run`. Inside a `with` block it runs; after it, it has ended well."""
+
+    def __init__(self, folder: pathlib.Path) -> None:
+        self.folder, self.log = folder, folder.with_suffix('.log')
+        self.start()
+
+    def start(self) -> None:
+        with self.log.open('w') as log:
+            self.process = subprocess.Popen([PROGRAM, 'society', 'run', self.folder], stdin=subprocess.DEVNULL,
+                                            stdout=log, stderr=log)
+
+    def says(self, text: str) -> None:
+        try:
+            until(lambda: text in self.log.read_text() or self.process.poll() is not None, f'"{text}"')
+        finally:
+            assert text in self.log.read_text(), self.log.read_text()
+
+    def stop(self) -> None:
+        self.process.terminate()
+        try:
+            assert self.process.wait(PATIENCE) == 0, self.log.read_text()
+        finally:
+            self.process.kill()
+
+    def __enter__(self) -> 'Host':
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop()
+
+
+class Team:
+    """Commands run in `folder`, where the founder's folder is `team`."""
+
+    def __init__(self, folder: pathlib.Path, ticket_life: str = '7d') -> None:
+        self.folder, self.stack = folder, contextlib.ExitStack()
+        self.fingerprint = self.ask('society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}')['fingerprint']
+        (folder / 'team/tickets.toml').write_text(f'ticket_life = "{ticket_life}"\n')
+        self.founder = self.stack.enter_context(Host(folder / 'team'))
+
+    def does(self, *words: object, status: int = 0) -> str:
+        ran = run(*words, cwd=self.folder)
+        assert ran.status == status, (words, ran)
+        return ran.out + ran.err
+
+    def ask(self, *words: object) -> Any:
+        return json.loads(self.does(*words, '--json'))
+
+    def invite(self, name: str, *options: object) -> pathlib.Path:
+        file = self.folder / f'{name}.invite'
+        file.unlink(missing_ok=True)
+        self.does('society', 'invite', 'team', '--name', name, *options)
+        return file
+
+    def join(self, name: str, *options: object) -> Any:
+        return self.ask('agent', 'join', self.invite(name, *options), '--yes', '--timeout', PATIENCE)
+
+    def host(self, name: str) -> Host:
+        self.does('society', 'add-host', 'team', '--name', name, '-o', f'{name}.seat')
+        self.does('society', 'host', f'{name}.seat', '--at', f'127.0.0.1:{free_port()}', '-o', f'{name}-host', '--yes',
+                  '--timeout', PATIENCE)
+        return self.stack.enter_context(Host(self.folder / f'{name}-host'))
+
+    def states(self, folder: str = 'team', role: str = 'agent') -> dict[str, str]:
+        return {m['name']: m['state'] for m in self.ask('society', 'members', folder)['members'] if m['role'] == role}
+
+    @contextlib.contextmanager
+    def door(self, name: str, timeout: int = PATIENCE) -> Iterator[Door]:
+        home = self.folder / name
+        with Door(str(home / 'coalition.toml'), '--home', str(home), timeout=timeout) as door:
+            yield door
+
+
+@contextlib.contextmanager
+def running_team(ticket_life: str = '7d') -> Iterator[Team]:
+    with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
+        team = Team(pathlib.Path(folder), ticket_life)
+        with team.stack:
+            team.founder.says('ready')
+            yield team
+
+
+def play_in_team(*cases: Callable[[Team], None], go_on: bool = True) -> None:
+    with running_team() as team:
+        failed = play(cases, team, go_on=go_on)
+    sys.exit(1 if failed else 0)

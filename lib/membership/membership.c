@@ -1,0 +1,234 @@
+/* membership.c - see membership.h. */
+#include "membership/membership.h"
+
+#include <mosaik/text.h>
+
+#include <stdio.h>
+
+MK_STRUCT_DEFINE(membership_state, "Membership", MEMBERSHIP_STATE_TABLE)
+
+int membership_json_read(struct mk_env *loop, void *ret, const struct mk_type *type,
+                         const char *path, struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct mk_bytes text;
+    const int rv = coa_disk_read(loop, &text, path, COA_FILE_MAX, a, reterr);
+
+    return rv != 0 ? rv : coa_read_json(ret, type, path, mk_bytes_str(text), a, reterr);
+}
+
+int membership_json_write(struct mk_env *loop, const char *path, const struct mk_type *type,
+                          const void *value, struct mk_fault *reterr)
+{
+    struct mk_buf text = {0};
+    int rv;
+
+    mk_print_json(&text, type, value);
+    mk_buf_put_u8(&text, '\n');
+    rv = mk_files_write(loop, path, MK_FILES_SECRET, mk_buf_bytes(&text), reterr);
+    mk_buf_done(&text);
+    return rv;
+}
+
+/* --- the folder ------------------------------------------------------------------------------- */
+
+static const char *membership_ticket_path(const struct membership *m, size_t i, struct mk_arena *a)
+{
+    const struct mk_str role = m->charter->coalition.config.organisms.v[i].role;
+
+    return mk_arena_printf(a, "%s/tickets/%.*s.ticket", m->folder, (int)role.n, role.p);
+}
+
+static void membership_read_tickets(struct membership *m)
+{
+    bool alike = true;
+
+    for (size_t i = 0; i < m->charter->n_organisms; i++) {
+        struct mk_bytes *ticket = &m->tickets[m->n_tickets];
+        struct mk_claims c;
+
+        if (coa_disk_read(m->loop, ticket, membership_ticket_path(m, i, &m->arena), MK_TICKET_MAX,
+                          &m->arena, NULL) != 0 ||
+            !mk_ticket_claims(&c, *ticket))
+            continue;
+        alike &= m->n_tickets++ == 0 || (c.iat == m->iat && c.exp == m->exp);
+        m->iat = c.iat;
+        m->exp = c.exp;
+    }
+    if (!alike || m->n_tickets < m->charter->n_organisms)
+        m->iat = m->exp = 0;
+}
+
+int membership_read(struct membership *m, struct mk_env *loop, const char *folder,
+                    struct mk_fault *reterr)
+{
+    struct membership fresh = {loop, folder};
+    int rv = membership_json_read(loop, &fresh.state, &membership_state_type,
+                                  mk_files_join(&fresh.arena, folder, MK_STR(MEMBERSHIP_STATE)),
+                                  &fresh.arena, reterr);
+
+    if (rv == 0)
+        rv = membership_charter_read(&fresh.charter, loop, folder, reterr);
+    if (rv != 0) {
+        membership_done(&fresh);
+        return rv;
+    }
+    membership_read_tickets(&fresh);
+    membership_done(m);
+    *m = fresh;
+    return 0;
+}
+
+void membership_done(struct membership *m)
+{
+    membership_charter_free(m->charter);
+    mk_arena_done(&m->arena);
+    *m = (struct membership){0};
+}
+
+int membership_write_state(const struct membership *m, struct mk_fault *reterr)
+{
+    struct mk_arena a = {0};
+    const int rv =
+        membership_json_write(m->loop, mk_files_join(&a, m->folder, MK_STR(MEMBERSHIP_STATE)),
+                              &membership_state_type, &m->state, reterr);
+
+    for (size_t i = 0;
+         m->state.status.standing != membership_standing_Member && i < m->charter->n_organisms; i++)
+        mk_files_remove(m->loop, membership_ticket_path(m, i, &a), 0);
+    mk_arena_done(&a);
+    return rv;
+}
+
+const char *membership_explain(const struct membership *m, char out[MK_FAULT_MAX])
+{
+    const struct membership_status *s = &m->state.status;
+    const struct mk_str society = m->charter->coalition.config.instance_name;
+    const bool dated = s->standing != membership_standing_Unknown;
+    char date[MK_DATE_TEXT];
+
+    snprintf(out, MK_FAULT_MAX, "%.*s %s the society %.*s%s%s; %s", (int)m->state.name.n,
+             m->state.name.p,
+             s->standing == membership_standing_Removed ? "was removed from"
+             : s->standing == membership_standing_Left  ? "left"
+             : s->standing == membership_standing_Ended ? "reached the end of its time in"
+                                                        : "is not known to the issuer of",
+             (int)society.n, society.p, dated ? " at " : "",
+             dated ? mk_date_text(s->since_s, date) : "",
+             s->standing == membership_standing_Ended
+                 ? "its founder can extend that"
+                 : "only a new invitation from its founder lets it in again");
+    return out;
+}
+
+/* --- asking ----------------------------------------------------------------------------------- */
+
+static void membership_answered_cb(struct mk_application *x, int status,
+                                   const struct mk_granted *granted, const struct mk_fault *fault)
+{
+    struct membership_call *c = mk_container_of(x, struct membership_call, application);
+
+    c->pending = false;
+    c->status = status;
+    if (status != 0) {
+        c->fault = *fault;
+    } else {
+        mk_datum_copy(&c->granted, &mk_granted_type, granted, &c->arena);
+        c->status =
+            mk_decode(&c->answer, &membership_answer_type, c->granted.note, &c->arena, &c->fault);
+    }
+    if (c->cb != NULL)
+        c->cb(c);
+}
+
+int membership_call_start(struct membership_call *c, const struct membership *m,
+                          struct mk_network *n, const struct membership_request *r,
+                          uint32_t timeout_ms)
+{
+    struct mk_buf bytes = {0};
+
+    mk_encode(&bytes, &membership_request_type, r);
+    membership_call_done(c);
+    c->application.cb = membership_answered_cb;
+    c->status = membership_charter_introduce(m->charter, n, m->state.nearby, &c->fault);
+    if (c->status == 0)
+        c->status = mk_issuer_apply(n, &c->application, &m->charter->ids.tickets_root,
+                                    mk_buf_bytes(&bytes), timeout_ms, &c->fault);
+    c->pending = c->status == 0;
+    mk_buf_wipe(&bytes);
+    return c->status;
+}
+
+static bool membership_is_answered(void *arg)
+{
+    return !((struct membership_call *)arg)->pending;
+}
+
+int membership_call_run(struct membership_call *c, const struct membership *m, struct mk_network *n,
+                        const struct membership_request *r, uint32_t timeout_ms)
+{
+    membership_call_start(c, m, n, r, timeout_ms);
+    while (c->pending)
+        mk_loop_run_until(m->loop, membership_is_answered, c, timeout_ms);
+    return c->status;
+}
+
+int membership_call_wait(struct membership_call *c, const struct membership *m,
+                         const struct mk_key *key, const struct membership_request *r,
+                         uint32_t timeout_ms)
+{
+    struct mk_network *n;
+
+    c->status = mk_network_open(m->loop, &n, &(struct mk_network_options){.key = key}, &c->fault);
+    if (c->status != 0)
+        return c->status;
+    membership_call_run(c, m, n, r, timeout_ms);
+    mk_network_close(n);
+    mk_loop_turn(m->loop, 0); /* sends the farewell */
+    return c->status;
+}
+
+void membership_call_done(struct membership_call *c)
+{
+    mk_application_cancel(&c->application);
+    mk_arena_done(&c->arena);
+    *c = (struct membership_call){.cb = c->cb};
+}
+
+/* --- keeping the answer ----------------------------------------------------------------------- */
+
+static int membership_keep_files(const struct membership *m, const struct membership_files *files,
+                                 struct mk_fault *reterr)
+{
+    struct membership_charter *next = NULL;
+    int rv = membership_charter_parse(&next, files, NULL);
+
+    if (rv != 0 || !membership_charter_follows(next, m->charter))
+        rv = mk_fault(reterr, MK_EIDENTITY,
+                      "the issuer sent files of another society, or with less trust; the present "
+                      "ones stay");
+    if (rv == 0)
+        rv = membership_charter_write(next, m->loop, m->folder, reterr);
+    membership_charter_free(next);
+    return rv;
+}
+
+int membership_keep(struct membership *m, const struct membership_call *c, struct mk_fault *reterr)
+{
+    const struct mk_granted_tickets *tickets = &c->granted.tickets;
+    struct mk_arena a = {0};
+    const bool news = !mk_bytes_eq(mk_encode_in(&a, &membership_status_type, &m->state.status),
+                                   mk_encode_in(&a, &membership_status_type, &c->answer.status));
+    int rv = 0, kept;
+
+    for (size_t i = 0; rv == 0 && i < mk_min(tickets->n, m->charter->n_organisms); i++)
+        rv = mk_files_write(m->loop, membership_ticket_path(m, i, &a), MK_FILES_SECRET,
+                            tickets->v[i], reterr);
+    mk_arena_done(&a);
+    mk_datum_copy(&m->state.status, &membership_status_type, &c->answer.status, &m->arena);
+    if (rv == 0 && c->answer.files.n > 0)
+        rv = membership_keep_files(m, &c->answer.files, reterr);
+    kept = news ? membership_write_state(m, rv == 0 ? reterr : NULL) : 0;
+    if (kept == 0)
+        kept = membership_read(m, m->loop, m->folder, rv == 0 ? reterr : NULL);
+    return rv != 0 ? rv : kept;
+}

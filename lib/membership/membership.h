@@ -1,0 +1,88 @@
+/* membership.h - a member's side of a society: an agent's HOME or a host's folder has the charter,
+ * `tickets/` and membership.json. This asks the issuer, and keeps them as it answers. */
+#ifndef MEMBERSHIP_MEMBERSHIP_H
+#define MEMBERSHIP_MEMBERSHIP_H
+
+#include "membership/charter.h"
+
+#define MEMBERSHIP_STATE "membership.json"
+
+#define MEMBERSHIP_STATE_TABLE(F, S)                                       \
+    F(S, mk_name, name)                                                    \
+    F(S, mk_text, nearby) /* a further contact of the founder, or empty */ \
+    F(S, membership_status, status)
+MK_STRUCT_DECLARE(membership_state, MEMBERSHIP_STATE_TABLE)
+
+/** Files of one datum in JSON, with mode 0600. What is read is lent from a. */
+int membership_json_read(struct mk_env *loop, void *ret, const struct mk_type *type,
+                         const char *path, struct mk_arena *a, struct mk_fault *reterr);
+int membership_json_write(struct mk_env *loop, const char *path, const struct mk_type *type,
+                          const void *value, struct mk_fault *reterr);
+
+/** What a folder holds. All zero before it is read; end with membership_done(). */
+struct membership {
+    struct mk_env *loop;
+    const char *folder; /* borrowed */
+    struct membership_charter *charter;
+    struct membership_state state;
+    struct mk_bytes tickets[MK_TICKETS_MAX];
+    size_t n_tickets;
+    uint64_t iat, exp; /* of the tickets; 0 unless there is a whole set */
+    struct mk_arena arena;
+};
+/** Reads the folder, also again; after a failure m is as it was. MK_ENOTFOUND: it is no member's.
+ */
+int membership_read(struct membership *m, struct mk_env *loop, const char *folder,
+                    struct mk_fault *reterr);
+void membership_done(struct membership *m);
+/** Writes m->state. A standing other than Member also deletes the tickets. */
+int membership_write_state(const struct membership *m, struct mk_fault *reterr);
+/** Why it is no member, and what to do. It has no words of others. Returns out. */
+const char *membership_explain(const struct membership *m, char out[MK_FAULT_MAX]);
+
+/** One request to the issuer. All zero before the first; end with membership_call_done(). */
+struct membership_call {
+    void (*cb)(struct membership_call *c); /* may be NULL */
+    bool pending;
+    int status;
+    struct mk_fault fault;
+    struct mk_granted granted;
+    struct membership_answer answer;
+    struct mk_application application;
+    struct mk_arena arena;
+};
+/** After an error nothing is pending, and no cb follows. */
+int membership_call_start(struct membership_call *c, const struct membership *m,
+                          struct mk_network *n, const struct membership_request *r,
+                          uint32_t timeout_ms);
+/** The same, and it blocks. */
+int membership_call_run(struct membership_call *c, const struct membership *m, struct mk_network *n,
+                        const struct membership_request *r, uint32_t timeout_ms);
+/** The same on a network of its own. key NULL: a fresh one. */
+int membership_call_wait(struct membership_call *c, const struct membership *m,
+                         const struct mk_key *key, const struct membership_request *r,
+                         uint32_t timeout_ms);
+void membership_call_done(struct membership_call *c);
+/** Writes what the answer has that is new, and reads the folder again. */
+int membership_keep(struct membership *m, const struct membership_call *c, struct mk_fault *reterr);
+
+/* --- renewing (renewer.c) --------------------------------------------------------------------- */
+
+/** Asks the issuer from time to time. It goes by the wall clock, which also counts a sleep. */
+struct membership_renewer {
+    struct membership m;
+    struct mk_network *net;
+    uint32_t every_ms;                   /* at the longest */
+    struct membership_consents consents; /* for the next request; borrowed */
+    /** After each request. `call` has its outcome, and m what came of it. */
+    void (*asked)(struct membership_renewer *r);
+    struct membership_call call;
+    uint64_t begun_ms, answered_ms; /* when the last request began, and the last that ended */
+    bool reached;                   /* that one was answered */
+};
+/** Call it about once a second. It asks if that is due, or if the last request began before
+ * since_ms. */
+void membership_renewer_poll(struct membership_renewer *r, uint64_t since_ms);
+void membership_renewer_done(struct membership_renewer *r);
+
+#endif

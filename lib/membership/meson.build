@@ -1,0 +1,1 @@
+organisms_src += files('charter.c', 'membership.c', 'renewer.c', 'wire.c')
