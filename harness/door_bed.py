@@ -6,6 +6,9 @@ import json
 import os
 import pathlib
 import queue
+import signal
+import socket
+import struct
 import subprocess
 import sys
 import tempfile
@@ -148,15 +151,31 @@ def example(name, *arguments):
     return Child(sys.executable, EXAMPLES / name, *arguments, env=PYTHON_ENV)
 
 
-class Door(Child):
-    """`coalition mcp` on stdio. It must end with 0 unless the test killed it."""
+def door_pid(home):
+    """Of the process that listens in a HOME, or None."""
+    with contextlib.suppress(OSError), socket.socket(socket.AF_UNIX) as connection:
+        connection.connect(os.path.join(home, 'door.sock'))
+        return struct.unpack('3i', connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0]
+    return None
 
-    def __init__(self, file, *options, timeout=PATIENCE, under=(), env=None):
-        super().__init__(*under, PROGRAM, 'mcp', file, '--timeout', str(timeout), *options, env=env)
+
+class Door(Child):
+    """`coalition mcp` on stdio; file may be None. It must end with 0 unless the test killed it. Unless it
+    `lingers`, as it does for users, the door of its HOME ends or is killed with its last client."""
+
+    def __init__(self, file, *options, timeout=PATIENCE, under=(), env=None, lingers=False):
+        super().__init__(*under, PROGRAM, 'mcp', *([file] if file else []), '--timeout', str(timeout), *options, env=env)
         self.ids, self.legacy, self.others = itertools.count(1), False, []
+        self.home = options[options.index('--home') + 1] if '--home' in options and not lingers else None
 
     def stop(self):
         self.process.stdin.close()
+
+    def kill(self):
+        pid = self.home and door_pid(self.home)
+        super().kill()
+        if pid and b'\0agent\0run\0' in pathlib.Path(f'/proc/{pid}/cmdline').read_bytes():
+            os.kill(pid, signal.SIGKILL)
 
     def __exit__(self, *_):
         try:
@@ -164,7 +183,10 @@ class Door(Child):
                 self.stop()
                 assert self.process.wait(PATIENCE) == 0
         finally:
-            self.kill()
+            super().kill()
+        if self.home and door_pid(self.home):
+            if all(client['pid'] == self.process.pid for client in ask('agent', 'status', self.home).get('clients', ())):
+                run('agent', 'stop', self.home)
 
     def request(self, method, meta=(), **params):
         if not self.legacy:
@@ -217,8 +239,8 @@ class Door(Child):
 class WebDoor(Door):
     """The same over HTTP."""
 
-    def __init__(self, file, *options, token=None):
-        super().__init__(file, '--listen', '127.0.0.1:0', *options, *(['--token', token] if token else []))
+    def __init__(self, file, *options, token=None, **more):
+        super().__init__(file, '--listen', '127.0.0.1:0', *options, *(['--token', token] if token else []), **more)
         self.url = self.line().split()[-1].removesuffix('/mcp')
         self.token = token and pathlib.Path(token).read_text().strip()
 

@@ -34,14 +34,6 @@ json_t *door_mandate(struct door *d, struct mk_fault *reterr)
 
 /* --- records ---------------------------------------------------------------------------------- */
 
-static const char *acts_key(char out[MK_ID_HEX], const char *tool, const json_t *with_once)
-{
-    struct mk_id scope = mk_id_of_text(mk_str_of(tool));
-    struct mk_id key = mk_derive(&scope, web_get_str(with_once, "once"));
-
-    return mk_id_hex(&key, out);
-}
-
 static bool acts_expired(const json_t *record, uint64_t now_ms)
 {
     return web_get_number(record, "at") + DOOR_DAY_MS <= now_ms &&
@@ -53,7 +45,7 @@ static void acts_keep(void *arg, json_t *record)
     struct door *d = arg;
     char key[MK_ID_HEX];
 
-    acts_key(key, web_get_text(record, "tool"), record);
+    door_once_key(key, web_get_text(record, "tool"), record);
     if (acts_expired(record, mk_wall_ms(d->loop)))
         json_object_del(d->home.acts, key);
     else
@@ -101,17 +93,6 @@ static void acts_rotate(struct door *d)
 
     if (h->acts_file.lines > SPARE_LINES + LINES_PER_ACT * json_object_size(h->acts))
         door_journal_rotate(&h->acts_file, h->acts);
-}
-
-static json_t *acts_digest(const json_t *arguments)
-{
-    struct mk_buf text = {0};
-    struct mk_id digest;
-
-    door_canonical(&text, arguments);
-    digest = mk_hash(mk_buf_bytes(&text));
-    mk_buf_done(&text);
-    return web_json_hex(MK_ID_BYTES(&digest));
 }
 
 static bool acts_is_running(struct door *d, const json_t *record, bool duty)
@@ -172,15 +153,13 @@ static bool acts_judge(struct door_call *c, struct door_verdict *ret)
 
 static bool acts_repeat(struct door_call *c, json_t *record)
 {
-    json_t *digest = acts_digest(c->arguments);
-    bool same = json_equal(digest, json_object_get(record, "arguments"));
-
-    json_decref(digest);
-    if (!same)
+    if (!door_once_is_same(record, c->arguments))
         return door_fail(c, "argument", "once: this word was used with other arguments");
-    c->result = json_incref(json_object_get(record, "outcome"));
-    if (c->result != NULL)
+    if (web_has(record, "outcome")) {
+        c->repeated = json_incref(record);
+        door_once_repeat(c);
         return false;
+    }
     if (acts_is_running(c->door, record, false))
         return !door_before(c, c->limit_ms) &&
                door_fail(c, "unknown", "the first call is still under way");
@@ -197,10 +176,14 @@ bool door_act_admit(struct door_call *c)
 
     if (c->record != NULL)
         return true;
+    if (c->repeated != NULL) {
+        door_once_repeat(c);
+        return false;
+    }
     if (c->door->home.component != NULL && c->tool->target(c->door) == NULL)
         return door_fail(c, "not_found", "%s: neither the coalition nor agent.toml has its stream",
                          c->tool->name);
-    record = json_object_get(c->door->home.acts, acts_key(key, c->tool->name, c->arguments));
+    record = json_object_get(c->door->home.acts, door_once_key(key, c->tool->name, c->arguments));
     if (record != NULL && !acts_expired(record, mk_wall_ms(c->door->loop)))
         return acts_repeat(c, record);
     if (!c->admitted) /* while it waits nothing is sent, and door_act_begin() judges it again */
@@ -238,10 +221,11 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
         return acts_ask(c, about);
     c->record = json_pack("{s:I,s:s,s:O,s:o,s:I,s:s*}", "at", (json_int_t)mk_wall_ms(c->door->loop),
                           "tool", c->tool->name, "once", json_object_get(c->arguments, "once"),
-                          "arguments", acts_digest(c->arguments), "microusd",
+                          "arguments", door_once_digest(c->arguments, NULL), "microusd",
                           (json_int_t)c->microusd, "trace", c->request->trace);
     if (c->tool->scope != NULL)
         json_object_set_new(c->record, "as", json_string(acts_kind(c)));
+    json_object_set_new(c->record, "caller", json_string(web_get_text(c->arguments, "caller")));
     acts_sweep(c->door);
     acts_keep(c->door, c->record);
     acts_count(c->door, c->record);
@@ -264,11 +248,13 @@ bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *
 struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint64_t number)
 {
     struct mk_str once = web_get_str(with_once, "once");
+    struct mk_str caller = web_get_str(with_once, "caller");
     struct mk_bytes parts[] = {{d->key.secret, sizeof d->key.secret},
                                mk_str_bytes(once),
-                               MK_BYTES(&number, sizeof number)};
+                               MK_BYTES(&number, sizeof number),
+                               mk_str_bytes(caller)};
 
-    return mk_tagged("door-act", parts, MK_COUNT(parts));
+    return mk_tagged("door-act", parts, MK_COUNT(parts) - (caller.n == 0));
 }
 
 /* A refusal of a resumed act proves nothing: it may be refused because it was committed before. */
@@ -279,6 +265,15 @@ static bool acts_is_settled(const struct door_call *c, const json_t *error)
     return error == NULL ||
            (!c->resumed && !c->sending && refused && !web_is(error, "code", "unknown") &&
             !web_is(error, "code", "unreachable"));
+}
+
+static void acts_note_speech(struct door *d, const json_t *record)
+{
+    const struct door_tool *tool = door_tool_named(web_get_text(record, "tool"));
+    const struct door_surface *s = tool != NULL && tool->target != NULL ? tool->target(d) : NULL;
+
+    if (s != NULL && s->component == d->home.component)
+        d->home.spoke_ms = mk_max(d->home.spoke_ms, web_get_number(record, "at"));
 }
 
 void door_act_end(struct door_call *c)
@@ -305,7 +300,10 @@ void door_act_end(struct door_call *c)
         json_object_set_new(error, "code", json_string("unknown"));
         json_object_set(error, "next",
                         json_object_get(json_object_get(d->schema, "errors"), "unknown"));
+        if (c->word_given)
+            json_object_set(error, "once", json_object_get(record, "once"));
     }
+    acts_note_speech(d, record);
     acts_start_duty(d, record);
     json_decref(record);
     door_wake(d);
@@ -372,6 +370,7 @@ int door_acts_open(struct door *d, struct mk_fault *reterr)
     json_object_foreach(h->acts, key, record)
     {
         acts_count(d, record);
+        acts_note_speech(d, record);
         acts_start_duty(d, record);
     }
     if (rv != 0)

@@ -189,6 +189,7 @@ void door_call_free(struct door_call *c)
     json_decref(c->scratch);
     json_decref(c->record);
     json_decref(c->question);
+    json_decref(c->repeated);
     mk_buf_done(&c->answer);
     door_transfer_free(c->transfer);
     mk_free(c);
@@ -227,10 +228,14 @@ static void call_end(struct door_call *c)
 
 static void call_step(struct door_call *c)
 {
+    const uint32_t usual_ms = c->door->timeout_ms;
+
+    c->door->timeout_ms = c->timeout_ms;
     if (c->is_duty)
         c->tool->duty(c);
     else if (c->tool->target == NULL || door_act_admit(c))
         c->tool->step(c);
+    c->door->timeout_ms = usual_ms;
     mk_arena_done(&c->arena);
 }
 
@@ -246,7 +251,7 @@ static void call_run(struct mk_task *t)
     if (c->result == NULL && !c->sending)
         call_step(c);
     if (c->result == NULL && !door_before(c, c->limit_ms))
-        door_fail(c, "unreachable", "no certified answer within %u ms", c->door->timeout_ms);
+        door_fail(c, "unreachable", "no certified answer within %u ms", c->timeout_ms);
     if (c->result != NULL && door_member_may_answer(c)) {
         call_end(c);
         return;
@@ -280,6 +285,7 @@ struct door_call *door_call_new(struct door *d, const struct door_tool *tool)
     *c = (struct door_call){.door = d,
                             .tool = tool,
                             .scratch = json_object(),
+                            .timeout_ms = d->timeout_ms,
                             .limit_ms = d->timeout_ms,
                             .task.cb = call_run,
                             .timer.cb = call_tick,
@@ -323,11 +329,15 @@ void door_call(struct door *d, struct door_request *r, const char *tool, json_t 
     c->request = r;
     c->raw = r->raw;
     r->call = c;
+    if (r->timeout_ms != NULL)
+        c->limit_ms = c->timeout_ms = *r->timeout_ms;
     c->arguments = call_check(call_schema(d, tool), arguments, r->raw, &fault);
     if (c->tool == NULL)
         door_fail(c, "not_found", "this build has no such tool");
     else if (c->arguments == NULL)
         door_fail(c, "argument", "%s", fault.text);
+    else if (c->tool->target != NULL)
+        door_once_scope(c);
 }
 
 void door_cancel(struct door_request *r)

@@ -82,6 +82,15 @@ static struct door_component *catalog_put(struct door_catalog *c, const struct c
     return *at;
 }
 
+static int catalog_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
+                        struct mk_fault *reterr)
+{
+    struct door_catalog *c = mk_container_of(l, struct door_catalog, files.base.loader);
+
+    path = mk_files_join(&c->arena, c->folder, mk_str_of(path));
+    return mk_files_read(c->files.loop, ret, path, 0, COA_FILE_MAX, reterr) == 0 ? 0 : MK_EINVALID;
+}
+
 int door_catalog_open(struct door_catalog *c, struct mk_env *loop, const char *path,
                       struct mk_fault *reterr)
 {
@@ -90,7 +99,7 @@ int door_catalog_open(struct door_catalog *c, struct mk_env *loop, const char *p
     size_t n;
     int rv;
 
-    c->files = coa_disk_loader(loop);
+    c->files = (struct coa_disk_loader){COA_SERVICE_LOADER(catalog_load, coa_services), loop};
     rv = coa_file_open(&c->file, path, &c->files.base.loader, reterr);
     if (rv == 0)
         rv = coa_file_locate(&c->file, path, &c->files.base.loader, reterr);

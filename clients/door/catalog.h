@@ -34,8 +34,9 @@ struct door_surface {
     struct mk_archive *archive; /* a running door's; NULL until it is first needed */
 };
 
-/** All zero before door_catalog_open(). */
+/** All zero before door_catalog_open(), but for `folder`. */
 struct door_catalog {
+    const char *folder; /* stands for the working directory; may be NULL */
     struct coa_disk_loader files;
     struct coa_coalition_file file;
     struct coa_coalition_ids ids;

@@ -1,5 +1,5 @@
 /* door.c - opening and closing a door (door.h). */
-#include "door/internal.h"
+#include "door/share.h"
 #include "door/tasks.h"
 
 #include <mosaik/files.h>
@@ -27,7 +27,7 @@ void door_log(struct door *d, const char *fmt, ...)
     vsnprintf(line, sizeof line, fmt, args);
     va_end(args);
     if (d->log != NULL)
-        d->log(d, line);
+        d->log(d->log_arg, line);
 }
 
 json_t *door_offered(struct door *d)
@@ -117,10 +117,8 @@ static int door_open_loop(struct door *d, const struct door_options *o, struct m
     struct mk_arena *arena = &d->catalog.arena;
     const char *state = mk_files_join(arena, o->home, MK_STR("state"));
 
-    if (o->home != NULL && !door_path_exists(mk_files_join(arena, o->home, MK_STR("agent.toml"))))
-        return mk_fault(reterr, MK_EINVALID, "%s is no agent's HOME; %s", o->home,
-                        o->home[0] == '~' ? "its ~ was not expanded, so give the full path"
-                                          : "`coalition agent new NAME -o HOME` makes one");
+    if (o->home != NULL && door_home_check(o->home, reterr) != 0)
+        return MK_EINVALID;
     return mk_loop_open(&d->loop, o->home != NULL && !o->offline ? state : NULL, reterr);
 }
 
@@ -130,13 +128,74 @@ static int door_find_file(struct door *d, struct door_options *io, struct mk_fau
         return 0;
     if (io->home == NULL)
         return mk_fault(reterr, MK_EINVALID, "name a coalition's file, or an agent's HOME");
-    io->file = mk_files_join(&d->catalog.arena, io->home, MK_STR("coalition.toml"));
+    io->file = mk_files_join(&d->catalog.arena, io->home, MK_STR(DOOR_HOME_FILE));
     if (!door_path_exists(io->file))
         return mk_fault(reterr, MK_EINVALID,
                         "%s has no coalition.toml, which `coalition agent join` writes; name the "
                         "coalition's file",
                         io->home);
     return 0;
+}
+
+static void door_unrequire_once(json_t *tool)
+{
+    json_t *input = json_object_get(tool, "inputSchema");
+    json_t *required = json_object_get(input, "required");
+
+    for (size_t i = json_array_size(required); i-- > 0;) {
+        if (mk_str_is(web_str(json_array_get(required, i)), "once"))
+            json_array_remove(required, i);
+    }
+    if (json_array_size(required) == 0)
+        json_object_del(input, "required");
+}
+
+/* `tools` are those of the first release, which its vectors pin. */
+json_t *door_schema_open(void)
+{
+    json_t *schema = door_schema_load(), *tools = json_object_get(schema, "tools"), *tool;
+    const char *name;
+
+    json_object_update(tools, json_object_get(schema, "later_tools"));
+    json_object_foreach(tools, name, tool)
+    {
+        door_unrequire_once(tool);
+    }
+    door_unrequire_once(json_object_get(schema, "numbered_bid"));
+    return schema;
+}
+
+static void door_digest(struct door *d, struct mk_bytes part)
+{
+    d->files = mk_derive(&d->files, mk_bytes_str(part));
+}
+
+static void door_digest_component(struct door *d, const struct door_component *k)
+{
+    const struct mk_reference *r = &k->reference;
+
+    door_digest(d, MK_ID_BYTES(&r->deployment));
+    door_digest(d, MK_BYTES(&r->operator_.v, sizeof r->operator_.v));
+    for (size_t i = 0; i < r->n_addresses; i++)
+        door_digest(d, mk_str_bytes(r->addresses[i]));
+}
+
+static void door_digest_coalition(struct door *d)
+{
+    d->files = d->catalog.fingerprint;
+    for (size_t i = 0; i < d->catalog.file.peers.n; i++)
+        door_digest(d, mk_str_bytes(d->catalog.file.peers.v[i].address));
+    for (const struct door_component *k = d->catalog.components; k != NULL; k = k->next)
+        door_digest_component(d, k);
+}
+
+static void door_digest_home(struct door *d)
+{
+    struct mk_bytes text = {0};
+
+    door_read_file(d, &text, door_home_file(d, "agent.toml"), NULL);
+    door_digest(d, text);
+    door_digest(d, MK_BYTES(&d->key.peer, sizeof d->key.peer));
 }
 
 int door_open(struct door **ret, const struct door_options *given, struct mk_fault *reterr)
@@ -146,10 +205,8 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
     int rv = door_open_loop(d, o, reterr);
 
     mk_list_init(&d->calls);
-    d->schema = door_schema_load();
-    /* `tools` are those of the first release, which its vectors pin. */
-    json_object_update(json_object_get(d->schema, "tools"),
-                       json_object_get(d->schema, "later_tools"));
+    d->schema = door_schema_open();
+    d->catalog.folder = o->folder;
     d->counts = json_object();
     d->timeout_ms = o->timeout_ms;
     d->upkeep = (struct door_upkeep){
@@ -158,6 +215,8 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
         rv = door_find_file(d, o, reterr);
     if (rv == 0)
         rv = door_catalog_open(&d->catalog, d->loop, o->file, reterr);
+    if (rv == 0)
+        door_digest_coalition(d);
     if (rv == 0 && o->expect != NULL)
         rv = door_expect(d, o, reterr);
     for (const char *const *path = o->with; rv == 0 && path != NULL && *path != NULL; path++)
@@ -179,8 +238,13 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
         return rv;
     }
     d->opened_ns = mk_now(d->loop);
-    if (o->home != NULL && !o->offline)
+    d->file = door_path_absolute(&d->catalog.arena, o->file);
+    if (o->home != NULL)
+        door_digest_home(d);
+    if (o->home != NULL && !o->offline) {
+        door_share_open(d, o);
         door_upkeep_start(d);
+    }
     *ret = d;
     return 0;
 }
@@ -189,6 +253,7 @@ void door_close(struct door *d)
 {
     if (d == NULL)
         return;
+    door_share_close(d);
     door_broker_close(d);
     door_member_close(d);
     door_upkeep_done(&d->upkeep);

@@ -20,12 +20,18 @@ struct door_options {
     const char *const *through; /* as tickets: "ROLE=PEER@host:port" of read replicas */
     const char *key;            /* the file of a guest's key, which its tickets name; or NULL */
     const char *attest;         /* a file with the keys of [attest]; or NULL */
+    const char *folder; /* where `coalition up` may have run the file; NULL: here. Borrowed. */
 };
 /** Returns without waiting for the network. MK_EIDENTITY: the fingerprint differs; MK_EINUSE:
- * another process has that HOME. */
+ * another process has that HOME, and can be joined (share.h). */
 int door_open(struct door **ret, const struct door_options *o, struct mk_fault *reterr);
 /** Requests in flight get no answer. NULL is fine. */
 void door_close(struct door *d);
+/** The same, but while duties are due, that `coalition` (may be NULL) goes on in the background. */
+void door_close_and_hand_over(struct door *d, const char *program);
+/** Ends the door that `agent run` keeps for a HOME, and waits until that is free. MK_ENOTFOUND:
+ * none runs; MK_EREFUSED: it is part of a program; MK_EINVALID: it is no HOME; MK_ETIMEDOUT. */
+int door_stop(struct mk_env *loop, const char *home, struct mk_fault *reterr);
 struct mk_env *door_loop(const struct door *d);
 
 /** Lent for the callback. */
@@ -42,9 +48,12 @@ struct door_request {
     void (*waiting)(struct door_request *r); /* about once a second; may be NULL */
     bool raw;                                /* for programs: see door_items() */
     bool confirmed;
-    const char *trace;        /* a W3C traceparent for the journal; may be NULL */
+    const char *trace;          /* a W3C traceparent for the journal; may be NULL */
     uint64_t progress, total; /* bytes of an artifact, for waiting(); else 0 */
-    struct door_call *call;   /* private; NULL while none is in flight */
+    const char *caller;         /* whose `once` it is; NULL: the HOME's owner's */
+    const char *word;           /* the `once` of an act that has none; NULL or "": a new one */
+    const uint32_t *timeout_ms; /* NULL: the door's */
+    struct door_call *call;     /* private; NULL while none is in flight */
 };
 /** Calls a tool by its name without the prefix. arguments are copied and may be NULL. */
 void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments);

@@ -29,6 +29,13 @@ bool door_path_exists(const char *path)
     return access(path, F_OK) == 0;
 }
 
+uint64_t door_network_namespace(void)
+{
+    struct stat space;
+
+    return stat("/proc/self/ns/net", &space) == 0 ? space.st_ino : 0;
+}
+
 const char *door_path_absolute(struct mk_arena *a, const char *path)
 {
     char here[PATH_MAX];

@@ -126,6 +126,19 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
+int door_home_check(const char *path, struct mk_fault *reterr)
+{
+    struct mk_arena arena = {0};
+    bool whole = door_path_exists(mk_files_join(&arena, path, MK_STR("agent.toml")));
+
+    mk_arena_done(&arena);
+    if (whole)
+        return 0;
+    return mk_fault(reterr, MK_EINVALID, "%s is no agent's HOME; %s", path,
+                    path[0] == '~' ? "its ~ was not expanded, so give the full path"
+                                   : "`coalition agent new NAME -o HOME` makes one");
+}
+
 const char *door_home_file(struct door *d, const char *name)
 {
     return mk_files_join(&d->catalog.arena, d->home.path, mk_str_of(name));
@@ -244,8 +257,7 @@ int door_home_start(struct door *d, const struct mk_network_options *o, struct m
     rv = mk_node_open(d->loop, &h->node, &node, reterr);
     if (rv == MK_EINUSE)
         return mk_fault(reterr, rv,
-                        "%s: this agent runs already; several clients can share it through "
-                        "`coalition mcp --listen`",
+                        "%s: this agent runs already; `coalition agent status` shows where",
                         h->path);
     if (rv != 0)
         return rv;

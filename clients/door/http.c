@@ -36,6 +36,11 @@ struct server {
     struct mk_str *origins; /* of --origin; ends with a zero */
     struct mk_id card;      /* the hash of the card that was served last */
     time_t card_since;
+    const uint32_t *timeout_ms;
+};
+
+struct door_http {
+    struct server server;
 };
 
 /* A request, and the head of its answer so far. */
@@ -408,6 +413,7 @@ static void http_private(struct server *s, struct reply *r, const struct mk_http
     struct door_client who = {.door = s->door,
                               .send = http_send,
                               .http = true,
+.timeout_ms = s->timeout_ms,
                               .shared_load = s->load,
                               .cancels = http_cancels};
     unsigned refusal = http_admit(s, &who, m);
@@ -556,26 +562,54 @@ static int http_configure(struct server *s, struct coa_tool *t, const char *list
     return http_read_token(s, t, token);
 }
 
+int door_http_open(struct door_http **ret, struct door *d, struct coa_tool *t,
+                   const uint32_t *timeout_ms)
+{
+    struct door_http *h = mk_arena_take(&t->arena, sizeof *h);
+    const char *listen = coa_tool_word_or(t, "--listen", ""), *local;
+    struct server *s = &h->server;
+    struct mk_fault fault;
+    int status;
+
+    *s = (struct server){
+        {http_asked, http_gone, RPC_MESSAGE_MAX, REQUESTS_MAX}, d, .timeout_ms = timeout_ms};
+    mk_list_init(&s->visits);
+    status = http_configure(s, t, listen);
+    if (status == 0)
+        status = coa_tool_fail(t, mk_http_listen(d->loop, &s->http, listen, &fault), &fault);
+    if (status != 0) {
+        door_http_close(h);
+        return status;
+    }
+    local = mk_arena_printf(&t->arena, "http://%.*s:%u", (int)(strrchr(listen, ':') - listen),
+                            listen, door_http_port(h));
+    s->url = s->url != NULL ? s->url : local;
+    coa_tool_print(t, "listening on %s/mcp", local);
+    *ret = h;
+    return 0;
+}
+
+uint16_t door_http_port(const struct door_http *h)
+{
+    return mk_http_port(&h->server.http);
+}
+
+void door_http_close(struct door_http *h)
+{
+    if (h == NULL)
+        return;
+    http_gone(&h->server.http, NULL);
+    mk_http_close(&h->server.http);
+    mk_jwt_keys_free(h->server.keys);
+}
+
 int door_serve_http(struct door *d, struct coa_tool *t)
 {
-    struct server s = {{http_asked, http_gone, RPC_MESSAGE_MAX, REQUESTS_MAX}, d};
-    const char *listen = coa_tool_word(t, "--listen", 0);
-    int status = http_configure(&s, t, listen);
-    char local[MK_ADDRESS_MAX];
-    struct mk_fault fault;
+    struct door_http *h = NULL;
+    int status = door_http_open(&h, d, t, NULL);
 
-    mk_list_init(&s.visits);
     if (status == 0)
-        status = coa_tool_fail(t, mk_http_listen(d->loop, &s.http, listen, &fault), &fault);
-    if (status == 0) {
-        snprintf(local, sizeof local, "http://%.*s:%u", (int)(strrchr(listen, ':') - listen),
-                 listen, mk_http_port(&s.http));
-        s.url = s.url != NULL ? s.url : local;
-        coa_tool_print(t, "listening on %s/mcp", local);
         mk_loop_run(d->loop);
-    }
-    http_gone(&s.http, NULL);
-    mk_http_close(&s.http);
-    mk_jwt_keys_free(s.keys);
+    door_http_close(h);
     return status;
 }

@@ -20,6 +20,10 @@
 
 #include <mosaik/world.h>
 
+#define DOOR_HOME_FILE "coalition.toml"
+#define DOOR_UNSHARED \
+    "this agent runs already, in a process that does not share its door; end that first"
+
 /** A deployment that runs in this process. */
 struct door_hosted {
     struct door_hosted *next;
@@ -46,6 +50,7 @@ struct door_home {
     size_t acts_unswept;     /* begun since the expired records were last removed */
     struct door_deeds deeds; /* the acts that count against the mandate */
     json_t *purse;
+    uint64_t spoke_ms; /* the date of its last act on a stream of its own; or 0 */
 };
 
 struct door {
@@ -56,15 +61,19 @@ struct door {
     struct door_catalog catalog;
     struct door_home home;
     struct door_upkeep upkeep;
-    struct door_member *member;                    /* NULL: it has joined no society */
-    void (*log)(struct door *d, const char *line); /* may be NULL */
-    struct door_broker *broker;                    /* NULL: a guest, or the coalition has none */
-    struct door_board_state *board;                /* NULL until a call needs the board */
+    struct door_member *member; /* NULL: it has joined no society */
+    struct door_share *share; /* NULL: a guest, or offline */
+    const char *file;         /* the coalition's, as an absolute path */
+    struct mk_id files;       /* the hash of what it and HOME say of who runs where */
+    void (*log)(void *arg, const char *line); /* may be NULL */
+    void *log_arg;
+    struct door_broker *broker; /* NULL: a guest, or the coalition has none */
+    struct door_board_state *board; /* NULL until a call needs the board */
     json_t *schema;
     json_t *counts; /* of calls, by their labels in Prometheus' text */
     uint64_t answered, busy_ms;
     uint64_t opened_ns;
-    uint32_t timeout_ms;
+    uint32_t timeout_ms; /* while a step runs, that of its call */
     struct mk_list calls;
 };
 
@@ -107,12 +116,15 @@ struct door_call {
     bool is_duty, raw;
 
     uint64_t began_ns, elapsed_ms, told_ms, every_ms;
+    uint32_t timeout_ms;
     uint64_t limit_ms; /* of elapsed_ms; a step may raise it */
     uint64_t again_ms; /* the step runs by then at the latest */
     struct mk_task task;
     struct mk_timer timer;
 
     /* An act. */
+    bool word_given;   /* its `once` is not the caller's */
+    json_t *repeated;  /* the record whose outcome it repeats */
     bool admitted;     /* the mandate allowed it when it came */
     uint64_t microusd; /* the most that it can cost; its step sets that */
     json_t *record;    /* in the journal, once it has begun */
@@ -131,6 +143,8 @@ void door_transfer_free(struct door_transfer *t);
 
 /* --- the door (door.c) ------------------------------------------------------------------------ */
 
+/** tools.json as a door offers it; given. */
+json_t *door_schema_open(void);
 /** A line for whoever runs the door. It must hold no secret, and no words of others. */
 void door_log(struct door *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /** door_catalog_add() while the door runs. */
@@ -225,6 +239,21 @@ bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *
 /** For nonces and salts: unguessable, yet the same whenever that `once` and number come again. */
 struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint64_t number);
 
+/* --- `once` (once.c) -------------------------------------------------------------------------- */
+
+/** A word that was never used; given. */
+json_t *door_word_new(struct mk_env *loop);
+/** Gives the arguments of an act a `once` if they have none, and its `caller` unless that is the
+ * HOME's owner. */
+void door_once_scope(struct door_call *c);
+/** The key in home.acts of an act's arguments, or of its record. */
+const char *door_once_key(char out[MK_ID_HEX], const char *tool, const json_t *with_once);
+/** What a record keeps of its arguments; given. `kept` names one that counts even if it is empty. */
+json_t *door_once_digest(json_t *arguments, const char *kept);
+bool door_once_is_same(const json_t *record, json_t *arguments);
+/** Ends a call with the outcome of c->repeated, and with what has become of that since. */
+void door_once_repeat(struct door_call *c);
+
 /* --- the market (bid.c) ----------------------------------------------------------------------- */
 
 /** Gives `bid` its further arguments, if the coalition has a market of numbered items. */
@@ -237,6 +266,8 @@ void door_broker_close(struct door *d);
 
 /* --- HOME (home.c) ---------------------------------------------------------------------------- */
 
+/** MK_EINVALID: it is no HOME. */
+int door_home_check(const char *path, struct mk_fault *reterr);
 /** Reads the key and the constitution. */
 int door_home_read(struct door *d, const char *path, struct mk_fault *reterr);
 /** Starts the component. Its node's network becomes the door's. */

@@ -71,9 +71,11 @@ void door_mcp_reply(struct door_exchange *x, json_t *result, int ttl_ms)
 
 static json_t *mcp_greeting(const struct door_exchange *x)
 {
-    return json_pack("{s:{s:{},s:{s:b}},s:s}", "capabilities", "tools", "resources", "subscribe",
-                     x->modern || !x->client->http, "instructions",
-                     web_get_text(x->client->door->schema, "instructions"));
+    const bool notifies = x->modern || !x->client->http;
+
+    return json_pack("{s:{s:{s:b},s:{s:b,s:b}},s:s}", "capabilities", "tools", "listChanged",
+                     notifies, "resources", "subscribe", notifies, "listChanged", notifies,
+                     "instructions", web_get_text(x->client->door->schema, "instructions"));
 }
 
 static void mcp_discover(struct door_exchange *x)

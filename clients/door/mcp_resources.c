@@ -93,6 +93,7 @@ void door_mcp_read_resource(struct door_exchange *x)
         return;
     arguments = json_pack("{s:s}", "surface", s->name);
     x->request.done = resources_read_done;
+    x->request.timeout_ms = x->client->timeout_ms;
     door_call(x->client->door, &x->request, "read", arguments);
     json_decref(arguments);
 }
@@ -113,9 +114,19 @@ static json_int_t resources_index(struct door_exchange *x, const char *uri)
     return held != NULL && held->newest != NULL ? (json_int_t)held->newest->head.index : 0;
 }
 
+static void resources_tell_list(struct door_exchange *x, uint64_t *io_told, uint64_t version,
+                                const char *method)
+{
+    if (*io_told == 0 || *io_told == version + 1)
+        return;
+    *io_told = version + 1;
+    resources_notify(x, method, json_object());
+}
+
 static void resources_look(struct mk_timer *t)
 {
     struct door_exchange *x = mk_container_of(t, struct door_exchange, timer);
+    const struct door_upkeep *upkeep = &x->client->door->upkeep;
     struct mk_env *loop = x->client->door->loop;
     const char *uri;
     json_t *told;
@@ -128,12 +139,25 @@ static void resources_look(struct mk_timer *t)
             resources_notify(x, "notifications/resources/updated", json_pack("{s:s}", "uri", uri));
         json_integer_set(told, index);
     }
+    resources_tell_list(x, &x->tools_told, upkeep->tools_version, MCP_TOOLS_CHANGED);
+    resources_tell_list(x, &x->resources_told, upkeep->surfaces_version, MCP_RESOURCES_CHANGED);
     t->cb = resources_look;
     mk_timer_start(loop, t, mk_now(loop) + MK_S);
 }
 
+/* true, or NULL where the client does not want that list's changes. */
+static json_t *resources_grant_list(const struct door_exchange *x, uint64_t *ret_told,
+                                    uint64_t version, const char *key)
+{
+    if (!json_is_true(json_object_get(json_object_get(x->params, "notifications"), key)))
+        return NULL;
+    *ret_told = version + 1;
+    return json_true();
+}
+
 void door_mcp_listen(struct door_exchange *x)
 {
+    const struct door_upkeep *upkeep = &x->client->door->upkeep;
     json_t *wanted =
         json_object_get(json_object_get(x->params, "notifications"), "resourceSubscriptions");
     json_t *granted;
@@ -151,7 +175,13 @@ void door_mcp_listen(struct door_exchange *x)
         }
     }
     resources_notify(x, "notifications/subscriptions/acknowledged",
-                     json_pack("{s:{s:o}}", "notifications", "resourceSubscriptions", granted));
+                     json_pack("{s:{s:o,s:o*,s:o*}}", "notifications", "resourceSubscriptions",
+                               granted, "toolsListChanged",
+                               resources_grant_list(x, &x->tools_told, upkeep->tools_version,
+                                                    "toolsListChanged"),
+                               "resourcesListChanged",
+                               resources_grant_list(x, &x->resources_told, upkeep->surfaces_version,
+                                                    "resourcesListChanged")));
     resources_look(&x->timer);
 }
 

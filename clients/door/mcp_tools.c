@@ -177,6 +177,9 @@ static void tools_start(struct door_exchange *x, bool confirmed)
     x->request = (struct door_request){.done = tools_done,
                                        .waiting = tools_waiting,
                                        .confirmed = confirmed,
+                                       .caller = x->client->http ? x->client->caller : NULL,
+                                       .word = web_get_text(x->meta, DOOR_WORD_KEY),
+                                       .timeout_ms = x->client->timeout_ms,
                                        .trace = strlen(trace) == TRACEPARENT_BYTES ? trace : NULL};
     door_call(x->client->door, &x->request, tools_name(x), json_object_get(x->params, "arguments"));
     /* Its first step comes later, so a call that is turned away here has done nothing. */

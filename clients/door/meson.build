@@ -2,7 +2,9 @@ organisms_src += files('a2a.c', 'acts.c', 'answer.c', 'ask.c', 'bid.c', 'call.c'
   'folder.c', 'home.c', 'http.c', 'items.c', 'journal.c', 'mandate.c', 'mcp.c', 'mcp_resources.c', 'mcp_tools.c',
   'purse.c', 'read.c', 'rpc.c', 'schema.c', 'service.c', 'speak.c', 'stdio.c', 'surfaces.c', 'tasks.c',
   'text.c')
-organisms_src += files('tickets.c', 'upkeep.c')
+organisms_src += files('channel.c', 'daemon.c', 'invoke.c', 'link.c', 'once.c', 'outline.c', 'relay.c', 'sessions.c',
+  'setup.c', 'share.c', 'tickets.c', 'upkeep.c')
+organisms_live += {'door_share': files('test/live_share.py')}
 organisms_src += files('deeds.c', 'hosting.c', 'life.c', 'rent.c', 'rules.c', 'trial.c')
 organisms_src += files('member.c', 'names.c')
 organisms_src += files('arguments.c', 'legend.c')

@@ -52,6 +52,7 @@ struct door_client {
     unsigned *shared_load;    /* where they count instead; or NULL */
     /** Called with the id of a request that it cancels, where that came another way; or NULL. */
     void (*cancels)(struct door_client *client, const json_t *id);
+    const uint32_t *timeout_ms; /* NULL: the door's */
 };
 
 /** A request, from its arrival to its response. */
@@ -63,8 +64,9 @@ struct door_exchange {
     bool modern; /* MCP 2026-07-28 */
     struct door_request request;
     unsigned progress;
-    uint64_t question; /* the id of what a legacy client was asked; 0: nothing */
-    json_t *watched;   /* of a subscription: {uri: the index last told} */
+    uint64_t question;                   /* the id of what a legacy client was asked; 0: nothing */
+    uint64_t tools_told, resources_told; /* versions of upkeep.h, plus 1; 0: not subscribed to */
+    json_t *watched;                     /* of a subscription: {uri: the index last told} */
     struct mk_timer timer;
     struct door_batch *batch; /* that waits for its response; or NULL */
     unsigned *counted;        /* in its client's load; or NULL */
@@ -99,12 +101,18 @@ void door_rpc_send(struct door_client *client, json_t *members);
 /* --- the protocols ---------------------------------------------------------------------------- */
 
 #define MCP_META "io.modelcontextprotocol/"
+#define MCP_TOOLS_CHANGED "notifications/tools/list_changed"
+#define MCP_RESOURCES_CHANGED "notifications/resources/list_changed"
+#define DOOR_WORD_KEY "coalition/once" /* in a call's `_meta`: door_request.word */
+#define DOOR_STDIO_CALLER "stdio"
 
 /** http is NULL on stdio. false: it was a notification or a response, so no response follows. */
 bool door_mcp_receive(struct door_client *client, struct mk_bytes text,
                       const struct mk_http_message *http);
 /** Ends the exchange of that id, without a response. */
 void door_mcp_cancel(struct door_client *client, const json_t *id);
+/** Nothing more comes from a client. Subscriptions, waits for news and questions are dropped. */
+void door_mcp_end_input(struct door_client *client);
 void door_a2a_receive(struct door_client *client, const struct mk_http_message *http);
 
 /** Ends an exchange with a result (taken) as its version of MCP wants it. ttl_ms < 0: not
@@ -140,5 +148,14 @@ int door_serve_http(struct door *d, struct coa_tool *t);
 
 /** A parameter of a request's query, not decoded; lent as m is. Empty without it. */
 struct mk_str door_query_value(const struct mk_http_message *m, const char *name);
+
+/** Serves HTTP as the options of t say, until door_http_close(); returns an exit status. t and
+ * timeout_ms (may be NULL) are borrowed. */
+struct door_http;
+int door_http_open(struct door_http **ret, struct door *d, struct coa_tool *t,
+                   const uint32_t *timeout_ms);
+uint16_t door_http_port(const struct door_http *h);
+/** NULL is fine. */
+void door_http_close(struct door_http *h);
 
 #endif

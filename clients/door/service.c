@@ -1,7 +1,7 @@
 /* service.c - the door's commands: `mcp`, and its verbs of `agent` and `check`. */
 #include "atlas/atlas.h"
 #include "door/card.h"
-#include "door/rpc.h"
+#include "door/share.h"
 #include "web/http.h"
 
 #include <string.h>
@@ -50,21 +50,28 @@ int door_tool_url(struct coa_tool *t, const char *name, const char **ret)
     return 0;
 }
 
-static int service_open(struct coa_tool *t, struct door **ret, struct door_options o)
+static int service_options(struct coa_tool *t, struct door_options *io)
 {
     uint16_t seconds = DOOR_TIMEOUT_MS / 1000;
-    int status = o.offline ? 0 : coa_tool_value(t, "--timeout", 0, &mk_u16_type, &seconds);
+    int status = io->offline ? 0 : coa_tool_value(t, "--timeout", 0, &mk_u16_type, &seconds);
+
+    io->timeout_ms = 1000u * seconds;
+    io->expect = coa_tool_word(t, "--expect", 0);
+    io->with = service_words(t, "--with");
+    io->tickets = service_words(t, "--ticket");
+    if (!io->offline) {
+        io->through = service_words(t, "--through");
+        io->key = coa_tool_word(t, "--key", 0);
+        io->attest = coa_tool_word(t, "--attest", 0);
+    }
+    return status;
+}
+
+static int service_open(struct coa_tool *t, struct door **ret, struct door_options o)
+{
+    int status = service_options(t, &o);
     struct mk_fault fault;
 
-    o.timeout_ms = 1000u * seconds;
-    o.expect = coa_tool_word(t, "--expect", 0);
-    o.with = service_words(t, "--with");
-    o.tickets = service_words(t, "--ticket");
-    if (!o.offline) {
-        o.through = service_words(t, "--through");
-        o.key = coa_tool_word(t, "--key", 0);
-        o.attest = coa_tool_word(t, "--attest", 0);
-    }
     *ret = NULL;
     return status != 0 ? status : coa_tool_fail(t, door_open(ret, &o, &fault), &fault);
 }
@@ -83,6 +90,11 @@ static int service_mcp(struct coa_tool *t)
             status = coa_tool_misuse(t, "%s goes with --listen", *option);
     }
     if (status == 0)
+        status = service_options(t, &o);
+    if (status == 0 && o.home != NULL && door_home_check(o.home, NULL) == 0 &&
+        door_socket_possible(o.home))
+        return http ? door_relay_http(t, &o, of_http) : door_relay_stdio(t, &o);
+    if (status == 0)
         status = service_open(t, &d, o);
     if (status != 0)
         return status;
@@ -90,6 +102,28 @@ static int service_mcp(struct coa_tool *t)
     status = http ? door_serve_http(d, t) : door_serve_stdio(d, t);
     door_close(d);
     return status;
+}
+
+static int service_run(struct coa_tool *t)
+{
+    struct door_options o = {coa_tool_word(t, "--file", 0), coa_tool_word(t, "HOME", 0)};
+    int status = service_options(t, &o);
+
+    return status != 0 ? status : door_daemon_run(t, &o);
+}
+
+static int service_stop(struct coa_tool *t)
+{
+    struct mk_fault fault;
+    int rv = door_stop(t->loop, coa_tool_word(t, "HOME", 0), &fault);
+
+    if (rv != 0 && rv != MK_ENOTFOUND)
+        return coa_tool_fail(t, rv, &fault);
+    if (t->json)
+        web_print(t, json_pack("{s:b}", "stopped", rv == 0));
+    else
+        coa_tool_print(t, rv == 0 ? "stopped" : "no door runs");
+    return 0;
 }
 
 static int service_new(struct coa_tool *t)
@@ -298,7 +332,7 @@ static int service_check_card(struct coa_tool *t)
 }
 
 #define HELP_HOME "--home: The agent's folder, from `coalition agent new`"
-#define HELP_WITH "--with: Also read this organism file, or this agent's HOME"
+#define HELP_WITH "--with: Also read this organism file, or this agent's HOME; NAME=FILE names it"
 #define USAGE_REACH "[--ticket FILE...] [--attest FILE] [--through REPLICA...] [--timeout S]"
 #define HELP_REACH                                                                         \
     "--key: Read as this peer instead of under a fresh key", "--ticket: A ticket to show", \
@@ -318,6 +352,14 @@ static const char *const mcp_help[] = {
     "--auth-server: Tell clients where they get such a JWT",
     HELP_URL ", through a proxy",
     "--origin: Also let web pages of this origin call the door",
+    NULL};
+static const char *const run_help[] = {
+    "--file: The coalition, where it is not HOME/coalition.toml",
+    HELP_WITH,
+    HELP_REACH,
+    "--expect: End with 1 unless the file has this fingerprint",
+    "--background: Return once a door runs; it writes to HOME/door.log",
+    "--linger: End when there was no client for so many seconds, and nothing is due",
     NULL};
 static const char *const new_help[] = {
     "-o: The new folder",
@@ -350,6 +392,19 @@ static const struct coa_command commands[] = {
      "NAME -o HOME [--mission TEXT] [--speaks STREAM...] [--judge NAME...] [--listen ADDR]",
      "Make an agent's folder: keys, constitution and mandate.", "name, stable_id, peer",
      service_new, new_help, true},
+    {"agent do", "HOME [TOOL] [ARGUMENT...]",
+     "Call one of an agent's tools, under its mandate.\n"
+     "`agent do HOME` lists them, and `agent do HOME TOOL --help` describes one.",
+     NULL, door_invoke, NULL, true},
+    {"agent run",
+     "HOME [--file COALITION] [--with FILE...] [--expect HEX] [--background] [--linger "
+     "S] " USAGE_REACH,
+     "Keep an agent's door running, so that its streams can always be read.", NULL, service_run,
+     run_help, true},
+    {"agent status", "HOME", "Say whether an agent's door runs, for whom, and what is due.",
+     "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles",
+     door_daemon_status, NULL, true},
+    {"agent stop", "HOME", "End an agent's door at once.", "stopped", service_stop, NULL, true},
     {"agent card", "[COALITION] [--home HOME] --url URL", "Print the signed A2A agent card.", NULL,
      service_card, card_help, true},
     {"check answer", "RESULT --file COALITION [--with FILE...]",

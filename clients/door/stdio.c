@@ -36,24 +36,29 @@ static void stdio_line(struct mk_input *in, struct mk_str line, int status)
         door_mcp_receive(&s->client, MK_BYTES(line.p, status == 0 ? line.n : 0), NULL);
 }
 
+void door_mcp_end_input(struct door_client *client)
+{
+    client->can_elicit = false;
+    mk_list_each_of (struct door_exchange, x, &client->exchanges, node) {
+        if (x->request.call == NULL || web_get_number(x->request.call->arguments, "wait_s") > 0)
+            door_rpc_drop(x);
+    }
+}
+
 static void stdio_end(struct mk_input *in, int status)
 {
     struct stdio *s = mk_container_of(in, struct stdio, input);
 
     (void)status;
     s->ended = true;
-    s->client.can_elicit = false;
-    mk_list_each_of (struct door_exchange, x, &s->client.exchanges, node) {
-        if (x->request.call == NULL || web_get_number(x->request.call->arguments, "wait_s") > 0)
-            door_rpc_drop(x);
-    }
+    door_mcp_end_input(&s->client);
     stdio_stop_when_idle(s);
 }
 
 int door_serve_stdio(struct door *d, struct coa_tool *t)
 {
     static const struct mk_input_spec spec = {.kind = MK_INPUT_FD, .line_max = RPC_MESSAGE_MAX};
-    struct stdio s = {{d, stdio_send, "stdio"}, t, {stdio_line, stdio_end}};
+    struct stdio s = {{d, stdio_send, DOOR_STDIO_CALLER}, t, {stdio_line, stdio_end}};
     struct mk_fault fault;
     int rv = mk_input_open(d->loop, &s.input, &spec, &fault);
 

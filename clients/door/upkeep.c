@@ -1,6 +1,6 @@
 /* upkeep.c - see upkeep.h. It compares contents instead of waiting for the kernel's word, which
  * network mounts do not give. */
-#include "door/internal.h"
+#include "door/share.h"
 
 #include <mosaik/files.h>
 
@@ -78,8 +78,14 @@ static void upkeep_list_tools(struct door *d)
     door_upkeep_trouble(d, d->home.mandate_path, read == NULL ? fault.text : NULL);
     json_decref(read);
     tools = door_offered(d);
-    u->tools_version += !json_equal(tools, u->tools);
-    u->surfaces_version += surfaces != u->surfaces;
+    if (!json_equal(tools, u->tools)) {
+        u->tools_version++;
+        door_sessions_tell(d, MCP_TOOLS_CHANGED);
+    }
+    if (surfaces != u->surfaces) {
+        u->surfaces_version++;
+        door_sessions_tell(d, MCP_RESOURCES_CHANGED);
+    }
     json_decref(u->tools);
     u->tools = tools;
     u->offered = mandate;

@@ -23,6 +23,19 @@ int mk_loop_fd(struct mk_env *e);
  * of the library may shorten it, so ask just before each wait. */
 int mk_loop_timeout(struct mk_env *e);
 
+/** The other way round: the loop watches a descriptor of the program's. Zeroed but for ready(), and
+ * in place until mk_fd_watch_stop(). Only in the real world. */
+struct mk_fd_watch {
+    /** In each turn while the descriptor can be read or written as asked, or has failed. */
+    void (*ready)(struct mk_fd_watch *p);
+    void *impl; /* private */
+};
+/** Begins to watch a socket or pipe, which becomes non-blocking; or changes what is watched for. fd
+ * is borrowed, and watched by nothing else. */
+void mk_fd_watch_start(struct mk_env *e, struct mk_fd_watch *p, int fd, bool reads, bool writes);
+/** No callback follows, and fd may be closed. Safe on a zeroed or stopped one. */
+void mk_fd_watch_stop(struct mk_fd_watch *p);
+
 /** For the child of a fork(): closes its copies of the loop's sockets and of the directory's lock,
  * without disturbing the parent. The child must not use or free the loop, or anything on it. */
 void mk_loop_abandon(struct mk_env *e);

@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import dataclasses
+import fcntl
 import inspect
 import itertools
 import json
@@ -15,9 +16,10 @@ import os
 import pathlib
 from typing import Any, Awaitable, Callable, Mapping, Optional, Sequence
 
-from ._door import Forbidden, rule
-from ._library import MosaikError, Refused, TimedOut, Unreachable
+from ._door import IN_USE, Forbidden, rule
+from ._library import MosaikError, Refused, TimedOut, Unreachable, fail
 from ._memory import BPS, GENERATION, Json, Memory, Question, Trial, events_of, policy_of, show, variant_of, word_of
+from ._process import on_fork
 from ._senses import Senses, log, now_ms
 from ._upkeep import TopUp, heartbeat
 from .agent import Path, hash_of
@@ -446,6 +448,15 @@ class Life:
 
 
 async def run(me: Agent, factory: Callable[..., Policy], home: Path) -> str:
-    life = Life(me, factory, pathlib.Path(home), await me._call('self'), await me.overview())
-    with contextlib.closing(life.memory):
-        return await life.run()
+    with open(os.path.join(home, 'life.lock'), 'wb') as lock:  # a door is shared, but a memory is not
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            raise fail(IN_USE, f'{os.fspath(home)}: this agent runs already, and lives only once at a time') from None
+        on_fork[lock] = lock.close
+        try:
+            life = Life(me, factory, pathlib.Path(home), await me._call('self'), await me.overview())
+            with contextlib.closing(life.memory):
+                return await life.run()
+        finally:
+            on_fork.pop(lock, None)

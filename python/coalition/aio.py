@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from typing import Any, AsyncIterator, Awaitable, Callable, Mapping, Optional, Sequence, Union
 
 from ._checked import checked, whole
-from ._door import Door, Forbidden, exception_of
+from ._door import Door, Forbidden, Setup, exception_of
 from ._library import MosaikError, NotFound, Unreachable
 from ._sharing import News, Sharing
 from .agent import Path
@@ -87,12 +87,12 @@ class Agent(Sharing):
                  proxy: Optional[str] = None) -> None:
         if home is not None and key_file is not None:
             raise ValueError('Agent(): a HOME has its own key, so leave key_file out')
-        self._options = file, home, expect, tickets, others, key_file, attest, timeout, proxy
-        self._home, self._confirm, self._door = home, confirm, Door()
+        self._home, self._confirm, self._door = home, confirm, Door(Setup(
+            file, home, expect, tickets, others, key_file, attest, timeout, proxy))
         self.purse = Purse(self)
 
     async def __aenter__(self) -> Agent:
-        self._door.open(*self._options)
+        await self._door.open()
         return self
 
     async def __aexit__(self, *_: object) -> None:

@@ -54,10 +54,10 @@ void mkf_door_cancel(struct mkf_door *d, uint64_t id)
     }
 }
 
-void mkf_door_close(struct mkf_door *d)
+void mkf_door_close(struct mkf_door *d, const char *program)
 {
     mkf_door_cancel(d, 0);
-    door_close(d->door);
+    door_close_and_hand_over(d->door, program);
     mk_buf_done(&d->answers);
     mk_free(d);
 }
@@ -81,13 +81,15 @@ static void door_answered(struct door_request *r, const struct door_answer *a)
 }
 
 void mkf_door_call(struct mkf_door *d, uint64_t id, const char *tool, const char *arguments,
-                   bool confirmed)
+                   const char *word, bool confirmed)
 {
     json_t *parsed = door_parse(MK_BYTES(arguments, strlen(arguments)));
     struct call *c = mk_alloc(sizeof *c);
 
-    *c = (struct call){
-        .request = {door_answered, .raw = true, .confirmed = confirmed}, .owner = d, .id = id};
+    *c =
+        (struct call){.request = {door_answered, .raw = true, .confirmed = confirmed, .word = word},
+                      .owner = d,
+                      .id = id};
     mk_list_add_tail(&d->calls, &c->node);
     door_call(d->door, &c->request, tool, parsed);
     json_decref(parsed);

@@ -85,11 +85,12 @@ MKF int mkf_door_open(struct mkf_door **ret, const char *file, const char *home,
                       const char *attest, uint32_t timeout_ms, char *err);
 /** A rule of door/rules.h, from JSON to JSON; given: mkf_free(). */
 MKF void mkf_door_rule(const char *name, const char *arguments, struct mkf_bytes *ret);
-MKF void mkf_door_close(struct mkf_door *d);
+/** program (may be NULL) goes on with the duties that are due. */
+MKF void mkf_door_close(struct mkf_door *d, const char *program);
 MKF struct mk_env *mkf_door_loop(struct mkf_door *d);
 /** Begins a raw call under an id above 0. arguments are JSON. */
 MKF void mkf_door_call(struct mkf_door *d, uint64_t id, const char *tool, const char *arguments,
-                       bool confirmed);
+                       const char *word, bool confirmed);
 MKF void mkf_door_cancel(struct mkf_door *d, uint64_t id); /* 0: all */
 /** One turn without waiting. Lends a JSON line [id, answer, question] for each call that ended. */
 MKF void mkf_door_turn(struct mkf_door *d, struct mkf_bytes *ret);

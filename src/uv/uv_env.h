@@ -7,7 +7,8 @@
  * uv_net.c   addresses, listening                       uv_bulk.c  large files
  * uv_dial.c  dialing                                    uv_input.c lines from outside
  * uv_lookup.c names                                     uv_child.c child processes
- * uv_cast.c  multicast                                  uv_tsm.c   quotes of this machine */
+ * uv_cast.c  multicast                                  uv_tsm.c   quotes of this machine
+ * uv_watch.c a program's own descriptors */
 #ifndef UV_UV_ENV_H
 #define UV_UV_ENV_H
 

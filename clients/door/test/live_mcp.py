@@ -115,7 +115,6 @@ def once(bed):
             door.send(door.calling('say', {'once': str(i), 'text': 'same'}))
         refs = {door.receive()['result']['structuredContent']['ref'].split('~')[0] for _ in range(59)}
         assert refs == {f'{ref.split("#")[0]}#{i}' for i in range(2, 61)}
-        assert 'runs already' in run('mcp', bed.file, '--home', home)[2]
     with Door(bed.file, '--home', home) as door:
         assert door.tool('say', **word)['ref'] == ref
         assert 0 < door.fails('mandate', 'say', once='61', text='x')['retry_s'] <= 3600
@@ -192,11 +191,11 @@ def rotation(bed):
     journal.write_text(past)
     older.write_text('from the last time')
     with Door(bed.file, '--home', home) as door:
-        said = [door.tool('say', once=word, text=word) for word in 'ab']
+        said = [door.tool('say', once=word, text=word)['ref'] for word in 'ab']
         door.kill()
     assert older.read_text().startswith(past) and len(journal.read_text().splitlines()) == 3
     with Door(bed.file, '--home', home) as door:
-        assert [door.tool('say', once=word, text=word) for word in 'ab'] == said
+        assert [door.tool('say', once=word, text=word)['ref'] for word in 'ab'] == said
         door.fails('mandate', 'say', once='c', text='c')
 
 

@@ -190,15 +190,16 @@ async def mistakes(bed):
 
 @asynchronous
 async def constitution(bed):
-    """29: a forecast for a strange judge is refused; 30: a second process cannot have the HOME"""
+    """29: a forecast for a strange judge is refused; 30: a HOME has one life at a time"""
     home = bed.home('stranger')
     (home / 'agent.toml').write_text((home / 'agent.toml').read_text().replace(bed.ids['weather'], bed.ids['market']))
     with bed.question():
         async with bed.agent(home=home) as me:
             with raises(mosaik.Refused, '^judges'):
                 await me.forecast((await me.read('weather:questions', limit=1))[0].ref, [50, 50])
-            with raises(mosaik.MosaikError, 'runs already'):
-                await bed.agent(home=home).__aenter__()
+    async with bed.living(home := bed.home('twice')), bed.agent(home=home) as second:
+        with raises(mosaik.MosaikError, 'runs already'):
+            await second.live(Steady)
 
 
 @asynchronous

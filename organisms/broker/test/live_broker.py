@@ -14,6 +14,7 @@ import tempfile
 from pathlib import Path
 
 from broker_bed import PATIENCE, SECRET, WORKERS, Broker, ask, leaves_no_core, run
+from door_bed import door_pid
 from frame import write
 from program import ROOT
 from tap import Missing, play, until
@@ -64,7 +65,7 @@ def door(b):
     """49, 50: a door asks what hangs one model and is killed; Python gets that answer for the same coupon"""
     text = f'hang {SECRET} \u202e'
     with b.door() as d:
-        assert d.tools()[-1] == 'ask' and leaves_no_core(d.process.pid)
+        assert d.tools()[-1] == 'ask' and leaves_no_core(d.process.pid) and leaves_no_core(door_pid(b.home))
         d.fails('argument', 'ask', once='long', text='x' * 639)
         said = until(lambda: (v := d.value('ask', once='first', text=text))['ref'] and v, 'an answer', PATIENCE)
         assert said['untrusted'] == r'HANG YELLOW BOOKS \u{202e}'

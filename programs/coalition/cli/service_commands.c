@@ -367,6 +367,23 @@ static void parser_run(struct parser *p, int argc, char **argv)
     parser_end(p);
 }
 
+/* A command whose usage ends in [ARGUMENT...] has options that only it knows. It gets its words as
+ * they were typed, unless they begin with a call for help. False: this is no such line. */
+static bool parser_pass_through(struct parser *p, unsigned n_name, int argc, char **argv)
+{
+    const struct coa_command *c = p->candidates[0];
+    const char *tail = strrchr(c->usage, ' ');
+    const unsigned n = (unsigned)argc - n_name;
+
+    if (p->candidates[1] != NULL || *commands_name_after(c->name, n_name) != '\0' || tail == NULL ||
+        strcmp(tail, " [ARGUMENT...]") != 0 || n == 0 || strcmp(argv[n_name], "--help") == 0 ||
+        strcmp(argv[n_name], "-h") == 0)
+        return false;
+    p->call.command = c;
+    return parser_usage(p, c) == 0 &&
+           usage_match(&p->call.usage, (const char **)argv + n_name, n, NULL) == 0;
+}
+
 int service_commands_run(int argc, char **argv)
 {
     struct parser p = {.call.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
@@ -375,6 +392,7 @@ int service_commands_run(int argc, char **argv)
         OPTIONS_IDENTITY(r), OPTION_THROUGH(r), OPTION_TIMEOUT(r, "the committee"),
         OPTION_AGE(r),       OPTION_TRACE(r),   {0}};
     size_t letters = 0; /* each may be an option */
+    unsigned n_name;
     int status;
 
     for (int i = 0; i < argc; i++)
@@ -384,11 +402,12 @@ int service_commands_run(int argc, char **argv)
     p.words = mk_arena_take(&p.arena, (size_t)argc * sizeof *p.words);
     p.words[p.n_words++] = argv[0];
     p.candidates = commands_all(&p.arena);
-    commands_narrow(p.candidates, (const char *const *)argv, (unsigned)argc);
+    n_name = commands_narrow(p.candidates, (const char *const *)argv, (unsigned)argc);
     p.call.family = argv[0] = mk_arena_printf(&p.arena, "coalition %s", argv[0]);
     status = parser_options(&p);
     if (status == 0) {
-        parser_run(&p, argc, argv);
+        if (!parser_pass_through(&p, n_name, argc, argv))
+            parser_run(&p, argc, argv);
         status = service_tool_run(&p.call);
     }
     mk_buf_done(&p.options);
