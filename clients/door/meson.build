@@ -17,5 +17,6 @@ organisms_live += {'door_mcp': files('test/live_mcp.py'), 'door_http': files('te
                    'door_aio': files('test/live_aio.py')}
 organisms_live += {'door_protocol': files('test/live_protocol.py')}
 organisms_live += {'door_sharing': files('test/live_sharing.py')}
+organisms_live += {'door_tasks': files('test/live_tasks.py')}
 organisms_heavy += {'door_reach': files('test/live_reach.py')}
 organisms_vectors += files('test/vectors.c')

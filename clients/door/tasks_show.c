@@ -31,29 +31,15 @@ static json_t *show_words(const struct door_board *v, struct mk_bytes words)
     return shown;
 }
 
-/* The names of those of `after` whose bits are set; NULL if there is none. One that is not in the
- * backlog is named as it was most likely named, unless *io_waits lets this look for it. */
-static json_t *show_after(const struct door_board *v, const struct board_card *card, unsigned bits,
-                          bool *io_waits)
+/* The names of those of `after` whose bits are set; NULL if there is none. */
+static json_t *show_after(const struct door_board *v, const struct board_card *card, unsigned bits)
 {
-    struct board_copy copy = v->copy;
-    json_t *names = NULL;
+    json_t *names = bits != 0 ? json_array() : NULL;
 
-    if (io_waits == NULL)
-        copy.get = NULL;
-    for (size_t i = 0; i < card->after.n; i++) {
-        const struct mk_id *id = &card->after.v[i];
-        const struct board_card *first = NULL;
-
-        if ((bits & 1u << i) == 0)
-            continue;
-        if (board_copy_find(&copy, &first, id, sizeof *id) == MK_ESTALE && io_waits != NULL)
-            *io_waits = true;
-        names = names != NULL ? names : json_array();
-        json_array_append_new(names, first != NULL
-                                         ? door_task_name(first)
-                                         : json_string(board_name(id, BOARD_NAME_BYTES).text));
-    }
+    for (size_t i = 0; i < card->after.n; i++)
+        if ((bits & 1u << i) != 0)
+            json_array_append_new(names,
+                                  json_string(board_copy_name(&v->copy, &card->after.v[i]).text));
     return names;
 }
 
@@ -71,11 +57,11 @@ json_t *door_task_row(const struct door_board *v, const struct board_card *card)
     struct door *d = v->call->door;
     const enum board_stage_tag stage = board_stage_at(card, v->copy.now_ms);
     const bool worked = card->worker.some && stage != board_stage_Open;
-    json_t *row = json_pack("{s:o,s:s,s:o,s:o*,s:o*,s:o*}", "task", door_task_name(card), "state",
-                            board_stage_names[stage], "by", door_name_of(d, &card->author),
-                            "worker", worked ? door_name_of(d, &card->worker.v) : NULL, "after",
-                            show_after(v, card, card->waiting, NULL), "stuck",
-                            show_after(v, card, card->stuck, NULL));
+    json_t *row =
+        json_pack("{s:o,s:s,s:o,s:o*,s:o*,s:o*}", "task", door_task_name(card), "state",
+                  board_stage_names[stage], "by", door_name_of(d, &card->author), "worker",
+                  worked ? door_name_of(d, &card->worker.v) : NULL, "after",
+                  show_after(v, card, card->waiting), "stuck", show_after(v, card, card->stuck));
 
     if (stage == board_stage_Held || stage == board_stage_Submitted)
         web_set_number(row, "minutes_left",
@@ -134,12 +120,19 @@ static json_t *show_ref(const struct door_board *v, const struct board_card *car
 
 json_t *door_task_details(const struct door_board *v, const struct board_card *card)
 {
-    bool waits = false;
-    json_t *after = show_after(v, card, UINT16_MAX, &waits);
+    json_t *after = card->after.n > 0 ? json_array() : NULL;
 
-    if (waits) {
-        json_decref(after);
-        return NULL;
+    for (size_t i = 0; i < card->after.n; i++) {
+        const struct mk_id *id = &card->after.v[i];
+        const struct board_card *first = NULL;
+
+        if (board_copy_find(&v->copy, &first, id, sizeof *id) == MK_ESTALE) {
+            json_decref(after);
+            return NULL;
+        }
+        json_array_append_new(
+            after,
+            json_string(board_name(id, first != NULL ? first->name_bytes : BOARD_NAME_BYTES).text));
     }
     return json_pack(
         "{s:o*,s:o*,s:o*,s:o*,s:o*,s:o*}", "ref", show_ref(v, card), "after", after, "attachments",

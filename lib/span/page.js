@@ -138,7 +138,7 @@ function tasks(traces, _, summary) {
     byId.set(trace.task, {...trace, body, state: overdue ? 'lapsed' : states[trace.event]});
   }
   const all = [...byId.values()].sort((a, b) => b.seq - a.seq);
-  return [tally(all, ['done', 'held', 'open', 'parked', 'cancelled'], summary),
+  return [tally(all, ['done', 'review', 'held', 'open', 'blocked', 'parked', 'cancelled'], summary),
           table(['Latest', 'State', 'By', 'Claims'], all.slice(0, ROWS_SHOWN).map(t =>
             [t.body ? bodyText(t.body) : shortId(t.task), badge(t.state), shortId(t.author), t.fence]))];
 }

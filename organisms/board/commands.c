@@ -1,4 +1,5 @@
 /* commands.c - `coalition board ...`. */
+#include "board/browse.h"
 #include "board/state.h"
 
 #include "society/options.h"
@@ -48,7 +49,8 @@ static int command_execute(struct coa_tool *t, struct mk_bond *bond, const struc
     const struct typed_call call = {&board_command_type, c, &board_entry_type, ret, &t->arena};
     int rv = coa_typed_execute(bond, call, coa_tool_left_ms(t), reterr);
 
-    if (rv == 0 && c->tag == board_command_Claim && ret->task.state.tag != board_state_Held)
+    if (rv == 0 && (c->tag == board_command_Claim || c->tag == board_command_Take) &&
+        ret->task.state.tag != board_state_Held)
         return mk_fault(reterr, MK_EREFUSED, "parked: the task's last attempt has lapsed");
     return rv;
 }
@@ -67,17 +69,85 @@ static int command_explain(struct coa_tool *t, struct mk_bond *bond, const struc
     return command_deliver(t, e, outcome.some ? &outcome.v : NULL);
 }
 
+static int command_tags(struct coa_tool *t, struct board_tags *ret)
+{
+    const unsigned n = coa_tool_count(t, "--tag");
+    struct mk_str *tags = mk_arena_take(&t->arena, (n + 1) * sizeof *tags);
+
+    for (unsigned i = 0; i < n; i++)
+        tags[i] = mk_str_of(coa_tool_word(t, "--tag", i));
+    *ret = (struct board_tags){tags, n};
+    if (mk_validate(&board_tags_type, ret, NULL) == 0)
+        return 0;
+    return coa_tool_misuse(t, "--tag: up to %u, each of up to %u bytes of UTF-8", BOARD_TAGS_MAX,
+                           BOARD_TAG_MAX);
+}
+
+static int command_attachments(struct coa_tool *t, struct board_attachments *ret)
+{
+    const unsigned n = coa_tool_count(t, "--attachment");
+    struct mk_id *ids = mk_arena_take(&t->arena, (n + 1) * sizeof *ids);
+
+    *ret = (struct board_attachments){ids, n};
+    for (unsigned i = 0; i < n; i++) {
+        struct mk_str text = mk_str_of(coa_tool_word(t, "--attachment", i));
+
+        if (i == BOARD_ATTACHMENTS_MAX || !mk_str_skip(&text, "blake3:") ||
+            mk_id_unhex(&ids[i], text) != 0)
+            return coa_tool_misuse(t, "--attachment: up to %u, each blake3: and 64 hex digits",
+                                   BOARD_ATTACHMENTS_MAX);
+    }
+    return 0;
+}
+
+static int command_plan(struct coa_tool *t, struct mk_bond *bond, struct board_plan *io)
+{
+    const unsigned n = coa_tool_count(t, "--after");
+    struct mk_id *ids = mk_arena_take(&t->arena, (n + 1) * sizeof *ids);
+    int status = n <= BOARD_AFTER_MAX
+                     ? command_tags(t, &io->tags)
+                     : coa_tool_misuse(t, "--after: up to %u tasks", BOARD_AFTER_MAX);
+
+    io->after = (struct board_after){ids, n};
+    for (unsigned i = 0; i < n && status == 0; i++)
+        status = board_browse_task(t, bond, "--after", i, &ids[i]);
+    return status != 0 ? status : command_attachments(t, &io->attachments);
+}
+
+/* The fields that society_read_options() cannot read. */
+static int command_complete(struct coa_tool *t, struct mk_bond *bond, struct board_command *io)
+{
+    struct board_query show = {board_query_Show};
+    struct board_entry e = {0};
+    int status;
+
+    if (io->tag == board_command_Post || io->tag == board_command_Plan)
+        return io->tag == board_command_Plan ? command_plan(t, bond, &io->u.plan) : 0;
+    status = board_browse_task(t, bond, "--task", 0, &io->u.claim.task); /* all others begin so */
+    if (status == 0 && io->tag == board_command_Submit)
+        status = command_attachments(t, &io->u.submit.attachments);
+    if (status != 0 || io->tag < board_command_Accept || coa_tool_has(t, "--fence"))
+        return status;
+    show.u.show.task = io->u.accept.task;
+    status = coa_tool_query(t, bond, &board_query_type, &show, &board_entry_type, &e);
+    io->u.accept.fence = e.task.fence;
+    return status;
+}
+
 static int command_send(struct coa_tool *t, enum board_command_tag tag)
 {
     struct board_command *c = mk_arena_take(&t->arena, sizeof *c);
     struct mk_bond *bond = NULL;
     struct board_entry e;
     struct mk_fault fault;
-    int status = society_read_options(t, board_command_type.fields[tag].type, &c->u, NULL);
+    int status = society_read_options(t, board_command_type.fields[tag].type, &c->u,
+                                      "task after tags attachments");
 
     c->tag = tag;
     if (status == 0)
         status = society_bind(t, "board", &bond);
+    if (status == 0)
+        status = command_complete(t, bond, c);
     if (status == 0)
         status = coa_tool_fail(t, command_execute(t, bond, c, &e, &fault), &fault);
     if (status == 0 && (tag == board_command_Fail || tag == board_command_Cancel))
@@ -85,9 +155,12 @@ static int command_send(struct coa_tool *t, enum board_command_tag tag)
     return status != 0 ? status : command_deliver(t, &e, NULL);
 }
 
+/* Where it can, each command sends what a board at revision 0 knows. */
 static int command_post(struct coa_tool *t)
 {
-    int status = command_send(t, board_command_Post);
+    const bool plans = coa_tool_has(t, "--after") || coa_tool_has(t, "--tag") ||
+                       coa_tool_has(t, "--review") || coa_tool_has(t, "--attachment");
+    int status = command_send(t, plans ? board_command_Plan : board_command_Post);
 
     if (status == 0 && !t->json && !coa_tool_has(t, "--key"))
         coa_tool_note(t, "warning: without --key the task belongs to a key that is not kept, so "
@@ -107,17 +180,29 @@ static int command_renew(struct coa_tool *t)
 
 static int command_release(struct coa_tool *t)
 {
-    return command_send(t, board_command_Release);
+    return command_send(t, coa_tool_has(t, "--reason") ? board_command_GiveBack
+                                                       : board_command_Release);
 }
 
 static int command_done(struct coa_tool *t)
 {
-    return command_send(t, board_command_Done);
+    return command_send(t, coa_tool_has(t, "--attachment") ? board_command_Submit
+                                                           : board_command_Done);
 }
 
 static int command_fail(struct coa_tool *t)
 {
     return command_send(t, board_command_Fail);
+}
+
+static int command_accept(struct coa_tool *t)
+{
+    return command_send(t, board_command_Accept);
+}
+
+static int command_redo(struct coa_tool *t)
+{
+    return command_send(t, board_command_Redo);
 }
 
 static int command_cancel_all(struct coa_tool *t)
@@ -146,32 +231,57 @@ static int command_cancel(struct coa_tool *t)
                                        : command_send(t, board_command_Cancel);
 }
 
+static int command_suggest(struct coa_tool *t, struct mk_bond *bond, struct mk_ids *ret)
+{
+    struct board_query q = {board_query_Pick};
+    const struct mk_key *key = NULL;
+    int status = coa_tool_key(t, 0, &key);
+
+    if (status == 0)
+        status = command_tags(t, &q.u.pick.tags);
+    if (status != 0)
+        return status;
+    q.u.pick.peer = key->peer;
+    if (q.u.pick.tags.n == 0)
+        q = (struct board_query){board_query_Next, .u.next = {key->peer}};
+    return coa_tool_query(t, bond, &board_query_type, &q, &mk_ids_type, ret);
+}
+
 static int command_claim(struct coa_tool *t)
 {
+    struct board_command c = {coa_tool_has(t, "--for") ? board_command_Take : board_command_Claim};
     struct mk_id named = {{0}};
     struct mk_ids tasks = {&named, 1};
-    const struct mk_key *key = NULL;
     struct mk_bond *bond = NULL;
     struct board_entry e;
     struct mk_fault fault;
     int rv = mk_fault(&fault, MK_EREFUSED, "no task is open");
-    int status = coa_tool_value(t, "--task", 0, &mk_id_type, &named);
+    int status = coa_tool_value(t, "--for", 0, &coa_ms_type, &c.u.take.ms);
 
     if (status == 0)
-        status = coa_tool_key(t, 0, &key);
-    if (status == 0)
         status = society_bind(t, "board", &bond);
-    if (status == 0 && !coa_tool_has(t, "--task"))
-        status = coa_tool_query(t, bond, &board_query_type,
-                                &(struct board_query){board_query_Next, .u.next = {key->peer}},
-                                &mk_ids_type, &tasks);
+    if (status == 0)
+        status = coa_tool_has(t, "--task") ? board_browse_task(t, bond, "--task", 0, &named)
+                                           : command_suggest(t, bond, &tasks);
     if (status != 0)
         return status;
-    for (size_t i = 0; i < tasks.n && rv == MK_EREFUSED; i++)
-        rv = command_execute(t, bond,
-                             &(struct board_command){board_command_Claim, .u.claim = {tasks.v[i]}},
-                             &e, &fault);
+    for (size_t i = 0; i < tasks.n && rv == MK_EREFUSED; i++) {
+        c.u.take.task = tasks.v[i];
+        rv = command_execute(t, bond, &c, &e, &fault);
+    }
     return rv != 0 ? coa_tool_fail(t, rv, &fault) : command_deliver(t, &e, NULL);
+}
+
+/* A result that waits for its review takes the place of the body, as a final one does. */
+static void command_put_submitted(struct coa_tool *t, struct mk_bond *bond, struct board_entry *io)
+{
+    const struct board_query q = {board_query_Texts, .u.texts = {io->id}};
+    struct board_texts texts;
+    const struct typed_call call = {&board_query_type, &q, &board_texts_type, &texts, &t->arena};
+
+    if (io->task.state.tag == board_state_Held &&
+        coa_typed_query(bond, call, coa_tool_left_ms(t), NULL) == 0 && texts.result.n > 0)
+        io->body = texts.result;
 }
 
 static int command_show(struct coa_tool *t)
@@ -179,10 +289,10 @@ static int command_show(struct coa_tool *t)
     struct board_query q = {board_query_Show};
     struct mk_bond *bond = NULL;
     struct board_entry e;
-    int status = coa_tool_value(t, "--task", 0, &mk_id_type, &q.u.show.task);
+    int status = society_bind(t, "board", &bond);
 
     if (status == 0)
-        status = society_bind(t, "board", &bond);
+        status = board_browse_task(t, bond, "--task", 0, &q.u.show.task);
     if (status == 0)
         status = coa_tool_query(t, bond, &board_query_type, &q, &board_entry_type, &e);
     if (status != 0)
@@ -191,6 +301,7 @@ static int command_show(struct coa_tool *t)
         return coa_tool_error(t, MK_ENOTFOUND,
                               "the task is done, but newer results have displaced its result; a "
                               "board keeps as many as its `results_mib` allows");
+    command_put_submitted(t, bond, &e);
     return command_explain(t, bond, &e);
 }
 
@@ -202,38 +313,60 @@ static const char *const options[] = {
     "--reason: Why, up to 1 KiB",
     "--author: Cancel all unfinished tasks of this peer",
     "--cites: A JSON list of evidence pointers",
-    "--task: The task's id",
+    "--task: The task's id, or its short id",
+    "--after: A task that must be done first",
+    "--tag: A word by which workers choose their tasks",
+    "--review: Its result waits for `board accept` or `board redo`",
+    "--attachment: The id of an artifact",
+    "--for: Hold it so long without renewal, such as 30m; one's own task again gets more time",
     "--amount: What the mark adds to the task's strength",
     "--fence: The fence that `board claim` printed; the holder must give it",
     "-o: Also write the body to this file",
     NULL};
 
+static const char *const list_options[] = {
+    "--state: open (default), ready, blocked, held, review, done, failed, cancelled, all; with "
+    "--key also mine, posted",
+    "--tag: Only tasks with this tag", "--limit: Tasks on a page (default: 100)",
+    "--after: Go on where the last page ended", NULL};
+
 const struct coa_command board_commands[] = {
-    {"board post", "COALITION [ROLE] (--body TEXT | --file FILE) [--nonce N] [--cites JSON]",
+    {"board post",
+     "COALITION [ROLE] (--body TEXT | --file FILE) [--after ID...] [--tag TAG...] "
+     "[--review] [--attachment ID...] [--nonce N] [--cites JSON]",
      "Post a task.", RESULT_KEYS, command_post, options},
     {"board mark", "COALITION [ROLE] --task ID --amount N [--cites JSON]",
      "Draw agents to a task.\nStronger tasks are taken first, and strength fades.", RESULT_KEYS,
      command_mark, options},
-    {"board claim", "COALITION [ROLE] [--task ID] [-o FILE] --key FILE",
+    {"board claim",
+     "COALITION [ROLE] [--task ID] [--tag TAG...] [--for DURATION] [-o FILE] --key FILE",
      "Take a task for one lease.\nWithout --task it takes the strongest, and of equal ones the "
      "nearest to the key.",
      RESULT_KEYS, command_claim, options},
     {"board renew", "COALITION [ROLE] --task ID --fence N --key FILE",
      "Start the lease of a held task again.", RESULT_KEYS, command_renew, options},
-    {"board release", "COALITION [ROLE] --task ID [--fence N] --key FILE",
+    {"board release", "COALITION [ROLE] --task ID [--fence N] [--reason TEXT] --key FILE",
      "Give a held task back.\nWith its author's key this opens a parked task, and needs no fence.",
      RESULT_KEYS, command_release, options},
     {"board done",
-     "COALITION [ROLE] --task ID --fence N [--result TEXT | --file FILE] [--cites JSON] --key FILE",
+     "COALITION [ROLE] --task ID --fence N [--result TEXT | --file FILE] "
+     "[--attachment ID...] [--cites JSON] --key FILE",
      "Finish a held task.", RESULT_KEYS, command_done, options},
     {"board fail", "COALITION [ROLE] --task ID --fence N [--reason TEXT] --key FILE",
      "Give up a held task.\nThat counts as one of its attempts.", RESULT_KEYS ", outcome",
      command_fail, options},
+    {"board accept", "COALITION [ROLE] --task ID [--fence N] [--reason TEXT] --key FILE",
+     "Accept the result of one's own task.", RESULT_KEYS, command_accept, options},
+    {"board redo", "COALITION [ROLE] --task ID [--fence N] [--reason TEXT] --key FILE",
+     "Send that result back, and open the task again.", RESULT_KEYS, command_redo, options},
     {"board cancel", "COALITION [ROLE] (--task ID | --author PEER) [--reason TEXT] --key FILE",
      "End tasks for good.\nIt takes their author's key or the operator's.",
      RESULT_KEYS ", outcome; with --author: cancelled", command_cancel, options},
     {"board show", "COALITION [ROLE] --task ID [-o FILE]",
-     "Print a task's state and its body, or its result once it is done.", RESULT_KEYS ", outcome",
+     "Print a task's state and its body, or its result once it has one.", RESULT_KEYS ", outcome",
      command_show, options},
+    {"board list", "COALITION [ROLE] [--state STATE] [--tag TAG] [--limit N] [--after NEXT]",
+     "List tasks by state, from the certified maps.", "total, tasks, next", board_browse_list,
+     list_options},
     {0},
 };

@@ -90,6 +90,48 @@ bool board_name_parse(struct mk_id *ret, unsigned *ret_bytes, struct mk_str text
            mk_unhex(ret->b, text.n / 2, text.p, text.n) == 0;
 }
 
+/* --- revision 0 ------------------------------------------------------------------------------- */
+
+bool board_card_of_task(struct board_card *ret, struct mk_bytes key, struct mk_bytes value)
+{
+    static const enum board_stage_tag stages[] = {[board_state_Open] = board_stage_Open,
+                                                  [board_state_Held] = board_stage_Held,
+                                                  [board_state_Done] = board_stage_Done,
+                                                  [board_state_Parked] = board_stage_Failed};
+    struct board_task task;
+
+    if (key.n != sizeof ret->id || mk_decode(&task, &board_task_type, value, NULL, NULL) != 0)
+        return false;
+    *ret = (struct board_card){
+        .name_bytes = BOARD_NAME_BYTES, .seq = task.seq, .posted = task.seq, .author = task.author};
+    memcpy(ret->id.b, key.p, key.n);
+    board_card_follow(ret, &task, stages[task.state.tag]);
+    if (task.state.tag == board_state_Done)
+        ret->result = (struct board_opt_handed){true, {task.seq, task.state.u.done.result}};
+    return true;
+}
+
+/* A card begins with its id. */
+static int listing_by_id(const void *x, const void *y)
+{
+    return memcmp(x, y, sizeof(struct mk_id));
+}
+
+void board_name_cards(struct board_card *cards, size_t n)
+{
+    qsort(cards, n, sizeof *cards, listing_by_id);
+    for (size_t i = 1; i < n; i++) {
+        while (memcmp(&cards[i - 1].id, &cards[i].id, cards[i].name_bytes) == 0)
+            cards[i].name_bytes++;
+        cards[i - 1].name_bytes = (uint8_t)mk_max(cards[i - 1].name_bytes, cards[i].name_bytes);
+    }
+}
+
+struct board_card *board_named_card(struct board_card *cards, size_t n, const struct mk_id *id)
+{
+    return bsearch(id, cards, n, sizeof *cards, listing_by_id);
+}
+
 /* --- finding ---------------------------------------------------------------------------------- */
 
 static int listing_by_age(const void *x, const void *y)
@@ -185,6 +227,14 @@ int board_copy_find(const struct board_copy *c, const struct board_card **ret,
         rv = board_copy_older(c, &done, NULL);
     while (done != NULL && !listing_consider(ret, done, id, bytes));
     return rv == 0 && *ret == NULL ? MK_ENOTFOUND : rv;
+}
+
+struct board_name board_copy_name(const struct board_copy *c, const struct mk_id *id)
+{
+    for (size_t i = 0; i < c->n; i++)
+        if (mk_id_eq(&c->cards[i].id, id))
+            return board_name(id, c->cards[i].name_bytes);
+    return board_name(id, BOARD_NAME_BYTES);
 }
 
 /* --- choosing --------------------------------------------------------------------------------- */

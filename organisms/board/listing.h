@@ -55,12 +55,19 @@ struct board_copy {
     void *arg;
     struct mk_arena *arena; /* lends all results */
 };
+/** For a board at revision 0: what an entry of `tasks` tells, and then the names of all such cards,
+ * which this orders by id. A card counts as posted at its last trace. */
+bool board_card_of_task(struct board_card *ret, struct mk_bytes key, struct mk_bytes value);
+void board_name_cards(struct board_card *cards, size_t n);
+struct board_card *board_named_card(struct board_card *cards, size_t n, const struct mk_id *id);
 /** Oldest first. */
 void board_sort_cards(struct board_card *cards, size_t n);
 /** The task whose id, or short id, has these bytes. MK_ENOTFOUND. MK_ESTALE, here and below: the
  * copy of `finished` is behind that of `tallies`. */
 int board_copy_find(const struct board_copy *c, const struct board_card **ret,
                     const struct mk_id *id, unsigned bytes);
+/** The name of a task of the backlog; of any other, the one that it most likely had. */
+struct board_name board_copy_name(const struct board_copy *c, const struct mk_id *id);
 /** Steps through the done tasks of an author (NULL: of all), newest first. Start with *io NULL; it
  * is NULL again at the end. */
 int board_copy_older(const struct board_copy *c, const struct board_card **io,

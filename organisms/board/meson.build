@@ -1,6 +1,7 @@
-organisms_src += files('cards.c', 'commands.c', 'endings.c', 'listing.c', 'machine.c', 'results.c',
+organisms_src += files('browse.c', 'cards.c', 'commands.c', 'endings.c', 'listing.c', 'machine.c', 'results.c',
   'retention.c', 'rules.c', 'service.c', 'types.c')
 organisms_headers += 'board/board.h'
-organisms_tests += {'board': files('test/test_board.c')}
+organisms_tests += {'board': files('test/test_board.c'), 'board_plans': files('test/test_plans.c')}
 organisms_bench += {'claims': files('bench/claims.c', '../../lib/span/bench/client.c')}
+organisms_bench += {'backlog': files('bench/backlog.c', '../../lib/span/bench/client.c')}
 organisms_live += {'board': files('test/live_board.py')}

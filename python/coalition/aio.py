@@ -19,10 +19,11 @@ from ._checked import checked, whole
 from ._door import Door, Forbidden, Setup, exception_of
 from ._library import MosaikError, NotFound, Unreachable
 from ._sharing import News, Sharing
+from ._tasks import Task, TaskInfo, Tasks
 from .agent import Path
 from .layout import type_of
 
-__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'News', 'Policy', 'Purse', 'Task', 'live']
+__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'News', 'Policy', 'Purse', 'Task', 'TaskInfo', 'live']
 
 OLDEST = '#0~00000000'  # as `after`: from the oldest item that is kept
 _PAGE, _WAIT_S = 50, 50  # the most that one read allows
@@ -66,7 +67,7 @@ class Answer:
     text: str
 
 
-class Agent(Sharing):
+class Agent(Sharing, Tasks):
     """One agent in one coalition; use it with `async with`. It runs on the event loop, so give long
     computations to asyncio.to_thread(). Cancelling a call ends its wait.
 
@@ -182,41 +183,6 @@ class Agent(Sharing):
         answer = await self._call('ask', once=secrets.token_hex(16) if once is None else once, text=text, wait_s=wait)
         return Answer(answer['ref'], answer['untrusted'])
 
-    async def post_task(self, text: str, *, cites: Sequence[str] = (), once: Optional[str] = None) -> str:
-        """Puts a task on the board. Its result is a trace that cites this ref."""
-        return await self._act('post_task', once, text=text, cites=cites)
-
-    async def cancel_task(self, ref: str, reason: str = '', *, once: Optional[str] = None) -> str:
-        """Ends a task that this agent posted, for good. The mandate must allow `review_task`."""
-        return await self._act('review_task', once, task=ref, verdict='cancel', text=reason)
-
-    async def _take(self, ref: Optional[str], minutes: int) -> str:
-        boards = [s['surface'] for s in (await self.overview())['items'] if 'take_task' in s['can']]
-        while ref is None and boards:
-            seen = (await self._call('read', surface=boards[0], limit=1))['next']
-            with contextlib.suppress(NotFound):
-                return await self._act('take_task', None, minutes=minutes)
-            await self.read(boards[0], after=seen, wait=_RETRY_S)  # a lease also ends without a trace
-        return await self._act('take_task', None, task=ref, minutes=minutes)
-
-    @contextlib.asynccontextmanager
-    async def task(self, ref: Optional[str] = None, *, minutes: int = 10) -> AsyncIterator[Task]:
-        """Takes that task, or waits for any. Its lease is renewed for up to `minutes`. Unless the block
-        calls done() or fail(), it has failed if the block raised an Exception, and is given back otherwise."""
-        taken = await self.verify(await self._take(ref, minutes))
-        task = Task(self, taken.ref, taken.value['body'].decode(errors='replace'))
-        try:
-            yield task
-        except Exception as e:
-            if not task.finished:
-                with contextlib.suppress(MosaikError):  # a board before revision 1 only knows giving back
-                    await task.fail(type(e).__name__)  # its message may hold a secret
-            raise
-        finally:
-            if not task.finished:
-                with contextlib.suppress(MosaikError):  # then its lease runs out
-                    await self._act('finish_task', None, task=task.ref)
-
     async def run(self, policy: Policy) -> None:
         """Shows the policy what it follows, from the oldest item on, until cancelled. Publishes nothing."""
         followed = [_Cursor(self, surface, OLDEST) for surface in policy.follows]
@@ -285,27 +251,6 @@ class _Cursor:
         if moved and not self.more:
             self.before, self.now = self.now, {}
         return page
-
-
-@dataclass
-class Task:
-    """A task that the agent holds. Its text was written by others."""
-    agent: Agent
-    ref: str
-    text: str
-    finished: bool = False
-
-    async def done(self, result: str, *, cites: Sequence[str] = (), once: Optional[str] = None) -> str:
-        """Hands in the result. Stale: the lease ended and the task went to another."""
-        ref = await self.agent._act('finish_task', once, task=self.ref, result=result, cites=cites)
-        self.finished = True
-        return ref
-
-    async def fail(self, reason: str = '', *, once: Optional[str] = None) -> str:
-        """Gives the task up, which counts as one of its attempts."""
-        ref = await self.agent._act('finish_task', once, task=self.ref, outcome='failed', result=reason)
-        self.finished = True
-        return ref
 
 
 class Purse:

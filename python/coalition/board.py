@@ -24,9 +24,16 @@ _CITES = 'cites:*' + POINTER
 _COMMAND = type_of('BoardCommand(Post=0{nonce:u64,body:bytes,%s},Mark=1{task:id,amount:u32,%s},Claim=2{task:id},'
                    'Renew=3{task:id,fence:u32},Release=4{task:id,fence:u32},'
                    'Done=5{task:id,fence:u32,result:bytes,%s},Fail=6{task:id,fence:u32,reason:str},'
-                   'Cancel=7{task:id,reason:str},CancelAll=8{author:peer,reason:str})' % (_CITES, _CITES, _CITES))
-_QUERY = type_of('BoardQuery(Next=0{peer:peer},Show=1{task:id},Terms=2,Outcome=3{task:id})')
-_OUTCOME = type_of('?BoardOutcome{seq:u64,cause:(GivenBack=0,Failed=1,Lapsed=2,Expired=3,Cancelled=4),'
+                   'Cancel=7{task:id,reason:str},CancelAll=8{author:peer,reason:str},'
+                   'Plan=9{nonce:u64,body:bytes,%s,after:*id,tags:*str,review:bool,attachments:*id},'
+                   'Take=10{task:id,ms:u64},Submit=11{task:id,fence:u32,result:bytes,%s,attachments:*id},'
+                   'GiveBack=12{task:id,fence:u32,reason:str},Accept=13{task:id,fence:u32,reason:str},'
+                   'Redo=14{task:id,fence:u32,reason:str})' % ((_CITES,) * 5))
+_QUERY = type_of('BoardQuery(Next=0{peer:peer},Show=1{task:id},Terms=2,Outcome=3{task:id},'
+                 'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6)')
+_TEXTS = type_of('BoardTexts{body:bytes,result:bytes}')
+_HEADS = type_of('BoardHeads{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64}')
+_OUTCOME = type_of('?BoardOutcome{seq:u64,cause:(GivenBack=0,Failed=1,Lapsed=2,Expired=3,Cancelled=4,Redo=5,Accepted=6),'
                    'by:peer,reason:str}')
 _ENTRY = type_of('BoardEntry{id:id,seq:u64,author:peer,state:(Open=0,Held=1{by:peer,until_ms:u64},'
                  'Done=2{by:peer,result:id},Parked=3),fence:u32,lapsed:u8,strength:u64,at_ms:u64,'
@@ -35,20 +42,31 @@ _TERMS = type_of('Board{half_life:u64,lease:u64,attempts:u8,claims:u16,open:u32,
 _NOT_FOUND = -5
 _RENEWALS_PER_LEASE = 3
 _REASON_BYTES, _BATCH = 1024, 256
+_STATES = {'Open': 'ready', 'Blocked': 'blocked', 'Held': 'held', 'Submitted': 'review', 'Done': 'done',
+           'Failed': 'failed', 'Cancelled': 'cancelled'}
+_UNFINISHED = ('ready', 'blocked', 'held', 'review')
+_ARTIFACT = 'blake3:'
 
 
 def _cut(reason: str) -> str:
     return reason.encode(errors='replace')[:_REASON_BYTES].decode(errors='ignore')
 
 
+def _hashes(attachments: Sequence[str]) -> list[str]:
+    return [artifact.removeprefix(_ARTIFACT) for artifact in attachments]
+
+
 class Board:
-    """The board behind a bond. timeout: seconds for each command."""
+    """The board behind a bond. timeout: seconds for each command. A task is named by its id or its short id."""
 
     @checked
     def __init__(self, bond: Bond, timeout: float = 10) -> None:
         self.bond, self.timeout = bond, timeout
+        self._copies: dict[str, Any] = {}
 
     def _send(self, command: str, **fields: Any) -> dict[str, Any]:
+        if 'task' in fields:
+            fields['task'] = self._id(fields['task'])
         outcome = self.bond.execute(_COMMAND.encode({command: fields}), self.timeout)
         return dict(decode(self.bond.agent, _ENTRY, outcome.answer))
 
@@ -57,11 +75,84 @@ class Board:
         """The board's content; times are in ms."""
         return dict(ask(self.bond, _QUERY.encode('Terms'), _TERMS, self.timeout))
 
+    def _copy(self, name: str) -> Any:
+        """The certified copy of a map, with all that happened before this call."""
+        heads = ask(self.bond, _QUERY.encode('Heads'), _HEADS, self.timeout)
+        if heads['revision'] == 0:
+            raise fail(REFUSED, 'the board has cards once every member of its committee is upgraded')
+        if name not in self._copies:
+            self._copies[name] = self.bond.open(name, self.timeout)
+        self._copies[name].wait(heads[name], self.timeout)
+        return self._copies[name]
+
+    def _shown(self, card: dict[str, Any], now_ms: int) -> dict[str, Any]:
+        lapsed = card['stage'] == 'Held' and card['until_ms'] <= now_ms
+        return {**card, 'task': 't-' + card['id'][:2 * card['name_bytes']],
+                'state': 'ready' if lapsed else _STATES[card['stage']],
+                **{bits: [task for i, task in enumerate(card['after']) if card[bits] >> i & 1]
+                   for bits in ('waiting', 'stuck')}}
+
+    def _id(self, task: str) -> str:
+        return str(self.card(task)['id']) if task.startswith('t-') else task
+
     @checked
-    def post(self, body: bytes, *, cites: Sequence[Any] = (), nonce: Optional[int] = None) -> str:
-        """Returns the task's id. The same post again changes nothing; another with its nonce is Refused."""
-        nonce = secrets.randbits(64) if nonce is None else nonce
-        return str(self._send('Post', nonce=nonce, body=body, cites=cites)['id'])
+    def card(self, task: str) -> dict[str, Any]:
+        """The task's certified card (board.h), with its short id as `task`, its `state` as tasks() names it,
+        and `waiting` and `stuck` as lists of ids. NotFound: the board has none."""
+        for name in 'backlog', 'finished':
+            copy = self._copy(name)
+            if task.startswith('t-'):
+                card = next((c for c in copy.values() if task[2:] == c['id'][:2 * c['name_bytes']]), None)
+            else:
+                card = copy.get(task)
+            if card is not None:
+                return self._shown(card, self.bond.time_ms())
+        raise fail(_NOT_FOUND, f'the board has no task {task}')
+
+    @checked
+    def tasks(self, state: str = 'open', *, tag: Optional[str] = None) -> list[dict[str, Any]]:
+        """The cards, oldest first, of the tasks that are ready, blocked, held, in review, done, failed or
+        cancelled; or open (the first four), mine (held or handed in), posted (by this key), or all."""
+        wanted = {'open': _UNFINISHED, 'mine': _UNFINISHED, 'posted': _STATES.values(), 'all': _STATES.values(),
+                  **{name: (name,) for name in _STATES.values()}}
+        if state not in wanted:
+            raise ValueError(f'tasks(): state is one of {", ".join(wanted)}')
+        found = {card['id']: card for name in ['backlog'] + ['finished'] * ('done' in wanted[state])
+                 for card in self._copy(name).values()}
+        now_ms, role = self.bond.time_ms(), {'mine': 'worker', 'posted': 'author'}.get(state)
+        cards = (self._shown(card, now_ms) for card in sorted(found.values(), key=lambda card: card['posted']))
+        return [card for card in cards if card['state'] in wanted[state] and (tag is None or tag in card['tags'])
+                and (role is None or card[role] == self.bond.agent.peer)]
+
+    @checked
+    def texts(self, task: str) -> tuple[Optional[bytes], Optional[bytes]]:
+        """The task's body and its result, also one that waits for a review; both checked against its card.
+        None: there is none, or it is kept no more."""
+        card = self.card(task)
+        said = ask(self.bond, _QUERY.encode({'Texts': {'task': card['id']}}), _TEXTS, self.timeout)
+        return (said['body'] if hash_of(said['body']) == card['text'] else None,
+                said['result'] if card['result'] and hash_of(said['result']) == card['result']['hash'] else None)
+
+    @checked
+    def post(self, body: bytes, *, cites: Sequence[Any] = (), nonce: Optional[int] = None, after: Sequence[str] = (),
+             tags: Sequence[str] = (), review: bool = False, attachments: Sequence[str] = ()) -> str:
+        """Returns the task's id. The same post again changes nothing; another with its nonce is Refused. It is
+        ready once the tasks of `after` are done. With `review`, its result waits for accept() or redo()."""
+        post = {'nonce': secrets.randbits(64) if nonce is None else nonce, 'body': body, 'cites': cites}
+        if not (after or tags or review or attachments):
+            return str(self._send('Post', **post)['id'])
+        return str(self._send('Plan', **post, after=[self._id(task) for task in after], tags=tags, review=review,
+                              attachments=_hashes(attachments))['id'])
+
+    @checked
+    def accept(self, task: str, text: str = '') -> None:
+        """Accepts the result that waits for the review of its author."""
+        self._send('Accept', task=task, fence=self.show(task)['fence'], reason=_cut(text))
+
+    @checked
+    def redo(self, task: str, reason: str = '') -> None:
+        """Opens the task again instead. Its next worker finds the reason in its card."""
+        self._send('Redo', task=task, fence=self.show(task)['fence'], reason=_cut(reason))
 
     @checked
     def mark(self, task: str, amount: int, *, cites: Sequence[Any] = ()) -> int:
@@ -90,9 +181,9 @@ class Board:
 
     @checked
     def outcome(self, task: str) -> Optional[dict[str, Any]]:
-        """What last kept a task from being done, if anything: `cause` (GivenBack, Failed, Lapsed, Expired or
-        Cancelled), `by` and `reason`. Refused: the board has no such task."""
-        found = ask(self.bond, _QUERY.encode({'Outcome': {'task': task}}), _OUTCOME, self.timeout)
+        """What last kept a task from being done, if anything: `cause` (GivenBack, Failed, Lapsed, Expired,
+        Cancelled or Redo), `by` and `reason`. Refused: the board has no such task."""
+        found = ask(self.bond, _QUERY.encode({'Outcome': {'task': self._id(task)}}), _OUTCOME, self.timeout)
         return dict(found) if found else None
 
     def _why_parked(self, entry: dict[str, Any]) -> str:
@@ -104,11 +195,13 @@ class Board:
     @checked
     def show(self, task: str) -> dict[str, Any]:
         """The task's fields in the map `tasks`, with id and body. Once it is done, body is its result."""
-        return dict(ask(self.bond, _QUERY.encode({'Show': {'task': task}}), _ENTRY, self.timeout))
+        return dict(ask(self.bond, _QUERY.encode({'Show': {'task': self._id(task)}}), _ENTRY, self.timeout))
 
     @checked
     def result(self, task: str, timeout: float = 10) -> bytes:
         """Waits until the task is done. Refused: it is parked or cancelled. NotFound: the result is gone."""
+        task = self._id(task)
+
         def look() -> Optional[bytes]:
             entry = self.show(task)
             if entry['state'] == 'Parked':
@@ -121,23 +214,26 @@ class Board:
         return poll(self.bond, look, timeout, 'the task is not done')
 
     @checked
-    def claim(self, task: str) -> Task:
-        """Takes this task. Refused says who has it."""
-        entry = self._send('Claim', task=task)
+    def claim(self, task: str, *, seconds: Optional[float] = None) -> Task:
+        """Takes this task for one lease, or for so long. Refused says who has it."""
+        entry = self._send('Claim', task=task) if seconds is None else self._send('Take', task=task, ms=round(1000 * seconds))
         if entry['state'] == 'Parked':
             raise fail(REFUSED, "parked: the task's last attempt has lapsed")
         return Task(self, entry)
 
     @checked
-    def take(self, timeout: float = 10) -> Task:
-        """Takes the strongest task, and of equal ones the nearest. TimedOut: none came."""
-        return poll(self.bond, self._try_take, timeout, 'no task is open')
+    def take(self, timeout: float = 10, *, tags: Sequence[str] = (), seconds: Optional[float] = None) -> Task:
+        """Takes the strongest task with any of the tags, and of equal ones the nearest. TimedOut: none came."""
+        return poll(self.bond, lambda: self._try_take(tags, seconds), timeout, 'no task is open')
 
-    def _try_take(self) -> Optional[Task]:
-        query = _QUERY.encode({'Next': {'peer': self.bond.agent.peer}})
+    def _try_take(self, tags: Sequence[str], seconds: Optional[float]) -> Optional[Task]:
+        peer = self.bond.agent.peer
+        query = _QUERY.encode({'Pick': {'peer': peer, 'tags': tags}} if tags else {'Next': {'peer': peer}})
         for task in ask(self.bond, query, type_of('*id'), self.timeout):
+            if tags and not set(tags) & set(self._copy('backlog').get(task, {}).get('tags', ())):
+                continue  # a suggestion is one member's word
             try:
-                return self.claim(task)
+                return self.claim(task, seconds=seconds)
             except Refused as e:
                 if e.rule not in ('held', 'done', 'parked', 'task'):
                     raise
@@ -172,9 +268,19 @@ class Task:
         """Starts the lease again."""
         self._send('Renew')
 
-    def release(self) -> None:
+    @checked
+    def extend(self, seconds: float) -> None:
+        """Keeps the task for at least so long from now, without renewals."""
+        self._send('Renew')  # which is refused if the task was lost; Take would claim it anew
+        self.board.claim(self.id, seconds=seconds)
+
+    @checked
+    def release(self, reason: str = '') -> None:
         """Gives the task back."""
-        self._send('Release')
+        if reason:
+            self._send('GiveBack', reason=_cut(reason))
+        else:
+            self._send('Release')
         self.held = False
 
     @checked
@@ -184,9 +290,12 @@ class Task:
         self.held = False
 
     @checked
-    def done(self, result: bytes = b'', *, cites: Sequence[Any] = ()) -> None:
+    def done(self, result: bytes = b'', *, cites: Sequence[Any] = (), attachments: Sequence[str] = ()) -> None:
         """Refused: the lease lapsed and another agent took the task."""
-        self._send('Done', result=result, cites=cites)
+        if attachments:
+            self._send('Submit', result=result, cites=cites, attachments=_hashes(attachments))
+        else:
+            self._send('Done', result=result, cites=cites)
         self.held = False
 
     def _keep(self, every: float) -> None:

@@ -14,6 +14,7 @@ import threading
 from pathlib import Path
 
 from builds import built, date_of, must, replace
+from door_bed import Door
 from live_bed import PROGRAM, ROOT, Up, unharmed
 from program import use_program
 from tap import PATIENCE, note, play, until
@@ -62,12 +63,32 @@ def revisions(up):
     return [r['in_force'] for n in nodes(up) for c in n.get('components', []) for r in c.get('revisions', [])]
 
 
+def at_the_door(up, name):
+    """What our door can do at revision 0, with a member of either build."""
+    must(PROGRAM, 'agent', 'new', name, '-o', home := Path(up.dir).parent / name)
+    with Door(up.file, '--home', str(home)) as door:
+        def act(tool, **arguments):
+            return door.tool(tool, once=str(next(door.ids)), **arguments)
+
+        tasks = [act('post_task', text=f'{name} {i}')['task'] for i in range(2)]
+        assert [row['untrusted']['title'] for row in door.tool('tasks', state='posted')['items']] == [f'{name} 0', f'{name} 1']
+        assert tasks[0] in [row['task'] for row in board(PROGRAM, up, 'list')[1]['tasks']]
+        assert 'upgraded' in door.fails('refused', 'post_task', once='plan', text='later', after=tasks)['what']
+        act('take_task', task=tasks[0])
+        assert act('finish_task', task=tasks[0], outcome='failed')['state'] == 'ready'
+        for minutes in 1, 2:
+            assert act('take_task', task=tasks[1], minutes=minutes)['untrusted'] == f'{name} 1'
+        act('finish_task', task=tasks[1], result='ok')
+        assert door.tool('tasks', task=tasks[1])['untrusted'] == {'text': f'{name} 1', 'result': 'ok'}
+
+
 def roll(up, old, workers):
     unwanted = board(old, up, 'post', '--body', 'unwanted')[1]['task']
     for member in sorted(up.members):
         status, _, said = board(PROGRAM, up, 'cancel', '--task', unwanted)
         assert status != 0 and 'once every member of the committee is upgraded' in said, said
         assert not any(revisions(up))
+        at_the_door(up, 'at-' + member)
         for leader in up.members.values():  # each build leads the other, and all have one state
             must(PROGRAM, 'committee', up.file, '--transfer', leader['peer'], '--key', up.key)
             must(PROGRAM, 'committee', up.file, '--check', '--key', up.key, *WAIT)
