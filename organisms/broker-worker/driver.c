@@ -21,7 +21,7 @@
 
 const struct mk_metric broker_worker_metrics[] = {
     {"broker_model_seconds", NULL, "Time that the model took for a prompt.", false},
-    {"broker_model_failures_total", NULL, "Prompts on which the model hung or ended.", true},
+    {"broker_model_failures_total", NULL, "Prompts on which the model hung or failed.", true},
     {0}};
 
 struct queued_job {
@@ -148,9 +148,7 @@ static void driver_answered(struct broker_model *m, int status, struct mk_str te
     if (status != 0) {
         rule = "model";
         w->failures++;
-        mk_host_log(w->host,
-                    "the model %s and is started again; run its command by hand to see its errors",
-                    status == MK_ETIMEDOUT ? "did not answer in time" : "failed");
+        mk_host_log(w->host, "the model gave no answer: %s", m->why.text);
     } else if (broker_text_check(text, w->content.answer_bytes, NULL) != 0) {
         rule = "answer";
     }
@@ -327,11 +325,11 @@ static int driver_start(struct mk_driver *d, struct mk_host *h, struct mk_fault 
     rv = driver_read_seats(w, reterr);
     if (rv == 0)
         rv = lattice_source_bond(mk_host_network(h), &w->bond, &w->broker, "broker", reterr);
-    if (rv != 0)
-        return rv;
-    broker_model_start(&w->model, w->loop);
-    driver_follow(&w->rebind);
-    return 0;
+    if (rv == 0)
+        rv = broker_model_start(&w->model, w->loop, reterr);
+    if (rv == 0)
+        driver_follow(&w->rebind);
+    return rv;
 }
 
 static void driver_stop(struct mk_driver *d)
@@ -383,7 +381,10 @@ static int driver_configure(struct worker *w, const struct coa_start *s, struct 
     w->broker = broker_source_of(parts.broker);
     w->seat_path = mk_files_join(&w->arena, s->folder, settings->seat);
     w->mint_path = mk_files_join(&w->arena, s->folder, settings->mint);
-    w->model = (struct broker_model){driver_answered, settings->timeout, settings->warmup};
+    w->model = (struct broker_model){driver_answered, settings->timeout, settings->warmup,
+                                     .room = w->content.answer_bytes};
+    if (settings->api_key.n > 0)
+        w->model.key_file = mk_files_join(&w->arena, s->folder, settings->api_key);
     return broker_model_init(&w->model, settings->model, s->folder, reterr);
 }
 

@@ -23,6 +23,7 @@
 #define WORKERS 3u
 #define PAYLOAD_MIN 512u
 #define APERTIUM_FILES "/usr/share/apertium/apertium-eng-spa/*eng-spa.[!s]*"
+#define ENDPOINT_WINDOW_MS 120000u /* a language model takes seconds for each prompt */
 #define ADAPTER "apertium.py"
 
 extern const char *const broker_embedded[][2];
@@ -67,16 +68,22 @@ static struct mk_b32 new_draw_seat(struct mk_env *loop, struct lattice_seat *ret
 
 /* --- the model -------------------------------------------------------------------------------- */
 
+/* Workers run in another folder than this command. */
+static struct mk_str new_whole_path(struct making *m, const char *path)
+{
+    char whole[PATH_MAX];
+
+    return mk_arena_str(&m->tool->arena, mk_str_of(realpath(path, whole) != NULL ? whole : path));
+}
+
 static int new_add_file(struct making *m, const char *path)
 {
     const size_t i = m->worker.files.n;
-    char whole[PATH_MAX];
 
     if (i == BROKER_MODEL_FILES_MAX)
         return mk_fault(&m->fault, MK_ELIMIT, "a model has at most %u files",
                         BROKER_MODEL_FILES_MAX);
-    m->paths[i] =
-        mk_arena_str(&m->tool->arena, mk_str_of(realpath(path, whole) != NULL ? whole : path));
+    m->paths[i] = new_whole_path(m, path);
     m->worker.files.n++;
     return broker_file_hash(&m->files[i], m->paths[i].p, &m->fault);
 }
@@ -102,27 +109,52 @@ static int new_use_apertium(struct making *m)
     return rv;
 }
 
+static int new_use_endpoint(struct making *m, const char *model, const char *key_file)
+{
+    struct broker_endpoint e = {0};
+    int rv = broker_endpoint_init(&e, mk_str_of(model), &m->fault);
+
+    if (rv == 0 && key_file != NULL) {
+        m->settings.api_key = new_whole_path(m, key_file);
+        rv = broker_endpoint_authorize(&e, m->tool->loop, key_file, &m->fault);
+    }
+    if (rv == 0 && !coa_tool_has(m->tool, "--name"))
+        m->worker.model = mk_arena_str(&m->tool->arena, mk_str_of(mk_buf_text(&e.model)));
+    if (!coa_tool_has(m->tool, "--window"))
+        m->window_ms = ENDPOINT_WINDOW_MS;
+    broker_endpoint_done(&e);
+    return rv;
+}
+
 static int new_choose_model(struct making *m)
 {
     const char *model = coa_tool_word(m->tool, "--model", 0),
                *name = coa_tool_word(m->tool, "--name", 0);
-    const bool own = model != NULL && strncmp(model, "exec:", strlen("exec:")) == 0;
+    const char *key_file = coa_tool_word(m->tool, "--api-key", 0);
+    const bool endpoint = model != NULL && mk_str_starts(mk_str_of(model), BROKER_ENDPOINT),
+               own = endpoint || (model != NULL && mk_str_starts(mk_str_of(model), "exec:"));
     int rv = 0;
 
     m->worker = (struct broker_worker_content){.model = mk_str_of(name != NULL ? name : BROKER_TOY),
                                                .files.v = m->files};
     m->settings.model = mk_str_of(own ? model : BROKER_TOY);
-    if (own != (name != NULL) || (!own && coa_tool_has(m->tool, "--file")))
+    if (endpoint)
+        rv = new_use_endpoint(m, model, key_file);
+    else if (key_file != NULL)
+        return mk_fault(&m->fault, MK_EINVALID,
+                        "--api-key needs --model " BROKER_ENDPOINT "MODEL@URL");
+    else if (own != (name != NULL) || (!own && coa_tool_has(m->tool, "--file")))
         return mk_fault(
             &m->fault, MK_EINVALID,
-            "--model exec:COMMAND needs --name, and no other model takes --name or --file");
+            "--model exec:COMMAND needs --name, and no built-in model takes --name or --file");
     if (model == NULL || strcmp(model, "apertium") == 0) {
         rv = new_use_apertium(m);
         return model == NULL && rv == MK_ENOTFOUND ? 0 : rv;
     }
     if (!own && strcmp(model, BROKER_TOY) != 0)
         return mk_fault(&m->fault, MK_EINVALID,
-                        "--model: expected apertium, " BROKER_TOY " or exec:COMMAND");
+                        "--model: expected " BROKER_ENDPOINT
+                        "MODEL@URL, exec:COMMAND, apertium or " BROKER_TOY);
     for (unsigned i = 0; rv == 0 && coa_tool_word(m->tool, "--file", i) != NULL; i++)
         rv = new_add_file(m, coa_tool_word(m->tool, "--file", i));
     return rv;
@@ -312,9 +344,12 @@ static int new_make(struct making *m)
         coa_tool_print(
             m->tool,
             "Wrote %s. Its secrets are in %s/seats.\nIts model is %s. Run and test it with\n\n"
-            "  coalition up %s --http\n  coalition broker smoke %s --model '%s'",
+            "  coalition up %s --http\n  coalition broker smoke %s --model '%s'%s",
             file, m->dir, new_model_notice(m), file, file,
-            strchr(m->settings.model.p, '\'') == NULL ? m->settings.model.p : "exec:COMMAND");
+            strchr(m->settings.model.p, '\'') == NULL ? m->settings.model.p : "exec:COMMAND",
+            mk_str_starts(m->settings.model, BROKER_ENDPOINT)
+                ? " --requests 10 --clients 2 --no-timing"
+                : "");
     return rv;
 }
 

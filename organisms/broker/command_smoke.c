@@ -85,8 +85,7 @@ static void smoke_modelled(struct broker_model *m, int status, struct mk_str tex
     s->questions[s->modelled++].expected = mk_arena_str(&s->b->tool->arena, text);
     broker_tool_extend(s->b, PATIENCE_S);
     if (status != 0)
-        s->error = mk_fault(&s->b->fault, MK_EINVALID,
-                            "--model: it gave no answer; try its command in %s", s->folder);
+        s->error = mk_fault(&s->b->fault, MK_EINVALID, "--model gave no answer: %s", m->why.text);
     else if (s->error == 0 && s->modelled < s->n)
         smoke_model_next(s);
 }
@@ -99,13 +98,15 @@ static int smoke_expect(struct smoke *s)
     if (model == NULL && !broker_model_is_toy(&s->b->parts.content->model))
         return mk_fault(&s->b->fault, MK_EINVALID,
                         "give --model, as in a worker's settings, to check the answers against");
-    s->model = (struct broker_model){smoke_modelled, PATIENCE_S * 1000};
+    s->model = (struct broker_model){smoke_modelled, PATIENCE_S * 1000,
+                                     .key_file = coa_tool_word(s->b->tool, "--api-key", 0),
+                                     .room = s->b->parts.content->answer_bytes};
     rv = broker_model_init(&s->model, mk_str_of(model != NULL ? model : BROKER_TOY), s->folder,
                            &s->b->fault);
-    if (rv == 0) {
-        broker_model_start(&s->model, s->b->loop);
+    if (rv == 0)
+        rv = broker_model_start(&s->model, s->b->loop, &s->b->fault);
+    if (rv == 0)
         smoke_model_next(s);
-    }
     while (rv == 0 && s->error == 0 && s->modelled < s->n)
         rv = broker_tool_wait(s->b, "asking the local model for the expected answers");
     broker_model_done(&s->model);

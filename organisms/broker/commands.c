@@ -143,12 +143,14 @@ static int command_wages(struct coa_tool *t)
 
 static const char *const new_options[] = {
     "-o: Where to write",
-    "--model: apertium, toy.v1 or exec:COMMAND (default: apertium if it is installed, else toy.v1)",
-    "--name: The name and version of an exec: model",
+    "--model: openai:MODEL@URL, exec:COMMAND, apertium or toy.v1 (default: apertium if it is "
+    "installed, else toy.v1)",
+    "--name: The name and version of an exec: or openai: model (default: MODEL)",
+    "--api-key: A file of mode 0600 with the key of an openai: model",
     "--file: A file that determines its answers, such as the weights; repeat it for each",
     "--payload: Bytes of a zipnet message; 386 fewer are left for the text (default: 1024)",
     "--slot: How long a round takes (default: 2s)",
-    "--window: How long the workers have for a slot's prompts (default: 10s)",
+    "--window: How long the workers have for a slot's prompts (default: 10s; 2m for openai:)",
     "--port: The first of six loopback ports (default: random)",
     NULL};
 static const char *const options[] = {
@@ -160,13 +162,16 @@ static const char *const options[] = {
     "--cover: Stay for this many more rounds, and ask in a random one (default: 0)",
     "--requests: Prompts in all (default: 1000)",
     "--clients: Clients, each with a fresh key and one prompt at a time (default: 25)",
-    "--model: exec:COMMAND, run in FILE's folder, gives the expected answers; toy.v1 needs none",
+    "--model: openai:MODEL@URL, or exec:COMMAND run in FILE's folder, gives the expected answers; "
+    "toy.v1 needs none",
+    "--api-key: A file of mode 0600 with the key of an openai: model",
     "--no-timing: Judge only the answers, not latency, slots and retries",
     NULL};
 
 const struct coa_command broker_commands[] = {
     {"broker new",
-     "NAME -o DIR [--model MODEL] [--name TEXT] [--file PATH...] [--payload BYTES] [--slot "
+     "NAME -o DIR [--model MODEL] [--name TEXT] [--api-key FILE] [--file PATH...] [--payload "
+     "BYTES] [--slot "
      "DURATION] [--window DURATION] [--port N]",
      "Write the files of a broker with three workers, its market, zipnet and unseal.",
      "file, model, prompt_bytes", broker_command_new, new_options, .offline = true},
@@ -188,7 +193,8 @@ const struct coa_command broker_commands[] = {
      "workers agree.",
      "text, texts, result", broker_command_ask, options},
     {"broker smoke",
-     "FILE [--requests N] [--clients N] [--model MODEL] [--wallet DIR] [--no-timing]",
+     "FILE [--requests N] [--clients N] [--model MODEL] [--api-key FILE] [--wallet DIR] "
+     "[--no-timing]",
      "Send many prompts, and check each answer and the latency.\nWithout --wallet it sells itself "
      "free coupons, with --key or else seats/operator-1.key beside FILE. The status is 1 if a "
      "check fails.",

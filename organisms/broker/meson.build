@@ -1,5 +1,5 @@
 organisms_src += files('client.c', 'command_ask.c', 'command_new.c', 'command_smoke.c', 'commands.c', 'coupon.c',
-  'dashboard.c', 'driver.c', 'machine.c', 'model.c', 'os.c', 'parts.c', 'prompt.c', 'requests.c', 'sales.c',
+  'dashboard.c', 'driver.c', 'endpoint.c', 'machine.c', 'model.c', 'os.c', 'parts.c', 'prompt.c', 'requests.c', 'sales.c',
   'service.c', 'settle.c', 'shop.c', 'types.c', 'wallet.c')
 organisms_src += custom_target(output: 'broker_embedded.c', input: 'apertium.py',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'broker_embedded', meson.current_source_dir(), '@INPUT@'])
@@ -9,3 +9,5 @@ organisms_tests += {'broker': files('test/test_broker.c', '../../lib/span/test/b
 organisms_vectors += files('test/smoke_vector.c', 'test/vectors.c')
 organisms_live += {'broker': files('test/live_broker.py')}
 organisms_long += {'broker_long': files('test/long_broker.py')}
+organisms_heavy += {'broker_endpoint': files('test/live_endpoint.py')}
+organisms_interop += {'broker_ollama': files('test/interop_ollama.py')}

@@ -87,7 +87,9 @@ static void model_deliver(struct mk_timer *t)
 
     m->answer = (struct mk_buf){0};
     m->waiting = false;
-    if (m->status != 0) {
+    if (m->status != 0 && m->command.n > 0) {
+        mk_fault(&m->why, m->status, "it %s; run its command by hand to see its errors",
+                 m->status == MK_ETIMEDOUT ? "did not answer in time" : "failed");
         model_kill(m);
         model_spawn(m);
     }
@@ -118,15 +120,48 @@ static void model_end(struct mk_process *p, int status)
         model_conclude(m, MK_EIO);
 }
 
+/* --- the endpoint ----------------------------------------------------------------------------- */
+
+static void model_completed(struct mk_http_call *c, int status,
+                            const struct mk_http_message *answer, const struct mk_fault *fault)
+{
+    struct broker_model *m = mk_container_of(c, struct broker_model, call);
+
+    if (status != 0)
+        m->why = *fault;
+    else
+        status = broker_endpoint_read(&m->answer, answer, m->room, &m->why);
+    model_conclude(m, status);
+}
+
+/* A server may unload its model at any time, so each text has the time for loading too. */
+static void model_complete(struct broker_model *m, struct mk_str text)
+{
+    const uint32_t ms = (uint32_t)mk_min(m->timeout_ms + m->warmup_ms, (uint64_t)UINT32_MAX);
+    const int rv = broker_endpoint_ask(&m->endpoint, m->loop, &m->call, text, m->room, ms, &m->why);
+
+    if (rv != 0)
+        model_conclude(m, rv);
+}
+
+/* --- any model -------------------------------------------------------------------------------- */
+
 int broker_model_init(struct broker_model *m, struct mk_str setting, const char *folder,
                       struct mk_fault *reterr)
 {
     m->process = (struct mk_process){model_text, model_end};
     m->timer.cb = model_deliver;
+    m->call.done = model_completed;
+    if (mk_str_starts(setting, BROKER_ENDPOINT))
+        return broker_endpoint_init(&m->endpoint, setting, reterr);
+    if (m->key_file != NULL)
+        return mk_fault(reterr, MK_EMALFORMED, "only a model " BROKER_ENDPOINT " takes an API key");
     if (mk_str_is(setting, BROKER_TOY))
         return 0;
     if (!mk_str_skip(&setting, EXEC) || setting.n == 0)
-        return mk_fault(reterr, MK_EMALFORMED, "model: expected " EXEC "COMMAND or " BROKER_TOY);
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "model: expected " EXEC "COMMAND, " BROKER_ENDPOINT
+                        "MODEL@URL or " BROKER_TOY);
     /* Its standard error would be the node's log, and models like to echo their input there. */
     mk_buf_put_str(&m->command, "exec 2>/dev/null; CDPATH= cd -- ");
     sources_put_shell_word(&m->command, folder != NULL && *folder != '\0' ? folder : ".");
@@ -134,10 +169,12 @@ int broker_model_init(struct broker_model *m, struct mk_str setting, const char 
     return 0;
 }
 
-void broker_model_start(struct broker_model *m, struct mk_env *loop)
+int broker_model_start(struct broker_model *m, struct mk_env *loop, struct mk_fault *reterr)
 {
     m->loop = loop;
     model_spawn(m);
+    return m->key_file != NULL ? broker_endpoint_authorize(&m->endpoint, loop, m->key_file, reterr)
+                               : 0;
 }
 
 void broker_model_ask(struct broker_model *m, struct mk_str text)
@@ -145,7 +182,9 @@ void broker_model_ask(struct broker_model *m, struct mk_str text)
     const uint64_t now = mk_now(m->loop);
 
     model_spawn(m);
-    if (m->command.n == 0) {
+    if (m->endpoint.url.n > 0) {
+        model_complete(m, text);
+    } else if (m->command.n == 0) {
         broker_toy(&m->answer, text);
         model_conclude(m, 0);
     } else if (!m->running || mk_process_write(&m->process, text) != 0) {
@@ -160,6 +199,8 @@ void broker_model_ask(struct broker_model *m, struct mk_str text)
 void broker_model_done(struct broker_model *m)
 {
     model_kill(m);
+    mk_http_cancel(&m->call);
+    broker_endpoint_done(&m->endpoint);
     mk_timer_stop(&m->timer);
     mk_buf_done(&m->command);
     mk_buf_wipe(&m->answer);

@@ -2,6 +2,8 @@
 #ifndef ORGANISMS_BROKER_MODEL_H
 #define ORGANISMS_BROKER_MODEL_H
 
+#include "broker/endpoint.h"
+
 #include <coalition/service.h>
 #include <mosaik/process.h>
 #include <mosaik/world.h>
@@ -31,7 +33,8 @@ MK_SEQ_DECLARE(broker_worker_paths, mk_text)
     F(S, mk_text, model)                   \
     F(S, broker_worker_paths, files)       \
     F(S, coa_ms, timeout)                  \
-    F(S, coa_ms, warmup)
+    F(S, coa_ms, warmup)                   \
+    F(S, mk_text, api_key)
 MK_STRUCT_DECLARE(broker_worker_settings, BROKER_WORKER_SETTINGS_TABLE)
 
 /** The `model` of a broker's content. The files may come in any order. */
@@ -39,12 +42,17 @@ struct mk_id broker_model_id(struct mk_str name, struct broker_files files);
 bool broker_model_is_toy(const struct mk_id *id);
 void broker_toy(struct mk_buf *out, struct mk_str text);
 
-/** Memory of the caller, who sets the first three fields. */
+/** Memory of the caller, who sets the fields up to `room`. */
 struct broker_model {
-    /** text is lent. MK_ETIMEDOUT, MK_EIO: the process hung or ended, and a new one takes over. */
+    /** text is lent. After a failure `why` has the reason, and a new process takes over. */
     void (*answered)(struct broker_model *m, int status, struct mk_str text);
     uint64_t timeout_ms, warmup_ms; /* for one text; for a new process to load */
+    const char *key_file;           /* of an endpoint, or NULL */
+    size_t room;                    /* an endpoint's answer is cut to so many bytes */
+    struct mk_fault why;            /* holds no words of the model */
     /* private */
+    struct broker_endpoint endpoint;
+    struct mk_http_call call;
     struct mk_env *loop;
     struct mk_buf command, answer;
     struct mk_process process;
@@ -53,10 +61,12 @@ struct broker_model {
     int status;
     struct mk_timer timer;
 };
-/** setting: "toy.v1", or "exec:COMMAND", which runs in folder (NULL: here). MK_EMALFORMED. */
+/** setting: "toy.v1", "openai:MODEL@URL", or "exec:COMMAND", which runs in folder (NULL: here).
+ * MK_EMALFORMED. */
 int broker_model_init(struct broker_model *m, struct mk_str setting, const char *folder,
                       struct mk_fault *reterr);
-void broker_model_start(struct broker_model *m, struct mk_env *loop);
+/** Fails as broker_endpoint_authorize(). */
+int broker_model_start(struct broker_model *m, struct mk_env *loop, struct mk_fault *reterr);
 /** answered() comes once, from the loop. Ask again only then. */
 void broker_model_ask(struct broker_model *m, struct mk_str text);
 /** No callback comes after it. All zero is fine. */

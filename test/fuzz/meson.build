@@ -7,6 +7,7 @@ fuzz_src = files(
   'chain.c',
   'curves.c',
   'cloud.c',
+  'completion.c',
   'login.c',
   'datum.c',
   'door.c',
