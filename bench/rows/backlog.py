@@ -65,7 +65,7 @@ def measure(b: Bench, agents: int, finished: int) -> Figures:
 
 def rows_backlog(b: Bench) -> None:
     """A board keeps the newest 65,536 tasks, so of 100,000 that were finished about 65,200 are still there."""
-    rounds = [(measure(b, 200, 100_000), measure(b, 20, 1000))]
+    rounds = [(measure(b, 200, 5000 if b.quick else 100_000), measure(b, 20, 1000))]
     scale = 'after 100,000 finished tasks (the newest 65,536 are kept) of 200 agents, against 1,000 of 20'
     b.compare(f'door: ms to list ready tasks {scale}', rounds, 'ready', '<= 2')
     b.compare('door: ms to list done tasks, the same', rounds, 'done', '<= 2')
