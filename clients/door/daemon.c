@@ -19,6 +19,7 @@
 
 #define LOG_BYTES_MAX (256u << 10)
 #define LOOK_MS 250u
+#define TRIES_MAX 8u
 /* Others read an agent's streams only from its door, so that stays so long after it has spoken. */
 #define AUDIBLE_MS 600000u
 
@@ -112,6 +113,62 @@ static void daemon_detach(struct daemon *m, int ready)
     close(ready);
 }
 
+/* --- asking ----------------------------------------------------------------------------------- */
+
+/* MK_ENOTFOUND: no door runs, or it has just ended. */
+static int daemon_ask(struct door_link *l, struct mk_env *loop, const char *home, const char *what,
+                      struct mk_fault *reterr)
+{
+    int rv = door_link_connect(l, loop, home, reterr);
+
+    if (rv != 0)
+        return rv;
+    door_link_ask(l, what, json_object(), DOOR_PATIENCE_MS);
+    if (web_has(l->reply, "refused"))
+        return mk_fault(reterr, MK_EREFUSED, "%s: %s", home,
+                        web_get_text(json_object_get(l->reply, "refused"), "what"));
+    if (l->reply == NULL && door_link_is_up(l))
+        return mk_fault(reterr, MK_ETIMEDOUT, "%s: its door, process %d, does not answer", home,
+                        l->pid);
+    return 0;
+}
+
+static int daemon_end(struct mk_env *loop, const char *home, const char *how, struct mk_fault *reterr)
+{
+    struct door_link link = {0};
+    int rv = door_home_check(home, reterr);
+
+    if (rv == 0)
+        rv = daemon_ask(&link, loop, home, how, reterr);
+    if (rv == 0 && !door_link_leave(&link))
+        rv = mk_fault(reterr, MK_ETIMEDOUT, "%s: its door is still ending", home);
+    door_link_close(&link);
+    return rv;
+}
+
+int door_stop(struct mk_env *loop, const char *home, struct mk_fault *reterr)
+{
+    return daemon_end(loop, home, "stop", reterr);
+}
+
+int door_daemon_status(struct coa_tool *t)
+{
+    const char *home = coa_tool_word(t, "HOME", 0);
+    json_t *none = json_pack("{s:b}", "running", false), *status;
+    struct door_link link = {0};
+    struct mk_fault fault;
+    int rv = door_home_check(home, &fault);
+
+    if (rv == 0)
+        rv = daemon_ask(&link, t->loop, home, "status", &fault);
+    status = json_object_get(link.reply, "status");
+    if (rv == 0 || rv == MK_ENOTFOUND)
+        door_outline(t, status != NULL ? status : none);
+    door_link_close(&link);
+    json_decref(none);
+    return coa_tool_fail(t, rv == MK_ENOTFOUND ? 0 : rv, &fault);
+}
+
 /* --- running ---------------------------------------------------------------------------------- */
 
 static bool daemon_is_idle(const struct daemon *m)
@@ -164,6 +221,21 @@ static void daemon_serve(struct daemon *m, int ready)
     mk_timer_stop(&m->timer);
 }
 
+/* A door that is to stay takes the place of one that would end with its clients. */
+static int daemon_open(struct daemon *m, const struct door_options *o, struct mk_fault *reterr)
+{
+    int rv = door_open(&m->door, o, reterr);
+
+    for (unsigned i = 0; rv == MK_EINUSE && !coa_tool_has(m->tool, "--linger") && i < TRIES_MAX; i++) {
+        rv = daemon_end(m->tool->loop, o->home, "yield", reterr);
+        if (rv == MK_ENOTFOUND) /* it is starting or ending */
+            coa_tool_pause(m->tool, LOOK_MS);
+        if (rv == 0 || rv == MK_ENOTFOUND)
+            rv = door_open(&m->door, o, reterr);
+    }
+    return rv;
+}
+
 int door_daemon_run(struct coa_tool *t, const struct door_options *given)
 {
     const bool background = coa_tool_has(t, "--background");
@@ -178,9 +250,9 @@ int door_daemon_run(struct coa_tool *t, const struct door_options *given)
         status = daemon_fork(t, &ready);
     if (status != 0)
         return status;
-    rv = door_open(&m.door, &o, &fault);
+    rv = daemon_open(&m, &o, &fault);
     if (rv != 0)
-        return rv == MK_EINUSE && background ? 0 : coa_tool_fail(t, rv, &fault);
+        return rv == MK_EINUSE && background && coa_tool_has(t, "--linger") ? 0 : coa_tool_fail(t, rv, &fault);
     if (m.door->share->fd < 0 && background)
         status = coa_tool_error(t, MK_EIO, "%s cannot hold a socket, so its door cannot be shared",
                                 o.home);
@@ -188,55 +260,4 @@ int door_daemon_run(struct coa_tool *t, const struct door_options *given)
         daemon_serve(&m, ready);
     door_close(m.door);
     return status;
-}
-
-/* --- asking ----------------------------------------------------------------------------------- */
-
-/* MK_ENOTFOUND: no door runs, or it has just ended. */
-static int daemon_ask(struct door_link *l, struct mk_env *loop, const char *home, const char *what,
-                      struct mk_fault *reterr)
-{
-    int rv = door_link_connect(l, loop, home, reterr);
-
-    if (rv != 0)
-        return rv;
-    door_link_ask(l, what, json_object(), DOOR_PATIENCE_MS);
-    if (web_has(l->reply, "refused"))
-        return mk_fault(reterr, MK_EREFUSED, "%s: %s", home,
-                        web_get_text(json_object_get(l->reply, "refused"), "what"));
-    if (l->reply == NULL && door_link_is_up(l))
-        return mk_fault(reterr, MK_ETIMEDOUT, "%s: its door, process %d, does not answer", home,
-                        l->pid);
-    return 0;
-}
-
-int door_stop(struct mk_env *loop, const char *home, struct mk_fault *reterr)
-{
-    struct door_link link = {0};
-    int rv = door_home_check(home, reterr);
-
-    if (rv == 0)
-        rv = daemon_ask(&link, loop, home, "stop", reterr);
-    if (rv == 0 && !door_link_leave(&link))
-        rv = mk_fault(reterr, MK_ETIMEDOUT, "%s: its door is still ending", home);
-    door_link_close(&link);
-    return rv;
-}
-
-int door_daemon_status(struct coa_tool *t)
-{
-    const char *home = coa_tool_word(t, "HOME", 0);
-    json_t *none = json_pack("{s:b}", "running", false), *status;
-    struct door_link link = {0};
-    struct mk_fault fault;
-    int rv = door_home_check(home, &fault);
-
-    if (rv == 0)
-        rv = daemon_ask(&link, t->loop, home, "status", &fault);
-    status = json_object_get(link.reply, "status");
-    if (rv == 0 || rv == MK_ENOTFOUND)
-        door_outline(t, status != NULL ? status : none);
-    door_link_close(&link);
-    json_decref(none);
-    return coa_tool_fail(t, rv == MK_ENOTFOUND ? 0 : rv, &fault);
 }

@@ -358,7 +358,7 @@ static const char *const run_help[] = {
     HELP_WITH,
     HELP_REACH,
     "--expect: End with 1 unless the file has this fingerprint",
-    "--background: Return once a door runs; it writes to HOME/door.log",
+    "--background: Return once it runs; it writes to HOME/door.log",
     "--linger: End when there was no client for so many seconds, and nothing is due",
     NULL};
 static const char *const new_help[] = {

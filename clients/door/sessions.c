@@ -3,6 +3,7 @@
  *     the client sends                       the door answers
  *     {status: {}}                           {status: what `agent status` prints}
  *     {stop: {}}                             {bye: "stopped"}, and the end of its process
+ *     {yield: {}}                            the same with "replaced", if only clients keep it
  *     {hello: a setup, with protocol, kind,  {welcome: {secrets, note?}}
  *             build?, network?, proxy?, questions?}
  *   and after that
@@ -73,20 +74,32 @@ static void sessions_status(struct door_session *s, json_t *unused)
                   troubles));
 }
 
-static void sessions_stop(struct door_session *s, json_t *unused)
+static void sessions_end_door(struct door_session *s, bool may, const char *farewell, const char *why)
 {
     struct mk_fault fault;
 
-    (void)unused;
-    if (s->share->owner == DOOR_OWNER_PROGRAM) {
-        mk_fault(&fault, MK_EREFUSED, "this door is part of a program; end its process, %d",
+    if (!may) {
+        mk_fault(&fault, MK_EINUSE, "this agent's door runs %s; end its process, %d",
+                 s->share->owner == DOOR_OWNER_PROGRAM ? "as part of a program" : "already",
                  (int)getpid());
-        sessions_refuse(s, MK_EREFUSED, fault.text);
+        sessions_refuse(s, MK_EINUSE, fault.text);
         return;
     }
     /* This copy stays open, so the client sees the end only when the HOME is free. */
     (void)fcntl(s->channel.fd, F_DUPFD_CLOEXEC, 0);
-    door_share_end(s->share, "stopped", "it was stopped");
+    door_share_end(s->share, farewell, why);
+}
+
+static void sessions_stop(struct door_session *s, json_t *unused)
+{
+    (void)unused;
+    sessions_end_door(s, s->share->owner != DOOR_OWNER_PROGRAM, "stopped", "it was stopped");
+}
+
+static void sessions_yield(struct door_session *s, json_t *unused)
+{
+    (void)unused;
+    sessions_end_door(s, s->share->owner == DOOR_OWNER_CLIENTS, "replaced", "`agent run` takes over");
 }
 
 static void sessions_hello(struct door_session *s, json_t *hello)
@@ -257,7 +270,8 @@ static void sessions_message(struct door_channel *channel, json_t *message)
     } kinds[] = {{"mcp", sessions_mcp, true},        {"call", sessions_call, true},
                  {"cancel", sessions_cancel, true},  {"end", sessions_end_input, true},
                  {"listen", sessions_listen, true},  {"hello", sessions_hello, false},
-                 {"status", sessions_status, false}, {"stop", sessions_stop, false}};
+                 {"status", sessions_status, false}, {"stop", sessions_stop, false},
+{"yield", sessions_yield, false}};
     struct door_session *s = SESSION_OF(channel, channel);
 
     if (s->share->farewell != NULL)

@@ -170,7 +170,7 @@ def crash(bed):
 
 
 def stopped(bed):
-    """`stop` ends open calls; a client starts no door until it needs one"""
+    """`stop` ends open calls; a client starts no door until it needs one; `run` takes over"""
     home = bed.home()
     with client(home) as door:
         door.send(door.calling('read', {'surface': pathlib.Path(home).name + ':acts', 'wait_s': 50}))
@@ -178,6 +178,9 @@ def stopped(bed):
         checked('agent', 'stop', home)
         assert 'stopped' in door.receive()['error']['message'] and not status(home)['running']
         door.tool('overview')
+        checked('agent', 'run', home, '--background')
+        assert door.tool('overview') and status(home)['kept_by'] == 'user'
+        assert run('agent', 'run', home)[0] == 1
 
 
 def setups(bed):
