@@ -93,7 +93,6 @@ void door_mcp_read_resource(struct door_exchange *x)
         return;
     arguments = json_pack("{s:s}", "surface", s->name);
     x->request.done = resources_read_done;
-    x->request.timeout_ms = x->client->timeout_ms;
     door_call(x->client->door, &x->request, "read", arguments);
     json_decref(arguments);
 }

@@ -154,6 +154,7 @@ struct door_exchange *door_rpc_begin(struct door_client *client, json_t *message
     json_t *id = json_object_get(message, "id");
 
     x->client = client;
+    x->request.timeout_ms = client->timeout_ms;
     x->message = json_incref(message);
     x->id = json_is_string(id) || json_is_number(id) ? id : NULL;
     x->params = json_object_get(message, "params");
