@@ -1,27 +1,29 @@
 """Lists and claims through the door, on a young board and on one in long use."""
+import contextlib
 import json
 import statistics
 import subprocess
 import time
 from pathlib import Path
-from typing import Any
+from typing import Any, Iterator
 
 from harness import Bench, Figures
 from servers import Up
 
-CALLS, READY = 40, 100
+CALLS, READY = 30, 100
 
 
 class Door:
     """An MCP client on stdio, with a HOME of its own."""
 
     def __init__(self, b: Bench, run: Path) -> None:
-        self.b, self.home = b, run.parent / 'reader'
+        self.home, self.acts = run.parent / 'reader', 0
         subprocess.run([b.coalition, 'agent', 'new', 'reader', '-o', self.home], check=True, capture_output=True)
-        (self.home / 'mandate.toml').write_text('may = { take_task = "9999/h", finish_task = "9999/h" }\n')
+        (self.home / 'mandate.toml').write_text('may = { take_task = "9999/h", finish_task = "9999/h", post_task = "9999/h" }\n')
         self.process = subprocess.Popen([b.coalition, 'mcp', run, '--home', self.home, '--timeout', '60'],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.rpc('initialize', protocolVersion='2025-11-25', capabilities={}, clientInfo={'name': 'bench', 'version': '1'})
+        self.first_ms = self.timed('tasks', state='ready')[0]
 
     def rpc(self, method: str, **params: Any) -> Any:
         assert self.process.stdin and self.process.stdout
@@ -39,15 +41,21 @@ class Door:
         return statistics.median(self.timed('tasks', state=state)[0] for _ in range(CALLS))
 
     def claim_ms(self) -> float:
-        times = []
-        for i in range(CALLS):
-            ms, taken = self.timed('take_task', once=f'take {i}')
-            self.timed('finish_task', once=f'finish {i}', task=taken['task'], result='done')
-            times.append(ms)
-        return statistics.median(times)
+        """It then finishes the task and posts another, so the backlog keeps its size."""
+        self.acts += 1
+        ms, taken = self.timed('take_task', once=str(self.acts))
+        self.timed('finish_task', once=str(self.acts), task=taken['task'], result='done')
+        self.timed('post_task', once=str(self.acts), text=taken['untrusted'])
+        return ms
+
+    def measure(self) -> Figures:
+        return {'ready': self.list_ms('ready'), 'done': self.list_ms('done'), 'first': self.first_ms,
+                'claim': statistics.median(self.claim_ms() for _ in range(CALLS))}
 
 
-def measure(b: Bench, agents: int, finished: int) -> Figures:
+@contextlib.contextmanager
+def in_use(b: Bench, agents: int, finished: int) -> Iterator[Door]:
+    """A door to a board whose agents stay linked, each holding a task."""
     file = b.dir / 'backlog.toml'
     file.write_text('schema_version = 1\nkind = "organism"\nname = "board"\n[content]\ntype = "board"\n')
     with Up(b, file) as up, subprocess.Popen(b.command('backlog_bench', up.run, agents, finished, READY),
@@ -57,17 +65,16 @@ def measure(b: Bench, agents: int, finished: int) -> Figures:
                 raise RuntimeError('backlog_bench failed')
             door = Door(b, up.run)
             with door.process:
-                return {'first': door.timed('tasks', state='ready')[0], 'ready': door.list_ms('ready'),
-                        'claim': door.claim_ms(), 'done': door.list_ms('done')}
+                yield door
         finally:
             crowd.terminate()
 
 
 def rows_backlog(b: Bench) -> None:
-    """A board keeps the newest 65,536 tasks, so of 100,000 that were finished about 65,200 are still there."""
-    rounds = [(measure(b, 200, 5000 if b.quick else 100_000), measure(b, 20, 1000))]
-    scale = 'after 100,000 finished tasks (the newest 65,536 are kept) of 200 agents, against 1,000 of 20'
-    b.compare(f'door: ms to list ready tasks {scale}', rounds, 'ready', '<= 2')
-    b.compare('door: ms to list done tasks, the same', rounds, 'done', '<= 2')
-    b.compare('door: ms to claim a task, the same', rounds, 'claim', '<= 2')
-    b.compare("door: ms of a new door's first list, the same (no target)", rounds, 'first', '>= 0')
+    """A board keeps 65,536 tasks, so the oldest third of the 100,000 is forgotten."""
+    with in_use(b, 200, 5000 if b.quick else 100_000) as old, in_use(b, 20, 1000) as young:
+        rounds = b.alternate(old.measure, young.measure)
+    b.compare('door, ms to list ready tasks: 100,000 done (65,000 kept), 200 agents; 1,000, 20', rounds, 'ready', '<= 2')
+    b.compare('the same, ms to list done tasks', rounds, 'done', '<= 2')
+    b.compare('the same, ms to claim a task', rounds, 'claim', '<= 2')
+    b.compare("the same, ms of a new door's first list (no target)", rounds, 'first', '>= 0')

@@ -29,7 +29,7 @@ extern "C" {
 #define BOARD_TAGS_MAX 8u
 #define BOARD_TAG_MAX 64u /* bytes */
 #define BOARD_ATTACHMENTS_MAX 8u
-#define BOARD_TITLE_MAX 60u   /* bytes */
+#define BOARD_TITLE_MAX 52u   /* bytes */
 #define BOARD_RETURNED_MAX 8u /* peers that a card names as having given it back */
 #define BOARD_NAME_BYTES 4u   /* of its id that a task's name has at least */
 

@@ -54,6 +54,12 @@ struct mk_str board_title_of(struct mk_bytes body)
     struct mk_str line = mk_str_trim(mk_str_cut(&rest, '\n'));
     size_t n = mk_min(line.n, BOARD_TITLE_MAX);
 
+    for (size_t end = n; n < line.n && end > BOARD_TITLE_MAX * 3 / 4; end--) {
+        if (line.p[end] == ' ') { /* rather a word less than half of one */
+            n = end;
+            break;
+        }
+    }
     while (n > 0 && n < line.n && ((uint8_t)line.p[n] & 0xc0) == 0x80)
         n--;
     return n > 0 && mk_utf8_valid(line.p, n) ? (struct mk_str){line.p, n} : MK_STR("");

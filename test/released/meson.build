@@ -11,6 +11,7 @@ test('released_checks', python,
 # They build each release from git, which takes minutes.
 foreach name : ['upgrade', 'upgrade_board', 'upgrade_trust']
   test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
+       env: ['PYTHONPATH=' + root / 'python', 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path()], depends: mosaik_ffi,
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach
 test('released_upgrade_far', python, args: [apart, files('test_upgrade_far.py'), coalition_exe, wire],

@@ -62,7 +62,7 @@ def lists(up, stack):
         page = ann.tool('tasks')
         assert (page['counts'], page['total'], page['more']) == ({'ready': 10, 'done': 90}, 10, False)
         assert [row['task'] for row in page['items']] == ['t-' + task[:8] for task in waiting]
-        assert len(json.dumps(page, separators=(',', ':'))) < 1500
+        assert len(json.dumps(page, separators=(',', ':'))) < 1400
         for arguments, expected in ({}, done), ({'tag': 'odd'}, done[1::2]):
             seen, page = [], {'more': True}
             while page['more']:
