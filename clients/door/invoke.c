@@ -18,6 +18,7 @@ struct invocation {
     json_t *arguments;
     struct door_options options;
     const char **with, **tickets;
+    const char *only; /* the member of the answer that is printed; NULL: all */
     bool help;
 };
 
@@ -259,8 +260,9 @@ static bool invoke_confirm(struct coa_tool *t, const char *question)
     return fgets(line, sizeof line, stdin) != NULL && (line[0] == 'y' || line[0] == 'Y');
 }
 
-static int invoke_report(struct coa_tool *t, json_t *value)
+static int invoke_report(const struct invocation *v, json_t *value)
 {
+    struct coa_tool *t = v->tool;
     json_t *error = json_object_get(value, "error");
     const char *code = web_get_text(error, "code");
     const int err = strcmp(code, "argument") == 0 ? MK_EINVALID
@@ -269,7 +271,9 @@ static int invoke_report(struct coa_tool *t, json_t *value)
                         ? MK_EUNREACHABLE
                         : MK_EREFUSED;
 
-    if (error == NULL || t->json || web_has(error, "untrusted") || web_has(error, "once"))
+    if (v->only != NULL && web_has(value, v->only) && !t->json)
+        coa_tool_print(t, "%s", web_get_text(value, v->only));
+    else if (error == NULL || t->json || web_has(error, "untrusted") || web_has(error, "once"))
         door_outline(t, value);
     return error == NULL ? 0 : coa_tool_error(t, err, "%s: %s", code, web_get_text(error, "what"));
 }
@@ -315,7 +319,7 @@ static int invoke_call(const struct invocation *v)
         status = invoke_ask(&link, t, hello, call);
     }
     if (status == 0)
-        status = invoke_report(t, json_object_get(json_object_get(link.reply, "answer"), "value"));
+        status = invoke_report(v, json_object_get(json_object_get(link.reply, "answer"), "value"));
     door_link_close(&link);
     json_decref(call);
     json_decref(hello);
@@ -348,5 +352,19 @@ int door_invoke(struct coa_tool *t)
         status = invoke_call(&v);
     json_decref(v.arguments);
     json_decref(schema);
+    return status;
+}
+
+int door_invoke_artifact(struct coa_tool *t, const struct door_options *o, const char *tool)
+{
+    const char *path = coa_tool_word(t, "FILE", 0);
+    struct invocation v = {t, .name = tool, .options = *o,
+                           .only = path != NULL ? "artifact" : "path"};
+    int status;
+
+    v.arguments = path != NULL ? json_pack("{s:s}", "path", door_path_absolute(&t->arena, path))
+                               : json_pack("{s:s}", "artifact", coa_tool_word(t, "ID", 0));
+    status = v.arguments != NULL ? invoke_call(&v) : coa_tool_misuse(t, "it is not UTF-8");
+    json_decref(v.arguments);
     return status;
 }

@@ -126,6 +126,29 @@ static int service_stop(struct coa_tool *t)
     return 0;
 }
 
+static int service_artifact(struct coa_tool *t, const char *tool)
+{
+    struct door_options o = {coa_tool_word(t, "--file", 0), coa_tool_word(t, "--home", 0)};
+    int status = service_options(t, &o);
+
+    return status != 0 ? status : door_invoke_artifact(t, &o, tool);
+}
+
+static int service_put(struct coa_tool *t)
+{
+    return service_artifact(t, "attach");
+}
+
+static int service_get(struct coa_tool *t)
+{
+    return service_artifact(t, "fetch");
+}
+
+static int service_rm(struct coa_tool *t)
+{
+    return service_artifact(t, "detach");
+}
+
 static int service_new(struct coa_tool *t)
 {
     struct door_home_plan plan = {coa_tool_word(t, "-o", 0), coa_tool_word(t, "NAME", 0),
@@ -368,6 +391,9 @@ static const char *const new_help[] = {
     "--judge: The name or stable id of a judge whose questions it forecasts",
     "--listen: Where other machines read its streams (any port of loopback)",
     NULL};
+#define USAGE_ARTIFACT " --home HOME [--file COALITION] " USAGE_REACH
+static const char *const artifact_help[] = {
+    HELP_HOME, "--file: The coalition, where HOME has no coalition.toml", HELP_REACH, NULL};
 static const char *const card_help[] = {HELP_HOME, HELP_URL, NULL};
 static const char *const answer_help[] = {"--file: The coalition whose committees are believed",
                                           HELP_WITH, NULL};
@@ -407,6 +433,14 @@ static const struct coa_command commands[] = {
     {"agent stop", "HOME", "End an agent's door at once.", "stopped", service_stop, NULL, true},
     {"agent card", "[COALITION] [--home HOME] --url URL", "Print the signed A2A agent card.", NULL,
      service_card, card_help, true},
+    {"artifact put", "FILE" USAGE_ARTIFACT,
+     "Share a file from a folder of the agent's mandate, and print its id.",
+     "artifact, bytes, hours_left", service_put, artifact_help, true},
+    {"artifact get", "ID" USAGE_ARTIFACT,
+     "Save an artifact in HOME/inbox, verified, and print its path.", "path, bytes, untrusted",
+     service_get, artifact_help, true},
+    {"artifact rm", "ID" USAGE_ARTIFACT, "Remove the agent's copy of an artifact.", NULL,
+     service_rm, artifact_help, true},
     {"check answer", "RESULT --file COALITION [--with FILE...]",
      "Check offline that a saved MCP result was certified.", "certified, signers, members, names",
      service_check_answer, answer_help, true},

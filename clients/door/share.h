@@ -25,8 +25,9 @@
     "The value - is standard input. Each tool also takes --json, --timeout S, --with FILE,\n" \
     "--ticket FILE, and --file COALITION where HOME has no coalition.toml."
 
-/* A *setup* is struct door_options as JSON, with absolute paths: {folder, home, file?, expect?, attest?,
- * with, tickets, through, timeout_ms}. Its texts are in hex, since a path need not be UTF-8. */
+/* A *setup* is struct door_options as JSON, with absolute paths: {folder, home, file?, expect?,
+ * attest?, with, tickets, through, timeout_ms}. Its texts are in hex, since a path need not be
+ * UTF-8. */
 
 /** Given. */
 json_t *door_setup_of(const struct door_options *o);
@@ -129,6 +130,8 @@ int door_relay_http(struct coa_tool *t, const struct door_options *o, const char
 int door_daemon_run(struct coa_tool *t, const struct door_options *o);
 int door_daemon_status(struct coa_tool *t);
 int door_invoke(struct coa_tool *t);
+/** Calls attach with FILE, or fetch or detach with ID, and prints the id or the path alone. */
+int door_invoke_artifact(struct coa_tool *t, const struct door_options *o, const char *tool);
 /** A value for people: one line for each member, nested ones indented. With --json, as it is. */
 void door_outline(struct coa_tool *t, json_t *value);
 

@@ -91,7 +91,8 @@ class Page:
                     open(os.path.join(source, name), 'w', encoding='utf-8') as to:
                 to.write(f.read().replace('127.0.0.', self.net))
         shutil.copy(os.path.join(ROOT, 'examples', 'prices'), source)
-        shutil.copytree(os.path.join(ROOT, 'examples', 'agents'), os.path.join(source, 'agents'))
+        for name in 'agents', 'team':
+            shutil.copytree(os.path.join(ROOT, 'examples', name), os.path.join(source, name))
         os.symlink(os.path.join(ROOT, 'organisms'), os.path.join(folder, '.source', 'organisms'))
         self.env = {**os.environ, 'PATH': bin_ + ':' + os.environ['PATH'], 'MACHINES': folder,
                     'HOME': folder, 'SOURCE': os.path.dirname(source), 'LC_ALL': 'C.UTF-8'}
