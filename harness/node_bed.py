@@ -59,8 +59,9 @@ class Node:
         self.keys = dict(key='key', dir='state', listen=self.listen, http=self.http, **keys)
 
     @contextlib.contextmanager
-    def running(self, files, *options, **component):
-        write(self.folder, 'node.toml', toml_lines(**self.keys, components=[dict(file=f, **component) for f in files]))
+    def running(self, files, *options, more=(), **component):
+        components = [*(dict(file=f, **component) for f in files), *more]
+        write(self.folder, 'node.toml', toml_lines(**self.keys, components=components))
         try:
             with self.log.open('w') as log, background('node', self.file, *options, stderr=log) as process:
                 until(lambda: self.metrics() or process.poll() is not None, 'the node to start')

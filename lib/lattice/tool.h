@@ -25,10 +25,13 @@ struct lattice_files {
     struct coa_organism_ids ids[COA_LATTICE_ORGANISMS];
     const struct lattice_clock *clock;
     struct mk_env *loop; /* the command's */
+    const char *file;    /* FILE without a lattice's name */
 };
 /** Reads the word FILE: a lattice file, a coalition file or a directory of `up` with one lattice or
  * some of its organisms, or the file of one organism. */
 int lattice_tool_open(struct coa_tool *t, struct lattice_files *ret);
+/** The same for the lattice of that name in a coalition file. name NULL: the word may be FILE:NAME. */
+int lattice_tool_open_named(struct coa_tool *t, const char *name, struct lattice_files *ret);
 /** Says so if the file lacks this organism. */
 int lattice_tool_need(struct coa_tool *t, const struct lattice_files *f, enum lattice_organism o);
 /** What is left of --timeout; without that option, so many slots more. */

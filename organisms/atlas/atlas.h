@@ -54,6 +54,39 @@ void atlas_card_sign(struct atlas_card *card, const struct mk_id *module_id,
                      const struct mk_key *operator_);
 int atlas_card_verify(const struct atlas_card *card, const struct mk_id *module_id);
 
+/* --- what the committee has observed: surface `observed`, from revision 1 ----------------------
+ */
+
+#define ATLAS_RETIREMENT_TABLE(F, S)   \
+    F(S, mk_retirement_marker, marker) \
+    F(S, mk_evidence_pointer, pointer)
+MK_STRUCT_DECLARE(atlas_retirement, ATLAS_RETIREMENT_TABLE)
+MK_OPTION_DECLARE(atlas_opt_retirement, atlas_retirement)
+/** A member's present deployment; of a lattice, that of its organism which has retired. */
+#define ATLAS_REPORT_TABLE(F, S)                                                       \
+    F(S, mk_id, member) /* its stable id */                                            \
+    F(S, mk_id, deployment)                                                            \
+    F(S, mk_id, content_hash)                                                          \
+    F(S, mk_u64, version)               /* of the Deployment; 0: none, or a lattice */ \
+    F(S, atlas_opt_retirement, retired) /* none also if it goes on under its stable id */
+MK_STRUCT_DECLARE(atlas_report, ATLAS_REPORT_TABLE)
+MK_OPTION_DECLARE(atlas_opt_report, atlas_report)
+/** By a peer of the roster, over "atlas.report.v1" || module_id || pc(report). */
+#define ATLAS_SIGNED_REPORT_TABLE(F, S) \
+    F(S, atlas_report, report)          \
+    F(S, mk_peer, peer)                 \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(atlas_signed_report, ATLAS_SIGNED_REPORT_TABLE)
+#define ATLAS_VOTE_TABLE(F, S) \
+    F(S, mk_peer, peer)        \
+    F(S, mk_id, digest) /* H(pc(Report)) */
+MK_STRUCT_DECLARE(atlas_vote, ATLAS_VOTE_TABLE)
+MK_SEQ_DECLARE(atlas_votes, atlas_vote)
+#define ATLAS_OBSERVED_TABLE(F, S)                             \
+    F(S, atlas_opt_report, report) /* the last that counted */ \
+    F(S, atlas_votes, votes)       /* for later ones that do not count yet */
+MK_STRUCT_DECLARE(atlas_observed, ATLAS_OBSERVED_TABLE)
+
 /* --- commands -------------------------------------------------------------------------- */
 
 #define ATLAS_SET_OPERATOR_TABLE(F, S) \
@@ -63,9 +96,10 @@ int atlas_card_verify(const struct atlas_card *card, const struct mk_id *module_
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(atlas_set_operator, ATLAS_SET_OPERATOR_TABLE)
 
-#define ATLAS_COMMAND_TABLE(F, S)         \
-    F(S, Publish, 0, atlas_card, publish) \
-    F(S, SetOperator, 1, atlas_set_operator, set_operator)
+#define ATLAS_COMMAND_TABLE(F, S)                          \
+    F(S, Publish, 0, atlas_card, publish)                  \
+    F(S, SetOperator, 1, atlas_set_operator, set_operator) \
+    F(S, Report, 2, atlas_signed_report, report) /* from revision 1 */
 MK_ENUM_DECLARE(atlas_command, ATLAS_COMMAND_TABLE)
 
 /** Fills the signature, by the operator before (or the default one): over "atlas.operator.v1" ||
@@ -113,6 +147,19 @@ int atlas_card_of(const struct mk_map *m, const struct mk_member_id *member, str
 /** Iterates the cards in the order of H(key); *cursor zero first. */
 bool atlas_next(const struct mk_map *m, struct mk_id *cursor, struct atlas_card *ret,
                 struct mk_arena *arena);
+/** Follows `observed`. It does not sync while the committee works by revision 0. */
+int atlas_read_observed(struct mk_bond *b, struct mk_map **ret, const struct mk_map_cbs *cbs,
+                        void *owner);
+/** A member by its card and by what was observed. A certified marker overrules the card. */
+struct atlas_standing {
+    bool has_card;
+    struct atlas_status status;
+    struct mk_opt_id successor;
+    struct atlas_opt_report observed;
+};
+/** observed may be NULL. Lent from arena and the maps. */
+struct atlas_standing atlas_standing_of(const struct mk_map *cards, const struct mk_map *observed,
+                                        const struct mk_id *stable_id, struct mk_arena *arena);
 /** One card by a proof, without following; blocks. MK_ENOTFOUND is proven absence. */
 int atlas_get_wait(struct mk_bond *b, const struct mk_member_id *member, uint64_t max_age_ms,
                    uint32_t timeout_ms, struct atlas_card *ret, struct mk_arena *arena,
@@ -122,6 +169,10 @@ int atlas_get_wait(struct mk_bond *b, const struct mk_member_id *member, uint64_
  * returned. */
 int atlas_successor(const struct mk_map *m, const struct mk_id *stable_id,
                     struct mk_id *ret_stable_id, struct mk_fault *reterr);
+/** The same by atlas_standing_of(). */
+int atlas_successor_observed(const struct mk_map *cards, const struct mk_map *observed,
+                             const struct mk_id *stable_id, struct mk_id *ret_stable_id,
+                             struct mk_fault *reterr);
 /** Publishes a signed card; certified; blocks. MK_EREFUSED with the rule; MK_ESTALE: the
  * stored card's version is as high, read it again. */
 int atlas_publish_wait(struct mk_bond *b, const struct atlas_card *card, uint32_t timeout_ms,

@@ -1,49 +1,74 @@
 /* commands.c - the commands `coalition atlas ...`. */
 #include "atlas/internal.h"
 
+#include <coalition/members.h>
+#include <mosaik/distance.h>
+#include <mosaik/text.h>
 #include <mosaik/world.h>
 
 #include <inttypes.h>
 #include <string.h>
 #include <strings.h>
 
-/** A member id, or the stable id that it comes from. */
-static int command_role(struct coa_tool *t, const char *name, struct mk_member_id *ret)
+#define COMMAND_OBSERVED_MS 2000u /* a committee at revision 0 never serves `observed` */
+#define COMMAND_OBSERVED_TRIPS 4u
+
+/** The members of the catalogue, by the file that was opened. */
+static size_t command_names(struct coa_tool *t, struct coa_named **ret)
 {
-    const char *role = coa_tool_word(t, name, 0);
-    const struct coa_coalition_config *c;
-    struct coa_atlas_members m;
-    unsigned found = 0;
+    coa_file_names(t->coalition, ret, &t->arena);
+    return t->coalition->config.lattices.n + t->coalition->config.organisms.n;
+}
+
+static struct mk_str command_name_of(struct coa_tool *t, const struct mk_id *id, struct mk_str otherwise)
+{
+    struct mk_arena arena = {0};
+    struct coa_named *v;
+    size_t n = coa_file_names(t->coalition, &v, &arena);
+    const struct coa_named *named = coa_named_by_id(v, n, MK_ID_BYTES(id));
+    struct mk_str name = named != NULL ? mk_arena_str(&t->arena, named->name) : otherwise;
+
+    mk_arena_done(&arena);
+    return name;
+}
+
+/** The stable id that a word names. */
+static int command_named(struct coa_tool *t, const char *name, struct mk_id *ret)
+{
+    const char *word = coa_tool_word(t, name, 0), *known = "none";
+    const struct coa_named *found;
+    struct coa_named *v;
     int status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
+    size_t n;
 
     if (status != 0)
         return status;
-    c = &t->coalition->config;
-    m = coa_atlas_catalogue(&c->lattices, &c->organisms, &t->arena);
-    for (size_t i = 0; i < m.n; i++) {
-        if (mk_str_is(m.v[i].role, role)) {
-            *ret = mk_member_id_of(&m.v[i].stable_id);
-            found++;
-        }
-    }
-    if (found == 1)
+    n = command_names(t, &v);
+    found = coa_named_by_word(v, n, mk_str_of(word));
+    if (found == NULL && t->coalition->config.lattices.n == 1 && strcmp(word, "lattice") == 0)
+        found = v; /* its role */
+    if (found != NULL) {
+        *ret = found->stable_id;
         return 0;
+    }
+    for (size_t i = 0; i < n && i < 8; i++)
+        known = mk_arena_printf(&t->arena, "%s%s%s", i > 0 ? known : "", i > 0 ? ", " : "", v[i].name.p);
     return coa_tool_misuse(t,
                            "%s: expected a member id (40 hex digits) or stable id (64), or the "
-                           "role of exactly one member",
-                           name);
+                           "name or role of exactly one member; the file has: %s",
+                           name, known);
 }
 
 static int command_member(struct coa_tool *t, const char *name, struct mk_member_id *ret)
 {
     struct mk_str text = mk_str_of(coa_tool_word(t, name, 0));
-    struct mk_id id;
+    struct mk_id id = {{0}};
+    int status = 0;
 
-    if (mk_id_unhex(&id, text) == 0)
-        *ret = mk_member_id_of(&id);
-    else if (mk_unhex(ret->b, sizeof ret->b, text.p, text.n) != 0)
-        return command_role(t, name, ret);
-    return 0;
+    if (mk_id_unhex(&id, text) != 0 && mk_unhex(id.b, sizeof ret->b, text.p, text.n) != 0)
+        status = command_named(t, name, &id);
+    *ret = mk_member_id_of(&id);
+    return status;
 }
 
 static int command_bond(struct coa_tool *t, struct mk_bond **ret)
@@ -66,39 +91,93 @@ static void command_print_hint(struct coa_tool *t, struct mk_str hint)
     mk_buf_done(&quoted);
 }
 
-static void command_print_card(struct coa_tool *t, const struct atlas_card *c)
+/** c is NULL for a member without a card. */
+static void command_print_member(struct coa_tool *t, const struct coa_named *m,
+                                 const struct atlas_card *c, const struct atlas_standing *s)
 {
-    if (t->json) {
-        coa_tool_say(t, &atlas_card_type, c);
-        return;
-    }
-    coa_tool_print(t, "%s  %-10.*s %-8s version %" PRIu64, MK_HEX(&c->member_id), (int)c->role.n,
-                   c->role.p, atlas_status_type.fields[c->status.tag].name, c->version);
-    for (size_t i = 0; i < c->endpoint_hints.n; i++)
+    const struct mk_member_id id = mk_member_id_of(&m->stable_id);
+    const struct atlas_report *seen = s->observed.some ? &s->observed.v : NULL;
+    const bool retired = seen != NULL && seen->retired.some;
+
+    coa_tool_print(t, "%s  %-10.*s %-8s %s", MK_HEX(&id), (int)m->name.n, m->name.p,
+                   c != NULL || retired ? atlas_status_type.fields[s->status.tag].name : "-",
+                   c != NULL ? mk_arena_printf(&t->arena, "version %" PRIu64, c->version) : "no card");
+    for (size_t i = 0; c != NULL && i < c->endpoint_hints.n; i++)
         command_print_hint(t, c->endpoint_hints.v[i]);
-    if (c->successor_hint.some)
-        coa_tool_print(t, "    successor %s", MK_HEX(&c->successor_hint.v));
+    if (retired && (c == NULL || c->status.tag != atlas_status_Retired))
+        coa_tool_print(t, "    by its certified marker");
+    else if (!retired && seen != NULL && seen->version > 1)
+        coa_tool_print(t, "    Deployment %" PRIu64 " runs the content %s", seen->version,
+                       MK_HEX(&seen->content_hash));
+    if (s->successor.some) {
+        const struct mk_str name = command_name_of(t, &s->successor.v, MK_STR(""));
+
+        coa_tool_print(t, "    successor %s%s%s", MK_HEX(&s->successor.v), name.n > 0 ? "  " : "", name.p);
+    }
 }
 
-static void command_print_cards(struct coa_tool *t, const struct mk_map *m)
+static void command_print_card(struct coa_tool *t, const struct atlas_card *c)
+{
+    if (t->json)
+        coa_tool_say(t, &atlas_card_type, c);
+    else
+        command_print_member(t, &(struct coa_named){command_name_of(t, &c->stable_id, c->role), c->stable_id}, c,
+                             &(struct atlas_standing){true, c->status, c->successor_hint});
+}
+
+#define LISTED_TABLE(F, S) \
+    F(S, mk_name, name) \
+    F(S, mk_id, stable_id) \
+    F(S, mk_bool, has_card) \
+    F(S, atlas_status, status) \
+    F(S, mk_opt_id, successor) \
+    F(S, atlas_opt_report, observed)
+MK_STRUCT_DECLARE(atlas_listed, LISTED_TABLE)
+MK_STRUCT_DEFINE(atlas_listed, "Listed", LISTED_TABLE)
+
+/** Both maps of an Atlas; `observed` is NULL where it is not served. */
+struct maps {
+    struct mk_map *cards, *observed;
+};
+
+static void command_print_json(struct coa_tool *t, const struct maps *m)
 {
     struct mk_id cursor = {{0}};
     struct mk_buf json = {0};
     struct atlas_card card;
+    struct coa_named *v;
+    const size_t n = command_names(t, &v);
 
     mk_buf_put_str(&json, "{\"cards\":[");
-    for (const char *comma = ""; atlas_next(m, &cursor, &card, &t->arena); comma = ",") {
-        if (t->json) {
-            mk_buf_put_str(&json, comma);
-            mk_print_json(&json, &atlas_card_type, &card);
-        } else {
-            command_print_card(t, &card);
-        }
+    for (const char *comma = ""; atlas_next(m->cards, &cursor, &card, &t->arena); comma = ",") {
+        mk_buf_put_str(&json, comma);
+        mk_print_json(&json, &atlas_card_type, &card);
     }
-    if (t->json)
-        coa_tool_print(t, "%.*s],\"version\":%" PRIu64 ",\"time_ms\":%" PRIu64 "}", (int)json.n,
-                       (const char *)json.p, mk_map_version(m), mk_map_time_ms(m));
-    mk_buf_done(&json);
+    mk_buf_put_str(&json, "],\"members\":[");
+    for (size_t i = 0; i < n; i++) {
+        const struct atlas_standing s = atlas_standing_of(m->cards, m->observed, &v[i].stable_id, &t->arena);
+
+        mk_buf_put_str(&json, i > 0 ? "," : "");
+        mk_print_json(&json, &atlas_listed_type,
+                      &(struct atlas_listed){v[i].name, v[i].stable_id, s.has_card, s.status, s.successor, s.observed});
+    }
+    mk_buf_printf(&json, "],\"version\":%" PRIu64 ",\"time_ms\":%" PRIu64 "}",
+                  mk_map_version(m->cards), mk_map_time_ms(m->cards));
+    coa_tool_print_buf(t, &json);
+}
+
+static void command_print_members(struct coa_tool *t, const struct maps *m)
+{
+    struct coa_named *v;
+    const size_t n = command_names(t, &v);
+
+    for (size_t i = 0; i < n; i++) {
+        const struct atlas_standing s = atlas_standing_of(m->cards, m->observed, &v[i].stable_id, &t->arena);
+        const struct mk_member_id id = mk_member_id_of(&v[i].stable_id);
+        struct atlas_card card;
+
+        command_print_member(t, &v[i], atlas_card_of(m->cards, &id, &card, &t->arena) == 0 ? &card : NULL, &s);
+    }
 }
 
 /** Fills in what the catalogue says of the card's member. */
@@ -121,33 +200,66 @@ static int command_entry(struct coa_tool *t, const char *word, struct atlas_card
                           coa_tool_word(t, word, 0));
 }
 
-/** Binds Atlas and waits for a verified copy of the cards, which the caller closes. */
-static int command_cards(struct coa_tool *t, struct mk_map **ret)
+static void command_close(struct maps *m)
+{
+    if (m->cards != NULL)
+        mk_map_close(m->cards);
+    if (m->observed != NULL)
+        mk_map_close(m->observed);
+    *m = (struct maps){0};
+}
+
+/** Binds Atlas and waits for verified copies. The caller closes them, also after a failure. */
+static int command_maps(struct coa_tool *t, struct maps *io)
 {
     struct mk_fault fault = {{0}};
     struct mk_bond *bond;
-    int rv, status = command_bond(t, &bond);
+    uint32_t patience_ms;
+    int status = command_bond(t, &bond);
 
     if (status == 0)
-        status = coa_tool_fail(t, atlas_read(bond, ret, NULL, NULL), NULL);
+        status = coa_tool_fail(t, atlas_read(bond, &io->cards, NULL, NULL), NULL);
+    if (status == 0)
+        status = coa_tool_fail(t, atlas_read_observed(bond, &io->observed, NULL, NULL), NULL);
+    if (status == 0)
+        status = coa_tool_fail(t, mk_map_wait(io->cards, t->max_age_ms, coa_tool_left_ms(t), &fault), &fault);
     if (status != 0)
         return status;
-    rv = mk_map_wait(*ret, t->max_age_ms, coa_tool_left_ms(t), &fault);
-    if (rv != 0)
-        mk_map_close(*ret);
-    return coa_tool_fail(t, rv, &fault);
+    patience_ms = mk_bond_patience_ms(bond, COMMAND_OBSERVED_MS, COMMAND_OBSERVED_TRIPS);
+    if (mk_map_wait(io->observed, 0, (uint32_t)mk_min(patience_ms, coa_tool_left_ms(t)), &fault) != 0) {
+        coa_tool_note(t, "only cards are shown: what the committee has observed was not served");
+        mk_map_close(io->observed);
+        io->observed = NULL;
+    }
+    return 0;
 }
 
 static int command_list(struct coa_tool *t)
 {
-    struct mk_map *m = NULL;
-    int status = command_cards(t, &m);
+    struct maps m = {0};
+    int status = command_maps(t, &m);
 
-    if (status != 0)
-        return status;
-    command_print_cards(t, m);
-    mk_map_close(m);
-    return 0;
+    if (status == 0 && t->json)
+        command_print_json(t, &m);
+    else if (status == 0)
+        command_print_members(t, &m);
+    command_close(&m);
+    return status;
+}
+
+/** A card, with what overrules it. */
+static int command_print_observed(struct coa_tool *t, const struct atlas_card *card)
+{
+    struct maps m = {0};
+    int status = command_maps(t, &m);
+
+    if (status == 0) {
+        const struct atlas_standing s = atlas_standing_of(m.cards, m.observed, &card->stable_id, &t->arena);
+
+        command_print_member(t, &(struct coa_named){command_name_of(t, &card->stable_id, card->role), card->stable_id}, card, &s);
+    }
+    command_close(&m);
+    return status;
 }
 
 static int command_get(struct coa_tool *t)
@@ -167,6 +279,8 @@ static int command_get(struct coa_tool *t)
     if (rv == MK_ENOTFOUND)
         return coa_tool_error(t, rv, "%s: there is no card, and the committee proved it",
                               coa_tool_word(t, "MEMBER", 0));
+    if (rv == 0 && !t->json)
+        return command_print_observed(t, &card);
     if (rv == 0)
         command_print_card(t, &card);
     return coa_tool_fail(t, rv, &fault);
@@ -183,19 +297,20 @@ static int command_successor(struct coa_tool *t)
     struct atlas_last_successor last = {0};
     struct mk_fault fault = {{0}};
     struct atlas_card first = {0};
-    struct mk_map *m = NULL;
-    int rv, status = command_member(t, "MEMBER", &first.member_id);
+    struct maps m = {0};
+    int rv = 0, status = command_member(t, "MEMBER", &first.member_id);
 
     if (status == 0)
         status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
     if (status == 0)
         status = command_entry(t, "MEMBER", &first);
     if (status == 0)
-        status = command_cards(t, &m);
+        status = command_maps(t, &m);
+    if (status == 0)
+        rv = atlas_successor_observed(m.cards, m.observed, &first.stable_id, &last.stable_id, &fault);
+    command_close(&m);
     if (status != 0)
         return status;
-    rv = atlas_successor(m, &first.stable_id, &last.stable_id, &fault);
-    mk_map_close(m);
     if (rv != 0 && rv != MK_ENOTFOUND)
         return coa_tool_fail(t, MK_EREFUSED, &fault);
     last.has_card = rv == 0;
@@ -316,8 +431,12 @@ static int publish_pins(struct coa_tool *t, struct atlas_card *io)
 {
     const char *json = coa_tool_word(t, "--measurements", 0);
     struct mk_fault fault = {{0}};
-    int rv, status = coa_tool_value(t, "--successor", 0, &mk_opt_id_type, &io->successor_hint);
+    const char *successor = coa_tool_word(t, "--successor", 0);
+    int rv, status = 0;
 
+    io->successor_hint.some |= successor != NULL;
+    if (successor != NULL && mk_id_unhex(&io->successor_hint.v, mk_str_of(successor)) != 0)
+        status = command_named(t, "--successor", &io->successor_hint.v);
     if (status == 0)
         status = coa_tool_value(t, "--content-hash", 0, &mk_opt_id_type, &io->content_hash);
     if (status == 0)
@@ -452,17 +571,17 @@ static const char *const verify_help[] = {"--max-age: Refuse a certificate older
                                           NULL};
 static const char *const watch_help[] = {"--count: Stop after N cards", NULL};
 static const char *const set_operator_help[] = {
-    "--member: The member's role, stable id or member id",
+    "--member: The member's name, role, stable id or member id",
     "--to: The peer id of the new operator",
     "--key: The key of the member's present operator",
     NULL,
 };
 static const char *const publish_help[] = {
-    "--member: The member's role, stable id or member id",
+    "--member: The member's name, role, stable id or member id",
     "--key: Whom we bind as; to publish, the operator's key",
     "--hint: An endpoint hint; may be repeated",
     "--status: Active, Retiring or Retired",
-    "--successor: The successor's stable id",
+    "--successor: The successor's stable id, or its name in FILE",
     "--content-hash: The content that the member runs",
     "--issuer: The root of the issuer whose tickets the member takes",
     "--measurements: Its TDX registers, as {\"mr_td\": \"HEX\", ...}",
@@ -471,8 +590,8 @@ static const char *const publish_help[] = {
 
 const struct coa_command atlas_commands[] = {
     {"atlas list", "FILE [--max-age S]",
-     "List the member cards of a coalition.\nA certificate of the Atlas committee covers them.",
-     "cards, version, time_ms", command_list},
+     "List the members of a coalition, with their cards.\nA certificate of the Atlas committee covers them.",
+     "cards, members, version, time_ms", command_list},
     {"atlas get", "FILE MEMBER [--max-age S]", "Print one card, or prove that it is absent.",
      "the fields of a card", command_get},
     {"atlas publish",

@@ -3,6 +3,7 @@
  * A card is committed a moment before it is certified. In between, the driver serves the document
  * that it made last. */
 #include "atlas/internal.h"
+#include "referents.h"
 
 #include <mosaik/driver.h>
 
@@ -37,6 +38,8 @@ struct atlas_driver {
     struct mk_driver driver;
     struct mk_host *host;
     struct mk_opt_peer operator_;
+    struct atlas_observer observer;
+    bool gated; /* HTTP has no tickets, so a page would show everybody what the ACL keeps back */
     struct mk_buf page;
     struct mk_head head; /* of that page */
 };
@@ -78,7 +81,7 @@ static bool directory_page(struct mk_driver *driver, struct mk_str path, struct 
     struct atlas_driver *d = DRIVER_OF(driver);
     const struct mk_str name = mk_str_cut(&path, '?');
 
-    if (name.n > 0 && !mk_str_is(name, ".json"))
+    if (d->gated || (name.n > 0 && !mk_str_is(name, ".json")))
         return false;
     directory_renew(d);
     mk_host_page_type(d->host, "application/json");
@@ -90,11 +93,13 @@ static int directory_start(struct mk_driver *driver, struct mk_host *h, struct m
 {
     (void)reterr;
     DRIVER_OF(driver)->host = h;
+    atlas_observer_start(&DRIVER_OF(driver)->observer, h);
     return 0;
 }
 
 static void directory_stop(struct mk_driver *driver)
 {
+    coa_referents_free(DRIVER_OF(driver)->observer.referents);
     mk_buf_done(&DRIVER_OF(driver)->page);
     mk_free(DRIVER_OF(driver));
 }
@@ -108,11 +113,13 @@ int atlas_driver_new(struct mk_driver **ret, const struct coa_start *s, struct m
     struct atlas_driver *d;
 
     (void)reterr;
-    /* HTTP has no tickets, so the page would show everybody what the ACL keeps from them. */
-    if (s->coalition == NULL || mk_acl_gates_readers(&s->coalition->config.atlas->body.acl))
+    if (s->coalition == NULL)
         return 0;
     d = mk_alloc(sizeof *d);
     d->driver.ops = &ops;
+    d->gated = mk_acl_gates_readers(&s->coalition->config.atlas->body.acl);
+    if (s->member)
+        d->observer = (struct atlas_observer){coa_referents_new(s->coalition), s->machine};
     if (coa_file_component(&own, s->coalition, "atlas", &arena, NULL) == 0)
         d->operator_ = own.reference.operator_;
     mk_arena_done(&arena);

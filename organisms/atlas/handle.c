@@ -39,25 +39,31 @@ int atlas_get_wait(struct mk_bond *b, const struct mk_member_id *member, uint64_
 int atlas_successor(const struct mk_map *m, const struct mk_id *stable_id,
                     struct mk_id *ret_stable_id, struct mk_fault *reterr)
 {
+    return atlas_successor_observed(m, NULL, stable_id, ret_stable_id, reterr);
+}
+
+int atlas_successor_observed(const struct mk_map *cards, const struct mk_map *observed,
+                             const struct mk_id *stable_id, struct mk_id *ret_stable_id,
+                             struct mk_fault *reterr)
+{
     struct mk_id path[ATLAS_SUCCESSOR_HOPS_MAX + 1];
     struct mk_arena arena = {0};
-    struct atlas_card card;
     unsigned hops = 0;
     int rv = 0;
 
     path[0] = *stable_id;
     for (;;) {
-        struct mk_member_id member = mk_member_id_of(&path[hops]);
+        const struct atlas_standing s = atlas_standing_of(cards, observed, &path[hops], &arena);
 
-        rv = atlas_card_of(m, &member, &card, &arena);
-        if (rv != 0 || !card.successor_hint.some)
+        rv = s.has_card || s.successor.some ? 0 : MK_ENOTFOUND;
+        if (!s.successor.some)
             break;
         if (hops == ATLAS_SUCCESSOR_HOPS_MAX) {
             rv = mk_fault(reterr, MK_ELIMIT, "more than %u successors in a row",
                           ATLAS_SUCCESSOR_HOPS_MAX);
             goto out;
         }
-        path[++hops] = card.successor_hint.v;
+        path[++hops] = s.successor.v;
         if (mk_id_among(&path[hops], path, hops)) {
             rv = mk_fault(reterr, MK_ECONFLICT, "the successor hints form a loop");
             goto out;

@@ -7,7 +7,26 @@
 #include <coalition/bind.h>
 #include <coalition/service.h>
 
-#define ATLAS_CARDS 0u /* the surface's number */
+#define ATLAS_CARDS 0u /* the surfaces' numbers */
+#define ATLAS_OBSERVED 1u
+
+/** atlas_surfaces keeps the length that it was released with. */
+extern const struct mk_surface_spec atlas_revised_surfaces[2];
+
+#define ATLAS_REPORT_TAG "atlas.report.v1"
+
+/** Applies the command Report, about a member of the catalogue. */
+int atlas_apply_report(struct mk_apply *ap, const struct atlas_signed_report *by);
+
+/** The part of a member's driver that reports. Set the first two fields; free `referents`. */
+struct atlas_observer {
+    struct coa_referents *referents; /* NULL: it reports nothing */
+    const struct mk_machine *machine;
+    struct mk_host *host;
+    struct mk_exec exec;
+    bool busy;
+};
+void atlas_observer_start(struct atlas_observer *o, struct mk_host *h);
 
 extern const struct coa_command atlas_commands[];
 

@@ -9,8 +9,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-const struct mk_surface_spec atlas_surfaces[1] = {
-    {.kind = MK_SURFACE_MAP, .name = "cards", .key = &mk_member_id_type, .value = &atlas_card_type},
+#define ATLAS_CARDS_SPEC \
+    .kind = MK_SURFACE_MAP, .name = "cards", .key = &mk_member_id_type, .value = &atlas_card_type
+
+const struct mk_surface_spec atlas_surfaces[1] = {{ATLAS_CARDS_SPEC}};
+const struct mk_surface_spec atlas_revised_surfaces[2] = {
+    {ATLAS_CARDS_SPEC},
+    {.kind = MK_SURFACE_MAP,
+     .name = "observed",
+     .key = &mk_member_id_type,
+     .value = &atlas_observed_type,
+     .since = 1},
 };
 
 struct atlas {
@@ -146,13 +155,19 @@ static int atlas_set_operator(struct atlas *a, struct mk_apply *ap,
 static int atlas_apply(struct mk_machine *machine, struct mk_apply *ap, struct mk_bytes command)
 {
     struct atlas *a = mk_container_of(machine, struct atlas, machine);
-    const struct atlas_command *c = mk_apply_command(ap, &atlas_command_type, command);
+    const struct atlas_command *c = mk_apply_command_until(
+        ap, &atlas_command_type,
+        machine->revision > 0 ? atlas_command_Report : atlas_command_SetOperator, command);
 
     if (c == NULL)
         return MK_EREFUSED;
     if (c->tag == atlas_command_Publish)
         return atlas_publish(a, ap, &c->u.publish);
-    return atlas_set_operator(a, ap, &c->u.set_operator);
+    if (c->tag == atlas_command_SetOperator)
+        return atlas_set_operator(a, ap, &c->u.set_operator);
+    if (atlas_find(a, &c->u.report.report.member) == NULL)
+        return mk_refuse(ap, "member: not in this coalition's catalogue");
+    return atlas_apply_report(ap, &c->u.report);
 }
 
 /* --- founding, snapshot ---------------------------------------------------------------------- */
@@ -242,9 +257,10 @@ static void atlas_free(struct mk_machine *machine)
 
 static const struct mk_machine_ops atlas_ops = {
     .name = "atlas",
-    .version = 2, /* 2: a stale version is refused by MK_ESTALE */
-    .surfaces = atlas_surfaces,
-    .n_surfaces = 1,
+    .version = 2,  /* 2: a stale version is refused by MK_ESTALE */
+    .revision = 1, /* 1: Report and `observed` */
+    .surfaces = atlas_revised_surfaces,
+    .n_surfaces = MK_COUNT(atlas_revised_surfaces),
     .apply = atlas_apply,
     .query = atlas_query,
     .snapshot = atlas_snapshot,

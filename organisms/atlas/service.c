@@ -20,7 +20,7 @@ const struct coa_service atlas_service = {
     .type = "atlas",
     .about = "The coalition's directory: a signed card of each member.",
     .content = {.type = &coa_atlas_content_type},
-    COA_SURFACES(atlas_surfaces),
+    COA_SURFACES(atlas_revised_surfaces),
     .machine = service_machine,
     .driver = atlas_driver_new,
     .founding = service_founding,

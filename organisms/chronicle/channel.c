@@ -52,18 +52,40 @@ static void channel_list_subjects(struct chronicle_channel *io, const struct coa
     io->n_subjects = n;
 }
 
+static bool channel_is_witnessed_kind(const struct chronicle_entry *e)
+{
+    return (e->kind.tag == chronicle_kind_Published && e->seq == 1) ||
+           e->kind.tag == chronicle_kind_MemberRotated ||
+           e->kind.tag == chronicle_kind_OrganismRetired;
+}
+
+bool chronicle_is_witnessed(const struct chronicle_entry *e, const struct coa_coalition_file *f)
+{
+    const struct coa_contacts *committee = &f->modules[COA_CHRONICLE].committee;
+
+    for (size_t i = 0; channel_is_witnessed_kind(e) && i < committee->n; i++) {
+        if (mk_peer_eq(&committee->v[i].peer, &e->author))
+            return true;
+    }
+    return false;
+}
+
 struct chronicle_channel chronicle_channel_of(const struct coa_coalition_file *f,
                                               struct mk_arena *a)
 {
     struct chronicle_channel c = {.name = mk_arena_str(a, f->config.instance_name),
                                   .url = MK_STR("")};
     struct chronicle_trust trust;
+    struct mk_roster first;
 
     if (f->publish.change_channel.p != NULL)
         c.url = mk_arena_str(a, f->publish.change_channel);
     coa_coalition_derive(&f->config, &c.ids, NULL);
     if (chronicle_trust_open(&trust, f, (struct mk_bytes){0}, a, NULL) == 0)
         c.sealed_as = chronicle_successor_id(&trust);
+    if (coa_first_roster(f, &c.ids, COA_CHRONICLE, &first, a))
+        c.committee = first.peers;
+    c.trusts_members = f->modules[COA_CHRONICLE].trust.rule == MK_TRUST_ALL;
     channel_list_subjects(&c, f, a);
     return c;
 }
@@ -105,6 +127,9 @@ static bool channel_is_by(const struct chronicle_entry *e, const struct mk_compo
 
 bool chronicle_is_notice(const struct chronicle_channel *c, const struct chronicle_entry *e)
 {
+    if (c->trusts_members && channel_is_witnessed_kind(e) &&
+        mk_peer_among(&e->author, c->committee.v, c->committee.n))
+        return true;
     return e->kind.tag <= chronicle_kind_Advisory &&
            (channel_is_by(e, &c->subjects[0].ref) || channel_is_by(e, channel_concerned(c, e)));
 }

@@ -27,7 +27,8 @@ struct driver {
     struct chronicle_duty *duties[DRIVER_DUTIES + 1]; /* up to the first NULL */
     struct chronicle_channel channel; /* without subjects if the driver got no coalition file */
     struct chronicle_feed feed;
-    uint64_t fed; /* entries that the feed has seen */
+    struct chronicle_recorder *recorder; /* NULL without a coalition file */
+    uint64_t fed;                        /* entries that the feed has seen */
     struct mk_arena arena;
 };
 #define DRIVER_OF(d) mk_container_of(d, struct driver, base)
@@ -36,6 +37,8 @@ static void driver_changed(struct mk_driver *base)
 {
     for (struct chronicle_duty **duty = DRIVER_OF(base)->duties; *duty != NULL; duty++)
         chronicle_duty_wake(*duty);
+    if (DRIVER_OF(base)->recorder != NULL)
+        chronicle_recorder_changed(DRIVER_OF(base)->recorder);
 }
 
 static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fault *reterr)
@@ -49,6 +52,8 @@ static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fau
         (*duty)->host = h;
         (*duty)->machine = d->machine;
     }
+    if (d->recorder != NULL)
+        chronicle_recorder_start(d->recorder, h);
     driver_changed(base);
     return 0;
 }
@@ -129,6 +134,7 @@ static int driver_feed_on(struct driver *d, struct mk_fault *reterr)
         struct chronicle_entry e = chronicle_log_entry(l, d->fed);
 
         chronicle_feed_add(&d->feed, &d->channel, &e);
+        chronicle_recorder_read(d->recorder, &e);
     }
     return rv;
 }
@@ -164,8 +170,9 @@ static struct chronicle_duty *driver_feeding_new(struct driver *d)
 }
 
 /** False: the duty is still reading old entries, as after a start. */
-static bool driver_put_feed(struct driver *d, struct mk_buf *ret)
+static bool driver_catch_up(void *arg)
 {
+    struct driver *d = arg;
     const struct chronicle_log *l = &d->machine->log;
 
     for (unsigned read = 0; d->fed < l->size; read++) {
@@ -173,6 +180,13 @@ static bool driver_put_feed(struct driver *d, struct mk_buf *ret)
             driver_feed_on(d, NULL) != 0)
             return false;
     }
+    return true;
+}
+
+static bool driver_put_feed(struct driver *d, struct mk_buf *ret)
+{
+    if (!driver_catch_up(d))
+        return false;
     mk_host_page_type(d->host, "application/atom+xml");
     chronicle_feed_print(ret, &d->feed, &d->channel);
     return true;
@@ -208,6 +222,7 @@ static void driver_stop(struct mk_driver *base)
         chronicle_duty_free(*duty);
     if (d->host != NULL)
         chronicle_history_close(&d->history, &d->machine->log);
+    chronicle_recorder_free(d->recorder);
     chronicle_feed_done(&d->feed);
     mk_arena_done(&d->arena);
     mk_free(d);
@@ -269,8 +284,11 @@ int chronicle_driver_new(struct mk_driver **ret, const struct coa_start *s, stru
     d = mk_alloc(sizeof *d);
     d->base.ops = &driver_ops;
     d->machine = mk_container_of(s->machine, struct chronicle_machine, machine);
-    if (s->coalition != NULL)
+    if (s->coalition != NULL) {
         d->channel = chronicle_channel_of(s->coalition, &d->arena);
+        d->recorder = chronicle_recorder_new(s->coalition, &d->channel, d->machine,
+                                             (struct chronicle_reader){driver_catch_up, d});
+    }
     rv = driver_add_duties(d, s, reterr);
     if (rv == 0)
         *ret = &d->base;

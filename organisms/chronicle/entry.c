@@ -1,5 +1,6 @@
 /* entry.c - one entry: its payload, its author's signature, and how people write and read it. */
-#include "chronicle/log.h"
+#include "chronicle/member.h"
+#include "chronicle/notice.h"
 #include "typed.h"
 
 #include <coalition/service.h>
@@ -12,6 +13,7 @@
 #include <strings.h>
 
 #define ENTRY_OTHER "other:"
+#define ENTRY_TAG "chronicle.entry.v1"
 #define ENTRY_FRESH_TAG "chronicle.fresh.v1"
 
 const struct mk_type *chronicle_payload_type_of(const struct chronicle_kind *kind)
@@ -49,15 +51,31 @@ const void *chronicle_entry_value(const struct chronicle_entry *e, struct mk_are
 
 /* --- signatures ------------------------------------------------------------------------------- */
 
-static void entry_message(struct mk_buf *out, const struct chronicle_draft *d,
-                          const struct mk_id *module)
+/** What the author signs after the tag and the module. */
+static void entry_record(struct mk_buf *out, const struct chronicle_draft *d)
 {
-    mk_buf_put_str(out, "chronicle.entry.v1");
-    mk_buf_put(out, module->b, sizeof module->b);
     mk_encode(out, &chronicle_kind_type, &d->kind);
     mk_buf_put(out, d->coalition.b, sizeof d->coalition.b);
     mk_buf_put_u64le(out, d->author_nonce);
     mk_buf_put(out, d->payload.p, d->payload.n);
+}
+
+static void entry_message(struct mk_buf *out, const struct chronicle_draft *d,
+                          const struct mk_id *module)
+{
+    mk_buf_put_str(out, ENTRY_TAG);
+    mk_buf_put(out, module->b, sizeof module->b);
+    entry_record(out, d);
+}
+
+void chronicle_draft_sign_as_member(struct chronicle_draft *io, struct mk_host *h)
+{
+    struct mk_buf record = {0};
+
+    io->author = *mk_host_peer(h);
+    entry_record(&record, io);
+    mk_host_sign(h, ENTRY_TAG, mk_buf_bytes(&record), &io->author_signature);
+    mk_buf_done(&record);
 }
 
 void chronicle_draft_sign(struct chronicle_draft *io, const struct mk_id *module,
@@ -261,7 +279,7 @@ int chronicle_draft_parse(struct chronicle_draft *io, const struct mk_id *coalit
 /* --- for readers ------------------------------------------------------------------------------ */
 
 static void entry_put_heading(struct mk_buf *out, const struct chronicle_entry *e,
-                              bool authoritative)
+                              bool authoritative, bool witnessed)
 {
     char author[MK_ID_HEX];
 
@@ -271,7 +289,7 @@ static void entry_put_heading(struct mk_buf *out, const struct chronicle_entry *
     if (e->kind.tag == chronicle_kind_Other)
         mk_buf_printf(out, ":%.*s", (int)e->kind.u.other.tag.n, e->kind.u.other.tag.p);
     if (e->kind.tag <= chronicle_kind_CoalitionRetired)
-        mk_buf_put_str(out, authoritative ? " (authoritative)" : " (NOT by an operator)");
+        mk_buf_put_str(out, authoritative ? " (authoritative)" : witnessed ? " (by the committee)" : " (NOT by an operator)");
     mk_buf_put_str(out, "  ");
 }
 
@@ -279,15 +297,16 @@ void chronicle_entry_print(struct mk_buf *out, const struct chronicle_entry *e,
                            const struct coa_coalition_file *f, bool json)
 {
     bool authoritative = chronicle_is_authoritative(e, f);
+    bool witnessed = !authoritative && chronicle_is_witnessed(e, f);
     struct mk_arena a = {0};
     const void *value = chronicle_entry_value(e, &a);
 
     if (json) {
         mk_print_json(out, &chronicle_entry_type, e);
         out->n--; /* reopens the object */
-        mk_buf_printf(out, ",\"authoritative\":%s,\"value\":", authoritative ? "true" : "false");
+        mk_buf_printf(out, ",\"authoritative\":%s,\"witnessed\":%s,\"value\":", authoritative ? "true" : "false", witnessed ? "true" : "false");
     } else {
-        entry_put_heading(out, e, authoritative);
+        entry_put_heading(out, e, authoritative, witnessed);
     }
     if (value != NULL)
         mk_print_json(out, chronicle_payload_type_of(&e->kind), value);

@@ -154,6 +154,9 @@ static int machine_check(const struct chronicle_machine *m, struct mk_apply *a,
         return mk_refuse(a, "%.150s", fault.text);
     if (!revised)
         return 0;
+    if (e->kind.tag == chronicle_kind_Published && e->author_nonce == CHRONICLE_FIRST_NONCE &&
+        m->log.size > 0)
+        return mk_refuse(a, "author_nonce: this one is kept for the first entry of a log");
     if (!fresh && chronicle_nonces_may_lack(&m->log.nonces, &e->author))
         return mk_refuse(a, CHRONICLE_RULE_REPLAY
                          ": this author's oldest nonces are forgotten; connect "

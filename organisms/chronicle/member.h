@@ -146,6 +146,31 @@ struct chronicle_duty *chronicle_evm_anchoring_new(uint32_t every,
                                                    const struct chronicle_contract *c,
                                                    const char *url, const char *account);
 
+/* --- recorder.c ------------------------------------------------------------------------------- */
+
+/** The nonce of the committee's own first entry, which revision 1 takes only into an empty log. */
+#define CHRONICLE_FIRST_NONCE UINT64_C(0x636f616c6974)
+
+/** Fills in the node as the author, and its signature (entry.c). */
+void chronicle_draft_sign_as_member(struct chronicle_draft *io, struct mk_host *h);
+
+struct chronicle_channel;
+struct chronicle_recorder;
+/** Passes the entries that are new to chronicle_recorder_read(). False: some are still to come. */
+struct chronicle_reader {
+    bool (*catch_up)(void *arg);
+    void *arg;
+};
+/** Given; independent of f. The channel and the machine are borrowed. */
+struct chronicle_recorder *chronicle_recorder_new(const struct coa_coalition_file *f,
+                                                  const struct chronicle_channel *channel,
+                                                  const struct chronicle_machine *m,
+                                                  struct chronicle_reader reader);
+void chronicle_recorder_start(struct chronicle_recorder *w, struct mk_host *h);
+void chronicle_recorder_changed(struct chronicle_recorder *w);
+void chronicle_recorder_read(struct chronicle_recorder *w, const struct chronicle_entry *e);
+void chronicle_recorder_free(struct chronicle_recorder *w); /* NULL is fine */
+
 /* --- driver.c, commands.c --------------------------------------------------------------------- */
 
 int chronicle_driver_new(struct mk_driver **ret, const struct coa_start *s,

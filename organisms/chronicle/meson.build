@@ -1,7 +1,7 @@
 organisms_src += files('anchor.c', 'anchoring.c', 'archive.c', 'checkpoint.c', 'commands.c', 'copy.c',
                        'driver.c', 'duty.c', 'entry.c', 'log.c', 'machine.c', 'proof.c', 'service.c',
                        'source.c', 'types.c', 'verify.c')
-organisms_src += files('announce.c', 'channel.c', 'feed.c', 'notice.c')
+organisms_src += files('announce.c', 'channel.c', 'feed.c', 'notice.c', 'recorder.c')
 organisms_src += files('fetching.c', 'history.c', 'nonces.c', 'window.c')
 organisms_headers += ['chronicle/chronicle.h', 'chronicle/audit.h', 'chronicle/notice.h']
 organisms_tests += {'chronicle': files('test/test_chronicle.c'),
@@ -12,3 +12,4 @@ organisms_live += {'changes': files('test/live_changes.py')}
 organisms_live += {'chronicle_history': files('test/live_history.py')}
 organisms_long += {'chronicle_segment': files('test/long_segment.py')}
 organisms_bench += {'chronicle_append': files('bench/append.c'), 'chronicle_proof': files('bench/proof.c')}
+organisms_heavy += {'references': files('test/live_references.py')}

@@ -1,7 +1,7 @@
 /* notice.h - the Chronicle as a change channel: operators' entries in words, and as an Atom feed.
  *
  * Whoever the ACL admits can append any entry. An entry is a notice only if the coalition's
- * operator signed it, or the operator of the component that it is about. The functions here compare
+ * operator signed it, or the operator of the component that it is about; or if the committee witnessed it and is trusted to. The functions here compare
  * the author; the caller has checked the signature (chronicle_entry_check). */
 #ifndef CHRONICLE_NOTICE_H
 #define CHRONICLE_NOTICE_H
@@ -27,6 +27,8 @@ struct chronicle_channel {
     struct mk_id sealed_as;                   /* chronicle_successor_id() */
     const struct chronicle_subject *subjects; /* the first is the coalition */
     size_t n_subjects;
+    struct mk_peers committee; /* the Chronicle's first roster */
+    bool trusts_members;       /* none of them lies, so what one has witnessed is a notice */
 };
 /** Lent from a, and independent of f. */
 struct chronicle_channel chronicle_channel_of(const struct coa_coalition_file *f,
@@ -34,6 +36,9 @@ struct chronicle_channel chronicle_channel_of(const struct coa_coalition_file *f
 /** The subject with that stable id; NULL: the file has none. */
 const struct mk_component_ref *chronicle_channel_find(const struct chronicle_channel *c,
                                                       const struct mk_id *stable_id);
+/** Is it of a kind that the Chronicle's committee writes by itself, and by a member that the file
+ * names? Those are the first publication, MemberRotated and OrganismRetired. */
+bool chronicle_is_witnessed(const struct chronicle_entry *e, const struct coa_coalition_file *f);
 /** Is the entry a notice? */
 bool chronicle_is_notice(const struct chronicle_channel *c, const struct chronicle_entry *e);
 

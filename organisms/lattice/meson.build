@@ -11,3 +11,4 @@ organisms_live += {'lattice': files('test/live_lattice.py')}
 organisms_heavy += {'lattice_operators': files('test/live_operators.py')}
 organisms_long += {'lattice_boost': files('test/long_boost.py'),
                    'lattice_superchain': files('test/long_superchain.py')}
+organisms_heavy += {'lattice_hosts': files('test/live_hosts.py')}

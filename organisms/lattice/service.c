@@ -58,7 +58,7 @@ static const struct coa_command commands[] = {
      "Send a signed transaction, sealed and anonymously.\nTX is hex, or - for standard input. "
      "Without --timeout it tries for 16 slots.",
      "slot, hash, attempts, crowd", lattice_command_send, send_options},
-    {"lattice slot", "FILE [SLOT]", "Show how far a slot has come; by default the present one.",
+    {"lattice slot", "FILE [LATTICE] [SLOT]", "Show how far a slot has come; by default the present one.\nLATTICE is its name in a coalition file that has several.",
      "slot, stands_at, organisms", lattice_command_slot},
     {0},
 };

@@ -24,6 +24,7 @@ struct agent {
     size_t n_through;
     struct credentials_attest attest; /* empty without --attest */
     bool attests;
+    uint32_t fetch_ms; /* for a config that the file lacks; 0: none is fetched */
     struct mk_arena arena;
 };
 
@@ -56,7 +57,9 @@ size_t agent_components(struct agent *a, struct component **ret);
 /** Every committee member that the file names, each once: whom mk_node_ask_all() may ask. */
 struct mk_status_answer;
 size_t agent_members(struct agent *a, struct mk_status_answer **ret);
-/** A status, after a complaint that names what there is. */
+/** Fetches the configs that the file lacks of its organisms, as far as they come at once. */
+void agent_fetch_all(struct agent *a, uint32_t timeout_ms);
+/** Fetches its config if the file lacks it. A status, after a complaint that names what there is. */
 int agent_find(struct agent *a, const char *name, struct component *ret);
 /** Does a `peers` clause of its ACL leave this peer out? NULL stands for a fresh key. */
 bool agent_excludes(const struct component *c, const struct mk_peer *peer);

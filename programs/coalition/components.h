@@ -17,6 +17,7 @@ struct component_use {
     /** Takes the place of `use` for a ticket issuer; o is lent. NULL: issuers are skipped. */
     int (*sign)(void *arg, struct mk_issuer_options *o, struct mk_fault *fault);
     bool found; /* blank committees may be founded */
+    struct mk_node *node; /* gives out the organisms' configs; NULL: nobody does */
 };
 
 /** Calls u for each component; ends at its first error. Paths are seen from config's folder. What

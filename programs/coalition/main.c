@@ -16,6 +16,7 @@ static const struct command commands[] = {
     {"stable-id", "print the stable id of a name", cmd_stable_id},
     {"freeze", "print every id of a coalition file", cmd_freeze},
     {"organism", "print the ids of an organism file", cmd_organism},
+    {"compose", "write a file from the files of its members", cmd_compose},
     {"verify", "compare a file with what was published", cmd_verify},
     {"diff", "compare two coalition files, and plan the rotation", cmd_diff},
     {"rotate", "take a running coalition or organism to a new file", cmd_rotate},

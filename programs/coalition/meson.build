@@ -4,16 +4,16 @@ coalition_src += files('audit/check_eventlog.c', 'audit/check_history.c', 'audit
   'audit/check_conflict.c', 'audit/check_proof.c', 'audit/check_tdx.c', 'audit/cmd_check.c', 'audit/cmd_replay.c',
   'audit/replay_audit.c', 'audit/replay_chain.c', 'audit/replay_evidence.c', 'audit/restless.c')
 coalition_src += files('cli/agent.c', 'cli/durable.c', 'cli/health.c', 'cli/json_values.c', 'cli/keyfile.c',
-  'cli/node_address.c', 'cli/options.c', 'cli/program.c', 'cli/service_commands.c', 'cli/service_spawn.c',
+  'cli/names.c', 'cli/node_address.c', 'cli/options.c', 'cli/program.c', 'cli/service_commands.c', 'cli/service_spawn.c',
   'cli/service_tool.c', 'cli/signing.c', 'cli/terminal.c', 'cli/tilde.c', 'cli/trace.c', 'cli/usage.c')
 coalition_src += files('data/cmd_bind.c', 'data/cmd_collection.c', 'data/cmd_entry.c', 'data/cmd_map.c',
   'data/cmd_stream.c', 'data/cmd_watch.c', 'data/collection_lease.c', 'data/collection_surface.c',
   'data/collection_text.c', 'data/collection_txn.c', 'data/collection_write.c')
-coalition_src += files('files/cmd_deploy.c', 'files/cmd_diff.c', 'files/cmd_emulator.c', 'files/cmd_freeze.c',
+coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_diff.c', 'files/cmd_emulator.c', 'files/cmd_freeze.c',
   'files/cmd_handshake.c', 'files/cmd_id.c', 'files/cmd_key.c', 'files/cmd_new.c', 'files/cmd_organism.c',
   'files/cmd_services.c', 'files/cmd_verify.c', 'files/verify_keys.c')
 coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c', 'node/components.c',
-  'node/host_file.c', 'node/init.c', 'node/node_log.c', 'node/releases.c')
+  'node/host_file.c', 'node/host_settings.c', 'node/init.c', 'node/node_log.c', 'node/releases.c')
 coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'operate/backup_manifest.c',
   'operate/backup_node.c', 'operate/check_states.c', 'operate/cmd_backup.c', 'operate/cmd_committee.c', 'operate/committee_print.c',
   'operate/owners.c', 'operate/removal.c',

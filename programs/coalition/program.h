@@ -40,6 +40,7 @@ int cmd_derive(int argc, char **argv);
 int cmd_stable_id(int argc, char **argv);
 int cmd_freeze(int argc, char **argv);
 int cmd_organism(int argc, char **argv);
+int cmd_compose(int argc, char **argv);
 int cmd_verify(int argc, char **argv);
 int cmd_diff(int argc, char **argv);
 int cmd_rotate(int argc, char **argv);
@@ -87,7 +88,10 @@ int complain_of(int err, const struct mk_fault *f);
 int read_file(const char *path, struct mk_buf *ret, struct mk_fault *reterr);
 /** path/name if path is a folder with such a file, else path itself. */
 const char *file_in_folder(const char *path, const char *name);
-/** The same for a file that the user named: whatever is wrong with it is MK_EINVALID (status 2). */
+/** The file that a directory of `up` or a published folder stands for, else path itself. */
+const char *file_of_folder(const char *path);
+/** As read_file(), for a file that the user named: whatever is wrong with it is MK_EINVALID (status
+ * 2). */
 int read_named(const char *path, struct mk_buf *ret, struct mk_fault *reterr);
 /** As read_named(), lent from arena. */
 int load_kept(struct mk_arena *arena, const char *path, struct mk_bytes *ret,

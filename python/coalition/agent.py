@@ -335,7 +335,9 @@ class Agent:
     @checked
     def bind_file(self, path: Path, component: Optional[str] = None, *,
                   expect: Optional[str] = None) -> Bond:
-        """Binds a component of a coalition file, an organism file or a directory of `coalition up`.
+        """Binds a component of a coalition file, an organism file, a handshake or its folder,
+        or a directory of `coalition up`. A config that the file lacks is fetched from the member,
+        which blocks for up to 5 s.
 
         component: a module ("atlas"), or an organism by its role; None: the file's only one.
         expect: the fingerprint that the file must have; without it, the file is believed.
@@ -345,8 +347,13 @@ class Agent:
         out = Bytes()
         library.bound_surfaces(self.handle, byref(out))
         for line in out.take().splitlines():
-            kind, name, layout = line.decode().split('|')
-            bond._declared[name] = kind, layout
+            kind, name, layout = line.decode().split('|', 2)
+            if kind == 'member':
+                bond._catalogue[name] = layout
+            elif kind == 'revised':
+                bond._revised[name] = layout
+            else:
+                bond._declared[name] = kind, layout
         return bond
 
     @checked
@@ -430,6 +437,8 @@ class Bond(Part):
         self._on: list[Part] = []
         self._warned = False  # of this host's clock
         self._declared: dict[str, tuple[str, str]] = {}  # name: kind and layout
+        self._catalogue: dict[str, str] = {}  # of an Atlas: the members' names by stable id
+        self._revised: dict[str, str] = {}  # layouts of maps that older committees lack
 
     @property
     def surfaces(self) -> list[str]:

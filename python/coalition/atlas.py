@@ -4,7 +4,8 @@
     for card in atlas.cards():
         print(card['role'], card['endpoint_hints'])
 
-A card is a dict with the fields of MemberCard. Members are named by their stable id in hex.
+A card is a dict with the fields of MemberCard. A member is given by its name in the coalition file,
+or by its stable id in hex.
 """
 from __future__ import annotations
 
@@ -16,9 +17,9 @@ from ctypes import byref
 from typing import Any, Iterator, Union
 
 from ._checked import checked
-from ._library import Bytes, NotFound, TimedOut, check, fail, library, text
-from .agent import Bond, Path, _key, milliseconds
-from .collections import lookup
+from ._library import Bytes, NotFound, TimedOut, Unreachable, check, fail, library, text
+from .agent import Bond, Path, Surface, _key, milliseconds
+from .collections import Map, lookup
 from .layout import type_of
 from .streams import MEMBER_DIGITS
 from .values import decode
@@ -27,6 +28,7 @@ __all__ = ['Atlas', 'verify_directory']
 
 Card = dict[str, Any]
 _HOPS_MAX = 16
+_OBSERVED_S = 2
 _REFUSED, _STALE = -11, -15  # of mosaik/error.h
 
 
@@ -36,6 +38,38 @@ class Atlas:
         self.bond, self.timeout = bond, timeout
         self._surface = bond.surface('cards')
 
+    def _id(self, member: str) -> str:
+        named = [stable_id for stable_id, name in self.bond._catalogue.items() if name == member]
+        return named[0] if len(named) == 1 else member
+
+    def _observed(self) -> dict[str, Any]:
+        """Reports by stable id; none from a committee that works by revision 0."""
+        if 'observed' not in self.bond._revised:
+            return {}
+        surface = Surface.of_layout('map', 'observed', self.bond._revised['observed'])
+        with Map(self.bond.wait(self.timeout), surface, timeout=self.timeout) as observed:
+            try:
+                observed.wait(0, min(self.timeout, _OBSERVED_S))
+            except (TimedOut, Unreachable):
+                return {}
+            return {seen['report']['member']: seen['report'] for _, seen in observed.items() if seen['report']}
+
+    def members(self) -> list[dict[str, Any]]:
+        """Every member of the file, with or without a card, as `atlas list --json` has them: name,
+        stable_id, has_card, status, successor, observed. A certified marker overrules the card."""
+        cards = {card['stable_id']: card for card in self.cards()}
+        observed = self._observed()
+        members = []
+        for stable_id, name in {**{i: card['role'] for i, card in cards.items()}, **self.bond._catalogue}.items():
+            card, seen = cards.get(stable_id, {}), observed.get(stable_id)
+            retired = seen and seen['retired']
+            following = retired and retired['marker']['replacement']
+            members.append({'name': name, 'stable_id': stable_id, 'has_card': bool(card),
+                            'status': 'Retired' if retired else card.get('status', 'Active'),
+                            'successor': following['stable_id'] if following else card.get('successor_hint'),
+                            'observed': seen})
+        return members
+
     def cards(self) -> list[Card]:
         """All cards, under one certificate."""
         with self.bond.open('cards', self.timeout) as cards:
@@ -44,8 +78,8 @@ class Atlas:
     @checked
     def get(self, member: str, *, max_age: float = 0) -> Card:
         """One card, with a proof. NotFound: the committee proved that there is none."""
-        return dict(lookup(self.bond.wait(self.timeout), self._surface, member[:MEMBER_DIGITS], max_age=max_age,
-                           timeout=self.timeout))
+        return dict(lookup(self.bond.wait(self.timeout), self._surface, self._id(member)[:MEMBER_DIGITS],
+                           max_age=max_age, timeout=self.timeout))
 
     @checked
     def watch(self, timeout: float = math.inf) -> Iterator[Card]:
@@ -67,8 +101,8 @@ class Atlas:
     def successors(self, member: str) -> list[str]:
         """The stable ids that a member's successor hints lead through; the last may have no card.
         Refused: they form a loop, or are more than 16."""
-        hints = {card['stable_id']: card['successor_hint'] for card in self.cards()}
-        chain = [member.lower()]
+        hints = {m['stable_id']: m['successor'] for m in self.members()}
+        chain = [self._id(member).lower()]
         while following := hints.get(chain[-1]):
             if following in chain:
                 raise fail(_REFUSED, 'the successor hints form a loop')
@@ -83,6 +117,7 @@ class Atlas:
         key: the secret key of the member's operator. A first card needs role= as in the coalition
         file, or role='lattice'. Stale: somebody else published at the same time.
         """
+        member = self._id(member)
         member_id = type_of('id').encode(member)[:MEMBER_DIGITS // 2]
         try:
             card = decode(self.bond.agent, self._surface.value, self.bond.query(member_id, self.timeout).answer)
@@ -98,6 +133,7 @@ class Atlas:
     @checked
     def set_operator(self, member: str, key: bytes, to: str) -> None:
         """Hands a member's card to the peer `to`. key: the secret key of its present operator."""
+        member = self._id(member)
         check(library.atlas_set_operator, self.bond.wait(self.timeout).handle, _key(key),
               type_of('id').encode(member), type_of('peer').encode(to), milliseconds(self.timeout))
 

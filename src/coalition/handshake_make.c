@@ -1,5 +1,6 @@
 /* handshake_make.c - from a file to the finished texts of its handshake. */
 #include "coalition/handshake.h"
+#include "coalition/published.h"
 
 #include <coalition/service.h>
 #include <mosaik/text.h>
@@ -37,6 +38,7 @@ static void handshake_render(struct coa_handshake *ret, struct handshake *h)
     snprintf(link, sizeof link, "%s.json", name);
     coa_handshake_page(&page, h, link);
     json_object_set_new(h->facts, "missing", h->missing);
+    json_object_set_new(h->facts, "files", h->files);
     mk_json_dump(&json, h->facts, JSON_INDENT(2));
     mk_buf_put_u8(&json, '\n');
     for (size_t i = 0; i < n; i++)
@@ -50,15 +52,26 @@ static void handshake_render(struct coa_handshake *ret, struct handshake *h)
     json_decref(h->facts);
 }
 
-static void handshake_finish(struct coa_handshake *ret, struct handshake *h, struct coa_warnings w)
+static int handshake_finish(struct coa_handshake *ret, struct handshake *h, struct coa_warnings w, const char *path, struct coa_loader *loader, struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
-    struct mk_str *copies = mk_arena_take(&arena, (w.n + 1) * sizeof *copies);
+    struct mk_str *copies;
+    int rv;
 
+    h->files = json_array();
+    rv = coa_published_gather(h->files, path, loader, reterr);
+    if (rv != 0) {
+        json_decref(h->files);
+        json_decref(h->missing);
+        json_decref(h->facts);
+        return rv;
+    }
+    copies = mk_arena_take(&arena, (w.n + 1) * sizeof *copies);
     for (size_t i = 0; i < w.n; i++)
         copies[i] = mk_arena_str(&arena, w.v[i]);
     *ret = (struct coa_handshake){.warnings = {copies, w.n}, .arena = arena};
     handshake_render(ret, h);
+    return 0;
 }
 
 static int handshake_parse(struct coa_handshake *ret, const char *path, struct mk_bytes bytes,
@@ -81,7 +94,7 @@ static int handshake_parse(struct coa_handshake *ret, const char *path, struct m
         if (rv != 0)
             return rv;
         coa_handshake_coalition(&h, &coalition);
-        handshake_finish(ret, &h, coalition.warnings);
+        rv = handshake_finish(ret, &h, coalition.warnings, path, loader, reterr);
         coa_coalition_file_done(&coalition);
         break;
     case COA_FILE_ORGANISM:
@@ -89,7 +102,7 @@ static int handshake_parse(struct coa_handshake *ret, const char *path, struct m
         if (rv != 0)
             return rv;
         coa_handshake_organism(&h, &organism);
-        handshake_finish(ret, &h, organism.warnings);
+        rv = handshake_finish(ret, &h, organism.warnings, path, loader, reterr);
         coa_organism_file_done(&organism);
         break;
     case COA_FILE_LATTICE:
@@ -97,11 +110,11 @@ static int handshake_parse(struct coa_handshake *ret, const char *path, struct m
         if (rv != 0)
             return rv;
         coa_handshake_lattice(&h, &lattice);
-        handshake_finish(ret, &h, lattice.warnings);
+        rv = handshake_finish(ret, &h, lattice.warnings, path, loader, reterr);
         coa_lattice_file_done(&lattice);
         break;
     }
-    return 0;
+    return rv;
 }
 
 int coa_handshake_make(struct coa_handshake *ret, const char *path, struct coa_loader *loader,

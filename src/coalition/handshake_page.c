@@ -374,13 +374,26 @@ static void page_put_head(struct mk_buf *out, const struct handshake *h, const c
     page_put_escaped(out, json_name, strlen(json_name));
     mk_buf_put_str(out, "\">");
     page_put_escaped(out, json_name, strlen(json_name));
-    mk_buf_put_str(out, "</a></p>\n<section id=\"facts\"><dl>\n");
+    mk_buf_put_str(out, "</a>. Commands and programs bind through that file alone.</p>\n<section id=\"facts\"><dl>\n");
     json_object_foreach(h->facts, key, v)
     {
         if (!page_is_apart(key))
             page_put_row(out, key, v);
     }
     mk_buf_put_str(out, "</dl></section>\n");
+}
+
+static void page_put_files(struct mk_buf *out, const json_t *files)
+{
+    mk_buf_put_str(out, "<section id=\"files\"><h2>Files</h2>\n");
+    for (size_t i = 0; i < json_array_size(files); i++) {
+        mk_buf_put_str(out, "<details><summary>");
+        page_put_string(out, json_object_get(json_array_get(files, i), "name"));
+        mk_buf_put_str(out, "</summary><pre>");
+        page_put_string(out, json_object_get(json_array_get(files, i), "text"));
+        mk_buf_put_str(out, "</pre></details>\n");
+    }
+    mk_buf_put_str(out, "</section>\n");
 }
 
 void coa_handshake_page(struct mk_buf *out, const struct handshake *h, const char *name)
@@ -392,5 +405,6 @@ void coa_handshake_page(struct mk_buf *out, const struct handshake *h, const cha
     page_put_missing(out, h->missing);
     page_put_definition(out, h->facts, "config_c", "The config as a C header");
     page_put_definition(out, h->facts, "config_hex", "The serialised config");
+    page_put_files(out, h->files);
     mk_buf_put_str(out, "</main>\n</body>\n</html>\n");
 }

@@ -8,3 +8,4 @@ mosaik_src += files('bind.c', 'check.c', 'config.c', 'duplicates.c', 'feeds.c', 
                     'serialise.c', 'service.c', 'stance.c', 'surfaces.c', 'toml.cc', 'toml_scan.c', 'tool.c', 'tree.c')
 mosaik_src += files('changes.c', 'edit.c')
 mosaik_src += files('handshake_service.c')
+mosaik_src += files('fetch.c', 'members.c', 'published.c')

@@ -2,8 +2,10 @@
  *
  * Everything that binds works on a coalition file. So an organism file is presented as a coalition
  * with that one member, a lattice file as one with its six, and the directory of `coalition up` as
- * the local.toml in it. */
+ * the local.toml in it. A published folder stands for its handshake. */
 #include <coalition/bind.h>
+#include <coalition/members.h>
+#include <coalition/report.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -94,17 +96,20 @@ static int open_bytes(struct coa_coalition_file *ret, const char *path, struct m
 int coa_file_open(struct coa_coalition_file *ret, const char *path, struct coa_loader *loader,
                   struct mk_fault *reterr)
 {
+    static const char *const entries[] = {"local.toml", COA_HANDSHAKE_ENTRY};
     struct mk_buf bytes = {0}, inside = {0};
     struct mk_fault ignored;
     int rv = loader->load(loader, path, &bytes, reterr);
 
     *ret = (struct coa_coalition_file){0};
-    if (rv != 0 && path[0] != '\0') {
+    for (size_t i = 0; rv != 0 && path[0] != '\0' && i < MK_COUNT(entries); i++) {
         mk_buf_clear(&bytes);
-        mk_buf_printf(&inside, "%s/local.toml%c", path, 0);
-        path = (const char *)inside.p;
-        if (loader->load(loader, path, &bytes, &ignored) == 0)
+        mk_buf_clear(&inside);
+        mk_buf_printf(&inside, "%s/%s%c", path, entries[i], 0);
+        if (loader->load(loader, (const char *)inside.p, &bytes, &ignored) == 0) {
+            path = (const char *)inside.p;
             rv = 0;
+        }
     }
     if (rv == 0)
         rv = open_bytes(ret, path, mk_buf_bytes(&bytes), loader, reterr);
@@ -206,7 +211,9 @@ size_t coa_file_components(const struct coa_coalition_file *f, const struct coa_
 
 static bool open_is_named(const struct coa_component *c, const char *name)
 {
-    return strcmp(MK_HEX(&c->reference.stable_id), name) == 0 ||
+    const struct coa_named own = {c->reference.label, c->reference.stable_id};
+
+    return coa_named_by_word(&own, 1, mk_str_of(name)) != NULL ||
            (c->organism != NULL && mk_str_is(c->organism->config.name, name));
 }
 
@@ -226,7 +233,7 @@ int coa_file_component(struct coa_component *ret, const struct coa_coalition_fil
         if (by_role == NULL && name != NULL && !v[i].is_module && mk_str_is(label, name))
             by_role = &v[i];
         if (found == NULL &&
-            (name == NULL ? n == 1 : mk_str_is(label, name) || open_is_named(&v[i], name)))
+            (name == NULL ? n == 1 : open_is_named(&v[i], name)))
             found = &v[i];
         mk_buf_printf(&known, "%s%.*s", i > 0 ? ", " : "", (int)label.n, label.p);
     }

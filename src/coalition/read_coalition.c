@@ -5,6 +5,7 @@
 #include <coalition/changes.h>
 
 #include "coalition/duplicates.h"
+#include "coalition/published.h"
 #include "coalition/read_module.h"
 #include "coalition/referenced.h"
 #include "coalition/serialise.h"
@@ -174,6 +175,25 @@ static int coalition_read_names(struct reader *r, const struct coa_tree *n, cons
         name, coalition_read_one_module, offsetof(struct input, modules[kind]), false, kind, kind \
     }
 
+/* Early texts of the design use these words. */
+static int coalition_refuse_old_word(struct reader *r, const struct coa_tree *root)
+{
+    static const char *const words[][2] = {
+        {"confluence", "a composite organism is listed as [[organism]], and a module as [atlas]"},
+        {"citizen", "a member is listed as [[lattice]] or [[organism]]"}};
+
+    for (size_t i = 0; i < root->n; i++) {
+        const struct coa_tree *n = &root->children[i];
+
+        for (size_t k = 0; k < MK_COUNT(words); k++) {
+            if (strncmp(n->key.p, words[k][0], strlen(words[k][0])) == 0)
+                return coa_reader_fail(r, n->key_at, "unknown key \"%s\" in the coalition file; %s",
+                                       n->key.p, words[k][1]);
+        }
+    }
+    return 0;
+}
+
 static const struct field top_fields[] = {
     {"schema_version", coa_read_schema_version, 0, true},
     {"kind", coalition_read_kind, 0, false},
@@ -339,6 +359,8 @@ static int coalition_parse_toml(struct coa_coalition_file *f, const char *name,
 
     rv = coa_toml_parse(&root, name, bytes, &f->arena, reterr);
     if (rv == 0)
+        rv = coalition_refuse_old_word(&r, &root);
+    if (rv == 0)
         rv = coa_read_table(&r, &root, "the coalition file", FIELDS(top_fields), in);
     if (rv == 0)
         rv = coalition_take_all(&r, in, f);
@@ -384,14 +406,29 @@ int coa_coalition_file_parse(struct coa_coalition_file *ret, const char *name,
                              struct mk_bytes bytes, struct coa_loader *loader,
                              struct mk_fault *reterr)
 {
+    struct published handshake;
     struct mk_str digits;
-    int rv;
+    int rv = coa_published_open(&handshake, name, &bytes, &loader, reterr);
 
     *ret = (struct coa_coalition_file){0};
-    if (bytes.n <= COA_SERIALISED_MAX && coalition_hex_only(bytes, &digits))
+    if (rv == 0 && bytes.n <= COA_SERIALISED_MAX && coalition_hex_only(bytes, &digits))
         rv = coalition_parse_hex(ret, name, digits, reterr);
-    else
+    else if (rv == 0)
         rv = coalition_parse_toml(ret, name, bytes, loader, reterr);
+    if (rv == 0 && handshake.facts != NULL) {
+        const struct mk_id id = coa_coalition_id(&ret->config);
+
+        rv = coa_published_check(&handshake, name, "coalition_id", &id, reterr);
+    }
+    if (rv == 0 && handshake.facts != NULL && !ret->serialised) {
+        struct coa_coalition_ids ids;
+        struct mk_id anchors;
+
+        coa_coalition_derive(&ret->config, &ids, NULL);
+        anchors = coa_file_anchors_digest(ret, &ids, NULL);
+        rv = coa_published_check(&handshake, name, "anchors_digest", &anchors, reterr);
+    }
+    coa_published_close(&handshake);
     if (rv != 0)
         coa_coalition_file_done(ret);
     return rv;

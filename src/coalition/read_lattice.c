@@ -1,6 +1,7 @@
 /* read_lattice.c - the lattice file: a name, a chain, six organism files. */
 #include <coalition/file.h>
 
+#include "coalition/published.h"
 #include "coalition/referenced.h"
 
 const char *const COA_LATTICE_ORGANISM_NAMES[COA_LATTICE_ORGANISMS] = {
@@ -47,12 +48,21 @@ static const struct field top_fields[] = {
     NOTES_FIELDS(struct input),
 };
 
-static int lattice_take_all(struct reader *r, const struct input *in, struct coa_lattice_file *f)
+void coa_lattice_take_ids(struct coa_lattice_file *f)
 {
     struct mk_id *ids[COA_LATTICE_ORGANISMS] = {&f->config.zipnet, &f->config.unseal,
                                                 &f->config.offer,  &f->config.atelier,
                                                 &f->config.relay,  &f->config.tally};
     struct coa_organism_ids derived;
+
+    for (unsigned i = 0; i < COA_LATTICE_ORGANISMS; i++) {
+        coa_organism_file_ids(f->organisms[i], &derived);
+        *ids[i] = derived.organism_id;
+    }
+}
+
+static int lattice_take_all(struct reader *r, const struct input *in, struct coa_lattice_file *f)
+{
     int rv;
 
     f->config.name = in->name;
@@ -67,9 +77,8 @@ static int lattice_take_all(struct reader *r, const struct input *in, struct coa
                                         &f->organisms[i]->notes);
         if (rv != 0)
             return rv;
-        coa_organism_file_ids(f->organisms[i], &derived);
-        *ids[i] = derived.organism_id;
     }
+    coa_lattice_take_ids(f);
     return 0;
 }
 
@@ -77,6 +86,7 @@ int coa_lattice_file_parse(struct coa_lattice_file *ret, const char *name, struc
                            struct coa_loader *loader, struct mk_fault *reterr)
 {
     struct reader r = {.file = name, .loader = loader, .reterr = reterr};
+    struct published handshake;
     struct coa_tree root;
     struct input *in;
     int rv;
@@ -84,13 +94,21 @@ int coa_lattice_file_parse(struct coa_lattice_file *ret, const char *name, struc
     *ret = (struct coa_lattice_file){0};
     r.arena = &ret->arena;
     in = mk_arena_take(r.arena, sizeof *in);
-    rv = coa_toml_parse(&root, name, bytes, r.arena, reterr);
+    rv = coa_published_open(&handshake, name, &bytes, &r.loader, reterr);
+    if (rv == 0)
+        rv = coa_toml_parse(&root, name, bytes, r.arena, reterr);
     if (rv == 0)
         rv = coa_reader_no_coalition(&r, &root, "lattice");
     if (rv == 0)
         rv = coa_read_table(&r, &root, "the lattice file", FIELDS(top_fields), in);
     if (rv == 0)
         rv = lattice_take_all(&r, in, ret);
+    if (rv == 0) {
+        const struct mk_id id = coa_lattice_id(&ret->config);
+
+        rv = coa_published_check(&handshake, name, "content_hash", &id, reterr);
+    }
+    coa_published_close(&handshake);
     coa_reader_done(&r, &ret->warnings, NULL);
     if (rv != 0)
         coa_lattice_file_done(ret);

@@ -3,6 +3,7 @@
 #include <mosaik/reach.h>
 #include <mosaik/retention.h>
 
+#include "coalition/published.h"
 #include "coalition/reader.h"
 
 #include <stdio.h>
@@ -327,16 +328,15 @@ int coa_file_kind(enum coa_file_kind *ret, const char *name, struct mk_bytes byt
 {
     struct mk_arena arena = {0};
     struct reader r = {.file = name, .arena = &arena, .reterr = reterr};
+    struct published handshake;
     struct coa_tree root;
-    int rv;
+    int rv = coa_published_open(&handshake, name, &bytes, &r.loader, reterr);
 
-    if (node_is_hex(bytes)) {
+    if (rv == 0 && node_is_hex(bytes))
         *ret = COA_FILE_COALITION;
-        return 0;
-    }
-    rv = coa_toml_parse(&root, name, bytes, &arena, reterr);
-    if (rv == 0)
+    else if (rv == 0 && (rv = coa_toml_parse(&root, name, bytes, &arena, reterr)) == 0)
         rv = node_kind_of(&r, &root, ret);
+    coa_published_close(&handshake);
     mk_arena_done(&arena);
     return rv;
 }

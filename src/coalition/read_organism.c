@@ -10,6 +10,7 @@
 #include "coalition/duplicates.h"
 #include "coalition/feeds.h"
 #include "coalition/form.h"
+#include "coalition/published.h"
 #include "coalition/referenced.h"
 
 #include <stdlib.h>
@@ -436,6 +437,7 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
                            struct coa_loader *loader, struct mk_fault *reterr)
 {
     struct reader r = {.file = name, .reterr = reterr, .own = COA_OWN_FORBIDDEN, .loader = loader};
+    struct published handshake;
     struct coa_tree root;
     struct input *in;
     int rv;
@@ -443,7 +445,9 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
     *ret = (struct coa_organism_file){0};
     r.arena = &ret->arena;
     in = mk_arena_take(r.arena, sizeof *in);
-    rv = coa_toml_parse(&root, name, bytes, r.arena, reterr);
+    rv = coa_published_open(&handshake, name, &bytes, &r.loader, reterr);
+    if (rv == 0)
+        rv = coa_toml_parse(&root, name, bytes, r.arena, reterr);
     if (rv == 0)
         rv = coa_reader_no_coalition(&r, &root, "organism");
     if (rv == 0)
@@ -456,6 +460,13 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
         !mk_str_is(ret->content_type, "agent"))
         rv = coa_reader_fail(&r, coa_tree_key(&root, MK_STR("life"))->at,
                              "only an agent has [life]");
+    if (rv == 0 && handshake.facts != NULL) {
+        struct coa_organism_ids ids;
+
+        coa_organism_file_ids(ret, &ids);
+        rv = coa_published_check(&handshake, name, "organism_id", &ids.organism_id, reterr);
+    }
+    coa_published_close(&handshake);
     coa_reader_done(&r, &ret->warnings, &ret->foreign);
     if (rv != 0)
         coa_organism_file_done(ret);

@@ -23,4 +23,7 @@ void coa_referenced_lattice_done(const struct coa_lattice_file *f);
 bool coa_roster_of(const struct coa_contacts *committee, const struct mk_id *deployment,
                    struct mk_roster *ret, struct mk_arena *arena);
 
+/** Puts the ids of its six organisms into its config. */
+void coa_lattice_take_ids(struct coa_lattice_file *f);
+
 #endif

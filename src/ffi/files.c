@@ -2,7 +2,9 @@
  */
 #include "ffi/ffi.h"
 
-#include <coalition/bind.h>
+#include "atlas/atlas.h"
+
+#include <coalition/members.h>
 #include <coalition/report.h>
 #include <coalition/service.h>
 #include <mosaik/health.h>
@@ -87,7 +89,37 @@ int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *
     return rv == 0 && expect != NULL ? files_expect(ret, path, expect, err) : rv;
 }
 
-static int files_bind(struct mkf_agent *a, struct mk_bond **ret, const struct coa_coalition_file *f,
+#define FILES_FETCH_MS 5000u
+
+/** A member that is down leaves f as it is: its bond says so later. */
+static void files_fetch(struct mkf_agent *a, struct coa_coalition_file *f, const char *component)
+{
+    for (size_t i = 0; i < f->peers.n; i++)
+        mk_network_hint(a->net, f->peers.v[i].address, NULL);
+    for (unsigned kind = 0; kind < COA_MODULE_KINDS && f->peers.n == 0; kind++) {
+        for (size_t i = 0; i < f->modules[kind].committee.n; i++)
+            mk_network_hint(a->net, f->modules[kind].committee.v[i].address, NULL);
+    }
+    coa_file_fetch(f, component, &(struct coa_fetch){a->loop, a->net, coa_services, FILES_FETCH_MS},
+                   NULL);
+}
+
+/** Lines like those of surfaces: "revised|observed|LAYOUT", and "member|STABLE ID|NAME". */
+static void files_put_catalogue(struct mk_buf *out, const struct coa_coalition_file *f,
+                                struct mk_arena *arena)
+{
+    struct coa_named *v;
+
+    mk_buf_put_str(out, "revised|observed|[20]u8>");
+    mk_layout(out, &atlas_observed_type);
+    mk_buf_put_u8(out, '\n');
+    coa_file_names(f, &v, arena);
+    for (size_t i = 0; i < f->config.lattices.n + f->config.organisms.n; i++)
+        mk_buf_printf(out, "member|%s|%.*s\n", MK_HEX(&v[i].stable_id), (int)v[i].name.n,
+                      v[i].name.p);
+}
+
+static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coalition_file *f,
                       const char *component, struct mk_fault *fault)
 {
     struct mk_arena arena = {0};
@@ -96,8 +128,7 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, const struct co
     int rv;
 
     coa_coalition_derive(&f->config, &ids, NULL);
-    for (size_t i = 0; i < f->peers.n; i++)
-        mk_network_hint(a->net, f->peers.v[i].address, NULL);
+    files_fetch(a, f, component);
     rv = coa_know_issuers(f, &ids, mk_network_issuers(a->net), fault);
     if (rv == 0)
         rv = coa_file_component(&c, f, component, &arena, fault);
@@ -110,6 +141,8 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, const struct co
         mk_buf_printf(&a->lent, "%.*s|%.*s|%.*s\n", (int)s->kind.n, s->kind.p, (int)s->name.n,
                       s->name.p, (int)s->layout.n, s->layout.p);
     }
+    if (rv == 0 && c.is_module && c.kind == COA_ATLAS)
+        files_put_catalogue(&a->lent, f, &arena);
     mk_arena_done(&arena);
     return rv;
 }
@@ -280,10 +313,10 @@ int mkf_file_health(struct mkf_agent *a, const char *path, const char *component
 
     if (rv == 0)
         rv = coa_file_locate(&f, path, &files_disk.loader, mkf_fault(err));
-    if (rv == 0)
+    if (rv == 0) {
+        files_fetch(a, &f, component);
         rv = coa_file_component(&c, &f, component, &f.arena, mkf_fault(err));
-    for (size_t i = 0; rv == 0 && i < f.peers.n; i++)
-        mk_network_hint(a->net, f.peers.v[i].address, NULL);
+    }
     if (rv == 0)
         *ret = files_survey(a, &c.reference, timeout_ms);
     coa_coalition_file_done(&f);

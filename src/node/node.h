@@ -31,6 +31,7 @@ struct mk_host {
     struct mk_signal signal;
     struct mk_arena arena; /* label, roster */
     struct mk_roster roster;
+    struct mk_bytes config; /* of mk_node_describe(), in the arena */
     struct mk_peer wanted[MK_HOST_WANTED_MAX]; /* members that we keep links to */
     size_t n_wanted;
     struct mk_net *inner; /* NULL: members speak where everybody does */
@@ -97,6 +98,7 @@ struct mk_node {
     bool offered;            /* the first components have been added */
     struct mk_service trace; /* protocol "trace" */
     struct mk_service operate;
+    struct mk_service describe; /* protocol "config" */
     struct mk_relaying *relaying;
     struct mk_service status_of; /* status/forward.c */
     struct mk_list forwards;     /* its open questions */
@@ -176,6 +178,8 @@ int mk_trace_serve(struct mk_node *n);
 void mk_relaying_open(struct mk_node *n);
 void mk_relaying_close(struct mk_node *n);
 struct mk_relay_stats mk_relaying_stats(const struct mk_node *n);
+/** Serves the protocol "config" (describe.c). */
+int mk_describe_serve(struct mk_node *n);
 /** Serves the protocol "operate". */
 int mk_operate_serve(struct mk_node *n);
 

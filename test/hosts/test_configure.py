@@ -36,15 +36,16 @@ def configure(parent):
     folder = Path(parent, 'it\'s "höst" \\ 1').resolve()
     folder.mkdir()
     examples(folder, *[contact(folder, 'a.example:81')] * 2)
-    for name in ('atlas.deployment', 'price-feed.settings.toml', 'b.ticket', 'a.ticket'):
+    for name in ('atlas.deployment', 'chronicle.settings.toml', 'b.ticket', 'a.ticket'):
         write(folder, name, '')
     said = facts(*CONFIGURE, 'price-feed.toml', '--source', 'price-feed.eur=exec:echo "a=b"', cwd=folder)
     assert said['components'] == 'atlas almanac chronicle compute randomness ticket_issuer price-feed.eur'.split()
     node = tomllib.loads((folder / 'node.toml').read_text())
     assert (node['listen'], node['advertise'], node['tickets']) == ('0.0.0.0:81', 'a.example:81', ['a.ticket', 'b.ticket'])
     assert node['components'][0]['deployment'] == f'{folder}/atlas.deployment'
+    assert node['components'][2]['settings'] == 'chronicle.settings.toml'
     assert node['components'][-1] == {'file': f'{folder}/price-feed.toml', 'coalition': f'{folder}/superchain.toml',
-                                      'settings': f'{folder}/price-feed.settings.toml', 'source': 'exec:echo "a=b"'}
+                                      'source': 'exec:echo "a=b"'}
     assert (folder / node['releases']).is_dir() and not (folder / 'state').exists()
 
 

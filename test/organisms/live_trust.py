@@ -57,7 +57,7 @@ def use_each(up, folder, agent, step):
     assert Atlas(agent.bind_file(up.file, 'atlas'), timeout=PATIENCE).get(LATTICE)['endpoint_hints'] == [str(step)]
     almanac = Almanac(agent.bind_file(up.file, 'almanac'), timeout=PATIENCE)
     almanac.wait(until(almanac.latest, 'a tick').seq + 2, PATIENCE)
-    assert facts('chronicle', 'append', up.file, 'other:step', step, *stranger)['seq'] == step
+    assert facts('chronicle', 'append', up.file, 'other:step', step, *stranger)['seq'] == 1 + step
     assert facts('chronicle', 'verify', up.file, *WAIT)['verdict'] == 'ok'
     facts('compute', 'register', up.file, '--cpu', 64000, '--ram', 2**20, *operator)
     assert facts('compute', 'request', up.file, '--workload', WORKLOAD, '--for', '1h', *stranger)['grant']

@@ -98,7 +98,7 @@ class Scene:
         facts('key', 'new', stranger[1])
         self.tickets.add(facts('tickets', 'request', FILE, '--aud', 'atlas', *stranger)['claims']['jti'])
         assert facts('atlas', 'publish', FILE, '--member', self.member, '--hint', self.steps, *OPERATOR)['version'] == self.steps
-        assert facts('chronicle', 'append', FILE, 'other:step', self.steps, *stranger)['seq'] == self.steps
+        assert facts('chronicle', 'append', FILE, 'other:step', self.steps, *stranger)['seq'] == 1 + self.steps
         self.request_machine()
         seq = self.ticks[-1].seq if self.ticks else 0
         self.ticks.append(until(lambda: (latest := self.almanac.latest()).seq > seq and latest, 'a new tick'))
@@ -156,8 +156,8 @@ def intact(s):
     ticks = s.read('almanac', 'ticks', lambda t: t['seq'] >= s.ticks[-1].seq)
     assert [t['seq'] for t in ticks] == list(range(1, len(ticks) + 1))
     assert all(s.almanac.bracket(seen.seq) == seen for seen in s.ticks)
-    entries = s.read('chronicle', 'entries', lambda e: e['seq'] == s.steps)
-    assert [int(e['payload']) for e in entries] == list(range(1, s.steps + 1))
+    entries = s.read('chronicle', 'entries', lambda e: e['seq'] == 1 + s.steps)
+    assert [int(e['payload']) for e in entries[1:]] == list(range(1, s.steps + 1))
     assert facts('chronicle', 'verify', FILE, *WAIT)['verdict'] == 'ok'
     assert [len(s.bonds['compute'].open(name, PATIENCE)) for name in ('requests', 'grants')] == [s.steps, CAPACITY]
     beacon = s.read('randomness', 'beacon', lambda t: t['round'] >= max(s.rounds))

@@ -173,9 +173,13 @@ static void test_machines_serve_the_surfaces_of_their_files(void **state)
         struct twins *t = twins_open(s, NULL);
         const struct mk_machine_ops *ops = mk_state_machine(t->plain)->ops;
         const struct coa_example *e = &t->example;
+        unsigned n = ops->n_surfaces;
 
-        assert_int_equal(ops->n_surfaces, e->surfaces.n);
-        for (unsigned i = 0; i < ops->n_surfaces; i++) {
+        /* A module's list is frozen with its ids, so it lacks what a revision adds. */
+        while (e->start.organism == NULL && ops->surfaces[n - 1].since > 0)
+            n--;
+        assert_int_equal(n, e->surfaces.n);
+        for (unsigned i = 0; i < n; i++) {
             struct mk_id served = mk_surface_id(&ops->surfaces[i], &e->start.stable_id);
             bool stated = false;
 

@@ -45,7 +45,9 @@ def fails(status, part, *args):
 
 
 def entries(file, *more):
-    return [json.loads(line) for line in checked('chronicle', 'list', file, '--json', *WAIT, *more).splitlines()]
+    """Without those that the committee writes, whenever it notices something."""
+    listed = map(json.loads, checked('chronicle', 'list', file, '--json', *WAIT, *more).splitlines())
+    return [e for e in listed if not e['witnessed']]
 
 
 class Host:

@@ -4,6 +4,7 @@
 #include "atlas/internal.h"
 #include "node/node.h"
 #include "sim_committee.h"
+#include "twins.h"
 
 extern const struct coa_service atlas_service;
 
@@ -125,10 +126,67 @@ static void test_a_dishonest_majority_misleads_but_cannot_sign_as_an_operator(vo
     sim_committee_free(c);
 }
 
+static struct atlas_observed observed_of(struct twins *t, const struct mk_id *member)
+{
+    const struct mk_member_id key = mk_member_id_of(member);
+    struct atlas_observed o;
+    struct mk_bytes value;
+
+    assert_int_equal(mk_map_get(twins_surfaces(t), ATLAS_OBSERVED, MK_ID_BYTES(&key), &value), 0);
+    assert_int_equal(mk_decode(&o, &atlas_observed_type, value, &t->example.arena, NULL), 0);
+    return o;
+}
+
+static int report_by(struct twins *t, const struct mk_key *key, const struct atlas_report *r)
+{
+    struct atlas_command c = {atlas_command_Report, .u.report = {*r, key->peer}};
+    struct mk_buf message = {0};
+
+    mk_buf_put_str(&message, ATLAS_REPORT_TAG);
+    mk_buf_put(&message, &t->example.start.deployment, sizeof(struct mk_id));
+    mk_encode(&message, &atlas_report_type, r);
+    assert_int_equal(twins_send(t, key, &atlas_command_type, &c), MK_EREFUSED); /* unsigned */
+    mk_sign(key, mk_buf_bytes(&message), &c.u.report.signature);
+    mk_buf_done(&message);
+    return twins_send(t, &t->stranger, &atlas_command_type, &c);
+}
+
+static void test_reports_are_the_rosters_and_never_go_back(void **state)
+{
+    struct twins *t = twins_open_unrevised(&atlas_service, NULL);
+    const struct coa_atlas_content *content = t->example.start.content;
+    struct atlas_report *r =
+        &(struct atlas_report){content->members.v[0].stable_id, {{1}}, .version = 2};
+
+    (void)state;
+    assert_int_equal(report_by(t, &t->members[0], r), MK_EREFUSED);
+    twins_revise(t);
+    assert_int_equal(report_by(t, &t->operator_, r), MK_EREFUSED);
+    assert_int_equal(report_by(t, &t->members[0], r), 0);
+    r->retired.some = true;
+    r->version = 0; /* a member that binds by the file alone */
+    assert_int_equal(report_by(t, &t->members[1], r), 0);
+    r->retired.some = false;
+    r->version = 3;
+    assert_int_equal(report_by(t, &t->members[0], r), 0);
+    assert_true(observed_of(t, &r->member).report.v.retired.some);
+    r->deployment.b[0] = 2;
+    r->version = 1;
+    assert_int_equal(report_by(t, &t->members[0], r), 0);
+    assert_true(observed_of(t, &r->member).report.v.retired.some);
+    r->version = 3;
+    assert_int_equal(report_by(t, &t->members[0], r), 0);
+    assert_false(observed_of(t, &r->member).report.v.retired.some);
+    r->member.b[0] ^= 1;
+    assert_int_equal(report_by(t, &t->members[0], r), MK_EREFUSED);
+    assert_true(twins_close(t));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_no_card_is_lost_or_committed_twice),
+        cmocka_unit_test(test_reports_are_the_rosters_and_never_go_back),
         cmocka_unit_test(test_gated_cards_are_not_on_a_page),
         cmocka_unit_test(test_a_dishonest_majority_misleads_but_cannot_sign_as_an_operator),
     };

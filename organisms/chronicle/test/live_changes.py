@@ -72,10 +72,11 @@ def feed(file):
 
 
 def quiet(up):
-    """at first there is nothing to do, and the feed is empty"""
+    """at first there is nothing to do, and the only news is the publication"""
+    assert told(event='published', seq=1)['action'] is None
     assert told(event='checked')['text'].startswith('3 of 3')
     status, seen = once(up.dir)
-    assert (status, list(seen)) == (0, [('checked', 'a&b')]), seen
+    assert (status, list(seen)) == (0, [('published', 'coalition'), ('checked', 'a&b')]), seen
     assert feed(up.dir).findtext('title', None, ATOM) == 'Changes of a&b'
     assert 'publish.change_channel' not in facts('handshake', up.dir)['missing']
     refused(2, 'collection watch', 'watch', up.dir, 'notes')
@@ -93,7 +94,7 @@ def advisories(up):
     assert forged not in [e['seq'] for e in events()]
     text = printed('watch', up.dir, '--once', *WAIT)
     assert 'to do: nothing' in text and '\n  to do' not in text and '\x1b' not in text
-    (entry,) = feed(up.dir).findall('entry', ATOM)
+    entry, _ = feed(up.dir).findall('entry', ATOM)
     assert entry.findtext('content', None, ATOM).startswith('<b>&amp;</b> ]]>')
     assert entry.findtext('title', None, ATOM).endswith('é...')
 
@@ -143,7 +144,7 @@ def atom(up):
     root = ElementTree.fromstring(text)
     parts = [root, *root.findall('entry', ATOM)]
     assert all(len(p.findall(tag, ATOM)) == 1 for p in parts for tag in ('id', 'title', 'updated'))
-    assert len({uuid.UUID(p.findtext('id', None, ATOM)) for p in parts}) == len(parts) == 13
+    assert len({uuid.UUID(p.findtext('id', None, ATOM)) for p in parts}) == len(parts) == 14
     last = json.loads(printed('chronicle', 'list', up.dir, '--from', 'kept', '--json').splitlines()[-1])
     updated = datetime.datetime.strptime(root.findtext('updated', None, ATOM), '%Y-%m-%dT%H:%M:%S%z')
     assert updated.timestamp() == last['unix_ms'] // 1000
@@ -156,8 +157,8 @@ def stock_reader(_):
     script = 'import feedparser, json; print(json.dumps(feedparser.parse("changes.atom"), default=str))'
     parsed = json.loads(subprocess.check_output(['/usr/bin/python3', '-c', script]))
     assert (parsed['bozo'], parsed['version'], parsed['feed']['title']) == (False, 'atom10', 'Changes of a&b'), parsed
-    assert len(parsed['entries']) == 12 and all(e['id'] and e['updated_parsed'] for e in parsed['entries'])
-    content = parsed['entries'][-1]['content'][0]
+    assert len(parsed['entries']) == 13 and all(e['id'] and e['updated_parsed'] for e in parsed['entries'])
+    content = parsed['entries'][-2]['content'][0]
     assert content['type'] == 'text/plain' and content['value'].startswith('<b>&amp;</b> ]]>'), content
 
 
@@ -165,7 +166,7 @@ def unwatched(up):
     """a member of which the file says too little is named, with what is missing"""
     text = Path(up.file).read_text()
     no_config = re.sub(r'(?m)^config *=.*\n', '', text)
-    assert 'add `config`' in once(write(up.dir, 'less.toml', no_config))[1]['unwatched', 'notes']['text']
+    assert '3 of 3' in once(write(up.dir, 'less.toml', no_config))[1]['checked', 'a&b']['text']
     no_operator = re.sub(r'(\[\[organism\]\][^\[]*)operator *=.*', r'\1', no_config)
     seen = once(write(up.dir, 'less.toml', no_operator))[1]
     assert 'nothing to bind' in seen['unwatched', 'notes']['text'] and '2 of 3' in seen['checked', 'a&b']['text']
@@ -207,7 +208,7 @@ def gap(up):
         for _ in range(2100):
             log.append('other:filler', b'x' * 8192)
     assert ('gap', 'chronicle') in once(up.dir)[1]
-    assert feed(up.dir).findall('entry/content', ATOM)[-1].text.startswith('<b>')
+    assert feed(up.dir).findall('entry/content', ATOM)[-2].text.startswith('<b>')
 
 
 def gated(_):

@@ -57,16 +57,17 @@ def fetch(up, path):
 def appends(up):
     """typed entries are appended once, and only the operator's are authoritative"""
     member = {'stable_id': '11' * 32, 'kind': 1, 'role': 'feed'}
-    assert append(up, 'member-added', json.dumps(member), '--nonce', '7') == 1
+    assert append(up, 'member-added', json.dumps(member), '--nonce', '7') == 2
     again = ('chronicle', 'append', up.file, '--key', up.key, *WAIT)
-    refused(1, 'in entry 1', *again, 'advisory', 'x', '--nonce', '7')
+    refused(1, 'in entry 2', *again, 'advisory', 'x', '--nonce', '7')
     refused(2, 'member-added', *again, 'memberadd', 'x')
     refused(2, '8192', *again, 'other:big', 'x' * 8193)
     with mosaik.Agent(key=mosaik.new_key()) as agent:
-        assert Chronicle(agent, up.file, timeout=PATIENCE).append('member-removed', member) == 2
-    listed = lines('list', up.file)
+        assert Chronicle(agent, up.file, timeout=PATIENCE).append('member-removed', member) == 3
+    first, *listed = lines('list', up.file)
+    assert (first['kind'], first['authoritative'], first['witnessed']) == ('Published', False, True)
     assert [(e['value'], e['authoritative']) for e in listed] == [(member, True), (member, False)]
-    assert lines('tail', up.file, '--oldest', '-n', '2') == listed
+    assert lines('tail', up.file, '--oldest', '-n', '3') == [first, *listed]
 
 
 def challenges(up):
@@ -85,8 +86,8 @@ def proves(up):
     """Python fills a tile, archives, and gets a proof that holds offline"""
     with mosaik.Agent(key=mosaik.new_key()) as agent:
         log = Chronicle(agent, up.file, timeout=PATIENCE)
-        assert log.archive('kept') == 3
-        for seq in range(4, SIZE):
+        assert log.archive('kept') == 4
+        for seq in range(5, SIZE):
             assert log.append('other:n', f'<b>{seq:100}') == seq
         proof = log.prove(100)
         assert log.check(proof) == log.entries()[99]
@@ -97,7 +98,7 @@ def proves(up):
         assert log.verify(archives=['kept'], proofs=[write('.', 'proof', proof)])['verdict'] == 'ok'
     assert facts('chronicle', 'check', up.file, 'proof')['seq'] == 100
     status, out, _ = run('chronicle', 'verify', up.file, '--from', 'kept', '--proof', 'proof')
-    assert status == 1 and out.startswith('behind: entries 3,'), out
+    assert status == 1 and out.startswith('behind: entries 4,'), out
 
 
 def survives(up):

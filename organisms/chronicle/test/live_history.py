@@ -48,11 +48,11 @@ def write_some(up, n):
 
 def grow(up, each):
     """Writes a notice and so many entries for each writer, and audits them. Returns their number."""
-    size = WRITERS * each + 1
+    size = WRITERS * each + 2  # with the publication
     ask('advise', up.file, NOTICE, '--key', up.key, *WAIT)
     early = write('.', 'early', checked('chronicle', 'prove', up.file, '1', *WAIT))
     with ThreadPoolExecutor(WRITERS) as pool:
-        assert sorted(sum(pool.map(write_some, [up] * WRITERS, [each] * WRITERS), [])) == list(range(2, size + 1))
+        assert sorted(sum(pool.map(write_some, [up] * WRITERS, [each] * WRITERS), [])) == list(range(3, size + 1))
     until(lambda: {d['archived'] for d in up.drivers('chronicle')} == {size}, 'the archives')
     until(lambda: all(len(history(up, member)) == size // 256 for member in up.members), 'the files')
     late = write('.', 'late', checked('chronicle', 'prove', up.file, '300', *WAIT))

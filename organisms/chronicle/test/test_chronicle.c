@@ -193,7 +193,7 @@ static void live_through_faults(uint64_t seed)
         assert_true(again == MK_EREFUSED || (again == 0 && status[i] != 0));
     }
     world_run(c->w, 10000);
-    assert_archives_hold(c, sent);
+    assert_archives_hold(c, 1 + sent); /* the first is the publication */
     committee_close(c);
 }
 
@@ -220,7 +220,7 @@ static void test_failed_writes_are_reported_and_made_up_for(void **state)
     assert_non_null(strstr((char *)json.p, "\"anchored\":0,\"anchoring_error\":"));
     world_disk_fail(c->w, 0, NULL, 0, 0);
     world_run(c->w, 10000);
-    assert_archives_hold(c, 10);
+    assert_archives_hold(c, 1 + 10);
     mk_buf_done(&json);
     committee_close(c);
 }
@@ -234,7 +234,7 @@ static void test_an_entry_after_a_quiet_time_is_not_backdated(void **state)
     (void)state;
     world_run(c->w, 60000);
     assert_int_equal(committee_append(c, 0), 0);
-    assert_int_equal(mk_stream_get(sim_committee_surfaces(c), 0, 1, &item), 0);
+    assert_int_equal(mk_stream_get(sim_committee_surfaces(c), 0, 2, &item), 0);
     assert_int_equal(mk_decode(&e, &chronicle_entry_type, item, NULL, NULL), 0);
     assert_in_range(mk_wall_ms(world_node(c->w, 0)) - e.unix_ms, 0, 6000);
     committee_close(c);

@@ -282,8 +282,9 @@ static struct chronicle_source archive_of(struct sim_committee *c, unsigned i)
 }
 
 /** A member has all its files, and its archive agrees with its anchors and another's archive. */
-static void assert_whole(struct sim_committee *c, unsigned i, uint64_t size)
+static void assert_whole(struct sim_committee *c, unsigned i, uint64_t appended)
 {
+    const uint64_t size = 1 + appended; /* after the publication */
     const struct chronicle_trust trust = trust_of(c);
     const struct chronicle_source own = archive_of(c, i);
     const struct chronicle_witness witnesses[] = {
@@ -405,7 +406,7 @@ static void test_a_client_whose_nonces_are_forgotten_goes_on(void **state)
     assert_int_equal(sim_committee_send(c, &chronicle_command_type, &next), MK_EREFUSED);
     blocked = c->w;
     assert_int_equal(chronicle_append_wait(c->bond, &seq, &next.u.append, 10000, NULL), 0);
-    assert_int_equal(seq, SIZE + 1);
+    assert_int_equal(seq, SIZE + 2);
     committee_close(c);
 }
 
@@ -445,7 +446,7 @@ static void test_a_backlog_drains_and_a_refilled_member_says_what_it_lacks(void 
     world_disk_fail(c->w, 0, "history", MK_ENOSPACE, UINT16_MAX);
     sim_committee_recover(c);
     mk_group_glance(sim_committee_host(c, 0)->group, &status);
-    assert_true(status.snapshot > 0 && member(c, 0)->log.size == SIZE);
+    assert_true(status.snapshot > 0 && member(c, 0)->log.size == 1 + SIZE);
     assert_true(!is_caught_up(c, 0) && is_caught_up(c, 1));
     world_disk_fail(c->w, 0, NULL, 0, 0);
     world_run(c->w, 60000);

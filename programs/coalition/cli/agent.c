@@ -1,7 +1,9 @@
 /* agent.c - see agent.h. */
 #include "agent.h"
+#include "names.h"
 #include "supervise.h"
 
+#include <coalition/members.h>
 #include <coalition/service.h>
 #include <mosaik/distance.h>
 #include <mosaik/http_guard.h>
@@ -9,7 +11,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 /* --- opening --------------------------------------------------------------------------- */
 
@@ -111,10 +112,7 @@ static int agent_locate(struct agent *a, const char *path)
 
 static bool agent_is_of_up(const char *path)
 {
-    struct stat st;
-
-    return strcmp(basename(path), "local.toml") == 0 ||
-           (stat(path, &st) == 0 && S_ISDIR(st.st_mode));
+    return strcmp(basename(file_of_folder(path)), "local.toml") == 0;
 }
 
 int agent_open(struct agent *a, const char *path, const struct reach *r)
@@ -134,10 +132,13 @@ int agent_open(struct agent *a, const char *path, const struct reach *r)
         return rv;
     if (a->file.serialised)
         return complain(STATUS_USAGE,
-                        "%s: a serialised config holds no committees; give the coalition file",
+                        "%s: a serialised config holds no committees; give the coalition file, or "
+                        "its handshake",
                         path);
     coa_coalition_derive(&a->file.config, &a->ids, NULL);
+    names_learn(&a->file);
     r = r != NULL ? r : &nobody;
+    a->fetch_ms = r->timeout_ms;
     a->through = r->through;
     a->n_through = r->n_through;
     rv = load_tickets(r, &shown, &a->arena, &fault);
@@ -200,20 +201,43 @@ size_t agent_components(struct agent *a, struct component **ret)
     return n;
 }
 
+#define FETCH_ALL_MS 2000u /* members that are down must not use up a command's time */
+
+static int agent_fetch(struct agent *a, const char *name, uint32_t timeout_ms,
+                       struct mk_fault *fault)
+{
+    const struct coa_fetch how = {a->loop, a->net, coa_services, timeout_ms};
+    int rv = timeout_ms > 0 ? coa_file_fetch(&a->file, name, &how, fault) : 0;
+
+    names_learn(&a->file);
+    return rv;
+}
+
+void agent_fetch_all(struct agent *a, uint32_t timeout_ms)
+{
+    agent_fetch(a, NULL, (uint32_t)mk_min(timeout_ms / 4, FETCH_ALL_MS), NULL);
+}
+
 static bool agent_is_named(const struct component *c, const char *name)
 {
-    return mk_str_is(c->reference.label, name) ||
-           strcmp(MK_HEX(&c->reference.stable_id), name) == 0 ||
+    const struct coa_named own = {c->reference.label, c->reference.stable_id};
+
+    return coa_named_by_word(&own, 1, mk_str_of(name)) != NULL ||
            (c->organism != NULL && mk_str_is(c->organism->config.name, name));
 }
 
 int agent_find(struct agent *a, const char *name, struct component *ret)
 {
-    struct component *v;
-    size_t n = agent_components(a, &v);
+    struct mk_fault fault = {{0}};
     struct mk_buf known = {0};
-    int rv;
+    struct component *v;
+    int rv = agent_fetch(a, name, a->fetch_ms, &fault);
+    size_t n = agent_components(a, &v);
 
+    if (rv == MK_ENOTFOUND) /* it runs, and some commands need no config */
+        complain(STATUS_DONE, "warning: %s", fault.text);
+    else if (rv != 0)
+        return complain_of(rv, &fault);
     for (size_t i = 0; i < n; i++) {
         if (agent_is_named(&v[i], name)) {
             *ret = v[i];
@@ -429,6 +453,11 @@ int agent_surface(const struct component *c, const char *name, enum mk_surface_k
         if (c->surfaces[i].kind == kind)
             mk_buf_printf(&known, "%s%s", known.n > 0 ? ", " : "", c->surfaces[i].name);
     }
+    if (!c->is_module && c->organism == NULL)
+        return complain(STATUS_CHECK,
+                        "%.*s: its surfaces are not known here; name its file or its handshake as "
+                        "`config` in the coalition file",
+                        (int)c->reference.label.n, c->reference.label.p);
     rv = complain(STATUS_CHECK, "%.*s: no %s named \"%s\"; it has: %s", (int)c->reference.label.n,
                   c->reference.label.p, mk_surface_kind_name(kind), name,
                   known.n > 0 ? mk_buf_text(&known) : "none");

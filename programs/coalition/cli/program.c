@@ -2,6 +2,7 @@
 #include "program.h"
 
 #include <coalition/bind.h>
+#include <coalition/report.h>
 #include <coalition/service.h>
 #include <mosaik/key.h>
 #include <mosaik/text.h>
@@ -236,6 +237,11 @@ const char *file_in_folder(const char *path, const char *name)
     return path[0] != '\0' && access(inside, F_OK) == 0 ? inside : path;
 }
 
+const char *file_of_folder(const char *path)
+{
+    return file_in_folder(file_in_folder(path, "local.toml"), COA_HANDSHAKE_ENTRY);
+}
+
 int load_kept(struct mk_arena *arena, const char *path, struct mk_bytes *ret,
               struct mk_fault *reterr)
 {
@@ -296,7 +302,8 @@ static bool program_lacks_local_file(const char *directory)
 
     if (fd < 0)
         return false;
-    lacks = faccessat(fd, "local.toml", F_OK, 0) != 0 && errno == ENOENT;
+    lacks = faccessat(fd, "local.toml", F_OK, 0) != 0 && errno == ENOENT &&
+            faccessat(fd, COA_HANDSHAKE_ENTRY, F_OK, 0) != 0;
     close(fd);
     return lacks;
 }

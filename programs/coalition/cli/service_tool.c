@@ -153,8 +153,13 @@ static int tool_bond(struct coa_tool *t, const char *file, const char *name, str
     if (status != 0)
         return status;
     if (name == NULL) {
-        const struct component *implied = tool_implied(a, mk_str_of(tool->call->command->name));
+        const struct mk_str command = mk_str_of(tool->call->command->name);
+        const struct component *implied = tool_implied(a, command);
 
+        if (implied == NULL) {
+            agent_fetch_all(a, tool_left_ms(t));
+            implied = tool_implied(a, command);
+        }
         if (implied == NULL)
             return complain(
                 STATUS_USAGE, "%s: this is a coalition file; give the organism's %s", file,

@@ -316,10 +316,12 @@ static int bind_worse_of(int a, int b)
 static int bind_file(struct agent *a, const char *path, const struct input *in, json_t *coalitions)
 {
     struct component *v;
-    size_t n = agent_components(a, &v);
     json_t *o = json_object(), *components = json_array(), *quotes;
     int all = STATUS_DONE;
+    size_t n;
 
+    agent_fetch_all(a, a->fetch_ms);
+    n = agent_components(a, &v);
     json_object_set_new(o, "file", json_string(path));
     json_object_set_new(o, "coalition_id", json_id(&a->ids.coalition_id));
     if (!in->words.json)

@@ -5,6 +5,7 @@
 #include "agent.h"
 #include "collection.h"
 #include "terminal.h"
+#include "names.h"
 
 #include <coalition/service.h>
 #include <mosaik/proof.h>
@@ -51,9 +52,13 @@ static int entry_find_map(struct entry_call *c)
 {
     struct component named, *v = &named;
     struct mk_buf all = {0};
-    size_t n = c->component != NULL ? 1 : agent_components(&c->agent, &v), found = 0;
+    size_t n = 1, found = 0;
     int status = c->component != NULL ? agent_find(&c->agent, c->component, &named) : 0;
 
+    if (c->component == NULL) {
+        agent_fetch_all(&c->agent, c->agent.fetch_ms);
+        n = agent_components(&c->agent, &v);
+    }
     for (size_t i = 0; status == 0 && i < n; i++) {
         for (unsigned k = 0; k < v[i].n_surfaces; k++) {
             const struct mk_surface_spec *s = &v[i].surfaces[k];
@@ -200,6 +205,17 @@ static int entry_order(const void *x, const void *y)
     return negative ? -order : order;
 }
 
+static void entry_print_one(struct entry_call *c, const struct entry *e)
+{
+    const struct mk_str value = datum_word(c->spec->value, e->value, &c->agent.arena);
+
+    entry_print(e->word, c->null ? '\0' : '\t');
+    fwrite(value.p, 1, value.n, stdout);
+    if (!c->null)
+        names_print_of("\t# ", c->spec->key, e->key);
+    putchar(c->null ? '\0' : '\n');
+}
+
 static void entry_print_all(struct entry_call *c, const struct mk_view *view, uint64_t version)
 {
     struct mk_arena *arena = &c->agent.arena;
@@ -218,8 +234,7 @@ static void entry_print_all(struct entry_call *c, const struct mk_view *view, ui
         if (c->words.json) {
             json_array_append_new(entries, entry_json(c, &v[i]));
         } else {
-            entry_print(v[i].word, c->null ? '\0' : '\t');
-            entry_print(datum_word(c->spec->value, v[i].value, arena), c->null ? '\0' : '\n');
+            entry_print_one(c, &v[i]);
         }
     }
     if (c->words.json)

@@ -2,6 +2,7 @@
  * build knows. Keys are given and printed as the hex of their encoding. */
 #include "agent.h"
 #include "collection.h"
+#include "names.h"
 
 #include <mosaik/map.h>
 
@@ -59,6 +60,7 @@ static void map_print_entry(const struct mk_surface_spec *spec, struct mk_bytes 
     } else {
         printf("%s ", text_at(o, "key"));
         print_value(json_object_get(o, "value"));
+        names_print_of("  # ", spec->key, key);
         putchar('\n');
         json_decref(o);
     }

@@ -4,6 +4,7 @@
 #include "agent.h"
 #include "collection.h"
 #include "terminal.h"
+#include "names.h"
 
 #include <mosaik/address.h>
 #include <coalition/service.h>
@@ -83,8 +84,12 @@ static bool stream_print_by_service(const struct mk_type *type, struct mk_bytes 
             shown = value != NULL && (*s)->show(&line, t, value, json);
         }
     }
-    if (shown)
-        printf("%.*s\n", (int)line.n, (const char *)line.p);
+    if (shown) {
+        printf("%.*s", (int)line.n, (const char *)line.p);
+        if (!json)
+            names_print("  # ", mk_buf_str(&line));
+        putchar('\n');
+    }
     mk_buf_done(&line);
     mk_arena_done(&arena);
     return shown;
@@ -104,6 +109,7 @@ static void stream_print_item(const struct mk_surface_spec *spec, uint64_t index
     }
     printf("%" PRIu64 " ", index);
     print_value(value);
+    names_print_of("  # ", spec->value, item);
     putchar('\n');
     json_decref(value);
 }

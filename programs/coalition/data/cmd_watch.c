@@ -362,6 +362,7 @@ static void watch_open(struct watch *w)
     w->cards = mk_arena_take(arena, w->channel.n_subjects * sizeof *w->cards);
     for (size_t i = 0; i < w->channel.n_subjects; i++)
         w->cards[i].ticket_root = w->channel.subjects[i].ticket_root;
+    agent_fetch_all(&w->agent, w->agent.fetch_ms);
     w->n = agent_components(&w->agent, &components);
     w->v = mk_arena_take(arena, (w->n + 1) * sizeof *w->v);
     for (size_t i = 0; i < w->n; i++)

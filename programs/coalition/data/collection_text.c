@@ -1,5 +1,6 @@
 /* collection_text.c - keys and values as text; see collection.h. */
 #include "collection.h"
+#include "names.h"
 
 #include <coalition/service.h>
 
@@ -108,6 +109,7 @@ int datum_parse(struct mk_bytes *ret, const struct mk_type *t, const char *text,
     } value;
     int status = 0;
 
+    text = names_resolve(t, text, arena);
     if (t == &mk_u64_type)
         status = parse_u64(&value.u, text, UINT64_MAX) != 0 ? text_refuse(what, text, "u64") : 0;
     else if (t == &mk_i64_type)

@@ -260,7 +260,7 @@ int cmd_freeze(int argc, char **argv)
     int status;
 
     freeze_parse(&in, argc, argv);
-    in.words.v[0] = file_in_folder(in.words.v[0], "local.toml");
+    in.words.v[0] = file_of_folder(in.words.v[0]);
     status = load_coalition(&f, in.words.v[0]);
     if (status != 0)
         return status;

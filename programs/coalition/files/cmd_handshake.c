@@ -27,9 +27,12 @@ static void handshake_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "FILE",
-        .about = "Write the handshake of a coalition, an organism or a lattice as NAME.html and "
-                 "NAME.json.\vA fact that integrators need and the file lacks appears as \"not "
-                 "stated\".",
+        .about =
+            "Write the handshake of a coalition, an organism or a lattice as NAME.html and "
+            "NAME.json. The JSON carries FILE and all that it names, comments included, and stands "
+            "for FILE in every command. So does the folder of -o, by a copy named "
+            "handshake.json.\vA fact that integrators need and the file lacks appears as \"not "
+            "stated\".",
         .options = options,
         .json = JSON_ONE,
         .least = 1,
@@ -50,6 +53,29 @@ static int handshake_put_file(const char *dir, const char *name, const char *suf
     return save_file(path, mk_str_bytes(content), 0644);
 }
 
+/** A folder stands for the coalition that was written into it last, or else for its only name. */
+static int handshake_put_entry(const char *dir, const struct coa_handshake *h)
+{
+    json_t *ours = json_loadb(h->json.p, h->json.n, 0, NULL), *there = NULL;
+    struct mk_buf path = {0}, old = {0};
+    int status = 0, rv;
+
+    mk_buf_printf(&path, "%s/" COA_HANDSHAKE_ENTRY, dir);
+    rv = read_file(mk_buf_text(&path), &old, NULL);
+    if (rv == 0)
+        there = json_loadb((const char *)old.p, old.n, 0, NULL);
+    if (rv == MK_ENOTFOUND || (strcmp(text_at(there, "format"), text_at(ours, "format")) == 0 &&
+                               (strcmp(text_at(ours, "kind"), "coalition") == 0 ||
+                                (strcmp(text_at(there, "kind"), text_at(ours, "kind")) == 0 &&
+                                 strcmp(text_at(there, "name"), text_at(ours, "name")) == 0))))
+        status = save_file(mk_buf_text(&path), mk_str_bytes(h->json), 0644);
+    json_decref(ours);
+    json_decref(there);
+    mk_buf_done(&path);
+    mk_buf_done(&old);
+    return status;
+}
+
 static int handshake_write_both(const struct input *in, const struct coa_handshake *h,
                                 json_t *files)
 {
@@ -60,7 +86,9 @@ static int handshake_write_both(const struct input *in, const struct coa_handsha
         return complain(errno == ENOENT || errno == ENOTDIR ? STATUS_USAGE : STATUS_CHECK, "%s: %s",
                         dir, strerror(errno));
     status = handshake_put_file(dir, h->name.p, "html", h->page, files);
-    return status != 0 ? status : handshake_put_file(dir, h->name.p, "json", h->json, files);
+    if (status == 0)
+        status = handshake_put_file(dir, h->name.p, "json", h->json, files);
+    return status != 0 || in->dir == NULL ? status : handshake_put_entry(dir, h);
 }
 
 static void handshake_print_text(const json_t *files, const json_t *missing)
@@ -88,7 +116,7 @@ int cmd_handshake(int argc, char **argv)
     int status;
 
     handshake_parse(&in, argc, argv);
-    path = file_in_folder(in.words.v[0], "local.toml"); /* of a directory of `up` */
+    path = file_of_folder(in.words.v[0]);
     if (coa_handshake_make(&h, path, disk_loader(), &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     print_warnings(&h.warnings);

@@ -247,7 +247,7 @@ int cmd_verify(int argc, char **argv)
     int status;
 
     verify_parse(&in, argc, argv);
-    status = load_coalition(&f, file_in_folder(in.file, "local.toml"));
+    status = load_coalition(&f, file_of_folder(in.file));
     if (status != 0) {
         json_decref(c.differences);
         return status;

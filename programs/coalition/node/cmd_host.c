@@ -13,7 +13,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define PEER_PORT "7700"
 #define HTTP_PORT "9464"
 
 struct input {
@@ -76,7 +75,7 @@ static int host_init(struct input *in, const struct mk_peer *peer)
     bool has_port = colon != NULL && strchr(colon, ']') == NULL;
     char hex[MK_ID_HEX];
     const char *text = mk_arena_printf(&in->arena, "%s@%s%s", mk_peer_hex(peer, hex), address,
-                                       has_port ? "" : ":" PEER_PORT);
+                                       has_port ? "" : ":" HOST_PEER_PORT);
     struct mk_fault fault = {{0}};
     struct coa_contact contact;
 
@@ -172,6 +171,7 @@ static void host_parse(struct input *in, int argc, char **argv)
         {"join", 0, "C",
          "Also run this component, whose first roster lacks the host; may be repeated",
          .text = p->joins, .count = &p->n_joins, .max = HOST_LIST_MAX},
+        {"role", 0, "ROLE", "Run beside the committee of zipnet, as aggregator or cover (default: as the files say of this key)", .text = &p->role},
         {"source", 0, "NAME=SOURCE", "Where a feed reads: file:PATH or exec:COMMAND",
          .text = p->sources, .count = &p->n_sources, .max = HOST_LIST_MAX},
         {"listen", 0, "HOST:PORT", "Listen here (default: all addresses, at the contact's port)",
@@ -185,10 +185,9 @@ static void host_parse(struct input *in, int argc, char **argv)
         .usage = "init HOST[:PORT]\nconfigure FILE...",
         .about =
             "Prepare this machine to run a node. `init` creates its key unless it has one, and "
-            "prints its contact for a `committee`; the default port is " PEER_PORT ". `configure` "
+            "prints its contact for a `committee`; the default port is " HOST_PEER_PORT ". `configure` "
             "writes node.toml with every component whose committee has that key.\vFILE is a "
-            "coalition, organism or lattice file, and must stay where it is. NAME.deployment and "
-            "NAME.settings.toml beside it, and *.ticket in DIR, are used too.",
+            "coalition, organism or lattice file, and must stay where it is. NAME.deployment beside it and *.ticket in DIR are used too. So is the first STEM.settings.toml of these: in DIR, that of this key in seats/, beside the file STEM.toml.",
         .options = options,
         .json = JSON_ONE,
         .verbs = (const char *const[]){"init", "configure", NULL},

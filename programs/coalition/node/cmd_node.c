@@ -386,6 +386,7 @@ static int node_open_all(struct running *r, struct mk_fault *fault)
     if (rv != 0)
         return rv;
     use.net = mk_node_network(r->node);
+    use.node = r->node;
     r->use = use;
     rv = each_component(r->config, &r->file, use, &r->arena, fault);
     return rv != 0 ? rv : node_open_society(r, fault);

@@ -5,11 +5,13 @@
 #include "components.h"
 #include "program.h"
 #include "restless.h"
+#include "up/emit.h"
 
 #include "compute/admission.h"
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
+#include <mosaik/describe.h>
 #include <mosaik/standing.h>
 
 #include <limits.h>
@@ -319,6 +321,22 @@ static int components_add_module(struct adding *a, struct mk_component_options *
     return rv;
 }
 
+/** An ACL that keeps readers out keeps its content and its own clauses from them too. */
+static void components_describe(struct mk_node *node, const struct coa_organism_file *f,
+                                const struct mk_id *deployment)
+{
+    struct coa_organism_file folded = *f;
+    struct mk_buf text = {0};
+
+    if (mk_acl_gates_readers(&f->config.acl))
+        return;
+    folded.notes = (struct coa_notes){0};
+    folded.publish = (struct coa_publish){0};
+    emit_organism(&text, &folded, NULL);
+    mk_node_describe(node, deployment, mk_buf_bytes(&text));
+    mk_buf_done(&text);
+}
+
 static int components_add_organism(struct adding *a, struct mk_component_options *o,
                                    struct mk_fault *fault)
 {
@@ -351,6 +369,8 @@ static int components_add_organism(struct adding *a, struct mk_component_options
         rv = components_know_others(a, f, fault);
         if (rv == 0)
             rv = components_use(a, f->service, &s, &roster, &founding, &f->notes, o, fault);
+        if (rv == 0 && a->use.node != NULL)
+            components_describe(a->use.node, f, &ids.organism_id);
     }
     coa_organism_file_done(f);
     return rv;

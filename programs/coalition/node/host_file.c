@@ -1,8 +1,8 @@
 /* host_file.c - a host's node file, derived from the public files.
  *
  * The committees already say which key runs which component at which address, so an operator need
- * not repeat it. Deployments and settings are found beside the files, under the names that `up`
- * uses, and tickets in the node's folder. */
+ * not repeat it. Deployments are found beside the files, under the names that `up` uses,
+ * tickets in the node's folder, and settings in either place (host_settings.c). */
 #include "host.h"
 #include "toml_out.h"
 
@@ -13,6 +13,12 @@
 #include <string.h>
 #include <unistd.h>
 
+/** An organism that runs here, and has no Deployment beside its file. */
+struct undeployed {
+    const char *path, *name;
+    struct mk_id stable_id;
+};
+
 struct draft {
     const struct host_plan *plan;
     const struct mk_peer *peer;
@@ -22,6 +28,11 @@ struct draft {
     const char *address;   /* host:port, from the first contact that has this peer */
     const char *elsewhere; /* a later one with another port */
     const char *coalition; /* the last coalition file so far */
+    json_t *peers;         /* addresses of the lattices' committees, by peer */
+    struct mk_buf contents;   /* of all organisms, one after the other */
+    struct mk_buf undeployed; /* struct undeployed */
+    bool has_role;
+    int status;
 };
 
 static void file_put_key(struct mk_buf *b, const char *before, const char *text)
@@ -81,39 +92,65 @@ static const char *file_option_for(const char *const *options, unsigned n, const
     return NULL;
 }
 
-static void file_add(struct draft *d, const char *path, const char *name, bool is_module,
-                     const struct coa_notes *notes)
+static void file_add_peers(struct draft *d, const struct coa_contacts *committee)
+{
+    for (const struct coa_contact *c = committee->v; c < committee->v + committee->n; c++) {
+        if (!mk_peer_eq(&c->peer, d->peer))
+            json_object_set_new(d->peers, MK_HEX(&c->peer), json_text(c->address));
+    }
+}
+
+/** own is NULL for a module. */
+static void file_add(struct draft *d, const char *path, const char *name,
+                     const struct coa_organism_file *own, const struct coa_notes *notes)
 {
     const struct host_plan *plan = d->plan;
+    struct host_wish w = {path, own != NULL ? file_stem(d, path) : name,
+                          host_seat(&d->arena, path, d->peer), own != NULL ? own->service : NULL};
+    const char *role = NULL, *settings = NULL;
     struct mk_buf line = {0};
 
-    if (!file_find_host(d, &notes->committee) &&
-        file_option_for(plan->joins, plan->n_joins, name) == NULL)
+    w.member = file_find_host(d, &notes->committee) ||
+               file_option_for(plan->joins, plan->n_joins, name) != NULL;
+    if (!w.member && own != NULL)
+        role = host_role(plan, own, w.seat, d->peer);
+    if (d->status != 0 || (!w.member && role == NULL))
         return;
     file_put_key(&line, "    { file = ", path);
-    file_put_key(&line, ", component = ", is_module ? name : NULL);
+    file_put_key(&line, ", component = ", own == NULL ? name : NULL);
     /* An organism may be named twice: by a coalition's `config`, and on the command line. */
     if (d->components.n == 0 || memmem(d->components.p, d->components.n, line.p, line.n) == NULL) {
-        file_put_key(&line, ", coalition = ", is_module ? NULL : d->coalition);
+        d->status = host_settings(&settings, plan, &w, &d->arena);
+        d->has_role |= role != NULL;
+        file_put_key(&line, ", replica = true, role = ", role);
+        file_put_key(&line, ", coalition = ", own == NULL ? NULL : d->coalition);
         file_put_key(&line, ", deployment = ", file_beside(d, path, name, ".deployment"));
-        file_put_key(&line, ", settings = ",
-                     file_beside(d, path, is_module ? name : file_stem(d, path), ".settings.toml"));
+        file_put_key(&line, ", settings = ", settings);
         file_put_key(&line, ", source = ", file_option_for(plan->sources, plan->n_sources, name));
         mk_buf_printf(&d->components, "%.*s },\n", (int)line.n, (const char *)line.p);
         json_array_append_new(d->names, json_string(name));
+        if (own != NULL && w.member && file_beside(d, path, name, ".deployment") == NULL)
+            mk_buf_put(&d->undeployed, &(struct undeployed){path, name, coa_organism_stable_id(&own->config)},
+                       sizeof(struct undeployed));
     }
     mk_buf_done(&line);
 }
 
 static void file_add_organism(struct draft *d, const char *path, const struct coa_organism_file *f)
 {
-    file_add(d, path, mk_arena_str(&d->arena, f->config.name).p, /* is_module= */ false, &f->notes);
+    file_add(d, path, mk_arena_str(&d->arena, f->config.name).p, f, &f->notes);
+    mk_buf_put(&d->contents, f->config.content.p, f->config.content.n);
 }
 
 static void file_add_lattice(struct draft *d, const char *path, const struct coa_lattice_file *f)
 {
+    const size_t before = d->components.n;
+
     for (unsigned i = 0; i < COA_LATTICE_ORGANISMS; i++)
         file_add_organism(d, mk_files_beside(&d->arena, path, f->paths[i]), f->organisms[i]);
+    /* Each finds the one before it by gossip, and a lattice file has no `peers`. */
+    for (unsigned i = 0; d->components.n > before && i < COA_LATTICE_ORGANISMS; i++)
+        file_add_peers(d, &f->organisms[i]->notes.committee);
 }
 
 static void file_add_coalition(struct draft *d, const char *path,
@@ -125,9 +162,9 @@ static void file_add_coalition(struct draft *d, const char *path,
     file_find_host(d, &f->peers);
     for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++)
         if (f->modules[kind].committee.n > 0)
-            file_add(d, path, coa_module_name(kind), /* is_module= */ true, &f->modules[kind]);
+            file_add(d, path, coa_module_name(kind), NULL, &f->modules[kind]);
     if (f->issuer.committee.n > 0)
-        file_add(d, path, "ticket_issuer", /* is_module= */ true, &f->issuer);
+        file_add(d, path, "ticket_issuer", NULL, &f->issuer);
     for (size_t i = 0; i < f->config.organisms.n; i++)
         if (f->organisms[i].organism != NULL)
             file_add_organism(d, mk_files_beside(&d->arena, path, f->organisms[i].config),
@@ -165,7 +202,7 @@ static int file_add_any(struct draft *d, const char *path)
     coa_coalition_file_done(&coalition);
     coa_organism_file_done(&organism);
     coa_lattice_file_done(&lattice);
-    return status;
+    return status != 0 ? status : d->status;
 }
 
 static int file_check_used(const struct draft *d, const char *flag, const char *const *options,
@@ -192,12 +229,15 @@ static int file_check(const struct draft *d)
 
     if (status != 0)
         return status;
-    if (d->address == NULL || d->components.n == 0)
+    if (d->plan->role != NULL && !d->has_role)
+        return complain(STATUS_USAGE,
+                        "--role %s: no organism of these files has that role for this host; zipnet has aggregator and cover, for hosts outside its committee", d->plan->role);
+    if ((d->address == NULL && !d->has_role) || d->components.n == 0)
         return complain(
             STATUS_CHECK,
             "no committee of these files has this host's key, %s; if the committee is "
             "new, add the line that `coalition host init` prints to it; if it runs, add "
-            "that line to `peers` and give --join COMPONENT",
+            "that line to `peers` and give --join COMPONENT; a covering client needs --role cover",
             MK_HEX(d->peer));
     if (d->elsewhere != NULL && d->plan->listen == NULL)
         return complain(STATUS_USAGE,
@@ -205,6 +245,35 @@ static int file_check(const struct draft *d)
                         "them, or choose with --listen",
                         d->address, d->elsewhere);
     return file_check_used(d, "--source", d->plan->sources, d->plan->n_sources);
+}
+
+/** A content that names another organism finds it only by its Deployment. */
+static void file_warn_of_records(const struct draft *d)
+{
+    const struct undeployed *v = (const void *)d->undeployed.p;
+
+    for (size_t i = 0; d->contents.n > 0 && i < d->undeployed.n / sizeof *v; i++) {
+        if (memmem(d->contents.p, d->contents.n, &v[i].stable_id, sizeof v[i].stable_id) != NULL)
+            complain(STATUS_DONE,
+                     "warning: those who read %s find it only by its Deployment; its operator "
+                     "signs one with `coalition deploy`, as %s.deployment beside %s",
+                     v[i].name, v[i].name, v[i].path);
+    }
+}
+
+static void file_put_peers(const struct draft *d, struct mk_buf *text)
+{
+    const char *peer;
+    json_t *address;
+
+    if (json_object_size(d->peers) == 0)
+        return;
+    mk_buf_put_str(text, "\npeers      = [\n");
+    json_object_foreach(d->peers, peer, address)
+    {
+        coa_toml_put(text, "    \"%s\",\n", json_string_value(address));
+    }
+    mk_buf_put_str(text, "]");
 }
 
 static int file_is_ticket(const struct dirent *entry)
@@ -231,8 +300,9 @@ static void file_put_tickets(const struct draft *d, struct mk_buf *text)
 static void file_put(struct draft *d, struct mk_buf *text)
 {
     /* The address that others dial may be a name, or that of a NAT, so it cannot be bound. */
+    const char *address = d->address != NULL ? d->address : ":" HOST_PEER_PORT;
     const char *wildcard = mk_arena_printf(
-        &d->arena, "%s%s", d->address[0] == '[' ? "[::]" : "0.0.0.0", strrchr(d->address, ':'));
+        &d->arena, "%s%s", address[0] == '[' ? "[::]" : "0.0.0.0", strrchr(address, ':'));
 
     mk_buf_put_str(text, "# Written by `coalition host configure`.");
     file_put_key(text, "\nkey        = ", d->plan->key);
@@ -242,6 +312,7 @@ static void file_put(struct draft *d, struct mk_buf *text)
     file_put_key(text, "\nadvertise  = ", d->address);
     file_put_key(text, "\nhttp       = ", d->plan->http);
     file_put_tickets(d, text);
+    file_put_peers(d, text);
     mk_buf_printf(text, "\ncomponents = [\n%.*s]\n", (int)d->components.n,
                   (const char *)d->components.p);
 }
@@ -249,15 +320,20 @@ static void file_put(struct draft *d, struct mk_buf *text)
 int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, struct mk_buf *text,
                    json_t *names)
 {
-    struct draft d = {.plan = plan, .peer = peer, .names = names};
+    struct draft d = {.plan = plan, .peer = peer, .names = names, .peers = json_object()};
     int status = 0;
 
     for (unsigned i = 0; i < plan->n_files && status == 0; i++)
         status = file_add_any(&d, plan->files[i]);
     if (status == 0)
         status = file_check(&d);
-    if (status == 0)
+    if (status == 0) {
+        file_warn_of_records(&d);
         file_put(&d, text);
+    }
+    json_decref(d.peers);
+    mk_buf_done(&d.contents);
+    mk_buf_done(&d.undeployed);
     mk_buf_done(&d.components);
     mk_arena_done(&d.arena);
     return status;

@@ -270,6 +270,7 @@ static int status_ask_of_file(const struct input *in, json_t *nodes, json_t **re
         if (rv == 0)
             status_ask(a.net, &one, 1, in->timeout_ms, nodes);
     } else if (rv == 0) {
+        agent_fetch_all(&a, in->timeout_ms);
         *ret_spanned = status_spanned_of(&a, in->timeout_ms, nodes);
         if (!in->json && status_none_answered(nodes))
             *ret_advice = agent_silence_advice(&a);

@@ -1,6 +1,7 @@
 /* status_driver.c - see status_driver.h. */
 #include "status_driver.h"
 #include "json_values.h"
+#include "names.h"
 
 #include <stdbool.h>
 #include <stdio.h>
@@ -15,6 +16,8 @@ static void driver_print_text(const char *text)
         n = 16;
     for (size_t i = 0; i < n; i++)
         putchar((unsigned char)text[i] < ' ' || text[i] == 0x7f ? '?' : text[i]);
+    if (names_of(mk_str_of(text)) != NULL)
+        printf(" (%s)", names_of(mk_str_of(text)));
 }
 
 static bool driver_is_table(const json_t *value)

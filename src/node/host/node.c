@@ -155,6 +155,8 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
     MK_ASSERT(rv == 0);
     rv = mk_trace_serve(n);
     MK_ASSERT(rv == 0); /* nobody else serves it */
+    rv = mk_describe_serve(n);
+    MK_ASSERT(rv == 0);
     rv = mk_operate_serve(n);
     MK_ASSERT(rv == 0);
     n->records.changed = node_records_changed;
@@ -172,6 +174,7 @@ err_network:
     mk_discovery_unwatch(&n->records);
     mk_status_forward_close(n);
     mk_net_unserve(&n->trace);
+    mk_net_unserve(&n->describe);
     mk_network_close(n->network);
 err_store:
     mk_store_close(n->store, NULL, NULL);
@@ -194,6 +197,7 @@ void mk_node_close(struct mk_node *n)
         mk_host_close(mk_container_of(n->hosts.prev, struct mk_host, node));
     mk_discovery_unwatch(&n->records);
     mk_net_unserve(&n->trace);
+    mk_net_unserve(&n->describe);
     mk_net_unserve(&n->operate);
     mk_relaying_close(n);
     mk_network_close(n->network);

@@ -6,6 +6,7 @@
  * reach loses its beginning, which is reported as a gap. */
 #include "node/evidence.h"
 
+#include <mosaik/describe.h>
 #include <mosaik/evidence.h>
 
 #include <string.h>
@@ -91,10 +92,7 @@ static struct mk_opt_deployment feed_record_of(struct mk_bond *b)
 {
     struct mk_opt_deployment d = {.some = false};
 
-    if (b->version > 0 && b->reference.operator_.some &&
-        mk_discovery_deployment(b->network->discovery, &d.v, &b->reference.stable_id,
-                                &b->reference.operator_.v) == 0)
-        d.some = mk_id_eq(&d.v.deployment, &b->component.deployment);
+    d.some = mk_bond_record(b, &d.v) == 0;
     return d;
 }
 

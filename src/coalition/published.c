@@ -1,0 +1,195 @@
+/* published.c - see published.h.
+ *
+ * An operator's paths mean nothing elsewhere, and may lead out of the folder. So each is replaced
+ * in the text by a name that follows from the member's place: "lattice-2-unseal.toml". */
+#include "coalition/published.h"
+
+#include "coalition/feeds.h"
+#include "coalition/toml.h"
+
+#include <coalition/changes.h>
+#include <mosaik/files.h>
+#include <mosaik/text.h>
+
+#include <string.h>
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static struct mk_bytes published_text(const json_t *file)
+{
+    const json_t *text = json_object_get(file, "text");
+
+    return MK_BYTES(json_string_value(text), json_string_length(text));
+}
+
+static int published_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
+                          struct mk_fault *reterr)
+{
+    const struct published *p = mk_container_of(l, struct published, base.loader);
+    const json_t *files = json_object_get(p->facts, "files");
+    const char *slash = strrchr(path, '/'), *wanted = slash != NULL ? slash + 1 : path;
+
+    for (size_t i = 1; i < json_array_size(files); i++) {
+        const json_t *file = json_array_get(files, i);
+        const char *name = json_string_value(json_object_get(file, "name"));
+
+        if (name != NULL && strcmp(name, wanted) == 0) {
+            mk_buf_put(ret, published_text(file).p, published_text(file).n);
+            return 0;
+        }
+    }
+    return mk_fault(reterr, MK_ENOTFOUND, "the handshake does not carry %s", wanted);
+}
+
+int coa_published_open(struct published *ret, const char *name, struct mk_bytes *io_bytes,
+                       struct coa_loader **io_loader, struct mk_fault *reterr)
+{
+    static const char page[] = "<!DOCTYPE html>";
+    const struct mk_str text = mk_str_trim(mk_bytes_str(mk_without_bom(*io_bytes)));
+    const struct coa_loader *outer = *io_loader;
+    struct mk_bytes first;
+
+    *ret = (struct published){COA_SERVICE_LOADER(published_load, coa_feeds)};
+    if (text.n >= strlen(page) && memcmp(text.p, page, strlen(page)) == 0)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "%s:1:1: this is a page; give the handshake's .json, to which it links",
+                        name);
+    if (text.n == 0 || text.p[0] != '{' || text.n > COA_SERIALISED_MAX)
+        return 0;
+    ret->facts = json_loadb(text.p, text.n, JSON_REJECT_DUPLICATES, NULL);
+    if (json_object_get(ret->facts, "format") == NULL) {
+        coa_published_close(ret); /* the TOML parser says what is wrong */
+        return 0;
+    }
+    first = published_text(json_array_get(json_object_get(ret->facts, "files"), 0));
+    if (first.n == 0)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "%s:1:1: this handshake carries no files; ask its operator to write it "
+                        "again with a newer `coalition handshake`",
+                        name);
+    if (outer != NULL && outer->load == coa_service_load)
+        ret->base.services = mk_container_of(*io_loader, struct coa_service_loader, loader)->services;
+    *io_bytes = first;
+    *io_loader = &ret->base.loader;
+    return 0;
+}
+
+int coa_published_check(const struct published *p, const char *name, const char *key,
+                        const struct mk_id *id, struct mk_fault *reterr)
+{
+    const char *stated = json_string_value(json_object_get(p->facts, key));
+
+    if (p->facts == NULL || (stated != NULL && strcmp(stated, MK_HEX(id)) == 0))
+        return 0;
+    return mk_fault(reterr, MK_EMALFORMED,
+                    "%s:1:1: its files give another %s than it states; get the handshake again",
+                    name, key);
+}
+
+void coa_published_close(struct published *p)
+{
+    json_decref(p->facts);
+    p->facts = NULL;
+}
+
+/* --- gathering -------------------------------------------------------------------------------- */
+
+/** A file whose paths are being replaced. */
+struct gathering {
+    json_t *files;
+    const char *path;
+    struct coa_loader *loader;
+    struct coa_tree root;
+    struct mk_buf text;
+    struct mk_arena arena;
+    struct mk_fault *fault;
+};
+
+static int published_gather_as(json_t *files, const char *path, const char *stem,
+                               struct coa_loader *loader, struct mk_fault *reterr);
+
+/** Gathers the file that a key names, if it is stated. The parser has read the same files, so one
+ * that is missing is optional. */
+static int published_follow(struct gathering *g, const char *key, const char *stem)
+{
+    const struct coa_tree *named = coa_tree_at(&g->root, key);
+    int rv;
+
+    if (named == NULL)
+        return 0;
+    rv = published_gather_as(g->files, mk_files_beside(&g->arena, g->path, named->text), stem,
+                             g->loader, g->fault);
+    if (rv != 0 && rv != MK_ENOTFOUND)
+        return rv;
+    return coa_text_set(&g->text, key, mk_arena_printf(&g->arena, "\"%s.toml\"", stem), g->fault);
+}
+
+static int published_follow_rows(struct gathering *g, const char *table)
+{
+    const struct coa_tree *rows = coa_tree_at(&g->root, table);
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && rows != NULL && i < rows->n; i++)
+        rv = published_follow(g, mk_arena_printf(&g->arena, "%s.%zu.config", table, i),
+                              mk_arena_printf(&g->arena, "%s-%zu", table, i + 1));
+    return rv;
+}
+
+static int published_follow_all(struct gathering *g, enum coa_file_kind kind, const char *stem)
+{
+    int rv = 0;
+
+    for (unsigned i = 0; rv == 0 && kind == COA_FILE_LATTICE && i < COA_LATTICE_ORGANISMS; i++)
+        rv = published_follow(
+            g, COA_LATTICE_ORGANISM_NAMES[i],
+            mk_arena_printf(&g->arena, "%s-%s", stem, COA_LATTICE_ORGANISM_NAMES[i]));
+    if (kind == COA_FILE_COALITION)
+        rv = published_follow_rows(g, "lattice");
+    return rv == 0 && kind == COA_FILE_COALITION ? published_follow_rows(g, "organism") : rv;
+}
+
+/** stem NULL: its kind. */
+static int published_gather_text(struct gathering *g, struct mk_bytes bytes, const char *stem)
+{
+    static const char *const kinds[] = {"coalition", "organism", "lattice"};
+    enum coa_file_kind kind;
+    json_t *file;
+    int rv = coa_file_kind(&kind, g->path, bytes, g->fault);
+
+    if (rv != 0)
+        return rv;
+    stem = stem != NULL ? stem : kinds[kind];
+    file = json_pack("{s:s+}", "name", stem, ".toml");
+    json_array_append_new(g->files, file);
+    mk_buf_put(&g->text, bytes.p, bytes.n);
+    if (coa_toml_parse(&g->root, g->path, bytes, &g->arena, g->fault) == 0) /* or it is hex */
+        rv = published_follow_all(g, kind, stem);
+    json_object_set_new(file, "text", json_text(mk_buf_str(&g->text)));
+    return rv;
+}
+
+static int published_gather_as(json_t *files, const char *path, const char *stem,
+                               struct coa_loader *loader, struct mk_fault *reterr)
+{
+    struct gathering g = {files, path, loader, .fault = reterr};
+    struct published inner = {0};
+    struct mk_buf read = {0};
+    int rv = loader->load(loader, path, &read, reterr);
+    struct mk_bytes bytes = mk_buf_bytes(&read);
+
+    if (rv == 0)
+        rv = coa_published_open(&inner, path, &bytes, &g.loader, reterr);
+    if (rv == 0)
+        rv = published_gather_text(&g, bytes, stem);
+    coa_published_close(&inner);
+    mk_buf_done(&read);
+    mk_buf_done(&g.text);
+    mk_arena_done(&g.arena);
+    return rv;
+}
+
+int coa_published_gather(json_t *files, const char *path, struct coa_loader *loader,
+                         struct mk_fault *reterr)
+{
+    return published_gather_as(files, path, NULL, loader, reterr);
+}

@@ -1,0 +1,93 @@
+#!/usr/bin/env python3
+"""Files that follow from other files: `coalition compose`, and a handshake in its file's place. Speaks TAP."""
+import json
+import shutil
+import tomllib
+from pathlib import Path
+
+from frame import ROOT, facts, main, refused, run, write
+
+PEER = '13aad82f1b006d9fa6cce864a1ebd63f2b82a001a8e36c6f0763f0b107ae5824'
+ADDRESS = '0x' + '0' * 39 + '1'
+
+
+def lattices(folder, *names):
+    for chain, name in enumerate(names, 1):
+        facts('lattice', 'new', name, '--chain', chain, '--rpc', 'http://127.0.0.1:1', '--settlement', ADDRESS,
+              '--proposer', ADDRESS, '-o', name, cwd=folder)
+    return [f'{name}/lattice.toml' for name in names]
+
+
+def composed(folder, *words):
+    status, out, lines = run('compose', *words, cwd=folder)
+    assert status == 0, (words, lines)
+    return tomllib.loads(out) if out else None
+
+
+def stable_id(name):
+    return run('stable-id', name)[1].split()[0]
+
+
+def of_lattices(folder):
+    """a composite of lattices names each lattice and its organism, and a coalition lists them all"""
+    files = lattices(folder, 'east', 'west')
+    for kind, part in (('intents', 'unseal'), ('ledger', 'tally')):
+        made = composed(folder, kind, kind, *files)
+        assert made['content']['lattices'] == [stable_id('east'), stable_id('west')]
+        assert [m['stable_id'] for m in made['content']['members']] == [stable_id(f'{n}.{part}') for n in ('east', 'west')]
+        assert made['content']['members'][0]['operator'] == tomllib.loads(Path(folder, files[0]).read_text())['operator']
+    composed(folder, 'ledger', 'our.ledger', *files, '-o', 'ledger.toml')
+    refused(1, 'exists', 'compose', 'ledger', 'our.ledger', *files, '-o', 'ledger.toml', cwd=folder)
+    composed(folder, 'coalition', 'both', *files, 'books=ledger.toml', '--set', 'atlas = { instance = "a", acl = [] }', '-o', 'c.toml')
+    listed = tomllib.loads(Path(folder, 'c.toml').read_text())
+    assert [m['config'] for m in listed['lattice']] == files and listed['organism'][0]['role'] == 'books'
+    refused(2, 'FILE:LATTICE', 'lattice', 'slot', 'c.toml', cwd=folder)
+    refused(2, 'it has: east, west', 'lattice', 'slot', 'c.toml', 'north', cwd=folder)
+    assert facts('lattice', 'check', 'c.toml:west', cwd=folder)['organisms'] == facts('lattice', 'check', files[1], cwd=folder)['organisms']
+
+
+def of_organisms(folder):
+    """the examples of the services on the frame come out of their members' files; mistakes name the remedy"""
+    for name in ('a', 'b'):
+        write(folder, f'{name}.toml', f'schema_version = 1\nkind = "organism"\nname = "{name}"\n')
+    refused(2, '--operator', 'compose', 'shards', 'x', 'a.toml', cwd=folder)
+    refused(2, 'TYPE is one of coalition, ', 'compose', 'zipnet', 'x', 'a.toml', cwd=folder)
+    refused(2, '--set', 'compose', 'correlate', 'x', 'a.toml', 'b.toml', '--operator', PEER, cwd=folder)
+    made = composed(folder, 'reputation', 'x', 'a.toml', 'judge=b.toml', '--set', 'rule = "brier"', '--operator', PEER)
+    assert [m.get('role') for m in made['content']['members']] == [None, 'judge']
+    assert [(o['role'], o['stable_id']) for o in made['span']['organism']] == [(n, stable_id(n)) for n in 'ab']
+    write(folder, 'c.toml', 'schema_version = 1\ninstance_name = "c"\nalmanac = { instance = "default", acl = [] }\n')
+    made = composed(folder, 'shards', 'x', 'a.toml', 'b.toml', 'c.toml:almanac', '--operator', PEER)
+    assert made['content']['clock']['cadence_ms'] == 1000 and len(made['span']['organism']) == 2
+
+
+def handshakes(folder):
+    """a handshake stands for its file and as a member's config, and carries no path of its operator"""
+    own = Path(folder, 'own')
+    own.mkdir()
+    lattice, = lattices(own, 'east')
+    shutil.copy(Path(ROOT, 'examples', 'price-feed.toml'), own)
+    for file in (lattice, 'price-feed.toml'):
+        facts('handshake', file, '-o', '../' + Path(file).stem, cwd=own)
+    composed(own, 'coalition', 'c', '../lattice/east.json', 'oracle=../price-feed', '-o', 'c.toml')
+    facts('handshake', 'c.toml', '-o', '../site', cwd=own)
+    frozen, checked = facts('freeze', 'c.toml', cwd=own), facts('lattice', 'check', lattice, cwd=own)
+    shutil.rmtree(own)
+    assert facts('freeze', 'site/c.json', cwd=folder) == frozen
+    assert facts('lattice', 'check', 'lattice', cwd=folder) == checked
+    assert facts('lattice', 'check', 'site', cwd=folder)['organisms'] == checked['organisms']
+    text = Path(folder, 'site', 'c.json').read_text()
+    assert folder not in text and len(json.loads(text)['files']) == 9
+    refused(2, '.json', 'freeze', 'site/c.html', cwd=folder)
+    refused(2, 'another coalition_id', 'freeze', write(folder, 'x.json', text.replace('role = \\"oracle', 'role = \\"other')))
+    refused(2, 'carries no files', 'freeze', write(folder, 'x.json', json.dumps({**json.loads(text), 'files': []})))
+
+
+def old_words(folder):
+    """the tables [[confluence]] and [[citizen]] are mapped to ours"""
+    for word in ('confluence', 'citizens'):
+        refused(2, '[[organism]]', 'freeze', write(folder, 'c.toml', f'schema_version = 1\ninstance_name = "c"\n[[{word}]]\n'))
+
+
+if __name__ == '__main__':
+    main(of_lattices, of_organisms, handshakes, old_words)
