@@ -238,7 +238,7 @@ void door_mcp_list_tools(struct door_exchange *x)
     json_object_foreach(json_object_get(x->client->door->schema, "tools"), name, tool)
     {
         if (tools_offered(x->client, name))
-            json_array_append(offered, tool);
+            json_array_append_new(offered, door_schema_listed(x->client->door->schema, name));
     }
     door_mcp_reply(x, json_pack("{s:o}", "tools", offered), LIST_TTL_MS);
 }
