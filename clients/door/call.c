@@ -10,9 +10,9 @@
 static const struct door_tool *const tools[] = {
     &door_overview, &door_read,      &door_verify,    &door_say,         &door_forecast,
     &door_label,    &door_post_task, &door_take_task, &door_finish_task, &door_review_task,
-    &door_bid,      &door_ask,       &door_tasks,     &door_task_status, &door_purse,
-    &door_write,    &door_hold,      &door_wait,      &door_attach,      &door_fetch,
-    &door_detach};
+    &door_bid,      &door_ask,       &door_tasks,     &door_a2a_task,    &door_a2a_tasks,
+    &door_purse,    &door_write,     &door_hold,      &door_wait,        &door_attach,
+    &door_fetch,    &door_detach};
 
 const struct door_tool *door_tool_named(const char *name)
 {

@@ -4,6 +4,7 @@
  * before the response. Host and Origin are checked first, since any web page can reach loopback.
  * A page of an allowed origin may read the answers (CORS), and needs the token as anybody does. */
 #include "door/card.h"
+#include "door/reply.h"
 #include "door/rpc.h"
 #include "web/http.h"
 
@@ -17,12 +18,10 @@
 #define TOKEN_BYTES 32u
 #define TOKEN_DIGITS_MIN 16u
 #define NONCE_DIGITS_MAX 128u
-#define FIELDS_MAX 12u
-#define CARD_CACHING "max-age=60"
 #define PREFLIGHT_S "600"
 #define SESSION "Mcp-Session-Id"
 /* Requests that are answered at once find room whatever else is under way. */
-#define REQUESTS_MAX (RPC_CALLS_MAX + 2 * RPC_WAITS_MAX + 1)
+#define REQUESTS_MAX (RPC_CALLS_MAX + 2 * RPC_WAITS_MAX + DOOR_DOWNLOADS_MAX + 1)
 #define HEX_DIGITS "0123456789abcdefABCDEF"
 
 struct server {
@@ -31,7 +30,7 @@ struct server {
     const char *url, *auth_server;
     struct mk_id token;       /* its hash */
     struct mk_jwt_keys *keys; /* instead of the token */
-    struct mk_list visits;
+    struct mk_list visits, downloads;
     unsigned load[RPC_KINDS];
     struct mk_str *origins; /* of --origin; ends with a zero */
     struct mk_id card;      /* the hash of the card that was served last */
@@ -43,62 +42,18 @@ struct door_http {
     struct server server;
 };
 
-/* A request, and the head of its answer so far. */
-struct reply {
-    struct mk_http_asked *asked;
-    struct mk_http_field fields[FIELDS_MAX];
-    size_t n;
-    bool cached;
-    struct mk_arena arena;
-};
-
 struct visit {
     struct door_client client;
     struct mk_list node;
     struct server *server;
-    struct reply reply;
+    struct door_reply reply;
     struct mk_id session; /* the hash of its Mcp-Session-Id, or of none */
-    bool streams;
 };
 
 /* --- answering -------------------------------------------------------------------------------- */
 
-static void http_field(struct reply *r, const char *name, const char *value)
-{
-    r->fields[r->n++] =
-        (struct mk_http_field){mk_str_of(name), mk_arena_str(&r->arena, mk_str_of(value))};
-}
-
-/* type NULL: it has no body. An answer of the type WEB_EVENTS goes on. */
-static void http_answer(struct reply *r, unsigned status, const char *type, struct mk_bytes body)
-{
-    if (type != NULL)
-        http_field(r, "Content-Type", type);
-    http_field(r, "X-Content-Type-Options", "nosniff");
-    http_field(r, "Cache-Control", r->cached ? CARD_CACHING : "no-store");
-    http_field(r, "Vary", "Origin");
-    mk_http_answer(
-        r->asked,
-        &(struct mk_http_message){status, .fields = r->fields, .n_fields = r->n, .body = body},
-        /* more= */ type != NULL && strcmp(type, WEB_EVENTS) == 0);
-}
-
-static void http_answer_json(struct reply *r, unsigned status, json_t *taken)
-{
-    struct mk_buf body = {0};
-
-    web_put(&body, taken);
-    http_answer(r, status, "application/json", mk_buf_bytes(&body));
-    mk_buf_done(&body);
-}
-
-static void http_refuse(struct reply *r, unsigned status, const char *why)
-{
-    http_answer_json(r, status, json_pack("{s:s}", "message", why));
-}
-
 /* RFC 6750. error is NULL where no token was shown. */
-static void http_challenge(const struct server *s, struct reply *r, const char *error,
+static void http_challenge(const struct server *s, struct door_reply *r, const char *error,
                            const char *scope)
 {
     struct mk_buf text = {0};
@@ -110,7 +65,7 @@ static void http_challenge(const struct server *s, struct reply *r, const char *
         mk_buf_printf(&text, ", scope=\"%s\"", scope);
     if (s->auth_server != NULL)
         mk_buf_printf(&text, ", resource_metadata=\"%s" METADATA_PATH "\"", s->url);
-    http_field(r, "WWW-Authenticate", mk_buf_text(&text));
+    door_reply_field(r, "WWW-Authenticate", mk_buf_text(&text));
     mk_buf_done(&text);
 }
 
@@ -124,11 +79,11 @@ static void http_end_visit(struct visit *v)
 
 static void http_begin_stream(struct visit *v)
 {
-    if (v->streams)
+    if (v->reply.goes_on)
         return;
-    v->streams = true;
-    http_field(&v->reply, "X-Accel-Buffering", "no");
-    http_answer(&v->reply, 200, WEB_EVENTS, (struct mk_bytes){0});
+    v->reply.goes_on = true;
+    door_reply_field(&v->reply, "X-Accel-Buffering", "no");
+    door_reply_send(&v->reply, 200, WEB_EVENTS, (struct mk_bytes){0});
 }
 
 static void http_end_stream(struct visit *v)
@@ -144,14 +99,14 @@ static void http_open_session(struct visit *v)
     struct mk_b16 id;
 
     mk_entropy(v->client.door->loop, &id, sizeof id);
-    http_field(&v->reply, SESSION, MK_HEX(&id));
+    door_reply_field(&v->reply, SESSION, MK_HEX(&id));
 }
 
 static void http_send(struct door_client *client, json_t *message, unsigned status)
 {
     struct visit *v = mk_container_of(client, struct visit, client);
 
-    if (status == 0 || v->streams) {
+    if (status == 0 || v->reply.goes_on) {
         http_begin_stream(v);
         web_send_event(v->reply.asked, (struct web_event){0}, json_incref(message));
         if (status != 0)
@@ -163,8 +118,8 @@ static void http_send(struct door_client *client, json_t *message, unsigned stat
     else if (status == 403)
         http_challenge(v->server, &v->reply, "insufficient_scope", "write");
     else if (status == 503)
-        http_field(&v->reply, "Retry-After", "1");
-    http_answer_json(&v->reply, status, json_incref(message));
+        door_reply_field(&v->reply, "Retry-After", "1");
+    door_reply_json(&v->reply, status, json_incref(message));
     http_end_visit(v);
 }
 
@@ -204,7 +159,10 @@ static void http_cancels(struct door_client *client, const json_t *id)
 /* a NULL: all of them. */
 static void http_gone(struct mk_http_server *http, struct mk_http_asked *a)
 {
-    mk_list_each_of (struct visit, v, &mk_container_of(http, struct server, http)->visits, node) {
+    struct server *s = mk_container_of(http, struct server, http);
+
+    door_downloads_end(&s->downloads, a);
+    mk_list_each_of (struct visit, v, &s->visits, node) {
         if (a == NULL || v->reply.asked == a)
             http_end_visit(v);
     }
@@ -250,17 +208,17 @@ static bool http_is_ours(const struct server *s, const struct mk_http_message *m
 }
 
 /* A browser shows no token here. It is allowed all fields, since MCP has Mcp-Param-* too. */
-static void http_preflight(struct reply *r, const struct mk_http_message *m)
+static void http_preflight(struct door_reply *r, const struct mk_http_message *m)
 {
     struct mk_str fields = mk_http_value(m, "Access-Control-Request-Headers");
 
-    http_field(r, "Access-Control-Allow-Methods", "GET, POST, DELETE");
+    door_reply_field(r, "Access-Control-Allow-Methods", "GET, POST, DELETE");
     if (fields.n > 0)
-        http_field(r, "Access-Control-Allow-Headers", mk_arena_str(&r->arena, fields).p);
+        door_reply_field(r, "Access-Control-Allow-Headers", mk_arena_str(&r->arena, fields).p);
     if (mk_http_value(m, "Access-Control-Request-Private-Network").n > 0)
-        http_field(r, "Access-Control-Allow-Private-Network", "true");
-    http_field(r, "Access-Control-Max-Age", PREFLIGHT_S);
-    http_answer(r, 204, NULL, (struct mk_bytes){0});
+        door_reply_field(r, "Access-Control-Allow-Private-Network", "true");
+    door_reply_field(r, "Access-Control-Max-Age", PREFLIGHT_S);
+    door_reply_send(r, 204, NULL, (struct mk_bytes){0});
 }
 
 static bool http_has_scope(const json_t *claims, const char *scope)
@@ -317,8 +275,8 @@ static unsigned http_admit(const struct server *s, struct door_client *io,
 /* --- pages ------------------------------------------------------------------------------------ */
 
 /* card is taken. */
-static void http_cached_card(struct server *s, struct reply *r, const struct mk_http_message *m,
-                             json_t *card)
+static void http_cached_card(struct server *s, struct door_reply *r,
+                             const struct mk_http_message *m, json_t *card)
 {
     const char *held = mk_arena_str(&r->arena, mk_http_value(m, "If-None-Match")).p, *tag;
     struct mk_buf body = {0};
@@ -333,21 +291,22 @@ static void http_cached_card(struct server *s, struct reply *r, const struct mk_
     s->card = hash;
     tag = mk_arena_printf(&r->arena, "\"%s\"", MK_HEX(&hash));
     r->cached = true;
-    http_field(r, "ETag", tag);
+    door_reply_field(r, "ETag", tag);
     if (strftime(date, sizeof date, "%a, %d %b %Y %H:%M:%S GMT", gmtime_r(&s->card_since, &utc)) >
         0)
-        http_field(r, "Last-Modified", date);
-    http_answer(r, strstr(held, tag) != NULL ? 304 : 200, "application/json", mk_buf_bytes(&body));
+        door_reply_field(r, "Last-Modified", date);
+    door_reply_send(r, strstr(held, tag) != NULL ? 304 : 200, "application/json",
+                    mk_buf_bytes(&body));
     mk_buf_done(&body);
 }
 
-static void http_card(struct server *s, struct reply *r, const struct mk_http_message *m)
+static void http_card(struct server *s, struct door_reply *r, const struct mk_http_message *m)
 {
     struct mk_str nonce = mk_arena_str(&r->arena, door_query_value(m, "nonce"));
     json_t *card;
 
     if (nonce.n > NONCE_DIGITS_MAX || strspn(nonce.p, HEX_DIGITS) != nonce.n) {
-        http_refuse(r, 400, "nonce: up to 128 hex digits");
+        door_reply_refuse(r, 400, "nonce: up to 128 hex digits");
         return;
     }
     card = door_card_of(s->door, s->url);
@@ -356,7 +315,7 @@ static void http_card(struct server *s, struct reply *r, const struct mk_http_me
         return;
     }
     door_card_sign(card, s->url, &s->door->key, nonce.p, mk_wall_ms(s->door->loop));
-    http_answer_json(r, 200, card);
+    door_reply_json(r, 200, card);
 }
 
 /* RFC 9728. */
@@ -367,7 +326,7 @@ static json_t *http_metadata(const struct server *s)
                      "bearer_methods_supported", "header");
 }
 
-static void http_metrics(const struct door *d, struct reply *r)
+static void http_metrics(const struct door *d, struct door_reply *r)
 {
     struct mk_buf text = {0};
     const char *labels;
@@ -384,35 +343,35 @@ static void http_metrics(const struct door *d, struct reply *r)
                   "coalition_door_seconds_sum %" PRIu64 "e-3\ncoalition_door_seconds_count %" PRIu64
                   "\n",
                   d->busy_ms, d->answered);
-    http_answer(r, 200, "text/plain; version=0.0.4", mk_buf_bytes(&text));
+    door_reply_send(r, 200, "text/plain; version=0.0.4", mk_buf_bytes(&text));
     mk_buf_done(&text);
 }
 
 /* The visit takes the reply. */
-static void http_visit(struct server *s, struct reply *r, const struct mk_http_message *m,
+static void http_visit(struct server *s, struct door_reply *r, const struct mk_http_message *m,
                        const struct door_client *who, bool a2a)
 {
     struct visit *v = mk_alloc(sizeof *v);
 
     *v = (struct visit){*who, .server = s, .reply = *r,
                         .session = mk_hash(mk_str_bytes(mk_http_value(m, SESSION)))};
-    *r = (struct reply){0};
+    *r = (struct door_reply){0};
     mk_list_init(&v->client.exchanges);
     mk_list_add_tail(&s->visits, &v->node);
     if (a2a) {
         door_a2a_receive(&v->client, m);
     } else if (!door_mcp_receive(&v->client, m->body, m)) {
-        http_answer(&v->reply, 202, NULL, (struct mk_bytes){0});
+        door_reply_send(&v->reply, 202, NULL, (struct mk_bytes){0});
         http_end_visit(v);
     }
 }
 
-static void http_private(struct server *s, struct reply *r, const struct mk_http_message *m,
+static void http_private(struct server *s, struct door_reply *r, const struct mk_http_message *m,
                          struct mk_str path)
 {
     struct door_client who = {.door = s->door,
                               .send = http_send,
-                              .http = true,
+                              .http = true, .url = s->url,
 .timeout_ms = s->timeout_ms,
                               .shared_load = s->load,
                               .cancels = http_cancels};
@@ -424,16 +383,18 @@ static void http_private(struct server *s, struct reply *r, const struct mk_http
                        : mk_http_value(m, "Authorization").n > 0 ? "invalid_token"
                                                                  : NULL,
                        "read write");
-        http_refuse(
+        door_reply_refuse(
             r, refusal,
             s->keys != NULL
                 ? "A JWT is required, with this door's URL as aud and the scope read or write"
                 : "Send the line of this door's --token file as a bearer token");
     } else if (mk_str_is(path, "/metrics")) {
         http_metrics(s->door, r);
+    } else if (mk_str_skip(&path, DOOR_ARTIFACTS_PATH)) {
+        door_download(s->door, &s->downloads, r, path);
     } else if (!mk_str_is(m->method, "POST")) {
-        http_field(r, "Allow", "POST");
-        http_refuse(r, 405, "Use POST");
+        door_reply_field(r, "Allow", "POST");
+        door_reply_refuse(r, 405, "Use POST");
     } else {
         http_visit(s, r, m, &who, mk_str_is(path, "/a2a"));
     }
@@ -443,30 +404,32 @@ static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
                        const struct mk_http_message *m)
 {
     struct server *s = mk_container_of(http, struct server, http);
-    struct reply r = {a};
+    struct door_reply r = {a};
     struct mk_str path = mk_http_path(m, &r.arena), origin = mk_http_value(m, "Origin");
     bool ours = http_is_ours(s, m);
 
     path.n -= path.n > 1 && path.p[path.n - 1] == '/';
     if (ours && origin.n > 0) {
-        http_field(&r, "Access-Control-Allow-Origin", mk_arena_str(&r.arena, origin).p);
-        http_field(&r, "Access-Control-Expose-Headers",
-                   "WWW-Authenticate, Retry-After, ETag, " SESSION);
+        door_reply_field(&r, "Access-Control-Allow-Origin", mk_arena_str(&r.arena, origin).p);
+        door_reply_field(&r, "Access-Control-Expose-Headers",
+                         "WWW-Authenticate, Retry-After, ETag, " SESSION);
     }
     if (!ours)
-        http_refuse(&r, 403, "Host and Origin must be loopback, the door's --url, or an --origin");
+        door_reply_refuse(&r, 403,
+                          "Host and Origin must be loopback, the door's --url, or an --origin");
     else if (mk_str_is(m->method, "OPTIONS"))
         http_preflight(&r, m);
-    else if (mk_str_is(path, "/mcp") || mk_str_is(path, "/a2a") || mk_str_is(path, "/metrics"))
+    else if (mk_str_is(path, "/mcp") || mk_str_is(path, "/a2a") || mk_str_is(path, "/metrics") ||
+             mk_str_skip(&(struct mk_str){path.p, path.n}, DOOR_ARTIFACTS_PATH))
         http_private(s, &r, m, path);
     else if (mk_str_is(path, DOOR_CARD_PATH))
         http_card(s, &r, m);
     else if (mk_str_is(path, DOOR_JWKS_PATH))
-        http_answer_json(&r, 200, door_card_jwks(&s->door->key.peer));
+        door_reply_json(&r, 200, door_card_jwks(&s->door->key.peer));
     else if (s->auth_server != NULL && http_skip(&path, METADATA_PATH))
-        http_answer_json(&r, 200, http_metadata(s));
+        door_reply_json(&r, 200, http_metadata(s));
     else
-        http_refuse(&r, 404, "MCP is at /mcp, A2A at /a2a");
+        door_reply_refuse(&r, 404, "MCP is at /mcp, A2A at /a2a");
     mk_arena_done(&r.arena);
 }
 
@@ -574,6 +537,7 @@ int door_http_open(struct door_http **ret, struct door *d, struct coa_tool *t,
     *s = (struct server){
         {http_asked, http_gone, RPC_MESSAGE_MAX, REQUESTS_MAX}, d, .timeout_ms = timeout_ms};
     mk_list_init(&s->visits);
+    mk_list_init(&s->downloads);
     status = http_configure(s, t, listen);
     if (status == 0)
         status = coa_tool_fail(t, mk_http_listen(d->loop, &s->http, listen, &fault), &fault);

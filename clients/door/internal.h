@@ -97,7 +97,9 @@ extern const struct door_tool door_overview, door_read, door_verify, door_say, d
     door_label, door_post_task, door_take_task, door_finish_task, door_review_task, door_bid,
     door_ask;
 extern const struct door_tool door_tasks;
-extern const struct door_tool door_task_status, door_purse; /* for A2A and Python; MCP lacks them */
+/** A2A's Task of {id, wait, url}, with `wait` once it has ended; ListTasks of {params, url}. */
+extern const struct door_tool door_a2a_task, door_a2a_tasks;
+extern const struct door_tool door_purse;        /* for Python; MCP lacks it */
 extern const struct door_tool door_life_tools[]; /* for Python with a HOME; ends with a zero */
 /** Of {nonce, deadline}: {request, unit_ms, prices by provider}; and sending that request. */
 void door_quote(struct door_call *c);

@@ -7,7 +7,7 @@ organisms_src += files('channel.c', 'daemon.c', 'invoke.c', 'link.c', 'once.c', 
 organisms_live += {'door_share': files('test/live_share.py')}
 organisms_src += files('deeds.c', 'hosting.c', 'life.c', 'rent.c', 'rules.c', 'trial.c')
 organisms_src += files('member.c', 'names.c')
-organisms_src += files('arguments.c', 'legend.c')
+organisms_src += files('a2a_tasks.c', 'arguments.c', 'download.c', 'legend.c', 'reply.c')
 organisms_src += files('artifact.c', 'hold.c', 'mail.c', 'outbox.c', 'sharing.c', 'transfer.c', 'wait.c', 'write.c')
 organisms_src += files('tasks_first.c', 'tasks_show.c', 'tasks_view.c')
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
@@ -15,7 +15,7 @@ organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
 organisms_tests += {'door': files('test/test_door.c')}
 organisms_live += {'door_mcp': files('test/live_mcp.py'), 'door_http': files('test/live_http.py'),
                    'door_aio': files('test/live_aio.py')}
-organisms_live += {'door_protocol': files('test/live_protocol.py')}
+organisms_live += {'door_protocol': files('test/live_protocol.py'), 'door_a2a': files('test/live_a2a.py')}
 organisms_live += {'door_sharing': files('test/live_sharing.py')}
 organisms_live += {'door_tasks': files('test/live_tasks.py')}
 organisms_heavy += {'door_reach': files('test/live_reach.py')}

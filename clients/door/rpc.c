@@ -147,8 +147,8 @@ bool door_rpc_admit(struct door_exchange *x, enum rpc_kind kind)
     return false;
 }
 
-struct door_exchange *door_rpc_begin(struct door_client *client, json_t *message,
-                                     struct door_batch *batch)
+struct door_exchange *door_rpc_open(struct door_client *client, json_t *message,
+                                    struct door_batch *batch)
 {
     struct door_exchange *x = mk_alloc(sizeof *x);
     json_t *id = json_object_get(message, "id");
@@ -163,6 +163,14 @@ struct door_exchange *door_rpc_begin(struct door_client *client, json_t *message
     if (batch != NULL)
         batch->open++;
     mk_list_add_tail(&client->exchanges, &x->node);
+    return x;
+}
+
+struct door_exchange *door_rpc_begin(struct door_client *client, json_t *message,
+                                     struct door_batch *batch)
+{
+    struct door_exchange *x = door_rpc_open(client, message, batch);
+
     if (message == NULL)
         door_rpc_fail(x, RPC_PARSE, "Parse error: expected one JSON message of up to 1 MiB", NULL);
     else if (x->id == NULL || !web_is(message, "jsonrpc", "2.0") ||

@@ -48,6 +48,7 @@ struct door_client {
     uint64_t questions;       /* asked so far */
     struct mk_list exchanges;
     bool batches;             /* its version of MCP has them */
+    const char *url;          /* of a door that listens */
     unsigned load[RPC_KINDS]; /* its exchanges that are under way */
     unsigned *shared_load;    /* where they count instead; or NULL */
     /** Called with the id of a request that it cancels, where that came another way; or NULL. */
@@ -84,6 +85,9 @@ bool door_rpc_batch_end(struct door_client *client, struct door_batch *b);
  * has been refused. */
 struct door_exchange *door_rpc_begin(struct door_client *client, json_t *message,
                                      struct door_batch *batch);
+/** The same, whatever the message is. */
+struct door_exchange *door_rpc_open(struct door_client *client, json_t *message,
+                                    struct door_batch *batch);
 /** Counts an exchange that is not answered at once. False: there are too many, and it has ended. */
 bool door_rpc_admit(struct door_exchange *x, enum rpc_kind kind);
 /** Responds with a result (taken), and keeps the exchange, which nobody can cancel any more. */
@@ -100,6 +104,8 @@ void door_rpc_send(struct door_client *client, json_t *members);
 
 /* --- the protocols ---------------------------------------------------------------------------- */
 
+#define DOOR_ARTIFACTS_PATH "/artifacts/" /* and a hash in hex: the URL of a file part */
+#define DOOR_FILE_TYPE "application/octet-stream"
 #define MCP_META "io.modelcontextprotocol/"
 #define MCP_TOOLS_CHANGED "notifications/tools/list_changed"
 #define MCP_RESOURCES_CHANGED "notifications/resources/list_changed"

@@ -398,51 +398,9 @@ bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, si
     return rv == 0;
 }
 
-/* --- status ----------------------------------------------------------------------------------- */
-
-/* Of {id, wait} it gives {id, state, cancelled?, ref?, result?, task}, where state is that of the
- * map `tasks` and task is the whole task. With wait, once it has ended. */
-static void show_status(struct door_call *c)
-{
-    static const enum board_state_tag states[BOARD_STAGES] = {
-        board_state_Open, board_state_Open,   board_state_Held,  board_state_Held,
-        board_state_Done, board_state_Parked, board_state_Parked};
-    const struct board_card *card;
-    struct door_task_texts texts;
-    struct door_board v;
-    struct mk_id id;
-    unsigned bytes;
-    json_t *whole;
-    bool done;
-
-    if (!board_name_parse(&id, &bytes, web_get_str(c->arguments, "id"))) {
-        door_fail(c, "not_found", "The board has no such task");
-        return;
-    }
-    if (!door_board_view(&v, c) || !door_board_card(&v, &card, "id", &id, bytes))
-        return;
-    if (json_is_true(json_object_get(c->arguments, "wait")) && card->stage.tag < board_stage_Done) {
-        json_object_del(c->scratch, "board_missed");
-        c->limit_ms = UINT64_MAX;
-        return;
-    }
-    if (!door_task_texts(&v, &texts, card))
-        return;
-    done = card->stage.tag == board_stage_Done;
-    if (done && !texts.result.some)
-        door_fail(c, "not_found", "The task is done, but newer results have displaced its result");
-    else if ((whole = show_whole(&v, card)) != NULL)
-        c->result = json_pack("{s:O,s:i,s:o*,s:O*,s:o*,s:o}", "id", json_object_get(whole, "id"),
-                              "state", (int)states[card->stage.tag], "cancelled",
-                              card->stage.tag == board_stage_Cancelled ? json_true() : NULL, "ref",
-                              done ? json_object_get(whole, "result") : NULL, "result",
-                              done ? door_body(texts.result.v) : NULL, "task", whole);
-}
-
 static bool show_offered(const struct door *d)
 {
     return d->home.component != NULL && door_board_traces(d) != NULL;
 }
 
 const struct door_tool door_tasks = {"tasks", show_tasks, .offered = show_offered};
-const struct door_tool door_task_status = {"task_status", show_status};

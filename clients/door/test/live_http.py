@@ -108,7 +108,6 @@ def a2a(bed):
         artifact, = call('SendMessage', message=message)['task']['artifacts']
         assert (artifact['parts'], artifact['metadata']) == ([{'text': '4'}], {'ref': done['ref']})
         door.fails('stale', 'take_task', once='u', task=taken['ref'])
-        assert [call('GetTask', id='0'), call('CancelTask'), call('ListTasks'), call('GetTask', '0.3')] == [-32001, -32002, -32004, -32009]
 
 
 def stock(bed):
