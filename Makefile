@@ -109,7 +109,7 @@ test:
 
 # ONLY="NAME..." installs only those programs; the tests that need another say "skipped".
 interop:
-	@tools/setup test npm sandbox
+	@tools/setup test npm sandbox frameworks
 	@tools/blst fetch
 	@tools/npm install
 	@tools/outside install $(ONLY)

@@ -19,4 +19,5 @@ organisms_live += {'door_protocol': files('test/live_protocol.py'), 'door_a2a': 
 organisms_live += {'door_sharing': files('test/live_sharing.py')}
 organisms_live += {'door_tasks': files('test/live_tasks.py')}
 organisms_heavy += {'door_reach': files('test/live_reach.py')}
+organisms_heavy += {'door_frameworks': files('test/live_frameworks.py'), 'door_tokens': files('test/live_tokens.py')}
 organisms_vectors += files('test/vectors.c')
