@@ -61,9 +61,11 @@ static void answer_put_cites(const struct answer *a, json_t *item, json_t *shown
 
 static size_t answer_number(const json_t *item, const char *key)
 {
-    double n = json_number_value(json_object_get(item, key));
+    const json_t *n = json_object_get(item, key);
 
-    return n >= 0 && n < NUMBER_MAX ? (size_t)n : 0;
+    return json_number_value(n) >= 0 && json_number_value(n) < NUMBER_MAX
+               ? (size_t)json_number_value(n)
+               : 0;
 }
 
 /* A word that the proof or the files contradict is not taken, so its item differs. */

@@ -13,6 +13,7 @@
 #define PIECE_BYTES (64u << 10)
 #define UNSENT_MAX (1u << 20)
 #define PACE_MS 5u
+#define OPEN_FLAGS (O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
 
 struct download {
     struct mk_list node;
@@ -65,7 +66,8 @@ static void download_fetched(struct door_request *r, const struct door_answer *a
     json_t *error = json_object_get(a->value, "error");
     const char *path = web_get_text(a->value, "path");
 
-    l->fd = error == NULL ? open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC) : -1;
+    if (error == NULL)
+        l->fd = open(path, OPEN_FLAGS); /* tidy: ok, HOME/inbox is outside the loop's disk */
     if (l->fd < 0) {
         door_reply_refuse(&l->reply, download_status(error),
                           error != NULL ? web_get_text(error, "what")
