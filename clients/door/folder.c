@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -29,11 +30,21 @@ bool door_path_exists(const char *path)
     return access(path, F_OK) == 0;
 }
 
-uint64_t door_network_namespace(void)
+uint64_t door_network_view(void)
 {
-    struct stat space;
+    static const char *const variables[] = {"https_proxy", "HTTPS_PROXY", "all_proxy",
+                                            "ALL_PROXY",   "no_proxy",    "NO_PROXY"};
+    struct stat space = {0};
+    struct mk_id view;
 
-    return stat("/proc/self/ns/net", &space) == 0 ? space.st_ino : 0;
+    stat("/proc/self/ns/net", &space);
+    view = mk_id_of_text(mk_bytes_str(MK_BYTES(&space.st_ino, sizeof space.st_ino)));
+    for (size_t i = 0; i < MK_COUNT(variables); i++) {
+        const char *value = getenv(variables[i]); /* tidy: ok, the loop dials by them */
+
+        view = mk_derive(&view, mk_str_of(value != NULL ? value : ""));
+    }
+    return mk_read_u64le(&(struct mk_reader){view.b, sizeof view.b}) >> 1;
 }
 
 const char *door_path_absolute(struct mk_arena *a, const char *path)

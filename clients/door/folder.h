@@ -5,8 +5,8 @@
 #include "door/text.h"
 
 bool door_path_exists(const char *path);
-/** The same number in all processes of one network namespace. */
-uint64_t door_network_namespace(void);
+/** A number that differs between processes of other network namespaces or proxy variables. */
+uint64_t door_network_view(void);
 /** The path as it is from any working directory; lent from a. */
 const char *door_path_absolute(struct mk_arena *a, const char *path);
 /** Makes a folder for its owner alone; an empty one may be there. MK_EEXISTS, MK_EINVALID. */

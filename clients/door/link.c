@@ -192,7 +192,7 @@ static json_t *link_hello(json_t *setup)
 {
     char build[MK_BUILD_ID_TEXT];
     json_t *hello = json_pack("{s:i,s:s,s:I}", "protocol", DOOR_PROTOCOL, "build",
-                              mk_build_id(build), "network", (json_int_t)door_network_namespace());
+                              mk_build_id(build), "network", (json_int_t)door_network_view());
 
     json_object_update(hello, setup);
     return hello;

@@ -122,20 +122,7 @@ json_t *door_share_duties(const struct door_share *s)
     return all;
 }
 
-void door_close_and_hand_over(struct door *d, const char *program)
-{
-    json_t *duties = d->share != NULL && d->share->fd >= 0 ? door_share_duties(d->share) : NULL;
-    json_t *setup = json_array_size(duties) > 0 ? json_incref(d->share->setup) : NULL;
-
-    door_close(d);
-    if (setup != NULL && program != NULL)
-        door_link_spawn(program, setup);
-    json_decref(setup);
-    json_decref(duties);
-}
-
-/* --- who may join ----------------------------------------------------------------------------- */
-
+/* list is taken. */
 static bool share_is_empty(json_t *list)
 {
     bool empty = json_array_size(list) == 0;
@@ -143,6 +130,21 @@ static bool share_is_empty(json_t *list)
     json_decref(list);
     return empty;
 }
+
+void door_close_and_hand_over(struct door *d, const char *program)
+{
+    const struct door_share *s = d->share;
+    json_t *setup = s != NULL && s->fd >= 0 && !share_is_empty(door_share_duties(s))
+                        ? json_incref(s->setup)
+                        : NULL;
+
+    door_close(d);
+    if (setup != NULL && program != NULL)
+        door_link_spawn(program, setup);
+    json_decref(setup);
+}
+
+/* --- who may join ----------------------------------------------------------------------------- */
 
 /* A client that names no such option takes the door's. */
 static bool share_differs(const struct door_share *s, const json_t *hello, const char *option)
@@ -224,10 +226,11 @@ static const char *share_drawback(const struct door_share *s, const json_t *hell
     char build[MK_BUILD_ID_TEXT];
 
     /* A program has the build id of the library, not of `coalition`. */
-    if (s->owner != DOOR_OWNER_PROGRAM && web_has(hello, "build") && !web_is(hello, "build", mk_build_id(build)))
+    if (s->owner != DOOR_OWNER_PROGRAM && web_has(hello, "build") &&
+        !web_is(hello, "build", mk_build_id(build)))
         return "it is of another build";
-    if (web_has(hello, "network") && web_get_number(hello, "network") != door_network_namespace())
-        return "it is in another network namespace";
+    if (web_has(hello, "network") && web_get_number(hello, "network") != door_network_view())
+        return "it has another proxy or network namespace";
     return mk_id_eq(&wanted->files, &s->door->files) ? NULL : "it has read other files";
 }
 

@@ -212,6 +212,9 @@ def setups(bed):
         assert do(home, 'overview') and door_pid(home) != pid and door.tool('overview')
     with Door(other, '--home', home, lingers=True) as door:
         assert door.tool('overview')['coalition']['fingerprint'] != ours
+    pid = until(lambda: (seen := status(home))['clients'] == [] and seen['pid'], 'the client to leave')
+    with Door(other, '--home', home, lingers=True, env={**os.environ, 'NO_PROXY': '*'}) as door:
+        assert door.tool('overview') and door_pid(home) != pid
     until(lambda: status(home)['clients'] == [], 'the client to leave')
     assert hello_of_another_release() == {'bye': 'replaced'}
 
