@@ -215,6 +215,13 @@ static int invoke_word(struct invocation *v, const char *word, const char **io_l
                           word, v->name);
 }
 
+/* A switch needs no value, but may have one. */
+static bool invoke_is_flag(const struct invocation *v, const char *name, const char *next)
+{
+    return invoke_is(json_object_get(invoke_input(v, "properties"), name), "boolean") &&
+           (next == NULL || (strcmp(next, "true") != 0 && strcmp(next, "false") != 0));
+}
+
 static int invoke_parse(struct invocation *v, const char *const *words)
 {
     const char *list = NULL;
@@ -235,7 +242,7 @@ static int invoke_parse(struct invocation *v, const char *const *words)
             name = invoke_respell(v, (struct mk_str){word + 2, strcspn(word + 2, "=")}, '-', '_');
             if (value != NULL)
                 value++;
-            else if (invoke_is(json_object_get(invoke_input(v, "properties"), name), "boolean"))
+            else if (invoke_is_flag(v, name, words[1]))
                 value = "true";
             else if (words[1] != NULL)
                 value = *++words;

@@ -354,6 +354,8 @@ def commands(bed):
     shown = checked('agent', 'do', home, 'verify', json.loads(piped.stdout)['ref'])
     assert '| a\n' in shown and '| ref: b\n' in shown and all(f'- {ref}\n' in shown for ref in refs), shown
     assert len(do(home, 'read', refs[0].split('#')[0], '--limit', '2', '--wait-s', '1')['items']) == 2
+    for switch, reviewed in (['--review'], True), (['--review', 'true'], True), (['--review', 'false'], False):
+        assert do(home, 'take_task', '--task', do(home, 'post_task', *switch, 'text')['task']).get('review', False) == reviewed
     for wrong in ['nothing'], ['say'], ['say', 'a', 'b'], ['say', '--txt', 'a'], ['say', '--text'], ['read', 'x', '--limit', 'many']:
         assert run('agent', 'do', home, *wrong)[:2] == (2, ''), wrong
     pathlib.Path(home, 'mandate.toml').write_text('may.say = "confirm 60/h"')
@@ -365,7 +367,7 @@ def commands(bed):
         os.write(keyboard, typed)
         asked = subprocess.run([PROGRAM, 'agent', 'do', home, 'say', 'x'], stdin=terminal, capture_output=True, text=True)
         assert asked.returncode == ended and 'Allow this once?' in asked.stderr, asked
-    assert len(acts(home)) == 4
+    assert len(acts(home)) == 10
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
