@@ -4,7 +4,7 @@ organisms_src += files('a2a.c', 'acts.c', 'answer.c', 'ask.c', 'bid.c', 'call.c'
   'text.c')
 organisms_src += files('channel.c', 'daemon.c', 'invoke.c', 'link.c', 'once.c', 'outline.c', 'relay.c', 'sessions.c',
   'setup.c', 'share.c', 'tickets.c', 'upkeep.c')
-organisms_live += {'door_share': files('test/live_share.py')}
+organisms_heavy += {'door_share': files('test/live_share.py')}
 organisms_src += files('deeds.c', 'hosting.c', 'life.c', 'rent.c', 'rules.c', 'trial.c')
 organisms_src += files('member.c', 'names.c')
 organisms_src += files('a2a_tasks.c', 'arguments.c', 'download.c', 'legend.c', 'reply.c')

@@ -24,6 +24,7 @@ from live_bed import PROGRAM, ask, checked, gated_file, run, signers
 from service_bed import Running, example, organism
 from tap import PATIENCE, Missing, play, until
 
+from coalition.agent import hash_of
 from coalition.aio import Agent
 
 ALLOW = {'action': 'accept', 'content': {'allow': True}}
@@ -287,7 +288,10 @@ def words(bed):
         assert door.tool('say', text='x') != door.tool('say', text='x', once='')
         released = door.tool('say', once='old', text='x')
     journal = pathlib.Path(home, 'acts.jsonl')
-    journal.write_text(journal.read_text().replace(',"caller":""', ''))
+    record = json.loads(journal.read_text().splitlines()[-1])
+    del record['caller']  # as 0.2.0 wrote it for a Python program
+    record['arguments'] = hash_of(b'{"cites":[],"kind":"say","once":"old","text":"x"}')
+    journal.write_text(json.dumps(record) + '\n')
     with WebDoor(None, '--home', home, token=tokens[0]) as a, client(home) as door, WebDoor(None, '--home', home, token=tokens[1]) as b:
         began = time.time() * 1000
         first = [caller.tool('post_task', once='w', text='same') for caller in (a, b, door)]
