@@ -17,7 +17,7 @@ from typing import Any, AsyncIterator, Awaitable, Callable, Mapping, Optional, S
 
 from ._checked import checked, whole
 from ._door import Door, Forbidden, Setup, exception_of
-from ._library import MosaikError, NotFound, Unreachable
+from ._library import Unreachable
 from ._sharing import News, Sharing
 from ._tasks import Task, TaskInfo, Tasks
 from .agent import Path

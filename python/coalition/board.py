@@ -120,7 +120,7 @@ class Board:
         found = {card['id']: card for name in ['backlog'] + ['finished'] * ('done' in wanted[state])
                  for card in self._copy(name).values()}
         now_ms, role = self.bond.time_ms(), {'mine': 'worker', 'posted': 'author'}.get(state)
-        cards = (self._shown(card, now_ms) for card in sorted(found.values(), key=lambda card: card['posted']))
+        cards = (self._shown(card, now_ms) for card in sorted(found.values(), key=lambda card: int(card['posted'])))
         return [card for card in cards if card['state'] in wanted[state] and (tag is None or tag in card['tags'])
                 and (role is None or card[role] == self.bond.agent.peer)]
 
