@@ -59,6 +59,45 @@ static void test_a_reader_keeps_up(void **state)
     cluster_free(c);
 }
 
+/* The stalled reader's connection stays open and is sent far more than its buffers hold. */
+static void test_a_stalled_reader_holds_up_nobody(void **state)
+{
+    struct cluster *c = ready((struct cluster_options){.seed = 140});
+    struct reader *r = reader_new(c, READER_NODE), *stalled = reader_new(c, READER_NODE + 1);
+    char tick[4000];
+    uint64_t took[2];
+
+    (void)state;
+    world_tcp_window(c->w, 16384);
+    memset(tick, '7', sizeof tick - 1);
+    memcpy(tick, "tick ", 5);
+    tick[sizeof tick - 1] = '\0';
+    r->map = reader_follow(r, CLUSTER_MAP);
+    r->ticks = reader_follow(r, CLUSTER_TICKS);
+    stalled->map = reader_follow(stalled, CLUSTER_MAP);
+    stalled->ticks = reader_follow(stalled, CLUSTER_TICKS);
+    assert_true(reader_until_caught_up(r, 15000) && reader_until_caught_up(stalled, 15000));
+    for (unsigned round = 0; round < 2; round++) {
+        const uint64_t began = world_time(c->w);
+
+        for (unsigned i = 0; i < 100; i++)
+            assert_int_equal(cluster_command(c, (unsigned)cluster_leader(c), tick, 5000), 0);
+        while (r->ticks_seen < (round + 1) * 100ull)
+            assert_true(world_step(c->w) && world_time(c->w) - began < 60000);
+        took[round] = world_time(c->w) - began;
+        if (round == 0)
+            world_pause(c->w, READER_NODE + 1);
+    }
+    assert_true(stalled->ticks_seen <= 100 && took[1] < 2 * took[0]);
+    world_resume(c->w, READER_NODE + 1);
+    world_run(c->w, 30000);
+    assert_int_equal(stalled->ticks_seen, 200);
+    assert_int_equal(r->gaps + stalled->gaps, 0);
+    reader_free(r);
+    reader_free(stalled);
+    cluster_free(c);
+}
+
 /* A component that nobody has written to has a certified state too: an empty one. */
 static void test_an_empty_map_can_be_read(void **state)
 {
@@ -406,6 +445,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_restart_certifies_no_earlier_state),
         cmocka_unit_test(test_a_reader_keeps_up),
+        cmocka_unit_test(test_a_stalled_reader_holds_up_nobody),
         cmocka_unit_test(test_an_empty_map_can_be_read),
         cmocka_unit_test(test_a_reader_outlives_members),
         cmocka_unit_test(test_all_restart_under_a_reader),

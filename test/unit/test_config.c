@@ -219,6 +219,11 @@ static void test_rotation(void **state)
     assert_false(mk_id_eq(&first.content_hash, &second.content_hash));
     assert_false(mk_id_eq(&first.organism_id, &second.organism_id));
     o.content.n = 0;
+    o.acl = (struct mk_acl_composition){{&own_issuer, 1}};
+    coa_organism_derive(&o, &second, NULL);
+    assert_true(mk_id_eq(&first.stable_id, &second.stable_id));
+    assert_false(mk_id_eq(&first.organism_id, &second.organism_id));
+    o.acl.clauses.n = 0;
     o.lattices.n = 1;
     coa_organism_derive(&o, &second, NULL);
     assert_false(mk_id_eq(&first.stable_id, &second.stable_id));

@@ -28,6 +28,7 @@ from mosaik.chronicle import Chronicle
 from mosaik.compute import Compute
 from mosaik.market import Market
 from mosaik.replay import replay
+from mosaik.reputation import Reputation
 from mosaik.voice import Voice
 
 raises = unittest.TestCase().assertRaisesRegex
@@ -402,6 +403,19 @@ def sell(bed, home):
                 return seller.settle(lot, bed.world.peer)
 
 
+@contextlib.contextmanager
+def enrolled(bed, name, role='voice', key=None):
+    with mosaik.Agent(key=key or mosaik.new_key(), dir=bed.folder / f'{name}.voice', listen='127.0.0.1:0', components=True) as agent:
+        voice = Voice(agent, name, 'questions' if role == 'judge' else 'forecasts')
+        voice.enrol(agent.bind_file(bed.file, 'reputation'), role, PATIENCE)
+        yield voice
+
+
+def decide(question, outcome):
+    for event in {'Ask': {'outcomes': 2, 'closes_ms': now_ms(), 'text': ''}}, {'Answer': {'outcome': outcome}}:
+        judge.say(question=question, event=event, timeout=PATIENCE)
+
+
 @asynchronous
 async def society(bed):
     """it earns at a market, has a card of a reputation, is Abandoned, and names the leader"""
@@ -409,11 +423,7 @@ async def society(bed):
                     f'successor = [{{ leader = "{bed.ids["reputation"]}" }}]', clock='')
     sell(bed, home)
     with contextlib.ExitStack() as stack:
-        voices = {}
-        for name, key in ('judge', key_of(bed.up.key)), ('seer', mosaik.new_key()), ('third', mosaik.new_key()):
-            agent = stack.enter_context(mosaik.Agent(key=key, dir=bed.folder / f'{name}.voice', listen='127.0.0.1:0', components=True))
-            voices[name] = Voice(agent, name, 'questions' if name == 'judge' else 'forecasts')
-            voices[name].enrol(agent.bind_file(bed.file, 'reputation'), 'judge' if name == 'judge' else 'voice', PATIENCE)
+        voices = {name: stack.enter_context(enrolled(bed, name)) for name in ('seer', 'third')}
         async with bed.living(home) as me:
             span.enrol(bed.bond('reputation'), (home / 'agent.deployment').read_bytes(), timeout=PATIENCE)
             entries = []
@@ -422,8 +432,7 @@ async def society(bed):
                     await eventually(lambda: said(home, id))
                 for name in 'seer', 'third':
                     voices[name].say(question=id, p=[1000, 9000], timeout=PATIENCE)
-                for event in {'Ask': {'outcomes': 2, 'closes_ms': now_ms(), 'text': ''}}, {'Answer': {'outcome': 1}}:
-                    voices['judge'].say(question=id, event=event, timeout=PATIENCE)
+                decide(id, 1)
                 await asyncio.sleep(0.2)
                 entries = [e for item in await me.read('reputation:ranks', limit=1) for e in item.value['entries']]
             await eventually(lambda: events(home, 'window')[-1]['seen']['score'])
@@ -433,7 +442,36 @@ async def society(bed):
             assert await me.purse.free() == {'operating': 400, 'experiment': 100}
 
 
+@asynchronous
+async def obsolete(bed):
+    """it lives while its forecasts come true; when the weather turns, a reputation lowers its score, and it retires"""
+    home = bed.home('relic', 'reputation = "reputation"\ngrace = 4\nover = 1\npatience = 2')
+    scores = Reputation(bed.bond('reputation'), timeout=PATIENCE)
+
+    def score():
+        return (scores.of(bed.made['relic']['peer']) or {}).get('score_bps')
+
+    async def day(outcome):
+        before = score()
+        with bed.question(outcome) as id:
+            bed.evening()
+            await eventually(lambda: said(home, id) or me.life.done())
+        decide(id, outcome)
+        await eventually(lambda: score() != before or me.life.done())
+
+    async with bed.living(home) as me:
+        span.enrol(bed.bond('reputation'), (home / 'agent.deployment').read_bytes(), timeout=PATIENCE)
+        for _ in range(8):
+            await day(0)
+        assert not me.life.done() and score() > 6000
+        for _ in range(40):
+            if not me.life.done():
+                await day(1)
+        assert me.life.result() == 'low' and 0 < events(home, 'window')[-1]['mean'] < 5200
+
+
 with scratch() as folder:
     bed = Bed(folder)
-    with bed.up, bed.world:
-        sys.exit(1 if play([mistakes, constitution, newcomer, succession, partners, renewal, compaction, no_renewal, top_up, wrong_clock, society], bed) else 0)
+    with bed.up, bed.world, enrolled(bed, 'judge', 'judge', key_of(bed.up.key)) as judge:
+        sys.exit(1 if play([mistakes, constitution, newcomer, succession, partners, renewal, compaction, no_renewal, top_up, wrong_clock, society,
+                            obsolete], bed) else 0)
