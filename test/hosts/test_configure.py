@@ -4,6 +4,7 @@ import time
 import tomllib
 from pathlib import Path
 
+import program
 from frame import ROOT, facts, main, refused, write
 
 HERE = ('--dir', '.')
@@ -49,6 +50,14 @@ def configure(parent):
     assert (folder / node['releases']).is_dir() and not (folder / 'state').exists()
 
 
+def unhosted(folder):
+    """configure warns of a module that only `up` would run"""
+    write(folder, 'c.toml', 'schema_version = 1\ninstance_name = "c"\ncompute = { instance = "c", acl = [] }\n'
+          f'atlas = {{ instance = "a", acl = [], committee = ["{contact(folder, "a.example")}"] }}\n')
+    status, _, err = program.run('host', 'configure', 'c.toml', *HERE, cwd=folder)
+    assert status == 0 and 'ships compute without a `committee`' in err, err
+
+
 def mistakes(folder):
     """configure says what to do about each mistake, and keeps a node file that differs"""
     examples(folder)
@@ -82,4 +91,4 @@ def links(folder):
     refused(2, 'no node file', 'page', 'none', cwd=folder)
 
 
-main(init, configure, mistakes, links)
+main(init, configure, unhosted, mistakes, links)

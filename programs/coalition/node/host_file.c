@@ -25,10 +25,10 @@ struct draft {
     struct mk_arena arena;
     struct mk_buf components;
     json_t *names;
-    const char *address;   /* host:port, from the first contact that has this peer */
-    const char *elsewhere; /* a later one with another port */
-    const char *coalition; /* the last coalition file so far */
-    json_t *peers;         /* addresses of the lattices' committees, by peer */
+    const char *address;      /* host:port, from the first contact that has this peer */
+    const char *elsewhere;    /* a later one with another port */
+    const char *coalition;    /* the last coalition file so far */
+    json_t *peers;            /* addresses of the lattices' committees, by peer */
     struct mk_buf contents;   /* of all organisms, one after the other */
     struct mk_buf undeployed; /* struct undeployed */
     bool has_role;
@@ -130,7 +130,8 @@ static void file_add(struct draft *d, const char *path, const char *name,
         mk_buf_printf(&d->components, "%.*s },\n", (int)line.n, (const char *)line.p);
         json_array_append_new(d->names, json_string(name));
         if (own != NULL && w.member && file_beside(d, path, name, ".deployment") == NULL)
-            mk_buf_put(&d->undeployed, &(struct undeployed){path, name, coa_organism_stable_id(&own->config)},
+            mk_buf_put(&d->undeployed,
+                       &(struct undeployed){path, name, coa_organism_stable_id(&own->config)},
                        sizeof(struct undeployed));
     }
     mk_buf_done(&line);
@@ -160,9 +161,15 @@ static void file_add_coalition(struct draft *d, const char *path,
         return; /* it has no committees */
     d->coalition = path;
     file_find_host(d, &f->peers);
-    for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++)
+    for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++) {
         if (f->modules[kind].committee.n > 0)
             file_add(d, path, coa_module_name(kind), NULL, &f->modules[kind]);
+        else if (coa_module_body(&f->config, kind) != NULL)
+            complain(STATUS_DONE,
+                     "warning: %s ships %s without a `committee`, so no host runs it; add the "
+                     "lines that `coalition host init` prints",
+                     path, coa_module_name(kind));
+    }
     if (f->issuer.committee.n > 0)
         file_add(d, path, "ticket_issuer", NULL, &f->issuer);
     for (size_t i = 0; i < f->config.organisms.n; i++)
@@ -231,7 +238,9 @@ static int file_check(const struct draft *d)
         return status;
     if (d->plan->role != NULL && !d->has_role)
         return complain(STATUS_USAGE,
-                        "--role %s: no organism of these files has that role for this host; zipnet has aggregator and cover, for hosts outside its committee", d->plan->role);
+                        "--role %s: no organism of these files has that role for this host; zipnet "
+                        "has aggregator and cover, for hosts outside its committee",
+                        d->plan->role);
     if ((d->address == NULL && !d->has_role) || d->components.n == 0)
         return complain(
             STATUS_CHECK,
