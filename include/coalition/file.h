@@ -46,6 +46,7 @@ struct coa_notes {
     const struct coa_organism_file *organism; /* what config names, when there was a loader */
     const struct coa_lattice_file *lattice;   /* likewise for a [[lattice]] */
     struct mk_trust trust;                    /* `trust`, `quorum` and `trust_since` */
+    bool config_optional;                     /* config may be absent; `up` runs it if it is not */
 };
 
 /** What counts for a component: whatever notes state, and the rest from fallback. With NULL, the

@@ -3,6 +3,7 @@
  * The tables are read in the order of the file; what needs all of them (duplicates,
  * the Atlas catalogue, referenced organism files) comes after. */
 #include <coalition/changes.h>
+#include <mosaik/files.h>
 
 #include "coalition/duplicates.h"
 #include "coalition/published.h"
@@ -25,7 +26,6 @@ struct member_input {
     struct mk_opt_id content_hash;
     struct coa_notes notes;
     struct toml_place config_at;
-    bool config_optional;
 };
 
 struct issuer_input {
@@ -80,7 +80,7 @@ static const struct field lattice_fields[] = {
     {"stable_id", coalition_read_placed_id, offsetof(struct member_input, stable_id), true},
     {"content_hash", coa_read_opt_id, offsetof(struct member_input, content_hash), false},
     {"config", coalition_read_config, 0, false},
-    {"config_optional", coa_read_bool, offsetof(struct member_input, config_optional), false},
+    {"config_optional", coa_read_bool, offsetof(struct member_input, notes.config_optional), false},
     NOTES_FIELDS(struct member_input),
 };
 static const struct rows lattice_rows = {"[[lattice]]", sizeof(struct member_input),
@@ -91,6 +91,7 @@ static const struct field organism_fields[] = {
     {"stable_id", coalition_read_placed_id, offsetof(struct member_input, stable_id), true},
     {"content_hash", coa_read_opt_id, offsetof(struct member_input, content_hash), false},
     {"config", coalition_read_config, 0, false},
+    {"config_optional", coa_read_bool, offsetof(struct member_input, notes.config_optional), false},
     NOTES_FIELDS(struct member_input),
 };
 static const struct rows organism_rows = {"[[organism]]", sizeof(struct member_input),
@@ -248,6 +249,19 @@ static int coalition_check_duplicates(struct reader *r, const struct input *in)
     return rv;
 }
 
+static bool coalition_may_lack_config(struct reader *r, const struct member_input *m)
+{
+    struct mk_buf bytes = {0};
+    struct mk_fault why;
+    const bool lacks =
+        m->notes.config_optional &&
+        r->loader->load(r->loader, mk_files_beside(r->arena, r->file, m->notes.config), &bytes,
+                        &why) == MK_ENOTFOUND;
+
+    mk_buf_done(&bytes);
+    return lacks;
+}
+
 static int coalition_take_members(struct reader *r, const struct input *in,
                                   struct coa_coalition_file *f)
 {
@@ -269,7 +283,7 @@ static int coalition_take_members(struct reader *r, const struct input *in,
         lattice_notes[i] = l->notes;
         if (l->notes.config.p == NULL || r->loader == NULL)
             continue;
-        rv = coa_referenced_lattice(r, l->config_at, l->notes.config, l->config_optional,
+        rv = coa_referenced_lattice(r, l->config_at, l->notes.config, l->notes.config_optional,
                                     &lattices[i], &lattice_notes[i].lattice);
         for (unsigned k = 0;
              rv == 0 && lattice_notes[i].lattice != NULL && k < COA_LATTICE_ORGANISMS; k++)
@@ -284,7 +298,7 @@ static int coalition_take_members(struct reader *r, const struct input *in,
 
         organisms[i] = (struct coa_organism_ref){o->role, o->stable_id.id, o->content_hash};
         notes[i] = o->notes;
-        if (o->notes.config.p == NULL || r->loader == NULL)
+        if (o->notes.config.p == NULL || r->loader == NULL || coalition_may_lack_config(r, o))
             continue;
         rv = coa_referenced_organism(r, o->config_at, o->notes.config, &organisms[i],
                                      &notes[i].organism);

@@ -97,14 +97,18 @@ static int parts_check_trust(const struct part *p)
     return 0;
 }
 
-/** Where nothing else is to run, the file must mean the organisms that it names by `config`. */
+/** Where nothing else is to run, the file must mean the organisms that it names by `config`. Those
+ * with `config_optional` always run, as lattices do, unless --with has brought another file. */
 static int parts_add_configured(struct up *u)
 {
+    const bool all = u->n_parts == 0;
     int rv = 0;
 
     for (size_t i = 0; rv == 0 && u->file.organisms != NULL && i < u->file.config.organisms.n;
          i++) {
-        if (u->file.organisms[i].organism != NULL)
+        if (u->file.organisms[i].organism != NULL &&
+            (all || (u->file.organisms[i].config_optional &&
+                     up_part_of(u, &u->file.config.organisms.v[i].stable_id) == NULL)))
             rv = up_add_organism(
                 u, mk_files_beside(&u->arena, u->in.file, u->file.organisms[i].config));
     }
@@ -158,7 +162,7 @@ int up_collect_parts(struct up *u)
         rv = up_collect_lattices(u);
     for (unsigned i = 0; rv == 0 && i < u->in.n_with; i++)
         rv = up_add_organism(u, u->in.with[i]);
-    if (rv == 0 && u->n_parts == 0)
+    if (rv == 0)
         rv = parts_add_configured(u);
     for (unsigned i = 0; rv == 0 && i < u->in.n_sources; i++)
         rv = parts_give_source(u, u->in.sources[i]);
