@@ -107,7 +107,8 @@ struct lattice_item {
 };
 struct lattice_input;
 
-/** Follows a stream of a source until the driver stops, and keeps its last `keep` commits. */
+/** Follows a stream of a source until the driver stops, and keeps its last `keep` commits. A
+ * source whose deployment is zero is followed in whichever one its operator runs. */
 struct lattice_input *lattice_follow(struct lattice_driver *d, const struct lattice_source *source,
                                      const struct mk_evidence_surface *surface, size_t keep);
 /** These return NULL where there is none. _next goes from the oldest (after NULL) to the newest. */

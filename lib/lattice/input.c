@@ -73,10 +73,23 @@ static void input_drop(struct lattice_input *in, struct mk_list *node)
     mk_free(item);
 }
 
+static void input_clear(struct lattice_input *in)
+{
+    while (in->n > 0)
+        input_drop(in, in->items.next);
+}
+
+static bool input_is_pinned(const struct lattice_input *in)
+{
+    return !mk_id_eq(&in->source.deployment, &MK_ZERO_ID);
+}
+
 static void input_fail(struct lattice_input *in, const char *why)
 {
     if (coa_trouble_note(&in->trouble, why))
         mk_host_log(in->driver->host, "cannot follow `%s`: %s", in->surface->spec->name, why);
+    if (!input_is_pinned(in))
+        input_clear(in); /* the next bond may be to a deployment that lacks these commits */
     coa_follower_pause(&in->follower);
     lattice_wake(in->driver);
 }
@@ -86,12 +99,17 @@ static void input_evidence(struct coa_follower *f, const struct mk_exhibit *e)
     struct lattice_input *in = INPUT_OF(f);
     const struct lattice_item *newest = lattice_input_newest(in);
     const struct mk_type *type = in->surface->spec->value;
+    const struct mk_id *deployment = &e->certificate.head.deployment;
     struct lattice_item *item;
     void *value;
 
-    if (!mk_id_eq(&e->certificate.head.deployment, &in->source.deployment)) {
+    if (input_is_pinned(in) && !mk_id_eq(deployment, &in->source.deployment)) {
         input_fail(in, "its operator runs another deployment than the content names");
         return;
+    }
+    if (newest != NULL && !mk_id_eq(deployment, &newest->exhibit.certificate.head.deployment)) {
+        input_clear(in);
+        newest = NULL;
     }
     /* e->between counts the commits that follow at once and would push this one out. */
     if (e->marker || e->between.n >= in->keep ||
@@ -178,7 +196,6 @@ void lattice_inputs_close(struct lattice_driver *d)
     mk_list_each_of (struct lattice_input, in, &d->inputs, node) {
         coa_follower_stop(&in->follower);
         input_unbind(in);
-        while (in->n > 0)
-            input_drop(in, in->items.next);
+        input_clear(in);
     }
 }

@@ -17,6 +17,11 @@ MK_STRUCT_DEFINE(lattice_turned, "LatticeTurned", TURNED_TABLE)
 
 /* --- rules ------------------------------------------------------------------------------------ */
 
+bool lattice_is_revised(const struct lattice_machine *m)
+{
+    return m->state.machine.revision > 0;
+}
+
 bool lattice_is_over(const struct lattice_machine *m, uint64_t slot)
 {
     return slot < m->slot || (slot == m->slot && m->over);
@@ -191,10 +196,17 @@ static const struct mk_field *machine_variant(const struct lattice_machine *m, c
     return &m->rules->command->fields[*(const uint32_t *)command];
 }
 
+static uint32_t machine_last_command(const struct lattice_machine *m)
+{
+    return m->rules->revision > 0 && !lattice_is_revised(m)
+               ? m->rules->last_unrevised
+               : (uint32_t)m->rules->command->n_fields - 1;
+}
+
 static int machine_apply(struct mk_machine *machine, struct mk_apply *a, struct mk_bytes command)
 {
     struct lattice_machine *m = MACHINE_OF(machine);
-    const char *c = mk_apply_command(a, m->rules->command, command);
+    const char *c = mk_apply_command_until(a, m->rules->command, machine_last_command(m), command);
 
     if (c == NULL)
         return MK_EREFUSED;
@@ -260,8 +272,8 @@ static int machine_anchor(const struct mk_machine *inner, const struct mk_apply 
             continue;
         *ret = (struct mk_evidence_anchor){.stable_id = *stable_id,
                                            .operator_.some = true,
-                                           .surfaces = m->cited[i],
-                                           .n_surfaces = 1};
+                                           .surfaces = &m->anchored[i],
+                                           .n_surfaces = 1u + m->has_second[i]};
         ret->operator_.v = m->sources[i].operator;
         return 0;
     }
@@ -280,7 +292,8 @@ static int machine_cites(const struct mk_machine *inner, struct mk_bytes command
     const struct lattice_machine *m = MACHINE_OF(inner);
     struct mk_arena arena = {0};
     const char *c = mk_decode_in(&arena, m->rules->command, command);
-    const int rv = c != NULL ? 0 : MK_EMALFORMED;
+    const int rv =
+        c != NULL && machine_variant(m, c)->tag <= machine_last_command(m) ? 0 : MK_EMALFORMED;
 
     *ret_n = 0;
     for (size_t i = 0; rv == 0 && i < machine_variant(m, c)->type->n_fields; i++) {
@@ -344,6 +357,7 @@ void *lattice_machine_new(size_t size, const struct lattice_rules *rules, const 
                                      .snapshot = machine_snapshot,
                                      .restore = machine_restore,
                                      .free = society_machine_free,
+                                     .revision = rules->revision,
                                      .caps = rules->caps != NULL ? machine_caps : NULL};
     m->state.machine.ops = &m->ops;
     m->rules = rules;
@@ -357,7 +371,15 @@ void lattice_machine_reads(struct lattice_machine *m, const struct lattice_sourc
                            const struct mk_evidence_surface *surface)
 {
     m->sources[m->n_sources] = *source;
+    m->anchored[m->n_sources] = *surface;
     m->cited[m->n_sources++] = surface;
+}
+
+void lattice_machine_reads_also(struct lattice_machine *m,
+                                const struct mk_evidence_surface *surface)
+{
+    m->has_second[m->n_sources - 1] = true;
+    lattice_machine_reads(m, &m->sources[m->n_sources - 1], surface);
 }
 
 struct mk_machine *lattice_machine_ready(struct lattice_machine *m)

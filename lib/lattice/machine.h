@@ -47,6 +47,9 @@ struct lattice_rules {
     void (*summarize)(const struct lattice_machine *m, struct mk_buf *answer);
     /** As mk_machine_ops.caps; or NULL. */
     void (*caps)(const struct lattice_machine *m, const struct mk_surfaces *s, struct mk_caps *io);
+    /** As mk_machine_ops.revision. Revision 0 takes the commands up to the tag `last_unrevised`. */
+    uint16_t revision;
+    uint32_t last_unrevised;
 };
 
 /** The first field of an organism's machine. */
@@ -65,6 +68,8 @@ struct lattice_machine {
     struct lattice_source sources[LATTICE_SOURCES_MAX];
     const struct mk_evidence_surface *cited[LATTICE_SOURCES_MAX];
     unsigned n_sources;
+    struct mk_evidence_surface anchored[LATTICE_SOURCES_MAX]; /* *cited[i], as anchors list them */
+    bool has_second[LATTICE_SOURCES_MAX];
 };
 
 /* --- making one ------------------------------------------------------------------------------- */
@@ -75,10 +80,16 @@ void *lattice_machine_new(size_t size, const struct lattice_rules *rules,
 /** Lets commands cite this surface of the source. They then travel as pc(Evidenced). */
 void lattice_machine_reads(struct lattice_machine *m, const struct lattice_source *source,
                            const struct mk_evidence_surface *surface);
+/** A second surface of the source of the last such call. */
+void lattice_machine_reads_also(struct lattice_machine *m,
+                                const struct mk_evidence_surface *surface);
 /** What the service's machine() returns; call it last. */
 struct mk_machine *lattice_machine_ready(struct lattice_machine *m);
 /** The organism's machine behind that, for its driver. */
 const void *lattice_machine_of(const struct mk_machine *m);
+
+/** Is revision 1 in force? */
+bool lattice_is_revised(const struct lattice_machine *m);
 
 /* --- rules: each returns 0, or refuses the command -------------------------------------------- */
 

@@ -1,8 +1,14 @@
 /* lattices.c - which voice speaks for which lattice (lattices.h). */
 #include "society/lattices.h"
+#include "disk.h"
 
 #include <string.h>
 
+const struct mk_type society_lattice_ids_type = {.kind = MK_KIND_SEQ,
+                                                 .size = sizeof(struct mk_ids),
+                                                 .inner = &mk_id_type,
+                                                 .limit = SOCIETY_LATTICES_MAX,
+                                                 .token = "mk_ids"};
 MK_STRUCT_DEFINE(society_lattices, "Ledger", SOCIETY_LATTICES_TABLE)
 MK_STRUCT_DEFINE(society_at, "At", SOCIETY_AT_TABLE)
 
@@ -28,7 +34,7 @@ void society_lattices_complete(void *content, struct coa_tree *table)
     struct mk_id stated[SOCIETY_LATTICES_MAX], *next = (struct mk_id *)c->lattices.v;
 
     span_complete(content, table);
-    if (society_lattices_check(c, NULL) != 0)
+    if (society_lattices_check_roles(c, ~0u, NULL) != 0)
         return;
     memcpy(stated, c->lattices.v, c->lattices.n * sizeof stated[0]);
     for (size_t i = 0; i < members->n; i++) {
@@ -42,6 +48,11 @@ void society_lattices_complete(void *content, struct coa_tree *table)
 }
 
 int society_lattices_check(const void *content, struct mk_fault *reterr)
+{
+    return society_lattices_check_roles(content, 0, reterr);
+}
+
+int society_lattices_check_roles(const void *content, unsigned roles, struct mk_fault *reterr)
 {
     const struct society_lattices *c = content;
     size_t voices = 0;
@@ -61,7 +72,7 @@ int society_lattices_check(const void *content, struct mk_fault *reterr)
         for (size_t k = 0; k < i; k++)
             if (memcmp(&c->lattices.v[i], &c->lattices.v[k], sizeof(struct mk_member_id)) == 0)
                 return mk_fault(reterr, MK_EMALFORMED, "lattices: a lattice appears twice");
-    return span_check_roles(&c->frame, 1u << SPAN_VOICE, reterr);
+    return span_check_roles(&c->frame, roles | 1u << SPAN_VOICE, reterr);
 }
 
 int society_lattices_check_span(const void *content, const struct coa_organism_config *config,
@@ -81,4 +92,29 @@ int society_lattices_check_span(const void *content, const struct coa_organism_c
             return MK_EMALFORMED;
     }
     return 0;
+}
+
+int society_read_spanning(struct coa_tool *t, struct coa_organism_file *ret, const char *path,
+                          const char *type, const struct mk_id *lattice)
+{
+    const struct society_lattices *c;
+    struct mk_bytes text = {0};
+    struct mk_fault fault;
+    bool spans = lattice == NULL;
+    const int status = coa_tool_read(t, path, /* secret= */ false, &text);
+
+    if (status != 0)
+        return status;
+    if (coa_disk_parse(ret, path, text, &fault) != 0)
+        return coa_tool_fail(t, MK_EMALFORMED, &fault);
+    c = mk_str_is(ret->content_type, type) ? ret->content : NULL;
+    for (size_t i = 0; c != NULL && !spans && i < c->lattices.n; i++)
+        spans = mk_id_eq(&c->lattices.v[i], lattice);
+    if (c != NULL && spans)
+        return 0;
+    coa_organism_file_done(ret);
+    if (c == NULL)
+        return coa_tool_error(t, MK_EINVALID, "%s: expected an organism of type %s", path, type);
+    return coa_tool_error(t, MK_EINVALID, "%s does not span this lattice; add %s to its `lattices`",
+                          path, MK_HEX(lattice));
 }

@@ -49,14 +49,43 @@ int society_read_options(struct coa_tool *t, const struct mk_type *type, void *i
     return status != 0 ? status : coa_tool_fail(t, mk_validate(type, io, &fault), &fault);
 }
 
+static int options_check_type(struct coa_tool *t, const struct coa_organism_file *f,
+                              const char *type)
+{
+    if (f != NULL && f->service != NULL && strcmp(f->service->type, type) != 0)
+        return coa_tool_error(t, MK_EINVALID, "that organism is of type %s; name one of type %s",
+                              f->service->type, type);
+    return 0;
+}
+
 int society_bind(struct coa_tool *t, const char *type, struct mk_bond **ret)
 {
     int status =
         coa_tool_bond(t, coa_tool_word(t, "COALITION", 0), coa_tool_word(t, "ROLE", 0), ret);
 
-    if (status == 0 && t->organism != NULL && t->organism->service != NULL &&
-        strcmp(t->organism->service->type, type) != 0)
-        return coa_tool_error(t, MK_EINVALID, "that organism is of type %s; name one of type %s",
-                              t->organism->service->type, type);
-    return status;
+    return status != 0 ? status : options_check_type(t, t->organism, type);
+}
+
+int society_find(struct coa_tool *t, const char *type, struct coa_component *ret)
+{
+    struct mk_fault fault;
+    int status = coa_tool_coalition(t, coa_tool_word(t, "COALITION", 0));
+
+    if (status == 0) {
+        const char *role = coa_tool_word_or(t, "ROLE", t->coalition->alone != NULL ? NULL : type);
+
+        if (coa_file_component(ret, t->coalition, role, &t->arena, &fault) != 0)
+            status = coa_tool_fail(t, MK_EINVALID, &fault);
+    }
+    return status != 0 ? status : options_check_type(t, ret->organism, type);
+}
+
+int society_bind_found(struct coa_tool *t, const char *type, struct mk_bond **ret)
+{
+    struct coa_component c = {0};
+    const int status = society_find(t, type, &c);
+
+    return status != 0 ? status
+                       : coa_tool_bond(t, coa_tool_word(t, "COALITION", 0),
+                                       MK_HEX(&c.reference.stable_id), ret);
 }

@@ -3,27 +3,30 @@
 #ifndef ORGANISMS_ATELIER_H
 #define ORGANISMS_ATELIER_H
 
-#include "lattice/lattice.h"
+#include "lattice/route.h"
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 
-#define ATELIER_CONTENT_TABLE(F, S)      \
-    F(S, lattice_clock, clock)           \
-    F(S, lattice_source, unseal)         \
-    F(S, lattice_source, offer)          \
-    F(S, mk_u64, chain_id)               \
-    F(S, lattice_address, settlement)    \
-    F(S, lattice_address, fee_recipient) \
-    F(S, mk_bool, payer)                 \
-    F(S, mk_u64, gas_limit)              \
-    F(S, mk_u16, flow_bps)               \
-    F(S, mk_u16, builder_bps)            \
-    F(S, lattice_address, builder)       \
-    F(S, mk_u32, inputs_ms)              \
-    F(S, mk_u32, done_ms)
+#define ATELIER_CONTENT_TABLE(F, S)                               \
+    F(S, lattice_clock, clock)                                    \
+    F(S, lattice_source, unseal)                                  \
+    F(S, lattice_source, offer)                                   \
+    F(S, mk_u64, chain_id)                                        \
+    F(S, lattice_address, settlement)                             \
+    F(S, lattice_address, fee_recipient)                          \
+    F(S, mk_bool, payer)                                          \
+    F(S, mk_u64, gas_limit)                                       \
+    F(S, mk_u16, flow_bps)                                        \
+    F(S, mk_u16, builder_bps)                                     \
+    F(S, lattice_address, builder)                                \
+    F(S, mk_u32, inputs_ms)                                       \
+    F(S, mk_u32, done_ms)                                         \
+    F(S, mk_bool, routed)             /* its offer has routers */ \
+    F(S, lattice_opt_address, escrow) /* gets the refunds of legs; none: their users do */
 MK_STRUCT_DECLARE(atelier_content, ATELIER_CONTENT_TABLE)
+#define ATELIER_CONTENT_ADDED 2u /* coa_form.n_added */
 extern const struct atelier_content atelier_defaults;
 
 #define ATELIER_SETTINGS_TABLE(F, S)                                        \
@@ -63,10 +66,23 @@ MK_STRUCT_DECLARE(atelier_candidate, ATELIER_CANDIDATE_TABLE)
     F(S, mk_blob, header)
 MK_STRUCT_DECLARE(atelier_block, ATELIER_BLOCK_TABLE)
 
-enum { ATELIER_CANDIDATES, ATELIER_BLOCKS, ATELIER_SURFACES };
+#define ATELIER_LEG_TABLE(F, S) \
+    F(S, lattice_hash, tx)      \
+    F(S, lattice_origin, origin)
+MK_STRUCT_DECLARE(atelier_leg, ATELIER_LEG_TABLE)
+MK_SEQ_DECLARE(atelier_legs, atelier_leg)
+/** The orders of a candidate that are legs, in its order. One without any has no such item. */
+#define ATELIER_INCLUDED_TABLE(F, S) \
+    F(S, mk_u64, slot)               \
+    F(S, atelier_legs, legs)         \
+    F(S, mk_evidence_pointer, routed)
+MK_STRUCT_DECLARE(atelier_included, ATELIER_INCLUDED_TABLE)
+
+enum { ATELIER_CANDIDATES, ATELIER_BLOCKS, ATELIER_LEGS, ATELIER_SURFACES };
 extern const struct mk_surface_spec atelier_surfaces[ATELIER_SURFACES];
-/** `candidates` and `blocks` as evidence, whose clock is the slot. */
-extern const struct mk_evidence_surface atelier_evidence, atelier_block_evidence;
+/** `candidates`, `blocks` and `legs` as evidence, whose clock is the slot. */
+extern const struct mk_evidence_surface atelier_evidence, atelier_block_evidence,
+    atelier_legs_evidence;
 /** What a candidate has as its `body`. */
 struct mk_id atelier_block_id(const struct atelier_block *b);
 

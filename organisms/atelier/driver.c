@@ -16,7 +16,7 @@ struct driver_input {
 struct atelier_driver {
     struct lattice_driver base;
     const struct atelier *machine;
-    struct driver_input pools, outcomes;
+    struct driver_input pools, outcomes, legs;
     struct lattice_proposal built;
     struct atelier_executor executor;
     const char *account_path;
@@ -67,6 +67,8 @@ static void driver_step(struct lattice_driver *base)
 
     driver_take(base, &d->pools, !l.fixed && !l.pool.some);
     driver_take(base, &d->outcomes, !l.fixed && !l.outcome.some);
+    if (d->legs.items != NULL && lattice_is_revised(base->machine))
+        driver_take(base, &d->legs, !l.fixed && atelier_wants_legs(d->machine));
     if (base->machine->over || x->run.list.slot != l.slot)
         atelier_executor_stop(x);
     if (x->running || atelier_list_len(&l) == 0)
@@ -138,6 +140,8 @@ int atelier_driver_new(struct mk_driver **ret, const struct coa_start *s, struct
     d->base.stage_ms[1] = c->done_ms;
     d->pools.items = lattice_follow(&d->base, &c->unseal, &unseal_evidence, 1);
     d->outcomes.items = lattice_follow(&d->base, &c->offer, &offer_evidence, 1);
+    if (c->routed)
+        d->legs.items = lattice_follow(&d->base, &c->offer, &offer_routed_evidence, 1);
     d->executor = (struct atelier_executor){driver_ran, .content = &d->machine->content};
     if (settings->rpc_url.n > 0)
         d->executor.rpc_url = mk_arena_str(&d->base.arena, settings->rpc_url).p;

@@ -12,9 +12,12 @@ struct atelier {
     struct coa_table list; /* one row, while a slot is under way */
     struct coa_table votes;
     uint64_t invalid, disagreed; /* for metrics */
+    struct coa_table routed;     /* one row, once the slot's legs are taken */
 };
 /** Of the present slot; empty before its first input. */
 struct atelier_list atelier_list_of(const struct atelier *m);
+/** Does it take offer's `routed`, and lack that of the present slot? */
+bool atelier_wants_legs(const struct atelier *m);
 
 int atelier_machine_new(struct mk_machine **ret, const struct coa_start *s,
                         struct mk_fault *reterr);

@@ -79,6 +79,43 @@ struct atelier_entries atelier_list_orders(struct unseal_orders orders, uint64_t
     return (struct atelier_entries){v, n};
 }
 
+static bool list_has(const struct atelier_entry *v, size_t n, const struct evm_word *hash)
+{
+    while (n > 0 && !evm_word_eq(&v[n - 1].hash, hash))
+        n--;
+    return n > 0;
+}
+
+struct atelier_entries atelier_list_with_legs(struct atelier_entries orders,
+                                              struct lattice_legs legs,
+                                              const struct atelier_content *c, struct mk_arena *a)
+{
+    struct atelier_entry *v = mk_arena_take(a, (orders.n + legs.n) * sizeof *v);
+    size_t n = 0, n_legs;
+
+    for (size_t i = 0; i < legs.n; i++) {
+        /* A router could otherwise name any user for the refund. */
+        if (!atelier_entry_decode(&v[n], legs.v[i].tx, c->chain_id) ||
+            !evm_address_eq(&v[n].sender, &legs.v[i].origin.user) || list_has(v, n, &v[n].hash))
+            continue;
+        if (c->escrow.some)
+            v[n].refund = c->escrow.v;
+        n++;
+    }
+    n_legs = n;
+    for (size_t i = 0; i < orders.n; i++) {
+        if (list_has(v, n_legs, &orders.v[i].hash))
+            continue;
+        v[n] = orders.v[i];
+        /* tally knows legs by this address. */
+        if (c->escrow.some && evm_address_eq(&v[n].refund, &c->escrow.v))
+            v[n].refund = v[n].sender;
+        n++;
+    }
+    atelier_arrange(v, n);
+    return (struct atelier_entries){v, n};
+}
+
 bool atelier_list_satisfies(const struct atelier_list *l, struct mk_bytes kept)
 {
     const struct lattice_hashes needed = l->winner.bundle.depends_on;

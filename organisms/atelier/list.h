@@ -44,6 +44,11 @@ bool atelier_entry_decode(struct atelier_entry *ret, struct mk_bytes raw, uint64
 /** A pool's valid orders in the order of a block; lent from them and from a. */
 struct atelier_entries atelier_list_orders(struct unseal_orders orders, uint64_t chain_id,
                                            struct mk_arena *a);
+/** Those orders and the valid legs, in the order of a block; lent from them and from a. A leg
+ * replaces an order with the same transaction, which anybody could have copied from it. */
+struct atelier_entries atelier_list_with_legs(struct atelier_entries orders,
+                                              struct lattice_legs legs,
+                                              const struct atelier_content *c, struct mk_arena *a);
 /** Puts orders into the order of a block. */
 void atelier_arrange(struct atelier_entry *v, size_t n);
 /** Sets the five amounts of a candidate that has its orders. */

@@ -1,5 +1,5 @@
-/* machine.c - atelier's rules: take the pool and the outcome, fix the list, and commit the block
- * that a majority has built from it. */
+/* machine.c - atelier's rules: take the pool, the legs and the outcome, fix the list, and commit
+ * the block that a majority has built from it. */
 #include "atelier/internal.h"
 #include "offer/bid.h"
 
@@ -8,6 +8,18 @@
 #include <inttypes.h>
 
 #define ATELIER_OF(m) mk_container_of(m, struct atelier, base)
+
+#define ROUTED_TABLE(F, S)           \
+    F(S, mk_u64, slot)               \
+    F(S, mk_evidence_pointer, input) \
+    F(S, lattice_legs, legs)
+MK_STRUCT_DECLARE(atelier_routed, ROUTED_TABLE)
+MK_STRUCT_DEFINE(atelier_routed, "AtelierRouted", ROUTED_TABLE)
+
+bool atelier_wants_legs(const struct atelier *m)
+{
+    return m->content.routed && lattice_is_revised(&m->base) && m->routed.n == 0;
+}
 
 struct atelier_list atelier_list_of(const struct atelier *m)
 {
@@ -21,6 +33,7 @@ static void machine_finish(struct atelier *m, struct mk_apply *a, const struct a
     lattice_finish(&m->base, a, c);
     coa_table_clear(&m->list);
     coa_table_clear(&m->votes);
+    coa_table_clear(&m->routed);
 }
 
 static void machine_abandon(struct lattice_machine *base, struct mk_apply *a,
@@ -61,15 +74,58 @@ static bool machine_bundle_repeats(const struct atelier_list *l)
 
 static void machine_fix(struct lattice_machine *base, struct mk_apply *a, unsigned stage)
 {
-    struct atelier_list *l = coa_table_find(&ATELIER_OF(base)->list, &base->slot);
+    struct atelier *m = ATELIER_OF(base);
+    const struct atelier_routed *routed = coa_table_oldest(&m->routed);
+    struct atelier_list *l = coa_table_find(&m->list, &base->slot);
 
     (void)stage;
+    if (m->content.routed && (l == NULL || !l->fixed)) {
+        struct atelier_list all = atelier_list_of(m);
+
+        all.orders = atelier_list_with_legs(
+            all.orders, routed != NULL ? routed->legs : (struct lattice_legs){0}, &m->content,
+            mk_apply_arena(a));
+        l = coa_table_put(&m->list, &all);
+    }
     if (l != NULL && machine_bundle_repeats(l))
         l->bundle.n = 0;
     if (l == NULL || atelier_list_len(l) == 0)
         machine_abandon(base, a, lattice_cause_NoInput);
     else
         l->fixed = true;
+}
+
+static void machine_fix_if_complete(struct atelier *m, struct mk_apply *a)
+{
+    const struct atelier_list l = atelier_list_of(m);
+
+    if (l.pool.some && l.outcome.some && !atelier_wants_legs(m))
+        machine_fix(&m->base, a, 0);
+}
+
+/** Makes the input's slot the present one, if that can still take it. */
+static int machine_enter(struct atelier *m, struct mk_apply *a, uint64_t slot, bool taken)
+{
+    if (slot == m->base.slot && (taken || atelier_list_of(m).fixed))
+        return mk_refuse(a, taken ? "input: it is taken already" : "input: the list is fixed");
+    return lattice_enter(&m->base, a, slot);
+}
+
+static int machine_take_legs(struct atelier *m, struct mk_apply *a,
+                             const struct mk_evidence_pointer *input)
+{
+    struct offer_routed routed = {0};
+    int rv = lattice_is_revised(&m->base)
+                 ? lattice_cited(&m->base, a, &routed, 0, &offer_routed_evidence, "input")
+                 : mk_refuse(a, "input: legs need revision 1; start every member");
+
+    if (rv == 0)
+        rv = machine_enter(m, a, input->clock, m->routed.n > 0);
+    if (rv != 0)
+        return rv;
+    coa_table_put(&m->routed, &(struct atelier_routed){input->clock, *input, routed.legs});
+    machine_fix_if_complete(m, a);
+    return 0;
 }
 
 static int machine_take(struct atelier *m, struct mk_apply *a,
@@ -85,10 +141,8 @@ static int machine_take(struct atelier *m, struct mk_apply *a,
     int rv = is_pool ? lattice_cited(&m->base, a, &pool, 0, &unseal_evidence, "input")
                      : lattice_cited(&m->base, a, &outcome, 0, &offer_evidence, "input");
 
-    if (rv == 0 && input->clock == l.slot && (taken->some || l.fixed))
-        rv = mk_refuse(a, taken->some ? "input: it is taken already" : "input: the list is fixed");
     if (rv == 0)
-        rv = lattice_enter(&m->base, a, input->clock);
+        rv = machine_enter(m, a, input->clock, taken->some);
     if (rv != 0)
         return rv;
     l = atelier_list_of(m);
@@ -102,8 +156,7 @@ static int machine_take(struct atelier *m, struct mk_apply *a,
         l.bundle = machine_bundle(m, a, &l.winner);
     }
     coa_table_put(&m->list, &l);
-    if (l.pool.some && l.outcome.some)
-        machine_fix(&m->base, a, 0);
+    machine_fix_if_complete(m, a);
     return 0;
 }
 
@@ -189,6 +242,30 @@ static int machine_assemble(struct atelier *m, struct mk_apply *a, struct atelie
     return 0;
 }
 
+static void machine_publish_legs(struct atelier *m, struct mk_apply *a, struct mk_bytes kept)
+{
+    const struct atelier_routed *routed = coa_table_oldest(&m->routed);
+    const struct atelier_list l = atelier_list_of(m);
+    struct atelier_leg v[LATTICE_LEGS_MAX];
+    size_t n = 0;
+
+    for (size_t i = 0; routed != NULL && i < l.orders.n && n < LATTICE_LEGS_MAX; i++) {
+        const struct atelier_entry *order = &l.orders.v[i];
+
+        for (size_t k = 0; lattice_bit(kept, i) && k < routed->legs.n; k++) {
+            const struct lattice_leg *leg = &routed->legs.v[k];
+
+            if (mk_bytes_eq(leg->tx, order->raw) &&
+                evm_address_eq(&leg->origin.user, &order->sender)) {
+                v[n++] = (struct atelier_leg){order->hash, leg->origin};
+                break;
+            }
+        }
+    }
+    if (n > 0)
+        mk_apply_append(a, ATELIER_LEGS, &(struct atelier_included){l.slot, {v, n}, routed->input});
+}
+
 static int machine_built(struct atelier *m, struct mk_apply *a, const struct atelier_built *b)
 {
     const struct atelier_list l = atelier_list_of(m);
@@ -213,6 +290,7 @@ static int machine_built(struct atelier *m, struct mk_apply *a, const struct ate
         machine_abandon(&m->base, a, lattice_cause_NoInput);
     } else {
         mk_apply_append(a, ATELIER_BLOCKS, &block);
+        machine_publish_legs(m, a, b->kept);
         machine_finish(m, a, &candidate);
     }
     return 0;
@@ -221,7 +299,11 @@ static int machine_built(struct atelier *m, struct mk_apply *a, const struct ate
 static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const void *command)
 {
     const struct atelier_command *c = command;
+    size_t n;
+    const struct mk_resolved *cited = mk_apply_evidence(a, &n);
 
+    if (c->tag == atelier_command_Take && n > 0 && cited->spec == offer_routed_evidence.spec)
+        return machine_take_legs(ATELIER_OF(base), a, &c->u.take.input);
     if (c->tag == atelier_command_Take)
         return machine_take(ATELIER_OF(base), a, &c->u.take.input);
     return machine_built(ATELIER_OF(base), a, &c->u.built);
@@ -235,7 +317,10 @@ static void machine_describe(const struct lattice_machine *base, struct mk_buf *
     char ether[EVM_AMOUNT_TEXT];
 
     if (c == NULL && !l.fixed)
-        mk_buf_printf(text, "waits for the %s", l.pool.some ? "auction's outcome" : "pool");
+        mk_buf_printf(text, "waits for the %s",
+                      !l.pool.some     ? "pool"
+                      : l.outcome.some ? "routed legs"
+                                       : "auction's outcome");
     else if (c == NULL)
         mk_buf_printf(text, "waits for a majority to build the same block; %zu have built one",
                       lattice_votes_count(&ATELIER_OF(base)->votes, slot));
@@ -260,15 +345,21 @@ int atelier_machine_new(struct mk_machine **ret, const struct coa_start *s, stru
                                                .describe = machine_describe,
                                                .n_stages = 2,
                                                .stage = machine_fix,
-                                               .abandon = machine_abandon};
+                                               .abandon = machine_abandon,
+                                               .revision = 1,
+                                               .last_unrevised = atelier_command_Built};
     struct atelier *m = lattice_machine_new(sizeof *m, &rules, s);
 
     (void)reterr;
     m->content = *(const struct atelier_content *)s->content;
     society_machine_table(&m->base.state, &m->list, &atelier_list_type, sizeof m->base.slot);
     lattice_votes_init(&m->base, &m->votes);
+    society_machine_since(&m->base.state, 1, NULL, NULL);
+    society_machine_table(&m->base.state, &m->routed, &atelier_routed_type, sizeof m->base.slot);
     lattice_machine_reads(&m->base, &m->content.unseal, &unseal_evidence);
     lattice_machine_reads(&m->base, &m->content.offer, &offer_evidence);
+    if (m->content.routed)
+        lattice_machine_reads_also(&m->base, &offer_routed_evidence);
     *ret = lattice_machine_ready(&m->base);
     return 0;
 }

@@ -15,6 +15,8 @@ static int service_check(const void *value, struct mk_fault *reterr)
     if ((unsigned)c->flow_bps + c->builder_bps > ATELIER_BPS)
         return mk_fault(reterr, MK_EMALFORMED, "flow_bps: with builder_bps it is at most %u",
                         ATELIER_BPS);
+    if (c->escrow.some && !c->routed)
+        return mk_fault(reterr, MK_EMALFORMED, "escrow: it needs routed = true");
     return lattice_times_check(&c->clock, (const uint32_t[]){c->inputs_ms, c->done_ms}, 2,
                                "inputs_ms, done_ms", reterr);
 }
@@ -43,7 +45,7 @@ const struct coa_service atelier_service = {
     .about = "Builds each slot's block from the pool's orders and the auction's winner.",
     .content = {&atelier_content_type, &atelier_defaults,
                 "clock unseal offer chain_id settlement fee_recipient builder inputs_ms done_ms",
-                .check = service_check},
+                .check = service_check, .n_added = ATELIER_CONTENT_ADDED},
     .settings = {&atelier_settings_type},
     COA_SURFACES(atelier_surfaces),
     .machine = atelier_machine_new,

@@ -1,5 +1,5 @@
 /* route.c - the types of intents, and who gets which slot (intents.h). */
-#include "intents/intents.h"
+#include "intents/internal.h"
 
 #include "society/numbers.h"
 
@@ -11,6 +11,12 @@ MK_STRUCT_DEFINE(intents_output, "Output", INTENTS_OUTPUT_TABLE)
 MK_SEQ_DEFINE(intents_outputs, intents_output, INTENTS_OUTPUTS_MAX, 0)
 MK_SEQ_DEFINE(intents_targets, mk_member_id, SOCIETY_LATTICES_MAX, 0)
 MK_STRUCT_DEFINE(intents_intent, "Intent", INTENTS_INTENT_TABLE)
+MK_STRUCT_DEFINE(intents_leg, "IntentLeg", INTENTS_LEG_TABLE)
+MK_SEQ_DEFINE(intents_legs, intents_leg, INTENTS_LEGS_MAX, 0)
+MK_OPTION_DEFINE(intents_limit, price_decimal)
+MK_STRUCT_DEFINE(intents_terms, "IntentTerms", INTENTS_TERMS_TABLE)
+MK_STRUCT_DEFINE(intents_signed, "SignedIntent", INTENTS_SIGNED_TABLE)
+MK_SEQ_DEFINE(intents_slots, society_at, INTENTS_LEGS_MAX, 0)
 MK_STRUCT_DEFINE(intents_entry, "RoutedIntent", INTENTS_ENTRY_TABLE)
 MK_SEQ_DEFINE(intents_entries, intents_entry, INTENTS_ROOM_MAX, 0)
 MK_STRUCT_DEFINE(intents_routed, "Routed", INTENTS_ROUTED_TABLE)
@@ -24,6 +30,7 @@ MK_STRUCT_DEFINE(intents_offer, "IntentOffer", INTENTS_OFFER_TABLE)
 
 const struct mk_surface_spec intents_surfaces[INTENTS_SURFACES] = {
     {MK_SURFACE_MAP, "routed", &society_at_type, &intents_routed_type},
+    LATTICE_ROUTES_SURFACE,
 };
 
 struct mk_id intents_id(const struct mk_id *deployment, const struct intents_intent *intent)
@@ -66,8 +73,8 @@ static bool route_beats(const struct intents_offer *x, const struct intents_offe
     return mk_id_cmp(&tie_x, &tie_y) < 0;
 }
 
-static struct intents_slot *route_slot_with_room(struct intents_slot *slots, size_t n,
-                                                 const struct mk_member_id *target)
+struct intents_slot *intents_slot_with_room(struct intents_slot *slots, size_t n,
+                                            const struct mk_member_id *target)
 {
     for (size_t i = 0; i < n; i++)
         if (slots[i].room > 0 && memcmp(&slots[i].at.member, target, sizeof *target) == 0)
@@ -83,7 +90,7 @@ static void route_one(struct intents_order *o, struct intents_slot *slots, size_
     o->offer = NULL;
     for (size_t i = 0; i < o->targets.n; i++) {
         const struct mk_member_id *target = &o->targets.v[i];
-        struct intents_slot *slot = route_slot_with_room(slots, n_slots, target);
+        struct intents_slot *slot = intents_slot_with_room(slots, n_slots, target);
 
         if (chosen == NULL)
             chosen = slot;

@@ -1,11 +1,12 @@
 /* service.c - the router's rules for the frame (intents.h). While intents are open, so is one case:
  * the window at whose end they are routed. */
-#include "intents/intents.h"
+#include "intents/internal.h"
 
-#include "society/observer.h"
 #include "unseal/unseal.h"
 
 #include <string.h>
+
+#define PAIR_MAX 128u /* bytes of a surface's name */
 
 #define HEAD_TABLE(F, S)                                                   \
     F(S, mk_member_id, lattice)                                            \
@@ -39,14 +40,6 @@ static const struct mk_metric metrics[] = {
     {"intents_routed_total", "target", "Intents that were routed to a lattice.", true},
     SPAN_METRICS,
     {0},
-};
-
-struct router {
-    struct society_machine base;
-    struct intents content;
-    struct coa_table heads, open, offers, done;
-    struct coa_table origins, shares; /* from revision 1 */
-    uint64_t restart_ms; /* the window begins again when machine time reaches this; 0: never */
 };
 
 /* --- intents and quotes come in --------------------------------------------------------------- */
@@ -122,17 +115,35 @@ static void router_revised(struct mk_machine *m, struct mk_apply *a)
         router_note_origin(r, coa_table_at(&r->open, i), &(struct mk_peer){{0}});
 }
 
-/* Fills in io->id. Is that intent open or routed? */
-static bool router_knows(const struct router *r, const struct mk_apply *a, struct intents_open *io)
+/* An intent that has come, with legs or without. */
+struct router_arrival {
+    struct intents_open open;
+    const struct intents_signed *with_legs;
+};
+
+static struct router_arrival router_plain(const struct mk_apply *a,
+                                          const struct intents_intent *intent)
 {
-    io->id = intents_id(mk_apply_deployment(a), &io->intent);
-    return coa_table_find(&r->open, io) != NULL || coa_table_find(&r->done, io) != NULL;
+    return (struct router_arrival){{intents_id(mk_apply_deployment(a), intent), *intent}};
+}
+
+static struct router_arrival router_signed(const struct router *r, const struct intents_signed *x)
+{
+    return (struct router_arrival){{intents_terms_id(&r->stable_id, &x->terms), x->terms.intent},
+                                   x};
+}
+
+/* Is that intent open or routed? */
+static bool router_knows(const struct router *r, const struct mk_id *id)
+{
+    return coa_table_find(&r->open, id) != NULL || coa_table_find(&r->done, id) != NULL;
 }
 
 /* Returns the rule that refuses the intent, or NULL. */
 static const char *router_rule(const struct router *r, const struct mk_apply *a,
-                               const struct intents_intent *intent)
+                               const struct router_arrival *x)
 {
+    const struct intents_intent *intent = &x->open.intent;
     bool routable = false;
 
     for (size_t i = 0; i < intent->targets.n; i++)
@@ -144,17 +155,20 @@ static const char *router_rule(const struct router *r, const struct mk_apply *a,
         return "open_deadline: it has passed; it is a unix time in milliseconds";
     if (r->base.machine.revision == 0 && r->open.n >= INTENTS_OPEN_MAX)
         return "full: too many intents are open; try again later";
-    return NULL;
+    return x->with_legs != NULL ? intents_legs_rule(&r->content, &r->stable_id, x->with_legs)
+                                : NULL;
 }
 
-static void router_admit(struct router *r, struct span *s, const struct intents_open *open,
+static void router_admit(struct router *r, struct span *s, const struct router_arrival *x,
                          const struct mk_peer *sender)
 {
     if (r->open.n == 0)
         router_open_window(r, s);
-    coa_table_put(&r->open, open);
+    coa_table_put(&r->open, &x->open);
     if (r->base.machine.revision > 0)
-        router_note_origin(r, &open->id, sender);
+        router_note_origin(r, &x->open.id, sender);
+    if (x->with_legs != NULL)
+        intents_legs_admit(r, &x->open.id, &x->with_legs->terms);
 }
 
 static struct coa_range router_offers(const struct router *r, const struct mk_id *intent)
@@ -172,6 +186,7 @@ static void router_close(struct router *r, struct mk_id id)
         coa_table_remove(&r->shares, share);
     coa_table_remove(&r->origins, &id);
     coa_table_remove_range(&r->offers, router_offers(r, &id));
+    coa_table_remove(&r->terms, &id);
     coa_table_remove(&r->open, &id);
 }
 
@@ -196,6 +211,8 @@ static int router_quote(struct router *r, struct mk_apply *a, const struct inten
 
     if (open == NULL)
         return mk_refuse(a, "intent: it is not open");
+    if (coa_table_find(&r->terms, &q->intent) != NULL)
+        return mk_refuse(a, "intent: it has legs, so bid for the place behind them instead");
     if (!router_may_send(r, &open->intent, &q->target))
         return mk_refuse(a, "target: the intent cannot go to that lattice");
     if (open->intent.min_received.n > 0 && q->amount < open->intent.min_received.v[0].amount)
@@ -216,14 +233,13 @@ static int router_quote(struct router *r, struct mk_apply *a, const struct inten
 }
 
 static int router_publish(struct router *r, struct span *s, struct mk_apply *a,
-                          const struct intents_intent *intent)
+                          struct router_arrival x)
 {
-    struct intents_open open = {.intent = *intent};
     const struct mk_peer *sender = mk_apply_sender(a);
     const struct mk_cap cap = router_cap(r);
-    const char *rule = router_rule(r, a, intent);
+    const char *rule = router_rule(r, a, &x);
 
-    if (!router_knows(r, a, &open)) {
+    if (!router_knows(r, &x.open.id)) {
         if (rule != NULL)
             return mk_refuse(a, "%s", rule);
         if (r->base.machine.revision > 0 &&
@@ -232,9 +248,9 @@ static int router_publish(struct router *r, struct span *s, struct mk_apply *a,
         /* Machine time may have stood still, and catching up would leave no time for quotes. */
         if (r->open.n == 0)
             r->restart_ms = mk_apply_time_ms(a) + COA_SECOND_MS;
-        router_admit(r, s, &open, sender);
+        router_admit(r, s, &x, sender);
     }
-    mk_apply_answer(a, &mk_id_type, &open.id);
+    mk_apply_answer(a, &mk_id_type, &x.open.id);
     return 0;
 }
 
@@ -243,26 +259,34 @@ static int router_command(struct mk_machine *m, struct span *s, struct mk_apply 
 {
     const struct intents_command *c = mk_apply_command_until(
         a, &intents_command_type,
-        m->revision > 0 ? intents_command_Withdraw : intents_command_Quote, command);
+        m->revision > 0 ? intents_command_PublishSigned : intents_command_Quote, command);
+    struct router *r = SOCIETY_OF(m, router);
 
     if (c == NULL)
         return MK_EREFUSED;
     if (c->tag == intents_command_Publish)
-        return router_publish(SOCIETY_OF(m, router), s, a, &c->u.publish);
+        return router_publish(r, s, a, router_plain(a, &c->u.publish));
+    if (c->tag == intents_command_PublishSigned)
+        return router_publish(r, s, a, router_signed(r, &c->u.publish_signed));
     if (c->tag == intents_command_Withdraw)
-        return router_withdraw(SOCIETY_OF(m, router), a, &c->u.withdraw.id);
-    return router_quote(SOCIETY_OF(m, router), a, &c->u.quote);
+        return router_withdraw(r, a, &c->u.withdraw.id);
+    return router_quote(r, a, &c->u.quote);
 }
 
-/* A lattice has reached a slot. Those more than `keep` before it leave the map. */
-static void router_reach_slot(struct router *r, struct mk_apply *a, struct mk_member_id lattice,
-                              uint64_t slot)
+/* A lattice has reached a slot. Those more than `keep` before it leave the map. Intents now go
+ * to the slot `lead` ahead, so the one before that is closed. */
+static void router_reach_slot(struct router *r, const struct span *s, struct mk_apply *a,
+                              struct mk_member_id lattice, uint64_t slot)
 {
+    const bool first = coa_table_find(&r->heads, &lattice) == NULL;
     const struct intents_head *head =
         coa_table_ensure(&r->heads, &(struct intents_head){lattice, slot});
     uint64_t keep = r->content.keep, newest = mk_add_sat(head->slot, r->content.lead);
     struct society_at old = {lattice, head->slot > keep ? head->slot - keep : 0};
 
+    if (r->base.machine.revision > 0 && r->content.lead > 0 && (first || slot > head->slot))
+        intents_legs_close(r, s, a,
+                           (struct society_at){lattice, mk_add_sat(slot, r->content.lead - 1u)});
     if (slot <= head->slot)
         return;
     for (; old.slot <= newest && slot - old.slot > keep; old.slot++)
@@ -272,40 +296,66 @@ static void router_reach_slot(struct router *r, struct mk_apply *a, struct mk_me
 
 /* False: it is valid, but there is no room for it. */
 static bool router_take_order(struct router *r, struct span *s, const struct mk_apply *a,
-                              struct intents_open *open)
+                              struct router_arrival x, const struct mk_evidence_pointer *pool)
 {
     const struct mk_cap cap = router_cap(r);
     struct mk_peer voice = {{0}};
 
-    memcpy(&voice, &open->seen.v.member, sizeof open->seen.v.member);
-    if (router_knows(r, a, open) || router_rule(r, a, &open->intent) != NULL)
+    memcpy(&voice, &pool->member, sizeof pool->member);
+    x.open.seen = (struct mk_opt_evidence_pointer){true, *pool};
+    if (router_knows(r, &x.open.id) || router_rule(r, a, &x) != NULL)
         return true;
     if (r->base.machine.revision > 0 && !mk_cap_has_share(&cap, router_held_by(r, &voice), 1))
         return false;
-    router_admit(r, s, open, &voice);
+    router_admit(r, s, &x, &voice);
     return true;
 }
 
-static int router_take_pool(struct mk_machine *m, struct span *s, struct mk_apply *a,
-                            const struct span_datum *d, struct mk_buf *ret_key)
+/* The value behind the prefix of an order; NULL if it is anything else. */
+static const void *router_decode_order(struct mk_apply *a, struct mk_bytes order,
+                                       const char *prefix, const struct mk_type *type)
 {
-    struct intents_open open = {.seen = {true, d->commit->pointer}};
-    struct router *r = SOCIETY_OF(m, router);
+    struct mk_str tx = mk_bytes_str(order);
+
+    return mk_str_skip(&tx, prefix) ? mk_decode_in(mk_apply_arena(a), type, mk_str_bytes(tx))
+                                    : NULL;
+}
+
+static bool router_take_pool(struct router *r, struct span *s, struct mk_apply *a,
+                             const struct span_datum *d)
+{
+    const struct mk_evidence_pointer *seen = &d->commit->pointer;
     const struct unseal_pool *pool = d->value;
     bool fits = true;
 
-    (void)ret_key;
-    router_reach_slot(r, a, mk_member_id_of(society_lattice_of(&r->content, &open.seen.v.member)),
-                      open.seen.v.clock);
+    router_reach_slot(r, s, a, mk_member_id_of(society_lattice_of(&r->content, &seen->member)),
+                      seen->clock);
     for (size_t i = 0; pool != NULL && i < pool->orders.n; i++) {
-        struct mk_str tx = mk_bytes_str(pool->orders.v[i].tx);
+        const struct mk_bytes tx = pool->orders.v[i].tx;
+        const struct intents_intent *plain =
+            router_decode_order(a, tx, INTENTS_PREFIX, &intents_intent_type);
+        const struct intents_signed *with_legs =
+            router_decode_order(a, tx, INTENTS_SIGNED_PREFIX, &intents_signed_type);
 
-        if (mk_str_skip(&tx, INTENTS_PREFIX) &&
-            mk_decode(&open.intent, &intents_intent_type, mk_str_bytes(tx), mk_apply_arena(a),
-                      NULL) == 0)
-            fits &= router_take_order(r, s, a, &open);
+        if (plain != NULL)
+            fits &= router_take_order(r, s, a, router_plain(a, plain), seen);
+        if (with_legs != NULL && r->base.machine.revision > 0)
+            fits &= router_take_order(r, s, a, router_signed(r, with_legs), seen);
     }
-    return fits ? MK_ENOTFOUND : MK_ELIMIT; /* a pool belongs to no case of the frame */
+    return fits;
+}
+
+static int router_observe(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                          const struct span_datum *d, struct mk_buf *ret_key)
+{
+    struct router *r = SOCIETY_OF(m, router);
+
+    (void)ret_key;
+    if (d->role == SPAN_VOICE && !router_take_pool(r, s, a, d))
+        return MK_ELIMIT;
+    if (d->role == SPAN_MARKET && m->revision > 0)
+        intents_legs_note_tick(r, d);
+    return MK_ENOTFOUND; /* neither belongs to a case of the frame */
 }
 
 /* --- a window ends ---------------------------------------------------------------------------- */
@@ -328,13 +378,13 @@ static size_t router_slots(const struct router *r, const struct span *s, struct 
     return n;
 }
 
-/* Closes the intents that have expired, and lists the others. */
+/* Closes the intents that have expired, and lists the others that have no legs. */
 static size_t router_orders(struct router *r, uint64_t now_ms, struct intents_order *ret)
 {
-    size_t n = 0;
+    size_t n = 0, at = 0;
 
-    while (n < r->open.n) {
-        const struct intents_open *open = coa_table_at(&r->open, n);
+    while (at < r->open.n) {
+        const struct intents_open *open = coa_table_at(&r->open, at);
         struct coa_range offers = router_offers(r, &open->id);
         struct intents_origin *origin = coa_table_find(&r->origins, &open->id);
 
@@ -344,6 +394,9 @@ static size_t router_orders(struct router *r, uint64_t now_ms, struct intents_or
             router_close(r, open->id);
             continue;
         }
+        at++;
+        if (coa_table_find(&r->terms, &open->id) != NULL)
+            continue;
         ret[n] = (struct intents_order){open->id, open->intent.targets};
         for (size_t i = 0; offers.first + i < offers.end && i < INTENTS_QUOTES_MAX; i++)
             ret[n].offers[i] = coa_table_at(&r->offers, offers.first + i);
@@ -385,16 +438,19 @@ static void router_end_window(struct mk_machine *m, struct span *s, struct mk_ap
                               struct span_case *c)
 {
     struct router *r = SOCIETY_OF(m, router);
-    struct intents_order *orders = mk_alloc((r->open.n + 1) * sizeof *orders);
+    struct intents_order *orders =
+        mk_alloc((r->open.n + r->terms.n * INTENTS_LEGS_MAX + 1) * sizeof *orders);
     struct intents_slot slots[SOCIETY_LATTICES_MAX];
     size_t n = router_orders(r, mk_apply_time_ms(a), orders), n_slots = router_slots(r, s, slots);
+    const size_t n_legs = intents_legs_route(r, a, orders + n, slots, n_slots);
 
     (void)c;
     intents_route(orders, n, slots, n_slots);
+    n += n_legs;
     for (size_t i = 0; i < n_slots; i++)
         router_fill(r, a, &slots[i], orders, n);
     for (size_t i = 0; i < n; i++) {
-        if (orders[i].slot == NULL)
+        if (orders[i].slot == NULL || coa_table_find(&r->open, &orders[i].id) == NULL)
             continue;
         coa_table_put(&r->done, &(struct intents_done){orders[i].id, orders[i].slot->at});
         router_close(r, orders[i].id);
@@ -422,14 +478,21 @@ static int router_query(struct mk_machine *m, const struct mk_surfaces *s, struc
 {
     const struct router *r = SOCIETY_OF(m, router);
     const struct intents_done *done;
+    struct intents_slots slots;
     struct intents_query q;
 
     (void)s;
     if (mk_decode(&q, &intents_query_type, query, NULL, reterr) != 0)
         return MK_EMALFORMED;
+    done = coa_table_find(&r->done, &q.u.where.id); /* every variant is an id */
+    slots = intents_legs_slots(r, &q.u.where.id);
+    if (done != NULL && slots.n == 0)
+        slots = (struct intents_slots){&done->at, 1};
     if (q.tag == intents_query_Open)
         router_list(r, &q.u.open.id, answer);
-    else if ((done = coa_table_find(&r->done, &q.u.where.id)) != NULL)
+    else if (done != NULL && q.tag == intents_query_Slots)
+        mk_encode(answer, &intents_slots_type, &slots);
+    else if (done != NULL)
         mk_encode(answer, &society_at_type, &done->at);
     else if (coa_table_find(&r->open, &q.u.where.id) == NULL)
         return mk_fault(reterr, MK_EREFUSED, "intent: it is unknown, or its open_deadline passed");
@@ -461,14 +524,24 @@ static void router_caps(const struct mk_machine *m, const struct mk_surfaces *s,
 static int router_check(const void *content, struct mk_fault *reterr)
 {
     const struct intents *c = content;
+    size_t feeds = 0;
 
+    for (size_t i = 0; i < c->frame.members.n; i++)
+        feeds += c->frame.members.v[i].role == SPAN_MARKET;
     if (c->room == 0 || c->room > INTENTS_ROOM_MAX)
         return mk_fault(reterr, MK_EMALFORMED, "room: it must be 1 to %u", INTENTS_ROOM_MAX);
     if (c->keep > INTENTS_KEEP_MAX)
         return mk_fault(reterr, MK_EMALFORMED, "keep: it is at most %u slots", INTENTS_KEEP_MAX);
-    if (society_check_window(c, reterr) != 0)
-        return MK_EMALFORMED;
-    return society_lattices_check(c, reterr);
+    if (c->frame.window == 0)
+        return society_check_window(c, reterr);
+    if (feeds != (c->pair.n > 0 ? 1u : 0u))
+        return mk_fault(
+            reterr, MK_EMALFORMED,
+            "pair and one price feed with role = \"market\" go together; state both or neither");
+    if (c->pair.n > 0 && (c->pair.n > PAIR_MAX || memchr(c->pair.p, '/', c->pair.n) == NULL))
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "pair: name a stream of the feed, such as \"EUR/USD\"");
+    return society_lattices_check_roles(c, 1u << SPAN_MARKET, reterr);
 }
 
 static int router_new(struct mk_machine **ret, const struct coa_start *start,
@@ -477,14 +550,13 @@ static int router_new(struct mk_machine **ret, const struct coa_start *start,
     static const struct mk_machine_ops ops = {SOCIETY_OPS("intents", intents_surfaces),
                                               .query = router_query, .revision = 1,
                                               .revised = router_revised, .caps = router_caps};
-    static const struct span_rules rules = {
-        .cited[SPAN_VOICE] = {{&unseal_surfaces[UNSEAL_POOL], "slot"}},
-        .key = router_take_pool,
-        .seal = router_end_window,
-        .command = router_command,
-        .advanced = router_time_passed,
-        .metrics = router_metrics,
-        .unpaced = true};
+    struct span_rules rules = {.cited[SPAN_VOICE] = {{&unseal_surfaces[UNSEAL_POOL], "slot"}},
+                               .key = router_observe,
+                               .seal = router_end_window,
+                               .command = router_command,
+                               .advanced = router_time_passed,
+                               .metrics = router_metrics,
+                               .unpaced = true};
     struct router *r;
 
     if (router_check(start->content, reterr) != 0)
@@ -492,6 +564,11 @@ static int router_new(struct mk_machine **ret, const struct coa_start *start,
     r = mk_alloc(sizeof *r);
     r->base = (struct society_machine){{&ops}, &mk_u64_type, &r->restart_ms};
     mk_datum_copy(&r->content, &intents_type, start->content, &r->base.arena);
+    r->stable_id = start->stable_id;
+    if (r->content.pair.n > 0) {
+        r->ticks = price_feed_surface(mk_arena_str(&r->base.arena, r->content.pair).p);
+        rules.cited[SPAN_MARKET][0] = (struct mk_evidence_surface){&r->ticks, "seq"};
+    }
     society_machine_table(&r->base, &r->heads, &intents_head_type,
                           COA_KEY_SIZE(intents_head, lattice));
     society_machine_table(&r->base, &r->open, &intents_open_type, COA_KEY_SIZE(intents_open, id));
@@ -501,23 +578,25 @@ static int router_new(struct mk_machine **ret, const struct coa_start *start,
     society_machine_since(&r->base, 1, NULL, NULL);
     society_machine_table(&r->base, &r->origins, &intents_origin_type, sizeof(struct mk_id));
     society_machine_table(&r->base, &r->shares, &intents_share_type, sizeof(struct mk_peer));
+    intents_legs_init(r);
     return society_observe(ret, &r->base, &rules, &r->content.frame, reterr);
 }
 
 static const struct intents defaults = {SOCIETY_FRAME(2 * COA_SECOND_MS, 0), .lead = 1, .room = 64,
-                                        .keep = 1000};
+                                        .keep = 1000, .price_age = COA_MINUTE_MS};
 
 const struct coa_service intents_service = {
     .type = "intents",
-    .about = "Routes what users want to a slot of a lattice, by the best solver's quote.",
+    .about =
+        "Routes what users want to slots of lattices: signed legs, or the best solver's quote.",
     .content = {&intents_type, &defaults, "lattices", span_shorten, router_check,
-                society_lattices_complete},
+                society_lattices_complete, .n_added = 2},
     .check_span = society_lattices_check_span,
     COA_SURFACES(intents_surfaces),
     .machine = router_new,
     .driver = span_service_driver,
-    .values = (const struct mk_type *const[]){&intents_intent_type, NULL},
-    .commands = span_commands,
+    .values = (const struct mk_type *const[]){&intents_intent_type, &intents_signed_type, NULL},
+    .commands = intents_commands,
     .metrics = metrics,
     .command = &span_command_type,
     .query = &intents_query_type,

@@ -117,6 +117,12 @@ static void check_whole_lattice(struct check *c)
                "chain_id differs from atelier's");
     check_that(c, memcmp(&tally->settlement, &atelier->settlement, sizeof tally->settlement) == 0,
                LATTICE_TALLY, "settlement differs from atelier's");
+    check_that(c, atelier->routed == (offer->routers.n > 0), LATTICE_ATELIER,
+               "routed must be set exactly if offer has routers");
+    check_that(c,
+               tally->escrow.some == atelier->escrow.some &&
+                   evm_address_eq(&tally->escrow.v, &atelier->escrow.v),
+               LATTICE_TALLY, "escrow differs from atelier's");
     check_that(c, atelier->payer == (relay->policy.tag == relay_policy_MevBoost), LATTICE_ATELIER,
                "payer must be set exactly if relay's policy is mev-boost");
 }
@@ -124,6 +130,7 @@ static void check_whole_lattice(struct check *c)
 static void check_lattice_file(struct check *c, const struct coa_lattice_file *l)
 {
     const struct atelier_content *atelier = check_content(c, LATTICE_ATELIER);
+    const struct offer_content *offer = check_content(c, LATTICE_OFFER);
 
     c->result.stable_id = (struct mk_opt_id){true, coa_lattice_stable_id(&l->config)};
     c->result.lattice_id = (struct mk_opt_id){true, coa_lattice_id(&l->config)};
@@ -138,6 +145,10 @@ static void check_lattice_file(struct check *c, const struct coa_lattice_file *l
                    "its name must be the lattice's, a dot, and its type");
         check_that(c, config->lattices.n + config->organisms.n == 0, o, "it must have no [span]");
     }
+    check_that(c,
+               offer == NULL || !offer->lattice.some ||
+                   mk_id_eq(&offer->lattice.v, &c->result.stable_id.v),
+               LATTICE_OFFER, "lattice must be this lattice's stable_id");
     check_that(c, atelier == NULL || atelier->chain_id == l->config.chain_id, LATTICE_ATELIER,
                "chain_id differs from the lattice file's");
 }

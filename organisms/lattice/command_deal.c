@@ -136,9 +136,9 @@ int lattice_command_seat(struct coa_tool *t)
     uint8_t number = 0;
     int status = coa_tool_value(t, "NUMBER", 0, &mk_u8_type, &number);
 
-    if (status == 0 &&
-        ((!server && strcmp(name, "tally") != 0) || number == 0 || number > MK_ROSTER_MAX))
-        status = coa_tool_misuse(t, "expected zipnet or tally, and a number from 1 to %u",
+    if (status == 0 && ((!server && strcmp(name, "tally") != 0 && strcmp(name, "ledger") != 0) ||
+                        number == 0 || number > MK_ROSTER_MAX))
+        status = coa_tool_misuse(t, "expected zipnet, tally or ledger, and a number from 1 to %u",
                                  MK_ROSTER_MAX);
     if (status != 0)
         return status;

@@ -1,5 +1,6 @@
 /* command_new.c - `coalition lattice new`. */
 #include "lattice/commands.h"
+#include "ledger/tool.h"
 #include "relay/wire.h"
 #include "tally/contract.h"
 #include "toml_out.h"
@@ -7,6 +8,7 @@
 
 #include <mosaik/text.h>
 
+#include <stdlib.h>
 #include <string.h>
 
 #define ENDPOINT_DEFAULT "http://" RELAY_LISTEN_DEFAULT
@@ -25,6 +27,11 @@ static int new_count(struct coa_tool *t, unsigned *ret)
     if ((only == NULL) != (coa_tool_has(t, "--account") || coa_tool_has(t, "--settlement")))
         return coa_tool_misuse(t, only == NULL ? "--chain needs --account, to deploy the contract"
                                                : "--only has no contract");
+    if (only != NULL && coa_tool_has(t, "--router"))
+        return coa_tool_misuse(t, "--only has no auction for --router");
+    if (coa_tool_has(t, "--ledger") &&
+        !(coa_tool_has(t, "--router") && coa_tool_has(t, "--account")))
+        return coa_tool_misuse(t, "--ledger needs --router, and --account to deploy the escrow");
     if (only == NULL)
         *ret = COA_LATTICE_ORGANISMS;
     else if (strcmp(only, "zipnet") == 0)
@@ -64,10 +71,55 @@ static int new_begin(struct coa_tool *t, struct lattice_plan *ret)
                        : coa_tool_value(t, "--payload", 0, &mk_u16_type, &ret->zipnet.payload);
 }
 
+static int new_router_order(const void *a, const void *b)
+{
+    return mk_id_cmp(&((const struct offer_router *)a)->stable_id,
+                     &((const struct offer_router *)b)->stable_id);
+}
+
+static int new_router(struct coa_tool *t, struct offer_router *ret, const char *path,
+                      const struct mk_id *lattice)
+{
+    struct coa_organism_file f;
+    int status = society_read_spanning(t, &f, path, "intents", lattice);
+
+    if (status != 0)
+        return status;
+    ret->stable_id = coa_organism_stable_id(&f.config);
+    ret->operator= f.notes.operator.v;
+    if (!f.notes.operator.some)
+        status = coa_tool_error(t, MK_EINVALID, "%s: state the router's `operator` in it", path);
+    coa_organism_file_done(&f);
+    return status;
+}
+
+/** *ret_ledger stays without signers where there is none. */
+static int new_routers(struct coa_tool *t, struct lattice_plan *p,
+                       struct ledger_content *ret_ledger)
+{
+    const struct mk_id lattice =
+        coa_lattice_stable_id(&(struct coa_lattice_config){.name = mk_str_of(p->name)});
+    const unsigned n = coa_tool_count(t, "--router");
+    struct offer_router *v = mk_arena_take(&p->arena, (n + 1) * sizeof *v);
+    int status = 0;
+
+    for (unsigned i = 0; status == 0 && i < n; i++)
+        status = new_router(t, &v[i], coa_tool_word(t, "--router", i), &lattice);
+    qsort(v, n, sizeof *v, new_router_order);
+    p->offer.routers = (struct offer_routers){v, n};
+    p->offer.lattice = (struct mk_opt_id){n > 0, lattice};
+    if (status == 0 && mk_validate(&offer_routers_type, &p->offer.routers, NULL) != 0)
+        status = coa_tool_misuse(t, "--router: give up to %u, each once", OFFER_ROUTERS_MAX);
+    if (status == 0 && coa_tool_has(t, "--ledger"))
+        status = ledger_tool_content(t, ret_ledger, coa_tool_word(t, "--ledger", 0), &lattice);
+    return status;
+}
+
 static int new_chain(struct coa_tool *t, struct lattice_plan *p)
 {
     struct evm_address *proposer = mk_arena_take(&p->arena, sizeof *proposer);
     const char *rpc_url = coa_tool_word(t, "--rpc", 0);
+    struct ledger_content ledger = {0};
     struct mk_buf text = {0};
     struct mk_fault fault;
     int status = coa_tool_value(t, "--chain", 0, &mk_u64_type, &p->atelier.chain_id);
@@ -80,6 +132,8 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
         status = lattice_tool_address(t, "--builder", &p->atelier.builder);
     if (status == 0)
         status = lattice_tool_address(t, "--settlement", &p->atelier.settlement);
+    if (status == 0)
+        status = new_routers(t, p, &ledger);
     coa_toml_put(&text, "rpc_url = \"%s\"\n", rpc_url);
     p->settings[LATTICE_ATELIER] = mk_arena_keep(&p->arena, &text).p;
     coa_toml_put(&text, "rpc_url = \"%s\"\nbuilder = \"%s\"\n", rpc_url,
@@ -90,6 +144,11 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
         status = coa_tool_fail(t, lattice_plan_link(p, &fault), &fault);
     if (status == 0 && coa_tool_has(t, "--account"))
         status = tally_contract_deploy(t, &p->atelier.settlement, &p->tally);
+    p->tally.settlement = p->atelier.settlement;
+    p->atelier.escrow.some = ledger.signers.n > 0;
+    if (status == 0 && p->atelier.escrow.some)
+        status = tally_escrow_deploy(t, &p->atelier.escrow.v, &p->tally, ledger_signers_of(&ledger),
+                                     ledger.threshold);
     coa_toml_put(&text, "endpoints = [\"%s\"]\nfee_recipient = \"%s\"\n",
                  coa_tool_word_or(t, "--endpoint", ENDPOINT_DEFAULT),
                  MK_HEX(&p->atelier.settlement));

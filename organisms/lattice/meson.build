@@ -6,6 +6,7 @@ organisms_tests += {'lattice_sealed': lattice_beds + files('test/test_sealed.c')
 organisms_vectors += files('test/back_vectors.c', 'test/vectors.c')
 organisms_bench += {'lattice_front': files('bench/front.c')}
 organisms_tests += {'lattice_blocks': lattice_beds + files('test/chain.c', 'test/test_blocks.c'),
+                    'lattice_legs': lattice_beds + files('test/chain.c', 'test/test_legs.c'),
                     'lattice_whole_world': files('test/bed.c', 'test/chain.c', 'test/whole_world.c')}
 organisms_live += {'lattice': files('test/live_lattice.py')}
 organisms_heavy += {'lattice_operators': files('test/live_operators.py')}

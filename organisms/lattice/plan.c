@@ -19,6 +19,15 @@ const struct mk_type *const lattice_content_types[COA_LATTICE_ORGANISMS] = {
     &zipnet_content_type,  &unseal_content_type, &offer_content_type,
     &atelier_content_type, &relay_content_type,  &tally_content_type};
 
+struct coa_form lattice_content_form(enum lattice_organism o)
+{
+    static const unsigned added[COA_LATTICE_ORGANISMS] = {[LATTICE_OFFER] = OFFER_CONTENT_ADDED,
+                                                          [LATTICE_ATELIER] = ATELIER_CONTENT_ADDED,
+                                                          [LATTICE_TALLY] = TALLY_CONTENT_ADDED};
+
+    return (struct coa_form){lattice_content_types[o], .n_added = added[o]};
+}
+
 static void plan_set_times(struct lattice_plan *p, enum lattice_preset_number preset,
                            uint32_t slot_ms)
 {
@@ -155,7 +164,11 @@ void lattice_plan_init(struct lattice_plan *p, struct mk_env *e, const char *nam
 /** Derives the ids of an organism whose content is complete. */
 static struct lattice_source plan_derive(struct lattice_plan *p, enum lattice_organism o)
 {
-    p->configs[o].content = mk_encode_in(&p->arena, lattice_content_types[o], p->contents[o]);
+    const struct coa_form form = lattice_content_form(o);
+    struct mk_buf content = {0};
+
+    coa_form_encode(&content, &form, p->contents[o]);
+    p->configs[o].content = mk_str_bytes(mk_arena_keep(&p->arena, &content));
     coa_organism_derive(&p->configs[o], &p->ids[o], NULL);
     return (struct lattice_source){p->ids[o].stable_id, p->ids[o].organism_id, p->operator_.peer};
 }
@@ -172,6 +185,8 @@ int lattice_plan_link(struct lattice_plan *p, struct mk_fault *reterr)
     p->relay.clock = p->tally.clock = p->zipnet.clock;
     p->relay.chain_id = p->tally.chain_id = p->atelier.chain_id;
     p->tally.settlement = p->atelier.settlement;
+    p->tally.escrow = p->atelier.escrow;
+    p->atelier.routed = p->offer.routers.n > 0;
     if (!p->atelier.payer)
         p->atelier.fee_recipient = p->atelier.settlement;
 

@@ -23,6 +23,8 @@
 
 /** By enum lattice_organism. */
 extern const struct mk_type *const lattice_content_types[COA_LATTICE_ORGANISMS];
+/** How that content is printed, and encoded for its ids. */
+struct coa_form lattice_content_form(enum lattice_organism o);
 
 /** Times for slots of 12, 2 and 8 seconds. */
 #define LATTICE_PRESET_TABLE(F, S) \
@@ -65,7 +67,8 @@ size_t lattice_seat_draw(struct mk_env *e, struct lattice_seat *io, uint8_t *ret
 void lattice_plan_init(struct lattice_plan *ret, struct mk_env *e, const char *name, unsigned n,
                        enum lattice_preset_number preset, uint32_t slot_ms);
 /** Makes the contents fit, and derives the ids. The clock and the payload come from zipnet's, the
- * chain and the settlement from atelier's. MK_EMALFORMED: a name or a content breaks a rule. */
+ * chain and the contracts from atelier's, `routed` from offer's. MK_EMALFORMED: a name or a content
+ * breaks a rule. */
 int lattice_plan_link(struct lattice_plan *p, struct mk_fault *reterr);
 /** Appends an organism's file. */
 void lattice_plan_print(const struct lattice_plan *p, struct mk_buf *out, enum lattice_organism o);

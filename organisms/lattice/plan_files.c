@@ -10,10 +10,11 @@
 
 void lattice_plan_print(const struct lattice_plan *p, struct mk_buf *out, enum lattice_organism o)
 {
+    const struct coa_form form = lattice_content_form(o);
+
     coa_toml_head(out, "organism", p->configs[o].name, &p->operator_.peer);
     coa_toml_loopback(out, "committee", p->peers, LATTICE_PLAN_MEMBERS, p->port);
-    coa_toml_content(out, COA_LATTICE_ORGANISM_NAMES[o],
-                     &(struct coa_form){lattice_content_types[o]}, p->contents[o]);
+    coa_toml_content(out, COA_LATTICE_ORGANISM_NAMES[o], &form, p->contents[o]);
 }
 
 static void files_save_keys(struct coa_disk_writer *w, struct lattice_plan *p, const char *role,

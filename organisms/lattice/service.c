@@ -11,6 +11,8 @@ static const char *const new_options[] = {
     "--settlement: Deploy nothing: `lattice deploy` will put the contract at this address",
     "--proposer: The address whose acknowledgements count",
     "--builder: The address that gets the builder's part (default: the proposer)",
+    "--router: The file of a router of intents, whose legs the auction takes; up to four",
+    "--ledger: The file of a ledger with signers; deploys the escrow for the legs' refunds",
     "--endpoint: Where relay offers blocks (default: http://127.0.0.1:18550)",
     "--preset: Times for slots of 12 s (l1), 2 s (l2) or 8 s (trials); default: trials, with "
     "--only l2",
@@ -38,7 +40,8 @@ static const struct coa_command commands[] = {
     {"lattice new",
      "NAME -o DIR (--chain ID | --only ORGANISMS) [--rpc URL] "
      "[--account ACCOUNT | --settlement ADDRESS] [--proposer ADDRESS] [--builder ADDRESS] "
-     "[--endpoint URL] [--preset NAME] [--slot TIME] [--genesis SECONDS] [--payload N] [--port N]",
+     "[--router FILE...] [--ledger FILE] [--endpoint URL] [--preset NAME] [--slot TIME] [--genesis "
+     "SECONDS] [--payload N] [--port N]",
      "Make a lattice of one operator: keys, seats and all files.", "file", lattice_command_new,
      new_options, true},
     {"lattice deal", "FILE ORGANISM --key NODE -o DEAL [--threshold K] [--attempt N]",
@@ -49,7 +52,8 @@ static const struct coa_command commands[] = {
      "Make this member's seat from all deals, and print the content's key.", "key",
      lattice_command_join, ceremony_options, true},
     {"lattice seat", "ORGANISM NUMBER -o SEAT",
-     "Draw the key of a zipnet server or a tally signer, and print its public half.\nNUMBER is its "
+     "Draw the key of a zipnet server, or of a signer of tally or a ledger, and print its public "
+     "half.\nNUMBER is its "
      "place in the content's sorted list, from 1.",
      "public", lattice_command_seat, NULL, true},
     {"lattice check", "FILE", "Print a lattice's ids, and check that its organisms fit.",
@@ -58,7 +62,9 @@ static const struct coa_command commands[] = {
      "Send a signed transaction, sealed and anonymously.\nTX is hex, or - for standard input. "
      "Without --timeout it tries for 16 slots.",
      "slot, hash, attempts, crowd", lattice_command_send, send_options},
-    {"lattice slot", "FILE [LATTICE] [SLOT]", "Show how far a slot has come; by default the present one.\nLATTICE is its name in a coalition file that has several.",
+    {"lattice slot", "FILE [LATTICE] [SLOT]",
+     "Show how far a slot has come; by default the present one.\nLATTICE is its name in a "
+     "coalition file that has several.",
      "slot, stands_at, organisms", lattice_command_slot},
     {0},
 };

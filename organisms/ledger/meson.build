@@ -1,4 +1,4 @@
-organisms_src += files('service.c')
+organisms_src += files('command_new.c', 'commands.c', 'driver.c', 'machine.c', 'service.c', 'types.c')
 organisms_headers += 'ledger/ledger.h'
 organisms_tests += {'ledger': files('test/test_ledger.c', '../../lib/span/test/bed.c')}
 organisms_vectors += files('test/vectors.c')

@@ -1,5 +1,40 @@
-/* driver.c - adds this seat's shares of the prices, and then of the winning bundle. */
+/* driver.c - adds this seat's shares of the prices, and then of the winning bundle. It
+ * also brings the routers' routes into the log. */
 #include "offer/internal.h"
+
+struct offer_driver {
+    struct lattice_opener opener;
+    struct {
+        struct lattice_input *items;
+        struct lattice_proposal take;
+    } routers[OFFER_ROUTERS_MAX];
+};
+
+static void driver_take_route(struct offer_driver *d, const struct offer *m, size_t router)
+{
+    struct lattice_driver *base = &d->opener.base;
+    const struct lattice_item *item = NULL;
+
+    while ((item = lattice_input_next(d->routers[router].items, item)) != NULL) {
+        if (item->slot == m->base.slot && offer_route_is_ours(m, item->value))
+            break;
+    }
+    if (item != NULL && lattice_take_due(base, item) &&
+        lattice_due(base, &d->routers[router].take, item->slot, 0))
+        lattice_propose_value(base, &d->routers[router].take, &offer_route_type,
+                              &(struct offer_route){item->exhibit});
+}
+
+static void driver_step(struct lattice_driver *base)
+{
+    const struct offer *m = mk_container_of(base->machine, struct offer, base);
+
+    lattice_opener_step(base);
+    for (size_t i = 0; i < m->content.routers.n; i++) {
+        if (offer_routes_wanted(m, &m->content.routers.v[i].stable_id))
+            driver_take_route(mk_container_of(base, struct offer_driver, opener.base), m, i);
+    }
+}
 
 const struct mk_metric offer_metrics[] = {
     {"offer_bids_total", NULL, "Bids that were taken, counting each version.", true},
@@ -14,21 +49,30 @@ static void driver_metrics(const struct lattice_driver *d, struct mk_metrics *m)
 
 int offer_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
-    static const struct lattice_driver_ops ops = {lattice_opener_start, lattice_opener_step,
+    static const struct lattice_driver_ops ops = {lattice_opener_start, driver_step,
                                                   .metrics = driver_metrics};
     const struct lattice_settings *settings = s->settings;
     const struct offer_content *c = s->content;
     const struct offer *m = lattice_machine_of(s->machine);
-    struct lattice_opener *d;
+    struct offer_driver *d;
+    struct lattice_driver *base;
 
     (void)reterr;
     if (!s->member)
         return 0;
     d = lattice_driver_new(sizeof *d, &ops, s, &c->clock, settings->seat);
-    d->opening = &m->opening;
-    d->base.stage_ms[0] = c->open_ms;
-    d->base.stage_ms[1] = c->close_ms;
-    d->base.stage_ms[2] = c->done_ms;
-    *ret = &d->base.driver;
+    d->opener.opening = &m->opening;
+    base = &d->opener.base;
+    base->stage_ms[0] = c->open_ms;
+    base->stage_ms[1] = c->close_ms;
+    base->stage_ms[2] = c->done_ms;
+    for (size_t i = 0; i < c->routers.n; i++) {
+        const struct lattice_source router = {c->routers.v[i].stable_id, MK_ZERO_ID,
+                                              c->routers.v[i].operator};
+
+        d->routers[i].items =
+            lattice_follow(base, &router, &lattice_route_evidence, LATTICE_ROUTES_KEPT);
+    }
+    *ret = &base->driver;
     return 0;
 }

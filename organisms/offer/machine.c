@@ -122,6 +122,7 @@ static void machine_finish(struct offer *m, struct mk_apply *a, enum lattice_cau
 {
     struct offer_outcome outcome = {m->base.slot, {cause}, (uint16_t)machine_count(m)};
 
+    offer_routes_publish(m, a);
     if (winner != NULL)
         outcome.winner = (struct offer_opt_winner){true, *winner};
     lattice_finish(&m->base, a, &outcome);
@@ -145,6 +146,7 @@ static void machine_stage(struct lattice_machine *base, struct mk_apply *a, unsi
 
     if (stage != STAGE_CLOSE)
         return;
+    offer_routes_publish(m, a);
     bids = machine_publish_bids(m, a);
     for (size_t i = 0; i < bids.n; i++) {
         const struct lattice_label label = machine_label(m, LATTICE_PRICE, &bids.v[i].searcher);
@@ -216,6 +218,8 @@ static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const
 
     if (c->tag == offer_command_Bid)
         return machine_bid(m, a, &c->u.bid);
+    if (c->tag == offer_command_Route)
+        return offer_routes_take(m, a, &c->u.route.route);
     rv = lattice_opening_take(&m->opening, a, &c->u.shares);
     if (rv != 0 || !lattice_opening_complete(&m->opening))
         return rv;
@@ -267,7 +271,9 @@ int offer_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
                                                .describe = machine_describe,
                                                .n_stages = 3,
                                                .stage = machine_stage,
-                                               .abandon = machine_abandon};
+                                               .abandon = machine_abandon,
+                                               .revision = 1,
+                                               .last_unrevised = offer_command_Shares};
     struct offer *m = lattice_machine_new(sizeof *m, &rules, s);
 
     (void)reterr;
@@ -276,6 +282,7 @@ int offer_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
     m->base.state.scalars = &m->spoiled;
     society_machine_table(&m->base.state, &m->bids, &offer_standing_type, sizeof(struct mk_peer));
     lattice_opening_init(&m->opening, &m->base, &m->content.key);
+    offer_routes_init(m);
     *ret = lattice_machine_ready(&m->base);
     return 0;
 }

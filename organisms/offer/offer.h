@@ -3,18 +3,26 @@
 #ifndef ORGANISMS_OFFER_H
 #define ORGANISMS_OFFER_H
 
-#include "lattice/lattice.h"
+#include "lattice/route.h"
 
 #ifdef __cplusplus
 extern "C" {
 #endif
 
 #define OFFER_BIDS_MAX 256u
+#define OFFER_ROUTERS_MAX 4u
 
 #define OFFER_RULE_TABLE(F, S)                \
     F(S, FirstPrice, 0, mk_unit, first_price) \
     F(S, SecondPrice, 1, mk_unit, second_price)
 MK_ENUM_DECLARE(offer_rule, OFFER_RULE_TABLE)
+/** It names no deployment: a router's content names this lattice, so the ids would form a circle.
+ */
+#define OFFER_ROUTER_TABLE(F, S) \
+    F(S, mk_id, stable_id)       \
+    F(S, mk_peer, operator)
+MK_STRUCT_DECLARE(offer_router, OFFER_ROUTER_TABLE)
+MK_SEQ_DECLARE(offer_routers, offer_router) /* sorted by stable id */
 #define OFFER_CONTENT_TABLE(F, S)                                   \
     F(S, lattice_clock, clock)                                      \
     F(S, lattice_key, key)                                          \
@@ -24,8 +32,11 @@ MK_ENUM_DECLARE(offer_rule, OFFER_RULE_TABLE)
     F(S, mk_u16, max_bids)                                          \
     F(S, mk_u32, open_ms)                                           \
     F(S, mk_u32, close_ms)                                          \
-    F(S, mk_u32, done_ms)
+    F(S, mk_u32, done_ms)                                           \
+    F(S, offer_routers, routers)                                    \
+    F(S, mk_opt_id, lattice) /* its stable id, by which routers address it */
 MK_STRUCT_DECLARE(offer_content, OFFER_CONTENT_TABLE)
+#define OFFER_CONTENT_ADDED 2u /* coa_form.n_added */
 extern const struct offer_content offer_defaults;
 
 /* --- surfaces --------------------------------------------------------------------------------- */
@@ -62,10 +73,18 @@ MK_OPTION_DECLARE(offer_opt_winner, offer_winner)
     F(S, offer_opt_winner, winner)
 MK_STRUCT_DECLARE(offer_outcome, OFFER_OUTCOME_TABLE)
 
-enum { OFFER_BIDS, OFFER_OUTCOMES, OFFER_SURFACES };
+/** With `routers`, each slot has one of these before its bids close. */
+MK_SEQ_DECLARE(offer_routes, mk_evidence_pointer)
+#define OFFER_ROUTED_TABLE(F, S)                       \
+    F(S, mk_u64, slot)                                 \
+    F(S, offer_routes, routes) /* that came in time */ \
+    F(S, lattice_legs, legs)
+MK_STRUCT_DECLARE(offer_routed, OFFER_ROUTED_TABLE)
+
+enum { OFFER_BIDS, OFFER_OUTCOMES, OFFER_ROUTED, OFFER_SURFACES };
 extern const struct mk_surface_spec offer_surfaces[OFFER_SURFACES];
-/** `outcomes` as evidence, whose clock is the slot. */
-extern const struct mk_evidence_surface offer_evidence;
+/** `outcomes` and `routed` as evidence, whose clock is the slot. */
+extern const struct mk_evidence_surface offer_evidence, offer_routed_evidence;
 
 /* --- commands --------------------------------------------------------------------------------- */
 
@@ -81,10 +100,14 @@ MK_OPTION_DECLARE(offer_opt_sealed, offer_sealed)
     F(S, offer_opt_sealed, sealed) \
     LATTICE_SIGNED(F, S)
 MK_STRUCT_DECLARE(offer_bid, OFFER_BID_TABLE)
-#define OFFER_COMMAND_TABLE(F, S)     \
-    F(S, Turn, 0, lattice_turn, turn) \
-    F(S, Bid, 1, offer_bid, bid)      \
-    F(S, Shares, 2, lattice_shares, shares)
+/** It carries its evidence itself, so that bids travel alike with and without routers. */
+#define OFFER_ROUTE_TABLE(F, S) F(S, mk_exhibit, route)
+MK_STRUCT_DECLARE(offer_route, OFFER_ROUTE_TABLE)
+#define OFFER_COMMAND_TABLE(F, S)           \
+    F(S, Turn, 0, lattice_turn, turn)       \
+    F(S, Bid, 1, offer_bid, bid)            \
+    F(S, Shares, 2, lattice_shares, shares) \
+    F(S, Route, 3, offer_route, route) /* revision 1 */
 MK_ENUM_DECLARE(offer_command, OFFER_COMMAND_TABLE)
 
 #ifdef __cplusplus

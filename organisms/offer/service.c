@@ -15,6 +15,10 @@ static int service_check(const void *value, struct mk_fault *reterr)
         return MK_EMALFORMED;
     if (c->reserve >= OFFER_AMOUNT_LIMIT)
         return mk_fault(reterr, MK_EMALFORMED, "reserve: an amount is below 2^96 wei");
+    if ((c->routers.n > 0) != c->lattice.some)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "routers and lattice go together; `coalition lattice check` prints the "
+                        "lattice's stable_id");
     return lattice_times_check(&c->clock, (const uint32_t[]){c->open_ms, c->close_ms, c->done_ms},
                                3, "open_ms, close_ms, done_ms", reterr);
 }
@@ -25,7 +29,7 @@ const struct coa_service offer_service = {
     .type = "offer",
     .about = "A sealed-bid auction for the place behind each slot's orders.",
     .content = {&offer_content_type, &offer_defaults, "clock key open_ms close_ms done_ms",
-                .check = service_check},
+                .check = service_check, .n_added = OFFER_CONTENT_ADDED},
     .settings = {&lattice_settings_type},
     COA_SURFACES(offer_surfaces),
     .machine = offer_machine_new,

@@ -37,9 +37,8 @@ static void commands_mined(struct evm_rpc *r, int status, json_t *result,
         mk_timer_start(m->loop, &m->timer, mk_now(m->loop) + MINE_EVERY_MS * MK_MS);
 }
 
-/** Sends data, which is freed, to the contract; to NULL deploys it. */
-static int commands_send(struct coa_tool *t, struct evm_receipt *ret, const struct tally_content *c,
-                         const struct evm_address *to, struct mk_buf *data)
+int tally_contract_send(struct coa_tool *t, struct evm_receipt *ret, const struct tally_content *c,
+                        const struct evm_address *to, struct mk_buf *data, const char *what)
 {
     struct evm_account account;
     struct evm_send_options o = {coa_tool_word(t, "--rpc", 0), &account, c->chain_id, to};
@@ -51,8 +50,7 @@ static int commands_send(struct coa_tool *t, struct evm_receipt *ret, const stru
     o.data = mk_buf_bytes(data);
     o.timeout_ms = lattice_tool_patience_ms(t, &c->clock, PATIENCE_SLOTS);
     if (status == 0) {
-        coa_tool_note(t, "%s; this takes a block",
-                      to == NULL ? "deploying the settlement contract" : "sending the attestation");
+        coa_tool_note(t, "%s; this takes a block", what);
         if (to == NULL)
             mk_timer_start(m.loop, &m.timer, mk_now(m.loop) + MINE_EVERY_MS * MK_MS);
         status = coa_tool_fail(t, evm_send_wait(m.loop, ret, &o, &fault), &fault);
@@ -64,18 +62,33 @@ static int commands_send(struct coa_tool *t, struct evm_receipt *ret, const stru
     return status;
 }
 
-int tally_contract_deploy(struct coa_tool *t, struct evm_address *ret,
-                          const struct tally_content *c)
+static int commands_create(struct coa_tool *t, struct evm_address *ret,
+                           const struct tally_content *c, struct mk_buf *data, const char *what)
 {
     struct evm_receipt receipt = {0};
-    struct mk_buf data = {0};
-    int status;
+    const int status = tally_contract_send(t, &receipt, c, NULL, data, what);
 
-    tally_contract_create(&data, c);
-    status = commands_send(t, &receipt, c, NULL, &data);
     if (status == 0)
         *ret = receipt.contract;
     return status;
+}
+
+int tally_contract_deploy(struct coa_tool *t, struct evm_address *ret,
+                          const struct tally_content *c)
+{
+    struct mk_buf data = {0};
+
+    tally_contract_create(&data, c);
+    return commands_create(t, ret, c, &data, "deploying the settlement contract");
+}
+
+int tally_escrow_deploy(struct coa_tool *t, struct evm_address *ret, const struct tally_content *c,
+                        struct tally_signers ledger, unsigned threshold)
+{
+    struct mk_buf data = {0};
+
+    tally_escrow_create(&data, c, ledger, threshold);
+    return commands_create(t, ret, c, &data, "deploying the escrow");
 }
 
 static int commands_deploy(struct coa_tool *t)
@@ -149,7 +162,8 @@ static void commands_report(struct coa_tool *t, const struct tally_refund *r,
     for (size_t i = 0; i < r->payments.n; i++) {
         const struct tally_payment *p = &r->payments.v[i];
 
-        coa_tool_print(t, "%-8s %s %s ether", tally_why_type.fields[p->why.tag].member,
+        coa_tool_print(t, "%-8s %s %s ether",
+                       tally_pays_escrow(p) ? "escrow" : tally_why_type.fields[p->why.tag].member,
                        evm_address_text(&p->to, to), evm_ether_text(p->amount, ether));
     }
 }
@@ -174,7 +188,7 @@ static int commands_settle(struct coa_tool *t)
     if (status != 0)
         return status;
     c = f.organisms[LATTICE_TALLY]->content;
-    status = commands_send(t, &receipt, c, &c->settlement, &data);
+    status = tally_contract_send(t, &receipt, c, &c->settlement, &data, "sending the attestation");
     if (status == 0)
         commands_report(t, &refund, &receipt);
     return status;

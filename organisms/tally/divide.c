@@ -2,6 +2,8 @@
 #include "offer/bid.h"
 #include "tally/internal.h"
 
+#include <string.h>
+
 #define OTHER_PAYEES 3u /* the searcher, the builder and the proposer */
 
 int tally_seen_check(const struct tally_seen *s, const struct atelier_candidate *c,
@@ -69,4 +71,74 @@ struct tally_payments tally_divide(const struct tally_seen *s, const struct atel
             v[kept++] = v[i];
     }
     return (struct tally_payments){v, kept};
+}
+
+/* --- legs ------------------------------------------------------------------------------------- */
+
+static struct tally_why divide_escrow_why(void)
+{
+    struct tally_why why = {tally_why_Order};
+
+    memset(&why.u.order.tx, UINT8_MAX, sizeof why.u.order.tx);
+    return why;
+}
+
+static bool divide_is_for(const struct tally_payment *p, const struct evm_word *tx)
+{
+    return p->why.tag == tally_why_Order && evm_word_eq(&p->why.u.order.tx, tx);
+}
+
+bool tally_pays_escrow(const struct tally_payment *p)
+{
+    const struct tally_why escrow = divide_escrow_why();
+
+    return divide_is_for(p, &escrow.u.order.tx);
+}
+
+bool tally_has_legs(const struct tally_content *c, const struct atelier_candidate *candidate)
+{
+    for (size_t i = 0; c->escrow.some && i < candidate->orders.n; i++) {
+        if (evm_address_eq(&candidate->orders.v[i].refund, &c->escrow.v))
+            return true;
+    }
+    return false;
+}
+
+struct tally_release tally_release_of(const struct tally_content *c,
+                                      const struct atelier_included *legs, struct mk_arena *a)
+{
+    struct tally_credit *v = mk_arena_take(a, legs->legs.n * sizeof *v);
+
+    for (size_t i = 0; i < legs->legs.n; i++)
+        v[i] = (struct tally_credit){legs->legs.v[i].tx, 0, legs->legs.v[i].origin};
+    return (struct tally_release){legs->slot, c->chain_id, c->escrow.v,
+                                  .credits = {v, legs->legs.n}};
+}
+
+void tally_divide_legs(const struct tally_content *c, struct tally_refund *io_refund,
+                       struct tally_release *io, struct mk_arena *a)
+{
+    const struct tally_payments all = io_refund->payments;
+    struct tally_payment *v = mk_arena_take(a, (all.n + 1) * sizeof *v);
+    struct tally_credit *credits = mk_arena_copy(a, io->credits.v, io->credits.n * sizeof *credits);
+    evm_wei sum = 0;
+    size_t n = 0;
+
+    for (size_t i = 0; i < all.n; i++) {
+        size_t k = 0;
+
+        while (k < io->credits.n && !divide_is_for(&all.v[i], &credits[k].tx))
+            k++;
+        if (k == io->credits.n) {
+            v[n++] = all.v[i];
+            continue;
+        }
+        credits[k].amount += all.v[i].amount;
+        sum += all.v[i].amount;
+    }
+    if (sum > 0)
+        v[n++] = (struct tally_payment){io->escrow, sum, divide_escrow_why()};
+    io_refund->payments = (struct tally_payments){v, n};
+    io->credits.v = credits;
+    io->refund = tally_refund_digest(c, io_refund);
 }

@@ -10,19 +10,20 @@
 #define PAUSE_SLOTS_MAX 16u
 
 /* When this member looks at a slot next. */
-#define SCHEDULE_TABLE(F, S)                                           \
-    F(S, mk_u64, slot)                                                 \
-    F(S, mk_u64, take_ms)                                              \
-    F(S, mk_u64, watch_ms)                                             \
-    F(S, lattice_opt_hash, digest) /* of the refund, by what it saw */ \
-    F(S, mk_i32, logged)           /* the last error */
+#define SCHEDULE_TABLE(F, S)                                            \
+    F(S, mk_u64, slot)                                                  \
+    F(S, mk_u64, take_ms)                                               \
+    F(S, mk_u64, watch_ms)                                              \
+    F(S, lattice_opt_hash, digest)  /* of the refund, by what it saw */ \
+    F(S, lattice_opt_hash, release) /* likewise, if it has legs */      \
+    F(S, mk_i32, logged)            /* the last error */
 MK_STRUCT_DECLARE(tally_schedule, SCHEDULE_TABLE)
 MK_STRUCT_DEFINE(tally_schedule, "TallySchedule", SCHEDULE_TABLE)
 
 struct tally_driver {
     struct lattice_driver base;
     const struct tally *machine;
-    struct lattice_input *candidates, *blocks, *accepted;
+    struct lattice_input *candidates, *blocks, *accepted, *legs;
     struct lattice_proposal take, seen, attest;
     struct coa_table schedules;
     struct mk_sighting refunds;
@@ -41,22 +42,42 @@ static struct tally_schedule *driver_schedule(struct tally_driver *d, uint64_t s
         &(struct tally_schedule){slot, .watch_ms = lattice_time_ms(&d->base.clock, slot, 0)});
 }
 
+/** False: the candidate has legs, and they have not come yet. *ret is NULL if it has none. */
+static bool driver_find_legs(const struct tally_driver *d, const struct lattice_item **ret,
+                             const struct atelier_candidate *c)
+{
+    const bool has = tally_has_legs(&d->machine->content, c);
+
+    *ret = has ? lattice_input_find(d->legs, c->slot) : NULL;
+    return !has || *ret != NULL;
+}
+
 static void driver_take(struct tally_driver *d, const struct lattice_item *accepted)
 {
     const struct lattice_item *candidate = lattice_input_find(d->candidates, accepted->slot);
     struct tally_schedule *schedule = driver_schedule(d, accepted->slot);
     struct lattice_driver *base = &d->base;
+    const struct lattice_item *legs;
 
-    if (candidate == NULL || !lattice_take_due(base, accepted) ||
-        !lattice_reached(base, schedule->take_ms) ||
+    if (candidate == NULL || !driver_find_legs(d, &legs, candidate->value) ||
+        !lattice_take_due(base, accepted) || !lattice_reached(base, schedule->take_ms) ||
         !lattice_due(base, &d->take, accepted->slot, 0))
         return;
     schedule->take_ms = mk_host_time_ms(base->host) + base->clock.slot_ms;
-    lattice_propose(
-        base, &d->take,
-        &(struct tally_command){tally_command_Take,
-                                .u.take = {candidate->exhibit.pointer, accepted->exhibit.pointer}},
-        (const struct mk_exhibit[]){candidate->exhibit, accepted->exhibit}, 2);
+    if (legs != NULL)
+        lattice_propose(
+            base, &d->take,
+            &(struct tally_command){tally_command_TakeLegs,
+                                    .u.take_legs = {candidate->exhibit.pointer,
+                                                    accepted->exhibit.pointer,
+                                                    legs->exhibit.pointer}},
+            (const struct mk_exhibit[]){candidate->exhibit, accepted->exhibit, legs->exhibit}, 3);
+    else
+        lattice_propose(
+            base, &d->take,
+            &(struct tally_command){tally_command_Take, .u.take = {candidate->exhibit.pointer,
+                                                                   accepted->exhibit.pointer}},
+            (const struct mk_exhibit[]){candidate->exhibit, accepted->exhibit}, 2);
 }
 
 static uint64_t driver_pause_ms(const struct tally_watcher *w, int status)
@@ -71,15 +92,26 @@ static uint64_t driver_pause_ms(const struct tally_watcher *w, int status)
     return slot_ms;
 }
 
-static struct evm_word driver_digest(const struct tally_driver *d, const struct tally_seen *s)
+/** Notes the digests that follow from what this member has seen. */
+static void driver_divide(const struct tally_driver *d, struct tally_schedule *io,
+                          const struct tally_seen *s)
 {
+    const struct tally_content *c = &d->machine->content;
+    const struct lattice_item *legs;
     struct mk_arena arena = {0};
-    const struct tally_refund refund = {
-        s->slot, s->number, s->block, tally_divide(s, &d->watcher.candidate, &d->proposer, &arena)};
-    const struct evm_word digest = tally_refund_digest(&d->machine->content, &refund);
+    struct tally_refund refund = {s->slot, s->number, s->block,
+                                  tally_divide(s, &d->watcher.candidate, &d->proposer, &arena)};
+    const bool complete = driver_find_legs(d, &legs, &d->watcher.candidate);
 
+    if (legs != NULL) {
+        struct tally_release release = tally_release_of(c, legs->value, &arena);
+
+        tally_divide_legs(c, &refund, &release, &arena);
+        io->release = (struct lattice_opt_hash){true, tally_release_digest(&release)};
+    }
+    if (complete)
+        io->digest = (struct lattice_opt_hash){true, tally_refund_digest(c, &refund)};
     mk_arena_done(&arena);
-    return digest;
 }
 
 static void driver_watched(struct tally_watcher *w, int status, const struct mk_fault *fault)
@@ -91,7 +123,7 @@ static void driver_watched(struct tally_watcher *w, int status, const struct mk_
     schedule->watch_ms = mk_host_time_ms(d->base.host) + driver_pause_ms(w, status);
     if (status == 0) {
         w->seen.builder = d->builder;
-        schedule->digest = (struct lattice_opt_hash){true, driver_digest(d, &w->seen)};
+        driver_divide(d, schedule, &w->seen);
         lattice_propose_signed(&d->base, &d->seen, &tally_seen_type, &w->seen);
     } else if (status != MK_ESTALE && status != schedule->logged) {
         mk_host_log(d->base.host, "slot %" PRIu64 ": %s", schedule->slot, fault->text);
@@ -136,13 +168,20 @@ static void driver_watch(struct tally_driver *d)
 
 static void driver_attest(struct tally_driver *d, const struct tally_open *o)
 {
-    struct tally_command c = {tally_command_Attest, .u.attest = {o->slot}};
+    const struct lattice_opt_hash release = driver_schedule(d, o->slot)->release;
+    struct tally_attest_legs both = {o->slot};
 
     if (!driver_agrees(d, o) || (o->signers & d->signer) != 0 ||
         !lattice_due(&d->base, &d->attest, o->slot, 0))
         return;
-    mk_evm_sign(c.u.attest.signature.b, d->base.seat.secret, o->digest.v.b);
-    lattice_propose(&d->base, &d->attest, &c, NULL, 0);
+    mk_evm_sign(both.signature.b, d->base.seat.secret, o->digest.v.b);
+    if (release.some) {
+        mk_evm_sign(both.release.b, d->base.seat.secret, release.v.b);
+        lattice_propose_value(&d->base, &d->attest, &tally_attest_legs_type, &both);
+    } else {
+        lattice_propose_value(&d->base, &d->attest, &tally_attest_type,
+                              &(struct tally_attest){o->slot, both.signature});
+    }
 }
 
 /** Only the log says that no other slot has divided the same block. */
@@ -194,7 +233,7 @@ static int driver_start(struct lattice_driver *base, struct mk_fault *reterr)
     if (base->seat.number == 0)
         return 0;
     if (mk_evm_address(address.b, base->seat.secret) == 0)
-        d->signer = tally_signer_bit(&d->machine->content, &address);
+        d->signer = tally_signer_bit(d->machine->content.signers, &address);
     return d->signer != 0 ? 0
                           : mk_fault(reterr, MK_EINVALID, "%s is the key of none of `signers`",
                                      base->seat_path);
@@ -234,6 +273,9 @@ int tally_driver_new(struct mk_driver **ret, const struct coa_start *s, struct m
     d->candidates = lattice_follow(&d->base, &c->atelier, &atelier_evidence, LATTICE_BACKLOG_MAX);
     d->blocks = lattice_follow(&d->base, &c->atelier, &atelier_block_evidence, LATTICE_BACKLOG_MAX);
     d->accepted = lattice_follow(&d->base, &c->relay, &relay_evidence, LATTICE_BACKLOG_MAX);
+    if (c->escrow.some)
+        d->legs =
+            lattice_follow(&d->base, &c->atelier, &atelier_legs_evidence, LATTICE_BACKLOG_MAX);
     d->schedules = (struct coa_table){&tally_schedule_type, sizeof(uint64_t)};
     d->builder = settings->builder.v;
     d->watcher = (struct tally_watcher){driver_watched, .content = &d->machine->content};

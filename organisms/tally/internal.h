@@ -7,6 +7,7 @@
 #include "lattice/driver.h"
 #include "relay/relay.h"
 #include "tally/contract.h"
+#include "tally/signatures.h"
 
 #define TALLY_SETTINGS_TABLE(F, S) \
     F(S, mk_text, seat)            \
@@ -29,11 +30,10 @@ struct tally {
     struct lattice_machine base;
     struct tally_content content;
     struct lattice_backlog slots;
-    struct coa_table divided; /* hashes of the latest blocks with a refund */
-    evm_wei earned;           /* for metrics */
+    struct coa_table divided;  /* hashes of the latest blocks with a refund */
+    evm_wei earned;            /* for metrics */
+    struct coa_table releases; /* of the open slots that have legs */
 };
-/** The signer's bit in tally_open.signers; 0 for anybody else. */
-uint64_t tally_signer_bit(const struct tally_content *c, const struct evm_address *who);
 
 /** MK_EREFUSED with the rule, unless this can be the candidate's block. */
 int tally_seen_check(const struct tally_seen *s, const struct atelier_candidate *c,
@@ -41,6 +41,16 @@ int tally_seen_check(const struct tally_seen *s, const struct atelier_candidate 
 /** The payments for a block that has passed that check; lent from a. */
 struct tally_payments tally_divide(const struct tally_seen *s, const struct atelier_candidate *c,
                                    const struct evm_address *proposer, struct mk_arena *a);
+
+/** Is the escrow the refund address of one of its orders? */
+bool tally_has_legs(const struct tally_content *c, const struct atelier_candidate *candidate);
+/** The release of a candidate's legs, as yet without amounts; lent from legs and a. */
+struct tally_release tally_release_of(const struct tally_content *c,
+                                      const struct atelier_included *legs, struct mk_arena *a);
+/** Moves the legs' amounts from the refund to the release, and pays their sum to the escrow. The
+ * results are lent from a. */
+void tally_divide_legs(const struct tally_content *c, struct tally_refund *io_refund,
+                       struct tally_release *io, struct mk_arena *a);
 
 /** Looks for one candidate's block on this member's node. */
 struct tally_watcher {

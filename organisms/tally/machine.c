@@ -7,21 +7,13 @@
 #include <inttypes.h>
 
 MK_STRUCT_DEFINE(tally_open, "TallyOpen", TALLY_OPEN_TABLE)
-_Static_assert(MK_ROSTER_MAX <= 64, "each signer has a bit of a u64");
 
 #define TALLY_OF(m) mk_container_of(m, struct tally, base)
 #define ORDERS_MAX 1024u /* so that a refund fits into a commit */
 
-uint64_t tally_signer_bit(const struct tally_content *c, const struct evm_address *who)
-{
-    for (size_t i = 0; i < c->signers.n; i++) {
-        if (evm_address_eq(&c->signers.v[i], who))
-            return 1ull << i;
-    }
-    return 0;
-}
-
-static int machine_take(struct tally *m, struct mk_apply *a, const struct tally_take *t)
+/** legs: those of the candidate, or NULL. */
+static int machine_take(struct tally *m, struct mk_apply *a, const struct tally_take *t,
+                        const struct atelier_included *legs)
 {
     struct tally_open o = {t->candidate.clock, *t};
     struct relay_accepted accepted;
@@ -35,8 +27,35 @@ static int machine_take(struct tally *m, struct mk_apply *a, const struct tally_
         return mk_refuse(a, "accepted: not of this candidate");
     if (o.candidate.orders.n > ORDERS_MAX)
         return mk_refuse(a, "candidate: more than %u orders", ORDERS_MAX);
+    if (tally_has_legs(&m->content, &o.candidate) != (legs != NULL))
+        return mk_refuse(a,
+                         "candidate: one that pays the escrow takes TakeLegs, and no other does");
     o.proposer = accepted.payee;
     return lattice_backlog_take(&m->slots, a, &o);
+}
+
+static int machine_take_legs(struct tally *m, struct mk_apply *a, const struct tally_take_legs *t)
+{
+    struct atelier_included legs = {0};
+    struct tally_release release;
+    int rv = lattice_cited(&m->base, a, &legs, 2, &atelier_legs_evidence, "legs");
+
+    if (rv == 0 && legs.slot != t->candidate.clock)
+        rv = mk_refuse(a, "legs: not of this candidate");
+    if (rv == 0)
+        rv = machine_take(m, a, &(struct tally_take){t->candidate, t->accepted}, &legs);
+    if (rv != 0)
+        return rv;
+    release = tally_release_of(&m->content, &legs, mk_apply_arena(a));
+    coa_table_put(&m->releases, &release);
+    /* The backlog gives up its earliest slots. */
+    for (size_t i = m->releases.n; i-- > 0;) {
+        const struct tally_release *r = coa_table_at(&m->releases, i);
+
+        if (coa_table_find(&m->slots.open, &r->slot) == NULL)
+            coa_table_remove(&m->releases, r);
+    }
+    return 0;
 }
 
 static int machine_seen(struct tally *m, struct mk_apply *a, struct tally_open *o,
@@ -44,6 +63,7 @@ static int machine_seen(struct tally *m, struct mk_apply *a, struct tally_open *
 {
     struct tally_refund refund = {s->slot, s->number, s->block, .candidate = o->take.candidate,
                                   .accepted = o->take.accepted};
+    const struct tally_release *legs = coa_table_find(&m->releases, &s->slot);
     struct mk_fault fault;
     int rv = o->digest.some ? lattice_refuse_over(a, s->slot)
                             : lattice_check_member(&m->base, a, &tally_seen_type, s);
@@ -59,6 +79,12 @@ static int machine_seen(struct tally *m, struct mk_apply *a, struct tally_open *
         mk_roster_majority(mk_apply_roster(a)))
         return 0;
     refund.payments = tally_divide(s, &o->candidate, &o->proposer, mk_apply_arena(a));
+    if (legs != NULL) {
+        struct tally_release release = *legs;
+
+        tally_divide_legs(&m->content, &refund, &release, mk_apply_arena(a));
+        coa_table_put(&m->releases, &release);
+    }
     mk_apply_append(a, TALLY_REFUNDS, &refund);
     o->digest = (struct lattice_opt_hash){true, tally_refund_digest(&m->content, &refund)};
     coa_table_put(&m->divided, &s->block);
@@ -67,50 +93,69 @@ static int machine_seen(struct tally *m, struct mk_apply *a, struct tally_open *
     return 0;
 }
 
+/** release: the same signer's signature of the slot's release, or NULL. */
 static int machine_attest(struct tally *m, struct mk_apply *a, struct tally_open o,
-                          const struct lattice_ecdsa *signature)
+                          const struct lattice_ecdsa *signature,
+                          const struct lattice_ecdsa *release)
 {
-    struct lattice_ecdsa *v = mk_arena_take(mk_apply_arena(a), (o.signatures.n + 1) * sizeof *v);
-    struct evm_address signer;
-    uint64_t bit = 0;
-    size_t rank;
+    const struct tally_release *known = coa_table_find(&m->releases, &o.slot);
+    uint64_t bit;
 
     if (!o.digest.some)
         return mk_refuse(a, "slot: %" PRIu64 " has no refund yet", o.slot);
-    if (mk_evm_recover(signer.b, o.digest.v.b, signature->b) == 0)
-        bit = tally_signer_bit(&m->content, &signer);
-    if (bit == 0 || (o.signers & bit) != 0)
-        return mk_refuse(a, bit == 0 ? "attest: by no signer" : "attest: this signer has signed");
-    /* The contract wants them in the order of `signers`. */
-    rank = (size_t)__builtin_popcountll(o.signers & (bit - 1));
-    for (size_t i = 0, old = 0; i <= o.signatures.n; i++)
-        v[i] = i == rank || old == o.signatures.n ? *signature : o.signatures.v[old++];
+    bit = tally_signature_bit(m->content.signers, &o.digest.v, signature);
+    if (tally_signature_check(a, o.signers, bit) != 0)
+        return MK_EREFUSED;
+    if ((known != NULL) != (release != NULL))
+        return mk_refuse(a, "attest: a slot with legs takes AttestLegs, and no other does");
+    if (known != NULL) {
+        const struct evm_word digest = tally_release_digest(known);
+        struct tally_release r = *known;
+
+        if (tally_signature_bit(m->content.signers, &digest, release) != bit)
+            return mk_refuse(a, "release: not signed by the same signer");
+        r.signatures =
+            tally_signatures_with(r.signatures, o.signers, bit, release, mk_apply_arena(a));
+        known = coa_table_put(&m->releases, &r);
+    }
+    o.signatures =
+        tally_signatures_with(o.signatures, o.signers, bit, signature, mk_apply_arena(a));
     o.signers |= bit;
-    o.signatures = (struct tally_signatures){v, o.signatures.n + 1};
     if (o.signatures.n < m->content.threshold) {
         coa_table_put(&m->slots.open, &o);
-    } else {
-        lattice_finish(&m->base, a, &(struct tally_attestation){o.slot, o.digest.v, o.signatures});
-        lattice_backlog_close(&m->slots, o.slot);
+        return 0;
     }
+    if (known != NULL)
+        mk_apply_append(a, TALLY_CREDITS, known);
+    lattice_finish(&m->base, a, &(struct tally_attestation){o.slot, o.digest.v, o.signatures});
+    coa_table_remove(&m->releases, &o.slot);
+    lattice_backlog_close(&m->slots, o.slot);
     return 0;
 }
 
 static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const void *command)
 {
     const struct tally_command *c = command;
+    const struct tally_attest_legs *both = &c->u.attest_legs;
     struct tally *m = TALLY_OF(base);
     struct tally_open *o;
     uint64_t slot;
 
     if (c->tag == tally_command_Take)
-        return machine_take(m, a, &c->u.take);
-    slot = c->tag == tally_command_Seen ? c->u.seen.slot : c->u.attest.slot;
+        return machine_take(m, a, &c->u.take, NULL);
+    if (c->tag == tally_command_TakeLegs)
+        return machine_take_legs(m, a, &c->u.take_legs);
+    slot = c->tag == tally_command_Seen     ? c->u.seen.slot
+           : c->tag == tally_command_Attest ? c->u.attest.slot
+                                            : both->slot;
     o = coa_table_find(&m->slots.open, &slot);
     if (o == NULL)
         return lattice_backlog_refuse(&m->slots, a, slot, "was not accepted");
-    return c->tag == tally_command_Seen ? machine_seen(m, a, o, &c->u.seen)
-                                        : machine_attest(m, a, *o, &c->u.attest.signature);
+    if (c->tag == tally_command_Seen)
+        return machine_seen(m, a, o, &c->u.seen);
+    return c->tag == tally_command_Attest
+               ? machine_attest(m, a, *o, &c->u.attest.signature, NULL)
+               : machine_attest(m, a, *o, &both->signature, &both->release);
 }
 
 static void machine_describe(const struct lattice_machine *base, struct mk_buf *text, uint64_t slot,
@@ -150,14 +195,20 @@ int tally_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
                                                .command = &tally_command_type,
                                                .apply = machine_apply,
                                                .caps = machine_caps,
-                                               .describe = machine_describe};
+                                               .describe = machine_describe,
+                                               .revision = 1,
+                                               .last_unrevised = tally_command_Attest};
     struct tally *m = lattice_machine_new(sizeof *m, &rules, s);
 
     (void)reterr;
     mk_datum_copy(&m->content, &tally_content_type, s->content, &m->base.state.arena);
     lattice_backlog_init(&m->base, &m->slots, &tally_open_type);
     society_machine_table(&m->base.state, &m->divided, &lattice_hash_type, sizeof(struct evm_word));
+    society_machine_since(&m->base.state, 1, NULL, NULL);
+    society_machine_table(&m->base.state, &m->releases, &tally_release_type, sizeof(uint64_t));
     lattice_machine_reads(&m->base, &m->content.atelier, &atelier_evidence);
+    if (m->content.escrow.some)
+        lattice_machine_reads_also(&m->base, &atelier_legs_evidence);
     lattice_machine_reads(&m->base, &m->content.relay, &relay_evidence);
     *ret = lattice_machine_ready(&m->base);
     return 0;

@@ -29,7 +29,7 @@ const struct coa_service tally_service = {
     .about = "Divides what each block earned, and signs the payments for the settlement contract.",
     .content = {&tally_content_type, NULL,
                 "clock atelier relay chain_id settlement threshold signers confirmations",
-                .check = service_check},
+                .check = service_check, .n_added = TALLY_CONTENT_ADDED},
     .settings = {&tally_settings_type, .check = service_check_settings},
     COA_SURFACES(tally_surfaces),
     .machine = tally_machine_new,

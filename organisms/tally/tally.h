@@ -3,7 +3,7 @@
 #ifndef ORGANISMS_TALLY_H
 #define ORGANISMS_TALLY_H
 
-#include "lattice/lattice.h"
+#include "lattice/route.h"
 
 #ifdef __cplusplus
 extern "C" {
@@ -18,8 +18,10 @@ MK_SEQ_DECLARE(tally_signers, lattice_address)
     F(S, lattice_address, settlement) \
     F(S, mk_u8, threshold)            \
     F(S, tally_signers, signers)      \
-    F(S, mk_u16, confirmations)
+    F(S, mk_u16, confirmations)       \
+    F(S, lattice_opt_address, escrow) /* as in atelier's content */
 MK_STRUCT_DECLARE(tally_content, TALLY_CONTENT_TABLE)
+#define TALLY_CONTENT_ADDED 1u /* coa_form.n_added */
 
 #define TALLY_FOR_ORDER_TABLE(F, S) F(S, lattice_hash, tx)
 MK_STRUCT_DECLARE(tally_for_order, TALLY_FOR_ORDER_TABLE)
@@ -36,6 +38,8 @@ MK_ENUM_DECLARE(tally_why, TALLY_WHY_TABLE)
     F(S, mk_u128, amount)         \
     F(S, tally_why, why)
 MK_STRUCT_DECLARE(tally_payment, TALLY_PAYMENT_TABLE)
+/** Is it the sum of a block's credits? That stands as an order whose hash has all bits set. */
+bool tally_pays_escrow(const struct tally_payment *p);
 MK_SEQ_DECLARE(tally_payments, tally_payment)
 #define TALLY_REFUND_TABLE(F, S)         \
     F(S, mk_u64, slot)                   \
@@ -54,10 +58,29 @@ MK_SEQ_DECLARE(tally_signatures, lattice_ecdsa)
     F(S, tally_signatures, signatures) /* by signer */
 MK_STRUCT_DECLARE(tally_attestation, TALLY_ATTESTATION_TABLE)
 
-enum { TALLY_REFUNDS, TALLY_ATTESTATIONS, TALLY_SURFACES };
+/** The refund of a leg, which waits in the escrow for its user. */
+#define TALLY_CREDIT_TABLE(F, S) \
+    F(S, lattice_hash, tx)       \
+    F(S, mk_u128, amount)        \
+    F(S, lattice_origin, origin)
+MK_STRUCT_DECLARE(tally_credit, TALLY_CREDIT_TABLE)
+MK_SEQ_DECLARE(tally_credits, tally_credit)
+/** An item of `credits`: all legs of one block. */
+#define TALLY_RELEASE_TABLE(F, S)                                    \
+    F(S, mk_u64, slot)                                               \
+    F(S, mk_u64, chain_id)                                           \
+    F(S, lattice_address, escrow)                                    \
+    F(S, lattice_hash, refund) /* the digest of the slot's refund */ \
+    F(S, tally_credits, credits)                                     \
+    F(S, tally_signatures, signatures) /* tally's, by signer */
+MK_STRUCT_DECLARE(tally_release, TALLY_RELEASE_TABLE)
+/** What the signers of tally and of the ledger sign, and the escrow verifies. */
+struct evm_word tally_release_digest(const struct tally_release *r);
+
+enum { TALLY_REFUNDS, TALLY_ATTESTATIONS, TALLY_CREDITS, TALLY_SURFACES };
 extern const struct mk_surface_spec tally_surfaces[TALLY_SURFACES];
-/** `refunds` as evidence, whose clock is the slot. */
-extern const struct mk_evidence_surface tally_evidence;
+/** `refunds` and `credits` as evidence, whose clock is the slot. */
+extern const struct mk_evidence_surface tally_evidence, tally_credits_evidence;
 
 #define TALLY_TAKE_TABLE(F, S)           \
     F(S, mk_evidence_pointer, candidate) \
@@ -77,10 +100,21 @@ MK_STRUCT_DECLARE(tally_seen, TALLY_SEEN_TABLE)
     F(S, mk_u64, slot)           \
     F(S, lattice_ecdsa, signature)
 MK_STRUCT_DECLARE(tally_attest, TALLY_ATTEST_TABLE)
-#define TALLY_COMMAND_TABLE(F, S)   \
-    F(S, Take, 0, tally_take, take) \
-    F(S, Seen, 1, tally_seen, seen) \
-    F(S, Attest, 2, tally_attest, attest)
+/** With revision 1, these two stand for Take and Attest where a candidate pays the escrow. */
+#define TALLY_TAKE_LEGS_TABLE(F, S) \
+    TALLY_TAKE_TABLE(F, S)          \
+    F(S, mk_evidence_pointer, legs)
+MK_STRUCT_DECLARE(tally_take_legs, TALLY_TAKE_LEGS_TABLE)
+#define TALLY_ATTEST_LEGS_TABLE(F, S) \
+    TALLY_ATTEST_TABLE(F, S)          \
+    F(S, lattice_ecdsa, release)
+MK_STRUCT_DECLARE(tally_attest_legs, TALLY_ATTEST_LEGS_TABLE)
+#define TALLY_COMMAND_TABLE(F, S)                 \
+    F(S, Take, 0, tally_take, take)               \
+    F(S, Seen, 1, tally_seen, seen)               \
+    F(S, Attest, 2, tally_attest, attest)         \
+    F(S, TakeLegs, 3, tally_take_legs, take_legs) \
+    F(S, AttestLegs, 4, tally_attest_legs, attest_legs)
 MK_ENUM_DECLARE(tally_command, TALLY_COMMAND_TABLE)
 
 #ifdef __cplusplus

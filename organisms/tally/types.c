@@ -15,10 +15,17 @@ MK_STRUCT_DEFINE(tally_take, "TallyTake", TALLY_TAKE_TABLE)
 MK_SEQ_DEFINE(tally_fees, mk_u128, LATTICE_LIST_MAX, 0)
 MK_STRUCT_DEFINE(tally_seen, "Seen", TALLY_SEEN_TABLE)
 MK_STRUCT_DEFINE(tally_attest, "Attest", TALLY_ATTEST_TABLE)
+MK_STRUCT_DEFINE(tally_credit, "LegCredit", TALLY_CREDIT_TABLE)
+MK_SEQ_DEFINE(tally_credits, tally_credit, LATTICE_LEGS_MAX, 0)
+MK_STRUCT_DEFINE(tally_release, "EscrowRelease", TALLY_RELEASE_TABLE)
+MK_STRUCT_DEFINE(tally_take_legs, "TallyTakeLegs", TALLY_TAKE_LEGS_TABLE)
+MK_STRUCT_DEFINE(tally_attest_legs, "AttestLegs", TALLY_ATTEST_LEGS_TABLE)
 MK_ENUM_DEFINE(tally_command, "TallyCommand", TALLY_COMMAND_TABLE)
 
 const struct mk_surface_spec tally_surfaces[TALLY_SURFACES] = {
     {MK_SURFACE_STREAM, "refunds", NULL, &tally_refund_type, LATTICE_RETAINED},
     {MK_SURFACE_STREAM, "attestations", NULL, &tally_attestation_type, LATTICE_RETAINED},
+    {MK_SURFACE_STREAM, "credits", NULL, &tally_release_type, LATTICE_RETAINED, .since = 1},
 };
 const struct mk_evidence_surface tally_evidence = {&tally_surfaces[TALLY_REFUNDS], "slot"};
+const struct mk_evidence_surface tally_credits_evidence = {&tally_surfaces[TALLY_CREDITS], "slot"};

@@ -86,9 +86,10 @@ static void vectors_ids(struct judge *j, json_t *c)
 
     for (unsigned o = 0; o < COA_LATTICE_ORGANISMS; o++) {
         json_t *v = judge_object(j, organisms, COA_LATTICE_ORGANISM_NAMES[o]);
+        struct mk_type first = *lattice_content_types[o];
 
-        judge_same_encoding(j, v, "content", lattice_content_types[o],
-                            judge_decoded(j, v, "content", lattice_content_types[o]));
+        first.n_fields -= lattice_content_form(o).n_added;
+        judge_same_encoding(j, v, "content", &first, judge_decoded(j, v, "content", &first));
     }
     for (size_t i = 0; i < vectors_count(j, c, "surfaces", SIZE_MAX); i++)
         vectors_surface(j, judge_item(j, c, "surfaces", i), organisms);
