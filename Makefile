@@ -7,6 +7,7 @@
 #     make demo-oracle      a price holds while one exchange lies and another dies
 #     make demo-signer      a threshold key is born, signs and moves
 #     make demo-lattice     an order goes from a wallet to its refund, on anvil
+#     make demo-superchain  an intent goes through one chain's shuffle into another's block, and its user is paid
 #     make demo-market      a searcher trades behind that order, and rents a machine with its gain
 #     make practice-market  a chain with pools, a lattice and orders, for a searcher of your own
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
@@ -27,7 +28,7 @@ PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-market demo-signer practice-market test interop nightly soak year day bench check format clean help
+.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer practice-market test interop nightly soak year day bench check format clean help
 
 all: build
 
@@ -87,6 +88,12 @@ demo-lattice:
 	@tools/npm install evm
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(PLAY) demos/lattice.py
+
+demo-superchain:
+	@tools/setup test
+	@tools/npm install evm
+	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
+	@$(PLAY) demos/superchain.py
 
 demo-market:
 	@tools/setup test npm sandbox

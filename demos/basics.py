@@ -68,7 +68,7 @@ class Demo:
         self.say(f"{os.path.relpath(FILE, ROOT)} is {self.frozen['coalition_id']}")
 
     def start(self) -> None:
-        self.step("start it: five modules of three processes each, an issuer and a price feed, on loopback over TLS 1.3")
+        self.step("start it: five modules of three processes each, an issuer, a price feed, a router and a ledger, on loopback over TLS 1.3")
         self.up = Up(self.folder, FILE, ["--with", FEED, "--source", f"price-feed.eur=exec:{PRICES}"])
         self.started = True
         ready = self.up.event(lambda e: e["event"] == "ready", "the coalition to be ready")

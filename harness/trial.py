@@ -131,6 +131,8 @@ class Trial(contextlib.ExitStack):
             'nonce': self.chain.rpc('eth_getTransactionCount', sender, 'latest'), **fields})
 
     def bid(self, order, *options):
+        if not Path(self.file).with_name('seats').exists():  # `up` has rewritten the lattice
+            options = '--rpc', self.chain.url, *options
         return self.ask('bid', self.file, '--pay', ETHER // 10, '--account', self.searcher, '--slot', order['slot'],
                         '--depends-on', order['hash'], *options)
 
