@@ -3,7 +3,6 @@
  * The tables are read in the order of the file; what needs all of them (duplicates,
  * the Atlas catalogue, referenced organism files) comes after. */
 #include <coalition/changes.h>
-#include <mosaik/files.h>
 
 #include "coalition/duplicates.h"
 #include "coalition/published.h"
@@ -249,19 +248,6 @@ static int coalition_check_duplicates(struct reader *r, const struct input *in)
     return rv;
 }
 
-static bool coalition_may_lack_config(struct reader *r, const struct member_input *m)
-{
-    struct mk_buf bytes = {0};
-    struct mk_fault why;
-    const bool lacks =
-        m->notes.config_optional &&
-        r->loader->load(r->loader, mk_files_beside(r->arena, r->file, m->notes.config), &bytes,
-                        &why) == MK_ENOTFOUND;
-
-    mk_buf_done(&bytes);
-    return lacks;
-}
-
 static int coalition_take_members(struct reader *r, const struct input *in,
                                   struct coa_coalition_file *f)
 {
@@ -298,11 +284,11 @@ static int coalition_take_members(struct reader *r, const struct input *in,
 
         organisms[i] = (struct coa_organism_ref){o->role, o->stable_id.id, o->content_hash};
         notes[i] = o->notes;
-        if (o->notes.config.p == NULL || r->loader == NULL || coalition_may_lack_config(r, o))
+        if (o->notes.config.p == NULL || r->loader == NULL)
             continue;
-        rv = coa_referenced_organism(r, o->config_at, o->notes.config, &organisms[i],
-                                     &notes[i].organism);
-        if (rv == 0)
+        rv = coa_referenced_organism(r, o->config_at, o->notes.config, o->notes.config_optional,
+                                     &organisms[i], &notes[i].organism);
+        if (rv == 0 && notes[i].organism != NULL)
             rv = coa_reader_check_trust(r, o->config_at, o->notes.config, &o->notes.trust,
                                         &notes[i].organism->notes);
         if (rv != 0)

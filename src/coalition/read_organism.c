@@ -191,8 +191,8 @@ static int organism_take_content(struct reader *r, const struct content_input *i
     f->service = coa_service_of(services, in->type);
     if (!organism_kind_matches(f->service))
         return coa_reader_fail(r, in->table->at,
-                               "unknown content type \"%s\"; `coalition services` lists the types, "
-                               "and any other content is given as hex",
+                               COA_UNKNOWN_CONTENT " \"%s\"; `coalition services` lists the types, "
+                                                   "and any other content is given as hex",
                                in->type.p);
     value = mk_arena_take(r->arena, f->service->content.type->size);
     r->spanned = &spanned;

@@ -1,6 +1,7 @@
 /* referenced.c - see referenced.h. A path in a file is relative to that file's folder. */
 #include "coalition/referenced.h"
 
+#include <coalition/service.h>
 #include <mosaik/files.h>
 
 #include <string.h>
@@ -46,14 +47,36 @@ static int referenced_check(struct reader *r, struct toml_place at, struct mk_st
     return 0;
 }
 
+/** Is the file absent, or of a service that this program was built without? */
+static bool referenced_is_out_of_reach(struct reader *r, struct mk_str path)
+{
+    const char *full = mk_files_beside(r->arena, r->file, path);
+    struct coa_organism_file f;
+    struct mk_buf bytes = {0};
+    struct mk_fault why = {{0}};
+    const int rv = r->loader->load(r->loader, full, &bytes, &why);
+    bool unknown = false;
+
+    if (rv == 0 && r->loader->load != coa_service_load) {
+        if (coa_organism_file_read(&f, full, mk_buf_bytes(&bytes), r->loader, &why) == 0)
+            coa_organism_file_done(&f);
+        else
+            unknown = strstr(why.text, COA_UNKNOWN_CONTENT) != NULL;
+    }
+    mk_buf_done(&bytes);
+    return rv == MK_ENOTFOUND || unknown;
+}
+
 int coa_referenced_organism(struct reader *r, struct toml_place at, struct mk_str path,
-                            const struct coa_organism_ref *ref,
+                            bool optional, const struct coa_organism_ref *ref,
                             const struct coa_organism_file **ret)
 {
     const struct coa_organism_file *f;
     struct coa_organism_ids ids;
     int rv;
 
+    if (optional && referenced_is_out_of_reach(r, path))
+        return 0;
     rv = coa_referenced_load(r, at, path, &f);
     if (rv != 0)
         return rv;

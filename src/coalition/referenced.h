@@ -4,13 +4,16 @@
 
 #include "coalition/reader.h"
 
+#define COA_UNKNOWN_CONTENT "unknown content type" /* in the message of such a file */
+
 /** Loads and parses the organism file at path (as written in r's file, at `at`). Given:
  * coa_referenced_done. */
 int coa_referenced_load(struct reader *r, struct toml_place at, struct mk_str path,
                         const struct coa_organism_file **ret);
-/** The same, held against the reference's stable id and pin. */
+/** The same, held against the reference's stable id and pin. *ret is not set for an optional file
+ * that does not exist, or whose type of content a loader without services cannot read. */
 int coa_referenced_organism(struct reader *r, struct toml_place at, struct mk_str path,
-                            const struct coa_organism_ref *ref,
+                            bool optional, const struct coa_organism_ref *ref,
                             const struct coa_organism_file **ret);
 void coa_referenced_done(const struct coa_organism_file *f); /* NULL is fine */
 /** The same two of a lattice file. *ret may be set after a failure too, and is not set for an

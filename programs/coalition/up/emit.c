@@ -159,6 +159,8 @@ static void emit_anchors(struct mk_buf *out, const struct emit_component *c)
         return;
     if (c->config != NULL)
         coa_toml_text(out, "config", mk_str_of(c->config));
+    if (c->config_optional)
+        mk_buf_put_str(out, "config_optional = true\n");
     if (c->operator_ != NULL)
         coa_toml_text(out, "operator", mk_str_of(c->operator_));
     if (c->n_committee > 0)

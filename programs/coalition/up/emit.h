@@ -12,6 +12,7 @@ struct emit_component {
     const char
         *config; /* organisms: path of the organism file, relative to the coalition file; NULL */
     struct mk_trust trust;
+    bool config_optional;
 };
 
 struct emit_coalition {

@@ -91,6 +91,8 @@ static int layout_write_local(struct up *u)
         if (p != NULL) {
             organisms[i] = layout_anchors_of(u, p);
             organisms[i].config = p->file_name;
+            organisms[i].config_optional =
+                u->file.organisms != NULL && u->file.organisms[i].config_optional;
         }
     }
     e.peers = u->parts[0].list;
