@@ -139,8 +139,7 @@ static int arguments_check_number(json_t *rule, const char *name, json_t *v,
     uint64_t least = web_get_number(rule, "minimum");
     uint64_t most = arguments_bound(rule, "maximum", NUMBER_MAX);
     bool whole = web_is(rule, "type", "integer");
-    const double n =
-        json_number_value(v); /* tidy: ok, JSON has such numbers, and no machine sees it */
+    const double n = json_number_value(v); /* tidy: ok, no machine sees it */
 
     if (!json_is_number(v) || n < (double)least || n > (double)most || /* tidy: ok, as above */
         (whole && n != (double)(json_int_t)n))                         /* tidy: ok, as above */

@@ -100,6 +100,12 @@ static bool member_is_in(const struct door *d)
     return d->member->renewer.m.state.status.standing == membership_standing_Member;
 }
 
+const char *door_member_obstacle(const struct door *d, char why[MK_FAULT_MAX])
+{
+    return d->member == NULL || member_is_in(d) ? NULL
+                                                : membership_explain(&d->member->renewer.m, why);
+}
+
 static bool member_has_tickets(const struct door *d)
 {
     return mk_wall_ms(d->loop) / 1000 < d->member->renewer.m.exp;

@@ -19,6 +19,8 @@ extern const struct door_tool door_member_chore;
 /** Before another's committee is asked: waits for the issuer if the tickets have run out, and fails
  * if the agent is no member. */
 bool door_need_membership(struct door_call *c);
+/** Why the agent is no member, in `why`; NULL: it is one, or has joined nothing. */
+const char *door_member_obstacle(const struct door *d, char why[MK_FAULT_MAX]);
 /** Notes that an ACL has refused the call. */
 void door_member_note_refusal(struct door_call *c);
 /** Of a call that has a result: false while it waits to hear the issuer's reason for that refusal.

@@ -1,4 +1,5 @@
 /* read.c - the tools that only read: overview, read, verify. They answer from the archives. */
+#include "door/member.h"
 #include "door/names.h"
 #include "door/sharing.h"
 
@@ -52,9 +53,12 @@ static const char *read_obstacle(struct door_call *c, const struct door_surface 
     const struct mk_archive_status *held =
         s->archive != NULL ? mk_archive_status(s->archive) : NULL;
     const struct door_component *k = s->component;
+    char why[MK_FAULT_MAX];
 
     if (!k->reference.has_version0 && !k->reference.operator_.some)
         return "the file states neither its committee nor its operator";
+    if (k->hosted == NULL && door_member_obstacle(c->door, why) != NULL)
+        return mk_arena_str(&c->arena, mk_str_of(why)).p;
     if (k->refuses_reads || (held != NULL && door_is_acl_refusal(held->error, &held->fault)))
         return door_ticket_advice(c->door, k, false, &c->arena);
     return held != NULL && held->error != 0 ? mk_strerror(held->error) : NULL;

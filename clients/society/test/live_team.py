@@ -146,12 +146,36 @@ def removal(team):
         for error in (answer['result']['structuredContent']['error'], bob.fails('refused', 'read', surface='memory:notes'),
                       bob.fails('refused', 'post_task', once='4', text='More')):
             assert 'bob was removed' in error['what'] and error['untrusted'] == 'The project is over', error
+        closed = [item for item in bob.tool('overview')['items'] if item['surface'] != 'bob:acts']
+        assert all(item['can'] == [] and 'bob was removed' in item['why_not'] for item in closed), closed
         (team.folder / 'kept.ticket').write_bytes(kept)
         assert 'revoked' in team.does('get', 'bob/memory.organism.toml', 'alice', '--stale', '--key', 'bob/peer.key',
                                       '--ticket', 'kept.ticket', status=1)
         assert 'removed' in team.does('agent', 'join', 'bob.invite', '--yes', status=1)
         team.join('bob')
         bob.tool('post_task', once='5', text='Back again')
+
+
+def stranger(team):
+    """overview tells an agent without an invitation which ticket to ask for, to read and then to act"""
+    peer = team.ask('agent', 'new', 'stranger', '-o', 'stranger')['peer']
+    with Door(team.folder / 'team/coalition.toml', '--home', str(team.folder / 'stranger')) as door:
+        def traces():
+            return next(item for item in door.tool('overview')['items'] if item['surface'] == 'board:traces')
+
+        def issue(scope):
+            team.does('tickets', 'issue', 'team/coalition.toml', '--key', 'team/node.key', '--sub', peer, '--aud', 'board',
+                      '--scope', scope, '-o', f'stranger/tickets/{scope}')
+
+        door.fails('refused', 'take_task')
+        assert traces()['can'] == [] and f'--sub {peer}' in traces()['why_not']
+        issue('read')
+        until(lambda: door.value('read', surface='board:traces')['items'] is not None, 'the ticket')
+        assert '--scope write' in door.fails('refused', 'post_task', text='Let me in')['what']
+        assert traces()['can'] == ['read'] and '--scope write' in traces()['why_not']
+        (team.folder / 'stranger/tickets/read').unlink()
+        issue('write')
+        until(lambda: 'post_task' in traces()['can'], 'the ticket')
 
 
 def restart(team):
@@ -221,4 +245,4 @@ def mistakes(team):
         team.does(*words, status=2)
 
 
-play_in_team(backlog, closed, asks_first, mail, one_use, secrets, removal, restart, leaving, renewal, own_agent, mistakes)
+play_in_team(backlog, closed, asks_first, mail, one_use, secrets, removal, stranger, restart, leaving, renewal, own_agent, mistakes)
