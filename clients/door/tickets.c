@@ -92,6 +92,18 @@ int door_tickets_read(struct door *d, struct mk_network_options *io, struct mk_f
     return rv;
 }
 
+/* What was refused with other tickets is asked for again when it is next needed. */
+static void tickets_forget_refusals(struct door *d)
+{
+    for (struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next) {
+        s->component->refuses_reads = s->component->refuses_writes = false;
+        if (s->archive != NULL && mk_archive_status(s->archive)->error == MK_EREFUSED) {
+            mk_archive_close(s->archive);
+            s->archive = NULL;
+        }
+    }
+}
+
 int door_tickets_renew(struct door *d, struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
@@ -100,8 +112,7 @@ int door_tickets_renew(struct door *d, struct mk_fault *reterr)
 
     if (rv == 0 && !mk_id_eq(&w.digest, &d->upkeep.shown)) {
         rv = mk_network_renew(d->net, w.v, w.n, reterr);
-        for (struct door_component *k = d->catalog.components; k != NULL; k = k->next)
-            k->refuses_reads = k->refuses_writes = false;
+        tickets_forget_refusals(d);
         door_wake(d);
     }
     if (rv == 0)
