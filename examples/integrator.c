@@ -2,8 +2,8 @@
  * it was compiled with, and uses the five modules, the ticket issuer and a price feed. Nothing that
  * it prints is believed because a server said so: all of it is covered by certificates.
  *
- *     integrator local.toml */
-#include <coalition/bind.h>
+ *     integrator local.toml       or the folder that `coalition handshake` wrote */
+#include <coalition/members.h>
 #include <mosaik/issuance.h>
 #include <mosaik/world.h>
 
@@ -22,6 +22,7 @@
 #define WAIT_MS 30000u
 
 static struct coa_coalition_file file;
+static struct mk_env *loop;
 static struct mk_network *net;
 static struct mk_arena arena;
 static struct mk_fault fault;
@@ -53,6 +54,8 @@ static struct mk_bond *bind_component(const char *name)
     struct coa_component c = {0};
     struct mk_bond *bond = NULL;
 
+    /* Where the file names a member without its config, the member supplies it. */
+    must(coa_file_fetch(&file, name, &(struct coa_fetch){loop, net, NULL, WAIT_MS}, &fault), name);
     must(coa_file_component(&c, &file, name, &arena, &fault), name);
     must(mk_bond_open(net, &bond, &c.reference, &fault), name);
     must(mk_bond_wait(bond, WAIT_MS, &fault), name);
@@ -142,7 +145,6 @@ int main(int argc, char **argv)
     const struct mk_id compiled = coa_coalition_id(&ETHEREUM_SUPERCHAIN);
     struct coa_loader loader = {load};
     struct coa_coalition_ids ids;
-    struct mk_env *loop;
     struct mk_key key;
     uint8_t seed[32];
 

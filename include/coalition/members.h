@@ -36,7 +36,8 @@ void coa_lattice_binding(const struct coa_coalition_file *f, size_t i, unsigned 
 
 /** Reads the config that a member of b gave (mosaik/describe.h), and checks that it derives the
  * bound deployment. What enters no id, such as a committee or a trust, is dropped. services: as in
- * service.h. End with coa_organism_file_done(). MK_EMALFORMED, MK_EIDENTITY. */
+ * service.h; NULL: those of a plain loader. End with coa_organism_file_done(). MK_EMALFORMED,
+ * MK_EIDENTITY. */
 int coa_config_check(struct coa_organism_file *ret, const struct mk_bond *b, struct mk_bytes text,
                      const struct coa_service *const *services, struct mk_fault *reterr);
 

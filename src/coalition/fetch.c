@@ -23,7 +23,8 @@ int coa_config_check(struct coa_organism_file *ret, const struct mk_bond *b, str
     struct coa_service_loader loader = COA_SERVICE_LOADER(NULL, services);
     struct coa_organism_ids ids;
     struct mk_bond_status bound;
-    int rv = coa_organism_file_read(ret, "its config", text, &loader.loader, reterr);
+    int rv = coa_organism_file_read(ret, "its config", text,
+                                    services != NULL ? &loader.loader : NULL, reterr);
 
     if (rv != 0)
         return rv;
