@@ -58,11 +58,14 @@ static void registrar_admit(struct deciding *d, const struct society_record *x,
     const struct membership_charter *c = d->s->renewer.m.charter;
     const uint64_t life_s = d->s->settings.ticket_life / 1000;
     struct mk_grant *g = d->grant;
+    bool current;
 
     g->iat = d->now_s - mk_sub_sat(d->now_s, x->joined_s) % (life_s / RENEWALS_IN_A_LIFE);
     g->exp = mk_min(g->iat + life_s, x->until_s != 0 ? x->until_s : UINT64_MAX);
-    g->salt = x->secret;
-    for (size_t i = 0; (has->iat != g->iat || has->exp != g->exp) && i < c->n_organisms; i++) {
+    /* Tickets that were revoked at a membership's end must not come again once it is extended. */
+    g->salt = mk_derive(&x->secret, mk_bytes_str(mk_encode_in(d->arena, &mk_u64_type, &x->until_s)));
+    current = has->iat == g->iat && has->exp == g->exp && has->until_s == x->until_s;
+    for (size_t i = 0; !current && i < c->n_organisms; i++) {
         const struct coa_organism_ref *o = &c->coalition.config.organisms.v[i];
 
         g->tickets[g->n_tickets++] = (struct mk_grant_ticket){

@@ -36,6 +36,7 @@ MK_STRUCT_DECLARE(membership_join, MEMBERSHIP_JOIN_TABLE)
 #define MEMBERSHIP_RENEW_TABLE(F, S)                          \
     F(S, mk_u64, iat) /* of its tickets; 0: some are missing */ \
     F(S, mk_u64, exp)                                         \
+    F(S, mk_u64, until_s) /* as it last heard */ \
     F(S, mk_id, files) /* their digest */                     \
     F(S, membership_consents, consents)
 MK_STRUCT_DECLARE(membership_renew, MEMBERSHIP_RENEW_TABLE)
