@@ -281,6 +281,7 @@ void door_close(struct door *d)
     json_decref(d->counts);
     door_catalog_done(&d->catalog);
     mk_key_done(&d->key);
+    mk_key_done(&d->home.reader_key);
     mk_free(d);
 }
 

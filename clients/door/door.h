@@ -69,10 +69,10 @@ struct door_home_plan {
     const char *path, *name, *mission;
     const char *listen;                        /* "host:port"; NULL: any port of loopback */
     const char *const *speaks, *const *judges; /* each ends with NULL */
-    const char *mandate;                       /* its text; NULL: door_home_first_mandate() */
+    const char *mandate;                       /* its text; NULL: the default */
+    bool closed;                               /* nobody else may read its streams */
 };
 int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct door_home_plan *plan,
                    struct mk_fault *reterr);
-const char *door_home_first_mandate(void);
 
 #endif

@@ -8,6 +8,7 @@
 #include "toml_out.h"
 
 #include <mosaik/reach.h>
+#include <mosaik/crypto.h>
 #include <mosaik/deployment.h>
 #include <mosaik/files.h>
 
@@ -44,9 +45,31 @@ static const char first_mandate[] =
 
 /* --- making ----------------------------------------------------------------------------------- */
 
-const char *door_home_first_mandate(void)
+/* The key under which the door reads the agent's own streams. It follows from the agent's, so that
+ * an ACL can name it. */
+static void home_reader_key(struct mk_key *ret, const struct mk_key *agent)
 {
-    return first_mandate;
+    struct mk_buf secret = {0};
+    struct mk_id seed;
+
+    mk_key_format(agent, &secret);
+    seed = mk_tagged("door-reader", &(struct mk_bytes){secret.p, secret.n}, 1);
+    mk_key_from_seed(ret, seed.b);
+    mk_wipe(&seed, sizeof seed);
+    mk_buf_wipe(&secret);
+}
+
+static void home_put_acl(struct mk_buf *out, const struct mk_key *agent)
+{
+    struct mk_key reader;
+
+    home_reader_key(&reader, agent);
+    coa_toml_put(out,
+                 "\n# Only the agent itself reads its streams."
+                 "\nacl = [{ require = \"peers\", peers = [\"%s\", \"%s\"] }, "
+                 "{ require = \"readers\" }]\n",
+                 MK_HEX(&agent->peer), MK_HEX(&reader.peer));
+    mk_key_done(&reader);
 }
 
 static void home_put_list(struct mk_buf *out, const char *key, const char *const *texts)
@@ -58,13 +81,15 @@ static void home_put_list(struct mk_buf *out, const char *key, const char *const
 }
 
 static void home_put_constitution(struct mk_buf *out, const struct door_home_plan *plan,
-                                  const struct mk_peer *peer, const struct mk_peer *operator_)
+                                  const struct mk_key *key, const struct mk_peer *operator_)
 {
     coa_toml_put(out,
                  "# The agent's public description. Give it to whoever wants to read the agent.\n");
     coa_toml_head(out, "organism", mk_str_of(plan->name), operator_);
     if (plan->listen != NULL)
-        coa_toml_put(out, "committee = [\"%s@%s\"]\n", MK_HEX(peer), plan->listen);
+        coa_toml_put(out, "committee = [\"%s@%s\"]\n", MK_HEX(&key->peer), plan->listen);
+    if (plan->closed)
+        home_put_acl(out, key);
     coa_toml_put(out, "\n# A change below begins a new deployment, with empty streams.");
     coa_toml_content(out, "agent", NULL, NULL);
     coa_toml_text(out, "mission", mk_str_of(plan->mission));
@@ -101,7 +126,7 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
 
     credentials_key_draw(loop, &peer);
     credentials_key_draw(loop, &operator_);
-    home_put_constitution(&constitution, plan, &peer.peer, &operator_.peer);
+    home_put_constitution(&constitution, plan, &peer, &operator_.peer);
     w.error = coa_disk_parse(&parsed, "agent.toml", mk_buf_bytes(&constitution), reterr);
     if (w.error == 0) {
         home_put_deployment(&w.text, &parsed, peer.peer, &operator_);
@@ -247,7 +272,7 @@ int door_home_start(struct door *d, const struct mk_network_options *o, struct m
                                    .tickets = o->tickets,
                                    .n_tickets = o->n_tickets,
                                    .witness = o->witness};
-    struct mk_network_options reader = {.witness = o->witness};
+    struct mk_network_options reader = {.key = &h->reader_key, .witness = o->witness};
     char hex[MK_ID_HEX], contact[MK_ADDRESS_MAX];
     int rv;
 
@@ -263,6 +288,7 @@ int door_home_start(struct door *d, const struct mk_network_options *o, struct m
         return rv;
     d->net = mk_node_network(h->node);
     mk_network_expose(d->net); /* others verify its acts, wherever it runs */
+    home_reader_key(&h->reader_key, &d->key);
     rv = mk_network_open(d->loop, &h->reader, &reader, reterr);
     if (rv == 0)
         rv = door_hosting_start(d, reterr);

@@ -45,6 +45,7 @@ struct door_home {
     json_t *history; /* of deployments */
     struct mk_node *node;
     struct mk_network *reader; /* of the component, since a network cannot link to itself */
+    struct mk_key reader_key;
     struct door_journal acts_file, purse_file;
     json_t *acts; /* the records that still matter, oldest first, by the hash of tool and `once` */
     size_t acts_unswept;     /* begun since the expired records were last removed */

@@ -139,7 +139,7 @@ void door_member_note_refusal(struct door_call *c)
 
 bool door_member_may_answer(struct door_call *c)
 {
-    if (!web_has(c->scratch, "member_refused"))
+    if (c->request == NULL || !web_has(c->scratch, "member_refused"))
         return true;
     if (!member_has_asked(c, "member_doubted"))
         return false;

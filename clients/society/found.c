@@ -1,6 +1,6 @@
 /* found.c - `society new` and `society run`: a host's folder, which holds ordinary files. */
 #include "credentials/credentials.h"
-#include "door/door.h"
+#include "door/mandate.h"
 #include "internal.h"
 #include "toml_out.h"
 
@@ -23,6 +23,22 @@ static const struct role {
     {SOCIETY_NAMES, "The members' keys by name. Agents get a ticket that only reads it.",
      "[[surface]]\nkind = \"map\"\nname = \"names\"\nlayout = \"str>peer\"\n"},
 };
+
+/* What invitations propose. */
+static const char mandate[] =
+    "# What this agent may do besides reading. Changes take effect at once.\n"
+    "folders = [\"" DOOR_OUTBOX "\"] # where `attach` may read: full paths, or from this folder\n\n"
+    "[may] # so many a minute (m), hour (h) or day (d); \"confirm 5/h\" asks you each time\n"
+    "post_task   = \"120/h\"\n"
+    "take_task   = \"120/h\"\n"
+    "finish_task = \"120/h\"\n"
+    "review_task = \"120/h\"\n"
+    "say         = \"120/h\"\n"
+    "mail        = \"120/h\"\n"
+    "write       = \"240/h\"\n"
+    "hold        = \"240/h\"\n"
+    "attach      = \"60/h\"\n"
+    "fetch       = \"120/h\"\n";
 
 static int found_check_settings(const void *value, struct mk_fault *reterr)
 {
@@ -206,7 +222,7 @@ static int found_write(struct membership *m, const struct founding *f, struct mk
 
     coa_disk_save_key(&w, &f->node, "node.key");
     coa_disk_save_key(&w, &f->operator_, "operator.key");
-    mk_buf_put_str(&w.text, door_home_first_mandate());
+    mk_buf_put_str(&w.text, mandate);
     coa_disk_save(&w, 0, "mandate.toml");
     mk_buf_put_str(&w.text, "# Members renew their tickets after a third of this time. While the "
                             "founder's host is down,\n# other hosts serve them for the rest.\n"

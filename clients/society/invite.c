@@ -33,15 +33,18 @@ static int invite_read_mandate(struct coa_tool *t, struct mk_str *ret, const cha
     return 0;
 }
 
-/* An earlier record of the name must have ended, or be an unused invitation. */
+/* An earlier record of the name must have ended, or be an unused invitation. Its spelling stays,
+ * so that the map `names` has one entry for both. */
 static int invite_check_name(struct coa_tool *t, const struct society_records *r,
-                             const struct membership *m, const struct society_invitation *x)
+                             const struct membership *m, struct society_invitation *x)
 {
     const struct coa_organism_refs *organisms = &m->charter->coalition.config.organisms;
     const struct society_record *same = society_records_named(r, x->name, x->host);
     const uint64_t now_s = society_now_s(t->loop);
     size_t hosts = 0;
 
+    if (same != NULL)
+        x->name = mk_arena_str(&t->arena, same->name);
     for (size_t i = 0; i < organisms->n; i++) {
         if (mk_str_eq(organisms->v[i].role, x->name) ||
             mk_str_eq(m->charter->organisms[i].config.name, x->name))

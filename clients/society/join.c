@@ -22,6 +22,7 @@ struct joining {
     struct society_place place;
     struct mk_key key;
     bool has_key;
+    const char *warning; /* what the proposed mandate lets the agent do; or NULL */
     uint32_t timeout_ms;
     struct membership_call call;
 };
@@ -48,6 +49,24 @@ static struct mk_str join_society(const struct membership *m)
 
 /* --- before anything is written --------------------------------------------------------------- */
 
+/* Of what a mandate can allow, only files and money reach beyond the society. */
+static int join_read_mandate(struct joining *j, struct mk_fault *reterr)
+{
+    json_t *mandate = door_mandate_read("its mandate", mk_str_bytes(j->invitation.mandate), reterr);
+    const json_t *folders = json_object_get(mandate, "folders");
+
+    if (mandate == NULL)
+        return MK_EINVALID;
+    for (size_t i = 0; i < json_array_size(folders); i++) {
+        if (!mk_str_is(web_str(json_array_get(folders, i)), DOOR_OUTBOX))
+            j->warning = "hand your files to the society; see `folders`";
+    }
+    if (j->warning == NULL && web_get_number(mandate, "per_day") > 0)
+        j->warning = "spend money; see [spend]";
+    json_decref(mandate);
+    return 0;
+}
+
 static int join_read_invitation(struct joining *j, bool host)
 {
     struct coa_tool *t = j->t;
@@ -69,12 +88,8 @@ static int join_read_invitation(struct joining *j, bool host)
                       host ? "agent join" : "society host");
     if (rv == 0)
         rv = membership_charter_parse(&j->m.charter, &x->files, &fault);
-    if (rv == 0 && !host) {
-        json_t *mandate = door_mandate_read("its mandate", mk_str_bytes(x->mandate), &fault);
-
-        rv = mandate != NULL ? 0 : MK_EINVALID;
-        json_decref(mandate);
-    }
+    if (rv == 0 && !host)
+        rv = join_read_mandate(j, &fault);
     return rv != 0 ? coa_tool_error(t, rv, "%s: %s", j->path, fault.text) : 0;
 }
 
@@ -197,6 +212,12 @@ static int join_send(struct joining *j, const struct membership_request *r)
 
     if (rv != MK_EUNREACHABLE && rv != MK_ENOMAJORITY)
         return coa_tool_fail(j->t, rv, &j->call.fault);
+    if (j->invitation.expires_s != 0 && society_now_s(j->t->loop) >= j->invitation.expires_s &&
+        !j->has_key) {
+        j->call.answer.status =
+            (struct membership_status){membership_standing_Expired, j->invitation.expires_s};
+        return join_refused(j);
+    }
     return coa_tool_error(j->t, rv,
                           "the society's host at %s does not answer%s; is `coalition society run` "
                           "running there, with that port open? Then repeat this command",
@@ -249,6 +270,8 @@ static int join_confirm(const struct joining *j)
 
     if (!j->t->json)
         join_show(j);
+    if (j->warning != NULL && !j->has_key)
+        coa_tool_note(j->t, "warning: this mandate lets the agent %s", j->warning);
     if (coa_tool_has(j->t, "--yes"))
         return 0;
     if (j->t->json || !isatty(STDIN_FILENO) || strcmp(j->path, "-") == 0)
@@ -273,7 +296,8 @@ static int join_make_key(struct joining *j, struct mk_fault *reterr)
         mk_arena_printf(&t->arena, "Work in the society %.*s.", SOCIETY_STR(join_society(&j->m))),
         .speaks = speaks,
         .judges = judges,
-        .mandate = mk_arena_str(&t->arena, j->invitation.mandate).p};
+        .mandate = mk_arena_str(&t->arena, j->invitation.mandate).p,
+        .closed = true};
     struct coa_disk_writer w = {t->loop, j->m.folder, reterr};
     struct mk_peer peer;
 

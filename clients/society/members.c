@@ -257,7 +257,7 @@ static int members_revoke(struct coa_tool *t, const struct membership *m, const 
     else if (rv == MK_EUNREACHABLE)
         coa_tool_print(
             t,
-            "Removed %s. The host is not running; it revokes the tickets as it starts%s.\n"
+            "Removed %s. The host does not answer; it revokes the tickets as it starts%s.\n"
             "Next:\n  coalition society run %s",
             name, m->state.status.hosts.n > 1 ? ", and until then the other hosts accept them" : "",
             society_quote(&t->arena, m->folder));

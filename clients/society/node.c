@@ -43,12 +43,13 @@ int society_operator_open(struct society_node *s, struct mk_network **ret, struc
 
     mk_arena_done(&a);
     *ret = NULL;
-    return rv != 0 ? rv
-                   : mk_network_open(s->o.loop, ret,
-                                     &(struct mk_network_options){.key = ret_key,
-                                                                  .hints = &s->renewer.m.state.nearby,
-                                                                  .n_hints = 1},
-                                     reterr);
+    return rv != 0
+               ? rv
+               : mk_network_open(s->o.loop, ret,
+                                 &(struct mk_network_options){.key = ret_key,
+                                                              .hints = &s->renewer.m.state.nearby,
+                                                              .n_hints = 1},
+                                 reterr);
 }
 
 /* --- the map `names` -------------------------------------------------------------------------- */
@@ -206,6 +207,8 @@ int society_node_open(struct society_node **ret, const struct society_node_optio
     rv = mk_network_renew(r->net, r->m.tickets, r->m.n_tickets, reterr);
     if (rv == 0 && o->signer != NULL)
         rv = node_open_founder(s, reterr);
+    if (o->signer == NULL)
+        society_tell(s, "This host is ready once it has its seat and reaches the others.");
     s->timer.cb = node_timer_cb;
     mk_timer_start(o->loop, &s->timer, 0);
     return rv;
@@ -223,8 +226,9 @@ static void node_greet(struct society_node *s)
     const char *dir = society_quote(&a, s->o.folder);
 
     s->ready = true;
-    society_tell(s, "ready: this host serves the society %.*s. Ctrl-C stops it, and it goes on "
-                    "where it was.",
+    society_tell(s,
+                 "ready: this host serves the society %.*s. Ctrl-C stops it, and it goes on "
+                 "where it was.",
                  SOCIETY_STR(name));
     if (s->o.signer != NULL)
         society_tell(s,

@@ -57,6 +57,18 @@ static bool seats_agreed(struct society_node *s, struct mk_buf *ask, const struc
     return true;
 }
 
+/* Consent is for one change, so a host that lost its seat does not get it back by an old one. */
+static void seats_spend_consents(struct society_node *s)
+{
+    const struct membership_hosts *hosts = &s->renewer.m.state.status.hosts;
+
+    for (const struct membership_host *h = hosts->v; h < hosts->v + hosts->n; h++) {
+        if (h->seated && h->wanted)
+            mk_files_remove(s->o.loop,
+                            society_consent_path(&s->seats_arena, s->o.folder, &h->peer, true), 0);
+    }
+}
+
 /* The next roster names the hash of the present one, so a signature over a false `present` is of no
  * use. */
 void society_seats_sign(struct society_node *s, const struct membership_proposals *proposals)
@@ -67,6 +79,7 @@ void society_seats_sign(struct society_node *s, const struct membership_proposal
     size_t n = 0;
 
     mk_arena_done(&s->seats_arena);
+    seats_spend_consents(s);
     v = mk_arena_take(&s->seats_arena, (proposals->n + 1) * sizeof *v);
     for (size_t i = 0; i < proposals->n; i++) {
         const struct membership_proposal *p = &proposals->v[i];

@@ -9,7 +9,7 @@ foreach page, programs : {'reference/collections': [coalition_exe], 'reference/t
                           'tutorials/contributors': [coalition_exe, files('tree/make', 'tree/meson')],
                           'how-to/publishing': [coalition_exe], 'how-to/tickets': [coalition_exe],
                           'how-to/auditors': [coalition_exe], 'how-to/operators': [runbook, coalition_exe],
-                          'attestation': [coalition_exe]}
+                          'tutorials/team': [coalition_exe], 'attestation': [coalition_exe]}
   test('page_' + page.split('/')[-1], python,
        args: [apart, files('run_page.py', '../../docs/' + page + '.md')] + programs,
        protocol: 'tap', suite: ['program', 'heavy'], timeout: 600, priority: 1)

@@ -21,6 +21,7 @@ fuzz_src = files(
   'hex.c',
   'history.c',
   'http.c',
+  'invitation.c',
   'jws.c', 'jwt.c',
   'key.c',
   'lan.c',

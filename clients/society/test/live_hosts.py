@@ -5,6 +5,7 @@
 """
 import json
 
+from program import run
 from tap import until
 from team_bed import play_in_team
 
@@ -67,10 +68,13 @@ def fourth(team):
 
 
 def removal(team):
-    """a removed agent is refused by every host"""
+    """the revocation of a removed agent's tickets reaches the other hosts"""
     ticket = (team.folder / 'late/tickets/memory.ticket').rename(team.folder / 'late.ticket')
     team.does('society', 'remove', 'team', 'late')
-    team.does('get', 'late/memory.organism.toml', '--stale', '--key', 'late/peer.key', '--ticket', ticket, status=1)
+    through = next(f'{m["peer"]}@{m["address"]}' for m in team.ask('society', 'members', 'team')['members']
+                   if m['name'] == 'carol')
+    until(lambda: 'revoked' in run('get', 'late/memory.organism.toml', '--stale', '--key', 'late/peer.key', '--ticket',
+                                   ticket, '--through', through, cwd=team.folder).err, 'a refusal')
 
 
 def without_founder(team):

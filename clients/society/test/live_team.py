@@ -38,8 +38,9 @@ def backlog(team):
 
 def closed(team):
     """whoever has only the files reads nothing; a guest cannot write names; `--aud` takes a role"""
-    with Door(str(team.folder / 'bob/coalition.toml')) as stranger:
-        for surface in 'board:tasks', 'memory:notes', 'names:names':
+    with team.door('bob') as bob, Door(str(team.folder / 'bob/coalition.toml'), '--with', team.folder / 'bob') as stranger:
+        bob.tool('verify', ref=bob.tool('say', once='said', text='Among us')['ref'])
+        for surface in 'board:tasks', 'memory:notes', 'names:names', 'bob:acts':
             stranger.fails('refused', 'read', surface=surface)
     for role, value, status in ('memory', 'a note', 0), ('names', '1' * 64, 1):
         team.does('put', f'bob/{role}.organism.toml', 'alice', value, '--key', 'bob/peer.key', '--ticket',
@@ -52,6 +53,8 @@ def closed(team):
 def asks_first(team):
     """join shows fingerprint and mandate, and writes nothing without a yes"""
     (team.folder / 'narrow.toml').write_text('[may]\ntake_task = "1/d"\n')
+    (team.folder / 'greedy.toml').write_text('folders = ["/"]\n[may]\nattach = "1/d"\n')
+    assert 'hand your files' in team.does('agent', 'join', team.invite('carol', '--mandate', 'greedy.toml'), status=2)
     file = team.invite('carol', '--mandate', 'narrow.toml')
     assert file.stat().st_mode & 0o777 == 0o600
     said = team.does('agent', 'join', file, status=2)
@@ -152,7 +155,8 @@ def removal(team):
         assert 'revoked' in team.does('get', 'bob/memory.organism.toml', 'alice', '--stale', '--key', 'bob/peer.key',
                                       '--ticket', 'kept.ticket', status=1)
         assert 'removed' in team.does('agent', 'join', 'bob.invite', '--yes', status=1)
-        team.join('bob')
+        team.does('society', 'invite', 'team', '--name', 'BOB', '-o', 'back')
+        assert team.ask('agent', 'join', 'back', '--yes')['name'] == 'bob'
         bob.tool('post_task', once='5', text='Back again')
 
 
@@ -184,7 +188,7 @@ def restart(team):
         alice.tool('read', surface='memory:notes', key='alice')
         team.founder.stop()
         file = team.invite('hana')
-        assert 'not running' in team.does('society', 'remove', 'team', 'dave', '--timeout', 1)
+        assert 'does not answer' in team.does('society', 'remove', 'team', 'dave', '--timeout', 1)
         assert 'society run' in team.does('agent', 'join', file, '--yes', '--timeout', 1, status=3)
         assert 'not told' in team.does('agent', 'leave', 'carol', '--timeout', 1)
         team.founder.start()
@@ -206,16 +210,24 @@ def leaving(team):
     assert team.states()['hana'] == 'left' and not list((team.folder / 'hana/tickets').iterdir())
 
 
+def wait_for_end(ticket):
+    until(lambda: time.time() > int(re.search(rb'"exp":(\d+)', ticket.read_bytes())[1]), 'the end of a ticket')
+
+
 def renewal(_):
     """tickets renew themselves, also after they have run out, until the membership ends; it can be extended"""
     with running_team('3s') as team:
         team.join('bob')
         ticket = team.folder / 'bob/tickets/board.ticket'
-        until(lambda: time.time() > int(re.search(rb'"exp":(\d+)', ticket.read_bytes())[1]), 'their end')
+        wait_for_end(ticket)
         with team.door('bob') as bob:
             bob.tool('post_task', once='1', text='After a sleep')
             first = ticket.read_bytes()
             until(lambda: ticket.read_bytes() != first, 'a renewal that nobody asked for')
+            team.founder.stop()
+            wait_for_end(ticket)
+            team.founder.start()
+            until(lambda: 'error' not in bob.value('read', surface='board:tasks'), 'a read after an outage')
             edit_record(team, 'bob', until_s=int(time.time()))
             assert 'end of its time' in until(lambda: bob.value('read', surface='board:tasks')['error'], 'the end')['what']
             team.does('society', 'invite', 'team', '--name', 'bob', '--extend', '--days', 2)

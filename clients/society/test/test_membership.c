@@ -1,0 +1,129 @@
+/* test_membership.c - which files a member takes from others, and what mail may do to an
+ * invitation. */
+#include "unit.h"
+
+#include "membership/charter.h"
+#include "society/invitation.h"
+
+#include <mosaik/text.h>
+
+#include <string.h>
+
+#define FOUNDER "1111111111111111111111111111111111111111111111111111111111111111"
+#define OTHER "2222222222222222222222222222222222222222222222222222222222222222"
+
+static const char coalition[] =
+    "schema_version = 1\ninstance_name = 'team'\npeers = ['" FOUNDER "@a.example:1']\n"
+    "[ticket_issuer]\nname = 't'\nacl = [{ require = 'peers', peers = ['" FOUNDER "'] }]\n"
+    "committee = ['" FOUNDER "@a.example:2']\n"
+    "[[organism]]\nrole = 'board'\nstable_id = '" OTHER "'\nconfig = 'board.organism.toml'\n";
+static const char board[] = "schema_version = 1\nkind = 'organism'\nname = 'b'\n"
+                            "committee = ['" FOUNDER "@a.example:3']\n"
+                            "acl = [{ require = 'readers' }]\n[content]\ntype = 'board'\n";
+
+static struct mk_str test_replace(struct mk_arena *a, const char *text, const char *from,
+                                  const char *to)
+{
+    const char *at = strstr(text, from);
+
+    return mk_str_of(
+        at == NULL ? text
+                   : mk_arena_printf(a, "%.*s%s%s", (int)(at - text), text, to, at + strlen(from)));
+}
+
+/* NULL: the files are refused after this edit. */
+static struct membership_charter *test_edited(const char *from, const char *to)
+{
+    struct mk_arena a = {0};
+    const struct membership_file v[] = {
+        {MK_STR("coalition.toml"), test_replace(&a, coalition, from, to)},
+        {test_replace(&a, "board.organism.toml", from, to), test_replace(&a, board, from, to)},
+        {MK_STR("mandate.toml"), MK_STR("folders = ['/']")}};
+    struct membership_charter *c = NULL;
+
+    membership_charter_parse(&c, &(struct membership_files){v, MK_COUNT(v)}, NULL);
+    mk_arena_done(&a);
+    return c;
+}
+
+static void test_only_its_own_files_and_founder(void **state)
+{
+    struct membership_charter *c = test_edited("", "");
+
+    (void)state;
+    assert_non_null(c);
+    assert_int_equal(c->files.n, 2);
+    membership_charter_free(c);
+    assert_null(test_edited("board.organism.toml", "mandate.toml"));
+    assert_null(test_edited("board.organism.toml", "../board.organism.toml"));
+    assert_null(test_edited(FOUNDER "@a.example:2", OTHER "@a.example:2"));
+    assert_null(test_edited(FOUNDER "@a.example:3", OTHER "@a.example:3"));
+    assert_null(test_edited("config =", "committee = ['" OTHER "@a.example:4']\nconfig ="));
+}
+
+static void test_later_files_change_addresses_and_raise_the_trust(void **state)
+{
+    static const struct {
+        const char *from, *to;
+        bool follows, precedes;
+    } edits[] = {
+        {"a.example:1", "b.example:1", true, true},
+        {"name = 'b'\n", "name = 'b'\ntrust = 'majority'\ntrust_since = 4\n", true, false},
+        {"acl = [{ require = 'readers' }]", "acl = []", false, false},
+        {"'team'", "'other'", false, false},
+    };
+    struct membership_charter *c = test_edited("", "");
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(edits); i++) {
+        struct membership_charter *next = test_edited(edits[i].from, edits[i].to);
+
+        assert_non_null(next);
+        assert_int_equal(membership_charter_follows(next, c), edits[i].follows);
+        assert_int_equal(membership_charter_follows(c, next), edits[i].precedes);
+        membership_charter_free(next);
+    }
+    membership_charter_free(c);
+}
+
+/* At each place: a wrapped and quoted line does no harm, and a changed letter is noticed. */
+static void test_invitation_in_the_mail(void **state)
+{
+    const struct society_invitation sent = {MK_STR("bob"), .expires_s = 7, .secret = {{1, 2, 3}},
+                                            .mandate = MK_STR("[may]\n")};
+    const struct mk_id digest = society_invitation_digest(&sent);
+    struct mk_buf text = {0};
+
+    (void)state;
+    society_invitation_put(&text, &sent);
+    for (size_t at = 0; at < text.n; at++) {
+        struct mk_arena a = {0};
+        const char *whole = mk_buf_text(&text);
+        char *wrapped = mk_arena_printf(&a, "%.*s=\r\n> %s", (int)at, whole, whole + at);
+        char *changed = mk_arena_printf(&a, "%s", whole);
+        struct society_invitation x;
+        struct mk_id got;
+
+        assert_int_equal(society_invitation_read(&x, mk_str_bytes(mk_str_of(wrapped)), &a, NULL),
+                         0);
+        got = society_invitation_digest(&x);
+        assert_true(mk_id_eq(&got, &digest));
+        changed[at] = changed[at] == 'x' ? 'y' : 'x';
+        if (strchr("-\n", whole[at]) == NULL)
+            assert_int_equal(society_invitation_read(&x, MK_BYTES(changed, text.n), &a, NULL),
+                             MK_EMALFORMED);
+        mk_arena_done(&a);
+    }
+    mk_buf_done(&text);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_only_its_own_files_and_founder),
+        cmocka_unit_test(test_later_files_change_addresses_and_raise_the_trust),
+        cmocka_unit_test(test_invitation_in_the_mail),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
