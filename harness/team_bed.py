@@ -82,8 +82,7 @@ class Team:
 
     @contextlib.contextmanager
     def door(self, name: str, timeout: int = PATIENCE) -> Iterator[Door]:
-        home = self.folder / name
-        with Door(str(home / 'coalition.toml'), '--home', str(home), timeout=timeout) as door:
+        with Door(None, '--home', str(self.folder / name), timeout=timeout) as door:
             yield door
 
 

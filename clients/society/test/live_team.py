@@ -9,11 +9,12 @@ import json
 import os
 import pty
 import re
+import signal
 import subprocess
 import textwrap
 import time
 
-from door_bed import Door
+from door_bed import Door, door_pid
 from program import PROGRAM, run
 from tap import PATIENCE, free_port, until
 from team_bed import Host, play_in_team, running_team
@@ -221,9 +222,16 @@ def renewal(_):
         ticket = team.folder / 'bob/tickets/board.ticket'
         wait_for_end(ticket)
         with team.door('bob') as bob:
-            bob.tool('post_task', once='1', text='After a sleep')
+            bob.tool('post_task', once='1', text='After an absence')
             first = ticket.read_bytes()
             until(lambda: ticket.read_bytes() != first, 'a renewal that nobody asked for')
+            pid = door_pid(team.folder / 'bob')
+            os.kill(pid, signal.SIGSTOP)
+            try:
+                wait_for_end(ticket)
+            finally:
+                os.kill(pid, signal.SIGCONT)
+            bob.tool('post_task', once='2', text='After a sleep')
             team.founder.stop()
             wait_for_end(ticket)
             team.founder.start()
@@ -231,7 +239,8 @@ def renewal(_):
             edit_record(team, 'bob', until_s=int(time.time()))
             assert 'end of its time' in until(lambda: bob.value('read', surface='board:tasks')['error'], 'the end')['what']
             team.does('society', 'invite', 'team', '--name', 'bob', '--extend', '--days', 2)
-            bob.tool('post_task', once='2', text='Extended')
+            # A host takes up a peer's new tickets once a second at most, and these follow the last too closely.
+            until(lambda: 'error' not in bob.value('post_task', once='3', text='Extended'), 'a post')
 
 
 def own_agent(team):
