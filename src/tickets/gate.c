@@ -9,6 +9,7 @@
  * ever admitted because it was not understood. */
 #include "tickets/standing.h"
 #include "tickets/times.h"
+#include <mosaik/issuance.h>
 #include <mosaik/standing.h>
 #include <mosaik/text.h>
 #include <mosaik/ticket.h>
@@ -78,27 +79,32 @@ static void gate_not_before(struct gate_case *c, struct mk_bytes ticket)
 }
 
 /* Any ticket that is good for this root; *end is raised to its end. Of several
- * refusals the one about a ticket of the right issuer is reported. */
+ * refusals the one about a ticket of the right issuer is reported, and of those one for this
+ * component. */
 static int gate_issuer(struct gate_case *c, const struct mk_id *root, uint64_t *end,
                        struct mk_fault *reterr)
 {
-    bool admitted = false, judged_own = false;
+    bool admitted = false, judged_own = false, judged_audience = false;
     int rv = gate_count(c, reterr);
 
     for (size_t i = 0; rv == 0 && i < c->bearer->n_tickets; i++) {
         struct mk_bytes ticket = c->bearer->tickets[i];
         bool own = gate_has_class(ticket, root);
         struct mk_claims claims;
+        const bool for_us =
+            own && mk_ticket_claims(&claims, ticket) && mk_id_eq(&claims.aud, &c->gate->stable_id);
 
         if (mk_ticket_check(&claims, ticket, c->gate->issuers, root, &c->gate->stable_id,
                             &c->bearer->peer, c->scope, c->now_ms,
-                            own || !judged_own ? reterr : NULL) == 0) {
+                            for_us || (!judged_audience && (own || !judged_own)) ? reterr : NULL) ==
+            0) {
             *end = !admitted || claims.exp * 1000 > *end ? claims.exp * 1000 : *end;
             admitted = true;
         } else if (own) {
             gate_not_before(c, ticket);
         }
         judged_own = judged_own || own;
+        judged_audience = judged_audience || for_us;
     }
     return rv == 0 && !admitted ? MK_EREFUSED : rv;
 }

@@ -9,6 +9,7 @@ import json
 import os
 import pty
 import re
+import shutil
 import signal
 import subprocess
 import textwrap
@@ -144,6 +145,7 @@ def removal(team):
         after = bob.tool('read', surface='board:traces')['next']
         waiting = bob.send(bob.calling('read', {'surface': 'board:traces', 'after': after, 'wait_s': 50}))
         kept = (team.folder / 'bob/tickets/memory.ticket').read_bytes()
+        shutil.copy(team.folder / 'bob/tickets/names.ticket', team.folder / 'other.ticket')
         team.does('society', 'remove', 'team', 'bob', '--reason', 'The project is over')
         while (answer := bob.receive()).get('id') != waiting['id']:
             pass
@@ -154,7 +156,7 @@ def removal(team):
         assert all(item['can'] == [] and 'bob was removed' in item['why_not'] for item in closed), closed
         (team.folder / 'kept.ticket').write_bytes(kept)
         assert 'revoked' in team.does('get', 'bob/memory.organism.toml', 'alice', '--stale', '--key', 'bob/peer.key',
-                                      '--ticket', 'kept.ticket', status=1)
+                                      '--ticket', 'kept.ticket', '--ticket', 'other.ticket', status=1)
         assert 'removed' in team.does('agent', 'join', 'bob.invite', '--yes', status=1)
         team.does('society', 'invite', 'team', '--name', 'BOB', '-o', 'back')
         assert team.ask('agent', 'join', 'back', '--yes')['name'] == 'bob'
@@ -239,8 +241,7 @@ def renewal(_):
             edit_record(team, 'bob', until_s=int(time.time()))
             assert 'end of its time' in until(lambda: bob.value('read', surface='board:tasks')['error'], 'the end')['what']
             team.does('society', 'invite', 'team', '--name', 'bob', '--extend', '--days', 2)
-            # A host takes up a peer's new tickets once a second at most, and these follow the last too closely.
-            until(lambda: 'error' not in bob.value('post_task', once='3', text='Extended'), 'a post')
+            bob.tool('post_task', once='3', text='Extended')
 
 
 def own_agent(team):
