@@ -52,7 +52,7 @@ static int records_open(struct society_records *r, bool lock, struct mk_fault *r
 {
     struct mk_arena a = {0};
     const char *folder = mk_files_join(&a, r->dir, MK_STR(SOCIETY_MEMBERS));
-    const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC); /* tidy: ok, to lock it */
     uint64_t changed_ms = 0;
     struct stat st;
     int rv = 0;
