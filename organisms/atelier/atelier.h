@@ -78,8 +78,11 @@ MK_SEQ_DECLARE(atelier_legs, atelier_leg)
     F(S, mk_evidence_pointer, routed)
 MK_STRUCT_DECLARE(atelier_included, ATELIER_INCLUDED_TABLE)
 
-enum { ATELIER_CANDIDATES, ATELIER_BLOCKS, ATELIER_LEGS, ATELIER_SURFACES };
+enum { ATELIER_CANDIDATES, ATELIER_BLOCKS, ATELIER_SURFACES };
 extern const struct mk_surface_spec atelier_surfaces[ATELIER_SURFACES];
+/** The same, and then those that revisions added. */
+enum { ATELIER_LEGS = ATELIER_SURFACES, ATELIER_ALL_SURFACES };
+extern const struct mk_surface_spec atelier_all_surfaces[ATELIER_ALL_SURFACES];
 /** `candidates`, `blocks` and `legs` as evidence, whose clock is the slot. */
 extern const struct mk_evidence_surface atelier_evidence, atelier_block_evidence,
     atelier_legs_evidence;

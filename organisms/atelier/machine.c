@@ -337,8 +337,8 @@ int atelier_machine_new(struct mk_machine **ret, const struct coa_start *s, stru
 {
     static const struct lattice_rules rules = {.name = "atelier",
                                                .version = 1,
-                                               .surfaces = atelier_surfaces,
-                                               .n_surfaces = ATELIER_SURFACES,
+                                               .surfaces = atelier_all_surfaces,
+                                               .n_surfaces = ATELIER_ALL_SURFACES,
                                                .result = ATELIER_CANDIDATES,
                                                .command = &atelier_command_type,
                                                .apply = machine_apply,

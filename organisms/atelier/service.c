@@ -47,7 +47,7 @@ const struct coa_service atelier_service = {
                 "clock unseal offer chain_id settlement fee_recipient builder inputs_ms done_ms",
                 .check = service_check, .n_added = ATELIER_CONTENT_ADDED},
     .settings = {&atelier_settings_type},
-    COA_SURFACES(atelier_surfaces),
+    COA_SURFACES(atelier_all_surfaces),
     .machine = atelier_machine_new,
     .driver = atelier_driver_new,
     .command = &atelier_command_type,

@@ -14,15 +14,21 @@ MK_STRUCT_DEFINE(atelier_take, "AtelierTake", ATELIER_TAKE_TABLE)
 MK_STRUCT_DEFINE(atelier_built, "Built", ATELIER_BUILT_TABLE)
 MK_ENUM_DEFINE(atelier_command, "AtelierCommand", ATELIER_COMMAND_TABLE)
 
-const struct mk_surface_spec atelier_surfaces[ATELIER_SURFACES] = {
-    {MK_SURFACE_STREAM, "candidates", NULL, &atelier_candidate_type, LATTICE_RETAINED},
-    {MK_SURFACE_STREAM, "blocks", NULL, &atelier_block_type, LATTICE_RETAINED},
+#define FIRST_SURFACES                                                                  \
+    {MK_SURFACE_STREAM, "candidates", NULL, &atelier_candidate_type, LATTICE_RETAINED}, \
+    {                                                                                   \
+        MK_SURFACE_STREAM, "blocks", NULL, &atelier_block_type, LATTICE_RETAINED        \
+    }
+const struct mk_surface_spec atelier_surfaces[ATELIER_SURFACES] = {FIRST_SURFACES};
+const struct mk_surface_spec atelier_all_surfaces[ATELIER_ALL_SURFACES] = {
+    FIRST_SURFACES,
     {MK_SURFACE_STREAM, "legs", NULL, &atelier_included_type, LATTICE_RETAINED, .since = 1},
 };
 const struct mk_evidence_surface atelier_evidence = {&atelier_surfaces[ATELIER_CANDIDATES], "slot"};
 const struct mk_evidence_surface atelier_block_evidence = {&atelier_surfaces[ATELIER_BLOCKS],
                                                            "slot"};
-const struct mk_evidence_surface atelier_legs_evidence = {&atelier_surfaces[ATELIER_LEGS], "slot"};
+const struct mk_evidence_surface atelier_legs_evidence = {&atelier_all_surfaces[ATELIER_LEGS],
+                                                          "slot"};
 
 const struct atelier_content atelier_defaults = {
     .gas_limit = 30000000, .flow_bps = 9000, .builder_bps = 200};

@@ -90,8 +90,11 @@ MK_SEQ_DECLARE(intents_entries, intents_entry)
     F(S, intents_entries, intents)
 MK_STRUCT_DECLARE(intents_routed, INTENTS_ROUTED_TABLE)
 
-enum { INTENTS_ROUTED, INTENTS_ROUTES, INTENTS_SURFACES };
+enum { INTENTS_ROUTED, INTENTS_SURFACES };
 extern const struct mk_surface_spec intents_surfaces[INTENTS_SURFACES];
+/** The same, and then those that revisions added. */
+enum { INTENTS_ROUTES = INTENTS_SURFACES, INTENTS_ALL_SURFACES };
+extern const struct mk_surface_spec intents_all_surfaces[INTENTS_ALL_SURFACES];
 extern const struct coa_service intents_service;
 
 /* --- commands, which travel through span_own_put(), and queries ------------------------------- */

@@ -547,7 +547,7 @@ static int router_check(const void *content, struct mk_fault *reterr)
 static int router_new(struct mk_machine **ret, const struct coa_start *start,
                       struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {SOCIETY_OPS("intents", intents_surfaces),
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("intents", intents_all_surfaces),
                                               .query = router_query, .revision = 1,
                                               .revised = router_revised, .caps = router_caps};
     struct span_rules rules = {.cited[SPAN_VOICE] = {{&unseal_surfaces[UNSEAL_POOL], "slot"}},
@@ -592,7 +592,7 @@ const struct coa_service intents_service = {
     .content = {&intents_type, &defaults, "lattices", span_shorten, router_check,
                 society_lattices_complete, .n_added = 2},
     .check_span = society_lattices_check_span,
-    COA_SURFACES(intents_surfaces),
+    COA_SURFACES(intents_all_surfaces),
     .machine = router_new,
     .driver = span_service_driver,
     .values = (const struct mk_type *const[]){&intents_intent_type, &intents_signed_type, NULL},

@@ -68,7 +68,7 @@ static int commands_fetch(struct coa_tool *t, struct mk_bond **ret_bond, struct 
         status = society_bind_found(t, "ledger", ret_bond);
     if (status != 0)
         return status;
-    rv = mk_map_lookup_wait(*ret_bond, &ledger_surfaces[LEDGER_INTENTS], MK_ID_BYTES(&intent),
+    rv = mk_map_lookup_wait(*ret_bond, &ledger_all_surfaces[LEDGER_INTENTS], MK_ID_BYTES(&intent),
                             t->max_age_ms, coa_tool_left_ms(t), &value, &t->arena, &fault);
     if (rv == MK_ENOTFOUND)
         mk_fault(&fault, rv,
@@ -113,7 +113,7 @@ static int commands_attestation(struct coa_tool *t, struct mk_bond *bond,
     uint64_t at = 0;
     int rv = 0;
 
-    mk_feed_open(bond, &feed, &ledger_surfaces[LEDGER_ATTESTATIONS], NULL, NULL, NULL);
+    mk_feed_open(bond, &feed, &ledger_all_surfaces[LEDGER_ATTESTATIONS], NULL, NULL, NULL);
     while (rv == 0 && at < index)
         rv = mk_feed_next_wait(feed, &item, &at, coa_tool_left_ms(t), &t->arena, &fault);
     mk_feed_close(feed);

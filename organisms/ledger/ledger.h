@@ -76,8 +76,11 @@ MK_STRUCT_DECLARE(ledger_attest, LEDGER_ATTEST_TABLE)
 #define LEDGER_COMMAND_TABLE(F, S) F(S, Attest, 0, ledger_attest, attest) /* revision 1 */
 MK_ENUM_DECLARE(ledger_command, LEDGER_COMMAND_TABLE)
 
-enum { LEDGER_SHARED, LEDGER_BALANCES, LEDGER_INTENTS, LEDGER_ATTESTATIONS, LEDGER_SURFACES };
+enum { LEDGER_SHARED, LEDGER_BALANCES, LEDGER_SURFACES };
 extern const struct mk_surface_spec ledger_surfaces[LEDGER_SURFACES];
+/** The same, and then those that revisions added. */
+enum { LEDGER_INTENTS = LEDGER_SURFACES, LEDGER_ATTESTATIONS, LEDGER_ALL_SURFACES };
+extern const struct mk_surface_spec ledger_all_surfaces[LEDGER_ALL_SURFACES];
 extern const struct coa_service ledger_service;
 
 #ifdef __cplusplus

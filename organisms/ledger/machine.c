@@ -305,8 +305,9 @@ int ledger_check(const void *content, struct mk_fault *reterr)
 int ledger_machine_new(struct mk_machine **ret, const struct coa_start *start,
                        struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {SOCIETY_OPS("ledger", ledger_surfaces), .revision = 1,
-                                              .revised = machine_revised, .caps = machine_caps};
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("ledger", ledger_all_surfaces),
+                                              .revision = 1, .revised = machine_revised,
+                                              .caps = machine_caps};
     struct span_rules rules = {.cited[SPAN_VOICE] = {tally_evidence},
                                .key = machine_observe,
                                .metrics = machine_metrics,

@@ -10,7 +10,7 @@ const struct coa_service ledger_service = {
                 society_lattices_complete, .n_added = 2},
     .settings = {&lattice_settings_type},
     .check_span = society_lattices_check_span,
-    COA_SURFACES(ledger_surfaces),
+    COA_SURFACES(ledger_all_surfaces),
     .machine = ledger_machine_new,
     .driver = ledger_driver_new,
     .commands = ledger_commands,

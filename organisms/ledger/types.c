@@ -15,9 +15,14 @@ MK_STRUCT_DEFINE(ledger_attestation, "SharedAttestation", LEDGER_ATTESTATION_TAB
 MK_STRUCT_DEFINE(ledger_attest, "LedgerAttest", LEDGER_ATTEST_TABLE)
 MK_ENUM_DEFINE(ledger_command, "LedgerCommand", LEDGER_COMMAND_TABLE)
 
-const struct mk_surface_spec ledger_surfaces[LEDGER_SURFACES] = {
-    {MK_SURFACE_MAP, "shared", &society_at_type, &ledger_shared_type},
-    {MK_SURFACE_MAP, "balances", &ledger_account_type, &ledger_balance_type},
+#define FIRST_SURFACES                                                         \
+    {MK_SURFACE_MAP, "shared", &society_at_type, &ledger_shared_type},         \
+    {                                                                          \
+        MK_SURFACE_MAP, "balances", &ledger_account_type, &ledger_balance_type \
+    }
+const struct mk_surface_spec ledger_surfaces[LEDGER_SURFACES] = {FIRST_SURFACES};
+const struct mk_surface_spec ledger_all_surfaces[LEDGER_ALL_SURFACES] = {
+    FIRST_SURFACES,
     {MK_SURFACE_MAP, "intents", &mk_id_type, &ledger_intent_type, .since = 1},
     {MK_SURFACE_STREAM, "attestations", NULL, &ledger_attestation_type, .since = 1},
 };

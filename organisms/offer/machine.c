@@ -262,8 +262,8 @@ int offer_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
 {
     static const struct lattice_rules rules = {.name = "offer",
                                                .version = 1,
-                                               .surfaces = offer_surfaces,
-                                               .n_surfaces = OFFER_SURFACES,
+                                               .surfaces = offer_all_surfaces,
+                                               .n_surfaces = OFFER_ALL_SURFACES,
                                                .result = OFFER_OUTCOMES,
                                                .command = &offer_command_type,
                                                .apply = machine_apply,

@@ -81,8 +81,11 @@ MK_SEQ_DECLARE(offer_routes, mk_evidence_pointer)
     F(S, lattice_legs, legs)
 MK_STRUCT_DECLARE(offer_routed, OFFER_ROUTED_TABLE)
 
-enum { OFFER_BIDS, OFFER_OUTCOMES, OFFER_ROUTED, OFFER_SURFACES };
+enum { OFFER_BIDS, OFFER_OUTCOMES, OFFER_SURFACES };
 extern const struct mk_surface_spec offer_surfaces[OFFER_SURFACES];
+/** The same, and then those that revisions added. */
+enum { OFFER_ROUTED = OFFER_SURFACES, OFFER_ALL_SURFACES };
+extern const struct mk_surface_spec offer_all_surfaces[OFFER_ALL_SURFACES];
 /** `outcomes` and `routed` as evidence, whose clock is the slot. */
 extern const struct mk_evidence_surface offer_evidence, offer_routed_evidence;
 

@@ -31,7 +31,7 @@ const struct coa_service offer_service = {
     .content = {&offer_content_type, &offer_defaults, "clock key open_ms close_ms done_ms",
                 .check = service_check, .n_added = OFFER_CONTENT_ADDED},
     .settings = {&lattice_settings_type},
-    COA_SURFACES(offer_surfaces),
+    COA_SURFACES(offer_all_surfaces),
     .machine = offer_machine_new,
     .driver = offer_driver_new,
     .command = &offer_command_type,

@@ -20,10 +20,16 @@ MK_STRUCT_DEFINE(offer_routed, "RoutedLegs", OFFER_ROUTED_TABLE)
 MK_STRUCT_DEFINE(offer_route, "OfferRoute", OFFER_ROUTE_TABLE)
 MK_ENUM_DEFINE(offer_command, "OfferCommand", OFFER_COMMAND_TABLE)
 
-const struct mk_surface_spec offer_surfaces[OFFER_SURFACES] = {
-    {MK_SURFACE_STREAM, "bids", NULL, &offer_bids_type, LATTICE_RETAINED},
-    {MK_SURFACE_STREAM, "outcomes", NULL, &offer_outcome_type, LATTICE_RETAINED},
+#define FIRST_SURFACES                                                             \
+    {MK_SURFACE_STREAM, "bids", NULL, &offer_bids_type, LATTICE_RETAINED},         \
+    {                                                                              \
+        MK_SURFACE_STREAM, "outcomes", NULL, &offer_outcome_type, LATTICE_RETAINED \
+    }
+const struct mk_surface_spec offer_surfaces[OFFER_SURFACES] = {FIRST_SURFACES};
+const struct mk_surface_spec offer_all_surfaces[OFFER_ALL_SURFACES] = {
+    FIRST_SURFACES,
     {MK_SURFACE_STREAM, "routed", NULL, &offer_routed_type, LATTICE_RETAINED, .since = 1},
 };
 const struct mk_evidence_surface offer_evidence = {&offer_surfaces[OFFER_OUTCOMES], "slot"};
-const struct mk_evidence_surface offer_routed_evidence = {&offer_surfaces[OFFER_ROUTED], "slot"};
+const struct mk_evidence_surface offer_routed_evidence = {&offer_all_surfaces[OFFER_ROUTED],
+                                                          "slot"};

@@ -189,8 +189,8 @@ int tally_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
 {
     static const struct lattice_rules rules = {.name = "tally",
                                                .version = 1,
-                                               .surfaces = tally_surfaces,
-                                               .n_surfaces = TALLY_SURFACES,
+                                               .surfaces = tally_all_surfaces,
+                                               .n_surfaces = TALLY_ALL_SURFACES,
                                                .result = TALLY_ATTESTATIONS,
                                                .command = &tally_command_type,
                                                .apply = machine_apply,

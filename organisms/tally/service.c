@@ -31,7 +31,7 @@ const struct coa_service tally_service = {
                 "clock atelier relay chain_id settlement threshold signers confirmations",
                 .check = service_check, .n_added = TALLY_CONTENT_ADDED},
     .settings = {&tally_settings_type, .check = service_check_settings},
-    COA_SURFACES(tally_surfaces),
+    COA_SURFACES(tally_all_surfaces),
     .machine = tally_machine_new,
     .driver = tally_driver_new,
     .command = &tally_command_type,

@@ -77,8 +77,11 @@ MK_STRUCT_DECLARE(tally_release, TALLY_RELEASE_TABLE)
 /** What the signers of tally and of the ledger sign, and the escrow verifies. */
 struct evm_word tally_release_digest(const struct tally_release *r);
 
-enum { TALLY_REFUNDS, TALLY_ATTESTATIONS, TALLY_CREDITS, TALLY_SURFACES };
+enum { TALLY_REFUNDS, TALLY_ATTESTATIONS, TALLY_SURFACES };
 extern const struct mk_surface_spec tally_surfaces[TALLY_SURFACES];
+/** The same, and then those that revisions added. */
+enum { TALLY_CREDITS = TALLY_SURFACES, TALLY_ALL_SURFACES };
+extern const struct mk_surface_spec tally_all_surfaces[TALLY_ALL_SURFACES];
 /** `refunds` and `credits` as evidence, whose clock is the slot. */
 extern const struct mk_evidence_surface tally_evidence, tally_credits_evidence;
 

@@ -22,10 +22,16 @@ MK_STRUCT_DEFINE(tally_take_legs, "TallyTakeLegs", TALLY_TAKE_LEGS_TABLE)
 MK_STRUCT_DEFINE(tally_attest_legs, "AttestLegs", TALLY_ATTEST_LEGS_TABLE)
 MK_ENUM_DEFINE(tally_command, "TallyCommand", TALLY_COMMAND_TABLE)
 
-const struct mk_surface_spec tally_surfaces[TALLY_SURFACES] = {
-    {MK_SURFACE_STREAM, "refunds", NULL, &tally_refund_type, LATTICE_RETAINED},
-    {MK_SURFACE_STREAM, "attestations", NULL, &tally_attestation_type, LATTICE_RETAINED},
+#define FIRST_SURFACES                                                                     \
+    {MK_SURFACE_STREAM, "refunds", NULL, &tally_refund_type, LATTICE_RETAINED},            \
+    {                                                                                      \
+        MK_SURFACE_STREAM, "attestations", NULL, &tally_attestation_type, LATTICE_RETAINED \
+    }
+const struct mk_surface_spec tally_surfaces[TALLY_SURFACES] = {FIRST_SURFACES};
+const struct mk_surface_spec tally_all_surfaces[TALLY_ALL_SURFACES] = {
+    FIRST_SURFACES,
     {MK_SURFACE_STREAM, "credits", NULL, &tally_release_type, LATTICE_RETAINED, .since = 1},
 };
 const struct mk_evidence_surface tally_evidence = {&tally_surfaces[TALLY_REFUNDS], "slot"};
-const struct mk_evidence_surface tally_credits_evidence = {&tally_surfaces[TALLY_CREDITS], "slot"};
+const struct mk_evidence_surface tally_credits_evidence = {&tally_all_surfaces[TALLY_CREDITS],
+                                                           "slot"};

@@ -3,7 +3,7 @@
 
   check_page.py PROGRAM [--keep DIR]
 
-For a complete coalition and for examples/superchain.toml: at 360 px nothing scrolls sideways;
+For a complete coalition and for examples/superchain-1.toml: at 360 px nothing scrolls sideways;
 printed, it is one A4 sheet; every id of the JSON is on it; it loads nothing and runs no script.
 Without Chromium: skipped (77). --keep leaves page, screenshot and PDF in DIR. Speaks TAP.
 """
@@ -22,7 +22,7 @@ ROOT = os.path.dirname(os.path.dirname(HERE))
 PROGRAM = os.path.abspath(sys.argv[1])
 KEEP = sys.argv[3] if sys.argv[2:3] == ['--keep'] else None
 FILES = {'complete': os.path.join(ROOT, 'test', 'program', 'complete.toml'),
-         'example': os.path.join(ROOT, 'examples', 'superchain.toml')}
+         'example': os.path.join(ROOT, 'examples', 'superchain-1.toml')}
 WIDTH = 360
 # The frame is as wide as a phone whatever the least width of the browser's window is.
 FRAME = '''<!DOCTYPE html><meta charset="utf-8"><body style="margin:0">

@@ -18,8 +18,8 @@ static struct offer_router routers[2];
 static void plan_routers(struct rules *r, unsigned n)
 {
     chain_plan(r->plan);
-    for (uint8_t i = 0; i < n; i++)
-        routers[i] = (struct offer_router){{{0xc0, i}}, r->plan->operator_.peer};
+    for (unsigned i = 0; i < n; i++)
+        routers[i] = (struct offer_router){{{0xc0, (uint8_t)i}}, r->plan->operator_.peer};
     r->plan->offer.routers = (struct offer_routers){routers, n};
     r->plan->offer.lattice = (struct mk_opt_id){true, lattice};
     r->plan->atelier.escrow = (struct lattice_opt_address){true, escrow};
