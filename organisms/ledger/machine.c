@@ -302,8 +302,8 @@ int ledger_check(const void *content, struct mk_fault *reterr)
     return society_lattices_check(c, reterr);
 }
 
-int ledger_machine_new(struct mk_machine **ret, const struct coa_start *start,
-                       struct mk_fault *reterr)
+int ledger_service_machine(struct mk_machine **ret, const struct coa_start *start,
+                           struct mk_fault *reterr)
 {
     static const struct mk_machine_ops ops = {SOCIETY_OPS("ledger", ledger_all_surfaces),
                                               .revision = 1, .revised = machine_revised,

@@ -11,7 +11,7 @@ const struct coa_service ledger_service = {
     .settings = {&lattice_settings_type},
     .check_span = society_lattices_check_span,
     COA_SURFACES(ledger_all_surfaces),
-    .machine = ledger_machine_new,
+    .machine = ledger_service_machine,
     .driver = ledger_driver_new,
     .commands = ledger_commands,
     .metrics = ledger_metrics,
