@@ -259,7 +259,7 @@ int society_new(struct coa_tool *t)
     struct founding f = {.arena = &t->arena};
     struct membership m = {t->loop, .state.name = MK_STR("founder")};
     struct mk_fault fault;
-    int status = society_name(t, &f.name, "NAME");
+    int rv, status = society_name(t, &f.name, "NAME");
 
     if (status == 0)
         status = society_place(t, &f.place);
@@ -270,12 +270,12 @@ int society_new(struct coa_tool *t)
     credentials_key_draw(t->loop, &f.operator_);
     f.contact = mk_arena_printf(&t->arena, "%s@%s", MK_HEX(&f.node.peer), f.place.at);
     m.state.nearby = society_nearby(&f.node.peer, f.place.listen, &t->arena);
-    status = coa_tool_fail(t, found_charter(&m.charter, &f, &fault), &fault);
-    if (status == 0)
-        status = coa_tool_fail(t, found_write(&m, &f, &fault), &fault);
-    if (status == 0)
-        status = society_write_node_file(t, &m, &f.place, true);
-    if (status == 0)
+    rv = found_charter(&m.charter, &f, &fault);
+    if (rv == 0)
+        rv = found_write(&m, &f, &fault);
+    status =
+        rv != 0 ? coa_tool_fail(t, rv, &fault) : society_write_node_file(t, &m, &f.place, true);
+    if (rv == 0 && status == 0)
         found_print(t, &m, &f);
     mk_key_done(&f.node);
     mk_key_done(&f.operator_);

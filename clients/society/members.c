@@ -107,7 +107,7 @@ static void members_list(struct coa_tool *t, const struct membership *m,
 
     for (size_t i = 0; i < hosts.n; i++)
         json_array_append_new(rows, members_host(&hosts.v[i]));
-    for (size_t i = 0; i < r->n; i++) {
+    for (size_t i = 0; r->v != NULL && i < r->n; i++) {
         const struct society_record *x = &r->v[i];
 
         if (!(x->host && society_record_admits(x, now_s)) &&

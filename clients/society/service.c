@@ -77,10 +77,9 @@ const char *society_program(struct mk_arena *a)
 #define HELP_LISTEN "--listen: Where the node listens (all addresses, at that port)"
 #define HELP_EXPIRES "--expires: How long the invitation can be used (7d)"
 #define HELP_OUT "-o: The invitation's file (NAME.invite)"
-#define HELP_ACCEPT                                                                              \
-    "--yes: Accept without being asked",                                                         \
-        "--expect: End with 1 unless the society has this fingerprint, or one that begins with " \
-        "these 16 or more digits",                                                               \
+#define HELP_ACCEPT                                                                        \
+    "--yes: Accept without being asked",                                                   \
+        "--expect: End with 1 unless the fingerprint begins with these 16 or more digits", \
         HELP_TIMEOUT
 #define HELP_TIMEOUT "--timeout: Seconds to wait for the founder's host (10)"
 

@@ -6,7 +6,7 @@
 
 static struct mk_bytes charter_text(const struct membership_files *files, struct mk_str name)
 {
-    for (size_t i = 0; i < files->n; i++) {
+    for (size_t i = 0; files != NULL && i < files->n; i++) {
         if (mk_str_eq(files->v[i].name, name))
             return mk_str_bytes(files->v[i].text);
     }

@@ -4,7 +4,7 @@
 #include <string.h>
 
 /* A renewal carries at most one consent and one proposal for each host and committee. */
-#define PROPOSALS_MAX (MEMBERSHIP_HOSTS_MAX * MK_TICKETS_MAX)
+#define PROPOSALS_MAX ((size_t)MEMBERSHIP_HOSTS_MAX * MK_TICKETS_MAX)
 
 MK_STRUCT_DEFINE(membership_file, "SocietyFile", MEMBERSHIP_FILE_TABLE)
 MK_SEQ_DEFINE(membership_files, membership_file, MK_TICKETS_MAX + 1, 0)

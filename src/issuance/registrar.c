@@ -119,8 +119,8 @@ int mk_signer_grant(struct mk_issuer_signer *s, struct mk_buf *out,
     struct mk_grant g = {0};
     int rv = mk_signer_judge_denied(s, asker, reterr);
 
-    if (rv == 0 && s->registrar == NULL)
-        rv = mk_fault(reterr, MK_EREFUSED, "it takes no applications");
+    if (s->registrar == NULL)
+        return mk_fault(reterr, MK_EREFUSED, "it takes no applications");
     if (rv == 0)
         rv = s->registrar->decide(s->registrar, &g, asker, application, &arena, reterr);
     for (*ret_n = 0; rv == 0 && *ret_n < g.n_tickets; ++*ret_n) {

@@ -181,7 +181,7 @@ def stranger(team):
         assert '--scope write' in door.fails('refused', 'post_task', text='Let me in')['what']
         assert traces()['can'] == ['read'] and '--scope write' in traces()['why_not']
         (team.folder / 'stranger/tickets/read').unlink()
-        issue('write')
+        issue('read write')
         until(lambda: 'post_task' in traces()['can'], 'the ticket')
 
 
