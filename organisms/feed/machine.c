@@ -3,7 +3,10 @@
 
 #include "sources/venue.h"
 
+#include <mosaik/crypto.h>
 #include <mosaik/roster.h>
+
+#include <string.h>
 
 struct feed_machine {
     struct mk_machine machine;
@@ -54,6 +57,76 @@ static int machine_depth(const struct feed_machine *m, struct mk_apply *a, struc
     return 0;
 }
 
+static int machine_pending(struct mk_apply *a, struct feed_pending *p)
+{
+    struct mk_b32 hash;
+
+    mk_keccak256(hash.b, p->raw);
+    if (memcmp(&hash, &p->hash, sizeof hash) != 0)
+        return mk_refuse(a, "hash: not that of the transaction");
+    p->seq = mk_surface_index(mk_apply_surfaces(a), 0) + 1;
+    mk_apply_append(a, 0, p);
+    return 0;
+}
+
+/** Reads an item of `logs` without its logs. False: it is not retained. */
+static bool machine_block_at(struct feed_block *ret, struct mk_apply *a, uint64_t seq)
+{
+    struct mk_arena arena = {0};
+    struct mk_bytes item;
+    const bool found = seq != 0 && mk_stream_get(mk_apply_surfaces(a), 0, seq, &item) == 0 &&
+                       mk_decode(ret, &feed_block_type, item, &arena, NULL) == 0;
+
+    ret->logs = (struct feed_logs){0};
+    mk_arena_done(&arena);
+    return found;
+}
+
+/* The items that stand form a stack, linked by `previous` and ordered by number and part. A block
+ * that it lacks goes on top, after all that would stand above it is retracted. */
+static int machine_logs(struct mk_apply *a, struct feed_block *b)
+{
+    struct feed_block item = {0}, gone[FEED_DEPTH_BLOCKS];
+    uint64_t length = mk_surface_index(mk_apply_surfaces(a), 0), top = length;
+    bool replaces = false;
+    size_t n = 0;
+
+    if (b->removed || mk_encoded_len(&feed_block_type, b) > MK_VALUE_MAX - 2 * sizeof(mk_u128_d))
+        return mk_refuse(a,
+                         "logs: a block is told in parts that fit an item, and never as removed");
+    if (machine_block_at(&item, a, top) && item.removed)
+        top = item.previous;
+    for (; machine_block_at(&item, a, top) && item.number >= b->number; top = item.previous) {
+        if (memcmp(&item.hash, &b->hash, sizeof b->hash) == 0) {
+            if (item.part < b->part)
+                break;
+            mk_refuse(a, "block: known");
+            return MK_ESTALE;
+        }
+        replaces |= item.number == b->number;
+        if (n == 0 || gone[n - 1].number != item.number) {
+            if (n == MK_COUNT(gone))
+                return mk_refuse(a, "block: more than %u back", FEED_DEPTH_BLOCKS);
+            gone[n++] =
+                (struct feed_block){b->timestamp_ms, item.number, item.hash, .removed = true};
+        }
+        gone[n - 1].previous = item.previous;
+    }
+    if (b->logs.n == 0 && !replaces) {
+        mk_refuse(a, "block: it changes nothing");
+        return MK_ESTALE;
+    }
+    for (size_t i = 0; i < n; i++) {
+        gone[i].seq = ++length;
+        mk_apply_append(a, 0, &gone[i]);
+    }
+    b->previous = top;
+    b->seq = length + 1;
+    if (b->logs.n > 0)
+        mk_apply_append(a, 0, b);
+    return 0;
+}
+
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
     const struct feed_machine *m = MACHINE_OF(base);
@@ -65,6 +138,10 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
     c = mk_decode_in(mk_apply_arena(a), &feed_command_type, command);
     if (c == NULL || c->tag != m->content.datum.tag)
         return mk_refuse(a, "command: not a %s", m->stream.value->name);
+    if (c->tag == feed_command_Logs)
+        return machine_logs(a, &c->u.logs);
+    if (c->tag == feed_command_Pending)
+        return machine_pending(a, &c->u.pending);
     return c->tag == feed_command_Record ? machine_record(m, a, &c->u.record)
                                          : machine_depth(m, a, &c->u.depth);
 }

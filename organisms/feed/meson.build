@@ -1,4 +1,4 @@
-organisms_src += files('audit.c', 'book.c', 'disk/archive.c', 'driver.c', 'machine.c', 'reader.c',
+organisms_src += files('audit.c', 'book.c', 'chain.c', 'disk/archive.c', 'driver.c', 'machine.c', 'reader.c',
   'service.c', 'types.c')
 organisms_headers += 'feed/feed.h'
-organisms_live += {'feed_service': files('test/live_feed.py')}
+organisms_live += {'feed_service': files('test/live_feed.py'), 'feed_chain': files('test/live_chain.py')}

@@ -1,5 +1,6 @@
 /* reader.c - `feed read`: prints a FeedCommand in JSON whenever the source has changed. */
 #include "feed/book.h"
+#include "feed/chain.h"
 #include "feed/internal.h"
 
 #include "sources/fetch.h"
@@ -30,6 +31,7 @@ struct reader {
     struct mk_http_call snapshot;
     bool fetching;
     uint64_t updated_ms;
+    struct feed_chain chain;
 };
 
 static void reader_print(struct reader *r, const struct feed_command *c)
@@ -244,6 +246,17 @@ static void reader_start_book(struct reader *r)
     sources_wake_in(&r->program.reader, &r->interval, 0);
 }
 
+/* --- chains --- */
+
+static void reader_chain_found(struct feed_chain *c, const struct feed_command *command)
+{
+    struct reader *r = READER_OF(c, chain);
+
+    /* Only the machine has a use for a block without logs. */
+    if (r->program.driven || command->tag != feed_command_Logs || command->u.logs.logs.n > 0)
+        reader_print(r, command);
+}
+
 /* --- the command --- */
 
 static void reader_give_up(struct mk_timer *t)
@@ -260,9 +273,12 @@ int feed_read(struct coa_tool *t)
     if (status != 0)
         return status;
     r.source = (struct sources_source){&r.program.reader, &r.content.from};
+    r.chain = (struct feed_chain){&r.source, &r.content, reader_chain_found};
     r.program.first = &r.source;
     if (r.content.datum.tag == feed_datum_Depth)
         reader_start_book(&r);
+    else if (r.content.datum.tag != feed_datum_Record)
+        feed_chain_start(&r.chain, &t->arena);
     else
         status = coa_tool_fail(t, reader_start_records(&r, &fault), &fault);
     if (r.program.once)
@@ -272,6 +288,7 @@ int feed_read(struct coa_tool *t)
     mk_timer_stop(&r.give_up);
     mk_timer_stop(&r.interval);
     sources_fetch_stop(&r.fetch);
+    feed_chain_stop(&r.chain);
     sources_link_stop(&r.link);
     reader_forget_book(&r.link);
     return status == 0 && r.program.once && !r.printed

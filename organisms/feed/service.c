@@ -1,7 +1,10 @@
 /* service.c - the feed as a service (coalition/service.h), and the rules of its content. */
 #include "feed/internal.h"
 
+#include "evm/evm.h"
 #include "sources/form.h"
+
+#include <string.h>
 
 #define DEFAULT_LEVELS 20
 
@@ -14,6 +17,7 @@ static const struct feed_content defaults = {
 
 static int service_shorten(struct coa_tree *table, struct mk_fault *reterr)
 {
+    sources_move_keys(table, "logs pending", "datum");
     sources_move_keys(table, "surface keep_body signature", "datum.record");
     sources_move_keys(table, "base quote scale size_scale levels", "datum.depth");
     if (coa_tree_at(table, "datum.depth") != NULL)
@@ -31,12 +35,42 @@ static void service_complete(void *value, struct coa_tree *table)
         c->interval_ms = c->from.u.http.interval_ms;
 }
 
+static bool service_is_signature(struct mk_str text)
+{
+    return text.n > 2 && text.p[text.n - 1] == ')' && memchr(text.p, '(', text.n) != NULL &&
+           memchr(text.p, ' ', text.n) == NULL;
+}
+
+static const char *service_chain_rule(const struct feed_content *c)
+{
+    const struct feed_filter *f = &c->datum.u.logs;
+    const bool logs = c->datum.tag == feed_datum_Logs;
+    struct evm_address address;
+
+    if (c->from.tag != sources_from_Http || c->from.u.http.credential.some)
+        return "a chain is read at the `url` of a node that needs no credential";
+    if ((logs ? f->chain_id : c->datum.u.pending.chain_id) == 0)
+        return "a chain needs its chain_id";
+    for (size_t i = 0; logs && i < f->addresses.n; i++) {
+        if (evm_address_parse(&address, f->addresses.v[i], NULL) != 0 ||
+            f->addresses.v[i].p[1] != 'x')
+            return "an address is 0x and 40 hex digits, with a right checksum if it has capitals";
+    }
+    for (size_t i = 0; logs && i < f->events.n; i++) {
+        if (!service_is_signature(f->events.v[i]))
+            return "an event is a signature without names or spaces, like Sync(uint112,uint112)";
+    }
+    return NULL;
+}
+
 static const char *service_rule(const struct feed_content *c)
 {
     uint32_t from = c->from.tag;
 
     if (c->interval_ms < FEED_INTERVAL_MIN_MS)
         return "the interval is at least 100 ms";
+    if (c->datum.tag == feed_datum_Logs || c->datum.tag == feed_datum_Pending)
+        return service_chain_rule(c);
     if (c->datum.tag == feed_datum_Depth) {
         if (from != sources_from_Cex || c->from.u.cex.venue.tag == sources_venue_KrakenV1)
             return "a book needs a `venue`, which is binance, coinbase or kraken";
@@ -82,7 +116,7 @@ static const struct coa_command commands[] = {
     {"feed read", "ORGANISM [--once] [--settings FILE] [--counts]",
      "Read a feed's source and print what would be committed.\nIt prints one JSON object a line. "
      "Nodes run it by themselves.",
-     "Record; Depth; source, state, why", feed_read,
+     "Record; Depth; Logs; Pending; source, state, why", feed_read,
      (const char *const[]){"--once: Stop after the first item",
                            "--settings: A node's settings, for `resolve`, `headers` and `archive`",
                            "--counts: Also print the counts of messages each second", NULL},
@@ -106,7 +140,8 @@ const struct coa_service feed_service = {
     .surfaces = service_surfaces,
     .machine = feed_machine_new,
     .driver = feed_driver_new,
-    .values = (const struct mk_type *const[]){&feed_record_type, &feed_depth_type, NULL},
+    .values = (const struct mk_type *const[]){&feed_record_type, &feed_depth_type, &feed_block_type,
+                                              &feed_pending_type, NULL},
     .commands = commands,
     .metrics = feed_metrics,
     .command = &feed_command_type,

@@ -3,8 +3,14 @@
 
 #include <string.h>
 
+#define FILTER_MAX 256u
+#define PART_LOGS_MAX 256u
+
 MK_STRUCT_DEFINE(feed_records, "Record", FEED_RECORDS_TABLE)
 MK_STRUCT_DEFINE(feed_market, "Depth", FEED_MARKET_TABLE)
+MK_SEQ_DEFINE(feed_texts, mk_text, FILTER_MAX, 0)
+MK_STRUCT_DEFINE(feed_filter, "Logs", FEED_FILTER_TABLE)
+MK_STRUCT_DEFINE(feed_mempool, "Pending", FEED_MEMPOOL_TABLE)
 MK_ENUM_DEFINE(feed_datum, "Datum", FEED_DATUM_TABLE)
 MK_STRUCT_DEFINE(feed_content, "FeedContent", FEED_CONTENT_TABLE)
 MK_BLOB_DEFINE(feed_body, FEED_BODY_MAX)
@@ -17,6 +23,11 @@ MK_SEQ_DEFINE(feed_levels, feed_level, FEED_LEVELS_MAX, 0)
 MK_STRUCT_DEFINE(feed_instant, "AlmanacInstant", FEED_INSTANT_TABLE)
 MK_OPTION_DEFINE(feed_opt_instant, feed_instant)
 MK_STRUCT_DEFINE(feed_depth, "DepthSnapshot", FEED_DEPTH_TABLE)
+MK_SEQ_DEFINE(feed_topics, mk_b32, FEED_TOPICS_MAX, 0)
+MK_STRUCT_DEFINE(feed_log, "ChainLog", FEED_LOG_TABLE)
+MK_SEQ_DEFINE(feed_logs, feed_log, PART_LOGS_MAX, 0)
+MK_STRUCT_DEFINE(feed_block, "BlockLogs", FEED_BLOCK_TABLE)
+MK_STRUCT_DEFINE(feed_pending, "PendingTransaction", FEED_PENDING_TABLE)
 MK_ENUM_DEFINE(feed_command, "FeedCommand", FEED_COMMAND_TABLE)
 
 struct mk_surface_spec feed_surface(const struct feed_datum *datum, struct mk_arena *a)
@@ -28,6 +39,12 @@ struct mk_surface_spec feed_surface(const struct feed_datum *datum, struct mk_ar
 
         price_feed_surfaces(&(struct coa_pairs){&pair, 1}, &spec, a);
         spec.value = &feed_depth_type;
+    } else if (datum->tag == feed_datum_Logs) {
+        spec.name = "logs";
+        spec.value = &feed_block_type;
+    } else if (datum->tag == feed_datum_Pending) {
+        spec.name = "pending";
+        spec.value = &feed_pending_type;
     } else {
         spec.name = mk_arena_str(a, datum->u.record.surface).p;
     }
