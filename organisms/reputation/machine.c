@@ -108,6 +108,9 @@ static int machine_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
         break;
     case reputation_rule_Served:
         return reputation_served_hear(r, s, d) ? MK_ENOTFOUND : MK_ELIMIT;
+    case reputation_rule_Landed:
+        reputation_landed_hear(r, s, d);
+        break;
     }
     return MK_ENOTFOUND;
 }
@@ -206,6 +209,10 @@ static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s
         mk_caps_put(io, society_rolling_cap("rights_to_rate", r->deals.n, SOCIETY_KEYS_MAX));
         mk_caps_put(io, society_rolling_cap("waiting_statements", r->waiting.n, SOCIETY_KEYS_MAX));
     }
+    if (r->slots.type != NULL) {
+        mk_caps_put(io, society_rolling_cap("slots", r->slots.n, REPUTATION_SLOTS_MAX));
+        mk_caps_put(io, society_rolling_cap("open_bids", r->bids.n, REPUTATION_SLOTS_MAX));
+    }
     if (r->grants.type != NULL)
         mk_caps_put(io, society_rolling_cap("grants", r->grants.n, SOCIETY_KEYS_MAX));
 }
@@ -246,6 +253,9 @@ static void machine_init_rule(struct reputation_machine *r)
         break;
     case reputation_rule_Served:
         reputation_served_init(r);
+        break;
+    case reputation_rule_Landed:
+        reputation_landed_init(r);
         break;
     }
 }

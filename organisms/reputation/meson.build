@@ -1,4 +1,4 @@
-organisms_src += files('cards.c', 'commands.c', 'machine.c', 'ratings.c', 'rounds.c', 'scores.c',
+organisms_src += files('cards.c', 'commands.c', 'landed.c', 'machine.c', 'ratings.c', 'rounds.c', 'scores.c',
                        'served.c', 'service.c', 'types.c')
 organisms_headers += 'reputation/reputation.h'
 organisms_vectors += files('test/vectors.c')

@@ -23,7 +23,8 @@ extern "C" {
     F(S, Share, 2)                  \
     F(S, Trust, 3)                  \
     F(S, Elo, 4)                    \
-    F(S, Served, 5)
+    F(S, Served, 5)                 \
+    F(S, Landed, 6)
 MK_CHOICE_DECLARE(reputation_rule, REPUTATION_RULE_TABLE)
 MK_SEQ_DECLARE(reputation_seeds, mk_id) /* sorted */
 

@@ -1,4 +1,4 @@
-/* scores.c - the arithmetic of the six rules (reputation.h). */
+/* scores.c - the arithmetic of the rules (reputation.h). */
 #include "reputation/reputation.h"
 
 #include "society/numbers.h"

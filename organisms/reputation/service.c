@@ -4,15 +4,25 @@
 #define JUDGED (1u << SPAN_VOICE | 1u << SPAN_JUDGE)
 #define RATED (1u << SPAN_VOICE | 1u << SPAN_MARKET)
 
+static size_t service_count(const struct reputation *c, enum span_role role)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < c->frame.members.n; i++)
+        n += c->frame.members.v[i].role == role;
+    return n;
+}
+
 static int service_check(const void *content, struct mk_fault *reterr)
 {
     static const unsigned roles[] = {
-        [reputation_rule_Brier] = JUDGED, [reputation_rule_Log] = JUDGED,
-        [reputation_rule_Share] = RATED,  [reputation_rule_Trust] = RATED,
-        [reputation_rule_Elo] = JUDGED,   [reputation_rule_Served] = 1u << SPAN_MARKET};
+        [reputation_rule_Brier] = JUDGED,         [reputation_rule_Log] = JUDGED,
+        [reputation_rule_Share] = RATED,          [reputation_rule_Trust] = RATED,
+        [reputation_rule_Elo] = JUDGED,           [reputation_rule_Served] = 1u << SPAN_MARKET,
+        [reputation_rule_Landed] = JUDGED | RATED};
     const struct reputation *c = content;
 
-    if (c->rule > reputation_rule_Served)
+    if (c->rule >= MK_COUNT(roles))
         return mk_fault(reterr, MK_EMALFORMED, "rule: there is no such rule");
     if (c->frame.window == 0)
         return mk_fault(reterr, MK_EMALFORMED, "frame.window: a round needs a window above 0");
@@ -25,6 +35,11 @@ static int service_check(const void *content, struct mk_fault *reterr)
     if ((c->rule == reputation_rule_Trust) != (c->seeds.n > 0))
         return mk_fault(reterr, MK_EMALFORMED,
                         "rule = \"trust\" and seeds go together; state both or neither");
+    if (c->rule == reputation_rule_Landed &&
+        (service_count(c, SPAN_JUDGE) > 1 || service_count(c, SPAN_MARKET) > 1))
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "rule = \"landed\" scores one lattice: name its offer as judge and its "
+                        "tally as market");
     return span_check_roles(&c->frame, roles[c->rule], reterr);
 }
 

@@ -2,7 +2,7 @@
  *
  *   machine.c  which rule hears what; brier, log and elo    rounds.c  samples, scores and ranks
  *   ratings.c  share and trust                              cards.c   the map `scores`
- *   served.c   providers of a Compute module
+ *   served.c   providers of a Compute module                 landed.c  searchers
  *
  * The round is the frame's case with the empty key. Under `served` each grant is a case too. */
 #ifndef ORGANISMS_REPUTATION_STATE_H
@@ -32,6 +32,7 @@ MK_STRUCT_DECLARE(reputation_signer, REPUTATION_SIGNER_TABLE)
     F(S, mk_u64, deficit) /* below the prior, in 2^-16 basis points */
 MK_STRUCT_DECLARE(reputation_former, REPUTATION_FORMER_TABLE)
 #define REPUTATION_FORMER_MAX 4096u
+#define REPUTATION_SLOTS_MAX 4096u /* of a lattice that are remembered, and bids that wait */
 
 #define REPUTATION_PROGRESS_TABLE(F, S)                                            \
     F(S, mk_bool, in_round)                                                        \
@@ -49,6 +50,7 @@ struct reputation_machine {
     struct society_questions questions;     /* brier, log */
     struct coa_table deals, waiting, edges; /* share, trust */
     struct coa_table grants;                /* served */
+    struct coa_table slots, bids;           /* landed */
 };
 
 /* rounds.c */
@@ -92,6 +94,11 @@ void reputation_served_init(struct reputation_machine *r);
 bool reputation_served_hear(struct reputation_machine *r, struct span *s,
                             const struct span_datum *d);
 void reputation_served_end(struct reputation_machine *r, struct span *s, struct mk_bytes grant);
+
+/* landed.c */
+void reputation_landed_init(struct reputation_machine *r);
+void reputation_landed_hear(struct reputation_machine *r, struct span *s,
+                            const struct span_datum *d);
 
 /* machine.c, commands.c */
 int reputation_machine_open(struct mk_machine **ret, const struct coa_start *s,

@@ -1,9 +1,12 @@
-/* test_reputation.c - the six rules, and cards. Numbers are the cheats of spec/society.md. */
+/* test_reputation.c - the seven rules, and cards. Numbers are the cheats of spec/society.md. */
 #include "span/test/bed.h"
 
 #include "compute/compute.h"
 #include "market/market.h"
+#include "offer/offer.h"
 #include "reputation/reputation.h"
+#include "searcher/searcher.h"
+#include "tally/tally.h"
 
 #include <mosaik/standing.h>
 
@@ -439,6 +442,66 @@ static void test_a_provider_is_scored_by_what_its_logs_cover(void **state)
     assert_int_equal(card(provider), 7500);
 }
 
+/* --- searchers -------------------------------------------------------------------------------- */
+
+static struct bed_member auction_bids, auction_outcomes;
+
+/** Voices 0 and 1 bid, and so does a stranger. Without a winner the auction ends Late. */
+static void auction(uint64_t slot, const struct mk_key *winner)
+{
+    const struct offer_entry bids[] = {
+        {{{1}}, voices[0].key.peer}, {{{2}}, voices[1].key.peer}, {{{3}}, b->node.peer}};
+    struct offer_outcome o = {slot, {winner != NULL ? lattice_cause_Done : lattice_cause_Late}};
+
+    if (winner != NULL)
+        o.winner = (struct offer_opt_winner){true, {.searcher = winner->peer, .price = 100}};
+    bed_done(b, bed_say(b, &auction_outcomes, &o));
+    bed_done(b, bed_say(b, &auction_bids, &(struct offer_bids){slot, {bids, MK_COUNT(bids)}}));
+}
+
+static void refund(uint64_t slot, enum tally_why_tag why, unsigned amount)
+{
+    const struct tally_payment payment = {.amount = amount, .why.tag = why};
+
+    bed_done(b, bed_say(b, &source, &(struct tally_refund){slot, .payments = {&payment, 1}}));
+}
+
+static void test_a_searcher_is_scored_by_the_bids_that_tally_paid_out(void **state)
+{
+    const struct mk_evidence_surface intents = {&searcher_surfaces[SEARCHER_INTENTS], "slot"};
+
+    (void)state;
+    bed_start(b, &reputation_service, PLAIN "rule = 'landed'");
+    auction_bids =
+        bed_member(10, (struct mk_evidence_surface){&offer_surfaces[OFFER_BIDS], "slot"});
+    auction_outcomes = bed_member(10, offer_evidence);
+    source = bed_member(11, tally_evidence);
+    bed_done(b, bed_enrol(b, &b->operator_, &auction_bids, SPAN_JUDGE));
+    bed_done(b, bed_enrol(b, &b->operator_, &source, SPAN_MARKET));
+    for (unsigned i = 0; i < 3; i++) {
+        voices[i] = bed_member(i, intents);
+        bed_done(b, bed_enrol(b, &b->operator_, &voices[i], SPAN_VOICE));
+        bed_done(b, bed_say(b, &voices[i], &(struct searcher_intent){1}));
+    }
+    refund(1, tally_why_Builder, 2); /* observed before its auction */
+    auction(1, &voices[0].key);
+    auction(2, &voices[0].key); /* its block never comes */
+    auction(3, &voices[0].key);
+    refund(3, tally_why_Proposer, 99); /* tips alone: the bundle was left out */
+    auction(4, NULL);
+    auction(5, &voices[1].key);
+    refund(5, tally_why_Proposer, 100);
+    auction(6, &voices[0].key);
+    refund(6, tally_why_Order, 90);
+    auction(7, &voices[1].key); /* which waits for tally */
+    end_round();
+    assert_int_equal(card(&voices[0].key), 3333);
+    assert_int_equal(card(&voices[1].key), 2000);
+    assert_int_equal(card(&voices[2].key), NO_CARD);
+    assert_int_equal(card(&b->node), NO_CARD);
+    assert_int_equal(bed_cap(b, "open_bids").used, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -457,6 +520,8 @@ int main(void)
         cmocka_unit_test_teardown(test_trust_ends_with_the_seat, teardown),
         cmocka_unit_test_teardown(test_a_game_moves_both_ratings, teardown),
         cmocka_unit_test_teardown(test_a_provider_is_scored_by_what_its_logs_cover, teardown),
+        cmocka_unit_test_teardown(test_a_searcher_is_scored_by_the_bids_that_tally_paid_out,
+                                  teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
