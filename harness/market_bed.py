@@ -45,11 +45,11 @@ def set_keys(path, **values):
 class Market(contextlib.ExitStack):
     """kinds: {name: (decimals, fee in bps, silent)} of further tokens. Each token has two level pools."""
 
-    def open(self, kinds=None, verbose=False, wallets=3, preset=False):
+    def open(self, kinds=None, verbose=False, wallets=3, preset=False, payload=512, **lattice):
         self.folder = self.enter_context(tempfile.TemporaryDirectory(prefix='coalition-market-'))
         self.slot_s = int(os.environ.get('SLOT', 0)) or slot_seconds(4)
-        self.trial = t = self.enter_context(Trial(self.folder, '--slot', f'{self.slot_s}s', '--payload', 512,
-                                                  wallets=wallets, verbose=verbose))
+        self.trial = t = self.enter_context(Trial(self.folder, '--slot', f'{self.slot_s}s', '--payload', payload,
+                                                  wallets=wallets, verbose=verbose, **lattice))
         if not preset:
             self.make_room(wallets)
         self.chain, self.lattice, self.bots = t.chain, t.file, []
@@ -227,7 +227,8 @@ class Bot(Process):
         super().__init__(market, self.dir / 'log')
         self.name = self.dir.name + '.searcher'
         self.words = words
-        self.contract = ask(*words, '--name', self.name, '--listen', f'127.0.0.1:{free_port()}')['contract'].lower()
+        listen = () if '--beside' in words else ('--listen', f'127.0.0.1:{free_port()}')
+        self.contract = ask(*words, '--name', self.name, *listen)['contract'].lower()
         self.file, self.node = str(self.dir / 'coalition.toml'), str(self.dir / 'node.toml')
 
     def sibling(self, *options, **settings):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`make practice-market`: a chain with two pools, a lattice, and a wallet whose orders leave a trade behind.
+"""`coalition searcher practice`: a chain with two pools, a lattice, and a wallet whose orders leave a trade behind.
 
 It needs the program and anvil on PATH, and nothing of a checkout.
 """

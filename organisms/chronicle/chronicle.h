@@ -192,6 +192,9 @@ int chronicle_draft_parse(struct chronicle_draft *io, const struct mk_id *coalit
 /** Fills in the author and the signature. */
 void chronicle_draft_sign(struct chronicle_draft *io, const struct mk_id *module,
                           const struct mk_key *key);
+/** The same with the key of a network handle, as a driver has it. */
+void chronicle_draft_sign_as(struct chronicle_draft *io, const struct mk_id *module,
+                             const struct mk_network *author);
 /** The AppendFresh of a signed draft, by its author's key. size: the answer to the query "size". */
 struct chronicle_command chronicle_fresh_command(const struct chronicle_draft *d,
                                                  struct mk_bytes size, const struct mk_id *module,

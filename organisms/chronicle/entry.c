@@ -78,6 +78,17 @@ void chronicle_draft_sign_as_member(struct chronicle_draft *io, struct mk_host *
     mk_buf_done(&record);
 }
 
+void chronicle_draft_sign_as(struct chronicle_draft *io, const struct mk_id *module,
+                             const struct mk_network *author)
+{
+    struct mk_buf record = {0};
+
+    io->author = *mk_network_peer(author);
+    entry_record(&record, io);
+    mk_network_sign(author, ENTRY_TAG, module, mk_buf_bytes(&record), &io->author_signature);
+    mk_buf_done(&record);
+}
+
 void chronicle_draft_sign(struct chronicle_draft *io, const struct mk_id *module,
                           const struct mk_key *key)
 {

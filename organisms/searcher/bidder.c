@@ -118,6 +118,15 @@ static void bidder_send(struct searcher_bidder *d)
 void searcher_bidder_offer(struct searcher_bidder *d, evm_wei pay,
                            const struct offer_bundle *bundle)
 {
+    if (bundle != NULL && !searcher_life_allows(d->bot)) {
+        d->bot->round.end = SEARCHER_REFUSED;
+        bundle = NULL;
+        pay = 0;
+    }
+    if (d->bot->shuffle != NULL) {
+        searcher_shuffle_offer(d->bot->shuffle, bundle);
+        return;
+    }
     if (d->slot != d->bot->round.slot) {
         d->slot = d->bot->round.slot;
         d->version = 0;

@@ -2,9 +2,10 @@
  *
  *     head.c -> view.c -> decider.c -> round.c -> bidder.c -> reporter.c        a searcher
  *               view.c -> gateway.c ------------> bidder.c -> reporter.c        a gateway
+ *                         round.c or gateway.c -> shuffle.c -> reporter.c        without a bid
  *     head.c -> maker.c -> decider.c -> maker.c -> standing.c, fills.c          a market maker
  *
- * Beside them run archive.c, price.c, rental.c, trial.c and succession.c. As in
+ * Beside them run archive.c, life.c, price.c, rental.c, trial.c and succession.c. As in
  * lattice/driver.h, each has a step that compares what is with what should be. Only the machine's
  * state outlasts a restart. */
 #ifndef ORGANISMS_SEARCHER_BOT_H
@@ -18,6 +19,7 @@
 #include "searcher/lines.h"
 #include "searcher/machine.h"
 #include "lattice/driver.h"
+#include "zipnet/zipnet.h"
 
 #include <mosaik/process.h>
 
@@ -49,9 +51,18 @@ struct searcher_round {
     bool asking;
     uint64_t asked_ms;
     struct searcher_answer answer;
+    bool repeated;                 /* the answer is that of an earlier slot */
     struct atelier_entries orders; /* that the block will have */
     uint64_t nonce;                /* the account's next one, behind them */
     evm_wei held;                  /* by the contract, behind them */
+    struct mk_arena arena;
+};
+
+/** The last answer that was bid with, which stands for `ahead` more slots. */
+struct searcher_kept {
+    uint64_t slot;  /* 0: none */
+    uint64_t nonce; /* of its first call */
+    struct searcher_answer answer;
     struct mk_arena arena;
 };
 
@@ -116,9 +127,13 @@ struct searcher_bot {
 
     /* From its files. */
     struct mk_str name;
-    struct mk_id stable_id, acl_fp;
+    struct mk_id stable_id, acl_fp, content_hash;
     struct searcher_settings settings;
     const char *folder, *program, *rpc_url;
+    struct zipnet_content zipnet;
+    struct lattice_source zipnet_source;
+    struct mk_addresses zipnet_contacts;
+    struct unseal_content unseal;
     struct offer_content offer;
     struct atelier_content atelier;
     struct tally_content tally;
@@ -132,6 +147,7 @@ struct searcher_bot {
     struct lattice_input *pools;
     struct searcher_head head;
     struct searcher_round round;
+    struct searcher_kept kept;
     struct lattice_proposal observe, report;
     uint64_t reporting; /* the slot of the report that is on its way */
     struct atelier_executor executor;
@@ -150,6 +166,8 @@ struct searcher_bot {
     /* NULL where this bot has none. */
     struct searcher_archive *archive;
     struct searcher_bidder *bidder;
+    struct searcher_shuffle *shuffle;
+    struct searcher_life *life;
     struct searcher_reporter *reporter;
     struct searcher_gateway *gateway;
     struct searcher_price *price;
@@ -203,6 +221,9 @@ bool searcher_head_step(struct searcher_bot *b);
 
 /** Simulates the pool's orders (pool may be NULL), and completes round.view. */
 void searcher_view_begin(struct searcher_bot *b, const struct lattice_item *pool);
+/** A list of a bundle's valid transactions alone; lent from it and from a. */
+struct atelier_list searcher_bundle_list(const struct searcher_bot *b,
+                                         const struct offer_bundle *bundle, struct mk_arena *a);
 /** Simulates valid transactions behind the view's orders. If the head has moved or the node fails,
  * a new view is made instead of the call of `done`. */
 void searcher_simulate(struct searcher_bot *b, const struct offer_bundle *bundle,
@@ -223,7 +244,7 @@ bool searcher_round_observe(struct searcher_bot *b);
 void searcher_round_viewed(struct searcher_bot *b);
 void searcher_round_answered(struct searcher_bot *b);
 void searcher_round_step(struct searcher_bot *b);
-/** MK_ELIMIT: it is too long for the auction. */
+/** MK_ELIMIT: it is too long for the auction, or for the shuffle. */
 int searcher_bundle_check(const struct searcher_bot *b, const struct offer_bundle *bundle,
                           struct mk_fault *reterr);
 
@@ -263,6 +284,21 @@ void searcher_bidder_offer(struct searcher_bidder *d, evm_wei pay,
                            const struct offer_bundle *bundle);
 /** Are the slot's intents complete? */
 bool searcher_bidder_settled(const struct searcher_bidder *d, uint64_t slot);
+
+int searcher_shuffle_open(struct searcher_bot *b, struct mk_fault *reterr);
+void searcher_shuffle_step(struct searcher_shuffle *s);
+void searcher_shuffle_close(struct searcher_shuffle *s);
+/** MK_ELIMIT: no order can carry it. */
+int searcher_shuffle_check(struct searcher_shuffle *s, const struct offer_bundle *bundle,
+                           struct mk_fault *reterr);
+/** As searcher_bidder_offer(), of a bundle that was checked. */
+void searcher_shuffle_offer(struct searcher_shuffle *s, const struct offer_bundle *bundle);
+
+int searcher_life_open(struct searcher_bot *b, struct mk_fault *reterr);
+void searcher_life_step(struct searcher_life *l);
+void searcher_life_close(struct searcher_life *l);
+/** May the bot bid or quote? False, with a trouble, while it is under its floor. */
+bool searcher_life_allows(struct searcher_bot *b);
 
 int searcher_reporter_open(struct searcher_bot *b, struct mk_fault *reterr);
 void searcher_reporter_step(struct searcher_reporter *p);

@@ -20,6 +20,7 @@ struct draft {
     struct mk_str lattice_name;
     struct searcher_content content;
     struct searcher_settings settings;
+    const struct searcher_home *first; /* the bot whose node will run this one too; or NULL */
 };
 
 /* --- writing ---------------------------------------------------------------------------------- */
@@ -40,6 +41,37 @@ static void new_save_coalition(struct draft *d, const struct mk_key *operator_)
     coa_disk_save(&f->out, 0, "coalition.toml");
 }
 
+static const char *new_absolute(struct coa_tool *t, const char *beside, struct mk_str path)
+{
+    return searcher_os_absolute(&t->arena, mk_files_beside(&t->arena, beside, path));
+}
+
+/** Adds the new searcher to the first one's node file. */
+static void new_save_beside(struct draft *d, const char *node)
+{
+    static const char *const keys[][2] = {{"file", "searcher.toml"},
+                                          {"deployment", SEARCHER_RECORD_FILE},
+                                          {"settings", "searcher.settings.toml"},
+                                          {"coalition", "coalition.toml"}};
+    struct searcher_folder *f = &d->folder;
+    struct coa_tool *t = f->tool;
+    struct coa_node_file check = {0};
+    struct mk_buf text = {0};
+
+    if (f->out.error == 0)
+        f->out.error = mk_files_read(t->loop, &text, d->first->path, 0, COA_FILE_MAX, &f->fault);
+    mk_buf_put_str(&text, "\n[[components]]\n");
+    for (size_t i = 0; i < MK_COUNT(keys); i++)
+        coa_toml_text(&text, keys[i][0], mk_str_of(new_absolute(t, node, mk_str_of(keys[i][1]))));
+    if (f->out.error == 0)
+        f->out.error = coa_node_file_parse(&check, d->first->path, mk_buf_bytes(&text), &f->fault);
+    if (f->out.error == 0)
+        f->out.error = mk_files_write(t->loop, d->first->path, MK_FILES_SECRET, mk_buf_bytes(&text),
+                                      &f->fault);
+    coa_node_file_done(&check);
+    mk_buf_done(&text);
+}
+
 static int new_save(struct draft *d, const struct mk_key *operator_, const char *advice)
 {
     struct searcher_folder *f = &d->folder;
@@ -54,14 +86,20 @@ static int new_save(struct draft *d, const struct mk_key *operator_, const char 
     coa_print_toml(&f->out.text, &searcher_service.settings, &d->settings);
     coa_disk_save(&f->out, MK_FILES_SECRET, "searcher.settings.toml"); /* URLs hold tokens */
     coa_toml_text(&f->out.text, "listen", mk_str_of(f->listen));
-    mk_buf_put_str(&f->out.text, "key = \"node.key\"\n"
-                                 "dir = \"data\"\n"
-                                 "coalition = \"coalition.toml\"\n\n"
+    coa_toml_text(&f->out.text, "key",
+                  mk_str_of(d->first != NULL ? new_absolute(t, d->first->path, d->first->node.key)
+                                             : "node.key"));
+    coa_toml_text(
+        &f->out.text, "dir",
+        mk_str_of(d->first != NULL ? new_absolute(t, d->first->path, d->first->node.dir) : "data"));
+    mk_buf_put_str(&f->out.text, "coalition = \"coalition.toml\"\n\n"
                                  "[[components]]\n"
                                  "file = \"searcher.toml\"\n"
                                  "deployment = \"" SEARCHER_RECORD_FILE "\"\n"
                                  "settings = \"searcher.settings.toml\"\n");
     coa_disk_save(&f->out, 0, "node.toml");
+    if (d->first != NULL)
+        new_save_beside(d, node);
     if (f->out.error != 0)
         return coa_tool_fail(t, f->out.error, &f->fault);
     if (t->json)
@@ -69,7 +107,7 @@ static int new_save(struct draft *d, const struct mk_key *operator_, const char 
                                d->settings.contract.n));
     else
         coa_tool_print(t, "Wrote %s. %s Run it with\n\n  coalition searcher run %s", f->out.folder,
-                       advice, node);
+                       advice, d->first != NULL ? d->first->path : node);
     return 0;
 }
 
@@ -247,9 +285,42 @@ static int new_prepare_chain(struct coa_tool *t, struct draft *d)
     return status;
 }
 
-int searcher_command_new(struct coa_tool *t)
+/** Takes the key and the address of the first bot's node, and a name that differs from its own. */
+static int new_take_node(struct coa_tool *t, struct draft *d)
+{
+    const struct searcher_home *first = d->first;
+    const char *name = coa_tool_word(t, "--name", 0);
+    int status = 0;
+
+    if (coa_tool_has(t, "--listen") || first->organism.notes.committee.n != 1)
+        return coa_tool_misuse(
+            t, "--beside takes a bot of one member, and its address; leave out --listen");
+    d->folder.node = (struct mk_opt_peer){true, first->organism.notes.committee.v[0].peer};
+    d->folder.listen =
+        strchr(mk_arena_str(&t->arena, first->organism.notes.committee.v[0].address).p, '@') + 1;
+    d->name = mk_arena_printf(&t->arena, "%.*s.%.*s", (int)d->lattice_name.n, d->lattice_name.p,
+                              (int)first->organism.config.name.n, first->organism.config.name.p);
+    for (size_t i = 0; status == 0 && i < first->node.n_components; i++) {
+        struct searcher_home h;
+        struct mk_fault fault;
+
+        status =
+            coa_tool_fail(t, searcher_home_read_at(t->loop, &h, first->path, i, &fault), &fault);
+        /* An auction takes one bid of a key. */
+        if (status == 0 && mk_id_eq(&h.content->lattice, &d->content.lattice))
+            status = coa_tool_misuse(t, "%s has this lattice already", first->path);
+        if (status == 0 && mk_str_is(h.organism.config.name, name != NULL ? name : d->name))
+            status = coa_tool_misuse(
+                t, "%s has a searcher of this name; choose another with --name", first->path);
+        searcher_home_done(&h);
+    }
+    return status;
+}
+
+static int new_searcher(struct coa_tool *t, const struct searcher_home *first)
 {
     struct draft d = {
+        .first = first,
         .name = "searcher-alpha.searcher",
         .content = *(const struct searcher_content *)searcher_service.content.defaults,
         .settings = *(const struct searcher_settings *)searcher_service.settings.defaults};
@@ -258,6 +329,8 @@ int searcher_command_new(struct coa_tool *t)
 
     searcher_folder_open(&d.folder, t, coa_tool_word(t, "-o", 0));
     status = new_take_lattice(t, &d);
+    if (status == 0 && first != NULL)
+        status = new_take_node(t, &d);
     if (status == 0)
         status = new_take_options(t, &d);
     if (status == 0)
@@ -274,6 +347,21 @@ int searcher_command_new(struct coa_tool *t)
                  d.settings.token.n > 0 ? "Send its inventory to the contract."
                                         : "Its pools and policy are in searcher.settings.toml.");
     mk_key_done(&operator_);
+    return status;
+}
+
+int searcher_command_new(struct coa_tool *t)
+{
+    const char *beside = coa_tool_word(t, "--beside", 0);
+    struct searcher_home first = {0};
+    struct mk_fault fault;
+    int status = 0;
+
+    if (beside != NULL)
+        status = coa_tool_fail(t, searcher_home_read(t->loop, &first, beside, &fault), &fault);
+    if (status == 0)
+        status = new_searcher(t, beside != NULL ? &first : NULL);
+    searcher_home_done(&first);
     return status;
 }
 
@@ -298,9 +386,9 @@ static int new_inherit_lattice(struct coa_tool *t, struct draft *d, const struct
 static int new_candidate(struct coa_tool *t, struct searcher_home *h)
 {
     struct draft d = {.content = *h->content, .settings = h->settings};
-    struct mk_str *paths[] = {&d.settings.account, &d.settings.operator_key,
-                              &d.settings.oracle_file, &d.settings.workload,
-                              &d.settings.compute_file};
+    struct mk_str *paths[] = {&d.settings.account,      &d.settings.operator_key,
+                              &d.settings.oracle_file,  &d.settings.workload,
+                              &d.settings.compute_file, &d.settings.life_file};
     const char *dir = coa_tool_word(t, "-o", 0);
     struct mk_key operator_ = {0};
     uint32_t seed;

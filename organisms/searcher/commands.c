@@ -94,21 +94,44 @@ int searcher_tool_send(struct coa_tool *t, struct evm_receipt *ret, struct evm_s
 
 /* --- run and gateway -------------------------------------------------------------------------- */
 
+/** Checks the node's i-th searcher, and its chain's node. */
+static int commands_check_component(struct coa_tool *t, const char *node_file, size_t i)
+{
+    struct searcher_home h;
+    struct mk_fault fault;
+    int status = 0;
+
+    if (searcher_home_read_at(t->loop, &h, node_file, i, &fault) != 0)
+        status = coa_tool_misuse(t, "%s; run other components with `coalition node`", fault.text);
+    else if (h.organism.notes.committee.n > 1)
+        status = coa_tool_misuse(t, "%s has other members; run it with `coalition node`", h.path);
+    else
+        status =
+            searcher_tool_check_node(t, mk_arena_str(&t->arena, h.settings.rpc_url).p, h.content);
+    searcher_home_done(&h);
+    return status;
+}
+
 static int commands_run(struct coa_tool *t, struct searcher_home *h)
 {
     static const char *const passed_on[] = {"--http", "--log"};
     const struct searcher_overrides overrides = {coa_tool_word(t, "--policy", 0),
                                                  coa_tool_word(t, "--listen", 0)};
     const char *argv[NODE_WORDS_MAX] = {"coalition", "node", h->path}, **word = &argv[3];
-    const int status =
-        searcher_tool_check_node(t, mk_arena_str(&t->arena, h->settings.rpc_url).p, h->content);
+    struct mk_str policy = mk_str_of(overrides.policy != NULL ? overrides.policy : "");
     struct mk_fault fault;
+    int status = 0;
 
+    if (h->node.n_components > 1 &&
+        (overrides.gateway != NULL || mk_str_skip(&policy, SEARCHER_FD)))
+        return coa_tool_misuse(t,
+                               "%s has several lattices, which cannot share a socket; give each "
+                               "the setting `gateway`, or policy = \"exec:COMMAND\"",
+                               h->path);
+    for (size_t i = 0; status == 0 && i < h->node.n_components; i++)
+        status = commands_check_component(t, h->path, i);
     if (status != 0)
         return status;
-    if (h->node.n_components > 1 || h->organism.notes.committee.n > 1)
-        return coa_tool_misuse(
-            t, "%s has other components or members; run it with `coalition node`", h->path);
     *word++ = "--found";
     for (size_t i = 0; i < MK_COUNT(passed_on); i++) {
         if (coa_tool_has(t, passed_on[i])) {
@@ -122,6 +145,13 @@ static int commands_run(struct coa_tool *t, struct searcher_home *h)
 int searcher_command_run(struct coa_tool *t)
 {
     return searcher_tool_at_home(t, commands_run);
+}
+
+int searcher_command_practice(struct coa_tool *t)
+{
+    struct mk_fault fault;
+
+    return coa_tool_fail(t, searcher_os_practise(&fault), &fault);
 }
 
 /* --- show ------------------------------------------------------------------------------------- */

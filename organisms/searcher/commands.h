@@ -8,6 +8,7 @@
 int searcher_command_new(struct coa_tool *t);
 int searcher_command_candidate(struct coa_tool *t);
 int searcher_command_run(struct coa_tool *t);
+int searcher_command_practice(struct coa_tool *t);
 int searcher_command_show(struct coa_tool *t);
 int searcher_command_promote(struct coa_tool *t);
 int searcher_command_withdraw(struct coa_tool *t);
@@ -42,6 +43,7 @@ struct searcher_folder {
     struct coa_disk_writer out;
     const char *listen; /* "host:port" */
     struct mk_fault fault;
+    struct mk_opt_peer node; /* the key of a node that exists; else one is drawn */
 };
 /** Takes the address from --listen, or draws one on loopback. */
 void searcher_folder_open(struct searcher_folder *ret, struct coa_tool *t, const char *dir);

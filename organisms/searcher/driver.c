@@ -96,6 +96,8 @@ static void driver_finish_report(struct searcher_bot *b)
 
 static void driver_trade(struct searcher_bot *b)
 {
+    if (b->life != NULL)
+        searcher_life_step(b->life);
     if (b->price != NULL)
         searcher_price_step(b->price);
     if (b->maker != NULL)
@@ -124,6 +126,8 @@ static void driver_step(struct lattice_driver *base)
     driver_finish_report(b);
     if (!b->stood_down)
         driver_trade(b);
+    if (b->shuffle != NULL)
+        searcher_shuffle_step(b->shuffle);
     if (b->bidder != NULL) {
         searcher_bidder_step(b->bidder);
         searcher_reporter_step(b->reporter);
@@ -137,6 +141,8 @@ static int driver_start_searcher(struct searcher_bot *b, struct mk_fault *reterr
     b->pools = lattice_follow(&b->base, &b->machine->content.unseal, &unseal_evidence, POOLS_KEPT);
     if (rv == 0)
         rv = searcher_reporter_open(b, reterr);
+    if (rv == 0 && b->settings.shuffle && !b->settings.shadow)
+        rv = searcher_shuffle_open(b, reterr);
     if (rv == 0 && b->settings.gateway.n > 0 && !b->settings.shadow)
         rv = searcher_gateway_open(b, reterr);
     return rv;
@@ -169,6 +175,8 @@ static int driver_start(struct lattice_driver *base, struct mk_fault *reterr)
         rv = searcher_deciders_open(b, reterr);
     if (rv == 0)
         rv = makes ? driver_start_maker(b, reterr) : driver_start_searcher(b, reterr);
+    if (rv == 0 && b->settings.life_file.n > 0 && !b->settings.shadow)
+        rv = searcher_life_open(b, reterr);
     if (rv == 0 && (makes || rents))
         rv = searcher_price_open(b, reterr);
     if (rv == 0 && rents)
@@ -198,6 +206,11 @@ void searcher_stand_down(struct searcher_bot *b)
         searcher_price_close(b->price);
     if (b->trial != NULL)
         searcher_trial_close(b->trial);
+    if (b->life != NULL)
+        searcher_life_close(b->life);
+    if (b->shuffle != NULL)
+        searcher_shuffle_close(b->shuffle);
+    b->shuffle = NULL;
 }
 
 static void driver_stop(struct lattice_driver *base)
@@ -216,6 +229,7 @@ static void driver_stop(struct lattice_driver *base)
     if (b->archive != NULL)
         searcher_archive_close(b->archive);
     searcher_home_done(&b->candidate);
+    mk_arena_done(&b->kept.arena);
     json_decref(b->executor.reads);
     mk_input_close(&b->policy_input);
     mk_buf_done(&b->policy_unsent);
@@ -231,17 +245,22 @@ static void driver_copy_lattice(struct searcher_bot *b, const struct coa_lattice
     struct mk_arena *a = &b->base.arena;
     struct mk_str *contacts =
         mk_arena_take(a, COA_LATTICE_ORGANISMS * MK_ROSTER_MAX * sizeof *contacts);
+    const size_t n_zipnet = l->organisms[LATTICE_ZIPNET]->notes.committee.n;
+    size_t n = 0;
 
+    mk_datum_copy(&b->zipnet, &zipnet_content_type, l->organisms[LATTICE_ZIPNET]->content, a);
+    mk_datum_copy(&b->unseal, &unseal_content_type, unseal, a);
     mk_datum_copy(&b->offer, &offer_content_type, l->organisms[LATTICE_OFFER]->content, a);
     mk_datum_copy(&b->atelier, &atelier_content_type, l->organisms[LATTICE_ATELIER]->content, a);
     mk_datum_copy(&b->tally, &tally_content_type, l->organisms[LATTICE_TALLY]->content, a);
     b->pool_ms = unseal->done_ms > b->offer.close_ms ? unseal->done_ms : b->offer.open_ms;
-    b->contacts.v = contacts;
-    for (unsigned o = LATTICE_UNSEAL; o < COA_LATTICE_ORGANISMS; o++) {
+    b->zipnet_source = searcher_source_of(l->organisms[LATTICE_ZIPNET]);
+    for (unsigned o = LATTICE_ZIPNET; o < COA_LATTICE_ORGANISMS; o++) {
         for (size_t i = 0; i < l->organisms[o]->notes.committee.n; i++)
-            contacts[b->contacts.n++] =
-                mk_arena_str(a, l->organisms[o]->notes.committee.v[i].address);
+            contacts[n++] = mk_arena_str(a, l->organisms[o]->notes.committee.v[i].address);
     }
+    b->zipnet_contacts = (struct mk_addresses){contacts, n_zipnet};
+    b->contacts = (struct mk_addresses){contacts + n_zipnet, n - n_zipnet};
 }
 
 static void driver_copy_settings(struct searcher_bot *b, const struct searcher_settings *s)
@@ -295,6 +314,7 @@ int searcher_bot_new(struct searcher_bot **ret, const struct coa_start *s, struc
     coa_organism_derive(s->organism, &ids, NULL);
     b->stable_id = s->stable_id;
     b->acl_fp = ids.acl_fp;
+    b->content_hash = ids.content_hash;
     b->name = mk_arena_str(&b->base.arena, s->organism->name);
     b->folder = searcher_os_absolute(&b->base.arena, s->folder != NULL ? s->folder : ".");
     b->program =

@@ -7,6 +7,7 @@
 
 #define PARITY_OFFSET 27u
 #define NO_REVERTS "a lattice takes a bundle whole or not at all"
+#define NO_REFUNDS "the lattice's own rule divides what a bundle pays"
 
 struct parser {
     struct web_reader json;
@@ -25,6 +26,21 @@ static uint64_t flashbots_number(struct parser *p, const json_t *o, const char *
     if (web_has(o, key) && evm_json_get_u64(&number, json_object_get(o, key)) != 0)
         return web_read_number(&p->json, o, key);
     return number;
+}
+
+/** Refuses members that ask for what a lattice cannot do. Clients send them empty by default. */
+static void flashbots_refuse(struct parser *p, const json_t *o, const char *const *keys,
+                             const char *why)
+{
+    for (; *keys != NULL; keys++) {
+        const json_t *j = json_object_get(o, *keys);
+        uint64_t number = 1;
+
+        evm_json_get_u64(&number, j);
+        if (json_array_size(j) > 0 || json_object_size(j) > 0 || json_is_true(j) ||
+            json_number_value(j) != 0 || (json_string_length(j) > 0 && number != 0))
+            web_reader_fail(&p->json, *keys, why);
+    }
 }
 
 static const json_t *flashbots_items(struct parser *p, const json_t *o, const char *key)
@@ -66,17 +82,54 @@ static void flashbots_add_order(struct parser *p, const json_t *item)
     mk_buf_put(&p->hashes, hash, sizeof *hash);
 }
 
+/** `uuid` is the older name. */
+static const char *flashbots_name_key(const json_t *o)
+{
+    return web_has(o, "uuid") && !web_has(o, "replacementUuid") ? "uuid" : "replacementUuid";
+}
+
 static void flashbots_read_eth(struct parser *p, const json_t *o)
 {
     const json_t *txs = flashbots_items(p, o, "txs");
 
     for (size_t i = 0; i < json_array_size(txs); i++)
         flashbots_add_tx(p, json_array_get(txs, i));
-    if (json_array_size(json_object_get(o, "revertingTxHashes")) > 0)
-        web_reader_fail(&p->json, "revertingTxHashes", NO_REVERTS);
+    flashbots_refuse(p, o, (const char *[]){"revertingTxHashes", "droppingTxHashes", NULL},
+                     NO_REVERTS);
+    flashbots_refuse(p, o,
+                     (const char *[]){"refundPercent", "refundRecipient", "refundTxHashes",
+                                      "refundIndex", "delayedRefund", NULL},
+                     NO_REFUNDS);
+    p->request.version = flashbots_number(p, o, "replacementNonce");
     p->request.first_block = flashbots_number(p, o, "blockNumber");
     p->request.min_time = flashbots_number(p, o, "minTimestamp");
     p->request.max_time = flashbots_number(p, o, "maxTimestamp");
+}
+
+/** Without transactions, a bundle that replaces another cancels it. */
+static void flashbots_read_send(struct parser *p, const json_t *o)
+{
+    const json_t *txs = json_object_get(o, "txs");
+
+    p->request.cancels = web_has(o, flashbots_name_key(o)) && json_array_size(txs) == 0 &&
+                         (json_is_array(txs) || !web_has(o, "txs"));
+    if (p->request.cancels)
+        p->request.version = flashbots_number(p, o, "replacementNonce");
+    else
+        flashbots_read_eth(p, o);
+}
+
+static void flashbots_read_call(struct parser *p, const json_t *o)
+{
+    const char *state = json_string_value(json_object_get(o, "stateBlockNumber"));
+
+    p->request.simulates = true;
+    flashbots_read_eth(p, o);
+    flashbots_refuse(
+        p, o, (const char *[]){"timestamp", "coinbase", "baseFee", "gasLimit", "difficulty", NULL},
+        "a bundle is simulated in the block that the lattice will build");
+    if (state == NULL || strcmp(state, "latest") != 0)
+        p->request.state_block = flashbots_number(p, o, "stateBlockNumber");
 }
 
 static void flashbots_read_mev(struct parser *p, const json_t *o)
@@ -98,8 +151,8 @@ static void flashbots_read_mev(struct parser *p, const json_t *o)
         else
             flashbots_add_tx(p, json_object_get(item, "tx"));
     }
-    if (json_array_size(json_object_get(json_object_get(o, "validity"), "refund")) > 0)
-        web_reader_fail(&p->json, "refund", "the lattice's own rule divides what a bundle pays");
+    flashbots_refuse(p, json_object_get(o, "validity"),
+                     (const char *[]){"refund", "refundConfig", NULL}, NO_REFUNDS);
     p->request.first_block = flashbots_number(p, inclusion, "block");
     p->request.last_block = flashbots_number(p, inclusion, "maxBlock");
 }
@@ -111,8 +164,8 @@ static void flashbots_finish(struct parser *p, const json_t *o)
     mk_keccak256(r->hash.b, mk_buf_bytes(&p->hashes));
     mk_buf_done(&p->hashes);
     r->name = mk_hash(MK_ID_BYTES(&r->hash));
-    if (r->cancels || web_has(o, "replacementUuid"))
-        r->name = mk_id_of_text(web_read_text(&p->json, o, "replacementUuid"));
+    if (r->cancels || web_has(o, flashbots_name_key(o)))
+        r->name = mk_id_of_text(web_read_text(&p->json, o, flashbots_name_key(o)));
     if (!r->cancels && r->bundle.txs.n == 0)
         web_reader_fail(&p->json, "txs", "a bundle needs a transaction");
     if (r->last_block == 0)
@@ -130,14 +183,17 @@ int searcher_request_parse(struct searcher_request *ret, const json_t *message, 
         return mk_fault(reterr, message == NULL ? SEARCHER_RPC_PARSE : SEARCHER_RPC_INVALID,
                         "expected one JSON-RPC request");
     if (strcmp(method, "eth_sendBundle") == 0)
-        flashbots_read_eth(&p, o);
+        flashbots_read_send(&p, o);
+    else if (strcmp(method, "eth_callBundle") == 0)
+        flashbots_read_call(&p, o);
     else if (strcmp(method, "mev_sendBundle") == 0)
         flashbots_read_mev(&p, o);
     else if (strcmp(method, "eth_cancelBundle") == 0)
         p.request.cancels = true;
     else
-        return mk_fault(reterr, SEARCHER_RPC_NO_METHOD,
-                        "the methods are eth_sendBundle, eth_cancelBundle and mev_sendBundle");
+        return mk_fault(
+            reterr, SEARCHER_RPC_NO_METHOD,
+            "the methods are eth_sendBundle, eth_cancelBundle, eth_callBundle and mev_sendBundle");
     flashbots_finish(&p, o);
     if (web_reader_close(&p.json, reterr) != 0)
         return SEARCHER_RPC_PARAMS;

@@ -1,5 +1,5 @@
-/* flashbots.h - the requests of stock searchers: eth_sendBundle, eth_cancelBundle and
- * mev_sendBundle v0.1, with their header X-Flashbots-Signature. Pure. */
+/* flashbots.h - the requests of stock searchers: eth_sendBundle, eth_cancelBundle, eth_callBundle
+ * and mev_sendBundle v0.1, with their header X-Flashbots-Signature. Pure. */
 #ifndef ORGANISMS_SEARCHER_FLASHBOTS_H
 #define ORGANISMS_SEARCHER_FLASHBOTS_H
 
@@ -17,12 +17,14 @@ enum {
 };
 
 struct searcher_request {
-    bool cancels;
-    struct offer_bundle bundle; /* without its payee */
-    struct evm_word hash;       /* Keccak of the transactions' hashes */
-    struct mk_id name;          /* of the replacementUuid; without one, of that hash */
-    uint64_t first_block, last_block;
-    uint64_t min_time, max_time; /* 0: any */
+    bool cancels, simulates;
+    struct offer_bundle bundle;       /* without its payee */
+    struct evm_word hash;             /* Keccak of the transactions' hashes */
+    struct mk_id name;                /* of the replacementUuid; without one, of that hash */
+    uint64_t version;                 /* replacementNonce */
+    uint64_t first_block, last_block; /* 0: the next one */
+    uint64_t state_block;             /* of a simulation; 0: the latest */
+    uint64_t min_time, max_time;      /* 0: any */
 };
 
 /** message is NULL where the body was no JSON. 0, or an error code with its text in reterr. ret is

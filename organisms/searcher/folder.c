@@ -62,9 +62,12 @@ void searcher_folder_organism(struct searcher_folder *f, const char *stem, const
                               const struct coa_service *service, const void *content,
                               const struct mk_key *operator_)
 {
-    struct mk_key node;
+    struct mk_key node = {0};
 
-    searcher_folder_key(f, &node, "node.key");
+    if (f->node.some)
+        node.peer = f->node.v;
+    else
+        searcher_folder_key(f, &node, "node.key");
     coa_toml_head(&f->out.text, "organism", mk_str_of(name), &operator_->peer);
     coa_toml_put(&f->out.text, "committee = [\"%s@%s\"]\n", MK_HEX(&node.peer), f->listen);
     mk_key_done(&node);

@@ -9,6 +9,7 @@
 #include <inttypes.h>
 
 #define BUNDLES_MAX 64u /* of one signer */
+#define OVERTAKEN "replacementNonce: a higher one is known"
 #define BODY_MAX (256u << 10)
 
 enum { HTTP_OK = 200, HTTP_FORBIDDEN = 403, HTTP_BAD_METHOD = 405 };
@@ -22,9 +23,10 @@ struct submission {
     struct mk_http_asked *asked;
     json_t *id;
     struct evm_rpc rpc;
+    struct atelier_executor executor; /* of eth_callBundle */
     /* From then on. */
-    uint64_t number;
-    uint64_t question; /* the view behind which it brought `pay` */
+    uint64_t first, last; /* the blocks that it is for */
+    uint64_t question;    /* the view behind which it brought `pay` */
     evm_wei pay;
     struct mk_arena arena;
 };
@@ -44,6 +46,8 @@ static void gateway_drop(struct submission *s)
         s->gateway->simulating = NULL;
     mk_list_del(&s->node);
     evm_rpc_cancel(&s->rpc);
+    atelier_executor_stop(&s->executor);
+    json_decref(s->executor.reads);
     json_decref(s->id);
     mk_arena_done(&s->arena);
     mk_free(s);
@@ -66,16 +70,32 @@ static void gateway_refuse(struct submission *s, unsigned status, int code, cons
     gateway_drop(s);
 }
 
+static bool gateway_is_sibling(const struct submission *s, const struct submission *old)
+{
+    return old->asked == NULL &&
+           evm_address_eq(&old->request.bundle.payee, &s->request.bundle.payee);
+}
+
+/** Requests may overtake each other, so one with a replacementNonce yields to a higher one. */
+static bool gateway_is_overtaken(const struct submission *s)
+{
+    mk_list_each_of (struct submission, old, &s->gateway->submissions, node) {
+        if (gateway_is_sibling(s, old) && mk_id_eq(&old->request.name, &s->request.name) &&
+            s->request.version != 0 && old->request.version > s->request.version)
+            return true;
+    }
+    return false;
+}
+
 /** Drops the signer's bundles that s replaces or that are past. Returns how many others it has. */
-static unsigned gateway_make_room(const struct submission *s)
+static unsigned gateway_make_room(const struct submission *s, uint64_t next_block)
 {
     unsigned others = 0;
 
     mk_list_each_of (struct submission, old, &s->gateway->submissions, node) {
-        if (old->asked != NULL ||
-            !evm_address_eq(&old->request.bundle.payee, &s->request.bundle.payee))
+        if (!gateway_is_sibling(s, old))
             continue;
-        if (mk_id_eq(&old->request.name, &s->request.name) || old->number < s->number)
+        if (mk_id_eq(&old->request.name, &s->request.name) || old->last < next_block)
             gateway_drop(old);
         else
             others++;
@@ -88,6 +108,7 @@ static void gateway_head_came(struct evm_rpc *rpc, int status, json_t *result,
 {
     struct submission *s = mk_container_of(rpc, struct submission, rpc);
     const struct searcher_request *r = &s->request;
+    const unsigned ahead = s->gateway->bot->settings.ahead;
     uint64_t head;
 
     (void)fault;
@@ -95,19 +116,96 @@ static void gateway_head_came(struct evm_rpc *rpc, int status, json_t *result,
         gateway_refuse(s, HTTP_OK, SEARCHER_RPC_INTERNAL, "the gateway's node does not answer");
         return;
     }
-    s->number = head + 1;
-    if (s->number < r->first_block || s->number > r->last_block)
+    s->first = mk_max(r->first_block, head + 1);
+    s->last = r->last_block == 0 ? head + 1 : mk_min(r->last_block, head + 1 + ahead);
+    if (s->first > s->last)
         gateway_refuse(s, HTTP_OK, SEARCHER_RPC_PARAMS,
                        mk_arena_printf(&s->arena,
                                        "blockNumber: only the next block, 0x%" PRIx64
-                                       ", can be bid for",
-                                       s->number));
-    else if (gateway_make_room(s) >= BUNDLES_MAX)
-        gateway_refuse(s, HTTP_OK, SEARCHER_RPC_PARAMS, "a signer may have 64 bundles for a block");
+                                       ", and %u after it can be bid for",
+                                       head + 1, ahead));
+    else if (gateway_is_overtaken(s))
+        gateway_refuse(s, HTTP_OK, SEARCHER_RPC_PARAMS, OVERTAKEN);
+    else if (gateway_make_room(s, head + 1) >= BUNDLES_MAX)
+        gateway_refuse(s, HTTP_OK, SEARCHER_RPC_PARAMS, "a signer may have 64 bundles at a time");
     else
         gateway_answer(s, HTTP_OK, "result",
                        json_pack("{so}", "bundleHash", evm_json_data(MK_ID_BYTES(&r->hash))));
 }
+
+/* --- eth_callBundle --------------------------------------------------------------------------- */
+
+static json_t *gateway_call_result(const struct atelier_run *run, size_t i, uint64_t *io_gas)
+{
+    const json_t *call = json_array_get(run->calls, run->probe_before + 1 + i);
+    const struct atelier_entry *entry = &run->list.bundle.v[i];
+    json_t *result;
+    uint64_t gas = 0;
+
+    evm_json_get_u64(&gas, json_object_get(call, "gasUsed"));
+    *io_gas += gas;
+    result = json_pack("{sososo?sI}", "txHash", evm_json_data(MK_ID_BYTES(&entry->hash)),
+                       "fromAddress", evm_json_address(&entry->sender), "toAddress",
+                       run->txs[i].creates ? NULL : evm_json_address(&run->txs[i].to), "gasUsed",
+                       (json_int_t)gas);
+    if (evm_json_succeeded(call)) {
+        json_object_set(result, "value", json_object_get(call, "returnData"));
+    } else {
+        json_object_set_new(result, "error", json_string("execution reverted"));
+        json_object_set_new(result, "revert", json_string(searcher_revert_of(call).reason.text));
+    }
+    return result;
+}
+
+static json_t *gateway_call_results(const struct submission *s, const struct atelier_run *run)
+{
+    json_t *results = json_array();
+    uint64_t gas = 0;
+
+    for (size_t i = 0; i < run->list.bundle.n; i++)
+        json_array_append_new(results, gateway_call_result(run, i, &gas));
+    return json_pack("{sosososIsIso}", "bundleHash", evm_json_data(MK_ID_BYTES(&s->request.hash)),
+                     "coinbaseDiff", evm_json_decimal(run->brought), "bundleGasPrice",
+                     evm_json_decimal(gas > 0 ? run->brought / gas : 0), "totalGasUsed",
+                     (json_int_t)gas, "stateBlockNumber", (json_int_t)(run->built.number - 1),
+                     "results", results);
+}
+
+static void gateway_called(struct atelier_executor *x, const struct mk_fault *fault)
+{
+    struct submission *s = mk_container_of(x, struct submission, executor);
+    const struct atelier_run *run = &x->run;
+    struct searcher_revert why;
+
+    if (fault != NULL) {
+        gateway_refuse(s, HTTP_OK, SEARCHER_RPC_INTERNAL,
+                       "the gateway's node does not simulate it");
+    } else if (s->request.state_block != 0 && s->request.state_block + 1 != run->built.number) {
+        gateway_refuse(s, HTTP_OK, SEARCHER_RPC_PARAMS,
+                       "stateBlockNumber: only the latest block's state is simulated");
+    } else if (run->probe_after == run->probe_before + 1) { /* no block could have it */
+        searcher_bundle_ran(&why, run);
+        gateway_refuse(s, HTTP_OK, SEARCHER_RPC_PARAMS, why.reason.text);
+    } else {
+        gateway_answer(s, HTTP_OK, "result", gateway_call_results(s, run));
+        gateway_drop(s);
+    }
+}
+
+/** Simulates it alone on the latest block, with an executor of its own, so that no bid waits. */
+static void gateway_call(struct submission *s)
+{
+    struct searcher_bot *b = s->gateway->bot;
+    struct atelier_list list = searcher_bundle_list(b, &s->request.bundle, &s->arena);
+
+    s->executor = (struct atelier_executor){gateway_called, b->base.loop, &b->atelier, b->rpc_url,
+                                            .reads = json_array()};
+    list.slot = lattice_slot_at(&b->base.clock, searcher_now_ms(b), 0) + 1;
+    list.fixed = true;
+    atelier_executor_start(&s->executor, &list);
+}
+
+/* --- serving ---------------------------------------------------------------------------------- */
 
 static void gateway_take(struct submission *s, const struct evm_address *signer,
                          struct mk_bytes body)
@@ -124,8 +222,12 @@ static void gateway_take(struct submission *s, const struct evm_address *signer,
         code = SEARCHER_RPC_PARAMS;
     if (code != 0) {
         gateway_refuse(s, HTTP_OK, code, fault.text);
+    } else if (s->request.simulates) {
+        gateway_call(s);
+    } else if (s->request.cancels && gateway_is_overtaken(s)) {
+        gateway_refuse(s, HTTP_OK, SEARCHER_RPC_PARAMS, OVERTAKEN);
     } else if (s->request.cancels) {
-        gateway_make_room(s);
+        gateway_make_room(s, 0);
         gateway_answer(s, HTTP_OK, "result", json_null());
         gateway_drop(s);
     } else {
@@ -193,7 +295,7 @@ static void gateway_simulated(struct searcher_bot *b, const struct atelier_run *
 
 static bool gateway_fits(const struct submission *s, const struct searcher_view *v)
 {
-    return s->number == v->number && v->time >= s->request.min_time &&
+    return s->first <= v->number && v->number <= s->last && v->time >= s->request.min_time &&
            (s->request.max_time == 0 || v->time <= s->request.max_time);
 }
 

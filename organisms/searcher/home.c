@@ -116,7 +116,7 @@ static const char *home_folder_of(struct mk_arena *a, const char *path)
 
 static int home_read_organism(struct mk_env *e, struct searcher_home *h, struct mk_fault *reterr)
 {
-    const char *path = mk_files_join(&h->arena, h->folder, h->node.components[0].file);
+    const char *path = mk_files_join(&h->arena, h->folder, h->component->file);
     struct mk_bytes text;
     int rv = coa_disk_read(e, &text, path, COA_FILE_MAX, &h->arena, reterr);
 
@@ -126,14 +126,14 @@ static int home_read_organism(struct mk_env *e, struct searcher_home *h, struct 
         return rv;
     h->content = h->organism.content;
     if (h->organism.service != &searcher_service || h->content == NULL)
-        return mk_fault(reterr, MK_EINVALID, "%s: its first component is no searcher", h->path);
+        return mk_fault(reterr, MK_EINVALID, "%s: its component %s is no searcher", h->path, path);
     coa_organism_file_ids(&h->organism, &h->ids);
     return 0;
 }
 
 static int home_read_settings(struct mk_env *e, struct searcher_home *h, struct mk_fault *reterr)
 {
-    const struct coa_node_component *c = &h->node.components[0];
+    const struct coa_node_component *c = h->component;
     const struct coa_form *form = &searcher_service.settings;
     int rv = 0;
 
@@ -153,6 +153,12 @@ static int home_read_settings(struct mk_env *e, struct searcher_home *h, struct 
 int searcher_home_read(struct mk_env *e, struct searcher_home *ret, const char *path,
                        struct mk_fault *reterr)
 {
+    return searcher_home_read_at(e, ret, path, 0, reterr);
+}
+
+int searcher_home_read_at(struct mk_env *e, struct searcher_home *ret, const char *path, size_t i,
+                          struct mk_fault *reterr)
+{
     struct mk_bytes text;
     int rv = 0;
 
@@ -165,11 +171,11 @@ int searcher_home_read(struct mk_env *e, struct searcher_home *ret, const char *
     ret->folder = home_folder_of(&ret->arena, ret->path);
     if (rv == 0)
         rv = coa_node_file_parse(&ret->node, ret->path, text, reterr);
-    if (rv == 0 && (ret->node.n_components == 0 || ret->node.components[0].coalition.p == NULL))
+    if (rv == 0 && (ret->node.n_components <= i || ret->node.components[i].coalition.p == NULL))
         rv = mk_fault(reterr, MK_EINVALID, "%s needs `components` and `coalition`", ret->path);
     if (rv == 0) {
-        ret->coalition_path =
-            mk_files_join(&ret->arena, ret->folder, ret->node.components[0].coalition);
+        ret->component = &ret->node.components[i];
+        ret->coalition_path = mk_files_join(&ret->arena, ret->folder, ret->component->coalition);
         rv = searcher_file_open(e, &ret->coalition, ret->coalition_path, reterr);
     }
     if (rv == 0)

@@ -56,7 +56,13 @@ MK_SEQ_DECLARE(searcher_signers, mk_text)
     F(S, mk_bool, rent_as_experiment) \
     F(S, mk_u8, min_machines)         \
     F(S, mk_u8, max_machines)         \
-    F(S, mk_text, remote)
+    F(S, mk_text, remote)             \
+    F(S, mk_u8, ahead)                \
+    F(S, mk_bool, shuffle)            \
+    F(S, mk_text, life_file)          \
+    F(S, mk_text, reputation)         \
+    F(S, mk_u16, floor_bps)           \
+    F(S, mk_u32, beat_s)
 MK_STRUCT_DECLARE(searcher_settings, SEARCHER_SETTINGS_TABLE)
 
 /** An address of settings that were checked; zero for an empty text. */
@@ -68,6 +74,7 @@ struct searcher_home {
     const char *folder; /* where the paths of the settings begin */
     const char *coalition_path;
     struct coa_node_file node;
+    const struct coa_node_component *component; /* of `node` */
     struct coa_organism_file organism;
     struct coa_coalition_file coalition;
     struct coa_organism_ids ids;
@@ -78,6 +85,9 @@ struct searcher_home {
 /** path: a node file whose first component is a searcher, or the folder of its node.toml. */
 int searcher_home_read(struct mk_env *e, struct searcher_home *ret, const char *path,
                        struct mk_fault *reterr);
+/** The same of the node file's i-th component, which must exist. */
+int searcher_home_read_at(struct mk_env *e, struct searcher_home *ret, const char *path, size_t i,
+                          struct mk_fault *reterr);
 void searcher_home_done(struct searcher_home *h);
 
 /** coa_file_open() and mk_key_parse() of a path. */

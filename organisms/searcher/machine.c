@@ -46,6 +46,18 @@ bool searcher_report_find(struct searcher_report *ret, const struct searcher_mac
     return rv == 0 && mk_decode(ret, &searcher_report_type, value, NULL, NULL) == 0;
 }
 
+bool searcher_is_shuffled(const struct searcher_machine *m, const struct mk_surfaces *s,
+                          uint64_t slot)
+{
+    struct searcher_intent intent;
+    struct mk_bytes item;
+
+    return lattice_is_revised(&m->base) &&
+           lattice_find(s, SEARCHER_INTENTS, slot, &item) != 0 &&
+           mk_decode(&intent, &searcher_intent_type, item, NULL, NULL) == 0 &&
+           intent.version == SEARCHER_SHUFFLED;
+}
+
 static bool machine_is_maker(const struct searcher_machine *m)
 {
     return m->content.kind.tag == searcher_kind_MarketMaker;
@@ -217,7 +229,10 @@ static int machine_open_report(struct searcher_machine *m, struct mk_apply *a,
         return machine_check_observed(a, r->slot);
     if (stake == NULL)
         return mk_refuse(a, "slot: %" PRIu64 " has no intent", r->slot);
-    if (!outcome.winner.some || !mk_id_eq(&outcome.winner.v.bid, &stake->bid)) {
+    if (searcher_is_shuffled(m, mk_apply_surfaces(a), r->slot)) {
+        if (r->outcome.some || shadow || r->result.tag == searcher_result_Outbid)
+            return mk_refuse(a, "result: a shuffled trade is in no auction");
+    } else if (!outcome.winner.some || !mk_id_eq(&outcome.winner.v.bid, &stake->bid)) {
         r->result.tag = outcome.winner.some ? searcher_result_Outbid : searcher_result_Failed;
         r->gain = 0;
     } else if (shadow || r->result.tag == searcher_result_Outbid) {
@@ -276,6 +291,7 @@ static void machine_book(struct searcher_machine *m, struct mk_apply *a,
 
 static int machine_report(struct searcher_machine *m, struct mk_apply *a, struct searcher_report r)
 {
+    const uint64_t landing = r.slot + searcher_is_shuffled(m, mk_apply_surfaces(a), r.slot);
     struct searcher_report old = {0};
     struct tally_refund refund;
     int rv;
@@ -285,8 +301,8 @@ static int machine_report(struct searcher_machine *m, struct mk_apply *a, struct
     if (r.refund.some &&
         lattice_cited(&m->base, a, &refund, r.outcome.some, &tally_evidence, "refunds") != 0)
         return MK_EREFUSED;
-    if (r.refund.some && refund.slot != r.slot &&
-        mk_sub_sat(refund.slot, r.slot) < SEARCHER_REFUND_SLOTS)
+    if (r.refund.some && refund.slot != landing &&
+        mk_sub_sat(refund.slot, landing) < SEARCHER_REFUND_SLOTS)
         return mk_refuse(a, "refunds: of another slot");
     if (searcher_report_find(&old, m, mk_apply_surfaces(a), r.slot))
         rv = machine_amend_report(a, &r, &old);
@@ -407,7 +423,7 @@ int searcher_machine_new(struct mk_machine **ret, const struct coa_start *s,
                                                .apply = machine_apply,
                                                .caps = machine_caps,
                                                .siblings = &searcher_evidence,
-                                               .summarize = machine_summarize};
+                                               .summarize = machine_summarize, .revision = 1, .last_unrevised = searcher_command_Fill};
     struct searcher_machine *m = lattice_machine_new(sizeof *m, &rules, s);
     struct society_machine *state = &m->base.state;
 

@@ -33,6 +33,9 @@ bool searcher_observation_is_new(const struct searcher_machine *m,
                                  const struct searcher_observation *o);
 /** Have the slots before this one lost more than the content allows? */
 bool searcher_loss_reached(const struct searcher_machine *m, uint64_t slot);
+/** Did that slot's trade go through the shuffle? It then lands in the slot after. */
+bool searcher_is_shuffled(const struct searcher_machine *m, const struct mk_surfaces *s,
+                          uint64_t slot);
 /** Appends a slot's key in `outcomes`. */
 void searcher_put_outcome_key(struct mk_buf *out, const struct searcher_machine *m, uint64_t slot);
 /** False: the slot has no report. */

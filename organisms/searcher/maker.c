@@ -126,7 +126,7 @@ void searcher_maker_step(struct searcher_maker *k)
 {
     struct searcher_bot *b = k->bot;
     struct searcher_round *r = &b->round;
-    bool has_parent;
+    bool has_parent, allowed;
 
     searcher_round_enter(
         b, lattice_slot_at(&b->base.clock, searcher_now_ms(b), b->base.clock.slot_ms));
@@ -143,13 +143,16 @@ void searcher_maker_step(struct searcher_maker *k)
         searcher_trouble(b, "loss: limit reached");
         maker_cancel(k);
     }
+    allowed = searcher_life_allows(b);
+    if (!allowed)
+        maker_cancel(k);
     if (has_parent &&
         (!r->viewed || (!r->asking && maker_price_moved(&b->desk, &r->view.desk.v.price))))
         maker_ask(b);
     if (!searcher_round_observe(b) || r->asking)
         return;
     searcher_fills_mark(b->fills, k->queue, k->n_queued);
-    while (k->n_sent < k->n_queued && !k->quote.sending && !b->settings.shadow &&
+    while (allowed && k->n_sent < k->n_queued && !k->quote.sending && !b->settings.shadow &&
            searcher_fills_are_readable(b->fills))
         maker_publish(k);
 }

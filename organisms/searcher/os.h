@@ -14,6 +14,9 @@ struct searcher_overrides searcher_os_overrides(void);
 /** Replaces this process by `coalition` with these arguments. It returns only with MK_EIO. */
 int searcher_os_become(const char *const *argv, struct searcher_overrides o,
                        struct mk_fault *reterr);
+/** Replaces this process by the practice market, which is installed beside the program. It returns
+ * only with MK_ENOTFOUND. */
+int searcher_os_practise(struct mk_fault *reterr);
 /** Has this process end in order, as on SIGTERM. */
 void searcher_os_end(void);
 /** Sends what a socket takes without blocking, and drops that from the buffer. */

@@ -3,10 +3,13 @@
  *     lost: Outbid     won -> not in the candidate: LeftOut
  *                          -> not in the slot's block: Failed
  *                          -> Landed -> refund: final
- *                                    -> gone from the chain: Reorged */
+ *                                    -> gone from the chain: Reorged
+ *
+ * A shuffled trade is in no auction, and takes the same way through the next slot's candidate. */
 #include "searcher/bot.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #define COMMITS_KEPT SEARCHER_REFUND_SLOTS
 #define LOOKS_A_SLOT 4u
@@ -16,7 +19,7 @@ enum { WEALTH_PARTS = 4, GAIN_RECEIPT = 0, GAIN_BEFORE, GAIN_AFTER = GAIN_BEFORE
 
 /** What the chain has said about a bid that won. */
 struct finding {
-    uint64_t slot;
+    uint64_t slot; /* of the block */
     enum { FOUND_NOTHING, FOUND_ABSENT, FOUND_REVERTED, FOUND_LANDED } found;
     mk_i128_d gain;
     uint64_t again_ms;
@@ -141,26 +144,25 @@ static void reporter_block_came(struct evm_rpc *rpc, int status, json_t *result,
 
 /** What is known of the bundle on the chain. It looks again when that is due. */
 static const struct finding *reporter_find(struct searcher_reporter *p,
-                                           const struct searcher_stake *s,
-                                           const struct offer_bundle *bundle, uint64_t number)
+                                           const struct searcher_stake *s, struct evm_word tx,
+                                           const struct atelier_candidate *c)
 {
     struct finding *f = &p->findings[s->slot % COMMITS_KEPT];
     struct searcher_bot *b = p->bot;
 
-    if (f->slot != s->slot)
-        *f = (struct finding){s->slot, .again_ms = lattice_time_ms(&b->base.clock, s->slot, 0) +
+    if (f->slot != c->slot)
+        *f = (struct finding){c->slot, .again_ms = lattice_time_ms(&b->base.clock, c->slot, 0) +
                                                    b->base.clock.slot_ms / LOOKS_A_SLOT};
     /* Where the contract names the wrapped coin, that comes with the first head. */
-    if (p->looking != NULL || bundle->txs.n == 0 ||
-        (b->settings.wrapped.n == 0 && b->head.block.number == 0) ||
+    if (p->looking != NULL || (b->settings.wrapped.n == 0 && b->head.block.number == 0) ||
         !lattice_reached(&b->base, f->again_ms))
         return f;
     p->looking = f;
     p->measuring = !s->landed;
-    p->tx = evm_tx_hash(bundle->txs.v[bundle->txs.n - 1]);
+    p->tx = tx;
     p->rpc.done = reporter_block_came;
     evm_rpc_start(b->base.loop, &p->rpc, b->rpc_url, "eth_getBlockByNumber",
-                  json_pack("[ob]", evm_json_quantity(number), false), b->base.clock.slot_ms);
+                  json_pack("[ob]", evm_json_quantity(c->number), false), b->base.clock.slot_ms);
     return f;
 }
 
@@ -187,6 +189,48 @@ static const struct atelier_candidate *reporter_candidate(const struct searcher_
     return item != NULL ? item->value : NULL;
 }
 
+static struct evm_word reporter_last_tx(const struct offer_bundle *bundle)
+{
+    return bundle->txs.n > 0 ? evm_tx_hash(bundle->txs.v[bundle->txs.n - 1])
+                             : (struct evm_word){{0}};
+}
+
+static struct evm_word reporter_shuffled_tx(const struct searcher_stake *s)
+{
+    struct evm_word tx;
+
+    memcpy(tx.b, s->bid.b, sizeof tx.b);
+    return tx;
+}
+
+static bool reporter_is_shuffled(const struct searcher_reporter *p, const struct searcher_stake *s)
+{
+    return searcher_is_shuffled(p->bot->machine, mk_host_surfaces(p->bot->base.host), s->slot);
+}
+
+static void reporter_open_shuffled(struct searcher_reporter *p, const struct searcher_stake *s)
+{
+    const struct atelier_candidate *c = reporter_candidate(p, s->slot + 1);
+    const struct evm_word tx = reporter_shuffled_tx(s);
+    struct searcher_report r = {s->slot,
+                                {c != NULL ? searcher_result_LeftOut : searcher_result_Failed}};
+
+    if (!reporter_reached(p->candidates, s->slot + 1))
+        return;
+    for (size_t i = 0; c != NULL && i < c->orders.n; i++) {
+        const struct finding *f;
+
+        if (!evm_word_eq(&c->orders.v[i].tx, &tx))
+            continue;
+        f = reporter_find(p, s, tx, c);
+        if (f->found == FOUND_NOTHING)
+            return;
+        r.gain = f->gain;
+        r.result.tag = f->found == FOUND_LANDED ? searcher_result_Landed : searcher_result_Failed;
+    }
+    searcher_send_report(p->bot, r, NULL, NULL);
+}
+
 /** Completes the report of a bid that won. False: it is too early. */
 static bool reporter_follow_win(struct searcher_reporter *p, struct searcher_report *r,
                                 const struct searcher_stake *s, const struct offer_winner *w)
@@ -200,7 +244,7 @@ static bool reporter_follow_win(struct searcher_reporter *p, struct searcher_rep
         r->result.tag = searcher_result_LeftOut;
         return true;
     }
-    f = reporter_find(p, s, &w->bundle, c->number);
+    f = reporter_find(p, s, reporter_last_tx(&w->bundle), c);
     r->gain = f->gain;
     if (f->found == FOUND_LANDED) {
         r->result.tag = searcher_result_Landed;
@@ -228,11 +272,15 @@ static void reporter_old_refund(struct mk_feed *feed, uint64_t index, struct mk_
 {
     struct searcher_reporter *p = mk_feed_owner(feed);
     const uint64_t slot = mk_read_varint(&(struct mk_reader){item.p, item.n});
-    const struct searcher_stake *s = coa_table_find(&p->bot->machine->stakes, &slot);
 
     (void)index;
-    if (s != NULL && !s->final)
-        coa_table_put(&p->refunded, &slot);
+    for (uint64_t shuffled = 0; shuffled <= 1; shuffled++) {
+        const struct searcher_stake *s =
+            coa_table_find(&p->bot->machine->stakes, &(uint64_t){slot - shuffled});
+
+        if (s != NULL && !s->final)
+            coa_table_put(&p->refunded, &slot);
+    }
     coa_table_trim(&p->refunded, SEARCHER_STAKES_MAX);
 }
 
@@ -265,16 +313,21 @@ static void reporter_landed_stake(struct searcher_reporter *p, const struct sear
     const bool recent = !reporter_reached(p->outcomes, s->slot + SEARCHER_REORG_SLOTS);
     const struct offer_winner *w =
         recent ? reporter_winner(lattice_input_find(p->outcomes, s->slot)) : NULL;
-    const struct atelier_candidate *c = w != NULL ? reporter_candidate(p, s->slot) : NULL;
+    const bool shuffled = reporter_is_shuffled(p, s);
+    const uint64_t landing = s->slot + shuffled;
+    const struct atelier_candidate *c =
+        (shuffled ? recent : w != NULL) ? reporter_candidate(p, landing) : NULL;
     const struct lattice_item *refund = NULL;
 
-    if (c != NULL && reporter_find(p, s, &w->bundle, c->number)->found == FOUND_ABSENT) {
+    if (c != NULL &&
+        reporter_find(p, s, shuffled ? reporter_shuffled_tx(s) : reporter_last_tx(&w->bundle), c)
+                ->found == FOUND_ABSENT) {
         searcher_send_report(p->bot, (struct searcher_report){s->slot, {searcher_result_Reorged}},
                              NULL, NULL);
         return;
     }
-    if (!s->final && reporter_reached(p->refunds, s->slot))
-        refund = reporter_refund(p, s->slot);
+    if (!s->final && reporter_reached(p->refunds, landing))
+        refund = reporter_refund(p, landing);
     if (refund != NULL)
         searcher_send_report(p->bot, (struct searcher_report){s->slot, {searcher_result_Landed}},
                              NULL, refund);
@@ -306,6 +359,8 @@ void searcher_reporter_step(struct searcher_reporter *p)
 
         if (s->landed)
             reporter_landed_stake(p, s);
+        else if (reporter_is_shuffled(p, s))
+            reporter_open_shuffled(p, s);
         else
             reporter_open_stake(p, s);
     }

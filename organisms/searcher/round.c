@@ -9,6 +9,7 @@
  * comes later than that leaves it a twelfth. */
 #define FIRST_MARGIN 4u
 #define LAST_MARGIN 12u
+#define FEE_RISE 8u    /* the base fee rises by at most an eighth in a block */
 #define STRIKES_MAX 2u /* failures in a row that another pool was blamed for */
 
 void searcher_round_enter(struct searcher_bot *b, uint64_t slot)
@@ -146,11 +147,42 @@ static evm_wei round_gas_cost(const struct searcher_round *r, unsigned margin)
     return searcher_gas_cost(gas * margin, r->view.base_fee);
 }
 
+static void round_keep(struct searcher_bot *b)
+{
+    const struct searcher_round *r = &b->round;
+    struct searcher_kept *k = &b->kept;
+
+    mk_arena_done(&k->arena);
+    *k = (struct searcher_kept){r->slot, r->nonce, r->answer};
+    for (size_t i = 0; i < k->answer.n_calls; i++)
+        k->answer.calls[i].data.p =
+            mk_arena_copy(&k->arena, r->answer.calls[i].data.p, r->answer.calls[i].data.n);
+}
+
+/** Where the policy has no calls, those of an earlier slot stand, unless their nonce is used. */
+static void round_repeat(struct searcher_bot *b)
+{
+    struct searcher_round *r = &b->round;
+    const struct searcher_kept *k = &b->kept;
+
+    r->repeated = r->answer.n_calls == 0 && k->slot != 0 && k->slot < r->slot &&
+                  r->slot - k->slot <= b->settings.ahead && k->nonce == r->nonce;
+    if (r->repeated)
+        r->answer = k->answer;
+    else
+        b->kept.slot = 0;
+}
+
 static void round_simulated(struct searcher_bot *b, const struct atelier_run *run)
 {
     struct searcher_round *r = &b->round;
     struct searcher_revert why;
 
+    if (r->repeated && !searcher_bundle_ran(&why, run)) { /* the trade is gone: no pool's fault */
+        b->kept.slot = 0;
+        round_abstain(b, SEARCHER_NO_TRADE);
+        return;
+    }
     if (!searcher_bundle_ran(&why, run)) {
         searcher_trouble(b, "simulation: %s", why.reason.text);
         round_blame(b, &why);
@@ -158,6 +190,8 @@ static void round_simulated(struct searcher_bot *b, const struct atelier_run *ru
         return;
     }
     round_blame(b, NULL);
+    if (!r->repeated && b->settings.ahead > 0)
+        round_keep(b);
     if (run->brought < r->answer.pay) {
         searcher_trouble(b, "simulation: the settlement gets %s wei of %s",
                          SEARCHER_WEI(run->brought), SEARCHER_WEI(r->answer.pay));
@@ -193,10 +227,13 @@ static struct offer_bundle round_sign(struct searcher_bot *b)
 {
     struct searcher_round *r = &b->round;
     struct mk_bytes *txs = mk_arena_take(&r->arena, r->answer.n_calls * sizeof *txs);
+    /* A shuffled trade is for the block after the view's. */
+    const evm_wei cap =
+        r->view.base_fee + (b->shuffle != NULL ? r->view.base_fee / FEE_RISE + 1 : 0);
 
     for (size_t i = 0; i < r->answer.n_calls; i++) {
-        const struct evm_tx tx = searcher_call_tx(&r->answer.calls[i], b->atelier.chain_id,
-                                                  r->nonce + i, r->view.base_fee);
+        const struct evm_tx tx =
+            searcher_call_tx(&r->answer.calls[i], b->atelier.chain_id, r->nonce + i, cap);
 
         txs[i] = evm_tx_signed(&tx, &b->account, &r->arena);
     }
@@ -209,6 +246,8 @@ int searcher_bundle_check(const struct searcher_bot *b, const struct offer_bundl
 {
     const size_t size = mk_encoded_len(&offer_bundle_type, bundle) + LATTICE_PAD_MORE;
 
+    if (b->shuffle != NULL)
+        return searcher_shuffle_check(b->shuffle, bundle, reterr);
     if (size > b->offer.bundle_bytes)
         return mk_fault(reterr, MK_ELIMIT, "bundle_bytes: it has %zu, and the auction takes %u",
                         size, b->offer.bundle_bytes);
@@ -230,8 +269,10 @@ static bool round_can_send(struct searcher_bot *b, const struct offer_bundle *bu
 
 void searcher_round_answered(struct searcher_bot *b)
 {
-    const struct offer_bundle bundle = round_sign(b);
+    struct offer_bundle bundle;
 
+    round_repeat(b);
+    bundle = round_sign(b);
     if (bundle.txs.n == 0) {
         round_abstain(b, b->round.end);
     } else if (!round_can_send(b, &bundle)) {

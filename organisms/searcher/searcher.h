@@ -56,6 +56,8 @@ MK_STRUCT_DECLARE(searcher_content, SEARCHER_CONTENT_TABLE)
     F(S, mk_opt_evidence_pointer, pool)
 MK_STRUCT_DECLARE(searcher_observation, SEARCHER_OBSERVATION_TABLE)
 
+/** The version of an intent that is no bid: `bid` and `bundle` are the hash of a shuffled order. */
+#define SEARCHER_SHUFFLED UINT32_MAX
 #define SEARCHER_INTENT_TABLE(F, S)              \
     F(S, mk_u64, slot)                           \
     F(S, mk_id, bid)                             \

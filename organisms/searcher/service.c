@@ -7,6 +7,7 @@
 
 #define SLOTS_A_DAY 7200u /* of 12 s */
 #define LOSS_SLOTS_MAX 65536u
+#define AHEAD_MAX 32u
 #define SIGNERS_MAX 256u
 
 MK_STRUCT_DEFINE(searcher_listed, "SearcherListed", SEARCHER_LISTED_TABLE)
@@ -41,6 +42,8 @@ static const struct searcher_settings settings_defaults = {
     .rent_s = 3600,
     .rent_patience_ms = 30000,
     .max_machines = 2,
+    .reputation = MK_STR_INIT("reputation"),
+    .beat_s = 86400,
 };
 
 static int service_check_content(const void *value, struct mk_fault *reterr)
@@ -106,6 +109,8 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
         unsigned value, least, most;
     } ranges[] = {
         {"share_bps", s->share_bps, 0, SEARCHER_BPS},
+        {"ahead", s->ahead, 0, AHEAD_MAX},
+        {"floor_bps", s->floor_bps, 0, SEARCHER_BPS},
         {"trial_slots", s->trial_slots, 1, INT32_MAX},
         {"probation_slots", s->probation_slots, 1, INT16_MAX},
         {"half_bps", s->half_bps, 0, SEARCHER_BPS / 2},
@@ -124,6 +129,11 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
     }
     if ((s->rpc_url.n == 0) != (s->account.n == 0))
         return mk_fault(reterr, MK_EMALFORMED, "a bot needs both rpc_url and account");
+    if (s->floor_bps > 0 && s->life_file.n == 0)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "a floor needs `life_file`, a coalition file that has the reputation");
+    if (s->token.n > 0 && (s->shuffle || s->ahead > 0))
+        return mk_fault(reterr, MK_EMALFORMED, "a market maker has neither `shuffle` nor `ahead`");
     return service_check_addresses(s, reterr) ? 0 : MK_EMALFORMED;
 }
 
@@ -144,6 +154,7 @@ static const char *const options[] = {
     "--successor: Who promotes an adopted candidate: operator (default), or the bot if adopted",
     "--name: The organism's name",
     "--listen: HOST:PORT to listen on",
+    "--beside: Add the lattice to this bot, whose node then runs both",
     "--operator: The operator's key (default: the one in the bot's directory)",
     "--force: Promote the candidate although no experiment has adopted it",
     "--http: Serve status and metrics on this HOST:PORT",
@@ -159,7 +170,7 @@ static const struct coa_command commands[] = {
     {"searcher new",
      "FILE -o DIR --rpc URL --account ACCOUNT --wrapped ADDRESS [--pool ADDRESS...] [--share PART] "
      "[--policy POLICY] [--maker TOKEN] [--oracle FILE] [--pair PAIR] [--contract ADDRESS] [--loss "
-     "WEI] [--mission TEXT] [--successor WHO] [--name NAME] [--listen ADDRESS]",
+     "WEI] [--mission TEXT] [--successor WHO] [--name NAME] [--listen ADDRESS] [--beside NODE]",
      "Make a bot for the lattice of FILE: its contract, keys and files.", "node, contract",
      searcher_command_new, options, true},
     {"searcher run", "NODE [--policy POLICY] [--http ADDRESS] [--log FORMAT]",
@@ -167,7 +178,7 @@ static const struct coa_command commands[] = {
      searcher_command_run, options, true},
     {"searcher gateway", "NODE --listen ADDRESS [--http ADDRESS] [--log FORMAT]",
      "Run a bot that bids with the bundles of stock searchers.\nIt serves eth_sendBundle, "
-     "eth_cancelBundle and mev_sendBundle to the `signers` of its settings.",
+     "eth_cancelBundle, eth_callBundle and mev_sendBundle to the `signers` of its settings.",
      NULL, searcher_command_run, options, true},
     {"searcher show", "FILE",
      "Print a bot's gain, its budget and what it did last.\nFILE is its directory, coalition file "
@@ -204,6 +215,10 @@ static const struct coa_command commands[] = {
     {"searcher forecast", "FILE [--dir DIR] [--name NAME] [--listen ADDRESS]",
      "Forecast the questions of the judge whose judge.toml is FILE.", "seq, question, p, cites",
      searcher_command_forecast, options, true},
+    {"searcher practice", "",
+     "Run a local chain with two pools, a lattice and orders, until Ctrl-C.\nIt prints the command "
+     "that makes a bot for it, and needs anvil and Python 3.11.",
+     NULL, searcher_command_practice, options, true},
     {0},
 };
 

@@ -72,6 +72,7 @@ static int succession_start(struct searcher_succession *s, struct mk_fault *rete
     next->settings.shadow = false;
     next->name = mk_arena_str(&next->base.arena, b->name);
     mk_datum_copy(&next->record, &mk_deployment_type, &s->next, &next->base.arena);
+    next->content_hash = s->next.content_hash;
     next->predecessor = b;
     b->successor = next;
     searcher_stand_down(b);

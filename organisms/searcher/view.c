@@ -201,17 +201,21 @@ void searcher_view_begin(struct searcher_bot *b, const struct lattice_item *pool
 
 /* --- a bundle behind it ----------------------------------------------------------------------- */
 
-void searcher_simulate(struct searcher_bot *b, const struct offer_bundle *bundle,
-                       void (*done)(struct searcher_bot *b, const struct atelier_run *run))
+struct atelier_list searcher_bundle_list(const struct searcher_bot *b,
+                                         const struct offer_bundle *bundle, struct mk_arena *a)
 {
-    struct atelier_entry *entries = mk_arena_take(&b->round.arena, bundle->txs.n * sizeof *entries);
+    struct atelier_entry *entries = mk_arena_take(a, bundle->txs.n * sizeof *entries);
 
     for (size_t i = 0; i < bundle->txs.n; i++)
         atelier_entry_decode(&entries[i], bundle->txs.v[i], b->atelier.chain_id);
+    return (struct atelier_list){.bundle = {entries, bundle->txs.n}, .winner.bundle = *bundle};
+}
+
+void searcher_simulate(struct searcher_bot *b, const struct offer_bundle *bundle,
+                       void (*done)(struct searcher_bot *b, const struct atelier_run *run))
+{
     b->simulated = done;
-    view_execute(
-        b, (struct atelier_list){.bundle = {entries, bundle->txs.n}, .winner.bundle = *bundle},
-        json_array());
+    view_execute(b, searcher_bundle_list(b, bundle, &b->round.arena), json_array());
 }
 
 bool searcher_bundle_ran(struct searcher_revert *ret, const struct atelier_run *run)

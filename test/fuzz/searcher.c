@@ -84,8 +84,9 @@ static void searcher_make_request(struct fuzz_random *r, struct mk_buf *out)
                                              &(struct evm_account){{1}}, &arena));
 
     if (fuzz_u64(r) % 2)
-        evm_json_put(out, json_pack("{sss[{s[o]ss}]}", "method", "eth_sendBundle", "params", "txs",
-                                    tx, "blockNumber", "0x1"));
+        evm_json_put(out, json_pack("{sss[{s[o]ss}]}", "method",
+                                    fuzz_u64(r) % 2 ? "eth_sendBundle" : "eth_callBundle", "params",
+                                    "txs", tx, "blockNumber", "0x1"));
     else
         evm_json_put(out, json_pack("{sss[{sss[{so}]}]}", "method", "mev_sendBundle", "params",
                                     "version", "v0.1", "body", "tx", tx));

@@ -47,7 +47,7 @@ def practice(folder):
     os.symlink(find_anvil(), folder + '/anvil')
     how = {'env': user(folder), 'cwd': folder, 'stdin': subprocess.DEVNULL, 'stderr': subprocess.STDOUT}
     market_log, bot_log = Path(folder, 'market.log'), Path(folder, 'bot.log')
-    with market_log.open('w') as log, subprocess.Popen([demo('market/practice.py')], stdout=log, process_group=0, **how) as market:
+    with market_log.open('w') as log, subprocess.Popen(['coalition', 'searcher', 'practice'], stdout=log, process_group=0, **how) as market:
         try:
             until(lambda: '--pool' in market_log.read_text() or market.poll() is not None, 'the invitation', 4 * PATIENCE)
             assert market.poll() is None, market_log.read_text()

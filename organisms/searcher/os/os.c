@@ -19,6 +19,7 @@
 
 #define POLICY_VARIABLE "COALITION_SEARCHER_POLICY"
 #define GATEWAY_VARIABLE "COALITION_SEARCHER_GATEWAY"
+#define PRACTICE_SCRIPT "demos/market/practice.py"
 #define FOLDER_DEPTH_MAX 4u
 
 struct searcher_overrides searcher_os_overrides(void)
@@ -39,6 +40,28 @@ int searcher_os_become(const char *const *argv, struct searcher_overrides o,
     if (realpath("/proc/self/exe", program) != NULL)
         execv(program, (char *const *)argv);
     return mk_fault(reterr, MK_EIO, "cannot start the node: %s", strerror(errno));
+}
+
+int searcher_os_practise(struct mk_fault *reterr)
+{
+    /* From the program's folder, where it is installed and in a checkout's build. */
+    static const char *const places[] = {"../share/coalition", "../../.."};
+    char program[PATH_MAX], script[2 * PATH_MAX];
+    const bool found = realpath("/proc/self/exe", program) != NULL;
+
+    for (size_t i = 0; found && i < MK_COUNT(places); i++) {
+        snprintf(script, sizeof script, "%.*s/%s/" PRACTICE_SCRIPT,
+                 (int)(strrchr(program, '/') - program), program, places[i]);
+        if (access(script, R_OK) != 0)
+            continue;
+        setenv("COALITION", program, /* overwrite= */ true);
+        execlp("python3", "python3", script, (char *)NULL);
+        return mk_fault(reterr, MK_ENOTFOUND,
+                        "cannot start python3 (%s); install Python 3.11 or later", strerror(errno));
+    }
+    return mk_fault(reterr, MK_ENOTFOUND,
+                    "this installation lacks share/coalition/" PRACTICE_SCRIPT
+                    "; the Debian package and `make install` have it");
 }
 
 void searcher_os_end(void)

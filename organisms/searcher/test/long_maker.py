@@ -120,7 +120,7 @@ class Client:
 
     def __init__(self, m):
         self.m, self.address = m, f'127.0.0.1:{free_port()}'
-        self.bot = m.new('gate').set(signers=[m.chain.senders[2]]).start('--listen', self.address, verb='gateway')
+        self.bot = m.new('gate').set(signers=[m.chain.senders[2]], ahead=2).start('--listen', self.address, verb='gateway')
 
     def post(self, method, signer=2, claimed=2, **params):
         chain, body = self.m.chain, json.dumps({'jsonrpc': '2.0', 'id': 7, 'method': method, 'params': [params]})
@@ -146,14 +146,33 @@ class Client:
 
 
 def gateway(m):
-    """the gateway bids with the best bundle, replaces and withdraws, and refuses what a lattice cannot do"""
+    """the gateway bids with the best bundle, also for a later block; it simulates, replaces and withdraws, and refuses what a lattice cannot do"""
     c = Client(m)
     assert [c.send(1, signer=1), c.send(1, signer=1, claimed=1), c.post('eth_call')] == [403, 403, -32601]
     assert {c.send(1, blockNumber='0x1'), c.send(1, revertingTxHashes=['0x' + '11' * 32]), c.send(1, txs=['0x12']),
             c.send(1, txs=[]), c.share({'tx': c.payment(1), 'canRevert': True})} == {-32602}
 
+    for member, value in (('droppingTxHashes', ['0x' + '11' * 32]), ('refundPercent', 50), ('refundPercent', '0x32'),
+                          ('refundRecipient', m.settlement), ('refundTxHashes', ['0x' + '11' * 32]), ('blockNumber', hex(10**6))):
+        assert c.send(1, **{member: value}) == -32602, member
+
+    def simulates():
+        m.reach(0.1, 0.2)
+        paid = c.payment(321)
+        answer = c.post('eth_callBundle', txs=[paid], blockNumber=c.next_block(), stateBlockNumber='latest')
+        assert answer['coinbaseDiff'] == '321' and answer['results'][0]['txHash'] == m.chain.rpc('web3_sha3', paid), answer
+        assert answer['totalGasUsed'] == answer['results'][0]['gasUsed'] >= 21000 and 'error' not in answer['results'][0]
+        stranger = m.trial.sign(2, to=c.bot.contract, value='0x0', gas=hex(100_000),
+                                data=m.chain.calldata('take(address,uint256)', m.coin, 1))
+        assert c.post('eth_callBundle', txs=[stranger])['results'][0]['revert'] == 'owner'
+        assert {c.post('eth_callBundle', txs=[paid], stateBlockNumber='0x1'), c.post('eth_callBundle', txs=[paid], timestamp=5),
+                c.post('eth_callBundle', txs=[m.trial.sign(2, nonce='0x63')])} == {-32602}
+
     def best_lands():
         slot = m.reach(0.1, 0.2)
+        c.send(950, replacementUuid='c', replacementNonce=2, refundPercent=0, droppingTxHashes=[])
+        assert c.send(960, replacementUuid='c', replacementNonce=1) == -32602
+        assert c.send(1, txs=[], replacementUuid='c') is None
         for wei, more in (900, {'replacementUuid': 'a'}), (100, {'replacementUuid': 'a'}), (800, {'maxTimestamp': 1}):
             c.send(wei, **more)
         answer, expected = c.send(500), m.chain.rpc('web3_sha3', m.chain.rpc('web3_sha3', c.payment(500)))
@@ -176,7 +195,14 @@ def gateway(m):
         assert c.post('eth_cancelBundle', replacementUuid='b') is None
         if m.trial.commit('offer', 'bids', slot)['bids'] or f'slot {slot}: withdrew' not in c.bot.said():
             raise SlotLost('the bid or its withdrawal came too late')
-    for attempt in best_lands, follows_order, cancels:
+
+    def waits_for_its_block():
+        slot = m.reach(0.1, 0.2)
+        number = int(c.next_block(), 16)
+        assert c.send(1, blockNumber=hex(number + 3)) == -32602 and 'bundleHash' in c.send(300, blockNumber=hex(number + 2))
+        c.bot.expect(slot + 2, 'Landed')
+        assert f'slot {slot + 1}: bid' not in c.bot.said() and c.bot.outcome(slot + 2)['price'] == '300'
+    for attempt in simulates, best_lands, follows_order, cancels, waits_for_its_block:
         retried(attempt)
 
 

@@ -197,6 +197,21 @@ static void the_auction_says_who_won(void **state)
     assert_true(books_summary(b).budget.operating == 0);
 }
 
+static void a_shuffled_trade_is_final_by_the_next_slots_refund(void **state)
+{
+    struct books *b = *state;
+
+    assert_taken(books_send(b, Observe, .observe = {5}));
+    assert_taken(books_send(b, Intend, .intend = {5, {{9}}, {{9}}, SEARCHER_SHUFFLED}));
+    assert_string_equal(books_report(b, 5, OTHER_BID, searcher_result_Landed, 1000),
+                        "result: a shuffled trade is in no auction");
+    assert_taken(books_send(b, Report, .report = {5, {searcher_result_Landed}, .gain = 1000}));
+    assert_false(books_outcome(b, 5).final);
+    assert_string_equal(books_refund(b, 5, 5), "refunds: of another slot");
+    assert_taken(books_refund(b, 5, 6));
+    assert_true(books_outcome(b, 5).final && books_summary(b).budget.operating == 970);
+}
+
 static void only_a_refund_funds_the_budget(void **state)
 {
     struct books *b = *state;
@@ -428,6 +443,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         books_test(slots_and_versions_rise),
         books_test(the_auction_says_who_won),
+        books_test(a_shuffled_trade_is_final_by_the_next_slots_refund),
         books_test(only_a_refund_funds_the_budget),
         books_test(ten_losing_slots_stop_the_bids),
         books_test(it_judges_its_operators_candidates),
