@@ -90,13 +90,29 @@ static void oracle_tick(struct judge *j, json_t *c)
 }
 JUDGE_SECTION("digests", "catalog_digest", oracle_tick)
 
+/** The vectors have a feed's content with its first two kinds of datum, whose bytes must stay. */
+static const struct mk_type *oracle_first_feed_content(void)
+{
+    static struct mk_field fields[3];
+    static struct mk_type datum, content;
+
+    datum = feed_datum_type;
+    datum.n_fields = feed_datum_Depth + 1;
+    for (size_t i = 0; i < MK_COUNT(fields); i++)
+        fields[i] = feed_content_type.fields[i];
+    fields[MK_COUNT(fields) - 1].type = &datum;
+    content = feed_content_type;
+    content.fields = fields;
+    return &content;
+}
+
 static void oracle_ids(struct judge *j, json_t *c)
 {
     const struct mk_type *const types[] = {&price_tick_type,
                                            &price_oracle_content_type,
                                            &price_oracle_observation_type,
                                            &price_oracle_report_type,
-                                           &feed_content_type,
+                                           oracle_first_feed_content(),
                                            &feed_record_type,
                                            &feed_depth_type,
                                            &best_bid_content_type,
