@@ -156,8 +156,13 @@ static const char *jobs_check(const struct signer_machine *m, const struct signe
 {
     struct mk_buf message = {0};
     const char *rule = signer_message(&m->key, &message, r->body);
+    struct signer_duty duty;
 
     mk_buf_done(&message);
+    if (m->base.machine.revision == 0 && m->key.type == SIGNER_ETH2 &&
+        mk_decode(&duty, &signer_duty_type, r->body, NULL, NULL) == 0 &&
+        signer_duty_is_gloas(&duty))
+        return SIGNER_DOMAIN_RULE;
     if (rule != NULL)
         return rule;
     if (r->reply.some && !threshold_kex_valid(&r->reply.v))
@@ -172,6 +177,7 @@ static const char *jobs_check(const struct signer_machine *m, const struct signe
 /* A duty counts from its acceptance, since partials may exist even if no outcome follows. */
 static const char *jobs_pass_guard(struct signer_machine *m, struct mk_bytes body)
 {
+    struct signer_context context;
     struct signer_duty duty;
     const char *rule;
 
@@ -180,7 +186,10 @@ static const char *jobs_pass_guard(struct signer_machine *m, struct mk_bytes bod
     if (!m->state.guarded)
         return "guard: this key has signed elsewhere; run `coalition signer interchange import` "
                "first";
-    rule = signer_guard_pass(&m->state.guard, &duty);
+    context = signer_context_of(m);
+    if (m->base.machine.revision == 0)
+        context.chain = NULL;
+    rule = signer_duty_judge(NULL, &m->state.guard, &duty, &context);
     m->guard_refusals += rule != NULL;
     return rule;
 }

@@ -18,7 +18,59 @@ void signer_publish_event(struct signer_machine *m, struct signer_event event)
     mk_apply_append(m->apply, SIGNER_EVENTS, &event);
 }
 
+static struct signer_ordered machine_ordered(const struct signer_machine *m)
+{
+    return m->ordered.n > 0 ? *(struct signer_ordered *)coa_table_at(&m->ordered, 0)
+                            : (struct signer_ordered){0};
+}
+
+struct signer_context signer_context_of(const struct signer_machine *m)
+{
+    const struct signer_ordered *o = m->ordered.n > 0 ? coa_table_at(&m->ordered, 0) : NULL;
+    const struct mk_id *root = &m->key.content.chain.v;
+
+    return (struct signer_context){
+        root, o != NULL && o->chain.some ? &o->chain.v : signer_chain_builtin(root),
+        m->state.time_ms, o != NULL && o->freed.some ? &o->freed.v : NULL};
+}
+
 /* --- commands --------------------------------------------------------------------------------- */
+
+static const char *machine_describe_chain(struct signer_machine *m, const struct signer_chain *c)
+{
+    struct signer_ordered row = machine_ordered(m);
+    const char *rule = m->key.type == SIGNER_ETH2
+                           ? signer_chain_check_for(c, &m->key.content.chain.v)
+                           : "chain: only a signer of eth2-validator.v1 has one";
+
+    row.chain = (struct signer_opt_chain){true, *c};
+    if (rule == NULL)
+        coa_table_put(&m->ordered, &row);
+    return rule;
+}
+
+static void machine_raise_guard(struct signer_machine *m, const struct signer_maxima *to)
+{
+    signer_guard_raise(&m->state.guard, to);
+    signer_guard_raise(&m->state.imported, to);
+    m->state.guarded = true;
+}
+
+static const char *machine_free_guard(struct signer_machine *m, const struct signer_history *h)
+{
+    struct signer_context c = signer_context_of(m);
+    struct signer_moment horizon = signer_chain_horizon(c.chain, c.now_ms);
+    struct signer_ordered row = machine_ordered(m);
+    const char *rule = signer_guard_free(&row.freed, &m->state.guard, h, c.chain, c.now_ms);
+
+    if (rule != NULL)
+        return rule;
+    signer_guard_lower(&m->state.guard, &row.freed.v, horizon);
+    signer_guard_lower(&m->state.imported, &row.freed.v, horizon);
+    machine_raise_guard(m, &h->near);
+    coa_table_put(&m->ordered, &row);
+    return NULL;
+}
 
 static const char *machine_apply_order(struct signer_machine *m, const struct signer_order *o)
 {
@@ -31,10 +83,12 @@ static const char *machine_apply_order(struct signer_machine *m, const struct si
     case signer_order_Guard:
         if (m->key.type != SIGNER_ETH2)
             return "guard: only a signer of eth2-validator.v1 has one";
-        signer_guard_raise(&m->state.guard, &o->u.guard);
-        signer_guard_raise(&m->state.imported, &o->u.guard);
-        m->state.guarded = true;
+        machine_raise_guard(m, &o->u.guard);
         break;
+    case signer_order_Chain:
+        return machine_describe_chain(m, &o->u.chain);
+    case signer_order_Free:
+        return machine_free_guard(m, &o->u.free);
     case signer_order_Reshare:
         if (m->key.content.key.n == 0)
             return "key: a twin makes one key and nothing else";
@@ -100,6 +154,25 @@ static const char *machine_dispatch(struct signer_machine *m, const struct signe
     return NULL;
 }
 
+/* Revision 0 refuses later commands and orders in the words of a build that lacks them. */
+static int machine_decode(struct signer_machine *m, struct signer_command *ret,
+                          struct mk_bytes command, struct mk_fault *reterr)
+{
+    struct mk_type order = signer_order_type, signed_order = signer_signed_order_type,
+                   first = signer_command_type;
+    struct mk_field parts[3], variants[signer_command_Words + 1];
+
+    if (m->base.machine.revision > 0)
+        return mk_decode(ret, &signer_command_type, command, mk_apply_arena(m->apply), reterr);
+    order.n_fields = signer_order_Reshare + 1;
+    signed_order.fields = memcpy(parts, signed_order.fields, sizeof parts);
+    parts[1].type = &order;
+    first.fields = memcpy(variants, first.fields, sizeof variants);
+    first.n_fields = sizeof variants / sizeof *variants;
+    variants[signer_command_Order].type = &signed_order;
+    return mk_decode(ret, &first, command, mk_apply_arena(m->apply), reterr);
+}
+
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
     struct signer_machine *m = SIGNER_MACHINE_OF(base);
@@ -108,7 +181,7 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
     const char *rule = fault.text;
 
     m->apply = a;
-    if (mk_decode(&c, &signer_command_type, command, mk_apply_arena(a), &fault) == 0)
+    if (machine_decode(m, &c, command, &fault) == 0)
         rule = machine_dispatch(m, &c);
     if (rule != NULL) {
         mk_refuse(a, "%.150s", rule);
@@ -179,6 +252,17 @@ struct signer_view signer_view_of(const struct signer_machine *m, struct mk_aren
     return v;
 }
 
+static void machine_view_chain(const struct signer_machine *m, struct mk_buf *answer)
+{
+    const struct signer_chain *chain = signer_context_of(m).chain;
+    struct signer_chain_view v = {m->base.machine.revision, .highest = m->state.guard.highest,
+                                  .freed = machine_ordered(m).freed};
+
+    if (chain != NULL)
+        v.chain = (struct signer_opt_chain){true, *chain};
+    mk_encode(answer, &signer_chain_view_type, &v);
+}
+
 static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
                          struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
 {
@@ -202,6 +286,9 @@ static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
         round = coa_table_find(&m->rounds, &q.u.round.round);
         if (round != NULL)
             mk_buf_put(answer, round->signature.p, round->signature.n);
+        break;
+    case signer_query_Chain:
+        machine_view_chain(m, answer);
         break;
     case signer_query_View:
         view = signer_view_of(m, &arena);
@@ -234,7 +321,7 @@ static const struct mk_machine_ops machine_ops = {
     .advanced = machine_advanced,
     .waits_for = machine_waits_for,
     .free = society_machine_free,
-    .revision = 1, /* an operator has a share of the providers */
+    .revision = 1, /* an operator has a share of the providers; a validator knows its chain */
     .caps = machine_caps,
 };
 
@@ -265,5 +352,7 @@ struct mk_machine *signer_machine_new(const struct signer_key *k)
     MACHINE_TABLE(m, listings, signer_listing, id);
     MACHINE_TABLE(m, vouchers, signer_voucher, judge);
     MACHINE_TABLE(m, tallies, signer_tally, key);
+    society_machine_since(&m->base, 1, NULL, NULL);
+    MACHINE_TABLE(m, ordered, signer_ordered, zero);
     return &m->base.machine;
 }

@@ -117,6 +117,13 @@ MK_STRUCT_DECLARE(signer_voucher, SIGNER_VOUCHER_TABLE)
     F(S, mk_u64, faults)
 MK_STRUCT_DECLARE(signer_tally, SIGNER_TALLY_TABLE)
 
+/** The one row of what Chain and Free orders have set. */
+#define SIGNER_ORDERED_TABLE(F, S) \
+    F(S, mk_u8, zero)              \
+    F(S, signer_opt_chain, chain)  \
+    F(S, signer_opt_freed, freed)
+MK_STRUCT_DECLARE(signer_ordered, SIGNER_ORDERED_TABLE)
+
 #define SIGNER_STATE_TABLE(F, S)                               \
     F(S, mk_u64, time_ms)                                      \
     F(S, mk_u64, roster_epoch)                                 \
@@ -144,8 +151,9 @@ struct signer_machine {
     struct signer_state state;
     struct coa_table speakers, pairs, records, seats, deals, jobs, finished, rounds, batches, said,
         listings, vouchers, tallies;
-    uint64_t guard_refusals; /* for a metric; no part of the state */
-    uint64_t last_import;    /* the number of the last Guard order that this process applied */
+    struct coa_table ordered; /* from revision 1 */
+    uint64_t guard_refusals;  /* for a metric; no part of the state */
+    uint64_t last_import;     /* the number of the last Guard order that this process applied */
     /* While a command is applied. */
     struct mk_apply *apply;
     const struct signer_word *word;
@@ -156,6 +164,8 @@ struct signer_machine {
 struct mk_machine *signer_machine_new(const struct signer_key *k);
 /** NULL: there is none. */
 const struct signer_record *signer_record_of(const struct signer_machine *m, enum signer_role role);
+/** What a validator's duty is judged by at machine time; lent from m. */
+struct signer_context signer_context_of(const struct signer_machine *m);
 /** Lent from m and a. */
 struct signer_view signer_view_of(const struct signer_machine *m, struct mk_arena *a);
 void signer_publish_event(struct signer_machine *m, struct signer_event event);

@@ -1,5 +1,5 @@
 organisms_src += files(
-  'batches.c', 'binding.c', 'carrier.c', 'census.c', 'ceremony.c', 'client.c', 'cmd_http.c', 'cmd_interchange.c',
+  'batches.c', 'binding.c', 'carrier.c', 'census.c', 'ceremony.c', 'chain.c', 'client.c', 'cmd_http.c', 'cmd_interchange.c',
   'cmd_keys.c', 'cmd_providers.c', 'cmd_secrets.c', 'commands.c', 'dealer.c', 'driver.c', 'eth2.c',
   'eth2_request.c', 'exchange.c', 'hold.c', 'interchange.c', 'jobs.c', 'key.c', 'keystore.c', 'machine.c', 'market.c',
   'offer.c', 'open.c', 'records.c', 'relay.c', 'report.c', 'service.c', 'session.c', 'signing.c', 'snapshot.c',

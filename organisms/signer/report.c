@@ -45,6 +45,7 @@ static void report_legacy(const struct signer_driver *d, struct mk_buf *json)
 {
     const struct signer_kept_record *kept =
         coa_table_find(&d->m->records, &(uint8_t){SIGNER_CURRENT});
+    const struct signer_freed *freed = signer_context_of(d->m).freed;
     struct signer_guard guard = d->guard;
     struct mk_arena arena = {0};
     struct mk_bytes legacy;
@@ -52,6 +53,8 @@ static void report_legacy(const struct signer_driver *d, struct mk_buf *json)
     if (kept == NULL || d->key->content.key.n == 0 || mk_host_marker(d->host).n == 0)
         return;
     signer_guard_raise(&guard, &d->m->state.guard.highest);
+    if (freed != NULL)
+        signer_guard_raise(&guard, &freed->far);
     legacy = mk_encode_in(&arena, &signer_legacy_type,
                           &(struct signer_legacy){{kept->deployment, kept->record}, guard.highest});
     mk_buf_printf(json, ",\"legacy\":\"%s\"", web_hex(legacy, &arena));

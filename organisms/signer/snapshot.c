@@ -101,7 +101,9 @@ int signer_restore(struct mk_machine *base, struct mk_bytes snapshot, struct mk_
     const struct signer_machine *m = SIGNER_MACHINE_OF(base);
     int rv = society_machine_restore(base, snapshot, reterr);
     const struct signer_record *r = signer_record_of(m, SIGNER_CURRENT);
-    bool fits = rv == 0 && snapshot_records_fit(m) && snapshot_ceremony_fits(m) &&
+    const struct signer_chain *chain = signer_context_of(m).chain;
+    bool fits = rv == 0 && (chain == NULL || signer_chain_check(chain) == NULL) &&
+                snapshot_records_fit(m) && snapshot_ceremony_fits(m) &&
                 m->state.turn < THRESHOLD_SLOTS;
 
     for (size_t i = 0; fits && i < m->jobs.n; i++)

@@ -111,6 +111,7 @@ static bool tasks_allows(const struct signer_driver *d, uint8_t consent)
 
 static const char *task_judge_duty(struct signer_driver *d, struct task *t, struct mk_bytes body)
 {
+    struct signer_context context = signer_context_of(d->m);
     struct signer_duty duty = {0};
     const char *rule;
 
@@ -122,8 +123,14 @@ static const char *task_judge_duty(struct signer_driver *d, struct task *t, stru
     if (signer_duty_domain(&duty) == SIGNER_DOMAIN_DEPOSIT &&
         !tasks_allows(d, signer_consent_Deposit))
         return "allow: the members' settings do not allow a deposit";
+    context.now_ms = d->now_ms;
+    if (d->m->base.machine.revision == 0) /* no order can add a fork yet */
+        context.chain = NULL;
+    if (context.freed != NULL)
+        signer_guard_lower(&d->guard, context.freed,
+                           signer_chain_horizon(context.chain, d->now_ms));
     signer_guard_raise(&d->guard, &d->m->state.imported.highest);
-    rule = signer_guard_pass(&d->guard, &duty);
+    rule = signer_duty_judge(NULL, &d->guard, &duty, &context);
     d->guard_refusals += rule != NULL;
     if (rule == NULL && duty.duty.tag != signer_object_Other)
         t->guard_version = ++d->guard_version;

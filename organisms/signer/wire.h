@@ -144,11 +144,13 @@ MK_STRUCT_DECLARE(signer_words, SIGNER_WORDS_TABLE)
 
 /* --- commands --------------------------------------------------------------------------------- */
 
-#define SIGNER_ORDER_TABLE(F, S)            \
-    F(S, Elect, 0, signer_round, elect)     \
-    F(S, Import, 1, threshold_deal, import) \
-    F(S, Guard, 2, signer_maxima, guard)    \
-    F(S, Reshare, 3, mk_unit, reshare) /* without shares: prepare for an Import */
+#define SIGNER_ORDER_TABLE(F, S)                                                      \
+    F(S, Elect, 0, signer_round, elect)                                               \
+    F(S, Import, 1, threshold_deal, import)                                           \
+    F(S, Guard, 2, signer_maxima, guard)                                              \
+    F(S, Reshare, 3, mk_unit, reshare)  /* without shares: prepare for an Import */   \
+    F(S, Chain, 4, signer_chain, chain) /* from revision 1, as is all that follows */ \
+    F(S, Free, 5, signer_history, free)
 MK_ENUM_DECLARE(signer_order, SIGNER_ORDER_TABLE)
 #define SIGNER_SIGNED_ORDER_TABLE(F, S)  \
     F(S, mk_u64, number) /* ascending */ \
@@ -176,7 +178,8 @@ MK_STRUCT_DECLARE(signer_deliver, SIGNER_DELIVER_TABLE)
 #define SIGNER_QUERY_TABLE(F, S)                                                     \
     F(S, Deliver, 0, signer_deliver, deliver) /* answers a SealedSignature */        \
     F(S, Round, 1, signer_round, round)       /* a beacon's signature, or nothing */ \
-    F(S, View, 2, mk_unit, view)
+    F(S, View, 2, mk_unit, view)                                                     \
+    F(S, Chain, 3, mk_unit, chain) /* answers a SignerChainView */
 MK_ENUM_DECLARE(signer_query, SIGNER_QUERY_TABLE)
 
 /** The present ceremony, or the last. */
@@ -215,6 +218,12 @@ MK_OPTION_DECLARE(signer_opt_record, signer_record)
     F(S, mk_u64, events) /* items of the two streams so far */                  \
     F(S, mk_u64, outcomes)
 MK_STRUCT_DECLARE(signer_view, SIGNER_VIEW_TABLE)
+#define SIGNER_CHAIN_VIEW_TABLE(F, S) \
+    F(S, mk_u16, revision)            \
+    F(S, signer_opt_chain, chain)     \
+    F(S, signer_maxima, highest)      \
+    F(S, signer_opt_freed, freed)
+MK_STRUCT_DECLARE(signer_chain_view, SIGNER_CHAIN_VIEW_TABLE)
 /** What a retired member shows in its status, since its machine answers no more. */
 #define SIGNER_LEGACY_TABLE(F, S) \
     F(S, signer_adopt, shares)    \
