@@ -2,6 +2,7 @@
 #include "bridge/shop.h"
 #include "sources/json.h"
 
+#include <mosaik/files.h>
 #include <mosaik/member.h>
 
 #include <stdio.h>
@@ -123,6 +124,7 @@ static void driver_put_down(struct bridge_shop *s)
     mk_list_each_of (struct bridge_job, j, &s->jobs, node)
         bridge_job_free(j);
     bridge_inbox_close(s);
+    compute_payee_reset(s->payee);
     for (size_t i = 0; s->depots != NULL && i < s->fleet.n_sites; i++) {
         bridge_sweep_stop(&s->depots[i].sweep);
         s->depots[i].tried = false;
@@ -155,6 +157,7 @@ static bool driver_has_work(const struct bridge_shop *s)
         return false;
     for (size_t i = 0; i < s->content.stalls.n; i++)
         unfinished |= s->sellers[i].registered && !s->module_retired;
+    unfinished |= compute_payee_busy(s->payee) && !s->module_retired;
     return (mk_host_marker(s->host).n == 0 && !s->module_retired) || (s->open && unfinished);
 }
 
@@ -170,6 +173,9 @@ static void driver_serve(struct bridge_shop *s)
     if (!s->module_retired) /* a successor's machines would look like orphans */
         bridge_places_turn(s);
     bridge_inbox_turn(s);
+    bridge_standing_turn(s);
+    if (!bridge_stands_back(s))
+        compute_payee_turn(s->payee, s->maps[COMPUTE_REQUESTS], s->maps[COMPUTE_GRANTS]);
     mk_list_each_of (struct bridge_job, j, &s->jobs, node)
         bridge_job_turn(j);
     for (size_t i = 0; i < s->content.stalls.n; i++)
@@ -242,6 +248,32 @@ static int driver_open_stalls(struct bridge_shop *s, struct mk_fault *reterr)
     return 0;
 }
 
+/* The page gets no single amount, which the chain would tie to a payer. */
+static void driver_rail_said(void *owner, const char *event, const struct mk_id *grant,
+                             const char *text)
+{
+    struct bridge_shop *s = owner;
+
+    if (grant != NULL)
+        mk_host_log(s->host, "grant %.16s: %s %s", MK_HEX(grant), event, text);
+    else
+        mk_host_log(s->host, "%s", text);
+}
+
+static int driver_open_rail(struct bridge_shop *s, struct mk_fault *reterr)
+{
+    const struct compute_payee_options o = {
+        mk_files_join(&s->arena, s->start.folder, s->fleet.settings.rail.v),
+        {s->fleet.loop, s->module},
+        driver_rail_said,
+        s};
+    const int rv = compute_payee_open(&s->payee, &o, reterr);
+
+    for (size_t i = 0; rv == 0 && i < s->content.stalls.n; i++)
+        compute_payee_add(s->payee, &s->sellers[i].keys.operator_.peer);
+    return rv;
+}
+
 static int driver_start(struct mk_driver *d, struct mk_host *h, struct mk_fault *reterr)
 {
     struct bridge_shop *s = DRIVER_OF(d, driver);
@@ -254,6 +286,10 @@ static int driver_start(struct mk_driver *d, struct mk_host *h, struct mk_fault 
         rv = driver_bind(s, reterr);
     if (rv == 0)
         rv = driver_open_stalls(s, reterr);
+    if (rv == 0 && s->fleet.settings.rail.some)
+        rv = driver_open_rail(s, reterr);
+    if (rv == 0)
+        rv = bridge_standing_open(s, reterr);
     if (rv == 0 && s->fleet.settings.dashboard.some)
         rv = bridge_dashboard_open(s, reterr);
     if (rv == 0)
@@ -268,6 +304,8 @@ static void driver_stop(struct mk_driver *d)
     driver_put_down(s);
     mk_timer_stop(&s->timer);
     bridge_dashboard_close(s);
+    bridge_standing_close(s);
+    compute_payee_close(s->payee);
     for (size_t i = 0; i < s->content.stalls.n; i++) {
         compute_call_cancel(&s->sellers[i].call);
         mk_buf_done(&s->sellers[i].quote);

@@ -303,18 +303,22 @@ static bool job_expects_room(const struct bridge_job *j)
 static void job_wait(struct bridge_job *j)
 {
     struct bridge_shop *s = j->seller->shop;
+    struct mk_fault unpaid;
+    const int verdict = compute_payee_verdict(s->payee, &j->grant.id, &unpaid);
 
     if (!j->ordered && bridge_inbox_stalled(s))
         j->since_ms = job_now(j);
     if (job_now(j) >= j->since_ms + job_settings(j)->patience_ms) {
         bridge_job_finish(j, j->ordered ? "nothing could be bought in time"
                                         : "no letter came in time");
+    } else if (j->phase == BRIDGE_JOB_WAITING && verdict == MK_EREFUSED) {
+        bridge_job_finish(j, unpaid.text);
     } else if (j->phase == BRIDGE_JOB_WAITING) {
         bridge_place_choose(j);
         if (j->ordered &&
             (j->refusals >= s->n_places || (j->place == NULL && !job_expects_room(j))))
             bridge_job_finish(j, "no place can serve it");
-        else if (j->ordered && j->place != NULL)
+        else if (j->ordered && j->place != NULL && verdict == 0)
             job_buy(j);
     } else if (j->ordered && s->purse.durable >= j->paid) {
         j->resumed = false;

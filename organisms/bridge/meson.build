@@ -1,14 +1,14 @@
 organisms_src += files('aws.c', 'azure.c', 'budget.c', 'caller.c', 'command_new.c', 'commands.c', 'dashboard.c',
   'driver.c', 'fleet.c', 'gcp.c', 'inbox.c', 'job.c', 'login.c', 'machine.c', 'metal.c', 'os/os.c', 'places.c',
   'purse.c', 'redact.c', 'report.c', 'request.c', 'rules.c', 'runner.c', 'seller.c', 'service.c', 'settings.c',
-  'sweep.c', 'task.c', 'xml.c')
+  'standing.c', 'sweep.c', 'task.c', 'xml.c')
 foreach symbol, texts : {'bridge_embedded': ['page.html', 'page.js'], 'bridge_template': 'template.settings.toml'}
   organisms_src += custom_target(output: symbol + '.c', input: texts,
     command: [python, files('../../tools/embed'), '@OUTPUT@', symbol, meson.current_source_dir(), '@INPUT@'])
 endforeach
 organisms_headers += 'bridge/bridge.h'
 organisms_live += {'bridge': files('test/live_bridge.py')}
-organisms_heavy += {'bridge_clouds': files('test/live_clouds.py')}
+organisms_heavy += {'bridge_clouds': files('test/live_clouds.py'), 'bridge_paid': files('test/live_paid.py')}
 organisms_long += {'bridge_clouds_long': files('test/long_clouds.py'), 'bridge_metal_long': files('test/long_metal.py'),
                    'bridge_throttled': files('test/long_throttled.py')}
 organisms_tests += {'bridge': files('test/bed.c', 'test/test_bridge.c'), 'bridge_backends': files('test/test_backends.c'),

@@ -26,13 +26,16 @@ function announce(state) {
 function show(s) {
   announce(s.state);
   fill('stalls', s.stalls.map(x => [x.region + (x.tdx ? ' with TDX' : ''), dollars(x.price_microusd), x.rank,
+    x.score_bps === undefined ? undefined : x.score_bps / 10000,
     x.free_millicores / 1000, x.granted_millicores / 1000, `${x.busy_bps / 100} %`]));
   fill('places', s.places.map(x => [x.backend, x.type, x.state, x.machines, `${x.clock_off_s} s`, x.trouble]));
   fill('money', [
     ['today', `${dollars(s.spent_day_microusd)} of ${dollars(s.cap_day_microusd)}`],
     ['this month', `${dollars(s.spent_month_microusd)} of ${dollars(s.cap_month_microusd)}`],
     ['spent in all', dollars(s.spent_microusd)],
-    ['sold for', dollars(s.earned_microusd)]]);
+    ['sold for', dollars(s.earned_microusd)],
+    ['claimed on the rail', dollars(s.revenue_microusd)]]);
+  fill('readers', [['of receipts', s.receipt_readers]]);
   fill('grants', Object.entries(s.grants));
   fill('use', [['core-seconds', s.core_seconds], ['MiB-seconds', s.mib_seconds], ['bytes', s.net_bytes],
     ['orphans ended', s.orphans]]);

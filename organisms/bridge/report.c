@@ -2,6 +2,7 @@
  * requester, key, address, image or grant. */
 #include "bridge/shop.h"
 
+#include <mosaik/audience.h>
 #include <mosaik/member.h>
 
 #include <stdio.h>
@@ -100,7 +101,10 @@ static json_t *report_stall(const struct bridge_seller *seller)
     json_t *o = json_pack("{s:s%, s:b, s:b}", "region", stall->region.p, stall->region.n, "tdx",
                           stall->tdx, "registered", seller->registered);
     struct bridge_offer offer = {0};
+    uint16_t score;
 
+    if (bridge_standing_score(seller, &score))
+        report_number(o, "score_bps", score);
     if (bridge_places_offer(seller, &offer)) {
         report_number(o, "price_microusd", offer.rate.core_hour_microusd);
         report_number(o, "rank", bridge_seller_rank(seller, offer.rate.core_hour_microusd));
@@ -131,6 +135,7 @@ json_t *bridge_report(const struct bridge_shop *s)
            *refused = json_object();
     json_t *o = json_pack("{s:s, s:o, s:o, s:o, s:o}", "state", report_state(s), "stalls", stalls,
                           "places", places, "grants", grants, "refused", refused);
+    uint64_t revenue;
 
     for (size_t i = 0; i < s->content.stalls.n; i++)
         json_array_append_new(stalls, report_stall(&s->sellers[i]));
@@ -146,6 +151,9 @@ json_t *bridge_report(const struct bridge_shop *s)
     report_number(o, "cap_day_microusd", s->fleet.settings.cap.v.day);
     report_number(o, "cap_month_microusd", s->fleet.settings.cap.v.month);
     report_number(o, "earned_microusd", s->purse.spent.earned);
+    if (compute_payee_earned(s->payee, &revenue))
+        report_number(o, "revenue_microusd", revenue);
+    report_number(o, "receipt_readers", mk_host_readers(s->host, BRIDGE_RECEIPTS));
     report_number(o, "core_seconds", s->used.cpu_core_seconds);
     report_number(o, "mib_seconds", s->used.ram_mib_seconds);
     report_number(o, "net_bytes", s->used.net_bytes);

@@ -39,7 +39,7 @@ static void seller_renew_card(struct bridge_seller *seller, const struct compute
     const struct bridge_shuffle *shuffle = &seller->shop->content.shuffle;
     char zipnet[sizeof "zipnet " + MK_ID_HEX];
     char longest[sizeof COMPUTE_MAX_DURATION + sizeof "4294967295"];
-    struct mk_str schemes[3] = {MK_STR(BRIDGE_SCHEME)};
+    struct mk_str schemes[4] = {MK_STR(BRIDGE_SCHEME)};
     struct compute_card card = {.capabilities = {{&seller->stall->region, 1}, seller->stall->tdx},
                                 .quote = {seller->quote.n > 0, mk_buf_bytes(&seller->quote)},
                                 .reply = seller->keys.reply,
@@ -59,6 +59,8 @@ static void seller_renew_card(struct bridge_seller *seller, const struct compute
         snprintf(longest, sizeof longest, COMPUTE_MAX_DURATION "%u", (unsigned)longest_s);
         schemes[card.schemes.n++] = mk_str_of(longest);
     }
+    if (seller->shop->payee != NULL)
+        schemes[card.schemes.n++] = compute_payee_scheme(seller->shop->payee);
     bridge_card_fill(&card, seller->granted, offers ? &offer : NULL);
     seller_post(seller, r, &card);
 }
@@ -209,6 +211,7 @@ static void seller_hear(struct bridge_seller *seller, const struct compute_repor
     if (bridge_stands_back(s))
         return;
     seller_take_grants(seller, r->jobs);
+    compute_payee_hear(s->payee, r);
     seller_tend_card(seller, r);
     mk_list_each_of (struct bridge_job, j, &s->jobs, node) {
         if (j->seller == seller && j->listed && seller->call.flight == NULL)

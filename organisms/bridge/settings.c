@@ -154,9 +154,11 @@ static int settings_check_account(const struct bridge_settings *s, const struct 
 
 static int settings_check_numbers(const struct bridge_settings *s, struct mk_fault *reterr)
 {
-    const uint32_t periods[] = {s->boot_ms,       s->patience_ms,   s->rest_ms,
-                                s->log_every_ms,  s->card_every_ms, s->price_every_ms,
-                                s->sweep_every_ms};
+    const uint32_t periods[] = {
+        s->boot_ms,        s->patience_ms,
+        s->rest_ms,        s->log_every_ms,
+        s->card_every_ms,  s->price_every_ms,
+        s->sweep_every_ms, s->heartbeat_every_ms != 0 ? s->heartbeat_every_ms : SETTINGS_PERIOD_MS};
 
     for (size_t i = 0; i < MK_COUNT(periods); i++)
         if (periods[i] < COA_SECOND_MS)

@@ -76,25 +76,28 @@ MK_STRUCT_DECLARE(bridge_cap, BRIDGE_CAP_TABLE)
 MK_OPTION_DECLARE(bridge_opt_cap, bridge_cap)
 MK_OPTION_DECLARE(bridge_ranges, compute_texts)
 
-#define BRIDGE_SETTINGS_TABLE(F, S)   \
-    F(S, compute_opt_text, secret)    \
-    F(S, compute_texts, images)       \
-    F(S, bridge_opt_runner, runner)   \
-    F(S, bridge_ranges, deny)         \
-    F(S, bridge_opt_cap, cap)         \
-    F(S, bridge_rates, rates)         \
-    F(S, compute_opt_text, dashboard) \
-    F(S, mk_u32, least)               \
-    F(S, compute_ends, ends)          \
-    F(S, mk_bool, prepare)            \
-    F(S, mk_u32, boot_ms)             \
-    F(S, mk_u32, patience_ms)         \
-    F(S, mk_u32, rest_ms)             \
-    F(S, mk_u32, log_every_ms)        \
-    F(S, mk_u32, card_every_ms)       \
-    F(S, mk_u32, price_every_ms)      \
-    F(S, mk_u32, sweep_every_ms)      \
-    F(S, bridge_accounts, backend)
+#define BRIDGE_SETTINGS_TABLE(F, S)    \
+    F(S, compute_opt_text, secret)     \
+    F(S, compute_texts, images)        \
+    F(S, bridge_opt_runner, runner)    \
+    F(S, bridge_ranges, deny)          \
+    F(S, bridge_opt_cap, cap)          \
+    F(S, bridge_rates, rates)          \
+    F(S, compute_opt_text, dashboard)  \
+    F(S, mk_u32, least)                \
+    F(S, compute_ends, ends)           \
+    F(S, mk_bool, prepare)             \
+    F(S, mk_u32, boot_ms)              \
+    F(S, mk_u32, patience_ms)          \
+    F(S, mk_u32, rest_ms)              \
+    F(S, mk_u32, log_every_ms)         \
+    F(S, mk_u32, card_every_ms)        \
+    F(S, mk_u32, price_every_ms)       \
+    F(S, mk_u32, sweep_every_ms)       \
+    F(S, bridge_accounts, backend)     \
+    F(S, compute_opt_text, rail)       \
+    F(S, compute_opt_text, reputation) \
+    F(S, mk_u32, heartbeat_every_ms) /* 0: none */
 MK_STRUCT_DECLARE(bridge_settings, BRIDGE_SETTINGS_TABLE)
 
 extern const struct bridge_settings bridge_settings_defaults;

@@ -11,6 +11,7 @@
 
 #include "bridge/budget.h"
 #include "bridge/fleet.h"
+#include "compute/payee.h"
 #include "society/numbers.h"
 
 #include <mosaik/cap.h>
@@ -47,6 +48,8 @@ struct bridge_seller {
     bool lost;            /* another provider won a round in this window */
     bool quoted;
     struct mk_buf quote;
+    uint64_t beat_ms;   /* when its next heartbeat is due */
+    uint64_t beat_from; /* the end of the last one's window, by the module's clock */
 };
 
 struct bridge_depot {
@@ -130,6 +133,18 @@ struct bridge_inbox {
     } refused[BRIDGE_RULES_MAX];
 };
 
+struct bridge_standing {
+    struct mk_bond *reputation, *chronicle; /* NULL: not wanted */
+    struct mk_map *scores;
+    uint64_t follow_ms; /* not before then */
+    struct mk_id coalition, chronicle_id;
+    struct bridge_seller *beating; /* whose heartbeat is under way */
+    uint64_t beat_to;              /* the end of its window */
+    bool fresh;                    /* it went as an AppendFresh */
+    struct mk_exec exec;
+    struct mk_fault unread, unwritten; /* the last troubles that were logged */
+};
+
 struct bridge_shop {
     struct mk_driver driver;
     struct coa_start start; /* its pointers, but for `machine`, hold only until the driver starts */
@@ -161,6 +176,8 @@ struct bridge_shop {
     struct mk_list jobs;
     struct bridge_purse purse;
     struct bridge_inbox inbox;
+    struct compute_payee *payee; /* NULL: it has no rail */
+    struct bridge_standing standing;
     struct bridge_dashboard *dashboard;
     uint64_t orphans;
     struct compute_usage used;
@@ -235,6 +252,13 @@ void bridge_inbox_turn(struct bridge_shop *s);
 void bridge_inbox_close(struct bridge_shop *s);
 /** No letter can arrive now, because the shuffle has no round. */
 bool bridge_inbox_stalled(const struct bridge_shop *s);
+
+/* standing.c */
+int bridge_standing_open(struct bridge_shop *s, struct mk_fault *reterr);
+void bridge_standing_turn(struct bridge_shop *s);
+void bridge_standing_close(struct bridge_shop *s);
+/** False: the stall has no valid score, or none is known. */
+bool bridge_standing_score(const struct bridge_seller *seller, uint16_t *ret_bps);
 
 /* report.c */
 extern const struct mk_metric bridge_metrics[];

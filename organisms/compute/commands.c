@@ -198,7 +198,7 @@ static int commands_request(struct coa_tool *t)
     if (status == 0)
         status = compute_tool_client(t, &client, &spare);
     if (status == 0)
-        status = compute_tool_rent(t, &r, &client, &ask, (struct compute_schemes){0});
+        status = compute_tool_rent_paid(t, &r, &client, &ask, (struct compute_schemes){0});
     mk_key_done(&spare);
     if (status != 0)
         return status;
@@ -303,6 +303,8 @@ static int commands_list(struct coa_tool *t)
         "--region: A region that the card covers",                                     \
         "--max-duration: The longest grant that it takes (any)"
 
+#define COMMANDS_RAIL_HELP "--rail: The rail file, with the chain, the contract and your account"
+
 const struct coa_command compute_commands[] = {
     {"compute request",
      "COALITION --workload TOML --for DURATION [--wait DURATION] [--settlement "
@@ -315,6 +317,29 @@ const struct coa_command compute_commands[] = {
      "withdrawn, expired, granted, unknown", compute_tool_withdraw,
      (const char *const[]){"--all: All requests of this key",
                            "--requester: All requests of that key", NULL}},
+    {"compute rail", "--rpc URL --account ACCOUNT --units N [--token ADDRESS]",
+     "Deploy a payment rail on an EVM chain, and print its rail file.",
+     "url, chain_id, contract, account", compute_tool_rail,
+     (const char *const[]){"--rpc: The URL of a node of the chain",
+                           "--account: The account file that pays the fee",
+                           "--units: The smallest units of its money that make one micro-dollar",
+                           "--token: The ERC-20 that is its money (the chain's own coin)", NULL},
+     .offline = true},
+    {"compute pay", "USD --rail FILE [--wait DURATION]",
+     "Lock dollars for one request, and print the settlement that names them.\nGive that and "
+     "--rail to `compute request` or `compute shell`.",
+     "settlement, microusd", compute_tool_pay,
+     (const char *const[]){COMMANDS_RAIL_HELP,
+                           "--wait: How long it stays locked without a grant (1h)", NULL},
+     .offline = true},
+    {"compute award", "COALITION ID --rail FILE",
+     "Tie a request's payment to its certified grant, so that the provider starts.\nA request with "
+     "--rail does that by itself.",
+     "settlement, microusd", compute_tool_award, (const char *const[]){COMMANDS_RAIL_HELP, NULL}},
+    {"compute refund", "[SETTLEMENT] --rail FILE",
+     "Take back what is left of a payment, or of all, after the claim or the deadline.",
+     "settlement, microusd", compute_tool_refund, (const char *const[]){COMMANDS_RAIL_HELP, NULL},
+     .offline = true},
     {"compute show", "COALITION ID", "Show what became of a request: its grant, cost and usage.",
      "id, phase (0 to 4: open, expired, granted, ended, closed), millicores, ram_mib, deadline, "
      "provider_key, cost_microusd, valid_from, valid_to, "
@@ -326,7 +351,7 @@ const struct coa_command compute_commands[] = {
     {"compute provide",
      COMMANDS_CARD_USAGE
      " [--images STORE...] [--listen IP] [--address HOST] [--port N] [--deny RANGE...] "
-     "[--log-every DURATION] [--patience DURATION] [--runner COMMAND] [--dir DIR]",
+     "[--log-every DURATION] [--patience DURATION] [--runner COMMAND] [--dir DIR] [--rail FILE]",
      "Sell this machine: run granted workloads and sign their usage.\nCtrl-C withdraws the card. "
      "Workloads run on to their end; the next start logs them.",
      "event, grant, text", compute_tool_provide,
@@ -340,7 +365,8 @@ const struct coa_command compute_commands[] = {
          "--log-every: The window of a usage log (10m)",
          "--patience: When a grant that nobody claims is closed (10m)",
          "--runner: The sandbox program (coalition-run)",
-         "--dir: The runner's state (" COMPUTE_RUN_DIR ")", NULL}},
+         "--dir: The runner's state (" COMPUTE_RUN_DIR ")",
+         "--rail: A rail file; only paid grants start, and its account claims them", NULL}},
     {"compute register", COMMANDS_CARD_USAGE " [--tdx] [--scheme TEXT...]",
      "Post one card, for a provider that runs workloads by other means.", "the fields of the card",
      compute_tool_register,

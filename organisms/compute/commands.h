@@ -16,6 +16,14 @@ int compute_tool_ask(struct coa_tool *t, struct compute_ask *ret);
 int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
                       const struct compute_client *c, const struct compute_ask *ask,
                       struct compute_schemes usable);
+/** The same with --rail: it first locks --pay and sets the ask's settlement, and awards the grant.
+ */
+int compute_tool_rent_paid(struct coa_tool *t, struct compute_rental *ret,
+                           const struct compute_client *c, struct compute_ask *io,
+                           struct compute_schemes usable);
+/** A word in dollars, as an amount of that type; *io stays as it is without the word. */
+int compute_tool_dollars(struct coa_tool *t, const char *name, const struct mk_type *type,
+                         uint64_t *io);
 #define COMPUTE_TOOL_INTERRUPTED 130 /* the status that a shell reports after Ctrl-C */
 /** The values of an option that may be given `most` times; *io stays as it is without any. */
 int compute_tool_texts(struct coa_tool *t, const char *name, unsigned most,
@@ -38,14 +46,21 @@ void compute_tool_say_request(struct coa_tool *t, const struct compute_request *
         "--for: How long the machine is rented, such as 90s or 1h",                \
         "--wait: How long the request stays open (30s)",                           \
         "--settlement: The id of a payment made elsewhere",                        \
+        "--rail: A rail file; the grant is awarded --pay or --settlement",         \
+        "--pay: Dollars to lock on the rail, which is the most that it may cost",  \
         "--scheme: Take only a card with one of these schemes, such as direct.v1", \
         "--avoid: A provider that must not win: its id, or the first 16 digits",   \
         "--any-record: Do not pass over providers that have served this key nothing"
-#define COMPUTE_NEEDS_USAGE " [--scheme NAME...] [--avoid PROVIDER...] [--any-record]"
+#define COMPUTE_NEEDS_USAGE \
+    " [--rail FILE] [--pay USD] [--scheme NAME...] [--avoid PROVIDER...] [--any-record]"
 
 int compute_tool_provide(struct coa_tool *t);
 int compute_tool_register(struct coa_tool *t);
 int compute_tool_deregister(struct coa_tool *t);
 int compute_tool_withdraw(struct coa_tool *t);
+int compute_tool_rail(struct coa_tool *t);
+int compute_tool_pay(struct coa_tool *t);
+int compute_tool_award(struct coa_tool *t);
+int compute_tool_refund(struct coa_tool *t);
 
 #endif /* ORGANISMS_COMPUTE_COMMANDS_H */

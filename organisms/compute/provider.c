@@ -26,6 +26,7 @@ static void provider_fail(struct compute_provider *p, const char *why)
 {
     compute_call_cancel(&p->call);
     mk_timer_stop(&p->timer);
+    compute_payee_reset(p->payee);
     mk_process_close(&p->check);
     mk_http_close(&p->server);
     if (!p->failed)
@@ -45,8 +46,10 @@ static void provider_renew_card(struct compute_provider *p)
         (p->registered && r->registered && r->now - r->refreshed_at <= r->card_max_age / 2))
         return;
     p->sent = (struct compute_command){compute_command_Register, .u.card = p->options.card};
-    for (; n <= more->n && n < COMPUTE_LIST_MAX; n++)
-        schemes[n] = more->v[n - 1];
+    if (p->payee != NULL)
+        schemes[n++] = compute_payee_scheme(p->payee);
+    for (size_t i = 0; i < more->n && n < COMPUTE_LIST_MAX; i++)
+        schemes[n++] = more->v[i];
     p->sent.u.card.schemes = (struct compute_texts){schemes, n};
     p->sent.u.card.refreshed_at = r->now;
     compute_call_send(&p->call, &p->client, &p->sent);
@@ -73,6 +76,7 @@ static void provider_tend(struct compute_provider *p, const struct compute_job *
     struct compute_tenant *t = compute_tenant_of(p, &job->id);
     uint64_t now = compute_now(&p->client, &p->report);
     bool over = now >= job->valid_to;
+    struct mk_fault unpaid;
 
     if (t == NULL) {
         t = mk_alloc(sizeof *t);
@@ -83,6 +87,11 @@ static void provider_tend(struct compute_provider *p, const struct compute_job *
     t->job.logged_to = job->logged_to;
     t->job.used = job->used;
     t->listed_ns = mk_now(p->client.loop);
+    if (t->state == TENANT_ABSENT &&
+        compute_payee_verdict(p->payee, &job->id, &unpaid) == MK_EREFUSED) {
+        t->state = TENANT_ENDED;
+        t->why = unpaid;
+    }
     if (t->state == TENANT_ABSENT &&
         (over ||
          now >= job->valid_from + compute_units(p->options.patience_ms, p->report.unit_ms))) {
@@ -160,6 +169,7 @@ static void provider_answered(struct compute_call *call, int status,
         p->report.jobs = (struct compute_jobs){0};
         provider_check_clock(p);
         provider_renew_card(p);
+        compute_payee_hear(p->payee, report);
         for (size_t i = 0; i < report->jobs.n; i++)
             provider_tend(p, &report->jobs.v[i]);
         if (report->jobs.n < COMPUTE_REPORT_JOBS_MAX)
@@ -180,6 +190,7 @@ static void provider_step(struct mk_timer *t)
     const struct compute_query query = {.provider = {true, p->client.key->peer}};
 
     provider_wake(p, COMPUTE_POLL_MS);
+    compute_payee_turn(p->payee, p->requests, p->grants);
     if (p->call.flight == NULL)
         compute_call_query(&p->call, &p->client, &query);
 }
@@ -245,6 +256,17 @@ static int provider_listen(struct compute_provider *p, struct mk_fault *reterr)
     return rv;
 }
 
+static int provider_open_rail(struct compute_provider *p, struct mk_fault *reterr)
+{
+    const struct compute_provider_options *o = &p->options;
+    const int rv = compute_payee_open(
+        &p->payee, &(struct compute_payee_options){o->rail, p->client, o->event, o->owner}, reterr);
+
+    if (rv == 0)
+        compute_payee_add(p->payee, &p->client.key->peer);
+    return rv;
+}
+
 int compute_provider_open(const struct compute_client *c, struct compute_provider **ret,
                           const struct compute_provider_options *o, struct mk_fault *reterr)
 {
@@ -262,6 +284,8 @@ int compute_provider_open(const struct compute_client *c, struct compute_provide
     p->secret = mk_tagged("compute-provider", &MK_BYTES(c->key->secret, sizeof c->key->secret), 1);
     p->reply_secret = compute_secret(&p->secret, "reply", MK_BYTES("", 0));
     mk_x25519(p->options.card.reply.b, p->reply_secret.b, NULL);
+    if (rv == 0 && o->rail != NULL)
+        rv = provider_open_rail(p, reterr);
     if (rv == 0)
         rv = provider_listen(p, reterr);
     if (rv == 0)
@@ -282,6 +306,7 @@ void compute_provider_close(struct compute_provider *p)
     p->failed = true; /* so that stopping reports nothing */
     provider_fail(p, "");
     mk_list_each(at, &p->tenants) provider_forget(mk_container_of(at, struct compute_tenant, node));
+    compute_payee_close(p->payee);
     mk_map_close(p->requests);
     mk_map_close(p->grants);
     mk_wipe(p, sizeof *p);

@@ -23,14 +23,15 @@ struct selling {
     int status;
 };
 
-/* Dollars. A file takes a whole number as micro-dollars, which nobody would expect of a flag. */
-static int selling_price(struct coa_tool *t, const char *name, uint64_t *io)
+/* A file takes a whole number as micro-dollars, which nobody would expect of a flag. */
+int compute_tool_dollars(struct coa_tool *t, const char *name, const struct mk_type *type,
+                         uint64_t *io)
 {
     const char *word = coa_tool_word(t, name, 0);
 
     if (word != NULL && strchr(word, '.') == NULL && strcmp(word, "0") != 0)
         return coa_tool_misuse(t, "%s takes dollars with a decimal point, such as 2.00", name);
-    return coa_tool_value(t, name, 0, &coa_microusd_type, io);
+    return coa_tool_value(t, name, 0, type, io);
 }
 
 /* One place stays free for the scheme of `compute provide`. */
@@ -70,9 +71,11 @@ static int selling_card(struct coa_tool *t, struct compute_card *io)
     io->declared_rates = (struct compute_rates){rate, 1};
     io->capabilities.tdx_capable = coa_tool_has(t, "--tdx");
     if (status == 0)
-        status = selling_price(t, "--core-hour", &rate->core_hour_microusd);
+        status =
+            compute_tool_dollars(t, "--core-hour", &coa_microusd_type, &rate->core_hour_microusd);
     if (status == 0)
-        status = selling_price(t, "--gib-hour", &rate->gib_hour_microusd);
+        status =
+            compute_tool_dollars(t, "--gib-hour", &coa_microusd_type, &rate->gib_hour_microusd);
     if (status == 0)
         status = selling_schemes(t, &io->schemes);
     return status != 0
@@ -181,6 +184,7 @@ static int selling_options(struct coa_tool *t, struct compute_provider_options *
 
     o->address = coa_tool_word_or(t, "--address", listen);
     o->runner = coa_tool_word_or(t, "--runner", "coalition-run");
+    o->rail = coa_tool_word(t, "--rail", 0);
     o->dir = coa_tool_word_or(t, "--dir", COMPUTE_RUN_DIR);
     o->order.listen = (struct compute_opt_text){true, mk_str_of(listen)};
     o->order.deny = (struct compute_texts){private_ranges, MK_COUNT(private_ranges)};

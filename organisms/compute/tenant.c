@@ -126,6 +126,8 @@ static int tenant_start(struct compute_tenant *t, const struct compute_letter *l
     if (mk_decode(&w, &compute_workload_type, l->content, NULL, NULL) != 0 ||
         !compute_suits(&p->options.card.capabilities, &w))
         return mk_fault(reterr, MK_EREFUSED, "content: this provider does not offer that");
+    if (compute_payee_verdict(p->payee, &l->grant, reterr) != 0)
+        return MK_EFULL; /* an unpaid one ends at the next report, with the reason */
     if (!tenant_fits(p, &w))
         return mk_fault(reterr, MK_EFULL, "the provider has no room yet");
     for (size_t i = 0; i < o.from.n; i++)

@@ -3,6 +3,7 @@
 #ifndef ORGANISMS_COMPUTE_TENANT_H
 #define ORGANISMS_COMPUTE_TENANT_H
 
+#include "compute/payee.h"
 #include "compute/provider.h"
 
 #include <mosaik/http.h>
@@ -41,6 +42,7 @@ struct compute_provider {
     char scheme[COMPUTE_TEXT_MAX];
     struct mk_http_server server;
     struct mk_map *requests, *grants;
+    struct compute_payee *payee; /* NULL: it has no rail */
     struct mk_process check;
     struct mk_timer timer;
     struct compute_call call;

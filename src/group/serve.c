@@ -395,4 +395,6 @@ void mk_serve_stats(const struct mk_serve *s, struct mk_serve_stats *ret)
 {
     *ret = s->stats;
     ret->readers = s->n_readers;
+    for (unsigned i = 0; s->v != NULL && i < MK_SURFACES_MAX; i++)
+        ret->readers_of[i] = s->v[i].n_readers;
 }

@@ -79,7 +79,7 @@ uint64_t mk_serve_expires_ms(const struct mk_serve *s);
 unsigned mk_serve_readers(const struct mk_serve *s);
 
 struct mk_serve_stats {
-    unsigned readers;
+    unsigned readers, readers_of[MK_SURFACES_MAX];
     uint64_t commits_sent, snapshots_sent, lookups_answered;
     uint64_t fell_behind; /* readers that the retained history no longer reached */
 };

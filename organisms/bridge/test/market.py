@@ -18,11 +18,11 @@ NODE = 'market.bridge-1'
 
 
 class Rental:
-    def __init__(self, market, workload, duration):
+    def __init__(self, market, workload, duration, *more):
         self.market, self.key = market, f'{workload}.key'
         ask('key', 'new', self.key)
         self.options = [market.up.file, '--workload', workload, '--key', self.key]
-        self.grant = ask('compute', 'request', *self.options, '--for', duration, '--wait', f'{PATIENCE}s')['grant']['request_id']
+        self.grant = ask('compute', 'request', *self.options, '--for', duration, '--wait', f'{PATIENCE}s', *more)['grant']['request_id']
         market.grants.append(self.grant)
 
     def start(self, command, *more, **popen):
@@ -55,10 +55,10 @@ class Rental:
 
 
 class Market(Site):
-    def open(self, *backends, options=(), up=(), **settings):
+    def open(self, *backends, options=(), up=(), join=None, **settings):
         self.backends, self.settings = backends, {'dashboard': '127.0.0.1:0', 'log_every': '2s', **settings}
         self.busybox, self.grants = self.image(), []
-        self.up = self.enter_context(Running(self.folder, *self.bridge(*backends, options=options, **self.settings), *up))
+        self.up = self.enter_context(Running(self.folder, *self.bridge(*backends, join=join, options=options, **self.settings), *up))
         self.node = os.path.join(self.up.dir, NODE, 'node.toml')
         self.all_open()
 

@@ -62,12 +62,12 @@ class Bed(contextlib.ExitStack):
         self.callback(process.kill)
         return process
 
-    def provide(self):
+    def provide(self, *more):
         with open('events', 'a', encoding='utf-8') as events:
             self.provider = self.start(
                 PROGRAM, 'compute', 'provide', self.up.file, '--key', 'seller.key', '--cpu', '2000', '--ram', '1024',
                 '--images', os.path.abspath('store'), '--deny', DENIED + '/32', '--log-every', '1s',
-                '--port', str(self.port), '--runner', RUN, stdout=events)
+                '--port', str(self.port), '--runner', RUN, *more, stdout=events)
 
     def options(self, image=None):
         Path('job.toml').write_text('schema_version = 1\nkind = "organism"\nname = "job"\nacl = []\n[content]\n'
@@ -163,8 +163,7 @@ def ends(b):
     assert b.provider.wait(PATIENCE) == 0 and 'withdrawn:' in Path('events').read_text()
 
 
-def main():
-    cases = [logs_in, terminal, network, meters, images, ends]
+def main(*cases):
     if os.geteuid() != 0 or ctypes.CDLL(None).unshare(NEW_MOUNTS_AND_NETWORK) != 0:
         return skip_all(cases, 'sandboxes need root and namespaces')
     if os.path.exists('/sys/fs/cgroup/cgroup.controllers'):
@@ -181,4 +180,5 @@ def main():
     return 1 if failed else 0
 
 
-sys.exit(main())
+if __name__ == '__main__':
+    sys.exit(main(logs_in, terminal, network, meters, images, ends))

@@ -2,8 +2,10 @@
  *
  * /TYPE is the first component of that type. Where a node runs several, /TYPE@LABEL and
  * /TYPE@<16 digits of the deployment> name one, and the driver is given what follows that. */
+#include "group/serve.h"
 #include "node/node.h"
 
+#include <mosaik/audience.h>
 #include <mosaik/member.h>
 
 #include <string.h>
@@ -85,6 +87,16 @@ void mk_host_page_type(struct mk_host *h, const char *media_type)
 void mk_host_page_alias(struct mk_host *h, const char *alias)
 {
     h->page_alias = alias;
+}
+
+unsigned mk_host_readers(const struct mk_host *h, unsigned surface)
+{
+    struct mk_serve_stats stats;
+
+    if (h->group == NULL || surface >= MK_SURFACES_MAX)
+        return 0;
+    mk_group_serve_stats(h->group, &stats);
+    return stats.readers_of[surface];
 }
 
 bool mk_host_gates_readers(const struct mk_host *h)

@@ -1,0 +1,68 @@
+"""Compute's payment rail on a chain of evm_bed.py."""
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from evm_bed import Anvil
+from live_bed import ask, checked
+
+WEI = 10**9  # of a micro-dollar
+
+
+class Payment(NamedTuple):
+    payer: int
+    held: int
+    deadline: int
+    grant: int
+    payee: int
+    price: int
+    claimed: int
+
+
+class Party(NamedTuple):
+    file: str  # its rail file
+    address: str
+
+
+class Rail:
+    """A new contract. The options are those of `compute rail`."""
+
+    def __init__(self, chain: Anvil, folder: str | Path, *options: str) -> None:
+        self.chain, self.folder = chain, Path(folder)
+        account, _ = chain.account(folder, f'deployer-{len(list(self.folder.glob("deployer-*")))}')
+        self.text: str = checked('compute', 'rail', '--rpc', chain.url, '--account', account, *(options or ('--units', str(WEI))))
+        self.text = self.text.replace(account, 'ACCOUNT').strip()
+        self.contract = self.text.split('contract = "')[1].partition('"')[0]
+
+    def party(self, name: str, more: str = '') -> Party:
+        """A funded account with a rail file that has these further lines."""
+        _, address = self.chain.account(self.folder, name)
+        file = self.folder / f'{name}.rail.toml'
+        file.write_text(f'{self.text.replace("ACCOUNT", name + ".account")}\n{more}\n', encoding='utf-8')
+        return Party(str(file), address)
+
+    def pay(self, payer: Party, dollars: str) -> str:
+        return str(ask('compute', 'pay', dollars, '--rail', payer.file)['settlement'])
+
+    def last(self, payer: Party) -> str:
+        """The settlement of the payer's newest payment."""
+        topics = [self.chain.rpc('web3_sha3', '0x' + b'Locked(bytes32,address,uint64)'.hex()), None, f'0x{int(payer.address, 16):064x}']
+        return str(self.chain.rpc('eth_getLogs', {'address': self.contract, 'fromBlock': '0x0', 'topics': topics})[-1]['topics'][1][2:])
+
+    def payment(self, settlement: str) -> Payment:
+        return Payment(*self.chain.call(self.contract, 'payments(bytes32)', settlement))
+
+    def earned(self, payee: Party) -> int:
+        return int(self.chain.call(self.contract, 'earned(address)', payee.address)[0])
+
+    def send(self, sender: Party, signature: str, *args: str | int) -> Any:
+        """Calls the contract as a party that does not use our commands. Raises RpcError with the contract's reason."""
+        self.chain.call(self.contract, signature, *args, sender=sender.address)
+        self.chain.rpc('anvil_impersonateAccount', sender.address)
+        return self.chain.send(**{'from': sender.address}, to=self.contract, data=self.chain.calldata(signature, *args))
+
+
+def due(job: dict[str, Any]) -> int:
+    """What a closed job of `compute show` costs."""
+    return int(-(-job['cost_microusd'] * (job['logged_to'] - job['valid_from']) // (job['valid_to'] - job['valid_from'])))

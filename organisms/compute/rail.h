@@ -1,0 +1,72 @@
+/* rail.h - the reference payment rail: what payers (paying.c) and payees (payee.h) share. rail.sol
+ * is the contract, and RAIL.md the manual. The module knows nothing of it. */
+#ifndef ORGANISMS_COMPUTE_RAIL_H
+#define ORGANISMS_COMPUTE_RAIL_H
+
+#include "compute/client.h"
+#include "evm/rpc.h"
+
+/** In a card, before "CHAIN_ID CONTRACT PAYEE". */
+#define COMPUTE_RAIL_SCHEME "rail.evm.v1 "
+#define COMPUTE_RAIL_CLAIM_S 86400u /* an award leaves this long after the grant to claim */
+#define COMPUTE_RAIL_CALL_MS 15000u
+#define COMPUTE_RAIL_SEND_MS 180000u
+
+/** A rail file, read. Wipe it. */
+struct compute_rail {
+    const char *url;
+    uint64_t chain_id;
+    struct evm_address contract;
+    struct evm_account account;
+    const char *finality; /* the block at which a payee believes an award */
+    uint32_t patience_ms; /* how long a payee waits for one */
+};
+/** Reads the file and its account; texts are lent from a. MK_EINVALID, MK_EMALFORMED. */
+int compute_rail_load(struct mk_env *e, struct compute_rail *ret, const char *path,
+                      struct mk_arena *a, struct mk_fault *reterr);
+
+/** The scheme by which a card names this rail and its account; lent from a. */
+struct mk_str compute_rail_scheme(const struct compute_rail *r, struct mk_arena *a);
+/** The payee that a card names on this rail. False: it names none. */
+bool compute_rail_payee(const struct compute_rail *r, struct evm_address *ret,
+                        const struct compute_card *card);
+
+/** As in the contract; all zero if there is none. */
+struct compute_payment {
+    struct evm_address payer, payee;
+    uint64_t held, deadline_s, price;
+    struct mk_id grant;
+    bool claimed;
+};
+/** The id of the account's payment of that number. */
+struct mk_id compute_payment_id(const struct compute_rail *r, uint64_t number);
+/** Decodes what `payments` returned. MK_EMALFORMED. */
+int compute_payment_decode(struct compute_payment *ret, struct mk_bytes data);
+
+/** A function of the contract with its arguments, which are borrowed. */
+struct compute_rail_call {
+    const char *signature;
+    const struct evm_abi *args;
+    size_t n_args;
+};
+/** Calls a view at a block such as "latest", and asks for the chain's id with it. */
+void compute_rail_read(struct mk_env *e, struct evm_rpc *rpc, const struct compute_rail *r,
+                       struct compute_rail_call call, const char *block);
+/** Appends what that returned. MK_EIDENTITY: another chain; MK_EPROTOCOL: no contract is there. */
+int compute_rail_result(const struct compute_rail *r, struct mk_buf *out, const json_t *result,
+                        struct mk_fault *reterr);
+/** The transaction of a call; its data is lent from a. */
+struct evm_send_options compute_rail_transaction(const struct compute_rail *r,
+                                                 struct compute_rail_call call, struct mk_arena *a);
+
+/** A time of the module in unix seconds. For ticks it is an estimate by this host's clock. */
+uint64_t compute_rail_unix_s(const struct compute_client *c, const struct compute_report *report,
+                             uint64_t time);
+/** What a closed job has earned: its price for the share of the time that its logs cover, rounded
+ * up, and nothing without use. */
+uint64_t compute_rail_due(const struct compute_job *job);
+
+/** For "$%s"; returns out. */
+const char *compute_dollars(uint64_t microusd, char out[EVM_AMOUNT_TEXT]);
+
+#endif
