@@ -147,6 +147,7 @@ static bool speak_addressee(struct door_call *c, struct voice_opt_member *ret,
 {
     struct mk_str to = mk_str_trim(web_get_str(c->arguments, "to"));
     const struct door_component *k = door_component_named(&c->door->catalog, to);
+    struct door_surface *names = door_surface_like(&c->door->catalog, NULL, &door_names_spec);
 
     *ret_peer = (struct mk_opt_peer){0};
     if (to.n == 0)
@@ -161,12 +162,14 @@ static bool speak_addressee(struct door_call *c, struct voice_opt_member *ret,
         memcpy(ret->v.b, ret_peer->v.b, sizeof ret->v.b);
     else if (mk_unhex(ret->v.b, sizeof ret->v.b, to.p, to.n) != 0)
         ret->some = false;
-    /* A member who has just joined may not be in the copy of the names yet. */
     if (ret->some || strcasecmp(web_get_text(c->arguments, "to"), "all") == 0)
         return true;
-    return (door_surface_like(&c->door->catalog, NULL, &door_names_spec) == NULL ||
-            door_patience_ended(c)) &&
-           door_fail(c, "argument", "to: a member's name, or a member id of 40 hex digits");
+    if (names == NULL)
+        return door_fail(c, "argument", "to: an agent's name, or a member id of 40 hex digits");
+    /* The argument is at fault only if the names could be read, and a member who has just joined
+     * may not be in their copy yet. */
+    return door_need_current(c, names) && door_patience_ended(c) &&
+           door_fail(c, "argument", "to: no member has that name; read names:names");
 }
 
 /* Notes for the record how the act is to reach those who are away. */
@@ -186,8 +189,8 @@ static bool speak_plan_delivery(struct door_call *c, const struct voice_act *act
         return door_fail(c, "argument",
                          "attachments: they need a workspace, and `mail` in mandate.toml");
     if (mail != NULL)
-        note = json_pack("{s:{s:I,s:s*}}", "letter", "sent_ms", (json_int_t)door_time_ms(mail), "to",
-                         to->some ? MK_HEX(&to->v) : NULL);
+        note = json_pack("{s:{s:I,s:s*}}", "letter", "sent_ms", (json_int_t)door_time_ms(mail),
+                         "to", to->some ? MK_HEX(&to->v) : NULL);
     else if (is_own && act->to.some)
         note = json_pack("{s:I}", "due", (json_int_t)(mk_wall_ms(c->door->loop) + UNMAILED_MS));
     json_object_set_new(c->scratch, "note", note != NULL ? note : json_object());
@@ -223,8 +226,7 @@ static void speak_continue(struct door_call *c, struct voice_act *io)
     io->thread =
         mk_derive(&c->door->home.component->reference.stable_id, web_get_str(c->arguments, "once"));
     for (size_t i = json_array_size(refs); i-- > 0;) {
-        if (!door_find(c, &f, "cites", json_array_get(refs, i)) ||
-            !speak_cited(c, &cited, &f))
+        if (!door_find(c, &f, "cites", json_array_get(refs, i)) || !speak_cited(c, &cited, &f))
             continue;
         io->thread = cited.thread;
         if (io->kind.tag != voice_kind_Say && cited.hops >= io->hops)
