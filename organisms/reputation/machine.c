@@ -6,10 +6,11 @@ MK_STRUCT_DEFINE(reputation_subject, "ReputationSubject", REPUTATION_SUBJECT_TAB
 MK_STRUCT_DEFINE(reputation_signer, "ReputationSigner", REPUTATION_SIGNER_TABLE)
 MK_STRUCT_DEFINE(reputation_progress, "ReputationProgress", REPUTATION_PROGRESS_TABLE)
 
-enum { METRIC_RANKED, METRIC_ANSWERS };
+enum { METRIC_RANKED, METRIC_ANSWERS, METRIC_SCORED };
 const struct mk_metric reputation_metrics[] = {
     {"reputation_ranked", "", "Members that had a rank in the last round.", false},
     {"reputation_answers_total", "", "Questions that a majority of the judges answered.", true},
+    {"reputation_scored_time", "", "When the last round ended, in unix seconds.", false},
     SPAN_METRICS,
     {0},
 };
@@ -179,6 +180,8 @@ static void machine_metrics(const struct mk_machine *m, const struct mk_surfaces
             ((const struct reputation_subject *)coa_table_at(&r->subjects, i))->entry.rank > 0;
     mk_metric_put(out, &reputation_metrics[METRIC_RANKED], NULL, ranked);
     mk_metric_put(out, &reputation_metrics[METRIC_ANSWERS], NULL, r->progress.answers);
+    if (r->scored_ms > 0)
+        mk_metric_put(out, &reputation_metrics[METRIC_SCORED], NULL, (double)r->scored_ms / 1000);
 }
 
 /* The tables of the other rules are empty. */

@@ -74,6 +74,7 @@ static void rounds_publish(struct reputation_machine *r, const struct span *s, s
             entries[ranks.entries.n++] = subject->entry;
     }
     society_publish(a, REPUTATION_RANKS, &ranks);
+    r->scored_ms = mk_apply_time_ms(a);
 }
 
 void reputation_end_round(struct reputation_machine *r, const struct span *s, struct mk_apply *a)

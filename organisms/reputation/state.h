@@ -46,6 +46,7 @@ struct reputation_machine {
     struct reputation content;
     struct span_rules rules;
     struct reputation_progress progress;
+    uint64_t scored_ms; /* of the last round, for a metric alone: no snapshot has it */
     struct coa_table subjects, signers, staff, heard, former;
     struct society_questions questions;     /* brier, log */
     struct coa_table deals, waiting, edges; /* share, trust */

@@ -3,50 +3,15 @@
 
 The rules run without their `for`, which test/standards/test_alerts.py covers. Speaks TAP.
 """
-import contextlib
-import json
 import re
 import shutil
-import string
-import subprocess
-import urllib.parse
-from pathlib import Path
 
-from live_bed import ROOT
-from monitor_bed import fetch, play_on_scene
-from tap import PATIENCE, Unanswered, free_port, skip_all, until
-from wire_bed import dies_with_us
+from monitor_bed import play_on_scene
+from prometheus_bed import DASHBOARD, PANELS, RULES, prometheus
+from tap import PATIENCE, Unanswered, skip_all, until
 
-RULES = Path(ROOT, 'system/alerts.yml').read_text()
-DASHBOARD = json.loads(Path(ROOT, 'system/grafana.json').read_text())
-PANELS = {panel['title']: panel['targets'][0] for panel in DASHBOARD['panels'] if panel['type'] != 'row'}
-VARIABLES = {variable['name']: '.+' for variable in DASHBOARD['templating']['list']} | {'__rate_interval': '1m'}
 ONLY_FOR_NAMESAKES = {'deployment', 'stable_id'}  # labels
-
-
-@contextlib.contextmanager
-def prometheus(scene):
-    """A function from a query to its series."""
-    def query(text):
-        text = string.Template(text).substitute(VARIABLES)
-        status, answer = fetch(f'http://{address}/api/v1/query?' + urllib.parse.urlencode({'query': text}))
-        if status == 503:
-            raise Unanswered(answer)
-        assert status == 200, (text, answer)
-        return json.loads(answer)['data']['result']
-
-    address = f'127.0.0.1:{free_port()}'
-    (scene.folder / 'rules.yml').write_text(re.sub(r' *for: .*\n', '', RULES))
-    (scene.folder / 'prometheus.yml').write_text(json.dumps({
-        'global': {'scrape_interval': '1s', 'evaluation_interval': '1s'}, 'rule_files': ['rules.yml'],
-        'scrape_configs': [{'job_name': 'coalition',
-                            'static_configs': [{'targets': [f'127.0.0.1:{node.port}' for node in scene.values()]}]}]}))
-    with subprocess.Popen(['prometheus', '--config.file=prometheus.yml', '--storage.tsdb.path=tsdb', '--log.level=error',
-                           f'--web.listen-address={address}'], cwd=scene.folder, preexec_fn=dies_with_us) as server:
-        try:
-            yield query
-        finally:
-            server.terminate()
+OF_OTHER_SERVICES = {'Grants per request', 'Age of the last scores'}  # live_served.py has these panels
 
 
 def firing(query):
@@ -87,7 +52,7 @@ def dashboard(scene, query):
         assert label in until(lambda: query(selector), selector)[0]['metric']
     for title, target in PANELS.items():
         labels = set(re.findall(r'{{(\w+)}}', target.get('legendFormat', ''))) - ONLY_FOR_NAMESAKES
-        assert all(labels <= set(s['metric']) for s in until(lambda: query(target['expr']), title)), title
+        assert title in OF_OTHER_SERVICES or all(labels <= set(s['metric']) for s in until(lambda: query(target['expr']), title)), title
     shows(query, 'Members to spare', 1)
     shows(query, 'Nodes down', 0)
 
@@ -116,4 +81,4 @@ def ticket(scene, query):
 CASES = [names, dashboard, outage, ticket]
 if not shutil.which('prometheus'):
     skip_all(CASES, 'needs the Debian package prometheus')
-play_on_scene(CASES, prometheus)
+play_on_scene(CASES, lambda scene: prometheus(scene.folder, [f'127.0.0.1:{node.port}' for node in scene.values()]))

@@ -120,4 +120,10 @@ def stories(folder):
     assert TOLD == set(re.findall(r'alert: (\w+)', RULES.read_text())), 'every alert needs a story'
 
 
-main(names, valid, stories)
+def severities(_):
+    """each section of the runbook of failures begins with a severity of the alerts"""
+    sections = re.split(r'^## ', (ROOT / 'docs/how-to/failures.md').read_text(), flags=re.M)[1:]
+    assert {re.match(r'.*\n\n\W*(\w+)', s)[1].lower() for s in sections} == set(re.findall(r'severity: (\w+)', RULES.read_text()))
+
+
+main(names, valid, stories, severities)

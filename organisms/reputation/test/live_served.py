@@ -6,12 +6,14 @@
 import sys
 import tempfile
 from contextlib import suppress
+from pathlib import Path
 
 from live_bed import ask
+from prometheus_bed import PANELS, prometheus
 from service_bed import Running, example, organism
 from tap import PATIENCE, play, until
 
-from mosaik import Agent, Refused, TimedOut
+from mosaik import Agent, NotFound, Refused, TimedOut
 from mosaik.compute import Compute, Workload
 from mosaik.reputation import Reputation
 
@@ -34,9 +36,29 @@ def scored(up, seller, buyer):
     assert until(serve, 'a card')['key'] == seller.peer
 
 
+def dashboard(up, seller, buyer):
+    """in Prometheus, the dashboard's panels give the share of requests that were granted, and the age of the scores"""
+    requester = Compute(buyer.bind_file(up.file, 'compute'), PATIENCE)
+
+    def value(title):
+        return float(until(lambda: query(PANELS[title]['expr']), title)[0]['value'][1])
+
+    def granted(millicores):
+        with suppress(NotFound, Refused, TimedOut):
+            requester.submit_and_await(Workload('job', 'ab' * 32, millicores, 64), 1, wait=1)
+        return value('Grants per request')
+
+    with prometheus(Path(up.dir), [member['http'].removeprefix('http://').rstrip('/') for member in up.members.values()]) as query:
+        assert 0 <= value('Age of the last scores') < 10 * PATIENCE
+        Compute(seller.bind_file(up.file, 'compute'), PATIENCE).register(1000, 1024, core_hour_microusd=3600)
+        until(lambda: query('rate(coalition_compute_grants_total[1m])'), 'two scrapes')
+        until(lambda: granted(100) > 0, 'a grant')
+        until(lambda: 0 < granted(2000) < 1, 'a request that no card fits')
+
+
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, Agent() as one, Agent() as other:
     served = organism(folder, 'served', 'reputation', 'rule = "served"\nenrol = "curated"\nwindow = "1s"\nleast = 1')
     with open(example(folder, 'compute'), 'a', encoding='utf-8') as file:
         file.write(f'[[organism]]\nrole = "served"\nstable_id = "{ask("organism", served)["stable_id"]}"\n')
-    with Running(folder, file.name, '--with', served) as running:
-        sys.exit(1 if play([scored], running, one, other) else 0)
+    with Running(folder, file.name, '--with', served, '--http') as running:
+        sys.exit(1 if play([scored, dashboard], running, one, other) else 0)
