@@ -78,7 +78,7 @@ def page(m):
         bond = agent.bind_file(m.up.file, 'bridge')
         with bond.open('letters'), bond.open('receipts'):
             until(lambda: m.state()['receipt_readers'] == 1, 'one reader')
-        until(lambda: m.state()['receipt_readers'] == 0, 'no reader')
+    until(lambda: m.state()['receipt_readers'] == 0, 'no reader')
     assert not re.search(r'[0-9a-fA-F]{16}', json.dumps(m.state()))
 
 
@@ -94,10 +94,22 @@ def beats(m):
     rental = paid(m, '20m')
     rental.end()
     until(lambda: m.state()['revenue_microusd'] > m.revenue, 'the claim')
+    until(lambda: 'a heartbeat is left out' in m.log(), 'a heartbeat to fail')
     for name in members:
         m.up.signal(name, signal.SIGCONT)
     ended = ask('compute', 'show', m.up.file, rental.grant)['logged_to']
     until(lambda: heartbeats(m)[-1]['value']['window']['end'] > ended, 'a later heartbeat')
 
 
-main(unpaid, waits_for_the_award, page, beats)
+def retires(m):
+    """a bridge that retires claims what it is still owed, also after its marker"""
+    rental = paid(m, '20m').enter()
+    m.chain.rpc('anvil_setBalance', m.seller.address, '0x0')  # so the claim has to wait
+    rental.end()
+    checked('bridge', 'retire', m.node, '--to', m.home / 'bridge.toml')
+    m.chain.rpc('anvil_setBalance', m.seller.address, hex(10**18))
+    until(lambda: m.state()['state'] == 'retired', 'the bridge to stop')
+    assert m.rail.payment(m.rail.last(m.buyer)).claimed
+
+
+main(unpaid, waits_for_the_award, page, beats, retires)
