@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 from evm_bed import Anvil
-from live_bed import ask
+from live_bed import ask, checked
 from live_provider import main, workloads
 from rail_bed import Rail, due
 from tap import until
@@ -41,7 +41,7 @@ def pays(b):
     b.rail = Rail(b.chain, Path.cwd())
     b.buyer, b.seller = b.rail.party('buyer'), b.rail.party('seller', 'patience = "10m"')
     restart(b)
-    until(lambda: len(ask('compute', 'list', b.up.file, 'providers')['schemes']) == 2, 'a card with the rail')
+    until(lambda: b.seller.address in checked('compute', 'list', b.up.file, 'providers', '--json'), 'a card with the rail')
     p = b.shell('echo in; kill 1', '--for', '1h', '--rail', b.buyer.file, '--pay', '1.50')
     assert p.stdout == 'in\n', p
     b.paid = b.rail.last(b.buyer)
