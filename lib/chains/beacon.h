@@ -91,6 +91,8 @@ struct chains_update {
 };
 enum chains_message { CHAINS_BOOTSTRAP, CHAINS_UPDATE };
 
+/** Reads decimal text (may be NULL) as a little-endian number. False: it is none, or too large. */
+bool chains_decimal(uint8_t *number, size_t size, const char *text);
 /** Decodes the beacon API's {version, data}. *out is overwritten in any case. MK_EMALFORMED names
  * the field; MK_ENOTSUP: the fork is not known. */
 int chains_message_of_json(struct chains_update *out, const struct chains_network *n,

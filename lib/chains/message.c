@@ -128,11 +128,9 @@ static int message_verdict(const struct message_decoder *d, struct mk_fault *ret
 
 /* --- JSON --- */
 
-/* Appends decimal text as a little-endian number of `size` bytes. */
-static bool message_decimal(struct mk_buf *out, size_t size, const char *text)
+bool chains_decimal(uint8_t *number, size_t size, const char *text)
 {
-    uint8_t *number = memset(mk_buf_grow(out, size), 0, size);
-
+    memset(number, 0, size);
     if (text == NULL || *text == 0 || text[strspn(text, "0123456789")] != 0)
         return false;
     for (; *text != 0; text++) {
@@ -185,7 +183,8 @@ static void message_json_header(struct message_decoder *d, struct chains_header 
     for (size_t i = 0; i < message_fields(d->fork); i++) {
         const json_t *part = json_object_get(header, i < FIELD_PAYLOAD ? "beacon" : "execution");
         const json_t *j = json_object_get(part, fields[i].name);
-        bool read = fields[i].number ? message_decimal(&value, fields[i].size, json_string_value(j))
+        bool read = fields[i].number ? chains_decimal(mk_buf_grow(&value, fields[i].size),
+                                                      fields[i].size, json_string_value(j))
                                      : evm_json_get_data(&value, j) == 0;
 
         message_expect(d, read, fields[i].name);

@@ -1,56 +1,16 @@
 /* cmd_http.c - `coalition signer http`: Ethereum's remote signing API for validators' keys, and
  * drand's HTTP API for beacons. It is a requester like any other and holds no share. */
-#include "signer/commands.h"
-#include "web/http.h"
+#include "signer/http.h"
 
-#include <mosaik/clock.h>
 #include <mosaik/http_guard.h>
-#include <mosaik/world.h>
 #include <string.h>
 
 #define HTTP_LISTEN "127.0.0.1:9000"
 #define HTTP_DEADLINE_MS 8000u
 #define HTTP_CALLS_MAX 1024u
-#define HTTP_BODY_MAX (256u << 10)
+#define HTTP_BODY_MAX (32u << 20) /* Gloas signs whole payloads */
 #define HTTP_SKEW_MS 1000u /* a round that is due so soon is awaited: clients' clocks differ */
 #define HTTP_ROUND_MS 50u  /* the committee gets so long to sign a due round by itself */
-
-struct served {
-    struct signer_client *client;
-    const struct signer_key *key;
-    struct mk_id hash; /* of a beacon's chain */
-};
-
-struct server {
-    struct mk_http_server http;
-    struct mk_env *loop;
-    struct served *signers;
-    size_t n;
-    uint32_t deadline_ms;
-    uint8_t floor;
-    struct signer_b4 genesis_fork;
-    struct mk_list waiting;
-};
-
-/* One HTTP request while it is handled. */
-struct exchange {
-    struct server *server;
-    struct mk_http_asked *asked;
-    const struct mk_http_message *message;
-    struct mk_str path; /* what is left of it */
-    struct mk_arena arena;
-};
-
-/* One that waits for a signature. */
-struct waiting {
-    struct mk_list node;
-    struct mk_http_asked *asked;
-    struct signer_call call;
-    struct mk_timer start;
-    struct mk_buf body;
-    bool wants_json;
-};
-
 /* Any web page may read a beacon. */
 static void http_json(struct mk_http_asked *a, enum signer_type of, json_t *taken)
 {
@@ -60,7 +20,7 @@ static void http_json(struct mk_http_asked *a, enum signer_type of, json_t *take
 
 /* --- waiting for the committee ---------------------------------------------------------------- */
 
-static void http_forget(struct waiting *w)
+void signer_http_forget(struct waiting *w)
 {
     signer_call_cancel(&w->call);
     mk_timer_stop(&w->start);
@@ -87,15 +47,27 @@ static void http_deliver(const struct waiting *w)
         web_answer_text(w->asked, 200, signature);
 }
 
+void signer_http_refuse(struct waiting *w, unsigned status, const char *why)
+{
+    signer_http_count(w->signer->server, status);
+    web_answer_text(w->asked, status, why);
+    signer_http_forget(w);
+}
+
 static void http_ended(struct signer_call *call)
 {
     struct waiting *w = mk_container_of(call, struct waiting, call);
+    struct server *s = w->signer->server;
 
-    if (call->status == 0)
-        http_deliver(w);
-    else
-        web_answer_text(w->asked, call->status == MK_EREFUSED ? 412 : 503, call->fault.text);
-    http_forget(w);
+    if (call->status != 0) {
+        signer_http_refuse(w, call->status == MK_EREFUSED ? 412 : 503, call->fault.text);
+        return;
+    }
+    signer_http_count(s, 200);
+    s->signing_ns += mk_now(s->loop) - w->since_ns;
+    signer_http_judge_health(w->signer, "");
+    http_deliver(w);
+    signer_http_forget(w);
 }
 
 static void http_start(struct mk_timer *t)
@@ -103,29 +75,43 @@ static void http_start(struct mk_timer *t)
     signer_call_start(&mk_container_of(t, struct waiting, start)->call);
 }
 
-static void http_await(struct exchange *x, const struct served *signer, struct mk_buf body_taken,
-                       uint64_t delay_ms)
+struct waiting *signer_http_wait(struct exchange *x, struct served *signer, struct mk_list *in)
 {
     const char *accept = mk_arena_str(&x->arena, mk_http_value(x->message, "Accept")).p;
     struct waiting *w = mk_alloc(sizeof *w);
-    struct server *s = x->server;
 
-    *w = (struct waiting){.asked = x->asked, .start.cb = http_start, .body = body_taken};
+    *w = (struct waiting){.asked = x->asked, .signer = signer, .since_ns = mk_now(x->server->loop)};
     w->wants_json = strstr(accept, "application/json") != NULL || strstr(accept, "*/*") != NULL;
-    w->call = (struct signer_call){signer->client, mk_buf_bytes(&w->body), s->floor, s->deadline_ms,
-                                   http_ended};
-    mk_list_add_tail(&s->waiting, &w->node);
+    mk_list_add_tail(in, &w->node);
+    return w;
+}
+
+void signer_http_await(struct waiting *w, uint64_t delay_ms)
+{
+    struct server *s = w->signer->server;
+
+    w->call = (struct signer_call){w->signer->client, mk_buf_bytes(&w->body), s->floor,
+                                   s->deadline_ms, http_ended};
+    w->start.cb = http_start;
     mk_timer_start(s->loop, &w->start, mk_now(s->loop) + delay_ms * MK_MS);
+}
+
+/* a NULL: all of them. */
+static void http_drop(struct server *s, const struct mk_http_asked *a)
+{
+    struct mk_list *lists[] = {&s->waiting, &s->unread, &s->checking};
+
+    for (size_t i = 0; i < sizeof lists / sizeof(struct mk_list *); i++) {
+        mk_list_each_of (struct waiting, w, lists[i], node) {
+            if (a == NULL || w->asked == a)
+                signer_http_forget(w);
+        }
+    }
 }
 
 static void http_gone(struct mk_http_server *http, struct mk_http_asked *a)
 {
-    struct server *s = mk_container_of(http, struct server, http);
-
-    mk_list_each_of (struct waiting, w, &s->waiting, node) {
-        if (w->asked == a)
-            http_forget(w);
-    }
+    http_drop(mk_container_of(http, struct server, http), a);
 }
 
 /* A beacon is named by its chain's hash, a validator by its key. */
@@ -134,9 +120,8 @@ static struct mk_bytes http_name(const struct served *s)
     return s->key->type == SIGNER_BEACON ? MK_ID_BYTES(&s->hash) : s->key->content.key;
 }
 
-/* name NULL: the first of that type. */
-static const struct served *http_find(const struct server *s, enum signer_type type,
-                                      const struct mk_bytes *name)
+struct served *signer_http_find(const struct server *s, enum signer_type type,
+                                const struct mk_bytes *name)
 {
     for (size_t i = 0; i < s->n; i++)
         if (s->signers[i].key->type == type &&
@@ -145,41 +130,14 @@ static const struct served *http_find(const struct server *s, enum signer_type t
     return NULL;
 }
 
-static void http_list(struct exchange *x, enum signer_type type, const char *prefix)
+json_t *signer_http_names(struct exchange *x, enum signer_type type, const char *prefix)
 {
     json_t *names = json_array();
 
     for (const struct served *s = x->server->signers; s < x->server->signers + x->server->n; s++)
         if (s->key->type == type)
             json_array_append_new(names, json_pack("s+", prefix, web_hex(http_name(s), &x->arena)));
-    http_json(x->asked, type, names);
-}
-
-/* --- Ethereum --------------------------------------------------------------------------------- */
-
-/* Browsers send Origin with every POST, and no web page may have a validator sign. */
-static void http_sign(struct exchange *x)
-{
-    const struct served *signer;
-    struct mk_bytes key = {0};
-    struct signer_duty duty;
-    struct mk_buf body = {0};
-    struct mk_fault fault;
-
-    web_unhex(&key, x->path, &x->arena);
-    signer = http_find(x->server, SIGNER_ETH2, &key);
-    if (!mk_str_is(x->message->method, "POST")) {
-        web_answer_text(x->asked, 405, "use POST");
-    } else if (mk_http_value(x->message, "Origin").p != NULL) {
-        web_answer_text(x->asked, 403, "requests from web pages are not signed");
-    } else if (signer == NULL) {
-        web_answer_text(x->asked, 404, "no such key");
-    } else if (signer_duty_parse(&duty, x->message->body, x->server->genesis_fork, &fault) != 0) {
-        web_answer_text(x->asked, 400, fault.text);
-    } else {
-        mk_encode(&body, &signer_duty_type, &duty);
-        http_await(x, signer, body, 0);
-    }
+    return names;
 }
 
 /* --- drand ------------------------------------------------------------------------------------ */
@@ -213,11 +171,11 @@ static void http_info(struct exchange *x, const struct served *beacon)
                         "beaconID", beacon->key->name));
 }
 
-static void http_round(struct exchange *x, const struct served *beacon)
+static void http_round(struct exchange *x, struct served *beacon)
 {
     struct randomness_chain chain = signer_beacon_chain(beacon->key);
     uint64_t round = 0, now = mk_bond_time(signer_client_bond(beacon->client)).ms, ready_ms;
-    struct mk_buf body = {0};
+    struct waiting *w;
 
     if (!mk_str_is(x->path, "latest") && mk_str_u64(&round, x->path, UINT64_MAX) != 0) {
         web_answer_text(x->asked, 400, "a round is a number, or latest");
@@ -230,8 +188,9 @@ static void http_round(struct exchange *x, const struct served *beacon)
         web_answer_text(x->asked, 404, "that round is still to come");
         return;
     }
-    signer_beacon_body(mk_buf_grow(&body, sizeof round), round);
-    http_await(x, beacon, body, mk_sub_sat(ready_ms, now));
+    w = signer_http_wait(x, beacon, &x->server->waiting);
+    signer_beacon_body(mk_buf_grow(&w->body, sizeof round), round);
+    signer_http_await(w, mk_sub_sat(ready_ms, now));
 }
 
 static void http_drand(struct exchange *x)
@@ -239,8 +198,8 @@ static void http_drand(struct exchange *x)
     struct mk_id hash;
     bool named = x->path.n > MK_ID_HEX &&
                  mk_id_unhex(&hash, (struct mk_str){x->path.p + 1, MK_ID_HEX - 1}) == 0;
-    const struct served *beacon =
-        http_find(x->server, SIGNER_BEACON, named ? &MK_ID_BYTES(&hash) : NULL);
+    struct served *beacon =
+        signer_http_find(x->server, SIGNER_BEACON, named ? &MK_ID_BYTES(&hash) : NULL);
 
     if (named)
         x->path = (struct mk_str){x->path.p + MK_ID_HEX, x->path.n - MK_ID_HEX};
@@ -259,19 +218,26 @@ static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
 {
     struct exchange x = {mk_container_of(http, struct server, http), a, m};
 
-    if (!mk_str_is(m->target, "/upcheck") && !mk_http_admit(a, m))
+    if (!mk_str_is(m->target, "/upcheck") && !mk_str_is(m->target, "/healthcheck") &&
+        !mk_http_admit(a, m))
         return;
     x.path = mk_http_path(m, &x.arena);
     if (mk_str_skip(&x.path, "/api/v1/eth2/sign/"))
-        http_sign(&x);
+        signer_http_sign(&x);
     else if (!mk_str_is(m->method, "GET") && !mk_str_is(m->method, "HEAD"))
         web_answer_text(a, 405, "use GET");
     else if (mk_str_is(x.path, "/upcheck"))
         web_answer_text(a, 200, "OK");
     else if (mk_str_is(x.path, "/api/v1/eth2/publicKeys"))
-        http_list(&x, SIGNER_ETH2, "0x");
+        http_json(a, SIGNER_ETH2, signer_http_names(&x, SIGNER_ETH2, "0x"));
+    else if (mk_str_is(x.path, "/eth/v1/keystores"))
+        signer_http_keystores(&x);
+    else if (mk_str_is(x.path, "/healthcheck"))
+        signer_http_health(&x);
+    else if (mk_str_is(x.path, "/metrics"))
+        signer_http_metrics(&x);
     else if (mk_str_is(x.path, "/chains"))
-        http_list(&x, SIGNER_BEACON, "");
+        http_json(a, SIGNER_BEACON, signer_http_names(&x, SIGNER_BEACON, ""));
     else
         http_drand(&x);
     mk_arena_done(&x.arena);
@@ -293,20 +259,36 @@ static int http_add(struct coa_tool *t, struct server *server, const char *path)
             t, signer_client_open(&client, t->loop, t->network, &s->file, &fault), &fault);
     if (status != 0)
         return status;
-    server->signers[server->n++] = (struct served){client, &s->key, http_chain_hash(&s->key)};
+    server->signers[server->n++] = (struct served){client,
+                                                   &s->key,
+                                                   http_chain_hash(&s->key),
+                                                   server,
+                                                   signer_chain_builtin(&s->key.content.chain.v),
+                                                   .poll.cb = signer_http_poll};
     return 0;
+}
+
+static void http_remove(struct served *signer)
+{
+    if (signer->asking)
+        mk_exec_abandon(&signer->query);
+    mk_timer_stop(&signer->poll);
+    signer_client_close(signer->client);
+    mk_buf_done(&signer->probe_body);
+    mk_arena_done(&signer->arena);
 }
 
 static int http_configure(struct coa_tool *t, struct server *s)
 {
     const char *path, *fork = coa_tool_word(t, "--genesis-fork", 0);
-    struct mk_bytes version;
+    struct mk_bytes version = {0};
     int status = signer_read_call_options(t, &s->floor, &s->deadline_ms);
 
     if (status == 0 && fork != NULL &&
         (web_unhex(&version, mk_str_of(fork), &t->arena) != 0 ||
-         mk_decode(&s->genesis_fork, &signer_b4_type, version, NULL, NULL) != 0))
+         version.n != sizeof *s->genesis_fork))
         return coa_tool_misuse(t, "--genesis-fork takes 8 hex digits");
+    s->genesis_fork = (const struct signer_b4 *)version.p;
     s->signers = mk_arena_take(&t->arena, coa_tool_count(t, "ORGANISM") * sizeof *s->signers);
     for (unsigned i = 0; status == 0 && (path = coa_tool_word(t, "ORGANISM", i)) != NULL; i++)
         status = http_add(t, s, path);
@@ -323,6 +305,8 @@ int signer_cmd_http(struct coa_tool *t)
     int status = http_configure(t, &s);
 
     mk_list_init(&s.waiting);
+    mk_list_init(&s.unread);
+    mk_list_init(&s.checking);
     if (status == 0)
         status = coa_tool_fail(t, mk_http_listen(s.loop, &s.http, address, &fault), &fault);
     if (status == 0 && !mk_http_is_loopback(mk_str_of(address)))
@@ -337,9 +321,8 @@ int signer_cmd_http(struct coa_tool *t)
         mk_loop_run(s.loop);
     }
     mk_http_close(&s.http);
-    mk_list_each_of (struct waiting, waiting, &s.waiting, node)
-        http_forget(waiting);
+    http_drop(&s, NULL);
     for (size_t i = 0; i < s.n; i++)
-        signer_client_close(s.signers[i].client);
+        http_remove(&s.signers[i]);
     return status;
 }

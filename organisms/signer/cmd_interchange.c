@@ -44,6 +44,7 @@ int signer_cmd_interchange_import(struct coa_tool *t)
 {
     struct signer_order order = {.tag = signer_order_Guard};
     const char *path = coa_tool_word(t, "JSON", 0);
+    struct signer_moment horizon = {0};
     struct signer_session *s;
     struct mk_fault fault;
     struct mk_bytes json;
@@ -58,6 +59,10 @@ int signer_cmd_interchange_import(struct coa_tool *t)
     if (rv != 0)
         return coa_tool_error(t, rv, "%s: %s", path, fault.text);
     status = signer_session_await(s, NULL, "the committee");
+    if (status == 0)
+        status = signer_session_horizon(s, &horizon);
+    if (status == 0 && signer_maxima_beyond(&order.u.guard, horizon))
+        return coa_tool_error(t, MK_EREFUSED, "%s: " SIGNER_FAR_IMPORT_RULE, path);
     if (status == 0)
         status = interchange_order(s, order, path);
     if (status == 0)

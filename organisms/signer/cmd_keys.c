@@ -241,8 +241,10 @@ static int keys_adopt(struct signer_session *s, const struct signer_adopt *sourc
 static int keys_hand_over(struct signer_session *old, struct signer_session *next)
 {
     struct signer_census legacy;
-    int status = signer_session_retire(old, next);
+    int status = old->key.type == SIGNER_ETH2 ? signer_session_copy_chain(old, next) : 0;
 
+    if (status == 0)
+        status = signer_session_retire(old, next);
     if (status == 0)
         status = signer_session_legacy(old, &legacy);
     if (status == 0 && old->key.type == SIGNER_ETH2)

@@ -67,6 +67,18 @@ int signer_session_retire(struct signer_session *s, const struct signer_session 
 /** Waits for the legacies of enough retired members that every signature had one of them. */
 int signer_session_legacy(struct signer_session *s, struct signer_census *ret);
 
+/* --- cmd_chain.c ------------------------------------------------------------------------------ */
+
+#define SIGNER_FAR_IMPORT_RULE                                                                   \
+    "future: it has a block or a vote more than 2 epochs ahead, which would lock the guard. If " \
+    "that was never signed, remove it; else use `coalition signer guard free`"
+/** The present horizon of a validator's chain. The session has its view. */
+int signer_session_horizon(struct signer_session *s, struct signer_moment *ret);
+/** Describes the chain to another deployment that knows less of it. `to` has its view. */
+int signer_session_copy_chain(struct signer_session *from, struct signer_session *to);
+int signer_cmd_chain(struct coa_tool *t);
+int signer_cmd_guard_free(struct coa_tool *t);
+
 /* --- the commands ----------------------------------------------------------------------------- */
 
 extern const struct coa_command signer_commands[];

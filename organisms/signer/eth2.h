@@ -190,8 +190,11 @@ const char *signer_duty_judge(struct mk_id *ret_root, struct signer_guard *g,
 
 /* --- JSON: MK_EMALFORMED names the field ------------------------------------------------------ */
 
-/** The body of a signing request. genesis_fork is the version for validator registrations. */
-int signer_duty_parse(struct signer_duty *ret, struct mk_bytes json, struct signer_b4 genesis_fork,
+/** The body of a signing request. genesis_fork (may be NULL) counts where the chain lacks phase0.
+ * *ret_guess is NULL, or says why the duty may not be the one that was meant: do not sign it then.
+ */
+int signer_duty_parse(struct signer_duty *ret, const char **ret_guess, struct mk_bytes json,
+                      const struct signer_context *c, const struct signer_b4 *genesis_fork,
                       struct mk_fault *reterr);
 /** A chain file (README.md), lent from a. MK_EREFUSED: it is of another chain. */
 int signer_chain_parse(struct signer_chain *ret, struct mk_bytes json, const struct mk_id *root,
@@ -200,6 +203,10 @@ int signer_chain_parse(struct signer_chain *ret, struct mk_bytes json, const str
 int signer_interchange_parse(struct signer_maxima *ret, struct mk_bytes json,
                              const struct mk_id *chain, struct mk_bytes key,
                              struct mk_fault *reterr);
+/** The same entries, divided at a horizon. */
+int signer_history_parse(struct signer_history *ret, struct mk_bytes json,
+                         const struct mk_id *chain, struct mk_bytes key,
+                         struct signer_moment horizon, struct mk_fault *reterr);
 void signer_interchange_print(struct mk_buf *out, const struct signer_maxima *m,
                               const struct mk_id *chain, struct mk_bytes key);
 

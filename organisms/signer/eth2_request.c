@@ -1,76 +1,210 @@
-/* eth2_request.c - the bodies of Ethereum's remote signing API, with the sizes of the mainnet
- * preset. */
+/* eth2_request.c - the bodies of Ethereum's remote signing API.
+ *
+ * A body's fork_info and `version` are claims, which the chain's schedule checks. Where nothing
+ * settles a root, as on a chain that nobody has described, the reading is noted as a guess, and
+ * only the caller's own signingRoot can confirm it. */
 #include "signer/eth2.h"
-#include "web/reader.h"
+#include "signer/schema.h"
 
 #include <string.h>
 #include <strings.h>
 
-#define REQUEST_SLOTS_PER_EPOCH 32u
 #define REQUEST_COMMITTEE_BITS 2048u /* MAX_VALIDATORS_PER_COMMITTEE */
-#define REQUEST_COMMITTEES 64u /* MAX_COMMITTEES_PER_SLOT; from Electra an aggregate spans them */
-#define REQUEST_CHUNK_BITS 256u
 #define REQUEST_SIGNATURE_LEN 96u
-#define REQUEST_SYNC_BITS_LEN 16u
-#define REQUEST_ADDRESS_LEN 20u
+/* The two ends of the presets, for a chain that is not described. */
+#define REQUEST_MAINNET_SLOTS 32u
+#define REQUEST_MINIMAL_SLOTS 8u
+#define REQUEST_MAINNET_COMMITTEES 64u
+#define REQUEST_MINIMAL_COMMITTEES 4u
+#define REQUEST_DESCRIBE "; describe the chain by `coalition signer chain`"
 
 struct request {
     struct web_reader json;
+    const struct request_type *type;
+    const struct signer_context *context;
+    const struct signer_chain *chain; /* NULL: not described, or the body names another */
+    const struct signer_b4 *genesis_fork;
     struct signer_duty duty;
-    uint64_t epoch; /* chooses the fork's version */
+    struct signer_b4 other_version; /* of fork_info's two */
+    const char *guess;
 };
 
-/* --- fields, as hash tree roots --------------------------------------------------------------- */
+struct request_type {
+    const char *name, *field;
+    enum signer_domain domain;
+    const char *time[3]; /* the way to the slot or `epoch` that chooses the fork */
+    const struct signer_schema *fields;
+    bool progressive;
+};
 
-static struct mk_id request_number(struct request *r, const json_t *o, const char *key)
-{
-    return signer_ssz_number(web_read_number(&r->json, o, key));
-}
-
-static struct mk_id request_bytes(struct request *r, const json_t *o, const char *key, size_t n)
-{
-    uint8_t bytes[REQUEST_SIGNATURE_LEN];
-
-    web_read_fixed(&r->json, bytes, n, o, key);
-    return signer_ssz_merkleize(MK_BYTES(bytes, n), 0);
-}
+static const struct request_type request_types[] = {
+    {"BLOCK_V2", "beacon_block", SIGNER_DOMAIN_BLOCK, {"block_header", "slot"}},
+    {"ATTESTATION", "attestation", SIGNER_DOMAIN_VOTE, {"target", "epoch"}},
+    {"RANDAO_REVEAL",
+     "randao_reveal",
+     SIGNER_DOMAIN_RANDAO,
+     {"epoch"},
+     (const struct signer_schema[]){{"epoch", SCHEMA_U64}, {0}}},
+    {"DEPOSIT", "deposit", SIGNER_DOMAIN_DEPOSIT, {0}, signer_schema_deposit},
+    {"VOLUNTARY_EXIT", "voluntary_exit", SIGNER_DOMAIN_EXIT, {"epoch"}, signer_schema_exit},
+    {"AGGREGATION_SLOT",
+     "aggregation_slot",
+     SIGNER_DOMAIN_SELECTION,
+     {"slot"},
+     (const struct signer_schema[]){{"slot", SCHEMA_U64}, {0}}},
+    {"AGGREGATE_AND_PROOF",
+     "aggregate_and_proof",
+     SIGNER_DOMAIN_AGGREGATE,
+     {"aggregate", "data", "slot"}},
+    {"AGGREGATE_AND_PROOF_V2",
+     "aggregate_and_proof",
+     SIGNER_DOMAIN_AGGREGATE,
+     {"aggregate", "data", "slot"}},
+    {"SYNC_COMMITTEE_MESSAGE",
+     "sync_committee_message",
+     SIGNER_DOMAIN_SYNC,
+     {"slot"},
+     (const struct signer_schema[]){{"beacon_block_root", SCHEMA_BYTES, 32}, {0}}},
+    {"SYNC_COMMITTEE_SELECTION_PROOF",
+     "sync_aggregator_selection_data",
+     SIGNER_DOMAIN_SYNC_SELECTION,
+     {"slot"},
+     signer_schema_sync_selection},
+    {"SYNC_COMMITTEE_CONTRIBUTION_AND_PROOF",
+     "contribution_and_proof",
+     SIGNER_DOMAIN_CONTRIBUTION,
+     {"contribution", "slot"},
+     signer_schema_contribution},
+    {"VALIDATOR_REGISTRATION",
+     "validator_registration",
+     SIGNER_DOMAIN_BUILDER,
+     {0},
+     signer_schema_registration},
+    {"EXECUTION_PAYLOAD_BID",
+     "execution_payload_bid",
+     SIGNER_DOMAIN_BEACON_BUILDER,
+     {"slot"},
+     signer_schema_bid,
+     true},
+    {"EXECUTION_PAYLOAD_ENVELOPE",
+     "execution_payload_envelope",
+     SIGNER_DOMAIN_BEACON_BUILDER,
+     {"payload", "slot_number"},
+     signer_schema_envelope,
+     true},
+    {"PAYLOAD_ATTESTATION_MESSAGE",
+     "payload_attestation_message",
+     SIGNER_DOMAIN_PAYLOAD_VOTE,
+     {"slot"},
+     signer_schema_payload_vote},
+    {"PROPOSER_PREFERENCES",
+     "proposer_preferences",
+     SIGNER_DOMAIN_PREFERENCES,
+     {"proposal_slot"},
+     signer_schema_preferences},
+    {"BUILDER_REQUEST_AUTH",
+     "builder_request_auth",
+     SIGNER_DOMAIN_BUILDER_AUTH,
+     {0},
+     signer_schema_builder_auth},
+    {0},
+};
 
 static struct mk_id request_root(struct request *r, const json_t *o, const char *key)
 {
-    return request_bytes(r, o, key, sizeof(struct mk_id));
+    struct mk_id root = {{0}};
+
+    web_read_fixed(&r->json, &root, sizeof root, o, key);
+    return root;
 }
 
-/* The highest set bit marks the end of a bit list. */
-static struct mk_id request_bits(struct request *r, const json_t *o, const char *key, size_t limit)
+static struct signer_b4 request_version(struct request *r, const json_t *o, const char *key)
 {
-    struct mk_bytes given = web_read_hex(&r->json, o, key);
-    size_t length = SIZE_MAX;
-    uint8_t *bits;
+    struct signer_b4 version = {{0}};
 
-    for (unsigned bit = 0; given.n > 0 && given.p[given.n - 1] >> bit != 0; bit++)
-        length = 8 * (given.n - 1) + bit;
-    if (length > limit) {
-        web_reader_fail(&r->json, key, "it is no SSZ bit list within this fork's limit");
-        return MK_ZERO_ID;
+    web_read_fixed(&r->json, &version, sizeof version, o, key);
+    return version;
+}
+
+/* --- the fork's version ----------------------------------------------------------------------- */
+
+/* What belongs to no fork is signed under the chain's first version, with no root. */
+static void request_genesis(struct request *r, const json_t *o)
+{
+    const struct signer_fork *first = signer_fork_named(r->chain, MK_STR("phase0"));
+
+    if (r->type->domain == SIGNER_DOMAIN_DEPOSIT) {
+        r->duty.version = request_version(r, o, "genesis_fork_version");
+        if (first != NULL && signer_fork_of(r->chain, r->duty.version) != first)
+            web_reader_fail(&r->json, "genesis_fork_version", "it is another chain's");
+    } else if (first != NULL || r->genesis_fork != NULL) {
+        r->duty.version = first != NULL ? first->version : *r->genesis_fork;
+    } else {
+        r->guess = "the version of phase0 is not known; give --genesis-fork, or list it for "
+                   "`coalition signer chain`";
     }
-    bits = mk_arena_copy(r->json.arena, given.p, given.n);
-    bits[length / 8] ^= (uint8_t)(1u << length % 8);
-    return SIGNER_SSZ_CONTAINER(
-        signer_ssz_merkleize(MK_BYTES(bits, (length + 7) / 8), limit / REQUEST_CHUNK_BITS),
-        signer_ssz_number(length));
 }
 
-/* These two also note the epoch. */
-static struct mk_id request_slot(struct request *r, const json_t *o)
+/* EIP-7044: from Deneb on, an exit of any epoch has Capella's version. False: that does not apply,
+ * or cannot be told. */
+static bool request_exit(struct request *r)
 {
-    r->epoch = web_read_number(&r->json, o, "slot") / REQUEST_SLOTS_PER_EPOCH;
-    return request_number(r, o, "slot");
+    const struct signer_fork *capella = signer_fork_named(r->chain, MK_STR("capella"));
+    const struct signer_fork *present =
+        r->chain != NULL
+            ? signer_fork_at(r->chain, signer_chain_now(r->chain, r->context->now_ms).epoch)
+            : NULL;
+
+    if (present != NULL && signer_form_named(present->name) < SIGNER_FORM_DENEB)
+        return false;
+    if (present == NULL || capella == NULL) {
+        r->guess = "an exit needs the version of capella, which is not known" REQUEST_DESCRIBE;
+        return false;
+    }
+    r->duty.version = capella->version;
+    return true;
 }
 
-static struct mk_id request_epoch(struct request *r, const json_t *o)
+static uint64_t request_epoch(struct request *r, const json_t *o, uint64_t fork_epoch)
 {
-    r->epoch = web_read_number(&r->json, o, "epoch");
-    return signer_ssz_number(r->epoch);
+    const char *const *way = r->type->time;
+    size_t i = 0;
+    uint64_t n;
+
+    for (; i + 1 < sizeof r->type->time / sizeof *way && way[i + 1] != NULL; i++)
+        o = web_read_object(&r->json, o, way[i]);
+    n = web_read_number(&r->json, o, way[i]);
+    if (strcmp(way[i], "epoch") == 0)
+        return n;
+    if (r->chain != NULL)
+        return n / r->chain->slots_per_epoch;
+    if (n / REQUEST_MAINNET_SLOTS < fork_epoch && n / REQUEST_MINIMAL_SLOTS >= fork_epoch)
+        r->guess = "the slot's fork depends on the length of an epoch" REQUEST_DESCRIBE;
+    return n / REQUEST_MAINNET_SLOTS;
+}
+
+static void request_fork(struct request *r, const json_t *o)
+{
+    const json_t *info = web_read_object(&r->json, r->json.root, "fork_info");
+    const json_t *fork = web_read_object(&r->json, info, "fork");
+    struct signer_b4 previous =
+        request_version(r, fork, web_reader_either(fork, "previousVersion", "previous_version"));
+    struct signer_b4 current =
+        request_version(r, fork, web_reader_either(fork, "currentVersion", "current_version"));
+    uint64_t since = web_read_number(&r->json, fork, "epoch"), epoch;
+
+    r->duty.chain = request_root(r, info, "genesis_validators_root");
+    if (!mk_id_eq(&r->duty.chain, r->context->root))
+        r->chain = NULL; /* the committee refuses it */
+    if (memcmp(&previous, &current, sizeof current) == 0)
+        since = 0;
+    epoch = request_epoch(r, o, since);
+    r->duty.version = epoch < since ? previous : current;
+    r->other_version = epoch < since ? current : previous;
+    if (r->type->domain == SIGNER_DOMAIN_EXIT && request_exit(r))
+        return;
+    if (!signer_version_fits(r->chain, r->duty.version, epoch))
+        web_reader_fail(&r->json, "fork_info", SIGNER_FORK_RULE);
 }
 
 /* --- objects ---------------------------------------------------------------------------------- */
@@ -79,7 +213,6 @@ static struct signer_block request_block(struct request *r, const json_t *o)
 {
     const json_t *header = web_read_object(&r->json, o, "block_header");
 
-    request_slot(r, header);
     return (struct signer_block){
         web_read_number(&r->json, header, "slot"),
         web_read_number(&r->json, header, "proposer_index"), request_root(r, header, "parent_root"),
@@ -91,161 +224,165 @@ static struct signer_vote request_vote(struct request *r, const json_t *o)
     const json_t *source = web_read_object(&r->json, o, "source");
     const json_t *target = web_read_object(&r->json, o, "target");
 
-    request_epoch(r, target);
     return (struct signer_vote){
         web_read_number(&r->json, o, "slot"),    web_read_number(&r->json, o, "index"),
         request_root(r, o, "beacon_block_root"), web_read_number(&r->json, source, "epoch"),
-        request_root(r, source, "root"),         r->epoch,
+        request_root(r, source, "root"),         web_read_number(&r->json, target, "epoch"),
         request_root(r, target, "root")};
 }
 
-/* Clients send Electra's form under both types, so its extra field tells it apart. */
-static struct mk_id request_aggregate(struct request *r, const json_t *o)
+/* Aggregates have had three forms. This is the first fork with the form that another has. */
+static enum signer_form request_aggregate_form(enum signer_form of)
 {
-    const json_t *proof = web_has(o, "data") ? web_read_object(&r->json, o, "data") : o;
-    const json_t *a = web_read_object(&r->json, proof, "aggregate");
-    const json_t *data = web_read_object(&r->json, a, "data");
-    bool electra = web_has(a, "committee_bits");
-    struct signer_vote vote = request_vote(r, data);
-    struct mk_id aggregate = SIGNER_SSZ_CONTAINER(
-        request_bits(r, a, "aggregation_bits",
-                     REQUEST_COMMITTEE_BITS * (electra ? REQUEST_COMMITTEES : 1)),
-        signer_ssz_vote(&vote), request_bytes(r, a, "signature", REQUEST_SIGNATURE_LEN),
-        electra ? request_bytes(r, a, "committee_bits", REQUEST_COMMITTEES / 8) : MK_ZERO_ID);
-
-    request_slot(r, data);
-    return SIGNER_SSZ_CONTAINER(request_number(r, proof, "aggregator_index"), aggregate,
-                                request_bytes(r, proof, "selection_proof", REQUEST_SIGNATURE_LEN));
+    if (of < SIGNER_FORM_ELECTRA)
+        return SIGNER_FORM_PHASE0;
+    return of < SIGNER_FORM_GLOAS ? SIGNER_FORM_ELECTRA : SIGNER_FORM_GLOAS;
 }
 
-static struct mk_id request_exit(struct request *r, const json_t *o)
+static struct mk_id request_aggregate(struct request *r, const json_t *o, enum signer_form form)
 {
-    return SIGNER_SSZ_CONTAINER(request_epoch(r, o), request_number(r, o, "validator_index"));
+    const json_t *a = web_read_object(&r->json, o, "aggregate");
+    struct signer_schema attestation[] = {
+        {"aggregation_bits", SCHEMA_BIT_LIST, REQUEST_COMMITTEE_BITS},
+        {"data", SCHEMA_CONTAINER, .of = signer_schema_vote},
+        {"signature", SCHEMA_BYTES, REQUEST_SIGNATURE_LEN},
+        {0},
+        {0}};
+    const struct signer_schema proof[] = {
+        {"aggregator_index", SCHEMA_U64},
+        {"aggregate", form == SIGNER_FORM_GLOAS ? SCHEMA_PROGRESSIVE_CONTAINER : SCHEMA_CONTAINER,
+         .of = attestation},
+        {"selection_proof", SCHEMA_BYTES, REQUEST_SIGNATURE_LEN},
+        {0}};
+
+    if (form != SIGNER_FORM_PHASE0) {
+        size_t committees = web_read_hex(&r->json, a, "committee_bits").n == 1
+                                ? REQUEST_MINIMAL_COMMITTEES
+                                : REQUEST_MAINNET_COMMITTEES;
+
+        if (r->chain != NULL)
+            committees = r->chain->committees;
+        attestation[0].size =
+            form == SIGNER_FORM_GLOAS ? SCHEMA_PROGRESSIVE : REQUEST_COMMITTEE_BITS * committees;
+        attestation[3] =
+            (struct signer_schema){"committee_bits", SCHEMA_BYTES, (committees + 7) / 8};
+    } else if (web_has(a, "committee_bits")) {
+        web_reader_fail(&r->json, "committee_bits", "no aggregate before Electra has them");
+    }
+    return signer_schema_container(&r->json, proof, false, o);
 }
 
-static struct mk_id request_sync_message(struct request *r, const json_t *o)
+/* The fork whose form an object has: by its `version`, else by the schedule, else `otherwise`. */
+static enum signer_form request_form(struct request *r, const json_t *wrapper,
+                                     enum signer_form otherwise)
 {
-    request_slot(r, o);
-    return request_root(r, o, "beacon_block_root");
+    const struct signer_fork *fork =
+        r->type->time[0] != NULL ? signer_fork_of(r->chain, r->duty.version) : NULL;
+    enum signer_form due = fork != NULL ? signer_form_named(fork->name) : otherwise, form = due;
+
+    if (web_has(wrapper, "version")) {
+        struct mk_str name = web_read_text(&r->json, wrapper, "version");
+
+        form = signer_form_named(name);
+        if (form == SIGNER_FORM_UNKNOWN && signer_fork_named(r->chain, name) == NULL)
+            web_reader_fail(&r->json, "version",
+                            "that fork is not known; add it by `coalition signer chain`");
+    }
+    if (r->type->domain == SIGNER_DOMAIN_BLOCK) /* a header is the same in every fork */
+        return form;
+    if (fork != NULL && fork->epoch != SIGNER_UNDATED &&
+        request_aggregate_form(form) != request_aggregate_form(due))
+        web_reader_fail(&r->json, "version", "the chain has another fork at that slot");
+    if (form == SIGNER_FORM_UNKNOWN || due == SIGNER_FORM_UNKNOWN)
+        r->guess = "this build knows the object's form only up to Gloas; upgrade `signer http`";
+    return form;
 }
 
-static struct mk_id request_sync_selection(struct request *r, const json_t *o)
+static struct mk_id request_other(struct request *r, const json_t *wrapper, const json_t *o)
 {
-    return SIGNER_SSZ_CONTAINER(request_slot(r, o), request_number(r, o, "subcommittee_index"));
+    if (r->type->domain == SIGNER_DOMAIN_AGGREGATE) {
+        bool spans = web_has(json_object_get(o, "aggregate"), "committee_bits");
+        enum signer_form form =
+            request_form(r, wrapper, spans ? SIGNER_FORM_ELECTRA : SIGNER_FORM_PHASE0);
+
+        return request_aggregate(r, o, request_aggregate_form(form));
+    }
+    if (signer_duty_is_gloas(&r->duty) &&
+        request_form(r, wrapper, SIGNER_FORM_GLOAS) < SIGNER_FORM_GLOAS)
+        web_reader_fail(&r->json, "version", "this duty exists from Gloas on");
+    return signer_schema_container(&r->json, r->type->fields, r->type->progressive, o);
 }
-
-/* The minimal preset has a shorter vector of bits, with the same root. */
-static struct mk_id request_contribution(struct request *r, const json_t *o)
-{
-    const json_t *c = web_read_object(&r->json, o, "contribution");
-    struct mk_bytes bits = web_read_hex(&r->json, c, "aggregation_bits");
-    struct mk_id contribution = SIGNER_SSZ_CONTAINER(
-        request_slot(r, c), request_root(r, c, "beacon_block_root"),
-        request_number(r, c, "subcommittee_index"), signer_ssz_merkleize(bits, 0),
-        request_bytes(r, c, "signature", REQUEST_SIGNATURE_LEN));
-
-    if (bits.n > REQUEST_SYNC_BITS_LEN)
-        web_reader_fail(&r->json, "aggregation_bits", "it has at most 16 bytes");
-    return SIGNER_SSZ_CONTAINER(request_number(r, o, "aggregator_index"), contribution,
-                                request_bytes(r, o, "selection_proof", REQUEST_SIGNATURE_LEN));
-}
-
-static struct mk_id request_registration(struct request *r, const json_t *o)
-{
-    return SIGNER_SSZ_CONTAINER(request_bytes(r, o, "fee_recipient", REQUEST_ADDRESS_LEN),
-                                request_number(r, o, "gas_limit"),
-                                request_number(r, o, "timestamp"),
-                                request_bytes(r, o, "pubkey", SIGNER_ETH2_KEY_LEN));
-}
-
-static struct mk_id request_deposit(struct request *r, const json_t *o)
-{
-    web_read_fixed(&r->json, &r->duty.version, sizeof r->duty.version, o, "genesis_fork_version");
-    return SIGNER_SSZ_CONTAINER(request_bytes(r, o, "pubkey", SIGNER_ETH2_KEY_LEN),
-                                request_root(r, o, "withdrawal_credentials"),
-                                request_number(r, o, "amount"));
-}
-
-static const struct request_type {
-    const char *name, *field;
-    enum signer_domain domain;
-    struct mk_id (*root)(struct request *r, const json_t *o);
-} request_types[] = {
-    {"BLOCK_V2", "beacon_block", SIGNER_DOMAIN_BLOCK},
-    {"ATTESTATION", "attestation", SIGNER_DOMAIN_VOTE},
-    {"RANDAO_REVEAL", "randao_reveal", SIGNER_DOMAIN_RANDAO, request_epoch},
-    {"DEPOSIT", "deposit", SIGNER_DOMAIN_DEPOSIT, request_deposit},
-    {"VOLUNTARY_EXIT", "voluntary_exit", SIGNER_DOMAIN_EXIT, request_exit},
-    {"AGGREGATION_SLOT", "aggregation_slot", SIGNER_DOMAIN_SELECTION, request_slot},
-    {"AGGREGATE_AND_PROOF", "aggregate_and_proof", SIGNER_DOMAIN_AGGREGATE, request_aggregate},
-    {"AGGREGATE_AND_PROOF_V2", "aggregate_and_proof", SIGNER_DOMAIN_AGGREGATE, request_aggregate},
-    {"SYNC_COMMITTEE_MESSAGE", "sync_committee_message", SIGNER_DOMAIN_SYNC, request_sync_message},
-    {"SYNC_COMMITTEE_SELECTION_PROOF", "sync_aggregator_selection_data",
-     SIGNER_DOMAIN_SYNC_SELECTION, request_sync_selection},
-    {"SYNC_COMMITTEE_CONTRIBUTION_AND_PROOF", "contribution_and_proof", SIGNER_DOMAIN_CONTRIBUTION,
-     request_contribution},
-    {"VALIDATOR_REGISTRATION", "validator_registration", SIGNER_DOMAIN_BUILDER,
-     request_registration},
-    {0},
-};
 
 /* --- the whole body --------------------------------------------------------------------------- */
 
-static void request_fork(struct request *r)
+static bool request_gives(const struct request *r, const struct mk_id *root)
 {
-    const json_t *info = web_read_object(&r->json, r->json.root, "fork_info");
-    const json_t *fork = web_read_object(&r->json, info, "fork");
-    const char *version = r->epoch < web_read_number(&r->json, fork, "epoch")
-                              ? web_reader_either(fork, "previousVersion", "previous_version")
-                              : web_reader_either(fork, "currentVersion", "current_version");
+    struct mk_id computed = signer_duty_root(&r->duty);
 
-    web_read_fixed(&r->json, &r->duty.version, sizeof r->duty.version, fork, version);
-    r->duty.chain = request_root(r, info, "genesis_validators_root");
+    return mk_id_eq(&computed, root);
 }
 
-static void request_read(struct request *r, const struct request_type *type)
+static void request_confirm(struct request *r, const char *key)
 {
-    const json_t *o = web_read_object(&r->json, r->json.root, type->field);
+    struct mk_id stated = request_root(r, r->json.root, key);
+    const char *why = r->guess;
+
+    if (why == NULL && r->type->domain >= SIGNER_DOMAIN_BUILDER)
+        why = "is --genesis-fork right?";
+    if (r->guess != NULL && r->chain == NULL && !request_gives(r, &stated))
+        r->duty.version = r->other_version;
+    if (!request_gives(r, &stated))
+        web_reader_fail(&r->json, key,
+                        mk_arena_printf(r->json.arena, "it is not this object's%s%s",
+                                        why != NULL ? ": " : "", why != NULL ? why : ""));
+    r->guess = NULL;
+}
+
+static void request_read(struct request *r)
+{
+    const json_t *wrapper = web_read_object(&r->json, r->json.root, r->type->field);
+    const json_t *data = json_object_get(wrapper, "data"),
+                 *o = json_is_object(data) ? data : wrapper;
     const char *stated_key = web_reader_either(r->json.root, "signingRoot", "signing_root");
-    struct mk_id stated, computed;
+    struct signer_object *object = &r->duty.duty;
 
-    if (type->domain == SIGNER_DOMAIN_BLOCK)
-        r->duty.duty = (struct signer_object){signer_object_Block, .u.block = request_block(r, o)};
-    else if (type->domain == SIGNER_DOMAIN_VOTE)
-        r->duty.duty = (struct signer_object){signer_object_Vote, .u.vote = request_vote(r, o)};
+    if (r->type->time[0] != NULL)
+        request_fork(r, o);
     else
-        r->duty.duty = (struct signer_object){
-            signer_object_Other, .u.other = {signer_domain_bytes(type->domain), type->root(r, o)}};
-    if (type->domain != SIGNER_DOMAIN_DEPOSIT && type->domain != SIGNER_DOMAIN_BUILDER)
-        request_fork(r);
-    if (!web_has(r->json.root, stated_key))
-        return;
-    stated = request_root(r, r->json.root, stated_key);
-    computed = signer_duty_root(&r->duty);
-    if (!mk_id_eq(&stated, &computed))
-        web_reader_fail(&r->json, stated_key,
-                        type->domain == SIGNER_DOMAIN_BUILDER
-                            ? "it is not this object's; is --genesis-fork right?"
-                            : "it is not this object's");
+        request_genesis(r, o);
+    if (r->type->domain == SIGNER_DOMAIN_BLOCK) {
+        request_form(r, wrapper, SIGNER_FORM_PHASE0);
+        *object = (struct signer_object){signer_object_Block, .u.block = request_block(r, o)};
+    } else if (r->type->domain == SIGNER_DOMAIN_VOTE) {
+        *object = (struct signer_object){signer_object_Vote, .u.vote = request_vote(r, o)};
+    } else {
+        *object = (struct signer_object){signer_object_Other,
+                                         .u.other = {signer_domain_bytes(r->type->domain)}};
+        object->u.other.root = request_other(r, wrapper, o);
+    }
+    if (web_has(r->json.root, stated_key))
+        request_confirm(r, stated_key);
 }
 
-int signer_duty_parse(struct signer_duty *ret, struct mk_bytes json, struct signer_b4 genesis_fork,
+int signer_duty_parse(struct signer_duty *ret, const char **ret_guess, struct mk_bytes json,
+                      const struct signer_context *c, const struct signer_b4 *genesis_fork,
                       struct mk_fault *reterr)
 {
-    const struct request_type *type = request_types;
-    struct request r = {.duty.version = genesis_fork};
+    struct request r = {
+        .type = request_types, .context = c, .chain = c->chain, .genesis_fork = genesis_fork};
     struct mk_arena arena = {0};
     struct mk_str name;
 
     web_reader_open(&r.json, json, &arena);
     name = web_read_text(&r.json, r.json.root, "type");
-    while (type->name != NULL && strcasecmp(type->name, name.p) != 0)
-        type++;
-    if (type->name != NULL)
-        request_read(&r, type);
+    while (r.type->name != NULL && strcasecmp(r.type->name, name.p) != 0)
+        r.type++;
+    if (r.type->name != NULL)
+        request_read(&r);
     else
-        web_reader_fail(&r.json, "type", "it is no duty of Bellatrix or a later fork");
+        web_reader_fail(&r.json, "type", "it is no duty of the forks from Bellatrix to Gloas");
     *ret = r.duty;
+    *ret_guess = r.guess;
     mk_arena_done(&arena);
     return web_reader_close(&r.json, reterr);
 }

@@ -1,8 +1,9 @@
 organisms_src += files(
-  'batches.c', 'binding.c', 'carrier.c', 'census.c', 'ceremony.c', 'chain.c', 'client.c', 'cmd_http.c', 'cmd_interchange.c',
+  'batches.c', 'binding.c', 'carrier.c', 'census.c', 'ceremony.c', 'chain.c', 'client.c', 'cmd_chain.c', 'cmd_http.c', 'cmd_interchange.c',
   'cmd_keys.c', 'cmd_providers.c', 'cmd_secrets.c', 'commands.c', 'dealer.c', 'driver.c', 'eth2.c',
-  'eth2_request.c', 'exchange.c', 'hold.c', 'interchange.c', 'jobs.c', 'key.c', 'keystore.c', 'machine.c', 'market.c',
-  'offer.c', 'open.c', 'records.c', 'relay.c', 'report.c', 'service.c', 'session.c', 'signing.c', 'snapshot.c',
+  'eth2_request.c', 'exchange.c', 'hold.c', 'http_duties.c', 'http_health.c',
+  'interchange.c', 'jobs.c', 'key.c', 'keystore.c', 'machine.c', 'market.c',
+  'offer.c', 'open.c', 'records.c', 'relay.c', 'report.c', 'schema.c', 'service.c', 'session.c', 'signing.c', 'snapshot.c',
   'speakers.c', 'stock.c', 'tasks.c', 'types.c', 'vault.c')
 organisms_headers += ['signer/client.h', 'signer/signer.h']
 organisms_live += {'beacon': files('test/live_beacon.py'), 'signer': files('test/live_signer.py')}
@@ -11,3 +12,6 @@ organisms_vectors += files('test/vectors_keys.c', 'test/vectors_signing.c')
 organisms_bench += {'signer': files('bench/requests.c')}
 organisms_tests += {'signer': files('test/bed.c', 'test/ceremonies.c', 'test/lives.c', 'test/partials.c',
                                     'test/requests.c')}
+organisms_tests += {'signer_chain': files('test/test_chain.c')}
+organisms_live += {'validator_chain': files('test/live_chain.py')}
+organisms_interop += {'lodestar': files('test/interop_lodestar.py'), 'lodestar_types': files('test/interop_types.py')}

@@ -54,9 +54,22 @@ void fuzz_make_drand(struct fuzz_random *r, struct mk_buf *out)
 bool fuzz_duty(const uint8_t *p, size_t n)
 {
     struct signer_guard guard = {0};
+    struct signer_context c = {&MK_ZERO_ID};
+    struct mk_arena a = {0};
+    struct signer_chain chain;
     struct signer_duty duty;
+    const char *guess;
+    bool is_chain = signer_chain_parse(&chain, MK_BYTES(p, n), c.root, &a, NULL) == 0;
 
-    if (signer_duty_parse(&duty, MK_BYTES(p, n), (struct signer_b4){{0}}, NULL) != 0)
+    FUZZ_CHECK(!is_chain || signer_fork_at(&chain, SIGNER_UNDATED) != NULL);
+    mk_arena_done(&a);
+    if (is_chain)
+        return true;
+    chain =
+        (struct signer_chain){0, 6, 8, 4, {&(struct signer_fork){MK_STR("electra"), {{5}}, 0}, 1}};
+    signer_duty_parse(&duty, &guess, MK_BYTES(p, n), &(struct signer_context){c.root, &chain}, NULL,
+                      NULL);
+    if (signer_duty_parse(&duty, &guess, MK_BYTES(p, n), &c, NULL, NULL) != 0)
         return false;
     if (signer_guard_pass(&guard, &duty) == NULL) {
         FUZZ_CHECK(signer_guard_pass(&guard, &duty) == NULL);
@@ -70,6 +83,14 @@ bool fuzz_duty(const uint8_t *p, size_t n)
 void fuzz_make_duty(struct fuzz_random *r, struct mk_buf *out)
 {
     static const char *const duties[] = {
+        "'EXECUTION_PAYLOAD_BID','execution_payload_bid':{'version':'GLOAS','data':{'slot':'#','"
+        "parent_block_hash':" ROOT ",'parent_block_root':" ROOT ",'block_hash':" ROOT
+        ",'prev_randao':" ROOT ",'fee_recipient':'0x00000000" ZEROS_16 "','gas_limit':'#','"
+        "builder_index':'#','value':'#','execution_payment':'#','execution_requests_root':" ROOT
+        ",'blob_kzg_commitments':['0x" ZEROS_16 ZEROS_16 ZEROS_16 "']}}}",
+        "'a chain file','preset':'minimal','genesis_time':#,'genesis_validators_root':" ROOT
+        ",'forks':[{'name':'fulu','version':'0x06000000','epoch':#},{'name':'deneb','version':"
+        "'0x04000000','epoch':0}]}",
         "'ATTESTATION','attestation':" VOTE "}",
         "'BLOCK_V2','beacon_block':{'block_header':{'slot':'#','proposer_index':'#','parent_root'"
         ":" ROOT ",'state_root':" ROOT ",'body_root':" ROOT "}}}",

@@ -274,6 +274,54 @@ static void test_nothing_slashable_is_signed(void **state)
     assert_int_equal(sign_vote(4, 5, 1), MK_ETIMEDOUT);
 }
 
+static int sign_block(uint64_t slot)
+{
+    return sign_duty(1, (struct signer_object){signer_object_Block, .u.block = {slot}});
+}
+
+static struct signer_order chain_from_now(void)
+{
+    static const struct signer_fork fork = {MK_STR_INIT("fulu")};
+
+    return (struct signer_order){
+        signer_order_Chain,
+        .u.chain = {bed_machine(1)->state.time_ms / 1000, 12, 32, 64, {&fork, 1}}};
+}
+
+static void test_each_members_own_guard_is_freed(void **state)
+{
+    const struct signer_order free_ = {signer_order_Free, .u.free.first = {UINT64_MAX, UINT64_MAX}};
+
+    (void)state;
+    bed_start(VALIDATOR, 4);
+    bed.restless = true;
+    assert_int_equal(sign_block(1000000), 0);
+    BED_REFUSED(bed_order(free_), "chain:");
+    assert_int_equal(bed_order(chain_from_now()), 0);
+    BED_REFUSED(sign_block(50), "guard:");
+    assert_int_equal(bed_order(free_), 0);
+    for (unsigned i = 1; i <= bed.n; i++) {
+        world_crash(bed.w, i);
+        world_restart(bed.w, i);
+    }
+    BED_AWAIT(bed_has_epoch(1));
+    assert_int_equal(sign_block(50), 0);
+    BED_REFUSED(sign_block(49), "guard:");
+    BED_REFUSED(sign_block(96), "future:");
+    assert_int_equal(sign_block(95), 0);
+}
+
+static void test_revision_0_knows_no_chain(void **state)
+{
+    (void)state;
+    bed_start(VALIDATOR, 4);
+    assert_int_equal(sign_other(1, SIGNER_DOMAIN_PAYLOAD_VOTE), 0);
+    for (unsigned i = 1; i <= bed.n; i++)
+        bed_machine(i)->base.machine.revision = 0;
+    BED_REFUSED(bed_order(chain_from_now()), "unknown variant");
+    BED_REFUSED(sign_other(1, SIGNER_DOMAIN_PAYLOAD_VOTE), "domain:");
+}
+
 /* --- outcomes --------------------------------------------------------------------------------- */
 
 static void test_a_reader_gets_only_outcomes_at_its_floor(void **state)
@@ -357,6 +405,8 @@ const struct CMUnitTest request_tests[] = {
     cmocka_unit_test(test_a_ticket_revoked_after_the_request_gets_no_partial),
     cmocka_unit_test(test_a_seat_takes_a_majority_and_no_operator_gets_the_key),
     cmocka_unit_test(test_nothing_slashable_is_signed),
+    cmocka_unit_test(test_each_members_own_guard_is_freed),
+    cmocka_unit_test(test_revision_0_knows_no_chain),
     cmocka_unit_test(test_a_reader_gets_only_outcomes_at_its_floor),
     cmocka_unit_test(test_an_outcome_has_the_lowest_level_of_its_signers),
     cmocka_unit_test(test_a_round_is_signed_at_its_time_and_not_before),

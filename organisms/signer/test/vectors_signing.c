@@ -207,13 +207,14 @@ static void signing_request(struct judge *j, json_t *c)
     json_t *body = judge_object(j, c, "http_body");
     char *text = json_dumps(body, 0);
     struct signer_duty duty;
+    const char *guess;
     struct mk_fault fault;
 
     judge_defer(j, free, text);
     judge_same_json(j, c, "http_body",
                     json_loads(text, 0, NULL)); /* all of it goes to the parser */
-    if (signer_duty_parse(&duty, MK_BYTES(text, strlen(text)), (struct signer_b4){{0}}, &fault) !=
-        0)
+    if (signer_duty_parse(&duty, &guess, MK_BYTES(text, strlen(text)),
+                          &(struct signer_context){&MK_ZERO_ID}, NULL, &fault) != 0)
         judge_stop(j, c, "http_body", "%s", fault.text);
     judge_same_encoding(j, c, "duty", &signer_duty_type, &duty);
     judge_same_id(j, c, "signing_root", signer_duty_root(&duty));
