@@ -5,6 +5,8 @@
   /VENUE/FAULT    the same with a fault
   /capture/NAME   the frames of DIR/NAME.jsonl
   /price[/gzip]   a price over HTTPS, at the pointer /data/0/price
+
+No venue lists a symbol that begins with GONE. Nobody trades at Kraken, so its tickers of trades speak once.
 """
 import argparse
 import base64
@@ -16,6 +18,7 @@ import http.server
 import itertools
 import json
 import pathlib
+import select
 import ssl
 import struct
 import subprocess
@@ -60,11 +63,24 @@ FRAME_FAULTS = {
     'unsupported': lambda m: [frame(b'{"success":false,"type":"error","status":"error","error":"no such pair"}')],
     'silence': lambda m: [],
 }
-OTHER_FAULTS = 'crossed', 'wrong-accept', 'gap', 'wrong-crc', 'an HTTP status such as 302 or 429'
+OTHER_FAULTS = 'crossed', 'wrong-accept', 'gap', 'wrong-crc', 'unnamed', 'an HTTP status such as 302 or 429'
 TLS_FAULTS = 'expired', 'other-name', 'tls-1.2'
 
 
-def ticker(venue, symbol, sequence, bid, ask):
+def is_listed(symbol):
+    return not symbol.startswith('GONE')
+
+
+def refusal(venue, symbol):
+    if venue == 'coinbase':
+        return {'type': 'error', 'message': 'Failed to subscribe', 'reason': f'{symbol} is delisted'}
+    reason = f'Currency pair not supported {symbol}'
+    if venue == 'kraken':
+        return {'method': 'subscribe', 'success': False, 'symbol': symbol, 'error': reason}
+    return {'event': 'subscriptionStatus', 'status': 'error', 'pair': symbol, 'errorMessage': reason}
+
+
+def ticker(venue, channel, symbol, sequence, bid, ask):
     if venue == 'binance':
         return {'stream': f'{symbol.lower()}@bookTicker',
                 'data': {'u': sequence, 's': symbol, 'b': f'{bid:.8f}', 'B': '31.21000000',
@@ -75,6 +91,8 @@ def ticker(venue, symbol, sequence, bid, ask):
                 'best_bid': f'{bid:.2f}', 'best_ask': f'{ask:.2f}'}
     if venue == 'kraken':
         return {'channel': 'ticker', 'type': 'update', 'data': [{'symbol': symbol, 'bid': bid, 'ask': ask}]}
+    if channel == 'spread':
+        return [1, [f'{bid:.5f}', f'{ask:.5f}', f'{time.time():.6f}', '1.0', '1.0'], 'spread', symbol]
     return [1, {'b': [f'{bid:.5f}', 1, '1.0'], 'a': [f'{ask:.5f}', 1, '1.0']}, 'ticker', symbol]
 
 
@@ -114,6 +132,7 @@ class Book:
 class Handler(http.server.BaseHTTPRequestHandler):
     protocol_version = 'HTTP/1.1'
     disable_nagle_algorithm = True
+    at_trades = False
 
     def log_message(self, *_):
         pass
@@ -137,6 +156,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if self.fault.isdigit():
             self.answer(int(self.fault), {'Location': '/' + self.venue})
         elif url.path == '/api/v3/depth':
+            self.server.depth_symbols += urllib.parse.parse_qs(url.query)['symbol']
             self.answer(200, {}, json.dumps(Book(prices['binance']).whole(lastUpdateId=SNAPSHOT_ID)).encode())
         elif self.venue == 'price':
             body = json.dumps({'data': [{'price': prices['price']}]}).encode()
@@ -159,23 +179,39 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.answer(101, {'Upgrade': 'websocket', 'Connection': 'Upgrade', 'Sec-WebSocket-Accept': accept.decode()})
 
     def receive(self):
-        n = struct.unpack('xB', self.rfile.read(2))[0] & 0x7f
+        """The next message; None for a control frame."""
+        head, n = struct.unpack('BB', self.rfile.read(2))
+        n &= 0x7f
         if n == 126:
             n, = struct.unpack('>H', self.rfile.read(2))
         mask = self.rfile.read(4)
-        return json.loads(bytes(a ^ b for a, b in zip(self.rfile.read(n), itertools.cycle(mask))))
+        payload = bytes(a ^ b for a, b in zip(self.rfile.read(n), itertools.cycle(mask)))
+        return json.loads(payload) if head == TEXT else None
+
+    def send(self, message):
+        self.wfile.write(frame(json.dumps(message).encode()))
 
     def subscription(self, query):
-        """The channel and the symbols."""
+        """The channel and the symbols that the venue accepts."""
         if self.venue == 'binance':
-            streams = [s.split('@', 1) for s in query.removeprefix('streams=').split('/')]
-            return streams[0][1], [symbol.upper() for symbol, _ in streams]
+            streams = [urllib.parse.unquote(s).split('@', 1) for s in query.removeprefix('streams=').split('/')]
+            return streams[0][1], [s.upper() for s, _ in streams if is_listed(s.upper())]
         asked = self.receive()
+        if asked is None:
+            return None, []
         if self.venue == 'coinbase':
-            return asked['channels'][0], asked['product_ids']
-        if self.venue == 'kraken':
-            return asked['params']['channel'], asked['params']['symbol']
-        return asked['subscription']['name'], asked['pair']
+            channel, symbols = asked['channels'][0], asked['product_ids']
+        elif self.venue == 'kraken':
+            channel, symbols = asked['params']['channel'], asked['params']['symbol']
+            self.at_trades = channel == 'ticker' and asked['params'].get('event_trigger') != 'bbo'
+        else:
+            channel, symbols = asked['subscription']['name'], asked['pair']
+            self.at_trades = channel == 'ticker'
+        for symbol in itertools.filterfalse(is_listed, symbols):
+            self.send(refusal(self.venue, 'a product' if self.fault == 'unnamed' else symbol))
+            if self.venue == 'coinbase':
+                return channel, []
+        return channel, list(filter(is_listed, symbols))
 
     def replay(self, path):
         self.wfile.write(b''.join(frame(json.loads(line)['raw'].encode()) for line in path.read_text().splitlines()))
@@ -185,12 +221,18 @@ class Handler(http.server.BaseHTTPRequestHandler):
         """Each symbol gets ten messages a second, evenly spaced, until the venue has no price."""
         book, due = Book(self.server.prices.get(self.venue, 0)), time.monotonic()
         half_spread = -0.25 if self.fault == 'crossed' else 0.25
-        for n, symbol in enumerate(itertools.cycle(symbols)):
+        for n in itertools.count():
+            while not symbols or self.venue == 'coinbase' and select.select([self.connection], [], [], 0)[0]:
+                symbols += self.subscription('')[1] if self.venue != 'binance' else self.receive() or []
+                due = time.monotonic()
+            symbol = symbols[n % len(symbols)]
             price = self.server.prices.get(self.venue)
             if price is None or self.server.stopping.wait(due - time.monotonic()):
                 return
-            if channel in ('ticker', 'bookTicker'):
-                message = ticker(self.venue, symbol, n, price - half_spread, price + half_spread)
+            if self.at_trades and n >= len(symbols):
+                message = {'channel' if self.venue == 'kraken' else 'event': 'heartbeat'}
+            elif channel in ('ticker', 'bookTicker', 'spread'):
+                message = ticker(self.venue, channel, symbol, n, price - half_spread, price + half_spread)
             else:
                 message = book.message(channel, symbol, n, self.fault)
             for piece in FRAME_FAULTS.get(self.fault, lambda m: [frame(m)])(json.dumps(message).encode()):
@@ -231,7 +273,7 @@ class Exchange(http.server.ThreadingHTTPServer):
         context, self.pin, self.leaf_pin = tls_context(tls_fault)
         self.socket = context.wrap_socket(self.socket, server_side=True, do_handshake_on_connect=False)
         self.address = f'127.0.0.1:{self.server_port}'
-        self.captures, self.stopping = captures, threading.Event()
+        self.captures, self.stopping, self.depth_symbols = captures, threading.Event(), []
         self.prices = dict.fromkeys([*SEPARATORS, 'price'], 2000)
 
     def __enter__(self):

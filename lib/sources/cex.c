@@ -68,6 +68,14 @@ static bool cex_apply(struct cex *c, struct cex_market *market, const struct sou
     return true;
 }
 
+static bool cex_blames_one(const struct cex *c, const struct sources_message *m)
+{
+    for (size_t i = 0; m->kind == SOURCES_DENIED && i < c->n; i++)
+        if (sources_message_blames(m, c->markets[i].ticker.symbol))
+            return true;
+    return false;
+}
+
 static void cex_message(struct sources_link *l, const struct sources_message *m)
 {
     struct cex *c = mk_container_of(l, struct cex, link);
@@ -82,8 +90,11 @@ static void cex_message(struct sources_link *l, const struct sources_message *m)
              i < c->n && mk_str_eq(c->markets[i].ticker.symbol, m->symbol); i++)
             used |= cex_apply(c, &c->markets[i], m);
     } else if (m->kind != SOURCES_OTHER) {
+        const bool to_some = cex_blames_one(c, m);
+
         for (size_t i = 0; i < c->n; i++)
-            used |= cex_apply(c, &c->markets[i], m);
+            if (!to_some || sources_message_blames(m, c->markets[i].ticker.symbol))
+                used |= cex_apply(c, &c->markets[i], m);
     }
     l->reader->ignored += !used;
 }
@@ -93,7 +104,7 @@ static void cex_opened(struct sources_link *l)
     struct cex *c = mk_container_of(l, struct cex, link);
 
     for (struct cex_market *m = c->markets; m < c->markets + c->n; m++)
-        m->ticker = (struct sources_ticker){m->ticker.symbol, m->source->max_age_ms};
+        m->ticker = (struct sources_ticker){m->ticker.symbol, m->source->max_age_ms, l->shared};
 }
 
 static void cex_lost(struct sources_link *l, const char *why)

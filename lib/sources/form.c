@@ -148,8 +148,8 @@ static const char *form_cex_rule(const struct sources_cex *c)
     for (size_t i = 0; c->venue.tag == sources_venue_Binance && i < c->symbol.n; i++) {
         unsigned char letter = (unsigned char)c->symbol.p[i];
 
-        if (!isupper(letter) && !isdigit(letter) && letter != '_')
-            return "a Binance symbol has capitals and digits, like ETHUSDC";
+        if (letter < 0x80 && !isupper(letter) && !isdigit(letter) && letter != '_')
+            return "a Binance symbol has no small letters or separators, like ETHUSDC";
     }
     return form_endpoint_rule(&c->endpoint);
 }

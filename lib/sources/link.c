@@ -4,6 +4,7 @@
 #define FIRST_DATA_NS (10 * MK_S)
 #define MAINTENANCE_NS (5 * MK_S)
 #define DIAL_SPACING_NS MK_S
+#define ASK_SPACING_NS (125 * MK_MS)             /* Coinbase takes 8 requests a second */
 #define LIFETIME_NS ((23 * 60 + 50) * 60 * MK_S) /* Binance ends a connection after 24 hours */
 
 static void link_dial_in(struct sources_link *l, uint64_t ns)
@@ -45,6 +46,21 @@ static void link_hand_over(struct sources_link *l, const char *why)
         mk_timer_start(l->reader->env, &l->dial, l->dialed_ns + DIAL_SPACING_NS);
 }
 
+static void link_ask(struct mk_timer *t)
+{
+    struct sources_link *l = mk_container_of(t, struct sources_link, ask);
+    struct mk_buf message = {0};
+
+    if (l->current != NULL)
+        sources_subscription_next(&l->subscription, &message);
+    if (message.n > 0) {
+        sources_websocket_send(l->current, mk_buf_bytes(&message));
+        l->asked_ns = mk_now(l->reader->env);
+        sources_wake_in(l->reader, t, ASK_SPACING_NS);
+    }
+    mk_buf_done(&message);
+}
+
 static void link_opened(struct sources_websocket *w)
 {
     struct sources_link *l = w->owner;
@@ -53,8 +69,8 @@ static void link_opened(struct sources_websocket *w)
         sources_websocket_close(l->current);
     l->current = w;
     l->dialing = l->paused = l->delivered = false;
-    if (l->subscription.n > 0)
-        sources_websocket_send(w, mk_buf_bytes(&l->subscription));
+    sources_subscription_restart(&l->subscription);
+    link_ask(&l->ask);
     link_dial_in(l, LIFETIME_NS);
     sources_wake_in(l->reader, &l->deadline, FIRST_DATA_NS);
     l->opened(l);
@@ -83,6 +99,7 @@ static void link_denied(struct sources_link *l)
         sources_link_fail(l, 0, SOURCES_DENIED_TEXT);
     mk_timer_stop(&l->deadline);
     link_dial_in(l, SOURCES_DENIED_NS);
+    mk_timer_start(l->reader->env, &l->ask, l->asked_ns + ASK_SPACING_NS);
 }
 
 static void link_message(struct sources_websocket *w, struct mk_bytes text)
@@ -91,6 +108,7 @@ static void link_message(struct sources_websocket *w, struct mk_bytes text)
     struct sources_message m;
 
     sources_message_parse(&m, l->cex->venue.tag, text);
+    sources_subscription_hear(&l->subscription, &m);
     l->message(l, &m);
     if (m.kind == SOURCES_DENIED) {
         link_denied(l);
@@ -131,11 +149,12 @@ static void link_dial_due(struct mk_timer *t)
 void sources_link_start(struct sources_link *l, json_t *symbols, unsigned levels)
 {
     mk_buf_put(&l->url, l->cex->endpoint.url.p, l->cex->endpoint.url.n);
-    sources_venue_subscribe(&l->url, &l->subscription, l->cex->venue.tag, symbols, levels);
+    sources_venue_streams(&l->url, l->cex->venue.tag, symbols, levels);
     l->shared = json_array_size(symbols) > 1;
-    json_decref(symbols);
+    sources_subscription_init(&l->subscription, l->cex->venue.tag, symbols, levels);
     l->sockets[0] = l->sockets[1] =
         (struct sources_websocket){l, l->message_max, link_opened, link_message, link_ended};
+    l->ask.cb = link_ask;
     l->dial.cb = link_dial_due;
     l->deadline.cb = link_deadline_due;
     link_dial_in(l, 0);
@@ -143,10 +162,11 @@ void sources_link_start(struct sources_link *l, json_t *symbols, unsigned levels
 
 void sources_link_stop(struct sources_link *l)
 {
+    mk_timer_stop(&l->ask);
     mk_timer_stop(&l->dial);
     mk_timer_stop(&l->deadline);
     sources_websocket_done(&l->sockets[0]);
     sources_websocket_done(&l->sockets[1]);
     mk_buf_done(&l->url);
-    mk_buf_done(&l->subscription);
+    sources_subscription_done(&l->subscription);
 }

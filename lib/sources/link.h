@@ -6,7 +6,7 @@
 #define ORGANISMS_SOURCES_LINK_H
 
 #include "sources/source.h"
-#include "sources/venue.h"
+#include "sources/subscription.h"
 #include "sources/websocket.h"
 
 #define SOURCES_DENIED_TEXT "the venue refused the subscription; check the symbol"
@@ -21,10 +21,11 @@ struct sources_link {
     void (*message)(struct sources_link *l, const struct sources_message *m);
     void (*lost)(struct sources_link *l, const char *why);
 
-    struct mk_buf url, subscription;
+    struct mk_buf url;
+    struct sources_subscription subscription;
     struct sources_websocket sockets[2], *current;
-    struct mk_timer dial, deadline;
-    uint64_t dialed_ns;
+    struct mk_timer dial, deadline, ask;
+    uint64_t dialed_ns, asked_ns;
     unsigned failures;
     bool shared, dialing, paused, delivered;
 };

@@ -2,6 +2,7 @@
 #include "sources/source.h"
 #include "sources/venue.h"
 
+#define RENEWABLE_MS 60000u /* heartbeats go on when a market is halted or delisted */
 #define VERDICT(kind, why) ((struct sources_verdict){kind, why})
 
 const char *sources_verdict_name(enum sources_verdict_kind kind)
@@ -33,6 +34,7 @@ static struct sources_verdict ticker_quote(struct sources_ticker *t,
     if (rule == NULL)
         rule = sources_time_rule(m->time_ms, now_ms, t->max_age_ms);
     t->good = rule == NULL && !t->paused;
+    t->renewable_until_ms = m->at_trades ? 0 : now_ms + RENEWABLE_MS;
     if (rule != NULL)
         return VERDICT(SOURCES_REFUSED, rule);
     return t->paused ? VERDICT(SOURCES_IGNORED, "the venue does not trade") : quote;
@@ -47,8 +49,10 @@ struct sources_verdict sources_ticker_judge(struct sources_ticker *t,
     case SOURCES_MALFORMED:
         return VERDICT(SOURCES_REFUSED, m->rule);
     case SOURCES_HEARTBEAT:
-        return t->good ? VERDICT(SOURCES_RENEWED, NULL)
-                       : VERDICT(SOURCES_IGNORED, "nothing to renew");
+        /* It names no symbol, so among several it vouches for none. */
+        return t->good && !t->shared && now_ms < t->renewable_until_ms
+                   ? VERDICT(SOURCES_RENEWED, NULL)
+                   : VERDICT(SOURCES_IGNORED, "nothing to renew");
     case SOURCES_DENIED:
         return VERDICT(SOURCES_RESUBSCRIBE, "the venue refused");
     case SOURCES_SHUTDOWN:
@@ -74,11 +78,14 @@ ticker_judge_captured(struct sources_capture *c, const struct sources_message *m
     struct sources_ticker *known = (void *)c->tickers.p;
     struct sources_ticker unseen = {m->symbol, c->max_age_ms, .paused = c->paused};
     struct sources_verdict verdict = sources_ticker_judge(&unseen, m, now_ms);
+    const size_t n = c->tickers.n / sizeof *known;
 
     c->paused = unseen.paused;
-    for (size_t i = 0; i < c->tickers.n / sizeof *known; i++) {
-        struct sources_verdict v = sources_ticker_judge(&known[i], m, now_ms);
+    for (size_t i = 0; i < n; i++) {
+        struct sources_verdict v;
 
+        known[i].shared = n > 1;
+        v = sources_ticker_judge(&known[i], m, now_ms);
         if (v.kind == SOURCES_RENEWED ||
             (m->kind == SOURCES_TICKER && mk_str_eq(m->symbol, known[i].symbol)))
             return v;

@@ -21,6 +21,13 @@ static void venue_status(struct sources_message *m, struct mk_str status)
     m->status = status;
 }
 
+static void venue_denied(struct sources_message *m, const json_t *o, const char *key,
+                         const char *other_key)
+{
+    m->kind = SOURCES_DENIED;
+    m->reason = web_get_str(o, web_get_str(o, key).n > 0 ? key : other_key);
+}
+
 /* The arguments are the keys of a ticker's fields; `sequence` may be NULL. */
 static void venue_ticker(struct sources_message *m, const json_t *o, const char *symbol,
                          const char *bid, const char *ask, const char *sequence)
@@ -58,7 +65,7 @@ static void venue_coinbase(struct sources_message *m, const json_t *o)
         venue_ticker(m, o, "product_id", "best_bid", "best_ask", "sequence");
         m->rule = sources_json_rfc3339(&m->time_ms, json_object_get(o, "time"));
     } else if (web_is(o, "type", "error")) {
-        m->kind = SOURCES_DENIED;
+        venue_denied(m, o, "reason", "message");
     }
 }
 
@@ -69,7 +76,7 @@ static void venue_kraken(struct sources_message *m, const json_t *o)
     struct mk_str channel = web_get_str(o, "channel");
 
     if (json_is_false(json_object_get(o, "success"))) {
-        m->kind = SOURCES_DENIED;
+        venue_denied(m, o, "symbol", "error");
     } else if (mk_str_is(channel, "heartbeat")) {
         m->kind = SOURCES_HEARTBEAT;
     } else if (mk_str_is(channel, "status") && single) {
@@ -90,9 +97,16 @@ static void venue_kraken_v1(struct sources_message *m, const json_t *o)
     } else if (web_is(o, "event", "systemStatus")) {
         venue_status(m, web_get_str(o, "status"));
     } else if (web_is(o, "status", "error")) {
-        m->kind = SOURCES_DENIED;
+        venue_denied(m, o, "pair", "errorMessage");
+    } else if (json_array_size(o) == 4 && mk_str_is(web_str(json_array_get(o, 2)), "spread")) {
+        m->kind = SOURCES_TICKER;
+        m->symbol = web_str(json_array_get(o, 3));
+        m->bid = web_str(sources_json_pointer(o, MK_STR("/1/0")));
+        m->ask = web_str(sources_json_pointer(o, MK_STR("/1/1")));
+        m->rule = sources_json_time(&m->time_ms, sources_json_pointer(o, MK_STR("/1/2")));
     } else if (json_array_size(o) == 4 && mk_str_is(web_str(json_array_get(o, 2)), "ticker")) {
         m->kind = SOURCES_TICKER;
+        m->at_trades = true;
         m->symbol = web_str(json_array_get(o, 3));
         m->bid = web_str(sources_json_pointer(o, MK_STR("/1/b/0")));
         m->ask = web_str(sources_json_pointer(o, MK_STR("/1/a/0")));
@@ -141,6 +155,25 @@ void sources_message_parse(struct sources_message *ret, uint32_t venue, struct m
         venues[venue].parse(ret, root);
 }
 
+static bool venue_is_of_symbol(char c)
+{
+    return isalnum((unsigned char)c) || c == '-' || c == '/' || c == '_';
+}
+
+/* As a whole word: an error about ETH-USDC is none about ETH-USD. */
+bool sources_message_blames(const struct sources_message *m, struct mk_str symbol)
+{
+    const struct mk_str r = m->reason;
+
+    for (size_t at = 0, end = symbol.n; symbol.n > 0 && end <= r.n; at++, end++) {
+        if (strncasecmp(r.p + at, symbol.p, symbol.n) == 0 &&
+            (at == 0 || !venue_is_of_symbol(r.p[at - 1])) &&
+            (end == r.n || !venue_is_of_symbol(r.p[end])))
+            return true;
+    }
+    return false;
+}
+
 /* --- subscribing --- */
 
 unsigned sources_kraken_depth(unsigned levels)
@@ -148,29 +181,42 @@ unsigned sources_kraken_depth(unsigned levels)
     return levels <= 10 ? 10 : levels <= 25 ? 25 : levels <= 100 ? 100 : 500;
 }
 
-static void venue_binance_streams(struct mk_buf *url, const json_t *symbols, unsigned levels)
+void sources_put_symbol(struct mk_buf *url, struct mk_str symbol, bool lower)
+{
+    for (size_t i = 0; i < symbol.n; i++) {
+        const unsigned char c = (unsigned char)symbol.p[i];
+
+        if (c < 0x80 && (isalnum(c) || c == '_'))
+            mk_buf_put_u8(url, lower ? (uint8_t)tolower(c) : c);
+        else
+            mk_buf_printf(url, "%%%02X", c);
+    }
+}
+
+void sources_venue_streams(struct mk_buf *url, uint32_t venue, const json_t *symbols,
+                           unsigned levels)
 {
     const char *stream = levels == 0                              ? "@bookTicker"
                          : levels <= SOURCES_BINANCE_WHOLE_LEVELS ? "@depth20@100ms"
                                                                   : "@depth";
 
+    if (venue != sources_venue_Binance)
+        return;
     mk_buf_put_str(url, memchr(url->p, '?', url->n) != NULL ? "&streams=" : "?streams=");
     for (size_t i = 0; i < json_array_size(symbols); i++) {
         mk_buf_put_str(url, i > 0 ? "/" : "");
-        for (const char *p = json_string_value(json_array_get(symbols, i)); *p != '\0'; p++)
-            mk_buf_put_u8(url, (uint8_t)tolower((unsigned char)*p));
+        sources_put_symbol(url, web_str(json_array_get(symbols, i)), /* lower= */ true);
         mk_buf_put_str(url, stream);
     }
 }
 
-void sources_venue_subscribe(struct mk_buf *url, struct mk_buf *message, uint32_t venue,
-                             json_t *symbols, unsigned levels)
+void sources_venue_subscribe(struct mk_buf *message, uint32_t venue, json_t *symbols,
+                             unsigned levels)
 {
     json_t *params;
 
     switch ((enum sources_venue_tag)venue) {
     case sources_venue_Binance:
-        venue_binance_streams(url, symbols, levels);
         break;
     case sources_venue_Coinbase:
         web_put(message,
@@ -187,7 +233,7 @@ void sources_venue_subscribe(struct mk_buf *url, struct mk_buf *message, uint32_
         break;
     case sources_venue_KrakenV1:
         web_put(message, json_pack("{ss sO s{ss}}", "event", "subscribe", "pair", symbols,
-                                   "subscription", "name", "ticker"));
+                                   "subscription", "name", "spread"));
         break;
     }
 }

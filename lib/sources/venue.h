@@ -16,9 +16,14 @@ const char *sources_venue_name(uint32_t venue);
 bool sources_venue_parse(uint32_t *ret, const char *name);
 /** The least depth that Kraken offers for so many levels. */
 unsigned sources_kraken_depth(unsigned levels);
-/** Appends to the URL, or writes the message, that asks for tickers (levels 0) or books. */
-void sources_venue_subscribe(struct mk_buf *url, struct mk_buf *message, uint32_t venue,
-                             json_t *symbols, unsigned levels);
+/** Appends a symbol as a part of a URL: percent-encoded, with `lower` in small letters. */
+void sources_put_symbol(struct mk_buf *url, struct mk_str symbol, bool lower);
+/** Binance is asked for tickers (levels 0) or books by what this appends to the URL. */
+void sources_venue_streams(struct mk_buf *url, uint32_t venue, const json_t *symbols,
+                           unsigned levels);
+/** The others are asked by the message that this writes. */
+void sources_venue_subscribe(struct mk_buf *message, uint32_t venue, json_t *symbols,
+                             unsigned levels);
 
 enum sources_message_kind {
     SOURCES_OTHER,
@@ -38,18 +43,24 @@ struct sources_message {
     const json_t *body; /* the root, without Binance's envelope */
     const char *rule;   /* that the message or its time broke; static */
     struct mk_str symbol, bid, ask, status;
+    struct mk_str reason; /* of a refusal */
+    bool at_trades;       /* its channel is silent while the book moves without a trade */
     bool sequenced;
     const json_t *sequence;
     uint64_t time_ms;
 };
 /** raw is borrowed. The caller releases ret->root. */
 void sources_message_parse(struct sources_message *ret, uint32_t venue, struct mk_bytes raw);
+/** Is it a refusal that names this symbol? */
+bool sources_message_blames(const struct sources_message *m, struct mk_str symbol);
 
-/** What one connection knows of one symbol. It starts with the first two fields alone. */
+/** What one connection knows of one symbol. It starts with the first three fields alone. */
 struct sources_ticker {
     struct mk_str symbol;
     uint32_t max_age_ms;
+    bool shared; /* the connection has other symbols too */
     mk_u128_d next_sequence;
+    uint64_t renewable_until_ms;
     bool paused;
     bool good; /* the last message about the price was a quote */
 };

@@ -177,8 +177,9 @@ static void reader_fetch_snapshot(struct reader *r)
     else
         mk_buf_printf(&url, "%.*s:%.*s", (int)stream.host.n, stream.host.p, (int)stream.port.n,
                       stream.port.p);
-    mk_buf_printf(&url, "/api/v3/depth?symbol=%.*s&limit=5000", (int)r->link.cex->symbol.n,
-                  r->link.cex->symbol.p);
+    mk_buf_put_str(&url, "/api/v3/depth?symbol=");
+    sources_put_symbol(&url, r->link.cex->symbol, /* lower= */ false);
+    mk_buf_put_str(&url, "&limit=5000");
     rest.url = mk_str_of(mk_buf_text(&url));
     r->snapshot.done = reader_snapshot_came;
     r->fetching = true;

@@ -19,7 +19,8 @@ enum { TEXT = 0x81, CLOSE = 0x88, PING = 0x89, PONG = 0x8a };
 enum {
     BINANCE = sources_venue_Binance,
     COINBASE = sources_venue_Coinbase,
-    KRAKEN = sources_venue_Kraken
+    KRAKEN = sources_venue_Kraken,
+    KRAKEN_V1 = sources_venue_KrakenV1
 };
 
 #define BOOK(u, bid, ask) "{'u':" #u ",'s':'X','b':" bid ",'a':" ask "}"
@@ -284,6 +285,36 @@ static void dirty_24_heartbeats_renew_only_a_good_quote(void **state)
     }
 }
 
+static void heartbeats_do_not_vouch_for_a_price_that_may_have_moved(void **state)
+{
+    static const struct {
+        uint32_t venue;
+        size_t symbols;
+        const char *quote, *heartbeat;
+        unsigned fresh_s;
+    } cases[] = {
+        {KRAKEN, 1, TICKER("2000.10"), HEARTBEAT, 63},
+        {KRAKEN, 2, TICKER("2000.10"), HEARTBEAT, 5},
+        {KRAKEN_V1, 1, "[1,['2000.1','2000.3','1700000000.01','1','1'],'spread','X']",
+         "{'event':'heartbeat'}", 63},
+        {KRAKEN_V1, 1, "[1,{'b':['2000.1'],'a':['2000.3']},'ticker','X']", "{'event':'heartbeat'}",
+         5},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(cases); i++) {
+        unsigned s = 0;
+
+        bed_prepare(cases[i].venue, cases[i].symbols);
+        world_run(bed.w, SETTLE_MS);
+        for (bed_say(cases[i].quote); s < 100 && bed_price() == MID; s++) {
+            world_run(bed.w, 1000 - SETTLE_MS);
+            bed_say(cases[i].heartbeat);
+        }
+        assert_in_range(s, cases[i].fresh_s, cases[i].fresh_s + 2);
+    }
+}
+
 static void dirty_49_a_clock_set_back(void **state)
 {
     (void)state;
@@ -421,6 +452,47 @@ static void a_refused_symbol_spares_the_others(void **state)
     assert_string_equal(bed.sources[1].why.text, SOURCES_DENIED_TEXT);
 }
 
+/* The products of each message that is due, as "[A,B][C]". */
+static void assert_asks(struct sources_subscription *s, const char *heard, const char *wanted)
+{
+    struct mk_buf all = {0}, one = {0};
+    struct sources_message m;
+
+    sources_message_parse(&m, COINBASE, mk_str_bytes(mk_str_of(heard)));
+    sources_subscription_hear(s, &m);
+    json_decref(m.root);
+    for (sources_subscription_next(s, &one); one.n > 0; sources_subscription_next(s, &one)) {
+        for (const char *p = strchr(mk_buf_text(&one), '['); p[-1] != ']'; p++)
+            mk_buf_put(&all, p, *p != '"');
+        mk_buf_clear(&one);
+    }
+    assert_string_equal(mk_buf_text(&all), wanted);
+    mk_buf_done(&all);
+    mk_buf_done(&one);
+}
+
+static void coinbase_is_asked_apart_for_what_it_refuses(void **state)
+{
+    static const char named[] = "{\"type\":\"error\",\"reason\":\"A-BC is delisted\"}",
+                      unnamed[] = "{\"type\":\"error\"}";
+    struct sources_subscription s;
+
+    (void)state;
+    sources_subscription_init(&s, COINBASE, json_pack("[sss]", "A-B", "A-BC", "BC"), 0);
+    assert_asks(&s, "{}", "[A-B,A-BC,BC]");
+    assert_asks(&s, named, "[A-B,BC][A-BC]");
+    assert_asks(&s, named, "");
+    sources_subscription_restart(&s);
+    assert_asks(&s, "{}", "[A-B,BC][A-BC]");
+    assert_asks(&s, "{\"type\":\"ticker\",\"product_id\":\"A-BC\"}", "");
+    assert_asks(&s, unnamed, "");
+    sources_subscription_restart(&s);
+    assert_asks(&s, "{}", "[A-B,BC,A-BC]");
+    assert_asks(&s, unnamed, "[A-B][BC][A-BC]");
+    assert_asks(&s, unnamed, "");
+    sources_subscription_done(&s);
+}
+
 static void dirty_14_26_40_the_new_connection_comes_first(void **state)
 {
     (void)state;
@@ -492,6 +564,8 @@ int main(void)
     static const struct CMUnitTest scripts[] = {
         cmocka_unit_test(dirty_15_another_symbol_leaves_the_quote_to_age),
         cmocka_unit_test(dirty_24_heartbeats_renew_only_a_good_quote),
+        cmocka_unit_test(heartbeats_do_not_vouch_for_a_price_that_may_have_moved),
+        cmocka_unit_test(coinbase_is_asked_apart_for_what_it_refuses),
         cmocka_unit_test(dirty_49_a_clock_set_back),
         cmocka_unit_test(a_clock_that_is_corrected_is_followed),
         cmocka_unit_test(dirty_28_29_split_frames_and_fragments),

@@ -36,6 +36,10 @@ def books(folder):
             bids, asks = ([int(level['price']) for level in line['Depth'][side]] for side in ('bids', 'asks'))
             assert bids == [199900 + step_of(line) % 100] + [199900 - 100 * i for i in range(1, levels)], bids
             assert asks == [200100 + 100 * i for i in range(levels)], asks
+        chinese = '\u5e01\u5b89\u4eba\u751fUSDC'
+        with Following('feed', 'read', book_file(folder, x.source('binance', symbol=chinese), levels=22)) as reader:
+            reader.wait(lambda line: step_of(line) >= 3)
+        assert x.depth_symbols[-1] == chinese
 
 
 def broken_books(folder):

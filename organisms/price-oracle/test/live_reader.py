@@ -49,6 +49,20 @@ def venues(folder):
         refused(2, 'headers.vendor', 'oracle', 'read', oracle_file(folder, pair([page])))
 
 
+def habits(folder):
+    """a delisted symbol silences no other, a symbol may be Chinese, and a price moves without trades"""
+    with Exchange() as x:
+        for venue, fault in *((venue, '') for venue in SEPARATORS), ('coinbase', 'unnamed'):
+            names = 'ETH', 'GONE', 'GONER', '\u5e01\u5b89\u4eba\u751f' if venue == 'binance' else 'ONE'
+            sources = [x.source(venue, fault, symbol=f'{name}{SEPARATORS[venue]}USDC') for name in names]
+            with Following('oracle', 'read', oracle_file(folder, pair(sources))) as reader:
+                for x.prices[venue] in 2000, 2100:
+                    wanted = [[i, f'{x.prices[venue]}00'] for i in (0, 3)]
+                    reader.wait(lambda line: [q[:2] for q in line.get('quotes', [])] == wanted)
+                blamed = {line['source'] for line in reader.lines if 'refused' in line.get('why', '')}
+                assert fault or blamed == (set() if venue == 'binance' else {1, 2}), (venue, blamed)
+
+
 def faults(folder):
     """dirty 60, and the server's faults by name: each gives its reason and no quote"""
     reasons = {'too-big': '1009', 'compressed': '1002', 'masked': '1002', 'binary': '1003', 'bad-utf8': '1007',
@@ -140,4 +154,4 @@ def checks(folder):
     assert status == 1 and [line.split()[1] for line in out.splitlines()] == ['agrees', 'differs']
 
 
-main(venues, faults, certificates, lines, files, short_form, checks)
+main(venues, habits, faults, certificates, lines, files, short_form, checks)
