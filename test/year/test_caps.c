@@ -121,11 +121,13 @@ static struct mk_cap caps_first_of(struct run *r, const struct fill *f)
     return (struct mk_cap){""};
 }
 
-/** Adds once. A writer that is refused has had its share, and makes way for another. */
-static void caps_add(struct run *r, const struct fill *f, struct mk_key *writer)
+/** Adds once. A writer that is refused has had its share, and makes way for another. Use stops at
+ * the `room` that is left, since a cap that forgets a generation at a time is full for one entry.
+ */
+static void caps_add(struct run *r, const struct fill *f, struct mk_key *writer, uint64_t room)
 {
     if (f->add == NULL)
-        r->workload->use(r, CAPS_USES);
+        r->workload->use(r, (unsigned)mk_min(room, CAPS_USES));
     else if (f->add(r, writer) != 0)
         *writer = *run_stranger(r);
     run_tidy(r);
@@ -140,7 +142,7 @@ static uint64_t caps_fill(struct run *r, const struct fill *f)
     struct mk_caps caps;
 
     for (uint64_t most = 0, idle = 0; run_is_well(r) && !caps_is_full(&cap);) {
-        caps_add(r, f, &writer);
+        caps_add(r, f, &writer, cap.allowed - cap.used);
         turns++;
         cap = caps_first_of(r, f);
         idle = cap.used > most ? 0 : idle + 1;
