@@ -11,6 +11,7 @@
 
 #include "bridge/budget.h"
 #include "bridge/fleet.h"
+#include "chronicle/writer.h"
 #include "compute/payee.h"
 #include "society/numbers.h"
 
@@ -134,14 +135,12 @@ struct bridge_inbox {
 };
 
 struct bridge_standing {
-    struct mk_bond *reputation, *chronicle; /* NULL: not wanted */
+    struct mk_bond *reputation; /* NULL: not wanted */
     struct mk_map *scores;
     uint64_t follow_ms; /* not before then */
-    struct mk_id coalition, chronicle_id;
-    struct bridge_seller *beating; /* whose heartbeat is under way */
-    uint64_t beat_to;              /* the end of its window */
-    bool fresh;                    /* it went as an AppendFresh */
-    struct mk_exec exec;
+    struct chronicle_writer writer;
+    struct bridge_seller *beating;     /* whose heartbeat is under way */
+    uint64_t beat_to;                  /* the end of its window */
     struct mk_fault unread, unwritten; /* the last troubles that were logged */
 };
 

@@ -4,16 +4,11 @@
  * Nothing waits for either. A heartbeat that fails is dropped, and the next one's window covers its
  * time too. */
 #include "bridge/shop.h"
-#include "chronicle/chronicle.h"
 #include "trouble.h"
 
 #include <coalition/bind.h>
-#include <mosaik/refusal.h>
 #include <mosaik/standing.h>
 #include <mosaik/text.h>
-
-#define STANDING_TIMEOUT_MS 10000u
-#define STANDING_OF(x) mk_container_of(x, struct bridge_shop, standing.exec)
 
 /* --- scores ----------------------------------------------------------------------------------- */
 
@@ -45,83 +40,31 @@ bool bridge_standing_score(const struct bridge_seller *seller, uint16_t *ret_bps
 
 /* --- heartbeats ------------------------------------------------------------------------------- */
 
-/* The same for each try of one heartbeat; lent from a. */
-static struct chronicle_draft standing_draft(const struct bridge_standing *x, struct mk_arena *a)
+static void standing_beaten(struct chronicle_writer *w, int status, const char *why)
 {
-    const struct bridge_seller *seller = x->beating;
-    const struct chronicle_provider_heartbeat beat = {
-        seller->keys.provider, (uint32_t)seller->n_jobs, seller->seen,
-        .window = {.start = seller->beat_from, .end = x->beat_to}};
-    struct chronicle_draft d = {{chronicle_kind_Other, .u.other = {MK_STR("provider-heartbeat")}},
-                                x->coalition,
-                                .payload =
-                                    mk_encode_in(a, &chronicle_provider_heartbeat_type, &beat),
-                                .author_nonce = x->beat_to};
-
-    chronicle_draft_sign(&d, &x->chronicle_id, &seller->keys.operator_);
-    return d;
-}
-
-static void standing_appended(struct mk_exec *exec, int status, const struct mk_outcome *outcome,
-                              const struct mk_fault *fault);
-
-static void standing_end_beat(struct bridge_shop *s, int status, const struct mk_fault *fault)
-{
+    struct bridge_shop *s = mk_container_of(w, struct bridge_shop, standing.writer);
     struct bridge_standing *x = &s->standing;
 
     if (status == 0) {
         x->beating->beat_from = x->beat_to;
         x->unwritten.text[0] = '\0';
     } else if (coa_trouble_note(&x->unwritten, mk_strerror(status))) {
-        mk_host_log(s->host, "a heartbeat is left out: %s",
-                    fault != NULL ? fault->text : mk_strerror(status));
+        mk_host_log(s->host, "a heartbeat is left out: %s", why);
     }
     x->beating = NULL;
 }
 
-/* size: the log's, where it has asked for an AppendFresh; else NULL. */
-static void standing_append(struct bridge_shop *s, const struct mk_bytes *size)
+static void standing_append(struct bridge_standing *x)
 {
-    struct bridge_standing *x = &s->standing;
-    struct mk_arena a = {0};
-    const struct chronicle_draft d = standing_draft(x, &a);
-    const struct chronicle_command command =
-        size != NULL
-            ? chronicle_fresh_command(&d, *size, &x->chronicle_id, &x->beating->keys.operator_)
-            : (struct chronicle_command){chronicle_command_Append, .u.append = d};
-    int rv;
-
-    x->fresh = size != NULL;
-    x->exec.cb = standing_appended;
-    rv = mk_execute(x->chronicle, &x->exec, mk_encode_in(&a, &chronicle_command_type, &command),
-                    MK_STEP_CERTIFIED, STANDING_TIMEOUT_MS);
-    mk_arena_done(&a);
-    if (rv != 0)
-        standing_end_beat(s, rv, NULL);
-}
-
-static void standing_sized(struct mk_exec *exec, int status, const struct mk_outcome *outcome,
-                           const struct mk_fault *fault)
-{
-    if (status == 0)
-        standing_append(STANDING_OF(exec), &outcome->answer);
-    else
-        standing_end_beat(STANDING_OF(exec), status, fault);
-}
-
-static void standing_appended(struct mk_exec *exec, int status, const struct mk_outcome *outcome,
-                              const struct mk_fault *fault)
-{
-    const struct chronicle_query size = {MK_STR("size")};
-    struct bridge_shop *s = STANDING_OF(exec);
+    const struct bridge_seller *seller = x->beating;
+    const struct chronicle_provider_heartbeat beat = {
+        seller->keys.provider, (uint32_t)seller->n_jobs, seller->seen,
+        .window = {.start = seller->beat_from, .end = x->beat_to}};
     struct mk_arena a = {0};
 
-    (void)outcome;
-    exec->cb = standing_sized;
-    if (status != MK_EREFUSED || s->standing.fresh || !mk_fault_is(fault, CHRONICLE_RULE_REPLAY) ||
-        mk_query(s->standing.chronicle, exec, mk_encode_in(&a, &chronicle_query_type, &size),
-                 MK_READ_LINEAR, STANDING_TIMEOUT_MS) != 0)
-        standing_end_beat(s, status, fault);
+    chronicle_writer_append(&x->writer, "provider-heartbeat",
+                            mk_encode_in(&a, &chronicle_provider_heartbeat_type, &beat), x->beat_to,
+                            &seller->keys.operator_);
     mk_arena_done(&a);
 }
 
@@ -142,7 +85,7 @@ static void standing_beat(struct bridge_shop *s)
     x->beat_to = mk_max(bridge_module_ms(s), x->beat_to + 1);
     if (x->beating->beat_from == 0)
         x->beating->beat_from = x->beat_to;
-    standing_append(s, NULL);
+    standing_append(x);
 }
 
 /* --- life cycle ------------------------------------------------------------------------------- */
@@ -154,7 +97,7 @@ void bridge_standing_turn(struct bridge_shop *s)
 
     if (x->reputation != NULL && x->scores == NULL && bridge_ms(s) >= x->follow_ms)
         mk_map_open(x->reputation, &x->scores, &mk_scores_spec, &cbs, s);
-    if (x->chronicle != NULL && x->beating == NULL)
+    if (x->writer.done != NULL && x->beating == NULL)
         standing_beat(s);
 }
 
@@ -182,16 +125,13 @@ static int standing_bind_reputation(struct bridge_shop *s, struct mk_fault *rete
 
 static int standing_bind_chronicle(struct bridge_shop *s, struct mk_fault *reterr)
 {
-    struct coa_coalition_ids ids;
-    struct mk_reference reference;
+    struct chronicle_target target;
 
-    coa_coalition_derive(&s->start.coalition->config, &ids, NULL);
-    if (coa_module_reference(s->start.coalition, &ids, COA_CHRONICLE, &reference, &s->arena) != 0)
+    if (!chronicle_target_of(&target, s->start.coalition, &s->arena))
         return mk_fault(reterr, MK_EINVALID,
                         "`heartbeat_every` needs a coalition that ships [chronicle]");
-    s->standing.coalition = ids.coalition_id;
-    s->standing.chronicle_id = ids.modules[COA_CHRONICLE].module_id;
-    return mk_bond_open(mk_host_network(s->host), &s->standing.chronicle, &reference, reterr);
+    s->standing.writer.done = standing_beaten;
+    return chronicle_writer_open(&s->standing.writer, s->host, &target, reterr);
 }
 
 int bridge_standing_open(struct bridge_shop *s, struct mk_fault *reterr)
@@ -205,9 +145,7 @@ int bridge_standing_open(struct bridge_shop *s, struct mk_fault *reterr)
 
 void bridge_standing_close(struct bridge_shop *s)
 {
-    if (s->standing.beating != NULL)
-        mk_exec_abandon(&s->standing.exec);
+    chronicle_writer_close(&s->standing.writer);
     mk_map_close(s->standing.scores);
     mk_bond_close(s->standing.reputation);
-    mk_bond_close(s->standing.chronicle);
 }

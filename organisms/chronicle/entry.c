@@ -154,6 +154,21 @@ struct chronicle_command chronicle_fresh_command(const struct chronicle_draft *d
     return c;
 }
 
+struct chronicle_command chronicle_fresh_command_as(const struct chronicle_draft *d,
+                                                    struct mk_bytes size,
+                                                    const struct mk_id *module,
+                                                    const struct mk_network *author)
+{
+    struct chronicle_command c = entry_fresh_unsigned(d, size);
+    struct mk_buf record = {0};
+
+    entry_fresh_record(&record, &c.u.append_fresh);
+    mk_network_sign(author, ENTRY_FRESH_TAG, module, mk_buf_bytes(&record),
+                    &c.u.append_fresh.signature);
+    mk_buf_done(&record);
+    return c;
+}
+
 bool chronicle_fresh_is_signed(const struct chronicle_fresh *f, const struct mk_id *module)
 {
     struct mk_buf record = {0};
@@ -173,19 +188,15 @@ static int entry_freshen(struct mk_bond *b, struct chronicle_command *io, uint32
     const struct chronicle_query query = {MK_STR("size")};
     struct mk_bond_status status;
     struct mk_outcome outcome;
-    struct mk_buf record = {0};
     struct mk_arena a = {0};
     int rv = mk_query_wait(b, &outcome, mk_encode_in(&a, &chronicle_query_type, &query),
                            MK_READ_LINEAR, timeout_ms, &a, reterr);
 
     if (rv == 0) {
-        *io = entry_fresh_unsigned(&io->u.append, outcome.answer);
         mk_bond_status(b, &status);
-        entry_fresh_record(&record, &io->u.append_fresh);
-        mk_network_sign(mk_bond_network(b), ENTRY_FRESH_TAG, &status.deployment,
-                        mk_buf_bytes(&record), &io->u.append_fresh.signature);
+        *io = chronicle_fresh_command_as(&io->u.append, outcome.answer, &status.deployment,
+                                         mk_bond_network(b));
     }
-    mk_buf_done(&record);
     mk_arena_done(&a);
     return rv;
 }
@@ -300,7 +311,9 @@ static void entry_put_heading(struct mk_buf *out, const struct chronicle_entry *
     if (e->kind.tag == chronicle_kind_Other)
         mk_buf_printf(out, ":%.*s", (int)e->kind.u.other.tag.n, e->kind.u.other.tag.p);
     if (e->kind.tag <= chronicle_kind_CoalitionRetired)
-        mk_buf_put_str(out, authoritative ? " (authoritative)" : witnessed ? " (by the committee)" : " (NOT by an operator)");
+        mk_buf_put_str(out, authoritative ? " (authoritative)"
+                            : witnessed   ? " (by the committee)"
+                                          : " (NOT by an operator)");
     mk_buf_put_str(out, "  ");
 }
 
@@ -315,7 +328,8 @@ void chronicle_entry_print(struct mk_buf *out, const struct chronicle_entry *e,
     if (json) {
         mk_print_json(out, &chronicle_entry_type, e);
         out->n--; /* reopens the object */
-        mk_buf_printf(out, ",\"authoritative\":%s,\"witnessed\":%s,\"value\":", authoritative ? "true" : "false", witnessed ? "true" : "false");
+        mk_buf_printf(out, ",\"authoritative\":%s,\"witnessed\":%s,\"value\":",
+                      authoritative ? "true" : "false", witnessed ? "true" : "false");
     } else {
         entry_put_heading(out, e, authoritative, witnessed);
     }

@@ -95,6 +95,11 @@ void chronicle_log_read_past(struct chronicle_log *l, struct mk_reader *in);
 
 /** Did the draft's author sign it with that size? */
 bool chronicle_fresh_is_signed(const struct chronicle_fresh *f, const struct mk_id *module);
+/** chronicle_fresh_command() with the key of a network handle. */
+struct chronicle_command chronicle_fresh_command_as(const struct chronicle_draft *d,
+                                                    struct mk_bytes size,
+                                                    const struct mk_id *module,
+                                                    const struct mk_network *author);
 /** The decoded payload, lent from a; NULL if it has no type or is not of it. */
 const void *chronicle_entry_value(const struct chronicle_entry *e, struct mk_arena *a);
 /** Appends "MemberAdded" as "member-added". */

@@ -1,7 +1,7 @@
 organisms_src += files('anchor.c', 'anchoring.c', 'archive.c', 'checkpoint.c', 'commands.c', 'copy.c',
                        'driver.c', 'duty.c', 'entry.c', 'log.c', 'machine.c', 'proof.c', 'service.c',
                        'source.c', 'types.c', 'verify.c')
-organisms_src += files('announce.c', 'channel.c', 'feed.c', 'notice.c', 'recorder.c')
+organisms_src += files('announce.c', 'channel.c', 'feed.c', 'notice.c', 'recorder.c', 'writer.c')
 organisms_src += files('fetching.c', 'history.c', 'nonces.c', 'window.c')
 organisms_headers += ['chronicle/chronicle.h', 'chronicle/audit.h', 'chronicle/notice.h']
 organisms_tests += {'chronicle': files('test/test_chronicle.c'),

@@ -4,6 +4,7 @@
 #include "signer/driver.h"
 
 #include <coalition/bind.h>
+#include <mosaik/reference.h>
 
 #define RELAY_GRACE_DIVISOR 2u /* a follower leaves the leader this part of a period */
 
@@ -56,17 +57,12 @@ void signer_relay_speak(struct signer_relay *r)
 static void relay_keep_reference(struct signer_relay *r, const struct coa_coalition_file *f,
                                  struct mk_arena *a)
 {
-    struct mk_acl_composition *acl = mk_arena_take(a, sizeof *acl);
     struct coa_coalition_ids ids;
-    struct mk_addresses addresses;
+    struct mk_reference lent;
 
     coa_coalition_derive(&f->config, &ids, NULL);
-    coa_module_reference(f, &ids, COA_RANDOMNESS, &r->module, a);
-    mk_datum_copy(&addresses, &mk_addresses_type,
-                  &(struct mk_addresses){r->module.addresses, r->module.n_addresses}, a);
-    mk_datum_copy(acl, &mk_acl_composition_type, &f->config.randomness->body.acl, a);
-    r->module.addresses = addresses.v;
-    r->module.acl = acl;
+    coa_module_reference(f, &ids, COA_RANDOMNESS, &lent, a);
+    mk_reference_copy(&r->module, &lent, a);
 }
 
 struct signer_relay *signer_relay_new(struct signer_driver *d,

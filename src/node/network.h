@@ -14,6 +14,7 @@
 #include "witness/witness.h"
 #include <mosaik/issuers.h>
 #include <mosaik/network.h>
+#include <mosaik/reference.h>
 
 #define MK_HOST_PORT_MAX 256u /* bytes of "host:port" */
 #define MK_BOND_SAID_MAX 8u   /* remembered lines about members */
@@ -184,9 +185,6 @@ struct mk_standings *mk_standings_new(void);
 struct mk_standing *mk_standings_standing(struct mk_standings *s);
 /** Closes the bonds: before those of the network end. */
 void mk_standings_free(struct mk_standings *s);
-
-void mk_reference_copy(struct mk_reference *ret, const struct mk_reference *r,
-                       struct mk_arena *arena);
 
 /* Blocking helpers: run the loop until done or the deadline. */
 struct mk_wait {
