@@ -24,6 +24,19 @@ int mk_guest_quote_wait(struct mk_env *e, const uint8_t data[64], struct mk_buf 
 int mk_network_judge_quote(struct mk_network *n, struct mk_measurements *ret, struct mk_bytes quote,
                            const uint8_t data[64], struct mk_fault *reterr);
 
+/** The quote that a peer showed on its link, and what its report data was made from. */
+struct mk_link_quote {
+    struct mk_bytes quote;
+    uint8_t nonce[32];
+    uint8_t channel[32]; /* exported from the link for quotes alone, so it opens nothing */
+};
+struct mk_host;
+/** The quote behind mk_host_evidence(), lent as long. False unless that evidence is good. */
+bool mk_host_link_quote(struct mk_host *h, struct mk_link_quote *ret, const struct mk_peer *peer);
+/** The report data of a quote on a link (docs/attestation.md). */
+void mk_link_quote_data(uint8_t ret[64], const struct mk_link_quote *q,
+                        const struct mk_peer *prover, const struct mk_peer *verifier);
+
 #ifdef __cplusplus
 }
 #endif

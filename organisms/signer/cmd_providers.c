@@ -13,7 +13,10 @@
     F(S, signer_opt_u64, attested) /* none: no majority has reached it */ \
     F(S, mk_u128, fee_wei)                                                \
     F(S, mk_u32, capacity)                                                \
-    F(S, mk_address, address)
+    F(S, mk_address, address)                                             \
+    F(S, mk_id, id)                                                       \
+    F(S, mk_bool, retired)                                                \
+    F(S, mk_opt_id, successor)
 MK_STRUCT_DECLARE(signer_provider_facts, PROVIDERS_FACTS_TABLE)
 MK_STRUCT_DEFINE(signer_provider_facts, "SignerProviderFacts", PROVIDERS_FACTS_TABLE)
 
@@ -29,7 +32,10 @@ static void providers_print_one(struct coa_tool *t, struct mk_bytes value)
                                                      {p.until_ms > 0, p.attested},
                                                      p.card.fee_wei,
                                                      p.card.capacity,
-                                                     p.card.address});
+                                                     p.card.address,
+                                                     signer_provider_id(&p.card.peer),
+                                                     p.card.until_ms == 0,
+                                                     p.card.successor});
 }
 
 /* Those with these ids, in that order; NULL: all. */

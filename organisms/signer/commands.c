@@ -23,6 +23,19 @@ static int command_body(struct coa_tool *t, struct mk_bytes *ret)
     return 0;
 }
 
+/* A level's name, or the number by which outcomes show it. */
+static int command_floor(struct coa_tool *t, uint8_t *io)
+{
+    const char *word = coa_tool_word(t, "--floor", 0);
+    uint64_t level;
+
+    if (word == NULL ||
+        mk_str_u64(&level, mk_str_of(word), signer_level_TdxPlusReproducibleBuild) != 0)
+        return coa_tool_value(t, "--floor", 0, &signer_level_type, io);
+    *io = (uint8_t)level;
+    return 0;
+}
+
 int signer_read_call_options(struct coa_tool *t, uint8_t *io_floor, uint32_t *io_deadline_ms)
 {
     const char *deadline = coa_tool_word(t, "--deadline", 0);
@@ -34,7 +47,7 @@ int signer_read_call_options(struct coa_tool *t, uint8_t *io_floor, uint32_t *io
             return coa_tool_misuse(t, "--deadline takes 1 to 600 seconds");
         *io_deadline_ms = (uint32_t)seconds * 1000;
     }
-    return coa_tool_value(t, "--floor", 0, &signer_level_type, io_floor);
+    return command_floor(t, io_floor);
 }
 
 #define COMMAND_SIGNED_TABLE(F, S) \
@@ -136,48 +149,67 @@ static int command_verify(struct coa_tool *t)
 
 /* --- streams ---------------------------------------------------------------------------------- */
 
-/* floor NULL: every item. */
-static int command_say_item(struct coa_tool *t, const struct mk_type *type, struct mk_bytes item,
-                            const uint8_t *floor, struct mk_arena *a, struct mk_fault *reterr)
+int signer_session_each(struct signer_session *s, unsigned surface, uint64_t last,
+                        struct signer_each *each)
 {
-    void *value = mk_arena_take(a, type->size);
-    struct mk_buf line = {0};
-    int rv = mk_decode(value, type, item, a, reterr);
-
-    if (rv != 0 || (floor != NULL && !signer_admissible(value, *floor)))
-        return rv;
-    mk_print_json(&line, type, value);
-    coa_tool_print_buf(t, &line);
-    return 0;
-}
-
-static int command_stream(struct coa_tool *t, unsigned surface, const uint8_t *floor)
-{
-    bool follows = coa_tool_has(t, "--follow");
-    struct signer_session *s;
+    const struct mk_surface_spec *spec = &signer_all_surfaces[surface];
+    struct coa_tool *t = s->tool;
     struct mk_fault fault;
     struct mk_feed *feed;
     uint64_t index = 0;
-    int rv, status = signer_session_begin(t, &s);
+    int rv = mk_feed_open(s->bond, &feed, spec, NULL, NULL, NULL);
 
-    if (status != 0)
-        return status;
-    rv = mk_feed_open(s->bond, &feed, &signer_surfaces[surface], NULL, NULL, NULL);
     if (rv != 0)
-        return coa_tool_error(t, rv, "%s: %s", signer_surfaces[surface].name, mk_strerror(rv));
-    while (rv == 0 &&
-           (follows || index < (surface == SIGNER_EVENTS ? s->view.events : s->view.outcomes))) {
+        return coa_tool_error(t, rv, "%s: %s", spec->name, mk_strerror(rv));
+    while (rv == 0 && index < last) {
         struct mk_arena arena = {0};
+        void *value = mk_arena_take(&arena, spec->value->size);
         struct mk_bytes item;
 
-        rv = mk_feed_next_wait(feed, &item, &index, follows ? UINT32_MAX : coa_tool_left_ms(t),
-                               &arena, &fault);
+        rv = mk_feed_next_wait(feed, &item, &index,
+                               last == UINT64_MAX ? UINT32_MAX : coa_tool_left_ms(t), &arena,
+                               &fault);
         if (rv == 0)
-            rv = command_say_item(t, signer_surfaces[surface].value, item, floor, &arena, &fault);
+            rv = mk_decode(value, spec->value, item, &arena, &fault);
+        if (rv == 0)
+            each->take(each, value, index);
         mk_arena_done(&arena);
     }
     mk_feed_close(feed);
     return coa_tool_fail(t, rv, &fault);
+}
+
+struct command_listing {
+    struct signer_each each;
+    struct coa_tool *tool;
+    const struct mk_type *type;
+    const uint8_t *floor; /* NULL: every item */
+};
+
+static void command_say_item(struct signer_each *each, const void *item, uint64_t index)
+{
+    const struct command_listing *l = mk_container_of(each, struct command_listing, each);
+    struct mk_buf line = {0};
+
+    (void)index;
+    if (l->floor != NULL && !signer_admissible(item, *l->floor))
+        return;
+    mk_print_json(&line, l->type, item);
+    coa_tool_print_buf(l->tool, &line);
+}
+
+static int command_stream(struct coa_tool *t, unsigned surface, const uint8_t *floor)
+{
+    struct command_listing l = {{command_say_item}, t, signer_surfaces[surface].value, floor};
+    struct signer_session *s;
+    uint64_t last;
+    int status = signer_session_begin(t, &s);
+
+    if (status != 0)
+        return status;
+    last = surface == SIGNER_EVENTS ? s->view.events : s->view.outcomes;
+    return signer_session_each(s, surface, coa_tool_has(t, "--follow") ? UINT64_MAX : last,
+                               &l.each);
 }
 
 static int command_events(struct coa_tool *t)
@@ -188,7 +220,7 @@ static int command_events(struct coa_tool *t)
 static int command_outcomes(struct coa_tool *t)
 {
     uint8_t floor = 0;
-    int status = coa_tool_value(t, "--floor", 0, &signer_level_type, &floor);
+    int status = command_floor(t, &floor);
 
     return status != 0
                ? status
@@ -207,6 +239,7 @@ static const char *const command_options[] = {
     "--deadline: Seconds that a request stays open, up to 600",
     "--need: Of several signers, wait for so many (default 1)",
     "--follow: Go on with new items",
+    "--outcome: Only what counted for the signers of the outcome with this seq",
     "--overlap: How long both generations sign (default 1h)",
     "--node: The provider's node file, whose settings have a `card`",
     "--listen: Where to serve (default 127.0.0.1:9000); whoever reaches it gets signatures",
@@ -221,7 +254,8 @@ static const char *const command_options[] = {
 #define COMMAND_BODY "(--body HEX | --text TEXT | --file FILE)"
 #define COMMAND_LOCK "(--key FILE | --key-file FILE | --password-file FILE)"
 #define COMMAND_KEY_FACTS "key, epoch, deployment, file"
-#define COMMAND_PROVIDER_FACTS "peer, operator, claimed, attested, fee_wei, capacity, address"
+#define COMMAND_PROVIDER_FACTS \
+    "peer, operator, claimed, attested, fee_wei, capacity, address, id, retired, successor"
 
 const struct coa_command signer_commands[] = {
     {"signer create", "ORGANISM",
@@ -270,6 +304,10 @@ const struct coa_command signer_commands[] = {
      "seq, request, result, at_ms", command_outcomes, command_options},
     {"signer events", "ORGANISM [--follow]", "List ceremonies, faults and elections.",
      "Begun, Ended, Fault, Elected", command_events, command_options},
+    {"signer quotes", "ORGANISM [--outcome SEQ | --follow]",
+     "List the levels that members vouched for, with the quotes that they judged.",
+     "provider, judge, peer, level, until_ms, next_outcome, report_data, quote", signer_cmd_quotes,
+     command_options},
     {"signer providers", "ORGANISM",
      "List who offers to hold a share, with claimed and attested levels.", COMMAND_PROVIDER_FACTS,
      signer_cmd_providers},

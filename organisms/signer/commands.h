@@ -85,6 +85,14 @@ extern const struct coa_command signer_commands[];
 /** --floor and --deadline; each keeps its value where it is not given. */
 int signer_read_call_options(struct coa_tool *t, uint8_t *io_floor, uint32_t *io_deadline_ms);
 
+struct signer_each {
+    void (*take)(struct signer_each *e, const void *item, uint64_t index);
+};
+/** Hands over a stream's retained items up to the index `last`; UINT64_MAX: it follows the stream.
+ */
+int signer_session_each(struct signer_session *s, unsigned surface, uint64_t last,
+                        struct signer_each *each);
+
 /* cmd_keys.c */
 int signer_cmd_create(struct coa_tool *t);
 int signer_cmd_rotate(struct coa_tool *t);
@@ -98,6 +106,8 @@ int signer_cmd_interchange_export(struct coa_tool *t);
 int signer_cmd_providers(struct coa_tool *t);
 int signer_cmd_elect(struct coa_tool *t);
 int signer_cmd_card(struct coa_tool *t);
+/* cmd_quotes.c */
+int signer_cmd_quotes(struct coa_tool *t);
 /* cmd_secrets.c */
 int signer_cmd_share_show(struct coa_tool *t);
 int signer_cmd_share_passwd(struct coa_tool *t);

@@ -225,6 +225,7 @@ static void driver_hand_over(struct signer_driver *d, const struct signer_record
     next.content_hash = key.content_hash;
     next.machine = signer_machine_new(&key);
     successor = driver_make(next.machine, &d->settings, NULL);
+    signer_notes_inherit(successor, d);
     mk_encode(&successor->adoption, &signer_command_type, &adopt);
     next.driver = &successor->base;
     rv = mk_host_add_successor(d->host, &next, ".twin", &fault);
@@ -264,6 +265,7 @@ static void driver_serve(struct signer_driver *d)
         signer_hold_step(d);
         signer_tasks_step(d);
         signer_offer_step(d);
+        signer_notes_step(d->notes);
     }
     driver_speak(d);
 }
@@ -329,6 +331,8 @@ static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fau
         rv = signer_tasks_start(d, reterr);
     if (rv == 0)
         rv = signer_exchange_start(d, reterr);
+    if (rv == 0)
+        rv = signer_notes_start(d->notes, reterr);
     return rv != 0 ? rv : signer_relay_start(d->relay, reterr);
 }
 
@@ -336,6 +340,7 @@ static void driver_stop(struct mk_driver *base)
 {
     struct signer_driver *d = SIGNER_DRIVER_OF(base);
 
+    signer_notes_free(d->notes);
     signer_relay_free(d->relay);
     signer_carrier_stop(d);
     signer_exchange_stop(d);
@@ -390,8 +395,13 @@ static struct signer_driver *driver_make(struct mk_machine *machine,
 int signer_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
     struct signer_driver *d = driver_make(s->machine, s->settings, s->folder);
+    int rv = signer_notes_new(d, s->coalition, reterr);
 
-    (void)reterr;
+    if (rv != 0) {
+        mk_arena_done(&d->arena);
+        mk_free(d);
+        return rv;
+    }
     d->relay = signer_relay_new(d, s->coalition);
     *ret = &d->base;
     return 0;

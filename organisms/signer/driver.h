@@ -8,7 +8,8 @@
  *   dealer.c    its part in ceremonies                  carrier.c   dealing after it has left
  *   tasks.c     judging and signing requests            stock.c     nonces and presignatures
  *   exchange.c  partials between members                offer.c     cards, and vouching for others
- *   relay.c     a beacon's rounds to Randomness         report.c    status and metrics */
+ *   relay.c     a beacon's rounds to Randomness         report.c    status and metrics
+ *   notes.c     epochs to the Chronicle */
 #ifndef ORGANISMS_SIGNER_DRIVER_H
 #define ORGANISMS_SIGNER_DRIVER_H
 
@@ -41,7 +42,9 @@ MK_SEQ_DECLARE(signer_consents, signer_consent)
     F(S, mk_u32, capacity)       \
     F(S, signer_level, level)    \
     F(S, mk_address, address)    \
-    F(S, mk_text, operator_key)
+    F(S, mk_text, operator_key)  \
+    F(S, mk_bool, retired)       \
+    F(S, mk_opt_peer, successor)
 MK_STRUCT_DECLARE(signer_terms, SIGNER_TERMS_TABLE)
 MK_OPTION_DECLARE(signer_opt_terms, signer_terms)
 #define SIGNER_SETTINGS_TABLE(F, S)         \
@@ -50,7 +53,8 @@ MK_OPTION_DECLARE(signer_opt_terms, signer_terms)
     F(S, signer_opt_text, password_command) \
     F(S, signer_consents, allow)            \
     F(S, signer_opt_terms, card)            \
-    F(S, signer_opt_text, successor)
+    F(S, signer_opt_text, successor)        \
+    F(S, mk_bool, chronicle)
 MK_STRUCT_DECLARE(signer_settings, SIGNER_SETTINGS_TABLE)
 
 /* --- state ------------------------------------------------------------------------------------ */
@@ -126,6 +130,7 @@ struct signer_offer {
     struct mk_quoting quoting;
     struct mk_exec exec;
     uint64_t due_ms;
+    bool revised; /* it has vouched at revision 1, with quotes */
 };
 
 struct signer_driver {
@@ -177,6 +182,7 @@ struct signer_driver {
     struct signer_offer offer;
     struct signer_carrier *carrier;
     struct signer_relay *relay;
+    struct signer_notes *notes; /* NULL without the setting `chronicle` */
 
     struct mk_took took;
     uint64_t given, declined, forged, guard_refusals;
@@ -264,6 +270,14 @@ struct signer_relay *signer_relay_new(struct signer_driver *d,
 int signer_relay_start(struct signer_relay *r, struct mk_fault *reterr);
 void signer_relay_speak(struct signer_relay *r);
 void signer_relay_free(struct signer_relay *r);
+
+/** Set `notes`, if the settings ask for them; a signer has those of its twin. */
+int signer_notes_new(struct signer_driver *d, const struct coa_coalition_file *coalition,
+                     struct mk_fault *reterr);
+void signer_notes_inherit(struct signer_driver *d, const struct signer_driver *twin);
+int signer_notes_start(struct signer_notes *n, struct mk_fault *reterr);
+void signer_notes_step(struct signer_notes *n);
+void signer_notes_free(struct signer_notes *n);
 
 extern const struct mk_metric signer_metrics[];
 void signer_report_status(const struct mk_driver *base, struct mk_buf *json);

@@ -154,23 +154,39 @@ static const char *machine_dispatch(struct signer_machine *m, const struct signe
     return NULL;
 }
 
-/* Revision 0 refuses later commands and orders in the words of a build that lacks them. */
+/* A copy of a type whose enums end where they did in the first release; lent from a. */
+static const struct mk_type *machine_first_type(const struct mk_type *t, struct mk_arena *a)
+{
+    struct mk_type *copy;
+    struct mk_field *fields;
+
+    if (t->inner == NULL && t->n_fields == 0)
+        return t;
+    copy = mk_arena_copy(a, t, sizeof *t);
+    if (t->inner != NULL) {
+        copy->inner = machine_first_type(t->inner, a);
+        return copy;
+    }
+    if (t == &signer_command_type)
+        copy->n_fields = signer_command_Words + 1;
+    else if (t == &signer_order_type)
+        copy->n_fields = signer_order_Reshare + 1;
+    else if (t == &signer_word_type)
+        copy->n_fields = signer_word_Reopen + 1;
+    copy->fields = fields = mk_arena_copy(a, t->fields, copy->n_fields * sizeof *fields);
+    for (size_t i = 0; i < copy->n_fields; i++)
+        fields[i].type = fields[i].type != NULL ? machine_first_type(fields[i].type, a) : NULL;
+    return copy;
+}
+
+/* Revision 0 refuses later commands, orders and words as a build that lacks them does. */
 static int machine_decode(struct signer_machine *m, struct signer_command *ret,
                           struct mk_bytes command, struct mk_fault *reterr)
 {
-    struct mk_type order = signer_order_type, signed_order = signer_signed_order_type,
-                   first = signer_command_type;
-    struct mk_field parts[3], variants[signer_command_Words + 1];
-
-    if (m->base.machine.revision > 0)
-        return mk_decode(ret, &signer_command_type, command, mk_apply_arena(m->apply), reterr);
-    order.n_fields = signer_order_Reshare + 1;
-    signed_order.fields = memcpy(parts, signed_order.fields, sizeof parts);
-    parts[1].type = &order;
-    first.fields = memcpy(variants, first.fields, sizeof variants);
-    first.n_fields = sizeof variants / sizeof *variants;
-    variants[signer_command_Order].type = &signed_order;
-    return mk_decode(ret, &first, command, mk_apply_arena(m->apply), reterr);
+    if (m->base.machine.revision == 0 && m->first_command == NULL)
+        m->first_command = machine_first_type(&signer_command_type, &m->base.arena);
+    return mk_decode(ret, m->base.machine.revision > 0 ? &signer_command_type : m->first_command,
+                     command, mk_apply_arena(m->apply), reterr);
 }
 
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
@@ -290,6 +306,9 @@ static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
     case signer_query_Chain:
         machine_view_chain(m, answer);
         break;
+    case signer_query_Quotes:
+        mk_encode(answer, &mk_u64_type, &(uint64_t){mk_surface_index(s, SIGNER_QUOTES)});
+        break;
     case signer_query_View:
         view = signer_view_of(m, &arena);
         view.events = mk_surface_index(s, SIGNER_EVENTS);
@@ -309,11 +328,19 @@ static void machine_caps(const struct mk_machine *base, const struct mk_surfaces
     mk_caps_put(io, signer_market_cap(SIGNER_MACHINE_OF(base)));
 }
 
+static void machine_revised(struct mk_machine *base, struct mk_apply *a)
+{
+    struct signer_machine *m = SIGNER_MACHINE_OF(base);
+
+    m->apply = a;
+    signer_market_revised(m);
+}
+
 static const struct mk_machine_ops machine_ops = {
     .name = "signer",
     .version = 1,
-    .surfaces = signer_surfaces,
-    .n_surfaces = SIGNER_SURFACES,
+    .surfaces = signer_all_surfaces,
+    .n_surfaces = SIGNER_ALL_SURFACES,
     .apply = machine_apply,
     .query = machine_query,
     .snapshot = society_machine_snapshot,
@@ -322,6 +349,7 @@ static const struct mk_machine_ops machine_ops = {
     .waits_for = machine_waits_for,
     .free = society_machine_free,
     .revision = 1, /* an operator has a share of the providers; a validator knows its chain */
+    .revised = machine_revised,
     .caps = machine_caps,
 };
 

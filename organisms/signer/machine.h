@@ -154,6 +154,7 @@ struct signer_machine {
     struct coa_table ordered; /* from revision 1 */
     uint64_t guard_refusals;  /* for a metric; no part of the state */
     uint64_t last_import;     /* the number of the last Guard order that this process applied */
+    const struct mk_type *first_command; /* as revision 0 has it; made when it is first needed */
     /* While a command is applied. */
     struct mk_apply *apply;
     const struct signer_word *word;
@@ -276,14 +277,18 @@ void signer_batches_advance(struct signer_machine *m);
 uint8_t signer_attested(const struct signer_machine *m, uint64_t *ret_until_ms,
                         struct mk_peers roster, const struct mk_peer *peer);
 const char *signer_market_card(struct signer_machine *m, const struct signer_card *card);
+/** shown may be NULL. */
 const char *signer_market_judge(struct signer_machine *m, const struct mk_peer *judge,
-                                const struct signer_judge *w);
+                                const struct signer_judge *w, const struct signer_shown *shown);
+void signer_market_revised(struct signer_machine *m);
 void signer_market_elect(struct signer_machine *m, uint64_t round);
 void signer_market_advance(struct signer_machine *m);
 struct mk_cap signer_market_cap(const struct signer_machine *m);
-/** Ranks eligible providers, fills in the seats, and returns how many there are. */
+/** Ranks eligible providers, the successors first, fills in the seats, and returns how many there
+ * are. */
 size_t signer_elect(const struct signer_key *k, struct mk_id ret[MK_ROSTER_MAX],
-                    const struct signer_listing *eligible, size_t n, uint64_t round);
+                    const struct signer_listing *eligible, size_t n, uint64_t round,
+                    struct mk_ids successors);
 
 /* --- signing.c -------------------------------------------------------------------------------- */
 

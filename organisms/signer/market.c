@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define MARKET_LISTINGS_MAX 1024u
+#define MARKET_SUCCESSIONS_MAX 8u
 #define MARKET_COMPARE(a, b) (((a) > (b)) - ((a) < (b)))
 
 /* --- levels ----------------------------------------------------------------------------------- */
@@ -53,8 +54,20 @@ static void market_publish(struct signer_machine *m, const struct signer_listing
     mk_apply_set(m->apply, SIGNER_PROVIDERS, &l->id, &l->provider);
 }
 
+static void market_publish_judgement(struct signer_machine *m, const struct mk_peer *judge,
+                                     const struct signer_judge *w, const struct signer_shown *shown)
+{
+    struct signer_judgement j = {w->provider,      *judge,
+                                 w->level,         w->until_ms,
+                                 m->state.time_ms, society_next_seq(m->apply, SIGNER_OUTCOMES)};
+
+    if (shown != NULL)
+        j.shown = (struct signer_opt_shown){true, *shown};
+    mk_apply_append(m->apply, SIGNER_QUOTES, &j);
+}
+
 const char *signer_market_judge(struct signer_machine *m, const struct mk_peer *judge,
-                                const struct signer_judge *w)
+                                const struct signer_judge *w, const struct signer_shown *shown)
 {
     struct signer_listing *listing = coa_table_find(&m->listings, &w->provider);
     struct mk_id own = signer_provider_id(judge);
@@ -70,6 +83,8 @@ const char *signer_market_judge(struct signer_machine *m, const struct mk_peer *
         return "provider: a member vouches for another member or a card, at a level from 0 to 4";
     coa_table_put(&m->vouchers,
                   &(struct signer_voucher){w->provider, *judge, w->level, w->until_ms});
+    if (m->base.machine.revision > 0)
+        market_publish_judgement(m, judge, w, shown);
     if (listing != NULL && market_assess(m, &listing->provider))
         market_publish(m, listing);
     m->unsettled = true;
@@ -113,6 +128,9 @@ const char *signer_market_card(struct signer_machine *m, const struct signer_car
         return "refreshed_ms: it is after the committee's time, or too long before";
     if (takes_over && (sender == NULL || !mk_peer_eq(sender, &card->peer)))
         return "operator: only the peer itself replaces another operator's card";
+    if (m->base.machine.revision > 0 && card->successor.some &&
+        (sender == NULL || !mk_peer_eq(sender, &card->peer)))
+        return "successor: only the peer itself names one; connect with its key";
     if (stored != NULL && !takes_over && card->refreshed_ms <= stored->provider.card.refreshed_ms)
         return "refreshed_ms: the stored card is as new";
     if (stored == NULL && m->listings.n >= MARKET_LISTINGS_MAX)
@@ -130,17 +148,32 @@ struct mk_cap signer_market_cap(const struct signer_machine *m)
                            .remedy = "a card goes after card_max_age; limit writers with the acl"};
 }
 
+static void market_remove(struct signer_machine *m, struct signer_listing *l)
+{
+    mk_apply_set(m->apply, SIGNER_PROVIDERS, &l->id, NULL);
+    if (threshold_number(signer_roster(m), &l->provider.card.peer) == 0)
+        coa_table_remove_range(&m->vouchers, coa_table_range(&m->vouchers, &l->id, sizeof l->id));
+    coa_table_remove(&m->listings, l);
+}
+
+/* Under revision 0 anybody could name a successor for any peer. */
+void signer_market_revised(struct signer_machine *m)
+{
+    for (size_t i = m->listings.n; i-- > 0;) {
+        struct signer_listing *l = coa_table_at(&m->listings, i);
+
+        if (l->provider.card.successor.some)
+            market_remove(m, l);
+    }
+}
+
 void signer_market_advance(struct signer_machine *m)
 {
     for (size_t i = m->listings.n; i-- > 0;) {
         struct signer_listing *l = coa_table_at(&m->listings, i);
 
         if (!market_is_fresh(m, &l->provider.card)) {
-            mk_apply_set(m->apply, SIGNER_PROVIDERS, &l->id, NULL);
-            if (threshold_number(signer_roster(m), &l->provider.card.peer) == 0)
-                coa_table_remove_range(&m->vouchers,
-                                       coa_table_range(&m->vouchers, &l->id, sizeof l->id));
-            coa_table_remove(&m->listings, l);
+            market_remove(m, l);
         } else if (market_assess(m, &l->provider)) {
             market_publish(m, l);
         }
@@ -157,7 +190,7 @@ void signer_market_advance(struct signer_machine *m)
 
 struct candidate {
     const struct signer_listing *listing;
-    bool fee_first;
+    bool fee_first, succeeds;
     struct mk_id lot;
 };
 
@@ -168,6 +201,8 @@ static int market_rank(const void *a, const void *b)
     int level = MARKET_COMPARE(q->attested, p->attested),
         fee = MARKET_COMPARE(p->card.fee_wei, q->card.fee_wei);
 
+    if (x->succeeds != y->succeeds)
+        return MARKET_COMPARE(y->succeeds, x->succeeds);
     if (fee != 0 && (x->fee_first || level == 0))
         return fee;
     if (level != 0)
@@ -178,7 +213,8 @@ static int market_rank(const void *a, const void *b)
 }
 
 size_t signer_elect(const struct signer_key *k, struct mk_id ret[MK_ROSTER_MAX],
-                    const struct signer_listing *eligible, size_t n, uint64_t round)
+                    const struct signer_listing *eligible, size_t n, uint64_t round,
+                    struct mk_ids successors)
 {
     struct candidate *ranked = mk_alloc((n + 1) * sizeof *ranked);
     struct mk_peer operators[MK_ROSTER_MAX];
@@ -189,6 +225,8 @@ size_t signer_elect(const struct signer_key *k, struct mk_id ret[MK_ROSTER_MAX],
     for (size_t i = 0; i < n; i++) {
         ranked[i] =
             (struct candidate){&eligible[i], k->content.election.tag == signer_election_Fee};
+        for (size_t s = 0; s < successors.n; s++)
+            ranked[i].succeeds |= mk_id_eq(&successors.v[s], &eligible[i].id);
         ranked[i].lot = mk_tagged("signer-seat", THRESHOLD_PARTS(MK_ID_BYTES(&k->deployment),
                                                                  mk_buf_bytes(&number),
                                                                  MK_ID_BYTES(&eligible[i].id)));
@@ -218,10 +256,32 @@ static bool market_is_eligible(const struct signer_machine *m, const struct sign
            !signer_is_faulty(m, &p->card.peer);
 }
 
+/* Only a member has a seat to pass on. A successor that has retired too passes it further. */
+static struct mk_ids market_successors(const struct signer_machine *m,
+                                       struct mk_id room[MK_ROSTER_MAX])
+{
+    const struct mk_peers roster = signer_roster(m);
+    size_t n = 0;
+
+    for (size_t i = 0; m->base.machine.revision > 0 && i < roster.n; i++) {
+        unsigned steps = 0;
+
+        for (room[n] = signer_provider_id(&roster.v[i]); steps < MARKET_SUCCESSIONS_MAX; steps++) {
+            const struct signer_listing *l = coa_table_find(&m->listings, &room[n]);
+
+            if (l == NULL || l->provider.card.until_ms != 0 || !l->provider.card.successor.some)
+                break;
+            room[n] = l->provider.card.successor.v;
+        }
+        n += steps > 0;
+    }
+    return (struct mk_ids){room, n};
+}
+
 void signer_market_elect(struct signer_machine *m, uint64_t round)
 {
     struct signer_listing *eligible = mk_alloc((m->listings.n + 1) * sizeof *eligible);
-    struct mk_id seats[MK_ROSTER_MAX];
+    struct mk_id seats[MK_ROSTER_MAX], successors[MK_ROSTER_MAX];
     struct signer_elected elected = {round, {seats, 0}};
     size_t n = 0;
 
@@ -229,7 +289,8 @@ void signer_market_elect(struct signer_machine *m, uint64_t round)
         eligible[n] = *(struct signer_listing *)coa_table_at(&m->listings, i);
         n += market_is_eligible(m, &eligible[n].provider);
     }
-    elected.seats.n = signer_elect(&m->key, seats, eligible, n, round);
+    elected.seats.n =
+        signer_elect(&m->key, seats, eligible, n, round, market_successors(m, successors));
     signer_publish_event(m, (struct signer_event){signer_event_Elected, .u.elected = elected});
     mk_apply_answer(m->apply, &signer_elected_type, &elected);
     mk_free(eligible);

@@ -5,6 +5,8 @@ organisms_src += files(
   'interchange.c', 'jobs.c', 'key.c', 'keystore.c', 'machine.c', 'market.c',
   'offer.c', 'open.c', 'records.c', 'relay.c', 'report.c', 'schema.c', 'service.c', 'session.c', 'signing.c', 'snapshot.c',
   'speakers.c', 'stock.c', 'tasks.c', 'types.c', 'vault.c')
+organisms_src += files('cmd_quotes.c', 'notes.c')
+organisms_heavy += {'signer_audit': files('test/live_audit.py')}
 organisms_headers += ['signer/client.h', 'signer/signer.h']
 organisms_live += {'beacon': files('test/live_beacon.py'), 'signer': files('test/live_signer.py')}
 organisms_heavy += {'signer_operators': files('test/live_operators.py'), 'validator': files('test/live_validator.py')}

@@ -5,24 +5,29 @@
 #include "credentials/credentials.h"
 
 #include <mosaik/files.h>
+#include <mosaik/quoting.h>
+#include <string.h>
 
 #define OFFER_REFRESHES_PER_AGE 3u
 #define OFFER_TERM_REFRESHES 2u /* an offer stands for so many of the signer's refresh periods */
-#define OFFER_VOUCH_MS 3600000u /* a voucher lasts so long, and is renewed at half of that */
 #define OFFER_LOOK_MS 1000u
 
 struct signer_card signer_card_of(const struct signer_key *k, const struct signer_terms *terms,
                                   const struct mk_peer *peer, uint64_t refreshed_ms)
 {
-    return (struct signer_card){.peer = *peer,
-                                .address = terms->address,
-                                .schemes = {&k->content.scheme, 1},
-                                .level = terms->level,
-                                .capacity = terms->capacity,
-                                .fee_wei = terms->fee_wei,
-                                .refreshed_ms = refreshed_ms,
-                                .until_ms = refreshed_ms + k->content.card_max_age_ms +
-                                            OFFER_TERM_REFRESHES * k->content.refresh_ms};
+    const uint64_t term_ms =
+        k->content.card_max_age_ms + OFFER_TERM_REFRESHES * k->content.refresh_ms;
+
+    return (struct signer_card){
+        .peer = *peer,
+        .address = terms->address,
+        .schemes = {&k->content.scheme, 1},
+        .level = terms->level,
+        .capacity = terms->capacity,
+        .fee_wei = terms->fee_wei,
+        .refreshed_ms = refreshed_ms,
+        .until_ms = terms->retired ? 0 : refreshed_ms + term_ms,
+        .successor = {terms->successor.some, signer_provider_id(&terms->successor.v)}};
 }
 
 static void offer_sent(struct mk_exec *x, int status, const struct mk_outcome *outcome,
@@ -94,12 +99,28 @@ static bool offer_assess(struct signer_driver *d, struct signer_judge *ret,
 
     mk_network_why_not(mk_host_network(d->host), peer, unlinked);
     *ret = (struct signer_judge){signer_provider_id(peer), signer_level_Software,
-                                 d->now_ms + OFFER_VOUCH_MS};
+                                 d->now_ms + SIGNER_VOUCH_MS};
     if (e != NULL && e->state == MK_EVIDENCE_GOOD) {
         ret->level = (uint8_t)e->level;
         ret->until_ms = e->expires_ms < ret->until_ms ? e->expires_ms : ret->until_ms;
     }
     return unlinked[0] == '\0' && (e == NULL || e->state != MK_EVIDENCE_PENDING);
+}
+
+/* From revision 1 the quote goes with the word, for outsiders to judge again. */
+static struct signer_word offer_word(struct signer_driver *d, const struct mk_peer *peer,
+                                     struct signer_judge judged)
+{
+    struct signer_attest attest = {judged.level, judged.until_ms, {*peer}};
+    struct mk_link_quote link;
+
+    if (d->m->base.machine.revision == 0 || !mk_host_link_quote(d->host, &link, peer) ||
+        link.quote.n > signer_quote_type.limit)
+        return (struct signer_word){signer_word_Judge, .u.judge = judged};
+    attest.shown.quote = link.quote;
+    memcpy(attest.shown.nonce.b, link.nonce, sizeof link.nonce);
+    memcpy(attest.shown.channel.b, link.channel, sizeof link.channel);
+    return (struct signer_word){signer_word_Attest, .u.attest = attest};
 }
 
 static void offer_vouch_for(struct signer_driver *d, const struct mk_peer *peer)
@@ -116,10 +137,10 @@ static void offer_vouch_for(struct signer_driver *d, const struct mk_peer *peer)
         due = now.level > signer_level_Software ||
               coa_table_find(&d->m->listings, &now.provider) != NULL;
     else
-        due = given->level != now.level ||
-              (now.until_ms > given->until_ms && given->until_ms < d->now_ms + OFFER_VOUCH_MS / 2);
+        due = given->level != now.level || (!d->offer.revised && d->m->base.machine.revision > 0) ||
+              (now.until_ms > given->until_ms && given->until_ms < d->now_ms + SIGNER_VOUCH_MS / 2);
     if (due)
-        signer_say(d, (struct signer_word){signer_word_Judge, .u.judge = now});
+        signer_say(d, offer_word(d, peer, now));
 }
 
 void signer_offer_vouch(struct signer_driver *d)
@@ -137,4 +158,5 @@ void signer_offer_vouch(struct signer_driver *d)
         if (threshold_number(roster, &l->provider.card.peer) == 0)
             offer_vouch_for(d, &l->provider.card.peer);
     }
+    d->offer.revised = d->m->base.machine.revision > 0;
 }

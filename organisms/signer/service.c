@@ -4,11 +4,15 @@
 
 #define SERVICE_DAY_MS 86400000ull
 
-const struct mk_surface_spec signer_surfaces[] = {
-    [SIGNER_KEYS] = {MK_SURFACE_MAP, "keys", &mk_u64_type, &signer_record_type},
-    [SIGNER_PROVIDERS] = {MK_SURFACE_MAP, "providers", &mk_id_type, &signer_provider_type},
-    [SIGNER_EVENTS] = {MK_SURFACE_STREAM, "events", NULL, &signer_event_type},
-    [SIGNER_OUTCOMES] = {MK_SURFACE_STREAM, "outcomes", NULL, &signer_outcome_type},
+#define SERVICE_FIRST_SURFACES                                                              \
+    [SIGNER_KEYS] = {MK_SURFACE_MAP, "keys", &mk_u64_type, &signer_record_type},            \
+    [SIGNER_PROVIDERS] = {MK_SURFACE_MAP, "providers", &mk_id_type, &signer_provider_type}, \
+    [SIGNER_EVENTS] = {MK_SURFACE_STREAM, "events", NULL, &signer_event_type},              \
+    [SIGNER_OUTCOMES] = {MK_SURFACE_STREAM, "outcomes", NULL, &signer_outcome_type}
+const struct mk_surface_spec signer_surfaces[] = {SERVICE_FIRST_SURFACES};
+const struct mk_surface_spec signer_all_surfaces[] = {
+    SERVICE_FIRST_SURFACES,
+    [SIGNER_QUOTES] = {MK_SURFACE_STREAM, "quotes", NULL, &signer_judgement_type, .since = 1},
 };
 
 static const struct signer_content service_defaults = {.type_tag = MK_STR_INIT("opaque-bytes.v1"),
@@ -25,6 +29,8 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
     if (s->card.some && s->card.v.operator_key.n == 0)
         return mk_fault(reterr, MK_EMALFORMED,
                         "card: it needs operator_key, the file of the key that signs it");
+    if (s->card.some && s->card.v.successor.some && !s->card.v.retired)
+        return mk_fault(reterr, MK_EMALFORMED, "card: a `successor` needs retired = true");
     return 0;
 }
 
@@ -67,12 +73,13 @@ const struct coa_service signer_service = {
     .content = {&signer_content_type, &service_defaults, "scheme threshold committee_size",
                 .check = signer_content_check},
     .settings = {&signer_settings_type, .check = service_check_settings},
-    COA_SURFACES(signer_surfaces),
+    COA_SURFACES(signer_all_surfaces),
     .machine = service_machine,
     .driver = signer_driver_new,
     .derive = service_derive,
     .values = (const struct mk_type *const[]){&signer_record_type, &signer_provider_type,
-                                              &signer_event_type, &signer_outcome_type, NULL},
+                                              &signer_event_type, &signer_outcome_type,
+                                              &signer_judgement_type, NULL},
     .signs = (const char *const[]){"signer.", NULL},
     .commands = signer_commands,
     .metrics = signer_metrics,

@@ -148,8 +148,30 @@ MK_STRUCT_DECLARE(signer_elected, SIGNER_ELECTED_TABLE)
     F(S, Elected, 3, signer_elected, elected)
 MK_ENUM_DECLARE(signer_event, SIGNER_EVENT_TABLE)
 
+/** The quote that a peer showed its judge, and what binds it to both (mk_link_quote_data()). */
+#define SIGNER_SHOWN_TABLE(F, S) \
+    F(S, mk_peer, peer)          \
+    F(S, mk_b32, nonce)          \
+    F(S, mk_b32, channel)        \
+    F(S, signer_quote, quote)
+MK_STRUCT_DECLARE(signer_shown, SIGNER_SHOWN_TABLE)
+MK_OPTION_DECLARE(signer_opt_shown, signer_shown)
+/** A member vouches for a level. It replaces that judge's last word on that provider. */
+#define SIGNER_JUDGEMENT_TABLE(F, S)                                         \
+    F(S, mk_id, provider)                                                    \
+    F(S, mk_peer, judge)                                                     \
+    F(S, mk_u8, level)                                                       \
+    F(S, mk_u64, until_ms)                                                   \
+    F(S, mk_u64, at_ms)                                                      \
+    F(S, mk_u64, next_outcome) /* the seq of the first that it counts for */ \
+    F(S, signer_opt_shown, shown)
+MK_STRUCT_DECLARE(signer_judgement, SIGNER_JUDGEMENT_TABLE)
+
 enum { SIGNER_KEYS, SIGNER_PROVIDERS, SIGNER_EVENTS, SIGNER_OUTCOMES, SIGNER_SURFACES };
 extern const struct mk_surface_spec signer_surfaces[SIGNER_SURFACES];
+/** The same, and then those that revisions added. */
+enum { SIGNER_QUOTES = SIGNER_SURFACES, SIGNER_ALL_SURFACES };
+extern const struct mk_surface_spec signer_all_surfaces[SIGNER_ALL_SURFACES];
 extern const struct coa_service signer_service;
 
 /* --- a signer's key --------------------------------------------------------------------------- */

@@ -142,7 +142,13 @@ static const char *speaker_dispatch(struct signer_machine *m, struct signer_spea
     case signer_word_Open:
         return signer_ceremony_open(m, &s->peer, &w->u.open);
     case signer_word_Judge:
-        return signer_market_judge(m, &s->peer, &w->u.judge);
+        return signer_market_judge(m, &s->peer, &w->u.judge, NULL);
+    case signer_word_Attest:
+        return signer_market_judge(
+            m, &s->peer,
+            &(struct signer_judge){signer_provider_id(&w->u.attest.shown.peer), w->u.attest.level,
+                                   w->u.attest.until_ms},
+            &w->u.attest.shown);
     case signer_word_Nonces:
         return signer_offer_nonces(m, s, &w->u.nonces);
     case signer_word_Presign:

@@ -16,6 +16,7 @@
 #define SIGNER_WORDS_MAX 128u       /* of one command */
 #define SIGNER_DATA_MAX (32u << 10) /* bytes of a word's nonces or presigning step */
 #define SIGNER_HEARTBEAT_MS 10000u  /* machine time lags by at most so much */
+#define SIGNER_VOUCH_MS 3600000u    /* a voucher lasts so long, and is renewed at half of that */
 #define SIGNER_STEP_COMPLAINT 255u  /* in Presign: a box did not open */
 
 /* --- requests --------------------------------------------------------------------------------- */
@@ -82,6 +83,11 @@ MK_STRUCT_DECLARE(signer_open, SIGNER_OPEN_TABLE)
     F(S, mk_u8, level)           \
     F(S, mk_u64, until_ms)
 MK_STRUCT_DECLARE(signer_judge, SIGNER_JUDGE_TABLE)
+#define SIGNER_ATTEST_TABLE(F, S) \
+    F(S, mk_u8, level)            \
+    F(S, mk_u64, until_ms)        \
+    F(S, signer_shown, shown)
+MK_STRUCT_DECLARE(signer_attest, SIGNER_ATTEST_TABLE)
 #define SIGNER_NONCES_TABLE(F, S) \
     F(S, mk_u64, first)           \
     F(S, signer_data, pairs)
@@ -115,22 +121,23 @@ MK_STRUCT_DECLARE(signer_decline, SIGNER_DECLINE_TABLE)
 #define SIGNER_ROUND_TABLE(F, S) F(S, mk_u64, round)
 MK_STRUCT_DECLARE(signer_round, SIGNER_ROUND_TABLE)
 
-#define SIGNER_WORD_TABLE(F, S)                  \
-    F(S, Boot, 0, signer_boot, boot)             \
-    F(S, Join, 1, signer_join, join)             \
-    F(S, Deal, 2, signer_deal, deal)             \
-    F(S, Good, 3, signer_good, good)             \
-    F(S, Complain, 4, signer_complain, complain) \
-    F(S, Open, 5, signer_open, open)             \
-    F(S, Judge, 6, signer_judge, judge)          \
-    F(S, Nonces, 7, signer_nonces, nonces)       \
-    F(S, Presign, 8, signer_presign, presign)    \
-    F(S, Reveal, 9, signer_reveal, reveal)       \
-    F(S, Signed, 10, signer_combined, combined)  \
-    F(S, Prove, 11, signer_prove, prove)         \
-    F(S, Absent, 12, signer_absent, absent)      \
-    F(S, Decline, 13, signer_decline, decline)   \
-    F(S, Reopen, 14, signer_round, reopen) /* a round that the beacon missed */
+#define SIGNER_WORD_TABLE(F, S)                                                  \
+    F(S, Boot, 0, signer_boot, boot)                                             \
+    F(S, Join, 1, signer_join, join)                                             \
+    F(S, Deal, 2, signer_deal, deal)                                             \
+    F(S, Good, 3, signer_good, good)                                             \
+    F(S, Complain, 4, signer_complain, complain)                                 \
+    F(S, Open, 5, signer_open, open)                                             \
+    F(S, Judge, 6, signer_judge, judge)                                          \
+    F(S, Nonces, 7, signer_nonces, nonces)                                       \
+    F(S, Presign, 8, signer_presign, presign)                                    \
+    F(S, Reveal, 9, signer_reveal, reveal)                                       \
+    F(S, Signed, 10, signer_combined, combined)                                  \
+    F(S, Prove, 11, signer_prove, prove)                                         \
+    F(S, Absent, 12, signer_absent, absent)                                      \
+    F(S, Decline, 13, signer_decline, decline)                                   \
+    F(S, Reopen, 14, signer_round, reopen)  /* a round that the beacon missed */ \
+    F(S, Attest, 15, signer_attest, attest) /* from revision 1: a Judge with its quote */
 MK_ENUM_DECLARE(signer_word, SIGNER_WORD_TABLE)
 #define SIGNER_SIGNED_WORD_TABLE(F, S)   \
     F(S, mk_peer, peer)                  \
@@ -179,7 +186,8 @@ MK_STRUCT_DECLARE(signer_deliver, SIGNER_DELIVER_TABLE)
     F(S, Deliver, 0, signer_deliver, deliver) /* answers a SealedSignature */        \
     F(S, Round, 1, signer_round, round)       /* a beacon's signature, or nothing */ \
     F(S, View, 2, mk_unit, view)                                                     \
-    F(S, Chain, 3, mk_unit, chain) /* answers a SignerChainView */
+    F(S, Chain, 3, mk_unit, chain)   /* answers a SignerChainView */                 \
+    F(S, Quotes, 4, mk_unit, quotes) /* answers a u64: the items of that stream so far */
 MK_ENUM_DECLARE(signer_query, SIGNER_QUERY_TABLE)
 
 /** The present ceremony, or the last. */

@@ -12,6 +12,7 @@
  * own. */
 #include "witness/witness_int.h"
 
+#include <mosaik/quoting.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -106,6 +107,7 @@ void mk_witness_exchange_ask(struct attested *a, struct mk_link *l)
     int rv;
 
     mk_entropy(w->env, ask.nonce.b, sizeof ask.nonce.b);
+    a->nonce = ask.nonce;
     mk_buf_done(&a->quote);
     rv = exchange_bond_data(l, &a->peer, mk_net_self(w->net), ask.nonce.b, a->data);
     if (rv == 0)
@@ -122,6 +124,19 @@ void mk_witness_exchange_ask(struct attested *a, struct mk_link *l)
     a->deadline_ns = mk_now(w->env) + MK_QUOTE_WAIT_MS * MK_MS;
     a->theirs_ns = a->deadline_ns;
     mk_witness_arm(w);
+}
+
+bool mk_witness_link_quote(struct mk_witness *w, struct mk_link_quote *ret,
+                           const struct mk_peer *peer)
+{
+    const struct attested *a = mk_attested_find(w, peer);
+    struct mk_link *l = mk_net_link(w->net, peer);
+
+    if (a == NULL || l == NULL || a->evidence.state != MK_EVIDENCE_GOOD)
+        return false;
+    ret->quote = mk_buf_bytes(&a->quote);
+    memcpy(ret->nonce, a->nonce.b, sizeof ret->nonce);
+    return mk_link_exported(l, ret->channel) == 0;
 }
 
 void mk_witness_exchange_judged(struct attested *a)

@@ -28,6 +28,11 @@ void mk_witness_close(struct mk_witness *w);
 /** For gates; lent until it closes. NULL: it verifies nothing. */
 struct mk_attestation *mk_witness_attestation(struct mk_witness *w);
 
+/** See mk_host_link_quote(). */
+struct mk_link_quote;
+bool mk_witness_link_quote(struct mk_witness *w, struct mk_link_quote *ret,
+                           const struct mk_peer *peer);
+
 /** See mk_network_judge_quote(). The witness must verify. */
 int mk_witness_judge_quote(struct mk_witness *w, struct mk_measurements *ret, struct mk_bytes quote,
                            const uint8_t data[64], struct mk_fault *reterr);

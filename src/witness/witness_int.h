@@ -25,6 +25,7 @@ struct attested {
     struct mk_conv *ask;    /* NULL: none under way */
     uint64_t deadline_ns;   /* of the quote that was asked for */
     uint64_t again_ns;      /* they showed none: not asked before */
+    struct mk_b32 nonce;    /* that we asked with */
     uint8_t data[64];       /* what their quote must carry */
     struct mk_buf quote;    /* kept: it is judged again when the collateral changes */
     struct mk_list judging; /* in w->to_judge */

@@ -436,7 +436,7 @@ void bed_item(void *ret, unsigned surface, uint64_t back)
 
     bed_must(mk_stream_get(s, surface, mk_surface_index(s, surface) - back, &item));
     item.p = mk_arena_copy(&bed.arena, item.p, item.n);
-    bed_must(mk_decode(ret, signer_surfaces[surface].value, item, &bed.arena, &bed.fault));
+    bed_must(mk_decode(ret, signer_all_surfaces[surface].value, item, &bed.arena, &bed.fault));
 }
 
 struct signer_outcome bed_last_outcome(void)

@@ -145,7 +145,7 @@ def market(folder):
             assert [p['peer'] for p in listed('elect', up.dir, '--key', up.key)] == [provider.peer]
         assert facts('signer', 'card', up.dir, '--node', provider.file, *WAIT)['peer'] == provider.peer
         assert sign(up.dir, b'x', '--floor', 'tdx-local')['level'] >= 1
-        assert run('signer', 'request', up.dir, '--text', 'x', '--floor', 4, '--deadline', 1)[0] != 0
+        assert run('signer', 'request', up.dir, '--text', 'x', '--floor', 4, '--deadline', 1)[0] in (1, 3)
 
 
 main(operator_key, leavers, rotation, locks, no_marker, market)

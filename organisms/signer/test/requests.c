@@ -215,6 +215,57 @@ static void test_a_seat_takes_a_majority_and_no_operator_gets_the_key(void **sta
     assert_int_equal(seats(), 0);
 }
 
+static int send_card(struct mk_peer peer, struct signer_terms terms)
+{
+    struct signer_card card =
+        signer_card_of(&bed.key, &terms, &peer, bed_machine(1)->state.time_ms);
+    struct mk_key operator_;
+
+    mk_key_from_seed(&operator_, peer.b);
+    card.operator= operator_.peer;
+    mk_sign_value(&signer_card_type, &card, SIGNER_TAG_CARD, &bed.key.deployment, &operator_);
+    return bed_send((struct signer_command){signer_command_Card, .u.card = card});
+}
+
+static void test_only_a_member_passes_a_seat_on(void **state)
+{
+    const struct mk_peer dear = {{4}};
+    const struct signer_terms retirement = {.retired = true, .successor = {true, dear}};
+    const struct mk_id id = signer_provider_id(&dear);
+    struct signer_event event;
+
+    (void)state;
+    bed_start(BED_SCHNORR);
+    for (uint8_t i = 1; i <= 4; i++) {
+        assert_int_equal(send_card((struct mk_peer){{i}}, (struct signer_terms){.fee_wei = i}), 0);
+        for (unsigned judge = 1; judge <= 2; judge++)
+            assert_int_equal(vouch(judge, &(struct mk_peer){{i}}, signer_level_Software), 0);
+    }
+    BED_REFUSED(send_card(bed.keys[1].peer, retirement), "successor:");
+    assert_int_equal(send_card(bed.keys[0].peer, retirement), 0); /* the requester has no seat */
+    assert_int_equal(seats(), 3);
+    world_run(bed.w, 20);
+    bed_item(&event, SIGNER_EVENTS, 0);
+    for (size_t i = 0; i < event.u.elected.seats.n; i++)
+        assert_false(mk_id_eq(&event.u.elected.seats.v[i], &id));
+}
+
+static void test_a_level_without_a_quote_shows_in_the_stream(void **state)
+{
+    struct signer_judgement j;
+
+    (void)state;
+    bed_start(BED_SCHNORR);
+    assert_int_equal(bed_sign(BED_TEXT("x")), 0);
+    bed_driver(1)->vouch_ms = UINT64_MAX; /* it sees no quotes, and would correct us */
+    assert_int_equal(vouch(1, &bed.keys[2].peer, signer_level_TdxRemote), 0);
+    world_run(bed.w, 20);
+    bed_item(&j, SIGNER_QUOTES, 0);
+    assert_true(mk_peer_eq(&j.judge, &bed.keys[1].peer) && !j.shown.some);
+    assert_int_equal(j.level, signer_level_TdxRemote);
+    assert_int_equal(j.next_outcome, bed_last_outcome().seq + 1);
+}
+
 /* --- a validator ------------------------------------------------------------------------------ */
 
 static int sign_duty(uint8_t chain, struct signer_object object)
@@ -404,6 +455,8 @@ const struct CMUnitTest request_tests[] = {
     cmocka_unit_test(test_a_signer_of_markers_signs_nothing_else),
     cmocka_unit_test(test_a_ticket_revoked_after_the_request_gets_no_partial),
     cmocka_unit_test(test_a_seat_takes_a_majority_and_no_operator_gets_the_key),
+    cmocka_unit_test(test_only_a_member_passes_a_seat_on),
+    cmocka_unit_test(test_a_level_without_a_quote_shows_in_the_stream),
     cmocka_unit_test(test_nothing_slashable_is_signed),
     cmocka_unit_test(test_each_members_own_guard_is_freed),
     cmocka_unit_test(test_revision_0_knows_no_chain),

@@ -354,7 +354,8 @@ static void keys_election(struct judge *j, json_t *c)
         listings[i] = (struct signer_listing){*judge_id(j, v, "provider"),
                                               {card, judge_unsigned(j, v, "attested", UINT8_MAX)}};
     }
-    n = signer_elect(&k, seats, listings, n, judge_unsigned(j, c, "round", UINT64_MAX));
+    n = signer_elect(&k, seats, listings, n, judge_unsigned(j, c, "round", UINT64_MAX),
+                     (struct mk_ids){0});
     elected = json_array();
     for (size_t i = 0; i < n; i++)
         json_array_append_new(elected, json_string(mk_id_hex(&seats[i], hex)));

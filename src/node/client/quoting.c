@@ -66,3 +66,9 @@ int mk_bond_quote_wait(struct mk_bond *b, const uint8_t data[64], struct mk_buf 
     mk_witness_cancel(n->witness, &q.order);
     return mk_fault(reterr, MK_ETIMEDOUT, "this machine made no quote in time");
 }
+
+void mk_link_quote_data(uint8_t ret[64], const struct mk_link_quote *q,
+                        const struct mk_peer *prover, const struct mk_peer *verifier)
+{
+    mk_quote_bond_data(prover, verifier, q->nonce, q->channel, ret);
+}

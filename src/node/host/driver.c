@@ -11,6 +11,7 @@
 #include <mosaik/distance.h>
 #include <mosaik/keepalive.h>
 #include <mosaik/member.h>
+#include <mosaik/quoting.h>
 #include <string.h>
 
 #define SUBSTRATE_TAGS "mosaik."
@@ -225,6 +226,13 @@ const struct mk_evidence *mk_host_evidence(struct mk_host *h, const struct mk_pe
         mk_witness_watch(w, &h->evidence);
     }
     return a->evidence(a, peer);
+}
+
+bool mk_host_link_quote(struct mk_host *h, struct mk_link_quote *ret, const struct mk_peer *peer)
+{
+    struct mk_witness *w = h->of->network->witness;
+
+    return w != NULL && mk_witness_link_quote(w, ret, peer);
 }
 
 static void driver_quote_free(struct driver_quote *q)
