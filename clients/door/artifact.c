@@ -53,20 +53,15 @@ json_t *door_attachments_shown(struct mk_ids ids)
     return list;
 }
 
-/* Of the whole copies of io->artifact, the one that is kept longest. It may have been attached a
- * moment ago, so its absence is believed only after a while. */
-static bool artifact_find(struct door_call *c, struct workspace_copy *io,
-                          struct workspace_artifact *ret, const char *argument)
+bool door_artifact_kept(const struct door_surface *s, struct workspace_copy *io,
+                        struct workspace_artifact *ret)
 {
-    struct door_surface *s = artifact_target(c->door);
     struct workspace_artifact artifact;
     struct workspace_copy copy;
     struct mk_bytes key, value;
     struct mk_id cursor = {0};
 
     *ret = (struct workspace_artifact){0};
-    if (!door_need_current(c, s))
-        return false;
     while (mk_archive_each(door_present(s), &cursor, &key, &value)) {
         if (mk_decode(&copy, &workspace_copy_type, key, NULL, NULL) == 0 &&
             mk_id_eq(&copy.artifact, &io->artifact) &&
@@ -76,7 +71,18 @@ static bool artifact_find(struct door_call *c, struct workspace_copy *io,
             *ret = artifact;
         }
     }
-    if (!ret->whole && door_patience_ended(c))
+    return ret->whole;
+}
+
+/* It may have been attached a moment ago, so its absence is believed only after a while. */
+static bool artifact_find(struct door_call *c, struct workspace_copy *io,
+                          struct workspace_artifact *ret, const char *argument)
+{
+    struct door_surface *s = artifact_target(c->door);
+
+    if (!door_need_current(c, s))
+        return false;
+    if (!door_artifact_kept(s, io, ret) && door_patience_ended(c))
         door_fail(c, "not_found", "%s: %.8s… was not attached, or has expired", argument,
                   MK_HEX(&io->artifact));
     return ret->whole;

@@ -1,5 +1,6 @@
 /* call.c - the life of one call: its steps, its deadline, its one command in flight (internal.h).
  */
+#include "door/page.h"
 #include "door/sharing.h"
 
 #include <string.h>
@@ -12,7 +13,7 @@ static const struct door_tool *const tools[] = {
     &door_label,    &door_post_task, &door_take_task, &door_finish_task, &door_review_task,
     &door_bid,      &door_ask,       &door_tasks,     &door_a2a_task,    &door_a2a_tasks,
     &door_purse,    &door_write,     &door_hold,      &door_wait,        &door_attach,
-    &door_fetch,    &door_detach};
+    &door_fetch,    &door_detach, &door_page_view, &door_page_task};
 
 const struct door_tool *door_tool_named(const char *name)
 {

@@ -17,7 +17,7 @@
 
 struct download {
     struct mk_list node;
-    struct door *door;
+    struct mk_env *loop;
     struct door_reply reply;
     struct door_request fetch;
     struct mk_timer timer;
@@ -50,7 +50,7 @@ static void download_send(struct mk_timer *t)
         }
         sent += (size_t)n;
     }
-    mk_timer_start(l->door->loop, t, mk_now(l->door->loop) + PACE_MS * MK_MS);
+    mk_timer_start(l->loop, t, mk_now(l->loop) + PACE_MS * MK_MS);
 }
 
 static unsigned download_status(const json_t *error)
@@ -60,11 +60,10 @@ static unsigned download_status(const json_t *error)
     return web_is(error, "code", "mandate") || web_is(error, "code", "consent") ? 403 : 503;
 }
 
-static void download_fetched(struct door_request *r, const struct door_answer *a)
+static void download_begin(struct download *l, const json_t *fetched)
 {
-    struct download *l = mk_container_of(r, struct download, fetch);
-    json_t *error = json_object_get(a->value, "error");
-    const char *path = web_get_text(a->value, "path");
+    json_t *error = json_object_get(fetched, "error");
+    const char *path = web_get_text(fetched, "path");
 
     if (error == NULL)
         l->fd = open(path, OPEN_FLAGS); /* tidy: ok, HOME/inbox is outside the loop's disk */
@@ -81,6 +80,32 @@ static void download_fetched(struct door_request *r, const struct door_answer *a
         mk_arena_printf(&l->reply.arena, "attachment; filename=\"%s\"", strrchr(path, '/') + 1));
     door_reply_send(&l->reply, 200, DOOR_FILE_TYPE, (struct mk_bytes){0});
     download_send(&l->timer);
+}
+
+static void download_fetched(struct door_request *r, const struct door_answer *a)
+{
+    download_begin(mk_container_of(r, struct download, fetch), a->value);
+}
+
+static struct download *download_new(struct mk_env *loop, struct mk_list *downloads,
+                                     struct door_reply *io_reply)
+{
+    struct download *l = mk_alloc(sizeof *l);
+
+    *l = (struct download){.loop = loop,
+                           .reply = *io_reply,
+                           .fetch.done = download_fetched,
+                           .timer.cb = download_send,
+                           .fd = -1};
+    *io_reply = (struct door_reply){0};
+    mk_list_add_tail(downloads, &l->node);
+    return l;
+}
+
+void door_download_fetched(struct mk_env *loop, struct mk_list *downloads,
+                           struct door_reply *io_reply, const json_t *fetched)
+{
+    download_begin(download_new(loop, downloads, io_reply), fetched);
 }
 
 void door_download(struct door *d, struct mk_list *downloads, struct door_reply *io_reply,
@@ -100,14 +125,7 @@ void door_download(struct door *d, struct mk_list *downloads, struct door_reply 
     } else if (n >= DOOR_DOWNLOADS_MAX) {
         door_reply_refuse(io_reply, 503, "Too many downloads at a time: wait for one to end");
     } else {
-        l = mk_alloc(sizeof *l);
-        *l = (struct download){.door = d,
-                               .reply = *io_reply,
-                               .fetch.done = download_fetched,
-                               .timer.cb = download_send,
-                               .fd = -1};
-        *io_reply = (struct door_reply){0};
-        mk_list_add_tail(downloads, &l->node);
+        l = download_new(d->loop, downloads, io_reply);
         arguments = json_pack("{s:s}", "artifact", MK_HEX(&id));
         door_call(d, &l->fetch, door_fetch.name, arguments);
         json_decref(arguments);

@@ -11,15 +11,7 @@
 
 #define AGAIN_MS 500u /* after a conflict that the copy does not show */
 
-struct held {
-    struct mk_id cursor;
-    struct mk_str name;
-    struct workspace_hold hold;
-    bool is_own;
-};
-
-/* *io begins all zero. */
-static bool hold_next(const struct door_call *c, const struct door_surface *s, struct held *io)
+bool door_holds_next(const struct door_call *c, const struct door_surface *s, struct door_held *io)
 {
     struct mk_bytes key, value;
 
@@ -37,7 +29,7 @@ json_t *door_holds_of(struct door_call *c, const struct door_surface *holds)
 {
     json_t *rows = json_array();
 
-    for (struct held h = {0}; hold_next(c, holds, &h);) {
+    for (struct door_held h = {0}; door_holds_next(c, holds, &h);) {
         if (h.is_own && h.hold.until_ms > door_time_ms(holds))
             json_array_append_new(
                 rows, json_pack("{s:s%,s:I,s:I}", "name", h.name.p, h.name.n, "minutes_left",
@@ -64,10 +56,10 @@ static bool hold_names(struct door_call *c, struct workspace_names *ret)
 
 /* Of the holds in the way, the one that ends last. */
 static bool hold_find_conflict(const struct door_call *c, const struct door_surface *s,
-                               struct workspace_names names, struct held *ret, size_t *ret_which)
+                               struct workspace_names names, struct door_held *ret, size_t *ret_which)
 {
-    *ret = (struct held){0};
-    for (struct held h = {0}; hold_next(c, s, &h);) {
+    *ret = (struct door_held){0};
+    for (struct door_held h = {0}; door_holds_next(c, s, &h);) {
         for (size_t i = 0; i < names.n && !h.is_own && h.hold.until_ms > ret->hold.until_ms; i++) {
             if (workspace_names_overlap(names.v[i], h.name)) {
                 *ret = h;
@@ -78,7 +70,7 @@ static bool hold_find_conflict(const struct door_call *c, const struct door_surf
     return ret->hold.until_ms > 0;
 }
 
-static void hold_refuse(struct door_call *c, const struct door_surface *s, const struct held *by,
+static void hold_refuse(struct door_call *c, const struct door_surface *s, const struct door_held *by,
                         struct mk_str wanted)
 {
     const struct mk_head *head = mk_archive_head(door_present(s));
@@ -155,7 +147,7 @@ static void hold_step(struct door_call *c)
                             : web_get_number(c->arguments, "minutes") * DOOR_MINUTE_MS;
     const bool named = door_need_names(c);
     struct workspace_names names;
-    struct held conflict;
+    struct door_held conflict;
     uint64_t version;
     size_t which = 0;
 

@@ -27,7 +27,9 @@ static void link_message(struct door_channel *c, json_t *message)
     struct door_link *l = LINK_OF(c);
     json_t *mcp = json_object_get(message, "mcp");
 
-    if (mcp == NULL) {
+    if (l->answer != NULL && web_has(message, "answer")) {
+        l->answer(l, json_object_get(message, "answer"));
+    } else if (mcp == NULL) {
         json_decref(l->reply);
         l->reply = json_incref(message);
     } else if (l->mcp != NULL) {

@@ -93,6 +93,14 @@ static bool mail_is_repeated(const struct door_surface *mail, uint64_t index)
     return false;
 }
 
+bool door_mail_is_genuine(const struct door_surface *mail, uint64_t index,
+                          const struct workspace_letter *letter)
+{
+    return mk_verify_value(&workspace_letter_type, letter, WORKSPACE_LETTER_TAG,
+                           mail_deployment(mail), &letter->author) == 0 &&
+           !mail_is_repeated(mail, index);
+}
+
 /* NULL for a plain `say`. */
 static json_t *mail_kind(struct door_call *c, uint32_t tag)
 {
@@ -112,10 +120,7 @@ json_t *door_mail_row(struct door_call *c, const struct door_surface *mail, uint
     json_t *ref, *text, *row;
 
     if (!door_decode(&letter, mail, &workspace_surfaces[WORKSPACE_MAIL], index, &c->arena) ||
-        !mail_concerns(c->door, &letter) ||
-        mk_verify_value(&workspace_letter_type, &letter, WORKSPACE_LETTER_TAG,
-                        mail_deployment(mail), &letter.author) != 0 ||
-        mail_is_repeated(mail, index))
+        !mail_concerns(c->door, &letter) || !door_mail_is_genuine(mail, index, &letter))
         return NULL;
     ref = door_ref_at(mail, index);
     text = door_body(letter.act.body);

@@ -45,6 +45,11 @@ int door_member_open(struct door *d, struct mk_fault *reterr)
     return 0;
 }
 
+const struct membership *door_membership(const struct door *d)
+{
+    return d->member != NULL ? &d->member->renewer.m : NULL;
+}
+
 void door_member_close(struct door *d)
 {
     if (d->member != NULL)

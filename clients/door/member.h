@@ -10,9 +10,13 @@
 struct door;
 struct door_call;
 struct door_tool;
+struct membership;
 
 int door_member_open(struct door *d, struct mk_fault *reterr);
 void door_member_close(struct door *d);
+/** Its files and hosts, as the issuer last gave them; lent for the step. NULL: it has joined no
+ * society. */
+const struct membership *door_membership(const struct door *d);
 /** The chore that renews. */
 extern const struct door_tool door_member_chore;
 

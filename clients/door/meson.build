@@ -12,6 +12,12 @@ organisms_src += files('artifact.c', 'hold.c', 'mail.c', 'outbox.c', 'sharing.c'
 organisms_src += files('tasks_first.c', 'tasks_show.c', 'tasks_view.c')
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])
+organisms_src += files('page.c', 'page_data.c')
+# The owners' page shares two files with the operators'.
+organisms_src += custom_target(output: 'door_page_files.c',
+  input: files('page/index.html', 'page/style.css', 'page/main.js', 'page/parts.js', 'page/backlog.js', 'page/task.js',
+               'page/team.js', '../../src/node/monitor/page/dom.js', '../../src/node/monitor/page/icon.svg'),
+  command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_page_files', meson.current_source_dir(), '@INPUT@'])
 organisms_tests += {'door': files('test/test_door.c')}
 organisms_live += {'door_mcp': files('test/live_mcp.py'), 'door_http': files('test/live_http.py'),
                    'door_aio': files('test/live_aio.py')}
@@ -20,4 +26,5 @@ organisms_live += {'door_sharing': files('test/live_sharing.py')}
 organisms_live += {'door_tasks': files('test/live_tasks.py')}
 organisms_heavy += {'door_reach': files('test/live_reach.py')}
 organisms_heavy += {'door_frameworks': files('test/live_frameworks.py'), 'door_tokens': files('test/live_tokens.py')}
+organisms_heavy += {'door_page': files('../../test/page/test_owners.py')}
 organisms_vectors += files('test/vectors.c')

@@ -126,6 +126,15 @@ json_t *door_name_of(struct door *d, const struct mk_peer *peer)
     return json_sprintf("%.8s", MK_HEX(peer));
 }
 
+json_t *door_names_all(struct door *d)
+{
+    json_t *list = json_array();
+
+    for (struct known k = {0}; names_next(d, &k);)
+        json_array_append_new(list, door_name_of(d, &k.peer));
+    return list;
+}
+
 bool door_peer_named(struct door *d, struct mk_peer *ret, struct mk_str name)
 {
     if (mk_peer_unhex(ret, name) == 0)

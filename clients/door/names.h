@@ -16,5 +16,7 @@ bool door_need_names(struct door_call *c);
 json_t *door_name_of(struct door *d, const struct mk_peer *peer);
 /** The reverse, in any case of letters. All 64 hex digits of any peer work too. */
 bool door_peer_named(struct door *d, struct mk_peer *ret, struct mk_str name);
+/** The list of all names, in which some may stand twice; given. */
+json_t *door_names_all(struct door *d);
 
 #endif

@@ -31,6 +31,9 @@ void door_reply_refuse(struct door_reply *r, unsigned status, const char *why);
  * (download.c). It may take *io_reply and leave it zero; the download is then one of the list. */
 void door_download(struct door *d, struct mk_list *downloads, struct door_reply *io_reply,
                    struct mk_str hash);
+/** The same for a client of the door, which has the answer of `fetch`. */
+void door_download_fetched(struct mk_env *loop, struct mk_list *downloads,
+                           struct door_reply *io_reply, const json_t *fetched);
 /** Ends the download for that request, if there is one. a NULL: all of them. */
 void door_downloads_end(struct mk_list *downloads, const struct mk_http_asked *a);
 

@@ -1,6 +1,7 @@
 /* service.c - the door's commands: `mcp`, and its verbs of `agent` and `check`. */
 #include "atlas/atlas.h"
 #include "door/card.h"
+#include "door/page.h"
 #include "door/share.h"
 #include "web/http.h"
 
@@ -110,6 +111,14 @@ static int service_run(struct coa_tool *t)
     int status = service_options(t, &o);
 
     return status != 0 ? status : door_daemon_run(t, &o);
+}
+
+static int service_page(struct coa_tool *t)
+{
+    struct door_options o = {coa_tool_word(t, "--file", 0), coa_tool_word(t, "HOME", 0)};
+    int status = service_options(t, &o);
+
+    return status != 0 ? status : door_page_serve(t, &o);
 }
 
 static int service_stop(struct coa_tool *t)
@@ -384,6 +393,9 @@ static const char *const run_help[] = {
     "--background: Return once it runs; it writes to HOME/door.log",
     "--linger: End when there was no client for so many seconds, and nothing is due",
     NULL};
+static const char *const page_help[] = {
+    "--port: The port on 127.0.0.1 (any free one)",
+    "--file: The coalition, where it is not HOME/coalition.toml", HELP_WITH, HELP_REACH, NULL};
 static const char *const new_help[] = {
     "-o: The new folder",
     "--mission: What the agent is for, in one sentence",
@@ -427,6 +439,9 @@ static const struct coa_command commands[] = {
      "S] " USAGE_REACH,
      "Keep an agent's door running, so that its streams can always be read.", NULL, service_run,
      run_help, true},
+    {"agent page", "HOME [--port N] [--file COALITION] [--with FILE...] " USAGE_REACH,
+     "Show the backlog, results, holds and mail in a browser on this machine.", "url", service_page,
+     page_help, true},
     {"agent status", "HOME", "Say whether an agent's door runs, for whom, and what is due.",
      "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles",
      door_daemon_status, NULL, true},

@@ -9,7 +9,7 @@
  *   and after that
  *     {mcp: a message, or null for rubbish}  {mcp: a message}, also unasked
  *     {end: {}}, for the end of MCP's input  {bye: "done"}, once all calls are answered
- *     {call: {id, tool, arguments, word,     {answer: {id, value, question?}}
+ *     {call: {id, tool, arguments, word,     {answer: {id, value, question?, meta?: its proof}}
  *             raw?, confirmed?}}
  *     {cancel: id}
  *     {listen: {"--listen": [text], ...}}    {listening: {lines, port}}; it lasts as the connection
@@ -176,8 +176,9 @@ static void sessions_answer(struct door_request *r, const struct door_answer *a)
     struct call *c = mk_container_of(r, struct call, request);
 
     door_channel_send(&c->session->channel, "answer",
-                      json_pack("{s:O?,s:O,s:s*}", "id", json_object_get(c->asked, "id"), "value",
-                                a->value, "question", a->question));
+                      json_pack("{s:O?,s:O,s:s*,s:o*}", "id", json_object_get(c->asked, "id"), "value",
+                                a->value, "question", a->question, "meta",
+ a->proof != NULL ? door_mcp_proof(a) : NULL));
     sessions_forget(c);
 }
 

@@ -95,9 +95,10 @@ void door_session_close(struct door_session *s);
 
 /* --- a client's side -------------------------------------------------------------------------- */
 
-/** Zeroed but for mcp(), which may be NULL. */
+/** Zeroed but for its callbacks, which may be NULL. */
 struct door_link {
     void (*mcp)(struct door_link *l, json_t *message);
+    void (*answer)(struct door_link *l, json_t *answer); /* of a call; it is then no `reply` */
     struct door_channel channel;
     json_t *reply; /* the door's last message that was no MCP */
     int pid;       /* of the door, also after that went away; 0 once it is closed here */

@@ -37,6 +37,14 @@ uint64_t door_minutes_until(const struct door_surface *s, uint64_t until_ms);
 
 /* --- hold.c, outbox.c, wait.c ----------------------------------------------------------------- */
 
+struct door_held {
+    struct mk_id cursor;
+    struct mk_str name;
+    struct workspace_hold hold;
+    bool is_own;
+};
+/** Steps through the copy of `holds`, which may have some that have run out. *io begins all zero. */
+bool door_holds_next(const struct door_call *c, const struct door_surface *s, struct door_held *io);
 /** [{name, minutes_left, fence}] of the agent, from the copy of `holds`; given. */
 json_t *door_holds_of(struct door_call *c, const struct door_surface *holds);
 /** Adds to `you` of an overview the agent's holds and tasks, and the folders of `attach`. */
@@ -55,12 +63,18 @@ struct door_surface *door_mail(struct door *d);
 /** The step of `say` once its act is item `index` of `acts`. It posts the letter that the record
  * describes: {sent_ms, to?}. */
 void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64_t index);
+/** Did its author sign the letter, and is item `index` of `mail` its first copy? */
+bool door_mail_is_genuine(const struct door_surface *mail, uint64_t index,
+                          const struct workspace_letter *letter);
 /** The row of `wait` for an item of `mail`; given. NULL: it is not for this agent, or is forged or
  * repeated. */
 json_t *door_mail_row(struct door_call *c, const struct door_surface *mail, uint64_t index);
 
 /* --- artifact.c ------------------------------------------------------------------------------- */
 
+/** Of the whole copies of io->artifact in `artifacts`, the one that is kept longest. */
+bool door_artifact_kept(const struct door_surface *s, struct workspace_copy *io,
+                        struct workspace_artifact *ret);
 /** The ids of the argument `attachments`, lent for the step. Where the coalition has a workspace,
  * each must be whole in it. */
 bool door_attachments(struct door_call *c, struct mk_ids *ret);

@@ -397,9 +397,11 @@ static void join_print_entry(const struct joining *j)
         json_object_set_new(entry, "peer", json_string(MK_HEX(&j->key.peer)));
     } else {
         coa_tool_print(t,
-                       "%.*s is a member of %.*s. Its key and its mandate are in %s.\n\n"
+                       "%.*s is a member of %.*s. Its key and its mandate are in %s.\n"
+                       "`coalition agent page %s` shows the society's work in a browser.\n\n"
                        "Next, add this to your MCP client's configuration:\n",
-                       SOCIETY_STR(j->m.state.name), SOCIETY_STR(join_society(&j->m)), home);
+                       SOCIETY_STR(j->m.state.name), SOCIETY_STR(join_society(&j->m)), home,
+                       society_quote(&t->arena, j->m.folder));
     }
     web_print(t, entry);
 }

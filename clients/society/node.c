@@ -234,7 +234,8 @@ static void node_greet(struct society_node *s)
         society_tell(s,
                      "Next, in another terminal:\n"
                      "  coalition agent join %s --name YOUR_AGENT\n"
-                     "  coalition society invite %s --name THEIR_AGENT",
+                     "  coalition society invite %s --name THEIR_AGENT\n"
+                     "  coalition agent page YOUR_AGENT      shows the work in a browser",
                      dir, dir);
     mk_arena_done(&a);
 }

@@ -1,4 +1,4 @@
-// The operators' page in Chromium, for test_browser.py.
+// The operators' and the owners' page in Chromium, for test_browser.py and test_owners.py.
 //
 //   browser.js CHROMIUM SCREENSHOTS
 //
@@ -31,6 +31,7 @@ const steps = {
   choose: (name, label) => page.getByRole('combobox', {name}).selectOption({label}),
   sees: (selector, pattern) => page.locator(selector).filter({hasText: new RegExp(pattern)}).first().waitFor(),
   count: (selector) => page.locator(selector).count(),
+  texts: (selector) => page.locator(selector).allTextContents(),
   address: () => page.url(),
   spoken: () => page.locator('main').ariaSnapshot(),
   focused,
@@ -46,6 +47,23 @@ const steps = {
     await page.keyboard.press(key);
     return focused();
   },
+
+  // Saves what a button downloads, and gives the file's name.
+  async save(name, folder) {
+    const [download] = await Promise.all([page.waitForEvent('download'), steps.press(name)]);
+    await download.saveAs(`${folder}/${download.suggestedFilename()}`);
+    return download.suggestedFilename();
+  },
+
+  select: (selector) => page.locator(selector).evaluate((e) => {
+    e.closest('a').focus();
+    e.scrollIntoView({block: 'center'});
+    getSelection().selectAllChildren(e);
+  }),
+
+  // What a reader would miss after an update.
+  reading: () => page.evaluate(() => ({focus: document.activeElement.id, selection: String(getSelection()),
+    scrolled: scrollY > 0, top: Math.round(document.activeElement.getBoundingClientRect().top)})),
 
   async screen(width, colorScheme) {
     await page.setViewportSize({...DESKTOP, width});
@@ -105,7 +123,7 @@ async function main() {
       assert.deepEqual(errors.splice(0), []);
       console.log('ok', JSON.stringify(result ?? null));
     } catch (error) {
-      console.log('error', JSON.stringify([error.message, errors.splice(0), await page.innerText('#health')]));
+      console.log('error', JSON.stringify([error.message, errors.splice(0), await page.locator('#health, #status, #task').allInnerTexts()]));
     }
   }
   await browser.close();

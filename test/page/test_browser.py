@@ -1,27 +1,12 @@
 #!/usr/bin/env python3
 """The operators' page of a real node in Chromium. SCREENSHOTS=DIR keeps pictures. Speaks TAP."""
-import contextlib
-import json
-import os
 import re
-from pathlib import Path
 
-from check_page import browser
+from browser_bed import chromium, need_chromium
 from live_bed import ask, checked
 from monitor_bed import MARKUP, play_on_scene
-from stock import node_env
-from tap import Missing, skip_all
-from wire_bed import Tool
 
 DAY_MS = 86400000
-
-
-@contextlib.contextmanager
-def chromium(_):
-    """A function that runs a step of browser.js."""
-    tool = Tool('node', Path(__file__).with_name('browser.js'), browser(), os.environ.get('SCREENSHOTS', ''))
-    with contextlib.closing(tool):
-        yield lambda *step: json.loads(tool.tell(json.dumps(step)))
 
 
 def login(scene, do):
@@ -132,10 +117,5 @@ def replica(scene, do):
 
 
 CASES = [login, live, keyboard, phone, horizons, trouble, replica]
-try:
-    os.environ.update(node_env('operations'))
-except Missing as e:
-    skip_all(CASES, e)
-if browser() is None:
-    skip_all(CASES, 'no Chromium: run tools/setup page')
+need_chromium(CASES)
 play_on_scene(CASES, chromium)

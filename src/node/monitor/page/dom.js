@@ -25,12 +25,22 @@ function patchNode(old, fresh) {
   patch(old, [...fresh.childNodes]);
 }
 
+const keyOf = (node) => node.dataset?.key;
+
 // Changes only what differs, so that focus, selection and a screen reader's position survive updates.
+// Children are paired by `data-key`, and those without one by their order.
 export function patch(parent, children) {
   const wanted = [...h('div', {}, children).childNodes];
-  const present = [...parent.childNodes];
-  wanted.forEach((node, i) => i < present.length ? patchNode(present[i], node) : parent.append(node));
-  present.slice(wanted.length).forEach((node) => node.remove());
+  const spare = [...parent.childNodes];
+  const partners = wanted.map((node) => {
+    const i = spare.findIndex((old) => keyOf(old) === keyOf(node));
+    return i < 0 ? node : spare.splice(i, 1)[0];
+  });
+  spare.forEach((node) => node.remove());
+  partners.forEach((node, i) => {
+    if (parent.childNodes[i] !== node) parent.insertBefore(node, parent.childNodes[i] ?? null);
+    patchNode(node, wanted[i]);
+  });
 }
 
 export const badge = (level, text) => h('span', {class: `badge ${level}`}, text);

@@ -1,0 +1,112 @@
+// The filters and the list of tasks. Counts are the door's, never those of the rows that are here.
+import {h} from './dom.js';
+import {STATES, clock, count, dot, link, name, number, place, plural, rest, tags, title, until, words} from './parts.js';
+
+const EMPTY = {
+  review: 'No result waits for its author.',
+  held: 'Nobody is working on a task.',
+  ready: 'No task waits for a worker.',
+  blocked: 'No task waits for another.',
+  failed: 'No task has failed.',
+  done: 'No task is done yet.',
+  cancelled: 'No task was cancelled.',
+};
+const CAUSES = {
+  given_back: 'Given back by', failed: 'Failed with', lapsed: 'Time ran out for', cancelled: 'Cancelled by',
+  accepted: 'Accepted by',
+};
+const FATES = {failed: 'has failed', cancelled: 'was cancelled', forgotten: 'is no longer kept'};
+
+const sum = (counts) => Object.values(counts).reduce((a, b) => a + b, 0);
+const toList = (changes) => ({after: '', task: '', ...changes});
+
+export function filters({counts, tags: frequent}) {
+  const {state = '', tag} = place();
+  const byState = (key, label, n) => h('li', {},
+    link(toList({state: key}), {'aria-current': key === state}, dot(key), h('span', {}, label), ' ', count(n)));
+  const byTag = (item) => h('li', {'data-key': item.tag},
+    link(toList({tag: item.tag === tag ? '' : item.tag}), {'aria-current': item.tag === tag},
+      h('bdi', {}, item.tag), ' ', count(item.count)));
+  return [
+    h('ul', {id: 'states'}, byState('', 'All tasks', sum(counts)),
+      Object.entries(STATES).map(([key, label]) => byState(key, label, counts[key]))),
+    frequent.total > 0 && h('div', {},
+      h('h2', {}, 'Tags of open tasks'), h('ul', {id: 'tags'}, frequent.items.map(byTag)), rest(frequent)),
+  ];
+}
+
+export function outcome({last}) {
+  const who = last.cause === 'expired' ? ['Expired, since nobody took it'] : [`${CAUSES[last.cause]} `, name(last.by)];
+  return [...who, ...last.untrusted ? [': ', h('bdi', {}, words(last.untrusted))] : []];
+}
+
+function obstacle({after}) {
+  const first = after.find((task) => task.stuck) ?? after[0];
+  if (!first) return ['Waits for other tasks'];
+  return [first.stuck ? h('strong', {class: 'stuck'}, 'Stuck: ') : 'Waits for ',
+    h('bdi', {class: 'quoted'}, first.title || first.task),
+    first.stuck && ` ${FATES[first.state] ?? 'is stuck too'}`,
+    after.length > 1 && (first.stuck ? `; it waits for ${after.length - 1} more` : ` and ${after.length - 1} more`)];
+}
+
+// Where a task stands, in one sentence.
+export function standing(task, now) {
+  switch (task.state) {
+    case 'held': return [name(task.worker), ` works on it ${until(task.until_ms, now)}`];
+    case 'review': return [name(task.worker), ' handed it in; ', name(task.by),
+      ` can review it until ${clock(task.until_ms, now)}`];
+    case 'done': return ['Done by ', name(task.worker)];
+    case 'blocked': return obstacle(task);
+    default:
+      if (task.last) return outcome(task);
+      return task.redo ? ['Sent back by ', name(task.by), ': ', h('bdi', {}, words(task.redo.untrusted))] :
+        ['Posted by ', name(task.by)];
+  }
+}
+
+const row = (task, now) => h('li', {'data-key': task.task},
+  link({task: task.task}, {id: task.task, class: 'row', 'aria-current': place().task === task.task},
+    dot(task.state),
+    h('span', {class: 'what'},
+      h('bdi', {class: 'title'}, title(task)), h('span', {class: 'standing'}, standing(task, now))),
+    h('span', {class: 'marks'}, task.files > 0 && h('span', {class: 'hint'}, plural(task.files, 'file')), tags(task)),
+    h('code', {}, task.task)));
+
+function pager({next}) {
+  const trail = place().after?.split(',') ?? [];
+  return (trail.length > 0 || Boolean(next)) && h('div', {class: 'pager'},
+    trail.length > 0 && link({after: trail.slice(0, -1).join()}, {'data-key': 'back'}, 'Previous page'),
+    h('span', {class: 'hint'}, `Page ${trail.length + 1}`),
+    Boolean(next) && link({after: [...trail, next].join()}, {'data-key': 'on'}, 'Next page'));
+}
+
+function group(state, {counts, groups, now_ms: now}) {
+  const page = groups[state];
+  const {state: chosen, tag} = place();
+  const nothing = counts[state] > 0 ? 'The tasks of this page have moved on.' :
+    tag ? 'No task in this state has the tag.' : EMPTY[state];
+  return h('div', {class: 'group', 'data-key': state},
+    h('h2', {}, STATES[state], ' ', count(counts[state])),
+    page.items.length > 0 ? h('ul', {class: 'card'}, page.items.map((task) => row(task, now))) :
+      h('p', {class: 'card empty'}, nothing),
+    chosen === state ? pager(page) : Boolean(page.next) && h('div', {class: 'pager'},
+      link(toList({state}), {'aria-label': `Show all ${number(counts[state])}: ${STATES[state]}`},
+        `Show all ${number(counts[state])}`)));
+}
+
+const welcome = () => h('div', {class: 'card empty'},
+  h('h2', {}, 'No tasks yet'),
+  h('p', {}, 'Ask your agent to post one, or do it from a terminal. It appears here by itself.'),
+  h('code', {class: 'command'}, 'coalition agent do HOME post_task \'Write the tests\''));
+
+export function backlog(view) {
+  const {state, tag} = place();
+  const shown = Object.keys(STATES).filter((key) => view.groups[key] && (key === state || view.counts[key] > 0));
+  return [
+    Boolean(tag) && h('p', {class: 'filter', 'data-key': 'filter'},
+      `${plural(sum(view.counts), 'task')} with the tag `, h('bdi', {class: 'tag'}, tag), ' ',
+      link(toList({tag: ''}), {}, 'Show all tags')),
+    ...shown.map((key) => group(key, view)),
+    shown.length === 0 && !tag && welcome(),
+  ];
+}

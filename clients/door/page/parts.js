@@ -1,0 +1,79 @@
+// What the views share: the place in the address, and how states, names, times and files look.
+import {h, hint} from './dom.js';
+
+export const STATES = {
+  review: 'In review', held: 'In progress', ready: 'Ready', blocked: 'Blocked', failed: 'Failed', done: 'Done',
+  cancelled: 'Cancelled',
+};
+
+// The address holds state, tag, after (the cursors of the pages so far), task and mail.
+export const place = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
+export const href = (changes) =>
+  `#${new URLSearchParams(Object.entries({...place(), ...changes}).filter(([, value]) => value))}`;
+export const link = (changes, attributes, ...children) => h('a', {href: href(changes), ...attributes}, ...children);
+
+// What the reader has unfolded, and what came of downloads; both by the key of the button.
+export const unfolded = new Set();
+export const notes = new Map();
+
+export const number = (n) => n.toLocaleString('en');
+export const plural = (n, word) => `${number(n)} ${word}${n === 1 ? '' : 's'}`;
+export const listed = (names) => new Intl.ListFormat('en').format(names);
+
+// Bytes that are no UTF-8 come as hex.
+export const words = (value) => typeof value === 'string' ? value : `Not text. In hex: ${value.hex}`;
+export const name = (text) => h('bdi', {class: 'name'}, text);
+export const title = (task) => task.title || 'Untitled task';
+export const dot = (state) => h('span', {class: `dot ${state}`, 'aria-hidden': 'true'});
+export const pill = (state) => h('span', {class: `pill ${state}`}, STATES[state] ?? 'No longer kept');
+export const count = (n) => h('span', {class: 'count'}, number(n));
+export const tags = (task) => (task.untrusted.tags ?? []).map((tag) => h('bdi', {class: 'tag'}, words(tag)));
+export const rest = ({items, total}) => total > items.length && hint(`And ${number(total - items.length)} more.`);
+
+export function avatar(text) {
+  const hue = [...text].reduce((sum, c) => (sum * 31 + c.codePointAt(0)) % 65521, 0) % 6;
+  return h('span', {class: `avatar hue-${hue}`, 'aria-hidden': 'true'}, [...text][0].toUpperCase());
+}
+
+export function span(ms) {
+  const minutes = Math.round(ms / 60000);
+  if (minutes < 1) return 'under a minute';
+  if (minutes < 120) return `${minutes} min`;
+  return minutes < 48 * 60 ? `${Math.round(minutes / 60)} h` : `${Math.round(minutes / 1440)} days`;
+}
+
+export function clock(ms, now) {
+  const day = new Date(ms).toDateString() === new Date(now).toDateString() ? {} : {month: 'short', day: 'numeric'};
+  return new Date(ms).toLocaleString(undefined, {...day, hour: 'numeric', minute: '2-digit'});
+}
+export const until = (ms, now) => `until ${clock(ms, now)} (${span(ms - now)})`;
+
+function size(bytes) {
+  if (bytes < 1024) return plural(bytes, 'byte');
+  return bytes < 1024 ** 2 ? `${(bytes / 1024).toFixed(1)} KiB` : `${(bytes / 1024 ** 2).toFixed(1)} MiB`;
+}
+
+// A long text shows its beginning until it is unfolded.
+export function prose(key, value, characters, lines) {
+  const text = words(value);
+  const beginning = [...text].slice(0, characters).join('').split('\n').slice(0, lines).join('\n');
+  const open = unfolded.has(key);
+  const long = beginning.trimEnd() !== text.trimEnd();
+  return h('div', {},
+    h('p', {class: 'prose', dir: 'auto'}, open || !long ? text : `${beginning.trimEnd()}…`),
+    long && h('button', {class: 'link', 'data-unfold': key, 'aria-expanded': open},
+      open ? 'Show less' : `Show all ${plural([...text].length, 'character')}`));
+}
+
+// A button that saves what a call gives.
+export function download(label, kind, file, tool, args) {
+  const call = JSON.stringify({file, tool, args});
+  return [h('button', {class: kind, 'data-save': call}, label),
+    h('span', {class: 'note', 'aria-live': 'polite'}, notes.get(call) ?? '')];
+}
+
+export const files = (list) => list.length > 0 && h('ul', {class: 'files', 'aria-label': 'Attachments'},
+  list.map(({artifact, name: given, bytes}) => h('li', {}, given === undefined ?
+    hint(`The file ${artifact.slice(0, 8)} has expired or cannot be read.`) :
+    download([h('bdi', {}, words(given) || artifact.slice(0, 8)), ' ', h('span', {class: 'hint'}, size(bytes))],
+      'file', words(given), 'fetch', {artifact}))));
