@@ -1,5 +1,5 @@
 /* beacon.h - the light client sync protocol of Ethereum's consensus specifications, from Capella to
- * Fulu. Everything is pure; follower.h fetches the messages. */
+ * Gloas. Everything is pure; follower.h fetches the messages. */
 #ifndef ORGANISMS_CHAINS_BEACON_H
 #define ORGANISMS_CHAINS_BEACON_H
 
@@ -10,7 +10,7 @@
 #define CHAINS_KEY_LEN 48u
 #define CHAINS_SIGNATURE_LEN 96u
 #define CHAINS_SIGNATURE_DST "BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_"
-#define CHAINS_BRANCH_MAX 7u
+#define CHAINS_BRANCH_MAX 11u
 
 /* --- networks (network.c) --- */
 
@@ -22,6 +22,7 @@ enum chains_fork {
     CHAINS_DENEB,
     CHAINS_ELECTRA,
     CHAINS_FULU,
+    CHAINS_GLOAS,
     CHAINS_FORK_UNKNOWN,
 };
 
@@ -47,9 +48,10 @@ enum chains_fork chains_fork_at(const struct chains_network *n, uint64_t slot);
 struct chains_branch {
     struct evm_word nodes[CHAINS_BRANCH_MAX];
 };
-/** Generalized indices: of the payload in a block's body, and of the others in a state. */
+/** Generalized indices: of the payload and of its hash in a block's body, and of the others in a
+ * state. From Gloas on a body has no payload, but the hash of the last one before it. */
 struct chains_gindices {
-    unsigned payload, finality, committee, next_committee;
+    unsigned payload, finality, committee, next_committee, block_hash;
 };
 
 struct chains_gindices chains_gindices_of(enum chains_fork fork);
@@ -73,6 +75,7 @@ struct chains_header {
     struct chains_block {
         uint64_t number, time_s;
         struct evm_word payload_root, hash, state_root;
+        bool hash_only; /* as Gloas has it: the rest must come from the execution header */
     } block;
 };
 struct chains_committee {
@@ -98,7 +101,7 @@ bool chains_decimal(uint8_t *number, size_t size, const char *text);
 int chains_message_of_json(struct chains_update *out, const struct chains_network *n,
                            enum chains_message kind, const json_t *message,
                            struct mk_fault *reterr);
-/** The same of SSZ, in the layout of the fork of the first header's slot. */
+/** The same of SSZ, in the layout of the fork of the first header's slot, up to Fulu. */
 int chains_message_of_ssz(struct chains_update *out, const struct chains_network *n,
                           enum chains_message kind, struct mk_bytes ssz, struct mk_fault *reterr);
 
@@ -127,6 +130,7 @@ int chains_store_update(struct chains_store *s, const struct chains_update *u,
 /** process_light_client_store_force_update. Test cases have it; a reader never forces. */
 void chains_store_force(struct chains_store *s, uint64_t current_slot);
 uint64_t chains_store_period(const struct chains_store *s, uint64_t slot);
+uint64_t chains_store_time_s(const struct chains_store *s, uint64_t slot);
 /** What the committee signed for an update, whose signature_slot is above 0. */
 struct evm_word chains_signing_root(const struct chains_network *n, const struct chains_update *u);
 

@@ -2,7 +2,8 @@
  *
  * After the bootstrap, each poll asks for the optimistic update. Every few slots it first asks for
  * the committees that are missing and for finality. One node is asked until it fails or falls
- * behind; when all have failed in a row, the follower backs off. */
+ * behind; when all have failed in a row, the follower backs off. A node that fails at catching up
+ * is still asked for the optimistic update, which is often all that a price needs. */
 #include "chains/follower.h"
 
 #include <inttypes.h>
@@ -15,6 +16,7 @@
 #define FINALITY_LAG_EPOCHS 4u
 #define CHECKPOINT_WARN_DAYS 14u
 #define DAY_S 86400u
+#define MESSAGE_SHOWN 120 /* bytes of a node's own words */
 #define HTTP_OK 200u
 #define HTTP_NOT_FOUND 404u
 
@@ -39,8 +41,18 @@ static void follower_catch_up(struct chains_follower *f)
     f->step = behind ? FOLLOWER_UPDATES : FOLLOWER_FINALITY;
 }
 
+/* Some nodes refuse the whole list if it reaches a period that they do not have. */
+static uint64_t follower_wanted_count(struct chains_follower *f)
+{
+    uint64_t ahead =
+        mk_sub_sat(chains_store_period(&f->store, follower_slot(f, 0)), follower_wanted_period(f));
+
+    return f->singly ? 1 : mk_min(ahead + 1, UPDATES_PER_CALL);
+}
+
 static void follower_next_node(struct chains_follower *f)
 {
+    f->singly = false;
     f->node = (f->node + 1) % (unsigned)f->config->beacon.n;
 }
 
@@ -49,7 +61,11 @@ static void follower_fail(struct chains_follower *f, const struct mk_fault *faul
     unsigned nodes = (unsigned)f->config->beacon.n;
     struct mk_fault why;
 
-    mk_fault(&why, 0, "beacon node %u: %s", f->node, fault->text);
+    if (f->setback.text[0] != '\0' && strstr(f->setback.text, fault->text) == NULL)
+        mk_fault(&why, 0, "%s; then: %s", f->setback.text, fault->text);
+    else
+        mk_fault(&why, 0, "beacon node %u: %s", f->node, fault->text);
+    f->setback.text[0] = '\0';
     follower_next_node(f);
     if (f->step != FOLLOWER_BOOTSTRAP)
         follower_catch_up(f);
@@ -61,14 +77,30 @@ static void follower_fail(struct chains_follower *f, const struct mk_fault *faul
     f->polled(f, why.text);
 }
 
+/* Goes on after a step of catching up has failed. */
+static void follower_skip(struct chains_follower *f, bool answered, const struct mk_fault *fault)
+{
+    sources_wake_in(f->reader, &f->timer, 0);
+    if (answered && f->step == FOLLOWER_UPDATES && follower_wanted_count(f) > 1) {
+        f->singly = true;
+        return;
+    }
+    if (f->setback.text[0] == '\0')
+        mk_fault(&f->setback, 0, "beacon node %u: %s: %s", f->node,
+                 f->step == FOLLOWER_UPDATES ? "updates" : "finality_update", fault->text);
+    f->step = answered && f->step == FOLLOWER_UPDATES ? FOLLOWER_FINALITY : FOLLOWER_OPTIMISTIC;
+}
+
 static void follower_end_poll(struct chains_follower *f)
 {
     const struct chains_store *s = &f->store;
     uint64_t slot = follower_slot(f, 0);
 
     f->failures = 0;
-    f->reader->light_head_ms = s->supermajority.block.time_s * 1000;
-    if (slot > s->supermajority.slot + HEAD_LAG_SLOTS ||
+    f->reader->light_head_ms = chains_store_time_s(s, s->supermajority.slot) * 1000;
+    if (f->setback.text[0] != '\0')
+        f->finality_due = slot + 1;
+    if (f->setback.text[0] != '\0' || slot > s->supermajority.slot + HEAD_LAG_SLOTS ||
         (slot >= f->finality_due &&
          slot > s->finalized.slot + FINALITY_LAG_EPOCHS * s->network.slots_per_epoch))
         follower_next_node(f);
@@ -76,6 +108,7 @@ static void follower_end_poll(struct chains_follower *f)
         follower_catch_up(f);
     sources_wake_in(f->reader, &f->timer, s->network.seconds_per_slot * MK_S / POLLS_PER_SLOT);
     f->polled(f, NULL);
+    f->setback.text[0] = '\0';
 }
 
 static int follower_bootstrap(struct chains_follower *f, const json_t *body,
@@ -91,7 +124,7 @@ static int follower_bootstrap(struct chains_follower *f, const json_t *body,
         rv = chains_store_init(&f->store, f->network, &checkpoint, &f->message, reterr);
     if (rv != 0)
         return rv;
-    then_s = f->store.finalized.block.time_s;
+    then_s = chains_store_time_s(&f->store, f->store.finalized.slot);
     if (now_s > then_s + CHECKPOINT_WARN_DAYS * DAY_S && f->reader->warn != NULL) {
         mk_fault(&warning, 0,
                  "the checkpoint is %" PRIu64 " days old: its committee may have no stake "
@@ -123,10 +156,12 @@ static int follower_updates(struct chains_follower *f, const json_t *list, struc
 
     for (size_t i = 0; rv == 0 && i < json_array_size(list) && i < UPDATES_PER_CALL; i++)
         rv = follower_update(f, json_array_get(list, i), reterr);
+    if (rv != 0)
+        return rv;
     f->step = FOLLOWER_FINALITY;
     if (follower_wanted_period(f) > wanted)
         follower_catch_up(f);
-    return rv;
+    return 0;
 }
 
 /* Takes the present step's answer and chooses the next step. body is NULL after a 404. */
@@ -145,7 +180,8 @@ static int follower_take(struct chains_follower *f, const json_t *body, struct m
         int rv = body != NULL ? follower_update(f, body, reterr) : 0;
 
         f->finality_due = follower_slot(f, 0) + FINALITY_EVERY_SLOTS;
-        f->step = FOLLOWER_OPTIMISTIC;
+        if (rv == 0)
+            f->step = FOLLOWER_OPTIMISTIC;
         return rv;
     }
     case FOLLOWER_OPTIMISTIC:
@@ -155,11 +191,23 @@ static int follower_take(struct chains_follower *f, const json_t *body, struct m
                         : mk_fault(reterr, MK_ENOTFOUND, "it has no optimistic update");
 }
 
+static int follower_refused(const struct mk_http_message *answer, struct mk_fault *reterr)
+{
+    json_t *body = web_parse(answer->body, NULL);
+    const char *message = json_string_value(json_object_get(body, "message"));
+
+    mk_fault(reterr, 0, "HTTP status %u%s%.*s", answer->status, message != NULL ? ": " : "",
+             MESSAGE_SHOWN, message != NULL ? message : "");
+    json_decref(body);
+    return MK_EPROTOCOL;
+}
+
 static void follower_answered(struct mk_http_call *c, int status,
                               const struct mk_http_message *answer, const struct mk_fault *fault)
 {
     struct chains_follower *f = mk_container_of(c, struct chains_follower, call);
-    bool last = f->step == FOLLOWER_OPTIMISTIC;
+    bool last = f->step == FOLLOWER_OPTIMISTIC, answered = status == 0;
+    bool optional = !last && f->step != FOLLOWER_BOOTSTRAP;
     struct mk_fault why;
     json_t *body = NULL;
 
@@ -168,13 +216,15 @@ static void follower_answered(struct mk_http_call *c, int status,
     else if (answer->status == HTTP_OK)
         status = (body = web_parse(answer->body, &why)) != NULL ? 0 : MK_EMALFORMED;
     else if (answer->status != HTTP_NOT_FOUND)
-        status = mk_fault(&why, MK_EPROTOCOL, "HTTP status %u", answer->status);
+        status = follower_refused(answer, &why);
     if (status == 0)
         status = follower_take(f, body, &why);
     if (status != 0 && body != NULL)
         sources_count_refusal(f->reader, "light client: invalid message");
     json_decref(body);
-    if (status != 0)
+    if (status != 0 && optional)
+        follower_skip(f, answered, &why);
+    else if (status != 0)
         follower_fail(f, &why);
     else if (last)
         follower_end_poll(f);
@@ -183,7 +233,7 @@ static void follower_answered(struct mk_http_call *c, int status,
 }
 
 /* The present step's URL. A query of the base, such as an API key, is kept. */
-static void follower_url(struct mk_buf *out, const struct chains_follower *f, struct mk_str base)
+static void follower_url(struct mk_buf *out, struct chains_follower *f, struct mk_str base)
 {
     struct mk_str query = base, path = mk_str_cut(&query, '?');
 
@@ -194,8 +244,8 @@ static void follower_url(struct mk_buf *out, const struct chains_follower *f, st
         mk_buf_printf(out, "bootstrap/0x%s", MK_HEX(&f->config->checkpoint));
         break;
     case FOLLOWER_UPDATES:
-        mk_buf_printf(out, "updates?start_period=%" PRIu64 "&count=%u", follower_wanted_period(f),
-                      UPDATES_PER_CALL);
+        mk_buf_printf(out, "updates?start_period=%" PRIu64 "&count=%" PRIu64,
+                      follower_wanted_period(f), follower_wanted_count(f));
         break;
     case FOLLOWER_FINALITY:
         mk_buf_put_str(out, "finality_update");

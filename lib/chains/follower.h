@@ -15,8 +15,10 @@ struct chains_follower {
     void (*polled)(struct chains_follower *f, const char *failure);
 
     struct chains_store store;
-    bool undersigned; /* fewer than two thirds signed the newest header */
+    bool undersigned;        /* fewer than two thirds signed the newest header */
+    struct mk_fault setback; /* why this poll could not catch up; empty: it could */
     /* private */
+    bool singly; /* this node is asked for one period at a time */
     enum { FOLLOWER_BOOTSTRAP, FOLLOWER_UPDATES, FOLLOWER_FINALITY, FOLLOWER_OPTIMISTIC } step;
     struct chains_update message;
     uint64_t finality_due; /* a slot */

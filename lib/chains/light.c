@@ -1,12 +1,14 @@
 /* light.c - reads pools by storage proofs below the headers that a light client has verified.
  *
  * Pools with the same checkpoint and beacon nodes share a follower. After each of its polls, a pool
- * that has no quote of the newest block asks for proofs; a bad answer sends it to the next node. */
+ * that has no quote of the newest block asks for proofs; a bad answer sends it to the next node.
+ * From Gloas on only a block's hash is proven, so the pool first asks for the header with it. */
 #include "chains/chains.h"
 
 #include "chains/follower.h"
 #include "chains/pool.h"
 #include "chains/proof.h"
+#include "evm/block.h"
 
 #include <string.h>
 
@@ -32,15 +34,22 @@ struct chains_light {
 
 static void light_ask(struct light_pool *p)
 {
-    json_t *keys = json_array();
+    const struct sources_endpoint *node = &p->config->execution.v[p->node];
+    json_t *keys;
 
+    p->reading = true;
+    if (p->block.hash_only) {
+        chains_rpc_start(p->source->reader, &p->rpc, node, "eth_getBlockByHash",
+                         json_pack("[ob]", evm_json_data(MK_ID_BYTES(&p->block.hash)), false));
+        return;
+    }
+    keys = json_array();
     for (size_t i = p->storage.known; i < p->storage.n; i++) {
         struct evm_word slot = evm_word_of(p->storage.slots[i]);
 
         json_array_append_new(keys, evm_json_data(MK_ID_BYTES(&slot)));
     }
-    p->reading = true;
-    chains_rpc_start(p->source->reader, &p->rpc, &p->config->execution.v[p->node], "eth_getProof",
+    chains_rpc_start(p->source->reader, &p->rpc, node, "eth_getProof",
                      json_pack("[ooo]", evm_json_address(&p->address), keys,
                                evm_json_quantity(p->block.number)));
 }
@@ -50,15 +59,32 @@ static void light_evaluate(struct light_pool *p)
 {
     struct chains_storage *s = &p->storage;
     struct sources_ratio price;
-    const char *rule = chains_price_of_storage(&price, &p->source->from->u.amm, s, p->block.time_s);
+    const char *rule = p->block.hash_only ? NULL
+                                          : chains_price_of_storage(&price, &p->source->from->u.amm,
+                                                                    s, p->block.time_s);
 
-    if (s->known < s->n)
+    if (p->block.hash_only || s->known < s->n)
         light_ask(p);
     else if (rule != NULL)
         sources_refuse(p->source, rule);
     else
         chains_quote(p->source, &price, &p->block.hash, p->block.time_s,
                      MK_BYTES(s->values, s->n * sizeof s->values[0]));
+}
+
+static const char *light_verify_header(struct chains_block *io, const json_t *result)
+{
+    json_t *header = evm_header_verified(result, &io->hash);
+
+    io->hash_only = evm_json_get_u64(&io->number, json_object_get(header, "number")) != 0 ||
+                    evm_json_get_u64(&io->time_s, json_object_get(header, "timestamp")) != 0 ||
+                    evm_json_get_exact(&io->state_root, sizeof io->state_root,
+                                       json_object_get(header, "stateRoot")) != 0;
+    json_decref(header);
+    if (!io->hash_only)
+        return NULL;
+    return json_is_null(result) ? "it does not have the block"
+                                : "header: it has another hash, or is of a fork after Amsterdam";
 }
 
 static const char *light_verify(struct light_pool *p, const json_t *result)
@@ -82,9 +108,14 @@ static void light_answered(struct evm_rpc *r, int status, json_t *result,
                            const struct mk_fault *fault)
 {
     struct light_pool *p = mk_container_of(r, struct light_pool, rpc);
-    const char *problem = status == 0 ? light_verify(p, result) : fault->text;
+    const char *problem;
     struct mk_fault why;
 
+    if (status != 0)
+        problem = fault->text;
+    else
+        problem =
+            p->block.hash_only ? light_verify_header(&p->block, result) : light_verify(p, result);
     p->reading = false;
     if (problem == NULL) {
         light_evaluate(p);
@@ -92,7 +123,10 @@ static void light_answered(struct evm_rpc *r, int status, json_t *result,
     }
     if (status == 0)
         sources_count_refusal(p->source->reader, problem);
-    mk_fault(&why, 0, "execution node %u: %s", p->node, problem);
+    mk_fault(&why, 0, "execution node %u: %s%s", p->node, problem,
+             strstr(problem, "proof window") != NULL
+                 ? "; start reth with --rpc.eth-proof-window 128"
+                 : "");
     p->node = (p->node + 1) % (unsigned)p->config->execution.n;
     if (++p->failures < p->config->execution.n)
         light_ask(p);
@@ -105,12 +139,15 @@ static void light_answered(struct evm_rpc *r, int status, json_t *result,
 static void light_read(struct light_pool *p, const struct chains_follower *f)
 {
     struct sources_source *s = p->source;
-    const struct chains_block *block =
-        p->config->finalized ? &f->store.finalized.block : &f->store.supermajority.block;
-    const char *rule =
-        sources_time_rule(block->time_s * 1000, sources_now_ms(s->reader), s->max_age_ms);
+    const struct chains_header *h =
+        p->config->finalized ? &f->store.finalized : &f->store.supermajority;
+    const struct chains_block *block = &h->block;
+    const char *rule = sources_time_rule(chains_store_time_s(&f->store, h->slot) * 1000,
+                                         sources_now_ms(s->reader), s->max_age_ms);
 
     if (rule != NULL) {
+        if (f->setback.text[0] != '\0')
+            rule = f->setback.text;
         sources_explain(s, f->undersigned ? "fewer than two thirds of the sync committee signed"
                                           : rule);
         return;

@@ -6,9 +6,12 @@
 
 struct chains_gindices chains_gindices_of(enum chains_fork fork)
 {
-    /* Electra's state has more than 32 fields, which adds a level. */
-    return fork < CHAINS_ELECTRA ? (struct chains_gindices){25, 105, 54, 55}
-                                 : (struct chains_gindices){25, 169, 86, 87};
+    /* Deneb's payload has more than 16 fields and Electra's state more than 32, which adds a level
+     * each. Gloas' trees are progressive. */
+    if (fork < CHAINS_ELECTRA)
+        return (struct chains_gindices){25, 105, 54, 55, fork < CHAINS_DENEB ? 412 : 812};
+    return fork < CHAINS_GLOAS ? (struct chains_gindices){25, 169, 86, 87, 812}
+                               : (struct chains_gindices){0, 735, 2945, 2946, 2856};
 }
 
 unsigned chains_gindex_depth(unsigned gindex)

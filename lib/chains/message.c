@@ -72,6 +72,8 @@ static void message_expect(struct message_decoder *d, bool holds, const char *pa
 
 static size_t message_fields(enum chains_fork fork)
 {
+    if (fork >= CHAINS_GLOAS)
+        return FIELD_PAYLOAD;
     return fork < CHAINS_DENEB ? FIELDS_CAPELLA : FIELDS;
 }
 
@@ -105,6 +107,14 @@ static void message_reduce(const struct message_decoder *d, struct chains_header
     out->slot = message_number(h, FIELD_SLOT);
     out->root = chains_merkleize(h->roots, FIELD_PAYLOAD * chunk);
     out->state_root = h->roots[FIELD_BEACON_STATE];
+    if (d->fork >= CHAINS_GLOAS) { /* also for a header of an earlier fork */
+        out->block = (struct chains_block){.hash = h->roots[FIELD_HASH], .hash_only = true};
+        out->payload_proven =
+            fork >= CHAINS_CAPELLA &&
+            chains_branch_holds(&h->branch, out->block.hash, chains_gindices_of(fork).block_hash,
+                                h->roots[FIELD_BODY]);
+        return;
+    }
     out->block = (struct chains_block){
         .number = message_number(h, FIELD_NUMBER),
         .time_s = message_number(h, FIELD_TIMESTAMP),
@@ -112,7 +122,8 @@ static void message_reduce(const struct message_decoder *d, struct chains_header
         .hash = h->roots[FIELD_HASH],
         .state_root = h->roots[FIELD_EXECUTION_STATE]};
     out->payload_proven =
-        fork >= CHAINS_CAPELLA && chains_is_zero(h->roots + n, (FIELDS - n) * chunk) &&
+        fork >= CHAINS_CAPELLA && fork < CHAINS_GLOAS &&
+        chains_is_zero(h->roots + n, (FIELDS - n) * chunk) &&
         chains_branch_holds(&h->branch, out->block.payload_root, chains_gindices_of(fork).payload,
                             h->roots[FIELD_BODY]);
 }
@@ -176,6 +187,7 @@ static void message_json_header(struct message_decoder *d, struct chains_header 
                                 const json_t *data, const char *key)
 {
     const json_t *header = json_object_get(data, key);
+    struct chains_gindices at = chains_gindices_of(d->fork);
     struct message_header h = {0};
     struct mk_buf value = {0};
 
@@ -191,7 +203,12 @@ static void message_json_header(struct message_decoder *d, struct chains_header 
         message_set(d, &h, i, mk_buf_bytes(&value));
         mk_buf_clear(&value);
     }
-    message_json_branch(d, &h.branch, chains_gindices_of(d->fork).payload, header,
+    if (d->fork >= CHAINS_GLOAS) {
+        message_json_bytes(d, &h.roots[FIELD_HASH], sizeof h.roots[0], header,
+                           "execution_block_hash");
+        h.nonzero |= !chains_is_zero(&h.roots[FIELD_HASH], sizeof h.roots[0]);
+    }
+    message_json_branch(d, &h.branch, d->fork >= CHAINS_GLOAS ? at.block_hash : at.payload, header,
                         "execution_branch");
     message_reduce(d, out, &h);
     mk_buf_done(&value);
@@ -243,6 +260,9 @@ int chains_message_of_json(struct chains_update *out, const struct chains_networ
     if (d.fork == CHAINS_FORK_UNKNOWN)
         return mk_fault(reterr, MK_ENOTSUP, "fork not known: %s; a newer release is needed",
                         version);
+    if (d.fork == CHAINS_GLOAS && !n->forks[d.fork].scheduled)
+        return mk_fault(reterr, MK_ENOTSUP,
+                        "fork not known: %s; give its version and epoch in a chain file", version);
     if (kind == CHAINS_BOOTSTRAP) {
         message_json_header(&d, &out->attested, data, "header");
         message_json_committee(&d, out, data, "current_sync_committee",
@@ -303,8 +323,9 @@ int chains_message_of_ssz(struct chains_update *out, const struct chains_network
     memset(out, 0, sizeof *out);
     mk_read_bytes(&ahead, attested_at);
     d.fork = chains_fork_at(n, mk_read_u64le(&ahead));
-    if (d.fork == CHAINS_FORK_UNKNOWN)
-        return mk_fault(reterr, MK_ENOTSUP, "fork not known; check the names in `forks`");
+    if (d.fork >= CHAINS_GLOAS)
+        return mk_fault(reterr, MK_ENOTSUP,
+                        "fork not known: SSZ is read up to Fulu; check the names in `forks`");
     message_ssz_bytes(out->committee.keys, n->committee_size * CHAINS_KEY_LEN, &r);
     message_ssz_bytes(out->committee.aggregate, CHAINS_KEY_LEN, &r);
     message_ssz_branch(&out->committee_branch, chains_gindices_of(d.fork).committee, &r);

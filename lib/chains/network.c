@@ -22,7 +22,7 @@ static const struct chains_network minimal_preset = {
 enum chains_fork chains_fork_named(const char *name)
 {
     static const char *const names[CHAINS_FORK_UNKNOWN] = {
-        "phase0", "altair", "bellatrix", "capella", "deneb", "electra", "fulu"};
+        "phase0", "altair", "bellatrix", "capella", "deneb", "electra", "fulu", "gloas"};
     enum chains_fork fork = CHAINS_PHASE0;
 
     while (fork < CHAINS_FORK_UNKNOWN && strcasecmp(name, names[fork]) != 0)

@@ -15,6 +15,11 @@ uint64_t chains_store_period(const struct chains_store *s, uint64_t slot)
     return slot / s->network.slots_per_period;
 }
 
+uint64_t chains_store_time_s(const struct chains_store *s, uint64_t slot)
+{
+    return s->network.genesis_time + slot * s->network.seconds_per_slot;
+}
+
 static bool store_same_period(const struct chains_store *s, uint64_t a, uint64_t b)
 {
     return chains_store_period(s, a) == chains_store_period(s, b);
@@ -74,13 +79,17 @@ int chains_store_init(struct chains_store *ret, const struct chains_network *n,
                       struct mk_fault *reterr)
 {
     const struct chains_header *h = &bootstrap->attested;
-    uint64_t genesis_time = h->block.time_s - h->slot * n->seconds_per_slot;
+    uint64_t genesis_time =
+        h->block.hash_only ? n->genesis_time : h->block.time_s - h->slot * n->seconds_per_slot;
     struct chains_gindices at = chains_gindices_of(chains_fork_at(n, h->slot));
 
     if (mk_suite_check(&mk_bls_g1, reterr) != 0 || store_check_fork(n, h->slot, reterr) != 0)
         return MK_ENOTSUP;
     if (memcmp(&h->root, checkpoint, sizeof h->root) != 0)
         return mk_fault(reterr, MK_EREFUSED, "not the trusted block");
+    if (h->block.hash_only && genesis_time == 0)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "Gloas' headers state no time; give `genesis_time` in the chain file");
     if (n->genesis_time != 0 && n->genesis_time != genesis_time)
         return mk_fault(reterr, MK_EREFUSED,
                         "the checkpoint is of another chain: the genesis times differ");

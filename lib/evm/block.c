@@ -31,8 +31,11 @@ static const struct {
     {"excessBlobGas", true},
     {"parentBeaconBlockRoot"},
     {"requestsHash"},
+    {"blockAccessListHash"},
+    {"slotNumber", true},
 };
-#define HEADER_FIELDS MK_COUNT(header_fields)
+#define HEADER_FIELDS (MK_COUNT(header_fields) - 2) /* no block of Amsterdam is built or relayed \
+                                                     */
 
 int evm_block_read(struct evm_block *ret, const json_t *j, struct mk_fault *reterr)
 {
@@ -65,13 +68,13 @@ bool evm_block_ends_with(const struct evm_block *b, const struct mk_bytes *txs, 
     return same;
 }
 
-int evm_header_encode(struct mk_bytes *ret, const json_t *block, struct mk_arena *a)
+static int block_encode(struct mk_bytes *ret, const json_t *block, size_t n, struct mk_arena *a)
 {
     struct mk_buf rlp = {0}, data = {0};
     mk_u128_d number;
     bool whole;
 
-    for (size_t i = 0; i < HEADER_FIELDS; i++) {
+    for (size_t i = 0; i < n; i++) {
         const json_t *field = json_object_get(block, header_fields[i].name);
 
         mk_buf_clear(&data);
@@ -89,13 +92,13 @@ int evm_header_encode(struct mk_bytes *ret, const json_t *block, struct mk_arena
     return whole ? 0 : MK_EMALFORMED;
 }
 
-json_t *evm_header_decode(struct mk_bytes header)
+static json_t *block_decode(struct mk_bytes header, size_t n)
 {
     struct mk_reader all = {header.p, header.n}, fields = evm_rlp_list(&all);
     json_t *j = json_object();
     struct evm_word hash = evm_keccak(header);
 
-    for (size_t i = 0; i < HEADER_FIELDS && fields.n > 0; i++)
+    for (size_t i = 0; i < n && fields.n > 0; i++)
         json_object_set_new(j, header_fields[i].name,
                             header_fields[i].quantity
                                 ? evm_json_quantity(evm_rlp_number(&fields, sizeof(mk_u128_d)))
@@ -106,6 +109,32 @@ json_t *evm_header_decode(struct mk_bytes header)
     }
     json_object_set_new(j, "hash", evm_json_data(MK_ID_BYTES(&hash)));
     return j;
+}
+
+int evm_header_encode(struct mk_bytes *ret, const json_t *block, struct mk_arena *a)
+{
+    return block_encode(ret, block, HEADER_FIELDS, a);
+}
+
+json_t *evm_header_decode(struct mk_bytes header)
+{
+    return block_decode(header, HEADER_FIELDS);
+}
+
+/* The values are read back from the hashed bytes, since JSON could give them under other names. */
+json_t *evm_header_verified(const json_t *block, const struct evm_word *hash)
+{
+    struct mk_arena arena = {0};
+    struct mk_bytes rlp;
+    json_t *header = NULL;
+
+    if (block_encode(&rlp, block, MK_COUNT(header_fields), &arena) == 0) {
+        struct evm_word real = evm_keccak(rlp);
+
+        header = evm_word_eq(&real, hash) ? block_decode(rlp, MK_COUNT(header_fields)) : NULL;
+    }
+    mk_arena_done(&arena);
+    return header;
 }
 
 /* --- transactions ----------------------------------------------------------------------------- */

@@ -20,6 +20,9 @@ bool evm_block_ends_with(const struct evm_block *b, const struct mk_bytes *txs, 
 int evm_header_encode(struct mk_bytes *ret, const json_t *block, struct mk_arena *a);
 /** The other way, with `hash`. Given; NULL if it is malformed. */
 json_t *evm_header_decode(struct mk_bytes header);
+/** The header's fields of a block of any fork up to Amsterdam. Given; NULL unless they have this
+ * hash. */
+json_t *evm_header_verified(const json_t *block, const struct evm_word *hash);
 
 /** A decoded transaction as a call to simulate. Given. */
 json_t *evm_json_tx(const struct evm_tx *tx, const struct evm_address *sender);

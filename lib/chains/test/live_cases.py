@@ -67,7 +67,7 @@ def mainnet(scratch):
     for status, rule, *change in [
             (1, 'execution branch', 'optimistic.json', 'data.attested_header.execution.state_root', '11' * 32),
             (1, 'finalized.beacon_root', 'case.json', 'after.finalized.beacon_root', '11' * 32),
-            (1, 'fork not known', 'case.json', 'forks.6', {'name': 'gloas', 'version': '07000000', 'epoch': 221500}),
+            (1, 'fork not known', 'case.json', 'forks.6', {'name': 'heze', 'version': '07000000', 'epoch': 221500}),
             (2, '`slot`', 'finality.json', 'data.attested_header.beacon.slot', str(2**64 + 7109430)),
             (2, '`preset`', 'case.json', 'preset', 'gnosis')]:
         refused(status, rule, *CHECK, altered(scratch, original, *change))

@@ -9,7 +9,7 @@ import tempfile
 import threading
 from pathlib import Path
 
-from beacon_bed import COMMITTEE, FINALITY_BLOCKS, JsonServer
+from beacon_bed import COMMITTEE, FINALITY_BLOCKS, Beacon, JsonServer
 from evm_bed import ETHER, RpcError, words
 from frame import PROGRAM, facts, refused, run, write
 from node_bed import toml
@@ -182,6 +182,42 @@ def dirty_58():
         expect((pools.source(), 'another chain'), chain_file=file)
 
 
+def habits():
+    """a node that fails at catching up still gives a price, and its own words are shown when it cannot"""
+    def failing(fails):
+        return [serve(lambda path, _: (500, {'message': 'none yet'}) if fails(path) else pools.beacon.serve(path))]
+
+    def far(path):
+        return 'count=' in path and len(pools.beacon.serve(path)) < int(path.rpartition('=')[2])
+
+    def window(_, call):
+        return {'id': call['id'], 'error': {'code': -32602, 'message': 'distance to target block exceeds maximum proof window'}}
+    expect(*((pools.source(beacon=failing(fails)), pools.price) for fails in (
+               far, lambda path: 'finality' in path, lambda path: 'count=' in path and not path.endswith('count=1'))),
+           (pools.source(beacon=failing(lambda path: 'updates' in path)), 'updates: HTTP status 500: none yet'),
+           (pools.source(execution=[serve(window)]), '--rpc.eth-proof-window'))
+
+
+def gloas():
+    """under Gloas the state root comes from the execution header that has the proven hash"""
+    later = stack.enter_context(Beacon(pools.chain, ['deneb', 'electra', 'fulu', 'gloas']))
+    keys = {'checkpoint': later.checkpoint, 'beacon': [{'url': later.url}]}
+    other = pools.chain.rpc('eth_getBlockByNumber', '0x1', False)
+    liars = [node(eth_getBlockByHash=lambda block, *_: {**block, 'stateRoot': other['stateRoot']}),
+             node(eth_getBlockByHash=lambda *_: other)]
+
+    def swapped(path, _):
+        message = later.serve(path)
+        if path.endswith('_update'):
+            message['data']['attested_header']['execution_block_hash'] = other['hash']
+        return message
+    expect((pools.source(**keys), '`genesis_time`'), chain_file=write(folder, 'gloas.json', json.dumps(later.network)))
+    expect((pools.source(**keys), pools.price), (pools.source(**keys, execution=[*liars, node()]), pools.price),
+           *((pools.source(**keys, execution=[liar]), 'another hash') for liar in liars),
+           (pools.source(checkpoint=later.checkpoint, beacon=[serve(swapped)]), 'wrong execution branch'),
+           chain_file=write(folder, 'gloas.json', json.dumps({**later.network, 'genesis_time': later.genesis_time})))
+
+
 def mainnet():
     """the reader follows recorded mainnet data to its last block, and warns of the old checkpoint"""
     recording = Path(os.environ['MK_VECTORS'], 'open/light_client/mainnet')
@@ -273,7 +309,7 @@ def contract():
         assert chain.call(aggregator, 'getRoundData(uint80)', sent['seq'])[1] == float(sent['price']) * UNIT
 
 
-CASES = [prices, curve, dirty_53, dirty_54, dirty_55, dirty_56, dirty_57, dirty_58, mainnet, follows, contract]
+CASES = [prices, curve, dirty_53, dirty_54, dirty_55, dirty_56, dirty_57, dirty_58, habits, gloas, mainnet, follows, contract]
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, contextlib.ExitStack() as stack:
     try:
         pools = stack.enter_context(Pools(folder))

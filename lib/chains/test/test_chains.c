@@ -262,7 +262,7 @@ static void test_the_builtin_mainnet_is_the_recorded_one(void **state)
     assert_int_equal(chains_network_parse(&builtin, MK_BYTES(NULL, 0), NULL), 0);
     assert_int_equal(chains_network_parse(&recorded, load("mainnet/case.json"), NULL), 0);
     assert_memory_equal(&builtin.genesis_validators_root, &recorded.genesis_validators_root, 32);
-    for (unsigned fork = CHAINS_CAPELLA; fork < CHAINS_FORK_UNKNOWN; fork++) {
+    for (unsigned fork = CHAINS_CAPELLA; fork <= CHAINS_FULU; fork++) {
         assert_int_equal(builtin.forks[fork].epoch, recorded.forks[fork].epoch);
         assert_memory_equal(builtin.forks[fork].version, recorded.forks[fork].version, 4);
     }

@@ -3,6 +3,7 @@
 #include "unit.h"
 #include "world.h"
 
+#include "evm/block.h"
 #include "evm/rpc.h"
 
 /* From anvil's eth_signTransaction, one of each type; the last two have an access list. */
@@ -154,9 +155,41 @@ static void test_a_send_says_what_went_wrong(void **state)
     }
 }
 
+/* The first block of a chain of Amsterdam, as geth 1.17.10 gave it. */
+static void test_a_header_of_amsterdam_is_verified_but_not_built(void **state)
+{
+    static const char trie[] = "0x56e81f171bcc55a6ff8345e692c0f86e5b48e01b996cadc001622fb5e363b421";
+    static const char list[] = "0x1dcc4de8dec75d7aab85b567b6ccd41ad312451b948a7413f0a142fd40d49347";
+    static const uint8_t zeros[256];
+    json_t *zero = evm_json_data(MK_BYTES(zeros, 32)), *header;
+    json_t *block = json_pack(
+        "{ss ss ss ss ss ss ss ss ss ss ss ss ss ss ss ss ss ss sO sO so so so ss}", "stateRoot",
+        trie, "transactionsRoot", trie, "receiptsRoot", trie, "withdrawalsRoot", trie, "sha3Uncles",
+        list, "blockAccessListHash", list, "baseFeePerGas", "0x3b9aca00", "blobGasUsed", "0x0",
+        "difficulty", "0x0", "excessBlobGas", "0x0", "extraData", "0x", "gasLimit", "0x1c9c380",
+        "gasUsed", "0x0", "nonce", "0x0000000000000000", "number", "0x0", "slotNumber", "0x0",
+        "timestamp", "0x7", "requestsHash",
+        "0xe3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855", "parentHash", zero,
+        "mixHash", zero, "parentBeaconBlockRoot", zero, "miner", evm_json_data(MK_BYTES(zeros, 20)),
+        "logsBloom", evm_json_data(MK_BYTES(zeros, sizeof zeros)), "hash",
+        "0x5b915241e79e6aa84250827b9b49a8b56f19ba09dadf735059da7635ebbf4675");
+    struct evm_word hash;
+
+    (void)state;
+    assert_int_equal(evm_json_get_exact(&hash, sizeof hash, json_object_get(block, "hash")), 0);
+    header = evm_header_verified(block, &hash);
+    assert_true(json_equal(header, block));
+    assert_int_equal(evm_header_encode(&(struct mk_bytes){0}, block, NULL), MK_EMALFORMED);
+    hash.b[0] ^= 1;
+    assert_null(evm_header_verified(block, &hash));
+    json_decref(header);
+    json_decref(block);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_header_of_amsterdam_is_verified_but_not_built),
         cmocka_unit_test(test_transactions_of_another_signer_decode),
         cmocka_unit_test(test_rlp_has_one_form),
         cmocka_unit_test(test_abi_offsets_count_from_their_tuple),

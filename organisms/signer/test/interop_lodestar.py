@@ -125,9 +125,10 @@ def proven_prices(folder, chain, checkpoint):
     file = organism(folder, 'oracle', 'price-oracle', toml_lines(
         cadence_ms=1000, pairs=[{'base': 'ETH', 'quote': 'USDC', 'scale': 8, 'sources': [source]}]))
     lines = [json.loads(line) for line in run('oracle', 'read', file, '--once', '--chain', chain)[1].splitlines()]
-    for why in {line['why'] for line in lines if 'why' in line}:
-        note(why)
-    return [int(quote[1]) for line in lines for quote in line.get('quotes', [])]
+    prices = [int(quote[1]) for line in lines for quote in line.get('quotes', [])]
+    if not prices:
+        raise LookupError(lines)  # until() tells the last one
+    return prices
 
 
 def devnet(folder):
