@@ -7,6 +7,7 @@ organisms_src += files(
   'speakers.c', 'stock.c', 'tasks.c', 'types.c', 'vault.c')
 organisms_src += files('cmd_quotes.c', 'notes.c')
 organisms_heavy += {'signer_audit': files('test/live_audit.py')}
+organisms_tests += {'signer_revision': files('test/test_revision.c')}
 organisms_headers += ['signer/client.h', 'signer/signer.h']
 organisms_live += {'beacon': files('test/live_beacon.py'), 'signer': files('test/live_signer.py')}
 organisms_heavy += {'signer_operators': files('test/live_operators.py'), 'validator': files('test/live_validator.py')}
