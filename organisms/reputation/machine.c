@@ -181,7 +181,7 @@ static void machine_metrics(const struct mk_machine *m, const struct mk_surfaces
     mk_metric_put(out, &reputation_metrics[METRIC_RANKED], NULL, ranked);
     mk_metric_put(out, &reputation_metrics[METRIC_ANSWERS], NULL, r->progress.answers);
     if (r->scored_ms > 0)
-        mk_metric_put(out, &reputation_metrics[METRIC_SCORED], NULL, (double)r->scored_ms / 1000);
+        mk_metric_put(out, &reputation_metrics[METRIC_SCORED], NULL, r->scored_ms / 1e3);
 }
 
 /* The tables of the other rules are empty. */
