@@ -45,10 +45,10 @@ def set_keys(path, **values):
 class Market(contextlib.ExitStack):
     """kinds: {name: (decimals, fee in bps, silent)} of further tokens. Each token has two level pools."""
 
-    def open(self, kinds=None, verbose=False, wallets=3, preset=False, payload=512, **lattice):
+    def open(self, kinds=None, verbose=False, wallets=3, preset=False, payload=512, options=(), **lattice):
         self.folder = self.enter_context(tempfile.TemporaryDirectory(prefix='coalition-market-'))
         self.slot_s = int(os.environ.get('SLOT', 0)) or slot_seconds(4)
-        self.trial = t = self.enter_context(Trial(self.folder, '--slot', f'{self.slot_s}s', '--payload', payload,
+        self.trial = t = self.enter_context(Trial(self.folder, '--slot', f'{self.slot_s}s', '--payload', payload, *options,
                                                   wallets=wallets, verbose=verbose, **lattice))
         if not preset:
             self.make_room(wallets)

@@ -145,6 +145,7 @@ struct searcher_bot {
     struct searcher_watched *watched; /* as settings.pools */
 
     struct lattice_input *pools;
+    struct lattice_input *routed; /* offer's legs; NULL in a lattice without routers */
     struct searcher_head head;
     struct searcher_round round;
     struct searcher_kept kept;
@@ -219,8 +220,9 @@ extern const struct mk_metric searcher_metrics[];
 /** Keeps reading the head. True if it is the parent of the present slot's block. */
 bool searcher_head_step(struct searcher_bot *b);
 
-/** Simulates the pool's orders (pool may be NULL), and completes round.view. */
-void searcher_view_begin(struct searcher_bot *b, const struct lattice_item *pool);
+/** Simulates the pool's orders and the routed legs (each may be NULL), and completes round.view. */
+void searcher_view_begin(struct searcher_bot *b, const struct lattice_item *pool,
+                         const struct lattice_item *routed);
 /** A list of a bundle's valid transactions alone; lent from it and from a. */
 struct atelier_list searcher_bundle_list(const struct searcher_bot *b,
                                          const struct offer_bundle *bundle, struct mk_arena *a);

@@ -139,6 +139,9 @@ static int driver_start_searcher(struct searcher_bot *b, struct mk_fault *reterr
     int rv = searcher_bidder_open(b, reterr);
 
     b->pools = lattice_follow(&b->base, &b->machine->content.unseal, &unseal_evidence, POOLS_KEPT);
+    if (b->atelier.routed)
+        b->routed = lattice_follow(&b->base, &b->machine->content.offer, &offer_routed_evidence,
+                                   POOLS_KEPT);
     if (rv == 0)
         rv = searcher_reporter_open(b, reterr);
     if (rv == 0 && b->settings.shuffle && !b->settings.shadow)

@@ -81,13 +81,15 @@ void searcher_round_viewed(struct searcher_bot *b)
 void searcher_round_step(struct searcher_bot *b)
 {
     const struct searcher_round *r = &b->round;
-    const struct lattice_item *pool;
+    const struct lattice_item *pool, *routed;
 
     searcher_round_enter(b, offer_open_slot(&b->offer, searcher_now_ms(b)));
     lattice_reached(&b->base, lattice_time_ms(&b->base.clock, r->slot, b->offer.close_ms));
     searcher_round_observe(b);
     pool = lattice_input_find(b->pools, r->slot);
-    if (pool == NULL &&
+    /* Legs that come later begin no new view: the slot's observation could not be replaced. */
+    routed = b->routed != NULL ? lattice_input_find(b->routed, r->slot) : NULL;
+    if ((pool == NULL || (b->routed != NULL && routed == NULL)) &&
         !lattice_reached(&b->base, lattice_time_ms(&b->base.clock, r->slot, b->pool_ms)))
         return;
     if (r->skipped || searcher_now_ms(b) >= round_deadline_ms(b, LAST_MARGIN) ||
@@ -96,7 +98,7 @@ void searcher_round_step(struct searcher_bot *b)
     if (!r->viewing || !evm_word_eq(&r->observation.parent, &b->head.block.hash) ||
         (pool != NULL && !r->observation.pool.some &&
          ((const struct unseal_pool *)pool->value)->orders.n > 0))
-        searcher_view_begin(b, pool);
+        searcher_view_begin(b, pool, routed);
 }
 
 /* --- from the answer to the bid --------------------------------------------------------------- */

@@ -181,10 +181,12 @@ static json_t *view_reads(struct searcher_bot *b)
     return reads;
 }
 
-void searcher_view_begin(struct searcher_bot *b, const struct lattice_item *pool)
+void searcher_view_begin(struct searcher_bot *b, const struct lattice_item *pool,
+                         const struct lattice_item *routed)
 {
     struct searcher_round *r = &b->round;
     struct unseal_pool copy = {0};
+    struct offer_routed legs = {0};
 
     r->viewing = true;
     r->viewed = r->asking = false;
@@ -195,6 +197,10 @@ void searcher_view_begin(struct searcher_bot *b, const struct lattice_item *pool
         mk_datum_copy(&copy, &unseal_pool_type, pool->value, &r->arena);
     }
     r->orders = atelier_list_orders(copy.orders, b->atelier.chain_id, &r->arena);
+    if (routed != NULL)
+        mk_datum_copy(&legs, &offer_routed_type, routed->value, &r->arena);
+    if (b->atelier.routed)
+        r->orders = atelier_list_with_legs(r->orders, legs.legs, &b->atelier, &r->arena);
     b->simulated = view_simulated;
     view_execute(b, (struct atelier_list){0}, view_reads(b));
 }
