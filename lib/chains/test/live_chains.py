@@ -1,6 +1,8 @@
 """The reader against Uniswap's bytecode on anvil, through honest and faulty nodes; then reports into a contract."""
 import contextlib
+import itertools
 import json
+import math
 import os
 import queue
 import subprocess
@@ -52,14 +54,37 @@ def serve(answer):
 
 
 def node(**changes):
-    """An RPC node in front of anvil. For a method named here it answers change(result, *params)."""
-    def answer(_, call):
+    """An RPC node in front of anvil. For a method named here it answers change(result, *params), or its RpcError."""
+    def answer(path, call):
+        if isinstance(call, list):
+            return [answer(path, one) for one in call]
+        params = call.get('params', [])
         try:
-            result = pools.chain.rpc(call['method'], *call['params'])
+            result = pools.chain.rpc(call['method'], *params)
+            return {'id': call['id'], 'result': changes.get(call['method'], lambda r, *_: r)(result, *params)}
         except RpcError as e:
-            return {'id': call['id'], 'error': {'code': 3, 'message': str(e)}}
-        return {'id': call['id'], 'result': changes.get(call['method'], lambda r, *_: r)(result, *call['params'])}
+            return {'id': call['id'], 'error': {'code': -32000, 'message': str(e)}}
     return serve(answer)
+
+
+def refusing(message, times=math.inf):
+    """A change for node(): the first calls fail."""
+    calls = itertools.count()
+
+    def change(result, *_):
+        if next(calls) < times:
+            raise RpcError(message)
+        return result
+    return change
+
+
+def reth(window=0):
+    """It proves only blocks within --rpc.eth-proof-window, and its head is a block past the signed header."""
+    def prove(result, _at, _keys, number):
+        if int(pools.chain.rpc('eth_blockNumber'), 16) + 1 - int(number, 16) > window:
+            raise RpcError('distance to target block exceeds maximum proof window')
+        return result
+    return node(eth_getProof=prove)
 
 
 def beacon(change):
@@ -143,6 +168,15 @@ def dirty_54():
            (pools.source(execution=[changed(lambda _: {'value': '0x1'})]), pools.price))
 
 
+def execution_errors():
+    """reth's proof window and geth's errors are shown, and another node is asked"""
+    expect((pools.source(execution=[reth(), reth(window=64)]), pools.price))
+    for error in 'header not found', 'missing trie node', 'historical state is not available':
+        geth = node(eth_call=refusing(error), eth_getProof=refusing(error))
+        expect((pools.source(execution=[geth]), error), (pools.source(execution=[geth, node()]), pools.price),
+               (archive(nodes=[geth]), error), (archive(nodes=[geth, node()], quorum=1), pools.price))
+
+
 def dirty_55():
     """dirty 55: a window longer than the pool's memory is refused by name"""
     window_s = (OBSERVATIONS - 1) * BLOCK_S + 1
@@ -189,13 +223,10 @@ def habits():
 
     def far(path):
         return 'count=' in path and len(pools.beacon.serve(path)) < int(path.rpartition('=')[2])
-
-    def window(_, call):
-        return {'id': call['id'], 'error': {'code': -32602, 'message': 'distance to target block exceeds maximum proof window'}}
     expect(*((pools.source(beacon=failing(fails)), pools.price) for fails in (
                far, lambda path: 'finality' in path, lambda path: 'count=' in path and not path.endswith('count=1'))),
            (pools.source(beacon=failing(lambda path: 'updates' in path)), 'updates: HTTP status 500: none yet'),
-           (pools.source(execution=[serve(window)]), '--rpc.eth-proof-window'))
+           (pools.source(execution=[reth()]), '--rpc.eth-proof-window'))
 
 
 def gloas():
@@ -309,7 +340,8 @@ def contract():
         assert chain.call(aggregator, 'getRoundData(uint80)', sent['seq'])[1] == float(sent['price']) * UNIT
 
 
-CASES = [prices, curve, dirty_53, dirty_54, dirty_55, dirty_56, dirty_57, dirty_58, habits, gloas, mainnet, follows, contract]
+CASES = [prices, curve, dirty_53, dirty_54, dirty_55, dirty_56, dirty_57, dirty_58, habits, execution_errors,
+         gloas, mainnet, follows, contract]
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, contextlib.ExitStack() as stack:
     try:
         pools = stack.enter_context(Pools(folder))
