@@ -2,6 +2,7 @@
 #include "price-oracle/history.h"
 
 #include "evm/evm.h"
+#include "sources/websocket_server.h"
 #include "web/http.h"
 
 #include <mosaik/http_guard.h>
@@ -11,6 +12,10 @@
 
 #define UPDATES_PATH "/v2/updates/price/"
 #define STREAMS_MAX 256u
+#define SOCKET_MESSAGE_MAX (100u << 10)
+#define READY_AGE_MS 30000u
+#define READY_INTERVALS 3u /* between ticks, for an oracle that is slower than that */
+#define ANY_ORIGIN WEB_FIELD("Access-Control-Allow-Origin", "*")
 #define KEEP_ALIVE_NS (15 * MK_S)
 
 struct hermes_pair {
@@ -31,6 +36,15 @@ struct hermes_request {
     const char *search, *error;
 };
 
+/** A client of /ws. */
+struct hermes_socket {
+    struct sources_websocket_peer peer;
+    struct hermes *server;
+    struct hermes_wish {
+        bool subscribed, verbose, binary;
+    } wishes[MK_SURFACES_MAX]; /* for each pair */
+};
+
 struct hermes {
     struct coa_tool *tool;
     struct mk_bond *bond;
@@ -38,11 +52,46 @@ struct hermes {
     struct mk_timer keep_alive;
     struct hermes_pair pairs[MK_SURFACES_MAX];
     struct hermes_request streams[STREAMS_MAX];
-    size_t n_pairs, n_streams;
+    struct hermes_socket sockets[STREAMS_MAX]; /* free without peer.asked */
+    size_t n_pairs, n_streams, n_sockets;
     int status;
 };
 
 /* --- answers --- */
+
+static void hermes_answer_text(struct mk_http_asked *a, unsigned status, const char *text)
+{
+    web_answer(a, status, "text/plain; charset=utf-8", text, ANY_ORIGIN);
+}
+
+static void hermes_answer_preflight(struct mk_http_asked *a)
+{
+    const struct mk_http_field fields[] = {*ANY_ORIGIN,
+                                           *WEB_FIELD("Access-Control-Allow-Methods", "GET"),
+                                           *WEB_FIELD("Access-Control-Allow-Headers", "*")};
+
+    mk_http_answer(a,
+                   &(struct mk_http_message){204, .fields = fields, .n_fields = MK_COUNT(fields)},
+                   /* more= */ false);
+}
+
+/* One pair is enough: a delisted one must not take the server out of its load balancer. */
+static void hermes_answer_ready(const struct hermes *h, struct mk_http_asked *a)
+{
+    bool ready = false;
+
+    for (size_t i = 0; i < h->n_pairs && !ready; i++) {
+        const struct price_oracle_past *p = h->pairs[i].history.latest;
+        uint64_t interval_ms;
+
+        if (p == NULL)
+            continue;
+        interval_ms = p->previous_ms > 0 ? mk_sub_sat(p->tick.timestamp_ms, p->previous_ms) : 0;
+        ready = mk_sub_sat(mk_wall_ms(h->tool->loop), p->tick.timestamp_ms) <=
+                mk_max(READY_AGE_MS, READY_INTERVALS * interval_ms);
+    }
+    hermes_answer_text(a, ready ? 200 : 503, ready ? "OK" : "There is no recent tick.\n");
+}
 
 json_t *price_oracle_hermes_price(mk_i128_d price, mk_i128_d confidence, unsigned scale)
 {
@@ -71,11 +120,28 @@ static json_t *hermes_update_new(const struct hermes_request *r)
                      "parsed", r->unparsed ? NULL : json_array());
 }
 
+static json_t *hermes_feed_new(const struct hermes_pair *pair, const struct price_oracle_past *p,
+                               bool with_metadata)
+{
+    const struct price_tick *t = &p->tick;
+    json_t *feed =
+        json_pack("{ss so sb so}", "id", pair->id, "price",
+                  hermes_dated_price(t->price.mantissa, t->confidence.mantissa, t), "stale",
+                  t->stale, "ema_price", hermes_dated_price(p->mean_price, p->mean_confidence, t));
+
+    if (with_metadata)
+        json_object_set_new(feed, "metadata",
+                            json_pack("{sI so?}", "slot", (json_int_t)t->seq, "prev_publish_time",
+                                      p->previous_ms > 0
+                                          ? json_integer((json_int_t)(p->previous_ms / 1000))
+                                          : NULL));
+    return feed;
+}
+
 static void hermes_update_add(json_t *update, const struct hermes_request *r,
                               const struct hermes_pair *pair, const struct price_oracle_past *p,
                               struct mk_bytes proof)
 {
-    const struct price_tick *t = &p->tick;
     struct mk_buf text = {0};
 
     if (r->base64)
@@ -84,15 +150,9 @@ static void hermes_update_add(json_t *update, const struct hermes_request *r,
         mk_buf_put_hex(&text, proof.p, proof.n);
     json_array_append_new(json_object_get(json_object_get(update, "binary"), "data"),
                           web_json_string(&text));
-    if (r->unparsed)
-        return;
-    json_array_append_new(
-        json_object_get(update, "parsed"),
-        json_pack("{ss so sb so s{sI so?}}", "id", pair->id, "price",
-                  hermes_dated_price(t->price.mantissa, t->confidence.mantissa, t), "stale",
-                  t->stale, "ema_price", hermes_dated_price(p->mean_price, p->mean_confidence, t),
-                  "metadata", "slot", (json_int_t)t->seq, "prev_publish_time",
-                  p->previous_ms > 0 ? json_integer((json_int_t)(p->previous_ms / 1000)) : NULL));
+    if (!r->unparsed)
+        json_array_append_new(json_object_get(update, "parsed"),
+                              hermes_feed_new(pair, p, /* with_metadata= */ true));
 }
 
 /* unix_s NULL: the latest. */
@@ -108,16 +168,16 @@ static void hermes_answer_prices(const struct hermes_request *r, const uint64_t 
 
         if (p == NULL) {
             json_decref(update);
-            web_answer_text(r->asked, 404,
-                            unix_s != NULL ? "No tick of that time is kept.\n"
-                                           : "There is no tick yet.\n");
+            hermes_answer_text(r->asked, 404,
+                               unix_s != NULL ? "No tick of that time is kept.\n"
+                                              : "There is no tick yet.\n");
             return;
         }
         price_oracle_history_prove(&proof, p);
         hermes_update_add(update, r, r->pairs[i], p, mk_buf_bytes(&proof));
         mk_buf_done(&proof);
     }
-    web_answer_json(r->asked, 200, update, NULL);
+    web_answer_json(r->asked, 200, update, ANY_ORIGIN);
 }
 
 static void hermes_answer_feeds(const struct hermes *h, const struct hermes_request *r)
@@ -135,7 +195,7 @@ static void hermes_answer_feeds(const struct hermes *h, const struct hermes_requ
                                             (size_t)(slash - name), "quote_currency", slash + 1,
                                             "symbol", "Crypto.", name, "display_symbol", name));
     }
-    web_answer_json(r->asked, 200, feeds, NULL);
+    web_answer_json(r->asked, 200, feeds, ANY_ORIGIN);
 }
 
 /* --- requests --- */
@@ -199,22 +259,119 @@ static void hermes_route_update(struct hermes *h, const struct hermes_request *r
     uint64_t unix_s;
 
     if (r->has_unknown && (!r->ignores_unknown || r->n == 0)) {
-        web_answer_text(r->asked, 404, "A price id is unknown; /v2/price_feeds lists them.\n");
+        hermes_answer_text(r->asked, 404, "A price id is unknown; /v2/price_feeds lists them.\n");
     } else if (r->n == 0) {
-        web_answer_text(r->asked, 400, "Name the prices with ids[]=ID.\n");
+        hermes_answer_text(r->asked, 400, "Name the prices with ids[]=ID.\n");
     } else if (mk_str_is(which, "latest")) {
         hermes_answer_prices(r, NULL);
     } else if (mk_str_u64(&unix_s, which, UINT64_MAX) == 0) {
         hermes_answer_prices(r, &unix_s);
     } else if (!mk_str_is(which, "stream")) {
-        web_answer_text(r->asked, 400, "Ask for latest, stream, or a time in unix seconds.\n");
-    } else if (h->n_streams == STREAMS_MAX) {
-        web_answer_text(r->asked, 503, "Too many streams are open.\n");
+        hermes_answer_text(r->asked, 400, "Ask for latest, stream, or a time in unix seconds.\n");
+    } else if (h->n_streams + h->n_sockets == STREAMS_MAX) {
+        hermes_answer_text(r->asked, 503, "Too many streams are open.\n");
     } else {
         h->streams[h->n_streams++] = *r;
-        web_answer(r->asked, 200, WEB_EVENTS, "", NULL);
+        web_answer(r->asked, 200, WEB_EVENTS, "", ANY_ORIGIN);
     }
 }
+
+/* --- WebSocket --- */
+
+static void hermes_socket_send(struct hermes_socket *s, json_t *taken)
+{
+    struct mk_buf text = {0};
+
+    web_put(&text, taken);
+    sources_websocket_peer_send(&s->peer, mk_buf_bytes(&text));
+    mk_buf_done(&text);
+}
+
+/* Returns NULL, or why it changes nothing. */
+static const char *hermes_socket_obey(struct hermes_socket *s, const json_t *message)
+{
+    const json_t *ids = json_object_get(message, "ids");
+    const struct hermes_wish wish = {web_is(message, "type", "subscribe"),
+                                     json_is_true(json_object_get(message, "verbose")),
+                                     json_is_true(json_object_get(message, "binary"))};
+    struct hermes_request r = {0};
+
+    if (!json_is_array(ids) || !(wish.subscribed || web_is(message, "type", "unsubscribe")))
+        return "Send the type subscribe or unsubscribe, and a list of ids.";
+    for (size_t i = 0; i < json_array_size(ids); i++)
+        hermes_read_id(s->server, &r, web_str(json_array_get(ids, i)));
+    if (r.error != NULL)
+        return r.error;
+    if (r.has_unknown && wish.subscribed &&
+        !json_is_true(json_object_get(message, "ignore_invalid_price_ids")))
+        return "A price id is not found; /v2/price_feeds lists them.";
+    for (size_t i = 0; i < r.n; i++)
+        s->wishes[r.pairs[i] - s->server->pairs] = wish;
+    return NULL;
+}
+
+static void hermes_socket_message(struct sources_websocket_peer *peer, struct mk_bytes text)
+{
+    struct hermes_socket *s = mk_container_of(peer, struct hermes_socket, peer);
+    json_t *message;
+    const char *error = sources_json_parse(&message, text);
+
+    if (error == NULL)
+        error = hermes_socket_obey(s, message);
+    hermes_socket_send(s, json_pack("{ss ss ss*}", "type", "response", "status",
+                                    error != NULL ? "error" : "success", "error", error));
+    json_decref(message);
+}
+
+static void hermes_socket_closed(struct sources_websocket_peer *peer)
+{
+    mk_container_of(peer, struct hermes_socket, peer)->server->n_sockets--;
+}
+
+static void hermes_socket_open(struct hermes *h, struct mk_http_asked *a,
+                               const struct mk_http_message *m)
+{
+    struct hermes_socket *s = h->sockets;
+
+    if (h->n_streams + h->n_sockets == STREAMS_MAX) {
+        hermes_answer_text(a, 503, "Too many streams are open.\n");
+        return;
+    }
+    while (s->peer.asked != NULL)
+        s++;
+    *s = (struct hermes_socket){{SOCKET_MESSAGE_MAX, hermes_socket_message, hermes_socket_closed},
+                                h};
+    if (sources_websocket_peer_accept(&s->peer, a, m))
+        h->n_sockets++;
+    else
+        hermes_answer_text(a, 400, "Open a WebSocket here.\n");
+}
+
+static void hermes_socket_update(struct hermes_socket *s, const struct hermes_pair *pair,
+                                 const struct price_oracle_past *p, struct mk_bytes proof)
+{
+    const struct hermes_wish *wish = &s->wishes[pair - s->server->pairs];
+    struct mk_buf text = {0};
+    json_t *feed;
+
+    if (!wish->subscribed)
+        return;
+    feed = hermes_feed_new(pair, p, wish->verbose);
+    if (wish->verbose) { /* clients require both; no Wormhole chain has the id 0 */
+        json_t *metadata = json_object_get(feed, "metadata");
+
+        web_set_number(metadata, "emitter_chain", 0);
+        web_set_number(metadata, "price_service_receive_time",
+                       mk_wall_ms(s->server->tool->loop) / 1000);
+    }
+    if (wish->binary) {
+        mk_base64_put(&text, proof);
+        json_object_set_new(feed, "vaa", web_json_string(&text));
+    }
+    hermes_socket_send(s, json_pack("{ss so}", "type", "price_update", "price_feed", feed));
+}
+
+/* --- the server --- */
 
 static void hermes_asked(struct mk_http_server *s, struct mk_http_asked *a,
                          const struct mk_http_message *m)
@@ -225,6 +382,10 @@ static void hermes_asked(struct mk_http_server *s, struct mk_http_asked *a,
     struct mk_str path;
     const char *p;
 
+    if (mk_str_is(m->method, "OPTIONS")) {
+        hermes_answer_preflight(a);
+        return;
+    }
     if (!mk_http_admit(a, m))
         return;
     p = mk_arena_str(&arena, m->target).p;
@@ -235,16 +396,22 @@ static void hermes_asked(struct mk_http_server *s, struct mk_http_asked *a,
         p += *p == '=';
         hermes_read_parameter(h, &r, name, hermes_take(&p, "&", &arena));
     }
-    if (!mk_str_is(m->method, "GET"))
-        web_answer_text(a, 405, "Use GET.\n");
+    if (mk_str_is(path, "/live"))
+        hermes_answer_text(a, 200, "OK");
+    else if (mk_str_is(path, "/ready"))
+        hermes_answer_ready(h, a);
+    else if (!mk_str_is(m->method, "GET"))
+        hermes_answer_text(a, 405, "Use GET.\n");
+    else if (mk_str_is(path, "/ws"))
+        hermes_socket_open(h, a, m);
     else if (r.error != NULL)
-        web_answer_text(a, 400, r.error);
+        hermes_answer_text(a, 400, r.error);
     else if (mk_str_is(path, "/v2/price_feeds"))
         hermes_answer_feeds(h, &r);
     else if (mk_str_skip(&path, UPDATES_PATH))
         hermes_route_update(h, &r, path);
     else
-        web_answer_text(a, 404, "Try /v2/price_feeds.\n");
+        hermes_answer_text(a, 404, "Try /v2/price_feeds.\n");
     mk_arena_done(&arena);
 }
 
@@ -255,15 +422,24 @@ static void hermes_gone(struct mk_http_server *s, struct mk_http_asked *a)
     for (size_t i = 0; i < h->n_streams; i++)
         if (h->streams[i].asked == a)
             h->streams[i] = h->streams[--h->n_streams];
+    for (size_t i = 0; i < STREAMS_MAX; i++) {
+        if (h->sockets[i].peer.asked == a) {
+            sources_websocket_peer_done(&h->sockets[i].peer);
+            h->n_sockets--;
+        }
+    }
 }
 
-/* A comment keeps proxies from closing the stream of a slow oracle. */
+/* A comment or a ping keeps proxies from closing the stream of a slow oracle. */
 static void hermes_keep_alive(struct mk_timer *t)
 {
     struct hermes *h = mk_container_of(t, struct hermes, keep_alive);
 
     for (size_t i = 0; i < h->n_streams; i++)
         mk_http_part(h->streams[i].asked, MK_BYTES(":\n\n", 3));
+    for (size_t i = 0; i < STREAMS_MAX; i++)
+        if (h->sockets[i].peer.asked != NULL)
+            sources_websocket_peer_ping(&h->sockets[i].peer);
     mk_timer_start(h->tool->loop, t, mk_now(h->tool->loop) + KEEP_ALIVE_NS);
 }
 
@@ -290,6 +466,9 @@ static void hermes_tick(struct mk_evidence_feed *feed, const struct mk_exhibit *
         hermes_update_add(update, r, pair, p, mk_buf_bytes(&proof));
         web_send_event(r->asked, (struct web_event){.no_space = true}, update);
     }
+    for (size_t i = 0; i < STREAMS_MAX; i++)
+        if (h->sockets[i].peer.asked != NULL)
+            hermes_socket_update(&h->sockets[i], pair, p, mk_buf_bytes(&proof));
     mk_buf_done(&proof);
 }
 
@@ -349,6 +528,8 @@ static int hermes_run(struct hermes *h, const char *address)
     mk_loop_run(h->tool->loop);
     mk_timer_stop(&h->keep_alive);
     mk_http_close(&h->http);
+    for (size_t i = 0; i < STREAMS_MAX; i++)
+        sources_websocket_peer_done(&h->sockets[i].peer);
     return h->status;
 }
 

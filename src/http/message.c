@@ -41,6 +41,11 @@ bool mk_http_is_token(struct mk_str text)
     return text.n > 0 && message_is_visible(text, "\"(),/:;<=>?@[\\]{}");
 }
 
+bool mk_http_is_target(struct mk_str text)
+{
+    return message_is_visible(text, "#");
+}
+
 bool mk_http_is_control(uint8_t c)
 {
     return (c < ' ' && c != '\t') || c == 0x7f;
@@ -124,9 +129,8 @@ int mk_http_put_request(struct mk_buf *out, const struct mk_url *url,
 
     if (!mk_http_is_token(method))
         return mk_fault(reterr, MK_EINVALID, "the method is not one word");
-    if (!message_is_visible(target, "#"))
-        return mk_fault(reterr, MK_EINVALID,
-                        "the path or query has a blank or a special character: write it as %%XX");
+    if (!mk_http_is_target(target))
+        return mk_fault(reterr, MK_EINVALID, "%s", MK_HTTP_BAD_TARGET);
     if (message_check_fields(m, reterr) != 0)
         return MK_EINVALID;
     mk_buf_printf(out, "%.*s %s%.*s HTTP/1.1\r\n", (int)method.n, method.p,
@@ -199,6 +203,17 @@ static void message_put_date(struct mk_buf *out, uint64_t wall_ms)
 bool mk_http_answer_is_valid(const struct mk_http_message *m)
 {
     return m->status >= 200 && m->status <= 599 && message_check_fields(m, NULL) == 0;
+}
+
+int mk_http_put_upgrade(struct mk_buf *out, const struct mk_http_field *fields, size_t n_fields)
+{
+    const struct mk_http_message m = {.fields = fields, .n_fields = n_fields};
+
+    if (message_check_fields(&m, NULL) != 0)
+        return MK_EINVALID;
+    mk_buf_put_str(out, "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\n");
+    message_put_fields(out, &m);
+    return 0;
 }
 
 void mk_http_put_answer_head(struct mk_buf *out, const struct mk_http_message *m,

@@ -9,6 +9,9 @@
 bool mk_http_is(struct mk_str text, const char *word);
 /** Fit to be a method or a field's name. */
 bool mk_http_is_token(struct mk_str text);
+/** Fit to be a request's path and query. */
+bool mk_http_is_target(struct mk_str text);
+#define MK_HTTP_BAD_TARGET "the path or query has a blank or a special character: write it as %XX"
 /** Not allowed in a field's value. */
 bool mk_http_is_control(uint8_t c);
 bool mk_http_status_has_body(unsigned status);
@@ -23,6 +26,8 @@ struct mk_http_framing {
 };
 /** Whether status and fields can be written. */
 bool mk_http_answer_is_valid(const struct mk_http_message *m);
+/** Appends a 101. MK_EINVALID. */
+int mk_http_put_upgrade(struct mk_buf *out, const struct mk_http_field *fields, size_t n_fields);
 /** Appends the head of a valid answer. */
 void mk_http_put_answer_head(struct mk_buf *out, const struct mk_http_message *m,
                              struct mk_http_framing framing, uint64_t wall_ms);

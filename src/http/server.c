@@ -12,6 +12,7 @@
 #include "http/message.h"
 #include "http/parser.h"
 #include <mosaik/http_guard.h>
+#include <mosaik/http_upgrade.h>
 #include <stdio.h>
 
 #define SERVER_DEADLINE (MK_HTTP_DEADLINE_MS * MK_MS)
@@ -52,6 +53,8 @@ struct mk_http_asked {
     struct mk_http_framing framing;
     bool continued, http_1_0, is_head;
     bool muted; /* the rest of the streamed answer has nowhere to go */
+    void (*received)(void *arg, struct mk_bytes bytes); /* after a 101 */
+    void *received_arg;
 };
 
 static bool server_conn_is_held(const struct mk_http_asked *c)
@@ -188,6 +191,25 @@ void mk_http_answer(struct mk_http_asked *c, const struct mk_http_message *m, bo
     }
 }
 
+int mk_http_upgrade(struct mk_http_asked *c, const struct mk_http_field *fields, size_t n_fields,
+                    void (*received)(void *arg, struct mk_bytes bytes), void *arg)
+{
+    struct mk_buf head = {0};
+
+    MK_ASSERT(c->state == CONN_ASKED);
+    if (c->sock == NULL || mk_http_put_upgrade(&head, fields, n_fields) != 0)
+        return MK_EINVALID;
+    server_conn_write(c, head.p, head.n);
+    mk_buf_done(&head);
+    c->framing = (struct mk_http_framing){.streamed = true, .close = true};
+    c->muted = false;
+    c->received = received;
+    c->received_arg = arg;
+    server_conn_enter(c, CONN_STREAMING);
+    server_conn_wake_in(c, 0);
+    return 0;
+}
+
 void mk_http_part(struct mk_http_asked *c, struct mk_bytes part)
 {
     if (c->sock == NULL)
@@ -269,6 +291,15 @@ static void server_conn_await_request(struct mk_http_asked *c)
         server_conn_parse(c);
 }
 
+static void server_conn_hand_on(struct mk_http_asked *c)
+{
+    struct mk_buf input = c->input; /* it outlasts the connection, should the owner close that */
+
+    c->input = (struct mk_buf){0};
+    c->received(c->received_arg, mk_buf_bytes(&input));
+    mk_buf_done(&input);
+}
+
 /* Reading goes on while the owner holds a request: that is how a client's leaving is seen. */
 static void server_conn_read_cb(struct mk_sock *s, const uint8_t *p, size_t n)
 {
@@ -279,6 +310,8 @@ static void server_conn_read_cb(struct mk_sock *s, const uint8_t *p, size_t n)
     mk_buf_put(&c->input, p, n);
     if (c->state == CONN_READING)
         server_conn_parse(c);
+    else if (c->state == CONN_STREAMING && c->received != NULL)
+        server_conn_hand_on(c);
     else if (c->input.n > SERVER_AHEAD_MAX && c->input.n - SERVER_AHEAD_MAX > c->server->body_max)
         server_conn_drop(c);
 }
@@ -308,10 +341,13 @@ static bool server_conn_is_stalled(struct mk_http_asked *c)
 
 static void server_conn_check_streaming(struct mk_http_asked *c)
 {
-    if (c->muted || server_conn_is_stalled(c))
+    if (c->muted || server_conn_is_stalled(c)) {
         server_conn_drop(c);
-    else
-        server_conn_wake_in(c, MK_S);
+        return;
+    }
+    server_conn_wake_in(c, MK_S);
+    if (c->received != NULL && c->input.n > 0) /* it came with the request */
+        server_conn_hand_on(c);
 }
 
 static void server_conn_check_sending(struct mk_http_asked *c)

@@ -54,6 +54,7 @@ static void exchange_message(struct feed_book *book, struct mk_bytes text)
 bool fuzz_exchange(const uint8_t *p, size_t n)
 {
     const struct feed_market market = {.scale = 2, .size_scale = 2, .levels = 25};
+    struct sources_frame masked;
     size_t used = 0;
 
     for (uint32_t venue = 0; venue < sources_venue_type.n_fields; venue++) {
@@ -68,6 +69,8 @@ bool fuzz_exchange(const uint8_t *p, size_t n)
         FUZZ_CHECK(used <= n);
         feed_book_clear(&book);
     }
+    if (sources_client_frame_parse(&masked, MK_BYTES(p, n), n) == 0 && masked.size > 0)
+        FUZZ_CHECK(masked.size <= n && masked.mask + 4 == masked.payload.p);
     return used == n;
 }
 

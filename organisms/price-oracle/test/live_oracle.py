@@ -5,6 +5,8 @@
 
 Speaks TAP.
 """
+import contextlib
+import http.client
 import os
 from decimal import Decimal
 
@@ -14,6 +16,15 @@ from frame import PATIENCE, facts, free_port, main, refused, run, until
 from mosaik.oracle import Tick
 from oracle_bed import PAIR, Following, constant, hermes_client, oracle_file, pair, tick_where
 from service_bed import Running
+
+
+def probe(url, path, method='GET'):
+    """The status of an answer, which a web page must be allowed to read."""
+    with contextlib.closing(http.client.HTTPConnection(url.removeprefix('http://'), timeout=PATIENCE)) as link:
+        link.request(method, path, headers={'Origin': 'https://page.example'})
+        answer = link.getresponse()
+    assert answer.headers['Access-Control-Allow-Origin'] == '*', path
+    return answer.status
 
 
 def committee(folder):
@@ -38,7 +49,13 @@ def committee(folder):
             assert tick_where(file, [0, 1, 2, 3], '--seq', first['seq'])['seq'] == first['seq']
             refused(2, 'no pair', 'oracle', 'explain', file, 'A/B')
             with Following('oracle', 'serve', file, '--listen', '127.0.0.1:0', '--json') as server:
-                answers = hermes_client(server.wait()['url'])
+                url = server.wait()['url']
+                answers = hermes_client(url)
+                assert [probe(url, path) for path in ('/live', '/ready', '/v2/price_feeds', '/ws', '/')] == [200, 200, 200, 400, 404]
+                assert probe(url, '/v2/price_feeds', 'OPTIONS') == 204
+    *responses, pushed = answers['socket']['heard']
+    assert [r['status'] for r in responses] == ['error', 'error', 'success'] and answers['socket']['code'] == 1000
+    assert pushed['price_feed']['price']['price'] == '200000' and pushed['price_feed']['vaa'] and pushed['price_feed']['metadata']
     assert answers['feeds'][0]['attributes']['base'] == 'ETH' and '404' in answers['unknown']
     for update in answers['streamed'], answers['latest'], answers['past']:
         price = update['parsed'][0]['price']
@@ -59,9 +76,11 @@ def attested(folder):
 
 
 def silent(folder):
-    """without a tick, `explain` points to the members' logs"""
+    """without a tick, `explain` points to the members' logs, and the Hermes server is alive but not ready"""
     with Running(folder, oracle_file(folder, pair([{'command': 'false'}]))) as up:
         refused(1, "a member's log", 'oracle', 'explain', up.organism('prices'), PAIR, '--timeout', PATIENCE)
+        with Following('oracle', 'serve', up.organism('prices'), '--listen', '127.0.0.1:0', '--json') as server:
+            assert [probe(server.wait()['url'], path) for path in ('/live', '/ready')] == [200, 503]
 
 
 main(committee, attested, silent)
