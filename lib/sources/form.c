@@ -4,6 +4,7 @@
 #include "sources/source.h"
 #include "sources/venue.h"
 
+#include <mosaik/url.h>
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -102,6 +103,8 @@ static const char *form_endpoint_rule(const struct sources_endpoint *e)
         return "a url begins with https:// or wss:// and a host";
     if (memchr(url.host.p, '@', url.host.n) != NULL || memchr(url.port.p, '@', url.port.n) != NULL)
         return "a url is public and holds no password; use `credential`";
+    if (mk_url_refusal(e->url) != NULL)
+        return mk_url_refusal(e->url);
     if (url.tls)
         return e->pins.n > 0 ? NULL
                              : "this url needs `pins`, the SHA-256 of a public key in the server's "

@@ -1,6 +1,8 @@
 /* service.c - atelier as a service (coalition/service.h). */
 #include "atelier/internal.h"
 
+#include <mosaik/url.h>
+
 /* A transfer must fit into an eighth of it, and the tail into a quarter. */
 #define GAS_LIMIT_MIN 240000u
 
@@ -19,6 +21,15 @@ static int service_check(const void *value, struct mk_fault *reterr)
         return mk_fault(reterr, MK_EMALFORMED, "escrow: it needs routed = true");
     return lattice_times_check(&c->clock, (const uint32_t[]){c->inputs_ms, c->done_ms}, 2,
                                "inputs_ms, done_ms", reterr);
+}
+
+static int service_check_settings(const void *value, struct mk_fault *reterr)
+{
+    const struct atelier_settings *s = value;
+
+    if (s->rpc_url.n > 0 && mk_url_check(s->rpc_url, "rpc_url", reterr) != 0)
+        return MK_EMALFORMED;
+    return s->relay_url.n > 0 ? mk_url_check(s->relay_url, "relay_url", reterr) : 0;
 }
 
 static const char *const bid_options[] = {
@@ -46,7 +57,7 @@ const struct coa_service atelier_service = {
     .content = {&atelier_content_type, &atelier_defaults,
                 "clock unseal offer chain_id settlement fee_recipient builder inputs_ms done_ms",
                 .check = service_check, .n_added = ATELIER_CONTENT_ADDED},
-    .settings = {&atelier_settings_type},
+    .settings = {&atelier_settings_type, .check = service_check_settings},
     COA_SURFACES(atelier_all_surfaces),
     .machine = atelier_machine_new,
     .driver = atelier_driver_new,

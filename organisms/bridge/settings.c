@@ -1,6 +1,7 @@
 /* settings.c - the rules for settings that their types cannot state (settings.h). */
 #include "bridge/backend.h"
 
+#include <mosaik/url.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -132,6 +133,10 @@ static int settings_check_cloud(const struct bridge_settings *s, const struct br
         return SETTINGS_REFUSE("a cloud needs `login`, `types`, and `machines` as a number");
     if (!settings_is_url(s->runner.v.url))
         return SETTINGS_REFUSE("a cloud needs `runner`, with a URL of coalition-run");
+    if (mk_url_check(a->endpoint.v, "endpoint", reterr) != 0 ||
+        (a->token_endpoint.some &&
+         mk_url_check(a->token_endpoint.v, "token_endpoint", reterr) != 0))
+        return MK_EMALFORMED;
     for (const struct bridge_type *t = a->types.v; t < a->types.v + a->types.n; t++)
         if (t->millicores == 0 || t->ram_mib == 0 || t->hour == 0 || t->hour > COMPUTE_MICROUSD_MAX)
             return SETTINGS_REFUSE("%.*s needs a size and its price for an `hour`",
@@ -189,6 +194,11 @@ int bridge_settings_check(const void *settings, struct mk_fault *reterr)
         !mk_str_starts(s->dashboard.v, "[::1]:"))
         return SETTINGS_REFUSE(
             "dashboard: it listens on 127.0.0.1:PORT; reach it through `ssh -L`");
+    if (s->runner.some && mk_url_check(s->runner.v.url, "runner.url", reterr) != 0)
+        return MK_EMALFORMED;
+    for (size_t i = 0; i < s->images.n; i++)
+        if (!mk_str_starts(s->images.v[i], "/") && mk_url_refusal(s->images.v[i]) != NULL)
+            return SETTINGS_REFUSE("images.%zu: `images` has absolute folders and URLs; %s", i, mk_url_refusal(s->images.v[i]));
     for (size_t i = 0; i < s->backend.n; i++)
         if (settings_check_account(s, &s->backend.v[i], &rule) != 0)
             return SETTINGS_REFUSE("backend.%zu: %.300s", i, rule.text);

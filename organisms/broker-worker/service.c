@@ -86,13 +86,20 @@ static unsigned service_members(const void *content)
     return 1;
 }
 
+static int service_check_settings(const void *value, struct mk_fault *reterr)
+{
+    const struct broker_worker_settings *s = value;
+
+    return broker_endpoint_check(s->model, reterr);
+}
+
 static const struct broker_worker_settings defaults = {.timeout = BROKER_MODEL_TIMEOUT_MS};
 
 const struct coa_service broker_worker_service = {
     .type = "broker-worker",
     .about = "Runs a broker's model, and publishes answers that only their clients can read.",
     .content = {&broker_worker_content_type},
-    .settings = {&broker_worker_settings_type, &defaults},
+    .settings = {&broker_worker_settings_type, &defaults, .check = service_check_settings},
     COA_SURFACES(surfaces),
     .machine = service_machine,
     .driver = broker_worker_driver_new,

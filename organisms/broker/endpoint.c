@@ -3,6 +3,7 @@
 #include "sources/source.h"
 #include "threshold/threshold.h"
 
+#include <mosaik/url.h>
 #include <internal/json.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -21,22 +22,37 @@ static bool endpoint_is_visible(struct mk_str s)
     return s.n > 0;
 }
 
-int broker_endpoint_init(struct broker_endpoint *e, struct mk_str setting, struct mk_fault *reterr)
+/** Leaves the model's name in io. That may have an @ of its own, so the URL begins at "@http". */
+static int endpoint_split(struct mk_str *io, struct mk_str *ret_url, struct mk_fault *reterr)
 {
-    struct mk_str url, base;
-    struct sources_url parts;
+    struct mk_str url;
 
-    /* A model's name may have an @ of its own, so the URL begins at the first "@http". */
-    (void)mk_str_skip(&setting, BROKER_ENDPOINT);
-    for (url = setting; url.n > 0 && !mk_str_starts(url, "@http"); url.n--)
+    (void)mk_str_skip(io, BROKER_ENDPOINT);
+    for (url = *io; url.n > 0 && !mk_str_starts(url, "@http"); url.n--)
         url.p++;
-    setting.n -= url.n;
+    io->n -= url.n;
     (void)mk_str_skip(&url, "@");
-    parts = sources_url_split(url);
-    if (setting.n == 0 || parts.host.n == 0 || !endpoint_is_visible(url))
+    *ret_url = url;
+    if (io->n == 0 || sources_url_split(url).host.n == 0 || !endpoint_is_visible(url))
         return mk_fault(reterr, MK_EMALFORMED,
                         "model: expected " BROKER_ENDPOINT "MODEL@URL, such as " BROKER_ENDPOINT
                         "smollm2@http://127.0.0.1:11434/v1");
+    return mk_url_check(url, "model", reterr);
+}
+
+int broker_endpoint_check(struct mk_str setting, struct mk_fault *reterr)
+{
+    struct mk_str url;
+
+    return mk_str_starts(setting, BROKER_ENDPOINT) ? endpoint_split(&setting, &url, reterr) : 0;
+}
+
+int broker_endpoint_init(struct broker_endpoint *e, struct mk_str setting, struct mk_fault *reterr)
+{
+    struct mk_str url, base;
+
+    if (endpoint_split(&setting, &url, reterr) != 0)
+        return MK_EMALFORMED;
     base = mk_str_cut(&url, '?');
     while (base.p[base.n - 1] == '/')
         base.n--;

@@ -11,6 +11,8 @@ struct broker_endpoint {
     struct mk_buf model, url, authorization;
 };
 
+/** Judges a setting that begins with "openai:"; any other passes. MK_EMALFORMED. */
+int broker_endpoint_check(struct mk_str setting, struct mk_fault *reterr);
 /** setting: "openai:MODEL@URL", where URL is the API's base. MK_EMALFORMED. */
 int broker_endpoint_init(struct broker_endpoint *e, struct mk_str setting, struct mk_fault *reterr);
 /** Reads the API key from a file that others cannot read. reterr never quotes it. */

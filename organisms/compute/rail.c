@@ -2,6 +2,7 @@
 #include "compute/rail.h"
 #include "compute/access.h"
 
+#include <mosaik/url.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
@@ -37,6 +38,8 @@ static int rail_check_file(const void *value, struct mk_fault *reterr)
 
     if (!compute_is_url(f->url))
         return mk_fault(reterr, MK_EMALFORMED, "url: the http(s) URL of a node is expected");
+    if (mk_url_check(f->url, "url", reterr) != 0)
+        return MK_EMALFORMED;
     if (f->chain_id == 0)
         return mk_fault(reterr, MK_EMALFORMED, "chain_id: no chain has the id 0");
     if (evm_address_parse(&contract, f->contract, &why) != 0)

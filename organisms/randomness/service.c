@@ -1,6 +1,8 @@
 /* service.c - the types of Randomness, and the table by which everything else knows it. */
 #include "randomness/internal.h"
 
+#include <mosaik/url.h>
+
 #define SERVICE_URLS_MAX 16u
 
 MK_BLOB_DEFINE(randomness_proof, RANDOMNESS_PROOF_MAX)
@@ -22,13 +24,25 @@ const struct mk_surface_spec randomness_surfaces[] = {
     [RANDOMNESS_PROVIDERS] = {MK_SURFACE_MAP, "providers", &mk_id_type, &compute_card_type},
 };
 
+static int service_check_settings(const void *value, struct mk_fault *reterr)
+{
+    const struct randomness_settings *s = value;
+    struct mk_fault why;
+
+    for (size_t i = 0; i < s->supply.n; i++) {
+        if (mk_urls_check(s->supply.v[i].urls.v, s->supply.v[i].urls.n, "urls", &why) != 0)
+            return mk_fault(reterr, MK_EMALFORMED, "supply.%zu.%.300s", i, why.text);
+    }
+    return 0;
+}
+
 static const struct coa_randomness_content service_defaults = {.period_ms = 3000, .first_round = 1};
 
 const struct coa_service randomness_service = {
     .type = "randomness",
     .about = "The coalition's beacon: a verified random value for each round.",
     .content = {&coa_randomness_content_type, &service_defaults},
-    .settings = {&randomness_settings_type},
+    .settings = {&randomness_settings_type, .check = service_check_settings},
     COA_SURFACES(randomness_surfaces),
     .machine = randomness_machine_new,
     .driver = randomness_driver_new,

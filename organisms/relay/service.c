@@ -1,6 +1,8 @@
 /* service.c - relay as a service (coalition/service.h). */
 #include "relay/internal.h"
 
+#include <mosaik/url.h>
+
 MK_SEQ_DEFINE(relay_endpoints, mk_text, RELAY_ENDPOINTS_MAX, 0)
 MK_STRUCT_DEFINE(relay_settings, "RelaySettings", RELAY_SETTINGS_TABLE)
 
@@ -11,6 +13,13 @@ static int service_check(const void *value, struct mk_fault *reterr)
     if (c->policy.tag != relay_policy_MevBoost && c->proposers.n == 0)
         return mk_fault(reterr, MK_EMALFORMED, "proposers: this policy needs at least one");
     return lattice_times_check(&c->clock, NULL, 0, "", reterr);
+}
+
+static int service_check_settings(const void *value, struct mk_fault *reterr)
+{
+    const struct relay_settings *s = value;
+
+    return mk_urls_check(s->endpoints.v, s->endpoints.n, "endpoints", reterr);
 }
 
 static const char *const proposer_options[] = {
@@ -31,7 +40,7 @@ const struct coa_service relay_service = {
     .type = "relay",
     .about = "Offers each block to the chain's proposer, and records that it was taken.",
     .content = {&relay_content_type, NULL, "clock atelier chain_id", .check = service_check},
-    .settings = {&relay_settings_type},
+    .settings = {&relay_settings_type, .check = service_check_settings},
     COA_SURFACES(relay_surfaces),
     .machine = relay_machine_new,
     .driver = relay_driver_new,

@@ -3,6 +3,7 @@
 #include "searcher/bot.h"
 #include "searcher/commands.h"
 
+#include <mosaik/url.h>
 #include <stdio.h>
 
 #define SLOTS_A_DAY 7200u /* of 12 s */
@@ -127,6 +128,8 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
                                 reterr) != 0)
             return MK_EMALFORMED;
     }
+    if (s->rpc_url.n > 0 && mk_url_check(s->rpc_url, "rpc_url", reterr) != 0)
+        return MK_EMALFORMED;
     if ((s->rpc_url.n == 0) != (s->account.n == 0))
         return mk_fault(reterr, MK_EMALFORMED, "a bot needs both rpc_url and account");
     if (s->floor_bps > 0 && s->life_file.n == 0)

@@ -1,6 +1,8 @@
 /* service.c - tally as a service (coalition/service.h). */
 #include "tally/internal.h"
 
+#include <mosaik/url.h>
+
 MK_STRUCT_DEFINE(tally_settings, "TallySettings", TALLY_SETTINGS_TABLE)
 
 static int service_check(const void *value, struct mk_fault *reterr)
@@ -21,7 +23,7 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
     if (s->rpc_url.n > 0 && !s->builder.some)
         return mk_fault(reterr, MK_EMALFORMED,
                         "rpc_url: it needs `builder` too; copy that line from atelier's file");
-    return 0;
+    return s->rpc_url.n > 0 ? mk_url_check(s->rpc_url, "rpc_url", reterr) : 0;
 }
 
 const struct coa_service tally_service = {

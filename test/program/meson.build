@@ -13,6 +13,7 @@ program_tests = {
   'stream': [coalition_exe],
   'ticks': [ticks_exe],
   'up': [coalition_exe],
+  'urls': [coalition_exe],
 }
 foreach name, programs : program_tests
   test('program_' + name, python, args: [apart, files('test_' + name + '.py')] + programs,

@@ -2,6 +2,7 @@
 #include "service_commands.h"
 #include "trace.h"
 
+#include <mosaik/url.h>
 #include <mosaik/files.h>
 
 #include <errno.h>
@@ -203,6 +204,34 @@ static void tool_print(struct coa_tool *t, struct mk_bytes line)
     flush_output();
 }
 
+/* What a usage calls URL must be one, and so must a store or a log's copy that is no folder. A web
+ * page's origin may have any scheme. */
+static bool tool_is_url(const struct usage_item *item, const char *given)
+{
+    const char *kind = item->value != NULL ? item->value : item->name;
+
+    if (strcmp(kind, "URL") == 0)
+        return strcmp(item->name, "--origin") != 0;
+    return (strcmp(kind, "SOURCE") == 0 || strcmp(kind, "STORE") == 0) &&
+           strstr(given, "://") != NULL;
+}
+
+static int tool_start(struct tool *tool)
+{
+    const struct usage *u = &tool->call->usage;
+
+    for (const struct usage_item *item = u->v; item < u->v + u->n; item++) {
+        for (unsigned i = 0; i < item->n_given; i++) {
+            const char *given = item->given[i];
+            const char *why = tool_is_url(item, given) ? mk_url_refusal(mk_str_of(given)) : NULL;
+
+            if (why != NULL)
+                return coa_tool_misuse(&tool->base, "%s: %s", item->name, why);
+        }
+    }
+    return tool->call->command->run(&tool->base);
+}
+
 int service_tool_run(struct service_call *call)
 {
     static const struct coa_tool_ops ops = {tool_word,      tool_read,    tool_write, tool_key,
@@ -216,7 +245,7 @@ int service_tool_run(struct service_call *call)
                         .deadline = deadline_in(call->reach.timeout_ms)};
     struct mk_fault fault;
     int rv = mk_loop_open(&tool.base.loop, NULL, &fault);
-    int status = rv == 0 ? call->command->run(&tool.base) : complain_of(rv, &fault);
+    int status = rv == 0 ? tool_start(&tool) : complain_of(rv, &fault);
     json_t *course = status == 0 && !call->json ? tool_trace(&tool) : NULL;
 
     trace_print(course);

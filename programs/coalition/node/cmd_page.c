@@ -3,6 +3,7 @@
 #include "host.h"
 #include "node_address.h"
 
+#include <mosaik/url.h>
 #include <mosaik/page.h>
 #include <mosaik/text.h>
 
@@ -77,7 +78,9 @@ int cmd_page(int argc, char **argv)
     parse_command(&w, &syntax, argc, argv);
     node = w.n > 0 ? w.v[0] : HOST_DIR;
     config = node_config_at(&arena, node);
-    if (config == NULL)
+    if (url != NULL && mk_url_refusal(mk_str_of(url)) != NULL)
+        rv = mk_fault(&fault, MK_EINVALID, "--url: %s", mk_url_refusal(mk_str_of(url)));
+    else if (config == NULL)
         rv = mk_fault(&fault, MK_EINVALID,
                       "%s: there is no node file that you can read; name one, or use sudo", node);
     else
