@@ -122,11 +122,12 @@ void signer_http_metrics(struct exchange *x)
     mk_buf_printf(&text,
                   "# HELP signer_http_signing_seconds From a request to its signature.\n"
                   "# TYPE signer_http_signing_seconds summary\n"
-                  "signer_http_signing_seconds_sum %.6f\n"
+                  "signer_http_signing_seconds_sum %" PRIu64 ".%09" PRIu64 "\n"
                   "signer_http_signing_seconds_count %" PRIu64 "\n"
                   "# HELP signer_http_keys Validators that are served.\n"
                   "# TYPE signer_http_keys gauge\nsigner_http_keys %zu\n",
-                  (double)s->signing_ns / MK_S, s->answers[0], json_array_size(keys));
+                  (uint64_t)(s->signing_ns / MK_S), (uint64_t)(s->signing_ns % MK_S), s->answers[0],
+                  json_array_size(keys));
     web_answer(x->asked, 200, "text/plain; version=0.0.4", mk_buf_text(&text), NULL);
     json_decref(keys);
     mk_buf_done(&text);

@@ -16,5 +16,5 @@ organisms_bench += {'signer': files('bench/requests.c')}
 organisms_tests += {'signer': files('test/bed.c', 'test/ceremonies.c', 'test/lives.c', 'test/partials.c',
                                     'test/requests.c')}
 organisms_tests += {'signer_chain': files('test/test_chain.c')}
-organisms_live += {'validator_chain': files('test/live_chain.py')}
+organisms_live += {'validator_chain': files('test/live_forks.py')}
 organisms_interop += {'lodestar': files('test/interop_lodestar.py'), 'lodestar_types': files('test/interop_types.py')}

@@ -1,4 +1,4 @@
-"""A validator's signer knows its chain: live_chain.py PROGRAM. Speaks TAP."""
+"""A validator's signer knows its chain: live_forks.py PROGRAM. Speaks TAP."""
 import hashlib
 import json
 import signal
