@@ -3,6 +3,7 @@
 #include "rotation/internal.h"
 
 #include <mosaik/issuance.h>
+#include <string.h>
 #include <mosaik/roster.h>
 
 #define TICKETS_LIFE_S (MK_TICKET_DAYS_MAX * ROTATION_DAY_MS / 1000)
@@ -63,8 +64,8 @@ static int tickets_sign(struct rotation *r, struct mk_buf *out, const struct mk_
 
 static int tickets_request(struct rotation *r, struct mk_buf *out, const struct mk_claims *c)
 {
-    const struct mk_ticket_request request = {c->iss,  c->aud,   {true, c->sub},
-                                              c->read, c->write, c->exp - c->iat};
+    const struct mk_ticket_request request = {c->iss,   c->aud,          {true, c->sub}, c->read,
+                                              c->write, c->exp - c->iat, c->surfaces};
     int rv = mk_issuer_request_wait(r->o->network, out, &request, r->o->timeout_ms, r->fault);
 
     return rotation_blame(r, rv, "the issuer gives no ticket (offline signers need --issuer-key)");
@@ -77,6 +78,7 @@ static bool tickets_suffices(struct mk_bytes ticket, const struct mk_claims *wan
 
     return mk_ticket_claims(&c, ticket) && mk_id_eq(&c.iss, &wanted->iss) &&
            c.read >= wanted->read && c.write >= wanted->write &&
+           (c.read || wanted->surfaces[0] == '\0' || strcmp(c.surfaces, wanted->surfaces) == 0) &&
            c.exp + TICKETS_SLACK_S >= wanted->exp;
 }
 
@@ -153,7 +155,8 @@ static int tickets_of_signers(struct rotation *r, struct mk_buf *claims)
         struct mk_claims c = {
             .sub = t->sub, .aud = t->aud, .read = t->read, .write = t->write, .exp = t->exp};
 
-        if (!tickets_is_barred(&list, &t->sub))
+        /* No record lists surfaces, so only the ticket itself can give such a scope again. */
+        if ((t->read || t->write) && !tickets_is_barred(&list, &t->sub))
             mk_buf_put(claims, &c, sizeof c);
     }
     return rotation_blame(
@@ -173,8 +176,8 @@ static int tickets_of_file(struct rotation *r, struct mk_buf *claims, const char
     mk_buf_put(claims, &c, sizeof c);
     return rotation_blame(r,
                           mk_ticket_check(&checked, ticket, issuers, &r->before.ids.tickets_root,
-                                          &c.aud, &c.sub, c.write ? MK_SCOPE_WRITE : MK_SCOPE_READ,
-                                          mk_wall_ms(r->o->loop), r->fault),
+                                          &c.aud, &c.sub, MK_SCOPE_HOST, mk_wall_ms(r->o->loop),
+                                          r->fault),
                           path);
 }
 

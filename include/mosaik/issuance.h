@@ -31,6 +31,7 @@ struct mk_ticket_request {
     struct mk_opt_peer sub; /* none: this agent. Only the issuer's operator may name another */
     bool read, write;
     uint64_t life_s;
+    const char *surfaces; /* in place of `read`: as in struct mk_claims; may be NULL */
 };
 /** Appends pc(Ticket) to out. The ACL judges this agent by the tickets and the quote that it shows.
  * MK_EINVALID: there is no scope, or the life is 0 or over MK_TICKET_DAYS_MAX. */
@@ -48,7 +49,7 @@ uint64_t mk_ticket_renewal_s(const struct mk_claims *c);
 int mk_issuer_revoke_wait(struct mk_network *n, struct mk_buf *out, const struct mk_id *root,
                           const struct mk_jtis *jtis, uint32_t timeout_ms, struct mk_fault *reterr);
 
-/** What a signer records of a ticket before it signs. */
+/** What a signer records of a ticket before it signs. A list of surfaces is not recorded. */
 #define MK_ISSUED_TABLE(F, S)            \
     F(S, mk_b16, jti)                    \
     F(S, mk_peer, sub)                   \

@@ -21,7 +21,11 @@ struct mk_bearer {
     struct mk_peer peer;
     const struct mk_bytes *tickets; /* each pc(Ticket) */
     size_t n_tickets;
+    /** For MK_SCOPE_READ: the one surface that it asks for, or MK_SOME_SURFACE. NULL: all, as for a
+     * query, to which a ticket that lists surfaces does not admit. */
+    const char *surface;
 };
+#define MK_SOME_SURFACE ""
 
 /** Looks up the roster of an issuer's root for an epoch. Returns NULL when it is not known ("issuer
  * unknown"); lent for the evaluation. */
@@ -114,6 +118,9 @@ bool mk_gate_prepare(const struct mk_gate *g, const struct mk_peer *peer, enum m
 #define MK_TICKET_MAX 8192u /* bytes of pc(Ticket) */
 #define MK_TICKETS_MAX 8u   /* that a bearer may show */
 #define MK_TICKET_DAYS_MAX 90u
+#define MK_TICKET_SURFACES_MAX                                        \
+    255u /* bytes of the names that a scope lists, and spaces between \
+          */
 
 struct mk_claims {
     struct mk_id iss; /* the issuer's TICKETS_ROOT */
@@ -122,7 +129,16 @@ struct mk_claims {
     bool read, write;
     uint64_t iat, nbf, exp; /* unix seconds */
     uint8_t jti[16];
+    char surfaces[MK_TICKET_SURFACES_MAX + 1]; /* without `read`: those that it may read, "a b" */
 };
+
+/** A scope is "read", "write" or "read write". In place of "read" it may list surfaces, as in
+ * "read:refunds read:pool". Their names are printable ASCII without space, quote or backslash.
+ * _parse sets read, write and surfaces; MK_EMALFORMED. _format appends that text. */
+int mk_scope_parse(struct mk_claims *io, struct mk_str text, struct mk_fault *reterr);
+void mk_scope_format(const struct mk_claims *c, struct mk_buf *out);
+/** May the bearer read this surface, which is as in struct mk_bearer? */
+bool mk_scope_reads(const struct mk_claims *c, const char *surface);
 
 /** Formats claims as JSON in canonical key order, and parses them strictly (all keys required, no
  * others, exp - iat at most 90 days). */
@@ -138,7 +154,8 @@ int mk_ticket_build(struct mk_buf *out, const struct mk_id *root, uint64_t epoch
                     struct mk_fault *reterr);
 
 /** Checks all of a ticket: class, decoding, epoch's roster, majority of valid signatures, iss, aud,
- * sub, times, scope. 0 and the claims, or MK_EREFUSED with the reason. */
+ * sub, times, scope. 0 and the claims, or MK_EREFUSED with the reason. MK_SCOPE_READ asks for
+ * every surface, and MK_SCOPE_HOST for no scope. */
 int mk_ticket_check(struct mk_claims *ret, struct mk_bytes ticket, struct mk_issuers *issuers,
                     const struct mk_id *root, const struct mk_id *aud, const struct mk_peer *sub,
                     enum mk_scope scope, uint64_t now_ms, struct mk_fault *reterr);

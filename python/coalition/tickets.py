@@ -20,11 +20,12 @@ def request(agent: Agent, path: Path, component: str, *, scope: str = 'read writ
             expect: Optional[str] = None, timeout: float = 10) -> bytes:
     """A ticket that admits this agent to a component: a module, a role or a stable id.
 
+    In place of read, the scope may list surfaces: 'read:refunds read:pool'.
     path and expect are as in Agent.bind_file(). Refused gives a signer's reason.
     """
-    if scope not in ('read', 'write', 'read write'):
+    if scope not in ('read', 'write', 'read write') and not scope.startswith('read:'):
         raise ValueError(f'request(): scope: "read", "write" or "read write", not "{scope}"')
     out = Bytes()
     check(library.ticket_request, agent.handle, text(os.fspath(path)), text(expect), text(component),
-          'read' in scope, 'write' in scope, whole('request', 'seconds', seconds), milliseconds(timeout), byref(out))
+          text(scope), whole('request', 'seconds', seconds), milliseconds(timeout), byref(out))
     return out.take()

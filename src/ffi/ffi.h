@@ -119,7 +119,7 @@ MKF int mkf_atlas_directory_check(const char *json, size_t n, const char *path,
                                   struct mkf_bytes *ret, char *err);
 /** A ticket for the agent from the running issuer of the coalition file at path. */
 MKF int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect,
-                           const char *component, bool read, bool write, uint64_t life_s,
+                           const char *component, const char *scope, uint64_t life_s,
                            uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
 
 /* --- the Compute module (compute.c); the agent's key signs ------------------------------------ */

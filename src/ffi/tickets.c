@@ -30,14 +30,20 @@ static int tickets_address(struct mkf_agent *a, struct mk_ticket_request *io,
 }
 
 int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect,
-                       const char *component, bool read, bool write, uint64_t life_s,
+                       const char *component, const char *scope, uint64_t life_s,
                        uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
 {
-    struct mk_ticket_request r = {.read = read, .write = write, .life_s = life_s};
+    struct mk_ticket_request r = {.life_s = life_s};
     struct coa_coalition_file file;
+    struct mk_claims c = {0};
     int rv = mkf_file_open(&file, path, expect, err);
 
     mk_buf_clear(&a->lent);
+    if (rv == 0)
+        rv = mk_scope_parse(&c, mk_str_of(scope), mkf_fault(err));
+    r.read = c.read;
+    r.write = c.write;
+    r.surfaces = c.surfaces;
     if (rv == 0)
         rv = tickets_address(a, &r, &file, component, mkf_fault(err));
     if (rv == 0)

@@ -127,7 +127,7 @@ static void serve_keep_bearer(struct mk_serve_reader *r, const struct mk_peer *p
 
     mk_arena_done(&r->tickets_mem);
     v = mk_tickets_copy(tickets->v, tickets->n, &r->tickets_mem);
-    r->bearer = (struct mk_bearer){.peer = *peer, .tickets = v, .n_tickets = tickets->n};
+    r->bearer = (struct mk_bearer){*peer, v, tickets->n, r->bearer.surface};
 }
 
 void mk_serve_retake(struct mk_serve *s, const struct mk_peer *peer,
@@ -177,12 +177,21 @@ static unsigned serve_check_hello(struct mk_serve *s, const struct mk_surface_he
     return 0;
 }
 
+/* A bearer that may read something is told later why there is no such surface. */
+static const char *serve_name_of(struct mk_serve *s, const struct mk_id *surface)
+{
+    struct mk_surfaces *surfaces = s->host->surfaces(s->host);
+    const struct mk_surface *found = surfaces != NULL ? mk_surfaces_find(surfaces, surface) : NULL;
+
+    return found != NULL ? found->spec->name : MK_SOME_SURFACE;
+}
+
 unsigned mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
                          const struct mk_surface_hello *hello, char detail[MK_REASON_MAX])
 {
     const struct mk_peer *peer = mk_link_peer(c->link);
-    struct mk_bearer bearer = {
-        .peer = *peer, .tickets = hello->tickets.v, .n_tickets = hello->tickets.n};
+    struct mk_bearer bearer = {*peer, hello->tickets.v, hello->tickets.n,
+                               serve_name_of(s, &hello->surface)};
     struct mk_serve_reader *r;
     struct mk_verdict verdict;
     unsigned surface = 0, close;
@@ -207,6 +216,7 @@ unsigned mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
     r->from = hello->from;
     r->epoch = hello->epoch;
     r->expires_ms = verdict.expires_ms;
+    r->bearer.surface = bearer.surface; /* of a spec, which outlives the readers */
     serve_keep_bearer(r, peer, &hello->tickets);
     c->cbs = &mk_serve_reader_cbs;
     c->owner = r;

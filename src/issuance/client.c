@@ -7,6 +7,7 @@
 #include <mosaik/wallet.h>
 
 #include <stdlib.h>
+#include <stdio.h>
 #include <string.h>
 
 #define DAY_S 86400u
@@ -68,6 +69,11 @@ uint64_t mk_ticket_renewal_s(const struct mk_claims *c)
     return c->exp - (c->exp - c->iat) / 3;
 }
 
+static const char *client_surfaces(const struct mk_ticket_request *r)
+{
+    return r->surfaces != NULL ? r->surfaces : "";
+}
+
 static void client_claims(struct mk_buf *out, struct mk_network *n,
                           const struct mk_ticket_request *r, const struct mk_b16 *nonce)
 {
@@ -83,6 +89,7 @@ static void client_claims(struct mk_buf *out, struct mk_network *n,
     struct mk_b16 jti = mk_issuer_jti(&c.sub, nonce);
 
     memcpy(c.jti, jti.b, sizeof c.jti);
+    snprintf(c.surfaces, sizeof c.surfaces, "%s", client_surfaces(r));
     mk_claims_format(&c, out);
 }
 
@@ -98,7 +105,9 @@ int mk_issuer_request_wait(struct mk_network *n, struct mk_buf *out,
     struct client c;
     int rv;
 
-    if (!(r->read || r->write) || r->life_s == 0 || r->life_s > MK_TICKET_DAYS_MAX * DAY_S)
+    if (!(r->read || r->write || *client_surfaces(r) != '\0') ||
+        strlen(client_surfaces(r)) > MK_TICKET_SURFACES_MAX || r->life_s == 0 ||
+        r->life_s > MK_TICKET_DAYS_MAX * DAY_S)
         return mk_fault(reterr, MK_EINVALID, "a ticket needs a scope, and a life of 1 s to %u days",
                         MK_TICKET_DAYS_MAX);
     rv = client_open(&c, n, &r->root, timeout_ms, reterr);

@@ -14,25 +14,18 @@
 static const char *const claim_keys[] = {"aud", "exp", "iat", "iss", "jti", "nbf", "scope", "sub"};
 #define CLAIM_KEYS MK_COUNT(claim_keys)
 
-static const char *claims_scope(const struct mk_claims *c)
-{
-    MK_ASSERT(c->read || c->write);
-    if (c->read && c->write)
-        return "read write";
-    return c->read ? "read" : "write";
-}
-
 void mk_claims_format(const struct mk_claims *c, struct mk_buf *out)
 {
     char jti[33];
 
+    MK_ASSERT(c->read || c->write || c->surfaces[0] != '\0');
     mk_hex(jti, c->jti, sizeof c->jti);
     mk_buf_printf(out,
                   "{\"aud\":\"%s\",\"exp\":%" PRIu64 ",\"iat\":%" PRIu64
-                  ",\"iss\":\"%s\",\"jti\":\"%s\",\"nbf\":%" PRIu64
-                  ",\"scope\":\"%s\",\"sub\":\"%s\"}",
-                  MK_HEX(&c->aud), c->exp, c->iat, MK_HEX(&c->iss), jti, c->nbf, claims_scope(c),
-                  MK_HEX(&c->sub));
+                  ",\"iss\":\"%s\",\"jti\":\"%s\",\"nbf\":%" PRIu64 ",\"scope\":\"",
+                  MK_HEX(&c->aud), c->exp, c->iat, MK_HEX(&c->iss), jti, c->nbf);
+    mk_scope_format(c, out);
+    mk_buf_printf(out, "\",\"sub\":\"%s\"}", MK_HEX(&c->sub));
 }
 
 /* Names the first key that is not one of ours. */
@@ -70,13 +63,7 @@ static int claims_read_scope(struct mk_claims *c, const json_t *o, struct mk_fau
     struct mk_str s;
     int rv = mk_json_str(&s, o, "scope", reterr);
 
-    if (rv != 0)
-        return rv;
-    c->read = mk_str_is(s, "read") || mk_str_is(s, "read write");
-    c->write = mk_str_is(s, "write") || mk_str_is(s, "read write");
-    if (!c->read && !c->write)
-        return mk_fault(reterr, MK_EMALFORMED, "scope is not read, write or read write");
-    return 0;
+    return rv != 0 ? rv : mk_scope_parse(c, s, reterr);
 }
 
 /* The times must make sense together, whatever the time is now. */

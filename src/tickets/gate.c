@@ -78,6 +78,21 @@ static void gate_not_before(struct gate_case *c, struct mk_bytes ticket)
     mk_arena_done(&arena);
 }
 
+/* mk_ticket_check(), which knows of no surface that the bearer asks for. */
+static int gate_ticket(const struct gate_case *c, struct mk_claims *ret, struct mk_bytes ticket,
+                       const struct mk_id *root, struct mk_fault *reterr)
+{
+    const bool reads = c->scope == MK_SCOPE_READ;
+    int rv = mk_ticket_check(ret, ticket, c->gate->issuers, root, &c->gate->stable_id,
+                             &c->bearer->peer, reads ? MK_SCOPE_HOST : c->scope, c->now_ms, reterr);
+
+    if (rv != 0 || !reads || mk_scope_reads(ret, c->bearer->surface))
+        return rv;
+    if (ret->surfaces[0] == '\0')
+        return mk_fault(reterr, MK_EREFUSED, "its scope does not include read");
+    return mk_fault(reterr, MK_EREFUSED, "its scope reads only these surfaces: %s", ret->surfaces);
+}
+
 /* Any ticket that is good for this root; *end is raised to its end. Of several
  * refusals the one about a ticket of the right issuer is reported, and of those one for this
  * component. */
@@ -94,9 +109,8 @@ static int gate_issuer(struct gate_case *c, const struct mk_id *root, uint64_t *
         const bool for_us =
             own && mk_ticket_claims(&claims, ticket) && mk_id_eq(&claims.aud, &c->gate->stable_id);
 
-        if (mk_ticket_check(&claims, ticket, c->gate->issuers, root, &c->gate->stable_id,
-                            &c->bearer->peer, c->scope, c->now_ms,
-                            for_us || (!judged_audience && (own || !judged_own)) ? reterr : NULL) ==
+        if (gate_ticket(c, &claims, ticket, root,
+                        for_us || (!judged_audience && (own || !judged_own)) ? reterr : NULL) ==
             0) {
             *end = !admitted || claims.exp * 1000 > *end ? claims.exp * 1000 : *end;
             admitted = true;

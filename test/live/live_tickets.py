@@ -56,6 +56,19 @@ def told(up, folder):
         assert surface['read'] == 'admitted' and surface['write'].startswith(wanted), (scope, surface)
 
 
+def surfaces(up, folder):
+    """a scope that lists surfaces admits to those alone, also from the running signers"""
+    read = ('collection', 'list', up.file, 'atlas', 'map', 'cards', '--timeout', '30')
+    good, bad = (Bearer(up, folder, 'l' + s, '--scope', f'read:pool read:{s}') for s in ('cards', 'refunds'))
+    assert good.claims['scope'] == 'read:pool read:cards', good.claims
+    checked(*read, '--key', good.key, '--ticket', good.ticket)
+    status, _, err = run(*read, '--key', bad.key, '--ticket', bad.ticket)
+    assert status == 1 and CLAUSE + 'its scope reads only these surfaces: pool refunds' in err, (status, err)
+    checked('tickets', 'request', up.file, '--key', bad.key, '--aud', 'atlas', '--scope', 'read:cards', '-o', bad.ticket)
+    assert 'scope  read:cards\n' in checked('tickets', 'show', bad.ticket, '--issuer', up.file)
+    checked(*read, '--key', bad.key, '--ticket', bad.ticket)
+
+
 def bound(up, bearer):
     """What `bind` says of the cards; the cards are Atlas's one surface."""
     _, out, _ = run('bind', up.file, '--write', '--key', bearer.key, '--ticket', bearer.ticket,
@@ -171,4 +184,4 @@ def ended(up, folder):
     until(lambda: whole(up), 'the member to be bound again')
 
 
-play_on_up((admitted, told, revoked, grows, outlives, renewed, ended), lambda up, folder: (up, folder), gated_file)
+play_on_up((admitted, told, surfaces, revoked, grows, outlives, renewed, ended), lambda up, folder: (up, folder), gated_file)

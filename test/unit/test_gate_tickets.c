@@ -154,6 +154,37 @@ static void test_refused_scope_of_a_reader(void **state)
     admitted(s, MK_SCOPE_READ, (NOW_S + HOUR) * 1000);
 }
 
+static bool may_read(struct scene *s, const char *surface)
+{
+    const struct mk_bearer bearer = {s->bearer_key.peer, s->shown, s->n_tickets, surface};
+
+    mk_gate_judge(&s->gate, &s->verdict, &bearer, MK_SCOPE_READ, NOW_MS);
+    return s->verdict.admitted;
+}
+
+static void test_a_scope_of_surfaces(void **state)
+{
+    static const char *const bad[] = {"read:",       "read read:a",
+                                      "read:a read", "write read:a",
+                                      "read:a ",     "read:a  write",
+                                      "read:a\"",    "write write",
+                                      " ",           ""};
+    struct scene *s = *state;
+    struct mk_claims c = claims_for(s);
+
+    for (size_t i = 0; i < MK_COUNT(bad); i++)
+        assert_int_equal(mk_scope_parse(&c, mk_str_of(bad[i]), NULL), MK_EMALFORMED);
+    clause(s, (struct mk_acl_clause){.tag = mk_acl_clause_GateReaders});
+    clause(s, own_issuer());
+    assert_int_equal(mk_scope_parse(&c, MK_STR("read:refunds read:EUR/USD"), NULL), 0);
+    issue(s, &c, (struct forge){0});
+    assert_true(may_read(s, "refunds") && may_read(s, "EUR/USD") && may_read(s, MK_SOME_SURFACE));
+    assert_false(may_read(s, "refund") || may_read(s, NULL) || may_read(s, "attestations"));
+    refused_now(s, 1, "RecogniseOwnIssuer", "only these surfaces: refunds EUR/USD");
+    judge_at(s, MK_SCOPE_WRITE, NOW_MS);
+    refused_now(s, 1, "RecogniseOwnIssuer", "does not include write");
+}
+
 static void test_refused_times(void **state)
 {
     struct scene *s = *state;
@@ -365,6 +396,7 @@ int main(void)
         SCENE(test_refused_epochs),
         SCENE(test_refused_claims),
         SCENE(test_refused_scope_of_a_reader),
+        SCENE(test_a_scope_of_surfaces),
         SCENE(test_refused_times),
         SCENE(test_refused_foreign_class),
         SCENE(test_refused_sizes),

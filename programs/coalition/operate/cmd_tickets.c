@@ -83,7 +83,9 @@ static void tickets_parse(struct input *in, int argc, char **argv)
         {"aud", 'a', "ID",
          "issue, request: a component of FILE by role, name or kind, or any stable id",
          .text = &in->aud},
-        {"scope", 'c', "SCOPE", "issue, request: read, write, or \"read write\" (default)",
+        {"scope", 'c', "SCOPE",
+         "issue, request: read, write, or \"read write\" (default); in place of read, read:SURFACE "
+         "for each surface",
          .text = &in->scope},
         {"days", 'd', "N", "issue, request: the lifetime, 1 to 90 days (default: 30)",
          .number = &in->days, .min = 1, .max = MK_TICKET_DAYS_MAX},
@@ -143,8 +145,7 @@ static int tickets_judge(const struct issuer *i, struct mk_bytes ticket, const s
 
     if (rv == 0)
         rv = mk_ticket_check(&again, ticket, mk_issuer_book_issuers(book), &i->ids.tickets_root,
-                             &c->aud, &c->sub, c->read ? MK_SCOPE_READ : MK_SCOPE_WRITE,
-                             now_s * 1000, reterr);
+                             &c->aud, &c->sub, MK_SCOPE_HOST, now_s * 1000, reterr);
     mk_issuer_book_free(book);
     return rv;
 }
@@ -153,13 +154,11 @@ static int tickets_judge(const struct issuer *i, struct mk_bytes ticket, const s
 
 static int tickets_take_scope(struct mk_claims *c, const char *scope)
 {
-    if (scope == NULL)
-        scope = "read write";
-    c->read = strcmp(scope, "read") == 0 || strcmp(scope, "read write") == 0;
-    c->write = strcmp(scope, "write") == 0 || strcmp(scope, "read write") == 0;
-    if (c->read || c->write)
+    if (mk_scope_parse(c, mk_str_of(scope != NULL ? scope : "read write"), NULL) == 0)
         return 0;
-    return complain(STATUS_USAGE, "--scope is \"%s\"; it must be read, write or \"read write\"",
+    return complain(STATUS_USAGE,
+                    "--scope is \"%s\"; it must be read, write or \"read write\", or list surfaces "
+                    "as in \"read:refunds read:pool\"",
                     scope);
 }
 
@@ -231,13 +230,15 @@ static json_t *tickets_json_claims(const struct mk_claims *c)
 
 static void tickets_print_claims(const struct mk_claims *c)
 {
+    struct mk_buf scope = {0};
     char hex[MK_ID_HEX];
 
     printf("iss    %s\n", mk_id_hex(&c->iss, hex));
     printf("sub    %s\n", mk_peer_hex(&c->sub, hex));
     printf("aud    %s\n", mk_id_hex(&c->aud, hex));
-    printf("scope  %s%s%s\n", c->read ? "read" : "", c->read && c->write ? " " : "",
-           c->write ? "write" : "");
+    mk_scope_format(c, &scope);
+    printf("scope  %s\n", mk_buf_text(&scope));
+    mk_buf_done(&scope);
     printf("iat    %llu\nnbf    %llu\nexp    %llu\n", (unsigned long long)c->iat,
            (unsigned long long)c->nbf, (unsigned long long)c->exp);
     mk_hex(hex, c->jti, sizeof c->jti);
@@ -287,7 +288,8 @@ static int tickets_request(const struct input *in, const struct issuer *i)
     struct mk_buf ticket = {0};
     struct mk_claims c = {0};
     int status = tickets_take_claims(&c, in, i);
-    const struct mk_ticket_request r = {c.iss, c.aud, in->bearer, c.read, c.write, c.exp - c.iat};
+    const struct mk_ticket_request r = {c.iss,   c.aud,         in->bearer, c.read,
+                                        c.write, c.exp - c.iat, c.surfaces};
 
     if (status == 0)
         status = remote_request(&ticket, in->file, &in->reach, &r);

@@ -58,7 +58,8 @@ static int remote_records(struct agent *a, struct mk_issued_list *ret, const str
 static void remote_print_record(struct agent *a, const struct mk_issued *r)
 {
     char jti[MK_ID_HEX], hex[MK_ID_HEX], until[MK_DATE_TEXT];
-    const char *scope = !r->write ? "read" : r->read ? "read write" : "write";
+    const char *scope =
+        r->read ? (r->write ? "read write" : "read") : (r->write ? "write" : "surfaces");
     struct mk_str aud = mk_str_of(mk_id_hex(&r->aud, hex));
     struct mk_arena arena = {0};
     struct coa_component c;
@@ -155,8 +156,12 @@ int remote_renew(struct mk_network *net, const char *path, uint64_t *io_retry_s,
 
     if (now_s >= *io_retry_s && read_file(path, &ticket, NULL) == 0 &&
         mk_ticket_claims(&c, mk_buf_bytes(&ticket)) && now_s >= mk_ticket_renewal_s(&c)) {
-        const struct mk_ticket_request r = {
-            .root = c.iss, .aud = c.aud, .read = c.read, .write = c.write, .life_s = c.exp - c.iat};
+        const struct mk_ticket_request r = {.root = c.iss,
+                                            .aud = c.aud,
+                                            .read = c.read,
+                                            .write = c.write,
+                                            .life_s = c.exp - c.iat,
+                                            .surfaces = c.surfaces};
         uint64_t pause_s = r.life_s / RETRY_PART;
 
         mk_buf_clear(&ticket);

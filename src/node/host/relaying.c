@@ -86,7 +86,7 @@ static enum mk_relay_verdict relaying_judge(void *arg, const struct mk_peer *ask
     if (members == 1 && x->acl == NULL)
         return MK_RELAY_GUEST;
     if (mk_decode(&tickets, &mk_wire_tickets_type, credentials, &arena, NULL) == 0) {
-        struct mk_bearer b = {*asker, tickets.v, tickets.n};
+        struct mk_bearer b = {*asker, tickets.v, tickets.n, MK_SOME_SURFACE};
 
         if (x->acl != NULL)
             relaying_ask_acl(x, &v, &b);
