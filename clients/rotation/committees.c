@@ -3,6 +3,8 @@
 #include "rotation/internal.h"
 #include "web/json.h"
 
+#include <mosaik/handover.h>
+
 #include <mosaik/clock.h>
 #include <mosaik/evidence.h>
 
@@ -161,6 +163,8 @@ int rotation_bind_module(struct rotation *r, const struct rotation_side *of,
 
 /* --- markers ---------------------------------------------------------------------------------- */
 
+#define NO_MEMBER "no member that runs this file's deployment answers; check `coalition status`"
+
 struct marking {
     const struct mk_retirement_marker *marker;
     const struct mk_signers *by;
@@ -207,12 +211,30 @@ int rotation_commit_marker(const struct rotation_options *o, bool *ret_changed,
     struct marking m = {marker, by};
     int rv;
 
-    mk_fault(reterr, 0,
-             "no member that runs this file's deployment answers; check `coalition status`");
+    mk_fault(reterr, 0, NO_MEMBER);
     rv = rotation_await(&r, of, committees_mark, &m);
     if (rv == 0)
         *ret_changed = m.changed;
     return rv;
+}
+
+static int committees_hand_over(struct rotation *r, const struct rotation_view *v, void *handover)
+{
+    int rv = v->best.n == 0
+                 ? MK_ETIMEDOUT
+                 : mk_node_hand_over(r->o->network, v->best, handover, v->left_ms, r->fault);
+
+    return rv == MK_ENOTLEADER || rv == MK_EUNREACHABLE ? MK_ETIMEDOUT : rv;
+}
+
+int rotation_commit_handover(const struct rotation_options *o, const struct mk_reference *of,
+                             const struct mk_handover *h, struct mk_fault *reterr)
+{
+    struct rotation r = {o, reterr};
+    struct mk_handover copy = *h;
+
+    mk_fault(reterr, 0, NO_MEMBER);
+    return rotation_await(&r, of, committees_hand_over, &copy);
 }
 
 struct finding {

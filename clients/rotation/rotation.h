@@ -75,6 +75,10 @@ int rotation_run(const struct rotation_options *o, struct mk_fault *reterr);
 int rotation_commit_marker(const struct rotation_options *o, bool *ret_changed,
                            const struct mk_reference *of, const struct mk_retirement_marker *marker,
                            const struct mk_signers *by, struct mk_fault *reterr);
+struct mk_handover;
+/** The same for mk_node_hand_over(). */
+int rotation_commit_handover(const struct rotation_options *o, const struct mk_reference *of,
+                             const struct mk_handover *h, struct mk_fault *reterr);
 /** Records a committed marker of a component of `before` in its Chronicle and on its Atlas card,
  * once. Besides the above it uses keys and report. MK_ENOTFOUND: it is no member or module. */
 int rotation_record_marker(const struct rotation_options *o, const struct mk_id *stable_id,

@@ -6,6 +6,8 @@
 #include "atlas/atlas.h"
 #include "atlas/internal.h"
 
+#include <mosaik/handover.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -161,6 +163,7 @@ static int atlas_apply(struct mk_machine *machine, struct mk_apply *ap, struct m
 
     if (c == NULL)
         return MK_EREFUSED;
+    a->default_operator = mk_apply_operator(ap);
     if (c->tag == atlas_command_Publish)
         return atlas_publish(a, ap, &c->u.publish);
     if (c->tag == atlas_command_SetOperator)

@@ -4,6 +4,8 @@
  * deployment. Otherwise two keys of one owner could sell coupons to each other. */
 #include "broker/state.h"
 
+#include <mosaik/handover.h>
+
 static struct broker_purchase *sales_find(const struct broker_machine *m, const struct mk_id *lot,
                                           const struct mk_peer *buyer)
 {
@@ -19,10 +21,9 @@ bool broker_sells(const struct market_posted *lot, const struct mk_peer *operato
 
 static bool sales_is_ours(const struct mk_apply *a, const struct market_posted *p)
 {
-    const struct mk_founding *f = mk_apply_founding(a);
+    const struct mk_opt_peer present = mk_apply_operator(a);
 
-    return f != NULL && f->default_operator.some &&
-           broker_sells(p, &f->default_operator.v, mk_apply_deployment(a));
+    return present.some && broker_sells(p, &present.v, mk_apply_deployment(a));
 }
 
 static void sales_cleared(struct broker_machine *m, const struct mk_id *lot,

@@ -5,6 +5,8 @@
 #include "compute/state.h"
 #include "almanac/almanac.h"
 
+#include <mosaik/handover.h>
+
 #include <mosaik/deployment.h>
 #include <mosaik/distrust.h>
 #include <mosaik/proof.h>
@@ -211,7 +213,7 @@ static bool machine_may_deregister(const struct compute *c, const struct mk_appl
                                    const struct compute_deregister *d,
                                    const struct mk_peer *provider)
 {
-    const struct mk_opt_peer *operator_ = &mk_apply_founding(a)->default_operator;
+    const struct mk_opt_peer present = mk_apply_operator(a), *operator_ = &present;
     const struct mk_id *module_id = mk_apply_deployment(a);
 
     return mk_verify_value(&compute_deregister_type, d, COMPUTE_DEREGISTER_TAG, module_id,

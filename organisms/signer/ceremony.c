@@ -4,6 +4,8 @@
  * a complaint or ten silent minutes end the attempt, and the shares before it stay in force. */
 #include "signer/machine.h"
 
+#include <mosaik/handover.h>
+
 #define CEREMONY_STEP_MS 600000u
 
 static const char ceremony_untimely[] = "attempt: the ceremony does not wait for this word";
@@ -393,7 +395,7 @@ const char *signer_ceremony_open(struct signer_machine *m, const struct mk_peer 
  */
 static bool ceremony_may_name_source(const struct signer_machine *m)
 {
-    const struct mk_opt_peer *operator_ = &mk_apply_founding(m->apply)->default_operator;
+    const struct mk_opt_peer present = mk_apply_operator(m->apply), *operator_ = &present;
     const struct mk_peer *sender = mk_apply_sender(m->apply);
 
     return sender != NULL && ((operator_->some && mk_peer_eq(&operator_->v, sender)) ||

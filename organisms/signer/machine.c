@@ -4,6 +4,8 @@
  */
 #include "signer/machine.h"
 
+#include <mosaik/handover.h>
+
 #include <string.h>
 
 const struct signer_record *signer_record_of(const struct signer_machine *m, enum signer_role role)
@@ -100,7 +102,7 @@ static const char *machine_apply_order(struct signer_machine *m, const struct si
 
 static const char *machine_order(struct signer_machine *m, const struct signer_signed_order *o)
 {
-    const struct mk_opt_peer *operator_ = &mk_apply_founding(m->apply)->default_operator;
+    const struct mk_opt_peer present = mk_apply_operator(m->apply), *operator_ = &present;
     struct mk_buf text = {0};
     const char *rule;
 

@@ -30,6 +30,7 @@ static const struct command commands[] = {
     {"status", "print the status of committees and nodes", cmd_status},
     {"committee", "show a committee's health; change its leader or roster", cmd_committee},
     {"conflicts", "fetch the evidence of two histories, or set it aside", cmd_conflicts},
+    {"handover", "pass a component to another operator's key", cmd_handover},
     {"retire", "end a component's deployment for good", cmd_retire},
     {"bind", "bind as an integrator, and print what was admitted", cmd_bind},
     {"stream", "follow or publish a stream", cmd_stream},

@@ -17,6 +17,7 @@ coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c', 
 coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'operate/backup_manifest.c',
   'operate/backup_node.c', 'operate/check_states.c', 'operate/cmd_backup.c', 'operate/cmd_committee.c', 'operate/committee_print.c',
   'operate/owners.c', 'operate/removal.c',
+  'operate/cmd_handover.c',
   'operate/cmd_restore.c', 'operate/cmd_retire.c', 'operate/cmd_rotate.c', 'operate/cmd_status.c',
   'operate/cmd_tickets.c', 'operate/issuer.c', 'operate/issuer_remote.c', 'operate/recover.c',
   'operate/restore_survey.c', 'operate/revoke.c', 'operate/status_driver.c', 'operate/status_print.c')

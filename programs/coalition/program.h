@@ -55,6 +55,7 @@ int cmd_page(int argc, char **argv);
 int cmd_status(int argc, char **argv);
 int cmd_committee(int argc, char **argv);
 int cmd_conflicts(int argc, char **argv);
+int cmd_handover(int argc, char **argv);
 int cmd_retire(int argc, char **argv);
 int cmd_bind(int argc, char **argv);
 int cmd_stream(int argc, char **argv);

@@ -20,7 +20,7 @@
  *   3  the machine of collections takes transactions and leases, and keeps a version for each key;
  *      Retire: the marker on every surface; sessions outlast a rest that ends in several steps
  *   4  Revise: a machine gains rules and surfaces (state/revision.h); links tell of progress;
- *      credit grows, and snapshots have a conversation of their own */
+ *      credit grows, and snapshots have a conversation of their own; Handover */
 #ifndef BASE_PROTOCOL_H
 #define BASE_PROTOCOL_H
 
@@ -37,6 +37,7 @@
 #define MK_PROTOCOL_REVISIONS 4u
 #define MK_PROTOCOL_PROGRESS 4u
 #define MK_PROTOCOL_TRUST 4u
+#define MK_PROTOCOL_HANDOVER 4u
 #define MK_PROTOCOL_BULK 4u
 #define MK_PROTOCOL_RELAY 4u /* and call backs */
 

@@ -5,7 +5,7 @@
  * next. */
 #include "discovery/discovery_int.h"
 
-#include <mosaik/deployment.h>
+#include <mosaik/handover.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -354,6 +354,26 @@ int mk_discovery_deployment(struct mk_discovery *d, struct mk_deployment *ret,
         return MK_ECONFLICT;
     *ret = *(const struct mk_deployment *)mk_record_value(r);
     return 0;
+}
+
+int mk_discovery_operator(struct mk_discovery *d, struct mk_peer *io, const struct mk_id *stable_id)
+{
+    const struct mk_id id = mk_handover_id(stable_id);
+
+    for (unsigned i = 0; i <= MK_HANDOVERS_MAX; i++) {
+        const struct mk_record_key key = mk_record_deployment_key(&id, io);
+        struct mk_record *r = mk_catalog_find(&d->table, &key);
+        const struct mk_peer *next;
+
+        discovery_interest(d, &key);
+        if (r == NULL)
+            return 0;
+        next = mk_handover_next(mk_record_value(r), stable_id);
+        if (next == NULL || r->rival.n > 0)
+            break;
+        *io = *next;
+    }
+    return MK_ECONFLICT;
 }
 
 int mk_discovery_conflict(struct mk_discovery *d, struct mk_bytes ret[2],

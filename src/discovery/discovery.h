@@ -203,6 +203,10 @@ int mk_discovery_entry(struct mk_discovery *d, struct mk_peer_entry *ret,
  * table is full. MK_ENOTFOUND; MK_ECONFLICT. */
 int mk_discovery_deployment(struct mk_discovery *d, struct mk_deployment *ret,
                             const struct mk_id *stable_id, const struct mk_peer *operator_);
+/** Moves *io along the hand-overs of a stable id that are known (mosaik/handover.h), which are kept
+ * as above. MK_ECONFLICT: the key that it has come to signed two, or they do not end. */
+int mk_discovery_operator(struct mk_discovery *d, struct mk_peer *io,
+                          const struct mk_id *stable_id);
 /** After MK_ECONFLICT: the two records (pc bytes) of one version, lent until the loop is
  * entered again. MK_ENOTFOUND: there is no conflict. */
 int mk_discovery_conflict(struct mk_discovery *d, struct mk_bytes ret[2],

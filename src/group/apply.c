@@ -9,6 +9,7 @@
 #include "base/planted.h"
 #include "collections/versions.h"
 #include "group/group_int.h"
+#include "group/handover.h"
 #include "group/seals.h"
 #include "group/serve.h"
 #include "group/signed.h"
@@ -65,6 +66,8 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
     }
     if (a.kind == mk_logged_Genesis && !a.refused)
         mk_found_compare(g);
+    if (a.kind == mk_logged_Handover)
+        mk_group_note_operator(g);
     if (mk_state_tolerates_liars(g->st))
         mk_seals_applied(g, &a, e->blob->n);
     if (a.heads != 0)

@@ -1,6 +1,6 @@
 mosaik_src += files('conflicts.c', 'testimony.c')
 mosaik_src += files('admission.c', 'apply.c', 'beat.c', 'candidacy.c', 'course.c', 'drive.c',
-                    'epoch.c', 'exec.c', 'found.c', 'group.c', 'heads.c', 'hub.c', 'level.c',
+                    'epoch.c', 'exec.c', 'found.c', 'group.c', 'handover.c', 'heads.c', 'hub.c', 'level.c',
                     'life.c', 'lineage.c', 'marks.c', 'members.c', 'mend.c', 'operate.c',
                     'outbox.c', 'overdue.c', 'peers.c', 'pending.c', 'placement.c', 'query.c', 'quiet.c',
                     'recover.c', 'replica.c', 'reseat.c', 'revise.c',

@@ -168,10 +168,8 @@ void mk_operate_turn(struct mk_group *g)
 
 bool mk_group_obeys(const struct mk_group *g, const struct mk_peer *peer)
 {
-    const struct mk_founding *f = mk_state_founding(g->st);
-
     return mk_roster_has(&g->reseat.roster, peer) ||
-           (f != NULL && f->default_operator.some && mk_peer_eq(&f->default_operator.v, peer));
+           (mk_state_founding(g->st) != NULL && mk_group_is_operator(g, peer));
 }
 
 const struct mk_trust *mk_group_trust(const struct mk_group *g)

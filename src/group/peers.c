@@ -15,6 +15,7 @@
 #include "group/ask.h"
 #include "group/beat.h"
 #include "group/group_int.h"
+#include "group/handover.h"
 #include "group/seals.h"
 #include "group/signed.h"
 #include "group/written.h"
@@ -340,6 +341,10 @@ static void peers_dispatch(struct mk_member *m, const struct mk_member_message *
     case mk_member_message_Retire:
         if (mk_group_leads(g))
             mk_group_retire(g, &msg->u.retire, NULL); /* the requester watches the result */
+        break;
+    case mk_member_message_Handover:
+        if (mk_group_leads(g))
+            mk_group_hand_over(g, &msg->u.handover, NULL); /* the requester watches the result */
         break;
     case mk_member_message_Revisions:
         mk_revise_received(g, m, &msg->u.revisions);

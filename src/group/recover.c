@@ -14,6 +14,7 @@
  * stay silent until a quorum of others has sealed their return (rejoin.c), which too few are left
  * to do. So each of them verifies the signatures itself, and is freed by them. */
 #include "group/group_int.h"
+#include "group/handover.h"
 #include "group/seals.h"
 
 bool mk_group_has_log(const struct mk_group *g, uint64_t *ret_last_term)
@@ -29,11 +30,11 @@ bool mk_group_has_log(const struct mk_group *g, uint64_t *ret_last_term)
     return true;
 }
 
-/* The stored Founding counts: after a restart without a majority nothing is applied. */
 bool mk_group_is_operator(const struct mk_group *g, const struct mk_peer *peer)
 {
-    return g->found.known && g->found.founding.default_operator.some &&
-           mk_peer_eq(&g->found.founding.default_operator.v, peer);
+    const struct mk_opt_peer present = mk_group_operator(g);
+
+    return present.some && mk_peer_eq(&present.v, peer);
 }
 
 /* A peer of the newest roster that has no conversation with us; NULL: none. */

@@ -1,6 +1,7 @@
 /* snap_load.c - a snapshot's file becomes the member's state: at a start, and when one that was
  * fetched is installed (snap_fetch.c). */
 #include "group/group_int.h"
+#include "group/handover.h"
 #include "state/image.h"
 #include "store/snap_source.h"
 
@@ -53,6 +54,7 @@ int mk_snap_replace_state(struct mk_group *g, struct mk_filling *filling,
     mk_snap_loaded(g, meta->index, mk_snap_handle_get(meta, &info) ? info.size : 0);
     mk_reseat_applied(g);
     mk_found_compare(g);
+    mk_group_note_operator(g);
     return 0;
 }
 

@@ -168,7 +168,8 @@ MK_STRUCT_DECLARE(mk_testimony, MK_TESTIMONY_TABLE)
     F(S, Judge, 27, mk_admit_judge, judge)                \
     F(S, Judged, 28, mk_admit_judged, judged)             \
     F(S, Admit, 29, mk_admit, admit)                      \
-    F(S, Testimony, 30, mk_testimony, testimony)
+    F(S, Testimony, 30, mk_testimony, testimony)          \
+    F(S, Handover, 31, mk_handover, handover)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------
@@ -253,7 +254,8 @@ MK_STRUCT_DECLARE(mk_operate_remove, MK_OPERATE_REMOVE_TABLE)
     F(S, RecoverBy, 5, mk_operate_recover, recover_by)    \
     F(S, Evidence, 6, mk_operate_evidence, evidence)      \
     F(S, SetAside, 7, mk_operate_evidence, set_aside)     \
-    F(S, Remove, 8, mk_operate_remove, remove)
+    F(S, Remove, 8, mk_operate_remove, remove)            \
+    F(S, Handover, 9, mk_handover, handover) /* answered as Retire is */
 MK_ENUM_DECLARE(mk_operate, MK_OPERATE_TABLE)
 
 #endif /* GROUP_WIRE_H */

@@ -87,7 +87,9 @@ struct mk_bond {
     struct mk_network *network;
     struct mk_list node; /* of network->bonds */
     struct mk_reference reference;
-    struct mk_arena arena; /* of reference */
+    struct mk_arena arena;    /* of reference */
+    struct mk_peer operator_; /* the reference's, or the key that it has passed to */
+    bool superseded;          /* `version` is a former operator's */
 
     enum mk_bond_state state;
     int error;
@@ -166,6 +168,10 @@ struct mk_reader_memory *mk_bond_recall(struct mk_env *e, const struct mk_id *de
 struct mk_bond_floor mk_bond_recall_floor(struct mk_env *e, const struct mk_id *stable_id);
 void mk_bond_remember_floor(struct mk_env *e, const struct mk_id *stable_id,
                             const struct mk_bond_floor *floor);
+/** The last key that the reference's operator is known to have passed to, or else that one. */
+struct mk_peer mk_bond_recall_operator(struct mk_env *e, const struct mk_reference *r);
+void mk_bond_remember_operator(struct mk_env *e, const struct mk_reference *r,
+                               const struct mk_peer *present);
 uint64_t mk_bond_recall_version(struct mk_env *e, const struct mk_id *stable_id);
 void mk_bond_remember_version(struct mk_env *e, const struct mk_id *stable_id, uint64_t version);
 

@@ -25,13 +25,14 @@ struct mk_host {
     struct mk_driver *driver;
     struct mk_group *group;   /* NULL: it hosts a replica's driver, and is not of of->hosts */
     struct mk_mirror *mirror; /* NULL: it is a member's */
+    size_t n_handovers;       /* that were given to discovery */
     struct mk_countdown *countdown;
     struct mk_page_citations *citations; /* NULL: none yet (page_commits.c) */
     struct mk_group_watch watch;
     struct mk_signal signal;
     struct mk_arena arena; /* label, roster */
     struct mk_roster roster;
-    struct mk_bytes config; /* of mk_node_describe(), in the arena */
+    struct mk_bytes config;                    /* of mk_node_describe(), in the arena */
     struct mk_peer wanted[MK_HOST_WANTED_MAX]; /* members that we keep links to */
     size_t n_wanted;
     struct mk_net *inner; /* NULL: members speak where everybody does */

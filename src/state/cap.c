@@ -5,6 +5,7 @@
  * The rule and its refusals are replicated state, so changing them takes a revision of each machine
  * that calls mk_cap_admit(). */
 #include <mosaik/cap.h>
+#include <mosaik/handover.h>
 
 #include "base/assert.h"
 
@@ -76,10 +77,9 @@ struct mk_holders mk_cap_holders(const struct mk_cap *cap)
 
 bool mk_apply_is_operator(const struct mk_apply *a, const struct mk_peer *key)
 {
-    const struct mk_founding *f = mk_apply_founding(a);
+    const struct mk_opt_peer present = mk_apply_operator(a);
 
-    return key != NULL && f != NULL && f->default_operator.some &&
-           mk_peer_eq(&f->default_operator.v, key);
+    return key != NULL && present.some && mk_peer_eq(&present.v, key);
 }
 
 static bool cap_fits(uint64_t used, uint64_t more, uint64_t limit)

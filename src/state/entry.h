@@ -3,6 +3,7 @@
 #define STATE_ENTRY_H
 
 #include <mosaik/evidence.h>
+#include <mosaik/handover.h>
 #include <mosaik/machine.h>
 #include <mosaik/outcome.h>
 #include <mosaik/records.h>
@@ -113,7 +114,8 @@ MK_STRUCT_DECLARE(mk_admit, MK_ADMIT_TABLE)
     F(S, Revise, 9, mk_revise, revise)                \
     F(S, SignedSeat, 10, mk_signed_seat, signed_seat) \
     F(S, Write, 11, mk_signed_write, write)           \
-    F(S, Admit, 12, mk_admit, admit)
+    F(S, Admit, 12, mk_admit, admit)                  \
+    F(S, Handover, 13, mk_handover, handover)
 MK_ENUM_DECLARE(mk_logged, MK_LOGGED_TABLE)
 
 #endif

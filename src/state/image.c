@@ -22,6 +22,9 @@
 #define IMAGE_KEPT (256u << 10)        /* bytes of a first part that can be read again */
 /* Set in the protocol's word where a minority may lie. Trust and log hash follow the revisions. */
 #define IMAGE_SEALED (1u << 16)
+/* Set there once the operator has changed. The hand-overs follow the Founding. */
+#define IMAGE_HANDED (1u << 17)
+#define IMAGE_FLAGS ((uint64_t)IMAGE_SEALED | IMAGE_HANDED)
 #define IMAGE_SEALED_TAG "mosaik.state.sealed.v1"
 
 static void image_put_part(struct mk_buf *out, struct mk_bytes part)
@@ -43,7 +46,8 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
     bool sealed = mk_state_tolerates_liars(s);
 
     if (s->level > 1)
-        mk_buf_put_u64le(out, s->level | (sealed ? IMAGE_SEALED : 0));
+        mk_buf_put_u64le(out, s->level | (sealed ? IMAGE_SEALED : 0) |
+                                  (s->n_handovers > 0 ? IMAGE_HANDED : 0));
     mk_revisions_snapshot(s, out);
     if (sealed) {
         mk_buf_put_u8(out, s->trust.rule);
@@ -54,6 +58,12 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
     mk_buf_put_u64le(out, s->time_ms);
     mk_rosters_snapshot(s, out);
     image_put_part(out, s->founded ? mk_buf_bytes(&s->founding_pc) : MK_BYTES(NULL, 0));
+    if (s->n_handovers > 0) {
+        const struct mk_handovers all = mk_state_handovers(s);
+
+        mk_buf_put_u64le(out, mk_encoded_len(&mk_handovers_type, &all));
+        mk_encode(out, &mk_handovers_type, &all);
+    }
     mk_buf_put_u64le(out, mk_surfaces_live(&s->surfaces));
     for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
         mk_buf_put_u64le(out, s->surfaces.v[i].head_index);
@@ -302,7 +312,7 @@ static bool image_may_be_sealed(const struct mk_filling *f)
 static int image_check_revisions(const struct mk_filling *f, struct mk_fault *reterr)
 {
     struct mk_reader in;
-    uint64_t level = image_peek_level(f, &in) & ~(uint64_t)IMAGE_SEALED;
+    uint64_t level = image_peek_level(f, &in) & ~IMAGE_FLAGS;
 
     if (level < MK_PROTOCOL_REVISIONS || level > f->beside->newest)
         return 0;
@@ -406,14 +416,14 @@ struct heads {
 };
 
 /* Which protocol the image is of. */
-static int image_get_level(struct mk_state *s, struct mk_reader *in, bool leveled, bool *ret_sealed,
-                           struct mk_fault *reterr)
+static int image_get_level(struct mk_state *s, struct mk_reader *in, bool leveled,
+                           uint64_t *ret_flags, struct mk_fault *reterr)
 {
-    uint64_t word = leveled ? mk_read_u64le(in) : 1, level = word & ~(uint64_t)IMAGE_SEALED;
+    uint64_t word = leveled ? mk_read_u64le(in) : 1, level = word & ~IMAGE_FLAGS;
 
-    *ret_sealed = word != level;
+    *ret_flags = word & IMAGE_FLAGS;
     if (in->failed || level < (leveled ? 2 : 1) || level > UINT16_MAX ||
-        (*ret_sealed && level < MK_PROTOCOL_TRUST))
+        (*ret_flags != 0 && level < MK_PROTOCOL_TRUST))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: no protocol");
     if (level > s->newest)
         return mk_fault(reterr, MK_ENOTSUP,
@@ -424,10 +434,11 @@ static int image_get_level(struct mk_state *s, struct mk_reader *in, bool levele
     return 0;
 }
 
-static int image_get_scalars(struct mk_state *s, struct mk_reader *in, bool sealed,
+static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t flags,
                              struct heads *heads)
 {
-    struct mk_bytes founding;
+    const bool sealed = (flags & IMAGE_SEALED) != 0;
+    struct mk_bytes founding, handovers = {0};
 
     if (!sealed && mk_trust_tolerates_liars(&s->trust, s->first.epoch))
         return MK_EMALFORMED;
@@ -442,6 +453,10 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, bool seal
         return MK_EMALFORMED;
     founding = image_get_part(in);
     if (in->failed || (founding.n > 0 && mk_state_found(s, founding) != 0))
+        return MK_EMALFORMED;
+    if ((flags & IMAGE_HANDED) != 0 && (handovers = image_get_part(in)).n == 0)
+        return MK_EMALFORMED;
+    if (mk_handovers_restore(s, handovers) != 0)
         return MK_EMALFORMED;
     heads->n = mk_revision_surfaces(s->machine);
     if (mk_read_u64le(in) != heads->n)
@@ -471,18 +486,17 @@ static int image_parse_front(void *arg, struct mk_reader *in, struct mk_fault *r
 {
     struct first *x = arg;
     struct mk_state *s = x->s;
-    uint64_t seed = s->sessions.table.seed;
-    bool sealed;
+    uint64_t seed = s->sessions.table.seed, flags;
     int rv;
 
     s->founded = false;
     (void)mk_read_bytes(in, IMAGE_HEAD);
-    rv = image_get_level(s, in, x->leveled, &sealed, reterr);
+    rv = image_get_level(s, in, x->leveled, &flags, reterr);
     if (rv == 0)
         rv = mk_revisions_restore(s, in, reterr);
     if (rv != 0)
         return rv;
-    if (image_get_scalars(s, in, sealed, &x->heads) != 0)
+    if (image_get_scalars(s, in, flags, &x->heads) != 0)
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: not a state of this component");
     mk_sessions_done(&s->sessions);
     mk_sessions_init(&s->sessions, seed);

@@ -134,7 +134,7 @@ void mk_proposal_message(struct mk_buf *out, const struct mk_roster *r)
 bool mk_state_authorises(const struct mk_state *s, struct mk_bytes message,
                          const struct mk_peer_signatures *signatures)
 {
-    const struct mk_opt_peer *owner = &s->founding.default_operator;
+    const struct mk_opt_peer owner = mk_state_operator(s);
     size_t members = 0;
 
     for (size_t i = 0; i < signatures->n; i++) {
@@ -142,7 +142,7 @@ bool mk_state_authorises(const struct mk_state *s, struct mk_bytes message,
 
         if (mk_verify(&x->peer, message, &x->signature) != 0)
             continue;
-        if (owner->some && mk_peer_eq(&owner->v, &x->peer) && !mk_state_tolerates_liars(s))
+        if (owner.some && mk_peer_eq(&owner.v, &x->peer) && !mk_state_tolerates_liars(s))
             return true;
         members += mk_roster_slot(&s->roster, &x->peer) >= 0;
     }

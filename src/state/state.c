@@ -61,6 +61,7 @@ void mk_state_free(struct mk_state *s)
     mk_free(s->apply.cited);
     mk_buf_done(&s->founding_pc);
     mk_buf_done(&s->retirement.marker);
+    mk_arena_done(&s->handovers_mem);
     mk_rosters_done(s);
     mk_arena_done(&s->rosters);
     mk_free(s);
@@ -352,6 +353,9 @@ static void state_apply_logged(struct mk_state *s, const struct mk_logged *e,
         break;
     case mk_logged_Admit:
         mk_apply_admit(s, &e->u.admit, ret);
+        break;
+    case mk_logged_Handover:
+        mk_apply_handover(s, &e->u.handover, ret);
         break;
     case mk_logged_Check:
         state_apply_check(s, e->u.check.nonce, ret);

@@ -12,6 +12,7 @@
  *                     Revise    the machine's next rules (revision.h)
  *                     Write     signed commands, each with a receipt (writes.h)
  *                     Admit     who may write them (admissions.h)
+ *                     Handover  the next operator (handover.h)
  *
  * An entry that is malformed or refused changes nothing but, for a command, its
  * session. */

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "state/admissions.h"
+#include "state/handover.h"
 #include "state/retirement.h"
 #include "state/state.h"
 
@@ -64,6 +65,9 @@ struct mk_state {
     struct mk_roster_change *changes; /* from the first epoch's successor on */
     size_t n_changes;
     uint64_t membership_index; /* of the last entry that changed seats or roster */
+    struct mk_handover *handovers;
+    size_t n_handovers;
+    struct mk_arena handovers_mem;
     struct mk_retirement retirement;
     struct mk_surfaces surfaces;
     struct mk_sessions sessions;

@@ -27,6 +27,7 @@ live_tests = {
   'evidence': [],
   'forks': [wire, clock_shift],
   'history': [kv_node, history_clients],
+  'handover': [],
   'install': [kv_node, kv_load],
   'kills': [],
   'lan': [],

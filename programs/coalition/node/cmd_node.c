@@ -9,6 +9,7 @@
 
 #include "society/society.h"
 
+#include <mosaik/handover.h>
 #include <mosaik/reach.h>
 #include <mosaik/loop.h>
 #include <mosaik/member.h>
@@ -240,7 +241,8 @@ static void node_warn_of_mismatches(struct running *r, const struct mk_component
 
     if (o->record.n > 0 &&
         mk_decode(&record, &mk_deployment_type, o->record, &r->arena, NULL) == 0 &&
-        !mk_id_eq(&record.deployment, &o->deployment)) {
+        !mk_id_eq(&record.deployment, &o->deployment) &&
+        mk_handover_next(&record, &o->stable_id) == NULL) {
         line.text = "its `deployment` was signed for another deployment than its file describes; "
                     "restore the file if it was edited, or sign a new one with `coalition deploy`";
         node_log_line(r, &line);

@@ -8,7 +8,8 @@
  * version is remembered durably and never goes back. When a newer one names another
  * deployment, everything on the bond is opened again on that one, from a fresh
  * snapshot; the old certificates stay on disk. No Deployment lowers the trust, and none
- * replaces a roster that the file names together with a trust.
+ * replaces a roster that the file names together with a trust. The operator is the key at the end
+ * of the hand-overs from the one in the file, and is remembered too.
  *
  * Every decision is in mk_bond_advance(), called whenever a link, a Deployment or
  * a certificate came or went. */
@@ -306,15 +307,32 @@ static void bond_renew(struct mk_bond *b, const struct mk_deployment *d)
     mk_later(b->network->env, &b->tell);
 }
 
-/** The newest usable Deployment of the reference's operator. 0; MK_ENOTFOUND; MK_ECONFLICT. */
+/* Versions count anew, or the old key could shut the new one out with a high one. */
+static int bond_follow_operator(struct mk_bond *b)
+{
+    struct mk_peer present = b->operator_;
+    int rv = b->reference.operator_.some
+                 ? mk_discovery_operator(b->network->discovery, &present, &b->reference.stable_id)
+                 : 0;
+
+    if (rv != 0 || mk_peer_eq(&present, &b->operator_))
+        return rv;
+    b->operator_ = present;
+    b->superseded = true;
+    mk_bond_remember_version(b->network->env, &b->reference.stable_id, 0);
+    mk_bond_remember_operator(b->network->env, &b->reference, &present);
+    return 0;
+}
+
+/** The newest usable Deployment of the present operator. 0; MK_ENOTFOUND; MK_ECONFLICT. */
 static int bond_newest_record(struct mk_bond *b, struct mk_deployment *ret)
 {
     int rv;
 
     if (!b->reference.operator_.some)
         return MK_ENOTFOUND;
-    rv = mk_discovery_deployment(b->network->discovery, ret, &b->reference.stable_id,
-                                 &b->reference.operator_.v);
+    rv =
+        mk_discovery_deployment(b->network->discovery, ret, &b->reference.stable_id, &b->operator_);
     if (rv != 0)
         return rv;
     if (ret->version < mk_bond_recall_version(b->network->env, &b->reference.stable_id))
@@ -352,8 +370,18 @@ static void bond_resolve(struct mk_bond *b)
     const struct mk_roster *first;
     struct mk_trust trust;
     struct mk_deployment d;
-    int rv = bond_newest_record(b, &d);
+    int rv = bond_follow_operator(b);
 
+    if (rv != 0 && !bond_is_anchored(b)) {
+        mk_fault(&b->why, rv,
+                 "%.*s: its operator signed hand-overs that conflict; get a file that names the "
+                 "present operator",
+                 (int)b->reference.label.n, b->reference.label.p);
+        bond_fail(b, rv);
+        return;
+    }
+    if (rv == 0)
+        rv = bond_newest_record(b, &d);
     if (rv == MK_ECONFLICT && !bond_is_anchored(b)) {
         mk_fault(&b->why, rv, "%.*s: its operator signed two different Deployments of one version",
                  (int)b->reference.label.n, b->reference.label.p);
@@ -361,7 +389,9 @@ static void bond_resolve(struct mk_bond *b)
         return;
     }
     if (rv == 0 && bond_takes(b, &d, &first, &trust) &&
-        (!b->bound || d.version > b->version || mk_trust_lowers(&trust, &b->component.trust))) {
+        (!b->bound || b->superseded || d.version > b->version ||
+         mk_trust_lowers(&trust, &b->component.trust))) {
+        b->superseded = false;
         if (bond_is_anchored(b))
             d.content_hash = b->reference.deployed_content;
         if (!bond_pin_holds(b, &d.content_hash, d.version))
@@ -454,6 +484,8 @@ int mk_bond_open(struct mk_network *n, struct mk_bond **ret, const struct mk_ref
     mk_list_add_tail(&n->bonds, &b->node);
     mk_reference_copy(&b->reference, r, &b->arena);
     b->floor = mk_bond_recall_floor(n->env, &r->stable_id);
+    if (r->operator_.some)
+        b->operator_ = mk_bond_recall_operator(n->env, r);
     mk_bond_advance(b);
     *ret = b;
     return 0;

@@ -3,7 +3,8 @@
  *
  *     readers/<deployment>      pc of the reader's memory
  *     versions/<stable id>      u64le
- *     trusts/<stable id>        a deployment, and the u8 rule that no later one may go below
+ *     operators/<id>            of a stable id and its pinned operator: the key that it has passed
+ * to trusts/<stable id>        a deployment, and the u8 rule that no later one may go below
  *
  * Kept in the loop's directory; an integrator without one starts afresh each time, and can then
  * only know what the members it reaches show it. A file is replaced durably, which blocks for one
@@ -120,4 +121,34 @@ void mk_bond_remember_floor(struct mk_env *e, const struct mk_id *stable_id,
     mk_buf_put(&b, floor->deployment.b, sizeof floor->deployment.b);
     mk_buf_put_u8(&b, floor->rule);
     memory_store(e, "trusts", stable_id, &b);
+}
+
+static struct mk_id memory_pin_of(const struct mk_reference *r)
+{
+    return mk_hash_many(
+        (struct mk_bytes[]){MK_ID_BYTES(&r->stable_id), MK_ID_BYTES(&r->operator_.v)}, 2);
+}
+
+struct mk_peer mk_bond_recall_operator(struct mk_env *e, const struct mk_reference *r)
+{
+    const struct mk_id pin = memory_pin_of(r);
+    struct mk_peer present = r->operator_.v;
+    struct mk_buf b = {0};
+    char path[96];
+
+    memory_path_of(path, "operators", &pin);
+    if (mk_file_load(e, path, sizeof present.b, &b) == 0 && b.n == sizeof present.b)
+        memcpy(present.b, b.p, b.n);
+    mk_buf_done(&b);
+    return present;
+}
+
+void mk_bond_remember_operator(struct mk_env *e, const struct mk_reference *r,
+                               const struct mk_peer *present)
+{
+    const struct mk_id pin = memory_pin_of(r);
+    struct mk_buf b = {0};
+
+    mk_buf_put(&b, present->b, sizeof present->b);
+    memory_store(e, "operators", &pin, &b);
 }

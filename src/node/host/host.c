@@ -5,6 +5,7 @@
  * under one session and a rising number. A command whose outcome is not known (the
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
+#include "group/handover.h"
 #include "group/conflicts.h"
 #include "node/host/countdown.h"
 #include "node/page.h"
@@ -396,6 +397,27 @@ static void host_want_newcomers(struct mk_host *h)
         host_want(h, &peer, NULL);
 }
 
+/* Readers learn of another operator by gossip, which forgets; the log does not. */
+static void host_spread_handovers(struct mk_host *h)
+{
+    const struct mk_handovers all = mk_group_handovers(h->group);
+    struct mk_buf pc = {0};
+
+    while (h->n_handovers < all.n) {
+        const struct mk_handover *x = &all.v[h->n_handovers++];
+        const struct mk_deployment *records[] = {&x->successor, &x->statement};
+
+        for (size_t i = 0; i < MK_COUNT(records); i++) {
+            mk_buf_clear(&pc);
+            mk_encode(&pc, &mk_deployment_type, records[i]);
+            mk_discovery_publish(h->of->network->discovery, mk_buf_bytes(&pc), NULL);
+        }
+        mk_node_log(h->of, h, "handover", /* warning= */ false, "the operator is %s",
+                    MK_HEX(&x->successor.operator));
+    }
+    mk_buf_done(&pc);
+}
+
 static void host_group_changed(struct mk_group_watch *w)
 {
     struct mk_host *h = mk_container_of(w, struct mk_host, watch);
@@ -405,6 +427,7 @@ static void host_group_changed(struct mk_group_watch *w)
     mk_group_glance(h->group, &s);
     host_log_changes(h, &s);
     host_log_estranged(h);
+    host_spread_handovers(h);
     if (s.epoch != h->epoch || s.state != h->state) {
         h->epoch = s.epoch;
         h->state = s.state;

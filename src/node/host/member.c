@@ -1,4 +1,5 @@
 /* member.c - see mosaik/member.h, mosaik/ask.h and mosaik/redeploy.h. */
+#include "group/handover.h"
 #include "group/ask.h"
 #include "node/node.h"
 
@@ -107,7 +108,7 @@ int mk_host_add_successor(struct mk_host *h, const struct mk_successor *next, co
     const struct mk_trust *trust = mk_group_trust(h->group);
     struct mk_roster roster = {.deployment = next->deployment, .epoch = 1, .peers = next->peers};
     struct mk_founding founding = {next->deployment, roster,
-                                   .default_operator = mk_group_plan(h->group)->default_operator};
+                                   .default_operator = mk_group_operator(h->group)};
     struct mk_component_options o = {.label = h->label,
                                      .stable_id = h->stable_id,
                                      .content_hash = next->content_hash,

@@ -2,9 +2,10 @@
  *
  * Opening a conversation is the question, one Outcome the answer. Another roster, or a retirement,
  * carries its own authority (the signatures in the proposal); another leader, or a check, is
- * granted only to the operator that the Founding names, and its members, as the link proves
+ * granted only to the present operator, and its members, as the link proves
  * them. */
 #include "group/conflicts.h"
+#include "group/handover.h"
 #include "state/state.h"
 #include "state/retirement.h"
 #include "node/node.h"
@@ -107,6 +108,8 @@ static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
         return &o->u.transfer.deployment;
     case mk_operate_Retire:
         return &o->u.retire.deployment;
+    case mk_operate_Handover:
+        return &o->u.handover.successor.deployment;
     case mk_operate_Evidence:
         return &o->u.evidence.deployment;
     case mk_operate_SetAside:
@@ -139,6 +142,8 @@ static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct m
         return operate_transfer(h, c, &o->u.transfer.to, fault);
     case mk_operate_Retire:
         return mk_group_retire(h->group, &o->u.retire.retire, fault);
+    case mk_operate_Handover:
+        return mk_group_hand_over(h->group, &o->u.handover, fault);
     case mk_operate_Evidence:
         return operate_evidence(h, c, &o->u.evidence, /* set_aside= */ false, out, fault);
     case mk_operate_SetAside:

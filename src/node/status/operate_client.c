@@ -51,6 +51,12 @@ static int operate_ask(struct mk_network *n, struct mk_buf *out, struct mk_str a
             reterr, MK_ENOTSUP,
             "retire: the node at %s runs a build that cannot retire; upgrade every member first",
             host_port);
+    if (rv == MK_EUNREACHABLE && o->tag == mk_operate_Handover && link != NULL &&
+        mk_link_protocols(link).newest < MK_PROTOCOL_HANDOVER)
+        rv =
+            mk_fault(reterr, MK_ENOTSUP,
+                     "handover: the node at %s runs a build without it; upgrade every member first",
+                     host_port);
     mk_discovery_unwant(n->discovery, &peer);
     mk_buf_done(&first);
     mk_buf_done(&answer.json);
@@ -169,10 +175,10 @@ int mk_node_propose(struct mk_network *n, struct mk_str address, const struct mk
 }
 
 /* A proposal can be lost with its leader, and asking twice does no harm: so the member is asked
- * until it says that the marker is there. */
-static int operate_until_retired(struct mk_network *n, struct mk_str address,
-                                 const struct mk_operate *o, uint32_t timeout_ms,
-                                 struct mk_fault *reterr)
+ * until it says that the entry is there. */
+static int operate_until_committed(struct mk_network *n, struct mk_str address,
+                                   const struct mk_operate *o, uint32_t timeout_ms,
+                                   struct mk_fault *reterr)
 {
     uint64_t now = mk_clock(n->env), end = now + timeout_ms * MK_MS;
     struct mk_wait never = {0};
@@ -185,8 +191,8 @@ static int operate_until_retired(struct mk_network *n, struct mk_str address,
         mk_loop_run_until(n->env, mk_wait_done, &never, RETIRE_AGAIN_MS);
     } while ((now = mk_clock(n->env)) < end);
     return mk_fault(reterr, MK_ETIMEDOUT,
-                    "the marker was proposed, and not committed within %u ms; it may still be",
-                    timeout_ms);
+                    "the %s was proposed, and not committed within %u ms; it may still be",
+                    o->tag == mk_operate_Retire ? "marker" : "hand-over", timeout_ms);
 }
 
 int mk_node_retire(struct mk_network *n, struct mk_str address, const struct mk_id *deployment,
@@ -204,7 +210,16 @@ int mk_node_retire(struct mk_network *n, struct mk_str address, const struct mk_
     rv = operate_signers_gather(by, &o.u.retire.retire.signatures, v, mk_buf_bytes(&message),
                                 reterr);
     mk_buf_done(&message);
-    return rv != 0 ? rv : operate_until_retired(n, address, &o, timeout_ms, reterr);
+    return rv != 0 ? rv : operate_until_committed(n, address, &o, timeout_ms, reterr);
+}
+
+int mk_node_hand_over(struct mk_network *n, struct mk_str address, const struct mk_handover *h,
+                      uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    const struct mk_operate o = {.tag = mk_operate_Handover, .u.handover = *h};
+    int rv = mk_validate(&mk_handover_type, h, reterr);
+
+    return rv != 0 ? rv : operate_until_committed(n, address, &o, timeout_ms, reterr);
 }
 
 int mk_node_remove(struct mk_network *n, struct mk_removal_progress *ret, struct mk_str address,
