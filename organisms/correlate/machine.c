@@ -1,9 +1,10 @@
 /* machine.c - the correlator's rules for the frame: a bin is a case (correlate.h).
  *
- * Whether a bin is over follows from the time alone, so there is no state besides the open cases.
- * Each of those keeps pc(rows). */
+ * Whether a bin is over follows from the time alone. Each open case keeps pc(rows), and a table
+ * has the outcomes of its slots. */
 #include "correlate/correlate.h"
 
+#include "offer/offer.h"
 #include "price-feed/price_feed.h"
 #include "society/observer.h"
 
@@ -14,13 +15,28 @@ MK_STRUCT_DEFINE(correlate_row, "Row", CORRELATE_ROW_TABLE)
 MK_SEQ_DEFINE(correlate_rows, correlate_row, SPAN_DEPLOYMENTS_MAX, 0)
 MK_STRUCT_DEFINE(correlate_joined, "Joined", CORRELATE_JOINED_TABLE)
 MK_STRUCT_DEFINE(correlate_late, "Late", CORRELATE_LATE_TABLE)
+MK_STRUCT_DEFINE(correlate_paired, "Paired", CORRELATE_PAIRED_TABLE)
+
+#define HEARD_TABLE(F, S)                               \
+    F(S, mk_u64, slot)                                  \
+    F(S, mk_u8, lattice) /* its place in the content */ \
+    F(S, mk_evidence_pointer, outcome)                  \
+    F(S, mk_u128, price)
+MK_STRUCT_DECLARE(correlate_heard, HEARD_TABLE)
+MK_STRUCT_DEFINE(correlate_heard, "CorrelateHeard", HEARD_TABLE)
 
 /* Machine time lags the wall clock, so an honest tick is usually a little ahead of it. */
 #define AHEAD_MS 5000u
 
-const struct mk_surface_spec correlate_surfaces[CORRELATE_SURFACES] = {
-    {.kind = MK_SURFACE_STREAM, .name = "joined", .value = &correlate_joined_type},
-    {.kind = MK_SURFACE_STREAM, .name = "late", .value = &correlate_late_type},
+#define FIRST_SURFACES                                                              \
+    {.kind = MK_SURFACE_STREAM, .name = "joined", .value = &correlate_joined_type}, \
+    {                                                                               \
+        .kind = MK_SURFACE_STREAM, .name = "late", .value = &correlate_late_type    \
+    }
+const struct mk_surface_spec correlate_surfaces[CORRELATE_SURFACES] = {FIRST_SURFACES};
+const struct mk_surface_spec correlate_all_surfaces[CORRELATE_ALL_SURFACES] = {
+    FIRST_SURFACES,
+    {.kind = MK_SURFACE_STREAM, .name = "paired", .value = &correlate_paired_type, .since = 1},
 };
 
 const struct mk_metric correlate_metrics[] = {
@@ -35,6 +51,8 @@ struct correlator {
     struct mk_surface_spec ticks;
     uint64_t window;
     unsigned quorum, scale;
+    struct correlate_lattices lattices;
+    struct coa_table heard;
 };
 
 /* Reads a tick at our scale. False: it is no price, or it cannot be stated exactly. */
@@ -53,24 +71,68 @@ static bool machine_read(const struct correlator *c, const struct span_datum *d,
     return p->mantissa > 0 && p->scale == c->scale;
 }
 
-static int machine_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
-                       const struct span_datum *d, struct mk_buf *ret_key)
+/* Opens the bin of a time that is at most ahead_ms away. MK_ESTALE: the commit is late. */
+static int machine_open_bin(const struct correlator *c, struct span *s, struct mk_apply *a,
+                            const struct span_datum *d, uint64_t time_ms, uint64_t ahead_ms)
 {
-    const struct correlator *c = SOCIETY_OF(m, correlator);
-    struct price_tick tick;
-    uint64_t bin;
+    const uint64_t bin = time_ms / c->window;
+    struct mk_buf key = {0};
+    bool opened;
 
-    if (!machine_read(c, d, &tick))
-        return MK_ENOTFOUND;
-    bin = tick.timestamp_ms / c->window;
-    if (bin > (span_now(s) + AHEAD_MS) / c->window || bin + 2 <= span_now(s) / c->window) {
+    if (bin > (span_now(s) + ahead_ms) / c->window || bin + 2 <= span_now(s) / c->window) {
         struct correlate_late late = {.bin = bin, .evidence = d->commit->pointer};
 
         society_publish(a, CORRELATE_LATE, &late);
         return MK_ESTALE;
     }
-    mk_buf_put_u64le(ret_key, bin);
-    span_open(s, mk_buf_bytes(ret_key), (bin + 2) * c->window);
+    mk_buf_put_u64le(&key, bin);
+    opened = span_open(s, mk_buf_bytes(&key), (bin + 2) * c->window);
+    mk_buf_done(&key);
+    return opened ? 0 : MK_ELIMIT;
+}
+
+static struct lattice_clock machine_clock(const struct correlator *c, size_t lattice)
+{
+    return (struct lattice_clock){c->lattices.v[lattice].genesis_ms,
+                                  c->lattices.v[lattice].slot_ms};
+}
+
+/* An auction ends up to a slot before its block is due. */
+static int machine_hear(struct correlator *c, struct span *s, struct mk_apply *a,
+                        const struct span_datum *d)
+{
+    const struct offer_outcome *o = d->value;
+    struct lattice_clock clock;
+    uint8_t i = 0;
+    int rv;
+
+    while (i < c->lattices.n && !mk_id_eq(&c->lattices.v[i].offer, &d->commit->stable_id))
+        i++;
+    if (o == NULL || o->slot == 0 || i == c->lattices.n || c->base.machine.revision == 0)
+        return MK_ENOTFOUND;
+    clock = machine_clock(c, i);
+    rv = machine_open_bin(c, s, a, d, lattice_time_ms(&clock, o->slot, 0),
+                          (uint64_t)AHEAD_MS + clock.slot_ms);
+    if (rv != 0)
+        return rv;
+    coa_table_ensure(&c->heard, &(struct correlate_heard){o->slot, i, d->commit->pointer,
+                                                          o->winner.some ? o->winner.v.price : 0});
+    return MK_ENOTFOUND;
+}
+
+static int machine_key(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                       const struct span_datum *d, struct mk_buf *ret_key)
+{
+    struct correlator *c = SOCIETY_OF(m, correlator);
+    struct price_tick tick;
+
+    if (d->role == SPAN_MARKET)
+        return machine_hear(c, s, a, d);
+    if (!machine_read(c, d, &tick))
+        return MK_ENOTFOUND;
+    if (machine_open_bin(c, s, a, d, tick.timestamp_ms, AHEAD_MS) == MK_ESTALE)
+        return MK_ESTALE;
+    mk_buf_put_u64le(ret_key, tick.timestamp_ms / c->window);
     return 0;
 }
 
@@ -111,9 +173,36 @@ static void machine_fold(struct mk_machine *m, struct span_case *bin, const stru
     mk_arena_done(&arena);
 }
 
+static void machine_pair(struct correlator *c, struct mk_apply *a, const struct correlate_joined *j,
+                         uint8_t lattice)
+{
+    const struct lattice_clock clock = machine_clock(c, lattice);
+    const uint64_t from_ms = j->bin * c->window;
+    const uint64_t last = lattice_slot_at(&clock, from_ms + c->window - 1, 0);
+    struct correlate_paired row = {0, j->bin, mk_member_id_of(&c->lattices.v[lattice].offer),
+                                   from_ms > 0 ? lattice_slot_at(&clock, from_ms - 1, 0) : 0,
+                                   .mantissa = j->median};
+
+    for (size_t i = 0; i < j->rows.n && !row.tick.some; i++) {
+        if (j->rows.v[i].mantissa == j->median)
+            row.tick = (struct mk_opt_evidence_pointer){true, j->rows.v[i].tick};
+    }
+    while (row.slot < last) {
+        const struct correlate_heard key = {++row.slot, lattice};
+        const struct correlate_heard *found = coa_table_find(&c->heard, &key);
+        const struct correlate_heard *heard = found != NULL ? found : &key;
+
+        row.outcome = (struct mk_opt_evidence_pointer){found != NULL, heard->outcome};
+        row.price = heard->price;
+        society_publish(a, CORRELATE_PAIRED, &row);
+        coa_table_remove(&c->heard, &key);
+    }
+}
+
 static void machine_seal(struct mk_machine *m, struct span *s, struct mk_apply *a,
                          struct span_case *bin)
 {
+    struct correlator *c = SOCIETY_OF(m, correlator);
     struct mk_reader key = {bin->key.p, bin->key.n};
     struct correlate_joined joined = {.bin = mk_read_u64le(&key)};
     struct mk_arena arena = {0};
@@ -121,9 +210,12 @@ static void machine_seal(struct mk_machine *m, struct span *s, struct mk_apply *
     struct correlate_row *rows = machine_rows(bin, &n, &arena);
 
     (void)s;
-    if (n >= SOCIETY_OF(m, correlator)->quorum)
+    if (n >= c->quorum)
         correlate_join(&joined, rows, n);
-    society_publish(a, CORRELATE_JOINED, &joined);
+    if (n > 0)
+        society_publish(a, CORRELATE_JOINED, &joined);
+    for (uint8_t i = 0; m->revision > 0 && i < c->lattices.n; i++)
+        machine_pair(c, a, &joined, i);
     mk_arena_done(&arena);
 }
 
@@ -137,7 +229,8 @@ static void machine_metrics(const struct mk_machine *m, const struct mk_surfaces
 int correlate_machine_new(struct mk_machine **ret, const struct correlate *content,
                           struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {SOCIETY_OPS("correlate", correlate_surfaces)};
+    static const struct mk_machine_ops ops = {SOCIETY_OPS("correlate", correlate_all_surfaces),
+                                              .revision = 1};
     struct correlator *c;
     int rv = correlate_check(content, reterr);
 
@@ -157,5 +250,11 @@ int correlate_machine_new(struct mk_machine **ret, const struct correlate *conte
                                    .seal = machine_seal,
                                    .metrics = machine_metrics,
                                    .unpaced = true};
+    if (content->lattices.n > 0)
+        c->rules.cited[SPAN_MARKET][0] = offer_evidence;
+    mk_datum_copy(&c->lattices, &correlate_lattices_type, &content->lattices, &c->base.arena);
+    society_machine_since(&c->base, 1, NULL, NULL);
+    society_machine_table(&c->base, &c->heard, &correlate_heard_type,
+                          COA_KEY_SIZE(correlate_heard, lattice));
     return society_observe(ret, &c->base, &c->rules, &content->frame, reterr);
 }

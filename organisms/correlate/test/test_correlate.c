@@ -2,6 +2,7 @@
 #include "span/test/bed.h"
 
 #include "correlate/correlate.h"
+#include "offer/offer.h"
 #include "price-feed/price_feed.h"
 
 #include <stdio.h>
@@ -13,7 +14,7 @@
 #define I128_MAX ((mk_i128_d)(~(mk_u128_d)0 >> 1))
 
 static struct bed the_bed, *const b = &the_bed;
-static struct bed_member feeds[FEEDS];
+static struct bed_member feeds[FEEDS], offer;
 
 static int read_content(struct coa_organism_file *ret, const char *keys, struct mk_fault *fault)
 {
@@ -56,6 +57,9 @@ static void test_a_bad_content_is_told_what_to_do(void **state)
         {PAIR "clock = { almanac = " HEX ", cadence_ms = 10 }", "must be \"millis\""},
         {PAIR "quorum = 1\n" MEMBER " }]", "add a [[span.organism]]"},
         {PAIR MEMBER ", role = 'judge' }]", "is a \"voice\""},
+        {PAIR MEMBER ", role = 'market' }]", "lists once"},
+        {PAIR "lattices = [{ offer = " HEX ", slot_ms = 500 }]", "add each `offer`"},
+        {PAIR "lattices = [{ offer = " HEX " }]\n" MEMBER ", role = 'market' }]", "state slot_ms"},
         {"base = 'EUR'\nquote = 'USD'", "has no scale"},
         {"base = 'EUR'\nquote = 'USD'\nscale = 99", "18"},
         {"base = 'USD'\nquote = 'EUR'\nscale = 5", "base"},
@@ -98,15 +102,16 @@ static void test_the_arithmetic_is_exact_up_to_the_largest_price(void **state)
     assert_true(j.median == 1 && rows[0].off_bps == INT64_MAX && j.spread_bps == UINT64_MAX);
 }
 
-static void open_bed(void)
+static void open_bed_with(struct correlate_lattices lattices)
 {
     static struct mk_surface_spec ticks;
-    struct span_member listed[FEEDS];
+    struct span_member listed[FEEDS + 1];
     struct correlate content = {
-        {.members = {listed, FEEDS}, .per_operator = 1, .window = 1000, .quorum = 2},
+        {.members = {listed, FEEDS + lattices.n}, .per_operator = 1, .window = 1000, .quorum = 2},
         MK_STR("EUR"),
         MK_STR("USD"),
-        2};
+        2,
+        lattices};
     struct mk_machine *m[2];
 
     ticks = price_feed_surface("EUR/USD");
@@ -114,11 +119,17 @@ static void open_bed(void)
         feeds[i] = bed_member(i, (struct mk_evidence_surface){&ticks, "seq"});
         listed[i] = bed_listed(&feeds[i], SPAN_VOICE);
     }
+    listed[FEEDS] = bed_listed(&offer, SPAN_MARKET);
     for (unsigned i = 0; i < 2; i++)
         assert_int_equal(correlate_machine_new(&m[i], &content, NULL), 0);
     bed_open(b, m[0], m[1]);
     for (unsigned i = 0; i < FEEDS; i++)
         bed_done(b, bed_enrol(b, &b->node, &feeds[i], SPAN_VOICE));
+}
+
+static void open_bed(void)
+{
+    open_bed_with((struct correlate_lattices){0});
 }
 
 static void tick(unsigned feed, uint64_t ms_since_start, mk_i128_d mantissa, uint8_t scale)
@@ -192,6 +203,45 @@ static void test_ticks_of_the_past_and_of_tomorrow_are_late(void **state) /* che
     bed_close(b);
 }
 
+static void auction(uint64_t slot, uint64_t price)
+{
+    bed_done(b,
+             bed_say(b, &offer, &(struct offer_outcome){slot, .winner = {true, {.price = price}}}));
+}
+
+/* The blocks of slots 2 and 3 are due in the bin from 1 s on, those of 4 and 5 in the next. */
+static void test_a_slot_is_paired_with_the_median_tick_of_its_bin(void **state)
+{
+    const struct correlate_paired *row;
+
+    (void)state;
+    offer = bed_member(FEEDS, offer_evidence);
+    open_bed_with((struct correlate_lattices){
+        &(struct correlate_lattice){offer.stable_id, BED_START_MS, 500}, 1});
+    bed_done(b, bed_enrol(b, &b->node, &offer, SPAN_MARKET));
+    for (unsigned i = 0; i < FEEDS; i++)
+        tick(i, 1100, 103 - i, 2);
+    auction(2, 77);
+    bed_pass(b, 3000);
+    assert_int_equal(bed_length(b, CORRELATE_PAIRED), 2);
+    row = bed_item(b, CORRELATE_PAIRED, 1);
+    assert_true(row->slot == 2 && row->mantissa == 102 && row->price == 77);
+    assert_true(row->tick.some && mk_id_eq(&row->tick.v.commit, &feeds[1].commit));
+    assert_true(row->outcome.some && mk_id_eq(&row->outcome.v.commit, &offer.commit));
+    row = bed_item(b, CORRELATE_PAIRED, 2);
+    assert_true(row->slot == 3 && row->tick.some && !row->outcome.some);
+
+    auction(3, 1);
+    auction(UINT64_MAX, 1);
+    assert_int_equal(bed_length(b, CORRELATE_LATE), 2);
+    auction(5, 9);
+    bed_pass(b, 1000);
+    row = bed_item(b, CORRELATE_PAIRED, 4);
+    assert_true(row->slot == 5 && !row->tick.some && row->outcome.some && row->price == 9);
+    assert_int_equal(bed_length(b, CORRELATE_JOINED), 1);
+    bed_close(b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -200,6 +250,7 @@ int main(void)
         cmocka_unit_test(test_the_arithmetic_is_exact_up_to_the_largest_price),
         cmocka_unit_test(test_a_bin_has_the_last_tick_of_each_feed),
         cmocka_unit_test(test_ticks_of_the_past_and_of_tomorrow_are_late),
+        cmocka_unit_test(test_a_slot_is_paired_with_the_median_tick_of_its_bin),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
