@@ -28,14 +28,16 @@ extern "C" {
     F(S, mk_b32, dh)    /* prompts are sealed to it */
 MK_STRUCT_DECLARE(broker_seat, BROKER_SEAT_TABLE)
 MK_SEQ_DECLARE(broker_seats, broker_seat) /* results name a worker by its place here, from 0 */
-#define BROKER_CONTENT_TABLE(F, S)                                  \
-    F(S, span_frame, frame)                                         \
-    F(S, mk_id, model)                                              \
-    F(S, broker_seats, workers)                                     \
-    F(S, mk_u8, needs) /* workers that must agree; 0: a majority */ \
-    F(S, mk_b32, mint)                                              \
-    F(S, mk_u16, prompt_bytes)                                      \
-    F(S, mk_u16, answer_bytes)
+#define BROKER_CONTENT_TABLE(F, S)                                          \
+    F(S, span_frame, frame)                                                 \
+    F(S, mk_id, model)                                                      \
+    F(S, broker_seats, workers)                                             \
+    F(S, mk_u8, needs) /* workers that must agree; 0: a majority */         \
+    F(S, mk_b32, mint)                                                      \
+    F(S, mk_u16, prompt_bytes)                                              \
+    F(S, mk_u16, answer_bytes)                                              \
+    F(S, mk_u16, take_bps)   /* of each coupon's worth, for the operator */ \
+    F(S, mk_u16, forget_bps) /* of a worker's record, with each agreed answer */
 MK_STRUCT_DECLARE(broker_content, BROKER_CONTENT_TABLE)
 /** How many workers must agree. */
 unsigned broker_needs(const struct broker_content *c);
@@ -126,8 +128,28 @@ MK_STRUCT_DECLARE(broker_totals, BROKER_TOTALS_TABLE)
     F(S, broker_accounts, accounts)
 MK_STRUCT_DECLARE(broker_books, BROKER_BOOKS_TABLE)
 
+/** It follows each item of `books`, if the content has a take or weights. */
+MK_SEQ_DECLARE(broker_weights, mk_u16) /* by worker, in basis points */
+#define BROKER_SHARES_TABLE(F, S)                                  \
+    F(S, mk_u64, seq)                                              \
+    F(S, mk_u64, books)          /* the seq of that item */        \
+    F(S, mk_u64, taken_microusd) /* a part of its kept_microusd */ \
+    F(S, broker_weights, weights)
+MK_STRUCT_DECLARE(broker_shares, BROKER_SHARES_TABLE)
+bool broker_has_shares(const struct broker_content *c);
+
 enum { BROKER_RESULTS, BROKER_MINT, BROKER_JOBS, BROKER_BOOKS, BROKER_SPENT, BROKER_SURFACES };
 extern const struct mk_surface_spec broker_surfaces[BROKER_SURFACES];
+enum { BROKER_SHARES = BROKER_SURFACES, BROKER_ALL_SURFACES }; /* from revision 1 */
+extern const struct mk_surface_spec broker_all_surfaces[BROKER_ALL_SURFACES];
+
+/** An Agreed result, and the secret of its digest, which only the client and the workers have. It
+ * reveals no text. */
+#define BROKER_RECEIPT_TABLE(F, S) \
+    F(S, mk_exhibit, result)       \
+    F(S, mk_id, seed) /* of the ed25519 key */
+MK_STRUCT_DECLARE(broker_receipt, BROKER_RECEIPT_TABLE)
+extern const struct mk_evidence_surface broker_evidence; /* of `results` */
 
 /* --- commands: each travels by span_own_put() ------------------------------------------------- */
 

@@ -7,6 +7,7 @@
 #include <mosaik/text.h>
 
 #define PATIENCE_S 120u
+#define RECEIPT_MS 30000u
 
 MK_OPTION_DECLARE(broker_opt_text, mk_text)
 MK_OPTION_DEFINE(broker_opt_text, mk_text)
@@ -92,6 +93,29 @@ static int ask_report(struct broker_tool *b, const struct broker_ask *ask)
     return asked.text.some ? 0 : mk_fault(&b->fault, MK_EREFUSED, "%s", broker_ask_failure(ask));
 }
 
+static int ask_write_receipt(struct broker_tool *b, const struct broker_ask *ask, const char *path)
+{
+    const uint64_t seq = ask->result.seq;
+    struct broker_receipt receipt = {0};
+    struct mk_buf pc = {0};
+    struct mk_bond *bond;
+    int rv = broker_tool_bond(b, &bond, b->tool->network, b->parts.broker);
+
+    if (rv != 0)
+        return rv;
+    rv = mk_evidence_page_wait(bond, &broker_evidence, seq, seq, RECEIPT_MS, &receipt.result,
+                               &b->tool->arena);
+    if (rv != 0)
+        return mk_fault(&b->fault, rv, "no receipt: %s", mk_strerror(rv));
+    receipt.seed = broker_digest_seed(&ask->channels[0], ask->text);
+    mk_encode(&pc, &broker_receipt_type, &receipt);
+    if (coa_tool_write(b->tool, path, /* secret= */ true, mk_buf_bytes(&pc)) != 0)
+        rv = mk_fault(&b->fault, MK_EIO, "the receipt was not written");
+    mk_wipe(&receipt.seed, sizeof receipt.seed);
+    mk_buf_wipe(&pc);
+    return rv;
+}
+
 static int ask_run(struct broker_tool *b, void *asking)
 {
     const bool named = coa_tool_has(b->tool, "--key") || coa_tool_has(b->tool, "--attest");
@@ -114,6 +138,8 @@ static int ask_run(struct broker_tool *b, void *asking)
         ask_linger(b, a, a->cover + 2u);
     if (rv == 0)
         rv = ask_report(b, &a->ask);
+    if (rv == 0 && coa_tool_has(b->tool, "--receipt"))
+        rv = ask_write_receipt(b, &a->ask, coa_tool_word(b->tool, "--receipt", 0));
     broker_ask_done(&a->ask);
     broker_client_leave_wait(a->client);
     broker_client_close(a->client);

@@ -4,6 +4,7 @@
  * broker. Each worker is a node of its own. Every organism file is parsed before anything is
  * written. */
 #include "broker/commands.h"
+#include "society/numbers.h"
 #include "credentials/credentials.h"
 #include "disk.h"
 #include "lattice/plan.h"
@@ -36,6 +37,7 @@ struct making {
     const char *dir;
     struct lattice_plan plan;
     uint64_t window_ms;
+    uint16_t take_bps, forget_bps;
     struct mk_key keys[WORKERS];
     struct lattice_seat seats[WORKERS], mint;
     /* The model. */
@@ -219,6 +221,8 @@ static void new_put_broker(struct making *m)
                      MK_HEX(&key));
     }
     mk_buf_put_str(out, "]\n");
+    if (m->take_bps > 0 || m->forget_bps > 0)
+        coa_toml_put(out, "take_bps = %u\nforget_bps = %u\n", m->take_bps, m->forget_bps);
     new_put_member(m, "unseal", SPAN_JUDGE);
     new_put_member(m, roles[PART_MARKET], SPAN_MARKET);
     for (unsigned i = 0; i < WORKERS; i++)
@@ -369,6 +373,12 @@ static int new_read_options(struct making *m)
     p->zipnet.done_ms = p->zipnet.clock.slot_ms / 4;
     p->unseal.done_ms = 1;
     status = coa_tool_value(t, "--window", 0, &coa_ms_type, &m->window_ms);
+    if (status == 0)
+        status = coa_tool_value(t, "--take-bps", 0, &mk_u16_type, &m->take_bps);
+    if (status == 0)
+        status = coa_tool_value(t, "--forget-bps", 0, &mk_u16_type, &m->forget_bps);
+    if (status == 0 && mk_max(m->take_bps, m->forget_bps) > SOCIETY_BPS)
+        status = coa_tool_misuse(t, "--take-bps and --forget-bps are at most %u", SOCIETY_BPS);
     if (status == 0)
         status = coa_tool_value(t, "--payload", 0, &mk_u16_type, &p->zipnet.payload);
     if (status == 0 && (p->zipnet.payload < PAYLOAD_MIN || p->zipnet.payload > ZIPNET_PAYLOAD_MAX))

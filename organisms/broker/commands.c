@@ -108,32 +108,61 @@ static void command_print_books(const struct broker_tool *b, const struct broker
                    sum->kept_microusd % MICRO);
 }
 
-static int command_read_books(struct broker_tool *b, void *unused)
+/* Decodes a stream's last item, whose first field is its seq. An empty one leaves *io as it is. */
+static int command_read_last(struct broker_tool *b, void *io, struct mk_bond *bond,
+                             unsigned surface)
 {
-    const struct mk_surface_spec *spec = &broker_surfaces[BROKER_BOOKS];
-    struct broker_books books = {0};
+    const struct mk_surface_spec *spec = &broker_all_surfaces[surface];
     struct mk_feed *feed = NULL;
     struct mk_outcome length;
-    struct mk_bond *bond;
     uint64_t last = 0;
-    int rv = broker_tool_bond(b, &bond, b->tool->network, b->parts.broker);
-
-    (void)unused;
-    if (rv == 0)
-        rv = mk_query_wait(bond, &length, MK_BYTES(spec->name, strlen(spec->name)), MK_READ_LINEAR,
+    int rv = mk_query_wait(bond, &length, MK_BYTES(spec->name, strlen(spec->name)), MK_READ_LINEAR,
                            REACH_MS, &b->tool->arena, &b->fault);
+
     if (rv == 0)
         rv = mk_decode(&last, &mk_u64_type, length.answer, NULL, &b->fault);
     if (rv == 0)
         rv = mk_feed_open(bond, &feed, spec, NULL, NULL, NULL);
-    while (rv == 0 && books.seq < last)
-        rv = broker_tool_next(b, &books, feed, spec->value, "reading the books");
+    while (rv == 0 && *(const uint64_t *)io < last)
+        rv = broker_tool_next(b, io, feed, spec->value, "reading the books");
     mk_feed_close(feed);
-    if (rv == 0 && b->tool->json)
-        coa_tool_say(b->tool, spec->value, &books);
-    else if (rv == 0)
-        command_print_books(b, &books);
     return rv;
+}
+
+static int command_print_shares(struct broker_tool *b, struct mk_bond *bond)
+{
+    struct broker_shares shares = {0};
+    struct mk_buf line = {0};
+    int rv = command_read_last(b, &shares, bond, BROKER_SHARES);
+
+    if (rv != 0 || shares.seq == 0)
+        return rv;
+    mk_buf_printf(&line, "of that the operator takes $%" PRIu64 ".%06" PRIu64 "; weights:",
+                  shares.taken_microusd / MICRO, shares.taken_microusd % MICRO);
+    for (size_t i = 0; i < shares.weights.n; i++)
+        mk_buf_printf(&line, " %u", shares.weights.v[i]);
+    coa_tool_print(b->tool, "%s", mk_buf_text(&line));
+    mk_buf_done(&line);
+    return 0;
+}
+
+static int command_read_books(struct broker_tool *b, void *unused)
+{
+    struct broker_books books = {0};
+    struct mk_bond *bond;
+    int rv = broker_tool_bond(b, &bond, b->tool->network, b->parts.broker);
+
+    (void)unused;
+    if (rv == 0)
+        rv = command_read_last(b, &books, bond, BROKER_BOOKS);
+    if (rv != 0)
+        return rv;
+    if (b->tool->json) {
+        coa_tool_say(b->tool, &broker_books_type, &books);
+        return 0;
+    }
+    command_print_books(b, &books);
+    return broker_has_shares(b->parts.content) ? command_print_shares(b, bond) : 0;
 }
 
 static int command_wages(struct coa_tool *t)
@@ -151,6 +180,8 @@ static const char *const new_options[] = {
     "--payload: Bytes of a zipnet message; 386 fewer are left for the text (default: 1024)",
     "--slot: How long a round takes (default: 2s)",
     "--window: How long the workers have for a slot's prompts (default: 10s; 2m for openai:)",
+    "--take-bps: The operator's share of each coupon, in basis points (default: 0)",
+    "--forget-bps: How far each agreed answer moves a worker's weight (default: 0, equal weights)",
     "--port: The first of six loopback ports (default: random)",
     NULL};
 static const char *const options[] = {
@@ -160,6 +191,8 @@ static const char *const options[] = {
     "--lot: The lot (default: the open one that closes first)",
     "--wallet: The folder of coupons; an agent's is HOME/coupons",
     "--cover: Stay for this many more rounds, and ask in a random one (default: 0)",
+    "--receipt: Write the receipt for `fabric claim` to this new file; the broker sees who fetches "
+    "it",
     "--requests: Prompts in all (default: 1000)",
     "--clients: Clients, each with a fresh key and one prompt at a time (default: 25)",
     "--model: openai:MODEL@URL, or exec:COMMAND run in FILE's folder, gives the expected answers; "
@@ -172,7 +205,7 @@ const struct coa_command broker_commands[] = {
     {"broker new",
      "NAME -o DIR [--model MODEL] [--name TEXT] [--api-key FILE] [--file PATH...] [--payload "
      "BYTES] [--slot "
-     "DURATION] [--window DURATION] [--port N]",
+     "DURATION] [--window DURATION] [--take-bps N] [--forget-bps N] [--port N]",
      "Write the files of a broker with three workers, its market, zipnet and unseal.",
      "file, model, prompt_bytes", broker_command_new, new_options, .offline = true},
     {"broker seat", "KIND -o FILE",
@@ -187,7 +220,7 @@ const struct coa_command broker_commands[] = {
      "Bid for coupons, and collect them once they are paid.\nWith --lot and without --price it "
      "goes on after an earlier bid. It waits for up to a day.",
      "lot, coupons, microusd", broker_command_buy, options},
-    {"broker ask", "FILE [TEXT] --wallet DIR [--cover N]",
+    {"broker ask", "FILE [TEXT] --wallet DIR [--cover N] [--receipt FILE]",
      "Have a text answered for one coupon.\nWithout TEXT it reads standard input, which other "
      "users of the machine cannot see. It waits for up to two minutes. The status is 1 unless the "
      "workers agree.",

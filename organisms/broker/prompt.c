@@ -166,11 +166,15 @@ int broker_prompt_open(const struct broker_prompt *p, struct mk_buf *ret_text,
 
 /* --- answers ---------------------------------------------------------------------------------- */
 
+struct mk_id broker_digest_seed(const struct broker_channel *c, struct mk_str text)
+{
+    return mk_tagged("broker-digest", THRESHOLD_PARTS(MK_ID_BYTES(&c->k), mk_str_bytes(text)));
+}
+
 static void prompt_digest_key(const struct broker_channel *c, struct mk_key *ret,
                               struct mk_str text)
 {
-    struct mk_id seed =
-        mk_tagged("broker-digest", THRESHOLD_PARTS(MK_ID_BYTES(&c->k), mk_str_bytes(text)));
+    struct mk_id seed = broker_digest_seed(c, text);
 
     mk_key_from_seed(ret, seed.b);
     mk_wipe(&seed, sizeof seed);

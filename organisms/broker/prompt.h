@@ -55,6 +55,8 @@ int broker_prompt_open(const struct broker_prompt *p, struct mk_buf *ret_text,
  */
 void broker_answer_seal(const struct broker_channel *c, struct voice_said *io, struct mk_str text,
                         size_t room, const struct mk_peer *worker, struct mk_arena *arena);
+/** The secret of the key that is this text's digest. Wipe it. */
+struct mk_id broker_digest_seed(const struct broker_channel *c, struct mk_str text);
 /** Did whoever knows the text sign it as this worker's answer to this request? */
 bool broker_answer_verify(const struct voice_said *said, const struct mk_id *request,
                           const struct mk_peer *worker);

@@ -6,8 +6,6 @@
 #include "broker/state.h"
 #include "unseal/unseal.h"
 
-#include <string.h>
-
 #define RULE_MAX 32u /* bytes of a worker's reason to decline */
 
 static struct coa_range requests_of_slot(const struct broker_machine *m, uint64_t slot)
@@ -27,11 +25,6 @@ static bool requests_end_at(struct span *s, uint64_t slot, uint64_t due)
 }
 
 /* --- results ---------------------------------------------------------------------------------- */
-
-static bool requests_spends(const struct broker_result *r)
-{
-    return r->outcome.tag == broker_outcome_Agreed || r->outcome.tag == broker_outcome_Split;
-}
 
 static void requests_publish(struct broker_machine *m, struct mk_apply *a, struct broker_result *r)
 {
@@ -76,7 +69,7 @@ static void requests_conclude(struct broker_machine *m, struct mk_apply *a,
         return;
     q->published = true;
     coa_table_remove(&m->holds, &q->seed);
-    if (requests_spends(r))
+    if (broker_spends(r))
         mk_apply_set(a, BROKER_SPENT, &q->seed, &q->id);
     requests_publish(m, a, r);
 }
@@ -218,40 +211,6 @@ void broker_observe_answer(struct broker_machine *m, struct span *s, struct mk_a
         requests_end_at(s, answer.slot, span_now(s));
 }
 
-/* --- wages ------------------------------------------------------------------------------------ */
-
-/* Nobody knows what this coupon cost, so it is worth the mean of those that are still unused. */
-static uint64_t requests_redeem(struct broker_totals *t, size_t earners)
-{
-    uint64_t price = t->sold > t->used ? t->prepaid_microusd / (t->sold - t->used) : 0;
-    uint64_t wage = earners > 0 ? price / earners : 0;
-
-    t->used++;
-    t->prepaid_microusd -= price;
-    t->kept_microusd += price - wage * earners;
-    return wage;
-}
-
-static void requests_book(struct broker_machine *m, const struct broker_request *q,
-                          const struct broker_result *r)
-{
-    uint64_t wage = requests_spends(r) ? requests_redeem(&m->progress.totals, r->agree.n) : 0;
-
-    for (uint8_t worker = 0; worker < m->content.workers.n; worker++) {
-        struct broker_account *account =
-            coa_table_ensure(&m->accounts, &(struct broker_account){worker});
-
-        if (memchr(r->agree.v, worker, r->agree.n) != NULL) {
-            account->agreed++;
-            account->microusd += wage;
-        } else if (memchr(r->dissent.v, worker, r->dissent.n) != NULL) {
-            account->dissent++;
-        } else if (requests_spends(r) || broker_vote_of(q->votes, worker) == NULL) {
-            account->missed++;
-        }
-    }
-}
-
 void broker_close_slot(struct mk_machine *machine, struct span *s, struct mk_apply *a,
                        struct span_case *c)
 {
@@ -265,7 +224,7 @@ void broker_close_slot(struct mk_machine *machine, struct span *s, struct mk_app
         struct broker_result r = requests_result(m, q, mk_apply_arena(a));
 
         requests_conclude(m, a, q, &r);
-        requests_book(m, q, &r);
+        broker_book(m, q, &r);
     }
     coa_table_remove_range(&m->requests, open);
     broker_publish_books(m, a);

@@ -48,6 +48,11 @@ static struct broker_outcome settle_outcome(struct broker_votes votes, size_t wo
     return (struct broker_outcome){votes.n >= workers ? broker_outcome_Split : broker_outcome_Late};
 }
 
+bool broker_spends(const struct broker_result *r)
+{
+    return r->outcome.tag == broker_outcome_Agreed || r->outcome.tag == broker_outcome_Split;
+}
+
 void broker_settle(struct broker_result *io, struct broker_votes votes, size_t workers,
                    unsigned needs, struct mk_arena *arena)
 {

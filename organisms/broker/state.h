@@ -1,7 +1,8 @@
 /* state.h - the broker's replicated state, shared by its files.
  *
  *   machine.c   what it observes     sales.c   from a lot to its coupons
- *   requests.c  from a pool to results and wages     settle.c  what a request's votes amount to */
+ *   requests.c  from a pool to results and wages     settle.c  what a request's votes amount to
+ *   wages.c     who gets what of a coupon's worth */
 #ifndef ORGANISMS_BROKER_STATE_H
 #define ORGANISMS_BROKER_STATE_H
 
@@ -54,6 +55,13 @@ MK_STRUCT_DECLARE(broker_purchase, BROKER_PURCHASE_TABLE)
     F(S, mk_u64, late_ms)
 MK_STRUCT_DECLARE(broker_progress, BROKER_PROGRESS_TABLE)
 
+/** A worker's weight is the product of the two. Both begin at 10000. */
+#define BROKER_STANDING_TABLE(F, S)                                  \
+    F(S, mk_u8, worker)                                              \
+    F(S, mk_u16, record_bps) /* how it has agreed with the others */ \
+    F(S, mk_u16, score_bps)  /* by the member `ranks` */
+MK_STRUCT_DECLARE(broker_standing, BROKER_STANDING_TABLE)
+
 struct broker_machine {
     struct society_machine base;
     struct broker_content content;
@@ -61,6 +69,8 @@ struct broker_machine {
     struct coa_table requests, holds, accounts;
     struct coa_table lots; /* ids of coupon lots that are not cleared yet */
     struct coa_table purchases;
+    uint64_t taken_microusd; /* this and the next: from revision 1 */
+    struct coa_table standings;
 };
 
 /* machine.c */
@@ -75,6 +85,8 @@ const struct broker_vote *broker_vote_of(struct broker_votes votes, size_t worke
 /** Adds a vote unless its worker has one. The longer list is lent from arena. */
 bool broker_votes_add(struct broker_votes *io, const struct broker_vote *vote,
                       struct mk_arena *arena);
+/** Does this result use up the coupon? */
+bool broker_spends(const struct broker_result *r);
 /** Sets outcome, agree and dissent, lent from votes and arena. Late stands for undecided. */
 void broker_settle(struct broker_result *io, struct broker_votes votes, size_t workers,
                    unsigned needs, struct mk_arena *arena);
@@ -87,6 +99,13 @@ void broker_observe_answer(struct broker_machine *m, struct span *s, struct mk_a
                            const struct span_datum *d, struct mk_arena *arena);
 void broker_close_slot(struct mk_machine *machine, struct span *s, struct mk_apply *a,
                        struct span_case *c);
+
+/* wages.c */
+/** Books a request whose window is over. */
+void broker_book(struct broker_machine *m, const struct broker_request *q,
+                 const struct broker_result *r);
+void broker_observe_ranks(struct broker_machine *m, const struct span_datum *d);
+uint16_t broker_weight_of(const struct broker_machine *m, uint8_t worker);
 
 /* sales.c */
 void broker_observe_market(struct broker_machine *m, struct mk_apply *a, const struct span_datum *d,

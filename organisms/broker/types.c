@@ -24,15 +24,34 @@ MK_STRUCT_DEFINE(broker_account, "BrokerAccount", BROKER_ACCOUNT_TABLE)
 MK_SEQ_DEFINE(broker_accounts, broker_account, BROKER_WORKERS_MAX, 0)
 MK_STRUCT_DEFINE(broker_totals, "BrokerTotals", BROKER_TOTALS_TABLE)
 MK_STRUCT_DEFINE(broker_books, "BrokerBooks", BROKER_BOOKS_TABLE)
+MK_SEQ_DEFINE(broker_weights, mk_u16, BROKER_WORKERS_MAX, 0)
+MK_STRUCT_DEFINE(broker_shares, "BrokerShares", BROKER_SHARES_TABLE)
+MK_STRUCT_DEFINE(broker_receipt, "BrokerReceipt", BROKER_RECEIPT_TABLE)
 MK_ENUM_DEFINE(broker_command, "BrokerCommand", BROKER_COMMAND_TABLE)
 
-const struct mk_surface_spec broker_surfaces[BROKER_SURFACES] = {
-    {MK_SURFACE_STREAM, "results", NULL, &broker_result_type},
-    {MK_SURFACE_STREAM, "mint", NULL, &broker_mint_type},
-    {MK_SURFACE_STREAM, "jobs", NULL, &broker_job_type, JOBS_RETAINED},
-    {MK_SURFACE_STREAM, "books", NULL, &broker_books_type, BOOKS_RETAINED},
-    {MK_SURFACE_MAP, "spent", &mk_b16_type, &mk_id_type},
+#define FIRST_SURFACES                                                          \
+    {MK_SURFACE_STREAM, "results", NULL, &broker_result_type},                  \
+        {MK_SURFACE_STREAM, "mint", NULL, &broker_mint_type},                   \
+        {MK_SURFACE_STREAM, "jobs", NULL, &broker_job_type, JOBS_RETAINED},     \
+        {MK_SURFACE_STREAM, "books", NULL, &broker_books_type, BOOKS_RETAINED}, \
+    {                                                                           \
+        MK_SURFACE_MAP, "spent", &mk_b16_type, &mk_id_type                      \
+    }
+const struct mk_surface_spec broker_surfaces[BROKER_SURFACES] = {FIRST_SURFACES};
+const struct mk_surface_spec broker_all_surfaces[BROKER_ALL_SURFACES] = {
+    FIRST_SURFACES,
+    {MK_SURFACE_STREAM, "shares", NULL, &broker_shares_type, BOOKS_RETAINED, .since = 1},
 };
+const struct mk_evidence_surface broker_evidence = {&broker_surfaces[BROKER_RESULTS], "seq"};
+
+bool broker_has_shares(const struct broker_content *c)
+{
+    bool ranked = false;
+
+    for (size_t i = 0; i < c->frame.members.n; i++)
+        ranked |= c->frame.members.v[i].role == SPAN_RANKS;
+    return ranked || c->take_bps > 0 || c->forget_bps > 0;
+}
 
 unsigned broker_needs(const struct broker_content *c)
 {

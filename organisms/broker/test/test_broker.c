@@ -4,6 +4,7 @@
 
 #include "broker/state.h"
 #include "prng.h"
+#include "society/ranks.h"
 #include "span/state.h"
 #include "unseal/unseal.h"
 
@@ -16,9 +17,9 @@ static const struct mk_scalar mint_secret = {{7}}, other_secret = {{8}}, blind =
                               nonce = {{10}};
 
 static struct bed bed, *const b = &bed;
-static struct bed_member workers[WORKERS], unseal, market;
+static struct bed_member workers[WORKERS], unseal, market, ranks;
 static struct broker_seat seats[WORKERS];
-static struct span_member members[WORKERS + 2];
+static struct span_member members[WORKERS + 3];
 static struct broker_content content;
 static struct mk_key buyer;
 static uint64_t slot;
@@ -29,9 +30,9 @@ struct sealed {
 };
 
 /* *state: surfaces in place of the broker's, or NULL. */
-static int setup(void **state)
+static int setup_with(void **state, bool shares)
 {
-    struct bed_member *all[] = {&workers[0], &workers[1], &workers[2], &unseal, &market};
+    struct bed_member *all[] = {&workers[0], &workers[1], &workers[2], &unseal, &market, &ranks};
     struct mk_machine *machines[2];
 
     for (unsigned i = 0; i < WORKERS; i++) {
@@ -49,16 +50,31 @@ static int setup(void **state)
     content = (struct broker_content){SOCIETY_FRAME(WINDOW_MS, 0), .workers = {seats, WORKERS},
                                       .mint = broker_mint_public(&mint_secret),
                                       .prompt_bytes = ROOM, .answer_bytes = ROOM};
-    content.frame.members = (struct span_members){members, WORKERS + 2};
+    ranks = bed_member(WORKERS + 3,
+                       (struct mk_evidence_surface){&reputation_surfaces[REPUTATION_RANKS], "seq"});
+    members[WORKERS + 2] = bed_listed(&ranks, SPAN_RANKS);
+    content.frame.members = (struct span_members){members, WORKERS + 2 + shares};
+    content.take_bps = shares ? 1250 : 0;
+    content.forget_bps = shares ? 2000 : 0;
     for (unsigned i = 0; i < 2; i++)
         assert_int_equal(broker_machine_open(&machines[i], &(struct coa_start){&content}, NULL), 0);
     for (unsigned i = 0; i < 2 && *state != NULL; i++)
         span_of(machines[i])->ops.surfaces = *state;
     bed_open(b, machines[0], machines[1]);
-    for (unsigned i = 0; i < WORKERS + 2; i++)
+    for (unsigned i = 0; i < content.frame.members.n; i++)
         bed_done(b, bed_enrol(b, &b->node, all[i], members[i].role));
     mk_key_from_seed(&buyer, (uint8_t[32]){99});
     return 0;
+}
+
+static int setup(void **state)
+{
+    return setup_with(state, false);
+}
+
+static int setup_shares(void **state)
+{
+    return setup_with(state, true);
 }
 
 static int teardown(void **state)
@@ -438,9 +454,52 @@ static void test_coupons_that_left_the_stream_are_minted_again(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+/* Worker 2 gives `third`. What was paid is always somewhere in the books. */
+static const struct broker_shares *answer_and_book(uint8_t coupon, const char *third, uint64_t paid)
+{
+    const struct sealed s = ask(coupon);
+    const struct broker_books *now;
+    uint64_t sum;
+
+    say(0, &s, "yes");
+    say(1, &s, "yes");
+    say(2, &s, third);
+    now = books();
+    sum = now->totals.prepaid_microusd + now->totals.kept_microusd;
+    for (size_t i = 0; i < WORKERS; i++)
+        sum += now->accounts.v[i].microusd;
+    assert_int_equal(sum, paid);
+    return bed_item(b, BROKER_SHARES, 0);
+}
+
+static void test_the_take_adds_up_and_a_steady_liars_weight_falls(void **state)
+{
+    const uint64_t price = 100003, paid = 8 * price, take = 12500;
+    const struct reputation_entry half = {.key = {true, seats[1].peer}, .score_bps = 5000};
+    const uint16_t falling[] = {8000, 6400, 5120, 4096};
+    const struct broker_shares *shares;
+    const struct broker_books *now;
+
+    (void)state;
+    buy(1, 8, paid);
+    for (uint8_t i = 0; i < 4; i++) {
+        shares = answer_and_book(i, "no", paid);
+        assert_int_equal(shares->taken_microusd, (i + 1) * take);
+        assert_true(shares->weights.v[0] == 10000 && shares->weights.v[2] == falling[i]);
+    }
+    bed_speak(b, &ranks, &(struct reputation_ranks){.entries = {&half, 1}});
+    shares = answer_and_book(4, "yes", paid);
+    assert_true(shares->weights.v[1] == 5000 && shares->weights.v[2] == 5277);
+    now = books();
+    assert_int_equal(now->seq, shares->books);
+    assert_int_equal(now->accounts.v[1].microusd,
+                     4 * ((price - take) / 2) + (price - take) * 5000 / 19096);
+    assert_int_equal(now->accounts.v[2].microusd, (price - take) * 4096 / 19096);
+}
+
 int main(void)
 {
-    static struct mk_surface_spec forgetful[BROKER_SURFACES];
+    static struct mk_surface_spec forgetful[BROKER_ALL_SURFACES];
     const struct CMUnitTest tests[] = {
         CASE(test_43_the_first_prompt_has_the_coupon),
         CASE(test_44_a_made_up_coupon_spends_nothing),
@@ -453,12 +512,14 @@ int main(void)
         CASE(test_only_the_operators_paid_lots_are_issued_once),
         CASE(test_damaged_prompts_and_false_digests_do_not_open),
         CASE(test_random_workers_neither_make_nor_lose_money),
+        cmocka_unit_test_setup_teardown(test_the_take_adds_up_and_a_steady_liars_weight_falls,
+                                        setup_shares, teardown),
         CASE(test_a_payment_counts_on_a_busy_market),
         cmocka_unit_test_prestate_setup_teardown(test_coupons_that_left_the_stream_are_minted_again,
                                                  setup, teardown, forgetful),
     };
 
-    memcpy(forgetful, broker_surfaces, sizeof forgetful);
+    memcpy(forgetful, broker_all_surfaces, sizeof forgetful);
     forgetful[BROKER_MINT].retain_commits = 1;
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
