@@ -22,6 +22,14 @@ struct fabric_data fabric_report_data(const struct mk_id *deployment, const stru
     return data;
 }
 
+void fabric_answer_message(struct mk_buf *out, const struct mk_id *deployment,
+                           const struct mk_peer *peer)
+{
+    mk_buf_put_str(out, "fabric.answer.v1");
+    mk_buf_put(out, deployment, sizeof *deployment);
+    mk_buf_put(out, peer, sizeof *peer);
+}
+
 int fabric_challenge_wait(struct mk_bond *b, struct fabric_data *ret, const struct mk_peer *self,
                           uint32_t timeout_ms, struct mk_fault *reterr)
 {

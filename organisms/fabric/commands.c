@@ -1,6 +1,7 @@
 /* commands.c - `coalition fabric ...`. */
 #include "fabric/internal.h"
 
+#include "broker/broker.h"
 #include "society/options.h"
 
 #include <mosaik/quoting.h>
@@ -88,6 +89,65 @@ static int command_claim_here(struct coa_tool *t)
     return status;
 }
 
+static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct fabric_command *c)
+{
+    struct mk_outcome o;
+    struct mk_score card;
+    int status = coa_tool_execute(t, bond, &fabric_command_type, c, &o);
+
+    if (status != 0)
+        return status;
+    if (mk_decode(&card, &mk_score_type, o.answer, NULL, NULL) != 0)
+        return coa_tool_error(t, MK_EMALFORMED, "the fabric's answer is no card");
+    coa_tool_say(t, &mk_score_type, &card);
+    return 0;
+}
+
+static int command_claim_token(struct coa_tool *t, const char *path)
+{
+    struct fabric_command c = {fabric_command_Token};
+    struct mk_bytes *jwt = &c.u.token.jwt;
+    struct mk_bond *bond = NULL;
+    int status = coa_tool_read(t, path, /* secret= */ false, jwt);
+
+    while (status == 0 && jwt->n > 0 && jwt->p[jwt->n - 1] <= ' ')
+        jwt->n--;
+    if (status == 0)
+        status = society_bind(t, "fabric", &bond);
+    return status != 0 ? status : command_send(t, bond, &c);
+}
+
+static int command_claim_answer(struct coa_tool *t, const char *path)
+{
+    struct fabric_command c = {fabric_command_Answer};
+    const struct mk_key *self = NULL;
+    struct broker_receipt receipt;
+    struct mk_bond_status bound;
+    struct mk_bond *bond = NULL;
+    struct mk_buf message = {0};
+    struct mk_key digest;
+    struct mk_bytes pc;
+    int status = coa_tool_read(t, path, /* secret= */ true, &pc);
+
+    if (status != 0)
+        return status;
+    if (mk_decode(&receipt, &broker_receipt_type, pc, &t->arena, NULL) != 0)
+        return coa_tool_misuse(t, "%s is no receipt; `broker ask --receipt` writes one", path);
+    status = coa_tool_key(t, 0, &self);
+    if (status == 0)
+        status = society_bind(t, "fabric", &bond);
+    if (status != 0)
+        return status;
+    mk_bond_status(bond, &bound);
+    fabric_answer_message(&message, &bound.deployment, &self->peer);
+    mk_key_from_seed(&digest, receipt.seed.b);
+    mk_sign(&digest, mk_buf_bytes(&message), &c.u.answer.signature);
+    mk_key_done(&digest);
+    mk_buf_done(&message);
+    c.u.answer.result = receipt.result;
+    return command_send(t, bond, &c);
+}
+
 static int command_claim(struct coa_tool *t)
 {
     const char *path = coa_tool_word(t, "--quote", 0);
@@ -95,6 +155,12 @@ static int command_claim(struct coa_tool *t)
     struct mk_bytes quote;
     int status;
 
+    if ((path != NULL) + coa_tool_has(t, "--jwt") + coa_tool_has(t, "--receipt") > 1)
+        return coa_tool_misuse(t, "give one of --quote, --jwt and --receipt");
+    if (coa_tool_has(t, "--jwt"))
+        return command_claim_token(t, coa_tool_word(t, "--jwt", 0));
+    if (coa_tool_has(t, "--receipt"))
+        return command_claim_answer(t, coa_tool_word(t, "--receipt", 0));
     if (path == NULL)
         return command_claim_here(t);
     status = coa_tool_read(t, path, /* secret= */ false, &quote);
@@ -105,7 +171,9 @@ static int command_claim(struct coa_tool *t)
 
 static const char *const options[] = {
     "--docs: A file of collateral; together they include their issuer chains",
-    "--quote: A binary quote that answers `fabric challenge` (default: ask and quote here)", NULL};
+    "--quote: A binary quote that answers `fabric challenge` (default: ask and quote here)",
+    "--jwt: A token of one of the fabric's `issuers`",
+    "--receipt: What `broker ask --receipt` wrote, of one of the fabric's `brokers`", NULL};
 
 const struct coa_command fabric_commands[] = {
     {"fabric collateral", "COALITION [ROLE] --docs FILE...",
@@ -114,8 +182,8 @@ const struct coa_command fabric_commands[] = {
     {"fabric challenge", "COALITION [ROLE] --key FILE",
      "Print the report data that this key's next quote must carry.", "report_data",
      command_challenge, options},
-    {"fabric claim", "COALITION [ROLE] [--quote FILE] --key FILE",
-     "Show a quote and get a card for this key.", "score_bps, valid_until_ms", command_claim,
-     options},
+    {"fabric claim", "COALITION [ROLE] [--quote FILE] [--jwt FILE] [--receipt FILE] --key FILE",
+     "Show a quote, a JWT or a broker's receipt, and get a card for this key.",
+     "score_bps, valid_until_ms", command_claim, options},
     {0},
 };

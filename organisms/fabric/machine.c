@@ -77,11 +77,19 @@ static uint16_t machine_score(const struct fabric *c, const struct mk_td_report 
     return 0;
 }
 
-static int machine_refuse(struct fabric_machine *f, struct mk_apply *a, enum fabric_reason reason,
-                          const char *rule, const char *text)
+int fabric_refuse(struct fabric_machine *f, struct mk_apply *a, enum fabric_reason reason,
+                  const char *rule, const char *text)
 {
     f->claims[reason]++;
     return mk_refuse(a, "%s: %.140s", rule, text);
+}
+
+int fabric_accept(struct fabric_machine *f, struct mk_apply *a, struct span_attested *card)
+{
+    fabric_publish(&f->scores, a, card);
+    mk_apply_answer(a, &mk_score_type, &(struct mk_score){card->score_bps, card->valid_until_ms});
+    f->claims[FABRIC_OK]++;
+    return 0;
 }
 
 static int machine_attest(struct fabric_machine *f, struct mk_apply *a, const struct mk_quote *q,
@@ -96,26 +104,23 @@ static int machine_attest(struct fabric_machine *f, struct mk_apply *a, const st
 
     card.score_bps = machine_score(&f->content, &q->td, &differs);
     if (card.score_bps == 0)
-        return machine_refuse(
+        return fabric_refuse(
             f, a, FABRIC_MEASUREMENTS, differs,
             "this fabric's content lists no TD with that value in `accept` or `built`");
     if (f->batches.n == 0)
-        return machine_refuse(f, a, FABRIC_QUOTE, "collateral",
-                              "the fabric has none; bring it with `coalition fabric collateral`");
+        return fabric_refuse(f, a, FABRIC_QUOTE, "collateral",
+                             "the fabric has none; bring it with `coalition fabric collateral`");
     mk_quote_verify(f->root, f->collateral, q,
                     &(struct mk_quote_policy){.statuses = f->content.statuses}, f->now_ms / 1000,
                     &v);
     if (!v.ok || !v.has_status)
-        return machine_refuse(f, a, FABRIC_QUOTE, "quote",
-                              v.ok ? "no collateral covers its platform" : v.reason);
+        return fabric_refuse(f, a, FABRIC_QUOTE, "quote",
+                             v.ok ? "no collateral covers its platform" : v.reason);
     if (v.expires_s <= card.valid_until_ms / 1000)
         card.valid_until_ms = v.expires_s * 1000;
     mk_measurements_of(&q->td, &card.measurements.v);
     coa_table_remove(&f->challenges, &card.peer);
-    fabric_publish(&f->scores, a, &card);
-    mk_apply_answer(a, &mk_score_type, &(struct mk_score){card.score_bps, card.valid_until_ms});
-    f->claims[FABRIC_OK]++;
-    return 0;
+    return fabric_accept(f, a, &card);
 }
 
 static int machine_claim(struct fabric_machine *f, struct mk_apply *a, struct mk_bytes quote)
@@ -126,23 +131,25 @@ static int machine_claim(struct fabric_machine *f, struct mk_apply *a, struct mk
     struct mk_quote q;
 
     if (c == NULL)
-        return machine_refuse(f, a, FABRIC_CHALLENGE, "report data",
-                              "this key has no open challenge; ask for one, and quote that");
+        return fabric_refuse(f, a, FABRIC_CHALLENGE, "report data",
+                             "this key has no open challenge; ask for one, and quote that");
     if (mk_quote_parse(&q, quote, &why) != 0)
-        return machine_refuse(f, a, FABRIC_QUOTE, "quote", why.text);
+        return fabric_refuse(f, a, FABRIC_QUOTE, "quote", why.text);
     if (q.tee != MK_TEE_TDX)
-        return machine_refuse(f, a, FABRIC_QUOTE, "quote", "it is of an SGX enclave, not of a TD");
+        return fabric_refuse(f, a, FABRIC_QUOTE, "quote", "it is of an SGX enclave, not of a TD");
     wanted = fabric_report_data(mk_apply_deployment(a), &c->peer, &c->nonce);
     if (memcmp(q.td.report_data, wanted.b, sizeof wanted.b) != 0)
-        return machine_refuse(f, a, FABRIC_REPORT_DATA, "report data",
-                              "the quote does not answer this key's latest challenge");
+        return fabric_refuse(f, a, FABRIC_REPORT_DATA, "report data",
+                             "the quote does not answer this key's latest challenge");
     return machine_attest(f, a, &q, mk_hash(MK_BYTES(quote.p, q.len)));
 }
 
 static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     struct fabric_machine *f = SOCIETY_OF(m, fabric_machine);
-    const struct fabric_command *c = mk_apply_command(a, &fabric_command_type, command);
+    const struct fabric_command *c = mk_apply_command_until(
+        a, &fabric_command_type, m->revision > 0 ? fabric_command_Answer : fabric_command_Claim,
+        command);
 
     if (c == NULL)
         return MK_EREFUSED;
@@ -150,6 +157,10 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
         return fabric_collateral_apply(f, a, &c->u.collateral.docs);
     if (c->tag == fabric_command_Challenge)
         return machine_challenge(f, a);
+    if (c->tag == fabric_command_Token)
+        return fabric_token_apply(f, a, c->u.token.jwt);
+    if (c->tag == fabric_command_Answer)
+        return fabric_answer_apply(f, a, &c->u.answer);
     return machine_claim(f, a, c->u.claim.quote);
 }
 
@@ -190,6 +201,8 @@ static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s
                 (struct mk_cap){"challenges", f->challenges.n, SOCIETY_KEYS_MAX, .rolls = true});
     mk_caps_put(
         io, (struct mk_cap){"collateral_batches", f->batches.n, FABRIC_BATCHES_MAX, .rolls = true});
+    if (f->content.issuers.n + f->content.brokers.n > 0)
+        mk_caps_put(io, society_rolling_cap("used_claims", f->used.n, SOCIETY_KEYS_MAX));
 }
 
 static void machine_free(struct mk_machine *m)
@@ -235,11 +248,14 @@ int fabric_machine_open(struct mk_machine **ret, const struct coa_start *start,
     if (fabric_root_new(&root, start->content, reterr) != 0)
         return MK_EMALFORMED;
     f = mk_alloc(sizeof *f);
-    *f = (struct fabric_machine){{{&ops}, &mk_u64_type, &f->now_ms}, .root = root};
+    *f = (struct fabric_machine){
+        {{&ops}, &mk_u64_type, &f->now_ms}, .stable_id = start->stable_id, .root = root};
     mk_datum_copy(&f->content, &fabric_type, start->content, &f->base.arena);
     society_machine_table(&f->base, &f->challenges, &fabric_challenge_type, sizeof(struct mk_peer));
     society_machine_map(&f->base, &f->scores, FABRIC_SCORES);
     fabric_collateral_open(f);
+    society_machine_since(&f->base, 1, NULL, NULL);
+    society_machine_table(&f->base, &f->used, &mk_id_type, sizeof(struct mk_id));
     *ret = &f->base.machine;
     return 0;
 }

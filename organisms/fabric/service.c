@@ -23,6 +23,8 @@ static int service_check(const void *content, struct mk_fault *reterr)
     if (c->statuses >= 1u << MK_TCB_Revoked)
         return mk_fault(reterr, MK_EMALFORMED, "statuses: statuses must be below %u",
                         1u << MK_TCB_Revoked);
+    if (fabric_credentials_check(c, reterr) != 0)
+        return MK_EMALFORMED;
     rv = fabric_root_new(&root, c, reterr);
     mk_quote_root_free(root);
     return rv;
@@ -30,8 +32,8 @@ static int service_check(const void *content, struct mk_fault *reterr)
 
 static void service_metrics(const struct mk_driver *d, struct mk_metrics *out)
 {
-    static const char *const reasons[FABRIC_REASONS] = {"ok", "challenge", "quote", "report_data",
-                                                        "measurements"};
+    static const char *const reasons[FABRIC_REASONS] = {
+        "ok", "challenge", "quote", "report_data", "measurements", "token", "answer"};
 
     for (size_t i = 0; i < FABRIC_REASONS; i++)
         mk_metric_put(out, &metrics[0], &reasons[i],
@@ -62,7 +64,7 @@ static const struct fabric defaults = {.challenge_ms = COA_MINUTE_MS, .valid_ms 
 const struct coa_service fabric_service = {
     .type = "fabric",
     .about = "Verifies TDX quotes in its own log, and publishes which keys are attested.",
-    .content = {.type = &fabric_type, .defaults = &defaults, .check = service_check},
+    .content = {.type = &fabric_type, .defaults = &defaults, .check = service_check, .n_added = 2},
     COA_SURFACES(fabric_surfaces),
     .machine = fabric_machine_open,
     .driver = service_driver,

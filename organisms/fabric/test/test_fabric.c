@@ -2,8 +2,12 @@
  * spec/society.md. */
 #include "span/test/bed.h"
 
+#include "broker/broker.h"
 #include "fabric/fabric.h"
 #include "forge.h"
+
+#include <mosaik/deployment.h>
+#include <mosaik/jwt.h>
 
 #define NOW_MS (FORGE_NOW * 1000ull - BED_START_MS)
 #define DAY_MS 86400000ull
@@ -171,6 +175,122 @@ static void cheat_39_a_td_under_debug_or_not_listed(void **state)
     close_fabric();
 }
 
+/* --- credentials ------------------------------------------------------------------------------ */
+
+static const struct mk_id fabric_id = {{0xee}}; /* the bed's stable id and deployment */
+static struct mk_key issuer, digest;
+static struct bed_member broker;
+
+static void open_credentials(void)
+{
+    char content[1024];
+
+    mk_key_from_seed(&alice, (uint8_t[32]){11});
+    mk_key_from_seed(&mallory, (uint8_t[32]){12});
+    mk_key_from_seed(&issuer, (uint8_t[32]){13});
+    mk_key_from_seed(&digest, (uint8_t[32]){14});
+    broker = bed_member(1, broker_evidence);
+    snprintf(content, sizeof content,
+             "issuers = [{issuer = 'idp', algorithm = 'EdDSA', key = '%s', score_bps = 2000}]\n"
+             "brokers = [{stable_id = '%s', operator = '%s', genesis_ms = %llu, slot_ms = 1000, "
+             "score_bps = 1000}]",
+             MK_HEX(&issuer.peer), MK_HEX(&broker.stable_id), MK_HEX(&broker.operator_.peer),
+             BED_START_MS);
+    bed_start_unrevised(&b, &fabric_service, content);
+}
+
+/* A token for Alice that ends so many seconds after the start. */
+static int show_token(const struct mk_key *by, const struct mk_key *signer, unsigned end_s)
+{
+    struct mk_buf claims = {0}, jwt = {0};
+    int rv;
+
+    mk_buf_printf(&claims, "{\"iss\":\"idp\",\"aud\":\"%s\",\"sub\":\"%s\",\"exp\":%llu}",
+                  MK_HEX(&fabric_id), MK_HEX(&alice.peer), BED_START_MS / 1000 + end_s);
+    mk_jwt_issue(&jwt, signer, mk_buf_bytes(&claims));
+    rv = bed_command(
+        &b, by, &fabric_command_type,
+        &(struct fabric_command){fabric_command_Token, .u.token = {mk_buf_bytes(&jwt)}});
+    mk_buf_done(&claims);
+    mk_buf_done(&jwt);
+    return rv;
+}
+
+static struct mk_exhibit answered(struct bed_member *by, uint8_t request, uint32_t outcome)
+{
+    const struct broker_result r = {
+        by->index + 1, {{request}}, 1, {outcome, .u.agreed = {digest.peer}}};
+    struct mk_exhibit e = bed_commit(&b, by, &r);
+
+    e.record = (struct mk_opt_deployment){true, bed_enrolment(by, SPAN_VOICE).u.enrol.record};
+    e.record.v.roster.peers.v = mk_arena_copy(&b.arena, &by->key.peer, sizeof by->key.peer);
+    return e;
+}
+
+static int show_answer(const struct mk_key *by, const struct mk_key *signer, struct mk_exhibit e)
+{
+    struct fabric_command c = {fabric_command_Answer, .u.answer = {e}};
+    struct mk_buf message = {0};
+
+    fabric_answer_message(&message, &fabric_id, &by->peer);
+    mk_sign(signer, mk_buf_bytes(&message), &c.u.answer.signature);
+    mk_buf_done(&message);
+    return bed_command(&b, by, &fabric_command_type, &c);
+}
+
+static void a_forged_an_expired_and_a_repeated_token_get_no_card(void **state)
+{
+    const struct mk_score *card;
+
+    (void)state;
+    open_credentials();
+    bed_refused(&b, show_token(&alice, &issuer, 600), "unknown variant");
+    bed_revise(&b);
+    bed_advance(&b, 100000);
+    bed_refused(&b, show_token(&alice, &mallory, 600), "token:");
+    bed_refused(&b, show_token(&mallory, &issuer, 600), "token:");
+    bed_refused(&b, show_token(&alice, &issuer, 100), "token:");
+    assert_int_equal(bed_length(&b, FABRIC_ATTESTED), 0);
+    bed_done(&b, show_token(&alice, &issuer, 600));
+    card = bed_entry(&b, FABRIC_SCORES, &alice.peer);
+    assert_true(card->score_bps == 2000 && card->valid_until_ms == BED_START_MS + 600000);
+    bed_refused(&b, show_token(&alice, &issuer, 600), "repeated:");
+    bed_refused(&b, show_answer(&alice, &digest, answered(&broker, 1, broker_outcome_Agreed)),
+                "card:");
+    bed_done(&b, show_token(&alice, &issuer, 1000000));
+    card = bed_entry(&b, FABRIC_SCORES, &alice.peer);
+    assert_int_equal(card->valid_until_ms, BED_START_MS + 100000 + DAY_MS);
+    bed_close(&b);
+}
+
+static void a_forged_an_expired_and_a_repeated_answer_get_no_card(void **state)
+{
+    struct bed_member impostor;
+    const struct mk_score *card;
+    struct mk_exhibit good;
+
+    (void)state;
+    open_credentials();
+    bed_revise(&b);
+    impostor = broker;
+    impostor.operator_ = mallory;
+    good = answered(&broker, 1, broker_outcome_Agreed);
+    bed_refused(&b, show_answer(&alice, &digest, answered(&impostor, 1, broker_outcome_Agreed)),
+                "another operator");
+    bed_refused(&b, show_answer(&alice, &digest, answered(&broker, 2, broker_outcome_Split)),
+                "agreed on none");
+    bed_refused(&b, show_answer(&mallory, &mallory, good), "has not signed");
+    bed_done(&b, show_answer(&alice, &digest, good));
+    card = bed_entry(&b, FABRIC_SCORES, &alice.peer);
+    assert_true(card->score_bps == 1000 && card->valid_until_ms == BED_START_MS + 1000 + DAY_MS);
+    bed_refused(&b, show_answer(&mallory, &digest, good), "repeated:");
+    bed_advance(&b, DAY_MS + 1000);
+    bed_refused(&b, show_answer(&mallory, &digest, answered(&broker, 3, broker_outcome_Agreed)),
+                "expired:");
+    assert_int_equal(bed_length(&b, FABRIC_ATTESTED), 1);
+    bed_close(&b);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -179,6 +299,8 @@ int main(void)
         cmocka_unit_test(a_batch_goes_when_a_later_one_replaces_all_of_it),
         cmocka_unit_test(cheat_38_an_old_quote_or_that_of_another_peer),
         cmocka_unit_test(cheat_39_a_td_under_debug_or_not_listed),
+        cmocka_unit_test(a_forged_an_expired_and_a_repeated_token_get_no_card),
+        cmocka_unit_test(a_forged_an_expired_and_a_repeated_answer_get_no_card),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
