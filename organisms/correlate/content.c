@@ -38,10 +38,9 @@ static int content_check_members(const struct correlate *c, struct mk_fault *ret
                         "lattices: add each `offer` to members, with role = \"market\"");
     for (size_t i = 0; i < c->lattices.n; i++) {
         if (c->frame.window > (uint64_t)c->lattices.v[i].slot_ms * CORRELATE_SLOTS_MAX)
-            return mk_fault(
-                reterr, MK_EMALFORMED,
-                "lattices.%zu: a window has at most %u slots; state slot_ms, or shorten the window",
-                i, CORRELATE_SLOTS_MAX);
+            return mk_fault(reterr, MK_EMALFORMED,
+                            "lattices.%zu: a window has at most %u slots; shorten the window", i,
+                            CORRELATE_SLOTS_MAX);
     }
     return 0;
 }

@@ -8,6 +8,7 @@ The cases run in order. Speaks TAP.
 import json
 import os
 import pathlib
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -104,14 +105,15 @@ def refused(_):
 
 
 def restarted(b):
-    """after kill -9 the old key cannot recover a lone member, and the log replays through snapshots"""
+    """the log replays through snapshots; after a lost disk only the new key recovers the committee"""
     b.kill('ab')
     pathlib.Path('node.toml').write_text(pathlib.Path('a.toml').read_text())
     checked('replay', '--snapshots', '.')
-    b.start('a')
-    until(lambda: "needs the operator's key" in run('committee', 'ann.toml', '--component', 'board', '--recover',
-                                                    '--accept-loss', '--key', 'ann.key')[2], 'the refusal')
-    b.start('b')
+    shutil.rmtree('b')
+    b.start('ab')
+    recover = 'committee', 'ann.toml', '--component', 'board', '--recover', '--accept-loss', *WAIT, '--key'
+    until(lambda: "needs the operator's key" in run(*recover, 'ann.key')[2], 'the refusal')
+    checked(*recover, 'ben.key')
     b.applied('ben')
 
 
@@ -120,7 +122,7 @@ def followed(b):
     assert hand('ben', 'cay')[0] == 0
     b.applied('cay')
     b.start('x', 'rogue.toml', 'rogue.record')
-    until(lambda: b.peer['x'] in checked('status', '--node', b.address['a'], '--json'), 'the other node to link')
+    until(lambda: 'true' in get('rogue.toml')[1], 'even a reader of that Deployment to move')
     for file in 'ann.toml', 'pins-ann.toml', 'pins-ben.toml':
         assert 'true' in get(file)[1], file
     b.kill('x')

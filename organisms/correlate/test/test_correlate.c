@@ -58,8 +58,11 @@ static void test_a_bad_content_is_told_what_to_do(void **state)
         {PAIR "quorum = 1\n" MEMBER " }]", "add a [[span.organism]]"},
         {PAIR MEMBER ", role = 'judge' }]", "is a \"voice\""},
         {PAIR MEMBER ", role = 'market' }]", "lists once"},
-        {PAIR "lattices = [{ offer = " HEX ", slot_ms = 500 }]", "add each `offer`"},
-        {PAIR "lattices = [{ offer = " HEX " }]\n" MEMBER ", role = 'market' }]", "state slot_ms"},
+        {PAIR "lattices = [{ offer = " HEX ", genesis_ms = 0, slot_ms = 500 }]",
+         "add each `offer`"},
+        {PAIR "lattices = [{ offer = " HEX ", genesis_ms = 0, slot_ms = 1 }]\n" MEMBER
+              ", role = 'market' }]",
+         "at most 64 slots"},
         {"base = 'EUR'\nquote = 'USD'", "has no scale"},
         {"base = 'EUR'\nquote = 'USD'\nscale = 99", "18"},
         {"base = 'USD'\nquote = 'EUR'\nscale = 5", "base"},

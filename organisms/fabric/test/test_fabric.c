@@ -272,6 +272,7 @@ static void a_forged_an_expired_and_a_repeated_answer_get_no_card(void **state)
     (void)state;
     open_credentials();
     bed_revise(&b);
+    bed_advance(&b, 5000);
     impostor = broker;
     impostor.operator_ = mallory;
     good = answered(&broker, 1, broker_outcome_Agreed);
