@@ -69,7 +69,7 @@ def hand(by, to, *more):
 
 
 def get(file):
-    return answered('collection', 'get', file, 'board', 'map', 'notes', 'k', '--layout', 'str>str', *WAIT)
+    return answered('collection', 'get', file, 'board', 'map', 'notes', 'k', *WAIT)
 
 
 def check(by):
