@@ -41,8 +41,7 @@ def tick_where(file, counted, *options):
 def hermes_client(url):
     """What Pyth's own client gets from this server."""
     script = os.path.join(ROOT, 'harness/hermes_client.js')
-    return json.loads(subprocess.check_output(['node', '--experimental-websocket', '--no-warnings', script, url],
-                                              env=node_env('hermes'), timeout=PATIENCE))
+    return json.loads(subprocess.check_output(['node', script, url], env=node_env('hermes'), timeout=PATIENCE))
 
 
 class Following:

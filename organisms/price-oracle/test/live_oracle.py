@@ -7,11 +7,13 @@ Speaks TAP.
 """
 import contextlib
 import http.client
+import json
 import os
+import socket
 from decimal import Decimal
 
 import mosaik
-from exchange_replay import Exchange
+from exchange_replay import CLOSE, PING, TEXT, Exchange
 from frame import PATIENCE, facts, free_port, main, refused, run, until
 from mosaik.oracle import Tick
 from oracle_bed import PAIR, Following, constant, hermes_client, oracle_file, pair, tick_where
@@ -25,6 +27,31 @@ def probe(url, path, method='GET'):
         answer = link.getresponse()
     assert answer.headers['Access-Control-Allow-Origin'] == '*', path
     return answer.status
+
+
+def talk(url, price_id):
+    """What /ws answers to two bad messages and a subscription in two fragments, and its first update."""
+    host, port = url.removeprefix('http://').split(':')
+    with socket.create_connection((host, int(port)), PATIENCE) as link, link.makefile('rb') as stream:
+        def send(head, payload):
+            masked = bytes(byte ^ b'mask'[i % 4] for i, byte in enumerate(payload))
+            link.sendall(bytes([head, 0xfe]) + len(payload).to_bytes(2, 'big') + b'mask' + masked)
+
+        def receive(wanted=TEXT):
+            head, n = stream.read(2)
+            payload = stream.read(n if n < 126 else int.from_bytes(stream.read(2 if n == 126 else 8), 'big'))
+            return payload if head == wanted else receive(wanted)
+
+        link.sendall(f'GET /ws HTTP/1.1\r\nHost: {host}\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n'
+                     'Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n'.encode())
+        assert b'Sec-WebSocket-Accept: s3pPLMBiTxaQ9kYGzzhZRbK+xOo=\r\n' in list(iter(stream.readline, b'\r\n'))  # RFC 6455, 1.3
+        good = json.dumps({'type': 'subscribe', 'ids': [price_id], 'verbose': True, 'binary': True}).encode()
+        for head, payload in (TEXT, good.replace(price_id.encode(), b'0' * 64)), (TEXT, b'[]'), (0x01, good[:9]), (0x80, good[9:]):
+            send(head, payload)
+        heard = [json.loads(receive()) for _ in range(4)]
+        link.sendall(bytes([PING, 0x81, 0, 0, 0, 0, 7, CLOSE, 0x80, 0, 0, 0, 0]))
+        assert (receive(PING + 1), receive(CLOSE), stream.read()) == (b'\x07', (1000).to_bytes(2, 'big'), b'')
+    return heard
 
 
 def committee(folder):
@@ -53,8 +80,8 @@ def committee(folder):
                 answers = hermes_client(url)
                 assert [probe(url, path) for path in ('/live', '/ready', '/v2/price_feeds', '/ws', '/')] == [200, 200, 200, 400, 404]
                 assert probe(url, '/v2/price_feeds', 'OPTIONS') == 204
-    *responses, pushed = answers['socket']['heard']
-    assert [r['status'] for r in responses] == ['error', 'error', 'success'] and answers['socket']['code'] == 1000
+                *responses, pushed = talk(url, answers['feeds'][0]['id'])
+    assert [r['status'] for r in responses] == ['error', 'error', 'success']
     assert pushed['price_feed']['price']['price'] == '200000' and pushed['price_feed']['vaa'] and pushed['price_feed']['metadata']
     assert answers['feeds'][0]['attributes']['base'] == 'ETH' and '404' in answers['unknown']
     for update in answers['streamed'], answers['latest'], answers['past']:
