@@ -61,6 +61,19 @@ def of_organisms(folder):
     assert made['content']['clock']['cadence_ms'] == 1000 and len(made['span']['organism']) == 2
 
 
+def operators(folder):
+    """each member keeps its own operator, which the modules take from the coalition's file alone"""
+    lattice, = lattices(folder, 'east')
+    shutil.copy(Path(ROOT, 'examples', 'price-feed.toml'), folder)
+    facts('handshake', 'price-feed.toml', '-o', 'site', cwd=folder)
+    write(folder, 'a.toml', 'schema_version = 1\nkind = "organism"\nname = "a"\n')
+    ours = facts('key', 'new', 'our.key', cwd=folder)['peer']
+    for feed in ('price-feed.toml', 'site'):
+        made = composed(folder, 'coalition', 'c', lattice, feed, 'a.toml', '--operator', ours)
+        assert made['lattice'][0]['operator'] == tomllib.loads(Path(folder, lattice).read_text())['operator']
+        assert [made['operator'], *(o.get('operator') for o in made['organism'])] == [ours, PEER, None]
+
+
 def handshakes(folder):
     """a handshake stands for its file and as a member's config, and carries no path of its operator"""
     own = Path(folder, 'own')
@@ -90,4 +103,4 @@ def old_words(folder):
 
 
 if __name__ == '__main__':
-    main(of_lattices, of_organisms, handshakes, old_words)
+    main(of_lattices, of_organisms, operators, handshakes, old_words)

@@ -82,7 +82,10 @@ static int compose_choose_service(struct composing *c)
         if (compose_has_field(*s, "frame"))
             known = mk_arena_printf(&c->arena, "%s, %s", known, (*s)->type);
     }
-    return complain(STATUS_USAGE, "%s has no members; TYPE is one of %s", c->words.v[0], known);
+    return complain(STATUS_USAGE,
+                    "%s is not composed; TYPE is one of %s. For another type, start from "
+                    "`coalition services TYPE --example`",
+                    c->words.v[0], known);
 }
 
 /** A word that is a file as it stands is not split. */
@@ -133,6 +136,7 @@ static int compose_list(struct composing *c, const struct member *m)
 {
     const struct coa_organism_ref *o = m->file.config.organisms.v;
     const char *path = compose_path(c, file_of_folder(m->path));
+    const struct coa_notes *own;
 
     if (m->part != NULL || (m->file.lattice == NULL && m->file.alone == NULL))
         return complain(STATUS_USAGE, "%s: a coalition's member is a whole lattice or organism",
@@ -140,10 +144,15 @@ static int compose_list(struct composing *c, const struct member *m)
     if (m->file.lattice != NULL) {
         compose_put_lattice(&c->span, "lattice", m->file.lattice);
         coa_toml_text(&c->span, "config", mk_str_of(path));
+        own = &m->file.lattice->notes;
     } else {
         coa_toml_organism(&c->span, "organism", m->role != NULL ? mk_str_of(m->role) : o->role,
                           &o->stable_id, NULL, path);
+        own = &m->file.alone->notes;
     }
+    /* The modules do not read `config`: without this line the member's card is the coalition's. */
+    if (own->operator.some)
+        coa_toml_put(&c->span, "operator = \"%s\"\n", MK_HEX(&own->operator.v));
     return 0;
 }
 
