@@ -29,7 +29,7 @@ def init(folder):
     assert contact(folder, '[::1]') == f'{peer}@[::1]:7700'
     assert contact(folder, 'a.example:81') == f'{peer}@a.example:81'
     refused(2, 'a.example:http', 'host', 'init', 'a.example:http', *HERE, cwd=folder)
-    refused(2, '--dir', 'host', 'init', 'a.example', '--dir', 'none', cwd=folder)
+    refused(2, 'create the folder', 'host', 'init', 'a.example', '--dir', 'none', cwd=folder)
 
 
 def configure(parent):
@@ -48,6 +48,22 @@ def configure(parent):
     assert node['components'][-1] == {'file': f'{folder}/price-feed.toml', 'coalition': f'{folder}/superchain.toml',
                                       'source': 'exec:echo "a=b"'}
     assert (folder / node['releases']).is_dir() and not (folder / 'state').exists()
+
+
+def relative(folder):
+    """configure reads the settings in a relative --dir, and finds a Deployment that is named after its file"""
+    Path(folder, 'h').mkdir()
+    committee = f'committee = ["{contact(Path(folder, "h"), "a.example")}"]\n'
+    write(folder, 'books.toml', committee + Path(ROOT, 'examples', 'superchain.ledger.toml').read_text())
+    command = ('host', 'configure', 'books.toml', '--dir', 'h')
+    refused(2, 'host configure', 'node', 'h', cwd=folder)
+    write(folder, 'books.deployment', '')
+    write(folder, 'h/books.settings.toml', 'unknown = 1')
+    refused(2, 'h/books.settings.toml:1', *command, cwd=folder)
+    write(folder, 'h/books.settings.toml', '')
+    facts(*command, cwd=folder)
+    books, = tomllib.loads(Path(folder, 'h', 'node.toml').read_text())['components']
+    assert (books['settings'], Path(books['deployment']).name) == ('books.settings.toml', 'books.deployment')
 
 
 def unhosted(folder):
@@ -91,4 +107,4 @@ def links(folder):
     refused(2, 'no node file', 'page', 'none', cwd=folder)
 
 
-main(init, configure, unhosted, mistakes, links)
+main(init, configure, relative, unhosted, mistakes, links)

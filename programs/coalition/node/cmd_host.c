@@ -28,8 +28,10 @@ static int host_become_owner(const char *dir)
     struct stat st;
 
     if (stat(dir, &st) != 0)
-        return complain(STATUS_USAGE, "%s: %s; install the service, or name a folder with --dir",
-                        dir, strerror(errno));
+        return complain(STATUS_USAGE, "%s: %s; %s", dir, strerror(errno),
+                        strcmp(dir, HOST_DIR) == 0
+                            ? "install the service, or name a folder with --dir"
+                            : "create the folder that --dir names");
     if (geteuid() == 0 && st.st_uid != 0 &&
         (setgroups(0, NULL) != 0 || setgid(st.st_gid) != 0 || setuid(st.st_uid) != 0))
         return complain(STATUS_CHECK, "%s: cannot become its owner: %s", dir, strerror(errno));
@@ -171,7 +173,10 @@ static void host_parse(struct input *in, int argc, char **argv)
         {"join", 0, "C",
          "Also run this component, whose first roster lacks the host; may be repeated",
          .text = p->joins, .count = &p->n_joins, .max = HOST_LIST_MAX},
-        {"role", 0, "ROLE", "Run beside the committee of zipnet, as aggregator or cover (default: as the files say of this key)", .text = &p->role},
+        {"role", 0, "ROLE",
+         "Run beside the committee of zipnet, as aggregator or cover (default: as the files say of "
+         "this key)",
+         .text = &p->role},
         {"source", 0, "NAME=SOURCE", "Where a feed reads: file:PATH or exec:COMMAND",
          .text = p->sources, .count = &p->n_sources, .max = HOST_LIST_MAX},
         {"listen", 0, "HOST:PORT", "Listen here (default: all addresses, at the contact's port)",
@@ -185,9 +190,13 @@ static void host_parse(struct input *in, int argc, char **argv)
         .usage = "init HOST[:PORT]\nconfigure FILE...",
         .about =
             "Prepare this machine to run a node. `init` creates its key unless it has one, and "
-            "prints its contact for a `committee`; the default port is " HOST_PEER_PORT ". `configure` "
+            "prints its contact for a `committee`; the default port is " HOST_PEER_PORT
+            ". `configure` "
             "writes node.toml with every component whose committee has that key.\vFILE is a "
-            "coalition, organism or lattice file, and must stay where it is. NAME.deployment beside it and *.ticket in DIR are used too. So is the first STEM.settings.toml of these: in DIR, that of this key in seats/, beside the file STEM.toml.",
+            "coalition, organism or lattice file, and must stay where it is. NAME.deployment or "
+            "STEM.deployment beside it and *.ticket in DIR are used too. So is the first "
+            "STEM.settings.toml of these: in DIR, that of this key in seats/, beside the file "
+            "STEM.toml.",
         .options = options,
         .json = JSON_ONE,
         .verbs = (const char *const[]){"init", "configure", NULL},

@@ -477,6 +477,8 @@ static void node_parse(struct running *r, int argc, char **argv)
 
     parse_command(&w, &syntax, argc, argv);
     r->config = file_in_folder(w.v[0], "node.toml");
+    if (file_in_folder(r->config, ".") != r->config)
+        wrong_usage("%s has no node.toml; `coalition host configure` writes one", r->config);
     r->log_json = strcmp(format, "json") == 0;
     if (!r->log_json && strcmp(format, "text") != 0)
         wrong_usage("--log is \"%s\"; it must be text or json", format);

@@ -108,8 +108,11 @@ static void file_add(struct draft *d, const char *path, const char *name,
     struct host_wish w = {path, own != NULL ? file_stem(d, path) : name,
                           host_seat(&d->arena, path, d->peer), own != NULL ? own->service : NULL};
     const char *role = NULL, *settings = NULL;
+    const char *deployment = file_beside(d, path, name, ".deployment");
     struct mk_buf line = {0};
 
+    if (deployment == NULL)
+        deployment = file_beside(d, path, w.stem, ".deployment");
     w.member = file_find_host(d, &notes->committee) ||
                file_option_for(plan->joins, plan->n_joins, name) != NULL;
     if (!w.member && own != NULL)
@@ -124,12 +127,12 @@ static void file_add(struct draft *d, const char *path, const char *name,
         d->has_role |= role != NULL;
         file_put_key(&line, ", replica = true, role = ", role);
         file_put_key(&line, ", coalition = ", own == NULL ? NULL : d->coalition);
-        file_put_key(&line, ", deployment = ", file_beside(d, path, name, ".deployment"));
+        file_put_key(&line, ", deployment = ", deployment);
         file_put_key(&line, ", settings = ", settings);
         file_put_key(&line, ", source = ", file_option_for(plan->sources, plan->n_sources, name));
         mk_buf_printf(&d->components, "%.*s },\n", (int)line.n, (const char *)line.p);
         json_array_append_new(d->names, json_string(name));
-        if (own != NULL && w.member && file_beside(d, path, name, ".deployment") == NULL)
+        if (own != NULL && w.member && deployment == NULL)
             mk_buf_put(&d->undeployed,
                        &(struct undeployed){path, name, coa_organism_stable_id(&own->config)},
                        sizeof(struct undeployed));

@@ -58,7 +58,8 @@ const char *host_role(const struct host_plan *plan, const struct coa_organism_fi
         } else if (seat != NULL && strncmp(seat, *role, n) == 0 && seat[n] == '-') {
             return *role;
         } else if (listed != NULL && listed->type->inner == &mk_peer_type) {
-            const struct mk_peers *peers = (const void *)((const char *)f->content + listed->offset);
+            const struct mk_peers *peers =
+                (const void *)((const char *)f->content + listed->offset);
 
             if (mk_peer_among(peer, peers->v, peers->n))
                 return *role;
@@ -70,7 +71,10 @@ const char *host_role(const struct host_plan *plan, const struct coa_organism_fi
 static int settings_check(const struct host_wish *w, const char *path, const char *own,
                           struct mk_arena *arena)
 {
-    const struct coa_node_component c = {.settings = {path, path != NULL ? strlen(path) : 0}};
+    /* load_settings() looks beside the file that it is given, and path may be relative. */
+    const char *slash = path != NULL ? strrchr(path, '/') : NULL;
+    const struct coa_node_component c = {.settings = slash != NULL ? mk_str_of(slash + 1)
+                                                                   : (struct mk_str){0}};
     struct mk_fault fault = {{0}};
 
     if (load_settings(&(struct coa_start){0}, w->service, path != NULL ? path : w->file, &c, arena,
