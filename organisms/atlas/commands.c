@@ -20,7 +20,8 @@ static size_t command_names(struct coa_tool *t, struct coa_named **ret)
     return t->coalition->config.lattices.n + t->coalition->config.organisms.n;
 }
 
-static struct mk_str command_name_of(struct coa_tool *t, const struct mk_id *id, struct mk_str otherwise)
+static struct mk_str command_name_of(struct coa_tool *t, const struct mk_id *id,
+                                     struct mk_str otherwise)
 {
     struct mk_arena arena = {0};
     struct coa_named *v;
@@ -52,7 +53,8 @@ static int command_named(struct coa_tool *t, const char *name, struct mk_id *ret
         return 0;
     }
     for (size_t i = 0; i < n && i < 8; i++)
-        known = mk_arena_printf(&t->arena, "%s%s%s", i > 0 ? known : "", i > 0 ? ", " : "", v[i].name.p);
+        known = mk_arena_printf(&t->arena, "%s%s%s", i > 0 ? known : "", i > 0 ? ", " : "",
+                                v[i].name.p);
     return coa_tool_misuse(t,
                            "%s: expected a member id (40 hex digits) or stable id (64), or the "
                            "name or role of exactly one member; the file has: %s",
@@ -101,7 +103,8 @@ static void command_print_member(struct coa_tool *t, const struct coa_named *m,
 
     coa_tool_print(t, "%s  %-10.*s %-8s %s", MK_HEX(&id), (int)m->name.n, m->name.p,
                    c != NULL || retired ? atlas_status_type.fields[s->status.tag].name : "-",
-                   c != NULL ? mk_arena_printf(&t->arena, "version %" PRIu64, c->version) : "no card");
+                   c != NULL ? mk_arena_printf(&t->arena, "version %" PRIu64, c->version)
+                             : "no card");
     for (size_t i = 0; c != NULL && i < c->endpoint_hints.n; i++)
         command_print_hint(t, c->endpoint_hints.v[i]);
     if (retired && (c == NULL || c->status.tag != atlas_status_Retired))
@@ -112,7 +115,8 @@ static void command_print_member(struct coa_tool *t, const struct coa_named *m,
     if (s->successor.some) {
         const struct mk_str name = command_name_of(t, &s->successor.v, MK_STR(""));
 
-        coa_tool_print(t, "    successor %s%s%s", MK_HEX(&s->successor.v), name.n > 0 ? "  " : "", name.p);
+        coa_tool_print(t, "    successor %s%s%s", MK_HEX(&s->successor.v), name.n > 0 ? "  " : "",
+                       name.p);
     }
 }
 
@@ -121,14 +125,15 @@ static void command_print_card(struct coa_tool *t, const struct atlas_card *c)
     if (t->json)
         coa_tool_say(t, &atlas_card_type, c);
     else
-        command_print_member(t, &(struct coa_named){command_name_of(t, &c->stable_id, c->role), c->stable_id}, c,
-                             &(struct atlas_standing){true, c->status, c->successor_hint});
+        command_print_member(
+            t, &(struct coa_named){command_name_of(t, &c->stable_id, c->role), c->stable_id}, c,
+            &(struct atlas_standing){true, c->status, c->successor_hint});
 }
 
-#define LISTED_TABLE(F, S) \
-    F(S, mk_name, name) \
-    F(S, mk_id, stable_id) \
-    F(S, mk_bool, has_card) \
+#define LISTED_TABLE(F, S)     \
+    F(S, mk_name, name)        \
+    F(S, mk_id, stable_id)     \
+    F(S, mk_bool, has_card)    \
     F(S, atlas_status, status) \
     F(S, mk_opt_id, successor) \
     F(S, atlas_opt_report, observed)
@@ -155,11 +160,13 @@ static void command_print_json(struct coa_tool *t, const struct maps *m)
     }
     mk_buf_put_str(&json, "],\"members\":[");
     for (size_t i = 0; i < n; i++) {
-        const struct atlas_standing s = atlas_standing_of(m->cards, m->observed, &v[i].stable_id, &t->arena);
+        const struct atlas_standing s =
+            atlas_standing_of(m->cards, m->observed, &v[i].stable_id, &t->arena);
 
         mk_buf_put_str(&json, i > 0 ? "," : "");
         mk_print_json(&json, &atlas_listed_type,
-                      &(struct atlas_listed){v[i].name, v[i].stable_id, s.has_card, s.status, s.successor, s.observed});
+                      &(struct atlas_listed){v[i].name, v[i].stable_id, s.has_card, s.status,
+                                             s.successor, s.observed});
     }
     mk_buf_printf(&json, "],\"version\":%" PRIu64 ",\"time_ms\":%" PRIu64 "}",
                   mk_map_version(m->cards), mk_map_time_ms(m->cards));
@@ -172,11 +179,13 @@ static void command_print_members(struct coa_tool *t, const struct maps *m)
     const size_t n = command_names(t, &v);
 
     for (size_t i = 0; i < n; i++) {
-        const struct atlas_standing s = atlas_standing_of(m->cards, m->observed, &v[i].stable_id, &t->arena);
+        const struct atlas_standing s =
+            atlas_standing_of(m->cards, m->observed, &v[i].stable_id, &t->arena);
         const struct mk_member_id id = mk_member_id_of(&v[i].stable_id);
         struct atlas_card card;
 
-        command_print_member(t, &v[i], atlas_card_of(m->cards, &id, &card, &t->arena) == 0 ? &card : NULL, &s);
+        command_print_member(
+            t, &v[i], atlas_card_of(m->cards, &id, &card, &t->arena) == 0 ? &card : NULL, &s);
     }
 }
 
@@ -222,11 +231,13 @@ static int command_maps(struct coa_tool *t, struct maps *io)
     if (status == 0)
         status = coa_tool_fail(t, atlas_read_observed(bond, &io->observed, NULL, NULL), NULL);
     if (status == 0)
-        status = coa_tool_fail(t, mk_map_wait(io->cards, t->max_age_ms, coa_tool_left_ms(t), &fault), &fault);
+        status = coa_tool_fail(
+            t, mk_map_wait(io->cards, t->max_age_ms, coa_tool_left_ms(t), &fault), &fault);
     if (status != 0)
         return status;
     patience_ms = mk_bond_patience_ms(bond, COMMAND_OBSERVED_MS, COMMAND_OBSERVED_TRIPS);
-    if (mk_map_wait(io->observed, 0, (uint32_t)mk_min(patience_ms, coa_tool_left_ms(t)), &fault) != 0) {
+    if (mk_map_wait(io->observed, 0, (uint32_t)mk_min(patience_ms, coa_tool_left_ms(t)), &fault) !=
+        0) {
         coa_tool_note(t, "only cards are shown: what the committee has observed was not served");
         mk_map_close(io->observed);
         io->observed = NULL;
@@ -254,12 +265,39 @@ static int command_print_observed(struct coa_tool *t, const struct atlas_card *c
     int status = command_maps(t, &m);
 
     if (status == 0) {
-        const struct atlas_standing s = atlas_standing_of(m.cards, m.observed, &card->stable_id, &t->arena);
+        const struct atlas_standing s =
+            atlas_standing_of(m.cards, m.observed, &card->stable_id, &t->arena);
 
-        command_print_member(t, &(struct coa_named){command_name_of(t, &card->stable_id, card->role), card->stable_id}, card, &s);
+        command_print_member(
+            t,
+            &(struct coa_named){command_name_of(t, &card->stable_id, card->role), card->stable_id},
+            card, &s);
     }
     command_close(&m);
     return status;
+}
+
+/** A member without a card may still be known to have retired. */
+static void command_print_marker(struct coa_tool *t, const struct mk_member_id *member)
+{
+    struct maps m = {0};
+    struct coa_named *v;
+    const size_t n = command_names(t, &v);
+
+    for (size_t i = 0; i < n; i++) {
+        const struct mk_member_id id = mk_member_id_of(&v[i].stable_id);
+        struct atlas_standing s;
+
+        if (memcmp(id.b, member->b, sizeof id.b) != 0)
+            continue;
+        if (command_maps(t, &m) == 0) {
+            s = atlas_standing_of(m.cards, m.observed, &v[i].stable_id, &t->arena);
+            if (s.observed.some && s.observed.v.retired.some)
+                command_print_member(t, &v[i], NULL, &s);
+        }
+        break;
+    }
+    command_close(&m);
 }
 
 static int command_get(struct coa_tool *t)
@@ -276,6 +314,8 @@ static int command_get(struct coa_tool *t)
         return status;
     rv =
         atlas_get_wait(bond, &member, t->max_age_ms, coa_tool_left_ms(t), &card, &t->arena, &fault);
+    if (rv == MK_ENOTFOUND && !t->json)
+        command_print_marker(t, &member);
     if (rv == MK_ENOTFOUND)
         return coa_tool_error(t, rv, "%s: there is no card, and the committee proved it",
                               coa_tool_word(t, "MEMBER", 0));
@@ -307,7 +347,8 @@ static int command_successor(struct coa_tool *t)
     if (status == 0)
         status = command_maps(t, &m);
     if (status == 0)
-        rv = atlas_successor_observed(m.cards, m.observed, &first.stable_id, &last.stable_id, &fault);
+        rv = atlas_successor_observed(m.cards, m.observed, &first.stable_id, &last.stable_id,
+                                      &fault);
     command_close(&m);
     if (status != 0)
         return status;
@@ -590,7 +631,8 @@ static const char *const publish_help[] = {
 
 const struct coa_command atlas_commands[] = {
     {"atlas list", "FILE [--max-age S]",
-     "List the members of a coalition, with their cards.\nA certificate of the Atlas committee covers them.",
+     "List the members of a coalition, with their cards.\nA certificate of the Atlas committee "
+     "covers them.",
      "cards, members, version, time_ms", command_list},
     {"atlas get", "FILE MEMBER [--max-age S]", "Print one card, or prove that it is absent.",
      "the fields of a card", command_get},

@@ -73,8 +73,9 @@ def founded(bed):
     assert first['value']['coalition'] == facts('freeze', bed.file)['coalition_id']
     assert {name: m['has_card'] for name, m in bed.listed().items()} == {'east': False, 'book': False}
     facts('atlas', 'publish', bed.site, '--member', 'east', '--key', 'operator.key', *WAIT, cwd=bed.folder)
-    facts('atlas', 'publish', bed.site, '--member', 'harbour.book', '--key', 'owner.key', *WAIT, cwd=bed.folder)
-    assert [line.split()[1:3] for line in run('atlas', 'list', bed.site, *WAIT)[1].splitlines()] == [['east', 'Active'], ['book', 'Active']]
+    assert [line.split()[1:3] for line in run('atlas', 'list', bed.site, *WAIT)[1].splitlines()] == [['east', 'Active'], ['book', '-']]
+    told = run('watch', bed.site, '--once', *WAIT)[1]
+    assert '1970-' not in told and '  published  ' in told, told
 
 
 def fetched(bed):
@@ -109,6 +110,10 @@ def retired(bed):
     assert entry['witnessed'] and entry['value']['component']['role'] == 'book'
     book = until(lambda: (m := bed.listed()['book'])['status'] == 'Retired' and m, 'the report')
     assert book['observed']['retired']['pointer'] == entry['value']['marker']
+    status, out, _ = run('atlas', 'get', bed.site, 'book', *WAIT)
+    assert status == 1 and 'Retired  no card' in out, out
+    facts('atlas', 'publish', bed.site, '--member', 'harbour.book', '--key', 'owner.key', *WAIT, cwd=bed.folder)
+    assert run('atlas', 'get', bed.site, 'book', *WAIT)[1].split()[1:5] == ['book', 'Retired', 'version', '1']
     assert facts('atlas', 'successor', bed.site, 'book', *WAIT)['stable_id'] == bed.heir
     with coalition.Agent() as agent:
         assert Atlas(agent.bind_file(bed.site, 'atlas'), timeout=PATIENCE).successors('book') == [bed.heir]

@@ -115,7 +115,8 @@ static void watch_print(struct watch *w, const struct chronicle_notice *n,
                              "component", n->component, "text", n->text, "action", n->action, "seq",
                              entry != NULL ? json_integer((json_int_t)entry->seq) : NULL));
     else
-        watch_print_text(n, time);
+        /* A log's first entry may be older than its committee's time. */
+        watch_print_text(n, entry != NULL && entry->unix_ms == 0 ? "at the start" : time);
     flush_output();
     w->actions += n->action != NULL;
 }
