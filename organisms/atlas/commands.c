@@ -46,8 +46,10 @@ static int command_named(struct coa_tool *t, const char *name, struct mk_id *ret
         return status;
     n = command_names(t, &v);
     found = coa_named_by_word(v, n, mk_str_of(word));
-    if (found == NULL && t->coalition->config.lattices.n == 1 && strcmp(word, "lattice") == 0)
-        found = v; /* its role */
+    if (found == NULL && t->coalition->config.lattices.n == 1 && strcmp(word, "lattice") == 0) {
+        *ret = v[0].stable_id; /* the word is its role */
+        return 0;
+    }
     if (found != NULL) {
         *ret = found->stable_id;
         return 0;
