@@ -39,7 +39,7 @@ def chain_file(folder, preset, genesis_time, root=PRIVATE, **epochs):
 def validator(folder, chain, deadline=20):
     """One member with a new key. ask(body) gives (status, text), and order(*words) is a command of its operator."""
     need_bls()
-    write(folder, 'v.settings.toml', 'allow = ["exit", "deposit"]')
+    write(folder, 'v.settings.toml', 'allow = ["exit", "deposit"]\nsuccessor = "new/state/new.toml"')
     file = signer_file(folder, 'v', 'bls-aggregate-g2', 1, 1, type_tag='eth2-validator.v1', chain=chain)
     with created(folder, file) as up, served(up.signer, deadline) as url:
         def ask(body):

@@ -6,7 +6,9 @@ import time
 
 from chain_bed import MAINNET, PRIVATE, ROOT, chain_file, fork_info, signing_root, validator, version
 from frame import facts, main, refused, until, write
-from node_bed import fetch
+from node_bed import fetch, subfolder
+from service_bed import Running
+from signer_bed import WAIT, served, signer_file
 
 FAR = 10**8  # epochs
 
@@ -130,6 +132,23 @@ def not_freed(folder):
         v.expect(412, vote(info, 100, 101), 'guard')
 
 
+def carried(folder):
+    """the chain moves with the key, and so does what was signed for the far future"""
+    info = fork_info(PRIVATE, 'fulu')
+    with validator(folder, PRIVATE) as v:
+        locked(folder, v, block(info, 32 * FAR))
+        past = history(folder, v, PRIVATE, [32 * FAR])
+        facts(*v.order('guard free', past))
+        file = signer_file(folder, 'new', 'bls-aggregate-g2', 1, 1, type_tag='eth2-validator.v1', chain=PRIVATE, key=v.up.public)
+        with Running(subfolder(folder, 'new'), file) as new, served(new.dir) as url:
+            facts('signer', 'carry', v.up.signer, new.dir, '--key', new.key, '--key', v.up.key, *WAIT)
+            assert facts('signer', 'chain', new.dir)['forks'][0]['name'] == 'fulu'
+            signing = f'{url}/api/v1/eth2/sign/0x{v.up.public}', block(info, 32 * 101)
+            assert fetch(*signing)[0] == 412
+            facts('signer', 'guard', 'free', new.dir, past, '--key', new.key, *WAIT)
+            assert fetch(*signing)[0] == 200
+
+
 def routes(folder):
     """Web3Signer's routes list the key, count answers, and tell when nothing can be signed"""
     with validator(folder, MAINNET, deadline=2) as v:
@@ -147,4 +166,4 @@ def routes(folder):
         until(lambda: health() == (200, 'UP'), 'health')
 
 
-main(mainnet, private_chain, freed, not_freed, routes)
+main(mainnet, private_chain, freed, not_freed, carried, routes)
