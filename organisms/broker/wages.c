@@ -88,11 +88,11 @@ void broker_book(struct broker_machine *m, const struct broker_request *q,
                  const struct broker_result *r)
 {
     /* A snapshot has the accounts in the order in which they were made. */
-    for (uint8_t worker = 0; worker < m->content.workers.n; worker++)
+    for (uint8_t worker = 0; worker < (uint8_t)m->content.workers.n; worker++)
         wages_account(m, worker);
     if (broker_spends(r))
         wages_redeem(m, r->agree);
-    for (uint8_t worker = 0; worker < m->content.workers.n; worker++) {
+    for (uint8_t worker = 0; worker < (uint8_t)m->content.workers.n; worker++) {
         struct broker_account *account = wages_account(m, worker);
         const bool agreed = memchr(r->agree.v, worker, r->agree.n) != NULL;
 
