@@ -108,7 +108,9 @@ struct evm_receipt {
 
 struct evm_send {
     /** 0: it is in a block and succeeded; see `receipt`. MK_EREFUSED: the node refused it, or it
-     * reverted. MK_EIDENTITY: another chain. After any other error it may still be mined. */
+     * reverted. MK_EIDENTITY: another chain. Once it may have reached the node, errors only make
+     * it ask again for the receipt; the end is then MK_ETIMEDOUT, with the hash in fault, and it
+     * may still be mined. */
     void (*done)(struct evm_send *s, int status, const struct mk_fault *fault);
     struct evm_receipt receipt;
     /* private */

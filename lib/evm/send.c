@@ -7,6 +7,8 @@
 
 #include <mosaik/loop.h>
 
+#include <string.h>
+
 #define SEND_PAUSE_MIN_NS (50 * MK_MS)
 #define SEND_PAUSE_MAX_NS (2 * MK_S)
 #define SEND_MINED 1 /* a step's result besides 0 (it goes on) and errors */
@@ -27,20 +29,25 @@ static int send_malformed(const struct evm_send *s, struct mk_fault *reterr)
     return mk_fault(reterr, MK_EPROTOCOL, "%s: the result is malformed", s->rpc.method);
 }
 
+/** Asks for the receipt again, unless time is up. why: what the last answer was. */
+static int send_again(struct evm_send *s, const char *why, struct mk_fault *reterr)
+{
+    if (mk_now(s->env) + s->pause_ns >= s->deadline_ns)
+        return mk_fault(reterr, MK_ETIMEDOUT, "transaction 0x%s was sent but %s",
+                        MK_HEX(&s->receipt.hash), why);
+    mk_timer_start(s->env, &s->poll, mk_now(s->env) + s->pause_ns);
+    if (2 * s->pause_ns <= SEND_PAUSE_MAX_NS)
+        s->pause_ns *= 2;
+    return 0;
+}
+
 static int send_got_receipt(struct evm_send *s, json_t *result, struct mk_fault *reterr)
 {
     struct evm_receipt *r = &s->receipt;
     uint64_t succeeded;
 
-    if (json_is_null(result)) {
-        if (mk_now(s->env) + s->pause_ns >= s->deadline_ns)
-            return mk_fault(reterr, MK_ETIMEDOUT, "transaction 0x%s was sent but is not mined yet",
-                            MK_HEX(&r->hash));
-        mk_timer_start(s->env, &s->poll, mk_now(s->env) + s->pause_ns);
-        if (2 * s->pause_ns <= SEND_PAUSE_MAX_NS)
-            s->pause_ns *= 2;
-        return 0;
-    }
+    if (json_is_null(result))
+        return send_again(s, "is not mined yet", reterr);
     if (evm_json_get_u64(&succeeded, json_object_get(result, "status")) != 0 ||
         evm_json_get_u64(&r->block, json_object_get(result, "blockNumber")) != 0 ||
         evm_json_get_u64(&r->gas_used, json_object_get(result, "gasUsed")) != 0)
@@ -140,14 +147,33 @@ static int send_got_chain(struct evm_send *s, json_t *result, struct mk_fault *r
                     send_got_nonce);
 }
 
+/** May the transaction be on its way in spite of this error? geth fails a poll while it indexes,
+ * and a proxy can lose the answer to the sending, or repeat it. */
+static bool send_is_out(const struct evm_send *s, int status, const struct mk_fault *fault)
+{
+    if (s->step == send_got_receipt)
+        return true;
+    if (s->step != send_accepted || status == MK_EUNREACHABLE || status == MK_EIDENTITY)
+        return false;
+    return status != MK_EREFUSED || strstr(fault->text, "already known") != NULL ||
+           strstr(fault->text, "already imported") != NULL;
+}
+
 static void send_answered(struct evm_rpc *r, int status, json_t *result,
                           const struct mk_fault *fault)
 {
     struct evm_send *s = mk_container_of(r, struct evm_send, rpc);
     struct mk_fault why = *fault;
+    const bool answered = status == 0;
 
-    if (status == 0)
+    if (answered)
         status = s->step(s, result, &why);
+    if ((!answered || status == MK_EPROTOCOL) && send_is_out(s, status, &why)) {
+        struct mk_fault last;
+
+        mk_fault(&last, 0, "has no receipt yet: %s", why.text);
+        status = send_again(s, last.text, &why);
+    }
     if (status == 0)
         return;
     evm_send_cancel(s);

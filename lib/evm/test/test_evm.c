@@ -89,6 +89,7 @@ static void test_abi_offsets_count_from_their_tuple(void **state)
 /* --- a scripted node -------------------------------------------------------------------------- */
 
 #define RESULT(json) "{\"id\":1,\"result\":" json "}"
+#define ERROR(text) "{\"error\":{\"message\":\"" text "\"}}"
 #define RECEIPT(status) \
     RESULT("{\"status\":\"" status "\",\"blockNumber\":\"0x2\",\"gasUsed\":\"0x3\"}")
 enum { STEP_CHAIN, STEP_NONCE, STEP_PRICE, STEP_BLOCK, STEP_GAS, STEP_SEND, STEP_RECEIPT };
@@ -115,8 +116,8 @@ static void node_asked(struct mk_http_server *s, struct mk_http_asked *a,
 
 static void node_sent(struct evm_send *s, int status, const struct mk_fault *fault)
 {
-    (void)s;
     assert_null(strstr(fault->text, "api-key"));
+    assert_true(status != MK_ETIMEDOUT || strstr(fault->text, MK_HEX(&s->receipt.hash)) != NULL);
     node.status = status;
 }
 
@@ -149,9 +150,9 @@ static void test_a_send_says_what_went_wrong(void **state)
     assert_int_equal(send_with(STEP_RECEIPT, RESULT("null")), MK_ETIMEDOUT);
     assert_int_equal(send_with(STEP_CHAIN, RESULT("\"0x1\"")), MK_EIDENTITY);
     assert_int_equal(send_with(STEP_NONCE, RESULT("\"0x10000000000000000\"")), MK_EPROTOCOL);
-    for (unsigned step = 0; step <= STEP_RECEIPT; step++) {
-        assert_int_equal(send_with(step, "<html>"), MK_EPROTOCOL);
-        assert_int_equal(send_with(step, "{\"error\":{\"message\":\"no\"}}"), MK_EREFUSED);
+    for (unsigned step = 0; step < STEP_RECEIPT; step++) {
+        assert_int_equal(send_with(step, "<html>"), step == STEP_SEND ? 0 : MK_EPROTOCOL);
+        assert_int_equal(send_with(step, ERROR("no")), MK_EREFUSED);
     }
 }
 
@@ -186,6 +187,16 @@ static void test_a_header_of_amsterdam_is_verified_but_not_built(void **state)
     json_decref(block);
 }
 
+static void test_an_error_after_sending_does_not_end_the_wait(void **state)
+{
+    (void)state;
+    assert_int_equal(send_with(STEP_SEND, ERROR("already known")), 0);
+    assert_int_equal(send_with(STEP_RECEIPT, "<html>"), MK_ETIMEDOUT);
+    assert_int_equal(send_with(STEP_RECEIPT, RESULT("{}")), MK_ETIMEDOUT);
+    assert_int_equal(send_with(STEP_RECEIPT, ERROR("transaction indexing is in progress")),
+                     MK_ETIMEDOUT);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -194,6 +205,7 @@ int main(void)
         cmocka_unit_test(test_rlp_has_one_form),
         cmocka_unit_test(test_abi_offsets_count_from_their_tuple),
         cmocka_unit_test(test_a_send_says_what_went_wrong),
+        cmocka_unit_test(test_an_error_after_sending_does_not_end_the_wait),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
