@@ -43,6 +43,9 @@ static struct evm_word merkle_subtree(struct mk_bytes all, size_t offset, size_t
 {
     struct evm_word chunk = {{0}};
 
+    /* A list may have room for 2^25 chunks, so padding is hashed once a level. */
+    for (; offset >= all.n && width > sizeof chunk; width /= 2)
+        chunk = chains_hash_pair(chunk, chunk);
     if (width > sizeof chunk)
         return chains_hash_pair(merkle_subtree(all, offset, width / 2),
                                 merkle_subtree(all, offset + width / 2, width / 2));

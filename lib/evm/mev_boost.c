@@ -1,20 +1,73 @@
 /* mev_boost.c - see mev_boost.h. */
 #include "evm/mev_boost.h"
 
+#include <mosaik/loop.h>
+#include <mosaik/text.h>
+
 #include <string.h>
+
+const char *relay_url(const char *endpoint, const char *path, struct mk_arena *a)
+{
+    const char *slashes = strstr(endpoint, "://");
+    const char *user = slashes != NULL ? slashes + strlen("://") : endpoint, *host = user;
+    const size_t key = strcspn(user, "@/");
+    struct mk_b48 ignored;
+    size_t n;
+
+    if (user[key] == '@' &&
+        evm_unhex_exact(&ignored, sizeof ignored, (struct mk_str){user, key}) == 0)
+        host += key + 1;
+    n = strlen(host);
+    n -= n > 0 && host[n - 1] == '/';
+    return mk_arena_printf(a, "%.*s%.*s%s", (int)(user - endpoint), endpoint, (int)n, host, path);
+}
 
 int relay_request(struct mk_env *e, struct mk_http_call *c, const char *endpoint, const char *path,
                   json_t *body, uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    size_t n = strlen(endpoint);
-    struct mk_buf url = {0};
-    int rv;
+    struct mk_arena arena = {0};
+    int rv = evm_json_send(e, c, relay_url(endpoint, path, &arena), body, NULL, MK_HTTP_BODY_MAX,
+                           timeout_ms, reterr);
 
-    n -= n > 0 && endpoint[n - 1] == '/';
-    mk_buf_printf(&url, "%.*s%s%c", (int)n, endpoint, path, 0);
-    rv = evm_json_send(e, c, (const char *)url.p, body, NULL, MK_HTTP_BODY_MAX, timeout_ms, reterr);
-    mk_buf_done(&url);
+    mk_arena_done(&arena);
     return rv;
+}
+
+struct boost_waiter {
+    struct mk_http_call call;
+    json_t **ret;
+    struct mk_fault *reterr;
+    bool over;
+    int status;
+};
+
+static void boost_wake(struct mk_http_call *c, int status, const struct mk_http_message *answer,
+                       const struct mk_fault *fault)
+{
+    struct boost_waiter *w = mk_container_of(c, struct boost_waiter, call);
+    json_t *body = relay_json_of(answer), *data = json_object_get(body, "data");
+
+    w->over = true;
+    if (status != 0)
+        w->status = mk_fault(w->reterr, status, "%s", fault->text);
+    else if (data == NULL)
+        w->status =
+            mk_fault(w->reterr, MK_EPROTOCOL,
+                     "the answer (HTTP %u) is not a beacon node's; check the URL", answer->status);
+    else
+        *w->ret = json_incref(data);
+    json_decref(body);
+}
+
+int relay_get_wait(struct mk_env *e, json_t **ret, const char *endpoint, const char *path,
+                   uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    struct boost_waiter w = {{.done = boost_wake}, ret, reterr};
+    const int rv = relay_request(e, &w.call, endpoint, path, NULL, timeout_ms, reterr);
+
+    while (rv == 0 && !w.over)
+        mk_loop_turn(e, timeout_ms);
+    return rv != 0 ? rv : w.status;
 }
 
 json_t *relay_json_of(const struct mk_http_message *m)

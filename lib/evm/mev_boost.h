@@ -10,9 +10,15 @@
 #define RELAY_BOOST_BLOCKS "/relay/v1/builder/blocks"
 #define RELAY_BOOST_DELIVERED "/relay/v1/data/bidtraces/proposer_payload_delivered?slot="
 
-/** As evm_json_send(), to a path below the endpoint. */
+/** The URL of a path below the endpoint; lent from a. A relay's public key before the host, as in
+ * https://0xKEY@host, is for proposers, and is left out. */
+const char *relay_url(const char *endpoint, const char *path, struct mk_arena *a);
+/** As evm_json_send(), to that URL. */
 int relay_request(struct mk_env *e, struct mk_http_call *c, const char *endpoint, const char *path,
                   json_t *body, uint32_t timeout_ms, struct mk_fault *reterr);
+/** Blocks for a GET of a beacon node. *ret is the answer's `data`, given. MK_EPROTOCOL without. */
+int relay_get_wait(struct mk_env *e, json_t **ret, const char *endpoint, const char *path,
+                   uint32_t timeout_ms, struct mk_fault *reterr);
 /** A message's body; NULL if m is NULL or has no JSON. */
 json_t *relay_json_of(const struct mk_http_message *m);
 

@@ -29,10 +29,11 @@ MK_STRUCT_DECLARE(atelier_content, ATELIER_CONTENT_TABLE)
 #define ATELIER_CONTENT_ADDED 2u /* coa_form.n_added */
 extern const struct atelier_content atelier_defaults;
 
-#define ATELIER_SETTINGS_TABLE(F, S)                                        \
-    F(S, mk_text, rpc_url)   /* empty: the null executor */                 \
-    F(S, mk_text, account)   /* payer: the file with fee_recipient's key */ \
-    F(S, mk_text, relay_url) /* payer: it names each slot's proposer */
+#define ATELIER_SETTINGS_TABLE(F, S)                                         \
+    F(S, mk_text, rpc_url)    /* empty: the null executor */                 \
+    F(S, mk_text, account)    /* payer: the file with fee_recipient's key */ \
+    F(S, mk_text, relay_url)  /* payer: it names each slot's proposer */     \
+    F(S, mk_text, beacon_url) /* its payload attributes make blocks whole */
 MK_STRUCT_DECLARE(atelier_settings, ATELIER_SETTINGS_TABLE)
 
 #define ATELIER_ORDER_TABLE(F, S) \
@@ -63,7 +64,7 @@ MK_STRUCT_DECLARE(atelier_candidate, ATELIER_CANDIDATE_TABLE)
 #define ATELIER_BLOCK_TABLE(F, S) \
     F(S, mk_u64, slot)            \
     F(S, lattice_blobs, txs)      \
-    F(S, mk_blob, header)
+    F(S, mk_blob, header) /* none, a header's RLP, or from revision 1 a payload */
 MK_STRUCT_DECLARE(atelier_block, ATELIER_BLOCK_TABLE)
 
 #define ATELIER_LEG_TABLE(F, S) \

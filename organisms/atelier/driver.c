@@ -19,6 +19,7 @@ struct atelier_driver {
     struct driver_input pools, outcomes, legs;
     struct lattice_proposal built;
     struct atelier_executor executor;
+    struct atelier_beacon beacon;
     const char *account_path;
     uint64_t retry_ms, logged_slot, counted_slot;
     uint64_t left_out[ATELIER_WHYS];
@@ -71,7 +72,8 @@ static void driver_step(struct lattice_driver *base)
         driver_take(base, &d->legs, !l.fixed && atelier_wants_legs(d->machine));
     if (base->machine->over || x->run.list.slot != l.slot)
         atelier_executor_stop(x);
-    if (x->running || atelier_list_len(&l) == 0)
+    if (x->running || atelier_list_len(&l) == 0 ||
+        (x->beacon != NULL && !lattice_is_revised(base->machine)))
         return;
     /* Before the list is fixed, one run fetches the accounts ahead of time. */
     if (l.fixed ? lattice_reached(base, d->retry_ms) && lattice_due(base, &d->built, l.slot, 0)
@@ -88,6 +90,13 @@ static int driver_start(struct lattice_driver *base, struct mk_fault *reterr)
     x->loop = base->loop;
     if (x->rpc_url == NULL)
         mk_host_log(base->host, "without the setting `rpc_url`, its blocks fit no chain");
+    if (x->beacon != NULL) {
+        if (x->rpc_url == NULL)
+            return mk_fault(reterr, MK_EINVALID, "`beacon_url` needs the setting rpc_url");
+        d->beacon.loop = base->loop;
+        d->beacon.slot_ms = base->clock.slot_ms;
+        atelier_beacon_start(&d->beacon);
+    }
     if (!x->content->payer)
         return 0;
     if (x->rpc_url == NULL || x->relay_url == NULL || d->account_path == NULL)
@@ -104,6 +113,7 @@ static void driver_stop(struct lattice_driver *base)
     struct atelier_executor *x = &DRIVER_OF(base)->executor;
 
     atelier_executor_stop(x);
+    atelier_beacon_stop(&DRIVER_OF(base)->beacon);
     mk_wipe(&x->payer, sizeof x->payer);
 }
 
@@ -147,6 +157,10 @@ int atelier_driver_new(struct mk_driver **ret, const struct coa_start *s, struct
         d->executor.rpc_url = mk_arena_str(&d->base.arena, settings->rpc_url).p;
     if (settings->relay_url.n > 0)
         d->executor.relay_url = mk_arena_str(&d->base.arena, settings->relay_url).p;
+    if (settings->beacon_url.n > 0) {
+        d->beacon.url = mk_arena_str(&d->base.arena, settings->beacon_url).p;
+        d->executor.beacon = &d->beacon;
+    }
     if (settings->account.n > 0)
         d->account_path = mk_files_join(&d->base.arena, s->folder, settings->account);
     *ret = &d->base.driver;

@@ -3,13 +3,15 @@
 #include "evm/block.h"
 #include "lattice/earned.h"
 
+#include <string.h>
+
 #define ROUNDS_MAX 3u /* what reverts in the simulation after these stays, and pays */
 /* A call cannot read a balance, so a payer's simulations put code that returns the fee recipient's
  * at an unused address: COINBASE BALANCE, PUSH1 0 MSTORE, PUSH1 32 PUSH1 0 RETURN. */
 #define PROBE_ADDRESS "0x000000000000000000000000006c617474696365"
 #define PROBE_CODE "0x413160005260206000f3"
 
-static atelier_step executor_simulated;
+static atelier_step executor_simulated, executor_refused;
 
 void atelier_executor_end(struct atelier_executor *x, const struct mk_fault *fault)
 {
@@ -22,21 +24,33 @@ void atelier_executor_end(struct atelier_executor *x, const struct mk_fault *fau
 json_t *atelier_executor_block(const struct atelier_executor *x, json_t *calls)
 {
     const uint64_t due_ms = lattice_time_ms(&x->content->clock, x->run.list.slot, 0);
+    const struct lattice_attributes *a = &x->run.attributes;
+    json_t *overrides = json_pack("{sosososo}", "number", evm_json_quantity(x->run.built.number),
+                                  "time", evm_json_quantity(due_ms / 1000), "feeRecipient",
+                                  evm_json_address(&x->content->fee_recipient), "baseFeePerGas",
+                                  evm_json_quantity(x->run.base_fee));
 
-    return json_pack("{s{sosososo}so}", "blockOverrides", "number",
-                     evm_json_quantity(x->run.built.number), "time",
-                     evm_json_quantity(due_ms / 1000), "feeRecipient",
-                     evm_json_address(&x->content->fee_recipient), "baseFeePerGas",
-                     evm_json_quantity(x->run.base_fee), "calls", calls);
+    if (x->run.announced) {
+        json_object_set_new(overrides, "prevRandao", evm_json_data(MK_ID_BYTES(&a->prev_randao)));
+        json_object_set_new(overrides, "beaconRoot",
+                            evm_json_data(MK_ID_BYTES(&a->parent_beacon_block_root)));
+    }
+    return json_pack("{soso}", "blockOverrides", overrides, "calls", calls);
 }
 
-void atelier_executor_simulate(struct atelier_executor *x, json_t *block, atelier_step *next)
+json_t *atelier_executor_simulation(const struct atelier_executor *x, json_t *blocks,
+                                    bool validation)
+{
+    return json_pack("[{sosb}o]", "blockStateCalls", blocks, "validation", validation,
+                     evm_json_data(MK_ID_BYTES(&x->run.built.parent)));
+}
+
+void atelier_executor_ask(struct atelier_executor *x, json_t *batch, atelier_step *next,
+                          atelier_step *refused)
 {
     x->step = next;
-    evm_rpc_start(x->loop, &x->rpc, x->rpc_url, "eth_simulateV1",
-                  json_pack("[{s[o]sb}o]", "blockStateCalls", block, "validation", false,
-                            evm_json_data(MK_ID_BYTES(&x->run.built.parent))),
-                  x->content->clock.slot_ms);
+    x->refused = refused;
+    evm_batch_start(x->loop, &x->rpc, x->rpc_url, batch, x->content->clock.slot_ms);
 }
 
 /** Adds a call that reads the income, and returns its place. */
@@ -59,12 +73,15 @@ static void executor_add_kept(const struct atelier_run *r, json_t *calls, size_t
     }
 }
 
-/** Simulates what is kept of the first n entries, and reads the income around the bundle. */
+/** Simulates what is kept of the first n entries, with reads of the income around the bundle, and
+ * has the node validate it. */
 static void executor_try(struct atelier_executor *x, size_t n)
 {
     json_t *calls = json_array(), *block = atelier_executor_block(x, calls);
+    json_t *blocks = json_pack("[o]", block), *batch = json_array();
 
     x->run.tried = n;
+    atelier_screen(x); /* for the nonces after just these */
     executor_add_kept(&x->run, calls, 0, x->run.list.orders.n);
     x->run.probe_before = executor_add_probe(x->content, calls);
     executor_add_kept(&x->run, calls, x->run.list.orders.n, n);
@@ -79,11 +96,19 @@ static void executor_try(struct atelier_executor *x, size_t n)
     if (x->content->payer)
         json_object_set_new(block, "stateOverrides",
                             json_pack("{s{ss}}", PROBE_ADDRESS, "code", PROBE_CODE));
-    atelier_executor_simulate(x, block, executor_simulated);
+    if (x->nonces == ATELIER_NONCES_IGNORED)
+        json_array_append_new(blocks, atelier_validate_nonces_block(x));
+    evm_batch_add(batch, "eth_simulateV1",
+                  atelier_executor_simulation(x, blocks, /* validation= */ false));
+    atelier_validate_ask(x, batch);
+    atelier_executor_ask(x, batch, executor_simulated, executor_refused);
 }
 
-static void executor_round(struct atelier_executor *x)
+void atelier_executor_round(struct atelier_executor *x)
 {
+    x->run.built.header = (struct mk_bytes){0};
+    x->run.built.tail = (struct lattice_blobs){0};
+    x->run.tried = atelier_list_len(&x->run.list);
     atelier_screen(x);
     if (x->rpc_url == NULL || !x->run.list.fixed ||
         (x->reads == NULL && lattice_bit_count(x->run.built.kept) == 0))
@@ -110,9 +135,16 @@ static int executor_bisect(struct atelier_executor *x, bool failed)
         executor_try(x, (r->low + r->high) / 2);
     } else {
         atelier_leave_out(r, r->high - 1, atelier_why_error);
-        executor_round(x);
+        atelier_executor_round(x);
     }
     return 0;
+}
+
+static int executor_refused(struct atelier_executor *x, json_t *error, struct mk_fault *reterr)
+{
+    (void)error;
+    (void)reterr;
+    return executor_bisect(x, /* failed= */ true);
 }
 
 static bool executor_read_probe(evm_wei *ret, const json_t *call)
@@ -149,12 +181,19 @@ static void executor_judge_bundle(struct atelier_run *r, evm_wei income_before)
     r->brought = r->income - income_before;
 }
 
-static int executor_simulated(struct atelier_executor *x, json_t *result, struct mk_fault *reterr)
+static int executor_simulated(struct atelier_executor *x, json_t *results, struct mk_fault *reterr)
 {
-    json_t *calls = json_object_get(json_array_get(result, 0), "calls");
+    const json_t *blocks = json_array_get(results, 0);
+    json_t *calls = json_object_get(json_array_get(blocks, 0), "calls");
     struct atelier_run *r = &x->run;
+    const size_t kept = lattice_bit_count(r->built.kept);
     evm_wei before;
+    int rv = atelier_validate_read(x, json_array_get(results, 1), reterr);
 
+    if (rv == MK_EREFUSED || !atelier_validate_nonces(x, json_array_get(blocks, 1)))
+        return executor_bisect(x, /* failed= */ true);
+    if (rv != 0)
+        return rv;
     if (r->bisecting)
         return executor_bisect(x, /* failed= */ false);
     if (json_array_size(calls) != r->probe_after + 1 + json_array_size(x->reads))
@@ -164,24 +203,23 @@ static int executor_simulated(struct atelier_executor *x, json_t *result, struct
         return mk_fault(reterr, MK_EPROTOCOL, TALLY_CONTRACT_MISSING);
     if (r->rounds < ROUNDS_MAX && executor_drop_reverted(r, calls)) {
         r->rounds++;
-        executor_round(x);
+        atelier_executor_round(x);
         return 0;
     }
+    json_decref(r->calls);
     r->calls = json_incref(calls);
     executor_judge_bundle(r, before);
     if (x->content->payer && x->reads == NULL && lattice_bit_count(r->built.kept) > 0)
         return atelier_payer_start(x, reterr);
-    atelier_executor_end(x, NULL);
+    /* The payload still has a bundle that was just left out. */
+    if (r->announced && lattice_bit_count(r->built.kept) < kept)
+        atelier_executor_round(x);
+    else
+        atelier_executor_end(x, NULL);
     return 0;
 }
 
 /* --- the head and the accounts ---------------------------------------------------------------- */
-
-static void executor_ask(struct atelier_executor *x, json_t *batch, atelier_step *next)
-{
-    x->step = next;
-    evm_batch_start(x->loop, &x->rpc, x->rpc_url, batch, x->content->clock.slot_ms);
-}
 
 static int executor_accounts_came(struct atelier_executor *x, json_t *results,
                                   struct mk_fault *reterr)
@@ -199,7 +237,7 @@ static int executor_accounts_came(struct atelier_executor *x, json_t *results,
             a->balance = ~(evm_wei)0;
         a->known = true;
     }
-    executor_round(x);
+    atelier_executor_round(x);
     return 0;
 }
 
@@ -230,11 +268,50 @@ static void executor_ask_accounts(struct atelier_executor *x)
         }
     }
     if (json_array_size(batch) > 0) {
-        executor_ask(x, batch, executor_accounts_came);
+        atelier_executor_ask(x, batch, executor_accounts_came, NULL);
     } else {
         json_decref(batch);
-        executor_round(x);
+        atelier_executor_round(x);
     }
+}
+
+static int executor_nonces_judged(struct atelier_executor *x, json_t *answer,
+                                  struct mk_fault *reterr)
+{
+    if (json_is_array(answer))
+        x->nonces = ATELIER_NONCES_IGNORED;
+    else if (strstr(reterr->text, "once") != NULL) /* "nonce" or "Nonce"; else it asks again */
+        x->nonces = ATELIER_NONCES_CHECKED;
+    executor_ask_accounts(x);
+    return 0;
+}
+
+static void executor_ask_nonces(struct atelier_executor *x)
+{
+    json_t *batch = json_array();
+
+    evm_batch_add(batch, "eth_simulateV1", atelier_validate_wrong_nonce(x));
+    atelier_executor_ask(x, batch, executor_nonces_judged, executor_nonces_judged);
+}
+
+static int executor_take_attributes(struct atelier_executor *x, struct mk_fault *reterr)
+{
+    struct atelier_run *r = &x->run;
+    const struct lattice_announcement *a = atelier_beacon_find(x->beacon, r->list.slot, reterr);
+
+    if (a == NULL)
+        return MK_ENOTFOUND;
+    if (a->payload_attributes.timestamp !=
+        lattice_time_ms(&x->content->clock, r->list.slot, 0) / 1000)
+        return mk_fault(reterr, MK_EINVALID,
+                        "the clock is not the beacon chain's; `lattice new --beacon` takes it");
+    /* geth builds on nothing but its head. */
+    if (!evm_word_eq(&a->parent_block_hash, &r->built.parent))
+        return mk_fault(reterr, MK_ESTALE, "the node's head is not the beacon node's parent");
+    mk_datum_copy(&r->attributes, &lattice_attributes_type, &a->payload_attributes, &r->arena);
+    r->attributes.suggested_fee_recipient = x->content->fee_recipient;
+    r->announced = true;
+    return 0;
 }
 
 static int executor_head_came(struct atelier_executor *x, json_t *results, struct mk_fault *reterr)
@@ -256,8 +333,13 @@ static int executor_head_came(struct atelier_executor *x, json_t *results, struc
     x->run.built.parent = head.hash;
     x->run.built.number = head.number + 1;
     x->run.parent_gas_limit = head.gas_limit;
-    executor_ask_accounts(x);
-    return 0;
+    if (x->beacon != NULL && x->run.list.fixed)
+        rv = executor_take_attributes(x, reterr);
+    if (rv == 0 && x->beacon == NULL && x->nonces == ATELIER_NONCES_UNKNOWN)
+        executor_ask_nonces(x);
+    else if (rv == 0)
+        executor_ask_accounts(x);
+    return rv;
 }
 
 static void executor_ask_head(struct atelier_executor *x)
@@ -267,7 +349,7 @@ static void executor_ask_head(struct atelier_executor *x)
     evm_batch_add(batch, "eth_chainId", NULL);
     evm_batch_add(batch, "eth_getBlockByNumber", json_pack("[sb]", "latest", false));
     evm_batch_add(batch, "eth_feeHistory", json_pack("[ss[]]", "0x1", "latest"));
-    executor_ask(x, batch, executor_head_came);
+    atelier_executor_ask(x, batch, executor_head_came, NULL);
 }
 
 /* --- life cycle ------------------------------------------------------------------------------- */
@@ -280,8 +362,8 @@ static void executor_answered(struct evm_rpc *rpc, int status, json_t *result,
 
     if (status == 0)
         status = x->step(x, result, &fault);
-    else if (status == MK_EREFUSED && x->step == executor_simulated)
-        status = executor_bisect(x, /* failed= */ true);
+    else if (status == MK_EREFUSED && x->refused != NULL)
+        status = x->refused(x, result, &fault);
     if (status != 0)
         atelier_executor_end(x, &fault);
 }
@@ -319,7 +401,7 @@ void atelier_executor_start(struct atelier_executor *x, const struct atelier_lis
     if (x->rpc_url != NULL)
         executor_ask_head(x);
     else
-        executor_round(x);
+        atelier_executor_round(x);
 }
 
 void atelier_executor_stop(struct atelier_executor *x)

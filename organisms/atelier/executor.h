@@ -1,12 +1,14 @@
 /* executor.h - runs a slot's list on this member's node, and says what stays of it.
  *
- *     head -> accounts -> screen -> simulate -> (payer: duty -> tail -> header) -> done
+ *     head -> accounts -> screen -> simulate and validate -> (payer: duty -> tail -> block) -> done
  *                            ^---------/ after anything was left out
  *
- * executor.c has these steps, screen.c the checks that need no simulation, payer.c the payer's. */
+ * executor.c has these steps, screen.c the checks that need no simulation, validate.c the node's
+ * validation, payer.c the payer's steps. */
 #ifndef ORGANISMS_ATELIER_EXECUTOR_H
 #define ORGANISMS_ATELIER_EXECUTOR_H
 
+#include "atelier/beacon.h"
 #include "atelier/list.h"
 #include "evm/rpc.h"
 #include "table.h"
@@ -56,6 +58,11 @@ struct atelier_run {
     json_t *calls;
     size_t probe_before, probe_after; /* their places among those */
     uint64_t parent_gas_limit;
+    bool announced; /* a beacon node has given the attributes, so the node builds real blocks */
+    struct lattice_attributes attributes;
+    uint64_t gas_limit; /* of the last such block, as the next */
+    evm_wei tips;
+    bool tips_only;  /* payer: the block paid less than the simulation, so only its tips count */
     unsigned rounds; /* simulations in which orders reverted */
     /* The search for a transaction at which the node fails: the shortest beginning of the list that
      * fails has at least `low` and at most `high` entries. */
@@ -76,12 +83,16 @@ struct atelier_executor {
      * run, as searchers need: even an empty list is simulated, and no block is finished. May be
      * NULL. */
     json_t *reads;
+    /** Borrowed; may be NULL. With it a block's `header` is the payload that the node has built. */
+    const struct atelier_beacon *beacon;
     bool running;
     struct atelier_run run;
     /* private */
     struct evm_rpc rpc;
     struct mk_http_call duty;
     atelier_step *step;
+    atelier_step *refused; /* takes the node's error object in place of `step`; may be NULL */
+    enum { ATELIER_NONCES_UNKNOWN, ATELIER_NONCES_CHECKED, ATELIER_NONCES_IGNORED } nonces;
     struct coa_table accounts; /* as of the block `accounts_at` */
     struct evm_word accounts_at;
 };
@@ -97,12 +108,29 @@ void atelier_executor_stop(struct atelier_executor *x);
 void atelier_executor_end(struct atelier_executor *x, const struct mk_fault *fault);
 /** A block for eth_simulateV1 with these calls, which are taken. */
 json_t *atelier_executor_block(const struct atelier_executor *x, json_t *calls);
-/** Simulates such a block, which is taken, on the parent. */
-void atelier_executor_simulate(struct atelier_executor *x, json_t *block, atelier_step *next);
+/** The params of eth_simulateV1 for an array of such blocks, which is taken, on the parent. */
+json_t *atelier_executor_simulation(const struct atelier_executor *x, json_t *blocks,
+                                    bool validation);
+/** Sends a batch, which is taken. */
+void atelier_executor_ask(struct atelier_executor *x, json_t *batch, atelier_step *next,
+                          atelier_step *refused);
+/** Screens and runs what is still kept. */
+void atelier_executor_round(struct atelier_executor *x);
 /** Leaves out entry i if it is kept; for one of the bundle, the whole bundle. */
 void atelier_leave_out(struct atelier_run *r, size_t i, enum atelier_why_number why);
-/** Leaves out what no valid block could have after the entries that are still kept. */
+/** Of the first `tried` entries, leaves out what no valid block could have after those kept. */
 void atelier_screen(struct atelier_executor *x);
+/** Adds the call that fails unless what is kept of the first `tried`, and the tail, is valid. */
+void atelier_validate_ask(const struct atelier_executor *x, json_t *batch);
+/** Takes its result. MK_EREFUSED: the block is too large for a commit. */
+int atelier_validate_read(struct atelier_executor *x, const json_t *result,
+                          struct mk_fault *reterr);
+/** The params of a simulation that fails on a node which checks nonces. */
+json_t *atelier_validate_wrong_nonce(const struct atelier_executor *x);
+/** For other nodes: a block to simulate behind the list, and whether its result shows the nonces
+ * that the screen has counted. */
+json_t *atelier_validate_nonces_block(const struct atelier_executor *x);
+bool atelier_validate_nonces(const struct atelier_executor *x, const json_t *block);
 /** Goes on to add the tail and the header. */
 int atelier_payer_start(struct atelier_executor *x, struct mk_fault *reterr);
 

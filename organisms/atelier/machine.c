@@ -1,6 +1,7 @@
 /* machine.c - atelier's rules: take the pool, the legs and the outcome, fix the list, and commit
  * the block that a majority has built from it. */
 #include "atelier/internal.h"
+#include "lattice/payload.h"
 #include "offer/bid.h"
 
 #include <mosaik/roster.h>
@@ -199,6 +200,28 @@ static bool machine_read_tail(const struct atelier_content *c, struct evm_tx ret
     return evm_address_eq(&first->to, &c->settlement) && first->value == earned;
 }
 
+/** Checks `header`, and finds the block's hash. */
+static int machine_read_header(struct atelier *m, struct mk_apply *a, struct evm_word *ret,
+                               const struct atelier_built *b, uint64_t time)
+{
+    const bool empty = lattice_bit_count(b->kept) == 0;
+    struct lattice_payload p;
+    const struct lattice_execution *e = &p.execution_payload;
+
+    if (!lattice_is_revised(&m->base) || !lattice_is_payload(b->header)) {
+        *ret = evm_keccak(b->header);
+        return (m->content.payer && !empty) == (b->header.n > 0)
+                   ? 0
+                   : mk_refuse(a, "header: a payer's block has one, and no other");
+    }
+    if (empty || lattice_payload_decode(&p, b->header, mk_apply_arena(a)) != 0 ||
+        !evm_word_eq(&e->parent_hash, &b->parent) || e->block_number != b->number ||
+        e->timestamp != time || !evm_address_eq(&e->fee_recipient, &m->content.fee_recipient))
+        return mk_refuse(a, "header: not this block's payload");
+    *ret = e->block_hash;
+    return 0;
+}
+
 static int machine_assemble(struct atelier *m, struct mk_apply *a, struct atelier_candidate *ret,
                             struct atelier_block *ret_block, const struct atelier_built *b)
 {
@@ -207,14 +230,15 @@ static int machine_assemble(struct atelier *m, struct mk_apply *a, struct atelie
         mk_arena_take(mk_apply_arena(a), (atelier_list_len(&l) + ATELIER_TAIL) * sizeof *txs);
     const bool pays = m->content.payer && lattice_bit_count(b->kept) > 0;
     struct evm_tx tail[ATELIER_TAIL] = {0};
+    struct evm_word hash;
     mk_u128_d gas = 0;
     size_t n = 0;
 
     *ret = atelier_list_candidate(&l, &m->content, b->kept, mk_apply_arena(a));
     if (pays ? !machine_read_tail(&m->content, tail, b->tail, ret->earned) : b->tail.n > 0)
         return mk_refuse(a, "tail: not the payer's");
-    if (pays != (b->header.n > 0))
-        return mk_refuse(a, "header: a payer's block has one, and no other");
+    if (machine_read_header(m, a, &hash, b, ret->time) != 0)
+        return MK_EREFUSED;
     for (size_t i = 0; i < atelier_list_len(&l); i++) {
         if (lattice_bit(b->kept, i)) {
             txs[n++] = atelier_list_at(&l, i)->raw;
@@ -236,8 +260,7 @@ static int machine_assemble(struct atelier *m, struct mk_apply *a, struct atelie
     ret->body = atelier_block_id(ret_block);
     if (pays) {
         ret->value = tail[ATELIER_TAIL_PROPOSER].value;
-        ret->block.some = true;
-        mk_keccak256(ret->block.v.b, b->header);
+        ret->block = (struct lattice_opt_hash){true, hash};
     }
     return 0;
 }

@@ -1,28 +1,53 @@
-/* payer.c - ends a block for MEV-Boost: two transfers empty the fee recipient's account, and a last
- * simulation of the signed transactions gives the header (executor.h). */
+/* payer.c - ends a block for MEV-Boost: two transfers empty the fee recipient's account. Then the
+ * node builds the payload or, without a beacon node, a last simulation gives the header
+ * (executor.h). */
 #include "atelier/executor.h"
 #include "evm/block.h"
 #include "evm/mev_boost.h"
 
+#include <inttypes.h>
+
 #define GAS_LIMIT_BOUND_DIVISOR 1024u
 
-static int payer_header_came(struct atelier_executor *x, json_t *result, struct mk_fault *reterr)
+/** The real block has not paid what the simulation promised. A transaction can tell the two apart,
+ * and must not cost the others their slot. */
+static int payer_refused(struct atelier_executor *x, json_t *error, struct mk_fault *reterr)
 {
-    const json_t *json = json_array_get(result, 0), *calls = json_object_get(json, "calls");
+    struct atelier_run *r = &x->run;
+
+    (void)error;
+    (void)reterr;
+    if (!r->announced || r->tips_only)
+        return MK_EREFUSED;
+    r->tips_only = !lattice_bit(r->built.kept, r->list.orders.n);
+    atelier_leave_out(r, r->list.orders.n, atelier_why_underpaid);
+    atelier_executor_round(x);
+    return 0;
+}
+
+static int payer_block_came(struct atelier_executor *x, json_t *results, struct mk_fault *reterr)
+{
+    const json_t *json = json_array_get(json_array_get(results, 0), 0);
+    const json_t *calls = json_object_get(json, "calls");
     struct atelier_built *b = &x->run.built;
     struct evm_block block;
+    int rv = atelier_validate_read(x, json_array_get(results, 1), reterr);
 
+    if (rv != 0)
+        return rv;
     for (size_t i = 0; i < ATELIER_TAIL; i++) {
         if (!evm_json_succeeded(json_array_get(calls, lattice_bit_count(b->kept) + i)))
             return mk_fault(reterr, MK_EREFUSED,
                             "the settlement or the proposer refuses its transfer");
     }
-    if (evm_block_read(&block, json, NULL) != 0 || !evm_word_eq(&block.parent, &b->parent) ||
-        evm_header_encode(&b->header, json, &x->run.arena) != 0 ||
-        !evm_block_ends_with(&block, b->tail.v, b->tail.n))
-        return mk_fault(reterr, MK_ENOTSUP,
-                        "`payer` needs a node whose eth_simulateV1 gives the whole header of the "
-                        "signed transactions, and this one does not");
+    if (!x->run.announced &&
+        (evm_block_read(&block, json, NULL) != 0 || !evm_word_eq(&block.parent, &b->parent) ||
+         evm_header_encode(&b->header, json, &x->run.arena) != 0 ||
+         !evm_block_ends_with(&block, b->tail.v, b->tail.n)))
+        return mk_fault(
+            reterr, MK_ENOTSUP,
+            "this node's eth_simulateV1 does not give the header of the signed transactions, "
+            "so `payer` needs the setting beacon_url");
     atelier_executor_end(x, NULL);
     return 0;
 }
@@ -40,6 +65,8 @@ static int payer_sign_tail(struct atelier_executor *x, const struct evm_address 
                         ATELIER_TRANSFER_GAS, r->base_fee,          .to = x->content->settlement,
                         .value = earned};
 
+    if (r->tips_only)
+        r->income = account->balance + r->tips;
     if (r->income <= due)
         return mk_fault(reterr, MK_EREFUSED, "the block earns less than its two transfers cost");
     tail[ATELIER_TAIL_SETTLEMENT] = evm_tx_signed(&tx, &x->payer, &r->arena);
@@ -61,9 +88,20 @@ static uint64_t payer_gas_limit(uint64_t parent, uint64_t wish)
     return parent - wish > step ? parent - step : wish;
 }
 
-static void payer_ask_header(struct atelier_executor *x, const struct relay_duty *duty)
+static int payer_check_gas_limit(const struct atelier_run *r, const struct relay_duty *duty,
+                                 struct mk_fault *reterr)
 {
-    json_t *calls = json_array(), *block = atelier_executor_block(x, calls);
+    if (!r->announced || r->gas_limit == payer_gas_limit(r->parent_gas_limit, duty->gas_limit))
+        return 0;
+    return mk_fault(reterr, MK_EREFUSED,
+                    "the proposer has registered the gas limit %" PRIu64
+                    "; give the node that target (geth: --miner.gaslimit)",
+                    duty->gas_limit);
+}
+
+static void payer_ask_block(struct atelier_executor *x, const struct relay_duty *duty)
+{
+    json_t *batch = json_array(), *calls = json_array(), *block = atelier_executor_block(x, calls);
     const struct atelier_run *r = &x->run;
 
     for (size_t i = 0; i < atelier_list_len(&r->list); i++) {
@@ -74,7 +112,11 @@ static void payer_ask_header(struct atelier_executor *x, const struct relay_duty
         json_array_append_new(calls, evm_json_signed_tx(r->built.tail.v[i]));
     json_object_set_new(json_object_get(block, "blockOverrides"), "gasLimit",
                         evm_json_quantity(payer_gas_limit(r->parent_gas_limit, duty->gas_limit)));
-    atelier_executor_simulate(x, block, payer_header_came);
+    evm_batch_add(batch, "eth_simulateV1",
+                  atelier_executor_simulation(x, json_pack("[o]", block), /* validation= */ false));
+    if (r->announced)
+        atelier_validate_ask(x, batch);
+    atelier_executor_ask(x, batch, payer_block_came, payer_refused);
 }
 
 static void payer_duty_came(struct mk_http_call *c, int status,
@@ -88,10 +130,11 @@ static void payer_duty_came(struct mk_http_call *c, int status,
     if (status != 0)
         atelier_executor_end(x, why);
     else if (relay_duty_find(&duty, body, x->run.list.slot, &fault) != 0 ||
+             payer_check_gas_limit(&x->run, &duty, &fault) != 0 ||
              payer_sign_tail(x, &duty.fee_recipient, &fault) != 0)
         atelier_executor_end(x, &fault);
     else
-        payer_ask_header(x, &duty);
+        payer_ask_block(x, &duty);
     json_decref(body);
 }
 

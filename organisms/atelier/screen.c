@@ -1,8 +1,9 @@
-/* screen.c - the checks of a block's validity that a simulation without validation skips
- * (executor.h). */
+/* screen.c - leaves out what is plainly invalid, which saves the search for it at the node, and
+ * what a node's simulation lets pass (executor.h). */
 #include "atelier/executor.h"
 
 #define INTRINSIC_GAS 21000u
+#define TX_GAS_MAX (1u << 24) /* EIP-7825, which geth's simulation does not check */
 
 MK_CHOICE_DEFINE(atelier_why, ATELIER_WHY_TABLE)
 MK_STRUCT_DEFINE(atelier_account, "AtelierAccount", ATELIER_ACCOUNT_TABLE)
@@ -61,6 +62,8 @@ static bool screen_has_room(const struct atelier_content *c, bool order, uint64_
 {
     const mk_u128_d total = (mk_u128_d)used + gas;
 
+    if (gas > TX_GAS_MAX)
+        return false;
     if (order)
         return gas <= c->gas_limit / 8 && total <= c->gas_limit / 4 * 3;
     return total + (c->payer ? ATELIER_TAIL * ATELIER_TRANSFER_GAS : 0) <= c->gas_limit;
@@ -77,7 +80,7 @@ void atelier_screen(struct atelier_executor *x)
         a->next = a->nonce;
         a->left = a->balance;
     }
-    for (size_t i = 0; i < atelier_list_len(&r->list); i++) {
+    for (size_t i = 0; i < r->tried; i++) {
         enum atelier_why_number why = atelier_why_kept;
         const uint64_t gas = r->txs[i].gas;
 

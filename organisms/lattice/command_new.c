@@ -12,6 +12,43 @@
 #include <string.h>
 
 #define ENDPOINT_DEFAULT "http://" RELAY_LISTEN_DEFAULT
+#define BEACON_TIMEOUT_MS 10000u
+
+/** What --beacon says of its chain. */
+struct new_beacon {
+    uint64_t genesis_s, slot_ms;
+    struct relay_fork fork;
+};
+
+static int new_ask_beacon(struct coa_tool *t, struct new_beacon *ret)
+{
+    const char *url = coa_tool_word(t, "--beacon", 0);
+    json_t *genesis = NULL, *spec = NULL;
+    struct mk_fault fault;
+    uint64_t seconds = 0;
+    int rv =
+        relay_get_wait(t->loop, &genesis, url, RELAY_BEACON_GENESIS, BEACON_TIMEOUT_MS, &fault);
+
+    if (rv == 0)
+        rv = relay_get_wait(t->loop, &spec, url, RELAY_BEACON_SPEC, BEACON_TIMEOUT_MS, &fault);
+    if (web_get_u64(&seconds, spec, "SECONDS_PER_SLOT"))
+        ret->slot_ms = 1000 * mk_min(seconds, UINT32_MAX);
+    web_get_u64(&ret->slot_ms, spec, "SLOT_DURATION_MS");
+    if (rv == 0 &&
+        (ret->slot_ms == 0 || !web_get_u64(&ret->genesis_s, genesis, "genesis_time") ||
+         ret->genesis_s > UINT32_MAX || !EVM_BOOST_READ(&ret->fork, spec, "GENESIS_FORK_VERSION")))
+        rv = mk_fault(&fault, MK_EPROTOCOL,
+                      "--beacon: it names no genesis, slot length or fork version");
+    json_decref(genesis);
+    json_decref(spec);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+/** Under MEV-Boost a block pays its proposer itself. */
+static bool new_pays(struct coa_tool *t)
+{
+    return coa_tool_has(t, "--listen") || coa_tool_has(t, "--relay");
+}
 
 /** How many organisms are asked for. */
 static int new_count(struct coa_tool *t, unsigned *ret)
@@ -32,6 +69,11 @@ static int new_count(struct coa_tool *t, unsigned *ret)
     if (coa_tool_has(t, "--ledger") &&
         !(coa_tool_has(t, "--router") && coa_tool_has(t, "--account")))
         return coa_tool_misuse(t, "--ledger needs --router, and --account to deploy the escrow");
+    if (coa_tool_has(t, "--beacon") &&
+        (only != NULL || coa_tool_has(t, "--slot") || coa_tool_has(t, "--genesis")))
+        return coa_tool_misuse(t, "--beacon takes no --only, --slot or --genesis");
+    if (new_pays(t) && !coa_tool_has(t, "--beacon"))
+        return coa_tool_misuse(t, "--listen and --relay need --beacon");
     if (only == NULL)
         *ret = COA_LATTICE_ORGANISMS;
     else if (strcmp(only, "zipnet") == 0)
@@ -52,18 +94,26 @@ static int new_begin(struct coa_tool *t, struct lattice_plan *ret)
                                               {"--slot", &coa_ms_type, &slot_ms},
                                               {"--genesis", &mk_u32_type, &genesis_s},
                                               {0}};
+    struct new_beacon beacon = {0};
     unsigned n = 0;
     int status = new_count(t, &n);
 
     if (status == 0)
         status = coa_tool_values(t, options);
+    if (status == 0 && coa_tool_has(t, "--beacon")) {
+        status = new_ask_beacon(t, &beacon);
+        slot_ms = beacon.slot_ms;
+        genesis_s = (uint32_t)beacon.genesis_s;
+    }
     if (status == 0 && (slot_ms > UINT32_MAX || preset > lattice_preset_Trials))
         status = coa_tool_misuse(t, "--slot or --preset is out of range");
     if (status != 0)
         return status;
     lattice_plan_init(ret, t->loop, coa_tool_word(t, "NAME", 0), n, preset, (uint32_t)slot_ms);
-    if (coa_tool_has(t, "--genesis"))
+    if (coa_tool_has(t, "--genesis") || coa_tool_has(t, "--beacon"))
         ret->zipnet.clock.genesis_ms = 1000ull * genesis_s;
+    if (new_pays(t))
+        lattice_plan_boost(ret, t->loop, beacon.fork);
     status = coa_tool_value(t, "--port", 0, &mk_u16_type, &ret->port);
     if (status == 0 && (ret->port == 0 || ret->port > UINT16_MAX - LATTICE_PLAN_MEMBERS))
         status = coa_tool_misuse(t, "--port: it and the next two must be ports");
@@ -115,6 +165,47 @@ static int new_routers(struct coa_tool *t, struct lattice_plan *p,
     return status;
 }
 
+/** A lattice of a beacon chain may fill that chain's blocks. */
+static int new_gas_limit(struct coa_tool *t, struct lattice_plan *p)
+{
+    struct evm_block head = {0};
+    struct mk_fault fault;
+    json_t *j = NULL;
+    int rv = evm_rpc_wait(t->loop, &j, coa_tool_word(t, "--rpc", 0), "eth_getBlockByNumber",
+                          json_pack("[sb]", "latest", false), BEACON_TIMEOUT_MS, &fault);
+
+    if (rv == 0)
+        rv = evm_block_read(&head, j, &fault);
+    p->atelier.gas_limit = head.gas_limit;
+    json_decref(j);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+/** The settings of atelier and relay, once the contract is known. */
+static void new_settings(struct coa_tool *t, struct lattice_plan *p)
+{
+    const char *beacon = coa_tool_word(t, "--beacon", 0), *relay = coa_tool_word(t, "--relay", 0);
+    struct mk_buf text = {0};
+
+    p->listen = coa_tool_word(t, "--listen", 0);
+    coa_toml_put(&text, "rpc_url = \"%s\"\n", coa_tool_word(t, "--rpc", 0));
+    if (beacon != NULL)
+        coa_toml_put(&text, "beacon_url = \"%s\"\n", beacon);
+    if (p->atelier.payer)
+        coa_toml_put(&text, "account = \"" LATTICE_PLAN_PAYER "\"\nrelay_url = \"%s%s\"\n",
+                     relay != NULL ? "" : "http://", relay != NULL ? relay : p->listen);
+    p->settings[LATTICE_ATELIER] = mk_arena_keep(&p->arena, &text).p;
+    if (p->listen != NULL)
+        coa_toml_put(&text, "beacon_url = \"%s\"\n", beacon);
+    else if (relay != NULL)
+        coa_toml_put(&text, "endpoints = [\"%s\"]\n", relay);
+    else
+        coa_toml_put(&text, "endpoints = [\"%s\"]\nfee_recipient = \"%s\"\n",
+                     coa_tool_word_or(t, "--endpoint", ENDPOINT_DEFAULT),
+                     MK_HEX(&p->atelier.settlement));
+    p->settings[LATTICE_RELAY] = mk_arena_keep(&p->arena, &text).p;
+}
+
 static int new_chain(struct coa_tool *t, struct lattice_plan *p)
 {
     struct evm_address *proposer = mk_arena_take(&p->arena, sizeof *proposer);
@@ -134,8 +225,8 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
         status = lattice_tool_address(t, "--settlement", &p->atelier.settlement);
     if (status == 0)
         status = new_routers(t, p, &ledger);
-    coa_toml_put(&text, "rpc_url = \"%s\"\n", rpc_url);
-    p->settings[LATTICE_ATELIER] = mk_arena_keep(&p->arena, &text).p;
+    if (status == 0 && coa_tool_has(t, "--beacon"))
+        status = new_gas_limit(t, p);
     coa_toml_put(&text, "rpc_url = \"%s\"\nbuilder = \"%s\"\n", rpc_url,
                  MK_HEX(&p->atelier.builder));
     p->settings[LATTICE_TALLY] = mk_arena_keep(&p->arena, &text).p;
@@ -149,10 +240,7 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
     if (status == 0 && p->atelier.escrow.some)
         status = tally_escrow_deploy(t, &p->atelier.escrow.v, &p->tally, ledger_signers_of(&ledger),
                                      ledger.threshold);
-    coa_toml_put(&text, "endpoints = [\"%s\"]\nfee_recipient = \"%s\"\n",
-                 coa_tool_word_or(t, "--endpoint", ENDPOINT_DEFAULT),
-                 MK_HEX(&p->atelier.settlement));
-    p->settings[LATTICE_RELAY] = mk_arena_keep(&p->arena, &text).p;
+    new_settings(t, p);
     return status;
 }
 

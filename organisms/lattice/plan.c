@@ -159,6 +159,16 @@ void lattice_plan_init(struct lattice_plan *p, struct mk_env *e, const char *nam
     plan_seat_signers(p, e);
 }
 
+void lattice_plan_boost(struct lattice_plan *p, struct mk_env *e, struct relay_fork genesis_fork)
+{
+    do
+        mk_entropy(e, p->payer.key, sizeof p->payer.key);
+    while (mk_evm_address(p->payer.address.b, p->payer.key) != 0);
+    p->atelier.payer = true;
+    p->atelier.fee_recipient = p->payer.address;
+    p->relay.policy = (struct relay_policy){relay_policy_MevBoost, .u.mev_boost = {genesis_fork}};
+}
+
 /* --- contents --------------------------------------------------------------------------------- */
 
 /** Derives the ids of an organism whose content is complete. */

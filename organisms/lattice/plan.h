@@ -20,6 +20,7 @@
 
 #define LATTICE_PLAN_MEMBERS 3u
 #define LATTICE_PLAN_COVERS 3u
+#define LATTICE_PLAN_PAYER "payer.account" /* in seats/ */
 
 /** By enum lattice_organism. */
 extern const struct mk_type *const lattice_content_types[COA_LATTICE_ORGANISMS];
@@ -42,6 +43,8 @@ struct lattice_plan {
     struct lattice_seat seats[COA_LATTICE_ORGANISMS][LATTICE_PLAN_MEMBERS]; /* number 0: none */
     uint16_t port;                               /* on loopback, of the first member */
     const char *settings[COA_LATTICE_ORGANISMS]; /* TOML besides the seat; borrowed, or NULL */
+    const char *listen;       /* where the first member serves the builder API; borrowed, or NULL */
+    struct evm_account payer; /* with atelier's `payer` */
 
     struct zipnet_content zipnet;
     struct unseal_content unseal;
@@ -66,6 +69,8 @@ size_t lattice_seat_draw(struct mk_env *e, struct lattice_seat *io, uint8_t *ret
  * 0 scales the preset's times. The plan must not be moved afterwards. */
 void lattice_plan_init(struct lattice_plan *ret, struct mk_env *e, const char *name, unsigned n,
                        enum lattice_preset_number preset, uint32_t slot_ms);
+/** Sets relay's policy MevBoost, and atelier's `payer` with a new account. */
+void lattice_plan_boost(struct lattice_plan *p, struct mk_env *e, struct relay_fork genesis_fork);
 /** Makes the contents fit, and derives the ids. The clock and the payload come from zipnet's, the
  * chain and the contracts from atelier's, `routed` from offer's. MK_EMALFORMED: a name or a content
  * breaks a rule. */

@@ -39,6 +39,8 @@ static void files_save_organism(struct coa_disk_writer *w, struct lattice_plan *
         }
         if (p->settings[o] != NULL)
             mk_buf_put_str(&w->text, p->settings[o]);
+        if (o == LATTICE_RELAY && i == 0 && p->listen != NULL)
+            coa_toml_put(&w->text, "listen = \"%s\"\n", p->listen);
         /* The URL of a chain's node often has a token in it. */
         coa_disk_save(w, MK_FILES_SECRET,
                       mk_arena_printf(&p->arena, "seats/%s.settings.toml", stem));
@@ -96,6 +98,10 @@ static void files_save_all(struct coa_disk_writer *w, struct lattice_plan *p)
     files_save_keys(w, p, "member", p->members, LATTICE_PLAN_MEMBERS);
     files_save_keys(w, p, "aggregator", &p->aggregator, 1);
     files_save_keys(w, p, "cover", p->covers, LATTICE_PLAN_COVERS);
+    if (p->atelier.payer) {
+        mk_buf_put_hex(&w->text, p->payer.key, sizeof p->payer.key);
+        coa_disk_save(w, MK_FILES_SECRET, "seats/" LATTICE_PLAN_PAYER);
+    }
     for (unsigned o = 0; o < p->n; o++)
         files_save_organism(w, p, o);
     if (p->n == COA_LATTICE_ORGANISMS)

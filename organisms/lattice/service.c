@@ -14,6 +14,10 @@ static const char *const new_options[] = {
     "--router: The file of a router of intents, whose legs the auction takes; up to four",
     "--ledger: The file of a ledger with signers; deploys the escrow for the legs' refunds",
     "--endpoint: Where relay offers blocks (default: http://127.0.0.1:18550)",
+    "--beacon: A beacon node, whose clock and payload attributes make whole blocks; --rpc then "
+    "needs testing_buildBlockV1",
+    "--listen: Serve the builder API at this address, from the first member",
+    "--relay: Submit blocks to this MEV-Boost relay",
     "--preset: Times for slots of 12 s (l1), 2 s (l2) or 8 s (trials); default: trials, with "
     "--only l2",
     "--slot: Scale the preset to this length of a slot, such as 4s",
@@ -40,7 +44,8 @@ static const struct coa_command commands[] = {
     {"lattice new",
      "NAME -o DIR (--chain ID | --only ORGANISMS) [--rpc URL] "
      "[--account ACCOUNT | --settlement ADDRESS] [--proposer ADDRESS] [--builder ADDRESS] "
-     "[--router FILE...] [--ledger FILE] [--endpoint URL] [--preset NAME] [--slot TIME] [--genesis "
+     "[--router FILE...] [--ledger FILE] [--endpoint URL | --listen ADDR | --relay URL] [--beacon "
+     "URL] [--preset NAME] [--slot TIME] [--genesis "
      "SECONDS] [--payload N] [--port N]",
      "Make a lattice of one operator: keys, seats and all files.", "file", lattice_command_new,
      new_options, true},

@@ -1,5 +1,5 @@
-/* boost.h - a builder's side of the public API of MEV-Boost relays, for Deneb and Electra blocks
- * without blobs, withdrawals or requests. */
+/* boost.h - a builder's side of the public API of MEV-Boost relays, for blocks of Deneb to Fulu
+ * without blobs. JSON that a function returns is given. */
 #ifndef ORGANISMS_RELAY_BOOST_H
 #define ORGANISMS_RELAY_BOOST_H
 
@@ -21,7 +21,16 @@ struct relay_roots {
 };
 struct relay_roots relay_bid_trace_roots(const struct relay_bid_trace *t, struct relay_fork fork);
 
-/** The signed body for RELAY_BOOST_BLOCKS; given. MK_EMALFORMED: the block has no whole header. */
+struct mk_b48 relay_public_key(const struct mk_scalar *key);
+json_t *relay_sign(const struct mk_scalar *key, struct mk_id signing_root);
+bool relay_verifies(const struct mk_b48 *key, struct mk_id signing_root,
+                    const struct relay_signature *s);
+
+/** {execution_payload, blobs_bundle, execution_requests} of a block, and its parent's beacon root.
+ * MK_EMALFORMED: it has neither a payload nor a header that needs none. */
+int relay_boost_contents(json_t **ret, struct lattice_opt_hash *ret_root,
+                         const struct atelier_block *b, struct mk_fault *reterr);
+/** The signed body for RELAY_BOOST_BLOCKS; given. Errors as above. */
 int relay_boost_submission(json_t **ret, const struct relay_offer *o, const struct relay_duty *duty,
                            const struct mk_scalar *key, struct relay_fork fork,
                            struct mk_fault *reterr);

@@ -1,4 +1,5 @@
-/* command_proposer.c - `coalition lattice proposer`: a chain's proposer for trials, on anvil.
+/* command_proposer.c - `coalition lattice proposer`: a chain's proposer for trials, on anvil or on
+ * a geth that no beacon node drives.
  *
  * The server acknowledges a certified block for the next slot on the present head. When a slot is
  * due, the main loop has anvil mine. While anvil is away, slots are skipped.
@@ -10,17 +11,10 @@
 #include "web/http.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 #define RPC_TIMEOUT_MS 10000u
 #define HEAD_EVERY_MS 500u
-
-enum {
-    HTTP_OK = 200,
-    HTTP_UNDECIDED = 204,
-    HTTP_BAD_REQUEST = 400,
-    HTTP_NOT_FOUND = 404,
-    HTTP_CONFLICT = 409
-};
 
 struct proposer {
     struct coa_tool *tool;
@@ -28,6 +22,7 @@ struct proposer {
     const struct relay_content *relay;
     const struct atelier_content *atelier;
     const char *url;
+    bool commits; /* the node is no anvil, and makes blocks by testing_commitBlockV1 */
     struct evm_account account;
     struct mk_http_server server;
     int error; /* of a call to anvil; later ones are skipped until it is reported */
@@ -49,25 +44,25 @@ static unsigned proposer_choose(struct proposer *p, const struct relay_offer *o,
     const char *refusal = relay_proposer_check(p->relay, &p->account.address, c->slot);
 
     if (mk_id_eq(chosen, &o->proof.pointer.commit))
-        return HTTP_OK;
+        return RELAY_OK;
     if (c->slot < p->slot || (c->slot == p->slot && p->txs != NULL))
         refusal = "the slot has its block";
     if (refusal != NULL) {
         mk_fault(ret_why, 0, "%s", refusal);
-        return HTTP_CONFLICT;
+        return RELAY_CONFLICT;
     }
     if (c->slot > p->slot || !evm_word_eq(&c->parent, &p->head.hash))
-        return HTTP_UNDECIDED;
+        return RELAY_NO_CONTENT;
     *chosen = o->proof.pointer.commit;
     p->txs = evm_json_raw_txs(o->block.txs.v, o->block.txs.n);
-    return HTTP_OK;
+    return RELAY_OK;
 }
 
 static void proposer_asked(struct mk_http_server *s, struct mk_http_asked *a,
                            const struct mk_http_message *m)
 {
     struct proposer *p = mk_container_of(s, struct proposer, server);
-    unsigned status = HTTP_NOT_FOUND;
+    unsigned status = RELAY_NOT_FOUND;
     struct mk_fault why = {"post blocks to " RELAY_BLOCKS_PATH};
     json_t *request = relay_json_of(m);
     struct mk_arena arena = {0};
@@ -76,12 +71,11 @@ static void proposer_asked(struct mk_http_server *s, struct mk_http_asked *a,
     if (mk_str_is(m->method, "POST") && mk_str_is(m->target, RELAY_BLOCKS_PATH))
         status = relay_offer_verify(&offer, request, &p->relay->atelier, &arena, &why) == 0
                      ? proposer_choose(p, &offer, &why)
-                     : HTTP_BAD_REQUEST;
-    web_answer_json(a, status,
-                    status == HTTP_OK
-                        ? relay_ack_json(&offer, p->relay->chain_id, &p->account)
-                        : json_pack("{siss}", "code", (int)status, "message", why.text),
-                    NULL);
+                     : RELAY_BAD_REQUEST;
+    if (status == RELAY_OK)
+        web_answer_json(a, status, relay_ack_json(&offer, p->relay->chain_id, &p->account), NULL);
+    else
+        relay_answer(a, status, why.text);
     mk_arena_done(&arena);
     json_decref(request);
 }
@@ -154,14 +148,25 @@ static void proposer_report(struct proposer *p, uint64_t slot, const json_t *txs
                        p->head.number, p->head_txs, exact ? ", built by the lattice" : "");
 }
 
-static void proposer_mine(struct proposer *p)
+static void proposer_commit(struct proposer *p, uint64_t slot, uint64_t due_s, json_t *txs)
 {
-    const uint64_t slot = p->slot, due_s = lattice_time_ms(&p->relay->clock, slot, 0) / 1000;
-    json_t *txs = p->txs, *aside = json_array();
+    const struct lattice_attributes a = {
+        mk_max(due_s, p->head.time + 1),
+        .suggested_fee_recipient = txs != NULL ? p->atelier->fee_recipient : p->account.address,
+        .slot_number = {true, slot}};
 
-    p->slot = lattice_slot_at(&p->relay->clock, mk_wall_ms(p->loop), p->relay->clock.slot_ms);
-    p->txs = NULL;
-    p->head.hash = (struct evm_word){0}; /* nothing is chosen until the new head is known */
+    json_decref(proposer_ask(
+        p, "testing_commitBlockV1",
+        json_pack("[oO?s]", lattice_json_of(&lattice_attributes_type, &a, LATTICE_ENGINE), txs,
+                  "0x")));
+    proposer_read_head(p);
+    proposer_report(p, slot, txs);
+}
+
+static void proposer_mine_on_anvil(struct proposer *p, uint64_t slot, uint64_t due_s, json_t *txs)
+{
+    json_t *aside = json_array();
+
     if (txs != NULL)
         proposer_empty_pool(p, aside);
     for (size_t i = 0; i < json_array_size(txs); i++)
@@ -181,6 +186,17 @@ static void proposer_mine(struct proposer *p)
         proposer_tell(p, "eth_sendRawTransaction", json_incref(json_array_get(aside, i)));
     }
     json_decref(aside);
+}
+
+static void proposer_mine(struct proposer *p)
+{
+    const uint64_t slot = p->slot, due_s = lattice_time_ms(&p->relay->clock, slot, 0) / 1000;
+    json_t *txs = p->txs;
+
+    p->slot = lattice_slot_at(&p->relay->clock, mk_wall_ms(p->loop), p->relay->clock.slot_ms);
+    p->txs = NULL;
+    p->head.hash = (struct evm_word){0}; /* nothing is chosen until the new head is known */
+    (p->commits ? proposer_commit : proposer_mine_on_anvil)(p, slot, due_s, txs);
     json_decref(txs);
 }
 
@@ -216,6 +232,9 @@ static int proposer_open(struct proposer *p)
                               evm_address_text(&p->account.address, text));
     p->error = evm_chain_wait(p->loop, p->url, p->relay->chain_id, RPC_TIMEOUT_MS, &p->fault);
     proposer_tell(p, "anvil_setAutomine", json_false());
+    p->commits = p->error == MK_EREFUSED && strstr(p->fault.text, "anvil_setAutomine") != NULL;
+    if (p->commits)
+        p->error = 0;
     proposer_read_head(p);
     p->slot = lattice_slot_at(&p->relay->clock, mk_wall_ms(p->loop), p->relay->clock.slot_ms);
     p->server.asked = proposer_asked;

@@ -7,6 +7,16 @@
 
 #define DRIVER_OF(d) mk_container_of(d, struct relay_driver, base)
 
+/** Should this member say now that the slot's block was taken? */
+static bool driver_may_accept(struct relay_driver *d, uint64_t slot)
+{
+    const struct lattice_backlog *slots = &d->machine->slots;
+
+    return coa_table_find(&slots->open, &slot) != NULL &&
+           !lattice_has_voted(&slots->votes, slot, mk_host_peer(d->base.host)) &&
+           lattice_due(&d->base, &d->recent[slot % RELAY_RECENT].acceptance, slot, 0);
+}
+
 static void driver_offer(struct relay_driver *d, const struct lattice_item *item)
 {
     const struct relay_command take = {relay_command_Take, .u.take = {item->exhibit.pointer}};
@@ -19,13 +29,13 @@ static void driver_offer(struct relay_driver *d, const struct lattice_item *item
         return;
     if (!open && lattice_take_due(&d->base, item) && lattice_due(&d->base, &s->take, item->slot, 0))
         lattice_propose(&d->base, &s->take, &take, &item->exhibit, 1);
+    if (relay_builder_proposal(d, item->slot) != NULL && driver_may_accept(d, item->slot))
+        lattice_propose_signed(&d->base, &s->acceptance, &relay_proposal_type, &s->proposal);
     for (size_t i = 0; i < d->n_endpoints; i++) {
         const struct relay_command *acceptance =
             relay_exchange_step(d, &s->exchanges[i], &d->endpoints[i], item, block->value);
 
-        if (acceptance != NULL && open &&
-            !lattice_has_voted(&slots->votes, item->slot, mk_host_peer(d->base.host)) &&
-            lattice_due(&d->base, &s->acceptance, item->slot, 0))
+        if (acceptance != NULL && driver_may_accept(d, item->slot))
             lattice_propose(&d->base, &s->acceptance, acceptance, NULL, 0);
     }
 }
@@ -35,6 +45,7 @@ static void driver_step(struct lattice_driver *base)
     struct relay_driver *d = DRIVER_OF(base);
     const struct lattice_item *item = NULL;
 
+    relay_beacon_step(&d->beacon);
     while ((item = lattice_input_next(d->candidates, item)) != NULL) {
         if (lattice_input_newest(d->candidates)->slot - item->slot < RELAY_RECENT)
             driver_offer(d, item);
@@ -49,10 +60,13 @@ static int driver_start(struct lattice_driver *base, struct mk_fault *reterr)
     struct evm_account file = {0};
     int rv;
 
-    if (d->n_endpoints == 0)
+    if (d->n_endpoints == 0 && d->beacon.url == NULL)
         mk_host_log(base->host, "without the setting `endpoints`, it offers blocks to nobody");
     if (d->machine->content.policy.tag != relay_policy_MevBoost)
-        return 0;
+        return d->builder.address == NULL && d->beacon.url == NULL
+                   ? 0
+                   : mk_fault(reterr, MK_EINVALID,
+                              "`listen` and `beacon_url` need the policy mev-boost");
     rv = mk_suite_check(&mk_bls_g1, reterr);
     if (rv == 0 && d->bls_path == NULL) {
         mk_host_secret(base->host, "relay.bls", 0, file.key);
@@ -64,7 +78,7 @@ static int driver_start(struct lattice_driver *base, struct mk_fault *reterr)
             rv = mk_fault(reterr, MK_EINVALID, "%s: too large for a BLS key", d->bls_path);
     }
     mk_wipe(&file, sizeof file);
-    return rv;
+    return rv == 0 && d->builder.address != NULL ? relay_builder_start(d, reterr) : rv;
 }
 
 static void driver_stop(struct lattice_driver *base)
@@ -75,6 +89,8 @@ static void driver_stop(struct lattice_driver *base)
         for (size_t k = 0; k < d->n_endpoints; k++)
             mk_http_cancel(&d->recent[i].exchanges[k].call);
     }
+    relay_builder_stop(&d->builder);
+    relay_beacon_stop(&d->beacon);
     mk_wipe(&d->bls, sizeof d->bls);
 }
 
@@ -120,6 +136,11 @@ int relay_driver_new(struct mk_driver **ret, const struct coa_start *s, struct m
     for (size_t i = 0; i < RELAY_RECENT; i++)
         d->recent[i].exchanges =
             mk_arena_take(&d->base.arena, d->n_endpoints * sizeof(struct relay_exchange));
+    d->beacon.driver = &d->base;
+    if (settings->beacon_url.n > 0)
+        d->beacon.url = mk_arena_str(&d->base.arena, settings->beacon_url).p;
+    if (settings->listen.n > 0)
+        d->builder.address = mk_arena_str(&d->base.arena, settings->listen).p;
     if (settings->bls.n > 0)
         d->bls_path = mk_files_join(&d->base.arena, s->folder, settings->bls);
     *ret = &d->base.driver;

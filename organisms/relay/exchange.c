@@ -9,11 +9,11 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #define QUICK_TRIES 3u
 #define QUICK_PAUSE_MS 150u
-#define HTTP_OK 200u
-#define HTTP_NO_CONTENT 204u
+#define SUCCESS_CLASS 2u /* a relay says 202 to a valid bid that is not its best */
 #define CLIENT_ERROR_CLASS 4u
 
 static void exchange_advance(struct relay_exchange *x, enum relay_phase phase)
@@ -39,6 +39,14 @@ static void exchange_retry(struct relay_exchange *x, bool final, const char *why
     else if (x->phase == RELAY_OFFER && final)
         exchange_advance(x, RELAY_REFUSED);
     lattice_wake(d);
+}
+
+/** Does the endpoint ask for patience? A relay does so with a 400 until its own beacon node has
+ * sent the slot's attributes. */
+static bool exchange_is_early(unsigned status, const char *message)
+{
+    return status == RELAY_TOO_MANY || status == RELAY_TIMEOUT ||
+           (message != NULL && strstr(message, "not (yet) known") != NULL);
 }
 
 static void exchange_read_ack(struct relay_exchange *x, const struct mk_id *candidate,
@@ -109,10 +117,17 @@ static void exchange_answered(struct mk_http_call *c, int status,
         x->endpoint->sent[class < RELAY_STATUS_CLASSES ? class : 0]++;
     if (status != 0) {
         exchange_retry(x, /* final= */ false, fault->text);
-    } else if (answer->status != HTTP_OK) {
+    } else if (answer->status != RELAY_OK &&
+               !(x->phase == RELAY_SUBMIT && class == SUCCESS_CLASS)) {
+        const bool early = exchange_is_early(answer->status, message);
+
+        /* Such a try is free while the proposer has not yet asked. */
+        if (early && mk_host_time_ms(x->driver->base.host) <
+                         lattice_time_ms(&x->driver->base.clock, x->slot, 0))
+            x->tries = mk_min(x->tries, 1);
         mk_fault(&why, 0, "HTTP %u %s", answer->status, message != NULL ? message : "");
-        exchange_retry(x, class == CLIENT_ERROR_CLASS,
-                       answer->status != HTTP_NO_CONTENT ? why.text : NULL);
+        exchange_retry(x, class == CLIENT_ERROR_CLASS && !early,
+                       answer->status != RELAY_NO_CONTENT ? why.text : NULL);
     } else if (candidate != NULL) {
         exchange_read(x, candidate, body);
     }

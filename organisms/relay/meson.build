@@ -1,2 +1,3 @@
-organisms_src += files('boost.c', 'command_proposer.c', 'driver.c', 'exchange.c', 'machine.c', 'service.c', 'types.c', 'wire.c')
+organisms_src += files('beacon.c', 'boost.c', 'builder.c', 'command_proposer.c', 'driver.c', 'exchange.c', 'machine.c',
+                       'registry.c', 'roots.c', 'service.c', 'types.c', 'wire.c')
 organisms_headers += 'relay/relay.h'

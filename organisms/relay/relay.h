@@ -61,10 +61,35 @@ struct evm_word relay_ack_digest(uint64_t chain_id, const struct relay_ack *ack,
     F(S, mk_u128, value)            \
     LATTICE_SIGNED(F, S)
 MK_STRUCT_DECLARE(relay_delivered, RELAY_DELIVERED_TABLE)
-#define RELAY_COMMAND_TABLE(F, S)   \
-    F(S, Take, 0, relay_take, take) \
-    F(S, Ack, 1, relay_ack, ack)    \
-    F(S, Delivered, 2, relay_delivered, delivered)
+/** A BLS signature, and the roots of the fields of a beacon block's body. */
+struct relay_signature {
+    uint8_t b[96];
+};
+#define RELAY_BODY_FIELDS 13u
+struct relay_body {
+    struct mk_id fields[RELAY_BODY_FIELDS];
+};
+typedef struct relay_signature relay_signature_d;
+typedef struct relay_body relay_body_d;
+extern const struct mk_type relay_signature_type, relay_body_type;
+/** A member has checked that the slot's proposer signed a beacon block with this payload. */
+#define RELAY_PROPOSAL_TABLE(F, S)            \
+    F(S, mk_u64, slot)                        \
+    F(S, lattice_hash, block)                 \
+    F(S, mk_b48, proposer)                    \
+    F(S, lattice_address, payee)              \
+    F(S, mk_u64, proposer_index)              \
+    F(S, lattice_hash, parent_root)           \
+    F(S, lattice_hash, state_root)            \
+    F(S, relay_body, body)                    \
+    F(S, relay_signature, proposer_signature) \
+    LATTICE_SIGNED(F, S)
+MK_STRUCT_DECLARE(relay_proposal, RELAY_PROPOSAL_TABLE)
+#define RELAY_COMMAND_TABLE(F, S)                  \
+    F(S, Take, 0, relay_take, take)                \
+    F(S, Ack, 1, relay_ack, ack)                   \
+    F(S, Delivered, 2, relay_delivered, delivered) \
+    F(S, Proposal, 3, relay_proposal, proposal) /* from revision 1 */
 MK_ENUM_DECLARE(relay_command, RELAY_COMMAND_TABLE)
 
 #ifdef __cplusplus

@@ -23,14 +23,15 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
 }
 
 static const char *const proposer_options[] = {
-    "--rpc: An anvil that was started with --no-mining --order fifo",
+    "--rpc: An anvil that was started with --no-mining --order fifo, or a geth with the API "
+    "`testing` and no beacon node",
     "--account: The account file of one of relay's proposers",
     "--listen: Where relay's members post their blocks (default: " RELAY_LISTEN_DEFAULT ")",
     NULL,
 };
 static const struct coa_command commands[] = {
     {"lattice proposer", "FILE --rpc URL --account ACCOUNT [--listen ADDR]",
-     "Play the chain's proposer, for trials.\nOnce a slot it has anvil mine the lattice's block "
+     "Play the chain's proposer, for trials.\nOnce a slot it has the node mine the lattice's block "
      "or, without one, what is pending. It runs until Ctrl-C.",
      "slot, number, txs, lattice", relay_command_proposer, proposer_options, true},
     {0},

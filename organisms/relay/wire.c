@@ -1,12 +1,38 @@
 /* wire.c - see wire.h. */
 #include "relay/wire.h"
-#include "web/json.h"
+#include "web/http.h"
 
 #include <string.h>
 
 #define BY_NO_PROPOSER "ack: by no proposer"
 
+void relay_answer(struct mk_http_asked *a, enum relay_status status, const char *message)
+{
+    if (status < RELAY_BAD_REQUEST)
+        mk_http_answer(a, &(struct mk_http_message){status}, /* more= */ false);
+    else
+        web_answer_json(a, status, json_pack("{siss}", "code", (int)status, "message", message),
+                        NULL);
+}
+
 /* --- the offer -------------------------------------------------------------------------------- */
+
+/** A block with a payload is also shown as engine_newPayload takes it. */
+static void wire_add_payload(json_t *offer, const struct atelier_block *b)
+{
+    struct mk_arena arena = {0};
+    struct lattice_payload p;
+
+    if (lattice_payload_decode(&p, b->header, &arena) == 0) {
+        json_t *j = lattice_json_of(&lattice_payload_type, &p, LATTICE_ENGINE);
+
+        json_object_set(json_object_get(j, "executionPayload"), "transactions",
+                        json_object_get(offer, "txs"));
+        json_object_set_new(offer, "payload", j);
+        json_object_set_new(offer, "header", web_json_hex(b->header));
+    }
+    mk_arena_done(&arena);
+}
 
 json_t *relay_offer_json(const struct relay_offer *o, const char *lattice,
                          struct lattice_opt_address fee_recipient)
@@ -27,6 +53,7 @@ json_t *relay_offer_json(const struct relay_offer *o, const char *lattice,
     json_object_set_new(j, "candidate", json_string(MK_HEX(&o->proof.pointer.commit)));
     json_object_set_new(j, "txs", evm_json_raw_txs(o->block.txs.v, o->block.txs.n));
     json_object_set_new(j, "proof", web_json_hex(mk_buf_bytes(&proof)));
+    wire_add_payload(j, &o->block);
     mk_buf_done(&proof);
     return j;
 }
@@ -76,6 +103,8 @@ int relay_offer_verify(struct relay_offer *ret, const json_t *j,
         if (!wire_unhex(&txs[i], json_array_get(list, i), a))
             return mk_fault(reterr, MK_EMALFORMED, "txs: expected hex texts");
     }
+    if (web_has(j, "header") && !wire_unhex(&o.block.header, json_object_get(j, "header"), a))
+        return mk_fault(reterr, MK_EMALFORMED, "header: expected hex digits");
     o.block.slot = o.candidate.slot;
     body = atelier_block_id(&o.block);
     if (!mk_id_eq(&body, &o.candidate.body))

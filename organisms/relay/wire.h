@@ -6,10 +6,29 @@
 #include "atelier/atelier.h"
 #include "evm/block.h"
 #include "evm/mev_boost.h"
+#include "lattice/payload.h"
 #include "relay/relay.h"
 
 #define RELAY_LISTEN_DEFAULT "127.0.0.1:18550" /* of the trial proposer */
 #define RELAY_BLOCKS_PATH "/lattice/v1/blocks"
+#define RELAY_BEACON_SPEC "/eth/v1/config/spec"
+#define RELAY_BEACON_GENESIS "/eth/v1/beacon/genesis"
+
+enum relay_status {
+    RELAY_OK = 200,
+    RELAY_ACCEPTED_LATER = 202,
+    RELAY_NO_CONTENT = 204,
+    RELAY_BAD_REQUEST = 400,
+    RELAY_NOT_FOUND = 404,
+    RELAY_TIMEOUT = 408,
+    RELAY_CONFLICT = 409,
+    RELAY_UNSUPPORTED_TYPE = 415,
+    RELAY_TOO_MANY = 429,
+    RELAY_BAD_GATEWAY = 502,
+    RELAY_UNAVAILABLE = 503,
+};
+/** Answers without a body or, from 400 on, with {code, message}. */
+void relay_answer(struct mk_http_asked *a, enum relay_status status, const char *message);
 
 /** A candidate with its transactions, and the proof that atelier has certified it. */
 struct relay_offer {
@@ -19,7 +38,7 @@ struct relay_offer {
 };
 json_t *relay_offer_json(const struct relay_offer *o, const char *lattice,
                          struct lattice_opt_address fee_recipient);
-/** Believes `proof`, and the `txs` that fit it, and no other key. ret is lent from a.
+/** Believes `proof`, and the `txs` and `header` that fit it, and no other key. ret is lent from a.
  * MK_EMALFORMED, or an error of mk_evidence_resolve(). */
 int relay_offer_verify(struct relay_offer *ret, const json_t *j,
                        const struct lattice_source *atelier, struct mk_arena *a,

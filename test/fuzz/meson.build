@@ -13,6 +13,7 @@ fuzz_src = files(
   'door.c',
   'dossier.c',
   'ethereum.c',
+  'blocks.c',
   'evm.c',
   'exchange.c',
   'files.c',

@@ -104,7 +104,8 @@ static json_t *chain_simulate(const struct chain *c, const json_t *request)
 
         evm_json_get_exact(&to, sizeof to, json_object_get(json_array_get(calls, i), "to"));
         evm_json_get_quantity(&value, json_object_get(json_array_get(calls, i), "value"));
-        if (value == CHAIN_BREAKS) {
+        if (value == CHAIN_BREAKS ||
+            (value == CHAIN_INVALID && json_is_true(json_object_get(request, "validation")))) {
             json_decref(results);
             return NULL;
         }

@@ -12,6 +12,7 @@
 #define CHAIN_BASE_FEE 7u
 #define CHAIN_BALANCE 1000000000u                 /* of every account */
 enum { CHAIN_REVERTS = 666, CHAIN_BREAKS = 667 }; /* values at which a simulation does that */
+enum { CHAIN_INVALID = 668 };                     /* only a simulation with validation breaks */
 enum { CHAIN_PROPOSER = 1, CHAIN_WALLET, CHAIN_SEARCHER }; /* accounts */
 
 struct chain_block {

@@ -88,7 +88,7 @@ class Relay(http.server.HTTPServer):
             return [self.node(one) for one in request]
         method, params = request['method'], request['params']
         wanted = method == 'eth_simulateV1' and params[0]['blockStateCalls'][0]
-        signed = wanted and 'r' in wanted['calls'][0]
+        signed = wanted and any('r' in call for call in wanted['calls'])
         return {'id': request['id'], 'result': self.simulate(wanted) if signed else self.chain.rpc(method, *params)}
 
     def submit(self, body):

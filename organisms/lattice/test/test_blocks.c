@@ -77,6 +77,39 @@ static void cheats_29_30_32_33_a_majority_builds_a_whole_block(void **state)
     assert_int_equal(c->cause.tag, lattice_cause_Late);
 }
 
+static const char *built_whole(struct rules *r, unsigned member, const struct lattice_payload *p)
+{
+    return rules_sign(r, MEMBER(member),
+                      &(struct atelier_command){
+                          atelier_command_Built,
+                          .u.built = {SLOT, .kept = MK_BYTES("\1", 1),
+                                      .header = lattice_payload_encode(p, &r->bed->arena)}});
+}
+
+static void a_majority_agrees_on_the_payload_of_this_block(void **state)
+{
+    struct rules *r = *state;
+    const struct unseal_order order = {TX(2, .nonce = 0)};
+    struct lattice_payload p = {0};
+    const struct atelier_block *block;
+
+    chain_plan(r->plan);
+    rules_open(r, LATTICE_ATELIER);
+    assert_taken(take_input(r, rules_commit(r, &r->plan->atelier.unseal, &unseal_evidence, 1,
+                                            &(struct unseal_pool){SLOT, .orders = {&order, 1}})));
+    rules_turn(r, SLOT, 0);
+    p.execution_payload.fee_recipient = r->plan->atelier.fee_recipient;
+    assert_string_equal(built_whole(r, 0, &p), "header: not this block's payload");
+    p.execution_payload.timestamp = lattice_time_ms(&r->plan->atelier.clock, SLOT, 0) / 1000;
+    assert_taken(built_whole(r, 0, &p));
+    p.execution_payload.prev_randao.b[0] = 1;
+    assert_taken(built_whole(r, 1, &p));
+    assert_null(rules_item(r, ATELIER_BLOCKS, SLOT));
+    assert_taken(built_whole(r, 0, &p));
+    block = rules_item(r, ATELIER_BLOCKS, SLOT);
+    assert_true(mk_bytes_eq(block->header, lattice_payload_encode(&p, &r->bed->arena)));
+}
+
 static void ran(struct atelier_executor *x, const struct mk_fault *fault)
 {
     (void)x;
@@ -119,6 +152,7 @@ static void cheat_31_the_executor_keeps_what_runs_and_pays(void **state)
         {false, TX(6, .value = CHAIN_REVERTS)},
         {false, TX(6, .nonce = 1)},
         {false, TX(7, .value = CHAIN_BREAKS)},
+        {false, TX(11, .value = CHAIN_INVALID)},
         {true, TX(8, .authorizations = authorization(r, 9))},
         {false, TX(9, .nonce = 0)},
         {true, TX(9, .nonce = 1, .to = content->settlement, .value = 50)},
@@ -142,6 +176,10 @@ static void cheat_31_the_executor_keeps_what_runs_and_pays(void **state)
             assert_int_equal(lattice_bit(x.run.built.kept, i), cases[i].stays);
         assert_int_equal(lattice_bit(x.run.built.kept, ORDERS), list.winner.offered == 100);
     }
+    v[ORDERS].raw = TX(10, .to = content->settlement, .value = 200, .gas = (1u << 24) + 1);
+    atelier_executor_start(&x, &list);
+    world_run(chain->bed->w, 500);
+    assert_int_equal(x.run.left_out[atelier_why_gas], 2);
     atelier_executor_stop(&x);
     chain_close(chain);
 }
@@ -188,6 +226,37 @@ static void cheats_34_35_only_the_proposer_in_turn_takes_a_block(void **state)
     assert_taken(ack(r, 1, &e.pointer.commit));
     assert_non_null(rules_item(r, RELAY_ACCEPTED, SLOT));
     assert_string_equal(rules_send(r, &take, &e, 1), "slot: 1234 is over");
+}
+
+static const char *proposal(struct rules *r, unsigned member, uint8_t block, uint8_t signature)
+{
+    return rules_sign(r, MEMBER(member),
+                      &(struct relay_command){
+                          relay_command_Proposal,
+                          .u.proposal = {SLOT, {{block}}, .proposer_signature = {{signature}}}});
+}
+
+static void a_signature_counts_when_a_majority_has_checked_it(void **state)
+{
+    struct rules *r = *state;
+    const struct relay_accepted *accepted;
+    struct mk_exhibit e;
+
+    chain_plan(r->plan);
+    r->plan->relay.policy.tag = relay_policy_MevBoost;
+    rules_open(r, LATTICE_RELAY);
+    e = rules_commit(r, &r->plan->relay.atelier, &atelier_evidence, SLOT,
+                     &(struct atelier_candidate){SLOT, .block = {true, {{1}}}});
+    assert_taken(
+        rules_send(r, &(struct relay_command){relay_command_Take, .u.take = {e.pointer}}, &e, 1));
+    assert_string_equal(proposal(r, 0, 2, 7), "block: not the candidate's");
+    assert_taken(proposal(r, 0, 1, 6));
+    assert_taken(proposal(r, 0, 1, 6));
+    assert_taken(proposal(r, 1, 1, 7));
+    assert_null(rules_item(r, RELAY_ACCEPTED, SLOT));
+    assert_taken(proposal(r, 2, 1, 7));
+    accepted = rules_item(r, RELAY_ACCEPTED, SLOT);
+    assert_true(accepted->signature.n == 208 && accepted->signature.p[112] == 7);
 }
 
 /* --- tally ------------------------------------------------------------------------------------ */
@@ -259,6 +328,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         rules_test(cheats_29_30_32_33_a_majority_builds_a_whole_block),
+        rules_test(a_majority_agrees_on_the_payload_of_this_block),
+        rules_test(a_signature_counts_when_a_majority_has_checked_it),
         rules_test(cheat_31_the_executor_keeps_what_runs_and_pays),
         rules_test(cheats_34_35_only_the_proposer_in_turn_takes_a_block),
         rules_test(cheats_36_37_a_block_is_divided_and_signed_once),
