@@ -53,38 +53,25 @@ def words(*values):
     return ''.join(f'{(int(v, 16) if isinstance(v, str) else v) % 2**256:064x}' for v in values)
 
 
-class Anvil:
-    """A fresh chain for the time of a block. The options are anvil's."""
+def post(port, method, params, **headers):
+    request = json.dumps({'jsonrpc': '2.0', 'id': 1, 'method': method, 'params': params})
+    with contextlib.closing(http.client.HTTPConnection('127.0.0.1', port, timeout=PATIENCE)) as link:
+        link.request('POST', '/', request, {'Content-Type': 'application/json', **headers})
+        answer = json.load(link.getresponse())
+    if 'error' in answer:
+        raise RpcError(answer['error']['message'])
+    return answer['result']
 
-    def __init__(self, *options):
-        self.port = free_port()
-        self.url = f'http://127.0.0.1:{self.port}'
-        # setpriv ends anvil even if the test is killed.
-        self.command = ['setpriv', '--pdeathsig', 'KILL', find_anvil(), '--host', '127.0.0.1', '--port', str(self.port),
-                        '--quiet', *options]
 
-    def __enter__(self):
-        self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL)
-        try:
-            self.chain_id = int(until(lambda: self.rpc('eth_chainId'), 'anvil to listen'), 16)
-            self.senders = self.rpc('eth_accounts')  # funded, and anvil signs for them
-        except BaseException:
-            self.__exit__()
-            raise
-        return self
-
-    def __exit__(self, *_):
-        self.process.kill()
-        self.process.wait()
+class Chain:
+    """What tests do with any node. It has a `port`, a `url`, a `chain_id`, funded `senders`, and `automine`."""
 
     def rpc(self, method, *params):
-        request = json.dumps({'jsonrpc': '2.0', 'id': 1, 'method': method, 'params': params})
-        with contextlib.closing(http.client.HTTPConnection('127.0.0.1', self.port, timeout=PATIENCE)) as link:
-            link.request('POST', '/', request, {'Content-Type': 'application/json'})
-            answer = json.load(link.getresponse())
-        if 'error' in answer:
-            raise RpcError(answer['error']['message'])
-        return answer['result']
+        return post(self.port, method, params)
+
+    def deploying(self):
+        """For the time of a block, a command that deploys gets its transactions mined. anvil mines when that command asks."""
+        return contextlib.nullcontext()
 
     def account(self, folder, name, wei=100 * ETHER):
         """Makes a funded account file; returns its path and its address."""
@@ -108,7 +95,7 @@ class Anvil:
     def send(self, **fields):
         """Sends a transaction of the first sender, has it mined, and returns its receipt."""
         sent = self.rpc('eth_sendTransaction', {'from': self.senders[0], **fields})
-        if '--no-mining' in self.command:
+        if not self.automine:
             self.rpc('evm_mine')
         receipt = until(lambda: self.rpc('eth_getTransactionReceipt', sent), 'a receipt')
         assert receipt['status'] == '0x1', receipt
@@ -120,3 +107,38 @@ class Anvil:
     def deploy(self, bytecode, *args):
         """Returns the contract's address."""
         return self.send(data='0x' + bytecode.removeprefix('0x') + words(*args))['contractAddress']
+
+
+class Anvil(Chain):
+    """A fresh chain for the time of a block. The options are anvil's."""
+
+    def __init__(self, *options):
+        self.port = free_port()
+        self.url = f'http://127.0.0.1:{self.port}'
+        self.automine = '--no-mining' not in options
+        # setpriv ends anvil even if the test is killed.
+        self.command = ['setpriv', '--pdeathsig', 'KILL', find_anvil(), '--host', '127.0.0.1', '--port', str(self.port),
+                        '--quiet', *options]
+
+    def __enter__(self):
+        self.process = subprocess.Popen(self.command, stdin=subprocess.DEVNULL)
+        try:
+            self.chain_id = int(until(lambda: self.rpc('eth_chainId'), 'anvil to listen'), 16)
+            self.senders = self.rpc('eth_accounts')  # funded, and anvil signs for them
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.wait()
+
+
+def fresh_chain(*options):
+    """anvil with these options or, with EVM_NODE=geth, geth."""
+    if os.environ.get('EVM_NODE', 'anvil') == 'anvil':
+        return Anvil(*options)
+    from geth_bed import Geth
+    assert os.environ['EVM_NODE'] == 'geth', 'EVM_NODE: expected anvil or geth'
+    return Geth(*options)

@@ -4,7 +4,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from evm_bed import Anvil
+from evm_bed import Chain
 from live_bed import ask, checked
 
 WEI = 10**9  # of a micro-dollar
@@ -28,7 +28,7 @@ class Party(NamedTuple):
 class Rail:
     """A new contract. The options are those of `compute rail`."""
 
-    def __init__(self, chain: Anvil, folder: str | Path, *options: str) -> None:
+    def __init__(self, chain: Chain, folder: str | Path, *options: str) -> None:
         self.chain, self.folder = chain, Path(folder)
         account, _ = chain.account(folder, f'deployer-{len(list(self.folder.glob("deployer-*")))}')
         self.text: str = checked('compute', 'rail', '--rpc', chain.url, '--account', account, *(options or ('--units', str(WEI))))

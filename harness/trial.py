@@ -1,4 +1,4 @@
-"""A lattice on anvil, made and used by the commands that a user has."""
+"""A lattice on a fresh chain, made and used by the commands that a user has."""
 import contextlib
 import json
 import os
@@ -8,7 +8,7 @@ import subprocess
 import urllib.request
 from pathlib import Path
 
-from evm_bed import ETHER, Anvil
+from evm_bed import ETHER, fresh_chain
 from live_bed import PROGRAM, run
 from tap import Unanswered, free_ports, until
 
@@ -42,20 +42,21 @@ def retried(attempt):
 class Trial(contextlib.ExitStack):
     """A chain and the files of its lattice. The options are those of `lattice new`."""
 
-    def __init__(self, folder, *options, name='dev', chain_id=31337, wallets=2, verbose=False):
+    def __init__(self, folder, *options, name='dev', chain_id=31337, wallets=2, verbose=False, chain=None):
         super().__init__()
         self.folder, self.name, self.verbose, self.proposer = folder, name, verbose, None
         self.dir = os.path.join(folder, name)
         self.file = os.path.join(self.dir, 'lattice.toml')
         self.wallets = Path(folder, name + '-wallets.json')
-        self.chain = self.enter_context(Anvil('--no-mining', '--order', 'fifo', '--chain-id', str(chain_id),
-                                              '--accounts', str(wallets), '--config-out', self.wallets))
+        self.chain = self.enter_context(chain or fresh_chain('--no-mining', '--order', 'fifo', '--chain-id', str(chain_id),
+                                                             '--accounts', str(wallets), '--config-out', self.wallets))
         self.account, self.address = self.chain.account(folder, name + '-proposer')
         self.searcher, _ = self.chain.account(folder, name + '-searcher')
         self.on_chain = '--rpc', self.chain.url, '--account', self.account
         self.builder, self.port = fresh_address(), free_ports(4)
+        endpoint = () if {'--endpoint', '--listen', '--relay'} & set(options) else ('--endpoint', f'http://127.0.0.1:{self.port}')
         self.ask('new', name, '--chain', chain_id, *self.on_chain, '--proposer', self.address, '--builder', self.builder,
-                 '--endpoint', f'http://127.0.0.1:{self.port}', '--port', self.port + 1, *options, '-o', self.dir)
+                 *endpoint, '--port', self.port + 1, *options, '-o', self.dir)
         self.callback(self.stop_proposer)
 
     def show(self, *words):
@@ -65,7 +66,8 @@ class Trial(contextlib.ExitStack):
 
     def run(self, *words):
         self.show('lattice', *words)
-        return run('lattice', *map(str, words), timeout=PATIENCE)
+        with self.chain.deploying() if words[0] in ('new', 'deploy') else contextlib.nullcontext():
+            return run('lattice', *map(str, words), timeout=PATIENCE)
 
     def ask(self, *words):
         status, out, err = self.run(*words, '--json')
@@ -123,7 +125,7 @@ class Trial(contextlib.ExitStack):
         return found
 
     def sign(self, wallet=1, **fields):
-        """A transfer of 0.01 ether from one of anvil's wallets."""
+        """A transfer of 0.01 ether from one of the chain's wallets."""
         sender = self.chain.senders[wallet]
         return self.chain.rpc('eth_signTransaction', {
             'from': sender, 'to': fresh_address(), 'value': hex(ETHER // 100), 'gas': hex(21000),

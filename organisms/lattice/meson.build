@@ -12,4 +12,5 @@ organisms_live += {'lattice': files('test/live_lattice.py')}
 organisms_heavy += {'lattice_operators': files('test/live_operators.py')}
 organisms_long += {'lattice_boost': files('test/long_boost.py'),
                    'lattice_superchain': files('test/long_superchain.py')}
-organisms_heavy += {'lattice_hosts': files('test/live_hosts.py')}
+organisms_interop += {'lattice_on_geth': files('test/interop_blocks.py')}
+organisms_heavy += {'lattice_hosts': files('test/live_hosts.py'), 'lattice_spoilers': files('test/live_spoilers.py')}

@@ -46,6 +46,9 @@ if sanitizer == 'none' # its agents load the library into a plain Python
   organisms_long += {'demo_society': files('../society/long_demo.py')}
 endif
 organisms_heavy += {'nat': files('../live/live_nat.py')}
+# `make interop` runs these on geth too. docs/development/testing.md says why others need anvil.
+organisms_geth = ['evm', 'chronicle', 'settlement', 'lattice', 'lattice_operators', 'lattice_spoilers', 'lattice_hosts',
+                  'superchain', 'feed_chain', 'compute_rail', 'compute_payee', 'bridge_paid', 'searcher_market']
 # These wait longest; started last, they would leave the processors idle.
 organisms_first = ['examples', 'modules', 'searcher_market', 'bridge_clouds']
 # A live test gets the program as its argument, and can import harness/, the Python package and the demos' stories.
@@ -60,6 +63,11 @@ if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc
          priority: name in organisms_first ? 2 : 0,
          suite: name in organisms_long ? ['live', 'nightly'] : suites,
          timeout: name in organisms_long + organisms_interop ? 1800 : 600)
+    if name in organisms_geth
+      test('geth_' + name, python, args: [apart, script, coalition_exe], depends: [wire, mosaik_ffi, run_exe],
+           env: organisms_env + python_env + [organisms_path, 'MK_WIRE=' + wire.full_path(), 'EVM_NODE=geth'], protocol: 'tap',
+           suite: ['live', 'interop'], timeout: 1800)
+    endif
   endforeach
 endif
 test('live_day', python, args: [apart, files('../society/day.py'), coalition_exe], depends: [mosaik_ffi, run_exe],

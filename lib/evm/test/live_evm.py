@@ -9,7 +9,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from evm_bed import CONTRACTS, Anvil
+from evm_bed import CONTRACTS, fresh_chain
 from frame import facts, refused, write
 from stock import node_modules
 from tap import play
@@ -34,8 +34,8 @@ def bytecode(_):
 
 
 def deploys(folder):
-    """anvil mines a transaction of a funded account, and refuses one of an empty account"""
-    with Anvil() as chain:
+    """a node mines a transaction of a funded account, and refuses one of an empty account"""
+    with fresh_chain() as chain:
         deploy = ('chronicle', 'contract', '--rpc', chain.url, '--account')
         account, address = chain.account(folder, 'rich')
         _, chain_id, contract = facts(*deploy, account)['anchor'].split(':')

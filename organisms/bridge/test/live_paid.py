@@ -7,7 +7,7 @@ import json
 import re
 import signal
 
-from evm_bed import Anvil
+from evm_bed import fresh_chain
 from live_bed import ask, checked
 from market import Rental, main
 from rail_bed import Rail, due
@@ -29,7 +29,7 @@ def heartbeats(m):
 
 def unpaid(m):
     """its card names the rail, and a grant without a payment closes without use"""
-    m.chain = m.enter_context(Anvil())
+    m.chain = m.enter_context(fresh_chain())
     m.rail = Rail(m.chain, m.folder)
     m.buyer, m.seller = m.rail.party('buyer'), m.rail.party('seller')
     served = organism(m.folder, 'served', 'reputation', 'rule = "served"\nenrol = "curated"\nwindow = "1s"\nleast = 1')

@@ -15,7 +15,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from evm_bed import Anvil, RpcError
+from evm_bed import RpcError, fresh_chain
 from frame import facts, refused, write
 from live_bed import GATED, ask, checked, run
 from service_bed import Running, example
@@ -166,7 +166,7 @@ def successor(up, chain):
 
 def continues(up):
     """a successor continues the log, and makes up for the anchors that it could not pay at first"""
-    with Anvil() as chain:
+    with fresh_chain() as chain:
         file, contract, writer = successor(up, chain)
         with Running('next', file, '--http') as new:
             assert [append(new, 'other:n', 'x') for _ in range(6)] == list(range(SIZE + 3, SIZE + 9))

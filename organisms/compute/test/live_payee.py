@@ -6,7 +6,7 @@
 import sys
 from pathlib import Path
 
-from evm_bed import Anvil
+from evm_bed import fresh_chain
 from live_bed import ask, checked
 from live_provider import main, workloads
 from rail_bed import Rail, due
@@ -37,7 +37,7 @@ def claimed(b, paid):
 
 def pays(b):
     """`compute shell --pay` logs in, and the provider claims the price of the time that it served"""
-    b.chain = b.enter_context(Anvil())
+    b.chain = b.enter_context(fresh_chain())
     b.rail = Rail(b.chain, Path.cwd())
     b.buyer, b.seller = b.rail.party('buyer'), b.rail.party('seller', 'patience = "10m"')
     restart(b)

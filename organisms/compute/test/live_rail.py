@@ -9,7 +9,7 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-from evm_bed import Anvil, RpcError, committed_bytecodes
+from evm_bed import RpcError, committed_bytecodes, fresh_chain
 from live_bed import ROOT, ask, run
 from rail_bed import WEI, Rail
 from service_bed import Running, example
@@ -40,7 +40,7 @@ def request(b, *more):
 
 def expires(b):
     """a request that nobody takes is refunded"""
-    b.chain = b.enter_context(Anvil())
+    b.chain = b.enter_context(fresh_chain())
     b.up = b.enter_context(Running(b.folder, example(b.folder, 'compute')))
     b.rail = Rail(b.chain, b.folder)
     b.buyer, b.seller, b.stranger = map(b.rail.party, ('buyer', 'seller', 'stranger'))

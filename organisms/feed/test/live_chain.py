@@ -7,7 +7,7 @@ Speaks TAP.
 """
 import json
 
-from evm_bed import Anvil, words
+from evm_bed import fresh_chain, words
 from frame import PATIENCE, free_port, main, refused, run, until
 from oracle_bed import Following, content_file
 from service_bed import Running
@@ -25,7 +25,7 @@ def emit(chain, contract, value, times=1, event=EVENT):
 
 def logs(folder):
     """an event that a reorganisation drops is retracted, also while the feed is down; nothing is told twice"""
-    with Anvil() as chain:
+    with fresh_chain() as chain:
         contract, other = chain.deploy(CREATION), chain.deploy(CREATION)
         file = content_file(folder, 'events', 'feed', url=chain.url,
                             logs={'chain_id': chain.chain_id, 'addresses': [contract], 'events': [EVENT]})
@@ -61,7 +61,7 @@ def logs(folder):
 
 def pending(folder):
     """a transaction is certified as it was signed, before any block has it"""
-    with Anvil('--no-mining') as chain:
+    with fresh_chain('--no-mining') as chain:
         file = content_file(folder, 'mempool', 'feed', url=chain.url, pending={'chain_id': chain.chain_id})
         with Running(folder, file) as up:
             until(lambda: any('source 0 is fresh' in log for _, log in up.logs()), 'its filter')

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The settlement contract and the escrow on anvil, with cheats 38 to 40. anvil signs the typed data.
+"""The settlement contract and the escrow on a chain, with cheats 38 to 40. Its wallets sign the typed data.
 
   live_settlement.py PROGRAM
 
@@ -8,7 +8,7 @@ Speaks TAP.
 import sys
 from pathlib import Path
 
-from evm_bed import Anvil, RpcError, committed_bytecodes, words
+from evm_bed import RpcError, committed_bytecodes, fresh_chain, words
 from tap import play
 
 BYTECODE = committed_bytecodes(Path(__file__).parents[1] / 'settlement.inc')['LATTICE_SETTLEMENT']
@@ -18,7 +18,7 @@ TYPES = {'EIP712Domain': 'string name,string version,uint256 chainId,address ver
          'Release': 'uint64 slot,bytes32 refund,Credit[] credits',
          'Credit': 'bytes32 intent,address origin,uint64 originSlot,address to,uint256 amount'}
 INTENT, ORIGIN = '0x' + '1d' * 32, '0x' + '0a' * 20
-PAYEE, GLUTTON, HEIR = ('0x' + digits * 20 for digits in ('a1', 'a2', 'a3'))
+PAYEE, HEIR = ('0x' + digits * 20 for digits in ('a1', 'a3'))
 
 
 def sign(chain, signers, name, contract, primary, message):
@@ -89,7 +89,7 @@ class Escrow:
 
 def cheats():
     """it pays a slot of this chain once, as distinct signers say"""
-    with Anvil() as chain:
+    with fresh_chain() as chain:
         s, due = Settlement(chain), {PAYEE: 600}
         good = s.sign(1, due)
         assert s.settle(1, due, good[:1]) == 'signatures'
@@ -108,20 +108,20 @@ def cheats():
 
 def claims():
     """a payee that burns its gas holds up nobody, and its money waits for it"""
-    with Anvil('--auto-impersonate') as chain:
+    with fresh_chain('--auto-impersonate') as chain:
+        glutton = chain.senders[9]
         s = Settlement(chain)
-        chain.rpc('anvil_setCode', GLUTTON, '0xfe')
-        assert s.settle(1, {GLUTTON: 300, PAYEE: 600}) is None and chain.balance(PAYEE) == 600
+        chain.rpc('anvil_setCode', glutton, '0xfe')
+        assert s.settle(1, {glutton: 300, PAYEE: 600}) is None and chain.balance(PAYEE) == 600
         assert s.settle(2, {PAYEE: 101}) == 'more than there is'
-        chain.rpc('anvil_setBalance', GLUTTON, hex(10**18))
         for _ in range(2):
-            chain.send(**{'from': GLUTTON}, to=s.address, data=chain.calldata('claim(address)', HEIR))
+            chain.send(**{'from': glutton}, to=s.address, data=chain.calldata('claim(address)', HEIR))
         assert chain.balance(HEIR) == 300 and chain.call(s.address, 'earned()') == [1000]
 
 
 def both_sets():
     """the escrow pays a settled slot once, and only on the signatures of both tally and the ledger"""
-    with Anvil() as chain:
+    with fresh_chain() as chain:
         s, due = Settlement(chain), {PAYEE: 600}
         e = Escrow(s)
         assert e.release(1, due, *e.sign(1, due)) == 'not settled'
@@ -138,16 +138,16 @@ def both_sets():
 
 def escrow_defers():
     """in the escrow too, the money of a payee that burns its gas waits for it"""
-    with Anvil('--auto-impersonate') as chain:
-        s, due = Settlement(chain), {GLUTTON: 300, PAYEE: 600}
+    with fresh_chain('--auto-impersonate') as chain:
+        glutton = chain.senders[9]
+        s, due = Settlement(chain), {glutton: 300, PAYEE: 600}
         e = Escrow(s)
-        chain.rpc('anvil_setCode', GLUTTON, '0xfe')
+        chain.rpc('anvil_setCode', glutton, '0xfe')
         assert s.settle(1, {e.address: 900}) is None and s.settle(2, {e.address: 100}) is None
         assert e.release(1, due, *e.sign(1, due)) is None and chain.balance(PAYEE) == 600
         assert e.release(2, {PAYEE: 101}, *e.sign(2, {PAYEE: 101})) == 'more than there is'
-        chain.rpc('anvil_setBalance', GLUTTON, hex(10**18))
         for _ in range(2):
-            chain.send(**{'from': GLUTTON}, to=e.address, data=chain.calldata('claim(address)', HEIR))
+            chain.send(**{'from': glutton}, to=e.address, data=chain.calldata('claim(address)', HEIR))
         assert chain.balance(HEIR) == 300 and chain.balance(e.address) == 100
 
 
