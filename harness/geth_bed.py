@@ -62,7 +62,7 @@ class Geth(Chain):
             stack.callback(self.process.kill)
             until(lambda: self.rpc('eth_chainId'), 'geth to listen')
             over = threading.Event()
-            miner = threading.Thread(target=self.mine_pending, args=(over,))
+            miner = threading.Thread(target=self.mine_pending, args=(over,), daemon=True)
             miner.start()
             stack.callback(miner.join)
             stack.callback(over.set)

@@ -6,20 +6,29 @@
 
 #include <string.h>
 
+struct mk_str relay_without_key(struct mk_str endpoint, struct mk_arena *a)
+{
+    struct mk_str host = endpoint, key;
+    const struct mk_str scheme = mk_str_cut(&host, ':');
+    struct mk_buf url = {0};
+    struct mk_b48 ignored;
+
+    if (!mk_str_skip(&host, "//"))
+        return endpoint;
+    key = mk_str_cut(&host, '@');
+    if (evm_unhex_exact(&ignored, sizeof ignored, key) != 0)
+        return endpoint;
+    mk_buf_put(&url, scheme.p, scheme.n + strlen("://"));
+    mk_buf_put(&url, host.p, host.n);
+    return mk_arena_keep(a, &url);
+}
+
 const char *relay_url(const char *endpoint, const char *path, struct mk_arena *a)
 {
-    const char *slashes = strstr(endpoint, "://");
-    const char *user = slashes != NULL ? slashes + strlen("://") : endpoint, *host = user;
-    const size_t key = strcspn(user, "@/");
-    struct mk_b48 ignored;
-    size_t n;
+    struct mk_str base = relay_without_key(mk_str_of(endpoint), a);
 
-    if (user[key] == '@' &&
-        evm_unhex_exact(&ignored, sizeof ignored, (struct mk_str){user, key}) == 0)
-        host += key + 1;
-    n = strlen(host);
-    n -= n > 0 && host[n - 1] == '/';
-    return mk_arena_printf(a, "%.*s%.*s%s", (int)(user - endpoint), endpoint, (int)n, host, path);
+    base.n -= base.n > 0 && base.p[base.n - 1] == '/';
+    return mk_arena_printf(a, "%.*s%s", (int)base.n, base.p, path);
 }
 
 int relay_request(struct mk_env *e, struct mk_http_call *c, const char *endpoint, const char *path,

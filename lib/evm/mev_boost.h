@@ -10,8 +10,10 @@
 #define RELAY_BOOST_BLOCKS "/relay/v1/builder/blocks"
 #define RELAY_BOOST_DELIVERED "/relay/v1/data/bidtraces/proposer_payload_delivered?slot="
 
-/** The URL of a path below the endpoint; lent from a. A relay's public key before the host, as in
- * https://0xKEY@host, is for proposers, and is left out. */
+/** A relay's public key before the host, as in https://0xKEY@host, is for proposers. This leaves it
+ * out; lent from the endpoint or from a. */
+struct mk_str relay_without_key(struct mk_str endpoint, struct mk_arena *a);
+/** The URL of a path below such an endpoint; lent from a. */
 const char *relay_url(const char *endpoint, const char *path, struct mk_arena *a);
 /** As evm_json_send(), to that URL. */
 int relay_request(struct mk_env *e, struct mk_http_call *c, const char *endpoint, const char *path,

@@ -1,5 +1,6 @@
 /* service.c - atelier as a service (coalition/service.h). */
 #include "atelier/internal.h"
+#include "evm/mev_boost.h"
 
 #include <mosaik/url.h>
 
@@ -26,10 +27,15 @@ static int service_check(const void *value, struct mk_fault *reterr)
 static int service_check_settings(const void *value, struct mk_fault *reterr)
 {
     const struct atelier_settings *s = value;
+    struct mk_arena arena = {0};
+    int rv = s->rpc_url.n > 0 ? mk_url_check(s->rpc_url, "rpc_url", reterr) : 0;
 
-    if (s->rpc_url.n > 0 && mk_url_check(s->rpc_url, "rpc_url", reterr) != 0)
-        return MK_EMALFORMED;
-    return s->relay_url.n > 0 ? mk_url_check(s->relay_url, "relay_url", reterr) : 0;
+    if (rv == 0 && s->beacon_url.n > 0)
+        rv = mk_url_check(s->beacon_url, "beacon_url", reterr);
+    if (rv == 0 && s->relay_url.n > 0)
+        rv = mk_url_check(relay_without_key(s->relay_url, &arena), "relay_url", reterr);
+    mk_arena_done(&arena);
+    return rv;
 }
 
 static const char *const bid_options[] = {

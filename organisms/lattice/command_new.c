@@ -7,6 +7,7 @@
 #include "web/json.h"
 
 #include <mosaik/text.h>
+#include <mosaik/url.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -54,7 +55,7 @@ static bool new_pays(struct coa_tool *t)
 static int new_count(struct coa_tool *t, unsigned *ret)
 {
     static const char *const of_chain[] = {"--rpc", "--proposer"};
-    const char *only = coa_tool_word(t, "--only", 0);
+    const char *only = coa_tool_word(t, "--only", 0), *relay = coa_tool_word(t, "--relay", 0), *why;
 
     for (size_t i = 0; i < MK_COUNT(of_chain); i++) {
         if ((!coa_tool_has(t, of_chain[i])) == (only == NULL))
@@ -74,6 +75,9 @@ static int new_count(struct coa_tool *t, unsigned *ret)
         return coa_tool_misuse(t, "--beacon takes no --only, --slot or --genesis");
     if (new_pays(t) && !coa_tool_has(t, "--beacon"))
         return coa_tool_misuse(t, "--listen and --relay need --beacon");
+    if (relay != NULL &&
+        (why = mk_url_refusal(relay_without_key(mk_str_of(relay), &t->arena))) != NULL)
+        return coa_tool_misuse(t, "--relay: %s", why);
     if (only == NULL)
         *ret = COA_LATTICE_ORGANISMS;
     else if (strcmp(only, "zipnet") == 0)

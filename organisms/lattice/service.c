@@ -17,7 +17,7 @@ static const char *const new_options[] = {
     "--beacon: A beacon node, whose clock and payload attributes make whole blocks; --rpc then "
     "needs testing_buildBlockV1",
     "--listen: Serve the builder API at this address, from the first member",
-    "--relay: Submit blocks to this MEV-Boost relay",
+    "--relay: Submit blocks to the MEV-Boost relay at this URL, which may have 0xKEY@",
     "--preset: Times for slots of 12 s (l1), 2 s (l2) or 8 s (trials); default: trials, with "
     "--only l2",
     "--slot: Scale the preset to this length of a slot, such as 4s",
@@ -44,7 +44,8 @@ static const struct coa_command commands[] = {
     {"lattice new",
      "NAME -o DIR (--chain ID | --only ORGANISMS) [--rpc URL] "
      "[--account ACCOUNT | --settlement ADDRESS] [--proposer ADDRESS] [--builder ADDRESS] "
-     "[--router FILE...] [--ledger FILE] [--endpoint URL | --listen ADDR | --relay URL] [--beacon "
+     "[--router FILE...] [--ledger FILE] [--endpoint URL | --listen ADDR | --relay RELAY] "
+     "[--beacon "
      "URL] [--preset NAME] [--slot TIME] [--genesis "
      "SECONDS] [--payload N] [--port N]",
      "Make a lattice of one operator: keys, seats and all files.", "file", lattice_command_new,

@@ -18,8 +18,15 @@ static int service_check(const void *value, struct mk_fault *reterr)
 static int service_check_settings(const void *value, struct mk_fault *reterr)
 {
     const struct relay_settings *s = value;
+    struct mk_str plain[RELAY_ENDPOINTS_MAX];
+    struct mk_arena arena = {0};
+    int rv;
 
-    return mk_urls_check(s->endpoints.v, s->endpoints.n, "endpoints", reterr);
+    for (size_t i = 0; i < s->endpoints.n; i++)
+        plain[i] = relay_without_key(s->endpoints.v[i], &arena);
+    rv = mk_urls_check(plain, s->endpoints.n, "endpoints", reterr);
+    mk_arena_done(&arena);
+    return rv == 0 && s->beacon_url.n > 0 ? mk_url_check(s->beacon_url, "beacon_url", reterr) : rv;
 }
 
 static const char *const proposer_options[] = {

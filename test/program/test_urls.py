@@ -44,6 +44,7 @@ def settings(folder):
     superchain = Path(ROOT, 'examples/superchain.toml')
     for service, key, text in (
             ('atelier', '`rpc_url`', 'rpc_url = "%s"'), ('atelier', '`relay_url`', 'relay_url = "%s"'),
+            ('atelier', '`beacon_url`', 'beacon_url = "%s"'), ('relay', '`beacon_url`', 'beacon_url = "%s"'),
             ('relay', '`endpoints`', 'endpoints = ["http://127.0.0.1:1", "%s"]'),
             ('tally', '`rpc_url`', f'builder = "{ADDRESS}"\nrpc_url = "%s"'), ('searcher', '`rpc_url`', 'rpc_url = "%s"'),
             ('broker-worker', 'MODEL@URL|`model`', 'model = "openai:m@%s"'), ('chronicle', '`rpc_url`', 'rpc_url = "%s"'),
