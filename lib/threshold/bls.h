@@ -27,6 +27,12 @@ int threshold_bls_verify(const struct threshold_bls *b, const struct mk_point *k
 /** Appends what the set's partials (by holder) combine to, unverified. MK_EMALFORMED. */
 int threshold_bls_combine(const struct threshold_bls *b, struct mk_buf *out, uint16_t set,
                           const struct mk_bytes *partials);
+/** Are all n signatures of one message right, each under its key? It costs one verification and a
+ * few additions for each. hashed is the message's mk_point_of_hash(). seed must be unknown to those
+ * who made the signatures: wrong ones then pass with a chance of 2^-63. */
+bool threshold_bls_verify_all(const struct threshold_bls *b, const struct mk_point *hashed,
+                              const struct mk_point *keys, const struct mk_point *signatures,
+                              size_t n, const uint8_t seed[32]);
 
 #ifdef __cplusplus
 }

@@ -166,3 +166,14 @@ void threshold_interpolate_points(const struct mk_suite *s, struct mk_point *ret
     }
     *ret = sum;
 }
+
+void threshold_sum_points(const struct mk_suite *s, struct mk_point *ret,
+                          const struct mk_point *points, const uint64_t *factors, size_t n)
+{
+    struct term *terms = mk_alloc((n + 1) * sizeof *terms);
+
+    for (size_t i = 0; i < n; i++)
+        terms[i] = (struct term){factors[i], points[i]};
+    *ret = polynomial_sum(s, terms, n);
+    mk_free(terms);
+}

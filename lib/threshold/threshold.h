@@ -90,6 +90,10 @@ void threshold_interpolate(const struct mk_suite *s, struct mk_scalar *ret, uint
 /** The same of public points, at 0 or at a holder's number. It costs about one multiplication. */
 void threshold_interpolate_points(const struct mk_suite *s, struct mk_point *ret, uint16_t set,
                                   const struct mk_point *values, unsigned x);
+/** The sum of n public points, each times its public factor. It takes few additions for each point,
+ * and time that grows with the square of n, so keep n in the hundreds. */
+void threshold_sum_points(const struct mk_suite *s, struct mk_point *ret,
+                          const struct mk_point *points, const uint64_t *factors, size_t n);
 
 /* --- sealed boxes ----------------------------------------------------------------------------- */
 

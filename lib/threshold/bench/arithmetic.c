@@ -212,6 +212,21 @@ static void bls_combine(void *arg)
                                  ((struct bls *)arg)->partials, 0);
 }
 
+/* What a client cannot spare for one of many signatures: three partials and a key are decoded, and
+ * the signature is encoded. Adding, and the batch's one verification, count as nothing. */
+static void bls_batch_item(void *arg)
+{
+    const struct bls *b = arg;
+    uint8_t key[MK_POINT_LEN_MAX];
+    struct mk_point point;
+
+    blst_p1_affine_compress(key, &b->key);
+    MUST(mk_point_decode(&mk_bls_g1, &point, key) == 0);
+    for (unsigned i = 0; i < T; i++)
+        MUST(mk_point_decode(&mk_bls_g2, &point, b->proof.signature.p) == 0);
+    threshold_put_point(&mk_bls_g2, &out, &b->partials[1]);
+}
+
 static void libblst_multiply(void *arg)
 {
     struct bls *b = arg;
@@ -279,6 +294,7 @@ static struct operation {
     {"drand_verify", bls_round, &bls},
     {"blst_verify", libblst_verify, &bls},
     {"bls_combine", bls_combine, &bls},
+    {"bls_batch_item", bls_batch_item, &bls},
     {"blst_multiply", libblst_multiply, &bls},
 #endif
     {0},
