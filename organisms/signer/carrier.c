@@ -11,6 +11,7 @@
 #include <mosaik/map.h>
 
 #define CARRIER_POLL_MS 250u
+#define CARRIER_PAGE_POLL_MS 20u
 #define CARRIER_TIMEOUT_MS 5000u
 
 struct signer_carrier {
@@ -23,6 +24,7 @@ struct signer_carrier {
     struct mk_map *keys; /* its certificates keep the bond's roster up to date */
     struct mk_exec exec;
     bool busy;
+    bool plain; /* it asks for the View alone, since the committee may have no table */
     uint64_t due_ms;
 };
 
@@ -49,14 +51,41 @@ static void carrier_said(struct mk_exec *x, int status, const struct mk_outcome 
 
     (void)outcome;
     c->busy = false;
+    signer_wake(c->driver);
     if (status != 0 && fault != NULL)
         signer_warn(c->driver, "handing over the share: %s", fault->text);
 }
 
+/* A page's seed also follows from its commitments, which an answer could otherwise change under it. */
+static int carrier_page_word(struct signer_carrier *c, struct signer_word *ret,
+                             const struct threshold_ceremony *ceremony,
+                             const struct signer_table_view *t, const uint8_t *seed,
+                             struct mk_arena *arena)
+{
+    struct signer_driver *d = c->driver;
+    struct signer_page_turn turn = {ceremony, &t->view.attempt, &t->paging, NULL, d->holder, seed};
+    struct mk_id of = ceremony->context, page_seed;
+    int rv;
+
+    if (c->kind == THRESHOLD_CARRY)
+        turn.origin = signer_page_of(d->m, SIGNER_PAGE_CURRENT, t->paging.page);
+    else if (t->origin.some)
+        turn.origin = &t->origin.v;
+    if (turn.origin == NULL)
+        return MK_ENOTFOUND;
+    signer_page_digest(&of, turn.origin->commitments);
+    page_seed = signer_page_secret(d, &d->share, "signer-page-seed", &of);
+    turn.page_seed = page_seed.b;
+    rv = signer_page_word(d, ret, &turn, arena);
+    mk_wipe(&page_seed, sizeof page_seed);
+    return rv;
+}
+
 /* The seed follows from the share, so an Open needs nothing else from the disk. */
 static void carrier_deal(struct signer_carrier *c, const struct threshold_ceremony *ceremony,
-                         const struct signer_attempt *a, struct mk_arena *arena)
+                         const struct signer_table_view *t, struct mk_arena *arena)
 {
+    const struct signer_attempt *a = &t->view.attempt;
     struct signer_driver *d = c->driver;
     struct mk_id seed = mk_tagged(
         "signer-carry", THRESHOLD_PARTS(MK_ID_BYTES(&d->share), MK_ID_BYTES(&ceremony->context)));
@@ -64,7 +93,9 @@ static void carrier_deal(struct signer_carrier *c, const struct threshold_ceremo
     struct signer_command command = {signer_command_Word};
     int rv = 0;
 
-    if (a->complainer == 0)
+    if (t->paging.page != 0)
+        rv = carrier_page_word(c, &w, ceremony, t, seed.b, arena);
+    else if (a->complainer == 0)
         rv = threshold_deal_make(ceremony, &w.u.deal.deal, d->holder, seed.b, &d->share, arena);
     else
         w = (struct signer_word){
@@ -115,9 +146,23 @@ static bool carrier_select_share(struct signer_carrier *c, const struct signer_v
     return true;
 }
 
-static bool carrier_is_awaited(struct signer_carrier *c, const struct signer_view *v,
+/* Were it to deal to a successor that lacks pages, their keys would be erased with its share. */
+static bool carrier_table_is_there(struct signer_carrier *c, const struct signer_table_view *t)
+{
+    struct mk_id digest = signer_pages_digest(c->driver->m);
+
+    if (t->view.record.some ? t->paging.pages >= c->driver->m->paging.pages
+                            : mk_id_eq(&digest, &t->digest))
+        return true;
+    signer_warn(c->driver, "handing over the share: the successor lacks this signer's table of "
+                           "validators; run `coalition signer carry`");
+    return false;
+}
+
+static bool carrier_is_awaited(struct signer_carrier *c, const struct signer_table_view *t,
                                struct mk_peers holders)
 {
+    const struct signer_view *v = &t->view;
     const struct signer_attempt *a = &v->attempt;
     const struct signer_driver *d = c->driver;
 
@@ -126,25 +171,30 @@ static bool carrier_is_awaited(struct signer_carrier *c, const struct signer_vie
         return false;
     if (a->complainer != 0)
         return a->accused == d->holder;
+    if (t->paging.page != 0)
+        return !t->paging.drafted && !threshold_has(t->paging.dealt, d->holder);
     return !threshold_has(a->dealt, d->holder) && threshold_count(a->dealt) < d->key->k;
 }
 
-static void carrier_act(struct signer_carrier *c, const struct signer_view *v,
+static void carrier_act(struct signer_carrier *c, const struct signer_table_view *t,
                         struct mk_arena *arena)
 {
+    const struct signer_view *v = &t->view;
     const struct signer_record *record = &v->record.v;
     struct mk_peers holders =
         c->kind == THRESHOLD_CARRY ? c->founders : carrier_roster_after_leaving(c);
     struct threshold_ceremony ceremony;
 
-    if (holders.n == 0)
+    if (holders.n == 0 ||
+        (c->kind == THRESHOLD_CARRY && (v->record.some || v->attempt.running) &&
+         !carrier_table_is_there(c, t)))
         return;
     if (v->record.some && signer_same_peers(record->holders, holders) &&
         signer_record_valid(&c->key, record, &c->key.deployment))
         signer_vault_erase(c->driver, c->kind == THRESHOLD_CARRY ? UINT64_MAX : record->epoch);
-    else if (carrier_is_awaited(c, v, holders) &&
+    else if (carrier_is_awaited(c, t, holders) &&
              signer_view_ceremony(&ceremony, v, &c->key, holders))
-        carrier_deal(c, &ceremony, &v->attempt, arena);
+        carrier_deal(c, &ceremony, t, arena);
 }
 
 static void carrier_viewed(struct mk_exec *x, int status, const struct mk_outcome *outcome,
@@ -152,13 +202,21 @@ static void carrier_viewed(struct mk_exec *x, int status, const struct mk_outcom
 {
     struct signer_carrier *c = mk_container_of(x, struct signer_carrier, exec);
     struct mk_arena arena = {0};
-    struct signer_view view;
+    struct signer_table_view t = {0};
+    bool plain = c->plain;
 
     c->busy = false;
-    if (status == MK_EREFUSED)
+    c->plain = c->key.type != SIGNER_ETH2 ||
+               (!plain && (status == MK_EREFUSED || status == MK_EMALFORMED));
+    if (status == MK_EREFUSED && plain)
         signer_warn(c->driver, "handing over the share: %s", fault->text);
-    if (status == 0 && mk_decode(&view, &signer_view_type, outcome->answer, &arena, NULL) == 0)
-        carrier_act(c, &view, &arena);
+    if (status == 0 && (plain ? mk_decode(&t.view, &signer_view_type, outcome->answer, &arena, NULL)
+                              : mk_decode(&t, &signer_table_view_type, outcome->answer, &arena, NULL)) == 0)
+        carrier_act(c, &t, &arena);
+    if (t.paging.page != 0) {
+        c->due_ms = mk_host_time_ms(c->driver->host) + CARRIER_PAGE_POLL_MS;
+        signer_wake(c->driver);
+    }
     mk_arena_done(&arena);
 }
 
@@ -202,7 +260,7 @@ static int carrier_bind_successor(struct signer_carrier *c, struct mk_fault *ret
 
 static void carrier_poll(struct signer_carrier *c)
 {
-    static const uint8_t view[] = {signer_query_View};
+    const uint8_t view[] = {c->plain ? signer_query_View : signer_query_Table};
     struct signer_driver *d = c->driver;
     struct mk_fault fault;
     int rv = 0;
@@ -231,7 +289,7 @@ void signer_carrier_step(struct signer_driver *d, enum threshold_kind kind)
     }
     if (d->carrier == NULL) {
         d->carrier = mk_alloc(sizeof *d->carrier);
-        *d->carrier = (struct signer_carrier){d, kind};
+        *d->carrier = (struct signer_carrier){d, kind, .plain = d->key->type != SIGNER_ETH2};
     }
     if (!d->carrier->busy && signer_is_due(d, d->carrier->due_ms))
         carrier_poll(d->carrier);

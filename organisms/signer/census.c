@@ -34,7 +34,9 @@ static void census_count(const struct signer_session *s, struct signer_census *i
 
         if (!mk_bytes_eq(web_read_hex(&j, c, "deployment"), MK_ID_BYTES(&s->key.deployment)))
             continue;
-        io->running++;
+        io->addresses[io->running++] = mk_arena_str(&s->tool->arena, member->address);
+        io->pages = (uint16_t)mk_max(
+            io->pages, mk_min(web_get_number(driver, "pages"), SIGNER_VALIDATORS_MAX));
         io->held += web_has(driver, "held_at_epoch");
         io->held_at_epoch = mk_max(io->held_at_epoch, web_get_number(driver, "held_at_epoch"));
         io->retired += web_has(c, "retired");

@@ -1,7 +1,8 @@
 /* ceremony.c - how shares come about: Join by all, Deal by enough, Good by all.
  *
  * The deals yield a draft of the KeyRecord, which counts once every holder has signed it. A fault,
- * a complaint or ten silent minutes end the attempt, and the shares before it stay in force. */
+ * a complaint or ten silent minutes end the attempt, and the shares before it stay in force. The
+ * pages of a validator's table (pages.c) are dealt between the draft and the first Good. */
 #include "signer/machine.h"
 
 #include <mosaik/handover.h>
@@ -76,7 +77,7 @@ static void ceremony_describe(const struct signer_machine *m, struct threshold_c
 
 /* --- its course ------------------------------------------------------------------------------- */
 
-enum ceremony_step { CEREMONY_NONE, CEREMONY_JOIN, CEREMONY_DEAL, CEREMONY_GOOD, CEREMONY_OPEN };
+enum ceremony_step { CEREMONY_NONE, CEREMONY_JOIN, CEREMONY_DEAL, CEREMONY_PAGE, CEREMONY_GOOD, CEREMONY_OPEN };
 
 static enum ceremony_step ceremony_step(const struct signer_machine *m, uint32_t attempt)
 {
@@ -86,9 +87,11 @@ static enum ceremony_step ceremony_step(const struct signer_machine *m, uint32_t
         return CEREMONY_NONE;
     if (a->joined != THRESHOLD_ALL(m->seats.n))
         return CEREMONY_JOIN;
-    if (signer_record_of(m, SIGNER_DRAFT) == NULL)
+    if (signer_record_of(m, SIGNER_DRAFT) == NULL && m->paging.page == 0)
         return CEREMONY_DEAL;
-    return a->complainer == 0 ? CEREMONY_GOOD : CEREMONY_OPEN;
+    if (a->complainer != 0)
+        return CEREMONY_OPEN;
+    return m->paging.page != 0 ? CEREMONY_PAGE : CEREMONY_GOOD;
 }
 
 static void ceremony_begin_step(struct signer_machine *m)
@@ -116,8 +119,11 @@ bool signer_ceremony_due(const struct signer_machine *m, enum threshold_kind *re
         return *ret == THRESHOLD_CARRY || m->state.ordered;
     }
     *ret = THRESHOLD_RESHARE;
-    return m->state.ordered || !signer_same_peers(current->holders, roster) ||
-           m->state.time_ms >= m->state.refreshed_ms + m->key.content.refresh_ms;
+    if (m->state.ordered || !signer_same_peers(current->holders, roster) ||
+        m->state.time_ms >= m->state.refreshed_ms + m->key.content.refresh_ms)
+        return true;
+    *ret = m->paging.imported ? THRESHOLD_IMPORT : THRESHOLD_CREATE;
+    return m->paging.wanted > 0;
 }
 
 /* Ends the attempt, and names those of `expected` who are not in the set `done`. */
@@ -130,8 +136,9 @@ static void ceremony_end_without(struct signer_machine *m, struct mk_peers expec
         missing[ended.missing.n++] = expected.v[i - 1];
     signer_publish_event(m, (struct signer_event){signer_event_Ended, .u.ended = ended});
     m->state.attempt.running = false;
-    if (m->state.attempt.kind == THRESHOLD_IMPORT)
+    if (m->state.attempt.kind == THRESHOLD_IMPORT && !signer_ceremony_adds(m))
         m->state.ordered = false;
+    signer_pages_abandon(m);
     coa_table_clear(&m->seats);
     coa_table_clear(&m->deals);
     coa_table_remove(&m->records, &(uint8_t){SIGNER_DRAFT});
@@ -158,6 +165,13 @@ void signer_ceremony_advance(struct signer_machine *m)
         ceremony_end_without(m, ceremony_dealers(m, room),
                              a->kind == THRESHOLD_IMPORT ? UINT16_MAX : a->dealt);
         break;
+    case CEREMONY_PAGE:
+        if (m->paging.drafted)
+            ceremony_end_without(m, ceremony_holders(m, room), m->paging.kept);
+        else
+            ceremony_end_without(m, ceremony_dealers(m, room),
+                                 a->kind == THRESHOLD_IMPORT ? UINT16_MAX : m->paging.dealt);
+        break;
     case CEREMONY_GOOD:
         ceremony_end_without(m, ceremony_holders(m, room), a->good);
         break;
@@ -178,6 +192,8 @@ static void ceremony_begin(struct signer_machine *m, uint32_t attempt, enum thre
     struct mk_peers roster = signer_roster(m);
 
     signer_follow_roster(m);
+    if (signer_record_of(m, SIGNER_CURRENT) == NULL && kind != THRESHOLD_CARRY)
+        signer_pages_clear(m);
     m->state.attempt = (struct signer_attempt){attempt, kind, .running = true};
     ceremony_begin_step(m);
     for (size_t i = 0; i < roster.n; i++)
@@ -205,8 +221,11 @@ const char *signer_ceremony_join(struct signer_machine *m, const struct signer_s
         return ceremony_untimely;
     *ceremony_seat(m, holder) = (struct signer_seat){w->peer, join->kex, w->number, w->signature};
     a->joined |= THRESHOLD_ONE(holder);
-    if (ceremony_step(m, a->number) == CEREMONY_DEAL)
-        ceremony_begin_step(m);
+    if (ceremony_step(m, a->number) != CEREMONY_DEAL)
+        return NULL;
+    ceremony_begin_step(m);
+    if (signer_ceremony_adds(m))
+        signer_pages_next(m);
     return NULL;
 }
 
@@ -234,6 +253,7 @@ static bool ceremony_draft(struct signer_machine *m, const struct threshold_cere
     coa_table_put(&m->records,
                   &(struct signer_kept_record){SIGNER_DRAFT, m->key.deployment, draft});
     ceremony_begin_step(m);
+    signer_pages_next(m);
     mk_buf_done(&commitments);
     return decodes;
 }
@@ -286,6 +306,61 @@ const char *signer_ceremony_import(struct signer_machine *m, const struct thresh
     return ceremony_take_deal(m, THRESHOLD_IMPORTER, deal, &m->key.point, 1);
 }
 
+/* --- pages ------------------------------------------------------------------------------------ */
+
+static bool ceremony_awaits_page(const struct signer_machine *m, const struct signer_page_deal *w,
+                                 unsigned dealer)
+{
+    return ceremony_step(m, w->attempt) == CEREMONY_PAGE && w->page == m->paging.page &&
+           !m->paging.drafted && dealer != 0 && !threshold_has(m->paging.dealt, dealer);
+}
+
+const char *signer_ceremony_page_deal(struct signer_machine *m, const struct mk_peer *peer,
+                                      const struct signer_page_deal *w)
+{
+    const struct signer_record *origin = ceremony_origin(m);
+    unsigned dealer = signer_dealer_number(m, peer);
+    struct threshold_ceremony c;
+    const char *broken;
+
+    if (!ceremony_awaits_page(m, w, dealer))
+        return ceremony_untimely;
+    ceremony_describe(m, &c);
+    broken = signer_pages_take(m, &c, dealer, w->deals,
+                               origin != NULL ? origin->threshold : m->seats.n);
+    if (broken != NULL)
+        signer_blame(m, *peer, broken);
+    return NULL;
+}
+
+const char *signer_ceremony_page_import(struct signer_machine *m, const struct signer_page_deal *o)
+{
+    struct threshold_ceremony c;
+
+    if (m->state.attempt.kind != THRESHOLD_IMPORT ||
+        !ceremony_awaits_page(m, o, THRESHOLD_IMPORTER))
+        return "key: the members are not waiting for this page";
+    if (signer_pages_would_repeat(m, o->deals))
+        return "key: a key comes twice, or the signer holds it already";
+    ceremony_describe(m, &c);
+    return signer_pages_take(m, &c, THRESHOLD_IMPORTER, o->deals, 1);
+}
+
+const char *signer_ceremony_page_keep(struct signer_machine *m, const struct mk_peer *peer,
+                                      const struct signer_page_keep *w)
+{
+    unsigned holder = ceremony_holder(m, peer);
+    const char *rule;
+
+    if (ceremony_step(m, w->attempt) != CEREMONY_PAGE || w->page != m->paging.page ||
+        !m->paging.drafted || holder == 0 || threshold_has(m->paging.kept, holder))
+        return ceremony_untimely;
+    rule = signer_pages_keep(m, holder, w);
+    if (rule == NULL)
+        ceremony_begin_step(m);
+    return rule;
+}
+
 /* --- Good, or a complaint --------------------------------------------------------------------- */
 
 /* Open requests move to the new shares, so that the old ones can be erased at once. */
@@ -299,6 +374,7 @@ static void ceremony_install(struct signer_machine *m, const struct signer_recor
     mk_apply_set(m->apply, SIGNER_KEYS, &r->epoch, r);
     coa_table_put(&m->records, &(struct signer_kept_record){SIGNER_CURRENT, *signed_under, *r});
     coa_table_remove(&m->records, &(uint8_t){SIGNER_SOURCE});
+    signer_pages_install(m);
     signer_ceremony_end(m);
     signer_release(m, UINT16_MAX);
     for (size_t i = 0; i < m->jobs.n; i++)
@@ -358,7 +434,10 @@ const char *signer_ceremony_complain(struct signer_machine *m,
     struct signer_attempt *a = &m->state.attempt;
     unsigned holder = ceremony_undecided(m, &said->peer, w->attempt);
 
-    if (holder == 0 || !threshold_has(a->dealt, w->dealer))
+    if (ceremony_step(m, w->attempt) == CEREMONY_PAGE &&
+        !threshold_has(m->paging.kept, ceremony_holder(m, &said->peer)))
+        holder = ceremony_holder(m, &said->peer);
+    if (holder == 0 || !threshold_has(a->dealt | m->paging.dealt, w->dealer))
         return ceremony_untimely;
     a->complainer = (uint8_t)holder;
     a->accused = (uint8_t)w->dealer;
@@ -371,22 +450,32 @@ const char *signer_ceremony_complain(struct signer_machine *m,
     return NULL;
 }
 
-const char *signer_ceremony_open(struct signer_machine *m, const struct mk_peer *peer,
-                                 const struct signer_open *w)
+/* A complaint is about all that the accused has dealt: the present page, and the file's key. */
+const char *signer_ceremony_page_open(struct signer_machine *m, const struct mk_peer *peer,
+                                  const struct signer_page_open *w)
 {
     const struct signer_attempt *a = &m->state.attempt;
     const struct signer_dealt *dealt = coa_table_find(&m->deals, &a->accused);
     struct threshold_ceremony c;
 
     if (ceremony_step(m, w->attempt) != CEREMONY_OPEN || w->holder != a->complainer ||
-        signer_dealer_number(m, peer) != a->accused)
+        signer_dealer_number(m, peer) != a->accused || w->secrets.n != m->paging.count + 1u)
         return ceremony_untimely;
     ceremony_describe(m, &c);
-    if (threshold_deal_audit(&c, &dealt->deal, a->accused, a->complainer, w->secret.b))
+    if (signer_pages_audit(m, &c, w->secrets.v) &&
+        (dealt == NULL || threshold_deal_audit(&c, &dealt->deal, a->accused, a->complainer,
+                                               w->secrets.v[m->paging.count].b)))
         signer_blame(m, ceremony_seat(m, a->complainer)->peer, "complaint");
     else
         signer_blame(m, *peer, "share");
     return NULL;
+}
+
+const char *signer_ceremony_open(struct signer_machine *m, const struct mk_peer *peer,
+                                 const struct signer_open *w)
+{
+    return signer_ceremony_page_open(
+        m, peer, &(struct signer_page_open){w->attempt, w->holder, {&w->secret, 1}});
 }
 
 /* --- Adopt ------------------------------------------------------------------------------------ */

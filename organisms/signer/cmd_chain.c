@@ -158,6 +158,37 @@ int signer_session_copy_chain(struct signer_session *from, struct signer_session
 
 /* --- signer guard free ------------------------------------------------------------------------ */
 
+/* Of many keys, those are freed whose history reaches beyond the horizon. */
+static int chain_free_keys(struct signer_session *s, const struct signer_histories *h,
+                           struct signer_moment horizon)
+{
+    const struct mk_b48 *surrounded = NULL;
+    struct signer_guard near = {0};
+    int status = 0;
+
+    for (size_t i = 0; status == 0 && i < h->keys.n; i++) {
+        const struct signer_history *v = &h->v[i];
+        struct signer_order order = {signer_order_FreeKey, .u.free_key = {h->keys.sorted[i], *v}};
+
+        if (!v->far.slot.some && !v->far.target.some)
+            continue;
+        if (i == h->own)
+            order = (struct signer_order){signer_order_Free, .u.free = *v};
+        coa_tool_note(s->tool, "freeing 0x%s", MK_HEX(&h->keys.sorted[i]));
+        signer_session_extend(s);
+        status = signer_session_order(s, order, NULL);
+        signer_guard_raise(&near, &v->near);
+        if (v->first.epoch <= horizon.epoch && v->far.target.v > horizon.epoch)
+            surrounded = &h->keys.sorted[i];
+    }
+    if (status == 0 && surrounded != NULL)
+        return coa_tool_error(s->tool, MK_EREFUSED, "0x%s: blocks are freed; " SIGNER_SURROUND_RULE,
+                              MK_HEX(surrounded));
+    if (status == 0)
+        coa_tool_say(s->tool, &signer_maxima_type, &near.highest);
+    return status;
+}
+
 int signer_cmd_guard_free(struct coa_tool *t)
 {
     struct signer_order order = {.tag = signer_order_Free};
@@ -174,6 +205,12 @@ int signer_cmd_guard_free(struct coa_tool *t)
     if (status != 0)
         return status;
     horizon = signer_chain_horizon(v.chain.some ? &v.chain.v : NULL, s->view.time_ms);
+    if (s->n_validators > 0) {
+        struct signer_histories histories;
+
+        status = signer_read_histories(s, &histories, path, json, horizon);
+        return status != 0 ? status : chain_free_keys(s, &histories, horizon);
+    }
     rv = signer_history_parse(&order.u.free, json, &s->key.content.chain.v, s->key.content.key,
                               horizon, &fault);
     if (rv != 0)

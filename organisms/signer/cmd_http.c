@@ -7,7 +7,8 @@
 
 #define HTTP_LISTEN "127.0.0.1:9000"
 #define HTTP_DEADLINE_MS 8000u
-#define HTTP_CALLS_MAX 1024u
+#define HTTP_CALLS_MAX (2 * SIGNER_VALIDATORS_MAX) /* a client asks for all its keys at once */
+#define HTTP_LOAD_MS 3000u        /* it waits so long for the lists of keys before it listens */
 #define HTTP_BODY_MAX (32u << 20) /* Gloas signs whole payloads */
 #define HTTP_SKEW_MS 1000u /* a round that is due so soon is awaited: clients' clocks differ */
 #define HTTP_ROUND_MS 50u  /* the committee gets so long to sign a due round by itself */
@@ -22,7 +23,7 @@ static void http_json(struct mk_http_asked *a, enum signer_type of, json_t *take
 
 void signer_http_forget(struct waiting *w)
 {
-    signer_call_cancel(&w->call);
+    signer_pool_cancel(&w->asking);
     mk_timer_stop(&w->start);
     mk_list_del(&w->node);
     mk_buf_done(&w->body);
@@ -32,15 +33,16 @@ void signer_http_forget(struct waiting *w)
 static void http_deliver(const struct waiting *w)
 {
     char signature[2 * SIGNER_SIGNATURE_MAX + sizeof "0x"] = "0x";
-    enum signer_type type = signer_client_key(w->call.client)->type;
+    enum signer_type type = signer_client_key(w->asking.call.client)->type;
     struct mk_id value;
 
-    mk_hex(signature + 2, w->call.signature, w->call.signature_len);
-    mk_sha256(value.b, MK_BYTES(w->call.signature, w->call.signature_len));
+    mk_hex(signature + 2, w->asking.call.signature, w->asking.call.signature_len);
+    mk_sha256(value.b, MK_BYTES(w->asking.call.signature, w->asking.call.signature_len));
     if (type == SIGNER_BEACON)
         http_json(w->asked, type,
-                  json_pack("{sI ss ss}", "round", (json_int_t)signer_beacon_round(w->call.body),
-                            "randomness", MK_HEX(&value), "signature", signature + 2));
+                  json_pack("{sI ss ss}", "round",
+                            (json_int_t)signer_beacon_round(w->asking.call.body), "randomness",
+                            MK_HEX(&value), "signature", signature + 2));
     else if (w->wants_json)
         http_json(w->asked, type, json_pack("{ss}", "signature", signature));
     else
@@ -56,7 +58,7 @@ void signer_http_refuse(struct waiting *w, unsigned status, const char *why)
 
 static void http_ended(struct signer_call *call)
 {
-    struct waiting *w = mk_container_of(call, struct waiting, call);
+    struct waiting *w = mk_container_of(call, struct waiting, asking.call);
     struct server *s = w->signer->server;
 
     if (call->status != 0) {
@@ -72,7 +74,7 @@ static void http_ended(struct signer_call *call)
 
 static void http_start(struct mk_timer *t)
 {
-    signer_call_start(&mk_container_of(t, struct waiting, start)->call);
+    signer_call_start(&mk_container_of(t, struct waiting, start)->asking.call);
 }
 
 struct waiting *signer_http_wait(struct exchange *x, struct served *signer, struct mk_list *in)
@@ -90,10 +92,13 @@ void signer_http_await(struct waiting *w, uint64_t delay_ms)
 {
     struct server *s = w->signer->server;
 
-    w->call = (struct signer_call){w->signer->client, mk_buf_bytes(&w->body), s->floor,
-                                   s->deadline_ms, http_ended};
+    w->asking.call = (struct signer_call){w->signer->client, mk_buf_bytes(&w->body), s->floor,
+                                          s->deadline_ms, http_ended};
     w->start.cb = http_start;
-    mk_timer_start(s->loop, &w->start, mk_now(s->loop) + delay_ms * MK_MS);
+    if (w->signer->key->type == SIGNER_ETH2)
+        signer_pool_start(s->pool, &w->asking);
+    else
+        mk_timer_start(s->loop, &w->start, mk_now(s->loop) + delay_ms * MK_MS);
 }
 
 /* a NULL: all of them. */
@@ -115,28 +120,31 @@ static void http_gone(struct mk_http_server *http, struct mk_http_asked *a)
 }
 
 /* A beacon is named by its chain's hash, a validator by its key. */
-static struct mk_bytes http_name(const struct served *s)
-{
-    return s->key->type == SIGNER_BEACON ? MK_ID_BYTES(&s->hash) : s->key->content.key;
-}
-
 struct served *signer_http_find(const struct server *s, enum signer_type type,
                                 const struct mk_bytes *name)
 {
-    for (size_t i = 0; i < s->n; i++)
-        if (s->signers[i].key->type == type &&
-            (name == NULL || mk_bytes_eq(*name, http_name(&s->signers[i]))))
-            return &s->signers[i];
+    const struct signer_client *holder =
+        type == SIGNER_ETH2 && name != NULL ? signer_pool_find(s->pool, *name) : NULL;
+
+    for (struct served *v = s->signers; v < s->signers + s->n; v++)
+        if (v->key->type == type &&
+            (name == NULL || (type == SIGNER_ETH2 ? v->client == holder
+                                                  : mk_bytes_eq(*name, MK_ID_BYTES(&v->hash)))))
+            return v;
     return NULL;
 }
 
 json_t *signer_http_names(struct exchange *x, enum signer_type type, const char *prefix)
 {
+    const struct server *s = x->server;
     json_t *names = json_array();
+    const struct mk_b48 *key;
 
-    for (const struct served *s = x->server->signers; s < x->server->signers + x->server->n; s++)
-        if (s->key->type == type)
-            json_array_append_new(names, json_pack("s+", prefix, web_hex(http_name(s), &x->arena)));
+    for (size_t i = 0; type == SIGNER_ETH2 && (key = signer_pool_key(s->pool, i)) != NULL; i++)
+        json_array_append_new(names, json_pack("s+", prefix, MK_HEX(key)));
+    for (const struct served *v = s->signers; type == SIGNER_BEACON && v < s->signers + s->n; v++)
+        if (v->key->type == type)
+            json_array_append_new(names, json_pack("s+", prefix, MK_HEX(&v->hash)));
     return names;
 }
 
@@ -259,6 +267,8 @@ static int http_add(struct coa_tool *t, struct server *server, const char *path)
             t, signer_client_open(&client, t->loop, t->network, &s->file, &fault), &fault);
     if (status != 0)
         return status;
+    if (s->key.type == SIGNER_ETH2)
+        signer_pool_add(server->pool, client);
     server->signers[server->n++] = (struct served){client,
                                                    &s->key,
                                                    http_chain_hash(&s->key),
@@ -295,10 +305,23 @@ static int http_configure(struct coa_tool *t, struct server *s)
     return status;
 }
 
+static bool http_is_loaded(void *pool)
+{
+    return !signer_pool_is_loading(pool);
+}
+
+/* A validator client may open a connection for each of its keys. */
+static void http_prepare(struct server *s)
+{
+    signer_use_all_descriptors();
+    mk_loop_run_until(s->loop, http_is_loaded, s->pool, HTTP_LOAD_MS);
+}
+
 int signer_cmd_http(struct coa_tool *t)
 {
     struct server s = {.http = {http_asked, http_gone, HTTP_BODY_MAX, HTTP_CALLS_MAX},
                        .loop = t->loop,
+                       .pool = signer_pool_new(t->loop),
                        .deadline_ms = HTTP_DEADLINE_MS};
     const char *address = coa_tool_word_or(t, "--listen", HTTP_LISTEN);
     struct mk_fault fault;
@@ -307,6 +330,8 @@ int signer_cmd_http(struct coa_tool *t)
     mk_list_init(&s.waiting);
     mk_list_init(&s.unread);
     mk_list_init(&s.checking);
+    if (status == 0)
+        http_prepare(&s);
     if (status == 0)
         status = coa_tool_fail(t, mk_http_listen(s.loop, &s.http, address, &fault), &fault);
     if (status == 0 && !mk_http_is_loopback(mk_str_of(address)))
@@ -322,6 +347,7 @@ int signer_cmd_http(struct coa_tool *t)
     }
     mk_http_close(&s.http);
     http_drop(&s, NULL);
+    signer_pool_free(s.pool);
     for (size_t i = 0; i < s.n; i++)
         http_remove(&s.signers[i]);
     return status;

@@ -110,6 +110,7 @@ static int keys_create(struct signer_session **io)
     if (status == 0 && keyless)
         status = keys_write(*io);
     if (status == 0 && signer_session_operator(twin) != NULL &&
+        twin->file.notes.trust.rule == MK_TRUST_ALL && /* else only its members can retire it */
         2 * signer_session_census(twin).running > twin->key.content.committee_size)
         status = signer_session_retire(twin, *io);
     return status;
@@ -118,10 +119,20 @@ static int keys_create(struct signer_session **io)
 int signer_cmd_create(struct coa_tool *t)
 {
     struct signer_session *s = NULL;
-    int status = keys_open_file(t, &s);
+    uint32_t total = 1;
+    int status = coa_tool_value(t, "--keys", 0, &mk_u32_type, &total);
 
+    if (status == 0 && (total == 0 || total > SIGNER_VALIDATORS_MAX + 1))
+        return coa_tool_misuse(t, "--keys is from 1 to %u", SIGNER_VALIDATORS_MAX + 1);
+    if (status == 0)
+        status = keys_open_file(t, &s);
+    if (status == 0 && total > 1)
+        status = s->key.type == SIGNER_ETH2 ? signer_session_need_operator(s)
+                                            : signer_session_need_table(s);
     if (status == 0)
         status = keys_create(&s);
+    if (status == 0 && total > 1)
+        status = signer_table_create(s, total);
     return keys_report(s, status);
 }
 
@@ -175,6 +186,21 @@ static void keys_overlap(struct signer_session *old, const struct signer_session
     old->extended_ns = mk_now(old->tool->loop) + KEYS_RETIRE_NS;
 }
 
+/* The next generation has none of a table's keys, so retiring this one would stop them all. */
+static int keys_refuse_table(struct signer_session *s)
+{
+    int status = s->key.type == SIGNER_ETH2 && signer_session_census(s).retired == 0
+                     ? signer_session_await(s, NULL, "the committee")
+                     : 0;
+
+    if (status != 0 || s->n_validators == 0)
+        return status;
+    return coa_tool_error(s->tool, MK_EREFUSED,
+                          "%s holds further validators, which a rotation would leave behind; use "
+                          "`coalition signer reshare` or `coalition signer carry`",
+                          s->path);
+}
+
 int signer_cmd_rotate(struct coa_tool *t)
 {
     struct signer_session *old, *next = NULL;
@@ -185,6 +211,8 @@ int signer_cmd_rotate(struct coa_tool *t)
         status = keys_open_file(t, &old);
     if (status == 0)
         status = signer_session_need_operator(old);
+    if (status == 0)
+        status = keys_refuse_table(old);
     if (status == 0)
         status = keys_open_next(old, &next);
     if (status == 0)
@@ -229,7 +257,7 @@ static int keys_adopt(struct signer_session *s, const struct signer_adopt *sourc
     struct mk_outcome outcome;
     struct mk_fault fault;
     int rv = mk_execute_wait(s->bond, &outcome, mk_encode_in(a, &signer_command_type, &c),
-                             MK_STEP_RELIABLE, coa_tool_left_ms(s->tool), a, &fault);
+                             MK_STEP_RELIABLE, signer_session_left_ms(s), a, &fault);
 
     if (rv == MK_EREFUSED && signer_session_await(s, NULL, "the new committee") == 0 &&
         signer_has_shares(s))
@@ -237,9 +265,10 @@ static int keys_adopt(struct signer_session *s, const struct signer_adopt *sourc
     return coa_tool_fail(s->tool, rv, &fault);
 }
 
-/* The slashing guard moves with the key. */
+/* The slashing guard and the table move with the key. */
 static int keys_hand_over(struct signer_session *old, struct signer_session *next)
 {
+    struct signer_left_pages pages = {0};
     struct signer_census legacy;
     int status = old->key.type == SIGNER_ETH2 ? signer_session_copy_chain(old, next) : 0;
 
@@ -250,6 +279,10 @@ static int keys_hand_over(struct signer_session *old, struct signer_session *nex
     if (status == 0 && old->key.type == SIGNER_ETH2)
         status = signer_session_order(
             next, (struct signer_order){signer_order_Guard, .u.guard = legacy.guard.highest}, NULL);
+    if (status == 0)
+        status = signer_session_left_pages(old, &pages, &legacy);
+    if (status == 0)
+        status = signer_table_hand_over(next, pages);
     return status != 0 ? status : keys_adopt(next, &legacy.shares);
 }
 
@@ -309,30 +342,39 @@ static int keys_deal(struct signer_session *s, const struct mk_scalar *secret)
                    : coa_tool_error(s->tool, rv, "a member joined with a key of small order");
 }
 
-static int keys_import(struct signer_session *s, const struct mk_scalar *secret,
-                       struct mk_bytes key)
+int signer_import_own(struct signer_session *s, const struct mk_scalar *secret, struct mk_bytes key)
 {
     struct coa_tool *t = s->tool;
-    int status;
+    int status = 0;
 
     if (s->key.content.key.n == 0) {
         s = signer_session_with(s, key);
         coa_tool_note(
             t,
             "nothing is dealt yet: start the members with this file, then run the command again");
-        return keys_report(s, keys_write(s));
+        return keys_write(s);
     }
     if (!mk_bytes_eq(key, s->key.content.key))
-        return coa_tool_error(t, MK_EREFUSED, "%s states another key", s->path);
-    status = signer_session_begin(t, &s);
-    if (status == 0 && !signer_has_shares(s))
+        return coa_tool_error(t, MK_EREFUSED, "%s states another key%s", s->path,
+                              s->key.type == SIGNER_ETH2 ? "; to add keys, name their folder" : "");
+    if (!signer_has_shares(s))
         status = keys_deal(s, secret);
     if (status == 0)
         status = signer_session_await(s, signer_has_shares, "the shares");
     if (status == 0)
         coa_tool_note(t,
                       "warning: this key has been held whole, and any copy can still sign alone");
-    return keys_report(s, status);
+    return status;
+}
+
+static int keys_import(struct signer_session *s, const struct mk_scalar *secret,
+                       struct mk_bytes key)
+{
+    int status = mk_bytes_eq(key, s->key.content.key) ? signer_session_begin(s->tool, &s) : 0;
+
+    if (status == 0)
+        status = signer_import_own(s, secret, key);
+    return keys_report(s->key.content.key.n == 0 ? signer_session_with(s, key) : s, status);
 }
 
 int signer_cmd_import(struct coa_tool *t)
@@ -344,6 +386,10 @@ int signer_cmd_import(struct coa_tool *t)
     struct mk_point point;
     int status = signer_session_read(t, &s, coa_tool_word(t, "ORGANISM", 0));
 
+    if (status == 0 && signer_is_folder(coa_tool_word(t, "KEYSTORE", 0))) {
+        status = signer_import_folder(&s, coa_tool_word(t, "KEYSTORE", 0));
+        return keys_report(s, status);
+    }
     if (status == 0)
         status = signer_read_secret(s, &secret, &stated);
     if (status != 0)

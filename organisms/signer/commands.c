@@ -237,6 +237,7 @@ static const char *const command_options[] = {
     "--signature: The signature, in hex",
     "--floor: The level of attestation that each signer must have, as 2 or tdx-remote",
     "--deadline: Seconds that a request stays open, up to 600",
+    "--keys: Of a validator's signer, make keys until it holds so many; needs the operator's --key",
     "--need: Of several signers, wait for so many (default 1)",
     "--follow: Go on with new items",
     "--outcome: Only what counted for the signers of the outcome with this seq",
@@ -258,10 +259,12 @@ static const char *const command_options[] = {
     "peer, operator, claimed, attested, fee_wei, capacity, address, id, retired, successor"
 
 const struct coa_command signer_commands[] = {
-    {"signer create", "ORGANISM",
+    {"signer create", "ORGANISM [--keys N]",
      "Wait until the members have generated the key, and write it into the file.\nThe members must "
      "run the keyless file. With the operator's --key, its twin is retired.",
-     COMMAND_KEY_FACTS, signer_cmd_create},
+     COMMAND_KEY_FACTS, signer_cmd_create, command_options},
+    {"signer keys", "ORGANISM", "List the public keys of a validator's signer, the file's first.",
+     "key", signer_cmd_keys},
     {"signer request", "ORGANISM... " COMMAND_BODY " [--floor L] [--deadline S] [--need K]",
      "Ask for a signature, verify it, and print it.", "signature, key, request, level, epoch",
      command_request, command_options},
@@ -280,7 +283,7 @@ const struct coa_command signer_commands[] = {
     {"signer import", "ORGANISM KEYSTORE [--password-file FILE]",
      "Deal an existing key to the members.\nKEYSTORE is an EIP-2335 keystore, 64 hex digits or a "
      "key file. The first run writes the public key into ORGANISM. Start the members, then run it "
-     "again with the operator's --key.",
+     "again with the operator's --key. For validators it may be a folder of keystores (*.json) and keys (*.hex); run it again to go on or to add more.",
      COMMAND_KEY_FACTS, signer_cmd_import, command_options},
     {"signer interchange import", "ORGANISM JSON --key FILE",
      "Raise the slashing guard to an EIP-3076 file.", "slot, source, target",

@@ -3,6 +3,7 @@
 #define ORGANISMS_SIGNER_COMMANDS_H
 
 #include "signer/client.h"
+#include "signer/os/os.h"
 #include "signer/wire.h"
 #include "web/reader.h"
 
@@ -15,6 +16,10 @@ struct signer_session {
     struct mk_bond *bond;
     struct signer_view view; /* as it was last asked for */
     uint64_t extended_ns;    /* waits may last until then, beyond --timeout */
+    uint32_t step_ms;        /* --timeout, which begins anew with each page of a table */
+    bool has_table;          /* a validator's; these come with the view: */
+    struct signer_paging paging;
+    uint32_t n_validators; /* besides the file's key */
 };
 
 /* --- open.c ----------------------------------------------------------------------------------- */
@@ -36,6 +41,8 @@ struct mk_reference signer_session_reference(const struct signer_session *s);
 /** The time that is left in all, and for one question. */
 uint32_t signer_session_left_ms(const struct signer_session *s);
 uint32_t signer_session_ask_ms(const struct signer_session *s);
+/** Lets --timeout begin anew, after progress. */
+void signer_session_extend(struct signer_session *s);
 /** Pauses before another try; false where the time is up. */
 bool signer_session_again(struct signer_session *s);
 /** Asks for the view until `holds` (NULL: any) accepts it. `what` is awaited, for messages. */
@@ -49,17 +56,51 @@ int signer_session_need_operator(const struct signer_session *s);
 int signer_session_order(struct signer_session *s, struct signer_order order,
                          struct mk_outcome *ret);
 
+/* --- cmd_table.c, cmd_folder.c ---------------------------------------------------------------- */
+
+/** Waits until a validator's signer has its own key and can hold more. */
+int signer_session_need_table(struct signer_session *s);
+/** A signer's validators, the file's first; lent from the tool. */
+struct signer_keys {
+    const struct mk_b48 *v, *sorted;
+    size_t n;
+    struct mk_peers holders; /* certified; empty without a table */
+};
+int signer_session_keys(struct signer_session *s, struct signer_keys *ret);
+bool signer_keys_have(struct signer_keys keys, const struct mk_b48 *key);
+int signer_table_order_growth(struct signer_session *s, uint64_t keys, bool imported);
+/** Ends what an earlier command has begun to add, so that the keys can be counted. */
+int signer_table_halt(struct signer_session *s);
+/** Has keys made until the signer holds so many, the file's included. */
+int signer_table_create(struct signer_session *s, uint32_t total);
+struct signer_left_pages {
+    const struct signer_left_page *v;
+    size_t n;
+};
+struct signer_census;
+/** The table of a retired signer, from enough members that every signature had one of them. */
+int signer_session_left_pages(struct signer_session *s, struct signer_left_pages *ret,
+                              const struct signer_census *legacy);
+int signer_table_hand_over(struct signer_session *next, struct signer_left_pages pages);
+int signer_cmd_keys(struct coa_tool *t);
+int signer_import_folder(struct signer_session **io, const char *path);
+/** Writes the key into a keyless file, or deals it (cmd_keys.c). */
+int signer_import_own(struct signer_session *s, const struct mk_scalar *secret,
+                      struct mk_bytes key);
+
 /* --- census.c --------------------------------------------------------------------------------- */
 
 /** What the members say of a deployment in their status. */
 struct signer_census {
     unsigned running, retired;
-    unsigned held;              /* restored members that wait for an import */
-    uint64_t held_at_epoch;     /* the highest target that one of those voted for */
-    struct mk_str address;      /* of one that runs it */
-    unsigned legacies;          /* from retired members; of them: */
-    struct signer_adopt shares; /* the newest valid record */
-    struct signer_guard guard;  /* the maxima */
+    unsigned held;                          /* restored members that wait for an import */
+    uint64_t held_at_epoch;                 /* the highest target that one of those voted for */
+    struct mk_str address;                  /* of one that runs it */
+    unsigned legacies;                      /* from retired members; of them: */
+    struct signer_adopt shares;             /* the newest valid record */
+    struct signer_guard guard;              /* the maxima */
+    uint16_t pages;                         /* the most that one states of its table */
+    struct mk_str addresses[MK_ROSTER_MAX]; /* of those that run it */
 };
 struct signer_census signer_session_census(struct signer_session *s);
 /** Retires it in favour of another, unless it is retired. */
@@ -100,6 +141,15 @@ int signer_cmd_reshare(struct coa_tool *t);
 int signer_cmd_carry(struct coa_tool *t);
 int signer_cmd_import(struct coa_tool *t);
 /* cmd_interchange.c */
+/** What an interchange file says of a signer's keys; by their sorted places, lent from the tool. */
+struct signer_histories {
+    struct signer_keys keys;
+    struct signer_history *v;
+    bool *listed;
+    size_t own; /* the place of the file's key */
+};
+int signer_read_histories(struct signer_session *s, struct signer_histories *ret, const char *path,
+                          struct mk_bytes json, struct signer_moment horizon);
 int signer_cmd_interchange_import(struct coa_tool *t);
 int signer_cmd_interchange_export(struct coa_tool *t);
 /* cmd_providers.c */

@@ -40,21 +40,59 @@ static void dealer_deal(struct signer_driver *d, const struct threshold_ceremony
     mk_arena_done(&arena);
 }
 
+/* This holder's share of key i of the present page, or of the file's key. False: it has complained. */
+static bool dealer_take(struct signer_driver *d, struct mk_scalar *ret,
+                        const struct threshold_ceremony *c, const struct threshold_work *work,
+                        unsigned holder, const size_t *i)
+{
+    const struct signer_paging *p = &d->m->paging;
+    struct threshold_ceremony of_key = i != NULL ? signer_page_ceremony(c, p->page, *i) : *c;
+    struct threshold_deal deals[THRESHOLD_SLOTS];
+    unsigned wrong;
+
+    if (i != NULL)
+        signer_pages_deals(d->m, deals, *i);
+    else
+        signer_ceremony_deals(d->m, deals);
+    wrong = threshold_share_take(&of_key, ret, deals,
+                                 i != NULL ? p->dealt : d->m->state.attempt.dealt, holder, work->kex.b);
+    if (wrong != 0)
+        signer_say(d, (struct signer_word){signer_word_Complain,
+                                           .u.complain = {work->attempt, (uint16_t)wrong}});
+    return wrong == 0;
+}
+
+static void dealer_keep_page(struct signer_driver *d, const struct threshold_ceremony *c,
+                             const struct threshold_work *work, unsigned holder)
+{
+    const struct signer_page_row *page = signer_page_of(d->m, SIGNER_PAGE_DRAFT, d->m->paging.page);
+    struct mk_scalar share = d->share, shares[SIGNER_PAGE_KEYS];
+    bool taken = signer_ceremony_adds(d->m) ? d->holder == holder
+                                            : dealer_take(d, &share, c, work, holder, NULL);
+    struct mk_buf sealed = {0};
+
+    for (size_t i = 0; taken && i < page->count; i++)
+        taken = dealer_take(d, &shares[i], c, work, holder, &i);
+    if (taken) {
+        signer_page_seal(d, &sealed, &share, page, shares);
+        signer_say(d, (struct signer_word){signer_word_PageKeep,
+                                           .u.page_keep = {work->attempt, page->number,
+                                                           mk_hash(page->commitments),
+                                                           mk_buf_bytes(&sealed)}});
+    }
+    mk_wipe(&share, sizeof share);
+    mk_wipe(shares, sizeof shares);
+    mk_buf_done(&sealed);
+}
+
 static void dealer_answer(struct signer_driver *d, const struct threshold_ceremony *c,
                           const struct threshold_work *work, unsigned holder)
 {
     const struct signer_record *draft = signer_record_of(d->m, SIGNER_DRAFT);
-    struct threshold_deal deals[THRESHOLD_SLOTS];
     struct mk_scalar share;
-    unsigned wrong;
 
-    signer_ceremony_deals(d->m, deals);
-    wrong = threshold_share_take(c, &share, deals, d->m->state.attempt.dealt, holder, work->kex.b);
-    if (wrong != 0) {
-        signer_say(d, (struct signer_word){signer_word_Complain,
-                                           .u.complain = {work->attempt, (uint16_t)wrong}});
+    if (!dealer_take(d, &share, c, work, holder, NULL))
         return;
-    }
     signer_vault_keep(d, draft->epoch, holder, &share);
     mk_wipe(&share, sizeof share);
     if (signer_vault_durable(&d->vault)) {
@@ -78,6 +116,32 @@ static bool dealer_ceremony(struct signer_driver *d, struct threshold_ceremony *
     return joined && memcmp(&ret->kex[holder], &own, sizeof own) == 0;
 }
 
+static void dealer_continue_page(struct signer_driver *d, const struct threshold_work *work,
+                                 unsigned holder, unsigned dealer)
+{
+    const struct signer_attempt *a = &d->m->state.attempt;
+    const struct signer_paging *p = &d->m->paging;
+    bool keeps = a->complainer == 0 && p->drafted;
+    struct threshold_ceremony c;
+    struct signer_page_turn turn = {
+        &c,     a,           p, signer_page_of(d->m, SIGNER_PAGE_CURRENT, p->page),
+        dealer, work->seed.b, work->seed.b};
+    struct mk_arena arena = {0};
+    struct signer_word w;
+
+    if (a->complainer != 0 ? a->accused != dealer
+        : keeps            ? threshold_has(p->kept, holder)
+                           : dealer == 0 || threshold_has(p->dealt, dealer))
+        return;
+    if (!dealer_ceremony(d, &c, work, holder))
+        return;
+    if (keeps)
+        dealer_keep_page(d, &c, work, holder);
+    else if (signer_page_word(d, &w, &turn, &arena) == 0)
+        signer_say(d, w);
+    mk_arena_done(&arena);
+}
+
 static void dealer_continue(struct signer_driver *d, const struct threshold_work *work,
                             unsigned holder)
 {
@@ -87,7 +151,9 @@ static void dealer_continue(struct signer_driver *d, const struct threshold_work
                                                      : 0;
     struct threshold_ceremony c;
 
-    if (signer_record_of(d->m, SIGNER_DRAFT) == NULL) {
+    if (d->m->paging.page != 0) {
+        dealer_continue_page(d, work, holder, dealer);
+    } else if (signer_record_of(d->m, SIGNER_DRAFT) == NULL) {
         if (dealer != 0 && !threshold_has(a->dealt, dealer) && dealer_ceremony(d, &c, work, holder))
             dealer_deal(d, &c, work, dealer);
     } else if (a->complainer == 0) {

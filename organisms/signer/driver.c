@@ -9,6 +9,7 @@
 #include <string.h>
 
 #define DRIVER_IDLE_MS 1000u
+#define DRIVER_VALIDATOR_IDLE_MS 5000u /* a node may have many, and they keep no nonces */
 #define DRIVER_BACKOFF_MS 20u    /* after a refused word, which mostly lost a race; then longer */
 #define DRIVER_CLOCK_GAP_MS 5000 /* such a jump of the clock suggests a resumed memory image */
 #define DRIVER_NUMBERS_PER_MS 1000u
@@ -266,6 +267,7 @@ static void driver_serve(struct signer_driver *d)
         signer_tasks_step(d);
         signer_offer_step(d);
         signer_notes_step(d->notes);
+        d->signs = true;
     }
     driver_speak(d);
 }
@@ -275,10 +277,13 @@ static void driver_step(struct mk_task *task)
     struct signer_driver *d = mk_container_of(task, struct signer_driver, step);
     const struct signer_record *record = signer_record_of(d->m, SIGNER_CURRENT);
     struct mk_env *loop = mk_host_loop(d->host);
+    bool rests = d->key->type == SIGNER_ETH2 && d->signs && d->m->jobs.n + d->n_served == 0 &&
+                 !d->m->state.attempt.running;
 
     d->now_ms = mk_host_time_ms(d->host);
-    d->wake_ms = d->now_ms + DRIVER_IDLE_MS;
+    d->wake_ms = d->now_ms + (rests ? DRIVER_VALIDATOR_IDLE_MS : DRIVER_IDLE_MS);
     d->leads = mk_host_leads(d->host);
+    d->signs = false;
     if (mk_host_bond(d->host) != NULL) {
         signer_offer_step(d);
     } else if (d->key->content.key.n == 0 && record != NULL) {
@@ -299,6 +304,7 @@ static void driver_step(struct mk_task *task)
             driver_begin_process(d); /* wipes its nonces, which the committee has voided */
         signer_carrier_step(d, THRESHOLD_RESHARE);
     }
+    signer_duties_step(d);
     mk_timer_start(loop, &d->timer, mk_now(loop) + (d->wake_ms - d->now_ms) * MK_MS);
 }
 
@@ -330,6 +336,8 @@ static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fau
     if (rv == 0)
         rv = signer_tasks_start(d, reterr);
     if (rv == 0)
+        rv = signer_duties_start(d, reterr);
+    if (rv == 0)
         rv = signer_exchange_start(d, reterr);
     if (rv == 0)
         rv = signer_notes_start(d->notes, reterr);
@@ -344,6 +352,7 @@ static void driver_stop(struct mk_driver *base)
     signer_relay_free(d->relay);
     signer_carrier_stop(d);
     signer_exchange_stop(d);
+    signer_duties_stop(d);
     signer_tasks_clear(d);
     signer_stock_clear(d);
     signer_vault_close(d);
@@ -388,6 +397,7 @@ static struct signer_driver *driver_make(struct mk_machine *machine,
     d->exec.cb = driver_sent;
     mk_list_init(&d->presignings);
     mk_list_init(&d->tasks);
+    mk_list_init(&d->served);
     driver_keep_settings(d, settings, folder);
     return d;
 }

@@ -9,13 +9,15 @@
  *   tasks.c     judging and signing requests            stock.c     nonces and presignatures
  *   exchange.c  partials between members                offer.c     cards, and vouching for others
  *   relay.c     a beacon's rounds to Randomness         report.c    status and metrics
- *   notes.c     epochs to the Chronicle */
+ *   notes.c     epochs to the Chronicle                 duties.c    calls for validators' partials
+ *   guards.c    its own guards of the table             page_shares.c  its shares of the table */
 #ifndef ORGANISMS_SIGNER_DRIVER_H
 #define ORGANISMS_SIGNER_DRIVER_H
 
 #include "signer/machine.h"
 #include "threshold/share_file.h"
 
+#include <mosaik/call.h>
 #include <mosaik/distrust.h>
 #include <mosaik/distance.h>
 #include <mosaik/member.h>
@@ -124,6 +126,26 @@ struct signer_exchange {
     struct coa_table received;
 };
 
+#define SIGNER_OWN_GUARD_TABLE(F, S) \
+    F(S, mk_b48, key) \
+    F(S, signer_guard, guard)
+MK_STRUCT_DECLARE(signer_own_guard, SIGNER_OWN_GUARD_TABLE)
+
+struct signer_own_guards {
+    struct coa_table all, recent;
+    uint64_t generation;
+    uint64_t version, writing, durable; /* counts of their changes */
+    uint64_t retry_ms;
+    /* A worker thread uses these while it writes a file. */
+    struct mk_work work;
+    struct mk_env *loop;
+    const char *all_path, *recent_path;
+    bool whole;
+    struct mk_buf text;
+    int status;
+    struct mk_fault fault;
+};
+
 struct signer_offer {
     struct mk_key operator_;
     struct signer_card card;
@@ -178,6 +200,14 @@ struct signer_driver {
     uint64_t guard_version, guard_writing, guard_durable; /* counts of its changes */
     bool held;                                            /* it came from a backup (hold.c) */
     struct signer_opt_u64 old_orders;                     /* those before this process booted */
+
+    /* Calls for validators' partials. */
+    struct mk_callee callee;
+    struct mk_list served;
+    unsigned n_served;
+    bool signs;   /* this step has found the member able to */
+    bool signing; /* a worker has a batch */
+    struct signer_own_guards guards;
 
     struct signer_offer offer;
     struct signer_carrier *carrier;
@@ -235,11 +265,52 @@ void signer_carrier_stop(struct signer_driver *d);
 
 void signer_hold_start(struct signer_driver *d);
 void signer_hold_step(struct signer_driver *d);
+/** The highest target that this member has voted for. */
+uint64_t signer_hold_epoch(const struct signer_driver *d);
 
 int signer_tasks_start(struct signer_driver *d, struct mk_fault *reterr);
 void signer_tasks_step(struct signer_driver *d);
 void signer_tasks_speak(struct signer_driver *d);
 void signer_tasks_clear(struct signer_driver *d);
+void signer_tasks_save_guard(struct signer_driver *d);
+/** Judges a duty by this member's settings, clock and own guard of that key, and records it there. */
+const char *signer_member_judge(struct signer_driver *d, struct signer_guard *own,
+                                const struct signer_validator *v, const struct signer_duty *duty);
+
+int signer_duties_start(struct signer_driver *d, struct mk_fault *reterr);
+void signer_duties_step(struct signer_driver *d);
+void signer_duties_stop(struct signer_driver *d);
+
+int signer_guards_start(struct signer_driver *d, struct mk_fault *reterr);
+struct signer_guard signer_guards_get(const struct signer_driver *d, const struct mk_b48 *key);
+/** Returns the version from which it is on the disk. */
+uint64_t signer_guards_put(struct signer_driver *d, const struct mk_b48 *key,
+                           const struct signer_guard *guard);
+void signer_guards_save(struct signer_driver *d);
+void signer_guards_stop(struct signer_driver *d);
+
+/** A secret that needs this node's key and a share of the file's key. Wipe it. */
+struct mk_id signer_page_secret(const struct signer_driver *d, const struct mk_scalar *share,
+                                const char *tag, const struct mk_id *of);
+/** Appends this holder's shares of a page, sealed by its share of the same epoch. */
+void signer_page_seal(const struct signer_driver *d, struct mk_buf *out,
+                      const struct mk_scalar *share, const struct signer_page_row *page,
+                      const struct mk_scalar *shares);
+/** Opens them by `d->share`; ret has room for SIGNER_PAGE_KEYS. */
+bool signer_page_unseal(const struct signer_driver *d, struct mk_scalar *ret,
+                        const struct signer_page_row *page);
+/** A dealer's part in the present page. */
+struct signer_page_turn {
+    const struct threshold_ceremony *ceremony;
+    const struct signer_attempt *attempt;
+    const struct signer_paging *paging;
+    const struct signer_page_row *origin; /* NULL: the keys are new */
+    unsigned dealer;
+    const uint8_t *seed, *page_seed; /* of its deal of the file's key, and of this page */
+};
+/** Its PageDeal, or after a complaint its PageOpen; lent from a. */
+int signer_page_word(const struct signer_driver *d, struct signer_word *ret,
+                     const struct signer_page_turn *turn, struct mk_arena *a);
 
 /** False: this process does not have the job's nonce or presignature, or not any more. */
 bool signer_stock_take(struct signer_driver *d, struct signer_once *ret,

@@ -69,6 +69,8 @@ MK_STRUCT_DECLARE(signer_maxima, SIGNER_MAXIMA_TABLE)
     F(S, mk_id, vote_root)
 MK_STRUCT_DECLARE(signer_guard, SIGNER_GUARD_TABLE)
 
+#define SIGNER_UNGUARDED_RULE \
+    "guard: this key has signed elsewhere; run `coalition signer interchange import` first"
 #define SIGNER_HELD_RULE \
     "guard: it is as old as a backup; run `coalition signer interchange import` first"
 
@@ -207,6 +209,14 @@ int signer_interchange_parse(struct signer_maxima *ret, struct mk_bytes json,
 int signer_history_parse(struct signer_history *ret, struct mk_bytes json,
                          const struct mk_id *chain, struct mk_bytes key,
                          struct signer_moment horizon, struct mk_fault *reterr);
+/** The same for n keys, which are joined and sorted; ret and ret_listed have room for each. The
+ * file must list one of them. */
+int signer_histories_parse(struct signer_history *ret, bool *ret_listed, struct mk_bytes json,
+                           const struct mk_id *chain, struct mk_bytes keys, size_t n,
+                           struct signer_moment horizon, struct mk_fault *reterr);
+/** Of n keys, which are joined; and of one. */
+void signer_interchange_print_all(struct mk_buf *out, const struct signer_maxima *m,
+                                  const struct mk_id *chain, struct mk_bytes keys, size_t n);
 void signer_interchange_print(struct mk_buf *out, const struct signer_maxima *m,
                               const struct mk_id *chain, struct mk_bytes key);
 

@@ -7,6 +7,7 @@
 #define ORGANISMS_SIGNER_HTTP_H
 
 #include "signer/commands.h"
+#include "signer/pool.h"
 #include "web/http.h"
 
 #include <mosaik/clock.h>
@@ -26,10 +27,10 @@ struct served {
     struct mk_exec query;
     struct mk_timer poll;
     bool asking;
-    uint64_t asked_ns, fresh_until_ns, active_until_ns;
+    uint64_t asked_ns, fresh_until_ns, duty_ns;
 
     /* Its health. */
-    struct signer_call probe;
+    struct signer_pool_call probe;
     struct mk_buf probe_body;
     struct mk_fault trouble; /* empty: it signs */
     uint64_t judged_until_ns;
@@ -38,6 +39,7 @@ struct served {
 struct server {
     struct mk_http_server http;
     struct mk_env *loop;
+    struct signer_pool *pool; /* of the validators among: */
     struct served *signers;
     size_t n;
     uint32_t deadline_ms;
@@ -64,7 +66,7 @@ struct waiting {
     struct mk_http_asked *asked;
     struct served *signer;
     uint64_t since_ns;
-    struct signer_call call;
+    struct signer_pool_call asking; /* a beacon's is a plain call */
     struct mk_timer start;
     struct mk_buf body;
     bool wants_json;

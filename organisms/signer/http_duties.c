@@ -5,7 +5,7 @@
 #include "signer/http.h"
 
 #define HTTP_POLL_NS MK_S          /* a chain is asked for so often, */
-#define HTTP_ACTIVE_NS (60 * MK_S) /* for so long after a duty */
+#define HTTP_ACTIVE_NS (2 * MK_S) /* for so long after a duty; longer would keep the group awake */
 #define HTTP_RETRY_NS (50 * MK_MS)
 
 /* 0, or the status that refuses the body. */
@@ -61,7 +61,7 @@ static void http_read_waiting(struct served *signer)
         else
             next_ns = mk_now(s->loop);
     }
-    if (mk_now(s->loop) < signer->active_until_ns)
+    if (next_ns == mk_now(s->loop) || mk_now(s->loop) < signer->duty_ns + HTTP_ACTIVE_NS)
         mk_timer_start(s->loop, &signer->poll, next_ns);
 }
 
@@ -86,7 +86,7 @@ static void http_poll_again(struct served *signer)
 {
     struct mk_env *loop = signer->server->loop;
 
-    if (mk_now(loop) < signer->active_until_ns)
+    if (mk_now(loop) < signer->duty_ns + signer->server->deadline_ms * MK_MS)
         mk_timer_start(loop, &signer->poll, mk_now(loop) + HTTP_RETRY_NS);
 }
 
@@ -131,14 +131,15 @@ static void http_unread_too_long(struct mk_timer *t)
 }
 
 /* A duty that the known chain refuses is read again by the newest, since a fork may have come. */
-static void http_take_duty(struct exchange *x, struct served *signer)
+static void http_take_duty(struct exchange *x, struct served *signer, struct mk_bytes key)
 {
     struct server *s = x->server;
     struct waiting *w = signer_http_wait(x, signer, &s->unread);
     struct signer_duty duty;
     struct mk_fault fault;
 
-    signer->active_until_ns = w->since_ns + HTTP_ACTIVE_NS + s->deadline_ms * MK_MS;
+    w->asking.key = signer_page_key(key, 1, 0);
+    signer->duty_ns = w->since_ns;
     if (w->since_ns < signer->fresh_until_ns &&
         http_read_duty(&duty, signer, x->message->body, &fault) == 0) {
         http_ask_duty(w, &duty);
@@ -162,10 +163,13 @@ void signer_http_sign(struct exchange *x)
         web_answer_text(x->asked, 405, "use POST");
     } else if (mk_http_value(x->message, "Origin").p != NULL) {
         web_answer_text(x->asked, 403, "requests from web pages are not signed");
+    } else if (signer == NULL && signer_pool_is_loading(x->server->pool)) {
+        signer_http_count(x->server, 503);
+        web_answer_text(x->asked, 503, "a committee has not given its list of keys yet");
     } else if (signer == NULL) {
         signer_http_count(x->server, 404);
         web_answer_text(x->asked, 404, "no such key");
     } else {
-        http_take_duty(x, signer);
+        http_take_duty(x, signer, key);
     }
 }

@@ -51,10 +51,15 @@ static void http_answer_health(const struct server *s, struct mk_http_asked *a)
                     NULL);
 }
 
+static bool http_is_probed(const struct served *signer)
+{
+    return signer->probe.impl != NULL || signer->probe.call.impl != NULL;
+}
+
 static void http_end_checks(struct server *s)
 {
     for (size_t i = 0; i < s->n; i++)
-        if (s->signers[i].probe.impl != NULL)
+        if (http_is_probed(&s->signers[i]))
             return;
     mk_list_each_of (struct waiting, w, &s->checking, node) {
         http_answer_health(s, w->asked);
@@ -64,7 +69,7 @@ static void http_end_checks(struct server *s)
 
 static void http_probed(struct signer_call *call)
 {
-    struct served *signer = mk_container_of(call, struct served, probe);
+    struct served *signer = mk_container_of(call, struct served, probe.call);
 
     signer_http_judge_health(signer, call->status == 0 ? "" : call->fault.text);
     http_end_checks(signer->server);
@@ -91,10 +96,15 @@ static void http_probe(struct served *signer)
     } else {
         mk_encode(body, &signer_duty_type, &duty);
     }
-    signer->probe =
+    signer->probe.call =
         (struct signer_call){signer->client, mk_buf_bytes(body), s->floor,
                              (uint32_t)mk_min(s->deadline_ms, HTTP_PROBE_MS), http_probed};
-    signer_call_start(&signer->probe);
+    if (signer->key->type == SIGNER_BEACON) {
+        signer_call_start(&signer->probe.call);
+        return;
+    }
+    signer->probe.key = signer_page_key(signer->key->content.key, 1, 0);
+    signer_pool_start(s->pool, &signer->probe);
 }
 
 void signer_http_health(struct exchange *x)
@@ -103,7 +113,7 @@ void signer_http_health(struct exchange *x)
 
     signer_http_wait(x, NULL, &s->checking);
     for (struct served *v = s->signers; v < s->signers + s->n; v++)
-        if (v->probe.impl == NULL && mk_now(s->loop) >= v->judged_until_ns)
+        if (!http_is_probed(v) && mk_now(s->loop) >= v->judged_until_ns)
             http_probe(v);
     http_end_checks(s);
 }

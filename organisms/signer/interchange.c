@@ -49,17 +49,39 @@ static void interchange_read_history(struct web_reader *j, struct signer_history
     }
 }
 
-int signer_history_parse(struct signer_history *ret, struct mk_bytes json,
-                         const struct mk_id *chain, struct mk_bytes key,
-                         struct signer_moment horizon, struct mk_fault *reterr)
+static struct mk_bytes interchange_key(struct mk_bytes keys, size_t n, size_t i)
 {
-    struct signer_history history = {.first = {UINT64_MAX, UINT64_MAX}};
+    return MK_BYTES(keys.p + i * (keys.n / n), keys.n / n);
+}
+
+/* The key's place, or n. */
+static size_t interchange_find(struct mk_bytes keys, size_t n, struct mk_bytes key)
+{
+    for (size_t first = 0, end = n; first < end;) {
+        size_t middle = first + (end - first) / 2;
+        int order = mk_bytes_cmp(key, interchange_key(keys, n, middle));
+
+        if (order == 0)
+            return middle;
+        *(order < 0 ? &end : &first) = middle + (order > 0);
+    }
+    return n;
+}
+
+int signer_histories_parse(struct signer_history *ret, bool *ret_listed, struct mk_bytes json,
+                           const struct mk_id *chain, struct mk_bytes keys, size_t n,
+                           struct signer_moment horizon, struct mk_fault *reterr)
+{
     struct mk_arena arena = {0};
     const json_t *metadata, *data;
     struct web_reader j;
     struct mk_id stated;
     bool listed = false;
 
+    for (size_t i = 0; i < n; i++) {
+        ret[i] = (struct signer_history){.first = {UINT64_MAX, UINT64_MAX}};
+        ret_listed[i] = false;
+    }
     web_reader_open(&j, json, &arena);
     metadata = web_read_object(&j, j.root, "metadata");
     if (web_read_number(&j, metadata, "interchange_format_version") != INTERCHANGE_VERSION)
@@ -67,10 +89,12 @@ int signer_history_parse(struct signer_history *ret, struct mk_bytes json,
     web_read_fixed(&j, &stated, sizeof stated, metadata, "genesis_validators_root");
     data = web_read_list(&j, j.root, "data");
     for (size_t i = 0; i < json_array_size(data); i++) {
-        if (!mk_bytes_eq(key, web_read_hex(&j, json_array_get(data, i), "pubkey")))
+        size_t at = interchange_find(keys, n, web_read_hex(&j, json_array_get(data, i), "pubkey"));
+
+        if (at == n)
             continue;
-        interchange_read_history(&j, &history, json_array_get(data, i), horizon);
-        listed = true;
+        interchange_read_history(&j, &ret[at], json_array_get(data, i), horizon);
+        listed = ret_listed[at] = true;
     }
     mk_arena_done(&arena);
     if (web_reader_close(&j, reterr) != 0)
@@ -82,8 +106,20 @@ int signer_history_parse(struct signer_history *ret, struct mk_bytes json,
         return mk_fault(reterr, MK_EREFUSED,
                         "guard: it has no entry for this key; one that never signed needs an entry "
                         "with empty lists");
-    *ret = history;
     return 0;
+}
+
+int signer_history_parse(struct signer_history *ret, struct mk_bytes json,
+                         const struct mk_id *chain, struct mk_bytes key,
+                         struct signer_moment horizon, struct mk_fault *reterr)
+{
+    struct signer_history history;
+    bool listed;
+    int rv = signer_histories_parse(&history, &listed, json, chain, key, 1, horizon, reterr);
+
+    if (rv == 0)
+        *ret = history;
+    return rv;
 }
 
 int signer_interchange_parse(struct signer_maxima *ret, struct mk_bytes json,
@@ -99,22 +135,37 @@ int signer_interchange_parse(struct signer_maxima *ret, struct mk_bytes json,
     return rv;
 }
 
-void signer_interchange_print(struct mk_buf *out, const struct signer_maxima *m,
-                              const struct mk_id *chain, struct mk_bytes key)
+static void interchange_print_entry(struct mk_buf *out, const struct signer_maxima *m,
+                                    struct mk_bytes key)
 {
-    struct mk_arena arena = {0};
-
-    mk_buf_printf(out,
-                  "{\"metadata\":{\"interchange_format_version\":\"%u\",\"genesis_validators_"
-                  "root\":\"0x%s\"},",
-                  INTERCHANGE_VERSION, web_hex(MK_ID_BYTES(chain), &arena));
-    mk_buf_printf(out, "\"data\":[{\"pubkey\":\"0x%s\",\"signed_blocks\":[", web_hex(key, &arena));
+    mk_buf_put_str(out, "{\"pubkey\":\"0x");
+    mk_buf_put_hex(out, key.p, key.n);
+    mk_buf_put_str(out, "\",\"signed_blocks\":[");
     if (m->slot.some)
         mk_buf_printf(out, "{\"slot\":\"%" PRIu64 "\"}", m->slot.v);
     mk_buf_put_str(out, "],\"signed_attestations\":[");
     if (m->source.some || m->target.some)
         mk_buf_printf(out, "{\"source_epoch\":\"%" PRIu64 "\",\"target_epoch\":\"%" PRIu64 "\"}",
                       m->source.v, m->target.v);
-    mk_buf_put_str(out, "]}]}\n");
-    mk_arena_done(&arena);
+    mk_buf_put_str(out, "]}");
+}
+
+void signer_interchange_print_all(struct mk_buf *out, const struct signer_maxima *m,
+                                  const struct mk_id *chain, struct mk_bytes keys, size_t n)
+{
+    mk_buf_printf(out,
+                  "{\"metadata\":{\"interchange_format_version\":\"%u\",\"genesis_validators_"
+                  "root\":\"0x%s\"},\"data\":[",
+                  INTERCHANGE_VERSION, MK_HEX(chain));
+    for (size_t i = 0; i < n; i++) {
+        mk_buf_put_str(out, i > 0 ? "," : "");
+        interchange_print_entry(out, &m[i], interchange_key(keys, n, i));
+    }
+    mk_buf_put_str(out, "]}\n");
+}
+
+void signer_interchange_print(struct mk_buf *out, const struct signer_maxima *m,
+                              const struct mk_id *chain, struct mk_bytes key)
+{
+    signer_interchange_print_all(out, m, chain, key, 1);
 }

@@ -184,8 +184,7 @@ static const char *jobs_pass_guard(struct signer_machine *m, struct mk_bytes bod
     if (m->key.type != SIGNER_ETH2 || mk_decode(&duty, &signer_duty_type, body, NULL, NULL) != 0)
         return NULL;
     if (!m->state.guarded)
-        return "guard: this key has signed elsewhere; run `coalition signer interchange import` "
-               "first";
+        return SIGNER_UNGUARDED_RULE;
     context = signer_context_of(m);
     if (m->base.machine.revision == 0)
         context.chain = NULL;

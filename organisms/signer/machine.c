@@ -91,6 +91,16 @@ static const char *machine_apply_order(struct signer_machine *m, const struct si
         return machine_describe_chain(m, &o->u.chain);
     case signer_order_Free:
         return machine_free_guard(m, &o->u.free);
+    case signer_order_Grow:
+        return signer_pages_grow(m, &o->u.grow);
+    case signer_order_ImportPage:
+        return signer_ceremony_page_import(m, &o->u.import_page);
+    case signer_order_CarryPage:
+        return signer_pages_source(m, &o->u.carry_page);
+    case signer_order_Guards:
+        return signer_validators_raise(m, o->u.guards.list);
+    case signer_order_FreeKey:
+        return signer_validators_free(m, &o->u.free_key);
     case signer_order_Reshare:
         if (m->key.content.key.n == 0)
             return "key: a twin makes one key and nothing else";
@@ -149,6 +159,8 @@ static const char *machine_dispatch(struct signer_machine *m, const struct signe
         return machine_order(m, &c->u.order);
     case signer_command_Adopt:
         return signer_ceremony_adopt(m, &c->u.adopt);
+    case signer_command_Duties:
+        return signer_validators_commit(m, c->u.duties.list);
     case signer_command_Words:
         machine_apply_words(m, c->u.words.list);
         break;
@@ -227,11 +239,27 @@ static void machine_advanced(struct mk_machine *base, struct mk_apply *a)
     signer_settle(m);
 }
 
+/* A validator's committee that awaits nothing needs its time only to bound the future, which an
+ * epoch's lag leaves room for. Each tick wakes all members and costs as much as several duties. */
+static uint64_t machine_next_tick_ms(const struct signer_machine *m)
+{
+    const struct signer_chain *chain = signer_context_of(m).chain;
+    uint64_t rest_ms = SIGNER_REST_MS, soon = m->state.time_ms + SIGNER_HEARTBEAT_MS;
+
+    if (!signer_has_table(m) || m->state.attempt.running ||
+        m->jobs.n + m->vouchers.n + m->listings.n > 0)
+        return soon;
+    if (chain != NULL)
+        rest_ms = mk_min(rest_ms, chain->seconds_per_slot * chain->slots_per_epoch * 1000);
+    return mk_max(soon, mk_min(m->state.time_ms + rest_ms,
+                               m->state.refreshed_ms + m->key.content.refresh_ms));
+}
+
 /* Deadlines are judged by machine time, so it keeps moving while nothing happens. */
 static uint64_t machine_waits_for(const struct mk_machine *base)
 {
     const struct signer_machine *m = SIGNER_MACHINE_OF(base);
-    uint64_t next = m->state.time_ms + SIGNER_HEARTBEAT_MS;
+    uint64_t next = machine_next_tick_ms(m);
     bool has_shares = signer_record_of(m, SIGNER_CURRENT) != NULL;
 
     if (m->key.content.key.n == 0 && has_shares)
@@ -281,6 +309,19 @@ static void machine_view_chain(const struct signer_machine *m, struct mk_buf *an
     mk_encode(answer, &signer_chain_view_type, &v);
 }
 
+static void machine_view_table(const struct signer_machine *m, const struct signer_view *view,
+                               struct mk_buf *answer)
+{
+    const struct signer_page_row *origin = signer_page_of(m, SIGNER_PAGE_CURRENT, m->paging.page);
+    struct signer_table_view v = {*view, m->paging, (uint32_t)m->validators.n};
+
+    if (!view->record.some)
+        v.digest = signer_pages_digest(m);
+    if (origin != NULL)
+        v.origin = (struct signer_opt_page_row){true, *origin};
+    mk_encode(answer, &signer_table_view_type, &v);
+}
+
 static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
                          struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
 {
@@ -311,11 +352,18 @@ static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
     case signer_query_Quotes:
         mk_encode(answer, &mk_u64_type, &(uint64_t){mk_surface_index(s, SIGNER_QUOTES)});
         break;
+    case signer_query_Table:
     case signer_query_View:
+        if (q.tag == signer_query_Table && !signer_has_table(m))
+            return mk_fault(reterr, MK_EREFUSED,
+                            "table: a validator's signer has one, from revision 1");
         view = signer_view_of(m, &arena);
         view.events = mk_surface_index(s, SIGNER_EVENTS);
         view.outcomes = mk_surface_index(s, SIGNER_OUTCOMES);
-        mk_encode(answer, &signer_view_type, &view);
+        if (q.tag == signer_query_Table)
+            machine_view_table(m, &view, answer);
+        else
+            mk_encode(answer, &signer_view_type, &view);
         mk_arena_done(&arena);
         break;
     }
@@ -328,6 +376,8 @@ static void machine_caps(const struct mk_machine *base, const struct mk_surfaces
     (void)s;
     signer_jobs_caps(SIGNER_MACHINE_OF(base), io);
     mk_caps_put(io, signer_market_cap(SIGNER_MACHINE_OF(base)));
+    if (signer_has_table(SIGNER_MACHINE_OF(base)))
+        mk_caps_put(io, signer_validators_cap(SIGNER_MACHINE_OF(base)));
 }
 
 static void machine_revised(struct mk_machine *base, struct mk_apply *a)
@@ -336,6 +386,7 @@ static void machine_revised(struct mk_machine *base, struct mk_apply *a)
 
     m->apply = a;
     signer_market_revised(m);
+    signer_pages_publish(m, 0);
 }
 
 static const struct mk_machine_ops machine_ops = {
@@ -350,7 +401,7 @@ static const struct mk_machine_ops machine_ops = {
     .advanced = machine_advanced,
     .waits_for = machine_waits_for,
     .free = society_machine_free,
-    .revision = 1, /* an operator has a share of the providers; a validator knows its chain */
+    .revision = 1, /* an operator has a share of the providers; a validator's chain and table */
     .revised = machine_revised,
     .caps = machine_caps,
 };
@@ -382,7 +433,9 @@ struct mk_machine *signer_machine_new(const struct signer_key *k)
     MACHINE_TABLE(m, listings, signer_listing, id);
     MACHINE_TABLE(m, vouchers, signer_voucher, judge);
     MACHINE_TABLE(m, tallies, signer_tally, key);
-    society_machine_since(&m->base, 1, NULL, NULL);
+    society_machine_since(&m->base, 1, &signer_paging_type, &m->paging);
     MACHINE_TABLE(m, ordered, signer_ordered, zero);
+    MACHINE_TABLE(m, validators, signer_validator, key);
+    MACHINE_TABLE(m, pages, signer_page_row, number);
     return &m->base.machine;
 }

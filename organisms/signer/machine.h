@@ -4,6 +4,7 @@
  *   ceremony.c   keys and new shares            jobs.c      requests, from acceptance to outcome
  *   binding.c    who signs, with which nonces   batches.c   ECDSA presignatures
  *   market.c     providers and their levels     signing.c   one job's arithmetic, in any scheme
+ *   validators.c the table's keys and guards    pages.c     their shares
  *
  * A function that returns a text returns NULL, or the rule by which it refused and changed nothing.
  */
@@ -124,6 +125,18 @@ MK_STRUCT_DECLARE(signer_tally, SIGNER_TALLY_TABLE)
     F(S, signer_opt_freed, freed)
 MK_STRUCT_DECLARE(signer_ordered, SIGNER_ORDERED_TABLE)
 
+/** A key of the table. */
+#define SIGNER_VALIDATOR_TABLE(F, S) \
+    F(S, mk_b48, key) \
+    F(S, mk_u16, page) \
+    F(S, mk_u8, index) \
+    F(S, mk_bool, guarded) /* these three as the state has them for the file's key */ \
+    F(S, signer_guard, guard) \
+    F(S, signer_guard, imported) \
+    F(S, mk_u64, order) /* its last import is no earlier than the order of this number */ \
+    F(S, signer_opt_freed, freed)
+MK_STRUCT_DECLARE(signer_validator, SIGNER_VALIDATOR_TABLE)
+
 #define SIGNER_STATE_TABLE(F, S)                               \
     F(S, mk_u64, time_ms)                                      \
     F(S, mk_u64, roster_epoch)                                 \
@@ -151,7 +164,8 @@ struct signer_machine {
     struct signer_state state;
     struct coa_table speakers, pairs, records, seats, deals, jobs, finished, rounds, batches, said,
         listings, vouchers, tallies;
-    struct coa_table ordered; /* from revision 1 */
+    struct coa_table ordered, validators, pages; /* from revision 1, as is the next */
+    struct signer_paging paging;
     uint64_t guard_refusals;  /* for a metric; no part of the state */
     uint64_t last_import;     /* the number of the last Guard order that this process applied */
     const struct mk_type *first_command; /* as revision 0 has it; made when it is first needed */
@@ -218,8 +232,66 @@ const char *signer_ceremony_open(struct signer_machine *m, const struct mk_peer 
                                  const struct signer_open *w);
 const char *signer_ceremony_import(struct signer_machine *m, const struct threshold_deal *deal);
 const char *signer_ceremony_adopt(struct signer_machine *m, const struct signer_adopt *adopt);
+const char *signer_ceremony_page_deal(struct signer_machine *m, const struct mk_peer *peer,
+                                      const struct signer_page_deal *w);
+const char *signer_ceremony_page_keep(struct signer_machine *m, const struct mk_peer *peer,
+                                      const struct signer_page_keep *w);
+const char *signer_ceremony_page_open(struct signer_machine *m, const struct mk_peer *peer,
+                                      const struct signer_page_open *w);
+const char *signer_ceremony_page_import(struct signer_machine *m, const struct signer_page_deal *o);
 void signer_ceremony_end(struct signer_machine *m);
 void signer_ceremony_advance(struct signer_machine *m);
+
+/* --- validators.c ----------------------------------------------------------------------------- */
+
+/** Is it a validator's signer, at a revision that has the table? */
+bool signer_has_table(const struct signer_machine *m);
+/** A copy of a key's row; of the file's own key too, with page 0. False: there is no such key. */
+bool signer_validator_of(const struct signer_machine *m, struct signer_validator *ret,
+                         const struct mk_b48 *key);
+/** Gives a copy of the key's row as it would be after the duty. */
+const char *signer_validator_judge(const struct signer_machine *m, struct signer_validator *ret,
+                                   const struct signer_key_duty *d);
+const char *signer_validators_commit(struct signer_machine *m, struct signer_key_duties duties);
+const char *signer_validators_raise(struct signer_machine *m, struct signer_maxima_list list);
+const char *signer_validators_free(struct signer_machine *m, const struct signer_key_history *h);
+/** Are a page's keys distinct, and none of them held already? */
+bool signer_validators_are_new(const struct signer_machine *m, struct mk_bytes commitments,
+                               size_t count);
+void signer_validators_add(struct signer_machine *m, const struct signer_page_row *page,
+                           const struct signer_left_guard *guards);
+struct mk_cap signer_validators_cap(const struct signer_machine *m);
+
+/* --- pages.c ---------------------------------------------------------------------------------- */
+
+/** NULL: there is none. */
+const struct signer_page_row *signer_page_of(const struct signer_machine *m,
+                                             enum signer_page_role role, unsigned number);
+void signer_pages_publish(struct signer_machine *m, uint16_t number);
+struct mk_id signer_pages_digest(const struct signer_machine *m);
+/** The deals so far of key i of the present page, by dealer. */
+void signer_pages_deals(const struct signer_machine *m, struct threshold_deal *ret, size_t i);
+/** Is the present ceremony, or the last, one that adds keys to the table? */
+bool signer_ceremony_adds(const struct signer_machine *m);
+/** Begins the next page; after the last, a ceremony that adds keys ends. */
+void signer_pages_next(struct signer_machine *m);
+/** Drops what an ending ceremony has drafted; _install first puts all of that in force. */
+void signer_pages_abandon(struct signer_machine *m);
+void signer_pages_install(struct signer_machine *m);
+void signer_pages_clear(struct signer_machine *m);
+/** Takes a dealer's deals, and drafts the page with the `needed`-th. Returns the rule they break. */
+const char *signer_pages_take(struct signer_machine *m, const struct threshold_ceremony *c,
+                              unsigned dealer, struct signer_deals deals, size_t needed);
+bool signer_pages_would_repeat(const struct signer_machine *m, struct signer_deals deals);
+const char *signer_pages_keep(struct signer_machine *m, unsigned holder,
+                              const struct signer_page_keep *w);
+/** Were all of the accused dealer's shares of the page right for the complainer? */
+bool signer_pages_audit(const struct signer_machine *m, const struct threshold_ceremony *c,
+                        const struct mk_id *secrets);
+const char *signer_pages_grow(struct signer_machine *m, const struct signer_grow *o);
+const char *signer_pages_source(struct signer_machine *m, const struct signer_left_page *o);
+/** Of a snapshot: do the rows fit each other? */
+bool signer_pages_fit(const struct signer_machine *m);
 
 /* --- jobs.c ----------------------------------------------------------------------------------- */
 

@@ -8,13 +8,16 @@ organisms_src += files(
 organisms_src += files('cmd_quotes.c', 'notes.c')
 organisms_heavy += {'signer_audit': files('test/live_audit.py')}
 organisms_tests += {'signer_revision': files('test/test_revision.c')}
-organisms_headers += ['signer/client.h', 'signer/signer.h']
+organisms_src += files('cmd_folder.c', 'cmd_table.c', 'combine.c', 'duties.c', 'guards.c', 'page_keys.c', 'page_shares.c', 'pages.c', 'pool.c',
+                       'os/os.c', 'pool_batch.c', 'pool_duties.c', 'validators.c')
+organisms_headers += ['signer/client.h', 'signer/pool.h', 'signer/signer.h']
 organisms_live += {'beacon': files('test/live_beacon.py'), 'signer': files('test/live_signer.py')}
 organisms_heavy += {'signer_operators': files('test/live_operators.py'), 'validator': files('test/live_validator.py')}
+organisms_heavy += {'validator_table': files('test/live_table.py')}
 organisms_vectors += files('test/vectors_keys.c', 'test/vectors_signing.c')
 organisms_bench += {'signer': files('bench/requests.c')}
 organisms_tests += {'signer': files('test/bed.c', 'test/ceremonies.c', 'test/lives.c', 'test/partials.c',
-                                    'test/requests.c')}
+                                    'test/requests.c', 'test/table.c')}
 organisms_tests += {'signer_chain': files('test/test_chain.c')}
 organisms_live += {'validator_chain': files('test/live_forks.py')}
 organisms_interop += {'lodestar': files('test/interop_lodestar.py'), 'lodestar_types': files('test/interop_types.py')}

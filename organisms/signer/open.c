@@ -21,6 +21,7 @@ static int open_session(struct coa_tool *t, struct signer_session **ret, const c
     *s = (struct signer_session){
         t, path,
         {.service = f->service, .notes = {f->notes.operator, {members, f->notes.committee.n} } } };
+    s->step_ms = coa_tool_left_ms(t);
     s->file.notes.trust = f->notes.trust;
     config->name = mk_arena_str(&t->arena, f->config.name);
     if (f->config.network != NULL)

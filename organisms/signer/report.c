@@ -57,6 +57,8 @@ static void report_legacy(const struct signer_driver *d, struct mk_buf *json)
         signer_guard_raise(&guard, &freed->far);
     legacy = mk_encode_in(&arena, &signer_legacy_type,
                           &(struct signer_legacy){{kept->deployment, kept->record}, guard.highest});
+    if (d->m->paging.pages > 0)
+        mk_buf_printf(json, ",\"pages\":%u", d->m->paging.pages);
     mk_buf_printf(json, ",\"legacy\":\"%s\"", web_hex(legacy, &arena));
     mk_arena_done(&arena);
 }
@@ -72,7 +74,7 @@ void signer_report_status(const struct mk_driver *base, struct mk_buf *json)
                   d->m->state.attempt.running ? "true" : "false", d->m->jobs.n);
     mk_print_json_str(json, mk_str_of(d->trouble.text));
     if (d->held)
-        mk_buf_printf(json, ",\"held_at_epoch\":%" PRIu64, d->guard.highest.target.v);
+        mk_buf_printf(json, ",\"held_at_epoch\":%" PRIu64, signer_hold_epoch(d));
     else
         report_legacy(d, json);
 }

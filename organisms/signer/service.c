@@ -13,6 +13,7 @@ const struct mk_surface_spec signer_surfaces[] = {SERVICE_FIRST_SURFACES};
 const struct mk_surface_spec signer_all_surfaces[] = {
     SERVICE_FIRST_SURFACES,
     [SIGNER_QUOTES] = {MK_SURFACE_STREAM, "quotes", NULL, &signer_judgement_type, .since = 1},
+    [SIGNER_VALIDATORS] = {MK_SURFACE_MAP, "validators", &mk_u16_type, &signer_page_type, .since = 1},
 };
 
 static const struct signer_content service_defaults = {.type_tag = MK_STR_INIT("opaque-bytes.v1"),
@@ -79,7 +80,7 @@ const struct coa_service signer_service = {
     .derive = service_derive,
     .values = (const struct mk_type *const[]){&signer_record_type, &signer_provider_type,
                                               &signer_event_type, &signer_outcome_type,
-                                              &signer_judgement_type, NULL},
+                                              &signer_judgement_type, &signer_page_type, NULL},
     .signs = (const char *const[]){"signer.", NULL},
     .commands = signer_commands,
     .metrics = signer_metrics,

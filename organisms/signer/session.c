@@ -24,6 +24,12 @@ uint32_t signer_session_left_ms(const struct signer_session *s)
     return (uint32_t)mk_max(extra_ms, coa_tool_left_ms(s->tool));
 }
 
+void signer_session_extend(struct signer_session *s)
+{
+    mk_loop_turn(s->tool->loop, 0); /* the loop's clock is that of its last turn */
+    s->extended_ns = mk_max(s->extended_ns, mk_now(s->tool->loop) + s->step_ms * MK_MS);
+}
+
 uint32_t signer_session_ask_ms(const struct signer_session *s)
 {
     uint32_t ms =
@@ -38,25 +44,53 @@ bool signer_session_again(struct signer_session *s)
            coa_tool_pause(s->tool, SESSION_POLL_MS);
 }
 
+static int session_ask(struct signer_session *s, void *ret, uint8_t query,
+                       const struct mk_type *type, struct mk_fault *reterr)
+{
+    struct mk_outcome outcome;
+    int rv = mk_query_wait(s->bond, &outcome, MK_BYTES(&query, 1), MK_READ_LINEAR,
+                           signer_session_ask_ms(s), &s->tool->arena, reterr);
+
+    return rv != 0 ? rv : mk_decode(ret, type, outcome.answer, &s->tool->arena, reterr);
+}
+
+/* Before revision 1 a validator's signer refuses the query for its table. */
 static int session_ask_view(struct signer_session *s, struct mk_fault *reterr)
 {
-    static const uint8_t query[] = {signer_query_View};
-    struct mk_outcome outcome;
+    struct signer_table_view table;
     int rv = mk_bond_wait(s->bond, signer_session_ask_ms(s), reterr);
 
-    if (rv == 0)
-        rv = mk_query_wait(s->bond, &outcome, MK_BYTES(query, sizeof query), MK_READ_LINEAR,
-                           signer_session_ask_ms(s), &s->tool->arena, reterr);
-    return rv != 0
-               ? rv
-               : mk_decode(&s->view, &signer_view_type, outcome.answer, &s->tool->arena, reterr);
+    if (rv != 0)
+        return rv;
+    rv = s->key.type == SIGNER_ETH2 && s->key.content.key.n > 0
+             ? session_ask(s, &table, signer_query_Table, &signer_table_view_type, reterr)
+             : MK_EREFUSED;
+    if (rv == MK_EREFUSED || rv == MK_EMALFORMED)
+        return session_ask(s, &s->view, signer_query_View, &signer_view_type, reterr);
+    if (rv != 0)
+        return rv;
+    if (table.paging.page > s->paging.page)
+        signer_session_extend(s);
+    s->has_table = true;
+    s->view = table.view;
+    s->paging = table.paging;
+    s->n_validators = table.keys;
+    return 0;
 }
 
 static void session_progress(const struct signer_session *s, struct mk_fault *ret)
 {
     const struct signer_attempt *a = &s->view.attempt;
 
-    if (a->running)
+    if (s->paging.page != 0 && s->paging.page > s->paging.pages)
+        mk_fault(ret, 0, "%u keys are to come; of page %u there are %u deals, and %u members keep it",
+                 s->paging.wanted, s->paging.page, threshold_count(s->paging.dealt),
+                 threshold_count(s->paging.kept));
+    else if (s->paging.page != 0)
+        mk_fault(ret, 0, "of page %u of %u there are %u deals, and %u members keep it",
+                 s->paging.page, s->paging.pages, threshold_count(s->paging.dealt),
+                 threshold_count(s->paging.kept));
+    else if (a->running)
         mk_fault(ret, 0, "of %zu members, %u have joined and %u have confirmed; there are %u deals",
                  s->view.seats.n, threshold_count(a->joined), threshold_count(a->good),
                  threshold_count(a->dealt));
@@ -130,12 +164,17 @@ int signer_session_order(struct signer_session *s, struct signer_order order,
                          struct mk_outcome *ret)
 {
     struct signer_command c = {signer_command_Order, .u.order = {++s->view.orders, order}};
-    int status = signer_session_need_operator(s);
+    struct mk_fault fault = {{0}};
+    int rv, status = signer_session_need_operator(s);
 
     if (status != 0)
         return status;
     c.u.order.signature =
         signer_sign_numbered(signer_session_operator(s), SIGNER_TAG_ORDER, &s->key.deployment,
                              c.u.order.number, &signer_order_type, &order);
-    return coa_tool_execute(s->tool, s->bond, &signer_command_type, &c, ret);
+    rv = mk_validate(&signer_command_type, &c, &fault);
+    if (rv == 0)
+        rv = mk_execute_wait(s->bond, ret, mk_encode_in(&s->tool->arena, &signer_command_type, &c),
+                             MK_STEP_CERTIFIED, signer_session_left_ms(s), &s->tool->arena, &fault);
+    return coa_tool_fail(s->tool, rv, &fault);
 }

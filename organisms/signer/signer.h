@@ -148,6 +148,13 @@ MK_STRUCT_DECLARE(signer_elected, SIGNER_ELECTED_TABLE)
     F(S, Elected, 3, signer_elected, elected)
 MK_ENUM_DECLARE(signer_event, SIGNER_EVENT_TABLE)
 
+/** Validators that were dealt together. Page 0 has the file's own key. */
+#define SIGNER_PAGE_TABLE(F, S) \
+    F(S, mk_u64, epoch)         \
+    F(S, mk_peers, holders)     \
+    F(S, mk_blob, commitments) /* `threshold` points for each key, of which the first is the key */
+MK_STRUCT_DECLARE(signer_page, SIGNER_PAGE_TABLE)
+
 /** The quote that a peer showed its judge, and what binds it to both (mk_link_quote_data()). */
 #define SIGNER_SHOWN_TABLE(F, S) \
     F(S, mk_peer, peer)          \
@@ -170,7 +177,7 @@ MK_STRUCT_DECLARE(signer_judgement, SIGNER_JUDGEMENT_TABLE)
 enum { SIGNER_KEYS, SIGNER_PROVIDERS, SIGNER_EVENTS, SIGNER_OUTCOMES, SIGNER_SURFACES };
 extern const struct mk_surface_spec signer_surfaces[SIGNER_SURFACES];
 /** The same, and then those that revisions added. */
-enum { SIGNER_QUOTES = SIGNER_SURFACES, SIGNER_ALL_SURFACES };
+enum { SIGNER_QUOTES = SIGNER_SURFACES, SIGNER_VALIDATORS, SIGNER_ALL_SURFACES };
 extern const struct mk_surface_spec signer_all_surfaces[SIGNER_ALL_SURFACES];
 extern const struct coa_service signer_service;
 

@@ -31,8 +31,8 @@ static bool snapshot_ceremony_fits(const struct signer_machine *m)
     if (!a->running)
         return m->seats.n == 0 && m->deals.n == 0 && signer_record_of(m, SIGNER_DRAFT) == NULL;
     if (a->kind > THRESHOLD_IMPORT || m->seats.n != n || (reshares && dealers == NULL) ||
-        !snapshot_within(a->dealt, reshares ? dealers->holders.n : n) || a->complainer > n ||
-        (a->complainer != 0 && !threshold_has(a->dealt, a->accused)))
+        !snapshot_within(a->dealt | m->paging.dealt, reshares ? dealers->holders.n : n) || a->complainer > n ||
+        (a->complainer != 0 && !threshold_has(a->dealt | m->paging.dealt, a->accused)))
         return false;
     signer_ceremony_deals(m, deals);
     THRESHOLD_EACH (i, a->dealt) {
@@ -103,7 +103,7 @@ int signer_restore(struct mk_machine *base, struct mk_bytes snapshot, struct mk_
     const struct signer_record *r = signer_record_of(m, SIGNER_CURRENT);
     const struct signer_chain *chain = signer_context_of(m).chain;
     bool fits = rv == 0 && (chain == NULL || signer_chain_check(chain) == NULL) &&
-                snapshot_records_fit(m) && snapshot_ceremony_fits(m) &&
+                snapshot_records_fit(m) && snapshot_ceremony_fits(m) && signer_pages_fit(m) &&
                 m->state.turn < THRESHOLD_SLOTS;
 
     for (size_t i = 0; fits && i < m->jobs.n; i++)

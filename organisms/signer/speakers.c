@@ -165,6 +165,12 @@ static const char *speaker_dispatch(struct signer_machine *m, struct signer_spea
         return signer_jobs_decline(m, holder, &w->u.decline);
     case signer_word_Reopen:
         return signer_jobs_reopen(m, w->u.reopen.round);
+    case signer_word_PageDeal:
+        return signer_ceremony_page_deal(m, &s->peer, &w->u.page_deal);
+    case signer_word_PageKeep:
+        return signer_ceremony_page_keep(m, &s->peer, &w->u.page_keep);
+    case signer_word_PageOpen:
+        return signer_ceremony_page_open(m, &s->peer, &w->u.page_open);
     }
     return "word: it is unknown";
 }
@@ -181,7 +187,8 @@ static bool speaker_is_entitled(const struct signer_machine *m, const struct sig
     if (current != NULL && signer_needs_leavers(current, signer_roster(m)))
         source = current;
     return source != NULL && threshold_number(source->holders, &w->peer) != 0 &&
-           (w->word.tag == signer_word_Deal || w->word.tag == signer_word_Open);
+           (w->word.tag == signer_word_Deal || w->word.tag == signer_word_Open ||
+ w->word.tag == signer_word_PageDeal || w->word.tag == signer_word_PageOpen);
 }
 
 const char *signer_apply_word(struct signer_machine *m, const struct signer_signed_word *w,

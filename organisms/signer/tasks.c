@@ -72,7 +72,7 @@ static void tasks_guard_noted(struct mk_note *note, int status)
     }
 }
 
-static void tasks_save_guard(struct signer_driver *d)
+void signer_tasks_save_guard(struct signer_driver *d)
 {
     struct mk_buf value = {0};
 
@@ -109,29 +109,41 @@ static bool tasks_allows(const struct signer_driver *d, uint8_t consent)
            memchr(d->settings.allow.v, consent, d->settings.allow.n) != NULL;
 }
 
-static const char *task_judge_duty(struct signer_driver *d, struct task *t, struct mk_bytes body)
+const char *signer_member_judge(struct signer_driver *d, struct signer_guard *own,
+                                const struct signer_validator *v, const struct signer_duty *duty)
 {
     struct signer_context context = signer_context_of(d->m);
-    struct signer_duty duty = {0};
     const char *rule;
 
     if (d->held)
         return SIGNER_HELD_RULE;
-    mk_decode(&duty, &signer_duty_type, body, NULL, NULL);
-    if (signer_duty_domain(&duty) == SIGNER_DOMAIN_EXIT && !tasks_allows(d, signer_consent_Exit))
+    if (signer_duty_domain(duty) == SIGNER_DOMAIN_EXIT && !tasks_allows(d, signer_consent_Exit))
         return "allow: the members' settings do not allow an exit";
-    if (signer_duty_domain(&duty) == SIGNER_DOMAIN_DEPOSIT &&
+    if (signer_duty_domain(duty) == SIGNER_DOMAIN_DEPOSIT &&
         !tasks_allows(d, signer_consent_Deposit))
         return "allow: the members' settings do not allow a deposit";
     context.now_ms = d->now_ms;
+    context.freed = v->freed.some ? &v->freed.v : NULL;
     if (d->m->base.machine.revision == 0) /* no order can add a fork yet */
         context.chain = NULL;
     if (context.freed != NULL)
-        signer_guard_lower(&d->guard, context.freed,
-                           signer_chain_horizon(context.chain, d->now_ms));
-    signer_guard_raise(&d->guard, &d->m->state.imported.highest);
-    rule = signer_duty_judge(NULL, &d->guard, &duty, &context);
+        signer_guard_lower(own, context.freed, signer_chain_horizon(context.chain, d->now_ms));
+    signer_guard_raise(own, &v->imported.highest);
+    rule = signer_duty_judge(NULL, own, duty, &context);
     d->guard_refusals += rule != NULL;
+    return rule;
+}
+
+static const char *task_judge_duty(struct signer_driver *d, struct task *t, struct mk_bytes body)
+{
+    struct mk_b48 key = signer_page_key(d->key->content.key, 1, 0);
+    struct signer_validator v = {0};
+    struct signer_duty duty = {0};
+    const char *rule;
+
+    mk_decode(&duty, &signer_duty_type, body, NULL, NULL);
+    signer_validator_of(d->m, &v, &key);
+    rule = signer_member_judge(d, &d->guard, &v, &duty);
     if (rule == NULL && duty.duty.tag != signer_object_Other)
         t->guard_version = ++d->guard_version;
     return rule;
@@ -278,7 +290,7 @@ void signer_tasks_step(struct signer_driver *d)
         at = at->next;
     }
     mk_free(jobs);
-    tasks_save_guard(d);
+    signer_tasks_save_guard(d);
 }
 
 /* --- words ------------------------------------------------------------------------------------ */

@@ -3,8 +3,7 @@
 #define ORGANISMS_SIGNER_WIRE_H
 
 #include "randomness/drand.h"
-#include "signer/eth2.h"
-#include "signer/signer.h"
+#include "signer/validators.h"
 
 #define SIGNER_TAG_KEY "signer.key.v1"
 #define SIGNER_TAG_CARD "signer.card.v1"
@@ -17,6 +16,7 @@
 #define SIGNER_DATA_MAX (32u << 10) /* bytes of a word's nonces or presigning step */
 #define SIGNER_HEARTBEAT_MS 10000u  /* machine time lags by at most so much */
 #define SIGNER_VOUCH_MS 3600000u    /* a voucher lasts so long, and is renewed at half of that */
+#define SIGNER_REST_MS 120000u      /* or so much, in a validator's committee that awaits nothing */
 #define SIGNER_STEP_COMPLAINT 255u  /* in Presign: a box did not open */
 
 /* --- requests --------------------------------------------------------------------------------- */
@@ -121,23 +121,26 @@ MK_STRUCT_DECLARE(signer_decline, SIGNER_DECLINE_TABLE)
 #define SIGNER_ROUND_TABLE(F, S) F(S, mk_u64, round)
 MK_STRUCT_DECLARE(signer_round, SIGNER_ROUND_TABLE)
 
-#define SIGNER_WORD_TABLE(F, S)                                                  \
-    F(S, Boot, 0, signer_boot, boot)                                             \
-    F(S, Join, 1, signer_join, join)                                             \
-    F(S, Deal, 2, signer_deal, deal)                                             \
-    F(S, Good, 3, signer_good, good)                                             \
-    F(S, Complain, 4, signer_complain, complain)                                 \
-    F(S, Open, 5, signer_open, open)                                             \
-    F(S, Judge, 6, signer_judge, judge)                                          \
-    F(S, Nonces, 7, signer_nonces, nonces)                                       \
-    F(S, Presign, 8, signer_presign, presign)                                    \
-    F(S, Reveal, 9, signer_reveal, reveal)                                       \
-    F(S, Signed, 10, signer_combined, combined)                                  \
-    F(S, Prove, 11, signer_prove, prove)                                         \
-    F(S, Absent, 12, signer_absent, absent)                                      \
-    F(S, Decline, 13, signer_decline, decline)                                   \
-    F(S, Reopen, 14, signer_round, reopen)  /* a round that the beacon missed */ \
-    F(S, Attest, 15, signer_attest, attest) /* from revision 1: a Judge with its quote */
+#define SIGNER_WORD_TABLE(F, S)                                                           \
+    F(S, Boot, 0, signer_boot, boot)                                                      \
+    F(S, Join, 1, signer_join, join)                                                      \
+    F(S, Deal, 2, signer_deal, deal)                                                      \
+    F(S, Good, 3, signer_good, good)                                                      \
+    F(S, Complain, 4, signer_complain, complain)                                          \
+    F(S, Open, 5, signer_open, open)                                                      \
+    F(S, Judge, 6, signer_judge, judge)                                                   \
+    F(S, Nonces, 7, signer_nonces, nonces)                                                \
+    F(S, Presign, 8, signer_presign, presign)                                             \
+    F(S, Reveal, 9, signer_reveal, reveal)                                                \
+    F(S, Signed, 10, signer_combined, combined)                                           \
+    F(S, Prove, 11, signer_prove, prove)                                                  \
+    F(S, Absent, 12, signer_absent, absent)                                               \
+    F(S, Decline, 13, signer_decline, decline)                                            \
+    F(S, Reopen, 14, signer_round, reopen)  /* a round that the beacon missed */          \
+    F(S, Attest, 15, signer_attest, attest) /* from revision 1: a Judge with its quote */ \
+    F(S, PageDeal, 16, signer_page_deal, page_deal)                                       \
+    F(S, PageKeep, 17, signer_page_keep, page_keep)                                       \
+    F(S, PageOpen, 18, signer_page_open, page_open)
 MK_ENUM_DECLARE(signer_word, SIGNER_WORD_TABLE)
 #define SIGNER_SIGNED_WORD_TABLE(F, S)   \
     F(S, mk_peer, peer)                  \
@@ -157,7 +160,12 @@ MK_STRUCT_DECLARE(signer_words, SIGNER_WORDS_TABLE)
     F(S, Guard, 2, signer_maxima, guard)                                              \
     F(S, Reshare, 3, mk_unit, reshare)  /* without shares: prepare for an Import */   \
     F(S, Chain, 4, signer_chain, chain) /* from revision 1, as is all that follows */ \
-    F(S, Free, 5, signer_history, free)
+    F(S, Free, 5, signer_history, free)                                               \
+    F(S, Grow, 6, signer_grow, grow)                                                  \
+    F(S, ImportPage, 7, signer_page_deal, import_page)                                \
+    F(S, CarryPage, 8, signer_left_page, carry_page)                                  \
+    F(S, Guards, 9, signer_guards, guards)                                            \
+    F(S, FreeKey, 10, signer_key_history, free_key)
 MK_ENUM_DECLARE(signer_order, SIGNER_ORDER_TABLE)
 #define SIGNER_SIGNED_ORDER_TABLE(F, S)  \
     F(S, mk_u64, number) /* ascending */ \
@@ -169,25 +177,27 @@ MK_STRUCT_DECLARE(signer_signed_order, SIGNER_SIGNED_ORDER_TABLE)
     F(S, signer_record, record)
 MK_STRUCT_DECLARE(signer_adopt, SIGNER_ADOPT_TABLE)
 
-#define SIGNER_COMMAND_TABLE(F, S)                                                    \
-    F(S, Card, 0, signer_card, card)                                                  \
-    F(S, Request, 1, signer_request, request) /* answers a bool: is it still open? */ \
-    F(S, Word, 2, signer_signed_word, word)                                           \
-    F(S, Order, 3, signer_signed_order, order)                                        \
-    F(S, Adopt, 4, signer_adopt, adopt)                                               \
-    F(S, Words, 5, signer_words, words) /* the answer is the first refusal, or empty */
+#define SIGNER_COMMAND_TABLE(F, S)                                                         \
+    F(S, Card, 0, signer_card, card)                                                       \
+    F(S, Request, 1, signer_request, request) /* answers a bool: is it still open? */      \
+    F(S, Word, 2, signer_signed_word, word)                                                \
+    F(S, Order, 3, signer_signed_order, order)                                             \
+    F(S, Adopt, 4, signer_adopt, adopt)                                                    \
+    F(S, Words, 5, signer_words, words)    /* the answer is the first refusal, or empty */ \
+    F(S, Duties, 6, signer_duties, duties) /* from revision 1; answers a ruling for each */
 MK_ENUM_DECLARE(signer_command, SIGNER_COMMAND_TABLE)
 
 /* --- queries ---------------------------------------------------------------------------------- */
 
 #define SIGNER_DELIVER_TABLE(F, S) F(S, mk_id, request)
 MK_STRUCT_DECLARE(signer_deliver, SIGNER_DELIVER_TABLE)
-#define SIGNER_QUERY_TABLE(F, S)                                                     \
-    F(S, Deliver, 0, signer_deliver, deliver) /* answers a SealedSignature */        \
-    F(S, Round, 1, signer_round, round)       /* a beacon's signature, or nothing */ \
-    F(S, View, 2, mk_unit, view)                                                     \
-    F(S, Chain, 3, mk_unit, chain)   /* answers a SignerChainView */                 \
-    F(S, Quotes, 4, mk_unit, quotes) /* answers a u64: the items of that stream so far */
+#define SIGNER_QUERY_TABLE(F, S)                                                          \
+    F(S, Deliver, 0, signer_deliver, deliver) /* answers a SealedSignature */             \
+    F(S, Round, 1, signer_round, round)       /* a beacon's signature, or nothing */      \
+    F(S, View, 2, mk_unit, view)                                                          \
+    F(S, Chain, 3, mk_unit, chain)   /* answers a SignerChainView */                      \
+    F(S, Quotes, 4, mk_unit, quotes) /* answers a u64: the items of that stream so far */ \
+    F(S, Table, 5, mk_unit, table)   /* answers a SignerTableView */
 MK_ENUM_DECLARE(signer_query, SIGNER_QUERY_TABLE)
 
 /** The present ceremony, or the last. */
@@ -232,6 +242,14 @@ MK_STRUCT_DECLARE(signer_view, SIGNER_VIEW_TABLE)
     F(S, signer_maxima, highest)      \
     F(S, signer_opt_freed, freed)
 MK_STRUCT_DECLARE(signer_chain_view, SIGNER_CHAIN_VIEW_TABLE)
+MK_OPTION_DECLARE(signer_opt_page_row, signer_page_row)
+#define SIGNER_TABLE_VIEW_TABLE(F, S)                                               \
+    F(S, signer_view, view)                                                         \
+    F(S, signer_paging, paging)                                                     \
+    F(S, mk_u32, keys)                                                              \
+    F(S, mk_id, digest)               /* of the pages, while they are carried in */ \
+    F(S, signer_opt_page_row, origin) /* the page whose shares are being renewed */
+MK_STRUCT_DECLARE(signer_table_view, SIGNER_TABLE_VIEW_TABLE)
 /** What a retired member shows in its status, since its machine answers no more. */
 #define SIGNER_LEGACY_TABLE(F, S) \
     F(S, signer_adopt, shares)    \
