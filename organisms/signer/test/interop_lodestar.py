@@ -13,9 +13,9 @@ import time
 from pathlib import Path
 
 from frame import PATIENCE, Missing, facts, main, run, write
-from node_bed import Node, background, fetch, toml_lines
+from node_bed import Node, background, fetch, subfolder, toml_lines
 from service_bed import organism
-from signer_bed import WAIT, need_bls, signer_file
+from signer_bed import WAIT, listed, need_bls, signer_file
 from stock import outside
 from tap import note, until
 
@@ -87,23 +87,24 @@ def describe(folder):
 
 
 def start_signer(stack, folder, root, chain):
-    """Four nodes hold the first keys, 3 of 4. Gives the URL of `signer http`."""
+    """One committee holds the first keys, 3 of 4. Gives the URL of `signer http`."""
     nodes, operator = [Node(folder, f'member-{i}') for i in range(4)], folder + '/operator.key'
     head = toml_lines(network='1d' * 32, operator=facts('key', 'new', operator)['peer'], acl=[],
                       committee=sorted(n.contact for n in nodes))
-    secrets = {signer_file(folder, f'v{i}', 'bls-aggregate-g2', 3, 4, head, type_tag='eth2-validator.v1', chain=root[2:]):
-               write(folder, f'secret-{i}', interop_secret(i), 0o600) for i in range(OURS)}
-    unused = [{'pubkey': '0x' + facts('signer', 'import', *pair)['key'], 'signed_blocks': [], 'signed_attestations': []}
-              for pair in secrets.items()]
-    history = write(folder, 'history.json', json.dumps({
-        'metadata': {'interchange_format_version': '5', 'genesis_validators_root': root}, 'data': unused}))
+    file = signer_file(folder, 'v', 'bls-aggregate-g2', 3, 4, head, type_tag='eth2-validator.v1', chain=root[2:])
+    store, as_operator = subfolder(folder, 'keys'), ('--key', operator, *WAIT)
+    for i in range(OURS):
+        write(store, f'{i}.hex', interop_secret(i), 0o600)
+    facts('signer', 'import', file, store)
     for n in nodes:
-        write(n.folder, 'node.toml', toml_lines(**n.keys, components=[{'file': file} for file in secrets]))
+        write(n.folder, 'node.toml', toml_lines(**n.keys, components=[{'file': file}]))
         stack.enter_context(background('node', n.file, '--found', stderr=stack.enter_context(n.log.open('w'))))
-    for file, secret in secrets.items():
-        for words in ('import', file, secret), ('chain', file, '--file', chain), ('interchange', 'import', file, history):
-            facts('signer', *words, '--key', operator, *WAIT)
-    server = stack.enter_context(background('signer', 'http', *secrets, '--listen', '127.0.0.1:0', '--json'))
+    facts('signer', 'import', file, store, *as_operator)
+    facts('signer', 'chain', file, '--file', chain, *as_operator)
+    unused = [{'pubkey': '0x' + line['key'], 'signed_blocks': [], 'signed_attestations': []} for line in listed('keys', file)]
+    facts('signer', 'interchange', 'import', file, write(folder, 'history.json', json.dumps({
+        'metadata': {'interchange_format_version': '5', 'genesis_validators_root': root}, 'data': unused})), *as_operator)
+    server = stack.enter_context(background('signer', 'http', file, '--listen', '127.0.0.1:0', '--json'))
     return f'http://127.0.0.1:{json.loads(server.stdout.readline())["port"]}'
 
 
