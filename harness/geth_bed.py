@@ -117,10 +117,14 @@ class Geth(Chain):
 
     def mine(self, timestamp=0, txs=None, withdrawals=()):
         """A block of these transactions, or else of the pending ones."""
-        timestamp = timestamp or (0 if self.options.no_mining else int(time.time()))
         with self.lock:
+            earliest = int(self.head()['timestamp'], 16) + 1
+            if not timestamp and not self.options.no_mining:
+                if earliest <= time.time() + 1:  # unlike anvil's, no two blocks share a second
+                    until(lambda: time.time() >= earliest, 'the next second')
+                timestamp = int(time.time())
             self.rpc('testing_commitBlockV1', {
-                'timestamp': hex(max(timestamp, int(self.head()['timestamp'], 16) + 1)), 'prevRandao': ZERO,
+                'timestamp': hex(max(timestamp, earliest)), 'prevRandao': ZERO,
                 'suggestedFeeRecipient': ZERO[:42], 'withdrawals': withdrawals, 'parentBeaconBlockRoot': ZERO,
                 **({'slotNumber': '0x0'} if self.amsterdam else {})}, txs, '0x')
 

@@ -103,7 +103,7 @@ static int builder_check_wish(const struct relay_driver *d, const struct builder
 
     if (!evm_word_eq(parent, &b->candidate->parent))
         return mk_fault(reterr, MK_ESTALE, "the block has another parent");
-    if (memcmp(key, &b->proposer->pubkey, sizeof *key) != 0)
+    if (b->proposer == NULL || memcmp(key, &b->proposer->pubkey, sizeof *key) != 0)
         return mk_fault(reterr, MK_ENOTFOUND, "another validator proposes the slot");
     if (r == NULL || !evm_address_eq(&r->message.fee_recipient, &b->payee))
         return mk_fault(reterr, MK_ESTALE,

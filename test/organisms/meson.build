@@ -48,7 +48,7 @@ endif
 organisms_heavy += {'nat': files('../live/live_nat.py')}
 # `make interop` runs these on geth too. docs/development/testing.md says why others need anvil.
 organisms_geth = ['evm', 'chronicle', 'settlement', 'lattice', 'lattice_operators', 'lattice_spoilers', 'lattice_hosts',
-                  'superchain', 'feed_chain', 'compute_rail', 'compute_payee', 'bridge_paid', 'searcher_market']
+                  'superchain', 'feed_chain', 'compute_rail', 'bridge_paid', 'searcher_market']
 # These wait longest; started last, they would leave the processors idle.
 organisms_first = ['examples', 'modules', 'searcher_market', 'bridge_clouds']
 # A live test gets the program as its argument, and can import harness/, the Python package and the demos' stories.

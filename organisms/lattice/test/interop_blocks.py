@@ -34,10 +34,11 @@ SLOT_S = int(os.environ.get('SLOT_SECONDS', 0)) or slot_seconds(4)
 GENESIS_FORK, FULU_FORK, VALIDATORS_ROOT = '0x10000910', '0x70000910', '0x' + '5a' * 32
 VALIDATORS, EPOCH = 3, 8
 PROPOSER, DELEGATED, BUNDLER, FIRST_USER = range(4)  # wallets
-CREATOR, RANDOM, STAKER = fresh_address(), fresh_address(), fresh_address()
+CREATOR, RANDOM, FEIGNER, STAKER = (fresh_address() for _ in range(4))
 DEPOSIT_EVENT = '649bbc62d0e31342afea4e5cd82d4049e7e1ee912fc0889aa790803be39038c5'
 CODES = {CREATOR: '0x5f5f5ff000', DELEGATED: '0xef0100' + CREATOR[2:],
          RANDOM: '0x44600557fe5b00',  # fails if PREVRANDAO is 0
+         FEIGNER: f'0x66{b"lattice".hex()}3b156015575f5f5f5f34415af15b00',  # pays the coinbase only where atelier's probe is
          DEPOSIT_CONTRACT: f'0x365f5f377f{DEPOSIT_EVENT}365fa100'}  # logs its input as a deposit
 WITHDRAWAL_REQUESTS = '0x00000961Ef480Eb55e80D19ad83579A64c007002'
 CONSOLIDATION_REQUESTS = '0x0000BBdDc7CE488642fb579F8B00f3a590007251'
@@ -90,7 +91,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 class Beacon(contextlib.ExitStack):
     """A chain with a lattice. A subclass takes the block of a slot in its own way."""
-    amsterdam, blocks = False, BLOCKS
+    amsterdam, blocks, spoilers = False, BLOCKS, ('gas', 'error', 'underpaid')
 
     def __enter__(self):
         with contextlib.ExitStack() as guard:
@@ -149,6 +150,8 @@ class Beacon(contextlib.ExitStack):
                     sign(BUNDLER, 2, to=CONSOLIDATION_REQUESTS, data=random_hex(96))]
         if kind == 'error':  # CREATE uses up the nonce of the second
             return [sign(BUNDLER, to=self.chain.senders[DELEGATED]), sign(DELEGATED)]
+        if kind == 'underpaid':
+            return [sign(BUNDLER, to=FEIGNER, value=hex(ETHER))]
         return [sign(BUNDLER, gas=hex(2**24 + 1))] if kind == 'gas' else []
 
     def left_out(self, why):
@@ -165,7 +168,7 @@ class Beacon(contextlib.ExitStack):
 
     def play_slot(self, slot, user, kind, missed):
         """True if the slot has a block that shows what the bundle was to show."""
-        t, spoils = self.trial, kind in ('gas', 'error')
+        t, spoils = self.trial, kind in self.spoilers
         self.announce(slot)
         self.users.submit(t.run, 'send', t.file, t.sign(user, to=RANDOM, gas=hex(500_000)))
         txs, before = self.bundle(kind), spoils and self.left_out(kind)
@@ -184,7 +187,7 @@ class Beacon(contextlib.ExitStack):
         return shown
 
     def play(self):
-        wanted, first = ['requests', 'gas', 'error', 'missed'], int(time.time() - self.genesis) // SLOT_S + 2
+        wanted, first = ['requests', *self.spoilers, 'missed'], int(time.time() - self.genesis) // SLOT_S + 2
         for i in range(SLOTS_MAX):
             kind = wanted[0] if wanted else None
             if self.play_slot(first + i, FIRST_USER + i, kind, kind == 'missed'):
@@ -276,7 +279,7 @@ class Builder(Beacon):
 
 
 class Offers(Beacon):
-    amsterdam = True
+    amsterdam, spoilers = True, ('gas', 'error')
 
     def options(self):
         self.offers = {}
