@@ -58,7 +58,7 @@ static void combine_root(struct signer_combining **v, size_t n, const uint8_t *s
 
 void signer_combine(struct signer_combining *v, size_t n, const uint8_t seed[32])
 {
-    struct signer_combining **same = mk_alloc((n + 1) * sizeof *same);
+    struct signer_combining **same = mk_alloc((n + 1) * sizeof(struct signer_combining *));
     bool *taken = mk_alloc(n + 1);
 
     for (size_t first = 0; first < n; first++) {

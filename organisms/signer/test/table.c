@@ -1,6 +1,7 @@
 /* table.c - a validator's table of keys: dealing its pages, and signing through the pool. */
 #include "bed.h"
 
+#include "node/node.h"
 #include "signer/pool_int.h"
 
 #define VALIDATOR                                                               \
@@ -225,6 +226,55 @@ static void test_no_key_votes_twice_after_a_crash_in_a_batch(void **state)
         crash_in_a_batch(seed);
 }
 
+/* Of two keys, one is the file's, whose guard is a note. */
+static void test_no_partial_leaves_before_its_guard_is_on_the_disk(void **state)
+{
+    static const char *const places[] = {"guards/", "notes/"};
+
+    (void)state;
+    for (size_t own = 0; own < 2; own++) {
+        size_t key;
+
+        start(1, "", 1);
+        key = mk_bytes_eq(MK_ID_BYTES(signer_pool_key(pool, 0)), bed.key.content.key) != own;
+        for (unsigned node = 1; node <= 2; node++)
+            world_disk_fail(bed.w, node, places[own], MK_EIO, 1000);
+        ask(0, key, vote(5, 1));
+        BED_AWAIT(all_ended(1));
+        assert_int_equal(calls[0].call.status, MK_ETIMEDOUT);
+        for (unsigned node = 1; node <= 2; node++)
+            world_disk_fail(bed.w, node, places[own], MK_EIO, 0);
+        assert_int_equal(ask_all(2, vote(5, 1)), 2);
+        stop(NULL);
+    }
+}
+
+/* Nothing is committed for such a duty, so each member's own verdict is all that guards it. */
+static void test_a_caller_whom_the_acl_refuses_gets_no_partial(void **state)
+{
+    static const struct mk_acl_clause clause = {.tag = mk_acl_clause_RecogniseIssuer};
+    static const struct mk_acl_composition acl = {{&clause, 1}};
+
+    (void)state;
+    start(1, "", 1);
+    for (unsigned node = 1; node <= bed.n; node++)
+        ((struct mk_gate *)mk_group_gate(bed_driver(node)->host->group))->acl = &acl;
+    assert_int_equal(ask_all(2, other(SIGNER_DOMAIN_RANDAO)), 0);
+    assert_int_equal(calls[0].call.status, MK_EREFUSED);
+    BED_REFUSED(1, "clause");
+}
+
+static void test_a_floor_above_the_holders_gets_no_partial(void **state)
+{
+    (void)state;
+    start(1, "", 0);
+    ask(0, 0, other(SIGNER_DOMAIN_RANDAO));
+    calls[0].call.floor = signer_level_TdxLocal;
+    BED_AWAIT(all_ended(1));
+    bed.fault = calls[0].call.fault;
+    BED_REFUSED(calls[0].call.status, "floor");
+}
+
 static void test_own_guards_come_back_from_both_files(void **state)
 {
     struct signer_guard guard = {.highest.target = {true, 1}};
@@ -313,6 +363,9 @@ const struct CMUnitTest table_tests[] = {
     cmocka_unit_test_teardown(test_a_wrong_or_silent_holder_is_passed_over, stop),
     cmocka_unit_test(test_errors_that_cancel_do_not_pass_a_batch),
     cmocka_unit_test_teardown(test_no_key_votes_twice_after_a_crash_in_a_batch, stop),
+    cmocka_unit_test_teardown(test_no_partial_leaves_before_its_guard_is_on_the_disk, stop),
+    cmocka_unit_test_teardown(test_a_caller_whom_the_acl_refuses_gets_no_partial, stop),
+    cmocka_unit_test_teardown(test_a_floor_above_the_holders_gets_no_partial, stop),
     cmocka_unit_test_teardown(test_own_guards_come_back_from_both_files, stop),
     cmocka_unit_test_teardown(test_a_refresh_renews_every_page_and_refills_a_lost_disk, stop),
     cmocka_unit_test_teardown(test_a_cheat_with_a_page_names_its_author, stop),
