@@ -8,7 +8,7 @@ from chain_bed import MAINNET, PRIVATE, ROOT, chain_file, fork_info, signing_roo
 from frame import facts, main, refused, until, write
 from node_bed import fetch, subfolder
 from service_bed import Running
-from signer_bed import WAIT, served, signer_file
+from signer_bed import WAIT, listed, served, signer_file
 
 FAR = 10**8  # epochs
 
@@ -121,6 +121,20 @@ def freed(folder):
         v.expect(200, block(info, 32 * 101))
 
 
+def freed_in_table(folder):
+    """so is the guard of a key of the table"""
+    info = fork_info(PRIVATE, 'fulu')
+    with validator(folder, PRIVATE) as v:
+        facts(*v.order('create', '--keys', 2))
+        v.up.public = listed('keys', v.up.signer)[1]['key']
+        until(lambda: v.up.public in fetch(v.url + '/api/v1/eth2/publicKeys')[1], 'the new key to be served')
+        locked(folder, v, block(info, 32 * FAR))
+        v.expect(412, block(info, 32 * 101), 'guard')
+        facts(*v.order('guard free', history(folder, v, PRIVATE, [32 * FAR])))
+        v.expect(412, block(info, 32 * 100), 'guard')
+        v.expect(200, block(info, 32 * 101))
+
+
 def not_freed(folder):
     """a vote that surrounds the present keeps votes locked, also if the history leaves it out"""
     info = fork_info(PRIVATE, 'fulu')
@@ -166,4 +180,4 @@ def routes(folder):
         until(lambda: health() == (200, 'UP'), 'health')
 
 
-main(mainnet, private_chain, freed, not_freed, carried, routes)
+main(mainnet, private_chain, freed, freed_in_table, not_freed, carried, routes)
