@@ -172,8 +172,9 @@ void mk_bond_remember_floor(struct mk_env *e, const struct mk_id *stable_id,
 struct mk_peer mk_bond_recall_operator(struct mk_env *e, const struct mk_reference *r);
 void mk_bond_remember_operator(struct mk_env *e, const struct mk_reference *r,
                                const struct mk_peer *present);
-uint64_t mk_bond_recall_version(struct mk_env *e, const struct mk_id *stable_id);
-void mk_bond_remember_version(struct mk_env *e, const struct mk_id *stable_id, uint64_t version);
+/** The highest that was used of the bond's present operator. */
+uint64_t mk_bond_recall_version(const struct mk_bond *b);
+void mk_bond_remember_version(const struct mk_bond *b);
 
 /** Copies the tickets; the caller updates the streams and the entry. */
 void mk_network_keep_tickets(struct mk_network *n, const struct mk_bytes *tickets,

@@ -68,6 +68,7 @@ unit_tests = {
   'peers': ['stream_bed.c'],
   'node': ['node_bed.c'],
   'node_feeds': ['node_bed.c'],
+  'node_handover': ['node_bed.c'],
   'node_refusals': ['node_bed.c'],
   'node_tickets': ['node_bed.c'],
   'proof': ['proof_bed.c'],

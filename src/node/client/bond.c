@@ -233,25 +233,23 @@ static bool bond_is_anchored(const struct mk_bond *b)
     return b->reference.has_version0 && b->reference.trust.rule != MK_TRUST_ALL;
 }
 
-/* What was remembered under another file, or with less trust, may not hold any more. */
-static bool bond_memory_holds(struct mk_bond *b, const struct mk_trust *trust)
+/* What was remembered under another file, from a former operator, or with less trust, may not hold
+ * any more. A deployment's id does not fold its roster, so the old key may have named any. */
+static bool bond_memory_holds(struct mk_bond *b, const struct mk_roster *first,
+                              const struct mk_trust *trust, bool doubted)
 {
-    const struct mk_roster *first = mk_reader_roster(b->memory, b->component.roster.epoch);
+    const struct mk_roster *known = mk_reader_roster(b->memory, first->epoch);
+    const struct mk_id ours = mk_roster_id(first);
+    const struct mk_id remembered = known != NULL ? mk_roster_id(known) : MK_ZERO_ID;
 
-    if (bond_is_anchored(b)) {
-        struct mk_id ours = mk_roster_id(&b->component.roster);
-        struct mk_id remembered = first != NULL ? mk_roster_id(first) : MK_ZERO_ID;
-
-        if (!mk_id_eq(&ours, &remembered))
-            return false;
-    }
-    return mk_reader_raise_trust(b->memory, trust);
+    return (!doubted || mk_id_eq(&ours, &remembered)) && mk_reader_raise_trust(b->memory, trust);
 }
 
 /** Moves the bond to a deployment. d is NULL for version 0 (the component's own file). */
 static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
                        const struct mk_roster *roster, const struct mk_trust *trust)
 {
+    const bool handed_over = d != NULL && !mk_peer_eq(&b->operator_, &b->reference.operator_.v);
     struct mk_network *n = b->network;
 
     bond_leave(b);
@@ -268,7 +266,8 @@ static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
                                          !b->reference.content_hash.some && !bond_is_anchored(b)};
     mk_datum_copy(&b->component.roster, &mk_roster_type, roster, &b->deployed);
     b->memory = mk_bond_recall(n->env, &b->component.deployment);
-    if (b->memory == NULL || !bond_memory_holds(b, trust)) {
+    if (b->memory == NULL ||
+        !bond_memory_holds(b, &b->component.roster, trust, bond_is_anchored(b) || handed_over)) {
         mk_reader_memory_free(b->memory);
         b->memory = mk_reader_memory_new(&b->component.roster);
         mk_reader_raise_trust(b->memory, trust);
@@ -279,7 +278,7 @@ static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
     mk_succession_open(b);
     mk_client_open(n->env, n->net, &b->client, &b->component, b->memory, &b->report);
     if (b->version > 0)
-        mk_bond_remember_version(n->env, &b->reference.stable_id, b->version);
+        mk_bond_remember_version(b);
     bond_set_state(b, MK_BOND_CONNECTING);
     mk_list_each_of (struct mk_bond_part, part, &b->parts, node)
         part->rebind(part);
@@ -303,7 +302,7 @@ static void bond_renew(struct mk_bond *b, const struct mk_deployment *d)
     b->version = d->version;
     b->content_hash = d->content_hash;
     bond_follow_trust(b);
-    mk_bond_remember_version(b->network->env, &b->reference.stable_id, b->version);
+    mk_bond_remember_version(b);
     mk_later(b->network->env, &b->tell);
 }
 
@@ -319,7 +318,6 @@ static int bond_follow_operator(struct mk_bond *b)
         return rv;
     b->operator_ = present;
     b->superseded = true;
-    mk_bond_remember_version(b->network->env, &b->reference.stable_id, 0);
     mk_bond_remember_operator(b->network->env, &b->reference, &present);
     return 0;
 }
@@ -335,7 +333,7 @@ static int bond_newest_record(struct mk_bond *b, struct mk_deployment *ret)
         mk_discovery_deployment(b->network->discovery, ret, &b->reference.stable_id, &b->operator_);
     if (rv != 0)
         return rv;
-    if (ret->version < mk_bond_recall_version(b->network->env, &b->reference.stable_id))
+    if (ret->version < mk_bond_recall_version(b))
         return MK_ENOTFOUND; /* never goes back */
     return 0;
 }
@@ -391,13 +389,15 @@ static void bond_resolve(struct mk_bond *b)
     if (rv == 0 && bond_takes(b, &d, &first, &trust) &&
         (!b->bound || b->superseded || d.version > b->version ||
          mk_trust_lowers(&trust, &b->component.trust))) {
+        const bool doubted = b->superseded;
+
         b->superseded = false;
         if (bond_is_anchored(b))
             d.content_hash = b->reference.deployed_content;
         if (!bond_pin_holds(b, &d.content_hash, d.version))
             bond_fail(b, MK_EREFUSED);
         else if (b->bound && mk_id_eq(&d.deployment, &b->component.deployment) &&
-                 mk_reader_raise_trust(b->memory, &trust))
+                 bond_memory_holds(b, first, &trust, doubted))
             bond_renew(b, &d);
         else
             bond_adopt(b, &d, first, &trust);

@@ -2,9 +2,9 @@
  * highest certified point of each surface (spec/committees.md, "Rosters in time").
  *
  *     readers/<deployment>      pc of the reader's memory
- *     versions/<stable id>      u64le
- *     operators/<id>            of a stable id and its pinned operator: the key that it has passed
- * to trusts/<stable id>        a deployment, and the u8 rule that no later one may go below
+ *     versions/<id>             of a stable id and an operator: u64le
+ *     operators/<id>            of a stable id and its pinned operator: the present one
+ *     trusts/<stable id>        a deployment, and the u8 rule that no later one may go below
  *
  * Kept in the loop's directory; an integrator without one starts afresh each time, and can then
  * only know what the members it reaches show it. A file is replaced durably, which blocks for one
@@ -61,20 +61,36 @@ void mk_bond_remember(struct mk_bond *b, bool now)
     mk_buf_done(&out);
 }
 
-uint64_t mk_bond_recall_version(struct mk_env *e, const struct mk_id *stable_id)
+static struct mk_id memory_pin_of(const struct mk_reference *r, const struct mk_peer *operator_)
+{
+    return mk_hash_many((struct mk_bytes[]){MK_ID_BYTES(&r->stable_id), MK_ID_BYTES(operator_)}, 2);
+}
+
+static uint64_t memory_version_at(struct mk_env *e, const struct mk_id *id)
 {
     struct mk_buf b = {0};
     struct mk_reader r;
     uint64_t version = 0;
     char path[96];
 
-    memory_path_of(path, "versions", stable_id);
+    memory_path_of(path, "versions", id);
     if (mk_file_load(e, path, 8, &b) == 0) {
         r = (struct mk_reader){.p = b.p, .n = b.n};
         version = mk_read_u64le(&r);
     }
     mk_buf_done(&b);
     return version;
+}
+
+/* The first release stored it under the stable id alone, and knew only the key in the file. */
+uint64_t mk_bond_recall_version(const struct mk_bond *b)
+{
+    const struct mk_id pin = memory_pin_of(&b->reference, &b->operator_);
+    const uint64_t version = memory_version_at(b->network->env, &pin);
+
+    return version == 0 && mk_peer_eq(&b->operator_, &b->reference.operator_.v)
+               ? memory_version_at(b->network->env, &b->reference.stable_id)
+               : version;
 }
 
 static void memory_store(struct mk_env *e, const char *dir, const struct mk_id *id,
@@ -88,12 +104,13 @@ static void memory_store(struct mk_env *e, const char *dir, const struct mk_id *
     mk_buf_done(taken);
 }
 
-void mk_bond_remember_version(struct mk_env *e, const struct mk_id *stable_id, uint64_t version)
+void mk_bond_remember_version(const struct mk_bond *b)
 {
-    struct mk_buf b = {0};
+    const struct mk_id pin = memory_pin_of(&b->reference, &b->operator_);
+    struct mk_buf version = {0};
 
-    mk_buf_put_u64le(&b, version);
-    memory_store(e, "versions", stable_id, &b);
+    mk_buf_put_u64le(&version, b->version);
+    memory_store(b->network->env, "versions", &pin, &version);
 }
 
 struct mk_bond_floor mk_bond_recall_floor(struct mk_env *e, const struct mk_id *stable_id)
@@ -123,15 +140,9 @@ void mk_bond_remember_floor(struct mk_env *e, const struct mk_id *stable_id,
     memory_store(e, "trusts", stable_id, &b);
 }
 
-static struct mk_id memory_pin_of(const struct mk_reference *r)
-{
-    return mk_hash_many(
-        (struct mk_bytes[]){MK_ID_BYTES(&r->stable_id), MK_ID_BYTES(&r->operator_.v)}, 2);
-}
-
 struct mk_peer mk_bond_recall_operator(struct mk_env *e, const struct mk_reference *r)
 {
-    const struct mk_id pin = memory_pin_of(r);
+    const struct mk_id pin = memory_pin_of(r, &r->operator_.v);
     struct mk_peer present = r->operator_.v;
     struct mk_buf b = {0};
     char path[96];
@@ -146,7 +157,7 @@ struct mk_peer mk_bond_recall_operator(struct mk_env *e, const struct mk_referen
 void mk_bond_remember_operator(struct mk_env *e, const struct mk_reference *r,
                                const struct mk_peer *present)
 {
-    const struct mk_id pin = memory_pin_of(r);
+    const struct mk_id pin = memory_pin_of(r, &r->operator_.v);
     struct mk_buf b = {0};
 
     mk_buf_put(&b, present->b, sizeof present->b);

@@ -6,7 +6,6 @@
  * reach loses its beginning, which is reported as a gap. */
 #include "node/evidence.h"
 
-#include <mosaik/describe.h>
 #include <mosaik/evidence.h>
 
 #include <string.h>
@@ -90,9 +89,14 @@ static struct mk_roster_changes feed_chain_to(struct mk_bond *b, uint64_t epoch,
 /** The operator's record of the deployment that is bound, when there is one. */
 static struct mk_opt_deployment feed_record_of(struct mk_bond *b)
 {
+    /* Machines that take evidence follow no hand-over, so the pinned key's record goes first. */
+    const struct mk_peer *signers[] = {&b->reference.operator_.v, &b->operator_};
     struct mk_opt_deployment d = {.some = false};
 
-    d.some = mk_bond_record(b, &d.v) == 0;
+    for (size_t i = 0; !d.some && b->version > 0 && i < MK_COUNT(signers); i++)
+        d.some = mk_discovery_deployment(b->network->discovery, &d.v, &b->reference.stable_id,
+                                         signers[i]) == 0 &&
+                 mk_id_eq(&d.v.deployment, &b->component.deployment);
     return d;
 }
 

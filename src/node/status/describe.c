@@ -159,17 +159,13 @@ int mk_bond_ask(struct mk_bond *b, struct mk_member_ask *x, enum mk_ask_for what
 
 int mk_bond_record(struct mk_bond *b, struct mk_deployment *ret)
 {
-    /* Machines that take evidence follow no hand-over, so the pinned key's record goes first. */
-    const struct mk_peer *signers[] = {&b->reference.operator_.v, &b->operator_};
     struct mk_deployment d;
 
-    for (size_t i = 0; b->bound && b->version > 0 && i < MK_COUNT(signers); i++) {
-        if (mk_discovery_deployment(b->network->discovery, &d, &b->reference.stable_id,
-                                    signers[i]) == 0 &&
-            mk_id_eq(&d.deployment, &b->component.deployment)) {
-            *ret = d;
-            return 0;
-        }
-    }
-    return MK_ENOTFOUND;
+    if (!b->bound || b->superseded ||
+        mk_discovery_deployment(b->network->discovery, &d, &b->reference.stable_id,
+                                &b->operator_) != 0 ||
+        d.version != b->version || !mk_id_eq(&d.deployment, &b->component.deployment))
+        return MK_ENOTFOUND;
+    *ret = d;
+    return 0;
 }
