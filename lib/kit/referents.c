@@ -9,6 +9,7 @@
 #include <coalition/service.h>
 #include <mosaik/describe.h>
 #include <mosaik/evidence.h>
+#include <mosaik/reference.h>
 
 #define REFERENTS_ROUND_NS (2 * MK_S)
 #define REFERENTS_READ_NS (60 * MK_S) /* for a feed to reach the marker */
@@ -114,6 +115,7 @@ static void referents_stop_reading(struct referent *m)
 static void referents_note_bond(struct referent *m, const struct mk_bond_status *b)
 {
     struct coa_sighting *s = &m->seen;
+    struct mk_deployment d;
 
     if (!referents_is_present(m, &b->deployment)) {
         referents_stop_reading(m);
@@ -122,6 +124,8 @@ static void referents_note_bond(struct referent *m, const struct mk_bond_status 
     s->component.deployment = (struct mk_opt_id){true, b->deployment};
     s->component.content_hash = (struct mk_opt_id){true, b->content_hash};
     s->version = b->version;
+    if (mk_bond_record(m->bond, &d) == 0)
+        s->signer = (struct mk_opt_peer){true, d.operator};
     if (!s->first_content.some && b->version == 1)
         s->first_content = s->component.content_hash;
 }
@@ -177,25 +181,15 @@ static void referents_round(struct mk_timer *t)
 }
 
 static void referents_add(struct coa_referents *r, const struct mk_id *member,
-                          struct mk_reference ref, const struct coa_organism_file *own)
+                          const struct mk_reference *lent, const struct coa_organism_file *own)
 {
     struct referent *m = &r->v[r->n];
-    struct mk_str *addresses;
+    struct mk_reference ref;
 
-    if (r->n == COA_REFERENTS_MAX || (!ref.has_version0 && !ref.operator_.some))
+    if (r->n == COA_REFERENTS_MAX || (!lent->has_version0 && !lent->operator_.some))
         return;
     r->n++;
-    ref.label = mk_arena_str(&r->arena, ref.label);
-    addresses = mk_arena_take(&r->arena, (ref.n_addresses + 1) * sizeof *addresses);
-    for (size_t i = 0; i < ref.n_addresses; i++)
-        addresses[i] = mk_arena_str(&r->arena, ref.addresses[i]);
-    ref.addresses = addresses;
-    if (ref.acl != NULL) {
-        struct mk_acl_composition *acl = mk_arena_take(&r->arena, sizeof *acl);
-
-        mk_datum_copy(acl, &mk_acl_composition_type, ref.acl, &r->arena);
-        ref.acl = acl;
-    }
+    mk_reference_copy(&ref, lent, &r->arena);
     m->seen = (struct coa_sighting){
         *member,
         {MK_COMPONENT_ORGANISM, ref.label, ref.stable_id, .operator= ref.operator_ },
@@ -216,14 +210,14 @@ struct coa_referents *coa_referents_new(const struct coa_coalition_file *f)
     r->v = mk_alloc((mk_min(c->organisms.n + of_lattices, COA_REFERENTS_MAX) + 1) * sizeof *r->v);
     for (size_t i = 0; f->organisms != NULL && i < c->organisms.n; i++) {
         coa_organism_binding(f, i, &ref, &r->arena);
-        referents_add(r, &ref.stable_id, ref, f->organisms[i].organism);
+        referents_add(r, &ref.stable_id, &ref, f->organisms[i].organism);
     }
     for (size_t at = 0; at < of_lattices; at++) {
         const size_t i = at / COA_LATTICE_ORGANISMS, k = at % COA_LATTICE_ORGANISMS;
         const struct coa_lattice_file *own = f->lattices[i].lattice;
 
         coa_lattice_binding(f, i, (unsigned)k, &ref, &r->arena);
-        referents_add(r, &c->lattices.v[i].stable_id, ref, own != NULL ? own->organisms[k] : NULL);
+        referents_add(r, &c->lattices.v[i].stable_id, &ref, own != NULL ? own->organisms[k] : NULL);
     }
     return r;
 }

@@ -2,8 +2,8 @@
  * runs, and whether it has retired.
  *
  * A member need not know who refers to it, so the module goes and looks. A deployment counts by the
- * operator's signed record, and a retirement by the certified marker. Members are only asked whether
- * there is one, so nobody's streams are followed while they run. */
+ * operator's signed record, and a retirement by the certified marker. Members are only asked
+ * whether there is one, so nobody's streams are followed while they run. */
 #ifndef KIT_REFERENTS_H
 #define KIT_REFERENTS_H
 
@@ -18,6 +18,7 @@ struct coa_sighting {
     struct mk_component_ref component; /* with deployment and content_hash, once they are known */
     struct mk_opt_id first_content;    /* by the file, or else by a Deployment of version 1 */
     uint64_t version;                  /* of the Deployment; 0: the file's own */
+    struct mk_opt_peer signer;         /* of that Deployment, whose versions count by themselves */
     bool retired;
     struct mk_retirement_marker marker;
     struct mk_evidence_pointer pointer; /* to the marker */

@@ -63,12 +63,13 @@ int atlas_card_verify(const struct atlas_card *card, const struct mk_id *module_
 MK_STRUCT_DECLARE(atlas_retirement, ATLAS_RETIREMENT_TABLE)
 MK_OPTION_DECLARE(atlas_opt_retirement, atlas_retirement)
 /** A member's present deployment; of a lattice, that of its organism which has retired. */
-#define ATLAS_REPORT_TABLE(F, S)                                                       \
-    F(S, mk_id, member) /* its stable id */                                            \
-    F(S, mk_id, deployment)                                                            \
-    F(S, mk_id, content_hash)                                                          \
-    F(S, mk_u64, version)               /* of the Deployment; 0: none, or a lattice */ \
-    F(S, atlas_opt_retirement, retired) /* none also if it goes on under its stable id */
+#define ATLAS_REPORT_TABLE(F, S)                                                          \
+    F(S, mk_id, member) /* its stable id */                                               \
+    F(S, mk_id, deployment)                                                               \
+    F(S, mk_id, content_hash)                                                             \
+    F(S, mk_u64, version)               /* of the Deployment; 0: none, or a lattice */    \
+    F(S, atlas_opt_retirement, retired) /* none also if it goes on under its stable id */ \
+    F(S, mk_opt_peer, signer)           /* of that Deployment */
 MK_STRUCT_DECLARE(atlas_report, ATLAS_REPORT_TABLE)
 MK_OPTION_DECLARE(atlas_opt_report, atlas_report)
 /** By a peer of the roster, over "atlas.report.v1" || module_id || pc(report). */
@@ -82,9 +83,10 @@ MK_STRUCT_DECLARE(atlas_signed_report, ATLAS_SIGNED_REPORT_TABLE)
     F(S, mk_id, digest) /* H(pc(Report)) */
 MK_STRUCT_DECLARE(atlas_vote, ATLAS_VOTE_TABLE)
 MK_SEQ_DECLARE(atlas_votes, atlas_vote)
-#define ATLAS_OBSERVED_TABLE(F, S)                             \
-    F(S, atlas_opt_report, report) /* the last that counted */ \
-    F(S, atlas_votes, votes)       /* for later ones that do not count yet */
+#define ATLAS_OBSERVED_TABLE(F, S)                                            \
+    F(S, atlas_opt_report, report) /* the last that counted */                \
+    F(S, atlas_votes, votes)       /* for later ones that do not count yet */ \
+    F(S, mk_opt_peer, former)      /* the signer before the report's */
 MK_STRUCT_DECLARE(atlas_observed, ATLAS_OBSERVED_TABLE)
 
 /* --- commands -------------------------------------------------------------------------- */

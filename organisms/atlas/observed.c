@@ -20,8 +20,21 @@ MK_STRUCT_DEFINE(atlas_vote, "AtlasVote", ATLAS_VOTE_TABLE)
 MK_SEQ_DEFINE(atlas_votes, atlas_vote, MK_ROSTER_MAX, 0)
 MK_STRUCT_DEFINE(atlas_observed, "AtlasObserved", ATLAS_OBSERVED_TABLE)
 
-/** Versions only rise, and within one a deployment only retires. A lattice's reports have version
- * 0, so the first that counts stays. */
+static bool observed_is_by(const struct atlas_report *r, const struct mk_opt_peer *signer)
+{
+    return r->signer.some && signer->some && mk_peer_eq(&r->signer.v, &signer->v);
+}
+
+/** A member that has not heard of a hand-over still reports the former key's Deployment. */
+static bool observed_is_handed_over(const struct atlas_report *r,
+                                    const struct atlas_observed *stored)
+{
+    return r->signer.some && stored->report.v.signer.some &&
+           !observed_is_by(r, &stored->report.v.signer) && !observed_is_by(r, &stored->former);
+}
+
+/** An operator's versions only rise, and within one a deployment only retires. A lattice's reports
+ * have version 0, so the first that counts stays. */
 static bool observed_is_news(const struct atlas_report *r, const struct atlas_observed *stored)
 {
     const struct atlas_report *old = &stored->report.v;
@@ -30,7 +43,25 @@ static bool observed_is_news(const struct atlas_report *r, const struct atlas_ob
         return true;
     if (mk_id_eq(&r->deployment, &old->deployment) && r->retired.some != old->retired.some)
         return r->retired.some;
-    return r->version > old->version;
+    return observed_is_handed_over(r, stored) ||
+           (r->version > old->version && !observed_is_by(r, &stored->former));
+}
+
+/** What is stored once r counts. */
+static struct atlas_observed observed_with(const struct atlas_report *r,
+                                           const struct atlas_observed *stored)
+{
+    const struct atlas_report *old = &stored->report.v;
+    struct atlas_observed next = {{true, *r}, .former = stored->former};
+
+    if (observed_is_handed_over(r, stored)) {
+        next.former = old->signer;
+    } else if (r->version <= old->version || observed_is_by(r, &stored->former)) {
+        /* A retirement may be seen under an older record of its deployment. */
+        next.report.v.version = old->version;
+        next.report.v.signer = old->signer;
+    }
+    return next;
 }
 
 static struct mk_id observed_digest(const struct atlas_report *r, struct mk_arena *a)
@@ -66,9 +97,7 @@ int atlas_apply_report(struct mk_apply *ap, const struct atlas_signed_report *by
     }
     next.votes = (struct atlas_votes){votes, n};
     if (alike >= mk_trust_to_forge(mk_apply_trust(ap), roster))
-        next = (struct atlas_observed){{true, *r}};
-    if (stored != NULL) /* a retirement may be seen under an older record of its deployment */
-        next.report.v.version = mk_max(next.report.v.version, stored->report.v.version);
+        next = observed_with(r, &next);
     return mk_apply_set(ap, ATLAS_OBSERVED, &key, &next);
 }
 
@@ -93,7 +122,8 @@ static bool observed_report_of(struct atlas_report *ret, const struct coa_sighti
                                  s->component.deployment.v,
                                  s->component.content_hash.v,
                                  in_lattice ? 0 : s->version,
-                                 {coa_sighting_has_ended(s), {s->marker, s->pointer}}};
+                                 {coa_sighting_has_ended(s), {s->marker, s->pointer}},
+                                 {s->signer.some && !in_lattice, s->signer.v}};
     return ret->retired.some || ret->version > 0;
 }
 

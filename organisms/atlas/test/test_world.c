@@ -182,11 +182,32 @@ static void test_reports_are_the_rosters_and_never_go_back(void **state)
     assert_true(twins_close(t));
 }
 
+static void test_versions_count_anew_after_a_hand_over(void **state)
+{
+    struct twins *t = twins_open_unrevised(&atlas_service, NULL);
+    const struct coa_atlas_content *content = t->example.start.content;
+    const struct atlas_report old = {
+        content->members.v[0].stable_id, {{1}}, .version = 9, .signer = {true, t->operator_.peer}};
+    struct atlas_report next = {
+        old.member, {{2}}, .version = 1, .signer = {true, t->stranger.peer}};
+
+    (void)state;
+    twins_revise(t);
+    assert_int_equal(report_by(t, &t->members[0], &old), 0);
+    for (; next.version < 3; next.version++) {
+        assert_int_equal(report_by(t, &t->members[0], &next), 0);
+        assert_int_equal(report_by(t, &t->members[1], &old), 0); /* it has not heard yet */
+        assert_int_equal(observed_of(t, &old.member).report.v.version, next.version);
+    }
+    assert_true(twins_close(t));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_no_card_is_lost_or_committed_twice),
         cmocka_unit_test(test_reports_are_the_rosters_and_never_go_back),
+        cmocka_unit_test(test_versions_count_anew_after_a_hand_over),
         cmocka_unit_test(test_gated_cards_are_not_on_a_page),
         cmocka_unit_test(test_a_dishonest_majority_misleads_but_cannot_sign_as_an_operator),
     };
