@@ -3,6 +3,7 @@
  * The page is made again from the proof and must equal what was shown. The proof cannot cover
  * `more`, `age_ms`, or the indices in `cites`, which the door knew from elsewhere. Nor does it
  * cover names: the verdict says whom they stand for. */
+#include "board/listing.h"
 #include "door/catalog.h"
 
 #include <mosaik/base64.h>
@@ -68,6 +69,15 @@ static size_t answer_number(const json_t *item, const char *key)
                : 0;
 }
 
+static bool answer_is_short_id(struct mk_str word, const char *whole)
+{
+    struct mk_id id;
+    unsigned bytes;
+
+    return board_name_parse(&id, &bytes, word) && word.n <= strlen(whole) &&
+           memcmp(word.p, whole, word.n) == 0;
+}
+
 /* A word that the proof or the files contradict is not taken, so its item differs. */
 static json_t *answer_word(struct door_legend *l, const char *hex,
                            const struct mk_evidence_pointer *p)
@@ -81,6 +91,8 @@ static json_t *answer_word(struct door_legend *l, const char *hex,
     if (!json_is_string(word) ||
         (p != NULL && !(door_ref_parse(&ref, web_str(word)) && door_ref_names(&ref, &p->commit))))
         return NULL;
+    if (mk_str_skip(&(struct mk_str){hex, strlen(hex)}, DOOR_LEGEND_TASK))
+        return answer_is_short_id(web_str(word), hex) ? json_incref(word) : NULL;
     if (s != NULL)
         return door_ref(s->name, ref.index, &p->commit);
     if (k == NULL || !mk_str_is(web_str(word), k->name))

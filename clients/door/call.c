@@ -13,7 +13,7 @@ static const struct door_tool *const tools[] = {
     &door_label,    &door_post_task, &door_take_task, &door_finish_task, &door_review_task,
     &door_bid,      &door_ask,       &door_tasks,     &door_a2a_task,    &door_a2a_tasks,
     &door_purse,    &door_write,     &door_hold,      &door_wait,        &door_attach,
-    &door_fetch,    &door_detach, &door_page_view, &door_page_task};
+    &door_fetch,    &door_detach,    &door_page_view, &door_page_task};
 
 const struct door_tool *door_tool_named(const char *name)
 {
@@ -63,6 +63,11 @@ bool door_fail(struct door_call *c, const char *code, const char *fmt, ...)
     json_decref(c->result);
     c->result = door_schema_error(c->door->schema, code, what);
     return false;
+}
+
+void door_advise(struct door_call *c, const char *next)
+{
+    json_object_set_new(json_object_get(c->result, "error"), "next", json_string(next));
 }
 
 bool door_fail_by(struct door_call *c, const struct door_component *by, int err,

@@ -105,6 +105,7 @@ bool door_key_begins(const struct door_surface *s, struct mk_bytes key, struct m
 
 /** Beside a page stands its legend, {hex: word}: what it shows in the place of ids and pointers. */
 #define DOOR_LEGEND_KEY "coalition/legend"
+#define DOOR_LEGEND_TASK "t-" /* before the hex of a task, whose word is its short id */
 struct door_legend {
     /** The word for a peer or member id, or for `pointer` where that is not NULL; given. NULL: the
      * value stays as it is. */
@@ -112,7 +113,8 @@ struct door_legend {
                     const struct mk_evidence_pointer *pointer);
     json_t *used; /* an object of the caller, which gets the words */
 };
-/** Replaces pointers, and the ids in `to`, `from`, `by` and `author`, in the items' `untrusted`. */
+/** Replaces pointers, and the ids in fields such as `author` and `holder`, in the items'
+ * `untrusted`. A trace of the board gets its task's short id as `name`. */
 void door_legend_apply(struct door_legend *l, json_t *io_items);
 /** The component whose member id this is; or NULL. */
 const struct door_component *door_legend_member(const struct door_catalog *c, const char *hex);

@@ -63,12 +63,12 @@ struct door {
     struct door_home home;
     struct door_upkeep upkeep;
     struct door_member *member; /* NULL: it has joined no society */
-    struct door_share *share; /* NULL: a guest, or offline */
-    const char *file;         /* the coalition's, as an absolute path */
-    struct mk_id files;       /* the hash of what it and HOME say of who runs where */
+    struct door_share *share;   /* NULL: a guest, or offline */
+    const char *file;           /* the coalition's, as an absolute path */
+    struct mk_id files;         /* the hash of what it and HOME say of who runs where */
     void (*log)(void *arg, const char *line); /* may be NULL */
     void *log_arg;
-    struct door_broker *broker; /* NULL: a guest, or the coalition has none */
+    struct door_broker *broker;     /* NULL: a guest, or the coalition has none */
     struct door_board_state *board; /* NULL until a call needs the board */
     json_t *schema;
     json_t *counts; /* of calls, by their labels in Prometheus' text */
@@ -165,7 +165,9 @@ void door_wake(void *arg);
 /** Ends the call with an error and returns false. The text must hold no words of others. */
 bool door_fail(struct door_call *c, const char *code, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
-/** The same for an error of the library. What another committee said goes under `untrusted`. */
+/** After door_fail(): says what to do, where the sentence of the error's code would mislead. */
+void door_advise(struct door_call *c, const char *next);
+/** door_fail() for an error of the library. What another committee said goes under `untrusted`. */
 bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
                   const struct mk_fault *fault);
 /** Is the call younger than ms? Then its step runs again when it is that old. */
@@ -251,7 +253,8 @@ json_t *door_word_new(struct mk_env *loop);
 void door_once_scope(struct door_call *c);
 /** The key in home.acts of an act's arguments, or of its record. */
 const char *door_once_key(char out[MK_ID_HEX], const char *tool, const json_t *with_once);
-/** What a record keeps of its arguments; given. `kept` names one that counts even if it is empty. */
+/** What a record keeps of its arguments; given. `kept` names one that counts even if it is empty.
+ */
 json_t *door_once_digest(json_t *arguments, const char *kept);
 bool door_once_is_same(const json_t *record, json_t *arguments);
 /** Ends a call with the outcome of c->repeated, and with what has become of that since. */

@@ -4,11 +4,13 @@
  * alike, so a page can be made again from its proof. */
 #include "door/catalog.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static bool legend_is_party(const char *field, const json_t *v)
 {
-    static const char *const fields[] = {"to", "from", "by", "author"};
+    static const char *const fields[] = {"to",     "from",   "by",    "author",
+                                         "holder", "worker", "former"};
     struct mk_str hex = web_str(v);
     bool listed = false;
 
@@ -38,6 +40,22 @@ static json_t *legend_word(struct door_legend *l, const char *hex,
     if (word != NULL)
         json_object_set(l->used, hex, word);
     return word;
+}
+
+/* The whole id stays, since programs use it as a key of the board's maps. */
+static void legend_name_task(struct door_legend *l, json_t *io_trace)
+{
+    char key[sizeof DOOR_LEGEND_TASK + MK_ID_HEX];
+    struct mk_id id;
+    json_t *word;
+
+    if (!web_has(io_trace, "event") || web_has(io_trace, "name") ||
+        mk_id_unhex(&id, web_get_str(io_trace, "task")) != 0)
+        return;
+    snprintf(key, sizeof key, DOOR_LEGEND_TASK "%s", MK_HEX(&id));
+    word = legend_word(l, key, NULL);
+    if (word != NULL)
+        json_object_set_new(io_trace, "name", word);
 }
 
 /* What replaces the value of that field; given. NULL: it stays, though its members may change. */
@@ -76,6 +94,7 @@ void door_legend_apply(struct door_legend *l, json_t *io_items)
 
         if (word != NULL)
             json_object_set_new(item, "untrusted", word);
+        legend_name_task(l, json_object_get(item, "untrusted"));
     }
 }
 

@@ -6,7 +6,7 @@ organisms_src += files('channel.c', 'daemon.c', 'invoke.c', 'link.c', 'once.c', 
   'setup.c', 'share.c', 'tickets.c', 'upkeep.c')
 organisms_heavy += {'door_share': files('test/live_share.py')}
 organisms_src += files('deeds.c', 'hosting.c', 'life.c', 'rent.c', 'rules.c', 'trial.c')
-organisms_src += files('member.c', 'names.c')
+organisms_src += files('member.c', 'names.c', 'overview.c', 'team.c')
 organisms_src += files('a2a_tasks.c', 'arguments.c', 'download.c', 'legend.c', 'reply.c')
 organisms_src += files('artifact.c', 'hold.c', 'mail.c', 'outbox.c', 'sharing.c', 'transfer.c', 'wait.c', 'write.c')
 organisms_src += files('tasks_first.c', 'tasks_show.c', 'tasks_view.c')

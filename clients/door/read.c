@@ -1,125 +1,11 @@
-/* read.c - the tools that only read: overview, read, verify. They answer from the archives. */
-#include "door/member.h"
+/* read.c - the tools `read` and `verify`. They answer from the archives. */
 #include "door/names.h"
-#include "door/sharing.h"
+#include "door/tasks.h"
 
 #include <mosaik/clock.h>
 
-#define LIMIT_MAX 50u        /* as in tools.json */
-#define CITED_MS 1000u       /* that a page waits for a surface which it cites */
-#define OVERVIEW_SPARE 2000u /* bytes for the longest item and `next` */
-
-/* --- overview --------------------------------------------------------------------------------- */
-
-/* The mandate's rates of the tools that are offered. */
-static json_t *read_you(struct door_call *c)
-{
-    struct door *d = c->door;
-    const struct door_component *own = d->home.component;
-    json_t *mandate = door_mandate(d, NULL), *may = json_object(), *rate;
-    uint64_t left = door_mandate_left(mandate, &d->home.deeds, mk_wall_ms(c->door->loop));
-    const char *tool;
-
-    json_object_foreach(json_object_get(mandate, "may"), tool, rate)
-    {
-        if (door_offers(d, tool))
-            json_object_set(may, tool, rate);
-    }
-    json_decref(mandate);
-    return json_pack("{s:o,s:s*,s:o,s:I}", "peer", web_json_hex(MK_ID_BYTES(&d->key.peer)), "name",
-                     own != NULL ? own->name : NULL, "may", may, "left_today_microusd",
-                     (json_int_t)left);
-}
-
-/* What a model would otherwise misread in items of that type, or NULL. */
-static const char *read_note(struct mk_str holds)
-{
-    return mk_str_is(holds, "PriceTick") ? "A price from one source is always stale=true. Judge "
-                                           "its age by timestamp_ms, not at_ms."
-                                         : NULL;
-}
-
-static bool read_applies(const struct door *d, const struct door_tool *t,
-                         const struct door_surface *s, const json_t *may)
-{
-    if (t->in_scope != NULL)
-        return t->in_scope(may, s);
-    return t->target(d) == s || (t->acts_on != NULL && t->acts_on(d, s));
-}
-
-/* Why a surface cannot be read, or NULL. */
-static const char *read_obstacle(struct door_call *c, const struct door_surface *s)
-{
-    const struct mk_archive_status *held =
-        s->archive != NULL ? mk_archive_status(s->archive) : NULL;
-    const struct door_component *k = s->component;
-    char why[MK_FAULT_MAX];
-
-    if (!k->reference.has_version0 && !k->reference.operator_.some)
-        return "the file states neither its committee nor its operator";
-    if (k->hosted == NULL && door_member_obstacle(c->door, why) != NULL)
-        return mk_arena_str(&c->arena, mk_str_of(why)).p;
-    if (k->refuses_reads || (held != NULL && door_is_acl_refusal(held->error, &held->fault)))
-        return door_ticket_advice(c->door, k, false, &c->arena);
-    return held != NULL && held->error != 0 ? mk_strerror(held->error) : NULL;
-}
-
-static json_t *read_describe(struct door_call *c, const struct door_surface *s, json_t *may)
-{
-    const struct door *d = c->door;
-    const char *why_not = read_obstacle(c, s), *tool, *type = s->spec.value->name;
-    struct mk_str holds = type != NULL && type[0] != '\0' ? mk_str_of(type) : s->layout;
-    json_t *can = json_array(), *rate;
-
-    if (why_not == NULL)
-        json_array_append_new(can, json_string("read"));
-    if (why_not == NULL && s->component->refuses_writes)
-        why_not = door_ticket_advice(d, s->component, true, &c->arena);
-    json_object_foreach(may, tool, rate)
-    {
-        if (why_not == NULL && read_applies(d, door_tool_named(tool), s, may))
-            json_array_append_new(can, json_string(tool));
-    }
-    return json_pack("{s:s,s:s,s:s%,s:o,s:s*,s:s*}", "surface", s->name, "kind",
-                     mk_surface_kind_name(s->spec.kind), "holds", holds.p,
-                     (size_t)mk_min(holds.n, MK_NAME_MAX), "can", can, "why_not", why_not, "note",
-                     read_note(holds));
-}
-
-static void read_overview(struct door_call *c)
-{
-    const struct door_catalog *catalog = &c->door->catalog;
-    json_t *after = json_object_get(c->arguments, "after"), *items, *you;
-    const struct door_surface *last = door_surface_named(catalog, web_str(after));
-    const struct door_surface *s = last != NULL ? last->next : catalog->surfaces;
-    struct mk_str name = catalog->file.config.instance_name;
-    size_t used;
-
-    if (after != NULL && last == NULL) {
-        door_fail(c, "argument", "after: `next` of the last overview");
-        return;
-    }
-    you = read_you(c);
-    if (after == NULL && !door_put_held(c, you)) {
-        json_decref(you);
-        return;
-    }
-    items = json_array();
-    c->result =
-        json_pack("{s:{s:s%,s:o},s:o,s:o}", "coalition", "name", name.p, name.n, "fingerprint",
-                  web_json_hex(MK_ID_BYTES(&catalog->fingerprint)), "you", you, "items", items);
-    for (used = door_size(c->result); s != NULL && used < DOOR_PAGE_BYTES - OVERVIEW_SPARE;
-         s = s->next) {
-        json_t *item = read_describe(c, s, json_object_get(you, "may"));
-
-        used += door_size(item) + 1;
-        json_array_append_new(items, item);
-        last = s;
-    }
-    json_object_set_new(c->result, "next",
-                        s != NULL && last != NULL ? json_string(last->name) : json_null());
-    json_object_set_new(c->result, "more", json_boolean(s != NULL));
-}
+#define LIMIT_MAX 50u  /* as in tools.json */
+#define CITED_MS 1000u /* that a page waits for a surface which it cites */
 
 /* --- read ------------------------------------------------------------------------------------- */
 
@@ -154,7 +40,8 @@ static bool read_is_coming(const struct mk_archive_status *held,
 struct naming {
     struct door_legend legend;
     struct door_call *call;
-    bool has_peers;
+    struct door_board board; /* once a trace has needed it */
+    bool has_peers, has_board;
     bool coming; /* a cited item is still on its way */
 };
 
@@ -175,6 +62,21 @@ static json_t *read_name(struct naming *n, const char *hex)
     return NULL;
 }
 
+/* Only the card knows how long a short id is. A door without `tasks` has no use for one. */
+static json_t *read_task(struct naming *n, struct mk_str hex)
+{
+    const struct board_card *card;
+    struct mk_id id;
+    int rv;
+
+    if (!door_tasks.offered(n->call->door) || mk_id_unhex(&id, hex) != 0)
+        return NULL;
+    n->has_board = n->has_board || door_board_peek(&n->board, n->call);
+    rv = n->has_board ? board_copy_find(&n->board.copy, &card, &id, sizeof id) : MK_ESTALE;
+    n->coming |= rv == MK_ESTALE;
+    return rv == 0 ? door_task_name(card) : NULL;
+}
+
 static json_t *read_word(struct door_legend *l, const char *hex,
                          const struct mk_evidence_pointer *p)
 {
@@ -182,8 +84,11 @@ static json_t *read_word(struct door_legend *l, const char *hex,
     struct door_surface *s =
         p != NULL ? door_surface_of(&n->call->door->catalog, &p->surface) : NULL;
     const struct mk_archive_status *held;
+    struct mk_str task = mk_str_of(hex);
     json_t *ref;
 
+    if (mk_str_skip(&task, DOOR_LEGEND_TASK))
+        return read_task(n, task);
     if (s == NULL)
         return p == NULL ? read_name(n, hex) : NULL;
     if (mk_surface_keyed(s->spec.kind))
@@ -476,6 +381,5 @@ static void read_verify(struct door_call *c)
     read_answer(c, f.surface, &proof, items);
 }
 
-const struct door_tool door_overview = {"overview", read_overview};
 const struct door_tool door_read = {"read", read_step};
 const struct door_tool door_verify = {"verify", read_verify};

@@ -35,7 +35,7 @@ bool door_patience_ended(struct door_call *c);
 /** Whole minutes from the time of that surface's committee until then, rounded. */
 uint64_t door_minutes_until(const struct door_surface *s, uint64_t until_ms);
 
-/* --- hold.c, outbox.c, wait.c ----------------------------------------------------------------- */
+/* --- hold.c, outbox.c, team.c, wait.c --------------------------------------------------------- */
 
 struct door_held {
     struct mk_id cursor;
@@ -43,12 +43,15 @@ struct door_held {
     struct workspace_hold hold;
     bool is_own;
 };
-/** Steps through the copy of `holds`, which may have some that have run out. *io begins all zero. */
+/** Steps through the copy of `holds`, which may have some that have run out. *io begins all zero.
+ */
 bool door_holds_next(const struct door_call *c, const struct door_surface *s, struct door_held *io);
 /** [{name, minutes_left, fence}] of the agent, from the copy of `holds`; given. */
 json_t *door_holds_of(struct door_call *c, const struct door_surface *holds);
 /** Adds to `you` of an overview the agent's holds and tasks, and the folders of `attach`. */
 bool door_put_held(struct door_call *c, json_t *you);
+/** `team` of an overview; given. *ret stays as it is for a guest, and outside a society. */
+bool door_team(struct door_call *c, json_t **ret);
 
 /** The folders that the mandate lets `attach` read, resolved; given. */
 json_t *door_outbox_folders(struct door *d);

@@ -10,6 +10,8 @@
 #include "door/names.h"
 #include "door/sharing.h"
 
+#include <mosaik/refusal.h>
+
 #include <string.h>
 #include <strings.h>
 
@@ -106,8 +108,13 @@ static uint64_t speak_next(struct door_call *c)
         return door_fail(c, "not_found", "the agent has no shadow");
     if (!door_need(c, s) || (c->record != NULL && speak_was_said(c, s)))
         return 0;
-    if (c->sent && c->status != 0 && c->status != MK_ESTALE)
-        return door_fail_by(c, s->component, c->status, &c->fault);
+    if (c->sent && c->status != 0 && c->status != MK_ESTALE) {
+        door_fail_by(c, s->component, c->status, &c->fault);
+        if (c->tool == &door_say && mk_fault_is(&c->fault, "cites"))
+            door_advise(c, "Leave out `kind` to send a plain message. This kind answers an earlier "
+                           "message, and needs its ref in `cites`.");
+        return 0;
+    }
     next = mk_archive_status(s->archive)->last + 1;
     speak_extend_deadline(c, next);
     return speak_has_turn(c) && next > web_get_number(c->scratch, "seq") ? next : 0;

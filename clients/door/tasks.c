@@ -64,8 +64,12 @@ static bool tasks_unsent(const struct door_board *v)
 {
     struct door_call *c = v->call;
 
-    if (c->sent && c->status != 0 && !(c->resumed && door_before(c, c->limit_ms)))
+    if (c->sent && c->status != 0 && !(c->resumed && door_before(c, c->limit_ms))) {
         door_fail_by(c, v->traces->component, c->status, &c->fault);
+        if (c->status == MK_ESTALE)
+            door_advise(c, "Somebody else has taken or changed the task meanwhile. Go on with "
+                           "another; coalition_tasks shows its state.");
+    }
     return !c->sent;
 }
 
@@ -87,9 +91,9 @@ static void tasks_send(const struct door_board *v, const struct mk_id *id,
                        const struct board_command *command, const struct board_card *card)
 {
     struct door_call *c = v->call;
-    json_t *note =
-        json_pack("{s:o,s:o*,s:I}", "task", web_json_hex(MK_ID_BYTES(id)), "name",
-                  card != NULL ? door_task_name(card) : NULL, "from", (json_int_t)tasks_head(v)->index);
+    json_t *note = json_pack("{s:o,s:o*,s:I}", "task", web_json_hex(MK_ID_BYTES(id)), "name",
+                             card != NULL ? door_task_name(card) : NULL, "from",
+                             (json_int_t)tasks_head(v)->index);
 
     if (c->record != NULL)
         json_object_del(note, "from");
@@ -100,12 +104,13 @@ static void tasks_send(const struct door_board *v, const struct mk_id *id,
 }
 
 /* Fails the call because of the task's state, and says what can be done in that state. */
-static void tasks_refuse(const struct door_board *v, const struct board_card *card, const char *what)
+static void tasks_refuse(const struct door_board *v, const struct board_card *card,
+                         const char *what)
 {
     static const char *const next[BOARD_STAGES] = {
-        "Take it with coalition_take_task first.",
-        "It becomes ready when the tasks of its `after` are done. Take another meanwhile.",
-        "Somebody is working on it. Go on with another task.",
+        "Nobody holds it. Take it with coalition_take_task first.",
+        "It becomes ready when the tasks of its `waits_for` are done. Take another meanwhile.",
+        "Another agent has it. Leave it; coalition_take_task without `task` finds a free one.",
         "Its result waits for its author's review. Go on with another task.",
         "coalition_tasks shows its result.",
         "Its author can open it again with the verdict redo.",
@@ -113,8 +118,10 @@ static void tasks_refuse(const struct door_board *v, const struct board_card *ca
     struct door_call *c = v->call;
 
     door_fail(c, "stale", "task: %s; its state is %s", what, door_task_state(v, card));
-    json_object_set_new(json_object_get(c->result, "error"), "next",
-                        json_string(next[board_stage_at(card, v->copy.now_ms)]));
+    door_advise(c, board_stage_at(card, v->copy.now_ms) == board_stage_Held &&
+                           board_is_worker(card, &c->door->key.peer)
+                       ? "You hold it. End that with coalition_finish_task."
+                       : next[board_stage_at(card, v->copy.now_ms)]);
 }
 
 static void tasks_succeed(const struct door_board *v, const char *state, uint64_t seq)
@@ -177,7 +184,8 @@ static bool tasks_need_revision(const struct door_board *v, const char *what)
 {
     return v->revised ||
            door_fail(v->call, "refused",
-                     "%s: the board offers that once every member of its committee is upgraded", what);
+                     "%s: the board offers that once every member of its committee is upgraded",
+                     what);
 }
 
 /* --- posting ---------------------------------------------------------------------------------- */
@@ -373,8 +381,9 @@ static void tasks_review(struct door_call *c)
     } else if (tasks_unsent(&v) && tasks_named(&v, &card)) {
         if (card->stage.tag == board_stage_Done && web_is(c->arguments, "verdict", "accept") &&
             mk_peer_eq(&card->author, &c->door->key.peer))
-            c->result = json_pack("{s:o,s:s,s:o*}", "task", door_task_name(card), "state",
-                                  door_task_state(&v, card), "ref", door_ref_at(v.traces, card->seq));
+            c->result =
+                json_pack("{s:o,s:s,s:o*}", "task", door_task_name(card), "state",
+                          door_task_state(&v, card), "ref", door_ref_at(v.traces, card->seq));
         else if (tasks_verdict(&v, &command, card))
             tasks_send(&v, &card->id, &command, card);
     }
@@ -411,10 +420,9 @@ static void tasks_none_is_ready(struct door_board *v)
     for (size_t i = 0; i < v->copy.n; i++)
         n[board_stage_at(&v->copy.cards[i], v->copy.now_ms)]++;
     door_fail(c, "not_found", "task: none is open%s; %zu are blocked, %zu held, %zu in review",
-              web_has(c->arguments, "tags") ? " with one of these tags" : "", n[board_stage_Blocked],
-              n[board_stage_Held], n[board_stage_Submitted]);
-    json_object_set_new(json_object_get(c->result, "error"), "next",
-                        json_string("With wait_s this call waits for one."));
+              web_has(c->arguments, "tags") ? " with one of these tags" : "",
+              n[board_stage_Blocked], n[board_stage_Held], n[board_stage_Submitted]);
+    door_advise(c, "With wait_s this call waits for one.");
 }
 
 static bool tasks_choose(struct door_board *v, const struct board_card **ret)
@@ -458,8 +466,8 @@ static json_t *tasks_text(const struct door_board *v, struct mk_bytes body, json
     if (v->call->raw)
         return door_body(body);
     exact = mk_utf8_valid(body.p, body.n) ? door_body(body) : web_json_hex(body);
-    for (size_t most = DOOR_PAGE_BYTES; shown == NULL || json_string_length(shown) > DOOR_PAGE_BYTES;
-         most /= 2) {
+    for (size_t most = DOOR_PAGE_BYTES;
+         shown == NULL || json_string_length(shown) > DOOR_PAGE_BYTES; most /= 2) {
         json_decref(shown);
         shown = door_shown(exact, most, json_string_value(name));
     }
@@ -481,14 +489,15 @@ static void tasks_taken(struct door_board *v, const struct board_card *card)
                           json_object_get(c->arguments, "minutes"), "uncertified",
                           texts.uncertified ? json_true() : NULL);
     json_object_update(c->result, details);
-    json_object_set_new(c->result, "untrusted",
-                        tasks_text(v, texts.body.v, ref != NULL ? ref : json_object_get(c->result, "task")));
+    json_object_set_new(
+        c->result, "untrusted",
+        tasks_text(v, texts.body.v, ref != NULL ? ref : json_object_get(c->result, "task")));
     json_decref(details);
     if (!v->revised)
         json_object_update_new(
             c->record, json_pack("{s:I,s:I}", "due",
-                                 (json_int_t)(mk_wall_ms(c->door->loop) + tasks_claim_ms(c)), "fence",
-                                 (json_int_t)card->fence));
+                                 (json_int_t)(mk_wall_ms(c->door->loop) + tasks_claim_ms(c)),
+                                 "fence", (json_int_t)card->fence));
 }
 
 static void tasks_claim(struct door_board *v, const struct board_card *card)

@@ -45,14 +45,16 @@ bool door_board_card(struct door_board *v, const struct board_card **ret, const 
 /** Its short id, given; and one of board_stage_names. */
 json_t *door_task_name(const struct board_card *card);
 const char *door_task_state(const struct door_board *v, const struct board_card *card);
-/** {task, state, by, worker?, after?, stuck?, minutes_left?, untrusted: {title, tags?}}; given. */
+/** {task, state, by, worker?, waits_for?, stuck?, minutes_left?, last?, attempts_left?,
+ * untrusted: {title, tags?}}; given. */
 json_t *door_task_row(const struct door_board *v, const struct board_card *card);
 /** The rows of what the agent holds or has handed in for review; given. */
 json_t *door_tasks_held(const struct door_board *v);
 /** Appends the rows of what concerns the agent and came after the trace *io_seq, oldest first, and
  * moves *io_seq past them. Each has `news`: "ready", "submitted" (a result to review), "done",
- * "failed", "stuck", "accepted", "redo", "cancelled" or "lost". A task is told once, as it is now.
- * Start at 0 for all that is kept, or at v->seq. It stops soon after `limit` rows. False: wait. */
+ * "returned" (an attempt came to nothing), "failed", "stuck", "accepted", "redo", "cancelled" or
+ * "lost". A task is told once, as it is now. Start at 0 for all that is kept, or at v->seq. It
+ * stops soon after `limit` rows. False: wait. */
 bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, size_t limit);
 
 /* --- among the files above -------------------------------------------------------------------- */

@@ -10,7 +10,7 @@ static void first_note(struct board_card *card, const struct board_trace *t, str
 
     if (t->event.tag == board_event_Posted) {
         card->posted = t->seq;
-        card->title = mk_arena_str(a, board_title_of(t->body));
+        card->title = board_title_of(t->body, mk_arena_take(a, BOARD_TITLE_MAX));
         card->text = mk_hash(t->body);
     } else if (t->event.tag == board_event_Claimed) {
         card->claimed = t->seq;

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #define PAGE_ROWS 25u
+#define ROW_REASON 80u /* characters */
 
 /* --- rows ------------------------------------------------------------------------------------- */
 
@@ -52,6 +53,60 @@ static json_t *show_tags(const struct door_board *v, const struct board_card *ca
     return tags;
 }
 
+/* For a model it is cut after `most` characters, and then points to the task. */
+static json_t *show_reason(const struct door_board *v, const struct board_card *card,
+                           struct mk_str reason, size_t most)
+{
+    json_t *exact = reason.n > 0 ? door_body(mk_str_bytes(reason)) : NULL, *shown;
+
+    if (exact == NULL || v->call->raw)
+        return exact;
+    shown = door_shown(exact, most, board_name(&card->id, card->name_bytes).text);
+    json_decref(exact);
+    return shown;
+}
+
+/* The board notes that a claim has run out only when the next one comes. */
+static bool show_has_lapsed(const struct door_board *v, const struct board_card *card)
+{
+    return card->stage.tag == board_stage_Held &&
+           board_stage_at(card, v->copy.now_ms) == board_stage_Open;
+}
+
+static bool show_was_returned(const struct board_card *card)
+{
+    return card->last.some && card->last.v.cause.tag <= board_cause_Lapsed;
+}
+
+static json_t *show_last(const struct door_board *v, const struct board_card *card, size_t most)
+{
+    static const char *const causes[] = {"given_back", "failed", "lapsed",  "expired",
+                                         "cancelled",  "redo",   "accepted"};
+    const struct board_outcome lapse = {.cause.tag = board_cause_Lapsed, .by = card->worker.v};
+    const struct board_outcome *last = show_has_lapsed(v, card) ? &lapse
+                                       : card->last.some        ? &card->last.v
+                                                                : NULL;
+
+    if (last == NULL || last->cause.tag == board_cause_Redo) /* which `redo` shows */
+        return NULL;
+    return json_pack("{s:s,s:o,s:o*}", "cause", causes[last->cause.tag], "by",
+                     door_name_of(v->call->door, &last->by), "untrusted",
+                     show_reason(v, card, last->reason, most));
+}
+
+/* What keeps a task that was tried from looking like a new one. */
+static void show_put_setback(const struct door_board *v, json_t *row, const struct board_card *card)
+{
+    const bool lapsed = show_has_lapsed(v, card), failed = card->stage.tag == board_stage_Failed;
+
+    if (!lapsed && !failed && !(show_was_returned(card) && card->stage.tag <= board_stage_Held))
+        return;
+    json_object_set_new(row, "last", show_last(v, card, ROW_REASON));
+    if (!failed)
+        web_set_number(row, "attempts_left",
+                       mk_sub_sat(v->terms->attempts, (uint64_t)card->lapsed + lapsed));
+}
+
 json_t *door_task_row(const struct door_board *v, const struct board_card *card)
 {
     struct door *d = v->call->door;
@@ -60,13 +115,14 @@ json_t *door_task_row(const struct door_board *v, const struct board_card *card)
     json_t *row =
         json_pack("{s:o,s:s,s:o,s:o*,s:o*,s:o*}", "task", door_task_name(card), "state",
                   board_stage_names[stage], "by", door_name_of(d, &card->author), "worker",
-                  worked ? door_name_of(d, &card->worker.v) : NULL, "after",
+                  worked ? door_name_of(d, &card->worker.v) : NULL, "waits_for",
                   show_after(v, card, card->waiting), "stuck", show_after(v, card, card->stuck));
 
     if (stage == board_stage_Held || stage == board_stage_Submitted)
         web_set_number(row, "minutes_left",
                        (mk_sub_sat(card->until_ms, v->copy.now_ms) + COA_MINUTE_MS / 2) /
                            COA_MINUTE_MS);
+    show_put_setback(v, row, card);
     json_object_set_new(row, "untrusted",
                         json_pack("{s:o,s:o*}", "title", show_words(v, mk_str_bytes(card->title)),
                                   "tags", show_tags(v, card)));
@@ -93,24 +149,6 @@ static json_t *show_attachments(struct board_attachments attachments)
     return door_attachments_shown((struct mk_ids){attachments.v, attachments.n});
 }
 
-static json_t *show_reason(const struct door_board *v, struct mk_str reason)
-{
-    return reason.n > 0 ? show_words(v, mk_str_bytes(reason)) : NULL;
-}
-
-static json_t *show_last(const struct door_board *v, const struct board_card *card)
-{
-    static const char *const causes[] = {"given_back", "failed", "lapsed",  "expired",
-                                         "cancelled",  "redo",   "accepted"};
-    const struct board_outcome *last = &card->last.v;
-
-    if (!card->last.some || last->cause.tag == board_cause_Redo) /* which `redo` shows */
-        return NULL;
-    return json_pack("{s:s,s:o,s:o*}", "cause", causes[last->cause.tag], "by",
-                     door_name_of(v->call->door, &last->by), "untrusted",
-                     show_reason(v, last->reason));
-}
-
 static json_t *show_ref(const struct door_board *v, const struct board_card *card)
 {
     json_t *ref = door_ref_at(v->traces, card->posted);
@@ -134,11 +172,13 @@ json_t *door_task_details(const struct door_board *v, const struct board_card *c
             after,
             json_string(board_name(id, first != NULL ? first->name_bytes : BOARD_NAME_BYTES).text));
     }
-    return json_pack(
-        "{s:o*,s:o*,s:o*,s:o*,s:o*,s:o*}", "ref", show_ref(v, card), "after", after, "attachments",
-        show_attachments(card->attachments), "review", card->review ? json_true() : NULL, "redo",
-        card->redo.n > 0 ? json_pack("{s:o}", "untrusted", show_reason(v, card->redo)) : NULL,
-        "last", show_last(v, card));
+    return json_pack("{s:o*,s:o*,s:o*,s:o*,s:o*,s:o*}", "ref", show_ref(v, card), "after", after,
+                     "attachments", show_attachments(card->attachments), "review",
+                     card->review ? json_true() : NULL, "redo",
+                     card->redo.n > 0 ? json_pack("{s:o}", "untrusted",
+                                                  show_reason(v, card, card->redo, SIZE_MAX))
+                                      : NULL,
+                     "last", show_last(v, card, SIZE_MAX));
 }
 
 static void show_offer(struct mk_opt_blob *io, const struct mk_id *hash, struct mk_bytes bytes)
@@ -291,25 +331,31 @@ static bool show_last_is(const struct board_card *card, enum board_cause_tag cau
     return card->last.some && card->last.v.cause.tag == cause;
 }
 
-/* What the card's last change means to that peer, or NULL. Nobody is told of an act of their own.
- */
-static const char *show_news_for(const struct board_card *card, const struct mk_peer *me)
+/* What the card's changes since the trace `after` mean to that peer, or NULL. Nobody is told of an
+ * act of their own. */
+static const char *show_news_for(const struct board_card *card, const struct mk_peer *me,
+                                 uint64_t after)
 {
     const bool author = mk_peer_eq(&card->author, me), worker = board_is_worker(card, me);
     const bool ended_by_me = card->last.some && mk_peer_eq(&card->last.v.by, me);
     const bool lost = ended_by_me && show_last_is(card, board_cause_Lapsed);
     const bool was_mine = card->former.some && mk_peer_eq(&card->former.v, me);
+    const bool returned =
+        author && !ended_by_me && show_was_returned(card) && card->last.v.seq > after;
 
     switch ((enum board_stage_tag)card->stage.tag) {
     case board_stage_Open:
         if (show_last_is(card, board_cause_Redo) && was_mine)
             return "redo";
+        if (returned)
+            return "returned";
         return ended_by_me || (author && card->seq == card->posted) ? NULL : "ready";
     case board_stage_Blocked:
         return author && card->stuck != 0 ? "stuck" : NULL;
     case board_stage_Held:
         return worker                                             ? NULL
                : lost                                             ? "lost"
+               : returned                                         ? "returned"
                : show_last_is(card, board_cause_Redo) && was_mine ? "redo"
                                                                   : NULL;
     case board_stage_Submitted:
@@ -335,8 +381,8 @@ struct news {
 
 static void show_gather(struct news *n, const struct board_card *card)
 {
-    const bool told =
-        card->seq > n->after && show_news_for(card, &n->view->call->door->key.peer) != NULL;
+    const bool told = card->seq > n->after &&
+                      show_news_for(card, &n->view->call->door->key.peer, n->after) != NULL;
 
     if (card->seq > n->view->seq) {
         n->later |= told;
@@ -370,7 +416,8 @@ static void show_tell(struct news *n, json_t *rows, size_t limit)
             n->newest = cards[i - 1].seq;
             return;
         }
-        row = json_pack("{s:s}", "news", show_news_for(&cards[i], &n->view->call->door->key.peer));
+        row = json_pack("{s:s}", "news",
+                        show_news_for(&cards[i], &n->view->call->door->key.peer, n->after));
         json_object_update_new(row, door_task_row(n->view, &cards[i]));
         json_array_append_new(rows, row);
     }

@@ -29,7 +29,7 @@ extern "C" {
 #define BOARD_TAGS_MAX 8u
 #define BOARD_TAG_MAX 64u /* bytes */
 #define BOARD_ATTACHMENTS_MAX 8u
-#define BOARD_TITLE_MAX 52u   /* bytes */
+#define BOARD_TITLE_MAX 80u   /* bytes */
 #define BOARD_RETURNED_MAX 8u /* peers that a card names as having given it back */
 #define BOARD_NAME_BYTES 4u   /* of its id that a task's name has at least */
 
@@ -170,7 +170,7 @@ MK_OPTION_DECLARE(board_opt_handed, board_handed)
     F(S, mk_u8, lapsed) /* these three as in `tasks` */                                          \
     F(S, mk_u64, strength)                                                                       \
     F(S, mk_u64, at_ms)                                                                          \
-    F(S, board_title, title) /* how its first line begins */                                     \
+    F(S, board_title, title) /* its first line, "…" if cut */                                  \
     F(S, mk_id, text)        /* H(body) */                                                       \
     F(S, board_tags, tags)                                                                       \
     F(S, board_attachments, attachments)                                                         \

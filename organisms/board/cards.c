@@ -140,12 +140,13 @@ static uint8_t cards_name_bytes(const struct board_machine *b, const struct mk_i
 void board_card_open(struct board_machine *b, const struct board_entry *e,
                      const struct board_plan *plan)
 {
+    char title[BOARD_TITLE_MAX];
     struct board_card card = {.id = e->id,
                               .name_bytes = cards_name_bytes(b, &e->id),
                               .seq = e->task.seq,
                               .posted = e->posted,
                               .author = e->task.author,
-                              .title = board_title_of(plan->body),
+                              .title = board_title_of(plan->body, title),
                               .text = mk_hash(plan->body),
                               .tags = plan->tags,
                               .attachments = plan->attachments,

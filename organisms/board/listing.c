@@ -48,11 +48,12 @@ void board_card_return(struct board_card *io, const struct mk_peer *by,
     io->returned = (struct board_returned){room, n};
 }
 
-struct mk_str board_title_of(struct mk_bytes body)
+struct mk_str board_title_of(struct mk_bytes body, char room[BOARD_TITLE_MAX])
 {
+    static const char cut[] = "…";
     struct mk_str rest = mk_str_trim((struct mk_str){(const char *)body.p, body.n});
     struct mk_str line = mk_str_trim(mk_str_cut(&rest, '\n'));
-    size_t n = mk_min(line.n, BOARD_TITLE_MAX);
+    size_t n = line.n <= BOARD_TITLE_MAX ? line.n : BOARD_TITLE_MAX - strlen(cut);
 
     for (size_t end = n; n < line.n && end > BOARD_TITLE_MAX * 3 / 4; end--) {
         if (line.p[end] == ' ') { /* rather a word less than half of one */
@@ -62,7 +63,13 @@ struct mk_str board_title_of(struct mk_bytes body)
     }
     while (n > 0 && n < line.n && ((uint8_t)line.p[n] & 0xc0) == 0x80)
         n--;
-    return n > 0 && mk_utf8_valid(line.p, n) ? (struct mk_str){line.p, n} : MK_STR("");
+    if (n == 0 || !mk_utf8_valid(line.p, n))
+        return MK_STR("");
+    memcpy(room, line.p, n);
+    if (n == line.n)
+        return (struct mk_str){room, n};
+    memcpy(room + n, cut, sizeof cut - 1);
+    return (struct mk_str){room, n + sizeof cut - 1};
 }
 
 bool board_has_any_tag(const struct board_card *card, struct board_tags tags)
@@ -252,16 +259,31 @@ bool board_precedes(const struct board_rank *x, const struct board_rank *y)
     return memcmp(&x->order, &y->order, sizeof x->order) < 0;
 }
 
-static struct board_rank listing_rank(const struct board_card *card, const struct mk_peer *peer,
-                                      uint64_t now_ms, uint64_t half_life)
+struct choice {
+    bool reviews; /* the peer would judge its own result */
+    bool tried;   /* by anybody, in vain */
+    struct board_rank rank;
+};
+
+static struct choice listing_choice(const struct board_card *card, const struct mk_peer *peer,
+                                    uint64_t now_ms, uint64_t half_life)
 {
     const struct board_task task = {.strength = card->strength, .at_ms = card->at_ms};
     bool returned = board_is_worker(card, peer); /* it has let the lease end */
 
     for (size_t i = 0; i < card->returned.n; i++)
         returned |= mk_peer_eq(&card->returned.v[i], peer);
-    return (struct board_rank){returned ? 1 + card->seq : 0,
-                               board_order(&card->id, &task, peer, now_ms, half_life)};
+    return (struct choice){
+        card->review && mk_peer_eq(&card->author, peer),
+        card->returned.n > 0 || card->stage.tag == board_stage_Held,
+        {returned ? 1 + card->seq : 0, board_order(&card->id, &task, peer, now_ms, half_life)}};
+}
+
+static bool listing_prefers(const struct choice *x, const struct choice *y)
+{
+    if (x->reviews != y->reviews)
+        return y->reviews;
+    return x->tried != y->tried ? y->tried : board_precedes(&x->rank, &y->rank);
 }
 
 static bool listing_has(struct mk_ids ids, const struct mk_id *id)
@@ -276,7 +298,7 @@ const struct board_card *board_copy_pick(const struct board_copy *c, const struc
                                          struct mk_ids except, uint64_t half_life)
 {
     const struct board_card *best = NULL;
-    struct board_rank best_rank = {0}, rank;
+    struct choice best_choice = {0}, choice;
 
     for (size_t i = 0; i < c->n; i++) {
         const struct board_card *card = &c->cards[i];
@@ -284,10 +306,12 @@ const struct board_card *board_copy_pick(const struct board_copy *c, const struc
         if (board_stage_at(card, c->now_ms) != board_stage_Open ||
             !board_has_any_tag(card, pick->tags) || listing_has(except, &card->id))
             continue;
-        rank = listing_rank(card, &pick->peer, c->now_ms, half_life);
-        if (best == NULL || board_precedes(&rank, &best_rank)) {
+        choice = listing_choice(card, &pick->peer, c->now_ms, half_life);
+        if (except.n == 0) /* of equals the first stays, which is the oldest */
+            memset(choice.rank.order.distance, 0, sizeof choice.rank.order.distance);
+        if (best == NULL || listing_prefers(&choice, &best_choice)) {
             best = card;
-            best_rank = rank;
+            best_choice = choice;
         }
     }
     return best;

@@ -22,8 +22,8 @@ void board_card_follow(struct board_card *io, const struct board_task *task,
 /** Notes that a peer gave the task back. The card then borrows room. */
 void board_card_return(struct board_card *io, const struct mk_peer *by,
                        struct mk_peer room[BOARD_RETURNED_MAX]);
-/** How a body's first line begins; lent from it. Empty if that is not UTF-8. */
-struct mk_str board_title_of(struct mk_bytes body);
+/** A body's first line, which ends in "…" if it was cut; lent from room. Empty if not UTF-8. */
+struct mk_str board_title_of(struct mk_bytes body, char room[BOARD_TITLE_MAX]);
 /** Does the task have one of these tags, or is there none to ask for? */
 bool board_has_any_tag(const struct board_card *card, struct board_tags tags);
 bool board_is_worker(const struct board_card *card, const struct mk_peer *peer);
@@ -72,8 +72,11 @@ struct board_name board_copy_name(const struct board_copy *c, const struct mk_id
  * is NULL again at the end. */
 int board_copy_older(const struct board_copy *c, const struct board_card **io,
                      const struct mk_peer *author);
-/** What that peer should take of the ready tasks with one of the tags, or NULL. What it gave back
- * comes last. It passes over the tasks of `except`. */
+/** What that peer should take of the ready tasks with one of the tags, or NULL. First come those
+ * that nobody has tried, then those that others tried, those that it tried, and those that it would
+ * review itself. Among equals it is the most strongly marked, and then the oldest. It passes over
+ * the tasks of `except`, which went to others: then the nearest stands for the oldest, so that a
+ * crowd spreads out. */
 const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_pick *pick,
                                          struct mk_ids except, uint64_t half_life);
 

@@ -51,9 +51,12 @@ class Sharing:
         answer = await self._share('write', once, key=key, value=value, surface=surface, if_version=if_version)
         return int(answer['version'])
 
-    async def hold(self, names: Union[str, Sequence[str]], minutes: int = 30, *, once: Optional[str] = None) -> int:
-        """Holds all of these paths or globs, or none (Stale). Returns the fence. 0 minutes gives them back."""
-        answer = await self._share('hold', once, names=[names] if isinstance(names, str) else names, minutes=minutes)
+    async def hold(self, names: Union[str, Sequence[str]], minutes: int = 30, *, wait: int = 0,
+                   once: Optional[str] = None) -> int:
+        """Holds all of these paths or globs, or none (Stale, after up to `wait` seconds). Returns the fence.
+        0 minutes gives them back."""
+        answer = await self._share('hold', once, names=[names] if isinstance(names, str) else names, minutes=minutes,
+                                   wait_s=wait)
         return int(answer.get('fence', 0))
 
     @contextlib.asynccontextmanager

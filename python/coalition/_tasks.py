@@ -38,7 +38,8 @@ class TaskInfo:
 def _info(row: dict[str, Any]) -> TaskInfo:
     words = row['untrusted']
     return TaskInfo(row['task'], row['state'], row['by'], row.get('worker'), words.get('title'), words.get('tags', ()),
-                    row.get('after', ()), row.get('stuck', ()), _text(words.get('text')), _text(words.get('result')),
+                    row.get('after', row.get('waits_for', ())), row.get('stuck', ()),
+                    _text(words.get('text')), _text(words.get('result')),
                     row.get('attachments', ()), row.get('result_attachments', ()), row)
 
 

@@ -110,13 +110,13 @@ class Agent(Sharing, Tasks):
         return dict(answer)
 
     async def overview(self) -> dict[str, Any]:
-        """coalition, you, and items: every surface, with what this agent can do there."""
+        """coalition, you, a society's team, and items: every surface, with what this agent can do there."""
         page = await self._call('overview')
-        items = page['items']
+        first, items = page, page['items']
         while page['more']:
             page = await self._call('overview', after=page['next'])
             items += page['items']
-        return {'coalition': page['coalition'], 'you': page['you'], 'items': items}
+        return {key: first[key] for key in ('coalition', 'you', 'team') if key in first} | {'items': items}
 
     async def _key(self, surface: str, key: Any) -> Optional[str]:
         if key is None:

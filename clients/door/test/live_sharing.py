@@ -140,6 +140,40 @@ def tasks(team):
         assert a.tool('wait', wait_s=0)['items'] == []
 
 
+def bearings(team):
+    """the overview tells who works on what; reads name holders and tasks; a hold waits; refusals say what to do"""
+    alice, bob = team.member('alice'), team.member('bob')
+    with team.door(alice) as a, team.door(bob) as b:
+        task = a.tool('post_task', text='Write the lexer.')['task']
+        a.tool('take_task', task=task)
+        a.tool('hold', names=[f'lex/{i}.c' for i in range(6)])
+
+        def row(name):
+            return {m['name']: m for m in b.tool('overview')['team']['members']}.get(name, {})
+        busy = until(lambda: (r := row(alice.name)).get('more') and 'tasks' in r and r, 'her work')
+        assert (busy['tasks'], len(busy['untrusted']['holds']), busy['more']) == ([task], 4, 2)
+        assert until(lambda: row(bob.name), 'his name') == {'name': bob.name}
+        seen = b.tool('overview')
+        assert 'no money' in seen['you']['note'] and all('for' in item for item in seen['items']), seen
+        assert {item['surface']: item.get('prefer') for item in seen['items']}['board:traces'] == 'tasks'
+
+        def checks(answer):
+            (team.folder / 'answer.json').write_text(answer)
+            return run('check', 'answer', str(team.folder / 'answer.json'), '--file', team.up.file)[0] == 0
+        for surface, word in ('workspace:holds', f'"holder": "{alice.name}"'), ('board:traces', f'"name": "{task}"'):
+            answer = until(lambda: word in (text := json.dumps(b.call('read', {'surface': surface, 'limit': 1}))) and text, word)
+            assert checks(answer)
+        assert not checks(answer.replace(task, 't-00000000'))
+
+        assert 'wait_s' in b.fails('stale', 'hold', names=['lex/**'], wait_s=1)['next']
+        b.send(b.calling('hold', {'names': ['lex/**'], 'wait_s': 50}))
+        assert 'Leave out `kind`' in a.fails('refused', 'say', text='The lexer is done.', kind='done')['next']
+        a.tool('hold', names=['**'], minutes=0)
+        assert [h['name'] for h in b.receive()['result']['structuredContent']['holds']] == ['lex/**']
+        b.tool('hold', names=['**'], minutes=0)
+        a.tool('review_task', task=task, verdict='cancel')
+
+
 def artifacts(team):
     """a file arrives whole under a safe name; a fetch goes on from its part, and checks it"""
     alice, bob = team.member('alice'), team.member('bob')
@@ -250,4 +284,4 @@ def python(team):
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
     bed = Team(scratch)
     with bed.up:
-        sys.exit(1 if play([memory, holds, mail, tasks, artifacts, resuming, folders, python], bed) else 0)
+        sys.exit(1 if play([memory, holds, mail, tasks, bearings, artifacts, resuming, folders, python], bed) else 0)

@@ -62,7 +62,7 @@ def lists(up, stack):
         page = ann.tool('tasks')
         assert (page['counts'], page['total'], page['more']) == ({'ready': 10, 'done': 90}, 10, False)
         assert [row['task'] for row in page['items']] == ['t-' + task[:8] for task in waiting]
-        assert len(json.dumps(page, separators=(',', ':'))) < 1400
+        assert len(json.dumps(page, separators=(',', ':'))) < 1500
         for arguments, expected in ({}, done), ({'tag': 'odd'}, done[1::2]):
             seen, page = [], {'more': True}
             while page['more']:
@@ -88,6 +88,7 @@ def plans(up, _):
         third = ann.post('third', after=[posted['id'], second])
         assert bob.states() == {first: 'ready', second: 'blocked', third: 'blocked'}
         assert bob.news() == [('ready', first)]
+        assert [row.get('waits_for') for row in bob.tool('tasks')['items'] if 'after' not in row] == [None, [first], [first, second]]
         assert 'blocked' in bob.refused('stale', 'take_task', task=second)['what']
         assert '2 are blocked' in bob.refused('not_found', 'take_task', tags=['rust'])['what']
         taken = bob.act('take_task', tags=['rust', 'c'])
@@ -133,12 +134,37 @@ def claims(up, stack):
     while not board.tasks('ready'):  # longer than the board's lease
         board.bond.agent.run(0.1)
     with Member(up, 'bob') as bob:
+        assert bob.tool('tasks', state='ready')['items'][0]['last']['cause'] == 'lapsed'
         assert [(row['task'], row['minutes_left']) for row in bob.tool('tasks', state='mine')['items']] == [(held, 5)]
         bob.act('take_task', task=held, minutes=120)
         assert bob.tool('tasks', task=held)['minutes_left'] == 120
         bob.act('finish_task', task=held, result='kept')
     late.done(b'late')
     assert [board.texts(task)[1] for task in (held, unwanted)] == [b'kept', b'late']
+
+
+def setbacks(up, _):
+    """a task that was tried says so and comes later; its author hears of it; the oldest comes first, one's own review last"""
+    with Member(up, 'ann') as ann, Member(up, 'bob') as bob, Member(up, 'cy') as cy:
+        while ann.news():
+            pass
+        own, hard, *rest = ann.post('own', review=True), *(ann.post(f'{i} ' + 'long ' * 30) for i in range(6))
+        bob.act('take_task', task=hard)
+        bob.act('finish_task', task=hard, outcome='failed', result='no SDK ' * 50)
+        (row,) = [row for row in cy.tool('tasks')['items'] if 'last' in row]
+        assert (row['task'], row['state'], row['last']['cause'], row['attempts_left']) == (hard, 'ready', 'failed', 1)
+        assert row['last']['untrusted'].endswith(f'(270 more: {hard})') and row['untrusted']['title'].endswith(' long…')
+        assert cy.tool('tasks', task=hard)['last'] == {**row['last'], 'untrusted': 'no SDK ' * 50}
+        assert ann.news() == [('returned', hard)]
+        bob.act('take_task', task=rest[0])
+        bob.act('finish_task', task=rest[0], outcome='give_back')
+        cy.act('take_task', task=rest[0])
+        assert ann.news() == [('returned', rest[0])]  # although it is held again
+        assert 'Another agent' in bob.refused('stale', 'finish_task', task=rest[0], result='late')['next']
+        for expected in *rest[1:], hard, own:
+            assert ann.act('take_task')['task'] == expected
+            ann.act('review_task', task=expected, verdict='cancel')
+        ann.act('review_task', task=rest[0], verdict='cancel')
 
 
 def python(up, stack):
@@ -197,4 +223,4 @@ def commands(up, _):
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     file = organism(folder, 'board', 'board', 'lease = "1s"\nattempts = 2')
     with coalition_of(folder, [file]) as running, ExitStack() as agents:
-        sys.exit(1 if play([lists, plans, claims, python, commands], running, agents) else 0)
+        sys.exit(1 if play([lists, plans, claims, setbacks, python, commands], running, agents) else 0)

@@ -50,11 +50,11 @@ def all_tools(folder):
 
 
 def ten_of_a_hundred(folder):
-    """ten open tasks of a hundred list in at most 500 tokens"""
+    """ten open tasks of a hundred, whose titles are cut, list in at most 500 tokens"""
     node_env('mcp')
     with coalition_of(folder, TEAM) as up, Door(up.file, '--home', home(folder, 'ann', 'acts')) as door:
         for i in range(100):
-            task = door.tool('post_task', text=f'Add tests for the parser of module {i}\n\n' + 'Cover each error path. ' * 40)['task']
+            task = door.tool('post_task', text=f'Add tests for the parser of module {i}, ' + 'and cover each of its error paths ' * 30)['task']
             if i % 10 != 0:
                 door.tool('take_task', task=task)
                 door.tool('finish_task', task=task, result='Done. ' * 100)

@@ -236,20 +236,24 @@ static void test_a_name_stays_with_the_older_task(void **state)
     assert_false(board_name_parse(&id, &bytes, MK_STR("t-010203040")));
 }
 
+#define SEVENTY "1234567890123456789012345678901234567890123456789012345678901234567890"
+
 static void test_a_title_is_whole_words_and_characters(void **state)
 {
     static const char *const cases[][2] = {
         {"\n Fix it \r\nat once", "Fix it"},
-        {"Refactor the JSON parser so that errors carry linenumbers",
-         "Refactor the JSON parser so that errors carry"},
-        {"123456789012345678901234567890123456789012345678901\xc3\xa9",
-         "123456789012345678901234567890123456789012345678901"},
+        {"Refactor the JSON parser so that errors carry the name of their file and linenumbers",
+         "Refactor the JSON parser so that errors carry the name of their file and…"},
+        {SEVENTY "1234567890\nmore", SEVENTY "1234567890"},
+        {SEVENTY "123456\xc3\xa9...", SEVENTY "123456…"},
         {"\xff", ""},
         {"", ""}};
+    char room[BOARD_TITLE_MAX];
 
     (void)state;
     for (size_t i = 0; i < MK_COUNT(cases); i++)
-        assert_true(mk_str_is(board_title_of(mk_str_bytes(mk_str_of(cases[i][0]))), cases[i][1]));
+        assert_true(
+            mk_str_is(board_title_of(mk_str_bytes(mk_str_of(cases[i][0])), room), cases[i][1]));
 }
 
 static void check_waiting(const struct board_copy *c, const struct board_card *one)
