@@ -95,7 +95,7 @@ static void tasks_send(const struct door_board *v, const struct mk_id *id,
                              card != NULL ? door_task_name(card) : NULL, "from",
                              (json_int_t)tasks_head(v)->index);
 
-    if (c->record != NULL)
+    if (c->resumed)
         json_object_del(note, "from");
     if (!door_act_begin(c, note, card != NULL ? tasks_posting(v, card) : NULL))
         return;
@@ -401,15 +401,34 @@ static uint64_t tasks_claim_ms(const struct door_call *c)
     return COA_MINUTE_MS * web_get_number(c->arguments, "minutes");
 }
 
-/* The tasks that this call has lost to other agents. */
-static struct mk_ids tasks_lost(struct door_call *c)
+/* May a claim of this call be on its way, or be committed? Not after it was lost. */
+static bool tasks_is_claiming(const struct door_call *c)
+{
+    return c->tool == &door_take_task && c->record != NULL && !c->is_duty &&
+           (c->sending || c->sent || c->queried || c->resumed);
+}
+
+/* The tasks that this call has lost to other agents, and those that the agent's other calls are
+ * claiming. The board would grant such a claim twice, since to it the second asks for more time. */
+static struct mk_ids tasks_to_skip(struct door_call *c)
 {
     json_t *lost = json_object_get(c->scratch, "lost");
-    struct mk_id *ids = mk_arena_take(&c->arena, (json_array_size(lost) + 1) * sizeof *ids);
+    struct mk_buf ids = {0};
+    struct mk_id id;
+    size_t n;
 
-    for (size_t i = 0; i < json_array_size(lost); i++)
-        mk_id_unhex(&ids[i], web_str(json_array_get(lost, i)));
-    return (struct mk_ids){ids, json_array_size(lost)};
+    for (size_t i = 0; i < json_array_size(lost); i++) {
+        mk_id_unhex(&id, web_str(json_array_get(lost, i)));
+        mk_buf_put(&ids, &id, sizeof id);
+    }
+    mk_list_each_of (const struct door_call, other, &c->door->calls, node) {
+        if (other != c && tasks_is_claiming(other)) {
+            id = web_get_id(other->record, "task");
+            mk_buf_put(&ids, &id, sizeof id);
+        }
+    }
+    n = ids.n / sizeof id;
+    return (struct mk_ids){(const void *)mk_arena_keep(&c->arena, &ids).p, n};
 }
 
 static void tasks_none_is_ready(struct door_board *v)
@@ -432,7 +451,7 @@ static bool tasks_choose(struct door_board *v, const struct board_card **ret)
 
     if (!tasks_tags(c, &pick.tags))
         return false;
-    *ret = board_copy_pick(&v->copy, &pick, tasks_lost(c), v->terms->half_life);
+    *ret = board_copy_pick(&v->copy, &pick, tasks_to_skip(c), v->terms->half_life);
     if (*ret != NULL)
         return true;
     if (!door_before(c, tasks_wait_ms(c)))
@@ -539,7 +558,7 @@ static void tasks_take(struct door_call *c)
     struct door_board v;
 
     c->limit_ms = tasks_wait_ms(c) + c->door->timeout_ms;
-    if (!tasks_view(&v, c) || tasks_has_claimed(&v))
+    if (!tasks_view(&v, c) || (tasks_is_claiming(c) && tasks_has_claimed(&v)))
         return;
     if (c->sent && !c->resumed && tasks_claim_lost(c)) {
         c->status = MK_ESTALE;

@@ -167,6 +167,24 @@ def setbacks(up, _):
         ann.act('review_task', task=rest[0], verdict='cancel')
 
 
+def together(up, stack):
+    """calls of one agent that take at once, from one client or several, each get another task"""
+    board = board_of(up, stack)
+    with Member(up, 'bob') as one, Member(up, 'bob') as other:
+        for posted_first in True, False:
+            def post():
+                return sorted('t-' + board.post(b'%d' % i)[:8] for i in range(4))
+
+            tasks = post() if posted_first else None
+            doors = [one, one, one, other]
+            for i, door in enumerate(doors):
+                door.send(door.calling('take_task', {'once': f'together {posted_first} {i}', 'wait_s': 50}))
+            tasks = tasks or post()
+            assert sorted(door.receive()['result']['structuredContent']['task'] for door in doors) == tasks
+            for task in tasks:
+                one.act('finish_task', task=task, result='ok')
+
+
 def python(up, stack):
     """asyncio and the Board class plan, filter and review alike"""
     board = board_of(up, stack)
@@ -223,4 +241,4 @@ def commands(up, _):
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     file = organism(folder, 'board', 'board', 'lease = "1s"\nattempts = 2')
     with coalition_of(folder, [file]) as running, ExitStack() as agents:
-        sys.exit(1 if play([lists, plans, claims, setbacks, python, commands], running, agents) else 0)
+        sys.exit(1 if play([lists, plans, claims, setbacks, together, python, commands], running, agents) else 0)
