@@ -24,7 +24,7 @@ extern "C" {
 #define BOARD_OPEN_MAX 16384u
 #define BOARD_NEXT_MAX 16u     /* tasks that one query suggests */
 #define BOARD_REASON_MAX 1024u /* bytes of why a task failed or was cancelled */
-#define BOARD_BATCH_MAX 256u   /* tasks that one CancelAll ends */
+#define BOARD_BATCH_MAX 256u   /* tasks that one CancelAll or Evict changes */
 #define BOARD_AFTER_MAX 16u    /* tasks that one waits for */
 #define BOARD_TAGS_MAX 8u
 #define BOARD_TAG_MAX 64u /* bytes */
@@ -204,8 +204,7 @@ enum {
 };
 extern const struct mk_surface_spec board_all_surfaces[BOARD_ALL_SURFACES];
 
-/* --- commands: all but CancelAll answer pc(BoardEntry) ------------------------------------------
- */
+/* --- commands: all but CancelAll and Evict answer pc(BoardEntry) ----------------------------- */
 
 #define BOARD_POST_TABLE(F, S)                                    \
     F(S, mk_u64, nonce) /* the same post again changes nothing */ \
@@ -244,6 +243,12 @@ MK_STRUCT_DECLARE(board_cancel, BOARD_CANCEL_TABLE)
     F(S, mk_peer, author)            \
     F(S, board_reason, reason)
 MK_STRUCT_DECLARE(board_cancel_all, BOARD_CANCEL_ALL_TABLE)
+/** The operator gives back up to BOARD_BATCH_MAX of the tasks that a key holds, at the cost of no
+ * attempt. Results in review stay. It answers how many: pc(u32). */
+#define BOARD_EVICT_TABLE(F, S) \
+    F(S, mk_peer, worker)       \
+    F(S, board_reason, reason)
+MK_STRUCT_DECLARE(board_evict, BOARD_EVICT_TABLE)
 /** A Post with more to it. The tasks of `after` must exist, so there is no cycle. */
 #define BOARD_PLAN_TABLE(F, S)                                                 \
     BOARD_POST_TABLE(F, S)                                                     \
@@ -277,7 +282,8 @@ MK_STRUCT_DECLARE(board_submit, BOARD_SUBMIT_TABLE)
     F(S, Submit, 11, board_submit, submit)    /* Done with attachments */                     \
     F(S, GiveBack, 12, board_fail, give_back) /* Release with a reason */                     \
     F(S, Accept, 13, board_fail, accept)      /* by the author; the fence names the result */ \
-    F(S, Redo, 14, board_fail, redo)
+    F(S, Redo, 14, board_fail, redo)                                                          \
+    F(S, Evict, 15, board_evict, evict)
 MK_ENUM_DECLARE(board_command, BOARD_COMMAND_TABLE)
 
 /** A task as the board has it. Of commands, only Claim and Take answer with the body. */

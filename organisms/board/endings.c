@@ -7,8 +7,8 @@
 
 #define STREAK_TASKS 16u /* that one peer can park without finishing any */
 
-static void endings_note(struct board_machine *b, struct mk_apply *a,
-                         const struct board_entry *e, struct board_outcome outcome)
+static void endings_note(struct board_machine *b, struct mk_apply *a, const struct board_entry *e,
+                         struct board_outcome outcome)
 {
     outcome.seq = e->task.seq;
     if (!board_is_revised(b))
@@ -98,13 +98,23 @@ bool board_lapse(struct board_machine *b, struct mk_apply *a, struct board_entry
 }
 
 /* Released clients give back what they fail at, so giving the same task back again is a failure. */
-void board_give_back(struct board_machine *b, struct mk_apply *a, struct board_entry *e, struct mk_str reason)
+void board_give_back(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                     struct mk_str reason)
 {
     bool again =
         coa_table_find(&b->returns, &(struct board_touch){e->task.state.u.held.by, e->id}) != NULL;
 
-    endings_attempt(b, a, e, (struct board_outcome){.cause.tag = board_cause_GivenBack, .reason = reason},
+    endings_attempt(b, a, e,
+                    (struct board_outcome){.cause.tag = board_cause_GivenBack, .reason = reason},
                     again && endings_blames_task(b, e));
+}
+
+void board_take_back(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                     struct mk_str reason)
+{
+    endings_attempt(b, a, e,
+                    (struct board_outcome){.cause.tag = board_cause_GivenBack, .reason = reason},
+                    /* counts= */ false);
 }
 
 void board_fail(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
@@ -116,11 +126,17 @@ void board_fail(struct board_machine *b, struct mk_apply *a, struct board_entry 
 }
 
 /* The author's wish is no fault of the task, so it costs no attempt, and the worker may go on. */
-void board_redo(struct board_machine *b, struct mk_apply *a, struct board_entry *e, struct mk_str reason)
+void board_redo(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                struct mk_str reason)
 {
     board_let_go(b, e);
-    board_trace(b, a, e, (struct board_trace){.author = e->task.author, .event.tag = board_event_Released, .body = mk_str_bytes(reason)});
-    endings_note(b, a, e, (struct board_outcome){.cause.tag = board_cause_Redo, .by = e->task.author, .reason = reason});
+    board_trace(b, a, e,
+                (struct board_trace){.author = e->task.author,
+                                     .event.tag = board_event_Released,
+                                     .body = mk_str_bytes(reason)});
+    endings_note(b, a, e,
+                 (struct board_outcome){
+                     .cause.tag = board_cause_Redo, .by = e->task.author, .reason = reason});
     board_start_expiry(b, e);
 }
 

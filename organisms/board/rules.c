@@ -130,9 +130,12 @@ static int rules_refuse_state(const struct board_machine *b, struct mk_apply *a,
     return mk_refuse(a, "open: nobody holds this task; claim it first");
 }
 
-static bool rules_is_holder(const struct board_machine *b, const struct mk_apply *a, const struct board_entry *e)
+static bool rules_is_holder(const struct board_machine *b, const struct mk_apply *a,
+                            const struct board_entry *e)
 {
-    return e->task.state.tag == board_state_Held && mk_peer_eq(&e->task.state.u.held.by, mk_apply_sender(a)) && !board_is_submitted(b, &e->id);
+    return e->task.state.tag == board_state_Held &&
+           mk_peer_eq(&e->task.state.u.held.by, mk_apply_sender(a)) &&
+           !board_is_submitted(b, &e->id);
 }
 
 static int rules_check_holder(const struct board_machine *b, struct mk_apply *a,
@@ -288,7 +291,8 @@ static struct mk_bytes rules_body_to_repeat(const struct board_machine *b,
     return board_is_revised(b) && far ? e->body : MK_BYTES(NULL, 0);
 }
 
-static int rules_claim(struct board_machine *b, struct mk_apply *a, struct board_entry *e, uint64_t ms)
+static int rules_claim(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                       uint64_t ms)
 {
     const struct board_held held = {*mk_apply_sender(a), mk_add_sat(b->progress.now_ms, ms)};
 
@@ -323,13 +327,16 @@ static int rules_renew(struct board_machine *b, struct mk_apply *a, struct board
     return 0;
 }
 
-static int rules_take(struct board_machine *b, struct mk_apply *a, struct board_entry *e, uint64_t ms)
+static int rules_take(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                      uint64_t ms)
 {
     const uint64_t longest = mk_max(b->terms.longest_claim, b->terms.lease);
 
     if (ms < COA_SECOND_MS || ms > longest)
-        return mk_refuse(a, "duration: a claim lasts 1 to %llu s; take the task again for more", (unsigned long long)(longest / COA_SECOND_MS));
-    return rules_is_holder(b, a, e) ? rules_renew(b, a, e, e->task.fence, ms) : rules_claim(b, a, e, ms);
+        return mk_refuse(a, "duration: a claim lasts 1 to %llu s; take the task again for more",
+                         (unsigned long long)(longest / COA_SECOND_MS));
+    return rules_is_holder(b, a, e) ? rules_renew(b, a, e, e->task.fence, ms)
+                                    : rules_claim(b, a, e, ms);
 }
 
 static int rules_reopen(struct board_machine *b, struct mk_apply *a, struct board_entry *e)
@@ -413,6 +420,24 @@ static int rules_cancel_all(struct board_machine *b, struct mk_apply *a,
     return 0;
 }
 
+static int rules_evict(struct board_machine *b, struct mk_apply *a, const struct board_evict *evict)
+{
+    struct coa_range own = coa_table_range(&b->holds, &evict->worker, sizeof evict->worker);
+    uint32_t n = (uint32_t)mk_min(own.end - own.first, BOARD_BATCH_MAX);
+
+    if (!mk_apply_is_operator(a, mk_apply_sender(a)))
+        return mk_refuse(a, "operator: only the board's operator evicts");
+    for (uint32_t i = 0; i < n; i++) {
+        const struct board_touch *first = coa_table_at(&b->holds, own.first);
+        struct board_entry *e = board_find(b, &first->task);
+
+        board_take_back(b, a, e, evict->reason);
+        board_publish(b, a, e);
+    }
+    mk_apply_answer(a, &mk_u32_type, &n);
+    return 0;
+}
+
 static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                           const struct board_command *c)
 {
@@ -434,7 +459,8 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_GiveBack:
         return rules_release(b, a, e, c->u.give_back.fence, c->u.give_back.reason);
     case board_command_Done:
-        return rules_submit(b, a, e, &(struct board_submit){done->task, done->fence, done->result, done->cites});
+        return rules_submit(
+            b, a, e, &(struct board_submit){done->task, done->fence, done->result, done->cites});
     case board_command_Submit:
         return rules_submit(b, a, e, &c->u.submit);
     case board_command_Accept:
@@ -448,15 +474,19 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_Post:
     case board_command_Plan:
     case board_command_CancelAll:
+    case board_command_Evict:
         break; /* they name no task */
     }
     return 0;
 }
 
-static int rules_plan(struct board_machine *b, struct mk_apply *a, struct mk_id *ret_id, const struct board_command *c)
+static int rules_plan(struct board_machine *b, struct mk_apply *a, struct mk_id *ret_id,
+                      const struct board_command *c)
 {
     const struct board_post *post = &c->u.post;
-    const struct board_plan plan = c->tag == board_command_Plan ? c->u.plan : (struct board_plan){post->nonce, post->body, post->cites};
+    const struct board_plan plan = c->tag == board_command_Plan
+                                       ? c->u.plan
+                                       : (struct board_plan){post->nonce, post->body, post->cites};
     const struct board_entry *e;
 
     *ret_id = society_posted_id("task|", mk_apply_deployment(a), mk_apply_sender(a), plan.nonce);
@@ -484,10 +514,11 @@ int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes comman
 {
     struct board_machine *b = board_machine_of(m);
     const struct board_command *c = mk_apply_command_until(
-        a, &board_command_type, board_is_revised(b) ? board_command_Redo : board_command_Done,
+        a, &board_command_type, board_is_revised(b) ? board_command_Evict : board_command_Done,
         command);
 
     if (c == NULL || (c->tag == board_command_CancelAll ? rules_cancel_all(b, a, &c->u.cancel_all)
+                      : c->tag == board_command_Evict   ? rules_evict(b, a, &c->u.evict)
                                                         : rules_on_task(b, a, c)) != 0)
         return MK_EREFUSED;
     board_sweep(b, a);

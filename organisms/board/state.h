@@ -42,7 +42,7 @@ MK_STRUCT_DECLARE(board_kept, BOARD_KEPT_TABLE)
 
 /** That a task waits for one which is not done. */
 #define BOARD_EDGE_TABLE(F, S) \
-    F(S, mk_id, first) \
+    F(S, mk_id, first)         \
     F(S, mk_id, task)
 MK_STRUCT_DECLARE(board_edge, BOARD_EDGE_TABLE)
 
@@ -63,9 +63,9 @@ MK_STRUCT_DECLARE(board_progress, BOARD_PROGRESS_TABLE)
     F(S, mk_u64, running_ms)      /* the clock of `expire` */                      \
     F(S, mk_u64, paused_until_ms) /* when the last pause of a failing peer ends */ \
     F(S, mk_u64, traced)          /* bytes of all traces */                        \
-    F(S, mk_u64, result_bytes)    /* in `results` */ \
-    F(S, mk_u64, body_bytes) /* in `bodies` */ \
-    F(S, mk_u64, blocked) /* tasks */
+    F(S, mk_u64, result_bytes)    /* in `results` */                               \
+    F(S, mk_u64, body_bytes)      /* in `bodies` */                                \
+    F(S, mk_u64, blocked)         /* tasks */
 MK_STRUCT_DECLARE(board_totals, BOARD_TOTALS_TABLE)
 
 struct board_machine {
@@ -83,8 +83,8 @@ struct board_machine {
     struct coa_table returns;   /* of board_touch: who gave back or failed what */
     struct coa_table origins, streaks, edges;
     struct coa_table results, bodies; /* of board_kept: of the tasks that have ended for good */
-    struct coa_table cards; /* as the map `backlog` */
-    struct coa_table submissions; /* of board_submit: results that wait for their review */
+    struct coa_table cards;           /* as the map `backlog` */
+    struct coa_table submissions;     /* of board_submit: results that wait for their review */
 };
 
 static inline struct board_machine *board_machine_of(const struct mk_machine *m)
@@ -122,12 +122,17 @@ int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes comman
 /* endings.c; each may move the task to another table, and so free e */
 /** The holder's lease has ended, and another peer has come. True: that parked the task. */
 bool board_lapse(struct board_machine *b, struct mk_apply *a, struct board_entry *e);
-void board_give_back(struct board_machine *b, struct mk_apply *a, struct board_entry *e, struct mk_str reason);
+void board_give_back(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                     struct mk_str reason);
+/** Gives a task back for its holder. It counts as no attempt, so e stays. */
+void board_take_back(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                     struct mk_str reason);
 void board_fail(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                 struct mk_str reason);
 void board_cancel(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                   struct mk_str reason);
-void board_redo(struct board_machine *b, struct mk_apply *a, struct board_entry *e, struct mk_str reason);
+void board_redo(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                struct mk_str reason);
 /** Parks the tasks that nobody has claimed for `expire`. */
 void board_expire(struct board_machine *b, struct mk_apply *a);
 /** For how much longer a peer that fails at everything is given no task; 0: it may claim. */
@@ -136,8 +141,10 @@ uint64_t board_pause_ms(const struct board_machine *b, const struct mk_peer *pee
 /* results.c; the same holds of e */
 bool board_is_submitted(const struct board_machine *b, const struct mk_id *task);
 /** The holder's result: it ends the task, or waits for a review. */
-void board_hand_in(struct board_machine *b, struct mk_apply *a, struct board_entry *e, const struct board_submit *s);
-void board_accept(struct board_machine *b, struct mk_apply *a, struct board_entry *e, struct mk_str words);
+void board_hand_in(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                   const struct board_submit *s);
+void board_accept(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                  struct mk_str words);
 /** When silence next accepts a result, or UINT64_MAX; and doing that. */
 uint64_t board_review_due(const struct board_machine *b);
 void board_accept_overdue(struct board_machine *b, struct mk_apply *a);
@@ -147,9 +154,12 @@ void board_accept_overdue(struct board_machine *b, struct mk_apply *a);
 struct board_card *board_card_of(const struct board_machine *b, const struct mk_id *task);
 struct board_tally board_tally_of(const struct mk_surfaces *s, const struct mk_peer *author);
 /** These three change a card, which board_publish() then shows. e is in its table already. */
-void board_card_open(struct board_machine *b, const struct board_entry *e, const struct board_plan *plan);
-void board_card_note(struct board_machine *b, const struct mk_id *task, const struct board_outcome *outcome);
-void board_card_hand_in(struct board_machine *b, const struct mk_id *task, const struct board_handed *result);
+void board_card_open(struct board_machine *b, const struct board_entry *e,
+                     const struct board_plan *plan);
+void board_card_note(struct board_machine *b, const struct mk_id *task,
+                     const struct board_outcome *outcome);
+void board_card_hand_in(struct board_machine *b, const struct mk_id *task,
+                        const struct board_handed *result);
 /** Makes a task open, or blocked while it waits for others. */
 void board_open_or_block(const struct board_machine *b, struct board_entry *e);
 /** Shows a task as it is now in all maps, and what follows for those that wait for it. */
@@ -161,7 +171,8 @@ struct mk_cap board_cap_of_tasks(const struct board_machine *b);
 struct mk_cap board_cap_of_marks(const struct board_machine *b);
 void board_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io);
 /** Puts bytes into `results` or `bodies`, and counts them. */
-void board_keep(struct coa_table *t, uint64_t *io_bytes, const struct mk_id *task, struct mk_bytes bytes);
+void board_keep(struct coa_table *t, uint64_t *io_bytes, const struct mk_id *task,
+                struct mk_bytes bytes);
 /** Removes what is too old or too much. */
 void board_sweep(struct board_machine *b, struct mk_apply *a);
 /** The machine time at which board_sweep() or board_expire() next has work; or UINT64_MAX. */

@@ -36,6 +36,7 @@ MK_STRUCT_DEFINE(board_done, "BoardDone", BOARD_DONE_TABLE)
 MK_STRUCT_DEFINE(board_fail, "BoardFail", BOARD_FAIL_TABLE)
 MK_STRUCT_DEFINE(board_cancel, "BoardCancel", BOARD_CANCEL_TABLE)
 MK_STRUCT_DEFINE(board_cancel_all, "BoardCancelAll", BOARD_CANCEL_ALL_TABLE)
+MK_STRUCT_DEFINE(board_evict, "BoardEvict", BOARD_EVICT_TABLE)
 MK_STRUCT_DEFINE(board_plan, "BoardPlan", BOARD_PLAN_TABLE)
 MK_STRUCT_DEFINE(board_take, "BoardTake", BOARD_TAKE_TABLE)
 MK_STRUCT_DEFINE(board_submit, "BoardSubmit", BOARD_SUBMIT_TABLE)
@@ -53,8 +54,10 @@ MK_ENUM_DEFINE(board_query, "BoardQuery", BOARD_QUERY_TABLE)
         .kind = MK_SURFACE_STREAM, .name = "traces", .value = &board_trace_type               \
     }
 
-#define LATER_MAP(text, K, V) \
-    {.kind = MK_SURFACE_MAP, .name = (text), .key = &K##_type, .value = &V##_type, .since = 1}
+#define LATER_MAP(text, K, V)                                                                    \
+    {                                                                                            \
+        .kind = MK_SURFACE_MAP, .name = (text), .key = &K##_type, .value = &V##_type, .since = 1 \
+    }
 
 const struct mk_surface_spec board_surfaces[BOARD_SURFACES] = {FIRST_SURFACES};
 const struct mk_surface_spec board_all_surfaces[BOARD_ALL_SURFACES] = {

@@ -44,12 +44,14 @@ static int machine_answer(struct mk_apply *a, unsigned surface, int rv)
     return rv;
 }
 
-static int machine_evict(struct workspace_machine *w, struct mk_apply *a, const struct mk_peer *key)
+static int machine_evict(struct workspace_machine *w, struct mk_apply *a, const struct mk_peer *key,
+                         bool artifacts)
 {
     if (!mk_apply_is_operator(a, mk_apply_sender(a)))
         return mk_refuse(a, "operator: only the workspace's operator evicts");
     workspace_expire_holds(w, a, key);
-    workspace_expire_artifacts(w, a, key);
+    if (artifacts)
+        workspace_expire_artifacts(w, a, key);
     return 0;
 }
 
@@ -77,7 +79,10 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
         return machine_answer(a, WORKSPACE_ARTIFACTS,
                               workspace_finish(w, a, &c->u.finish.artifact));
     case workspace_command_Evict:
-        return machine_answer(a, WORKSPACE_HOLDS, machine_evict(w, a, &c->u.evict.key));
+    case workspace_command_EndHolds: /* the two have one type */
+        return machine_answer(
+            a, WORKSPACE_HOLDS,
+            machine_evict(w, a, &c->u.evict.key, c->tag == workspace_command_Evict));
     case workspace_command_Drop:
         break;
     }

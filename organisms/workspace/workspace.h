@@ -116,7 +116,8 @@ MK_STRUCT_DECLARE(workspace_whose, WORKSPACE_WHOSE_TABLE)
     F(S, Put, 4, workspace_put, put)             \
     F(S, Finish, 5, workspace_which, finish)     \
     F(S, Drop, 6, workspace_which, drop)         \
-    F(S, Evict, 7, workspace_whose, evict)
+    F(S, Evict, 7, workspace_whose, evict)       \
+    F(S, EndHolds, 8, workspace_whose, end_holds)
 MK_ENUM_DECLARE(workspace_command, WORKSPACE_COMMAND_TABLE)
 
 #define WORKSPACE_QUERY_TABLE(F, S)                                               \

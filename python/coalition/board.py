@@ -28,7 +28,7 @@ _COMMAND = type_of('BoardCommand(Post=0{nonce:u64,body:bytes,%s},Mark=1{task:id,
                    'Plan=9{nonce:u64,body:bytes,%s,after:*id,tags:*str,review:bool,attachments:*id},'
                    'Take=10{task:id,ms:u64},Submit=11{task:id,fence:u32,result:bytes,%s,attachments:*id},'
                    'GiveBack=12{task:id,fence:u32,reason:str},Accept=13{task:id,fence:u32,reason:str},'
-                   'Redo=14{task:id,fence:u32,reason:str})' % ((_CITES,) * 5))
+                   'Redo=14{task:id,fence:u32,reason:str},Evict=15{worker:peer,reason:str})' % ((_CITES,) * 5))
 _QUERY = type_of('BoardQuery(Next=0{peer:peer},Show=1{task:id},Terms=2,Outcome=3{task:id},'
                  'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6)')
 _TEXTS = type_of('BoardTexts{body:bytes,result:bytes}')

@@ -52,7 +52,8 @@ static bool send(const char *word, const struct mk_key *by, struct board_command
 {
     if (twins_send(t, by, &board_command_type, &c) != 0)
         return word[0] != '\0' && mk_str_starts(t->outcome.rule, word);
-    assert_int_equal(mk_decode(&last, &board_entry_type, t->outcome.answer, NULL, NULL), 0);
+    if (c.tag != board_command_Evict)
+        assert_int_equal(mk_decode(&last, &board_entry_type, t->outcome.answer, NULL, NULL), 0);
     return word[0] == '\0';
 }
 #define expect(word, by, Tag, member, ...) \
@@ -349,6 +350,33 @@ static void test_any_commands_keep_the_cards_right(void **state)
     assert_int_equal(stages, BOARD_ANY_STAGE);
 }
 
+/* One attempt would park a task here. */
+static void test_an_eviction_frees_claims_and_keeps_results(void **state)
+{
+    const struct mk_id held[] = {plan(NULL, 0, false), plan(NULL, 0, false)};
+    const struct mk_id reviewed = plan(NULL, 0, true), others = plan(NULL, 0, false);
+    unsigned stages = 0;
+
+    (void)state;
+    expect("", ann, Take, take, reviewed, HOUR_MS);
+    expect("", ann, Submit, submit, reviewed, 1);
+    expect("", bob, Take, take, others, HOUR_MS);
+    for (uint32_t fence = 1; fence <= 2; fence++) {
+        expect("", ann, Take, take, held[0], HOUR_MS);
+        expect("", ann, Take, take, held[1], HOUR_MS);
+        expect("operator", author, Evict, evict, ann->peer);
+        expect("", &t->operator_, Evict, evict, ann->peer, MK_STR("gone"));
+        assert_true(mk_bytes_eq(t->outcome.answer, MK_BYTES("\x02", 1)));
+        check_cards(&stages);
+        expect("open", ann, Submit, submit, held[0], fence);
+    }
+    expect("", &t->operator_, Evict, evict, ann->peer);
+    assert_int_equal(t->outcome.commits.n, 0);
+    expect("", bob, Take, take, held[1], HOUR_MS);
+    expect("", bob, Submit, submit, others, 1);
+    expect("", author, Accept, accept, reviewed, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -364,6 +392,8 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_name_stays_with_the_older_task, setup, teardown),
         cmocka_unit_test_setup_teardown(test_any_commands_keep_the_cards_right, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_an_eviction_frees_claims_and_keeps_results, setup,
+                                        teardown),
         cmocka_unit_test(test_a_title_is_whole_words_and_characters),
     };
 

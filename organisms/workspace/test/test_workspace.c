@@ -323,6 +323,7 @@ static void test_a_key_has_a_quota_which_an_abandoned_upload_frees(void **state)
 static void test_only_the_operator_evicts(void **state)
 {
     const struct workspace_command evict = {workspace_command_Evict, .u.evict = {BOB->peer}};
+    const struct workspace_command end = {workspace_command_EndHolds, .u.end_holds = {ALICE->peer}};
 
     (void)state;
     assert_int_equal(take(BOB, "a", "b", 60000) | take(ALICE, "c", "c", 60000), 0);
@@ -331,6 +332,9 @@ static void test_only_the_operator_evicts(void **state)
     assert_int_equal(send_as(&t->operator_, evict), 0);
     assert_true(count(WORKSPACE_HOLDS) == 1 && count(WORKSPACE_ARTIFACTS) == 1);
     assert_int_equal(commits(WORKSPACE_LAPSES), 2);
+    assert_int_equal(send_as(BOB, end), MK_EREFUSED);
+    assert_int_equal(send_as(&t->operator_, end), 0);
+    assert_true(count(WORKSPACE_HOLDS) == 0 && count(WORKSPACE_ARTIFACTS) == 1);
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, open_twins, close_twins)
