@@ -160,8 +160,10 @@ int door_home_check(const char *path, struct mk_fault *reterr)
     if (whole)
         return 0;
     return mk_fault(reterr, MK_EINVALID, "%s is no agent's HOME; %s", path,
-                    path[0] == '~' ? "its ~ was not expanded, so give the full path"
-                                   : "`coalition agent new NAME -o HOME` makes one");
+                    path[0] == '~'
+                        ? "its ~ was not expanded, so give the full path"
+                        : "check the path, or make one by `coalition agent join INVITATION` "
+                          "or `coalition agent new NAME -o HOME`");
 }
 
 const char *door_home_file(struct door *d, const char *name)

@@ -7,7 +7,9 @@
 #include <coalition/bind.h>
 
 #include <errno.h>
+#include <fcntl.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #define PORT "7700"
@@ -60,6 +62,12 @@ static bool found_is_wildcard(const char *address)
     return strncmp(address, "0.0.0.0:", 8) == 0 || strncmp(address, "[::]:", 5) == 0;
 }
 
+bool society_is_loopback(const char *address)
+{
+    return strncmp(address, "127.", 4) == 0 || strncmp(address, "[::1]:", 6) == 0 ||
+           strncmp(address, "localhost:", 10) == 0;
+}
+
 static int found_address(struct coa_tool *t, const char **ret, const char *option, const char *port)
 {
     const char *word = coa_tool_word(t, option, 0), *colon = strrchr(word, ':');
@@ -89,14 +97,13 @@ int society_place(struct coa_tool *t, struct society_place *ret)
         return coa_tool_misuse(t, "--at: give the name or address that others dial");
     if (coa_tool_has(t, "--listen"))
         return found_address(t, &ret->listen, "--listen", port);
-    if (strncmp(ret->at, "127.", 4) == 0 || strncmp(ret->at, "[::1]:", 6) == 0)
-        ret->listen = ret->at;
+    if (!society_is_loopback(ret->at))
+        ret->listen =
+            mk_arena_printf(&t->arena, "%s:%s", ret->at[0] == '[' ? "[::]" : "0.0.0.0", port);
+    else if (strncmp(ret->at, "localhost:", 10) == 0)
+        ret->listen = mk_arena_printf(&t->arena, "127.0.0.1:%s", port);
     else
-        ret->listen = mk_arena_printf(&t->arena, "%s:%s",
-                                      strncmp(ret->at, "localhost:", 10) == 0 ? "127.0.0.1"
-                                      : ret->at[0] == '['                     ? "[::]"
-                                                                              : "0.0.0.0",
-                                      port);
+        ret->listen = ret->at;
     return 0;
 }
 
@@ -285,6 +292,18 @@ int society_new(struct coa_tool *t)
 
 /* --- running ---------------------------------------------------------------------------------- */
 
+/* Only for a plainer message: the node's own lock is what keeps a second one out. */
+static bool found_is_running(struct coa_tool *t, const char *dir)
+{
+    const char *state = mk_files_join(&t->arena, dir, MK_STR("state"));
+    const int fd = open(state, O_RDONLY | O_CLOEXEC); /* tidy: ok, to test its lock */
+    const bool locked = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+
+    if (fd >= 0)
+        close(fd);
+    return locked;
+}
+
 int society_run(struct coa_tool *t)
 {
     const char *dir = coa_tool_word(t, "DIR", 0), *program = society_program(&t->arena);
@@ -301,6 +320,11 @@ int society_run(struct coa_tool *t)
         return coa_tool_error(t, MK_EINVALID,
                               "%s has no node.toml, so it is no host's folder; an agent needs only "
                               "its MCP client",
+                              dir);
+    if (found_is_running(t, dir))
+        return coa_tool_error(t, MK_EINUSE,
+                              "the host of %s is running already, and one is enough; to restart "
+                              "it, first stop that one by Ctrl-C or SIGTERM",
                               dir);
     execvp(program, (char *const *)argv);
     return coa_tool_error(t, MK_EIO, "cannot run %s: %s", program, strerror(errno));

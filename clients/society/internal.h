@@ -12,6 +12,7 @@
 #include <mosaik/world.h>
 
 #define SOCIETY_NAMES "names" /* the role that guests only read */
+#define SOCIETY_WRITE_MS 3000u
 #define SOCIETY_SETTINGS "tickets.toml"
 
 /** The arguments of "%.*s". */
@@ -50,6 +51,8 @@ const char *society_program(struct mk_arena *a);
 struct society_place {
     const char *at, *listen; /* "host:port" */
 };
+/** Of "host:port". */
+bool society_is_loopback(const char *address);
 /** Of --at and --listen. */
 int society_place(struct coa_tool *t, struct society_place *ret);
 /** The contact at which the machine itself reaches a node; lent from a. */
@@ -76,7 +79,7 @@ int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str 
 const char *society_consent_path(struct mk_arena *a, const char *folder, const struct mk_peer *peer,
                                  bool seat);
 
-/* --- the running node (node.c, registrar.c, seats.c) ------------------------------------------ */
+/* --- the running node (node.c, registrar.c, evict.c, seats.c) --------------------------------- */
 
 /** What the founder last heard from another host's node. */
 struct society_heard {
@@ -86,13 +89,20 @@ struct society_heard {
     struct mk_arena arena;
 };
 
+/** A key whose membership is over. */
+struct society_gone {
+    struct mk_peer peer;
+    unsigned evictions; /* since the node started */
+    uint64_t due_ns;    /* of the next */
+};
+
 struct society_node {
     struct society_node_options o;
     struct membership_renewer renewer; /* its m is read again whenever the loop runs */
     struct mk_timer timer;
     bool due, ready;
     struct mk_buf news;
-    struct mk_fault troubles[3];
+    struct mk_fault troubles[4];
     struct membership_proposals proposals;
     struct mk_arena seats_arena; /* of those, or of the renewer's consents */
     struct mk_id told;           /* the hash of the last proposals that the owner was told of */
@@ -103,6 +113,8 @@ struct society_node {
     struct society_records records; /* likewise */
     struct mk_id names;             /* the hash of what was last written to the map */
     struct society_heard heard[MEMBERSHIP_HOSTS_MAX];
+    struct society_gone *gone; /* likewise replaced whenever the loop runs */
+    size_t n_gone;
 };
 
 /** A line for the person who started the node. */
@@ -112,6 +124,22 @@ void society_tell(struct society_node *s, const char *fmt, ...)
  * closed, also after a failure. */
 int society_operator_open(struct society_node *s, struct mk_network **ret, struct mk_key *ret_key,
                           struct mk_fault *reterr);
+
+/** Runs work() on such a network, which has the operator's tickets. It blocks. */
+int society_as_operator(struct society_node *s,
+                        int (*work)(struct society_node *s, struct mk_network *net,
+                                    struct mk_arena *a, struct mk_fault *reterr),
+                        struct mk_fault *reterr);
+/** Binds one of the society's roles. The network owns the bond, which borrows from a. */
+int society_open_role(struct society_node *s, struct mk_bond **ret, struct mk_network *net,
+                      const char *role, struct mk_arena *a, struct mk_fault *reterr);
+
+/** Takes the keys whose membership is over, all of them each time. */
+void society_evict_note(struct society_node *s, const struct mk_peer *peers, size_t n);
+/** A key is a member again, maybe for less time than lies between two notes. */
+void society_evict_forget(struct society_node *s, const struct mk_peer *peer);
+/** The founder's: ends their claims and holds. It blocks. */
+int society_evict_work(struct society_node *s, struct mk_fault *reterr);
 
 int society_registrar_decide(struct mk_registrar *r, struct mk_grant *ret,
                              const struct mk_peer *applicant, struct mk_bytes application,

@@ -152,7 +152,7 @@ static void invite_print(struct coa_tool *t, const struct society_invitation *x,
 {
     const struct mk_id *fingerprint = &m->charter->ids.coalition_id;
     char date[MK_DATE_TEXT];
-    const char *file;
+    const char *file, *at;
 
     if (t->json) {
         web_print(t, json_pack("{s:s, s:o, s:s, s:I, s:I}", "name", x->name.p, "file",
@@ -175,6 +175,10 @@ static void invite_print(struct coa_tool *t, const struct society_invitation *x,
                    "and should see this fingerprint:\n  %s",
                    x->name.p, x->host ? "society host" : "agent join", file,
                    x->host ? " --at THEIR_HOST" : "", MK_HEX(fingerprint));
+    at = strchr(m->charter->founder.address.p, '@') + 1;
+    coa_tool_print(t, "%s dials %s, %s.", x->name.p, at,
+                   society_is_loopback(at) ? "which works only on this machine or through a tunnel"
+                                           : "so that address must lead here, with the port open");
     if (x->host)
         coa_tool_print(t,
                        membership_charter_tolerates_liars(m->charter)

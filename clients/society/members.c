@@ -251,8 +251,8 @@ static int members_revoke(struct coa_tool *t, const struct membership *m, const 
 
     if (rv == 0)
         coa_tool_print(t,
-                       "Removed %s: its tickets are revoked, for reading too.\nIts claims and "
-                       "holds end with their leases. What it has read, it keeps.",
+                       "Removed %s: its tickets are revoked, for reading too.\nIts holds end, and "
+                       "the tasks that it had taken become ready. What it has read, it keeps.",
                        name);
     else if (rv == MK_EUNREACHABLE)
         coa_tool_print(

@@ -1,4 +1,4 @@
-organisms_src += files('found.c', 'invitation.c', 'invite.c', 'join.c', 'members.c', 'node.c', 'records.c',
+organisms_src += files('evict.c', 'found.c', 'invitation.c', 'invite.c', 'join.c', 'members.c', 'node.c', 'records.c',
   'registrar.c', 'seats.c', 'service.c')
 organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py')}
 organisms_heavy += {'society_story': files('test/live_story.py')}

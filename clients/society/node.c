@@ -10,9 +10,8 @@
 #include <stdio.h>
 
 #define ASK_MS 2000u /* hosts are few, and a change of seats waits for their answers */
-#define WRITE_MS 3000u
 
-enum trouble { OF_RENEWAL, OF_RECORDS, OF_COMMITTEES };
+enum trouble { OF_RENEWAL, OF_RECORDS, OF_COMMITTEES, OF_EVICTION };
 
 void society_tell(struct society_node *s, const char *fmt, ...)
 {
@@ -52,6 +51,50 @@ int society_operator_open(struct society_node *s, struct mk_network **ret, struc
                                  reterr);
 }
 
+/* A network cannot link to itself, so the operator writes. */
+int society_as_operator(struct society_node *s,
+                        int (*work)(struct society_node *s, struct mk_network *net,
+                                    struct mk_arena *a, struct mk_fault *reterr),
+                        struct mk_fault *reterr)
+{
+    const struct membership_request renew = {membership_request_Renew};
+    struct membership_call call = {0};
+    struct mk_arena a = {0};
+    struct mk_network *net;
+    struct mk_key key;
+    int rv = society_operator_open(s, &net, &key, reterr);
+
+    if (rv == 0 && membership_call_run(&call, &s->renewer.m, net, &renew, SOCIETY_WRITE_MS) != 0)
+        rv = mk_fault(reterr, call.status, "%s", call.fault.text);
+    if (rv == 0)
+        rv = mk_network_renew(net, call.granted.tickets.v, call.granted.tickets.n, reterr);
+    if (rv == 0)
+        rv = work(s, net, &a, reterr);
+    membership_call_done(&call);
+    mk_network_close(net);
+    mk_key_done(&key);
+    mk_arena_done(&a);
+    return rv;
+}
+
+int society_open_role(struct society_node *s, struct mk_bond **ret, struct mk_network *net,
+                 const char *role, struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct coa_disk_loader files = coa_disk_loader(s->o.loop);
+    struct coa_coalition_file f = {0};
+    struct coa_component component;
+    int rv = coa_file_open(&f, mk_files_join(a, s->o.folder, MK_STR(MEMBERSHIP_COALITION)),
+                           &files.base.loader, reterr);
+
+    *ret = NULL;
+    if (rv == 0)
+        rv = coa_file_component(&component, &f, role, a, reterr);
+    if (rv == 0)
+        rv = mk_bond_open(net, ret, &component.reference, reterr);
+    coa_coalition_file_done(&f);
+    return rv != 0 ? rv : mk_bond_wait(*ret, SOCIETY_WRITE_MS, reterr);
+}
+
 /* --- the map `names` -------------------------------------------------------------------------- */
 
 /* Of each name its latest key. A member that has gone keeps its entry, since its tasks and mail
@@ -69,48 +112,24 @@ static struct mk_op node_names(const struct society_records *r, struct mk_arena 
     return (struct mk_op){mk_op_Extend, .u.extend = {{v, n}}};
 }
 
-static int node_bind_names(struct society_node *s, struct mk_bond **ret, struct mk_network *net,
-                           struct mk_arena *a, struct mk_fault *reterr)
+static struct mk_id node_names_hash(const struct mk_op *op, struct mk_arena *a)
 {
-    struct coa_disk_loader files = coa_disk_loader(s->o.loop);
-    struct coa_coalition_file f = {0};
-    struct coa_component names;
-    int rv = coa_file_open(&f, mk_files_join(a, s->o.folder, MK_STR(MEMBERSHIP_COALITION)),
-                           &files.base.loader, reterr);
-
-    if (rv == 0)
-        rv = coa_file_component(&names, &f, SOCIETY_NAMES, a, reterr);
-    if (rv == 0)
-        rv = mk_bond_open(net, ret, &names.reference, reterr);
-    coa_coalition_file_done(&f);
-    return rv != 0 ? rv : mk_bond_wait(*ret, WRITE_MS, reterr);
+    return mk_hash(mk_encode_in(a, &mk_op_type, op));
 }
 
-/* A network cannot link to itself, so the operator writes. */
-static int node_put_names(struct society_node *s, const struct mk_op *op, struct mk_arena *a,
+static int node_put_names(struct society_node *s, struct mk_network *net, struct mk_arena *a,
                           struct mk_fault *reterr)
 {
-    struct membership_call call = {0};
+    const struct mk_op op = node_names(&s->records, a);
     struct mk_written written;
-    struct mk_network *net;
-    struct mk_bond *bond = NULL;
-    struct mk_key key;
-    int rv = society_operator_open(s, &net, &key, reterr);
+    struct mk_bond *bond;
+    int rv = society_open_role(s, &bond, net, SOCIETY_NAMES, a, reterr);
 
-    if (rv == 0 &&
-        membership_call_run(&call, &s->renewer.m, net,
-                            &(struct membership_request){membership_request_Renew}, WRITE_MS) != 0)
-        rv = mk_fault(reterr, call.status, "%s", call.fault.text);
     if (rv == 0)
-        rv = mk_network_renew(net, call.granted.tickets.v, call.granted.tickets.n, reterr);
+        rv = mk_collection_write_wait(bond, &door_names_spec, &op, MK_STEP_CERTIFIED,
+                                      SOCIETY_WRITE_MS, &written, reterr);
     if (rv == 0)
-        rv = node_bind_names(s, &bond, net, a, reterr);
-    if (rv == 0)
-        rv = mk_collection_write_wait(bond, &door_names_spec, op, MK_STEP_CERTIFIED, WRITE_MS,
-                                      &written, reterr);
-    membership_call_done(&call);
-    mk_network_close(net);
-    mk_key_done(&key);
+        s->names = node_names_hash(&op, a);
     return rv;
 }
 
@@ -118,14 +137,12 @@ static int node_write_names(struct society_node *s, struct mk_fault *reterr)
 {
     struct mk_arena a = {0};
     const struct mk_op op = node_names(&s->records, &a);
-    const struct mk_id hash = mk_hash(mk_encode_in(&a, &mk_op_type, &op));
+    const struct mk_id hash = node_names_hash(&op, &a);
     struct mk_fault why;
     int rv = 0;
 
     if (op.u.extend.entries.n > 0 && !mk_id_eq(&hash, &s->names))
-        rv = node_put_names(s, &op, &a, &why);
-    if (rv == 0)
-        s->names = hash;
+        rv = society_as_operator(s, node_put_names, &why);
     mk_arena_done(&a);
     return rv == 0 ? 0 : mk_fault(reterr, rv, "the map `names` is not written yet: %s", why.text);
 }
@@ -254,6 +271,7 @@ void society_node_work(struct society_node *s, struct mk_buf *news)
 
         node_trouble(s, OF_COMMITTEES,
                      society_seats_work(s, &fault) != 0 || rv != 0 ? fault.text : NULL);
+        node_trouble(s, OF_EVICTION, society_evict_work(s, &fault) != 0 ? fault.text : NULL);
     }
     if (ready && !s->ready)
         node_greet(s);
@@ -271,6 +289,7 @@ void society_node_close(struct society_node *s)
     for (size_t i = 0; i < MK_COUNT(s->heard); i++)
         mk_arena_done(&s->heard[i].arena);
     mk_arena_done(&s->seats_arena);
+    mk_free(s->gone);
     mk_buf_done(&s->news);
     mk_free(s);
 }

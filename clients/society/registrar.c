@@ -34,6 +34,8 @@ int society_registrar_sync(struct society_node *s, struct mk_fault *reterr)
     if (rv == 0)
         rv = mk_issuer_signer_revoke(s->o.signer, (const void *)out.p,
                                      out.n / sizeof(struct mk_peer), reterr);
+    if (rv == 0)
+        society_evict_note(s, (const void *)out.p, out.n / sizeof(struct mk_peer));
     mk_buf_done(&out);
     return rv;
 }
@@ -60,10 +62,12 @@ static void registrar_admit(struct deciding *d, const struct society_record *x,
     struct mk_grant *g = d->grant;
     bool current;
 
+    society_evict_forget(d->s, &x->peer.v);
     g->iat = d->now_s - mk_sub_sat(d->now_s, x->joined_s) % (life_s / RENEWALS_IN_A_LIFE);
     g->exp = mk_min(g->iat + life_s, x->until_s != 0 ? x->until_s : UINT64_MAX);
     /* Tickets that were revoked at a membership's end must not come again once it is extended. */
-    g->salt = mk_derive(&x->secret, mk_bytes_str(mk_encode_in(d->arena, &mk_u64_type, &x->until_s)));
+    g->salt =
+        mk_derive(&x->secret, mk_bytes_str(mk_encode_in(d->arena, &mk_u64_type, &x->until_s)));
     current = has->iat == g->iat && has->exp == g->exp && has->until_s == x->until_s;
     for (size_t i = 0; !current && i < c->n_organisms; i++) {
         const struct coa_organism_ref *o = &c->coalition.config.organisms.v[i];
@@ -134,7 +138,8 @@ static int registrar_bind(struct deciding *d, struct society_record *x,
                           reterr) != 0)
         return MK_EREFUSED;
     if (x->host)
-        x->address = mk_arena_str(&d->s->records.arena, mk_str_of(strchr(contact.address.p, '@') + 1));
+        x->address =
+            mk_arena_str(&d->s->records.arena, mk_str_of(strchr(contact.address.p, '@') + 1));
     if (!x->peer.some) {
         x->peer = (struct mk_opt_peer){true, *d->applicant};
         x->joined_s = d->now_s;
@@ -223,7 +228,8 @@ int society_registrar_decide(struct mk_registrar *r, struct mk_grant *ret,
     if (rv == 0)
         rv = registrar_dispatch(&d, &request, &fault);
     if (rv != 0) { /* the reason may name the founder's files */
-        s->o.log(s->o.log_arg, &(struct mk_log_line){"society", .warning = true, .text = fault.text});
+        s->o.log(s->o.log_arg,
+                 &(struct mk_log_line){"society", .warning = true, .text = fault.text});
         return mk_fault(reterr, MK_EREFUSED, "it failed; the log of the founder's host says why");
     }
     ret->note = mk_encode_in(arena, &membership_answer_type, &d.answer);

@@ -199,7 +199,7 @@ def restart(team):
         team.does('get', 'dave/memory.organism.toml', 'alice', '--stale', '--key', 'dave/peer.key', '--ticket',
                   'dave/tickets/memory.ticket', status=1)
         assert 'a note' in json.dumps(alice.tool('read', surface='memory:notes', key='alice'))
-    team.does('society', 'run', 'team', status=1)
+    assert 'running already' in team.does('society', 'run', 'team', status=1)
     with team.door('carol') as carol:
         assert 'carol left' in carol.fails('refused', 'read', surface='memory:notes')['what']
 
@@ -211,6 +211,39 @@ def leaving(team):
         team.does('agent', 'leave', 'hana')
         assert 'hana left' in until(lambda: hana.value('read', surface='board:tasks')['error'], 'a refusal')['what']
     assert team.states()['hana'] == 'left' and not list((team.folder / 'hana/tickets').iterdir())
+
+
+def eviction(team):
+    """however a membership ends, its holds end and its tasks are ready; its results and artifacts stay"""
+    def while_stopped(name):
+        team.founder.stop()
+        team.does('society', 'remove', 'team', name, '--timeout', 1)
+        team.founder.start()
+
+    def remove(name):
+        team.does('society', 'remove', 'team', name)
+
+    with team.door('alice') as alice:
+        for name, end in (('ivy', remove), ('ivy', remove), ('jon', lambda name: team.does('agent', 'leave', name)),
+                          ('kim', lambda name: edit_record(team, name, until_s=int(time.time()))), ('lee', while_stopped)):
+            team.join(name)
+            held, handed = (alice.tool('post_task', text=text, review=True)['task'] for text in ('Held', 'Handed in'))
+            (team.folder / name / 'outbox').mkdir(exist_ok=True)
+            (team.folder / name / 'outbox/report').write_text(handed)
+            with team.door(name) as guest:
+                artifact = guest.tool('attach', path='report')['artifact']
+                guest.tool('hold', names=['src/**'], minutes=480)
+                for task in held, handed:
+                    guest.tool('take_task', task=task, minutes=480)
+                guest.tool('finish_task', task=handed, attachments=[artifact])
+            alice.fails('stale', 'hold', names=['src/a.c'])
+            end(name)
+            until(lambda: alice.value('tasks', task=held).get('state') == 'ready', 'the task')
+            assert 'membership' in alice.tool('tasks', task=held)['last']['untrusted']
+            for minutes in 1, 0:
+                alice.tool('hold', names=['src/a.c'], minutes=minutes)
+            alice.tool('fetch', artifact=artifact)
+            alice.tool('review_task', task=handed, verdict='accept')
 
 
 def wait_for_end(ticket):
@@ -260,6 +293,10 @@ def mistakes(team):
     for at in '0.0.0.0', 'a b', 'https://x.example', 'x.example:0', '':
         team.does('society', 'new', 'other', '--at', at, status=2)
     assert 'not empty' in team.does('society', 'new', 'team', '--at', 'x.example', status=1)
+    assert 'only on this machine' in team.does('society', 'invite', 'team', '--name', 'near')
+    team.does('society', 'new', 'far', '--at', 'x.example')
+    assert 'dials x.example:7700, so' in team.does('society', 'invite', 'far', '--name', 'x')
+    assert 'agent join' in team.does('agent', 'do', 'alcie', 'tasks', status=2)
     assert 'only the founder' in team.does('society', 'invite', 'alice', '--name', 'x', status=1)
     assert 'no agent' in team.does('society', 'remove', 'team', 'x', status=1)
     assert 'cannot be removed' in team.does('society', 'remove', 'team', 'founder', '--host', status=1)
@@ -267,4 +304,4 @@ def mistakes(team):
         team.does(*words, status=2)
 
 
-play_in_team(backlog, closed, asks_first, mail, one_use, secrets, removal, stranger, restart, leaving, renewal, own_agent, mistakes)
+play_in_team(backlog, closed, asks_first, mail, one_use, secrets, removal, stranger, restart, leaving, eviction, renewal, own_agent, mistakes)
