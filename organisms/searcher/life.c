@@ -5,7 +5,7 @@
  * bot trades on while their modules are down. The floor is a promise, so it does not trade before
  * it has read its score. */
 #include "atlas/atlas.h"
-#include "chronicle/chronicle.h"
+#include "chronicle/writer.h"
 #include "searcher/bot.h"
 
 #include <mosaik/standing.h>
@@ -27,12 +27,13 @@ struct link {
 
 struct searcher_life {
     struct searcher_bot *bot;
-    struct link reputation, atlas, chronicle;
-    struct mk_id coalition;
-    struct mk_str role; /* under which the coalition lists it */
-    struct mk_key key;  /* the operator's, for the card */
+    struct link reputation, atlas;
+    struct chronicle_writer chronicle; /* without `done`: the bot sends no heartbeats */
+    struct mk_str role;                /* under which the coalition lists it */
+    struct mk_key key;                 /* the operator's, for the card */
     bool had_card;
     uint64_t beat_from_ms, beat_to_ms; /* what the next heartbeat covers */
+    uint64_t beat_due_ms;
     struct mk_evidence_pointer latest;
 };
 
@@ -90,15 +91,10 @@ static void life_answered(struct mk_exec *x, int status, const struct mk_outcome
                           const struct mk_fault *fault)
 {
     struct link *k = mk_container_of(x, struct link, exec);
-    struct searcher_life *l = k->bot->life;
 
     (void)outcome;
     k->sending = false;
     life_pause(k, status, fault);
-    if (k == &l->chronicle && status == 0) {
-        l->beat_from_ms = l->beat_to_ms;
-        k->again_ms = l->beat_to_ms + k->bot->settings.beat_s * (uint64_t)1000;
-    }
 }
 
 static void life_send(struct link *k, const struct mk_type *type, const void *command)
@@ -211,23 +207,32 @@ static void life_beat(struct searcher_life *l)
 {
     const struct searcher_bot *b = l->bot;
     const uint64_t now_ms = searcher_now_ms(b);
-    const struct mk_id module = life_deployment(&l->chronicle);
     const struct chronicle_agent_heartbeat beat = {mk_member_id_of(&b->stable_id),
                                                    b->content_hash,
                                                    {MK_ZERO_ID, l->beat_from_ms, now_ms},
                                                    l->latest};
     struct mk_arena arena = {0};
-    struct chronicle_command c = {
-        chronicle_command_Append,
-        .u.append = {{chronicle_kind_Other, .u.other = {MK_STR("agent-heartbeat")}},
-                     l->coalition,
-                     .payload = mk_encode_in(&arena, &chronicle_agent_heartbeat_type, &beat),
-                     .author_nonce = now_ms}};
 
     l->beat_to_ms = now_ms;
-    chronicle_draft_sign_as(&c.u.append, &module, mk_host_network(b->base.host));
-    life_send(&l->chronicle, &chronicle_command_type, &c);
+    chronicle_writer_append(&l->chronicle, "agent-heartbeat",
+                            mk_encode_in(&arena, &chronicle_agent_heartbeat_type, &beat), now_ms,
+                            NULL);
     mk_arena_done(&arena);
+}
+
+static void life_beaten(struct chronicle_writer *w, int status, const char *why)
+{
+    struct searcher_life *l = mk_container_of(w, struct searcher_life, chronicle);
+    struct searcher_bot *b = l->bot;
+
+    if (status == 0) {
+        l->beat_from_ms = l->beat_to_ms;
+        l->beat_due_ms = l->beat_to_ms + b->settings.beat_s * (uint64_t)1000;
+    } else {
+        searcher_trouble(b, "chronicle: %s", why);
+        l->beat_due_ms = searcher_now_ms(b) + AGAIN_MS;
+    }
+    lattice_wake(&b->base);
 }
 
 /* --- life cycle ------------------------------------------------------------------------------- */
@@ -247,7 +252,8 @@ void searcher_life_step(struct searcher_life *l)
             (struct mk_evidence_pointer){mk_member_id_of(&b->stable_id), observed->surface,
                                          b->machine->last.observation.slot, observed->commit};
     /* A bot that has not yet seen a slot has nothing to show for its being alive. */
-    if (l->latest.clock != 0 && life_is_free(&l->chronicle))
+    if (l->latest.clock != 0 && l->chronicle.done != NULL && !l->chronicle.busy &&
+        lattice_reached(&l->bot->base, l->beat_due_ms))
         life_beat(l);
 }
 
@@ -267,18 +273,20 @@ static int life_bind_all(struct searcher_life *l, const struct coa_coalition_fil
     struct searcher_bot *b = l->bot;
     const struct searcher_settings *s = &b->settings;
     struct coa_coalition_ids ids;
+    struct chronicle_target chronicle;
     int rv = 0;
 
     coa_coalition_derive(&f->config, &ids, NULL);
-    l->coalition = ids.coalition_id;
     for (size_t i = 0; i < f->config.organisms.n; i++) {
         if (mk_id_eq(&f->config.organisms.v[i].stable_id, &b->stable_id))
             l->role = mk_arena_str(&b->base.arena, f->config.organisms.v[i].role);
     }
     if (s->floor_bps > 0)
         rv = life_bind(l, &l->reputation, mk_arena_str(&b->base.arena, s->reputation).p, reterr);
-    if (rv == 0 && s->beat_s > 0 && ids.modules[COA_CHRONICLE].shipped)
-        rv = life_bind(l, &l->chronicle, "chronicle", reterr);
+    if (rv == 0 && s->beat_s > 0 && chronicle_target_of(&chronicle, f, &b->base.arena)) {
+        l->chronicle.done = life_beaten;
+        rv = chronicle_writer_open(&l->chronicle, b->base.host, &chronicle, reterr);
+    }
     if (rv != 0 || !ids.modules[COA_ATLAS].shipped)
         return rv;
     if (l->role.n == 0 || s->operator_key.n == 0) {
@@ -307,7 +315,7 @@ int searcher_life_open(struct searcher_bot *b, struct mk_fault *reterr)
 
 void searcher_life_close(struct searcher_life *l)
 {
-    struct link *const links[] = {&l->reputation, &l->atlas, &l->chronicle};
+    struct link *const links[] = {&l->reputation, &l->atlas};
 
     for (size_t i = 0; i < MK_COUNT(links); i++) {
         if (links[i]->sending)
@@ -316,5 +324,6 @@ void searcher_life_close(struct searcher_life *l)
         mk_bond_close(links[i]->bond);
         *links[i] = (struct link){0};
     }
+    chronicle_writer_close(&l->chronicle);
     mk_key_done(&l->key);
 }
