@@ -451,7 +451,8 @@ static bool tasks_choose(struct door_board *v, const struct board_card **ret)
 
     if (!tasks_tags(c, &pick.tags))
         return false;
-    *ret = board_copy_pick(&v->copy, &pick, tasks_to_skip(c), v->terms->half_life);
+    *ret = board_copy_pick(&v->copy, &pick, tasks_to_skip(c), web_has(c->scratch, "lost"),
+                           v->terms->half_life);
     if (*ret != NULL)
         return true;
     if (!door_before(c, tasks_wait_ms(c)))

@@ -295,7 +295,7 @@ static bool listing_has(struct mk_ids ids, const struct mk_id *id)
 }
 
 const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_pick *pick,
-                                         struct mk_ids except, uint64_t half_life)
+                                         struct mk_ids except, bool spread, uint64_t half_life)
 {
     const struct board_card *best = NULL;
     struct choice best_choice = {0}, choice;
@@ -307,7 +307,7 @@ const struct board_card *board_copy_pick(const struct board_copy *c, const struc
             !board_has_any_tag(card, pick->tags) || listing_has(except, &card->id))
             continue;
         choice = listing_choice(card, &pick->peer, c->now_ms, half_life);
-        if (except.n == 0) /* of equals the first stays, which is the oldest */
+        if (!spread) /* of equals the first stays, which is the oldest */
             memset(choice.rank.order.distance, 0, sizeof choice.rank.order.distance);
         if (best == NULL || listing_prefers(&choice, &best_choice)) {
             best = card;

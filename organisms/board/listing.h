@@ -75,10 +75,10 @@ int board_copy_older(const struct board_copy *c, const struct board_card **io,
 /** What that peer should take of the ready tasks with one of the tags, or NULL. First come those
  * that nobody has tried, then those that others tried, those that it tried, and those that it would
  * review itself. Among equals it is the most strongly marked, and then the oldest. It passes over
- * the tasks of `except`, which went to others: then the nearest stands for the oldest, so that a
- * crowd spreads out. */
+ * the tasks of `except`. With `spread`, for a peer that has lost a claim to another, the nearest
+ * stands for the oldest, so that a crowd spreads out. */
 const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_pick *pick,
-                                         struct mk_ids except, uint64_t half_life);
+                                         struct mk_ids except, bool spread, uint64_t half_life);
 
 struct board_filter {
     unsigned stages;                       /* a set of BOARD_STAGE() */

@@ -168,21 +168,20 @@ def setbacks(up, _):
 
 
 def together(up, stack):
-    """calls of one agent that take at once, from one client or several, each get another task"""
+    """calls of one agent that take at once, from one client or several, each get another of the oldest tasks"""
     board = board_of(up, stack)
     with Member(up, 'bob') as one, Member(up, 'bob') as other:
         for posted_first in True, False:
             def post():
-                return sorted('t-' + board.post(b'%d' % i)[:8] for i in range(4))
+                return ['t-' + board.post(b'%d' % i)[:8] for i in range(12)]
 
             tasks = post() if posted_first else None
             doors = [one, one, one, other]
             for i, door in enumerate(doors):
                 door.send(door.calling('take_task', {'once': f'together {posted_first} {i}', 'wait_s': 50}))
             tasks = tasks or post()
-            assert sorted(door.receive()['result']['structuredContent']['task'] for door in doors) == tasks
-            for task in tasks:
-                one.act('finish_task', task=task, result='ok')
+            assert sorted(door.receive()['result']['structuredContent']['task'] for door in doors) == sorted(tasks[:4])
+            board.cancel_all()
 
 
 def python(up, stack):
