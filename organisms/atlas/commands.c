@@ -220,31 +220,36 @@ static void command_close(struct maps *m)
     *m = (struct maps){0};
 }
 
-/** Binds Atlas and waits for verified copies. The caller closes them, also after a failure. */
-static int command_maps(struct coa_tool *t, struct maps *io)
+/** Waits for verified copies. The caller closes them, also after a failure. */
+static int command_copy(struct coa_tool *t, struct mk_bond *bond, struct maps *io,
+                        struct mk_fault *reterr)
 {
-    struct mk_fault fault = {{0}};
-    struct mk_bond *bond;
     uint32_t patience_ms;
-    int status = command_bond(t, &bond);
+    int rv = atlas_read(bond, &io->cards, NULL, NULL);
 
-    if (status == 0)
-        status = coa_tool_fail(t, atlas_read(bond, &io->cards, NULL, NULL), NULL);
-    if (status == 0)
-        status = coa_tool_fail(t, atlas_read_observed(bond, &io->observed, NULL, NULL), NULL);
-    if (status == 0)
-        status = coa_tool_fail(
-            t, mk_map_wait(io->cards, t->max_age_ms, coa_tool_left_ms(t), &fault), &fault);
-    if (status != 0)
-        return status;
+    if (rv == 0)
+        rv = atlas_read_observed(bond, &io->observed, NULL, NULL);
+    if (rv == 0)
+        rv = mk_map_wait(io->cards, t->max_age_ms, coa_tool_left_ms(t), reterr);
+    if (rv != 0)
+        return rv;
     patience_ms = mk_bond_patience_ms(bond, COMMAND_OBSERVED_MS, COMMAND_OBSERVED_TRIPS);
-    if (mk_map_wait(io->observed, 0, (uint32_t)mk_min(patience_ms, coa_tool_left_ms(t)), &fault) !=
+    if (mk_map_wait(io->observed, 0, (uint32_t)mk_min(patience_ms, coa_tool_left_ms(t)), NULL) !=
         0) {
         coa_tool_note(t, "only cards are shown: what the committee has observed was not served");
         mk_map_close(io->observed);
         io->observed = NULL;
     }
     return 0;
+}
+
+static int command_maps(struct coa_tool *t, struct maps *io)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_bond *bond;
+    const int status = command_bond(t, &bond);
+
+    return status != 0 ? status : coa_tool_fail(t, command_copy(t, bond, io, &fault), &fault);
 }
 
 static int command_list(struct coa_tool *t)
@@ -260,13 +265,16 @@ static int command_list(struct coa_tool *t)
     return status;
 }
 
-/** A card, with what overrules it. */
-static int command_print_observed(struct coa_tool *t, const struct atlas_card *card)
+/** A card, with what overrules it. Copies end at the Atlas's own marker, even before that takes
+ * effect, and then the card stands alone. */
+static void command_print_observed(struct coa_tool *t, struct mk_bond *bond,
+                                   const struct atlas_card *card)
 {
     struct maps m = {0};
-    int status = command_maps(t, &m);
 
-    if (status == 0) {
+    if (command_copy(t, bond, &m, NULL) != 0) {
+        command_print_card(t, card);
+    } else {
         const struct atlas_standing s =
             atlas_standing_of(m.cards, m.observed, &card->stable_id, &t->arena);
 
@@ -276,11 +284,11 @@ static int command_print_observed(struct coa_tool *t, const struct atlas_card *c
             card, &s);
     }
     command_close(&m);
-    return status;
 }
 
 /** A member without a card may still be known to have retired. */
-static void command_print_marker(struct coa_tool *t, const struct mk_member_id *member)
+static void command_print_marker(struct coa_tool *t, struct mk_bond *bond,
+                                 const struct mk_member_id *member)
 {
     struct maps m = {0};
     struct coa_named *v;
@@ -292,7 +300,7 @@ static void command_print_marker(struct coa_tool *t, const struct mk_member_id *
 
         if (memcmp(id.b, member->b, sizeof id.b) != 0)
             continue;
-        if (command_maps(t, &m) == 0) {
+        if (command_copy(t, bond, &m, NULL) == 0) {
             s = atlas_standing_of(m.cards, m.observed, &v[i].stable_id, &t->arena);
             if (s.observed.some && s.observed.v.retired.some)
                 command_print_member(t, &v[i], NULL, &s);
@@ -317,13 +325,13 @@ static int command_get(struct coa_tool *t)
     rv =
         atlas_get_wait(bond, &member, t->max_age_ms, coa_tool_left_ms(t), &card, &t->arena, &fault);
     if (rv == MK_ENOTFOUND && !t->json)
-        command_print_marker(t, &member);
+        command_print_marker(t, bond, &member);
     if (rv == MK_ENOTFOUND)
         return coa_tool_error(t, rv, "%s: there is no card, and the committee proved it",
                               coa_tool_word(t, "MEMBER", 0));
     if (rv == 0 && !t->json)
-        return command_print_observed(t, &card);
-    if (rv == 0)
+        command_print_observed(t, bond, &card);
+    else if (rv == 0)
         command_print_card(t, &card);
     return coa_tool_fail(t, rv, &fault);
 }

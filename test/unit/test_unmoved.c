@@ -60,7 +60,7 @@ struct unmoved {
 static void same_surfaces(const struct mk_machine_ops *ops, const struct mk_id *stable_id,
                           const struct unmoved *must)
 {
-    for (unsigned i = 0; i < ops->n_surfaces; i++) {
+    for (unsigned i = 0; i < ops->n_surfaces && ops->surfaces[i].since == 0; i++) {
         struct mk_id id = mk_surface_id(&ops->surfaces[i], stable_id);
         char hex[MK_ID_HEX], line[256];
 

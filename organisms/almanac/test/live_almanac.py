@@ -62,7 +62,7 @@ def retires(folder):
         tick = before['seq'] + lead
         facts('retire', up.file, 'atlas', '--reason', 'retired', '--key', up.key, *WAIT,
               '--at', f'tick:{ids["modules"]["almanac"]["module_id"]}:{tick}')
-        assert get()[0] == 0
+        assert (got := get())[0] == 0, got
         up.signal('almanac-1', signal.SIGCONT)
         until(lambda: 'retired' in str(get()[2]), 'the retirement to take effect')
         assert facts('almanac', 'get', up.file, *WAIT)['seq'] >= tick
