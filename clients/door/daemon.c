@@ -133,7 +133,8 @@ static int daemon_ask(struct door_link *l, struct mk_env *loop, const char *home
     return 0;
 }
 
-static int daemon_end(struct mk_env *loop, const char *home, const char *how, struct mk_fault *reterr)
+static int daemon_end(struct mk_env *loop, const char *home, const char *how,
+                      struct mk_fault *reterr)
 {
     struct door_link link = {0};
     int rv = door_home_check(home, reterr);
@@ -226,7 +227,8 @@ static int daemon_open(struct daemon *m, const struct door_options *o, struct mk
 {
     int rv = door_open(&m->door, o, reterr);
 
-    for (unsigned i = 0; rv == MK_EINUSE && !coa_tool_has(m->tool, "--linger") && i < TRIES_MAX; i++) {
+    for (unsigned i = 0; rv == MK_EINUSE && !coa_tool_has(m->tool, "--linger") && i < TRIES_MAX;
+         i++) {
         rv = daemon_end(m->tool->loop, o->home, "yield", reterr);
         if (rv == MK_ENOTFOUND) /* it is starting or ending */
             coa_tool_pause(m->tool, LOOK_MS);
@@ -252,7 +254,9 @@ int door_daemon_run(struct coa_tool *t, const struct door_options *given)
         return status;
     rv = daemon_open(&m, &o, &fault);
     if (rv != 0)
-        return rv == MK_EINUSE && background && coa_tool_has(t, "--linger") ? 0 : coa_tool_fail(t, rv, &fault);
+        return rv == MK_EINUSE && background && coa_tool_has(t, "--linger")
+                   ? 0
+                   : coa_tool_fail(t, rv, &fault);
     if (m.door->share->fd < 0 && background)
         status = coa_tool_error(t, MK_EIO, "%s cannot hold a socket, so its door cannot be shared",
                                 o.home);

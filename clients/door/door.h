@@ -49,7 +49,7 @@ struct door_request {
     bool raw;                                /* for programs: see door_items() */
     bool confirmed;
     const char *trace;          /* a W3C traceparent for the journal; may be NULL */
-    uint64_t progress, total; /* bytes of an artifact, for waiting(); else 0 */
+    uint64_t progress, total;   /* bytes of an artifact, for waiting(); else 0 */
     const char *caller;         /* whose `once` it is; NULL: the HOME's owner's */
     const char *word;           /* the `once` of an act that has none; NULL or "": a new one */
     const uint32_t *timeout_ms; /* NULL: the door's */

@@ -371,8 +371,9 @@ static void http_private(struct server *s, struct door_reply *r, const struct mk
 {
     struct door_client who = {.door = s->door,
                               .send = http_send,
-                              .http = true, .url = s->url,
-.timeout_ms = s->timeout_ms,
+                              .http = true,
+                              .url = s->url,
+                              .timeout_ms = s->timeout_ms,
                               .shared_load = s->load,
                               .cancels = http_cancels};
     unsigned refusal = http_admit(s, &who, m);

@@ -9,7 +9,7 @@
 #define SCOPES_MAX 256u
 
 #define SCOPE_TABLE(F, S) \
-    F(S, mk_text, name) \
+    F(S, mk_text, name)   \
     F(S, mk_text, value)
 MK_STRUCT_DECLARE(door_scope, SCOPE_TABLE)
 MK_STRUCT_DEFINE(door_scope, "Scope", SCOPE_TABLE)
@@ -17,22 +17,22 @@ MK_SEQ_DECLARE(door_scopes, door_scope)
 MK_SEQ_DEFINE(door_scopes, door_scope, SCOPES_MAX, 0)
 MK_SEQ_DECLARE(door_folders, mk_text)
 MK_SEQ_DEFINE(door_folders, mk_text, SCOPES_MAX, 0)
-#define MAY_TABLE(F, S)        \
-    F(S, mk_text, say)         \
-    F(S, mk_text, forecast)    \
-    F(S, mk_text, label)       \
-    F(S, mk_text, post_task)   \
-    F(S, mk_text, take_task)   \
-    F(S, mk_text, finish_task) \
-    F(S, mk_text, review_task) \
-    F(S, mk_text, mail) \
-    F(S, mk_text, hold) \
-    F(S, mk_text, write) \
-    F(S, mk_text, attach) \
-    F(S, mk_text, fetch) \
+#define MAY_TABLE(F, S)         \
+    F(S, mk_text, say)          \
+    F(S, mk_text, forecast)     \
+    F(S, mk_text, label)        \
+    F(S, mk_text, post_task)    \
+    F(S, mk_text, take_task)    \
+    F(S, mk_text, finish_task)  \
+    F(S, mk_text, review_task)  \
+    F(S, mk_text, mail)         \
+    F(S, mk_text, hold)         \
+    F(S, mk_text, write)        \
+    F(S, mk_text, attach)       \
+    F(S, mk_text, fetch)        \
     F(S, door_scopes, write_to) \
-    F(S, mk_text, bid)         \
-    F(S, mk_text, ask)         \
+    F(S, mk_text, bid)          \
+    F(S, mk_text, ask)          \
     F(S, mk_text, renew)
 MK_STRUCT_DECLARE(door_may, MAY_TABLE)
 MK_STRUCT_DEFINE(door_may, "May", MAY_TABLE)
@@ -42,10 +42,10 @@ MK_STRUCT_DEFINE(door_may, "May", MAY_TABLE)
     F(S, coa_small_amount, confirm_over)
 MK_STRUCT_DECLARE(door_spend, SPEND_TABLE)
 MK_STRUCT_DEFINE(door_spend, "Spend", SPEND_TABLE)
-#define MANDATE_TABLE(F, S) \
-    F(S, mk_u64, until)     \
+#define MANDATE_TABLE(F, S)     \
+    F(S, mk_u64, until)         \
     F(S, door_folders, folders) \
-    F(S, door_may, may)     \
+    F(S, door_may, may)         \
     F(S, door_spend, spend)
 MK_STRUCT_DECLARE(door_mandate, MANDATE_TABLE)
 MK_STRUCT_DEFINE(door_mandate, "Mandate", MANDATE_TABLE)
@@ -159,10 +159,10 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
     json_t *mandate = NULL;
 
     if (coa_read(&m, &form, file, mk_bytes_str(text), &arena, reterr) == 0)
-        mandate = json_pack("{s:I,s:o,s:o,s:I,s:I,s:I}", "until", (json_int_t)m.until, "folders", mandate_folders(&m), "may",
-                            mandate_may(&m), "per_act", (json_int_t)m.spend.per_act, "per_day",
-                            (json_int_t)m.spend.per_day, "confirm_over",
-                            (json_int_t)m.spend.confirm_over);
+        mandate = json_pack("{s:I,s:o,s:o,s:I,s:I,s:I}", "until", (json_int_t)m.until, "folders",
+                            mandate_folders(&m), "may", mandate_may(&m), "per_act",
+                            (json_int_t)m.spend.per_act, "per_day", (json_int_t)m.spend.per_day,
+                            "confirm_over", (json_int_t)m.spend.confirm_over);
     mk_arena_done(&arena);
     return mandate;
 }
@@ -224,6 +224,7 @@ struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds 
         return (struct door_verdict){"per_act"};
     if (deed->microusd > door_mandate_left(mandate, past, deed->at_ms))
         return (struct door_verdict){"per_day"};
-    return (struct door_verdict){
-        .confirm = rate.confirm || mail.confirm || deed->microusd > web_get_number(mandate, "confirm_over")};
+    return (struct door_verdict){.confirm =
+                                     rate.confirm || mail.confirm ||
+                                     deed->microusd > web_get_number(mandate, "confirm_over")};
 }

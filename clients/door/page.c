@@ -12,8 +12,8 @@
 #include <string.h>
 
 #define ARGUMENTS_MAX 4096u
-#define POLICY                                                                  \
-    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; " \
+#define POLICY                                                                          \
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "         \
     "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " \
     "require-trusted-types-for 'script'"
 
@@ -115,7 +115,8 @@ static void page_send_file(struct door_reply *r, struct mk_str name)
 
         for (size_t k = 0; mk_str_is(name, file) && k < MK_COUNT(types); k++) {
             if (strcmp(strrchr(file, '.'), types[k][0]) == 0) {
-                door_reply_send(r, 200, types[k][1], mk_str_bytes(mk_str_of(door_page_files[i][1])));
+                door_reply_send(r, 200, types[k][1],
+                                mk_str_bytes(mk_str_of(door_page_files[i][1])));
                 return;
             }
         }
@@ -186,8 +187,10 @@ static int page_listen(struct page *p, struct coa_tool *t, uint16_t port)
     if (t->json)
         web_print(t, json_pack("{s:s}", "url", url));
     else
-        coa_tool_print(t, "Open this address in a browser. It works until Ctrl-C, for anybody on "
-                          "this machine who has it:\n\n  %s", url);
+        coa_tool_print(t,
+                       "Open this address in a browser. It works until Ctrl-C, for anybody on "
+                       "this machine who has it:\n\n  %s",
+                       url);
     return 0;
 }
 

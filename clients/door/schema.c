@@ -112,8 +112,8 @@ json_t *door_schema_listed(const json_t *schema, const char *name)
     return json_pack(
         "{s:O,s:O,s:{s:s,s:o,s:O*,s:b},s:o*,s:{s:b}}", "name", json_object_get(tool, "name"),
         "description", json_object_get(tool, "description"), "inputSchema", "type", "object",
-        "properties", rules, "required", json_array_size(required) > 0 ? required : NULL, "additionalProperties", false,
-        "outputSchema", schema_listed_output(output), "annotations",
+        "properties", rules, "required", json_array_size(required) > 0 ? required : NULL,
+        "additionalProperties", false, "outputSchema", schema_listed_output(output), "annotations",
         reads ? "readOnlyHint" : "destructiveHint",
         reads || web_has(json_object_get(schema, "destructive"), name));
 }

@@ -9,7 +9,8 @@
 
 /** {instructions, errors: {code: advice}, tools: {name: its whole schema}}. */
 json_t *door_schema_load(void);
-/** A tool as tools/list has it: only what a model needs, since it pays for the list in each turn. */
+/** A tool as tools/list has it: only what a model needs, since it pays for the list in each turn.
+ */
 json_t *door_schema_listed(const json_t *schema, const char *name);
 /** Does this inputSchema require that argument? */
 bool door_schema_requires(const json_t *input, const char *name);

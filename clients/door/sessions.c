@@ -74,7 +74,8 @@ static void sessions_status(struct door_session *s, json_t *unused)
                   troubles));
 }
 
-static void sessions_end_door(struct door_session *s, bool may, const char *farewell, const char *why)
+static void sessions_end_door(struct door_session *s, bool may, const char *farewell,
+                              const char *why)
 {
     struct mk_fault fault;
 
@@ -99,7 +100,8 @@ static void sessions_stop(struct door_session *s, json_t *unused)
 static void sessions_yield(struct door_session *s, json_t *unused)
 {
     (void)unused;
-    sessions_end_door(s, s->share->owner == DOOR_OWNER_CLIENTS, "replaced", "`agent run` takes over");
+    sessions_end_door(s, s->share->owner == DOOR_OWNER_CLIENTS, "replaced",
+                      "`agent run` takes over");
 }
 
 static void sessions_hello(struct door_session *s, json_t *hello)
@@ -115,7 +117,9 @@ static void sessions_hello(struct door_session *s, json_t *hello)
     s->kind = mk_arena_printf(&s->tool.arena, "%.16s", web_get_text(hello, "kind"));
     s->timeout_ms = (uint32_t)web_get_number(hello, "timeout_ms");
     s->client.questions = web_get_number(hello, "questions");
-    door_channel_send(&s->channel, "welcome", json_pack("{s:b,s:s*}", "secrets", s->share->door->broker != NULL, "note", note));
+    door_channel_send(
+        &s->channel, "welcome",
+        json_pack("{s:b,s:s*}", "secrets", s->share->door->broker != NULL, "note", note));
 }
 
 /* --- MCP -------------------------------------------------------------------------------------- */
@@ -176,9 +180,9 @@ static void sessions_answer(struct door_request *r, const struct door_answer *a)
     struct call *c = mk_container_of(r, struct call, request);
 
     door_channel_send(&c->session->channel, "answer",
-                      json_pack("{s:O?,s:O,s:s*,s:o*}", "id", json_object_get(c->asked, "id"), "value",
-                                a->value, "question", a->question, "meta",
- a->proof != NULL ? door_mcp_proof(a) : NULL));
+                      json_pack("{s:O?,s:O,s:s*,s:o*}", "id", json_object_get(c->asked, "id"),
+                                "value", a->value, "question", a->question, "meta",
+                                a->proof != NULL ? door_mcp_proof(a) : NULL));
     sessions_forget(c);
 }
 
@@ -272,7 +276,7 @@ static void sessions_message(struct door_channel *channel, json_t *message)
                  {"cancel", sessions_cancel, true},  {"end", sessions_end_input, true},
                  {"listen", sessions_listen, true},  {"hello", sessions_hello, false},
                  {"status", sessions_status, false}, {"stop", sessions_stop, false},
-{"yield", sessions_yield, false}};
+                 {"yield", sessions_yield, false}};
     struct door_session *s = SESSION_OF(channel, channel);
 
     if (s->share->farewell != NULL)

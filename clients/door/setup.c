@@ -43,12 +43,12 @@ json_t *door_setup_of(const struct door_options *o)
 {
     struct mk_arena a = {0};
     json_t *setup = json_pack(
-        "{s:o,s:o*,s:o*,s:o*,s:o*,s:o,s:o,s:o,s:I}", "folder", door_setup_pack(setup_path(&a, ".")), "home", door_setup_pack(setup_path(&a, o->home)),
-        "file", door_setup_pack(setup_path(&a, o->file)), "expect", door_setup_pack(o->expect),
-        "attest", door_setup_pack(setup_path(&a, o->attest)), "with",
-        setup_pack_all(o->with, &a, setup_with), "tickets",
-        setup_pack_all(o->tickets, &a, setup_path), "through", setup_pack_all(o->through, &a, NULL),
-        "timeout_ms", (json_int_t)o->timeout_ms);
+        "{s:o,s:o*,s:o*,s:o*,s:o*,s:o,s:o,s:o,s:I}", "folder", door_setup_pack(setup_path(&a, ".")),
+        "home", door_setup_pack(setup_path(&a, o->home)), "file",
+        door_setup_pack(setup_path(&a, o->file)), "expect", door_setup_pack(o->expect), "attest",
+        door_setup_pack(setup_path(&a, o->attest)), "with", setup_pack_all(o->with, &a, setup_with),
+        "tickets", setup_pack_all(o->tickets, &a, setup_path), "through",
+        setup_pack_all(o->through, &a, NULL), "timeout_ms", (json_int_t)o->timeout_ms);
 
     mk_arena_done(&a);
     return setup;
@@ -70,7 +70,7 @@ struct door_options door_setup_options(const json_t *setup, struct mk_arena *a)
                                  .expect = door_setup_unpack(json_object_get(setup, "expect"), a),
                                  .attest = door_setup_unpack(json_object_get(setup, "attest"), a),
                                  .folder = door_setup_unpack(json_object_get(setup, "folder"), a),
-.with = setup_unpack_all(json_object_get(setup, "with"), a),
+                                 .with = setup_unpack_all(json_object_get(setup, "with"), a),
                                  .tickets = setup_unpack_all(json_object_get(setup, "tickets"), a),
                                  .through = setup_unpack_all(json_object_get(setup, "through"), a),
                                  .timeout_ms = (uint32_t)web_get_number(setup, "timeout_ms")};

@@ -55,7 +55,8 @@ static void view_answered(struct mk_exec *x, int status, const struct mk_outcome
     struct door_board_state *s = mk_container_of(x, struct door_board_state, exec);
 
     s->answered = s->asked;
-    s->status = mk_fault(&s->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    s->status =
+        mk_fault(&s->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
     if (status != 0 || mk_decode(&s->heads, &board_heads_type, outcome->answer, NULL, NULL) != 0)
         s->heads = (struct board_heads){0};
     door_wake(s->door);
@@ -229,10 +230,8 @@ static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
     v->revised = web_get_number(heads, "revision") > 0 || view_newest(backlog) != NULL;
     if (!v->revised && backlog->archive != NULL && mk_archive_status(backlog->archive)->error != 0)
         view_unfollow(backlog); /* or the refusal of a released member would outlast its upgrade */
-    v->copy = (struct board_copy){.now_ms = door_time_ms(v->traces),
-                                  .get = view_get,
-                                  .arg = v,
-                                  .arena = &c->arena};
+    v->copy = (struct board_copy){
+        .now_ms = door_time_ms(v->traces), .get = view_get, .arg = v, .arena = &c->arena};
     /* Whoever reads `tasks` through this door finds there what an act has done. */
     if (!view_cards(v, c->door->board) ||
         (tasks->archive != NULL && door_board_need(v, BOARD_TASKS) == NULL))
@@ -324,8 +323,9 @@ static bool view_find_former(struct door_board *v, const struct board_card **ret
         rv = board_copy_older(&v->copy, ret, NULL);
     while (*ret != NULL && !view_began_at(*ret, seq));
     return *ret != NULL ||
-           (rv == 0 && door_fail(v->call, "not_found",
-                                 "%s: that trace is kept no more; name the task by its id", argument));
+           (rv == 0 &&
+            door_fail(v->call, "not_found",
+                      "%s: that trace is kept no more; name the task by its id", argument));
 }
 
 bool door_board_find(struct door_board *v, const struct board_card **ret, const char *argument,

@@ -34,7 +34,8 @@ static void transfer_arrived(struct mk_exec *x, int status, const struct mk_outc
     struct door_call *c = k->of->call;
 
     k->flying = false;
-    k->status = mk_fault(&k->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    k->status =
+        mk_fault(&k->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
     if (outcome != NULL && !k->of->up)
         mk_buf_put(&k->data, outcome->answer.p, outcome->answer.n);
     mk_later(c->door->loop, &c->task);
@@ -48,8 +49,8 @@ static int transfer_send(struct door_transfer *t, struct mk_exec *x, uint32_t in
 
     if (!t->up)
         return mk_query(t->workspace->bond, x,
-                        mk_encode_in(&t->call->arena, &workspace_query_type, &query), MK_READ_LINEAR,
-                        timeout_ms);
+                        mk_encode_in(&t->call->arena, &workspace_query_type, &query),
+                        MK_READ_LINEAR, timeout_ms);
     put.u.put.data = MK_BYTES(t->data.p + (size_t)index * WORKSPACE_CHUNK,
                               workspace_chunk_bytes(t->bytes, index));
     /* Finish checks them all, so no chunk waits for a certificate. */

@@ -78,7 +78,7 @@ int society_as_operator(struct society_node *s,
 }
 
 int society_open_role(struct society_node *s, struct mk_bond **ret, struct mk_network *net,
-                 const char *role, struct mk_arena *a, struct mk_fault *reterr)
+                      const char *role, struct mk_arena *a, struct mk_fault *reterr)
 {
     struct coa_disk_loader files = coa_disk_loader(s->o.loop);
     struct coa_coalition_file f = {0};

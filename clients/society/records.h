@@ -9,20 +9,20 @@
 
 #define SOCIETY_MEMBERS "members"
 
-#define SOCIETY_RECORD_TABLE(F, S)                                            \
-    F(S, mk_name, name)                                                       \
-    F(S, mk_bool, host)                                                       \
-    F(S, mk_id, secret)     /* its hash */                                    \
-    F(S, mk_id, invitation) /* its digest */                                  \
-    F(S, mk_u64, invited_s)                                                   \
-    F(S, mk_u64, expires_s)                                                   \
-    F(S, mk_u64, until_s)                                                     \
-    F(S, mk_opt_peer, peer) /* none: the invitation is unused */              \
-    F(S, mk_u64, joined_s)                                                    \
-    F(S, mk_text, address)                                                    \
-    F(S, mk_bool, seated)                                                     \
-    F(S, membership_standing, ended) /* Member: nobody has ended it */        \
-    F(S, mk_u64, ended_s)                                                     \
+#define SOCIETY_RECORD_TABLE(F, S)                                     \
+    F(S, mk_name, name)                                                \
+    F(S, mk_bool, host)                                                \
+    F(S, mk_id, secret)     /* its hash */                             \
+    F(S, mk_id, invitation) /* its digest */                           \
+    F(S, mk_u64, invited_s)                                            \
+    F(S, mk_u64, expires_s)                                            \
+    F(S, mk_u64, until_s)                                              \
+    F(S, mk_opt_peer, peer) /* none: the invitation is unused */       \
+    F(S, mk_u64, joined_s)                                             \
+    F(S, mk_text, address)                                             \
+    F(S, mk_bool, seated)                                              \
+    F(S, membership_standing, ended) /* Member: nobody has ended it */ \
+    F(S, mk_u64, ended_s)                                              \
     F(S, mk_text, reason)
 MK_STRUCT_DECLARE(society_record, SOCIETY_RECORD_TABLE)
 

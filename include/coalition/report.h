@@ -28,7 +28,8 @@ void coa_print_header(struct mk_buf *out, const struct coa_coalition_config *c);
 #define COA_HANDSHAKE_ENTRY "handshake.json"
 
 /** What an operator publishes about a coalition, an organism or a lattice. Texts are terminated.
- * The JSON carries the file and all that it names, and every parser takes it in the file's place. */
+ * The JSON carries the file and all that it names, and every parser takes it in the file's place.
+ */
 struct coa_handshake {
     struct mk_str name; /* safe as a file name; the page links to NAME.json */
     struct mk_str json;

@@ -34,8 +34,9 @@ static const struct {
     {"blockAccessListHash"},
     {"slotNumber", true},
 };
-#define HEADER_FIELDS (MK_COUNT(header_fields) - 2) /* no block of Amsterdam is built or relayed \
-                                                     */
+#define HEADER_FIELDS                                                          \
+    (MK_COUNT(header_fields) - 2) /* no block of Amsterdam is built or relayed \
+                                   */
 
 int evm_block_read(struct evm_block *ret, const json_t *j, struct mk_fault *reterr)
 {

@@ -27,7 +27,8 @@ static int tool_find_lattice(struct coa_tool *t, const char *file, const char *n
         *ret = f->lattices[i].lattice;
         if (status != 0 || *ret != NULL)
             return status;
-        return coa_tool_error(t, MK_EINVALID, "%s: state the `config` or the `operator` of %s", file, name);
+        return coa_tool_error(t, MK_EINVALID, "%s: state the `config` or the `operator` of %s",
+                              file, name);
     }
     *ret = f->lattice;
     if (f->lattice != NULL && mk_str_is(f->lattice->config.name, name))
@@ -78,8 +79,9 @@ int lattice_tool_open_named(struct coa_tool *t, const char *name, struct lattice
                 continue;
             if (ret->organisms[o] != NULL)
                 return coa_tool_error(t, MK_EINVALID,
-                                      "%s has more than one %s; give the file of one lattice, or name one as FILE:LATTICE", file,
-                                      COA_LATTICE_ORGANISM_NAMES[o]);
+                                      "%s has more than one %s; give the file of one lattice, or "
+                                      "name one as FILE:LATTICE",
+                                      file, COA_LATTICE_ORGANISM_NAMES[o]);
             ret->organisms[o] = all[i].organism;
             coa_organism_file_ids(all[i].organism, &ret->ids[o]);
             ret->clock = all[i].organism->content; /* every content begins with it */

@@ -30,7 +30,8 @@ struct lattice_files {
 /** Reads the word FILE: a lattice file, a coalition file or a directory of `up` with one lattice or
  * some of its organisms, or the file of one organism. */
 int lattice_tool_open(struct coa_tool *t, struct lattice_files *ret);
-/** The same for the lattice of that name in a coalition file. name NULL: the word may be FILE:NAME. */
+/** The same for the lattice of that name in a coalition file. name NULL: the word may be FILE:NAME.
+ */
 int lattice_tool_open_named(struct coa_tool *t, const char *name, struct lattice_files *ret);
 /** Says so if the file lacks this organism. */
 int lattice_tool_need(struct coa_tool *t, const struct lattice_files *f, enum lattice_organism o);

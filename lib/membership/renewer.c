@@ -58,8 +58,8 @@ void membership_renewer_poll(struct membership_renewer *r, uint64_t since_ms)
         renewer_end(r);
         return;
     }
-    request.u.renew =
-        (struct membership_renew){r->m.iat, r->m.exp, r->m.state.status.until_s, r->m.charter->digest, r->consents};
+    request.u.renew = (struct membership_renew){r->m.iat, r->m.exp, r->m.state.status.until_s,
+                                                r->m.charter->digest, r->consents};
     if (membership_call_start(&r->call, &r->m, r->net, &request, ASK_MS) != 0)
         renewer_end(r);
 }

@@ -25,19 +25,19 @@ MK_SEQ_DECLARE(membership_files, membership_file)
 MK_STRUCT_DECLARE(membership_consent, MEMBERSHIP_CONSENT_TABLE)
 MK_SEQ_DECLARE(membership_consents, membership_consent)
 
-#define MEMBERSHIP_JOIN_TABLE(F, S)                           \
-    F(S, mk_b32, secret)                                      \
-    F(S, mk_id, invitation) /* the hash of all of it */       \
+#define MEMBERSHIP_JOIN_TABLE(F, S)                             \
+    F(S, mk_b32, secret)                                        \
+    F(S, mk_id, invitation) /* the hash of all of it */         \
     F(S, mk_text, address)  /* of a host; empty for an agent */ \
     F(S, mk_bool, trial)    /* only says whether it would work */
 MK_STRUCT_DECLARE(membership_join, MEMBERSHIP_JOIN_TABLE)
 
 /** It says what the member has, so that the answer holds only what is new. */
-#define MEMBERSHIP_RENEW_TABLE(F, S)                          \
+#define MEMBERSHIP_RENEW_TABLE(F, S)                            \
     F(S, mk_u64, iat) /* of its tickets; 0: some are missing */ \
-    F(S, mk_u64, exp)                                         \
-    F(S, mk_u64, until_s) /* as it last heard */ \
-    F(S, mk_id, files) /* their digest */                     \
+    F(S, mk_u64, exp)                                           \
+    F(S, mk_u64, until_s) /* as it last heard */                \
+    F(S, mk_id, files)    /* their digest */                    \
     F(S, membership_consents, consents)
 MK_STRUCT_DECLARE(membership_renew, MEMBERSHIP_RENEW_TABLE)
 
@@ -50,16 +50,16 @@ MK_STRUCT_DECLARE(membership_renew, MEMBERSHIP_RENEW_TABLE)
 MK_ENUM_DECLARE(membership_request, MEMBERSHIP_REQUEST_TABLE)
 
 /* From Used on they answer a Join alone. */
-#define MEMBERSHIP_STANDING_TABLE(F, S)                   \
-    F(S, Member, 0)                                       \
-    F(S, Unknown, 1)                                      \
-    F(S, Removed, 2)                                      \
-    F(S, Left, 3)                                         \
+#define MEMBERSHIP_STANDING_TABLE(F, S)                    \
+    F(S, Member, 0)                                        \
+    F(S, Unknown, 1)                                       \
+    F(S, Removed, 2)                                       \
+    F(S, Left, 3)                                          \
     F(S, Ended, 4)     /* the membership's time is over */ \
-    F(S, Used, 5)      /* by another key */               \
+    F(S, Used, 5)      /* by another key */                \
     F(S, Expired, 6)   /* the invitation's time is over */ \
-    F(S, Withdrawn, 7) /* also by a newer invitation */   \
-    F(S, Altered, 8)                                      \
+    F(S, Withdrawn, 7) /* also by a newer invitation */    \
+    F(S, Altered, 8)                                       \
     F(S, Twice, 9) /* that key is a member by another invitation */
 MK_CHOICE_DECLARE(membership_standing, MEMBERSHIP_STANDING_TABLE)
 
@@ -86,8 +86,8 @@ MK_STRUCT_DECLARE(membership_status, MEMBERSHIP_STATUS_TABLE)
 MK_STRUCT_DECLARE(membership_proposal, MEMBERSHIP_PROPOSAL_TABLE)
 MK_SEQ_DECLARE(membership_proposals, membership_proposal)
 
-#define MEMBERSHIP_ANSWER_TABLE(F, S)                                 \
-    F(S, membership_status, status)                                   \
+#define MEMBERSHIP_ANSWER_TABLE(F, S)                                       \
+    F(S, membership_status, status)                                         \
     F(S, membership_files, files)         /* none: they are as they were */ \
     F(S, membership_proposals, proposals) /* that wait for the hosts' consent */
 MK_STRUCT_DECLARE(membership_answer, MEMBERSHIP_ANSWER_TABLE)

@@ -40,7 +40,8 @@ static void machine_redate_tasks(struct board_machine *b, struct mk_apply *a,
 }
 
 /* Spares a walk through all done tasks at each command that ends an idle time. */
-static bool machine_may_have_just_finished(const struct board_machine *b, const struct mk_apply *a, uint64_t before)
+static bool machine_may_have_just_finished(const struct board_machine *b, const struct mk_apply *a,
+                                           uint64_t before)
 {
     const struct board_tally all = board_tally_of(mk_apply_surfaces(a), &(struct mk_peer){{0}});
 
@@ -92,7 +93,7 @@ static uint64_t machine_waits_for(const struct mk_machine *m)
 /* --- queries ---------------------------------------------------------------------------------- */
 
 static struct board_rank machine_rank(const struct board_machine *b, const struct board_entry *e,
-                                const struct mk_peer *agent)
+                                      const struct mk_peer *agent)
 {
     bool returned = e->task.fence > 0 &&
                     coa_table_find(&b->returns, &(struct board_touch){*agent, e->id}) != NULL;
@@ -102,7 +103,8 @@ static struct board_rank machine_rank(const struct board_machine *b, const struc
         board_order(&e->id, &e->task, agent, b->progress.now_ms, b->terms.half_life)};
 }
 
-static void machine_next(const struct board_machine *b, const struct mk_peer *agent, struct board_tags tags, struct mk_buf *answer)
+static void machine_next(const struct board_machine *b, const struct mk_peer *agent,
+                         struct board_tags tags, struct mk_buf *answer)
 {
     size_t n = 0, candidates = board_pause_ms(b, agent) > 0 ? 0 : b->unfinished.n;
     struct board_rank ranks[BOARD_NEXT_MAX + 1];
@@ -113,7 +115,9 @@ static void machine_next(const struct board_machine *b, const struct mk_peer *ag
         struct board_rank rank;
         size_t at = n;
 
-        if (!board_claimable(&e->task, b->progress.now_ms) || (tags.n > 0 && !(board_is_revised(b) && board_has_any_tag(board_card_of(b, &e->id), tags))))
+        if (!board_claimable(&e->task, b->progress.now_ms) ||
+            (tags.n > 0 &&
+             !(board_is_revised(b) && board_has_any_tag(board_card_of(b, &e->id), tags))))
             continue;
         rank = machine_rank(b, e, agent);
         for (; at > 0 && board_precedes(&rank, &ranks[at - 1]); at--) {
@@ -128,7 +132,8 @@ static void machine_next(const struct board_machine *b, const struct mk_peer *ag
 }
 
 /* The body of a trace, while that is retained; else nothing. Lent from s. */
-static struct mk_bytes machine_traced(const struct mk_surfaces *s, uint64_t seq, struct mk_arena *arena)
+static struct mk_bytes machine_traced(const struct mk_surfaces *s, uint64_t seq,
+                                      struct mk_arena *arena)
 {
     const struct board_trace *trace = NULL;
     struct mk_bytes item;
@@ -138,7 +143,8 @@ static struct mk_bytes machine_traced(const struct mk_surfaces *s, uint64_t seq,
     return trace != NULL ? trace->body : MK_BYTES(NULL, 0);
 }
 
-static struct board_texts machine_texts(const struct board_machine *b, const struct mk_surfaces *s, const struct board_entry *e, struct mk_arena *arena)
+static struct board_texts machine_texts(const struct board_machine *b, const struct mk_surfaces *s,
+                                        const struct board_entry *e, struct mk_arena *arena)
 {
     const struct board_kept *body = coa_table_find(&b->bodies, &e->id);
     const struct board_kept *result = coa_table_find(&b->results, &e->id);
@@ -167,9 +173,14 @@ static void machine_show(const struct board_machine *b, const struct mk_surfaces
     mk_arena_done(&arena);
 }
 
-static void machine_heads(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_buf *answer)
+static void machine_heads(const struct mk_machine *m, const struct mk_surfaces *s,
+                          struct mk_buf *answer)
 {
-    mk_encode(answer, &board_heads_type, &(struct board_heads){m->revision, mk_surface_index(s, BOARD_TASKS), mk_surface_index(s, BOARD_TRACES), mk_surface_index(s, BOARD_BACKLOG), mk_surface_index(s, BOARD_FINISHED), mk_surface_index(s, BOARD_TALLIES)});
+    mk_encode(answer, &board_heads_type,
+              &(struct board_heads){
+                  m->revision, mk_surface_index(s, BOARD_TASKS), mk_surface_index(s, BOARD_TRACES),
+                  mk_surface_index(s, BOARD_BACKLOG), mk_surface_index(s, BOARD_FINISHED),
+                  mk_surface_index(s, BOARD_TALLIES)});
 }
 
 static void machine_outcome(const struct mk_surfaces *s, const struct mk_id *task,
@@ -188,7 +199,9 @@ static void machine_summary(const struct board_machine *b, struct mk_buf *answer
                                      {MK_STR("held"), held},
                                      {MK_STR("open"), board_unclaimed(b) + b->holds.n - held},
                                      {MK_STR("parked"), b->parked.n},
-                                     {MK_STR("cancelled"), b->cancelled.n}, {MK_STR("blocked"), b->totals.blocked}, {MK_STR("review"), b->submissions.n}};
+                                     {MK_STR("cancelled"), b->cancelled.n},
+                                     {MK_STR("blocked"), b->totals.blocked},
+                                     {MK_STR("review"), b->submissions.n}};
     struct mk_id overdue[SOCIETY_OVERDUE_MAX];
     size_t n = 0, skip = mk_sub_sat(b->holds.n - held, SOCIETY_OVERDUE_MAX);
 
@@ -206,7 +219,8 @@ static void machine_summary(const struct board_machine *b, struct mk_buf *answer
               &(struct society_summary){{counts, MK_COUNT(counts)}, {overdue, n}});
 }
 
-static int machine_answer(const struct board_machine *b, const struct mk_surfaces *s, struct board_query q, struct mk_buf *answer, struct mk_fault *reterr)
+static int machine_answer(const struct board_machine *b, const struct mk_surfaces *s,
+                          struct board_query q, struct mk_buf *answer, struct mk_fault *reterr)
 {
     const struct board_entry *e;
 
@@ -268,8 +282,10 @@ static void machine_adopt(struct board_machine *b, struct mk_apply *a, const str
     board_card_open(b, e, &(struct board_plan){.body = body});
     if (done) {
         board_keep(&b->bodies, &b->totals.body_bytes, &e->id, body);
-        board_keep(&b->results, &b->totals.result_bytes, &e->id, machine_traced(s, e->task.seq, &arena));
-        board_card_hand_in(b, &e->id, &(struct board_handed){e->task.seq, e->task.state.u.done.result});
+        board_keep(&b->results, &b->totals.result_bytes, &e->id,
+                   machine_traced(s, e->task.seq, &arena));
+        board_card_hand_in(b, &e->id,
+                           &(struct board_handed){e->task.seq, e->task.state.u.done.result});
     }
     board_publish(b, a, e);
     mk_arena_done(&arena);

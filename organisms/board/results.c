@@ -58,11 +58,10 @@ void board_hand_in(struct board_machine *b, struct mk_apply *a, struct board_ent
 void board_accept(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                   struct mk_str words)
 {
-    board_card_note(b, &e->id,
-                    &(struct board_outcome){society_next_seq(a, BOARD_TRACES),
-                                            {board_cause_Accepted},
-                                            e->task.author,
-                                            words});
+    board_card_note(
+        b, &e->id,
+        &(struct board_outcome){
+            society_next_seq(a, BOARD_TRACES), {board_cause_Accepted}, e->task.author, words});
     results_finish(b, a, e, coa_table_find(&b->submissions, &e->id));
 }
 

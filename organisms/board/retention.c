@@ -45,12 +45,14 @@ void board_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct 
     mk_caps_put(io, (struct mk_cap){"done_tasks", b->done.n, retention_done_max(b), .rolls = true});
     mk_caps_put(io, (struct mk_cap){"result_bytes", b->totals.result_bytes,
                                     retention_result_bytes_max(b), .rolls = true});
-    mk_caps_put(io, (struct mk_cap){"body_bytes", b->totals.body_bytes, retention_result_bytes_max(b), .rolls = true});
+    mk_caps_put(io, (struct mk_cap){"body_bytes", b->totals.body_bytes,
+                                    retention_result_bytes_max(b), .rolls = true});
 }
 
 /* --- forgetting ------------------------------------------------------------------------------- */
 
-void board_keep(struct coa_table *t, uint64_t *io_bytes, const struct mk_id *task, struct mk_bytes bytes)
+void board_keep(struct coa_table *t, uint64_t *io_bytes, const struct mk_id *task,
+                struct mk_bytes bytes)
 {
     if (bytes.n == 0)
         return;

@@ -38,10 +38,11 @@ static int service_check(const void *content, struct mk_fault *reterr)
 
 static void service_metrics(const struct mk_driver *d, struct mk_metrics *out)
 {
-    static const char *const states[] = {"open", "held", "done", "parked", "cancelled", "blocked", "review"};
+    static const char *const states[] = {"open",      "held",    "done",  "parked",
+                                         "cancelled", "blocked", "review"};
     const struct board_machine *b = board_machine_of(society_reported(d));
-    const size_t counts[] = {board_unclaimed(b), b->holds.n, b->done.n, b->parked.n,
-                             b->cancelled.n, b->totals.blocked, b->submissions.n};
+    const size_t counts[] = {board_unclaimed(b), b->holds.n,        b->done.n,       b->parked.n,
+                             b->cancelled.n,     b->totals.blocked, b->submissions.n};
 
     for (size_t i = 0; i < MK_COUNT(counts); i++)
         mk_metric_put(out, &metrics[METRIC_TASKS], &states[i], counts[i]);
@@ -52,9 +53,11 @@ static void service_status(const struct mk_driver *d, struct mk_buf *json)
 {
     const struct board_machine *b = board_machine_of(society_reported(d));
 
-    mk_buf_printf(json, "\"open\":%zu,\"held\":%zu,\"done\":%zu,\"parked\":%zu,\"cancelled\":%zu,"
-"\"blocked\":%zu,\"review\":%zu",
-                  board_unclaimed(b), b->holds.n, b->done.n, b->parked.n, b->cancelled.n, (size_t)b->totals.blocked, b->submissions.n);
+    mk_buf_printf(json,
+                  "\"open\":%zu,\"held\":%zu,\"done\":%zu,\"parked\":%zu,\"cancelled\":%zu,"
+                  "\"blocked\":%zu,\"review\":%zu",
+                  board_unclaimed(b), b->holds.n, b->done.n, b->parked.n, b->cancelled.n,
+                  (size_t)b->totals.blocked, b->submissions.n);
 }
 
 static int service_driver(struct mk_driver **ret, const struct coa_start *s,
@@ -73,7 +76,9 @@ static const struct board_content defaults = {.half_life = 10 * COA_MINUTE_MS,
                                               .mark = 1000,
                                               .keep = 7 * COA_DAY_MS,
                                               .expire = 30 * COA_DAY_MS,
-                                              .results_mib = 128, .review = COA_DAY_MS, .longest_claim = 8 * COA_HOUR_MS};
+                                              .results_mib = 128,
+                                              .review = COA_DAY_MS,
+                                              .longest_claim = 8 * COA_HOUR_MS};
 
 const struct coa_service board_service = {
     .type = "board",

@@ -198,7 +198,8 @@ int bridge_settings_check(const void *settings, struct mk_fault *reterr)
         return MK_EMALFORMED;
     for (size_t i = 0; i < s->images.n; i++)
         if (!mk_str_starts(s->images.v[i], "/") && mk_url_refusal(s->images.v[i]) != NULL)
-            return SETTINGS_REFUSE("images.%zu: `images` has absolute folders and URLs; %s", i, mk_url_refusal(s->images.v[i]));
+            return SETTINGS_REFUSE("images.%zu: `images` has absolute folders and URLs; %s", i,
+                                   mk_url_refusal(s->images.v[i]));
     for (size_t i = 0; i < s->backend.n; i++)
         if (settings_check_account(s, &s->backend.v[i], &rule) != 0)
             return SETTINGS_REFUSE("backend.%zu: %.300s", i, rule.text);

@@ -1,8 +1,9 @@
 /* notice.h - the Chronicle as a change channel: operators' entries in words, and as an Atom feed.
  *
  * Whoever the ACL admits can append any entry. An entry is a notice only if the coalition's
- * operator signed it, or the operator of the component that it is about; or if the committee witnessed it and is trusted to. The functions here compare
- * the author; the caller has checked the signature (chronicle_entry_check). */
+ * operator signed it, or the operator of the component that it is about; or if the committee
+ * witnessed it and is trusted to. The functions here compare the author; the caller has checked the
+ * signature (chronicle_entry_check). */
 #ifndef CHRONICLE_NOTICE_H
 #define CHRONICLE_NOTICE_H
 

@@ -97,14 +97,15 @@ int lattice_command_slot(struct coa_tool *t)
     struct lattice_files f;
     const char *name = coa_tool_word(t, "LATTICE", 0);
     /* A number alone after FILE is the slot. */
-    const bool unnamed = name != NULL && !coa_tool_has(t, "SLOT") && name[strspn(name, "-0123456789")] == '\0';
+    const bool unnamed =
+        name != NULL && !coa_tool_has(t, "SLOT") && name[strspn(name, "-0123456789")] == '\0';
     const char *slot = unnamed ? "LATTICE" : "SLOT";
     int status = lattice_tool_open_named(t, unnamed ? NULL : name, &f);
 
     if (status != 0)
         return status;
     status = coa_tool_has(t, slot) ? coa_tool_value(t, slot, 0, &mk_u64_type, &walk.slot)
-                                     : slot_present(t, &f, &walk.slot);
+                                   : slot_present(t, &f, &walk.slot);
     if (status == 0 && !t->json)
         coa_tool_print(t, "slot %" PRIu64, walk.slot);
     for (unsigned o = 0; status == 0 && o < COA_LATTICE_ORGANISMS && !walk.stands_at.some; o++) {

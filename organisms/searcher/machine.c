@@ -52,8 +52,7 @@ bool searcher_is_shuffled(const struct searcher_machine *m, const struct mk_surf
     struct searcher_intent intent;
     struct mk_bytes item;
 
-    return lattice_is_revised(&m->base) &&
-           lattice_find(s, SEARCHER_INTENTS, slot, &item) != 0 &&
+    return lattice_is_revised(&m->base) && lattice_find(s, SEARCHER_INTENTS, slot, &item) != 0 &&
            mk_decode(&intent, &searcher_intent_type, item, NULL, NULL) == 0 &&
            intent.version == SEARCHER_SHUFFLED;
 }
@@ -423,7 +422,9 @@ int searcher_machine_new(struct mk_machine **ret, const struct coa_start *s,
                                                .apply = machine_apply,
                                                .caps = machine_caps,
                                                .siblings = &searcher_evidence,
-                                               .summarize = machine_summarize, .revision = 1, .last_unrevised = searcher_command_Fill};
+                                               .summarize = machine_summarize,
+                                               .revision = 1,
+                                               .last_unrevised = searcher_command_Fill};
     struct searcher_machine *m = lattice_machine_new(sizeof *m, &rules, s);
     struct society_machine *state = &m->base.state;
 

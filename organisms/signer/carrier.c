@@ -56,7 +56,8 @@ static void carrier_said(struct mk_exec *x, int status, const struct mk_outcome 
         signer_warn(c->driver, "handing over the share: %s", fault->text);
 }
 
-/* A page's seed also follows from its commitments, which an answer could otherwise change under it. */
+/* A page's seed also follows from its commitments, which an answer could otherwise change under it.
+ */
 static int carrier_page_word(struct signer_carrier *c, struct signer_word *ret,
                              const struct threshold_ceremony *ceremony,
                              const struct signer_table_view *t, const uint8_t *seed,
@@ -185,9 +186,8 @@ static void carrier_act(struct signer_carrier *c, const struct signer_table_view
         c->kind == THRESHOLD_CARRY ? c->founders : carrier_roster_after_leaving(c);
     struct threshold_ceremony ceremony;
 
-    if (holders.n == 0 ||
-        (c->kind == THRESHOLD_CARRY && (v->record.some || v->attempt.running) &&
-         !carrier_table_is_there(c, t)))
+    if (holders.n == 0 || (c->kind == THRESHOLD_CARRY && (v->record.some || v->attempt.running) &&
+                           !carrier_table_is_there(c, t)))
         return;
     if (v->record.some && signer_same_peers(record->holders, holders) &&
         signer_record_valid(&c->key, record, &c->key.deployment))
@@ -210,8 +210,9 @@ static void carrier_viewed(struct mk_exec *x, int status, const struct mk_outcom
                (!plain && (status == MK_EREFUSED || status == MK_EMALFORMED));
     if (status == MK_EREFUSED && plain)
         signer_warn(c->driver, "handing over the share: %s", fault->text);
-    if (status == 0 && (plain ? mk_decode(&t.view, &signer_view_type, outcome->answer, &arena, NULL)
-                              : mk_decode(&t, &signer_table_view_type, outcome->answer, &arena, NULL)) == 0)
+    if (status == 0 &&
+        (plain ? mk_decode(&t.view, &signer_view_type, outcome->answer, &arena, NULL)
+               : mk_decode(&t, &signer_table_view_type, outcome->answer, &arena, NULL)) == 0)
         carrier_act(c, &t, &arena);
     if (t.paging.page != 0) {
         c->due_ms = mk_host_time_ms(c->driver->host) + CARRIER_PAGE_POLL_MS;

@@ -77,7 +77,14 @@ static void ceremony_describe(const struct signer_machine *m, struct threshold_c
 
 /* --- its course ------------------------------------------------------------------------------- */
 
-enum ceremony_step { CEREMONY_NONE, CEREMONY_JOIN, CEREMONY_DEAL, CEREMONY_PAGE, CEREMONY_GOOD, CEREMONY_OPEN };
+enum ceremony_step {
+    CEREMONY_NONE,
+    CEREMONY_JOIN,
+    CEREMONY_DEAL,
+    CEREMONY_PAGE,
+    CEREMONY_GOOD,
+    CEREMONY_OPEN
+};
 
 static enum ceremony_step ceremony_step(const struct signer_machine *m, uint32_t attempt)
 {
@@ -326,8 +333,8 @@ const char *signer_ceremony_page_deal(struct signer_machine *m, const struct mk_
     if (!ceremony_awaits_page(m, w, dealer))
         return ceremony_untimely;
     ceremony_describe(m, &c);
-    broken = signer_pages_take(m, &c, dealer, w->deals,
-                               origin != NULL ? origin->threshold : m->seats.n);
+    broken =
+        signer_pages_take(m, &c, dealer, w->deals, origin != NULL ? origin->threshold : m->seats.n);
     if (broken != NULL)
         signer_blame(m, *peer, broken);
     return NULL;
@@ -452,7 +459,7 @@ const char *signer_ceremony_complain(struct signer_machine *m,
 
 /* A complaint is about all that the accused has dealt: the present page, and the file's key. */
 const char *signer_ceremony_page_open(struct signer_machine *m, const struct mk_peer *peer,
-                                  const struct signer_page_open *w)
+                                      const struct signer_page_open *w)
 {
     const struct signer_attempt *a = &m->state.attempt;
     const struct signer_dealt *dealt = coa_table_find(&m->deals, &a->accused);

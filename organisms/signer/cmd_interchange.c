@@ -76,10 +76,11 @@ static int interchange_order(struct signer_session *s, const struct signer_histo
         if (census.held == 0)
             return 0;
     } while (coa_tool_left_ms(s->tool) > INTERCHANGE_AGAIN_MS);
-    return coa_tool_error(s->tool, MK_ETIMEDOUT,
-                          "%u restored members have not caught up, or have a later vote of some key "
-                          "than the file; run the command again",
-                          census.held);
+    return coa_tool_error(
+        s->tool, MK_ETIMEDOUT,
+        "%u restored members have not caught up, or have a later vote of some key "
+        "than the file; run the command again",
+        census.held);
 }
 
 static int interchange_import(struct signer_session *s, const struct signer_histories *h,
@@ -104,10 +105,11 @@ static int interchange_import(struct signer_session *s, const struct signer_hist
                               "; export the history again from the stopped validator client",
                               path, census.held_at_epoch);
     if (unlisted != NULL && census.held > 0)
-        return coa_tool_error(s->tool, MK_EREFUSED,
-                              "guard: a restored member needs an entry for every key, also an empty "
-                              "one, and there is none for 0x%s",
-                              MK_HEX(unlisted));
+        return coa_tool_error(
+            s->tool, MK_EREFUSED,
+            "guard: a restored member needs an entry for every key, also an empty "
+            "one, and there is none for 0x%s",
+            MK_HEX(unlisted));
     if ((status = interchange_order(s, h, census)) != 0)
         return status;
     if (unlisted != NULL)

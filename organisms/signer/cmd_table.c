@@ -87,7 +87,8 @@ int signer_session_keys(struct signer_session *s, struct signer_keys *ret)
     kept = mk_arena_keep_bytes(&s->tool->arena, &keys);
     sorted = mk_arena_copy(&s->tool->arena, kept.p, kept.n);
     qsort(sorted, kept.n / sizeof *sorted, sizeof *sorted, table_by_key);
-    *ret = (struct signer_keys){(const struct mk_b48 *)kept.p, sorted, kept.n / sizeof *sorted, holders};
+    *ret = (struct signer_keys){(const struct mk_b48 *)kept.p, sorted, kept.n / sizeof *sorted,
+                                holders};
     return status;
 }
 
@@ -159,7 +160,8 @@ struct hearing {
     size_t n;
 };
 
-static void table_heard(struct mk_member_call *call, int status, struct mk_bytes answer, const char *why)
+static void table_heard(struct mk_member_call *call, int status, struct mk_bytes answer,
+                        const char *why)
 {
     struct witness *w = mk_container_of(call, struct witness, call);
 
@@ -238,7 +240,8 @@ static bool table_hear(struct hearing *h, struct signer_left_page *ret, uint16_t
     for (size_t i = 0; i < h->n; i++) {
         const struct signer_left_page *page = table_stated(&h->witnesses[i], number);
 
-        if (page != NULL && page->commitments.n == page->guards.n * s->key.k * SIGNER_ETH2_KEY_LEN &&
+        if (page != NULL &&
+            page->commitments.n == page->guards.n * s->key.k * SIGNER_ETH2_KEY_LEN &&
             table_merge(h, ret, page) > (unsigned)(c->committee_size - c->threshold))
             return true;
     }

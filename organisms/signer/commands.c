@@ -283,7 +283,8 @@ const struct coa_command signer_commands[] = {
     {"signer import", "ORGANISM KEYSTORE [--password-file FILE]",
      "Deal an existing key to the members.\nKEYSTORE is an EIP-2335 keystore, 64 hex digits or a "
      "key file. The first run writes the public key into ORGANISM. Start the members, then run it "
-     "again with the operator's --key. For validators it may be a folder of keystores (*.json) and keys (*.hex); run it again to go on or to add more.",
+     "again with the operator's --key. For validators it may be a folder of keystores (*.json) and "
+     "keys (*.hex); run it again to go on or to add more.",
      COMMAND_KEY_FACTS, signer_cmd_import, command_options},
     {"signer interchange import", "ORGANISM JSON --key FILE",
      "Raise the slashing guard to an EIP-3076 file.", "slot, source, target",

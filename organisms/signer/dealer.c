@@ -40,7 +40,8 @@ static void dealer_deal(struct signer_driver *d, const struct threshold_ceremony
     mk_arena_done(&arena);
 }
 
-/* This holder's share of key i of the present page, or of the file's key. False: it has complained. */
+/* This holder's share of key i of the present page, or of the file's key. False: it has complained.
+ */
 static bool dealer_take(struct signer_driver *d, struct mk_scalar *ret,
                         const struct threshold_ceremony *c, const struct threshold_work *work,
                         unsigned holder, const size_t *i)
@@ -54,8 +55,8 @@ static bool dealer_take(struct signer_driver *d, struct mk_scalar *ret,
         signer_pages_deals(d->m, deals, *i);
     else
         signer_ceremony_deals(d->m, deals);
-    wrong = threshold_share_take(&of_key, ret, deals,
-                                 i != NULL ? p->dealt : d->m->state.attempt.dealt, holder, work->kex.b);
+    wrong = threshold_share_take(
+        &of_key, ret, deals, i != NULL ? p->dealt : d->m->state.attempt.dealt, holder, work->kex.b);
     if (wrong != 0)
         signer_say(d, (struct signer_word){signer_word_Complain,
                                            .u.complain = {work->attempt, (uint16_t)wrong}});
@@ -124,8 +125,8 @@ static void dealer_continue_page(struct signer_driver *d, const struct threshold
     bool keeps = a->complainer == 0 && p->drafted;
     struct threshold_ceremony c;
     struct signer_page_turn turn = {
-        &c,     a,           p, signer_page_of(d->m, SIGNER_PAGE_CURRENT, p->page),
-        dealer, work->seed.b, work->seed.b};
+        &c,           a,           p, signer_page_of(d->m, SIGNER_PAGE_CURRENT, p->page), dealer,
+        work->seed.b, work->seed.b};
     struct mk_arena arena = {0};
     struct signer_word w;
 

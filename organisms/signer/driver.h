@@ -127,7 +127,7 @@ struct signer_exchange {
 };
 
 #define SIGNER_OWN_GUARD_TABLE(F, S) \
-    F(S, mk_b48, key) \
+    F(S, mk_b48, key)                \
     F(S, signer_guard, guard)
 MK_STRUCT_DECLARE(signer_own_guard, SIGNER_OWN_GUARD_TABLE)
 
@@ -273,7 +273,8 @@ void signer_tasks_step(struct signer_driver *d);
 void signer_tasks_speak(struct signer_driver *d);
 void signer_tasks_clear(struct signer_driver *d);
 void signer_tasks_save_guard(struct signer_driver *d);
-/** Judges a duty by this member's settings, clock and own guard of that key, and records it there. */
+/** Judges a duty by this member's settings, clock and own guard of that key, and records it there.
+ */
 const char *signer_member_judge(struct signer_driver *d, struct signer_guard *own,
                                 const struct signer_validator *v, const struct signer_duty *duty);
 

@@ -1,6 +1,6 @@
 /* hold.c - a validator's member that came back from a backup signs nothing until the operator has
- * imported the history of all its keys. Its own guards are as old as the backup, and it cannot know whether the
- * committee's went back too. */
+ * imported the history of all its keys. Its own guards are as old as the backup, and it cannot know
+ * whether the committee's went back too. */
 #include "signer/driver.h"
 
 #include <mosaik/stored.h>
@@ -48,7 +48,8 @@ void signer_hold_step(struct signer_driver *d)
     if (!d->old_orders.some)
         d->old_orders = (struct signer_opt_u64){true, m->state.orders};
     if (m->last_import <= d->old_orders.v ||
-        m->state.imported.highest.target.v < d->guard.highest.target.v || !hold_table_is_imported(d)) {
+        m->state.imported.highest.target.v < d->guard.highest.target.v ||
+        !hold_table_is_imported(d)) {
         if (d->trouble.text[0] == '\0')
             signer_warn(d, SIGNER_HELD_RULE);
         return;

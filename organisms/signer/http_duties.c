@@ -4,8 +4,9 @@
  * come, so a duty waits for it only after a pause, or when the known chain would refuse it. */
 #include "signer/http.h"
 
-#define HTTP_POLL_NS MK_S          /* a chain is asked for so often, */
-#define HTTP_ACTIVE_NS (2 * MK_S) /* for so long after a duty; longer would keep the group awake */
+#define HTTP_POLL_NS MK_S         /* a chain is asked for so often, */
+#define HTTP_ACTIVE_NS (2 * MK_S) /* for so long after a duty; longer would keep the group awake \
+                                   */
 #define HTTP_RETRY_NS (50 * MK_MS)
 
 /* 0, or the status that refuses the body. */

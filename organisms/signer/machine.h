@@ -126,13 +126,13 @@ MK_STRUCT_DECLARE(signer_tally, SIGNER_TALLY_TABLE)
 MK_STRUCT_DECLARE(signer_ordered, SIGNER_ORDERED_TABLE)
 
 /** A key of the table. */
-#define SIGNER_VALIDATOR_TABLE(F, S) \
-    F(S, mk_b48, key) \
-    F(S, mk_u16, page) \
-    F(S, mk_u8, index) \
-    F(S, mk_bool, guarded) /* these three as the state has them for the file's key */ \
-    F(S, signer_guard, guard) \
-    F(S, signer_guard, imported) \
+#define SIGNER_VALIDATOR_TABLE(F, S)                                                      \
+    F(S, mk_b48, key)                                                                     \
+    F(S, mk_u16, page)                                                                    \
+    F(S, mk_u8, index)                                                                    \
+    F(S, mk_bool, guarded) /* these three as the state has them for the file's key */     \
+    F(S, signer_guard, guard)                                                             \
+    F(S, signer_guard, imported)                                                          \
     F(S, mk_u64, order) /* its last import is no earlier than the order of this number */ \
     F(S, signer_opt_freed, freed)
 MK_STRUCT_DECLARE(signer_validator, SIGNER_VALIDATOR_TABLE)
@@ -166,8 +166,8 @@ struct signer_machine {
         listings, vouchers, tallies;
     struct coa_table ordered, validators, pages; /* from revision 1, as is the next */
     struct signer_paging paging;
-    uint64_t guard_refusals;  /* for a metric; no part of the state */
-    uint64_t last_import;     /* the number of the last Guard order that this process applied */
+    uint64_t guard_refusals; /* for a metric; no part of the state */
+    uint64_t last_import;    /* the number of the last Guard order that this process applied */
     const struct mk_type *first_command; /* as revision 0 has it; made when it is first needed */
     /* While a command is applied. */
     struct mk_apply *apply;
@@ -279,7 +279,8 @@ void signer_pages_next(struct signer_machine *m);
 void signer_pages_abandon(struct signer_machine *m);
 void signer_pages_install(struct signer_machine *m);
 void signer_pages_clear(struct signer_machine *m);
-/** Takes a dealer's deals, and drafts the page with the `needed`-th. Returns the rule they break. */
+/** Takes a dealer's deals, and drafts the page with the `needed`-th. Returns the rule they break.
+ */
 const char *signer_pages_take(struct signer_machine *m, const struct threshold_ceremony *c,
                               unsigned dealer, struct signer_deals deals, size_t needed);
 bool signer_pages_would_repeat(const struct signer_machine *m, struct signer_deals deals);

@@ -1,5 +1,5 @@
-/* page_keys.c - the arithmetic of a page. Each of its keys is dealt exactly as a signer's own, under
- * a context that also names the page and the key's place. */
+/* page_keys.c - the arithmetic of a page. Each of its keys is dealt exactly as a signer's own,
+ * under a context that also names the page and the key's place. */
 #include "signer/validators.h"
 
 #include <string.h>

@@ -70,7 +70,8 @@ int signer_page_word(const struct signer_driver *d, struct signer_word *ret,
     if (p->count > SIGNER_PAGE_KEYS)
         return MK_EMALFORMED;
     if (attempt->complainer == 0) {
-        *ret = (struct signer_word){signer_word_PageDeal, .u.page_deal = {attempt->number, p->page}};
+        *ret =
+            (struct signer_word){signer_word_PageDeal, .u.page_deal = {attempt->number, p->page}};
         if (turn->origin == NULL ||
             (turn->origin->count == p->count && signer_page_unseal(d, shares, turn->origin)))
             rv = signer_page_deal(&ret->u.page_deal.deals, turn->ceremony, p, turn->dealer,

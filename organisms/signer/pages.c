@@ -165,8 +165,7 @@ static bool pages_draft(struct signer_machine *m, const struct threshold_ceremon
         decodes &= (commitments.p[at] & PAGES_IDENTITY) == 0;
     row.commitments = mk_buf_bytes(&commitments);
     row.kept.n = c->n * SIGNER_SEALED_LEN(p->count);
-    row.kept.p =
-        memset(mk_arena_take(mk_apply_arena(m->apply), row.kept.n), 0, row.kept.n);
+    row.kept.p = memset(mk_arena_take(mk_apply_arena(m->apply), row.kept.n), 0, row.kept.n);
     coa_table_put(&m->pages, &row);
     p->drafted = true;
     mk_buf_done(&commitments);
@@ -264,8 +263,8 @@ static bool pages_decode(const struct signer_left_page *o)
         o->commitments.n % (o->guards.n * SIGNER_ETH2_KEY_LEN) != 0)
         return false;
     for (size_t i = 0; i < o->guards.n; i++)
-        if (signer_page_public_share(&share, signer_page_commitments(o->commitments, o->guards.n, i),
-                                     1) != 0)
+        if (signer_page_public_share(
+                &share, signer_page_commitments(o->commitments, o->guards.n, i), 1) != 0)
             return false;
     return true;
 }
@@ -281,9 +280,9 @@ const char *signer_pages_source(struct signer_machine *m, const struct signer_le
         return "key: only a validator's signer without shares takes another's table";
     if (!pages_decode(o))
         return "commitments: a page has as many valid points for each of its keys";
-    if (o->number != 1 && (o->number != m->paging.pages + 1u ||
-                           m->validators.n + row.count > SIGNER_VALIDATORS_MAX ||
-                           !signer_validators_are_new(m, o->commitments, row.count)))
+    if (o->number != 1 &&
+        (o->number != m->paging.pages + 1u || m->validators.n + row.count > SIGNER_VALIDATORS_MAX ||
+         !signer_validators_are_new(m, o->commitments, row.count)))
         return "page: they come in order from the first, each with new keys";
     signer_ceremony_end(m);
     coa_table_remove(&m->records, &(uint8_t){SIGNER_SOURCE});

@@ -2,8 +2,8 @@
  *
  * Duties that come together travel together. Blocks and votes are first committed, in one command;
  * then `threshold` members are called for partials, which are combined and verified here. Blocks
- * and randao go first, then votes, then the rest. No outcome is published. A signer that still works
- * by revision 0 is asked as client.h does. */
+ * and randao go first, then votes, then the rest. No outcome is published. A signer that still
+ * works by revision 0 is asked as client.h does. */
 #ifndef ORGANISMS_SIGNER_POOL_H
 #define ORGANISMS_SIGNER_POOL_H
 

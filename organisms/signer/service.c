@@ -13,7 +13,8 @@ const struct mk_surface_spec signer_surfaces[] = {SERVICE_FIRST_SURFACES};
 const struct mk_surface_spec signer_all_surfaces[] = {
     SERVICE_FIRST_SURFACES,
     [SIGNER_QUOTES] = {MK_SURFACE_STREAM, "quotes", NULL, &signer_judgement_type, .since = 1},
-    [SIGNER_VALIDATORS] = {MK_SURFACE_MAP, "validators", &mk_u16_type, &signer_page_type, .since = 1},
+    [SIGNER_VALIDATORS] = {MK_SURFACE_MAP, "validators", &mk_u16_type, &signer_page_type,
+                           .since = 1},
 };
 
 static const struct signer_content service_defaults = {.type_tag = MK_STR_INIT("opaque-bytes.v1"),

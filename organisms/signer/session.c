@@ -83,7 +83,8 @@ static void session_progress(const struct signer_session *s, struct mk_fault *re
     const struct signer_attempt *a = &s->view.attempt;
 
     if (s->paging.page != 0 && s->paging.page > s->paging.pages)
-        mk_fault(ret, 0, "%u keys are to come; of page %u there are %u deals, and %u members keep it",
+        mk_fault(ret, 0,
+                 "%u keys are to come; of page %u there are %u deals, and %u members keep it",
                  s->paging.wanted, s->paging.page, threshold_count(s->paging.dealt),
                  threshold_count(s->paging.kept));
     else if (s->paging.page != 0)

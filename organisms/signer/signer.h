@@ -149,10 +149,11 @@ MK_STRUCT_DECLARE(signer_elected, SIGNER_ELECTED_TABLE)
 MK_ENUM_DECLARE(signer_event, SIGNER_EVENT_TABLE)
 
 /** Validators that were dealt together. Page 0 has the file's own key. */
-#define SIGNER_PAGE_TABLE(F, S) \
-    F(S, mk_u64, epoch)         \
-    F(S, mk_peers, holders)     \
-    F(S, mk_blob, commitments) /* `threshold` points for each key, of which the first is the key */
+#define SIGNER_PAGE_TABLE(F, S)                                                                  \
+    F(S, mk_u64, epoch)                                                                          \
+    F(S, mk_peers, holders)                                                                      \
+    F(S, mk_blob, commitments) /* `threshold` points for each key, of which the first is the key \
+                                */
 MK_STRUCT_DECLARE(signer_page, SIGNER_PAGE_TABLE)
 
 /** The quote that a peer showed its judge, and what binds it to both (mk_link_quote_data()). */

@@ -31,7 +31,8 @@ static bool snapshot_ceremony_fits(const struct signer_machine *m)
     if (!a->running)
         return m->seats.n == 0 && m->deals.n == 0 && signer_record_of(m, SIGNER_DRAFT) == NULL;
     if (a->kind > THRESHOLD_IMPORT || m->seats.n != n || (reshares && dealers == NULL) ||
-        !snapshot_within(a->dealt | m->paging.dealt, reshares ? dealers->holders.n : n) || a->complainer > n ||
+        !snapshot_within(a->dealt | m->paging.dealt, reshares ? dealers->holders.n : n) ||
+        a->complainer > n ||
         (a->complainer != 0 && !threshold_has(a->dealt | m->paging.dealt, a->accused)))
         return false;
     signer_ceremony_deals(m, deals);

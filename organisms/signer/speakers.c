@@ -188,7 +188,7 @@ static bool speaker_is_entitled(const struct signer_machine *m, const struct sig
         source = current;
     return source != NULL && threshold_number(source->holders, &w->peer) != 0 &&
            (w->word.tag == signer_word_Deal || w->word.tag == signer_word_Open ||
- w->word.tag == signer_word_PageDeal || w->word.tag == signer_word_PageOpen);
+            w->word.tag == signer_word_PageDeal || w->word.tag == signer_word_PageOpen);
 }
 
 const char *signer_apply_word(struct signer_machine *m, const struct signer_signed_word *w,

@@ -50,10 +50,10 @@ MK_SEQ_DECLARE(signer_deals, threshold_deal) /* one for each key of a page */
     F(S, mk_u16, page)               \
     F(S, signer_deals, deals)
 MK_STRUCT_DECLARE(signer_page_deal, SIGNER_PAGE_DEAL_TABLE)
-#define SIGNER_PAGE_KEEP_TABLE(F, S)              \
-    F(S, mk_u32, attempt)                         \
-    F(S, mk_u16, page)                            \
-    F(S, mk_id, digest) /* of the commitments */  \
+#define SIGNER_PAGE_KEEP_TABLE(F, S)                      \
+    F(S, mk_u32, attempt)                                 \
+    F(S, mk_u16, page)                                    \
+    F(S, mk_id, digest)          /* of the commitments */ \
     F(S, threshold_blob, sealed) /* its shares */
 MK_STRUCT_DECLARE(signer_page_keep, SIGNER_PAGE_KEEP_TABLE)
 #define SIGNER_PAGE_OPEN_TABLE(F, S) \
@@ -64,23 +64,23 @@ MK_STRUCT_DECLARE(signer_page_open, SIGNER_PAGE_OPEN_TABLE)
 
 enum signer_page_role { SIGNER_PAGE_CURRENT, SIGNER_PAGE_DRAFT, SIGNER_PAGE_DEALT };
 /** A page in the machine. A row of SIGNER_PAGE_DEALT has a dealer's number, and its deals alone. */
-#define SIGNER_PAGE_ROW_TABLE(F, S)                                                    \
-    F(S, mk_u16, role)                                                                 \
-    F(S, mk_u16, number)                                                               \
-    F(S, mk_u8, count)                                                                 \
-    F(S, mk_blob, commitments)                                                         \
+#define SIGNER_PAGE_ROW_TABLE(F, S)                                                     \
+    F(S, mk_u16, role)                                                                  \
+    F(S, mk_u16, number)                                                                \
+    F(S, mk_u8, count)                                                                  \
+    F(S, mk_blob, commitments)                                                          \
     F(S, mk_blob, kept) /* each holder's sealed shares; empty while it is carried in */ \
     F(S, signer_deals, deals)
 MK_STRUCT_DECLARE(signer_page_row, SIGNER_PAGE_ROW_TABLE)
 
-#define SIGNER_PAGING_TABLE(F, S)                               \
-    F(S, mk_u16, pages)                                         \
-    F(S, mk_u32, wanted) /* keys that are still to be added */  \
-    F(S, mk_bool, imported)                                     \
-    F(S, mk_u16, page) /* the one that is being dealt, or 0 */  \
-    F(S, mk_u8, count) /* its keys */                           \
-    F(S, mk_u16, dealt)                                         \
-    F(S, mk_bool, drafted)                                      \
+#define SIGNER_PAGING_TABLE(F, S)                              \
+    F(S, mk_u16, pages)                                        \
+    F(S, mk_u32, wanted) /* keys that are still to be added */ \
+    F(S, mk_bool, imported)                                    \
+    F(S, mk_u16, page) /* the one that is being dealt, or 0 */ \
+    F(S, mk_u8, count) /* its keys */                          \
+    F(S, mk_u16, dealt)                                        \
+    F(S, mk_bool, drafted)                                     \
     F(S, mk_u16, kept)
 MK_STRUCT_DECLARE(signer_paging, SIGNER_PAGING_TABLE)
 
@@ -128,9 +128,9 @@ MK_STRUCT_DECLARE(signer_leave, SIGNER_LEAVE_TABLE)
     F(S, Sign, 0, signer_sign, sign) \
     F(S, Left, 1, signer_leave, left)
 MK_ENUM_DECLARE(signer_asking, SIGNER_ASKING_TABLE)
-#define SIGNER_REPLY_TABLE(F, S)                \
+#define SIGNER_REPLY_TABLE(F, S)                 \
     F(S, Later, 0, mk_text, later) /* and why */ \
-    F(S, Rulings, 1, signer_rulings, rulings)   \
+    F(S, Rulings, 1, signer_rulings, rulings)    \
     F(S, Left, 2, signer_left_page, left)
 MK_ENUM_DECLARE(signer_reply, SIGNER_REPLY_TABLE)
 

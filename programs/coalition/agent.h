@@ -59,7 +59,8 @@ struct mk_status_answer;
 size_t agent_members(struct agent *a, struct mk_status_answer **ret);
 /** Fetches the configs that the file lacks of its organisms, as far as they come at once. */
 void agent_fetch_all(struct agent *a, uint32_t timeout_ms);
-/** Fetches its config if the file lacks it. A status, after a complaint that names what there is. */
+/** Fetches its config if the file lacks it. A status, after a complaint that names what there is.
+ */
 int agent_find(struct agent *a, const char *name, struct component *ret);
 /** Does a `peers` clause of its ACL leave this peer out? NULL stands for a fresh key. */
 bool agent_excludes(const struct component *c, const struct mk_peer *peer);

@@ -16,7 +16,7 @@ struct component_use {
     bool restless;          /* their machines are those of restless.h */
     /** Takes the place of `use` for a ticket issuer; o is lent. NULL: issuers are skipped. */
     int (*sign)(void *arg, struct mk_issuer_options *o, struct mk_fault *fault);
-    bool found; /* blank committees may be founded */
+    bool found;           /* blank committees may be founded */
     struct mk_node *node; /* gives out the organisms' configs; NULL: nobody does */
 };
 

@@ -13,7 +13,7 @@
 struct handshake {
     json_t *facts;
     json_t *missing;
-    json_t *files; /* of coa_published_gather() */
+    json_t *files;                             /* of coa_published_gather() */
     const struct coa_service *const *services; /* set by the caller; may be NULL */
 };
 

@@ -52,7 +52,8 @@ static void handshake_render(struct coa_handshake *ret, struct handshake *h)
     json_decref(h->facts);
 }
 
-static int handshake_finish(struct coa_handshake *ret, struct handshake *h, struct coa_warnings w, const char *path, struct coa_loader *loader, struct mk_fault *reterr)
+static int handshake_finish(struct coa_handshake *ret, struct handshake *h, struct coa_warnings w,
+                            const char *path, struct coa_loader *loader, struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
     struct mk_str *copies;

@@ -374,7 +374,8 @@ static void page_put_head(struct mk_buf *out, const struct handshake *h, const c
     page_put_escaped(out, json_name, strlen(json_name));
     mk_buf_put_str(out, "\">");
     page_put_escaped(out, json_name, strlen(json_name));
-    mk_buf_put_str(out, "</a>. Commands and programs bind through that file alone.</p>\n<section id=\"facts\"><dl>\n");
+    mk_buf_put_str(out, "</a>. Commands and programs bind through that file alone.</p>\n<section "
+                        "id=\"facts\"><dl>\n");
     json_object_foreach(h->facts, key, v)
     {
         if (!page_is_apart(key))

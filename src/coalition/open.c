@@ -232,8 +232,7 @@ int coa_file_component(struct coa_component *ret, const struct coa_coalition_fil
 
         if (by_role == NULL && name != NULL && !v[i].is_module && mk_str_is(label, name))
             by_role = &v[i];
-        if (found == NULL &&
-            (name == NULL ? n == 1 : open_is_named(&v[i], name)))
+        if (found == NULL && (name == NULL ? n == 1 : open_is_named(&v[i], name)))
             found = &v[i];
         mk_buf_printf(&known, "%s%.*s", i > 0 ? ", " : "", (int)label.n, label.p);
     }

@@ -68,7 +68,8 @@ int coa_published_open(struct published *ret, const char *name, struct mk_bytes 
                         "again with a newer `coalition handshake`",
                         name);
     if (outer != NULL && outer->load == coa_service_load)
-        ret->base.services = mk_container_of(*io_loader, struct coa_service_loader, loader)->services;
+        ret->base.services =
+            mk_container_of(*io_loader, struct coa_service_loader, loader)->services;
     *io_bytes = first;
     *io_loader = &ret->base.loader;
     return 0;

@@ -71,7 +71,8 @@ int mk_url_check(struct mk_str url, const char *key, struct mk_fault *reterr)
 {
     const char *refusal = mk_url_refusal(url);
 
-    return refusal != NULL ? mk_fault(reterr, MK_EMALFORMED, "%s: %s (in `%s`)", key, refusal, key) : 0;
+    return refusal != NULL ? mk_fault(reterr, MK_EMALFORMED, "%s: %s (in `%s`)", key, refusal, key)
+                           : 0;
 }
 
 int mk_urls_check(const struct mk_str *urls, size_t n, const char *key, struct mk_fault *reterr)

@@ -37,7 +37,7 @@ MK_STRUCT_DECLARE(mk_issuer_applied, MK_ISSUER_APPLY_TABLE)
     F(S, Issue, 0, mk_issuer_issue, issue)          \
     F(S, Extend, 1, mk_issuer_extend, extend)       \
     F(S, Exchange, 2, mk_issuer_exchange, exchange) \
-    F(S, Records, 3, mk_unit, records) \
+    F(S, Records, 3, mk_unit, records)              \
     F(S, Apply, 4, mk_issuer_applied, apply)
 MK_ENUM_DECLARE(mk_issuer_request, MK_ISSUER_REQUEST_TABLE)
 

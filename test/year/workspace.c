@@ -1,4 +1,5 @@
-/* workspace.c - the workload of a workspace: agents hold a folder, hand in a file and tell of it. */
+/* workspace.c - the workload of a workspace: agents hold a folder, hand in a file and tell of it.
+ */
 #include "workload.h"
 
 #include "workspace/workspace.h"
@@ -22,10 +23,9 @@ static int workspace_add_hold(struct run *r, const struct mk_key *writer)
 
 static int workspace_mail(struct run *r, const struct mk_key *writer, uint64_t sent_ms, size_t n)
 {
-    struct workspace_command c = {
-        workspace_command_Post,
-        .u.post = {writer->peer, .sent_ms = sent_ms,
-                   .act = {run_serial(r), .body = run_filler(r, n)}}};
+    struct workspace_command c = {workspace_command_Post,
+                                  .u.post = {writer->peer, .sent_ms = sent_ms,
+                                             .act = {run_serial(r), .body = run_filler(r, n)}}};
 
     mk_sign_value(&workspace_letter_type, &c.u.post, WORKSPACE_LETTER_TAG, run_deployment(r),
                   writer);

@@ -474,7 +474,8 @@ struct mk_bytes bed_flipped(struct mk_bytes b, size_t at)
 /* An argument selects tests by a pattern, as "*nonce*". */
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest *files[] = {ceremony_tests, signing_tests, request_tests, life_tests, table_tests};
+    const struct CMUnitTest *files[] = {ceremony_tests, signing_tests, request_tests, life_tests,
+                                        table_tests};
     struct CMUnitTest all[BED_TESTS_MAX];
     size_t n = 0;
     int failed;

@@ -102,6 +102,7 @@ const struct bed_image *bed_save_disk(unsigned node);
 void bed_boot_from(unsigned node, unsigned holder, const struct bed_image *image);
 
 /** The tests of each file; they end with a zero. */
-extern const struct CMUnitTest ceremony_tests[], signing_tests[], request_tests[], life_tests[], table_tests[];
+extern const struct CMUnitTest ceremony_tests[], signing_tests[], request_tests[], life_tests[],
+    table_tests[];
 
 #endif

@@ -25,8 +25,8 @@ struct host_plan {
 
 /** The name of the key in seats/ beside a file that is this peer's, as "member-1"; NULL: none. */
 const char *host_seat(struct mk_arena *arena, const char *file, const struct mk_peer *peer);
-/** What this peer does beside the organism's committee: by --role, by its seat's name (may be NULL),
- * or by a list of the content, as zipnet's `aggregators`. NULL: nothing. */
+/** What this peer does beside the organism's committee: by --role, by its seat's name (may be
+ * NULL), or by a list of the content, as zipnet's `aggregators`. NULL: nothing. */
 const char *host_role(const struct host_plan *plan, const struct coa_organism_file *f,
                       const char *seat, const struct mk_peer *peer);
 
