@@ -137,6 +137,8 @@ void mk_succession_advance(struct mk_bond *b); /* links or entries changed */
 void mk_succession_doubt(struct mk_bond *b);   /* the linked members may be former ones */
 /** The members of its newest roster that are linked now. */
 unsigned mk_bond_linked(const struct mk_bond *b);
+/** Links to those that surfaces are read through. */
+unsigned mk_bond_through_linked(const struct mk_bond *b);
 /** Looks again at files, Deployments and links; moves the state. */
 void mk_bond_advance(struct mk_bond *b);
 void mk_bond_end_all(struct mk_network *n);

@@ -1,0 +1,196 @@
+/* bond_status.c - what a bond's owner learns of it: its state, why it is not ready, and waiting
+ * until it is. */
+#include "node/network.h"
+#include "node/request.h"
+
+#include <mosaik/distance.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#define BOND_RECORDS_MS 3000u /* for a linked peer to send the Deployments that it knows */
+
+/** Are we linked to nodes that run components, while no known peer offers this one? */
+static bool bond_only_others_run(const struct mk_bond *b)
+{
+    struct mk_network *n = b->network;
+    struct mk_link *l = NULL;
+    struct mk_peer_entry e;
+
+    if (mk_discovery_count(n->discovery, &b->component.deployment) > 0)
+        return false;
+    while ((l = mk_net_next_link(n->net, l)) != NULL)
+        if (mk_discovery_entry(n->discovery, &e, mk_link_peer(l)) == 0 && e.deployments.n > 0)
+            return true;
+    return false;
+}
+
+/** Does this detail end with a failure of the proxy that `said` has already? */
+static bool bond_repeats_proxy(const char *said, const char *detail)
+{
+    for (const char *p = detail; (p = strstr(p, ": ")) != NULL; p++) {
+        if (strstr(p, "proxy") != NULL && strstr(said, p) != NULL)
+            return true;
+    }
+    return false;
+}
+
+/** What a person should know while it is not ready: each member and how its last dial ended. */
+static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
+{
+    char detail[MK_REASON_MAX];
+    size_t used;
+    unsigned close;
+
+    if (b->state == MK_BOND_FAILED || (!b->bound && b->why.text[0] != '\0')) {
+        snprintf(out, cap, "%s", b->why.text);
+        return;
+    }
+    if (!b->bound) {
+        snprintf(out, cap,
+                 "no Deployment of this stable id, signed by the operator that the file names, is "
+                 "known yet");
+        return;
+    }
+    if (b->said[0][0] != '\0') {
+        snprintf(out, cap, "%s", b->said[0]);
+        return;
+    }
+    out[0] = '\0';
+    used = 0;
+    if (bond_only_others_run(b))
+        used = (size_t)snprintf(out, cap,
+                                "other peers answer, but do not run this deployment (%.16s): its "
+                                "members are down, or the file differs from theirs",
+                                MK_HEX(&b->component.deployment));
+    for (size_t i = 0; i < b->n_members && used < cap - 1; i++) {
+        const struct mk_peer *p = &b->members[i];
+        struct mk_fault why;
+
+        if (mk_net_link(b->network->net, p) != NULL)
+            continue;
+        mk_discovery_diagnose(b->network->discovery, p, &close, detail);
+        why = mk_close_explain(close, detail);
+        if (bond_repeats_proxy(out, detail))
+            mk_fault(&why, 0, "likewise");
+        used += (size_t)snprintf(out + used, cap - used, "%s%.16s: %s", used > 0 ? "; " : "",
+                                 MK_HEX(p), why.text);
+    }
+}
+
+void mk_bond_status(const struct mk_bond *b, struct mk_bond_status *ret)
+{
+    *ret = (struct mk_bond_status){.state = b->state, .stable_id = b->reference.stable_id};
+    if (b->bound) {
+        ret->deployment = b->component.deployment;
+        ret->content_hash = b->content_hash;
+        ret->version = b->version;
+        ret->trust = *mk_reader_trust(b->memory);
+        ret->epoch = mk_reader_epoch(b->memory);
+        ret->members = (unsigned)b->n_members;
+        ret->linked = mk_bond_linked(b);
+        ret->certified_ms = mk_reader_newest_ms(b->memory);
+    }
+    if (b->state != MK_BOND_READY)
+        bond_explain(b, ret->text, sizeof ret->text);
+}
+
+bool mk_bond_said(const struct mk_bond *b, unsigned i, struct mk_str *ret)
+{
+    if (i >= MK_BOND_SAID_MAX || b->said[i][0] == '\0')
+        return false;
+    *ret = mk_str_of(b->said[i]);
+    return true;
+}
+
+void mk_bond_watch(struct mk_bond *b, struct mk_bond_watch *w)
+{
+    w->next = b->watches;
+    b->watches = w;
+}
+
+void mk_bond_unwatch(struct mk_bond *b, struct mk_bond_watch *w)
+{
+    for (struct mk_bond_watch **p = &b->watches; *p != NULL; p = &(*p)->next) {
+        if (*p == w) {
+            *p = w->next;
+            return;
+        }
+    }
+}
+
+/** All members that can be reached have said so, and no other is still being dialed for the first
+ * time. */
+static bool bond_is_elsewhere(const struct mk_bond *b)
+{
+    if (!b->bound || !b->probe.elsewhere || b->probe.asking)
+        return false;
+    for (size_t i = 0; i < b->n_members; i++) {
+        if (mk_net_first_dial(b->network->net, &b->members[i]))
+            return false;
+    }
+    return true;
+}
+
+/* A member is linked: it is asked whether it runs this deployment. */
+static bool bond_settled(void *arg)
+{
+    struct mk_bond *b = arg;
+
+    if (bond_is_elsewhere(b))
+        return true;
+    if (b->state == MK_BOND_READY && !b->probe.known && mk_bond_through_linked(b) == 0)
+        mk_bond_probe_begin(b);
+    return b->state == MK_BOND_FAILED ||
+           (b->state == MK_BOND_READY && (b->probe.known || mk_bond_through_linked(b) > 0));
+}
+
+static bool bond_has_records(void *arg)
+{
+    const struct mk_bond *b = arg;
+    bool has = b->version > 0 || !b->component.rebinds || b->state == MK_BOND_FAILED;
+
+    for (size_t i = 0; !has && i < b->n_members; i++)
+        has = mk_discovery_synced(b->network->discovery, &b->members[i]);
+    for (size_t i = 0; !has && i < b->component.n_through; i++)
+        has = mk_discovery_synced(b->network->discovery, &b->component.through[i]);
+    return has;
+}
+
+/* An old file binds a replaced deployment until gossip brings the present one. A look-up would get
+ * its last values, and the move would cancel a command. A peer may be too busy to gossip, so this
+ * takes at most half of the caller's time. */
+static void bond_wait_for_records(struct mk_bond *b, uint64_t deadline_ns)
+{
+    struct mk_env *e = b->network->env;
+    uint32_t due_ms, half_ms = mk_request_left(e, deadline_ns) / 2;
+
+    if (b->records_due_ns == 0)
+        b->records_due_ns = mk_clock(e) + mk_bond_patience_ms(b, BOND_RECORDS_MS, 3) * MK_MS;
+    due_ms = mk_request_left(e, b->records_due_ns);
+    mk_loop_run_until(e, bond_has_records, b, due_ms < half_ms ? due_ms : half_ms);
+    mk_bond_advance(b);
+    mk_loop_run_until(e, bond_settled, b, mk_request_left(e, deadline_ns) + 1);
+}
+
+int mk_bond_wait(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    uint64_t deadline_ns = mk_clock(b->network->env) + timeout_ms * MK_MS;
+    char text[400];
+
+    if (b->probe.elsewhere)
+        mk_bond_probe_begin(b); /* that was then */
+    if (mk_loop_run_until(b->network->env, bond_settled, b, timeout_ms) && !bond_has_records(b))
+        bond_wait_for_records(b, deadline_ns);
+    if (b->state == MK_BOND_READY)
+        return 0;
+    if (b->state == MK_BOND_FAILED)
+        return mk_fault(reterr, b->error, "%s", b->why.text);
+    bond_explain(b, text, sizeof text);
+    if (bond_is_elsewhere(b))
+        return mk_fault(reterr, MK_EUNREACHABLE,
+                        "%.*s: not run by any member that can be reached: %s",
+                        (int)b->reference.label.n, b->reference.label.p, text);
+    return mk_fault(reterr, MK_EUNREACHABLE, "%.*s: not reachable within %u ms: %s",
+                    (int)b->reference.label.n, b->reference.label.p, timeout_ms, text);
+}
