@@ -158,19 +158,28 @@ int signer_session_copy_chain(struct signer_session *from, struct signer_session
 
 /* --- signer guard free ------------------------------------------------------------------------ */
 
-/* Of many keys, those are freed whose history reaches beyond the horizon. */
+static bool chain_is_far(const struct signer_history *h)
+{
+    return h->far.slot.some || h->far.target.some;
+}
+
+/* Of many keys, those are freed whose history reaches beyond the horizon. If none does, the lock
+ * may be one that only the committee knows, so all are freed that the file lists. */
 static int chain_free_keys(struct signer_session *s, const struct signer_histories *h,
                            struct signer_moment horizon)
 {
     const struct mk_b48 *surrounded = NULL;
     struct signer_guard near = {0};
+    bool any_far = false;
     int status = 0;
 
+    for (size_t i = 0; i < h->keys.n; i++)
+        any_far |= chain_is_far(&h->v[i]);
     for (size_t i = 0; status == 0 && i < h->keys.n; i++) {
         const struct signer_history *v = &h->v[i];
         struct signer_order order = {signer_order_FreeKey, .u.free_key = {h->keys.sorted[i], *v}};
 
-        if (!v->far.slot.some && !v->far.target.some)
+        if (any_far ? !chain_is_far(v) : !h->listed[i])
             continue;
         if (i == h->own)
             order = (struct signer_order){signer_order_Free, .u.free = *v};

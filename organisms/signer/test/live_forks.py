@@ -121,7 +121,7 @@ def freed(folder):
         v.expect(200, block(info, 32 * 101))
 
 
-def freed_in_table(folder):
+def freed_in_table(folder, slots=(32 * FAR,)):
     """so is the guard of a key of the table"""
     info = fork_info(PRIVATE, 'fulu')
     with validator(folder, PRIVATE) as v:
@@ -130,9 +130,14 @@ def freed_in_table(folder):
         until(lambda: v.up.public in fetch(v.url + '/api/v1/eth2/publicKeys')[1], 'the new key to be served')
         locked(folder, v, block(info, 32 * FAR))
         v.expect(412, block(info, 32 * 101), 'guard')
-        facts(*v.order('guard free', history(folder, v, PRIVATE, [32 * FAR])))
+        facts(*v.order('guard free', history(folder, v, PRIVATE, slots)))
         v.expect(412, block(info, 32 * 100), 'guard')
         v.expect(200, block(info, 32 * 101))
+
+
+def freed_by_name(folder):
+    """and also if only the committee remembers the far block"""
+    freed_in_table(folder, slots=())
 
 
 def not_freed(folder):
@@ -180,4 +185,4 @@ def routes(folder):
         until(lambda: health() == (200, 'UP'), 'health')
 
 
-main(mainnet, private_chain, freed, freed_in_table, not_freed, carried, routes)
+main(mainnet, private_chain, freed, freed_in_table, freed_by_name, not_freed, carried, routes)
