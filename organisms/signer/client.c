@@ -369,14 +369,21 @@ int signer_client_open(struct signer_client **ret, struct mk_env *loop, struct m
     return rv;
 }
 
+void signer_client_rest(struct signer_client *c)
+{
+    if (c->outcomes == NULL || !mk_list_empty(&c->pending))
+        return;
+    mk_feed_close(c->outcomes);
+    c->outcomes = NULL;
+}
+
 void signer_client_close(struct signer_client *c)
 {
     if (c == NULL)
         return;
     mk_list_each_of (struct pending, pending, &c->pending, node)
         signer_call_cancel(pending->call);
-    if (c->outcomes != NULL)
-        mk_feed_close(c->outcomes);
+    signer_client_rest(c);
     mk_bond_close(c->bond);
     mk_free(c);
 }

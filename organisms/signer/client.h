@@ -23,6 +23,9 @@ int signer_client_open(struct signer_client **ret, struct mk_env *loop, struct m
                        const struct coa_organism_file *file, struct mk_fault *reterr);
 /** Calls that are under way get no callback. Not from inside one. NULL is fine. */
 void signer_client_close(struct signer_client *c);
+/** Stops following the outcomes, which keeps the committee awake, until the next call. Does nothing
+ * while a call is under way. Not from inside a callback. */
+void signer_client_rest(struct signer_client *c);
 /** Both are lent until it closes. */
 const struct signer_key *signer_client_key(const struct signer_client *c);
 struct mk_bond *signer_client_bond(const struct signer_client *c);

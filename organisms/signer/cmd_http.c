@@ -12,6 +12,9 @@
 #define HTTP_BODY_MAX (32u << 20) /* Gloas signs whole payloads */
 #define HTTP_SKEW_MS 1000u /* a round that is due so soon is awaited: clients' clocks differ */
 #define HTTP_ROUND_MS 50u  /* the committee gets so long to sign a due round by itself */
+#define HTTP_FEW_SIGNERS 16u
+#define HTTP_REST_NS (2 * MK_S)
+
 /* Any web page may read a beacon. */
 static void http_json(struct mk_http_asked *a, enum signer_type of, json_t *taken)
 {
@@ -61,6 +64,8 @@ static void http_ended(struct signer_call *call)
     struct waiting *w = mk_container_of(call, struct waiting, asking.call);
     struct server *s = w->signer->server;
 
+    if (s->n > HTTP_FEW_SIGNERS && w->signer->key->type == SIGNER_ETH2)
+        mk_timer_start(s->loop, &w->signer->rest, mk_now(s->loop) + HTTP_REST_NS);
     if (call->status != 0) {
         signer_http_refuse(w, call->status == MK_EREFUSED ? 412 : 503, call->fault.text);
         return;
@@ -77,6 +82,11 @@ static void http_start(struct mk_timer *t)
     signer_call_start(&mk_container_of(t, struct waiting, start)->asking.call);
 }
 
+static void http_rest(struct mk_timer *t)
+{
+    signer_client_rest(mk_container_of(t, struct served, rest)->client);
+}
+
 struct waiting *signer_http_wait(struct exchange *x, struct served *signer, struct mk_list *in)
 {
     const char *accept = mk_arena_str(&x->arena, mk_http_value(x->message, "Accept")).p;
@@ -88,14 +98,23 @@ struct waiting *signer_http_wait(struct exchange *x, struct served *signer, stru
     return w;
 }
 
-void signer_http_await(struct waiting *w, uint64_t delay_ms)
+/* A request has an outcome and names a cheater, and programs rely on both for a file's key. It
+ * costs several times as much, so the selection proofs of many committees would hold a block up. */
+static bool http_goes_by_request(const struct waiting *w, const struct signer_duty *duty)
+{
+    return mk_bytes_eq(MK_ID_BYTES(&w->asking.key), w->signer->key->content.key) &&
+           (w->signer->server->n <= HTTP_FEW_SIGNERS ||
+            signer_duty_domain(duty) != SIGNER_DOMAIN_SELECTION);
+}
+
+void signer_http_await(struct waiting *w, const struct signer_duty *duty, uint64_t delay_ms)
 {
     struct server *s = w->signer->server;
 
     w->asking.call = (struct signer_call){w->signer->client, mk_buf_bytes(&w->body), s->floor,
                                           s->deadline_ms, http_ended};
     w->start.cb = http_start;
-    if (w->signer->key->type == SIGNER_ETH2)
+    if (duty != NULL && !http_goes_by_request(w, duty))
         signer_pool_start(s->pool, &w->asking);
     else
         mk_timer_start(s->loop, &w->start, mk_now(s->loop) + delay_ms * MK_MS);
@@ -198,7 +217,7 @@ static void http_round(struct exchange *x, struct served *beacon)
     }
     w = signer_http_wait(x, beacon, &x->server->waiting);
     signer_beacon_body(mk_buf_grow(&w->body, sizeof round), round);
-    signer_http_await(w, mk_sub_sat(ready_ms, now));
+    signer_http_await(w, NULL, mk_sub_sat(ready_ms, now));
 }
 
 static void http_drand(struct exchange *x)
@@ -274,7 +293,8 @@ static int http_add(struct coa_tool *t, struct server *server, const char *path)
                                                    http_chain_hash(&s->key),
                                                    server,
                                                    signer_chain_builtin(&s->key.content.chain.v),
-                                                   .poll.cb = signer_http_poll};
+                                                   .poll.cb = signer_http_poll,
+                                                   .rest.cb = http_rest};
     return 0;
 }
 
@@ -283,6 +303,7 @@ static void http_remove(struct served *signer)
     if (signer->asking)
         mk_exec_abandon(&signer->query);
     mk_timer_stop(&signer->poll);
+    mk_timer_stop(&signer->rest);
     signer_client_close(signer->client);
     mk_buf_done(&signer->probe_body);
     mk_arena_done(&signer->arena);

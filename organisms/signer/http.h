@@ -29,6 +29,8 @@ struct served {
     bool asking;
     uint64_t asked_ns, fresh_until_ns, duty_ns;
 
+    struct mk_timer rest; /* after a request, if there are many signers */
+
     /* Its health. */
     struct signer_pool_call probe;
     struct mk_buf probe_body;
@@ -66,7 +68,7 @@ struct waiting {
     struct mk_http_asked *asked;
     struct served *signer;
     uint64_t since_ns;
-    struct signer_pool_call asking; /* a beacon's is a plain call */
+    struct signer_pool_call asking; /* only its call, where that is a request */
     struct mk_timer start;
     struct mk_buf body;
     bool wants_json;
@@ -85,8 +87,8 @@ struct waiting *signer_http_wait(struct exchange *x, struct served *signer, stru
 void signer_http_forget(struct waiting *w);
 /** Answers and forgets it. */
 void signer_http_refuse(struct waiting *w, unsigned status, const char *why);
-/** Asks for a signature of w->body, and answers with it. */
-void signer_http_await(struct waiting *w, uint64_t delay_ms);
+/** Asks for a signature of w->body, and answers with it. duty: what that encodes; NULL: a round. */
+void signer_http_await(struct waiting *w, const struct signer_duty *duty, uint64_t delay_ms);
 
 /* --- http_duties.c ---------------------------------------------------------------------------- */
 

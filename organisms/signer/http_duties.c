@@ -4,9 +4,9 @@
  * come, so a duty waits for it only after a pause, or when the known chain would refuse it. */
 #include "signer/http.h"
 
-#define HTTP_POLL_NS MK_S         /* a chain is asked for so often, */
-#define HTTP_ACTIVE_NS (2 * MK_S) /* for so long after a duty; longer would keep the group awake \
-                                   */
+#define HTTP_POLL_NS MK_S /* a chain is asked for so often */
+/* and for so long after a duty; longer would keep the group awake. */
+#define HTTP_ACTIVE_NS (2 * MK_S)
 #define HTTP_RETRY_NS (50 * MK_MS)
 
 /* 0, or the status that refuses the body. */
@@ -33,12 +33,18 @@ static unsigned http_read_duty(struct signer_duty *ret, const struct served *sig
 
 static void http_ask_duty(struct waiting *w, const struct signer_duty *duty)
 {
+    const char *rule = signer_pool_check(w->signer->server->pool, &w->asking.key);
+
+    if (rule != NULL) {
+        signer_http_refuse(w, 412, rule);
+        return;
+    }
     mk_list_del(&w->node);
     mk_list_add_tail(&w->signer->server->waiting, &w->node);
     mk_timer_stop(&w->start);
     mk_buf_done(&w->body);
     mk_encode(&w->body, &signer_duty_type, duty);
-    signer_http_await(w, 0);
+    signer_http_await(w, duty, 0);
 }
 
 /* Reads the duties that came before the chain was asked for. */

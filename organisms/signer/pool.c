@@ -30,10 +30,14 @@ static void pool_step(struct mk_task *task)
 
 static void pool_index(struct pool_signer *s, struct mk_b48 key, uint16_t page, size_t index)
 {
-    struct signer_pool_key row = {key, s->number, page, (uint8_t)index};
+    struct signer_pool_key row = {key, s->number, s->number, page, (uint8_t)index};
     struct signer_pool_key *known = coa_table_ensure(&s->pool->keys, &row);
 
+    if (known->signer == s->number || (known->page == 0 && page == 0))
+        return;
     row.busy = known->busy;
+    row.second = known->signer;
+    known->second = s->number;
     if (known->signer > s->number && known->busy == 0)
         *known = row;
 }
@@ -101,6 +105,7 @@ static void pool_go_without(struct pool_signer *s, int status, const struct mk_f
 {
     mk_fault(&s->why, 0, "%s", fault != NULL ? fault->text : mk_strerror(status));
     s->state = POOL_PLAIN;
+    s->retired |= status == MK_ERETIRED;
     pool_unfollow(s);
     signer_pool_wake(s->pool);
 }
@@ -236,4 +241,14 @@ struct signer_client *signer_pool_find(const struct signer_pool *p, struct mk_by
         key.n == sizeof row->key ? coa_table_find(&p->keys, key.p) : NULL;
 
     return row != NULL ? p->signers[row->signer]->client : NULL;
+}
+
+const char *signer_pool_check(const struct signer_pool *p, const struct mk_b48 *key)
+{
+    const struct signer_pool_key *row = coa_table_find(&p->keys, key);
+
+    if (row->second == row->signer || p->signers[row->signer]->retired ||
+        p->signers[row->second]->retired)
+        return NULL;
+    return "key: two signers hold it, each with a guard of its own; serve only one of them";
 }

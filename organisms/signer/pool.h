@@ -19,7 +19,7 @@ struct signer_pool;
 struct signer_pool *signer_pool_new(struct mk_env *loop);
 void signer_pool_free(struct signer_pool *p);
 /** Serves the keys of a signer of eth2-validator.v1, also those that it gets later. c is borrowed.
- * Of two signers with one key, the one that was added first is asked. */
+ * Of two signers whose files state one key, the one that was added first is asked. */
 void signer_pool_add(struct signer_pool *p, struct signer_client *c);
 
 /** Is a signer's table still unknown, so that keys may be missing? */
@@ -28,12 +28,15 @@ bool signer_pool_is_loading(const struct signer_pool *p);
 const struct mk_b48 *signer_pool_key(const struct signer_pool *p, size_t i);
 /** The signer that holds a key, or NULL. */
 struct signer_client *signer_pool_find(const struct signer_pool *p, struct mk_bytes key);
+/** NULL, or the rule by which a key that it knows must not be asked for: it is in one signer's
+ * table and a second holds it too. Which of them is found depends on whose table has arrived. */
+const char *signer_pool_check(const struct signer_pool *p, const struct mk_b48 *key);
 
 /** One duty; memory of the caller. `call` is filled in and ends as for signer_call_start(), and its
  * body is an Eth2Duty. Its `request` stays zero, and its `level` is the floor. */
 struct signer_pool_call {
     struct signer_call call;
-    struct mk_b48 key; /* one that signer_pool_find() knows */
+    struct mk_b48 key; /* one that signer_pool_find() knows and signer_pool_check() passes */
     void *impl;
 };
 void signer_pool_start(struct signer_pool *p, struct signer_pool_call *c);

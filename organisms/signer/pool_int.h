@@ -31,11 +31,12 @@ struct signer_combining {
 /** Pure. seed: fresh random bytes. */
 void signer_combine(struct signer_combining *v, size_t n, const uint8_t seed[32]);
 
-#define POOL_KEY_TABLE(F, S) \
-    F(S, mk_b48, key)        \
-    F(S, mk_u32, signer)     \
-    F(S, mk_u16, page)       \
-    F(S, mk_u8, index)       \
+#define POOL_KEY_TABLE(F, S)                                       \
+    F(S, mk_b48, key)                                              \
+    F(S, mk_u32, signer)                                           \
+    F(S, mk_u32, second) /* signer that holds it; else the same */ \
+    F(S, mk_u16, page)                                             \
+    F(S, mk_u8, index)                                             \
     F(S, mk_u8, busy) /* a bit for a block, and one for a vote, that is past QUEUED */
 MK_STRUCT_DECLARE(signer_pool_key, POOL_KEY_TABLE)
 
@@ -85,7 +86,7 @@ struct pool_signer {
     uint32_t number;
     enum { POOL_LOADING, POOL_PLAIN /* it has no table, or does not give it */, POOL_LOADED } state;
     struct mk_exec probe;
-    bool probing;
+    bool probing, retired;
     struct mk_timer timer;
     struct mk_map *map;     /* while it is followed */
     struct coa_table pages; /* as that had them */

@@ -81,6 +81,44 @@ def imported(folder):
     stock('validator', KEY, unslashable['signingRoot'][2:], json.loads(text)['signature'][2:])
 
 
+def published(folder):
+    """each duty of the file's key has an outcome, beside a table too; the table's duties and health checks have none"""
+    need_bls()
+    selection = {'type': 'AGGREGATION_SLOT', 'fork_info': FORK_INFO, 'aggregation_slot': {'slot': '7'}}
+    with created(folder, validator_file(folder, 'v', 1, 1)) as up:
+        facts('signer', 'create', up.signer, '--keys', 2, '--key', up.key, *WAIT)
+        own, other = keys_of(up.signer)
+        with served(up.signer) as url:
+            assert fetch(url + '/healthcheck')[0] == 200
+            assert [ask(url, key, body)[0] for key in (other, own) for body in (vote(2), selection)] == [200] * 4
+        assert [list(o['result']) for o in listed('outcomes', up.signer)] == [['Signed']] * 2
+        with served(up.signer, options=[up.signer] * 16) as url:
+            assert [ask(url, own, body)[0] for body in (vote(3), selection)] == [200] * 2
+        assert len(listed('outcomes', up.signer)) == 3
+
+
+def doubled(folder):
+    """a key that two signers hold, each with a guard of its own, is refused by a server of both"""
+    need_bls()
+    with contextlib.ExitStack() as stack:
+        ups = []
+        for name, numbers in ('a', (0, 2, 3)), ('b', (2, 3, 4)):
+            home = subfolder(folder, name)
+            store, file = subfolder(home, 'store'), validator_file(home, name, 1, 1)
+            raw_keys(store, numbers)
+            facts('signer', 'import', file, store)
+            up = stack.enter_context(Running(home, file))
+            facts('signer', 'import', up.organism(name), store, '--key', up.key, *WAIT)
+            facts('signer', 'interchange', 'import', up.dir, history(home, keys_of(up.dir), 1), '--key', up.key, *WAIT)
+            ups.append(up)
+        a, b = (set(keys_of(up.dir)) for up in ups)
+        with served(ups[0].dir, options=[ups[1].dir]) as url:
+            until(lambda: len(json.loads(fetch(url + '/api/v1/eth2/publicKeys')[1])) == 4, 'both tables')
+            until(lambda: statuses(url, a ^ b, vote(2)) == {200}, 'the other keys to sign')
+            answers = [ask(url, key, vote(2)) for key in a & b]
+            assert [(status, 'two signers' in text) for status, text in answers] == [(412, True)] * 2, answers
+
+
 def killed(folder):
     """under `trust = "majority"`, no key votes twice when all members get -9 in the middle of a batch"""
     need_bls()
@@ -168,4 +206,4 @@ def restored(folder):
         assert statuses(url, keys, vote(4)) == {412} and statuses(url, keys, vote(5)) == {200}
 
 
-main(imported, killed, carried, replaced, restored)
+main(imported, published, doubled, killed, carried, replaced, restored)
