@@ -39,6 +39,7 @@ static void census_count(const struct signer_session *s, struct signer_census *i
             io->pages, mk_min(web_get_number(driver, "pages"), SIGNER_VALIDATORS_MAX));
         io->held += web_has(driver, "held_at_epoch");
         io->held_at_epoch = mk_max(io->held_at_epoch, web_get_number(driver, "held_at_epoch"));
+        io->unguarded |= web_has(driver, "unguarded");
         io->retired += web_has(c, "retired");
         io->address = mk_arena_str(&s->tool->arena, member->address);
         census_count_legacy(s, io, web_read_hex(&j, driver, "legacy"));
@@ -60,6 +61,8 @@ struct signer_census signer_session_census(struct signer_session *s)
         if (member->status == 0)
             census_count(s, &census, member);
     mk_survey_free(survey);
+    /* One member's word must not make a guard vanish. */
+    census.unguarded &= !census.guard.highest.slot.some && !census.guard.highest.target.some;
     return census;
 }
 

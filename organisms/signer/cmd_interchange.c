@@ -142,14 +142,17 @@ int signer_cmd_interchange_import(struct coa_tool *t)
 /* --- export ----------------------------------------------------------------------------------- */
 
 /* A key that never got its history is left out: an empty entry would say that it has none. */
-static int interchange_write(struct signer_session *s, struct signer_guard all,
+static int interchange_write(struct signer_session *s, const struct signer_census *legacy,
                              struct signer_left_pages pages)
 {
     struct mk_buf keys = {0}, maxima = {0}, json = {0};
+    struct signer_guard all = legacy->guard;
     int status;
 
-    mk_buf_put(&keys, s->key.content.key.p, s->key.content.key.n);
-    mk_buf_put(&maxima, &all.highest, sizeof all.highest);
+    if (!legacy->unguarded) {
+        mk_buf_put(&keys, s->key.content.key.p, s->key.content.key.n);
+        mk_buf_put(&maxima, &all.highest, sizeof all.highest);
+    }
     for (const struct signer_left_page *p = pages.v; p < pages.v + pages.n; p++) {
         for (size_t i = 0; i < p->guards.n; i++) {
             if (!p->guards.v[i].guarded)
@@ -183,5 +186,5 @@ int signer_cmd_interchange_export(struct coa_tool *t)
         status = signer_session_legacy(s, &legacy);
     if (status == 0)
         status = signer_session_left_pages(s, &pages, &legacy);
-    return status != 0 ? status : interchange_write(s, legacy.guard, pages);
+    return status != 0 ? status : interchange_write(s, &legacy, pages);
 }

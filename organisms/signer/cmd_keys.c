@@ -276,7 +276,7 @@ static int keys_hand_over(struct signer_session *old, struct signer_session *nex
         status = signer_session_retire(old, next);
     if (status == 0)
         status = signer_session_legacy(old, &legacy);
-    if (status == 0 && old->key.type == SIGNER_ETH2)
+    if (status == 0 && old->key.type == SIGNER_ETH2 && !legacy.unguarded)
         status = signer_session_order(
             next, (struct signer_order){signer_order_Guard, .u.guard = legacy.guard.highest}, NULL);
     if (status == 0)

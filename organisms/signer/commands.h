@@ -99,6 +99,7 @@ struct signer_census {
     unsigned legacies;                      /* from retired members; of them: */
     struct signer_adopt shares;             /* the newest valid record */
     struct signer_guard guard;              /* the maxima */
+    bool unguarded;                         /* the file's key never got its history */
     uint16_t pages;                         /* the most that one states of its table */
     struct mk_str addresses[MK_ROSTER_MAX]; /* of those that run it */
 };

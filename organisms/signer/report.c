@@ -59,6 +59,8 @@ static void report_legacy(const struct signer_driver *d, struct mk_buf *json)
                           &(struct signer_legacy){{kept->deployment, kept->record}, guard.highest});
     if (d->m->paging.pages > 0)
         mk_buf_printf(json, ",\"pages\":%u", d->m->paging.pages);
+    if (d->key->type == SIGNER_ETH2 && !d->m->state.guarded)
+        mk_buf_put_str(json, ",\"unguarded\":true");
     mk_buf_printf(json, ",\"legacy\":\"%s\"", web_hex(legacy, &arena));
     mk_arena_done(&arena);
 }

@@ -103,6 +103,21 @@ def duties(folder):
     stock('validator', KEY, REQUESTS[0]['signingRoot'][2:], signature[2:])
 
 
+def unguarded(folder):
+    """a key that is moved or exported before its history was imported is not taken for one that has none"""
+    need_bls()
+    write(folder, 'old.settings.toml', 'successor = "new/state/new.toml"')
+    with Running(folder, validator_file(folder, 'old', 1, 1, key=KEY)) as old:
+        facts('signer', 'import', old.organism('old'), write(folder, 'secret', SECRET, 0o600), '--key', old.key, *WAIT)
+        with Running(subfolder(folder, 'new'), validator_file(folder, 'new', 1, 1, key=KEY)) as new:
+            facts('signer', 'carry', old.dir, new.dir, '--key', new.key, '--key', old.key, *WAIT)
+            with served(new.dir) as url:
+                assert_guard_is_needed(folder, new, url)
+                expect(url, 200, block(9))
+        facts('signer', 'interchange', 'export', old.dir, Path(folder, 'left'), *WAIT)
+    assert json.loads(Path(folder, 'left').read_text())['data'] == []
+
+
 def restored(folder):
     """a validator that is back from a backup signs nothing, and does not move, until its history is imported"""
     need_bls()
@@ -135,4 +150,4 @@ def restored(folder):
         expect(url, 200, block(8))
 
 
-main(keystores, duties, restored)
+main(keystores, duties, unguarded, restored)
