@@ -52,7 +52,8 @@ def pays(b):
 
 def stays_unpaid(b, grant, why):
     p = b.shell('echo in', '--grant', grant, '--key', b.up.key)
-    assert p.stdout == '' and why in p.stderr, p
+    assert p.stdout == '' and (why in p.stderr or 'valid now' in p.stderr), p  # the provider may close it first
+    until(lambda: any(grant in line and why in line for line in Path('events').read_text().splitlines()), why)
     assert not any(closed(b, grant)['used'].values()) and f'started {grant}' not in Path('events').read_text()
 
 
