@@ -7,58 +7,8 @@
 #define CONTENT                                                                              \
     "schema_version = 1\nkind = 'organism'\nname = 'b'\n[content]\ntype = 'board'\nlease = " \
     "'5s'\nopen = 12\nattempts = 1\nkeep = '1h'\nexpire = '3d'\nreview = '20s'"
-#define HOUR_MS 3600000u
 
-static struct twins *t;
-static const struct mk_key *author, *ann, *bob;
-static struct board_entry last; /* the last answer */
-
-static int begin(struct twins *twins)
-{
-    t = twins;
-    author = &t->stranger;
-    ann = &t->members[0];
-    bob = &t->members[1];
-    twins_advance(t, 1000);
-    return 0;
-}
-
-static int setup(void **state)
-{
-    (void)state;
-    return begin(twins_open(&board_service, CONTENT));
-}
-
-static int setup_unrevised(void **state)
-{
-    (void)state;
-    return begin(twins_open_unrevised(&board_service, CONTENT));
-}
-
-static int teardown(void **state)
-{
-    (void)state;
-    return !twins_close(t);
-}
-
-static void seconds(unsigned n)
-{
-    while (n-- > 0)
-        twins_advance(t, 1000);
-}
-
-/* Is it refused with that word, or taken if the word is ""? */
-static bool send(const char *word, const struct mk_key *by, struct board_command c)
-{
-    if (twins_send(t, by, &board_command_type, &c) != 0)
-        return word[0] != '\0' && mk_str_starts(t->outcome.rule, word);
-    if (c.tag != board_command_Evict)
-        assert_int_equal(mk_decode(&last, &board_entry_type, t->outcome.answer, NULL, NULL), 0);
-    return word[0] == '\0';
-}
-#define expect(word, by, Tag, member, ...) \
-    assert_true(                           \
-        send(word, by, (struct board_command){board_command_##Tag, .u.member = {__VA_ARGS__}}))
+#include "bed.h"
 
 static struct mk_id plan(const struct mk_id *after, size_t n, bool review)
 {
@@ -339,7 +289,7 @@ static void test_any_commands_keep_the_cards_right(void **state)
             c.u.cancel = (struct board_cancel){tasks[i]};
         else
             c.u.renew = (struct board_fenced){tasks[i], fences[i]};
-        if (send("", x >> 62 ? ann : bob, c)) {
+        if (*send(x >> 62 ? ann : bob, c) == '\0') {
             tasks[i] = last.id;
             fences[i] = last.task.fence;
         }
