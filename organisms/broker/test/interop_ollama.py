@@ -69,7 +69,7 @@ def real_model(folder):
         b.buy(1)
         question = 'What is the capital of France?'
         answer = b.do('ask', question, '--wallet', b.wallet)
-        note(answer['text'])
+        note(repr(answer['text']))
         assert 'Paris' in answer['text'] and answer['text'] == direct(ports[0], question), answer
         assert b.end(b.smoke(4, 2, '--no-timing'))['answered'] == 4
         note('dissent by worker: %s' % [account['dissent'] for account in b.books(5)['accounts']])
