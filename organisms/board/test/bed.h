@@ -1,5 +1,4 @@
-/* bed.h - twin boards, three keys, and commands with their expected refusal. A test defines
- * CONTENT, the board's file, first. */
+/* bed.h - twin boards, three keys, and commands with their expected refusal. */
 #ifndef BOARD_TEST_BED_H
 #define BOARD_TEST_BED_H
 
@@ -9,6 +8,8 @@
 #include "twins.h"
 
 #define HOUR_MS 3600000u
+
+extern const char bed_content[]; /* the board's file, which each test defines */
 
 static struct twins *t;
 static const struct mk_key *author, *ann, *bob;
@@ -27,13 +28,13 @@ static int begin(struct twins *twins)
 static int setup(void **state)
 {
     (void)state;
-    return begin(twins_open(&board_service, CONTENT));
+    return begin(twins_open(&board_service, bed_content));
 }
 
 static int setup_unrevised(void **state)
 {
     (void)state;
-    return begin(twins_open_unrevised(&board_service, CONTENT));
+    return begin(twins_open_unrevised(&board_service, bed_content));
 }
 
 static int teardown(void **state)

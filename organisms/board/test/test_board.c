@@ -1,6 +1,7 @@
 /* test_board.c - the board's rules. Numbers in comments are the cheats of spec/society.md. */
 #include "unit.h"
 
+#include "bed.h"
 #include "board/board.h"
 #include "sim_committee.h"
 #include "state/state.h"
@@ -14,7 +15,7 @@
 #define LEASE_S 5u
 #define DAY_MS (24 * HOUR_MS)
 
-#include "bed.h"
+const char bed_content[] = CONTENT;
 
 static struct mk_id post(uint64_t nonce)
 {

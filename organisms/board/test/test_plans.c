@@ -1,6 +1,7 @@
 /* test_plans.c - dependencies, review, timed claims, and the cards that show them. */
 #include "unit.h"
 
+#include "bed.h"
 #include "board/listing.h"
 #include "twins.h"
 
@@ -8,7 +9,7 @@
     "schema_version = 1\nkind = 'organism'\nname = 'b'\n[content]\ntype = 'board'\nlease = " \
     "'5s'\nopen = 12\nattempts = 1\nkeep = '1h'\nexpire = '3d'\nreview = '20s'"
 
-#include "bed.h"
+const char bed_content[] = CONTENT;
 
 static struct mk_id plan(const struct mk_id *after, size_t n, bool review)
 {
