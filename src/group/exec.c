@@ -268,6 +268,37 @@ static void exec_deny(struct mk_exec_conv *x, uint64_t id)
     exec_plain_error(x, id, MK_EREFUSED, x->denied.reason);
 }
 
+/* The chain of rosters comes before the first answer that needs it. */
+static void exec_send_chain(struct mk_exec_conv *x, uint64_t id)
+{
+    const struct mk_group *g = x->g;
+
+    if (x->epoch < g->plan.roster.epoch)
+        x->epoch = g->plan.roster.epoch;
+    while (x->epoch < g->reseat.roster.epoch) {
+        const struct mk_roster_change *c = mk_state_change(g->st, x->epoch + 1);
+        struct mk_buf pc = {0}, outcome = {0};
+
+        if (c == NULL)
+            return;
+        mk_encode(&pc, &mk_roster_change_type, c);
+        mk_outcome_put(&outcome, 0, "", MK_BYTES(NULL, 0), 0, mk_buf_bytes(&pc));
+        mk_exec_plain(x, id, 3, mk_buf_bytes(&outcome));
+        mk_buf_done(&pc);
+        mk_buf_done(&outcome);
+        x->epoch++;
+    }
+}
+
+/* A writer that began before the committee took the trust learns it from the chain, and signs. */
+static void exec_refuse_unsigned(struct mk_exec_conv *x, uint64_t id)
+{
+    exec_send_chain(x, id);
+    exec_plain_error(x, id,
+                     x->epoch < mk_state_trust(x->g->st)->since ? MK_ENOTLEADER : MK_EREFUSED,
+                     MK_WRITE_UNSIGNED);
+}
+
 static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command *c)
 {
     const struct mk_peer *sender = mk_link_peer(x->conv->link);
@@ -281,7 +312,7 @@ static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command
     }
     if (mk_state_tolerates_liars(x->g->st) &&
         mk_state_look(x->g->st, sender, c->session, c->number, &first) != MK_SESSION_REPEATED) {
-        exec_plain_error(x, c->id, MK_EREFUSED, MK_WRITE_UNSIGNED);
+        exec_refuse_unsigned(x, c->id);
         return;
     }
     if (x->n_waiting >= MK_EXECUTING_MAX) {
@@ -535,28 +566,6 @@ static void exec_put_proof(struct mk_group *g, const struct mk_commit_ref *ref, 
         }
         mk_buf_put(out, digest.b, sizeof digest.b);
         mk_buf_put(out, payload.b, sizeof payload.b);
-    }
-}
-
-/* The chain of rosters comes before the first proof that needs it. */
-static void exec_send_chain(struct mk_exec_conv *x, uint64_t id)
-{
-    const struct mk_group *g = x->g;
-
-    if (x->epoch < g->plan.roster.epoch)
-        x->epoch = g->plan.roster.epoch;
-    while (x->epoch < g->reseat.roster.epoch) {
-        const struct mk_roster_change *c = mk_state_change(g->st, x->epoch + 1);
-        struct mk_buf pc = {0}, outcome = {0};
-
-        if (c == NULL)
-            return;
-        mk_encode(&pc, &mk_roster_change_type, c);
-        mk_outcome_put(&outcome, 0, "", MK_BYTES(NULL, 0), 0, mk_buf_bytes(&pc));
-        mk_exec_plain(x, id, 3, mk_buf_bytes(&outcome));
-        mk_buf_done(&pc);
-        mk_buf_done(&outcome);
-        x->epoch++;
     }
 }
 

@@ -60,11 +60,21 @@ static void answers_call_answer(struct mk_client_call *k, const struct mk_outcom
     mk_client_call_end(k, status, NULL, &fault);
 }
 
+/* The committee may have taken the trust since the call began. A command that was in the log by
+ * then gets MK_ENOTSUP without the chain of rosters; the member sends that when asked again. */
+static bool answers_learn_to_sign(struct mk_client *c, const struct mk_outcome *o)
+{
+    if (!mk_str_is(o->rule, MK_WRITE_UNSIGNED))
+        return false;
+    c->component.trust = mk_trust_join(&c->component.trust, mk_reader_trust(c->memory));
+    return c->component.trust.rule != MK_TRUST_ALL || o->status == (uint32_t)-MK_ENOTSUP;
+}
+
 static void answers_on_committed(struct mk_client_call *k, const struct mk_outcome *o)
 {
     int status = -(int)o->status;
 
-    if (answers_is_again(status)) {
+    if (answers_is_again(status) || answers_learn_to_sign(k->client, o)) {
         answers_call_again(k, status, o->rule);
     } else if (status == MK_EUNKNOWN && k->session != NULL && k->session->number > 1 &&
                mk_str_is(o->rule, MK_SESSION_NEVER_APPLIED)) {

@@ -90,7 +90,7 @@ def taken(o):
     assert 'trust_since = 2' in checked('committee', o.file, '--trust', *o.operator)
     refused('final', 'committee', o.file, '--trust', '--quorum', 'two-thirds', *o.operator)
     o.shows('before', 'kept')
-    refused('add its `trust` line', 'put', o.file, 'old', 'file', *WAIT)
+    o.put('old', 'file')  # the writer learns the trust from the chain
     o.write('notes.toml', TRUST + 'trust_since = 2')
     o.put('after', 'signed')
     assert o.healthy()['trust'] == {'rule': 'majority', 'since': 2, 'members': 4, 'quorum': 3, 'to_forge': 2, 'to_fork': 2}

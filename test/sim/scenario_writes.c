@@ -111,6 +111,32 @@ static void test_a_client_without_the_key(void **state)
     cluster_free(c);
 }
 
+/* The writer follows no surface, so only the answer to its command can bring the chain. The command
+ * meets the change before, in and after the log. */
+static void test_a_writer_goes_on_when_the_committee_takes_the_trust(void **state)
+{
+    static const unsigned after_ms[] = {0, 1, 2, 4, 8, 16, 32, 1000};
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(after_ms); i++) {
+        struct cluster *c = cluster_new(&(struct cluster_options){.seed = 40 + i, .n = 4});
+        struct reader *r = reader_new(c, READER_NODE);
+        struct call x;
+
+        assert_true(cluster_until_ready(c, 10000));
+        assert_true(mk_reader_raise_trust(r->memory, &(struct mk_trust){0})); /* as a bond does */
+        assert_int_equal(reader_execute(r, &x, "set a 1", MK_WANT_CERTIFIED), 0);
+        assert_int_equal(cluster_propose_taking(c, 0xf, MK_TRUST_MAJORITY), 0);
+        world_run(c->w, after_ms[i]);
+        assert_int_equal(reader_execute(r, &x, "set a 2", MK_WANT_COMMITTED), 0);
+        world_run(c->w, 1000);
+        assert_int_equal(reader_execute(r, &x, "set a 3", MK_WANT_COMMITTED), 0);
+        assert_int_equal(mk_reader_trust(r->memory)->rule, MK_TRUST_MAJORITY);
+        reader_free(r);
+        cluster_free(c);
+    }
+}
+
 static void test_a_committee_without_the_key(void **state)
 {
     struct cluster *c = cluster_new(&(struct cluster_options){.seed = 3});
@@ -475,6 +501,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_turn_is_one_entry),
         cmocka_unit_test(test_a_client_without_the_key),
+        cmocka_unit_test(test_a_writer_goes_on_when_the_committee_takes_the_trust),
         cmocka_unit_test(test_a_committee_without_the_key),
         cmocka_unit_test(test_rest_and_wrong_clocks),
         cmocka_unit_test(test_a_command_outlasts_its_end),
