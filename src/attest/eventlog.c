@@ -9,9 +9,9 @@
  * claim: only a replay that gives the registers of a verified quote makes its digests true,
  * and nothing makes an event's data true but its digest. */
 #include <mosaik/attest.h>
+#include <mosaik/sha384.h>
 
 #include "attest/le.h"
-#include "attest/p256.h"
 
 #include <string.h>
 
@@ -131,7 +131,7 @@ static void eventlog_extend(uint8_t rtmr[48], const uint8_t digest[48])
 
     memcpy(both, rtmr, 48);
     memcpy(both + 48, digest, 48);
-    mk_sha384(MK_BYTES(both, sizeof both), rtmr);
+    mk_sha384(rtmr, MK_BYTES(both, sizeof both));
 }
 
 static int eventlog_event(struct log *l, struct mk_eventlog_result *r, struct mk_fault *reterr)

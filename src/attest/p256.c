@@ -53,12 +53,6 @@ void mk_p256_key_free(EVP_PKEY *k)
     EVP_PKEY_free(k);
 }
 
-void mk_sha384(struct mk_bytes message, uint8_t ret[48])
-{
-    MK_ASSERT(EVP_Digest(message.n > 0 ? message.p : (const uint8_t *)"", message.n, ret, NULL,
-                         EVP_sha384(), NULL) == 1);
-}
-
 bool mk_p256_verify_der(EVP_PKEY *k, struct mk_bytes message, struct mk_bytes signature)
 {
     uint8_t digest[32];

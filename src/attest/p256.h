@@ -1,4 +1,4 @@
-/* p256.h - ECDSA P-256 with SHA-256 through OpenSSL, and SHA-384. */
+/* p256.h - ECDSA P-256 with SHA-256 through OpenSSL. */
 #ifndef ATTEST_P256_H
 #define ATTEST_P256_H
 
@@ -15,7 +15,5 @@ void mk_p256_key_free(struct evp_pkey_st *k); /* NULL is fine */
 bool mk_p256_verify_der(struct evp_pkey_st *k, struct mk_bytes message, struct mk_bytes signature);
 /** A signature r || s. */
 bool mk_p256_verify(struct evp_pkey_st *k, struct mk_bytes message, const uint8_t signature[64]);
-
-void mk_sha384(struct mk_bytes message, uint8_t ret[48]);
 
 #endif /* ATTEST_P256_H */

@@ -3,6 +3,7 @@
  * SHA-2 is OpenSSL's, which uses the processor's instructions for it. Its algorithms are looked up
  * by name; that costs more than hashing a block, so each is looked up once and kept. */
 #include <mosaik/crypto.h>
+#include <mosaik/sha384.h>
 
 #include "base/assert.h"
 #include "crypto/hmac.h"
@@ -40,6 +41,13 @@ void mk_sha256(uint8_t ret[32], struct mk_bytes x)
     static _Atomic(EVP_MD *) kept;
 
     digest_compute(&kept, "SHA256", ret, x);
+}
+
+void mk_sha384(uint8_t ret[48], struct mk_bytes x)
+{
+    static _Atomic(EVP_MD *) kept;
+
+    digest_compute(&kept, "SHA384", ret, x);
 }
 
 void mk_sha512(uint8_t ret[64], struct mk_bytes x)

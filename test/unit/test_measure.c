@@ -3,7 +3,7 @@
 
 #include "attest/dates.h"
 #include "attest/der.h"
-#include "attest/p256.h"
+#include <mosaik/sha384.h>
 #include <mosaik/attest.h>
 #include <mosaik/text.h>
 #include <stdio.h>
@@ -159,7 +159,7 @@ static void extend(uint8_t rtmr[48], uint8_t fill)
 
     memcpy(both, rtmr, 48);
     memset(both + 48, fill, 48);
-    mk_sha384(MK_BYTES(both, 96), rtmr);
+    mk_sha384(rtmr, MK_BYTES(both, 96));
 }
 
 static void test_replay(void **state)
