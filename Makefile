@@ -116,7 +116,7 @@ test:
 
 # ONLY="NAME..." installs only those programs; the tests that need another say "skipped".
 interop:
-	@tools/setup test npm sandbox frameworks
+	@tools/setup test npm sandbox frameworks image
 	@tools/blst fetch
 	@tools/npm install
 	@tools/outside install $(ONLY)

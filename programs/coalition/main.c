@@ -45,6 +45,7 @@ static const struct command commands[] = {
     {"restore", "bring a node back from a backup", cmd_restore},
     {"replay", "recompute a component from its log", cmd_replay},
     {"check", "verify quotes, tokens, proofs and histories offline", cmd_check},
+    {"image", "build, measure and verify the image of a TDX guest", cmd_image},
     {"emulator", "create a TDX emulator, for development", cmd_emulator},
     {"services", "describe the services of this build", cmd_services},
     {"new", "create a service of your own", cmd_new},

@@ -69,6 +69,7 @@ int cmd_backup(int argc, char **argv);
 int cmd_restore(int argc, char **argv);
 int cmd_replay(int argc, char **argv);
 int cmd_check(int argc, char **argv);
+int cmd_image(int argc, char **argv);
 int cmd_emulator(int argc, char **argv);
 int cmd_services(int argc, char **argv);
 int cmd_new(int argc, char **argv);
