@@ -4,6 +4,8 @@
  * the subgroup is checked here. A build without blst has bls_missing.c in this file's place. */
 #include "crypto/suite.h"
 
+#include <mosaik/pairing.h>
+
 #include <blst.h>
 #include <string.h>
 
@@ -108,4 +110,25 @@ bool mk_pairings_equal(const struct mk_point *a1, const struct mk_point *a2,
                        (const blst_p1_affine *[]){p, p + 1}, 2);
     blst_final_exp(&product, &product);
     return blst_fp12_is_one(&product);
+}
+
+struct mk_id mk_pairing_hash(const char *tag, const struct mk_point *g1, const struct mk_point *g2)
+{
+    blst_fp12 value = *blst_fp12_one();
+    uint8_t encoded[12 * 48];
+    blst_p1_affine p;
+    blst_p2_affine q;
+    struct mk_id hash;
+
+    if (bls_pair(&p, &q, g1, g2)) {
+        blst_miller_loop(&value, &q, &p);
+        blst_final_exp(&value, &value);
+    }
+    blst_bendian_from_fp12(encoded, &value);
+    hash = mk_tagged(tag, &MK_BYTES(encoded, sizeof encoded), 1);
+    mk_wipe(&p, sizeof p);
+    mk_wipe(&q, sizeof q);
+    mk_wipe(&value, sizeof value);
+    mk_wipe(encoded, sizeof encoded);
+    return hash;
 }

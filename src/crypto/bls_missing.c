@@ -3,6 +3,7 @@
 #include "crypto/suite.h"
 
 #include "base/assert.h"
+#include <mosaik/pairing.h>
 
 static const char bls_advice[] =
     "this build has no BLS12-381: run `tools/blst fetch` in the source "
@@ -15,5 +16,11 @@ bool mk_pairings_equal(const struct mk_point *a1, const struct mk_point *a2,
                        const struct mk_point *b1, const struct mk_point *b2)
 {
     (void)a1, (void)a2, (void)b1, (void)b2;
+    mk_assert_failed(bls_advice, __FILE__, __LINE__);
+}
+
+struct mk_id mk_pairing_hash(const char *tag, const struct mk_point *g1, const struct mk_point *g2)
+{
+    (void)tag, (void)g1, (void)g2;
     mk_assert_failed(bls_advice, __FILE__, __LINE__);
 }
