@@ -125,6 +125,7 @@ struct mk_uv_env {
     int spares[MK_UV_SPARES]; /* of uv_reserve.c; under done_lock */
     unsigned n_spares;
     uint8_t *read_buf;
+    const struct mk_unsealer *unsealer; /* NULL: sealed files do not open */
 };
 
 static inline struct mk_uv_env *mk_uv_env_of(struct mk_env *e)

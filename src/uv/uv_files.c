@@ -10,6 +10,7 @@
 #include <limits.h>
 #include <mosaik/key.h>
 #include <mosaik/files.h>
+#include <mosaik/sealed.h>
 #include <mosaik/text.h>
 #include <stdio.h>
 #include <string.h>
@@ -50,6 +51,46 @@ static bool files_take(int fd, struct mk_buf *out, size_t size)
     return true;
 }
 
+void mk_loop_set_unsealer(struct mk_env *e, const struct mk_unsealer *u)
+{
+    mk_uv_env_of(e)->unsealer = u;
+}
+
+static bool files_is_sealed(int fd)
+{
+    uint8_t head[2 * sizeof MK_SEALED_TAG];
+    const ssize_t n = pread(fd, head, sizeof head, 0);
+    const bool sealed =
+        n > 0 &&
+        mk_str_starts(mk_bytes_str(mk_without_bom(MK_BYTES(head, (size_t)n))), MK_SEALED_TAG);
+
+    mk_wipe(head, sizeof head);
+    return sealed;
+}
+
+static int files_unseal(const struct mk_unsealer *u, struct mk_buf *out, const char *path, int fd,
+                        uint64_t size, size_t max, struct mk_fault *reterr)
+{
+    struct mk_buf file = {0}, secret = {0};
+    int rv;
+
+    if (u == NULL)
+        rv = mk_fault(reterr, MK_EINVALID, "%s is sealed; " MK_SEALED_ADVICE, path);
+    else if (size > MK_SEALED_FILE_MAX)
+        rv = mk_fault(reterr, MK_ELIMIT, "%s: larger than any sealed file", path);
+    else if (!files_take(fd, &file, (size_t)size))
+        rv = files_fail(path, reterr);
+    else
+        rv = u->open(u, &secret, path, mk_buf_bytes(&file), reterr);
+    if (rv == 0 && secret.n > max)
+        rv = mk_fault(reterr, MK_ELIMIT, "%s: its secret is larger than %zu bytes", path, max);
+    if (rv == 0)
+        mk_buf_put(out, secret.p, secret.n);
+    mk_buf_wipe(&secret);
+    mk_buf_done(&file);
+    return rv;
+}
+
 static int files_read(struct mk_env *e, struct mk_buf *out, const char *path, unsigned flags,
                       size_t max, struct mk_fault *reterr)
 {
@@ -60,6 +101,9 @@ static int files_read(struct mk_env *e, struct mk_buf *out, const char *path, un
         return files_fail(path, reterr);
     if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode))
         rv = mk_fault(reterr, MK_EINVALID, "%s: not a regular file", path);
+    else if ((flags & MK_FILES_SECRET) != 0 && files_is_sealed(fd))
+        rv = files_unseal(mk_uv_env_of(e)->unsealer, out, path, fd, (uint64_t)st.st_size, max,
+                          reterr);
     else if ((flags & MK_FILES_SECRET) != 0 && !mk_files_is_private(st.st_mode, st.st_uid))
         rv = mk_fault(reterr, MK_EINVALID, "%s: others may read this secret; make it 0600", path);
     else if ((uint64_t)st.st_size > max)
