@@ -212,6 +212,15 @@ struct coa_attest {
     size_t n_published;
 };
 
+/** [sealing] of a node in a guest (docs/how-to/sealing.md). */
+struct coa_sealing {
+    struct mk_str signer;     /* the file of a signer of image keys */
+    struct mk_str signer_key; /* the `key` that this file must have, in hex; p NULL: any */
+    struct mk_str host_key;   /* a key file that derived keys are bound to; p NULL: none */
+};
+/** With [sealing], `key` and `store_key` may be this and a label instead of a path. */
+#define COA_DERIVED "derived:"
+
 #define COA_TAGS_MAX 32u
 
 struct coa_node_file {
@@ -235,6 +244,8 @@ struct coa_node_file {
     size_t n_addresses;
     struct mk_str proxy; /* a URL, which may hold a password; p NULL: the environment's */
     const struct mk_relay_options *relay; /* mosaik/reach.h; NULL: the default */
+    struct mk_str store_key;           /* the file of the key that encrypts `dir`; p NULL: none */
+    const struct coa_sealing *sealing; /* NULL: no [sealing] */
 };
 /** As coa_coalition_file_parse(). Paths are left as written, relative to the folder of the file. */
 int coa_node_file_parse(struct coa_node_file *ret, const char *name, struct mk_bytes bytes,

@@ -252,6 +252,17 @@ static const char *const command_options[] = {
     NULL,
 };
 
+#define COMMAND_SIGNER_HELP "--signer: The file of a signer whose type_tag is image-key.v1"
+static const char *const command_guest_options[] = {
+    COMMAND_SIGNER_HELP,
+    "--signer-key: The `key` that this file must have; state it if the host supplies the file",
+    "--name: The name that it was sealed under, if FILE has another or is - for standard input",
+    "--label: Which of the image's keys",
+    "-o: Write the secret to this new file, which should be in memory",
+    "--raw: Write the key's 32 bytes instead of a key file",
+    NULL,
+};
+
 #define COMMAND_BODY "(--body HEX | --text TEXT | --file FILE)"
 #define COMMAND_LOCK "(--key FILE | --key-file FILE | --password-file FILE)"
 #define COMMAND_KEY_FACTS "key, epoch, deployment, file"
@@ -330,5 +341,22 @@ const struct coa_command signer_commands[] = {
      "SHARE " COMMAND_LOCK " (--new-password-file FILE | --new-key-file FILE)",
      "Lock a stopped member's share file with another secret.", NULL, signer_cmd_share_passwd,
      command_options, true},
+    {"seal", "FILE --signer SIGNER --to MEASUREMENTS... -o OUT",
+     "Encrypt a credential so that only certain TDX images can open it.\nIt needs no network. FILE "
+     "- is standard input. OUT opens only under its own name, in any folder.",
+     NULL, signer_cmd_seal,
+     (const char *const[]){COMMAND_SIGNER_HELP,
+                           "--to: A file of published measurements; each image in it can open OUT",
+                           "-o: The sealed file", NULL},
+     true},
+    {"seal show", "FILE", "List the images that a sealed file names.",
+     "name, signer, mr_td, rtmr1, rtmr2", signer_cmd_seal_show, NULL, true},
+    {"seal open", "FILE --signer SIGNER [--signer-key HEX] [--name NAME] [-o OUT]",
+     "In a guest, print the credential that was sealed to its image.", NULL, signer_cmd_seal_open,
+     command_guest_options},
+    {"seal derive", "--signer SIGNER --label LABEL [--signer-key HEX] [-o OUT] [--raw]",
+     "In a guest, derive a key of its image and print that key's peer id.\nWith --key, only a "
+     "guest that has that key too derives it, as with a node's `host_key`.",
+     "peer", signer_cmd_seal_derive, command_guest_options},
     {0},
 };

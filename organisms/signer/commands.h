@@ -159,6 +159,11 @@ int signer_cmd_elect(struct coa_tool *t);
 int signer_cmd_card(struct coa_tool *t);
 /* cmd_quotes.c */
 int signer_cmd_quotes(struct coa_tool *t);
+/* cmd_seal.c */
+int signer_cmd_seal(struct coa_tool *t);
+int signer_cmd_seal_show(struct coa_tool *t);
+int signer_cmd_seal_open(struct coa_tool *t);
+int signer_cmd_seal_derive(struct coa_tool *t);
 /* cmd_secrets.c */
 int signer_cmd_share_show(struct coa_tool *t);
 int signer_cmd_share_passwd(struct coa_tool *t);

@@ -305,6 +305,7 @@ static void driver_step(struct mk_task *task)
         signer_carrier_step(d, THRESHOLD_RESHARE);
     }
     signer_duties_step(d);
+    signer_holder_step(d);
     mk_timer_start(loop, &d->timer, mk_now(loop) + (d->wake_ms - d->now_ms) * MK_MS);
 }
 
@@ -338,6 +339,8 @@ static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fau
     if (rv == 0)
         rv = signer_duties_start(d, reterr);
     if (rv == 0)
+        rv = signer_holder_start(d, reterr);
+    if (rv == 0)
         rv = signer_exchange_start(d, reterr);
     if (rv == 0)
         rv = signer_notes_start(d->notes, reterr);
@@ -353,6 +356,7 @@ static void driver_stop(struct mk_driver *base)
     signer_carrier_stop(d);
     signer_exchange_stop(d);
     signer_duties_stop(d);
+    signer_holder_stop(d);
     signer_tasks_clear(d);
     signer_stock_clear(d);
     signer_vault_close(d);
@@ -398,6 +402,7 @@ static struct signer_driver *driver_make(struct mk_machine *machine,
     mk_list_init(&d->presignings);
     mk_list_init(&d->tasks);
     mk_list_init(&d->served);
+    mk_list_init(&d->guests);
     driver_keep_settings(d, settings, folder);
     return d;
 }

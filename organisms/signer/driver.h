@@ -10,7 +10,8 @@
  *   exchange.c  partials between members                offer.c     cards, and vouching for others
  *   relay.c     a beacon's rounds to Randomness         report.c    status and metrics
  *   notes.c     epochs to the Chronicle                 duties.c    calls for validators' partials
- *   guards.c    its own guards of the table             page_shares.c  its shares of the table */
+ *   guards.c    its own guards of the table             page_shares.c  its shares of the table
+ *   image_holder.c  calls for partials of image keys */
 #ifndef ORGANISMS_SIGNER_DRIVER_H
 #define ORGANISMS_SIGNER_DRIVER_H
 
@@ -201,9 +202,9 @@ struct signer_driver {
     bool held;                                            /* it came from a backup (hold.c) */
     struct signer_opt_u64 old_orders;                     /* those before this process booted */
 
-    /* Calls for validators' partials. */
+    /* Calls for partials: of validators' duties, or of image keys. */
     struct mk_callee callee;
-    struct mk_list served;
+    struct mk_list served, guests;
     unsigned n_served;
     bool signs;   /* this step has found the member able to */
     bool signing; /* a worker has a batch */
@@ -281,6 +282,10 @@ const char *signer_member_judge(struct signer_driver *d, struct signer_guard *ow
 int signer_duties_start(struct signer_driver *d, struct mk_fault *reterr);
 void signer_duties_step(struct signer_driver *d);
 void signer_duties_stop(struct signer_driver *d);
+
+int signer_holder_start(struct signer_driver *d, struct mk_fault *reterr);
+void signer_holder_step(struct signer_driver *d);
+void signer_holder_stop(struct signer_driver *d);
 
 int signer_guards_start(struct signer_driver *d, struct mk_fault *reterr);
 struct signer_guard signer_guards_get(const struct signer_driver *d, const struct mk_b48 *key);

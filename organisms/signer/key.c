@@ -36,6 +36,7 @@ static const struct {
     [SIGNER_BEACON] = {"beacon-round.v1", KEY_SCHEME(BlsAggregateG1) | KEY_SCHEME(LagrangeBls),
                        "bls-aggregate-g1 or lagrange-bls"},
     [SIGNER_ETH2] = {"eth2-validator.v1", KEY_SCHEME(BlsAggregateG2), "bls-aggregate-g2"},
+    [SIGNER_IMAGE_KEYS] = {"image-key.v1", KEY_SCHEME(BlsAggregateG1), "bls-aggregate-g1"},
     {0},
 };
 
@@ -89,7 +90,8 @@ int signer_content_check(const void *content, struct mk_fault *reterr)
     if (key_types[type].tag == NULL)
         return mk_fault(reterr, MK_EMALFORMED,
                         "type_tag: expected opaque-bytes.v1, keccak-bytes.v1, bip340-bytes.v1, "
-                        "coalition.retirement.v1, beacon-round.v1 or eth2-validator.v1");
+                        "coalition.retirement.v1, beacon-round.v1, eth2-validator.v1 or "
+                        "image-key.v1");
     if (c->scheme > signer_scheme_LagrangeBls || (key_types[type].schemes >> c->scheme & 1) == 0)
         return mk_fault(reterr, MK_EMALFORMED, "scheme: %s needs %s", key_types[type].tag,
                         key_types[type].named);
@@ -262,6 +264,9 @@ const char *signer_message(const struct signer_key *k, struct mk_buf *out, struc
         return key_retirement(out, body);
     case SIGNER_ETH2:
         return key_duty(k, out, body);
+    case SIGNER_IMAGE_KEYS:
+        return "type_tag: this signer takes no requests; guests get their keys with `coalition "
+               "seal`";
     case SIGNER_BEACON:
         mk_sha256(mk_buf_grow(out, sizeof(struct mk_id)), body);
         return signer_beacon_round(body) > 0

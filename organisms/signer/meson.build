@@ -17,7 +17,9 @@ organisms_heavy += {'validator_table': files('test/live_table.py')}
 organisms_vectors += files('test/vectors_keys.c', 'test/vectors_signing.c')
 organisms_bench += {'signer': files('bench/requests.c')}
 organisms_tests += {'signer': files('test/bed.c', 'test/ceremonies.c', 'test/lives.c', 'test/partials.c',
-                                    'test/requests.c', 'test/table.c')}
+                                    'test/requests.c', 'test/table.c', 'test/images.c')}
 organisms_tests += {'signer_chain': files('test/test_chain.c')}
 organisms_live += {'validator_chain': files('test/live_forks.py')}
 organisms_interop += {'lodestar': files('test/interop_lodestar.py'), 'lodestar_types': files('test/interop_types.py')}
+organisms_src += files('cmd_seal.c', 'image_derive.c', 'image_holder.c', 'image_keys.c', 'image_node.c', 'image_sealed.c')
+organisms_heavy += {'sealing': files('test/live_sealing.py')}

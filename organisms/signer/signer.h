@@ -190,7 +190,8 @@ enum signer_type {
     SIGNER_BIP340,
     SIGNER_RETIREMENT,
     SIGNER_BEACON,
-    SIGNER_ETH2
+    SIGNER_ETH2,
+    SIGNER_IMAGE_KEYS
 };
 
 /** All that follows from a signer's file. It points into itself, so it is not copied. */

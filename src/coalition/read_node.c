@@ -199,6 +199,42 @@ static int node_read_relay(struct reader *r, const struct coa_tree *n, const str
     return coa_read_table(r, n, "[relay]", FIELDS(fields), o);
 }
 
+static int node_read_sealing(struct reader *r, const struct coa_tree *n, const struct field *f,
+                             void *ret)
+{
+    static const struct field fields[] = {
+        TEXT(struct coa_sealing, "signer", signer, true),
+        TEXT(struct coa_sealing, "signer_key", signer_key, false),
+        TEXT(struct coa_sealing, "host_key", host_key, false),
+    };
+    struct coa_sealing *s = mk_arena_take(r->arena, sizeof *s);
+
+    (void)f;
+    ((struct coa_node_file *)ret)->sealing = s;
+    return coa_read_table(r, n, "[sealing]", FIELDS(fields), s);
+}
+
+static int node_check_derived(struct reader *r, const struct coa_tree *root,
+                              const struct coa_node_file *file, const char *name)
+{
+    const struct coa_tree *n = coa_tree_key(root, mk_str_of(name));
+    struct mk_str label = n != NULL ? n->text : MK_STR("");
+    struct mk_fault rule;
+
+    if (file->sealing == NULL || !mk_str_skip(&label, COA_DERIVED))
+        return 0;
+    if (mk_validate(&mk_name_type, &label, &rule) != 0)
+        return coa_reader_fail(r, n->at, "the label of %s: %s", name, rule.text);
+    if (file->sealing->host_key.p == NULL)
+        return coa_reader_fail(r, n->at,
+                               "a derived %s needs host_key in [sealing], or every host of this "
+                               "image would get the same; `coalition key new` makes one",
+                               name);
+    if (mk_str_eq(file->key, file->store_key))
+        return coa_reader_fail(r, n->at, "key and store_key need different labels");
+    return 0;
+}
+
 static const struct field node_fields[] = {
     TEXT(struct coa_node_file, "key", key, true),
     TEXT(struct coa_node_file, "listen", listen, true),
@@ -214,6 +250,7 @@ static const struct field node_fields[] = {
     {"components", node_read_components, 0, true},
     {"anchor", node_read_anchor, 0, false},
     {"attest", coa_read_attest, 0, false},
+    {"sealing", node_read_sealing, 0, false},
     {"coalition", coa_read_ignore, 0, false},
     TEXT(struct coa_node_file, "releases", releases, false),
 };
@@ -259,6 +296,10 @@ int coa_node_file_parse(struct coa_node_file *ret, const char *name, struct mk_b
     rv = coa_toml_parse(&root, name, bytes, r.arena, reterr);
     if (rv == 0)
         rv = coa_read_table(&r, &root, "the node file", FIELDS(node_fields), ret);
+    if (rv == 0)
+        rv = node_check_derived(&r, &root, ret, "key");
+    if (rv == 0)
+        rv = node_check_derived(&r, &root, ret, "store_key");
     if (rv == 0)
         rv = node_share_coalition(&r, &root, ret);
     if (rv == 0)

@@ -1,7 +1,8 @@
 /* signer.c - what signers and Randomness read: drand's answers, a validator's requests,
- * interchange files, keystores and share files. */
+ * interchange files, keystores, share files and sealed files. */
 #include "randomness/drand.h"
 #include "signer/eth2.h"
+#include "signer/image_keys.h"
 #include "targets.h"
 #include "threshold/share_file.h"
 
@@ -169,4 +170,24 @@ void fuzz_make_share_file(struct fuzz_random *r, struct mk_buf *out)
 
     threshold_shares_seal(&(struct threshold_lock){0}, out,
                           &(struct threshold_share_file){.key = {fresh, sizeof fresh}}, fresh);
+}
+
+bool fuzz_sealed_file(const uint8_t *p, size_t n)
+{
+    struct mk_arena arena = {0};
+    struct signer_sealed file;
+    const bool parsed = signer_sealed_parse(&file, "f", MK_BYTES(p, n), &arena, NULL) == 0;
+
+    if (parsed)
+        signer_sealed_check(&file, "f", MK_STR("f"), file.head.signer, &(struct mk_fault){{0}});
+    mk_arena_done(&arena);
+    return parsed;
+}
+
+void fuzz_make_sealed_file(struct fuzz_random *r, struct mk_buf *out)
+{
+    const struct signer_sealing nobody = {&(struct signer_key){0}, .name = MK_STR("name")};
+    const uint8_t secret[200] = {0};
+
+    signer_sealed_format(out, &nobody, MK_BYTES(secret, fuzz_below(r, sizeof secret)));
 }

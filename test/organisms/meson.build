@@ -24,6 +24,7 @@ organisms_tests += {'issuer': files('test_issuer.c'), 'one_member': files('test_
 
 # Blocking calls run the simulated world there.
 organisms_link_args = {'rotation_year': '-Wl,--wrap=mk_loop_run_until',
+                       'signer': '-Wl,--wrap=mk_loop_run_until',
                        'chronicle_history': '-Wl,--wrap=mk_loop_run_until'}
 foreach name, sources : organisms_tests
   exe = executable('test_' + name, sources, include_directories: organisms_test_inc,

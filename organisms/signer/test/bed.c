@@ -13,6 +13,7 @@
 #define BED_VERIFIED_SLOTS (1u << 16)
 
 struct bed bed;
+const struct mk_witness_options *(*bed_witness)(unsigned node);
 
 static struct {
     struct mk_buf text;
@@ -190,9 +191,13 @@ static void *bed_boot_member(struct mk_env *e, unsigned at, void *key)
     bed_intercept(o.machine);
     bed_must(signer_driver_new(
         &o.driver, &(struct coa_start){.settings = &settings, .machine = o.machine}, &bed.fault));
-    bed_must(mk_node_open(e, &node,
-                          &(struct mk_node_options){.key = key, .listen = listen, .vouched = true},
-                          &bed.fault));
+    bed_must(mk_node_open(
+        e, &node,
+        &(struct mk_node_options){.key = key,
+                                  .listen = listen,
+                                  .witness = bed_witness != NULL ? bed_witness(at) : NULL,
+                                  .vouched = true},
+        &bed.fault));
     bed_must(mk_node_add(node, &o, &bed.fault));
     return node;
 }
@@ -289,9 +294,12 @@ void bed_open_with(uint64_t seed, const char *keys, const char *content, unsigne
         skip();
     bed_must(rv);
     mk_env_vouch(world_node(bed.w, 0), &bed.keys[0].peer);
-    bed_must(mk_network_open(world_node(bed.w, 0), &own.network,
-                             &(struct mk_network_options){.key = &bed.keys[0], .vouched = true},
-                             &bed.fault));
+    bed_must(mk_network_open(
+        world_node(bed.w, 0), &own.network,
+        &(struct mk_network_options){.key = &bed.keys[0],
+                                     .witness = bed_witness != NULL ? bed_witness(0) : NULL,
+                                     .vouched = true},
+        &bed.fault));
     for (unsigned i = 1; i <= n; i++)
         bed_boot_from(i, i, NULL);
     world_on_step(bed.w, bed_watch, NULL);
@@ -474,8 +482,8 @@ struct mk_bytes bed_flipped(struct mk_bytes b, size_t at)
 /* An argument selects tests by a pattern, as "*nonce*". */
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest *files[] = {ceremony_tests, signing_tests, request_tests, life_tests,
-                                        table_tests};
+    const struct CMUnitTest *files[] = {ceremony_tests, signing_tests, request_tests,
+                                        life_tests,     table_tests,   image_tests};
     struct CMUnitTest all[BED_TESTS_MAX];
     size_t n = 0;
     int failed;

@@ -47,6 +47,8 @@ struct bed {
     unsigned partials, reused;
 };
 extern struct bed bed;
+/** Set it before bed_open(), to give nodes a witness; NULL: they have none. */
+extern const struct mk_witness_options *(*bed_witness)(unsigned node);
 
 /** Starts the twin with these lines of [content]. Skips the test where the build lacks the scheme.
  */
@@ -103,6 +105,6 @@ void bed_boot_from(unsigned node, unsigned holder, const struct bed_image *image
 
 /** The tests of each file; they end with a zero. */
 extern const struct CMUnitTest ceremony_tests[], signing_tests[], request_tests[], life_tests[],
-    table_tests[];
+    table_tests[], image_tests[];
 
 #endif

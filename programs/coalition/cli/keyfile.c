@@ -5,6 +5,7 @@
 #include "program.h"
 
 #include <mosaik/files.h>
+#include <mosaik/sealed.h>
 
 #include <errno.h>
 #include <string.h>
@@ -62,6 +63,13 @@ int load_key(struct mk_key *ret, const char *path, struct mk_fault *reterr)
     struct mk_fault fault = {{0}};
     int rv = read_named(path, &b, reterr);
 
+    if (rv != 0 && strstr(path, COA_DERIVED) != NULL)
+        rv = mk_fault(reterr, MK_EINVALID,
+                      "%s: only `coalition node` with [sealing] derives a key; for other commands "
+                      "write it to a file with `coalition seal derive`",
+                      path);
+    if (rv == 0 && mk_str_starts(mk_bytes_str(mk_buf_bytes(&b)), MK_SEALED_TAG))
+        rv = mk_fault(reterr, MK_EINVALID, "%s is sealed; " MK_SEALED_ADVICE, path);
     if (rv == 0 && mk_key_parse(ret, mk_buf_bytes(&b), &fault) != 0)
         rv = mk_fault(reterr, MK_EINVALID, "%s: %s", path, fault.text);
     mk_buf_wipe(&b);

@@ -7,6 +7,7 @@
 #include "program.h"
 #include "releases.h"
 
+#include "signer/image_node.h"
 #include "society/society.h"
 
 #include <mosaik/handover.h>
@@ -35,6 +36,7 @@ struct running {
     struct mk_env *loop;
     struct mk_node *node;
     struct credentials_attest attest; /* empty without [attest] */
+    struct signer_node_keys *sealing; /* NULL without [sealing] */
     bool found, join, set_aside, renew_tickets, log_json;
     struct mk_fault failed; /* why the node ended by itself */
     struct component_use use;
@@ -302,6 +304,40 @@ static int node_set_reach(struct running *r, struct mk_fault *fault)
     return rv;
 }
 
+static void node_tell_of_sealing(void *r, const char *text)
+{
+    node_log_line(r, &(struct mk_log_line){.event = "sealing", .warning = true, .text = text});
+}
+
+static int node_open_loop(struct running *r, struct mk_fault *fault)
+{
+    const int rv =
+        mk_loop_open(&r->loop, mk_files_beside(&r->arena, r->config, r->file.dir), fault);
+
+    if (rv == 0 && r->sealing != NULL)
+        mk_loop_set_unsealer(r->loop, signer_node_keys_unsealer(r->sealing));
+    return rv;
+}
+
+/* A sealed key opens only on the loop. Any other is read first, so that a mistake leaves no folder.
+ */
+static int node_open_key_and_loop(struct running *r, struct mk_fault *fault)
+{
+    const char *path = mk_files_beside(&r->arena, r->config, r->file.key);
+    struct mk_id seed;
+    int rv = r->sealing == NULL ? load_key(&r->key, path, fault) : 0;
+
+    if (rv == 0)
+        rv = node_open_loop(r, fault);
+    if (rv != 0 || r->sealing == NULL)
+        return rv;
+    if (!signer_node_keys_derived(r->sealing, &seed, r->file.key))
+        return credentials_key_read(r->loop, &r->key, path, fault);
+    mk_key_from_seed(&r->key, seed.b);
+    mk_wipe(&seed, sizeof seed);
+    return 0;
+}
+
 static int node_open(struct running *r, struct mk_fault *fault)
 {
     const struct mk_bytes *tickets = NULL;
@@ -328,9 +364,7 @@ static int node_open(struct running *r, struct mk_fault *fault)
     if (rv != 0)
         return rv;
     o.tickets = tickets;
-    rv = load_key(&r->key, mk_files_beside(&r->arena, r->config, r->file.key), fault);
-    if (rv == 0)
-        rv = mk_loop_open(&r->loop, mk_files_beside(&r->arena, r->config, r->file.dir), fault);
+    rv = node_open_key_and_loop(r, fault);
     if (rv == 0 && r->file.attest != NULL) {
         rv = credentials_attest_read(&r->attest, r->loop, r->config, /* of_node= */ true, fault);
         o.witness = &r->attest.options;
@@ -401,7 +435,7 @@ static int node_reopen(struct running *r, struct mk_fault *fault)
     int rv;
 
     node_close_all(r);
-    rv = mk_loop_open(&r->loop, mk_files_beside(&r->arena, r->config, r->file.dir), fault);
+    rv = node_open_loop(r, fault);
     if (rv == 0)
         rv = mk_node_set_aside(r->loop, why.text, fault);
     mk_loop_free(r->loop);
@@ -413,9 +447,13 @@ static int node_run(struct running *r)
 {
     struct mk_fault fault = {{0}};
     char hex[MK_ID_HEX];
-    int rv;
+    int rv = 0;
 
-    rv = node_open_all(r, &fault);
+    if (r->file.sealing != NULL)
+        rv = signer_node_keys_fetch(&r->sealing, r->config, &r->file, node_tell_of_sealing, r,
+                                    &fault);
+    if (rv == 0)
+        rv = node_open_all(r, &fault);
     if (rv == MK_ECORRUPT && r->set_aside)
         rv = node_reopen(r, &fault);
     if (rv == 0) {
@@ -522,6 +560,7 @@ int cmd_node(int argc, char **argv)
     node_read_found_mark(&r);
     rv = node_run(&r);
     releases_free(r.releases);
+    signer_node_keys_free(r.sealing);
     coa_node_file_done(&r.file);
     mk_arena_done(&r.arena);
     return rv;
