@@ -8,7 +8,7 @@
  * log is MR_TD, which cannot be extended; 1 to 4 are RTMR0 to RTMR3. The log is a stranger's
  * claim: only a replay that gives the registers of a verified quote makes its digests true,
  * and nothing makes an event's data true but its digest. */
-#include <mosaik/attest.h>
+#include <mosaik/eventlog.h>
 #include <mosaik/sha384.h>
 
 #include "attest/le.h"
@@ -18,6 +18,7 @@
 #define ALG_SHA384 0x000cu
 #define ALGS_MAX 16u
 #define EV_NO_ACTION 3u
+#define EV_SEPARATOR 4u
 #define SHA1_LEN 20u
 
 struct log {
@@ -28,6 +29,8 @@ struct log {
         uint16_t id, size;
     } algs[ALGS_MAX];
     uint32_t n_algs;
+    enum mk_eventlog_kind kind;
+    struct mk_buf events; /* of struct mk_event */
 };
 
 static int eventlog_bad(const struct log *l, const char *what, struct mk_fault *reterr)
@@ -134,10 +137,19 @@ static void eventlog_extend(uint8_t rtmr[48], const uint8_t digest[48])
     mk_sha384(rtmr, MK_BYTES(both, sizeof both));
 }
 
+/* The index that a TD's firmware would give this event of a TPM's log; 0: it has no such event. */
+static uint32_t eventlog_index_of_pcr(uint32_t pcr, uint32_t type)
+{
+    if (pcr == 0 || pcr > 15 || (type == EV_SEPARATOR && pcr < 7 && pcr != 4))
+        return 0;
+    return pcr == 1 || pcr == 7 ? 1 : pcr < 7 ? 2 : 3;
+}
+
 static int eventlog_event(struct log *l, struct mk_eventlog_result *r, struct mk_fault *reterr)
 {
     uint32_t index, type, n;
-    const uint8_t *digest;
+    const uint8_t *digest, *data;
+    struct mk_event event;
     int rv;
 
     if (!eventlog_u32(l, &index) || !eventlog_u32(l, &type))
@@ -145,14 +157,19 @@ static int eventlog_event(struct log *l, struct mk_eventlog_result *r, struct mk
     rv = eventlog_digest(l, &digest, reterr);
     if (rv != 0)
         return rv;
-    if (!eventlog_u32(l, &n) || eventlog_take(l, n) == NULL)
+    if (!eventlog_u32(l, &n) || (data = eventlog_take(l, n)) == NULL)
         return eventlog_bad(l, "its data are cut off", reterr);
-    if (type == EV_NO_ACTION)
+    if (l->kind == MK_EVENTLOG_TPM)
+        index = eventlog_index_of_pcr(index, type);
+    if (type == EV_NO_ACTION || (l->kind == MK_EVENTLOG_TPM && index == 0))
         return 0;
     if (index < 1 || index > 4)
         return eventlog_bad(l, "it extends a register other than RTMR0 to RTMR3", reterr);
     eventlog_extend(r->rtmr[index - 1], digest);
     r->n_extended++;
+    event = (struct mk_event){l->event, index - 1, type, .data = {data, n}};
+    memcpy(event.digest.b, digest, sizeof event.digest.b);
+    mk_buf_put(&l->events, &event, sizeof event);
     return 0;
 }
 
@@ -165,10 +182,12 @@ static bool eventlog_ended(const struct log *l)
     return n == 0 || ((p[0] == 0 || p[0] == 0xff) && memcmp(p, p + 1, n - 1) == 0);
 }
 
-int mk_eventlog_replay(struct mk_eventlog_result *ret, struct mk_bytes log, struct mk_fault *reterr)
+int mk_eventlog_read(struct mk_eventlog_result *ret, const struct mk_event **ret_events,
+                     struct mk_bytes log, enum mk_eventlog_kind kind, struct mk_arena *arena,
+                     struct mk_fault *reterr)
 {
     struct mk_eventlog_result r = {.n_events = 1};
-    struct log l = {.p = log.p, .n = log.n};
+    struct log l = {.p = log.p, .n = log.n, .kind = kind};
     int rv;
 
     if (log.n > MK_EVENTLOG_MAX)
@@ -178,8 +197,20 @@ int mk_eventlog_replay(struct mk_eventlog_result *ret, struct mk_bytes log, stru
         l.event = r.n_events++;
         rv = eventlog_event(&l, &r, reterr);
     }
-    if (rv != 0)
-        return rv;
-    *ret = r;
-    return 0;
+    if (rv == 0) {
+        *ret = r;
+        *ret_events = mk_arena_copy(arena, l.events.p, l.events.n);
+    }
+    mk_buf_done(&l.events);
+    return rv;
+}
+
+int mk_eventlog_replay(struct mk_eventlog_result *ret, struct mk_bytes log, struct mk_fault *reterr)
+{
+    struct mk_arena arena = {0};
+    const struct mk_event *events;
+    int rv = mk_eventlog_read(ret, &events, log, MK_EVENTLOG_CCEL, &arena, reterr);
+
+    mk_arena_done(&arena);
+    return rv;
 }

@@ -7,7 +7,10 @@
  * Failure modes: no such interface (not a guest, no kernel support); another provider (SEV);
  * somebody else wrote to the same report in between, so the quote may be over the other writer's
  * bytes; the quoting service does not answer (the read ends with an error, or late). A directory
- * that an earlier process left behind is used again. */
+ * that an earlier process left behind is used again.
+ *
+ * In an emulated guest, process 1 listens on a socket in the directory's place, and answers 64
+ * bytes with a quote (docs/how-to/guests.md). */
 #include "uv/uv_env.h"
 
 #include <errno.h>
@@ -15,7 +18,9 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #define TSM_TEXT_MAX 64u /* bytes of provider and generation */
@@ -36,16 +41,14 @@ static int tsm_open(const char *report, const char *name, int flags, struct mk_f
     return fd;
 }
 
-/* The whole attribute, at most max bytes. */
-static int tsm_read(const char *report, const char *name, size_t max, struct mk_buf *out,
-                    struct mk_fault *reterr)
+/* All that fd gives, at most max bytes. It is closed. */
+static int tsm_drain(int fd, const char *report, const char *name, size_t max, struct mk_buf *out,
+                     struct mk_fault *reterr)
 {
-    int fd = tsm_open(report, name, O_RDONLY, reterr), rv = 0;
+    int rv = 0;
     size_t had = out->n;
     ssize_t n;
 
-    if (fd < 0)
-        return MK_EIO;
     do {
         mk_buf_reserve(out, 4096);
         n = read(fd, out->p + out->n, 4096);
@@ -58,6 +61,14 @@ static int tsm_read(const char *report, const char *name, size_t max, struct mk_
         rv = mk_fault(reterr, MK_ELIMIT, "%s/%s: more than %zu bytes", report, name, max);
     close(fd);
     return rv;
+}
+
+static int tsm_read(const char *report, const char *name, size_t max, struct mk_buf *out,
+                    struct mk_fault *reterr)
+{
+    int fd = tsm_open(report, name, O_RDONLY, reterr);
+
+    return fd < 0 ? MK_EIO : tsm_drain(fd, report, name, max, out, reterr);
 }
 
 static int tsm_text(const char *report, const char *name, char ret[TSM_TEXT_MAX + 1],
@@ -133,14 +144,40 @@ static int tsm_exchange(const char *report, const uint8_t data[64], size_t max, 
     return rv;
 }
 
+static int tsm_ask_emulator(const char *path, const uint8_t data[64], size_t max,
+                            struct mk_buf *out, struct mk_fault *reterr)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), rv;
+    size_t had = out->n;
+
+    snprintf(address.sun_path, sizeof address.sun_path, "%s", path);
+    if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof address) != 0 ||
+        send(fd, data, 64, MSG_NOSIGNAL) != 64) {
+        rv = mk_fault(reterr, MK_EIO, "%s: the guest's emulator: %s", path, strerror(errno));
+        if (fd >= 0)
+            close(fd);
+        return rv;
+    }
+    rv = tsm_drain(fd, path, "outblob", max, out, reterr);
+    if (rv == 0 && out->n == had)
+        rv = mk_fault(reterr, MK_EIO, "%s: the guest's emulator made no quote", path);
+    if (rv != 0)
+        out->n = had;
+    return rv;
+}
+
 int mk_uv_tsm_quote(struct mk_env *e, const char *dir, const char *entry, const uint8_t data[64],
                     size_t max, struct mk_buf *out, struct mk_fault *reterr)
 {
     char report[PATH_MAX];
     size_t had = out->n;
+    struct stat st;
     int rv;
 
     (void)e;
+    if (stat(dir, &st) == 0 && S_ISSOCK(st.st_mode))
+        return tsm_ask_emulator(dir, data, max, out, reterr);
     if (snprintf(report, sizeof report, "%s/%s", dir, entry) >= (int)sizeof report)
         return mk_fault(reterr, MK_EINVALID, "%s: the path is too long; use a shorter one", dir);
     if (mkdir(report, 0700) != 0 && errno != EEXIST)

@@ -10,6 +10,7 @@
 #include "attest/pieces.h"
 #include "attest/root.h"
 #include "attest/tcb.h"
+#include <mosaik/eventlog.h>
 #include <string.h>
 
 #define NOW 1750000000u
@@ -261,8 +262,14 @@ bool fuzz_eventlog(const uint8_t *p, size_t n)
 {
     struct mk_eventlog_result r;
     struct mk_fault fault = {{0}};
-    int rv = mk_eventlog_replay(&r, MK_BYTES(p, n), &fault);
+    struct mk_arena arena = {0};
+    const struct mk_event *events = NULL;
+    int rv = mk_eventlog_read(&r, &events, MK_BYTES(p, n), MK_EVENTLOG_TPM, &arena, NULL);
 
+    for (size_t i = 0; rv == 0 && i < r.n_extended; i++)
+        FUZZ_CHECK(events[i].rtmr < 3 && events[i].data.p + events[i].data.n <= p + n);
+    mk_arena_done(&arena);
+    rv = mk_eventlog_replay(&r, MK_BYTES(p, n), &fault);
     FUZZ_CHECK((rv == 0) == (fault.text[0] == '\0'));
     FUZZ_CHECK(rv != 0 || (r.n_extended < r.n_events && r.n_events < n));
     return rv == 0;

@@ -5,6 +5,7 @@
 #include "attest/der.h"
 #include <mosaik/sha384.h>
 #include <mosaik/attest.h>
+#include <mosaik/eventlog.h>
 #include <mosaik/text.h>
 #include <stdio.h>
 
@@ -195,6 +196,37 @@ static void test_replay(void **state)
     mk_buf_done(&log);
 }
 
+static void test_a_log_of_a_tpm_folds_as_that_of_a_td(void **state)
+{
+    static const uint32_t separator = 4, action = 0x80000007;
+    struct mk_eventlog_result tpm, td;
+    struct mk_buf log = {0};
+    struct mk_arena arena = {0};
+    const struct mk_event *events = NULL;
+
+    (void)state;
+    log_head(&log);
+    log_event(&log, 1, separator, 7);
+    log_event(&log, 2, separator, 4);
+    for (uint8_t pcr = 1; pcr < 16; pcr++)
+        log_event(&log, pcr == 1 || pcr == 7 ? 1 : pcr < 7 ? 2 : 3, action, pcr);
+    assert_int_equal(mk_eventlog_replay(&td, mk_buf_bytes(&log), NULL), 0);
+    mk_buf_clear(&log);
+    log_head(&log);
+    for (uint8_t pcr = 0; pcr < 8; pcr++)
+        log_event(&log, pcr, separator, pcr);
+    for (uint8_t pcr = 0; pcr < 24; pcr++)
+        log_event(&log, pcr, action, pcr);
+    assert_int_equal(
+        mk_eventlog_read(&tpm, &events, mk_buf_bytes(&log), MK_EVENTLOG_TPM, &arena, NULL), 0);
+    assert_memory_equal(tpm.rtmr, td.rtmr, sizeof td.rtmr);
+    assert_int_equal(tpm.n_extended, 17);
+    assert_true(events[0].number == 5 && events[0].rtmr == 1 && events[0].type == separator);
+    assert_true(events[16].rtmr == 2 && events[16].digest.b[0] == 15);
+    mk_arena_done(&arena);
+    mk_buf_done(&log);
+}
+
 static void test_bad_logs(void **state)
 {
     struct mk_eventlog_result r;
@@ -347,10 +379,15 @@ static void test_der(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_pins),           cmocka_unit_test(test_published),
-        cmocka_unit_test(test_real_published), cmocka_unit_test(test_replay),
-        cmocka_unit_test(test_bad_logs),       cmocka_unit_test(test_real_log),
-        cmocka_unit_test(test_dates),          cmocka_unit_test(test_der),
+        cmocka_unit_test(test_pins),
+        cmocka_unit_test(test_published),
+        cmocka_unit_test(test_real_published),
+        cmocka_unit_test(test_replay),
+        cmocka_unit_test(test_bad_logs),
+        cmocka_unit_test(test_a_log_of_a_tpm_folds_as_that_of_a_td),
+        cmocka_unit_test(test_real_log),
+        cmocka_unit_test(test_dates),
+        cmocka_unit_test(test_der),
     };
     return cmocka_run_group_tests_name("measure", tests, NULL, NULL);
 }
