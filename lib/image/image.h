@@ -112,6 +112,8 @@ void image_rtmr_extend(struct mk_b48 *io, const struct mk_b48 *digest);
 struct mk_b48 image_rtmr1(const struct mk_b48 *kernel);
 struct mk_b48 image_rtmr2(const struct mk_b48 *cmdline, const struct mk_b48 *initrd);
 
+/** From this major version of QEMU on, a guest has `mr_td` and not `mr_td_two_pass`. */
+#define IMAGE_ONE_PASS_SINCE 9u
 /** The major number of a version such as "8.2.2"; 0 if it is none. */
 unsigned image_qemu_major(struct mk_str version);
 

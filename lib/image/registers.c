@@ -5,8 +5,6 @@
 
 #include <string.h>
 
-#define QEMU_ONE_PASS_SINCE 9u
-
 /* They follow the kernel in rtmr1. */
 static const struct mk_str fixed_events[] = {
     MK_STR_INIT("Calling EFI Application from Boot Option"),
@@ -101,7 +99,7 @@ void image_pins(struct mk_measurements *ret, const struct image_manifest *m,
     const struct mk_b48 cmdline = image_cmdline_digest(m, workload);
 
     memset(ret, 0, sizeof *ret);
-    ret->mr_td = image_qemu_major(m->qemu) >= QEMU_ONE_PASS_SINCE ? d->mr_td : d->mr_td_two_pass;
+    ret->mr_td = image_qemu_major(m->qemu) >= IMAGE_ONE_PASS_SINCE ? d->mr_td : d->mr_td_two_pass;
     ret->rtmr1 = (struct mk_opt_b48){true, image_rtmr1(&d->kernel)};
     ret->rtmr2 = (struct mk_opt_b48){true, image_rtmr2(&cmdline, &d->initrd)};
 }

@@ -12,6 +12,7 @@ coalition_src += files('data/cmd_bind.c', 'data/cmd_collection.c', 'data/cmd_ent
 coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_diff.c', 'files/cmd_emulator.c', 'files/cmd_freeze.c',
   'files/cmd_handshake.c', 'files/cmd_id.c', 'files/cmd_key.c', 'files/cmd_new.c', 'files/cmd_organism.c',
   'files/cmd_services.c', 'files/cmd_verify.c', 'files/verify_keys.c')
+coalition_src += files('image/boot.c', 'image/boot_child.c', 'image/boot_console.c', 'image/boot_input.c', 'image/check.c')
 coalition_src += files('image/assemble.c', 'image/build.c', 'image/cmd_image.c', 'image/contents.c',
   'image/debian.c', 'image/gather.c', 'image/kernel.c', 'image/measure.c', 'image/verify.c')
 coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c', 'node/components.c',

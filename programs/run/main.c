@@ -1,5 +1,6 @@
 /* main.c - the verbs of `coalition-run` (run.h). */
 #include "run.h"
+#include "init/init.h"
 
 #include <dirent.h>
 #include <getopt.h>
@@ -213,6 +214,8 @@ int main(int argc, char **argv)
                                             {0}};
     int rv;
 
+    if (getpid() == 1 && strcmp(argv[0], INIT_PATH) == 0)
+        init_main();
     while ((rv = getopt_long(argc, argv, "h", options, NULL)) != -1) {
         if (rv == 'd')
             main_dir = optarg;

@@ -41,7 +41,7 @@ const char *os_format(const char *format, ...)
     return kept;
 }
 
-char *os_read(const char *path)
+struct mk_bytes os_read_bytes(const char *path)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     struct mk_buf all = {0};
@@ -52,7 +52,12 @@ char *os_read(const char *path)
         mk_buf_put(&all, part, (size_t)n);
     if (fd >= 0)
         close(fd);
-    return (char *)mk_arena_keep(&run_arena, &all).p;
+    return mk_str_bytes(mk_arena_keep(&run_arena, &all));
+}
+
+char *os_read(const char *path)
+{
+    return (char *)os_read_bytes(path).p;
 }
 
 int os_send(int fd, const void *p, size_t n)

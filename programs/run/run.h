@@ -36,6 +36,7 @@ extern struct mk_arena run_arena;
 int os_fail(const char *what);
 const char *os_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
 char *os_read(const char *path); /* "" if it cannot be read */
+struct mk_bytes os_read_bytes(const char *path);
 int os_send(int fd, const void *p, size_t n);
 int os_write(const char *path, struct mk_bytes content);
 /** Writes to a file of the kernel, which must exist. */

@@ -19,6 +19,7 @@ fuzz_src = files(
   'files.c',
   'frame.c',
   'gossip.c',
+  'guest.c',
   'hex.c',
   'history.c',
   'http.c',

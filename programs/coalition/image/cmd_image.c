@@ -9,6 +9,8 @@ static const struct command commands[] = {
     {"measure", "print an image's registers, and the clause that admits it", image_measure},
     {"verify", "build an image again, and name what differs", image_verify},
     {"kernel", "download Debian's newest kernel for images", image_kernel},
+    {"boot", "run an image in QEMU, with TDX or emulated", image_boot},
+    {"check", "in a guest: compare its quote with the computed registers", image_check},
 };
 
 static void image_print_help(void)

@@ -12,6 +12,8 @@ int image_build(int argc, char **argv);
 int image_measure(int argc, char **argv);
 int image_verify(int argc, char **argv);
 int image_kernel(int argc, char **argv);
+int image_boot(int argc, char **argv);
+int image_check(int argc, char **argv);
 
 /** The files of an image's folder. All zero is empty; all is lent from the arena. */
 struct image {

@@ -1,6 +1,7 @@
 /* contents.c - what every image holds, besides what its recipe names: process 1, what that reads in
  * /etc/guest, and the drivers of a TDX guest under QEMU. */
 #include "gather.h"
+#include "guest/guest.h"
 
 #include <string.h>
 
@@ -22,7 +23,7 @@ static void contents_add_command(struct gather *g, struct image_texts command)
         mk_buf_put(&words, command.v[i].p, command.v[i].n);
         mk_buf_put_u8(&words, 0);
     }
-    gather_text(g, "/etc/guest/command", mk_buf_bytes(&words), 0644);
+    gather_text(g, GUEST_COMMAND, mk_buf_bytes(&words), 0644);
     mk_buf_done(&words);
     if (strchr(command.v[0].p, '/') == NULL)
         gather_program(g, command.v[0].p);
@@ -47,5 +48,5 @@ void contents_add(struct gather *g, const struct image_recipe *r)
         gather_module(g, modules[i]);
     for (size_t i = 0; i < r->modules.n; i++)
         gather_module(g, r->modules.v[i].p);
-    gather_text(g, "/etc/guest/modules", mk_str_bytes(mk_str_of(g->modules)), 0644);
+    gather_text(g, GUEST_MODULES, mk_str_bytes(mk_str_of(g->modules)), 0644);
 }
