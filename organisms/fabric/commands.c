@@ -12,24 +12,19 @@ MK_STRUCT_DEFINE(fabric_to_quote, "FabricToQuote", TO_QUOTE_TABLE)
 
 static int command_collateral(struct coa_tool *t)
 {
-    struct mk_bytes docs[FABRIC_DOCS_MAX];
     struct mk_bond *bond = NULL;
-    const char *path;
-    unsigned n = 0;
-    int status = 0;
+    struct coa_docs docs;
+    int status = coa_tool_docs(t, &docs);
 
-    if (coa_tool_word(t, "--docs", FABRIC_DOCS_MAX) != NULL)
-        return coa_tool_misuse(t, "at most %u files go in one command", FABRIC_DOCS_MAX);
-    for (; status == 0 && (path = coa_tool_word(t, "--docs", n)) != NULL; n++)
-        status = coa_tool_read(t, path, /* secret= */ false, &docs[n]);
     if (status == 0)
         status = society_bind(t, "fabric", &bond);
     if (status == 0)
         status = coa_tool_execute(
             t, bond, &fabric_command_type,
-            &(struct fabric_command){fabric_command_Collateral, .u.collateral = {{docs, n}}}, NULL);
+            &(struct fabric_command){fabric_command_Collateral, .u.collateral = {{docs.v, docs.n}}},
+            NULL);
     if (status == 0)
-        coa_tool_print(t, t->json ? "{\"documents\":%u}" : "documents %u", n);
+        coa_tool_print(t, t->json ? "{\"documents\":%zu}" : "documents %zu", docs.n);
     return status;
 }
 
@@ -170,7 +165,7 @@ static int command_claim(struct coa_tool *t)
 }
 
 static const char *const options[] = {
-    "--docs: A file of collateral; together they include their issuer chains",
+    COA_DOCS_HELP,
     "--quote: A binary quote that answers `fabric challenge` (default: ask and quote here)",
     "--jwt: A token of one of the fabric's `issuers`",
     "--receipt: What `broker ask --receipt` wrote, of one of the fabric's `brokers`", NULL};

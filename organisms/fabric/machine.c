@@ -11,6 +11,10 @@
 
 #define STEPS_PER_CHALLENGE 6u
 
+static_assert(FABRIC_DOCS_MAX == COA_VERIFIER_DOCS_MAX &&
+                  FABRIC_BATCHES_MAX == COA_VERIFIER_BATCHES_MAX,
+              "fabric.h states the limits of the verifier");
+
 MK_SEQ_DEFINE(fabric_images, mk_measurements, MK_PUBLISHED_MAX, MK_SEQ_SORTED)
 MK_STRUCT_DEFINE(fabric, "Fabric", FABRIC_TABLE)
 MK_SEQ_DEFINE(fabric_docs, mk_blob, FABRIC_DOCS_MAX, MK_SEQ_NONEMPTY)
@@ -99,7 +103,7 @@ static int machine_attest(struct fabric_machine *f, struct mk_apply *a, const st
                                  .valid_until_ms = mk_add_sat(f->now_ms, f->content.valid_ms),
                                  .measurements.some = true,
                                  .evidence = evidence};
-    struct mk_quote_verdict v;
+    struct mk_fault why;
     const char *differs;
 
     card.score_bps = machine_score(&f->content, &q->td, &differs);
@@ -107,17 +111,11 @@ static int machine_attest(struct fabric_machine *f, struct mk_apply *a, const st
         return fabric_refuse(
             f, a, FABRIC_MEASUREMENTS, differs,
             "this fabric's content lists no TD with that value in `accept` or `built`");
-    if (f->batches.n == 0)
+    if (f->verifier.batches.n == 0)
         return fabric_refuse(f, a, FABRIC_QUOTE, "collateral",
                              "the fabric has none; bring it with `coalition fabric collateral`");
-    mk_quote_verify(f->root, f->collateral, q,
-                    &(struct mk_quote_policy){.statuses = f->content.statuses}, f->now_ms / 1000,
-                    &v);
-    if (!v.ok || !v.has_status)
-        return fabric_refuse(f, a, FABRIC_QUOTE, "quote",
-                             v.ok ? "no collateral covers its platform" : v.reason);
-    if (v.expires_s <= card.valid_until_ms / 1000)
-        card.valid_until_ms = v.expires_s * 1000;
+    if (coa_verifier_judge(&f->verifier, &card.valid_until_ms, q, f->now_ms, &why) != 0)
+        return fabric_refuse(f, a, FABRIC_QUOTE, "quote", why.text);
     mk_measurements_of(&q->td, &card.measurements.v);
     coa_table_remove(&f->challenges, &card.peer);
     return fabric_accept(f, a, &card);
@@ -133,10 +131,8 @@ static int machine_claim(struct fabric_machine *f, struct mk_apply *a, struct mk
     if (c == NULL)
         return fabric_refuse(f, a, FABRIC_CHALLENGE, "report data",
                              "this key has no open challenge; ask for one, and quote that");
-    if (mk_quote_parse(&q, quote, &why) != 0)
+    if (coa_verifier_parse(&q, quote, &why) != 0)
         return fabric_refuse(f, a, FABRIC_QUOTE, "quote", why.text);
-    if (q.tee != MK_TEE_TDX)
-        return fabric_refuse(f, a, FABRIC_QUOTE, "quote", "it is of an SGX enclave, not of a TD");
     wanted = fabric_report_data(mk_apply_deployment(a), &c->peer, &c->nonce);
     if (memcmp(q.td.report_data, wanted.b, sizeof wanted.b) != 0)
         return fabric_refuse(f, a, FABRIC_REPORT_DATA, "report data",
@@ -154,7 +150,9 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
     if (c == NULL)
         return MK_EREFUSED;
     if (c->tag == fabric_command_Collateral)
-        return fabric_collateral_apply(f, a, &c->u.collateral.docs);
+        return coa_verifier_learn(&f->verifier, a,
+                                  (struct coa_docs){c->u.collateral.docs.v, c->u.collateral.docs.n},
+                                  f->now_ms, /* prune= */ m->revision >= 1);
     if (c->tag == fabric_command_Challenge)
         return machine_challenge(f, a);
     if (c->tag == fabric_command_Token)
@@ -186,7 +184,7 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
 {
     int rv = society_machine_restore(m, snapshot, reterr);
 
-    fabric_collateral_rebuild(SOCIETY_OF(m, fabric_machine));
+    coa_verifier_rebuild(&SOCIETY_OF(m, fabric_machine)->verifier);
     return rv;
 }
 
@@ -199,8 +197,8 @@ static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s
                                     .rolls = true});
     mk_caps_put(io,
                 (struct mk_cap){"challenges", f->challenges.n, SOCIETY_KEYS_MAX, .rolls = true});
-    mk_caps_put(
-        io, (struct mk_cap){"collateral_batches", f->batches.n, FABRIC_BATCHES_MAX, .rolls = true});
+    mk_caps_put(io, (struct mk_cap){"collateral_batches", f->verifier.batches.n, FABRIC_BATCHES_MAX,
+                                    .rolls = true});
     if (f->content.issuers.n + f->content.brokers.n > 0)
         mk_caps_put(io, society_rolling_cap("used_claims", f->used.n, SOCIETY_KEYS_MAX));
 }
@@ -209,19 +207,16 @@ static void machine_free(struct mk_machine *m)
 {
     struct fabric_machine *f = SOCIETY_OF(m, fabric_machine);
 
-    mk_collateral_free(f->collateral);
-    mk_quote_root_free(f->root);
+    coa_verifier_done(&f->verifier);
     society_machine_free(m);
 }
 
-int fabric_root_new(struct mk_quote_root **ret, const struct fabric *content,
-                    struct mk_fault *reterr)
+int fabric_verifier_init(struct coa_verifier *ret, const struct fabric *content,
+                         struct mk_fault *reterr)
 {
     struct mk_fault why;
 
-    if (content->root.n == 0)
-        *ret = mk_quote_root_intel();
-    else if (mk_quote_root_new(ret, content->root, &why) != 0)
+    if (coa_verifier_init(ret, content->root, content->statuses, &why) != 0)
         return mk_fault(reterr, MK_EMALFORMED, "root: root must be a certificate, in hex: %s",
                         why.text);
     return 0;
@@ -242,18 +237,18 @@ int fabric_machine_open(struct mk_machine **ret, const struct coa_start *start,
                                               .free = machine_free,
                                               .revision = 1,
                                               .caps = machine_caps};
-    struct mk_quote_root *root = NULL;
+    struct coa_verifier verifier;
     struct fabric_machine *f;
 
-    if (fabric_root_new(&root, start->content, reterr) != 0)
+    if (fabric_verifier_init(&verifier, start->content, reterr) != 0)
         return MK_EMALFORMED;
     f = mk_alloc(sizeof *f);
     *f = (struct fabric_machine){
-        {{&ops}, &mk_u64_type, &f->now_ms}, .stable_id = start->stable_id, .root = root};
+        {{&ops}, &mk_u64_type, &f->now_ms}, .stable_id = start->stable_id, .verifier = verifier};
     mk_datum_copy(&f->content, &fabric_type, start->content, &f->base.arena);
     society_machine_table(&f->base, &f->challenges, &fabric_challenge_type, sizeof(struct mk_peer));
     society_machine_map(&f->base, &f->scores, FABRIC_SCORES);
-    fabric_collateral_open(f);
+    society_machine_table(&f->base, &f->verifier.batches, &coa_batch_type, sizeof(struct mk_id));
     society_machine_since(&f->base, 1, NULL, NULL);
     society_machine_table(&f->base, &f->used, &mk_id_type, sizeof(struct mk_id));
     *ret = &f->base.machine;

@@ -1,4 +1,4 @@
-organisms_src += files('client.c', 'collateral.c', 'commands.c', 'credentials.c', 'machine.c', 'service.c')
+organisms_src += files('client.c', 'commands.c', 'credentials.c', 'machine.c', 'service.c')
 organisms_headers += 'fabric/fabric.h'
 organisms_tests += {'fabric': files('test/test_fabric.c', '../../lib/span/test/bed.c', '../../test/unit/forge.c')}
 organisms_live += {'fabric': files('test/live_fabric.py')}

@@ -12,8 +12,7 @@ static const struct mk_metric metrics[] = {
 static int service_check(const void *content, struct mk_fault *reterr)
 {
     const struct fabric *c = content;
-    struct mk_quote_root *root = NULL;
-    int rv;
+    struct coa_verifier trial;
 
     if (c->challenge_ms < 5 * COA_SECOND_MS || c->challenge_ms > COA_HOUR_MS)
         return mk_fault(reterr, MK_EMALFORMED, "challenge_ms: challenge must be \"5s\" to \"1h\"");
@@ -25,9 +24,10 @@ static int service_check(const void *content, struct mk_fault *reterr)
                         1u << MK_TCB_Revoked);
     if (fabric_credentials_check(c, reterr) != 0)
         return MK_EMALFORMED;
-    rv = fabric_root_new(&root, c, reterr);
-    mk_quote_root_free(root);
-    return rv;
+    if (fabric_verifier_init(&trial, c, reterr) != 0)
+        return MK_EMALFORMED;
+    coa_verifier_done(&trial);
+    return 0;
 }
 
 static void service_metrics(const struct mk_driver *d, struct mk_metrics *out)
@@ -45,10 +45,10 @@ static void service_status(const struct mk_driver *d, struct mk_buf *json)
     const struct fabric_machine *f = SOCIETY_OF(society_reported(d), fabric_machine);
 
     mk_buf_printf(json, "\"cards\":%zu,\"root\":\"%s\"", f->scores.keys.n,
-                  mk_quote_root_is_intel(f->root) ? "Intel" : "not Intel");
-    if (f->batches.n > 0)
+                  mk_quote_root_is_intel(f->verifier.root) ? "Intel" : "not Intel");
+    if (f->verifier.batches.n > 0)
         mk_buf_printf(json, ",\"collateral_expires_s\":%llu",
-                      (unsigned long long)mk_collateral_expires_s(f->collateral));
+                      (unsigned long long)mk_collateral_expires_s(f->verifier.collateral));
 }
 
 static int service_driver(struct mk_driver **ret, const struct coa_start *s,
