@@ -50,6 +50,12 @@ def keygen(path):
     return Path(f'{path}.pub').read_text().strip()
 
 
+def trust_emulator(program, up, emulator):
+    """Makes the module of a running coalition judge quotes by an emulator's root and collateral."""
+    output(program, 'compute', 'trust', up.file, '--key', up.key, '--root', emulator / 'root.pem')
+    output(program, 'compute', 'collateral', up.file, '--docs', *emulator.glob('collateral/*'))
+
+
 class Store(SimpleHTTPRequestHandler):
     def log_message(self, *_):
         pass

@@ -72,7 +72,7 @@ static void courier_finish(struct compute_courier *c, int status)
     const struct compute_claim claim = c->errand.claim;
     struct courier_errand *e = &c->errand;
 
-    if (status == 0 && (e->workload.tdx || e->workload.mrtd.some) && e->challenge.until_ns == 0) {
+    if (status == 0 && compute_asks_tdx(&e->workload) && e->challenge.until_ns == 0) {
         const struct mk_id binding =
             compute_machine_binding(&claim.grant, &e->workload.image, e->receipt.host_key.b);
 

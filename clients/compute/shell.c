@@ -121,8 +121,7 @@ static int shell_run(struct coa_tool *t)
             coa_tool_misuse(t, "--from takes an http(s) URL of up to %u bytes", COMPUTE_TEXT_MAX);
     if (status == 0)
         status = compute_tool_client(t, &s.client, &s.spare);
-    if (status == 0 && (s.ask.workload.tdx || s.ask.workload.mrtd.some) &&
-        mk_network_witness(t->network) == NULL)
+    if (status == 0 && compute_asks_tdx(&s.ask.workload) && mk_network_witness(t->network) == NULL)
         status =
             coa_tool_misuse(t, "a TDX workload needs --attest FILE, to judge its machine's quote");
     if (status == 0)

@@ -111,6 +111,10 @@ static void driver_follow(struct bridge_shop *s)
     for (size_t i = 0; i < BRIDGE_MAPS; i++)
         if (s->maps[i] == NULL)
             mk_map_open(s->module, &s->maps[i], &compute_surfaces[i], &map, &s->maps[i]);
+    for (size_t i = 0; i < s->content.stalls.n && s->attestations == NULL; i++)
+        if (s->content.stalls.v[i].tdx)
+            mk_map_open(s->module, &s->attestations, &compute_surfaces[COMPUTE_ATTESTATIONS], &map,
+                        &s->attestations);
     if (s->clearings == NULL)
         mk_feed_open(s->module, &s->clearings, &compute_surfaces[COMPUTE_CLEARINGS],
                      &(struct mk_feed_options){MK_FEED_NEWEST}, &feed, s);
@@ -309,10 +313,12 @@ static void driver_stop(struct mk_driver *d)
     for (size_t i = 0; i < s->content.stalls.n; i++) {
         compute_call_cancel(&s->sellers[i].call);
         mk_buf_done(&s->sellers[i].quote);
+        bridge_attest_done(&s->sellers[i].attestor);
         mk_wipe(&s->sellers[i].keys, sizeof s->sellers[i].keys);
     }
     for (size_t i = 0; i < BRIDGE_MAPS; i++)
         mk_map_close(s->maps[i]);
+    mk_map_close(s->attestations);
     mk_feed_close(s->clearings);
     mk_bond_close(s->inbox.shuffle);
     mk_bond_close(s->module);

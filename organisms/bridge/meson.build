@@ -1,4 +1,4 @@
-organisms_src += files('aws.c', 'azure.c', 'budget.c', 'caller.c', 'command_new.c', 'commands.c', 'dashboard.c',
+organisms_src += files('attest.c', 'aws.c', 'azure.c', 'budget.c', 'caller.c', 'command_new.c', 'commands.c', 'dashboard.c',
   'driver.c', 'fleet.c', 'gcp.c', 'inbox.c', 'job.c', 'login.c', 'machine.c', 'metal.c', 'os/os.c', 'places.c',
   'purse.c', 'redact.c', 'report.c', 'request.c', 'rules.c', 'runner.c', 'seller.c', 'service.c', 'settings.c',
   'standing.c', 'sweep.c', 'task.c', 'xml.c')

@@ -274,6 +274,8 @@ void bridge_seller_turn(struct bridge_seller *seller)
 
     if (!seller->quoted && s->quoted == NULL)
         seller_ask_for_quote(seller);
+    if (seller->stall->tdx && !s->module_retired)
+        bridge_attest_turn(seller);
     if (s->module_retired || seller->call.flight != NULL || bridge_ms(s) < seller->ask_ms)
         return;
     seller->ask_ms = bridge_ms(s) + SELLER_POLL_MS;

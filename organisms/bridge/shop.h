@@ -32,6 +32,17 @@ struct bridge_purse {
     struct mk_exec exec;
 };
 
+/** How far a stall with TDX is in answering the module's challenge. */
+struct bridge_attestor {
+    struct mk_id nonce;
+    struct mk_buf quote; /* of that nonce; empty: none yet */
+    bool busy;           /* one is being made */
+    struct mk_quoting quoting;
+    struct compute_call call;
+    uint64_t not_before_ms, renew_ms;
+    struct mk_fault trouble; /* the last that was logged */
+};
+
 struct bridge_seller {
     struct bridge_shop *shop;
     const struct bridge_stall *stall;
@@ -49,6 +60,7 @@ struct bridge_seller {
     bool lost;            /* another provider won a round in this window */
     bool quoted;
     struct mk_buf quote;
+    struct bridge_attestor attestor;
     uint64_t beat_ms;   /* when its next heartbeat is due */
     uint64_t beat_from; /* the end of the last one's window, by the module's clock */
 };
@@ -163,6 +175,7 @@ struct bridge_shop {
     struct mk_fault trouble; /* the last that was logged */
     uint64_t card_max_age;
     struct mk_map *maps[BRIDGE_MAPS];
+    struct mk_map *attestations; /* followed only for a stall with TDX */
     struct mk_feed *clearings;
     uint64_t module_ms, module_at_ms; /* its clock, and when that was read */
     struct mk_quoting quoting;
@@ -234,6 +247,10 @@ struct bridge_place *bridge_place_find(struct bridge_shop *s, uint32_t site, uns
 void bridge_seller_turn(struct bridge_seller *seller);
 /** 1 and the number of fresh cards that ask less for the same region and posture. */
 unsigned bridge_seller_rank(const struct bridge_seller *seller, uint64_t price);
+
+/* attest.c */
+void bridge_attest_turn(struct bridge_seller *seller);
+void bridge_attest_done(struct bridge_attestor *x);
 
 /* job.c */
 struct bridge_job *bridge_job_of(struct bridge_shop *s, const struct mk_id *grant);

@@ -232,7 +232,8 @@ static void auction_judge(const struct auction *a, struct auction_search *q,
     mk_u128_d key;
 
     if (!compute_suits(&s->card->capabilities, b->workload) ||
-        (b->needs != NULL && !compute_meets(s->card, b->needs)))
+        (b->needs != NULL && !compute_meets(s->card, b->needs)) ||
+        (b->admits != NULL && !b->admits(b, s)))
         return;
     key = auction_key(
         a, s, compute_cost(&s->card->declared_rates.v[o->rate], b->workload, b->duration_sec));

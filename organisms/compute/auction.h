@@ -10,7 +10,8 @@ struct compute_seller {
     uint64_t free_millicores, free_ram_mib;
     uint64_t registration; /* distinct; lower is earlier */
     uint16_t score_bps;
-    uint32_t max_duration_sec; /* 0: any */
+    uint32_t max_duration_sec;               /* 0: any */
+    const struct compute_verified *verified; /* NULL: no quote stands behind the card */
 };
 
 /** An open request, and its result. */
@@ -23,7 +24,9 @@ struct compute_buyer {
     const struct compute_needs *needs;   /* NULL: none */
     /** True for a seller that may win only if no other can. May be NULL. */
     bool (*distrusts)(const struct compute_buyer *b, const struct compute_seller *s);
-    const void *context; /* for that */
+    const void *context; /* for that and the next */
+    /** False for a seller that must not win, whatever its card says. May be NULL. */
+    bool (*admits)(const struct compute_buyer *b, const struct compute_seller *s);
 };
 
 /** Serves the buyers in order until grants_max have won, and takes what they won from the sellers'

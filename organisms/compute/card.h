@@ -37,15 +37,15 @@ MK_STRUCT_DECLARE(compute_capabilities, COMPUTE_CAPABILITIES_TABLE)
 MK_STRUCT_DECLARE(compute_rate, COMPUTE_RATE_TABLE)
 MK_SEQ_DECLARE(compute_rates, compute_rate)
 
-#define COMPUTE_CARD_TABLE(F, S)                                            \
-    F(S, mk_id, provider_id) /* H(operator) */                              \
-    F(S, mk_peer, operator)                                                 \
-    F(S, compute_capabilities, capabilities)                                \
-    F(S, compute_rates, declared_rates) /* none: nothing is for sale */     \
-    F(S, compute_opt_quote, quote)      /* readers judge it */              \
-    F(S, mk_id, reply)                  /* X25519 key for sealed letters */ \
-    F(S, mk_u64, refreshed_at)          /* by the module's clock */         \
-    F(S, compute_texts, schemes)                                            \
+#define COMPUTE_CARD_TABLE(F, S)                                                         \
+    F(S, mk_id, provider_id) /* H(operator) */                                           \
+    F(S, mk_peer, operator)                                                              \
+    F(S, compute_capabilities, capabilities)                                             \
+    F(S, compute_rates, declared_rates) /* none: nothing is for sale */                  \
+    F(S, compute_opt_quote, quote)      /* for readers; Attest brings the committee's */ \
+    F(S, mk_id, reply)                  /* X25519 key for sealed letters */              \
+    F(S, mk_u64, refreshed_at)          /* by the module's clock */                      \
+    F(S, compute_texts, schemes)                                                         \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(compute_card, COMPUTE_CARD_TABLE)
 

@@ -51,6 +51,12 @@ void compute_command_sign(struct compute_command *io, const struct mk_id *module
         io->u.withdraw.signer = key->peer;
         mk_sign_value(&compute_withdraw_type, &io->u.withdraw, COMPUTE_WITHDRAW_TAG, module_id,
                       key);
+    } else if (io->tag == compute_command_Attest) {
+        io->u.attest.provider = key->peer;
+        mk_sign_value(&compute_attest_type, &io->u.attest, COMPUTE_ATTEST_TAG, module_id, key);
+    } else if (io->tag == compute_command_Trust) {
+        io->u.trust.signer = key->peer;
+        mk_sign_value(&compute_trust_type, &io->u.trust, COMPUTE_TRUST_TAG, module_id, key);
     } else if (io->tag == compute_command_Register) {
         compute_card_sign(&io->u.card, module_id, key);
     } else if (io->tag == compute_command_Deregister) {

@@ -1,6 +1,7 @@
 /* commands.c - the table of `coalition compute`, and the commands that request and look. */
 #include "compute/commands.h"
 #include "credentials/credentials.h"
+#include "verifier.h"
 
 #include <coalition/clock.h>
 #include <mosaik/map.h>
@@ -261,32 +262,55 @@ int compute_tool_each(struct coa_tool *t, struct mk_bond *bond, enum compute_sur
 
 struct commands_listing {
     struct coa_tool *tool;
-    struct mk_id module_id;
+    struct compute_client client;
+    struct mk_map *attestations; /* opened for the first card that offers TDX */
 };
+
+/* A module at revision 0 has no such map, so the wait is short and may fail. */
+static const struct compute_attestation *commands_attestation(struct commands_listing *l,
+                                                              struct compute_attestation *ret,
+                                                              const struct compute_card *card)
+{
+    if (l->tool->json || !card->capabilities.tdx_capable)
+        return NULL;
+    if (l->attestations == NULL &&
+        mk_map_open(l->client.bond, &l->attestations, &compute_surfaces[COMPUTE_ATTESTATIONS], NULL,
+                    NULL) == 0)
+        mk_map_wait(l->attestations, l->tool->max_age_ms, coa_tool_left_ms(l->tool) / 2, NULL);
+    return l->attestations != NULL &&
+                   compute_map_read(l->attestations, ret, &compute_attestation_type,
+                                    &card->provider_id)
+               ? ret
+               : NULL;
+}
 
 /* A request lacks its id, which `compute show` and `compute withdraw` take. */
 static void commands_say(void *arg, const struct mk_type *type, const void *value)
 {
-    const struct commands_listing *l = arg;
+    struct commands_listing *l = arg;
+    const struct mk_id module_id = compute_module_id(&l->client);
+    struct compute_attestation attestation;
 
     if (type == &compute_request_type)
-        compute_tool_say_request(l->tool, value, &l->module_id);
+        compute_tool_say_request(l->tool, value, &module_id);
+    else if (type == &compute_card_type)
+        compute_tool_say_card(l->tool, value, commands_attestation(l, &attestation, value));
     else
         compute_tool_say(l->tool, type, value);
 }
 
 static int commands_list(struct coa_tool *t)
 {
-    struct compute_client client;
+    struct commands_listing l = {t};
 
     for (unsigned i = 0; i <= COMPUTE_PROVIDERS; i++) {
         if (strcmp(coa_tool_word(t, "MAP", 0), compute_surfaces[i].name) == 0) {
-            int status = compute_tool_client(t, &client, NULL);
+            int status = compute_tool_client(t, &l.client, NULL);
 
-            return status != 0 ? status
-                               : compute_tool_each(
-                                     t, client.bond, i, commands_say,
-                                     &(struct commands_listing){t, compute_module_id(&client)});
+            if (status == 0)
+                status = compute_tool_each(t, l.client.bond, i, commands_say, &l);
+            mk_map_close(l.attestations);
+            return status;
         }
     }
     return coa_tool_misuse(
@@ -371,8 +395,20 @@ const struct coa_command compute_commands[] = {
      "Post one card, for a provider that runs workloads by other means.", "the fields of the card",
      compute_tool_register,
      (const char *const[]){
-         COMMANDS_CARD_HELP, "--tdx: It can run TDX workloads",
+         COMMANDS_CARD_HELP, "--tdx: It can run TDX workloads; this also does `compute attest`",
          "--scheme: A way in that it offers: a name, then perhaps a space and an address", NULL}},
+    {"compute attest", "COALITION --key FILE",
+     "Show the module a fresh quote of this machine, so that the card's TDX counts for a day.",
+     NULL, compute_tool_attest},
+    {"compute collateral", "COALITION --docs FILE...",
+     "Give the module the collateral by which it judges quotes.", "documents",
+     compute_tool_collateral, (const char *const[]){COA_DOCS_HELP, NULL}},
+    {"compute trust", "COALITION --key FILE [--root FILE] [--tcb STATUS...]",
+     "As the operator, set the root and the TCB statuses by which the module judges quotes.", NULL,
+     compute_tool_trust,
+     (const char *const[]){"--root: A root certificate, such as an emulator's (Intel's)",
+                           "--tcb: A TCB status that is accepted (those of [attest] without `tcb`)",
+                           NULL}},
     {"compute deregister", "COALITION --key FILE [--provider ID]",
      "Withdraw a provider's card; its grants stay valid.", NULL, compute_tool_deregister,
      (const char *const[]){

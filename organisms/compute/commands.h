@@ -34,8 +34,11 @@ int compute_tool_provider(struct coa_tool *t, const char *name, unsigned i, stru
 int compute_tool_each(struct coa_tool *t, struct mk_bond *bond, enum compute_surface surface,
                       void (*each)(void *arg, const struct mk_type *type, const void *value),
                       void *arg);
-/** coa_tool_say(), with a shorter line for a card, a grant or a job. */
+/** coa_tool_say(), with a shorter line for a grant or a job. */
 void compute_tool_say(struct coa_tool *t, const struct mk_type *type, const void *value);
+/** The same of a card, with its attestation, which may be NULL. */
+void compute_tool_say_card(struct coa_tool *t, const struct compute_card *card,
+                           const struct compute_attestation *attestation);
 /** The same of a request, with its id. */
 void compute_tool_say_request(struct coa_tool *t, const struct compute_request *request,
                               const struct mk_id *module_id);
@@ -54,6 +57,12 @@ void compute_tool_say_request(struct coa_tool *t, const struct compute_request *
 #define COMPUTE_NEEDS_USAGE \
     " [--rail FILE] [--pay USD] [--scheme NAME...] [--avoid PROVIDER...] [--any-record]"
 
+/** Answers the challenge to the client's key with a quote of this machine. Returns 0 or MK_E... */
+int compute_tool_prove(struct coa_tool *t, const struct compute_client *c, struct mk_fault *reterr);
+
+int compute_tool_attest(struct coa_tool *t);
+int compute_tool_collateral(struct coa_tool *t);
+int compute_tool_trust(struct coa_tool *t);
 int compute_tool_provide(struct coa_tool *t);
 int compute_tool_register(struct coa_tool *t);
 int compute_tool_deregister(struct coa_tool *t);

@@ -30,12 +30,15 @@ extern "C" {
 #define COMPUTE_AVOID_MAX 32u              /* providers that a request names */
 #define COMPUTE_AVOID_PREFIX_MIN 8u        /* bytes of each one's id */
 #define COMPUTE_WITHDRAW_MAX 1024u         /* requests of one Withdraw */
+#define COMPUTE_VERIFIED_MS 86400000u      /* a quote counts for a day from its challenge */
 
 #define COMPUTE_REQUEST_TAG "compute.request.v1"
 #define COMPUTE_LOG_TAG "compute.log.v1"
 #define COMPUTE_DEREGISTER_TAG "compute.deregister.v1"
 #define COMPUTE_NEEDS_TAG "compute.needs.v1"
 #define COMPUTE_WITHDRAW_TAG "compute.withdraw.v1"
+#define COMPUTE_ATTEST_TAG "compute.attest.v1"
+#define COMPUTE_TRUST_TAG "compute.trust.v1"
 
 /* --- surfaces --------------------------------------------------------------------------------- */
 
@@ -45,6 +48,7 @@ enum compute_surface {
     COMPUTE_PROVIDERS,
     COMPUTE_LOGS,
     COMPUTE_CLEARINGS,
+    COMPUTE_ATTESTATIONS, /* from revision 1 */
     COMPUTE_SURFACES
 };
 extern const struct mk_surface_spec compute_surfaces[COMPUTE_SURFACES];
@@ -98,6 +102,21 @@ MK_STRUCT_DECLARE(compute_log, COMPUTE_LOG_TABLE)
     F(S, mk_bool, tdx_required)                                                      \
     F(S, mk_id, evidence) /* H(pc(the winning card)) */
 MK_STRUCT_DECLARE(compute_clearing, COMPUTE_CLEARING_TABLE)
+
+/** A quote that the committee verified. */
+#define COMPUTE_VERIFIED_TABLE(F, S)                                            \
+    F(S, mk_measurements, measurements)                                         \
+    F(S, mk_bool, intel) /* false: under another root, such as an emulator's */ \
+    F(S, mk_u64, valid_until_ms)                                                \
+    F(S, mk_id, evidence) /* H(the quote) */
+MK_STRUCT_DECLARE(compute_verified, COMPUTE_VERIFIED_TABLE)
+MK_OPTION_DECLARE(compute_opt_verified, compute_verified)
+/** Of each card with tdx_capable, by provider id. Its times are unix milliseconds. */
+#define COMPUTE_ATTESTATION_TABLE(F, S)                                    \
+    F(S, mk_id, nonce) /* the challenge that its next quote must answer */ \
+    F(S, mk_u64, asked_ms)                                                 \
+    F(S, compute_opt_verified, verified)
+MK_STRUCT_DECLARE(compute_attestation, COMPUTE_ATTESTATION_TABLE)
 
 /* --- workloads -------------------------------------------------------------------------------- */
 
@@ -165,6 +184,23 @@ MK_STRUCT_DECLARE(compute_withdraw, COMPUTE_WITHDRAW_TABLE)
     F(S, mk_u32, unknown)
 MK_STRUCT_DECLARE(compute_withdrawn, COMPUTE_WITHDRAWN_TABLE)
 
+#define COMPUTE_ATTEST_TABLE(F, S)                                   \
+    F(S, mk_peer, provider)                                          \
+    F(S, compute_quote, quote) /* of compute_attest_report_data() */ \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(compute_attest, COMPUTE_ATTEST_TABLE)
+MK_SEQ_DECLARE(compute_docs, mk_blob)
+#define COMPUTE_COLLATERAL_TABLE(F, S) F(S, compute_docs, docs) /* with their issuer chains */
+MK_STRUCT_DECLARE(compute_collateral, COMPUTE_COLLATERAL_TABLE)
+/** By what quotes are judged. Until the operator sends one, all is zero. */
+#define COMPUTE_TRUST_TABLE(F, S)                                                            \
+    F(S, compute_quote, root) /* a certificate in DER or PEM; empty: Intel's */              \
+    F(S, mk_u32, statuses)    /* of struct mk_quote_policy */                                \
+    F(S, mk_u64, at_ms)       /* after that of the last one, so that none can be replayed */ \
+    F(S, mk_peer, signer)     /* the module's operator */                                    \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(compute_trust, COMPUTE_TRUST_TABLE)
+
 /** Submit and SubmitNeeds answer with the request's id. The leader's driver sends Clear, Score and
  * Tick. Revision 1 added the variants after those. */
 #define COMPUTE_COMMAND_TABLE(F, S)                          \
@@ -176,7 +212,10 @@ MK_STRUCT_DECLARE(compute_withdrawn, COMPUTE_WITHDRAWN_TABLE)
     F(S, Score, 5, compute_score, score)                     \
     F(S, Tick, 6, mk_exhibit, tick)                          \
     F(S, SubmitNeeds, 7, compute_submit_needs, submit_needs) \
-    F(S, Withdraw, 8, compute_withdraw, withdraw)
+    F(S, Withdraw, 8, compute_withdraw, withdraw)            \
+    F(S, Attest, 9, compute_attest, attest)                  \
+    F(S, Collateral, 10, compute_collateral, collateral)     \
+    F(S, Trust, 11, compute_trust, trust)
 MK_ENUM_DECLARE(compute_command, COMPUTE_COMMAND_TABLE)
 
 /* --- the query -------------------------------------------------------------------------------- */
@@ -241,6 +280,14 @@ mk_u128_d compute_cost(const struct compute_rate *rate, const struct compute_wor
 bool compute_suits(const struct compute_capabilities *c, const struct compute_workload *w);
 /** Has the card one of these schemes, and is it of no provider to avoid? */
 bool compute_meets(const struct compute_card *card, const struct compute_needs *needs);
+/** Does it set `tdx` or pin a measurement? */
+bool compute_asks_tdx(const struct compute_workload *w);
+/** What a provider's quote must carry to answer the nonce of its attestation. */
+void compute_attest_report_data(uint8_t ret[64], const struct mk_id *module_id,
+                                const struct mk_peer *provider, const struct mk_id *nonce);
+/** Its proof if that still counts at this time, else NULL. Lent from a, which may be NULL. */
+const struct compute_verified *compute_verified_at(const struct compute_attestation *a,
+                                                   uint64_t now_ms);
 
 /* A dishonest member can have anything certified, so readers check what it cannot forge. These
  * return 0 or MK_EREFUSED with the rule. */

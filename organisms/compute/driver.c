@@ -246,6 +246,11 @@ static void driver_status(const struct mk_driver *base, struct mk_buf *json)
 
     mk_buf_printf(json, "\"open\":%zu,\"providers\":%zu,\"round\":%" PRIu64 ",\"granted\":%" PRIu64,
                   c->n_open, driver_providers(c), c->progress.round, c->progress.granted);
+    if (!mk_quote_root_is_intel(c->verifier.root))
+        mk_buf_put_str(json, ",\"root\":\"not Intel\"");
+    if (c->verifier.batches.n > 0)
+        mk_buf_printf(json, ",\"collateral_expires_s\":%" PRIu64,
+                      mk_collateral_expires_s(c->verifier.collateral));
 }
 
 static void driver_metrics(const struct mk_driver *base, struct mk_metrics *m)

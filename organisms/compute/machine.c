@@ -205,6 +205,7 @@ static int machine_register(struct compute *c, struct mk_apply *a, const struct 
         p->registration = mk_apply_index(a);
     p->refreshed_at = card->refreshed_at;
     mk_apply_set(a, COMPUTE_PROVIDERS, &card->provider_id, card);
+    compute_attestation_note_card(c, a, card);
     c->progress.changed = true;
     return 0;
 }
@@ -236,6 +237,7 @@ static int machine_deregister(struct compute *c, struct mk_apply *a,
     if (d->refreshed_at != p->refreshed_at)
         return mk_refuse(a, "refreshed_at: the stored card has %" PRIu64, p->refreshed_at);
     p->registration = 0;
+    compute_attestation_forget(c, a, &d->provider);
     return mk_apply_set(a, COMPUTE_PROVIDERS, &d->provider, NULL);
 }
 
@@ -328,8 +330,8 @@ static int machine_tick(struct compute *c, struct mk_apply *a, const struct mk_e
 static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes bytes)
 {
     const struct compute_command *command = mk_apply_command_until(
-        a, &compute_command_type,
-        m->revision >= 1 ? compute_command_Withdraw : compute_command_Tick, bytes);
+        a, &compute_command_type, m->revision >= 1 ? compute_command_Trust : compute_command_Tick,
+        bytes);
     struct compute *c = COMPUTE_OF(m);
 
     if (command == NULL)
@@ -351,6 +353,15 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
         return compute_round(c, a, command->u.clear.round);
     case compute_command_Score:
         return machine_score(c, a, command->u.score.proof);
+    case compute_command_Attest:
+        return compute_attest_apply(c, a, &command->u.attest);
+    case compute_command_Collateral:
+        return coa_verifier_learn(
+            &c->verifier, a,
+            (struct coa_docs){command->u.collateral.docs.v, command->u.collateral.docs.n},
+            c->progress.time_ms, /* prune= */ true);
+    case compute_command_Trust:
+        return compute_trust_apply(c, a, &command->u.trust);
     case compute_command_Tick:
         break;
     }

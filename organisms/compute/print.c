@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <mosaik/text.h>
+#include <mosaik/world.h>
 
 #define PRINT_MICRO 1000000u
 
@@ -12,13 +13,17 @@ static void print_dollars(struct mk_buf *out, const char *before, uint64_t micro
                   microusd % PRINT_MICRO);
 }
 
-static void print_card(struct mk_buf *out, const struct compute_card *card)
+static void print_card(struct mk_buf *out, const struct compute_card *card,
+                       const struct compute_verified *verified)
 {
     const struct compute_capabilities *c = &card->capabilities;
 
     mk_buf_printf(out, "provider %.16s: %" PRIu64 " millicores, %" PRIu64 " MiB%s",
                   MK_HEX(&card->provider_id), c->max_cpu_millicores, c->max_ram_mib,
-                  c->tdx_capable ? ", TDX" : "");
+                  !c->tdx_capable    ? ""
+                  : verified == NULL ? ", TDX (not verified)"
+                  : verified->intel  ? ", TDX"
+                                     : ", TDX (not under Intel's root)");
     for (size_t i = 0; i < c->regions.n; i++) {
         mk_buf_put_str(out, i == 0 ? " in " : ", ");
         mk_print_json_str(out, c->regions.v[i]);
@@ -99,13 +104,25 @@ void compute_tool_say_request(struct coa_tool *t, const struct compute_request *
     mk_buf_done(&fields);
 }
 
+void compute_tool_say_card(struct coa_tool *t, const struct compute_card *card,
+                           const struct compute_attestation *attestation)
+{
+    struct mk_buf line = {0};
+
+    if (t->json) {
+        coa_tool_say(t, &compute_card_type, card);
+        return;
+    }
+    print_card(&line, card, compute_verified_at(attestation, mk_wall_ms(t->loop)));
+    coa_tool_print(t, "%s", mk_buf_text(&line));
+    mk_buf_done(&line);
+}
+
 void compute_tool_say(struct coa_tool *t, const struct mk_type *type, const void *value)
 {
     struct mk_buf line = {0};
 
-    if (type == &compute_card_type)
-        print_card(&line, value);
-    else if (type == &compute_grant_type)
+    if (type == &compute_grant_type)
         print_grant(&line, value, print_has_dates(t));
     else if (type == &compute_job_type)
         print_job(&line, value);

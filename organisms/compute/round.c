@@ -3,6 +3,7 @@
 #include "compute/state.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 static bool round_seller(const struct compute *c, struct compute_seller *ret, struct mk_apply *a,
                          const struct compute_account *p)
@@ -28,7 +29,8 @@ static bool round_seller(const struct compute *c, struct compute_seller *ret, st
         mk_sub_sat(card->capabilities.max_ram_mib, p->held_ram_mib),
         p->registration,
         score,
-        longest};
+        longest,
+        compute_attestation_of(c, a, card)};
     return true;
 }
 
@@ -57,16 +59,26 @@ static bool round_distrusts(const struct compute_buyer *b, const struct compute_
     return false;
 }
 
+static bool round_is_proven(const struct compute_buyer *b, const struct compute_seller *s)
+{
+    const struct mk_opt_b48 *mrtd = &b->workload->mrtd;
+
+    return s->verified != NULL &&
+           (!mrtd->some || memcmp(&mrtd->v, &s->verified->measurements.mr_td, sizeof mrtd->v) == 0);
+}
+
 static struct compute_buyer round_buyer(const struct compute *c, const struct compute_waiting *w)
 {
     const struct compute_entry *e = compute_entry_of(c, &w->id);
+    const bool needs_proof = c->machine.revision >= 1 && compute_asks_tdx(&e->workload);
 
     return (struct compute_buyer){&e->job.id,
                                   &e->workload,
                                   e->duration_sec,
                                   .needs = &w->needs,
                                   .distrusts = w->needs.avoid_unserved ? round_distrusts : NULL,
-                                  .context = c};
+                                  .context = c,
+                                  .admits = needs_proof ? round_is_proven : NULL};
 }
 
 static void round_grant(struct compute *c, struct mk_apply *a, const struct compute_buyer *b)
@@ -133,6 +145,8 @@ static struct mk_id round_hash(const struct compute_seller *sellers, size_t n)
                                   s->free_ram_mib, s->score_bps,          s->max_duration_sec};
 
         mk_hasher_put(&h, terms, sizeof terms);
+        if (s->verified != NULL)
+            mk_hasher_put(&h, &s->verified->evidence, sizeof s->verified->evidence);
     }
     return mk_hasher_end(&h);
 }

@@ -94,6 +94,10 @@ static int selling_send(struct coa_tool *t, struct compute_command *command)
     status =
         coa_tool_fail(t, compute_send_wait(&client, command, coa_tool_left_ms(t), &fault), &fault);
     coa_tool_note_clock(t, client.bond);
+    if (status == 0 && command->tag == compute_command_Register &&
+        command->u.card.capabilities.tdx_capable && compute_tool_prove(t, &client, &fault) != 0)
+        coa_tool_note(t, "warning: the card's TDX counts only with a verified quote: %s",
+                      fault.text);
     return status;
 }
 

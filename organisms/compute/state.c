@@ -32,9 +32,13 @@ MK_STRUCT_DECLARE(compute_terms, COMPUTE_TERMS_TABLE)
 MK_STRUCT_DEFINE(compute_terms, "ComputeTerms", COMPUTE_TERMS_TABLE)
 MK_SEQ_DECLARE(compute_all_terms, compute_terms)
 MK_SEQ_DEFINE(compute_all_terms, compute_terms, STATE_WITH_RESERVE(COMPUTE_JOBS_MAX), 0)
+MK_SEQ_DECLARE(compute_batches, coa_batch)
+MK_SEQ_DEFINE(compute_batches, coa_batch, COA_VERIFIER_BATCHES_MAX, 0)
 #define COMPUTE_REVISED_STATE_TABLE(F, S) \
     F(S, compute_state, first)            \
-    F(S, compute_all_terms, terms)
+    F(S, compute_all_terms, terms)        \
+    F(S, compute_trust, trust)            \
+    F(S, compute_batches, batches)
 MK_STRUCT_DECLARE(compute_revised_state, COMPUTE_REVISED_STATE_TABLE)
 MK_STRUCT_DEFINE(compute_revised_state, "ComputeRevisedState", COMPUTE_REVISED_STATE_TABLE)
 
@@ -107,6 +111,7 @@ static void state_forget(struct compute *c, struct mk_apply *a, const struct com
     const struct mk_id id = compute_provider_id(&p->key);
 
     mk_apply_set(a, COMPUTE_PROVIDERS, &id, NULL);
+    compute_attestation_forget(c, a, &id);
     coa_table_remove(&c->accounts, p);
 }
 
@@ -152,6 +157,9 @@ void compute_caps(const struct mk_machine *m, const struct mk_surfaces *s, struc
     (void)s;
     compute_jobs_caps(COMPUTE_OF(m), io);
     mk_caps_put(io, state_provider_cap(COMPUTE_OF(m)));
+    if (COMPUTE_OF(m)->verifier.batches.n > 0)
+        mk_caps_put(io, (struct mk_cap){"collateral_batches", COMPUTE_OF(m)->verifier.batches.n,
+                                        COA_VERIFIER_BATCHES_MAX, .rolls = true});
 }
 
 /* --- snapshots -------------------------------------------------------------------------------- */
@@ -163,6 +171,7 @@ struct compute compute_empty(const struct mk_machine_ops *ops,
         {ops}, *content, .accounts = {&compute_account_type, COA_KEY_SIZE(compute_account, key)}};
 
     compute_jobs_init(&c);
+    coa_verifier_init(&c.verifier, c.trust.root, c.trust.statuses, NULL);
     return c;
 }
 
@@ -200,8 +209,14 @@ void compute_snapshot(const struct mk_machine *m, struct mk_buf *out)
     mk_evidence_book_snapshot(&c->book, &book);
     mk_encode(out, &mk_blob_type, &MK_BYTES(book.p, book.n));
     mk_buf_done(&book);
-    if (m->revision >= 1)
-        state_put_terms(c, out);
+    if (m->revision == 0)
+        return;
+    state_put_terms(c, out);
+    mk_encode(out, &compute_trust_type, &c->trust);
+    mk_put_varint(out, c->verifier.batches.n);
+    for (const struct coa_batch *b = coa_table_oldest(&c->verifier.batches); b != NULL;
+         b = coa_table_newer(b))
+        mk_encode(out, &coa_batch_type, b);
 }
 
 static void state_release(struct compute *c)
@@ -209,6 +224,8 @@ static void state_release(struct compute *c)
     compute_jobs_clear(c);
     coa_table_clear(&c->accounts);
     mk_evidence_book_done(&c->book);
+    coa_verifier_done(&c->verifier);
+    mk_arena_done(&c->trust_arena);
 }
 
 static int state_load(struct compute *c, const struct compute_revised_state *all,
@@ -219,6 +236,11 @@ static int state_load(struct compute *c, const struct compute_revised_state *all
 
     if (c->machine.revision >= 1 && all->terms.n != s->entries.n)
         return mk_fault(reterr, MK_EMALFORMED, "compute: the snapshot lacks a request's terms");
+    if (compute_trust_adopt(c, &all->trust, reterr) != 0)
+        return MK_EMALFORMED;
+    for (size_t i = 0; i < all->batches.n; i++)
+        coa_table_put(&c->verifier.batches, &all->batches.v[i]);
+    coa_verifier_rebuild(&c->verifier);
     c->progress = s->progress;
     for (size_t i = 0; i < s->accounts.n; i++)
         coa_table_put(&c->accounts, &s->accounts.v[i]);

@@ -3,13 +3,14 @@
  *   jobs.c     the requests and their indexes, and the passing of time
  *   state.c    the providers, caps, snapshots
  *   machine.c  the rules of each command, and the query
+ *   attestation.c  the quotes behind cards that offer TDX
  *   round.c    one Clear
  *   driver.c   when the leader sends Clear, Score and Tick */
 #ifndef ORGANISMS_COMPUTE_STATE_H
 #define ORGANISMS_COMPUTE_STATE_H
 
 #include "compute/compute.h"
-#include "table.h"
+#include "verifier.h"
 
 #include <coalition/service.h>
 #include <mosaik/cap.h>
@@ -89,6 +90,9 @@ struct compute {
     size_t n_open;
     struct compute_refused refused;
     struct mk_evidence_book book; /* of the Almanac */
+    struct compute_trust trust;   /* lent from its arena */
+    struct mk_arena trust_arena;
+    struct coa_verifier verifier;
 };
 #define COMPUTE_OF(m) mk_container_of(m, struct compute, machine)
 
@@ -145,6 +149,21 @@ struct compute compute_empty(const struct mk_machine_ops *ops,
 void compute_snapshot(const struct mk_machine *m, struct mk_buf *out);
 int compute_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr);
 void compute_free(struct mk_machine *m);
+
+/* attestation.c. At revision 0 the first three do nothing. */
+/** Challenges a card that was posted with TDX; forgets a provider whose card has none. */
+void compute_attestation_note_card(const struct compute *c, struct mk_apply *a,
+                                   const struct compute_card *card);
+void compute_attestation_forget(const struct compute *c, struct mk_apply *a,
+                                const struct mk_id *provider);
+/** What counts of a card's TDX now, or NULL. Lent until the command ends. */
+const struct compute_verified *compute_attestation_of(const struct compute *c, struct mk_apply *a,
+                                                      const struct compute_card *card);
+int compute_attest_apply(struct compute *c, struct mk_apply *a, const struct compute_attest *x);
+int compute_trust_apply(struct compute *c, struct mk_apply *a, const struct compute_trust *trust);
+/** Judges by these terms (copied) from now on. MK_EMALFORMED: the root is no certificate. */
+int compute_trust_adopt(struct compute *c, const struct compute_trust *trust,
+                        struct mk_fault *reterr);
 
 /* round.c */
 /** Tells the next round of a request that was added. */

@@ -1,6 +1,8 @@
 /* types.c - the types of Compute, their ids and the checks that readers make (compute.h). */
 #include "compute/compute.h"
+#include "verifier.h"
 
+#include <mosaik/crypto.h>
 #include <string.h>
 
 MK_STRUCT_DEFINE(compute_request, "ComputeRequest", COMPUTE_REQUEST_TABLE)
@@ -24,6 +26,13 @@ MK_STRUCT_DEFINE(compute_submit_needs, "ComputeSubmitNeeds", COMPUTE_SUBMIT_NEED
 MK_SEQ_DEFINE(compute_request_ids, mk_id, COMPUTE_WITHDRAW_MAX, 0)
 MK_STRUCT_DEFINE(compute_withdraw, "ComputeWithdraw", COMPUTE_WITHDRAW_TABLE)
 MK_STRUCT_DEFINE(compute_withdrawn, "ComputeWithdrawn", COMPUTE_WITHDRAWN_TABLE)
+MK_STRUCT_DEFINE(compute_verified, "ComputeVerified", COMPUTE_VERIFIED_TABLE)
+MK_OPTION_DEFINE(compute_opt_verified, compute_verified)
+MK_STRUCT_DEFINE(compute_attestation, "ComputeAttestation", COMPUTE_ATTESTATION_TABLE)
+MK_STRUCT_DEFINE(compute_attest, "ComputeAttest", COMPUTE_ATTEST_TABLE)
+MK_SEQ_DEFINE(compute_docs, mk_blob, COA_VERIFIER_DOCS_MAX, MK_SEQ_NONEMPTY)
+MK_STRUCT_DEFINE(compute_collateral, "ComputeCollateral", COMPUTE_COLLATERAL_TABLE)
+MK_STRUCT_DEFINE(compute_trust, "ComputeTrust", COMPUTE_TRUST_TABLE)
 MK_ENUM_DEFINE(compute_command, "ComputeCommand", COMPUTE_COMMAND_TABLE)
 MK_CHOICE_DEFINE(compute_phase, COMPUTE_PHASE_TABLE)
 MK_STRUCT_DEFINE(compute_job, "ComputeJob", COMPUTE_JOB_TABLE)
@@ -37,6 +46,7 @@ const struct mk_surface_spec compute_surfaces[COMPUTE_SURFACES] = {
     {MK_SURFACE_MAP, "providers", &mk_id_type, &compute_card_type},
     {MK_SURFACE_STREAM, "logs", NULL, &compute_log_type},
     {MK_SURFACE_STREAM, "clearings", NULL, &compute_clearing_type},
+    {MK_SURFACE_MAP, "attestations", &mk_id_type, &compute_attestation_type, .since = 1},
 };
 
 void compute_request_sign(struct compute_request *r, const struct mk_id *module_id,
@@ -76,6 +86,28 @@ uint32_t compute_unit_ms(const struct coa_clock *clock)
 uint64_t compute_units(uint64_t ms, uint32_t unit_ms)
 {
     return ms / unit_ms + (ms % unit_ms != 0);
+}
+
+bool compute_asks_tdx(const struct compute_workload *w)
+{
+    return w->tdx || w->mrtd.some;
+}
+
+void compute_attest_report_data(uint8_t ret[64], const struct mk_id *module_id,
+                                const struct mk_peer *provider, const struct mk_id *nonce)
+{
+    const struct mk_bytes parts[] = {MK_ID_BYTES(module_id), MK_ID_BYTES(provider),
+                                     MK_ID_BYTES(nonce)};
+    const struct mk_id halves[2] = {mk_tagged("compute-attest", parts, MK_COUNT(parts))};
+
+    memcpy(ret, halves, sizeof halves);
+}
+
+const struct compute_verified *compute_verified_at(const struct compute_attestation *a,
+                                                   uint64_t now_ms)
+{
+    return a != NULL && a->verified.some && now_ms < a->verified.v.valid_until_ms ? &a->verified.v
+                                                                                  : NULL;
 }
 
 int compute_grant_check(const struct compute_grant *g, const struct compute_submit *s,

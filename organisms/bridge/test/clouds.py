@@ -5,8 +5,9 @@ from pathlib import Path
 from urllib.request import urlopen
 
 from market import NODE
+from bridge_bed import trust_emulator
 from cloud.server import Cloud
-from live_bed import checked
+from live_bed import PROGRAM, ask, checked
 from tap import note, until
 
 REGIONS = {'aws': 'eu-central-1', 'gcp': 'europe-west4', 'azure': 'westeurope'}
@@ -20,6 +21,7 @@ def opens(m):
     m.counted, m.spent = [], 0  # by leaves_nothing()
     m.cloud = m.enter_context(Cloud())
     m.apis, m.attest = m.cloud.apis, ('--attest', m.folder / 'emulator/attest.toml')
+    ask('emulator', m.folder / 'emulator', '--mr-td', MRTD)
     m.open(m.cloud.backend('aws', m.folder, machines=60), m.cloud.backend('gcp', m.folder) + f'tdx = true\nmr_td = ["{MRTD}"]\n',
            m.cloud.backend('azure', m.folder), m.metal(), m.metal(REGIONS['azure']), rest='8s',
            up=['--http', '--tdx-emulator', m.folder / 'emulator'])
@@ -27,6 +29,9 @@ def opens(m):
     assert [r for r, card in m.first_cards.items() if card['capabilities']['tdx_capable']] == [REGIONS['gcp']]
     until(lambda: len({card['quote'] for card in m.cards().values()} - {None}) == 4, 'a quote on each')
     assert m.first_cards[REGIONS['aws']]['declared_rates'][0]['core_hour_microusd'] == 198000
+    until(lambda: '+tdx is not verified: ' in m.log(), 'the module to refuse the quote')
+    trust_emulator(PROGRAM, m.up, m.folder / 'emulator')
+    until(lambda: '+tdx is verified' in m.log(), 'the module to take it')
 
 
 def rent(m, kind, **more):

@@ -37,17 +37,17 @@ def attests(m):
         return rental.shell('echo in', *m.attest)
 
     ask('emulator', m.folder / 'foreign', '--mr-td', MRTD)
-    ask('emulator', shutil.copytree(m.folder / 'emulator', m.folder / 'measured'), '--mr-td', MRTD)
+    ask('emulator', shutil.copytree(m.folder / 'emulator', m.folder / 'other'), '--mr-td', '33' * 48)
     rental = rent(m, 'gcp', tdx=True, mrtd=MRTD)
     assert 'needs --attest' in rental.shell()
     assert "the card's quote" in rental.shell('true', '--attest', m.folder / 'foreign/attest.toml') and not made(m, rental)
     assert 'tdx: the machine' in (said := rental.shell('true', *m.attest)), said
     machine = made(m, rental)[0].machine
-    for emulator, words in ('foreign', "the machine's quote"), ('emulator', 'another mrtd'):
+    for emulator, words in ('foreign', "the machine's quote"), ('other', 'another mrtd'):
         assert words in (said := quoting(emulator)), said
-    assert (said := quoting('measured')).splitlines()[-1] == 'in', said
+    assert (said := quoting('emulator')).splitlines()[-1] == 'in', said
     machine.run(f'printf {"0" * 64} >/run/coalition/{rental.grant[:40]}/binding')
-    assert 'report data' in quoting('measured')
+    assert 'report data' in quoting('emulator')
     machine.run(f'SSH_ORIGINAL_COMMAND="kill 1" {m.runner} enter {rental.grant} </dev/null || true')
     rental.closed('process 1')
 

@@ -6,7 +6,7 @@
 import signal
 import time
 
-from clouds import CREATE, REGIONS, keeps_secrets, leaves_nothing, made, opens, rent
+from clouds import CREATE, MRTD, REGIONS, keeps_secrets, leaves_nothing, made, opens, rent
 from market import NODE, main
 from tap import PATIENCE, note, until
 
@@ -77,15 +77,24 @@ def stuck(m):
             assert [i.type for i in made(m, rental)] == ['first', 'second'] and 'receipt 2' in rental.log()
 
 
+def unlisted(m):
+    """a pinned mrtd goes to no place without it, even where the bridge's own node has it"""
+    m.idle()
+    backends, m.backends = m.backends, [b.replace(MRTD, '11' * 48) for b in m.backends]
+    m.restart()
+    m.backends = backends
+    m.all_open()
+    rental = rent(m, 'gcp', tdx=True, mrtd=MRTD)
+    assert 'without a login' in rental.shell('true', *m.attest) and not made(m, rental)
+
+
 def capped(m):
-    """at the cap the clouds close and the rest runs on; a pinned mrtd goes to no place without it"""
+    """at the cap the clouds close and the rest runs on"""
     m.idle()
     if time.gmtime().tm_mon != time.gmtime(time.time() + 7200).tm_mon:
         return note('the month is about to end, and its cap with it')
     m.restart(month=f'{m.state()["spent_month_microusd"] / 1e6 + 0.4:.6f}')
     m.all_open()
-    rental = rent(m, 'gcp', tdx=True, mrtd='11' * 48)
-    assert 'without a login' in rental.shell('true', *m.attest) and not made(m, rental)
     until(lambda: 'max_duration_sec 3600' in m.cards()[REGIONS['aws']]['schemes'], 'a card that sells an hour')
     rental = rent(m, 'aws').enter()
     assert m.places() == ['capped'] * 6 + ['open'] * 2
@@ -108,4 +117,4 @@ def crowd(m):
     assert len(grants) == len(set(grants)) == CROWD
 
 
-main(opens, times, killed, odd_answers, held, stuck, capped, leaves_nothing, crowd, leaves_nothing, keeps_secrets)
+main(opens, times, killed, odd_answers, held, stuck, unlisted, capped, leaves_nothing, crowd, leaves_nothing, keeps_secrets)

@@ -3,6 +3,7 @@
 
   live_compute.py PROGRAM
 """
+import glob
 import os
 import re
 import select
@@ -51,6 +52,28 @@ def commands(up, *_):
     checked('compute', 'deregister', up.file, '--key', up.key)
     status, _, err = answered('compute', 'request', up.file, '--workload', FILE, '--for', '1h', '--wait', '1s')
     assert status == 1 and 'deadline' in err, (status, err)
+
+
+def attests(up, *_):
+    """a card's TDX wins only after the module has verified a quote"""
+    def request(wait):
+        return answered('compute', 'request', up.file, '--workload', job, '--for', '1s', '--wait', wait)
+
+    folder = os.path.dirname(up.dir)
+    emulator = os.path.join(folder, 'emulator')
+    with open(FILE) as example:
+        job = write(folder, 'tdx.toml', f'{example.read()}tdx = true\nmrtd = "{ask("emulator", emulator)["mr_td"]}"\n')
+    seller = up.file, '--key', up.key
+    status, _, err = answered('compute', 'register', *seller, '--cpu', '1000', '--ram', '512', '--tdx', '--attest', f'{emulator}/attest.toml')
+    assert status == 0 and 'compute collateral' in err, err
+    assert 'deadline' in request('1s')[2]
+    until(lambda: 'TDX (not verified)' in checked('compute', 'list', up.file, 'providers'), 'the claim')
+    checked('compute', 'trust', *seller, '--root', f'{emulator}/root.pem')
+    checked('compute', 'collateral', up.file, '--docs', *glob.glob(f'{emulator}/collateral/*'))
+    until(lambda: answered('compute', 'attest', *seller, '--attest', f'{emulator}/attest.toml')[0] == 0, 'the quote to count')
+    assert request(f'{PATIENCE}s')[0] == 0
+    until(lambda: "TDX (not under Intel's root)" in checked('compute', 'list', up.file, 'providers'), 'the proof')
+    checked('compute', 'deregister', *seller)
 
 
 def survives(up, seller, buyer):
@@ -119,7 +142,7 @@ def main():
         file = write(folder, 'market.toml', checked('services', 'compute', '--example') + GATED)
         with Running(folder, file) as up, mosaik.Agent() as seller, mosaik.Agent() as buyer:
             up.wait_for_clocks()
-            failed = play([commands, survives, withdraws, admits], up, bind(seller, up), bind(buyer, up))
+            failed = play([commands, attests, survives, withdraws, admits], up, bind(seller, up), bind(buyer, up))
         replayed = run('replay', up.dir, '--snapshots')
         assert replayed[0] == 0, replayed
     return 1 if failed else 0

@@ -1,0 +1,278 @@
+/* attestation.c - a card's TDX counts only with a quote that the committee has verified. */
+#include "bed.h"
+#include "forge.h"
+#include "twins.h"
+
+#include <mosaik/text.h>
+
+#define SEND(command) twins_send(t, &t->stranger, &compute_command_type, command)
+#define ACCEPTED(command) assert_int_equal(SEND(command), 0)
+#define REFUSED(command, text)                                                             \
+    do {                                                                                   \
+        assert_int_not_equal(SEND(command), 0);                                            \
+        assert_non_null(memmem(t->outcome.rule.p, t->outcome.rule.n, text, strlen(text))); \
+    } while (0)
+
+enum { NOBODY, CHEAP, DEAR };
+
+static const struct compute_workload plain = {.min_cpu_millicores = 1};
+static const struct compute_workload any_td = {.min_cpu_millicores = 1, .tdx = true};
+static struct twins *t;
+static struct forge pki;
+static struct mk_quote quote;
+static struct mk_bytes root;
+static uint64_t rounds;
+
+static struct compute_command *attestation_trust(const struct mk_key *by, uint32_t statuses)
+{
+    struct compute_command c = {compute_command_Trust,
+                                .u.trust = {.statuses = statuses, .at_ms = t->now_ms}};
+
+    c.u.trust.root = root;
+    compute_command_sign(&c, &bed_module, by);
+    return mk_arena_copy(&bed_arena, &c, sizeof c);
+}
+
+static struct compute_command *attestation_collateral(void)
+{
+    struct mk_bytes *bytes = mk_arena_take(&bed_arena, sizeof *bytes);
+    struct mk_buf doc = {0};
+
+    forge_collateral(&pki, &doc);
+    *bytes = mk_arena_keep_bytes(&bed_arena, &doc);
+    return bed_sign(
+        0, (struct compute_command){compute_command_Collateral, .u.collateral = {{bytes, 1}}});
+}
+
+static void attestation_register(uint8_t party, bool tdx)
+{
+    struct compute_command card;
+
+    twins_advance(t, 1);
+    card = *bed_card(party, 64, 3600000ull * party, t->now_ms);
+    card.u.card.capabilities.tdx_capable = tdx;
+    ACCEPTED(bed_sign(party, card));
+}
+
+static bool attestation_stored(uint8_t party, struct compute_attestation *ret)
+{
+    const struct mk_id id = compute_provider_id(&bed_key(party)->peer);
+    struct mk_bytes stored;
+
+    return mk_map_get(twins_surfaces(t), COMPUTE_ATTESTATIONS, MK_ID_BYTES(&id), &stored) == 0 &&
+           mk_decode(ret, &compute_attestation_type, stored, &bed_arena, NULL) == 0;
+}
+
+/* `quote`, answering the challenge to that party. */
+static struct compute_command *attestation_answer(uint8_t party)
+{
+    struct compute_attestation asked = {0};
+    struct mk_buf bytes = {0};
+
+    attestation_stored(party, &asked);
+    compute_attest_report_data(quote.td.report_data, &bed_module, &bed_key(party)->peer,
+                               &asked.nonce);
+    forge_sign(&pki, &quote, &bytes);
+    return bed_sign(
+        party, (struct compute_command){compute_command_Attest,
+                                        .u.attest.quote = mk_arena_keep_bytes(&bed_arena, &bytes)});
+}
+
+static struct compute_command *attestation_request(struct mk_bytes content, uint64_t patience_ms)
+{
+    struct compute_command r = *bed_request(10, t->now_ms + patience_ms);
+
+    r.u.submit.evidence.content = content;
+    r.u.submit.request.pin.v = compute_content_hash(content, &MK_ZERO_ID);
+    return bed_sign(0, r);
+}
+
+static uint8_t attestation_clear(const struct compute_command *request)
+{
+    ACCEPTED((&(struct compute_command){compute_command_Clear, .u.clear = {++rounds}}));
+    return bed_winner(twins_surfaces(t), request, NULL);
+}
+
+static uint8_t attestation_winner(const struct compute_workload *w)
+{
+    const struct compute_command *r = attestation_request(bed_encode(&compute_workload_type, w), 0);
+
+    ACCEPTED(r);
+    return attestation_clear(r);
+}
+
+static int attestation_open(void **state)
+{
+    struct mk_buf der = {0};
+
+    (void)state;
+    t = twins_open_unrevised(&compute_service, NULL);
+    bed_module = t->example.start.deployment;
+    rounds = 0;
+    twins_advance(t, FORGE_NOW * 1000ull - t->now_ms);
+    forge_init(&pki);
+    forge_quote(&pki, &quote, 4, MK_BODY_TDX10);
+    forge_certificate(&pki, &pki.cert[FORGE_ROOT], &der);
+    root = mk_arena_keep_bytes(&bed_arena, &der);
+    return 0;
+}
+
+static int attestation_close(void **state)
+{
+    (void)state;
+    forge_done(&pki);
+    return !twins_close(t);
+}
+
+/* Both parties claim TDX, and the module can judge the forged quotes. */
+static void attestation_prepare(void)
+{
+    twins_revise(t);
+    ACCEPTED(attestation_trust(&t->operator_, 0));
+    ACCEPTED(attestation_collateral());
+    attestation_register(CHEAP, true);
+    attestation_register(DEAR, true);
+}
+
+static void test_a_claim_counts_only_before_the_revision(void **state)
+{
+    (void)state;
+    attestation_register(CHEAP, true);
+    assert_int_equal(attestation_winner(&any_td), CHEAP);
+    REFUSED(attestation_collateral(), "command:");
+    twins_revise(t);
+    assert_int_equal(attestation_winner(&any_td), NOBODY);
+    assert_int_equal(attestation_winner(&(struct compute_workload){.mrtd.some = true}), NOBODY);
+    assert_int_equal(attestation_winner(&plain), CHEAP);
+}
+
+static void test_a_quote_wins_what_it_measures(void **state)
+{
+    const struct compute_command *waiting;
+    struct compute_workload pinned = {.mrtd.some = true};
+
+    (void)state;
+    attestation_prepare();
+    ACCEPTED(waiting = attestation_request(bed_encode(&compute_workload_type, &any_td), 1000));
+    assert_int_equal(attestation_clear(waiting), NOBODY);
+    ACCEPTED(attestation_answer(DEAR));
+    assert_int_equal(attestation_clear(waiting), DEAR);
+    assert_int_equal(attestation_winner(&plain), CHEAP);
+    assert_int_equal(attestation_winner(&pinned), NOBODY);
+    memcpy(&pinned.mrtd.v, quote.td.mr_td, sizeof pinned.mrtd.v);
+    assert_int_equal(attestation_winner(&pinned), DEAR);
+    attestation_register(DEAR, false);
+    assert_int_equal(attestation_winner(&pinned), NOBODY);
+}
+
+static void test_a_quote_serves_one_key_once(void **state)
+{
+    struct compute_command *answer, *withdrawal;
+    struct compute_attestation stored;
+
+    (void)state;
+    attestation_prepare();
+    answer = attestation_answer(DEAR);
+    REFUSED(bed_sign(CHEAP, *answer), "report data:");
+    answer->u.attest.signature.b[0] ^= 1;
+    REFUSED(answer, "signature:");
+    answer->u.attest.signature.b[0] ^= 1;
+    ACCEPTED(answer);
+    REFUSED(answer, "report data:");
+    withdrawal = bed_sign(DEAR, (struct compute_command){compute_command_Deregister,
+                                                         .u.deregister.refreshed_at = t->now_ms});
+    ACCEPTED(withdrawal);
+    assert_false(attestation_stored(DEAR, &stored));
+    REFUSED(answer, "challenge:");
+    attestation_register(DEAR, true);
+    REFUSED(answer, "report data:");
+    assert_int_equal(attestation_winner(&any_td), NOBODY);
+}
+
+static void test_a_bad_platform_is_refused(void **state)
+{
+    struct compute_command *answer;
+
+    (void)state;
+    attestation_prepare();
+    quote.td.td_attributes[0] = 1;
+    REFUSED(attestation_answer(DEAR), "under debug");
+    quote.td.td_attributes[0] = 0;
+    answer = attestation_answer(DEAR);
+    ((uint8_t *)
+         answer->u.attest.quote.p)[sizeof quote.header + offsetof(struct mk_td_report, mr_td)] ^= 1;
+    REFUSED(bed_sign(DEAR, *answer), "quote:");
+    answer->u.attest.quote.n = sizeof quote.header;
+    REFUSED(bed_sign(DEAR, *answer), "quote:");
+    pki.list_from++;
+    pki.revoked_by_ca = pki.cert[FORGE_PCK].serial;
+    ACCEPTED(attestation_collateral());
+    REFUSED(attestation_answer(DEAR), "revoked");
+    pki.list_from--;
+    pki.revoked_by_ca = 0;
+    REFUSED(attestation_collateral(), "docs:");
+    assert_int_equal(attestation_winner(&any_td), NOBODY);
+}
+
+static void test_a_proof_ends_with_its_day_or_its_collateral(void **state)
+{
+    struct compute_command *late;
+
+    (void)state;
+    attestation_prepare();
+    late = attestation_answer(CHEAP);
+    twins_advance(t, COMPUTE_VERIFIED_MS / 2);
+    ACCEPTED(attestation_answer(DEAR));
+    twins_advance(t, COMPUTE_VERIFIED_MS / 2 - 2);
+    attestation_register(DEAR, true);
+    assert_int_equal(attestation_winner(&any_td), DEAR);
+    attestation_register(DEAR, true);
+    assert_int_equal(attestation_winner(&any_td), NOBODY);
+    REFUSED(late, "challenge: it has expired");
+
+    twins_advance(t, FORGE_TO * 1000ull - 10000 - t->now_ms);
+    attestation_register(DEAR, true);
+    ACCEPTED(attestation_answer(DEAR));
+    assert_int_equal(attestation_winner(&any_td), DEAR);
+    twins_advance(t, 20000);
+    assert_int_equal(attestation_winner(&any_td), NOBODY);
+    REFUSED(attestation_answer(DEAR), "expired");
+}
+
+static void test_only_the_operator_changes_the_root(void **state)
+{
+    struct compute_command *first;
+
+    (void)state;
+    twins_revise(t);
+    attestation_register(DEAR, true);
+    REFUSED(attestation_collateral(), "docs:"); /* it is not Intel's */
+    REFUSED(attestation_trust(bed_key(DEAR), 0), "signature:");
+    REFUSED(attestation_trust(&t->operator_, 1u << MK_TCB_Revoked), "statuses:");
+    ACCEPTED(first = attestation_trust(&t->operator_, 0));
+    REFUSED(attestation_answer(DEAR), "collateral:");
+    ACCEPTED(attestation_collateral());
+    ACCEPTED(attestation_answer(DEAR));
+    assert_int_equal(attestation_winner(&any_td), DEAR);
+    twins_advance(t, 1);
+    ACCEPTED(attestation_trust(&t->operator_, 1u << MK_TCB_OutOfDate));
+    assert_int_equal(attestation_winner(&any_td), NOBODY);
+    REFUSED(attestation_answer(DEAR), "quote:");
+    REFUSED(first, "at_ms:");
+}
+
+#define ON_TWINS(test) cmocka_unit_test_setup_teardown(test, attestation_open, attestation_close)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        ON_TWINS(test_a_claim_counts_only_before_the_revision),
+        ON_TWINS(test_a_quote_wins_what_it_measures),
+        ON_TWINS(test_a_quote_serves_one_key_once),
+        ON_TWINS(test_a_bad_platform_is_refused),
+        ON_TWINS(test_a_proof_ends_with_its_day_or_its_collateral),
+        ON_TWINS(test_only_the_operator_changes_the_root),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
