@@ -151,7 +151,8 @@ bench:
 	@tools/setup bench
 	@tools/blst try
 	@tools/npm try
-	@tools/build build-release -j $(JOBS) --buildtype=release $(PRODUCT) benchmarks test/wire/wire test/wire/wire
+	@tools/outside install etcd nats || true
+	@tools/build build-release -j $(JOBS) --buildtype=release $(PRODUCT) benchmarks test/wire/wire
 	@tools/bench build-release $(if $(JSON),--json)
 
 # The checks of the house alone: layers, public functions, conformance, citations, banned words, layout, lint, types, symbols.

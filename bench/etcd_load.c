@@ -1,8 +1,10 @@
-/* etcd_load.c - runs a workload (workload.h) against etcd: KV.Put over gRPC, without TLS.
+/* etcd_load.c - runs a workload (workload.h) against etcd: Put, Range and Watch over gRPC, without
+ * TLS.
  *
  *     etcd_load MODE [HOST:]PORT,... ARGUMENT...
  *
- * One thread holds one HTTP/2 connection to each port, and writes take turns among them. All frames
+ * One thread holds one HTTP/2 connection to each port, and writes take turns among them. Several
+ * clients have a connection each, to the ports in turn. All frames
  * of a turn leave in one system call, so that the client takes little CPU from the servers. */
 #include "loopback.h"
 #include "workload.h"
@@ -14,7 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define CONNECTIONS_MAX 5u
+#define PORTS_MAX 5u
 #define GRPC_PREFIX 5u /* a flag for compression, and the length */
 #define PROTOBUF_BYTES 2u
 #define HEADER(name, value)                                                                        \
@@ -22,19 +24,22 @@
         (uint8_t *)name, (uint8_t *)value, sizeof name - 1, sizeof value - 1, NGHTTP2_NV_FLAG_NONE \
     }
 
-enum { PUT_KEY = 1, PUT_VALUE = 2 }; /* fields of etcdserverpb.PutRequest */
+/* Fields of etcdserverpb's PutRequest, RangeRequest, WatchRequest and WatchCreateRequest. */
+enum { FIELD_KEY = 1, PUT_VALUE = 2, WATCH_CREATE = 1, WATCH_RANGE_END = 2 };
 
 struct call {
     struct mk_buf body;
     size_t sent;
     bool succeeded;
+    bool watches;        /* the stream stays open, and each message on it is an answer */
+    struct mk_buf heard; /* the start of a watcher's next message */
 };
 
 static struct workload workload;
 static struct call calls[WORKLOAD_SLOTS];
-static nghttp2_session *sessions[CONNECTIONS_MAX];
-static struct pollfd sockets[CONNECTIONS_MAX];
-static unsigned n_connections;
+static nghttp2_session *sessions[WORKLOAD_CLIENTS_MAX];
+static struct pollfd sockets[WORKLOAD_CLIENTS_MAX];
+static unsigned n_connections, n_clients;
 
 static void etcd_put_field(struct mk_buf *out, unsigned field, const void *bytes, size_t n)
 {
@@ -52,31 +57,91 @@ static ssize_t etcd_body_cb(nghttp2_session *s, int32_t stream, uint8_t *out, si
     size_t n = c->body.n - c->sent < room ? c->body.n - c->sent : room;
 
     (void)s, (void)stream, (void)arg;
+    if (n == 0 && c->watches)
+        return NGHTTP2_ERR_DEFERRED;
     memcpy(out, c->body.p + c->sent, n);
     c->sent += n;
-    if (c->sent == c->body.n)
+    if (c->sent == c->body.n && !c->watches)
         *flags |= NGHTTP2_DATA_FLAG_EOF;
     return (ssize_t)n;
 }
 
-static bool etcd_write(unsigned slot, const char *key, const uint8_t *value, size_t value_bytes)
+static struct call *etcd_begin(unsigned slot)
 {
-    static const nghttp2_nv headers[] = {
-        HEADER(":method", "POST"),         HEADER(":scheme", "http"),
-        HEADER(":authority", "localhost"), HEADER(":path", "/etcdserverpb.KV/Put"),
-        HEADER("te", "trailers"),          HEADER("content-type", "application/grpc")};
     struct call *c = &calls[slot];
-    nghttp2_data_provider body = {.source.ptr = c, .read_callback = etcd_body_cb};
 
     c->body.n = c->sent = 0;
     c->succeeded = false;
     mk_buf_put(&c->body, (uint8_t[GRPC_PREFIX]){0}, GRPC_PREFIX);
-    etcd_put_field(&c->body, PUT_KEY, key, WORKLOAD_KEY_BYTES);
-    etcd_put_field(&c->body, PUT_VALUE, value, value_bytes);
+    return c;
+}
+
+static bool etcd_submit(struct call *c, const char *path)
+{
+    const nghttp2_nv headers[] = {
+        HEADER(":method", "POST"),
+        HEADER(":scheme", "http"),
+        HEADER(":authority", "localhost"),
+        {(uint8_t *)":path", (uint8_t *)path, strlen(":path"), strlen(path), NGHTTP2_NV_FLAG_NONE},
+        HEADER("te", "trailers"),
+        HEADER("content-type", "application/grpc")};
+    const uint64_t turn = n_clients > 1 ? (uint64_t)(c - calls) : workload.sequence;
+    nghttp2_data_provider body = {.source.ptr = c, .read_callback = etcd_body_cb};
+
     c->body.p[3] = (uint8_t)((c->body.n - GRPC_PREFIX) >> 8);
     c->body.p[4] = (uint8_t)(c->body.n - GRPC_PREFIX);
-    return nghttp2_submit_request(sessions[workload.sequence % n_connections], NULL, headers,
+    return nghttp2_submit_request(sessions[turn % n_connections], NULL, headers,
                                   sizeof headers / sizeof *headers, &body, c) > 0;
+}
+
+static bool etcd_write(unsigned slot, const char *key, const uint8_t *value, size_t value_bytes)
+{
+    struct call *c = etcd_begin(slot);
+
+    etcd_put_field(&c->body, FIELD_KEY, key, WORKLOAD_KEY_BYTES);
+    etcd_put_field(&c->body, PUT_VALUE, value, value_bytes);
+    return etcd_submit(c, "/etcdserverpb.KV/Put");
+}
+
+/* A Range is linearizable unless it says otherwise. */
+static bool etcd_read(unsigned slot, const char *key)
+{
+    struct call *c = etcd_begin(slot);
+
+    etcd_put_field(&c->body, FIELD_KEY, key, WORKLOAD_KEY_BYTES);
+    return etcd_submit(c, "/etcdserverpb.KV/Range");
+}
+
+/* Slot 0 is the writer's. All keys lie between "k" and "l". */
+static bool etcd_watch(unsigned watcher)
+{
+    struct call *c = etcd_begin(watcher + 1);
+    struct mk_buf range = {0};
+
+    c->watches = true;
+    etcd_put_field(&range, FIELD_KEY, "k", 1);
+    etcd_put_field(&range, WATCH_RANGE_END, "l", 1);
+    etcd_put_field(&c->body, WATCH_CREATE, range.p, range.n);
+    mk_buf_done(&range);
+    return etcd_submit(c, "/etcdserverpb.Watch/Watch");
+}
+
+/* With one write at a time, a watcher's message is its confirmation or exactly one change. */
+static int etcd_data_cb(nghttp2_session *s, uint8_t flags, int32_t stream, const uint8_t *data,
+                        size_t n, void *arg)
+{
+    struct call *c = nghttp2_session_get_stream_user_data(s, stream);
+
+    (void)flags, (void)arg;
+    if (c == NULL || !c->watches)
+        return 0;
+    mk_buf_put(&c->heard, data, n);
+    if (c->heard.n >= GRPC_PREFIX &&
+        c->heard.n >= GRPC_PREFIX + c->heard.p[3] * 256u + c->heard.p[4]) {
+        c->heard.n = 0;
+        workload_answered(&workload, 0, NULL);
+    }
+    return 0;
 }
 
 static int etcd_header_cb(nghttp2_session *s, const nghttp2_frame *frame, const uint8_t *name,
@@ -96,7 +161,7 @@ static int etcd_closed_cb(nghttp2_session *s, int32_t stream, uint32_t error, vo
     struct call *c = nghttp2_session_get_stream_user_data(s, stream);
 
     (void)error, (void)arg;
-    workload_answered(&workload, (unsigned)(c - calls), c->succeeded ? NULL : "etcd refused a put");
+    workload_answered(&workload, (unsigned)(c - calls), c->succeeded ? NULL : "etcd refused");
     return 0;
 }
 
@@ -132,10 +197,8 @@ static void etcd_turn(unsigned ms)
             etcd_receive(sessions[i], sockets[i].fd);
 }
 
-static void etcd_connect(char *server)
+static void etcd_connect(const char *host, uint16_t port)
 {
-    const char *host = strchr(server, ':') != NULL ? strsep(&server, ":") : "127.0.0.1";
-    uint16_t port = (uint16_t)strtoul(server, NULL, 10);
     nghttp2_session **s = &sessions[n_connections];
     nghttp2_session_callbacks *callbacks;
 
@@ -144,6 +207,7 @@ static void etcd_connect(char *server)
     if (nghttp2_session_callbacks_new(&callbacks) != 0)
         measure_fail("nghttp2");
     nghttp2_session_callbacks_set_on_header_callback(callbacks, etcd_header_cb);
+    nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, etcd_data_cb);
     nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, etcd_closed_cb);
     if (nghttp2_session_client_new(s, callbacks, NULL) != 0 ||
         nghttp2_submit_settings(*s, NGHTTP2_FLAG_NONE, NULL, 0) != 0 ||
@@ -154,12 +218,27 @@ static void etcd_connect(char *server)
 
 int main(int argc, char **argv)
 {
+    const char *hosts[PORTS_MAX];
+    uint16_t ports[PORTS_MAX];
+    unsigned n = 0;
+
     if (argc < 3) {
         fprintf(stderr, "usage: etcd_load MODE [HOST:]PORT,... ARGUMENT...\n");
         return 2;
     }
-    for (char *ports = argv[2]; ports != NULL && n_connections < CONNECTIONS_MAX;)
-        etcd_connect(strsep(&ports, ","));
-    workload = (struct workload){.write = etcd_write, .turn = etcd_turn, .keys = WORKLOAD_KEYS};
+    for (char *rest = argv[2]; n == 0 || (rest != NULL && n < PORTS_MAX); n++) {
+        char *server = strsep(&rest, ",");
+
+        hosts[n] = strchr(server, ':') != NULL ? strsep(&server, ":") : "127.0.0.1";
+        ports[n] = (uint16_t)strtoul(server, NULL, 10);
+    }
+    n_clients = workload_clients();
+    for (unsigned i = 0; i < (n_clients > 1 ? n_clients : n); i++)
+        etcd_connect(hosts[i % n], ports[i % n]);
+    workload = (struct workload){.write = etcd_write,
+                                 .read = etcd_read,
+                                 .watch = etcd_watch,
+                                 .turn = etcd_turn,
+                                 .keys = workload_keys()};
     return workload_run(&workload, argv[1], argc - 3, argv + 3);
 }

@@ -5,11 +5,13 @@
  *
  * A fifth argument of `load` spreads its writes and keys over that many groups. With KV_COLLECTIONS
  * in the environment the members run the machine of collections, and this client sends what the
- * variable says: "write" or "transaction". With KV_CERTIFIED a write waits for its certificate.
- * KV_CLIENTS spreads the writes over that many clients, each with a key and links of its own. */
+ * variable says: "write" or "transaction". With KV_CERTIFIED a write waits for its certificate, and
+ * a read brings a proof instead of being linearizable. A watcher keeps a verified copy. */
 #include "kv.h"
 #include "workload.h"
 
+#include <mosaik/map.h>
+#include <mosaik/proof.h>
 #include <mosaik/transaction.h>
 
 #include <stdio.h>
@@ -20,11 +22,13 @@
 
 static struct workload workload;
 static struct mk_exec execs[WORKLOAD_SLOTS];
+static struct mk_proving provings[WORKLOAD_SLOTS];
+static struct mk_map *watchers[WORKLOAD_SLOTS];
 static struct mk_env *loop;
 static enum mk_step step;
 static struct mk_network *nets[KV_GROUPS_MAX];
 static struct mk_bond *bonds[KV_GROUPS_MAX]; /* of each client to each group */
-static unsigned n_groups = 1, n_clients = 1, n_bonds;
+static unsigned n_groups = 1, n_clients, n_bonds;
 
 static void encode_put(struct mk_buf *out, const struct kv_put *put)
 {
@@ -72,6 +76,51 @@ static bool load_write(unsigned slot, const char *key, const uint8_t *value, siz
                       TIMEOUT_MS) == 0;
 }
 
+static void load_proven_cb(struct mk_proving *p, int status, struct mk_bytes proof,
+                           const struct mk_fault *fault)
+{
+    (void)proof;
+    workload_answered(&workload, (unsigned)(p - provings), status == 0 ? NULL : fault->text);
+}
+
+static bool load_read(unsigned slot, const char *key)
+{
+    const struct mk_bytes bytes = MK_BYTES(key, WORKLOAD_KEY_BYTES);
+    struct mk_bond *bond = bonds[slot % n_bonds];
+
+    execs[slot].cb = load_answered_cb;
+    provings[slot].cb = load_proven_cb;
+    if (step == MK_STEP_CERTIFIED)
+        return mk_collection_prove(bond, &provings[slot], kv_surfaces, bytes, 0, TIMEOUT_MS) == 0;
+    return mk_query(bond, &execs[slot], bytes, MK_READ_LINEAR, TIMEOUT_MS) == 0;
+}
+
+static void load_synced_cb(struct mk_map *m)
+{
+    (void)m;
+    workload_answered(&workload, 0, NULL);
+}
+
+static void load_changed_cb(struct mk_map *m, struct mk_bytes key, struct mk_bytes value,
+                            uint64_t version)
+{
+    (void)m, (void)key, (void)value, (void)version;
+    workload_answered(&workload, 0, NULL);
+}
+
+static void load_ended_cb(struct mk_map *m, int status, const struct mk_fault *fault)
+{
+    (void)m, (void)status;
+    workload_answered(&workload, 0, fault->text);
+}
+
+static bool load_watch(unsigned watcher)
+{
+    static const struct mk_map_cbs cbs = {load_synced_cb, load_changed_cb, load_ended_cb};
+
+    return mk_map_open(bonds[watcher % n_bonds], &watchers[watcher], kv_surfaces, &cbs, NULL) == 0;
+}
+
 static void load_turn(unsigned ms)
 {
     mk_loop_turn(loop, ms);
@@ -114,22 +163,24 @@ static int load_bind(const struct kv_committee *c, struct mk_fault *reterr)
 
 int main(int argc, char **argv)
 {
-    const char *collections = getenv("KV_COLLECTIONS"), *clients = getenv("KV_CLIENTS");
+    const char *collections = getenv("KV_COLLECTIONS");
     struct kv_committee c;
     struct mk_fault fault = {{0}};
     int status;
 
     if (argc > 8)
         n_groups = (unsigned)strtoul(argv[8], NULL, 10);
-    if (clients != NULL)
-        n_clients = (unsigned)strtoul(clients, NULL, 10);
+    n_clients = workload_clients();
     n_bonds = n_groups * n_clients;
-    if (argc < 4 || n_groups == 0 || n_clients == 0 || n_groups > KV_GROUPS_MAX / n_clients) {
+    if (argc < 4 || n_groups == 0 || n_groups > KV_GROUPS_MAX / n_clients) {
         fprintf(stderr, "usage: kv_load MODE MEMBERS BASE_PORT ARGUMENT...\n");
         return 2;
     }
-    workload = (struct workload){
-        .write = load_write, .turn = load_turn, .keys = (WORKLOAD_KEYS + n_groups - 1) / n_groups};
+    workload = (struct workload){.write = load_write,
+                                 .read = load_read,
+                                 .watch = load_watch,
+                                 .turn = load_turn,
+                                 .keys = (workload_keys() + n_groups - 1) / n_groups};
     if (collections != NULL) {
         encode = strcmp(collections, "transaction") == 0 ? encode_transaction : encode_write;
         workload.sequence = measure_ns(); /* runs share a committee, and must write new values */
@@ -149,6 +200,8 @@ int main(int argc, char **argv)
     if (strcmp(argv[1], "pace") == 0)
         mk_loop_on_signal(loop, load_stop_cb, NULL);
     status = workload_run(&workload, argv[1], argc - 4, argv + 4);
+    for (unsigned i = 0; i < workload.watchers && watchers[i] != NULL; i++)
+        mk_map_close(watchers[i]);
     for (unsigned i = 0; i < n_clients; i++)
         mk_network_close(nets[i]);
     mk_loop_free(loop);

@@ -1,10 +1,9 @@
-"""The servers that rows measure. Each runs on loopback for the length of a `with` block."""
+"""Our servers that rows measure. Each runs on loopback for the length of a `with` block."""
 import json
 import os
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import time
@@ -115,63 +114,6 @@ class Committee(Servers):
 
     def failover(self, signo: signal.Signals) -> Figures:
         return self.client('kill', int(signo), self.processes[self.leader()].pid)
-
-
-class Etcd(Servers):
-    """Three nodes with fsync and without TLS. A node's peer port follows its client port."""
-    PORTS = [12379 + 10 * i for i in range(MEMBERS)]
-
-    def __init__(self, bench: Bench, *options: str) -> None:
-        super().__init__(bench)
-        self.options = options
-
-    def start(self) -> None:
-        cluster = ','.join(f'e{port}=http://127.0.0.1:{port + 1}' for port in self.PORTS)
-        for port in self.PORTS:
-            client, peer = f'http://127.0.0.1:{port}', f'http://127.0.0.1:{port + 1}'
-            self.spawn(['etcd', '--name', f'e{port}', '--data-dir', str(self.dir / str(port)),
-                        '--listen-client-urls', client, '--advertise-client-urls', client,
-                        '--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer,
-                        '--initial-cluster', cluster, '--log-level', 'error', *self.options])
-        self.leader_port = wait_for('a leader of etcd', self.find_leader)
-
-    def find_leader(self) -> int | None:
-        p = subprocess.run(['etcdctl', '--endpoints', ','.join(f'127.0.0.1:{port}' for port in self.PORTS),
-                            'endpoint', 'status', '-w', 'json'], env={**os.environ, 'ETCDCTL_API': '3'},
-                           capture_output=True, text=True, timeout=60)
-        for node in json.loads(p.stdout) if p.returncode == 0 else []:
-            if node['Status'].get('leader') == node['Status']['header']['member_id']:
-                return int(node['Endpoint'].rpartition(':')[2])
-        return None
-
-    def load(self, outstanding: int) -> Figures:
-        return self.bench.run('etcd_load', 'load', self.leader_port, outstanding, WARM_S, self.bench.seconds,
-                              PIDS=self.pids())
-
-    def failover(self, signo: signal.Signals) -> Figures:
-        survivors = ','.join(str(port) for port in self.PORTS if port != self.leader_port)
-        leader = self.processes[self.PORTS.index(self.leader_port)]
-        return self.bench.run('etcd_load', 'kill', survivors, int(signo), leader.pid)
-
-
-class Nats(Servers):
-    """One server of NATS core, with TLS."""
-    PORT = 14222
-
-    def start(self) -> None:
-        cert, key = str(self.dir / 'cert.pem'), str(self.dir / 'key.pem')
-        subprocess.run(['openssl', 'req', '-x509', '-newkey', 'ed25519', '-nodes', '-subj', '/CN=localhost',
-                        '-keyout', key, '-out', cert], capture_output=True, check=True)
-        program = shutil.which('nats-server') or '/usr/sbin/nats-server'  # Debian's is not on a user's PATH
-        self.spawn([program, '-a', '127.0.0.1', '-p', str(self.PORT), '--tls', '--tlscert', cert, '--tlskey', key])
-        wait_for('nats-server', lambda: self.listens() or None)
-
-    def listens(self) -> bool:
-        with socket.socket() as s:
-            return s.connect_ex(('127.0.0.1', self.PORT)) == 0
-
-    def fan(self, subscribers: int, *rate: int) -> Figures:
-        return self.bench.run('nats_fan', self.PORT, subscribers, 128, self.bench.seconds, *rate, PIDS=self.pids())
 
 
 class Up(Servers):

@@ -1,4 +1,4 @@
-/* workload.c - the writes that a benchmark sends, and how they are timed. */
+/* workload.c - the requests that a benchmark sends, and how they are timed. */
 #include "workload.h"
 
 #include <signal.h>
@@ -6,10 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define KEYS 10000u
 #define NS_PER_S UINT64_C(1000000000)
 #define KILL_STEP_NS (NS_PER_S / 200)
 #define KILL_WARM_NS NS_PER_S
-#define KILL_PATIENCE_NS (30 * NS_PER_S)
+#define PATIENCE_NS (30 * NS_PER_S)
 
 static void workload_issue(struct workload *w, unsigned slot, uint64_t due_ns)
 {
@@ -22,14 +23,19 @@ static void workload_issue(struct workload *w, unsigned slot, uint64_t due_ns)
     memcpy(value, &stamp, sizeof stamp);
     w->sequence++;
     w->begun_ns[slot] = due_ns;
-    if (!w->write(slot, key, value, w->value_bytes))
-        workload_answered(w, slot, "the client did not take the write");
+    w->unseen = w->watchers;
+    if (w->value_bytes == 0 ? !w->read(slot, key) : !w->write(slot, key, value, w->value_bytes))
+        workload_answered(w, slot, "the client did not take the request");
 }
 
 void workload_answered(struct workload *w, unsigned slot, const char *error)
 {
     uint64_t now = measure_ns(), begun = w->begun_ns[slot];
 
+    if (error == NULL && w->unseen > 0) {
+        w->unseen--;
+        return;
+    }
     w->begun_ns[slot] = 0;
     if (w->stopped)
         return;
@@ -109,6 +115,19 @@ static bool workload_load(struct workload *w, unsigned outstanding, double warm,
     return workload_report(w);
 }
 
+static bool workload_watch(struct workload *w, unsigned watchers, double warm, double seconds)
+{
+    const uint64_t until_ns = measure_ns() + PATIENCE_NS;
+
+    w->watchers = w->unseen = watchers;
+    for (unsigned i = 0; i < watchers; i++)
+        if (!w->watch(i))
+            workload_answered(w, 0, "the client did not take the watcher");
+    while (w->unseen > 0 && w->errors == 0 && measure_ns() < until_ns)
+        w->turn(10);
+    return w->unseen == 0 && workload_load(w, 1, warm, seconds);
+}
+
 static bool workload_fill(struct workload *w, unsigned outstanding, uint64_t keys)
 {
     w->keys = keys;
@@ -134,7 +153,7 @@ static bool workload_kill(struct workload *w, int signo, pid_t pid)
     w->killed_ns = measure_ns();
     if (kill(pid, signo) != 0)
         measure_fail("kill");
-    while (w->recovered_ns == 0 && due < warm + KILL_PATIENCE_NS)
+    while (w->recovered_ns == 0 && due < warm + PATIENCE_NS)
         workload_turn_open(w, &due, KILL_STEP_NS);
     if (w->recovered_ns != 0)
         printf("failover_ms=%.1f\n", (double)(w->recovered_ns - w->killed_ns) / 1e6);
@@ -154,6 +173,23 @@ static unsigned workload_number(const char *text, unsigned least, unsigned most)
     return (unsigned)n;
 }
 
+static unsigned workload_setting(const char *name, unsigned otherwise, unsigned most)
+{
+    const char *text = getenv(name);
+
+    return text != NULL ? workload_number(text, 1, most) : otherwise;
+}
+
+unsigned workload_keys(void)
+{
+    return workload_setting("KV_KEYS", KEYS, INT32_MAX);
+}
+
+unsigned workload_clients(void)
+{
+    return workload_setting("KV_CLIENTS", 1, WORKLOAD_CLIENTS_MAX);
+}
+
 static void workload_set_value_bytes(struct workload *w, const char *text)
 {
     w->value_bytes = workload_number(text, sizeof w->sequence, WORKLOAD_VALUE_MAX);
@@ -169,6 +205,13 @@ int workload_run(struct workload *w, const char *mode, int n_args, char **args)
             workload_set_value_bytes(w, args[3]);
         ok = workload_load(w, workload_number(args[0], 1, WORKLOAD_SLOTS), strtod(args[1], NULL),
                            strtod(args[2], NULL));
+    } else if (strcmp(mode, "read") == 0 && n_args == 3 && w->read != NULL) {
+        w->value_bytes = 0;
+        ok = workload_load(w, workload_number(args[0], 1, WORKLOAD_SLOTS), strtod(args[1], NULL),
+                           strtod(args[2], NULL));
+    } else if (strcmp(mode, "watch") == 0 && n_args == 3 && w->watch != NULL) {
+        ok = workload_watch(w, workload_number(args[0], 1, WORKLOAD_SLOTS - 1),
+                            strtod(args[1], NULL), strtod(args[2], NULL));
     } else if (strcmp(mode, "fill") == 0 && n_args == 3) {
         workload_set_value_bytes(w, args[2]);
         ok = workload_fill(w, workload_number(args[0], 1, WORKLOAD_SLOTS),

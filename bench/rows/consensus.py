@@ -2,7 +2,8 @@
 import signal
 
 from harness import Bench, Figures
-from servers import WARM_S, Committee, Etcd
+from peers import ETCD, Etcd, faster
+from servers import WARM_S, Committee
 
 CPU = 'srv_cpu_us_per_op'
 
@@ -12,18 +13,24 @@ def load(servers: Committee | Etcd, outstanding: int) -> Figures:
         return servers.load(outstanding)
 
 
+def faster_etcd(b: Bench, outstanding: int) -> str:
+    return faster(b, f'etcd, {outstanding} outstanding', ETCD, lambda program: load(Etcd(b, program=program), outstanding)['rate'])
+
+
 def rows_commits(b: Bench) -> None:
-    for n, rate, cpu in ((1, '>= 2', '<= 0.5'), (64, '>= 6', '<= 0.2'), (256, '>= 6', '<= 0.2')):
-        rounds = b.alternate(lambda: load(Committee(b), n), lambda: load(Etcd(b), n))
+    for n, rate, cpu in ((1, '>= 2', '<= 0.5'), (64, '>= 8', '<= 0.2'), (256, '>= 8', '<= 0.2')):
+        etcd = faster_etcd(b, n)
+        rounds = b.alternate(lambda: load(Committee(b), n), lambda: load(Etcd(b, program=etcd), n))
         b.compare(f'commits, {n} outstanding: rate against etcd', rounds, 'rate', rate)
         b.compare(f'commits, {n} outstanding: server CPU a write against etcd (us)', rounds, CPU, cpu)
         b.compare(f'commits, {n} outstanding: p99 against the p50 of etcd (us)', rounds, 'p99_us', '<= 1', 'p50_us')
     rounds = b.alternate(lambda: load(Committee(b), 1), lambda: b.run('floor', b.dir, 1, WARM_S, b.seconds))
-    b.compare('commits, 1 outstanding: p50 against the floor (us)', rounds, 'p50_us', '<= 1.5')
+    b.compare('commits, 1 outstanding: p50 against the floor (us)', rounds, 'p50_us', '<= 1.25')
 
 
 def rows_groups(b: Bench) -> None:
-    rounds = b.alternate(lambda: load(Committee(b, groups=64), 256), lambda: load(Etcd(b), 256))
+    etcd = faster_etcd(b, 256)
+    rounds = b.alternate(lambda: load(Committee(b, groups=64), 256), lambda: load(Etcd(b, program=etcd), 256))
     b.compare('commits, 64 groups, 4 each: rate against etcd at 256', rounds, 'rate', '>= 6')
     b.compare('commits, 64 groups, 4 each: server CPU a write against etcd', rounds, CPU, '<= 0.167')
 

@@ -2,7 +2,8 @@
 import time
 
 from harness import Bench
-from servers import MEMBERS, Committee, Etcd, Servers
+from peers import Etcd
+from servers import MEMBERS, Committee, Servers
 
 
 def percent_of_core(servers: Servers, seconds: float) -> list[float]:

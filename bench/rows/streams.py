@@ -2,7 +2,8 @@
 import tempfile
 
 from harness import Bench, Figures
-from servers import BASE_PORT, Nats
+from peers import NATS, Nats, faster
+from servers import BASE_PORT
 
 RATE = 'delivered_per_s'
 
@@ -12,7 +13,11 @@ def fan(b: Bench, mode: str, subscribers: int, *rate: int) -> Figures:
 
 
 def rows_fan_out(b: Bench) -> None:
-    with Nats(b) as nats:
+    def trial(program: str) -> float:
+        with Nats(b, program) as nats:
+            return nats.fan(8)[RATE]
+
+    with Nats(b, faster(b, 'NATS, 8 subscribers', NATS, trial)) as nats:
         for n in (1, 8, 64):
             rounds = b.alternate(lambda: fan(b, 'rate', n), lambda: nats.fan(n))
             b.compare(f'fan-out with TLS, {n} subscribers: messages/s against NATS', rounds, RATE, '>= 1.3')
