@@ -257,6 +257,7 @@ int door_daemon_run(struct coa_tool *t, const struct door_options *given)
         return rv == MK_EINUSE && background && coa_tool_has(t, "--linger")
                    ? 0
                    : coa_tool_fail(t, rv, &fault);
+    door_warn(m.door, t);
     if (m.door->share->fd < 0 && background)
         status = coa_tool_error(t, MK_EIO, "%s cannot hold a socket, so its door cannot be shared",
                                 o.home);

@@ -249,6 +249,16 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
     return 0;
 }
 
+void door_warn(const struct door *d, struct coa_tool *t)
+{
+    const struct coa_warnings all[] = {d->catalog.file.warnings, d->attest.warnings};
+
+    for (size_t i = 0; i < MK_COUNT(all); i++) {
+        for (size_t k = 0; k < all[i].n; k++)
+            coa_tool_note(t, "warning: %s", all[i].v[k].p);
+    }
+}
+
 void door_close(struct door *d)
 {
     if (d == NULL)

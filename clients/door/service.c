@@ -74,7 +74,11 @@ static int service_open(struct coa_tool *t, struct door **ret, struct door_optio
     struct mk_fault fault;
 
     *ret = NULL;
-    return status != 0 ? status : coa_tool_fail(t, door_open(ret, &o, &fault), &fault);
+    if (status == 0)
+        status = coa_tool_fail(t, door_open(ret, &o, &fault), &fault);
+    if (status == 0)
+        door_warn(*ret, t);
+    return status;
 }
 
 static int service_mcp(struct coa_tool *t)

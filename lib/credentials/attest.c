@@ -7,6 +7,8 @@
 #include "disk.h"
 
 #include <mosaik/files.h>
+#include <mosaik/pins.h>
+#include <mosaik/text.h>
 
 #include <dirent.h>
 #include <stdlib.h>
@@ -19,6 +21,7 @@ struct reading {
     struct coa_attest keys;
     struct mk_measurements *published;
     size_t n_published;
+    struct mk_str warning; /* about the first entry that needs one */
     struct coa_node_file node;
 };
 
@@ -57,8 +60,13 @@ static int attest_read_published(const struct credentials_attest *a, struct read
 
         rv = attest_read_measurements(a->loop, &v, &n, path, arena, reterr);
         for (size_t k = 0; rv == 0 && k < n; k++) {
-            if (!v[k].any) /* what pins nothing shows no build */
-                io->published[io->n_published++] = v[k].pins;
+            const char *unpinned = mk_measurements_unpinned(&v[k].pins);
+
+            if (v[k].any) /* what pins nothing shows no build */
+                continue;
+            io->published[io->n_published++] = v[k].pins;
+            if (unpinned != NULL && io->warning.p == NULL)
+                io->warning = mk_str_of(mk_arena_printf(arena, "%s: %s", path, unpinned));
         }
     }
     return rv;
@@ -247,6 +255,9 @@ int credentials_attest_read(struct credentials_attest *a, struct mk_env *loop, c
     rv = attest_read_keys(a, &r, &a->arena, reterr);
     if (rv == 0)
         rv = attest_configure(a, &r, reterr);
+    if (rv == 0 && r.warning.p != NULL)
+        a->warnings =
+            (struct coa_warnings){mk_arena_copy(&a->arena, &r.warning, sizeof r.warning), 1};
     coa_node_file_done(&r.node);
     return rv;
 }

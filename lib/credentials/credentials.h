@@ -26,6 +26,7 @@ struct credentials_attest {
     const char *file;       /* read again with the collateral, since its policy may change */
     const char *collateral; /* a directory, or NULL */
     bool of_node;           /* the file is a node file; else it has the keys of [attest] alone */
+    struct coa_warnings warnings; /* about its `published` files, for the caller to show */
     struct mk_arena arena;
 };
 /** Fills a->options from a file. End with credentials_attest_done(), also after a failure. */

@@ -220,13 +220,16 @@ const struct coa_command randomness_commands[] = {
      "signature",
      command_register},
     {"randomness source",
-     "--key FILE [--chain INFO | --mr-td HEX | --module COALITION] [--first N] [--root PEM]",
+     "--key FILE [--chain INFO | --mr-td HEX | --module COALITION] [--first N] [--root PEM] "
+     "[--rtmr1 HEX] [--rtmr2 HEX]",
      "Print a [[randomness.sources]] table for a coalition file.\nWith --key alone it is a vrf "
      "source.",
      "scheme, provider, params", randomness_print_source,
      COMMAND_HELP("--key: The provider's key",
                   "--chain: threshold-bls: drand's /info as a file, or `default` or `quicknet`",
-                  "--mr-td: tdx-attested: the image's measurement",
+                  "--mr-td: tdx-attested: the measurement of the image's firmware",
+                  "--rtmr1: With --mr-td: that of its kernel",
+                  "--rtmr2: With --mr-td: that of its command line and initrd, so of the program",
                   "--module: external: a coalition that ships Randomness",
                   "--first: With --chain: its round that stands for first_round",
                   "--root: With --mr-td: a root certificate other than Intel's"),

@@ -105,6 +105,8 @@ bool path_exists(const char *path);
 /** A loader that reads from the disk. */
 struct coa_loader *disk_loader(void);
 void print_warnings(const struct coa_warnings *w);
+/** print_json() of an object, which gets the warnings about TDX pins so far as `unpinned`. */
+void print_json_warned(json_t *taken);
 /** Reads and parses; prints warnings on standard error. A status; 0 fills ret. */
 int load_coalition(struct coa_coalition_file *ret, const char *path);
 int load_bindable(struct coa_coalition_file *ret, const char *path); /* coa_file_open() */

@@ -1,5 +1,6 @@
 /* changes.c - pairs the parts of two files (coalition/changes.h). */
 #include <coalition/changes.h>
+#include <mosaik/pins.h>
 
 #include <stdlib.h>
 
@@ -24,15 +25,6 @@ static bool changes_has_image(struct mk_measurements_set set, const struct mk_me
     mk_buf_done(&wanted);
     mk_buf_done(&other);
     return found;
-}
-
-static struct mk_measurements_set changes_images_of(const struct mk_acl_clause *c)
-{
-    if (c->tag == mk_acl_clause_RequireTdx || c->tag == mk_acl_clause_VerifyPeerTdx)
-        return (struct mk_measurements_set){&c->u.require_tdx.measurements, 1};
-    if (c->tag == mk_acl_clause_TdxInSet || c->tag == mk_acl_clause_PeerTdxInSet)
-        return c->u.tdx_in_set.set;
-    return (struct mk_measurements_set){0};
 }
 
 static void changes_add_images(struct coa_part *p, struct mk_measurements_set more,
@@ -80,7 +72,7 @@ static void changes_complete(struct coa_part *p, enum mk_component_kind kind,
     for (size_t i = 0; r->acl != NULL && i < r->acl->clauses.n; i++) {
         const struct mk_acl_clause *c = &r->acl->clauses.v[i];
 
-        changes_add_images(p, changes_images_of(c), arena);
+        changes_add_images(p, mk_clause_pins(c), arena);
         if (c->tag == mk_acl_clause_RecogniseIssuer && !p->ticket_root.some)
             p->ticket_root = (struct mk_opt_id){true, c->u.recognise_issuer.root};
     }

@@ -8,6 +8,7 @@
 #include "codec/rules.h"
 #include "codec/scalar.h"
 #include "coalition/form_number.h"
+#include "coalition/unpinned.h"
 
 #include <mosaik/text.h>
 #include <coalition/section.h>
@@ -439,6 +440,8 @@ static int form_struct(struct reader *r, const struct mk_type *t, struct coa_tre
         else if (d != NULL)
             memcpy(ret + f->offset, d, f->type->size);
     }
+    if (rv == 0 && t == &mk_measurements_type)
+        coa_warn_unpinned(r, n->at, (const void *)ret, 1);
     return rv;
 }
 

@@ -8,6 +8,8 @@
  * bytes. */
 #include "coalition/handshake.h"
 
+#include <mosaik/pins.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -131,16 +133,10 @@ static bool handshake_gated_by_tdx(const struct mk_acl_clause *c)
 
 static void handshake_add_measurements(json_t *list, const struct mk_acl_clause *c)
 {
-    const struct mk_type *t = &mk_measurements_type;
+    const struct mk_measurements_set set = mk_clause_pins(c);
 
-    if (c->tag == mk_acl_clause_RequireTdx)
-        json_array_append_new(list, coa_handshake_datum(t, &c->u.require_tdx.measurements));
-    if (c->tag == mk_acl_clause_VerifyPeerTdx)
-        json_array_append_new(list, coa_handshake_datum(t, &c->u.verify_peer_tdx.measurements));
-    for (size_t i = 0; c->tag == mk_acl_clause_TdxInSet && i < c->u.tdx_in_set.set.n; i++)
-        json_array_append_new(list, coa_handshake_datum(t, &c->u.tdx_in_set.set.v[i]));
-    for (size_t i = 0; c->tag == mk_acl_clause_PeerTdxInSet && i < c->u.peer_tdx_in_set.set.n; i++)
-        json_array_append_new(list, coa_handshake_datum(t, &c->u.peer_tdx_in_set.set.v[i]));
+    for (size_t i = 0; i < set.n; i++)
+        json_array_append_new(list, coa_handshake_datum(&mk_measurements_type, &set.v[i]));
 }
 
 /* A gate whose measurements stand in no clause needs them stated beside it. */
@@ -148,8 +144,11 @@ static void handshake_describe_tdx(struct part *p)
 {
     const struct mk_opt_measurements *m = &p->notes.measurements;
     json_t *list = json_array();
+    const char *unpinned = mk_acl_unpinned(p->acl);
     bool gated = m->some;
 
+    if (m->some && unpinned == NULL)
+        unpinned = mk_measurements_unpinned(&m->v);
     if (m->some)
         json_array_append_new(list, coa_handshake_datum(&mk_measurements_type, &m->v));
     for (size_t i = 0; p->acl != NULL && i < p->acl->clauses.n; i++) {
@@ -162,6 +161,8 @@ static void handshake_describe_tdx(struct part *p)
     if (gated)
         handshake_state(p, "measurements", json_array_size(list) > 0 ? json_incref(list) : NULL,
                         true);
+    if (unpinned != NULL)
+        json_object_set_new(p->o, "warning", json_string(unpinned));
     json_decref(list);
 }
 

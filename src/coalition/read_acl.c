@@ -1,5 +1,8 @@
 /* read_acl.c - `acl = [ { require = "tdx", mr_td = "..." }, ... ]` (spec/cli.md). */
 #include "coalition/reader.h"
+#include "coalition/unpinned.h"
+
+#include <mosaik/pins.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -204,6 +207,7 @@ static int acl_read_clause(struct reader *r, const struct coa_tree *n, struct mk
         in.foreign.root = in.clause.u.recognise_issuer.root;
         mk_buf_put(&r->foreign, &in.foreign, sizeof in.foreign);
     }
+    coa_warn_unpinned(r, n->at, mk_clause_pins(&in.clause).v, mk_clause_pins(&in.clause).n);
     *ret = in.clause;
     return 0;
 }

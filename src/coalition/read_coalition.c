@@ -9,6 +9,7 @@
 #include "coalition/read_module.h"
 #include "coalition/referenced.h"
 #include "coalition/serialise.h"
+#include "coalition/unpinned.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -388,6 +389,7 @@ static int coalition_parse_hex(struct coa_coalition_file *f, const char *name, s
                                struct mk_fault *reterr)
 {
     uint8_t *raw = mk_arena_take(&f->arena, digits.n / 2);
+    struct reader r = {.file = name, .arena = &f->arena};
     struct mk_fault inner;
     int rv;
 
@@ -398,8 +400,11 @@ static int coalition_parse_hex(struct coa_coalition_file *f, const char *name, s
                         "digits; there is an odd number",
                         name);
     rv = coa_coalition_decode(&f->config, MK_BYTES(raw, digits.n / 2), &f->arena, &inner);
-    return rv == 0 ? 0
-                   : mk_fault(reterr, rv, "%s:1:1: not a serialised config: %s", name, inner.text);
+    if (rv != 0)
+        return mk_fault(reterr, rv, "%s:1:1: not a serialised config: %s", name, inner.text);
+    coa_warn_unpinned_config(&r, &f->config);
+    coa_reader_done(&r, &f->warnings, NULL);
+    return 0;
 }
 
 int coa_coalition_file_parse(struct coa_coalition_file *ret, const char *name,

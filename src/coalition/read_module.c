@@ -3,6 +3,7 @@
 #include "coalition/read_module.h"
 
 #include "base/assert.h"
+#include "coalition/unpinned.h"
 
 #include <string.h>
 
@@ -179,8 +180,10 @@ int coa_module_encode(struct reader *r, const struct module_input *in, enum coa_
     almanac.stance = chronicle.stance = compute.stance = randomness.stance = in->stance;
     if (kind == COA_RANDOMNESS)
         module_warn_lone_vrf(r, in);
-    for (size_t i = 0; i < in->randomness.sources.n; i++)
+    for (size_t i = 0; i < in->randomness.sources.n; i++) {
         module_warn_period(r, in, i);
+        coa_warn_unpinned_source(r, in->at, &in->randomness.sources.v[i]);
+    }
     bytes = mk_encode_in(r->arena, coa_module_content_type(kind), contents[kind]);
     if (coa_module_content_check(kind, bytes, &rule) != 0)
         return coa_reader_fail(r, in->at, "%s: %s", tables[kind].what, rule.text);

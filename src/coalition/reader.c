@@ -5,6 +5,7 @@
 #include "coalition/reader.h"
 
 #include "base/assert.h"
+#include "coalition/unpinned.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -494,10 +495,13 @@ int coa_read_measurements(struct reader *r, const struct coa_tree *n, const stru
                           void *ret)
 {
     struct mk_opt_measurements *m = ret;
+    int rv = coa_read_table(r, n, "measurements", FIELDS(coa_measurements_fields), &m->v);
 
     (void)f;
     m->some = true;
-    return coa_read_table(r, n, "measurements", FIELDS(coa_measurements_fields), &m->v);
+    if (rv == 0)
+        coa_warn_unpinned(r, n->at, &m->v, 1);
+    return rv;
 }
 
 static int reader_id_cmp(const void *a, const void *b)

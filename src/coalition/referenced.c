@@ -1,5 +1,6 @@
 /* referenced.c - see referenced.h. A path in a file is relative to that file's folder. */
 #include "coalition/referenced.h"
+#include "coalition/unpinned.h"
 
 #include <coalition/service.h>
 #include <mosaik/files.h>
@@ -29,6 +30,7 @@ int coa_referenced_load(struct reader *r, struct toml_place at, struct mk_str pa
         mk_free(f);
         return rv;
     }
+    coa_warn_unpinned_again(r, f->warnings);
     *ret = f;
     return 0;
 }
@@ -121,6 +123,7 @@ int coa_referenced_lattice(struct reader *r, struct toml_place at, struct mk_str
     mk_buf_done(&bytes);
     if (rv != 0)
         return rv;
+    coa_warn_unpinned_again(r, f->warnings);
     ids = (struct coa_organism_ids){coa_lattice_stable_id(&f->config),
                                     .content_hash = coa_lattice_id(&f->config)};
     return referenced_check(r, at, path, &ids, &ref->stable_id, &ref->content_hash);

@@ -192,6 +192,7 @@ int mk_group_transfer(struct mk_group *g, const struct mk_peer *to);
 /** The newest roster applied here; lent until the loop is entered again. */
 /** The trust that the log has come to, else the stored one, else the file's. */
 const struct mk_trust *mk_group_trust(const struct mk_group *g);
+const struct mk_acl_composition *mk_group_acl(const struct mk_group *g); /* lent */
 struct mk_sighting;
 /** mk_host_sealed() of mosaik/distrust.h. */
 bool mk_group_sealed(struct mk_group *g, struct mk_sighting *s, struct mk_bytes fact);

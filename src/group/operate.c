@@ -172,6 +172,11 @@ bool mk_group_obeys(const struct mk_group *g, const struct mk_peer *peer)
            (mk_state_founding(g->st) != NULL && mk_group_is_operator(g, peer));
 }
 
+const struct mk_acl_composition *mk_group_acl(const struct mk_group *g)
+{
+    return &g->acl;
+}
+
 const struct mk_trust *mk_group_trust(const struct mk_group *g)
 {
     return mk_seals_trust(g);

@@ -6,6 +6,8 @@
  * to be loaded. */
 #include "witness/witness_int.h"
 
+#include <mosaik/pins.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -206,6 +208,11 @@ void mk_witness_status(const struct mk_witness *w, struct mk_witness_status *ret
                                       .verifications = w->n_verified,
                                       .quotes = w->n_made};
     snprintf(ret->fault, sizeof ret->fault, "%s", w->fault);
+}
+
+const char *mk_witness_unpinned(const struct mk_witness *w)
+{
+    return mk_measurements_any_unpinned(w->published, w->n_published);
 }
 
 bool mk_witness_peer(const struct mk_witness *w, unsigned i, struct mk_peer *ret_peer,

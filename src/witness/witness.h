@@ -61,4 +61,7 @@ void mk_witness_cancel(struct mk_witness *w, struct mk_quote_order *o);
 void mk_quote_bond_data(const struct mk_peer *prover, const struct mk_peer *verifier,
                         const uint8_t nonce[32], const uint8_t channel[32], uint8_t ret[64]);
 
+/** The warning of mosaik/pins.h about the published measurements in force, or NULL. */
+const char *mk_witness_unpinned(const struct mk_witness *w);
+
 #endif

@@ -8,6 +8,7 @@ program_tests = {
   'mistakes': [coalition_exe],
   'newcomer': [coalition_exe],
   'operator': [coalition_exe],
+  'pins': [coalition_exe],
   'compose': [coalition_exe],
   'shelf': [coalition_exe, shelf_exe],
   'stream': [coalition_exe],

@@ -153,6 +153,7 @@ int agent_open(struct agent *a, const char *path, const struct reach *r)
     if (rv == 0 && r->attest != NULL) {
         rv = credentials_attest_read(&a->attest, a->loop, r->attest, /* of_node= */ false, &fault);
         a->attests = rv == 0;
+        print_warnings(&a->attest.warnings);
     }
     if (rv == 0)
         rv = agent_open_network(a, shown, r->n_tickets, &fault);

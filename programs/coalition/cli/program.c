@@ -6,6 +6,7 @@
 #include <coalition/service.h>
 #include <mosaik/key.h>
 #include <mosaik/text.h>
+#include <mosaik/pins.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -268,10 +269,41 @@ struct coa_loader *disk_loader(void)
     return &disk.loader;
 }
 
+/* The warnings about pins so far, as keys. A file that others refer to is read several times. */
+static json_t *program_unpinned;
+
+/** Notes a warning about pins. False: it was noted before. */
+static bool program_note_unpinned(struct mk_str warning)
+{
+    if (program_unpinned == NULL)
+        program_unpinned = json_object();
+    if (json_object_get(program_unpinned, warning.p) != NULL)
+        return false;
+    json_object_set_new_nocheck(program_unpinned, warning.p, json_text(warning));
+    return true;
+}
+
 void print_warnings(const struct coa_warnings *w)
 {
-    for (size_t i = 0; i < w->n; i++)
-        complain(STATUS_DONE, "warning: %.*s", (int)w->v[i].n, w->v[i].p);
+    for (size_t i = 0; i < w->n; i++) {
+        if (strstr(w->v[i].p, MK_PHRASE_UNPINNED) == NULL || program_note_unpinned(w->v[i]))
+            complain(STATUS_DONE, "warning: %.*s", (int)w->v[i].n, w->v[i].p);
+    }
+}
+
+void print_json_warned(json_t *taken)
+{
+    json_t *list = json_array(), *warning;
+    const char *key;
+
+    json_object_foreach(program_unpinned, key, warning)
+    {
+        json_array_append(list, warning);
+    }
+    if (json_array_size(list) > 0)
+        json_object_set(taken, "unpinned", list);
+    json_decref(list);
+    print_json(taken);
 }
 
 /** Reports the error of a parser, or else its warnings. A status. */

@@ -373,7 +373,7 @@ int cmd_bind(int argc, char **argv)
     }
     json_object_set_new(o, "coalitions", coalitions);
     if (rv == 0 && in.words.json)
-        print_json(o);
+        print_json_warned(o);
     else
         json_decref(o);
     return rv != 0 ? rv : all;

@@ -229,6 +229,7 @@ static int stream_open_direct(struct direct *d, const char *listen, struct mk_fa
         rv = credentials_attest_read(&d->attest, d->loop, d->in->reach.attest, /* of_node= */ false,
                                      fault);
         o.witness = &d->attest.options;
+        print_warnings(&d->attest.warnings);
     }
     return rv != 0 ? rv : mk_network_open(d->loop, &d->net, &o, fault);
 }

@@ -46,7 +46,7 @@ static int diff_print(const struct coa_coalition_file *before,
     json_t *d = json_loadb((const char *)text.p, text.n, 0, NULL);
 
     if (json)
-        print_json(json_incref(d));
+        print_json_warned(json_incref(d));
     else
         diff_print_text(d);
     json_decref(d);

@@ -60,7 +60,6 @@ int cmd_emulator(int argc, char **argv)
     struct input in = {.seconds = EMULATOR_DAYS * 86400u};
     struct mk_fault fault = {{0}};
     struct mk_measurements m;
-    char hex[97];
     int rv;
 
     emulator_parse(&in, argc, argv);
@@ -68,10 +67,12 @@ int cmd_emulator(int argc, char **argv)
                           &m, &fault);
     if (rv != 0)
         return complain_of(rv, &fault);
-    mk_hex(hex, m.mr_td.b, sizeof m.mr_td.b);
     if (in.words.json)
-        print_json(json_pack("{s:s, s:s}", "dir", in.words.v[0], "mr_td", hex));
+        print_json(json_pack("{s:s, s:s, s:s, s:s}", "dir", in.words.v[0], "mr_td",
+                             MK_HEX(&m.mr_td), "rtmr1", MK_HEX(&m.rtmr1.v), "rtmr2",
+                             MK_HEX(&m.rtmr2.v)));
     else
-        printf("%s: %s\nmr_td %s\n", in.words.v[0], MK_EMULATOR_NAME, hex);
+        printf("%s: %s\nmr_td %s\nrtmr1 %s\nrtmr2 %s\n", in.words.v[0], MK_EMULATOR_NAME,
+               MK_HEX(&m.mr_td), MK_HEX(&m.rtmr1.v), MK_HEX(&m.rtmr2.v));
     return STATUS_DONE;
 }

@@ -266,7 +266,7 @@ int cmd_freeze(int argc, char **argv)
         return status;
     coa_coalition_derive(&f.config, &ids, NULL);
     if (in.words.json) {
-        print_json(freeze_json(&f, &ids));
+        print_json_warned(freeze_json(&f, &ids));
     } else if (in.c) {
         coa_print_header(&out, &f.config);
         fwrite(out.p, 1, out.n, stdout);

@@ -126,7 +126,7 @@ int cmd_handshake(int argc, char **argv)
     for (size_t i = 0; i < h.n_missing; i++)
         json_array_append_new(missing, json_text(h.missing[i]));
     if (status == 0 && in.words.json)
-        print_json(json_pack("{s:O, s:O}", "files", files, "missing", missing));
+        print_json_warned(json_pack("{s:O, s:O}", "files", files, "missing", missing));
     else if (status == 0)
         handshake_print_text(files, missing);
     if (status == 0 && in.strict && h.n_missing > 0)

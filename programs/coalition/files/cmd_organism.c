@@ -25,7 +25,7 @@ static void organism_print_json(const struct coa_organism_file *f,
 
     if (name != NULL)
         json_object_set_new(o, name, json_id(&extra));
-    print_json(o);
+    print_json_warned(o);
 }
 
 static void organism_print_text(const struct coa_organism_file *f,

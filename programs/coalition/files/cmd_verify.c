@@ -265,8 +265,8 @@ int cmd_verify(int argc, char **argv)
     }
     ok = json_array_size(c.differences) == 0;
     if (status == 0 && in.json)
-        print_json(json_pack("{s:b, s:s, s:O}", "ok", ok, "anchors", anchors, "differences",
-                             c.differences));
+        print_json_warned(json_pack("{s:b, s:s, s:O}", "ok", ok, "anchors", anchors, "differences",
+                                    c.differences));
     else if (status == 0)
         verify_print_text(&c, anchors);
     json_decref(c.differences);

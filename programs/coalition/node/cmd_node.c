@@ -368,6 +368,7 @@ static int node_open(struct running *r, struct mk_fault *fault)
     if (rv == 0 && r->file.attest != NULL) {
         rv = credentials_attest_read(&r->attest, r->loop, r->config, /* of_node= */ true, fault);
         o.witness = &r->attest.options;
+        print_warnings(&r->attest.warnings);
     }
     if (rv == 0)
         rv = mk_node_open(r->loop, &r->node, &o, fault);
@@ -555,6 +556,7 @@ int cmd_node(int argc, char **argv)
     node_use_all_descriptors();
     if (load_node(&r.file, r.config, &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
+    print_warnings(&r.file.warnings);
     if (r.http != NULL)
         r.file.http = mk_str_of(r.http);
     node_read_found_mark(&r);

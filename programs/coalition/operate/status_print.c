@@ -176,6 +176,8 @@ static void status_print_component(const json_t *c, const json_t *all)
         printf("    retired: it takes no more commands\n");
     if (json_is_string(json_object_get(c, "warning")))
         printf("    warning: %s\n", json_string_value(json_object_get(c, "warning")));
+    if (json_is_string(json_object_get(c, "unpinned")))
+        printf("    warning: acl: %s\n", shown_at(c, "unpinned"));
     status_print_damage(c);
     status_print_bonds(c);
     status_print_paths(c);
@@ -305,6 +307,8 @@ static void status_print_attestation(const json_t *a)
             "!!!\n");
     printf("  quotes           source %s, root %s%s%s\n", shown_at(a, "source"),
            shown_at(a, "root"), shown_at(a, "fault")[0] != '\0' ? "; " : "", shown_at(a, "fault"));
+    if (json_is_string(json_object_get(a, "unpinned")))
+        printf("    warning: published: %s\n", shown_at(a, "unpinned"));
     json_array_foreach(json_object_get(a, "peers"), i, p)
     {
         printf("    %.16s %s%s%s\n", shown_at(p, "peer"), shown_at(p, "quote"),

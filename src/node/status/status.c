@@ -8,6 +8,8 @@
 #include "node/status.h"
 #include "state/retirement.h"
 
+#include <mosaik/pins.h>
+
 #include <stdio.h>
 
 static void status_put_path(json_t *member, const struct mk_host *h, unsigned i)
@@ -255,6 +257,7 @@ static void status_put_trust(json_t *o, const struct mk_host *h)
 
 static json_t *status_component_of(const struct mk_host *h)
 {
+    const char *unpinned = mk_acl_unpinned(mk_group_acl(h->group));
     char warning[MK_REASON_MAX];
     struct mk_group_status st;
     json_t *o = json_object();
@@ -297,6 +300,8 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "why", json_string(st.why));
     if (mk_group_warning(h->group, warning))
         json_object_set_new(o, "warning", json_string(warning));
+    if (unpinned != NULL)
+        json_object_set_new(o, "unpinned", json_string(unpinned));
     if (mk_group_conflicts(h->group) > 0)
         json_object_set_new(o, "conflicts", status_conflicts_of(h));
     json_object_set_new(o, "bonds", status_bonds_of(h, &st));

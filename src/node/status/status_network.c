@@ -88,6 +88,8 @@ static json_t *status_attestation_of(const struct mk_witness *w)
     mk_json_u64(o, "verifications", st.verifications);
     mk_json_u64(o, "quotes", st.quotes);
     json_object_set_new(o, "fault", json_string(st.fault));
+    if (mk_witness_unpinned(w) != NULL)
+        json_object_set_new(o, "unpinned", json_string(mk_witness_unpinned(w)));
     json_object_set_new(o, "peers", status_attested_of(w));
     return o;
 }
