@@ -30,17 +30,18 @@ MK_STRUCT_DECLARE(image_copy, IMAGE_COPY_TABLE)
 MK_SEQ_DECLARE(image_copies, image_copy)
 
 /** Relative paths begin at the recipe's folder. An empty text stands for the default. */
-#define IMAGE_RECIPE_TABLE(F, S)                                                      \
-    F(S, image_texts, command)  /* what the guest runs */                             \
-    F(S, image_texts, programs) /* packed with their libraries */                     \
-    F(S, image_copies, files)   /* packed as they are */                              \
-    F(S, image_texts, modules)  /* of the kernel, loaded at the start */              \
-    F(S, mk_text, cmdline)      /* more words for the kernel */                       \
-    F(S, mk_text, workload)     /* an archive; only its hash enters the image */      \
-    F(S, mk_u32, memory_mib)    /* decides where the initrd lies, and so rtmr1 */     \
-    F(S, mk_text, qemu)         /* the host's version, which decides mr_td */         \
-    F(S, mk_text, kernel)       /* a Debian package, or a folder with one unpacked */ \
-    F(S, mk_text, firmware)     /* an OVMF with TDX metadata */
+#define IMAGE_RECIPE_TABLE(F, S)                                                       \
+    F(S, mk_u32, schema_version) /* 1 */                                               \
+    F(S, image_texts, command)   /* what the guest runs */                             \
+    F(S, image_texts, programs)  /* packed with their libraries */                     \
+    F(S, image_copies, files)    /* packed as they are */                              \
+    F(S, image_texts, modules)   /* of the kernel, loaded at the start */              \
+    F(S, mk_text, cmdline)       /* more words for the kernel */                       \
+    F(S, mk_text, workload)      /* an archive; only its hash enters the image */      \
+    F(S, mk_u32, memory_mib)     /* decides where the initrd lies, and so rtmr1 */     \
+    F(S, mk_text, qemu)          /* the host's version, which decides mr_td */         \
+    F(S, mk_text, kernel)        /* a Debian package, or a folder with one unpacked */ \
+    F(S, mk_text, firmware)      /* an OVMF with TDX metadata */
 MK_STRUCT_DECLARE(image_recipe, IMAGE_RECIPE_TABLE)
 
 /** Reads a recipe's TOML, and fills in the defaults. Its texts are terminated unless they are
@@ -80,6 +81,8 @@ MK_STRUCT_DECLARE(image_manifest, IMAGE_MANIFEST_TABLE)
 /** Reads a manifest.json; lent from a. MK_EMALFORMED with file:line:column. */
 int image_manifest_parse(struct image_manifest *ret, const char *file, struct mk_bytes text,
                          struct mk_arena *a, struct mk_fault *reterr);
+/** The input of that name, or NULL. */
+const struct image_input *image_manifest_input(const struct image_manifest *m, struct mk_str name);
 /** Appends the text of a manifest.json, with one input a line. */
 void image_manifest_print(struct mk_buf *out, const struct image_manifest *m);
 

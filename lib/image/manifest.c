@@ -30,6 +30,15 @@ int image_manifest_parse(struct image_manifest *ret, const char *file, struct mk
     return coa_read(ret, &form, file, mk_bytes_str(text), a, reterr);
 }
 
+const struct image_input *image_manifest_input(const struct image_manifest *m, struct mk_str name)
+{
+    for (size_t i = 0; i < m->inputs.n; i++) {
+        if (mk_str_eq(m->inputs.v[i].name, name))
+            return &m->inputs.v[i];
+    }
+    return NULL;
+}
+
 void image_manifest_print(struct mk_buf *out, const struct image_manifest *m)
 {
     mk_buf_printf(out, "{\n \"format\": %u,\n \"memory_mib\": %u,\n \"qemu\": ", m->format,

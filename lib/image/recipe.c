@@ -55,6 +55,8 @@ static int recipe_check(const void *value, struct mk_fault *reterr)
     const struct image_recipe *r = value;
     int rv = image_machine_check(r->memory_mib, r->qemu, r->cmdline, reterr);
 
+    if (r->schema_version != 1)
+        return mk_fault(reterr, MK_EMALFORMED, "schema_version: this build reads version 1");
     if (rv == 0 && r->command.n == 0)
         rv = mk_fault(reterr, MK_EMALFORMED,
                       "a recipe needs what the guest runs, such as command = [\"coalition\", "
@@ -80,7 +82,8 @@ static int recipe_check(const void *value, struct mk_fault *reterr)
 int image_recipe_parse(struct image_recipe *ret, const char *file, struct mk_bytes text,
                        struct mk_arena *a, struct mk_fault *reterr)
 {
-    static const struct image_recipe defaults = {.memory_mib = 2048, .qemu = MK_STR_INIT("10.1")};
+    static const struct image_recipe defaults = {
+        .schema_version = 1, .memory_mib = 2048, .qemu = MK_STR_INIT("10.1")};
     static const struct coa_form form = {&image_recipe_type, &defaults, .check = recipe_check};
 
     return coa_read(ret, &form, file, mk_bytes_str(text), a, reterr);

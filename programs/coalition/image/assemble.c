@@ -52,7 +52,9 @@ static void assemble_gather(struct gather *g, const struct image_recipe *r)
 static void assemble_note(struct inputs *in, const struct gather *g, const struct image_entry *e,
                           const char *source)
 {
-    const bool of_kernel = source != NULL && mk_str_starts(mk_str_of(source), g->kernel);
+    const bool of_kernel =
+        source != NULL &&
+        mk_str_starts(mk_str_of(source), mk_arena_printf(g->arena, "%s/", g->kernel));
     struct image_input *input = &in->v[in->n];
 
     input->name = mk_str_of(e->path);
@@ -140,7 +142,7 @@ static int assemble_describe(struct image_manifest *m, struct gather *g,
 int image_assemble(struct image *io, const char *recipe, const char *kernel)
 {
     struct gather g = {.arena = &io->arena, .recipe = recipe};
-    struct image_recipe r;
+    struct image_recipe r = {0};
     int status = assemble_read_recipe(&r, recipe, &io->arena);
 
     if (status == STATUS_DONE)

@@ -54,7 +54,8 @@ static bool kernel_is_package(const char *name)
            name[strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789+-.")] == '\0';
 }
 
-static int kernel_find_newest(const char **ret, struct mk_arena *a)
+/* The package that apt knows as the newest, or NULL. */
+static const char *kernel_find_newest(struct mk_arena *a)
 {
     for (size_t i = 0; i < MK_COUNT(metapackages); i++) {
         const char *const argv[] = {"apt-cache", "depends", metapackages[i], NULL};
@@ -63,14 +64,10 @@ static int kernel_find_newest(const char **ret, struct mk_arena *a)
 
         debian_run(&out, "/", argv, /* with_errors= */ false);
         name = mk_arena_str(a, debian_field(mk_arena_keep(a, &out), "Depends")).p;
-        if (kernel_is_package(name) && !mk_str_starts(mk_str_of(name), KERNEL_PREFIX "6.1.")) {
-            *ret = name;
-            return STATUS_DONE;
-        }
+        if (kernel_is_package(name) && !mk_str_starts(mk_str_of(name), KERNEL_PREFIX "6.1."))
+            return name;
     }
-    return complain(STATUS_CHECK,
-                    "apt knows no cloud kernel of Linux 6.12 or newer; run `apt-get update` on "
-                    "Debian for amd64, or set `kernel` to a folder with an unpacked package");
+    return NULL;
 }
 
 static int kernel_remove(const char *path, const struct stat *st, int kind, struct FTW *place)
@@ -83,7 +80,9 @@ static int kernel_remove(const char *path, const struct stat *st, int kind, stru
 
 static int kernel_download(const char *package, const char *folder, struct mk_arena *a)
 {
-    const char *const download[] = {"apt-get", "-q", "download", package, NULL};
+    /* Without the option, apt takes an unknown name with a dot for a regular expression. */
+    const char *const download[] = {"apt-get",  "-qo",   "APT::Cmd::Pattern-Only=true",
+                                    "download", package, NULL};
     const char *const unpack[] = {"sh", "-c", "dpkg-deb --raw-extract ./*.deb tree", NULL};
     char *work = mk_arena_printf(a, "%s.XXXXXX", folder);
     struct mk_buf out = {0};
@@ -133,10 +132,15 @@ static int kernel_choose(const char **ret, const char *cache, const char *packag
                          struct mk_arena *a)
 {
     const char *fresh = mk_arena_printf(a, "%sdefault.%d", cache, (int)getpid());
-    int status = package == NULL ? kernel_find_newest(&package, a) : STATUS_DONE;
+    int status;
 
-    if (status == STATUS_DONE)
-        status = kernel_fetch(ret, cache, package, a);
+    if (package == NULL)
+        package = kernel_find_newest(a);
+    if (package == NULL)
+        return complain(STATUS_CHECK,
+                        "apt knows no cloud kernel of Linux 6.12 or newer; run `apt-get update` on "
+                        "Debian for amd64, or set `kernel` to a folder with an unpacked package");
+    status = kernel_fetch(ret, cache, package, a);
     if (status != STATUS_DONE)
         return status;
     unlink(fresh);

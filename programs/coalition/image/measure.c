@@ -66,6 +66,19 @@ static int measure_load_manifest(struct image *io, const char *path)
     return STATUS_DONE;
 }
 
+/* If it were not, QEMU would change the kernel's header before it is measured. */
+static bool measure_is_patched(const struct image *image)
+{
+    struct mk_buf kernel = {0};
+    bool same;
+
+    mk_buf_put(&kernel, image->kernel.p, image->kernel.n);
+    same = image_kernel_patch(&kernel, image->initrd.n, image->manifest.memory_mib, NULL) == 0 &&
+           mk_bytes_eq(mk_buf_bytes(&kernel), image->kernel);
+    mk_buf_done(&kernel);
+    return same;
+}
+
 /* The name of the first file that is not as the manifest says, or NULL. */
 static const char *measure_find_changed(const struct image *image, const struct image_digests *d,
                                         struct mk_bytes cmdline)
@@ -80,10 +93,10 @@ static const char *measure_find_changed(const struct image *image, const struct 
     if (memcmp(&d->mr_td, &stated->mr_td, sizeof d->mr_td) != 0 ||
         memcmp(&d->mr_td_two_pass, &stated->mr_td_two_pass, sizeof d->mr_td) != 0)
         return "firmware";
-    if (memcmp(&d->kernel, &stated->kernel, sizeof d->kernel) != 0)
-        return "kernel";
     if (memcmp(&d->initrd, &stated->initrd, sizeof d->initrd) != 0)
         return "initrd";
+    if (memcmp(&d->kernel, &stated->kernel, sizeof d->kernel) != 0 || !measure_is_patched(image))
+        return "kernel";
     return same_line ? NULL : "cmdline";
 }
 
@@ -124,12 +137,25 @@ static json_t *measure_json_of(const struct mk_b48 *digest)
     return json_hex(digest->b, sizeof digest->b);
 }
 
+/* That build of OVMF has no TdTcg2Dxe. In a TD it extends no register, so whatever kernel the host
+ * starts can give them any value. */
+static void measure_warn_of_firmware(const struct image_manifest *m)
+{
+    const struct image_input *f = image_manifest_input(m, MK_STR("firmware"));
+
+    if (f != NULL && mk_str_is(f->package, "ovmf") && mk_str_starts(f->version, "2022."))
+        fputs("warning: Debian 12's OVMF measures a kernel only under emulation; for real TDX, set "
+              "`firmware` to a build of edk2's OvmfPkg/IntelTdx\n",
+              stderr);
+}
+
 void image_print_pins(const struct image_manifest *m, bool json)
 {
     const struct mk_b48 cmdline = image_cmdline_digest(m, NULL);
     struct mk_buf clause = {0}, line = {0};
     struct mk_measurements p;
 
+    measure_warn_of_firmware(m);
     image_pins(&p, m, NULL);
     image_cmdline(&line, m, NULL);
     mk_buf_printf(&clause, "{ require = \"tdx\", mr_td = \"%s\", rtmr1 = \"%s\", rtmr2 = \"%s\" }",

@@ -22,15 +22,6 @@ static void verify_compare(struct verdict *v, struct mk_str name, const char *im
                                                         "image", image, "rebuilt", rebuilt));
 }
 
-static const struct image_input *verify_find(const struct image_manifest *m, struct mk_str name)
-{
-    for (size_t i = 0; i < m->inputs.n; i++) {
-        if (mk_str_eq(m->inputs.v[i].name, name))
-            return &m->inputs.v[i];
-    }
-    return NULL;
-}
-
 static const char *verify_describe(struct verdict *v, const struct image_input *in)
 {
     struct mk_buf text = {0};
@@ -49,7 +40,8 @@ static void verify_inputs(struct verdict *v, const struct image_manifest *theirs
                           const struct image_manifest *ours)
 {
     for (size_t i = 0; i < theirs->inputs.n; i++) {
-        const struct image_input *a = &theirs->inputs.v[i], *b = verify_find(ours, a->name);
+        const struct image_input *a = &theirs->inputs.v[i],
+                                 *b = image_manifest_input(ours, a->name);
 
         if (b == NULL || a->executable != b->executable ||
             memcmp(&a->sha256, &b->sha256, sizeof a->sha256) != 0)
@@ -58,7 +50,7 @@ static void verify_inputs(struct verdict *v, const struct image_manifest *theirs
     for (size_t i = 0; i < ours->inputs.n; i++) {
         const struct image_input *b = &ours->inputs.v[i];
 
-        if (verify_find(theirs, b->name) == NULL)
+        if (image_manifest_input(theirs, b->name) == NULL)
             verify_compare(v, b->name, verify_describe(v, NULL), verify_describe(v, b));
     }
 }
@@ -110,7 +102,9 @@ static int verify_report(const struct image_manifest *theirs, struct image *ours
     if (words->json) {
         print_json(json_pack("{s:b, s:O}", "same", same, "differences", v.differences));
     } else if (same) {
-        printf("%s is what %s builds\n", words->v[1], words->v[0]);
+        /* The manifest may have chosen the kernel, so the reader must see which one it is. */
+        printf("%s is what %s builds\nkernel %s\n", words->v[1], words->v[0],
+               verify_describe(&v, image_manifest_input(&ours->manifest, MK_STR("kernel"))));
         image_print_pins(&ours->manifest, /* json= */ false);
     } else {
         json_array_foreach(v.differences, i, d)
@@ -147,7 +141,7 @@ int image_verify(int argc, char **argv)
     parse_command(&words, &syntax, argc, argv);
     status = image_load_any(&theirs, words.v[1]);
     if (status == STATUS_DONE) {
-        const struct image_input *kernel = verify_find(&theirs.manifest, MK_STR("kernel"));
+        const struct image_input *kernel = image_manifest_input(&theirs.manifest, MK_STR("kernel"));
         const bool named = kernel != NULL && kernel->package.n > 0;
 
         status = image_assemble(&ours, words.v[0], named ? kernel->package.p : NULL);
