@@ -116,10 +116,12 @@ test:
 
 # ONLY="NAME..." installs only those programs; the tests that need another say "skipped".
 interop:
-	@tools/setup test npm sandbox frameworks image
+	@tools/setup test npm sandbox frameworks images
 	@tools/blst fetch
 	@tools/npm install
 	@tools/outside install $(ONLY)
+	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
+	@$(BUILD)/programs/coalition/coalition image kernel >/dev/null || echo "interop: no kernel, so no guest is booted"
 	@tools/run-tests interop
 
 # The long variants: a night on two cores. docs/development/testing.md lists the stages and their variables.

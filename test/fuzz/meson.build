@@ -23,6 +23,7 @@ fuzz_src = files(
   'hex.c',
   'history.c',
   'http.c',
+  'image.c', '../../lib/image/test/samples.c',
   'invitation.c',
   'jws.c', 'jwt.c',
   'key.c',
