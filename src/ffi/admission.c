@@ -1,6 +1,7 @@
 /* admission.c - tokens and clauses (ffi.h). */
 #include "ffi/ffi.h"
 
+#include <mosaik/attest.h>
 #include <mosaik/jwt.h>
 
 struct mk_jwt_keys *mkf_jwt_keys_new(void)
@@ -91,6 +92,20 @@ void mkf_jwt_ticket(struct mkf_agent *a, const char *token, struct mkf_bytes *re
     mk_buf_clear(&a->lent);
     mk_encode(&a->lent, &mk_ticket_type, &t);
     *ret = mkf_bytes(mk_buf_bytes(&a->lent));
+}
+
+bool mkf_quote_measurements(const uint8_t *quote, size_t n, struct mkf_bytes *ret)
+{
+    struct mk_measurements claimed;
+    struct mk_buf out = {0};
+    struct mk_quote q;
+
+    if (mk_quote_parse(&q, MK_BYTES(quote, n), NULL) != 0 || q.body == MK_BODY_SGX)
+        return false;
+    mk_measurements_of(&q.td, &claimed);
+    mk_encode(&out, &mk_measurements_type, &claimed);
+    *ret = mkf_bytes(mk_buf_bytes(&out));
+    return true;
 }
 
 int mkf_acl_json(struct mkf_agent *a, const uint8_t *acl, size_t n, struct mkf_bytes *ret,

@@ -4,6 +4,8 @@
 #include <mosaik/reach.h>
 #include <mosaik/embed.h>
 
+#include <openssl/crypto.h>
+
 struct mk_env *mkf_agent_loop(struct mkf_agent *a)
 {
     return a->loop;
@@ -22,6 +24,21 @@ int mkf_loop_timeout(struct mk_env *e)
 void mkf_loop_turn(struct mk_env *e)
 {
     mk_loop_turn(e, 0);
+}
+
+void mkf_skip_cleanup_at_exit(void)
+{
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
+}
+
+void mkf_loop_wait(struct mk_env *e, uint32_t wait_ms_max)
+{
+    mk_loop_turn(e, wait_ms_max);
+}
+
+void mkf_loop_wake(struct mk_env *e)
+{
+    mk_loop_wake(e);
 }
 
 int mkf_loop_proxy(struct mk_env *e, const char *url, char *err)

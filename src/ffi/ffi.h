@@ -1,5 +1,6 @@
 /* ffi.h - the library as other languages see it: functions alone, with numbers, texts and
- * opaque handles, exported from libmosaik_ffi.so. python/coalition is written on it.
+ * opaque handles, exported from libmosaik_ffi.so. python/coalition and rust/coalition are written
+ * on it. It is installed as <mosaik/ffi.h>; `pkg-config mosaik_ffi` finds it.
  *
  * Rules of every function: an int result is 0 or a MK_E code, and then err, which has room
  * for MK_FAULT_MAX bytes, has one line of text. Texts are terminated, ids and peers are hex
@@ -16,6 +17,10 @@
 #include <mosaik/node.h>
 #include <mosaik/stream.h>
 #include <mosaik/when.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
 
 #define MKF __attribute__((visibility("default")))
 
@@ -70,6 +75,11 @@ MKF struct mk_env *mkf_agent_loop(struct mkf_agent *a);
 MKF int mkf_loop_fd(struct mk_env *e);
 MKF int mkf_loop_timeout(struct mk_env *e);
 MKF void mkf_loop_turn(struct mk_env *e); /* without waiting */
+/** Call it first if an agent's thread may outlive main(): OpenSSL then frees nothing at exit. */
+MKF void mkf_skip_cleanup_at_exit(void);
+/** For a thread that only serves the loop: mk_loop_turn(), and mk_loop_wake() from any other. */
+MKF void mkf_loop_wait(struct mk_env *e, uint32_t wait_ms_max);
+MKF void mkf_loop_wake(struct mk_env *e);
 MKF void mkf_loop_abandon(struct mk_env *e);
 /** As mk_loop_set_proxy(). */
 MKF int mkf_loop_proxy(struct mk_env *e, const char *url, char *err);
@@ -156,6 +166,8 @@ MKF int mkf_zipnet_post(struct mkf_zipnet *z, const uint8_t *message, size_t n, 
 MKF int mkf_zipnet_post_order(struct mkf_zipnet *z, const char *unseal, const uint8_t *tx, size_t n,
                               const char *refund, char *err);
 MKF void mkf_zipnet_cancel(struct mkf_zipnet *z);
+/** Is the attempt over? Then *ret_slot is its slot, or 0 if it was lost. */
+MKF bool mkf_zipnet_sent(const struct mkf_zipnet *z, uint64_t *ret_slot);
 /** JSON. Once `sending` is false, `sent` is the attempt's slot, or 0 if it was lost. */
 MKF void mkf_zipnet_status(struct mkf_zipnet *z, struct mkf_bytes *ret);
 
@@ -165,6 +177,10 @@ MKF void mkf_zipnet_status(struct mkf_zipnet *z, struct mkf_bytes *ret);
  * the file are taken. expect: the fingerprint that the file must have, or NULL. */
 MKF int mkf_bind_file(struct mkf_agent *a, struct mk_bond **ret, const char *path,
                       const char *component, const char *expect, char *err);
+/** The same; a deployment of another content hash than pin (NULL: any) is refused. */
+MKF int mkf_bind_pinned(struct mkf_agent *a, struct mk_bond **ret, const char *path,
+                        const char *component, const char *expect, const struct mk_id *pin,
+                        char *err);
 /** Right after mkf_bind_file(): what the file declares, a line "kind|name|layout" each. */
 MKF void mkf_bound_surfaces(const struct mkf_agent *a, struct mkf_bytes *ret);
 /** By its first roster: addresses "<peer>@host:port" of every member. */
@@ -173,6 +189,8 @@ MKF int mkf_bind(struct mkf_agent *a, struct mk_bond **ret, const char *label,
                  const char *const *addresses, size_t n, uint8_t trust, uint64_t trust_since,
                  char *err);
 MKF int mkf_bond_wait(struct mk_bond *b, uint32_t timeout_ms, char *err);
+/** Is it ready, or has it failed? mkf_bond_wait() then takes a few round trips at most. */
+MKF bool mkf_bond_settled(const struct mk_bond *b);
 MKF void mkf_bond_close(struct mk_bond *b);
 /** One of `bonds` of mkf_agent_status(). */
 MKF void mkf_bond_status(struct mkf_agent *a, const struct mk_bond *b, struct mkf_bytes *ret);
@@ -428,6 +446,8 @@ MKF void mkf_jwt_issue(struct mkf_agent *a, const uint8_t seed[32], const char *
                        struct mkf_bytes *ret);
 /** pc(Ticket) that carries a JWT, to be shown by an agent. */
 MKF void mkf_jwt_ticket(struct mkf_agent *a, const char *token, struct mkf_bytes *ret);
+/** pc(Measurements) that a TDX quote claims; nothing is verified. ret is given: mkf_free(). */
+MKF bool mkf_quote_measurements(const uint8_t *quote, size_t n, struct mkf_bytes *ret);
 /** Whether pc(AclComposition) is well formed, and as JSON text. */
 MKF int mkf_acl_json(struct mkf_agent *a, const uint8_t *acl, size_t n, struct mkf_bytes *ret,
                      char *err);
@@ -467,6 +487,8 @@ MKF int mkf_signer_open(struct mkf_agent *a, struct signer_client **ret, const c
                         const char *component, const char *expect, struct mkf_bytes *ret_key,
                         char *err);
 MKF void mkf_signer_close(struct signer_client *c);
+/** What its id folds as the committee key digest. */
+MKF void mkf_signer_key_digest(const struct signer_client *c, struct mk_id *ret);
 MKF bool mkf_signer_verify(struct signer_client *c, const uint8_t *body, size_t n,
                            const uint8_t *signature, size_t signature_len);
 /** ret: for each signer {signature:bytes,request:id,level:u8,epoch:u64}, as a list; lent. The
@@ -474,6 +496,91 @@ MKF bool mkf_signer_verify(struct signer_client *c, const uint8_t *body, size_t 
 MKF int mkf_signer_request(struct mkf_agent *a, struct signer_client *const *signers,
                            size_t n_signers, size_t needed, const uint8_t *body, size_t n,
                            uint8_t floor, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+
+/* --- a parsed file (parsed.c) ----------------------------------------------------------------- */
+
+/* It never changes and needs no agent, so threads may share it. Results are given: mkf_free(). */
+struct mkf_file;
+
+MKF int mkf_file_new(struct mkf_file **ret, const char *path, char *err);
+MKF void mkf_file_free(struct mkf_file *f);
+/** ret: {fingerprint:id,components:*{label:str,stable_id:id,module_fp:?id,deployment:?id,
+ * content_hash:?id,lattice:?id,service:str,clauses:*bytes,surfaces:*{kind:str,name:str,
+ * layout:str}}}, where a clause is pc(AclClause). */
+MKF void mkf_file_describe(const struct mkf_file *f, struct mkf_bytes *ret);
+/** The stable id of what coa_file_component() finds. */
+MKF int mkf_file_find(const struct mkf_file *f, const char *component, struct mk_id *ret,
+                      char *err);
+/** coa_proof_check(). ret: {stable_id:id,surface:id,deployment:id,version:u64,time_ms:u64,
+ * key:bytes,value:?bytes}. */
+MKF int mkf_file_check_entry(const struct mkf_file *f, const uint8_t *proof, size_t n,
+                             struct mkf_bytes *ret, char *err);
+
+/* --- requests that do not block (requests.c) -------------------------------------------------- */
+
+/** Called exactly once for a _begin that returned 0, from the loop or from closing the bond. result
+ * is lent; unless status is 0 it is the line of text. It must not call the library. */
+typedef void mkf_done(void *arg, int status, struct mkf_bytes result);
+
+/* MK_EFULL: too many are in flight; begin again later. Surfaces are borrowed until done. */
+
+/** result: the machine's answer, once it is certified. */
+MKF int mkf_execute_begin(struct mk_bond *b, const uint8_t *command, size_t n, uint32_t timeout_ms,
+                          mkf_done *done, void *arg, char *err);
+/** A linearizable query; result: one member's answer. */
+MKF int mkf_query_begin(struct mk_bond *b, const uint8_t *query, size_t n, uint32_t timeout_ms,
+                        mkf_done *done, void *arg, char *err);
+/** op: pc(Op); MK_EMALFORMED if what it appends or sets is not of the surface's types. result:
+ * pc(Written). An Append with if_version is a transaction on the surface's version; result:
+ * pc(TxnResult), of one step in either branch. */
+MKF int mkf_write_begin(struct mk_bond *b, const struct mkf_surface *s, const uint8_t *op, size_t n,
+                        const uint64_t *if_version, uint32_t timeout_ms, mkf_done *done, void *arg,
+                        char *err);
+/** result: {proof:bytes,stored:?bytes}, verified. */
+MKF int mkf_prove_begin(struct mk_bond *b, const struct mkf_surface *s, const uint8_t *key,
+                        size_t n, uint32_t timeout_ms, mkf_done *done, void *arg, char *err);
+/** result: as one answer of mkf_signer_request(). c must stay open until done. */
+MKF int mkf_signer_begin(struct signer_client *c, const uint8_t *body, size_t n, uint8_t floor,
+                         uint32_t timeout_ms, mkf_done *done, void *arg);
+
+/* --- followers that call back (follower.c) ---------------------------------------------------- */
+
+enum mkf_event_kind {
+    MKF_ITEM,     /* number: its index; key: the cursor after it */
+    MKF_LOST,     /* number: how many items before the next were not retained */
+    MKF_ENTRY,    /* of the snapshot that the next MKF_SNAPSHOT completes */
+    MKF_SNAPSHOT, /* number: the map's version, here and below */
+    MKF_INSERT,
+    MKF_REMOVE,
+};
+/** kind is one of the above; or a MK_E code, with its line in value: nothing follows. The bytes are
+ * lent, and it must not call the library. False for an item, an insertion or a removal pauses the
+ * follower. A stream may still deliver what has arrived; a map resumes with a snapshot. */
+typedef bool mkf_event(void *arg, int kind, uint64_t number, struct mkf_bytes key,
+                       struct mkf_bytes value);
+struct mkf_follower;
+
+/** Follows a stream (from and after as in mkf_feed_open()) or a map. b and s are borrowed. */
+MKF int mkf_follower_open(struct mk_bond *b, struct mkf_follower **ret, const struct mkf_surface *s,
+                          int from, const char *after, mkf_event *event, void *arg, char *err);
+/** Of a stream: does it know where it begins, or has it ended? */
+MKF bool mkf_follower_placed(const struct mkf_follower *f);
+MKF void mkf_follower_resume(struct mkf_follower *f);
+MKF void mkf_follower_close(struct mkf_follower *f);
+
+/* --- commands that the agent's key signs, for mkf_execute_begin() (signed.c) ------------------ */
+
+/** Signs pc(ComputeCommand). */
+MKF int mkf_compute_sign(struct mkf_agent *a, const struct mk_bond *b, const uint8_t *command,
+                         size_t n, struct mkf_bytes *ret, char *err);
+/** Signs pc(ChronicleDraft). size: for an AppendFresh, the answer to the query "size"; or NULL. */
+MKF int mkf_chronicle_sign(struct mkf_agent *a, const struct mk_bond *b, const uint8_t *draft,
+                           size_t n, const struct mkf_bytes *size, struct mkf_bytes *ret,
+                           char *err);
+/** Seals {offered:u128,bundle:Bundle} for the first slot that has not closed, of the offer that b
+ * binds. ret: {slot:u64,bid:id,opens_in_ms:u64,closes_in_ms:u64,command:bytes}. */
+MKF int mkf_offer_sign(struct mkf_agent *a, const struct mk_bond *b, const struct mkf_file *f,
+                       const uint8_t *bid, size_t n, struct mkf_bytes *ret, char *err);
 
 /* --- between the files ------------------------------------------------------------------------ */
 
@@ -483,7 +590,9 @@ static inline struct mk_fault *mkf_fault(char *err)
 }
 static inline struct mkf_bytes mkf_bytes(struct mk_bytes b)
 {
-    return (struct mkf_bytes){b.p, b.n};
+    const struct mkf_bytes same = {b.p, b.n};
+
+    return same;
 }
 /** Makes the agent lend it. */
 void mkf_lend(struct mkf_agent *a, struct mk_bytes b, struct mkf_bytes *ret);
@@ -499,5 +608,20 @@ int mkf_roster(struct mk_roster *ret, struct mk_str **ret_addresses, const struc
 int mkf_acl(struct mk_acl_composition *ret, const uint8_t *p, size_t n, struct mk_arena *arena,
             char *err);
 struct mk_consumer *mkf_consumer_of(struct mkf_consumer *c);
+const struct coa_coalition_file *mkf_parsed(const struct mkf_file *f);
+/** The fingerprint of a coalition, or the organism id of an organism file. */
+struct mk_id mkf_fingerprint(const struct coa_coalition_file *f);
+/** mkf_feed_open() with callbacks. */
+int mkf_feed_follow(struct mk_bond *b, struct mk_feed **ret, const struct mkf_surface *s, int from,
+                    const char *after, const struct mk_feed_cbs *cbs, void *owner, char *err);
+/** Appends the text of the feed's cursor, if it has one. */
+void mkf_feed_cursor_put(struct mk_buf *out, const struct mk_feed *f);
+/** Appends one answer of mkf_signer_request(). */
+struct signer_call;
+void mkf_signer_answer_put(struct mk_buf *out, const struct signer_call *c);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* FFI_FFI_H */

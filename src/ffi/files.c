@@ -32,7 +32,7 @@ static int files_load(struct coa_loader *l, const char *path, struct mk_buf *ret
 
 static struct coa_service_loader files_disk = COA_SERVICE_LOADER(files_load, coa_services);
 
-static struct mk_id files_fingerprint(const struct coa_coalition_file *f)
+struct mk_id mkf_fingerprint(const struct coa_coalition_file *f)
 {
     struct coa_organism_ids ids;
 
@@ -50,7 +50,7 @@ int mkf_file_id(const char *path, char hex[MK_ID_HEX], char *err)
 
     if (rv != 0)
         return rv;
-    id = files_fingerprint(&f);
+    id = mkf_fingerprint(&f);
     mk_id_hex(&id, hex);
     coa_coalition_file_done(&f);
     return 0;
@@ -73,7 +73,7 @@ int mkf_layout_check(const char *layout, char *err)
 static int files_expect(const struct coa_coalition_file *f, const char *path, const char *expect,
                         char *err)
 {
-    struct mk_id expected, actual = files_fingerprint(f);
+    struct mk_id expected, actual = mkf_fingerprint(f);
     int rv = mkf_parse_id(&expected, "the expected fingerprint", expect, err);
 
     if (rv == 0 && !mk_id_eq(&expected, &actual))
@@ -119,8 +119,17 @@ static void files_put_catalogue(struct mk_buf *out, const struct coa_coalition_f
                       v[i].name.p);
 }
 
+static int files_pin(struct mk_reference *io, const struct mk_id *pin, struct mk_fault *fault)
+{
+    if (io->content_hash.some && !mk_id_eq(&io->content_hash.v, pin))
+        return mk_fault(fault, MK_EREFUSED, "%.*s: the file pins another content, %s",
+                        (int)io->label.n, io->label.p, MK_HEX(&io->content_hash.v));
+    io->content_hash = (struct mk_opt_id){true, *pin};
+    return 0;
+}
+
 static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coalition_file *f,
-                      const char *component, struct mk_fault *fault)
+                      const char *component, const struct mk_id *pin, struct mk_fault *fault)
 {
     struct mk_arena arena = {0};
     struct coa_coalition_ids ids;
@@ -132,6 +141,8 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coal
     rv = coa_know_issuers(f, &ids, mk_network_issuers(a->net), fault);
     if (rv == 0)
         rv = coa_file_component(&c, f, component, &arena, fault);
+    if (rv == 0 && pin != NULL)
+        rv = files_pin(&c.reference, pin, fault);
     if (rv == 0)
         rv = mk_bond_open(a->net, ret, &c.reference, fault);
     mk_buf_clear(&a->lent);
@@ -150,13 +161,19 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coal
 int mkf_bind_file(struct mkf_agent *a, struct mk_bond **ret, const char *path,
                   const char *component, const char *expect, char *err)
 {
+    return mkf_bind_pinned(a, ret, path, component, expect, NULL, err);
+}
+
+int mkf_bind_pinned(struct mkf_agent *a, struct mk_bond **ret, const char *path,
+                    const char *component, const char *expect, const struct mk_id *pin, char *err)
+{
     struct coa_coalition_file f;
     int rv = mkf_file_open(&f, path, expect, err);
 
     if (rv == 0)
         rv = coa_file_locate(&f, path, &files_disk.loader, mkf_fault(err));
     if (rv == 0)
-        rv = files_bind(a, ret, &f, component, mkf_fault(err));
+        rv = files_bind(a, ret, &f, component, pin, mkf_fault(err));
     coa_coalition_file_done(&f);
     return rv;
 }

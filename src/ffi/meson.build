@@ -5,8 +5,11 @@ mosaik_ffi = shared_library('mosaik_ffi', 'admission.c', 'atlas.c', 'tickets.c',
   'collections.c', 'door.c', 'embed.c', 'files.c', 'network.c', 'streams.c',
   'chronicle.c', 'commands.c', 'compute.c', 'fabric.c', 'transactions.c', 'voice.c', 'when.c',
   'zipnet.c',
-  'signer.c',
+  'signer.c', 'follower.c', 'parsed.c', 'requests.c', 'signed.c',
   include_directories: [inc, organisms_inc], link_with: organisms_lib,
   dependencies: [mosaik_dep, meson.get_compiler('c').find_library('expat', static: true)],
   link_args: ['-Wl,--version-script,' + meson.current_source_dir() / 'exports.map'],
   link_depends: files('exports.map'), install: true)
+install_headers('ffi.h', subdir: 'mosaik')
+import('pkgconfig').generate(name: 'mosaik_ffi', libraries: ['-L${libdir}', '-lmosaik_ffi'],
+  description: 'the library of coalition for other languages')

@@ -292,6 +292,14 @@ int mkf_bond_wait(struct mk_bond *b, uint32_t timeout_ms, char *err)
     return mk_bond_wait(b, timeout_ms, mkf_fault(err));
 }
 
+bool mkf_bond_settled(const struct mk_bond *b)
+{
+    struct mk_bond_status status;
+
+    mk_bond_status(b, &status);
+    return status.state == MK_BOND_READY || status.state == MK_BOND_FAILED;
+}
+
 void mkf_bond_close(struct mk_bond *b)
 {
     mk_bond_close(b);

@@ -27,11 +27,24 @@ void mkf_signer_close(struct signer_client *c)
     signer_client_close(c);
 }
 
+void mkf_signer_key_digest(const struct signer_client *c, struct mk_id *ret)
+{
+    *ret = signer_client_key(c)->digest;
+}
+
 bool mkf_signer_verify(struct signer_client *c, const uint8_t *body, size_t n,
                        const uint8_t *signature, size_t signature_len)
 {
     return signer_verify(signer_client_key(c), MK_BYTES(body, n),
                          MK_BYTES(signature, signature_len)) == 0;
+}
+
+void mkf_signer_answer_put(struct mk_buf *out, const struct signer_call *c)
+{
+    mk_encode(out, &mk_blob_type, &MK_BYTES(c->signature, c->signature_len));
+    mk_encode(out, &mk_id_type, &c->request);
+    mk_encode(out, &mk_u8_type, &c->level);
+    mk_encode(out, &mk_u64_type, &c->epoch);
 }
 
 int mkf_signer_request(struct mkf_agent *a, struct signer_client *const *signers, size_t n_signers,
@@ -47,10 +60,7 @@ int mkf_signer_request(struct mkf_agent *a, struct signer_client *const *signers
     mk_buf_clear(&a->lent);
     mk_put_varint(&a->lent, n_signers);
     for (const struct signer_call *c = calls; c < calls + n_signers; c++) {
-        mk_encode(&a->lent, &mk_blob_type, &MK_BYTES(c->signature, c->signature_len));
-        mk_encode(&a->lent, &mk_id_type, &c->request);
-        mk_encode(&a->lent, &mk_u8_type, &c->level);
-        mk_encode(&a->lent, &mk_u64_type, &c->epoch);
+        mkf_signer_answer_put(&a->lent, c);
         if (rv != 0 && c->status == rv)
             *mkf_fault(err) = c->fault;
     }

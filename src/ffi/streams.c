@@ -45,6 +45,12 @@ static int stream_feed_cursor_parse(struct mk_feed_cursor *ret, const char *text
 int mkf_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mkf_surface *s, int from,
                   const char *after, char *err)
 {
+    return mkf_feed_follow(b, ret, s, from, after, NULL, NULL, err);
+}
+
+int mkf_feed_follow(struct mk_bond *b, struct mk_feed **ret, const struct mkf_surface *s, int from,
+                    const char *after, const struct mk_feed_cbs *cbs, void *owner, char *err)
+{
     struct mk_feed_options o = {.from = from == 0 ? MK_FEED_OLDEST : MK_FEED_NEWEST};
     int rv;
 
@@ -57,7 +63,7 @@ int mkf_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mkf_surf
         if (rv != 0)
             return rv;
     }
-    rv = mk_feed_open(b, ret, mkf_spec(s), &o, NULL, NULL);
+    rv = mk_feed_open(b, ret, mkf_spec(s), &o, cbs, owner);
     if (rv == MK_EINVALID)
         mk_fault(mkf_fault(err), rv, "after: the cursor is for another surface");
     return rv;
@@ -87,14 +93,19 @@ int mkf_feed_next(struct mkf_agent *a, struct mk_feed *f, uint32_t timeout_ms, u
     return rv;
 }
 
-void mkf_feed_cursor(struct mkf_agent *a, const struct mk_feed *f, struct mkf_bytes *ret)
+void mkf_feed_cursor_put(struct mk_buf *out, const struct mk_feed *f)
 {
     struct mk_feed_cursor c;
 
-    mk_buf_clear(&a->lent);
     if (mk_feed_cursor(f, &c))
-        mk_buf_printf(&a->lent, "feed:%s:%s:%llu:%s", MK_HEX(&c.surface), MK_HEX(&c.deployment),
+        mk_buf_printf(out, "feed:%s:%s:%llu:%s", MK_HEX(&c.surface), MK_HEX(&c.deployment),
                       (unsigned long long)c.index, MK_HEX(&c.commit));
+}
+
+void mkf_feed_cursor(struct mkf_agent *a, const struct mk_feed *f, struct mkf_bytes *ret)
+{
+    mk_buf_clear(&a->lent);
+    mkf_feed_cursor_put(&a->lent, f);
     *ret = mkf_bytes(mk_buf_bytes(&a->lent));
 }
 

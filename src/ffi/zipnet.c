@@ -132,6 +132,12 @@ int mkf_zipnet_post_order(struct mkf_zipnet *z, const char *unseal, const uint8_
     return rv != 0 ? rv : zipnet_post(z, err);
 }
 
+bool mkf_zipnet_sent(const struct mkf_zipnet *z, uint64_t *ret_slot)
+{
+    *ret_slot = z->sent_slot;
+    return !z->sending;
+}
+
 void mkf_zipnet_status(struct mkf_zipnet *z, struct mkf_bytes *ret)
 {
     const struct zipnet_client_status *s = zipnet_client_status(z->client);
