@@ -1,0 +1,51 @@
+//! Finds libmosaik_ffi.so: in `COALITION_LIB_DIR`, or through pkg-config.
+
+use std::path::PathBuf;
+use std::process::{Command, exit};
+use std::{env, fs};
+
+const LIBRARY: &str = "libmosaik_ffi.so";
+
+fn directory() -> Result<PathBuf, String> {
+    if let Some(given) = env::var_os("COALITION_LIB_DIR") {
+        return Ok(given.into());
+    }
+    let program = env::var_os("PKG_CONFIG").unwrap_or_else(|| "pkg-config".into());
+    let said = Command::new(program)
+        .args(["--variable=libdir", "mosaik_ffi"])
+        .output()
+        .map_err(|e| format!("pkg-config cannot be run: {e}"))?;
+    if !said.status.success() {
+        return Err("pkg-config does not know `mosaik_ffi`".into());
+    }
+    Ok(String::from_utf8_lossy(&said.stdout).trim().into())
+}
+
+fn library() -> Result<PathBuf, String> {
+    let path = directory()?.join(LIBRARY);
+    path.canonicalize().map_err(|e| format!("{}: {e}", path.display()))
+}
+
+fn main() {
+    for name in ["COALITION_LIB_DIR", "PKG_CONFIG", "PKG_CONFIG_PATH", "PKG_CONFIG_LIBDIR"] {
+        println!("cargo::rerun-if-env-changed={name}");
+    }
+    let library = library().unwrap_or_else(|why| {
+        eprintln!(
+            "The crate `coalition` needs the C library {LIBRARY}, but {why}.\n\
+             Run `make install` in a clone of coalition. With a PREFIX of your own, add the folder\n\
+             of mosaik_ffi.pc to PKG_CONFIG_PATH. Or set COALITION_LIB_DIR to the absolute path of\n\
+             the library's folder, such as build/src/ffi."
+        );
+        exit(1);
+    });
+
+    // Cargo puts a search path on the loader's path only if it lies in the target directory. With
+    // this link, `cargo run` and `cargo test` work wherever the library is installed.
+    let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets OUT_DIR"));
+    let link = out.join(LIBRARY);
+    let _ = fs::remove_file(&link);
+    std::os::unix::fs::symlink(&library, &link).expect("OUT_DIR is writable");
+    println!("cargo::rustc-link-search=native={}", out.display());
+    println!("cargo::rustc-link-lib=dylib=mosaik_ffi");
+}

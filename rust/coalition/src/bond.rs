@@ -1,0 +1,219 @@
+//! A bound component, and requests to it.
+
+use std::ffi::c_int;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+use std::{fmt, ptr};
+
+use crate::agent::{Agent, Completion, Handle, Local, milliseconds};
+use crate::streams::Stream;
+use crate::{Component, Datum, Error, ErrorKind, File, Map, Network, Result};
+use crate::{Surface, SurfaceKind, UniqueId, sys};
+
+/// A bond with one component's committee. It fails over between members by itself, and follows
+/// new rosters and deployments. Clones share it.
+#[derive(Clone)]
+pub struct Bond {
+    pub(crate) handle: Handle<sys::Bond>,
+    pub(crate) file: File,
+    pub(crate) timeout: Duration,
+    component: Arc<Component>,
+}
+
+/// The lines "kind|name|layout" of mkf_bound_surfaces(); the others are not about surfaces.
+fn parse_surfaces(lines: &[u8]) -> Vec<Surface> {
+    let parse = |line: &str| {
+        let mut words = line.split('|').map(String::from);
+        let kind = words.next()?.try_into().ok()?;
+        Some(Surface { kind, name: words.next()?, layout: words.next()? })
+    };
+    String::from_utf8_lossy(lines).lines().filter_map(parse).collect()
+}
+
+impl Bond {
+    pub(crate) async fn open(
+        network: &Network,
+        file: &File,
+        component: &Component,
+        pin: Option<UniqueId>,
+    ) -> Result<Self> {
+        let (agent, path) = (network.agent.clone(), file.path.clone());
+        let (name, expect) = (sys::hex(component.stable_id), sys::hex(file.fingerprint()));
+        let open = move |on: &Local| {
+            let (path, name, expect) = (path.as_ptr(), name.as_ptr(), expect.as_ptr());
+            let pin = pin.as_ref().map_or(ptr::null(), ptr::from_ref);
+            let mut lines = sys::Bytes::NONE;
+            // SAFETY: this is the agent's thread. The bond copies its arguments, and the lines are
+            // copied before the agent's next call.
+            unsafe {
+                let bond = sys::make(|ret, err| {
+                    sys::mkf_bind_pinned(on.agent, ret, path, name, expect, pin, err)
+                })?;
+                sys::mkf_bound_surfaces(on.agent, &mut lines);
+                Ok((Handle::new(agent, bond, sys::mkf_bond_close, ()), lines.to_vec()))
+            }
+        };
+        let (handle, lines) = network.agent.call(open).await?;
+        let component = Component { surfaces: parse_surfaces(&lines), ..component.clone() }.into();
+        let bond = Self { handle, file: file.clone(), timeout: network.timeout, component };
+        bond.wait().await.map(|()| bond)
+    }
+
+    /// mkf_bond_wait() holds up the agent's other jobs, so it gets only the last round trips.
+    async fn wait(&self) -> Result<()> {
+        let (handle, last) = (self.handle.clone(), self.timeout.min(Duration::from_secs(1)));
+        // SAFETY: the handle gives an open bond, on its thread.
+        let settled =
+            move |on: &Local| unsafe { sys::mkf_bond_settled(handle.get(on)) }.then_some(());
+        let deadline = Instant::now() + self.timeout;
+        loop {
+            self.agent().poll(deadline - last, settled.clone()).await?;
+            let ms = milliseconds(last);
+            // SAFETY: call() gives an open bond, on its thread.
+            let wait =
+                move |_: &Local, b| sys::check(|err| unsafe { sys::mkf_bond_wait(b, ms, err) });
+            let Err(why) = self.call(wait).await else { return Ok(()) };
+            let (waited, text) = (format!("within {ms} ms"), why.to_string());
+            if !text.contains(&waited) || Instant::now() >= deadline {
+                let in_all = format!("within {} ms", milliseconds(self.timeout));
+                return Err(Error::new(why.kind(), text.replace(&waited, &in_all)));
+            }
+        }
+    }
+
+    /// What is bound. It has the surfaces of a config that was fetched from the members, too.
+    pub fn component(&self) -> &Component {
+        &self.component
+    }
+
+    /// One of its streams. This sends nothing.
+    pub fn stream<T: Datum>(&self, name: &str) -> Result<Stream<T>> {
+        self.surface(SurfaceKind::Stream, name).map(Stream::new)
+    }
+
+    /// One of its maps. This sends nothing.
+    pub fn map<K: Datum, V: Datum>(&self, name: &str) -> Result<Map<K, V>> {
+        self.surface(SurfaceKind::Map, name).map(Map::new)
+    }
+
+    /// Sends a command to its machine, and gives the answer once the command is certified.
+    /// A command is executed once, however often it is retried within the timeout.
+    pub async fn execute<C: Datum, A: Datum>(&self, command: &C) -> Result<A> {
+        A::from_bytes(&self.execute_bytes(command.to_bytes()?).await?)
+    }
+
+    /// A linearizable query. The answer is one member's word, without a proof.
+    pub async fn query<Q: Datum, A: Datum>(&self, query: &Q) -> Result<A> {
+        let query = query.to_bytes()?;
+        // SAFETY: request() gives an open bond, on its thread; the query is copied.
+        let answer = self.request(move |b, c| unsafe {
+            sys::mkf_query_begin(b, query.as_ptr(), query.len(), c.timeout_ms, c.done, c.arg, c.err)
+        });
+        A::from_bytes(&answer.await?)
+    }
+
+    pub(crate) async fn execute_bytes(&self, command: Vec<u8>) -> Result<Vec<u8>> {
+        // SAFETY: request() gives an open bond, on its thread; the command is copied.
+        self.request(move |b, c| unsafe {
+            let (p, n) = (command.as_ptr(), command.len());
+            sys::mkf_execute_begin(b, p, n, c.timeout_ms, c.done, c.arg, c.err)
+        })
+        .await
+    }
+
+    pub(crate) fn agent(&self) -> &Arc<Agent> {
+        self.handle.agent()
+    }
+
+    /// Runs a job with the bond, on its thread.
+    pub(crate) async fn call<R: Send + 'static>(
+        &self,
+        job: impl FnOnce(&Local, *mut sys::Bond) -> Result<R> + Send + 'static,
+    ) -> Result<R> {
+        let handle = self.handle.clone();
+        self.agent().call(move |on| job(on, handle.get(on))).await
+    }
+
+    /// [`Agent::request`] with the bond.
+    pub(crate) async fn request(
+        &self,
+        begin: impl Fn(*mut sys::Bond, Completion) -> c_int + Send + Sync + 'static,
+    ) -> Result<Vec<u8>> {
+        let handle = self.handle.clone();
+        self.agent().request(self.timeout, move |on, c| begin(handle.get(on), c)).await
+    }
+
+    fn surface(&self, kind: SurfaceKind, name: &str) -> Result<BoundSurface> {
+        let Component { label, surfaces, .. } = &*self.component;
+        let Some(surface) = surfaces.iter().find(|s| s.kind == kind && s.name == name) else {
+            let known: Vec<_> =
+                surfaces.iter().map(|s| format!("the {} `{}`", s.kind.name(), s.name)).collect();
+            let known = if known.is_empty() { "none".into() } else { known.join(", ") };
+            let text =
+                format!("{label} has no {} `{name}`; its file declares {known}", kind.name());
+            return Err(Error::new(ErrorKind::NotFound, text));
+        };
+        let (key, value) = match surface.layout.split_once('>') {
+            Some((key, value)) => (Some(sys::text(key)?), sys::text(value)?),
+            None => (None, sys::text(&*surface.layout)?),
+        };
+        let (kind, name) = (sys::text(kind.name())?, sys::text(name)?);
+        // SAFETY: the texts are terminated and outlive the call, which copies them.
+        let spec = sys::make(|ret, err| unsafe {
+            let (kind, name, key) = (kind.as_ptr(), name.as_ptr(), sys::or_null(&key));
+            sys::mkf_surface_new(ret, kind, name, key, value.as_ptr(), 0, 0, 0, err)
+        })?;
+        let id = surface.id(self.component.stable_id);
+        Ok(BoundSurface { bond: self.clone(), spec: Arc::new(Spec(spec)), id })
+    }
+}
+
+impl fmt::Debug for Bond {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        f.debug_tuple("Bond").field(&self.component.label).finish()
+    }
+}
+
+/// The library's description of a surface.
+#[derive(Debug)]
+pub(crate) struct Spec(*mut sys::Surface);
+
+// SAFETY: a surface never changes and belongs to no agent.
+unsafe impl Send for Spec {}
+// SAFETY: as above.
+unsafe impl Sync for Spec {}
+
+impl Spec {
+    pub(crate) fn raw(&self) -> *const sys::Surface {
+        self.0
+    }
+}
+
+impl Drop for Spec {
+    fn drop(&mut self) {
+        // SAFETY: it came from mkf_surface_new(), and whatever borrows it holds the Arc.
+        unsafe { sys::mkf_surface_free(self.0) };
+    }
+}
+
+/// What streams and maps have in common.
+#[derive(Clone, Debug)]
+pub(crate) struct BoundSurface {
+    pub(crate) bond: Bond,
+    pub(crate) spec: Arc<Spec>,
+    pub(crate) id: UniqueId,
+}
+
+impl BoundSurface {
+    /// `op` is an encoded `Op` of mosaik/collection.h.
+    pub(crate) async fn write(&self, op: Vec<u8>, if_version: Option<u64>) -> Result<Vec<u8>> {
+        let spec = self.spec.clone();
+        let begin = move |b, c: Completion| {
+            let version = if_version.as_ref().map_or(ptr::null(), ptr::from_ref);
+            let (s, p, n) = (spec.raw(), op.as_ptr(), op.len());
+            // SAFETY: request() gives an open bond, on its thread, and keeps the spec until the end.
+            unsafe { sys::mkf_write_begin(b, s, p, n, version, c.timeout_ms, c.done, c.arg, c.err) }
+        };
+        self.bond.request(begin).await
+    }
+}

@@ -1,0 +1,59 @@
+//! Items, keys and values as bytes.
+
+use std::any::type_name;
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::{Error, ErrorKind, Result};
+
+/// What streams and maps hold: any serde type whose fields are the layout's, in order; or [`Raw`].
+///
+/// The encoding is postcard, which carries no names. So a type with the same shape and another
+/// meaning goes unnoticed, and `#[serde(skip, flatten, untagged)]` do not work.
+pub trait Datum: Sized + Send + 'static {
+    /// Its encoding.
+    fn to_bytes(&self) -> Result<Vec<u8>>;
+    /// It fails if any bytes are left over.
+    fn from_bytes(bytes: &[u8]) -> Result<Self>;
+}
+
+impl<T: Serialize + DeserializeOwned + Send + 'static> Datum for T {
+    fn to_bytes(&self) -> Result<Vec<u8>> {
+        encode(self)
+    }
+
+    fn from_bytes(bytes: &[u8]) -> Result<Self> {
+        decode(bytes)
+    }
+}
+
+/// A datum that stays encoded, for programs that learn layouts at run time.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Raw(pub Vec<u8>);
+
+impl Datum for Raw {
+    fn to_bytes(&self) -> Result<Vec<u8>> {
+        Ok(self.0.clone())
+    }
+
+    fn from_bytes(bytes: &[u8]) -> Result<Self> {
+        Ok(Self(bytes.to_vec()))
+    }
+}
+
+pub(crate) fn encode<T: Serialize + ?Sized>(value: &T) -> Result<Vec<u8>> {
+    postcard::to_allocvec(value).map_err(|why| {
+        Error::new(ErrorKind::Invalid, format!("{} cannot be encoded: {why}", type_name::<T>()))
+    })
+}
+
+pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
+    let why = match postcard::take_from_bytes(bytes) {
+        Ok((value, [])) => return Ok(value),
+        Ok((_, rest)) => format!("{} bytes are left over", rest.len()),
+        Err(why) => why.to_string(),
+    };
+    let text = format!("not a {}; compare it with the surface's layout: {why}", type_name::<T>());
+    Err(Error::new(ErrorKind::Malformed, text))
+}

@@ -1,0 +1,166 @@
+//! Carries a follower's callbacks to whoever reads them, and pauses it when the reader lags.
+
+use std::ffi::{CString, c_int};
+use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Instant;
+
+use async_channel::{Receiver, Sender};
+
+use crate::agent::{Handle, Local, stopped};
+use crate::bond::BoundSurface;
+use crate::{Error, ErrorKind, Result, sys};
+
+/// With so many events unread the follower pauses; at a quarter of it, it resumes.
+const UNREAD_MAX: usize = 1024;
+
+pub type Entries = Vec<(Vec<u8>, Vec<u8>)>;
+
+pub enum Event {
+    Item { index: u64, lost: u64, at: Instant, cursor: Vec<u8>, value: Vec<u8> },
+    Snapshot { version: u64, entries: Entries },
+    Change { version: u64, key: Vec<u8>, value: Option<Vec<u8>> },
+}
+
+struct Shared {
+    events: Sender<Event>,
+    paused: AtomicBool,
+    error: OnceLock<Error>,
+    /// What belongs to the next event: items lost before it, and the entries of a snapshot.
+    gathered: Mutex<(u64, Entries)>,
+}
+
+impl Shared {
+    /// The kinds are those of `enum mkf_event_kind`. False pauses.
+    fn take(&self, kind: c_int, number: u64, key: Vec<u8>, value: Vec<u8>) -> bool {
+        let (lost, entries) = &mut *self.gathered.lock().unwrap_or_else(PoisonError::into_inner);
+        let event = match kind {
+            0 => {
+                let (lost, at) = (std::mem::take(lost), Instant::now());
+                Event::Item { index: number, lost, at, cursor: key, value }
+            }
+            1 => {
+                *lost += number;
+                return true;
+            }
+            2 => {
+                entries.push((key, value));
+                return true;
+            }
+            3 => Event::Snapshot { version: number, entries: std::mem::take(entries) },
+            4 => Event::Change { version: number, key, value: Some(value) },
+            5 => Event::Change { version: number, key, value: None },
+            code => {
+                self.end(Error::from_code(code, &value));
+                return true;
+            }
+        };
+        // The flag goes before the event, so that the reader sees it at this event at the latest.
+        let pause = self.events.len() >= UNREAD_MAX;
+        self.paused.fetch_or(pause, SeqCst);
+        let _ = self.events.try_send(event);
+        !pause
+    }
+
+    fn end(&self, why: Error) {
+        let _ = self.error.set(why);
+        self.events.close();
+    }
+}
+
+unsafe extern "C" fn on_event(
+    arg: sys::Arg,
+    kind: c_int,
+    number: u64,
+    key: sys::Bytes,
+    value: sys::Bytes,
+) -> bool {
+    // SAFETY: the follower's handle keeps `Shared` until it is closed. The bytes are lent.
+    let (shared, key, value) = unsafe { (&*arg.cast::<Shared>(), key.to_vec(), value.to_vec()) };
+    shared.take(kind, number, key, value)
+}
+
+pub struct Follower {
+    handle: Handle<sys::Follower>,
+    shared: Arc<Shared>,
+    events: Receiver<Event>,
+}
+
+impl Follower {
+    pub async fn open(
+        surface: &BoundSurface,
+        newest: bool,
+        after: Option<CString>,
+    ) -> Result<Self> {
+        let (sender, events) = async_channel::unbounded();
+        let shared = Arc::new(Shared {
+            events: sender,
+            paused: AtomicBool::new(false),
+            error: OnceLock::new(),
+            gathered: Mutex::default(),
+        });
+        let borrowed = (surface.clone(), shared.clone());
+        let open = move |_: &Local, bond| {
+            let (spec, arg) = (borrowed.0.spec.raw(), Arc::as_ptr(&borrowed.1).cast_mut().cast());
+            let (agent, after) = (borrowed.0.bond.agent().clone(), sys::or_null(&after));
+            // SAFETY: this is the bond's thread. The handle keeps the bond, the spec and `Shared`.
+            unsafe {
+                let follower = sys::make(|ret, err| {
+                    sys::mkf_follower_open(
+                        bond,
+                        ret,
+                        spec,
+                        newest.into(),
+                        after,
+                        on_event,
+                        arg,
+                        err,
+                    )
+                })?;
+                Ok(Handle::new(agent, follower, sys::mkf_follower_close, borrowed))
+            }
+        };
+        Ok(Self { handle: surface.bond.call(open).await?, shared, events })
+    }
+
+    /// Waits until a member has said where a stream begins for us.
+    pub async fn placed(&self, deadline: Instant) -> Result<()> {
+        let handle = self.handle.clone();
+        // SAFETY: the handle gives an open follower, on its thread.
+        let placed =
+            move |on: &Local| unsafe { sys::mkf_follower_placed(handle.get(on)) }.then_some(());
+        let placed = self.handle.agent().poll(deadline, placed).await?;
+        match self.error() {
+            Some(why) => Err(why),
+            None => {
+                placed.ok_or_else(|| Error::new(ErrorKind::TimedOut, "no member served the stream"))
+            }
+        }
+    }
+
+    /// Cancel-safe. After the last event it gives the error that ended the follower.
+    pub async fn recv(&self) -> Result<Event> {
+        let event = self.events.recv().await.map_err(|_| self.error().unwrap_or_else(stopped))?;
+        if self.events.len() <= UNREAD_MAX / 4 && self.shared.paused.swap(false, SeqCst) {
+            let handle = self.handle.clone();
+            // SAFETY: the handle gives an open follower, on its thread.
+            self.handle.agent().post(move |on| unsafe { sys::mkf_follower_resume(handle.get(on)) });
+        }
+        Ok(event)
+    }
+
+    /// For `next()`, which has no way to report an error: it ends the follower, and is kept.
+    pub fn or_end<T>(&self, result: Result<T>) -> Option<T> {
+        let why = match result {
+            Ok(value) => return Some(value),
+            Err(why) => why,
+        };
+        self.shared.end(why);
+        while self.events.try_recv().is_ok() {}
+        None
+    }
+
+    pub fn error(&self) -> Option<Error> {
+        self.shared.error.get().cloned()
+    }
+}

@@ -1,0 +1,66 @@
+//! Bind the services of a coalition from Rust.
+//!
+//! - **Identity is `const`.** A [`CoalitionConfig`] and its fingerprint are computed by the compiler.
+//! - **Handles are typed, async and `Send`.** One thread runs the C library `libmosaik_ffi.so`, and
+//!   handles talk to it through channels, so any runtime will do.
+//! - **Items are serde types**, see [`Datum`].
+//! - **What you read is verified** against the signatures of the committee that the [`File`] names.
+//!
+//! With `coalition up examples/map.toml --dir demo` running:
+//!
+//! ```no_run
+//! use coalition::{File, Network};
+//!
+//! # async fn example() -> coalition::Result<()> {
+//! let file = File::open("demo")?;
+//! let network = Network::builder().file(&file).open().await?;
+//! let notes = network.bind("demo").await?.map::<String, String>("notes")?;
+//!
+//! let key = String::from("greeting");
+//! notes.insert(&key, &"hello".into()).await?;
+//!
+//! // Anybody who has the file can check this proof, without a network.
+//! let proof = notes.prove(&key).await?;
+//! assert_eq!(file.check_entry::<String, String>(&proof)?.value.as_deref(), Some("hello"));
+//! # Ok(()) }
+//! ```
+//!
+//! Dropping a future does not take back a write that it has sent. Dropping a handle closes it.
+//! The crate is a client: `coalition node` runs the members of committees.
+
+mod acl;
+mod agent;
+mod bond;
+mod config;
+mod datum;
+mod error;
+mod file;
+mod follow;
+mod hasher;
+mod id;
+mod key;
+mod map;
+mod network;
+pub mod political_theory;
+mod records;
+mod services;
+pub mod streams;
+mod sys;
+pub mod tickets;
+mod when;
+
+pub use acl::{AclClause, AclComposition, AttestationLevel, Measurements};
+pub use bond::Bond;
+pub use config::*;
+pub use datum::{Datum, Raw};
+pub use error::{Error, ErrorKind, Result};
+pub use file::{Component, File, ProvenEntry, Surface, SurfaceKind};
+pub use hasher::Hasher;
+pub use id::*;
+pub use key::Key;
+pub use map::{Change, Map, Updates, Watch};
+pub use network::{Lattice, Network, NetworkBuilder, Target};
+pub use records::*;
+pub use services::*;
+pub use streams::{Appended, Cursor, Item, Start, Stream, Subscription};
+pub use when::When;

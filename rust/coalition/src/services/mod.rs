@@ -1,0 +1,21 @@
+//! Typed handles and records of the services. A record's fields are those of its layout, in order.
+
+use std::hash::{BuildHasher, RandomState};
+
+pub mod almanac;
+pub mod atlas;
+pub mod chronicle;
+pub mod compute;
+pub mod intents;
+pub mod ledger;
+pub mod offer;
+pub mod oracle;
+pub mod randomness;
+pub mod signer;
+pub mod tally;
+pub mod zipnet;
+
+/// It only has to differ from this key's earlier ones. With 53 bits, JSON shows it as a number.
+fn nonce() -> u64 {
+    RandomState::new().hash_one(std::time::SystemTime::now()) >> 11
+}
