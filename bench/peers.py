@@ -108,7 +108,7 @@ class JetStream(Servers):
                               f'jetstream {{ store_dir: {json.dumps(str(self.dir / str(port)))}, sync_interval: always }}\n'
                               f'cluster {{ name: bench, listen: "127.0.0.1:{port + 1}", routes: [{routes}] }}\n')
             self.spawn([NATS[-1], '-c', str(config)])
-        leader = wait_for('a leader of the store', lambda: self.create().get('cluster', {}).get('leader'))
+        leader: str = wait_for('a leader of the store', lambda: self.create().get('cluster', {}).get('leader'))
         self.leader_port = int(leader.removeprefix('n'))
 
     def create(self) -> dict[str, Any]:
