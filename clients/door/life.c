@@ -1,5 +1,6 @@
 /* life.c - the tools by which coalition.aio renews and retires an agent, and tells Atlas and
  * Chronicle. MCP clients have none of them. Each may be repeated after a crash. */
+#include "agent/move.h"
 #include "atlas/atlas.h"
 #include "chronicle/chronicle.h"
 #include "door/internal.h"
@@ -75,6 +76,48 @@ static void life_renew(struct door_call *c)
         life_deploy(c, false);
 }
 
+/* The settings of HOME/move.toml. */
+static void life_moving(struct door_call *c)
+{
+    const struct door_home *h = &c->door->home;
+    const char *path = door_home_file(c->door, AGENT_MOVE_FILE);
+    struct agent_move move;
+    struct mk_fault fault;
+    struct mk_bytes text;
+
+    if (coa_disk_read(c->door->loop, &text, path, COA_FILE_MAX, &c->arena, &fault) != 0 ||
+        agent_move_read(&move, &h->life, path, text, &c->arena, &fault) != 0) {
+        door_fail(c, "argument", "%s", fault.text);
+        return;
+    }
+    c->result = web_json_of(&agent_move_type, &move);
+    json_object_set_new(c->result, "when",
+                        json_string(agent_move_when_type.fields[move.when].name));
+}
+
+/* Counts one attempt to move against the mandate. */
+static void life_move(struct door_call *c)
+{
+    if (c->record != NULL || door_act_begin(c, json_object(), NULL))
+        c->result = json_object();
+}
+
+/* Has the present deployment a marker? One that was proposed before a crash may be in the log and
+ * not yet applied, so a command that the machine refuses goes through the log first. */
+static void life_is_retired(struct door_call *c)
+{
+    struct door_component *k = c->door->home.component;
+    const bool has_marker = k->hosted->host != NULL && mk_host_marker(k->hosted->host).n > 0;
+
+    if (has_marker || (c->sent && c->status == MK_EREFUSED)) {
+        c->result = json_pack("{s:b}", "retired", has_marker);
+        return;
+    }
+    if (door_every(c, RETIRE_AGAIN_MS))
+        door_send(c, k, &agent_speak_type, &(struct agent_speak){.surface = AGENT_STREAMS_MAX});
+    door_before(c, c->every_ms);
+}
+
 static struct mk_opt_id life_optional_id(const json_t *object, const char *key)
 {
     struct mk_id id = web_get_id(object, key);
@@ -95,10 +138,15 @@ static struct mk_retirement_marker life_marker(const struct door *d, const json_
         next.role = k->reference.label;
         next.operator= k->reference.operator_;
     }
+    if (web_has(successor, "name")) {
+        next.role = web_get_str(successor, "name");
+        next.operator.some =
+                mk_peer_unhex(&next.operator.v, web_get_str(successor, "operator")) == 0;
+    }
     return coa_rotation(coa_at_sequence(0), next);
 }
 
-/* {deployment, successor?: {stable_id, deployment?}} */
+/* {deployment, successor?: {stable_id, deployment?, name?, operator?}} */
 static void life_retire(struct door_call *c)
 {
     struct mk_id deployment = web_get_id(c->arguments, "deployment");
@@ -118,6 +166,9 @@ static void life_retire(struct door_call *c)
         bool is_operator = door_operator_key(c->door, &key, NULL) == 0;
 
         rv = mk_host_retire(h->host, &marker, is_operator ? &key : &c->door->key, &fault);
+        /* A successor founded its deployment before it inherited the operator's key. */
+        if (rv == MK_EREFUSED && is_operator && h->roster.peers.n == 1)
+            rv = mk_host_retire(h->host, &marker, &c->door->key, &fault);
         mk_key_done(&key);
         if (rv == MK_EMALFORMED || (rv == MK_EREFUSED && is_operator))
             door_fail(c, "refused", "%s", fault.text);
@@ -216,7 +267,15 @@ static void life_heartbeat(struct door_call *c)
     door_send(c, s->component, &chronicle_command_type, &command);
 }
 
-const struct door_tool door_life_tools[] = {
-    {"self", life_self},     {"shadow", life_shadow},     {"renew", life_renew, life_acts},
-    {"retire", life_retire}, {"announce", life_announce}, {"heartbeat", life_heartbeat},
-    {"quote", door_quote},   {"rent", door_rent},         {0}};
+const struct door_tool door_life_tools[] = {{"self", life_self},
+                                            {"shadow", life_shadow},
+                                            {"renew", life_renew, life_acts},
+                                            {"retire", life_retire},
+                                            {"announce", life_announce},
+                                            {"heartbeat", life_heartbeat},
+                                            {"quote", door_quote},
+                                            {"rent", door_rent},
+                                            {"moving", life_moving},
+                                            {"move", life_move, life_acts},
+                                            {"is_retired", life_is_retired},
+                                            {0}};

@@ -33,7 +33,8 @@ MK_SEQ_DEFINE(door_folders, mk_text, SCOPES_MAX, 0)
     F(S, door_scopes, write_to) \
     F(S, mk_text, bid)          \
     F(S, mk_text, ask)          \
-    F(S, mk_text, renew)
+    F(S, mk_text, renew)        \
+    F(S, mk_text, move)
 MK_STRUCT_DECLARE(door_may, MAY_TABLE)
 MK_STRUCT_DEFINE(door_may, "May", MAY_TABLE)
 #define SPEND_TABLE(F, S)           \

@@ -2,6 +2,7 @@
 #include "compute/client.h"
 #include "door/internal.h"
 
+#include <mosaik/files.h>
 #include <mosaik/refusal.h>
 #include <mosaik/text.h>
 
@@ -18,8 +19,22 @@ static struct door_surface *rent_providers(struct door_call *c)
     return NULL;
 }
 
+/* A machine for a successor (`login`) is rented with a key of its own. `compute shell` connects
+ * with that, and under the agent's key it would displace the door's links. */
+static bool rent_key(struct door_call *c, struct mk_key *ret)
+{
+    const char *name = web_has(c->arguments, "login") ? "renter.key" : "peer.key";
+    struct mk_fault fault;
+
+    return credentials_key_read(c->door->loop, ret,
+                                mk_files_join(&c->arena, c->door->home.path, mk_str_of(name)),
+                                &fault) == 0 ||
+           door_fail(c, "refused", "%s", fault.text);
+}
+
 /* Signing is deterministic, so the same {nonce, deadline} is the same request. */
-static struct compute_submit rent_request(struct door_call *c, const struct mk_id *module)
+static struct compute_submit rent_request(struct door_call *c, const struct mk_id *module,
+                                          const struct mk_key *key)
 {
     const struct compute_ask *ask = c->door->home.workload;
     struct compute_submit s = {.evidence.acl_fp = ask->acl_fp};
@@ -31,7 +46,7 @@ static struct compute_submit rent_request(struct door_call *c, const struct mk_i
         .pin = {true, compute_content_hash(s.evidence.content, &s.evidence.acl_fp)},
         .duration_sec = rent_seconds(c->door),
         .deadline = web_get_number(c->arguments, "deadline")};
-    compute_request_sign(&s.request, module, &c->door->key);
+    compute_request_sign(&s.request, module, key);
     return s;
 }
 
@@ -62,17 +77,21 @@ void door_quote(struct door_call *c)
     struct compute_card card;
     struct coa_start module = {0};
     struct mk_bytes key, value;
+    struct mk_key renter;
     json_t *prices;
 
     if (s == NULL || !door_need_time(c, s) ||
-        coa_module_start(&module, &c->door->catalog.file.config, COA_COMPUTE, &c->arena, NULL) != 0)
+        coa_module_start(&module, &c->door->catalog.file.config, COA_COMPUTE, &c->arena, NULL) !=
+            0 ||
+        !rent_key(c, &renter))
         return;
     prices = json_object();
     while (mk_archive_each(door_present(s), &cursor, &key, &value)) {
         if (mk_decode(&card, &compute_card_type, value, &c->arena, NULL) == 0)
             rent_put_price(prices, c->door, &card);
     }
-    submit = rent_request(c, &module.deployment);
+    submit = rent_request(c, &module.deployment, &renter);
+    mk_key_done(&renter);
     id = compute_request_id(&submit.request, &module.deployment);
     c->result = json_pack(
         "{s:o,s:o,s:I}", "prices", prices, "request", web_json_hex(MK_ID_BYTES(&id)), "unit_ms",
@@ -86,23 +105,42 @@ static bool rent_refuses_needs(const struct door_call *c)
            (mk_fault_is(&c->fault, MK_RULE_COMMAND) || mk_fault_is(&c->fault, "nonce"));
 }
 
+/* The argument `login` has further needs, as JSON. */
+static bool rent_needs(struct door_call *c, struct compute_needs *ret)
+{
+    json_t *login = json_object_get(c->arguments, "login");
+    struct mk_buf text = {0};
+    struct mk_fault fault;
+
+    *ret = (struct compute_needs){.avoid_unserved = true};
+    if (login == NULL)
+        return true;
+    web_dump(&text, login, 0);
+    return coa_read_json(ret, &compute_needs_type, "login", mk_arena_keep(&c->arena, &text),
+                         &c->arena, &fault) == 0 ||
+           door_fail(c, "argument", "%s", fault.text);
+}
+
 void door_rent(struct door_call *c)
 {
     struct door_surface *s = rent_providers(c);
     struct compute_command command = {compute_command_Submit};
+    struct compute_needs needs;
+    struct mk_key renter;
 
     if (rent_refuses_needs(c)) {
         json_object_set_new(c->scratch, "plain", json_true());
         c->sent = false;
     }
-    if (s == NULL || door_was_sent(c, s->component))
+    if (s == NULL || door_was_sent(c, s->component) || !rent_needs(c, &needs) ||
+        !rent_key(c, &renter))
         return;
-    command.u.submit = rent_request(c, &s->component->reference.deployment);
+    command.u.submit = rent_request(c, &s->component->reference.deployment, &renter);
     if (json_object_get(c->scratch, "plain") == NULL) {
-        command = (struct compute_command){
-            compute_command_SubmitNeeds,
-            .u.submit_needs = {command.u.submit, {.avoid_unserved = true}}};
-        compute_command_sign(&command, &s->component->reference.deployment, &c->door->key);
+        command = (struct compute_command){compute_command_SubmitNeeds,
+                                           .u.submit_needs = {command.u.submit, needs}};
+        compute_command_sign(&command, &s->component->reference.deployment, &renter);
     }
+    mk_key_done(&renter);
     door_send(c, s->component, &compute_command_type, &command);
 }

@@ -9,6 +9,7 @@ import asyncio
 import contextlib
 import dataclasses
 import fcntl
+import functools
 import inspect
 import itertools
 import json
@@ -17,8 +18,10 @@ import pathlib
 from typing import Any, Awaitable, Callable, Mapping, Optional, Sequence
 
 from ._door import IN_USE, Forbidden, rule
+from ._heir import SETTINGS, Heir, arrival_of
 from ._library import MosaikError, Refused, TimedOut, Unreachable, fail
 from ._memory import BPS, GENERATION, Json, Memory, Question, Trial, events_of, policy_of, show, variant_of, word_of
+from ._move import Mover
 from ._process import on_fork
 from ._senses import Senses, log, now_ms
 from ._upkeep import TopUp, heartbeat
@@ -34,7 +37,8 @@ _POLL_S = 1
 _CITES_MAX, _OUTCOMES_MAX = 8, 16
 _NEVER = 1 << 53
 _REASONS = {'low': 'its score stayed under its floor', 'broke': 'it could not pay for itself',
-            'alone': 'its partner fell silent', 'unread': 'nobody cites it'}
+            'alone': 'its partner fell silent', 'unread': 'nobody cites it',
+            'evicted': 'its grant ends, and it has found no other machine'}
 
 
 def _params(variant: str, **more: int) -> list[Json]:
@@ -52,10 +56,13 @@ def staged(scores: Mapping[str, Sequence[int]], own: str, questions: int, margin
 
 class Life:
     def __init__(self, me: Agent, factory: Callable[..., Policy], home: pathlib.Path, about: Json,
-                 overview: Json) -> None:
+                 overview: Json, moving: Optional[Json] = None) -> None:
         self.me, self.home, self.about, self.life = me, home, about, about['life']
         self.member, seed = about['stable_id'][:MEMBER_DIGITS], int(about['content']['seed'])
         first = {param['name']: int(param['value']) for param in about['content']['params']}
+        self.arrival = arrival_of(home)
+        # Deployments on earlier machines had the same stable id, and perhaps the same params.
+        self.generation = {GENERATION: first.pop(GENERATION)} if self.arrival and GENERATION in first else {}
         axes = {axis['name']: map(int, axis['value']) for axis in self.life['variants']}
         self.variants = [variant_of({**first, **dict(zip(axes, values))})
                          for values in itertools.product(*axes.values()) if axes]
@@ -69,10 +76,20 @@ class Life:
         if unknown := [surface for surface in self.follows if surface not in self.senses.holds]:
             raise ValueError(f'live(): the policy follows {unknown}, which the coalition does not have')
         self.factory, self.seed = factory, seed
+        self.mover = None if moving is None else self.new_mover(moving)
+        if self.mover is None and m.move is not None:
+            raise ValueError(f'live(): a move is under way; put {SETTINGS} back. To stay, take `move` from the mandate')
         self.recall()
         source = getattr(inspect.getmodule(factory), '__file__', None)
         m.commit('started', origin=about['origin'], seed=seed,
                  policy=source and f'{os.path.abspath(source)}:{getattr(factory, "__qualname__", "")}')
+
+    def new_mover(self, settings: Json) -> Mover:
+        if 'acts' not in self.about['content']['speaks'] or self.about['members'] > 1:
+            raise ValueError(f'live(): {SETTINGS} needs a committee of one, with "acts" in `speaks`')
+        heir = Heir(self.me, self.home, self.life['workload'], settings)
+        return Mover(self.senses, self.life, settings, heir, heir.own['name'], self.arrival,
+                     lambda: getattr(self.policies[self.memory.variant], 'successor', lambda: None)())
 
     def recall(self) -> None:
         for kind, page in events_of(self.memory.path):
@@ -279,7 +296,8 @@ class Life:
     async def run_shadow(self) -> None:
         variant = self.memory.shadow
         if variant is not None and variant != self.shadow.get('variant'):
-            self.shadow = {**await self.me._call('shadow', params=_params(variant)), 'variant': variant}
+            self.shadow = {**await self.me._call('shadow', params=_params(variant, **self.generation)),
+                           'variant': variant}
 
     async def conclude(self) -> None:
         m, trial = self.memory, self.memory.trial
@@ -298,7 +316,7 @@ class Life:
                                  trial.cites, thread=self.shadow['deployment'])
             log.info('window %d: %s %s, better by %d: %s', m.window['number'], trial.report['verdict'], trial.variant,
                      trial.report['better_bps'], ref)
-            if adopted and ref is not None:
+            if adopted and ref is not None and not (self.mover and self.mover.settings['when'] == 'Adopted'):
                 await self.renew(trial)
         if renewed := await self.is_renewed(trial):
             await self.hand_over(trial)
@@ -310,7 +328,8 @@ class Life:
 
     async def renew(self, trial: Trial) -> None:
         deployed = self.memory.deployed  # the same params again would name a deployment that is retired
-        again = {GENERATION: len(deployed)} if trial.variant in deployed else {}
+        again = ({GENERATION: self.generation.get(GENERATION, 0) + len(deployed)}
+                 if self.generation or trial.variant in deployed else {})
         try:
             await self.me._call('renew', once=self.once('trial', trial.window), params=_params(trial.variant, **again))
         except Refused as e:
@@ -334,11 +353,12 @@ class Life:
         m, known = self.memory, {stable_id[:MEMBER_DIGITS]: stable_id for stable_id in self.about['components']}
         gone = [card['member_id'] for card in await self.senses.entries('atlas:cards')
                 if card['status'] in ('Retiring', 'Retired')]
+        has_shadow = m.adopted and m.adopted == m.shadow and m.window['retire'] != 'evicted'
         for choice in self.about['content']['successor']:
             ranks = await self.ranks(choice['Leader']['ranks']) if 'Leader' in choice else []
             word = choice['Named']['stable_id'] if 'Named' in choice else 'leader' if 'Leader' in choice else 'adopted'
             heir = rule('successor', successor=[word], me=self.member, gone=gone,
-                        running=[self.shadow['deployment']] if m.adopted and m.adopted == m.shadow else [],
+                        running=[self.shadow['deployment']] if has_shadow else [],
                         ranks=[entry for entry in ranks if entry['member'] in known])
             if 'deployment' in heir:
                 return {key: self.shadow[key] for key in ('stable_id', 'deployment')}
@@ -353,19 +373,54 @@ class Life:
             except MosaikError as e:  # a module gates nobody
                 log.warning('its card in Atlas is unchanged; start the agent again to retry: %s', e)
 
+    async def pay_trial(self) -> None:
+        if (trial := self.memory.trial) is not None:
+            await self.me.purse.pay(self.once('trial', trial.window), min(self.life['cost'] * len(trial.own), trial.cost))
+
     async def retire(self) -> None:
         m, why = self.memory, self.memory.window['retire']
+        if self.mover and why == 'moved':
+            return await self.leave(self.mover)
         if m.farewell is None:
             m.commit('retiring', successor=await self.successor())
         successor = (m.farewell or {})['successor']
-        if m.trial is not None:
-            await self.me.purse.pay(self.once('trial', m.trial.window), min(self.life['cost'] * len(m.trial.own), m.trial.cost))
+        await self.pay_trial()
         await self.announce(successor, False)
         await self.say(self.once('retired'), f'retired: {why}: {_REASONS[why]}'.encode(), [])
         await self.me._call('retire', deployment=self.about['deployment'], successor=successor)
         await self.announce(successor, True)
         log.info('window %d: retired, since %s; successor: %s', m.window['number'], _REASONS[why],
                  successor['stable_id'] if successor else 'none')
+        if self.mover:
+            await self.mover.give_up('the agent has retired')
+            await self.mover.rentals.pay_all()
+
+    # --- moving
+
+    async def arrive(self) -> None:
+        """A candidate shows that it can read what it needs, run its policy and commit. Its inheritance starts it anew."""
+        for surface in *self.senses.judges, *self.follows:
+            await self.me.read(surface, limit=1)
+        await self.read()
+        if await self.say(self.once('arrived'), f'arrived: after {self.arrival["predecessor"]}'.encode(), []) is None:
+            raise ValueError('live(): a candidate must be allowed to `say` that it has arrived')
+        await asyncio.Event().wait()
+
+    async def name_successor(self, mover: Mover) -> None:
+        plan = self.memory.move or {}
+        if not plan['keeps_name']:  # followers need that file to go along
+            with contextlib.suppress(ValueError):  # it is too long for an act
+                await self.say(self.once('successor', plan['number']),
+                               b'successor:\n' + mover.heir.constitution(plan, plan['operator']), [])
+        await mover.name_successor(self.about['deployment'])
+
+    async def leave(self, mover: Mover) -> None:
+        plan = self.memory.move or {}
+        await self.pay_trial()
+        await mover.bequeath()
+        if not plan['keeps_name']:
+            await self.announce(plan, True)
+        log.info('moved: its successor is %s, deployment %s, on grant %s', plan['name'], plan['deployment'], plan['request'])
 
     # --- the loop
 
@@ -425,23 +480,39 @@ class Life:
             await self.pause()
             await self.persist(self.step)
 
+    async def chores(self) -> None:
+        """Lives until it is time to retire."""
+        jobs, mover = [self.work()], self.mover
+        if self.life['beat'] and 'chronicle:entries' in self.senses.holds:
+            jobs.append(self.chore('heartbeat', lambda: heartbeat(self.senses, self.life)))
+        if mover is not None:
+            jobs += [mover.run(self.complain), mover.eviction()]
+        elif self.life['workload']:
+            jobs.append(self.chore('top-up', TopUp(self.senses, self.life).step))
+        await _first(jobs)
+        if mover is not None and mover.is_ready and not self.memory.window['retire']:
+            await self.persist(functools.partial(self.name_successor, mover))
+        elif not self.memory.window['retire']:
+            self.memory.commit('leaving', why='evicted')
+
     async def run(self) -> str:
+        if self.arrival and 'purse' not in self.arrival:
+            await self.persist(self.arrive)
+        for part, amount in self.arrival.get('purse', {}).items():
+            await self.me.purse.earn('inherited ' + part, amount, share=int(part == 'experiment'))
+        if self.mover:
+            await self.persist(self.mover.recover)
         if self.life['capital']:
             await self.earn('capital', self.life['capital'])
         await self.persist(self.run_shadow)
         if not self.memory.window['retire']:
             await self.senses.warm_up()
             log.info('%s lives with %s', self.about['name'], self.memory.variant)
-            jobs = [self.work()]
-            if self.life['beat'] and 'chronicle:entries' in self.senses.holds:
-                jobs.append(self.chore('heartbeat', lambda: heartbeat(self.senses, self.life)))
-            if self.life['workload']:
-                jobs.append(self.chore('top-up', TopUp(self.senses, self.life).step))
-            await _first(jobs)
-        else:
+            await self.chores()
+        elif self.memory.window['retire'] != 'moved':
             log.info('%s has decided to retire, which is final; `coalition agent new` begins another life', self.about['name'])
         await self.persist(self.retire)
-        if 'deployment' in ((self.memory.farewell or {})['successor'] or ()):
+        if 'deployment' in ((self.memory.farewell or {}).get('successor') or ()):
             await self.work()  # its successor is its shadow, which needs this process
         await asyncio.sleep(self.life['linger'] / 1000)  # followers fetch the marker from here
         return str(self.memory.window['retire'])
@@ -455,7 +526,8 @@ async def run(me: Agent, factory: Callable[..., Policy], home: Path) -> str:
             raise fail(IN_USE, f'{os.fspath(home)}: this agent runs already, and lives only once at a time') from None
         on_fork[lock] = lock.close
         try:
-            life = Life(me, factory, pathlib.Path(home), await me._call('self'), await me.overview())
+            moving = await me._call('moving') if os.path.exists(os.path.join(home, SETTINGS)) else None
+            life = Life(me, factory, pathlib.Path(home), await me._call('self'), await me.overview(), moving)
             with contextlib.closing(life.memory):
                 return await life.run()
         finally:

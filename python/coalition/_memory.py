@@ -25,7 +25,7 @@ _OPEN_MAX = 4096
 _SPARE_BYTES = 16 << 20  # by which a journal may outgrow twice what it began with
 # The attributes of Memory that are JSON as they are.
 _PLAIN = ('variant', 'newest', 'window', 'paid', 'report', 'partner', 'shadow', 'adopted', 'deployed', 'beat',
-          'rentals', 'misses', 'rent_after', 'farewell')
+          'rentals', 'misses', 'rent_after', 'farewell', 'move', 'stays')
 _SLACK_BPS = 10  # by which rounding may be off, for each outcome
 
 
@@ -135,6 +135,8 @@ class Memory:
         self.rentals: dict[str, Json] = {}
         self.misses = self.rent_after = 0
         self.farewell: Optional[Json] = None
+        self.move: Optional[Json] = None  # the attempt that is under way: its plan, and how far it has come
+        self.stays: Json = {'count': 0, 'window': 0}  # the attempts that failed, and when the last one did
         self._started: Json = {'origin': origin}
         self._carried = 0  # bytes that the journal began with
         self._open(origin)
@@ -224,7 +226,7 @@ class Memory:
 
     def _on_state(self, e: Json) -> None:
         for name in _PLAIN:
-            setattr(self, name, e[name])
+            setattr(self, name, e.get(name, getattr(self, name)))  # an earlier release knew fewer
         self.places = {reader: (ref, deployment) for reader, (ref, deployment) in e['places'].items()}
         self.open = {id: Question(Item(**q.pop('item')), **q) for id, q in e['open'].items()}
         for variant, last in e['scores'].items():
@@ -290,11 +292,25 @@ class Memory:
 
     def _on_rental(self, e: Json) -> None:
         self.rentals.setdefault(e['request'], {}).update(e)
+        if self.move is not None and 'login' in e.get('terms', ()):
+            self.move['request'] = e['request']
 
     def _on_rented(self, e: Json) -> None:
+        if self.move is not None and self.move.get('request') == e['request']:
+            self.move['lost'] = e['failure'] or 'its provider closed it'
         del self.rentals[e['request']]
         self.rent_after = self.window['number'] + 2 ** self.misses if e['failure'] else 0
         self.misses = self.misses + 1 if e['failure'] else 0
+
+    def _on_move(self, e: Json) -> None:
+        self.move = self.move or {}
+        self.move.update(e)
+
+    def _on_stayed(self, _: Json) -> None:
+        self.move, self.stays = None, {'count': self.stays['count'] + 1, 'window': self.window['number']}
+
+    def _on_leaving(self, e: Json) -> None:
+        self.window = {**self.window, 'may': [], 'retire': e['why']}
 
     def _on_retiring(self, e: Json) -> None:
         self.farewell = e

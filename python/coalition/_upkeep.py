@@ -34,7 +34,8 @@ class TopUp:
     def units(self, ms: int) -> int:
         return -(-ms // self.unit_ms)
 
-    async def step(self) -> None:
+    async def settle(self) -> int:
+        """Takes each rental a step further. Returns the module's time."""
         self.unit_ms = self.unit_ms or (await self.me._call('quote'))['unit_ms']
         tick = None if self.unit_ms == 1 else await self.senses.tick()
         await self.me.read('compute:logs', limit=1)  # silence counts only while the module answers
@@ -44,13 +45,18 @@ class TopUp:
         now = self.senses.time_ms('compute') if tick is None else tick
         for rental in list(self.memory.rentals.values()):
             await self.advance(rental, now)
+        return now
+
+    async def step(self) -> None:
+        now = await self.settle()
         horizon = now + self.units(_LEAD_WINDOWS * self.life['window'])
         covered = any('grant' not in r or r['grant']['valid_to'] > horizon for r in self.memory.rentals.values())
         if not covered and 'top up' in self.memory.window['may'] and self.memory.window['number'] >= self.memory.rent_after:
             await self.ask(now)
 
-    async def ask(self, now: int) -> None:
-        terms = {'nonce': secrets.randbits(_NONCE_BITS), 'deadline': now + self.units(self.life['window'] + _LAG_MS)}
+    async def ask(self, now: int, **more: Json) -> None:
+        terms: Json = {'nonce': secrets.randbits(_NONCE_BITS), 'deadline': now + self.units(self.life['window'] + _LAG_MS),
+                       **more}
         quote = await self.me._call('quote', **terms)
         if quote['prices']:
             self.memory.commit('rental', request=quote['request'], terms=terms, prices=quote['prices'])
@@ -80,6 +86,12 @@ class TopUp:
             await self.close(request, min(-(-price * served // whole), held), '' if served else 'it never ran')
         elif now > grant['valid_to'] + self.units(self.life['window'] + _LAG_MS):
             await self.close(request, 0, 'its provider sent no final log')
+
+    async def pay_all(self) -> None:
+        """For an agent that will see no final log: each grant costs its whole price."""
+        for request, rental in list(self.memory.rentals.items()):
+            held = max(rental['prices'].values())
+            await self.close(request, rental['prices'].get(rental['grant']['provider'], held) if 'grant' in rental else 0, '')
 
     async def close(self, request: str, amount: int, failure: str) -> None:
         with contextlib.suppress(Refused):  # nothing was held

@@ -12,7 +12,7 @@ import inspect
 import logging
 import secrets
 import signal
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, AsyncIterator, Awaitable, Callable, Mapping, Optional, Sequence, Union
 
 from ._checked import checked, whole
@@ -23,7 +23,8 @@ from ._tasks import Task, TaskInfo, Tasks
 from .agent import Path
 from .layout import type_of
 
-__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'News', 'Policy', 'Purse', 'Task', 'TaskInfo', 'live']
+__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'News', 'Policy', 'Purse', 'Successor', 'Task',
+           'TaskInfo', 'live']
 
 OLDEST = '#0~00000000'  # as `after`: from the oldest item that is kept
 _PAGE, _WAIT_S = 50, 50  # the most that one read allows
@@ -280,6 +281,14 @@ class Purse:
         return await self._step('pay', id, amount)
 
 
+@dataclass(frozen=True)
+class Successor:
+    """The agent that a policy wants in its place, on a granted machine (docs/tutorials/moving.md)."""
+    name: Optional[str] = None  # None: as move.toml says
+    content: Mapping[str, Any] = field(default_factory=dict)  # these keys replace those of [content] in agent.toml
+    run: Optional[str] = None  # the command that starts it in the image; None: that of move.toml
+
+
 class Policy:
     """What an agent decides, apart from how it runs. Keep it pure: the same items, the same words. It
     needs no storage, since each start shows it the items again. Its constructor takes the `params`."""
@@ -293,6 +302,10 @@ class Policy:
 
     def forecast(self, question: Item) -> Optional[tuple[Sequence[float], Sequence[str]]]:
         """A percentage for each outcome and the refs that they rest on, or None to stay silent."""
+        return None
+
+    def successor(self) -> Optional[Successor]:
+        """Who should take the agent's place now, or None. Only an agent with a move.toml is asked."""
         return None
 
 

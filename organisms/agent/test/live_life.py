@@ -8,6 +8,8 @@ import asyncio
 import contextlib
 import functools
 import itertools
+import json
+import os
 import pathlib
 import subprocess
 import sys
@@ -16,9 +18,9 @@ import unittest
 from unittest import mock
 
 from life_bed import PROPHET, acts, events, scratch
-from live_bed import ROOT, ask, run
+from live_bed import PROGRAM, ROOT, ask, run
 from service_bed import PYTHON_ENV, Running, organism, shifted_clock
-from tap import PATIENCE, play
+from tap import PATIENCE, Missing, play
 
 import mosaik
 from mosaik import aio, span
@@ -35,6 +37,7 @@ raises = unittest.TestCase().assertRaisesRegex
 ALONE = f'committee = ["{mosaik.peer_of(bytes(32))}@127.0.0.1:7401"]'  # `up` runs one member
 MANDATE = 'may = { say = "999/h", forecast = "999/h", renew = "9/h" }'
 TRIALS = 'reputation = "weather"\nvariants = { wet = [10, 90] }\nstaged = 2\nleast = 2\ncost = 100\n'
+WORKLOAD = f'workload = "{ROOT}/organisms/compute/example.workload.toml"\n'
 HOUR_MS = 3_600_000
 LIVE = '''
 import asyncio, sys
@@ -356,8 +359,8 @@ async def no_renewal(bed):
 @asynchronous
 async def top_up(bed):
     """it holds the dearest price and pays by the final log; 40: after silence it asks again"""
-    home = bed.home('tenant', f'capital = 1000\nshare = 0\nwindow = 100\ngrace = 9999\ngrant = "2s"\n'
-                              f'workload = "{ROOT}/organisms/compute/example.workload.toml"', clock='')
+    home = bed.home('tenant', f'capital = 1000\nshare = 0\nwindow = 100\ngrace = 9999\ngrant = "2s"\n{WORKLOAD}',
+                    clock='')
     provider = Compute(bed.bond('compute'), PATIENCE)
     provider.register(64_000, 64_000, core_hour_microusd=36_000)
     with mosaik.Agent(key=mosaik.new_key()) as dear:
@@ -373,6 +376,33 @@ async def top_up(bed):
         steps = (home / 'purse.jsonl').read_text()
         paid = steps.count('"amount":5}')
         assert paid and (await me.purse.free())['operating'] == 1000 - 5 * paid - 20 * (steps.count('"hold"') - steps.count('"pay"'))
+
+
+@asynchronous
+async def moving(bed):
+    """mistakes in move.toml are named; a trial's winner is planned as the successor; without a machine it says why,
+    and retires before its own grant ends"""
+    if sys.version_info < (3, 11):
+        raise Missing('moving needs Python 3.11')
+    home = bed.home('lodger', TRIALS + WORKLOAD + 'capital = 9000')
+    for text, complaint in ('when = "now"', 'run'), ('run = "x"\nwhen = "soon"', 'move.toml:2'), ('run = "x"\nlead = "30d"', 'lead'):
+        (home / 'move.toml').write_text(text)
+        with raises(ValueError, complaint):
+            async with bed.agent(home=home) as me:
+                await me.live(Steady)
+    (home / 'move.toml').write_bytes(b'\xef\xbb\xbfrun = "true"\r\nwhen = "adopted"\r\n')
+    bed.card(home)
+    with mock.patch.dict(os.environ, PATH=os.path.dirname(os.path.abspath(PROGRAM))):
+        async with bed.living(home):
+            await trials(bed, home, 1)
+            await eventually(lambda: events(home, 'stayed'))
+        assert events(home, 'concluded') == [{'adopted': True, 'renewed': False}]
+        assert events(home, 'move')[0]['content'] == {'params': {'wet': 90}} and 'move' in events(home, 'stayed')[0]['failure']
+        (home / 'arrival.json').write_text(json.dumps({'ends_ms': now_ms(), 'provider': '00' * 20, 'purse': {}}))
+        async with bed.living(home) as me:
+            assert await me.life == 'evicted'
+            with raises(mosaik.MosaikError, '^retired$'):
+                await drain(me, 'lodger:acts')
 
 
 @asynchronous
@@ -473,5 +503,5 @@ async def obsolete(bed):
 with scratch() as folder:
     bed = Bed(folder)
     with bed.up, bed.world, enrolled(bed, 'judge', 'judge', key_of(bed.up.key)) as judge:
-        sys.exit(1 if play([mistakes, constitution, newcomer, succession, partners, renewal, compaction, no_renewal, top_up, wrong_clock, society,
-                            obsolete], bed) else 0)
+        sys.exit(1 if play([mistakes, constitution, newcomer, succession, partners, renewal, compaction, no_renewal, top_up, moving, wrong_clock,
+                            society, obsolete], bed) else 0)

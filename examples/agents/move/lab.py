@@ -1,0 +1,98 @@
+"""A coalition and two providers on one machine, in network namespaces that have no way out. It needs root.
+
+A workload cannot reach the machine that it runs on, so each provider gets a network of its own. One node at HUB
+runs the judge and the Compute module.
+"""
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import json
+import os
+import subprocess
+from pathlib import Path
+from typing import Any
+
+HERE = Path(__file__).resolve().parent
+HUB = '192.0.2.1'
+NEW_MOUNTS_AND_NETWORK = 0x20000 | 0x40000000
+HUB_NETWORK = f'''
+mount --make-rprivate /; mount -t tmpfs -o mode=755 run /run
+ip link set lo up; ip link add hub type bridge; ip address add {HUB}/24 dev hub; ip link set hub up'''
+PROVIDER_NETWORK = '''
+ip netns add {0}; ip link add name {0} master hub up type veth peer name eth0 netns {0}
+ip -n {0} address add {1}/24 dev eth0; ip -n {0} link set eth0 up; ip -n {0} link set lo up
+ip netns exec {0} sh -c 'echo 1 >/proc/sys/net/ipv4/ip_forward' '''
+WORLD = '''schema_version = 1
+instance_name  = "example.moving"
+
+[compute]
+instance     = "default"
+acl          = []
+clearing     = "lowest-rate"
+card_max_age = 120000
+{0}
+[[organism]]
+role      = "weather"
+config    = "weather.toml"
+stable_id = "{1}"
+'''
+
+
+def output(*words: object) -> str:
+    return subprocess.run(list(map(str, words)), check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def leave_the_network() -> bool:
+    """From now on this process has a network and mounts of its own. False: it may not."""
+    return os.geteuid() == 0 and ctypes.CDLL(None).unshare(NEW_MOUNTS_AND_NETWORK) == 0
+
+
+class Lab(contextlib.ExitStack):
+    """Works in the current folder, after leave_the_network(). All that it started ends with it."""
+
+    def start(self, log: str | None, *words: object) -> subprocess.Popen[bytes]:
+        out = self.enter_context(open(log, 'ab')) if log else None
+        process = subprocess.Popen(list(map(str, words)), stdin=subprocess.DEVNULL, stdout=out, stderr=out,
+                                   start_new_session=True)
+        self.callback(process.wait)
+        self.callback(process.terminate)
+        return process
+
+    def open(self) -> None:
+        """Runs the coalition, and writes its handshake as coalition.json."""
+        output('sh', '-ec', HUB_NETWORK)
+        os.mkdir('hub')
+        committee = f'committee = ["{output("coalition", "host", "init", HUB, "--dir", "hub").strip()}"]\n'
+        Path('weather.toml').write_text(committee + (HERE.parent / 'prophet/weather.toml').read_text())
+        Path('world.toml').write_text(WORLD.format(committee, output('coalition', 'stable-id', 'example.weather').split()[0]))
+        output('coalition', 'host', 'configure', 'world.toml', '--dir', 'hub', '--found')
+        self.start('hub.log', 'coalition', 'node', 'hub/node.toml')
+        output('coalition', 'committee', 'world.toml', '--wait', '--timeout', 60)
+        output('coalition', 'handshake', 'world.toml', '-o', 'handshake')
+        os.rename('handshake/handshake.json', 'coalition.json')
+
+    def provide(self, name: str, number: int, core_hour: str) -> None:
+        address, inside = f'192.0.2.{number}', ('nsenter', f'--net=/run/netns/{name}')
+        output('sh', '-ec', PROVIDER_NETWORK.format(name, address))
+        output('coalition', 'key', 'new', name + '.key')
+        self.callback(lambda: [output(*inside, 'coalition-run', '--dir', '/run/' + name, 'remove', workload['grant'])
+                               for workload in self.workloads(name)])
+        self.start(name + '.log', *inside, 'coalition', 'compute', 'provide', 'coalition.json', '--key', name + '.key',
+                   '--cpu', 4000, '--ram', 2048, '--core-hour', core_hour, '--images', os.path.abspath('store'),
+                   '--listen', address, '--dir', '/run/' + name)
+
+    def workloads(self, provider: str) -> list[Any]:
+        return list(map(json.loads, output('coalition-run', '--dir', '/run/' + provider, 'list').splitlines()))
+
+    def make_agent(self, name: str, image: str, *, career: int, grant: str, move: str) -> None:
+        """A HOME of that name for nomad.py. move: more lines for move.toml."""
+        output('coalition', 'agent', 'new', name, '-o', name, '--judge', 'example.weather')
+        with open(f'{name}/agent.toml', 'a') as file:
+            file.write(f'params = {{ sure = 75, career = {career} }}\n\n[life]\nwindow = "1s"\nlinger = "1s"\n'
+                       f'capital = "1.00"\nworkload = "workload.toml"\ngrant = "{grant}"\n')
+        Path(name, 'workload.toml').write_text(
+            'schema_version = 1\nkind = "organism"\nname = "nomad.image"\nacl = []\n\n[content]\ntype = "workload"\n'
+            f'image = "{image}"\nmin_cpu_millicores = 1000\nmin_ram_mib = 512\n')
+        Path(name, 'mandate.toml').write_text('may = { say = "60/h", forecast = "3600/h", move = "20/h" }\n')
+        Path(name, 'move.toml').write_text(f'run = "python3 /app/nomad.py coalition.json home"\n{move}\n')

@@ -1,0 +1,144 @@
+"""What a moving agent gives its candidate, and how it checks that candidate by itself.
+
+HOME/move/ has the candidate's agent.toml and the coalition's handshake, as they were sent.
+"""
+from __future__ import annotations
+
+import importlib
+import json
+import os
+import pathlib
+import re
+from typing import Any, Mapping, Optional
+
+from ._library import MosaikError, Unreachable
+from ._machine import Failed, Machine, program, shown
+from ._memory import Json
+from .aio import Agent
+
+ARRIVAL = 'arrival.json'
+SETTINGS = 'move.toml'
+_COALITION, _WORKLOAD, _RENTER = 'coalition.json', 'workload.toml', 'renter.key'
+
+
+def _toml(value: Any) -> str:
+    if isinstance(value, Mapping):
+        return '{ ' + ', '.join(f'{_toml(key)} = {_toml(v)}' for key, v in value.items()) + ' }'
+    if isinstance(value, (list, tuple)):
+        return '[' + ', '.join(map(_toml, value)) + ']'
+    if hasattr(value, 'isoformat'):
+        return str(value.isoformat())
+    return json.dumps(value, ensure_ascii=False).replace('\x7f', r'\u007f')
+
+
+def toml_of(table: Json) -> str:
+    def lines(keys: Json) -> str:
+        return ''.join(f'{key if key.isascii() and key.isidentifier() else _toml(key)} = {_toml(value)}\n'
+                       for key, value in keys.items())
+    sections = {key: value for key, value in table.items() if isinstance(value, dict)}
+    return (lines({key: value for key, value in table.items() if key not in sections})
+            + ''.join(f'\n[{key}]\n{lines(value)}' for key, value in sections.items()))
+
+
+def _read_toml(path: pathlib.Path) -> Json:
+    try:
+        tomllib = importlib.import_module('tomllib')
+    except ImportError:
+        raise ValueError(f'live(): {SETTINGS} needs Python 3.11 or later') from None
+    return dict(tomllib.loads(path.read_text(encoding='utf-8-sig')))
+
+
+def arrival_of(home: pathlib.Path) -> Json:
+    """What the predecessor says of this agent and its machine; empty where there was none."""
+    path = home / ARRIVAL
+    return dict(json.loads(path.read_bytes())) if path.exists() else {}
+
+
+class Heir:
+    def __init__(self, me: Agent, home: pathlib.Path, workload: str, settings: Json) -> None:
+        self.home, self.folder, self.settings, self.setup = home, home / 'move', settings, me._door._setup
+        self.own, self.workload = _read_toml(home / 'agent.toml'), home / workload
+        if self.own.get('acl'):
+            raise ValueError(f'live(): an agent with an `acl` cannot move; remove that or {SETTINGS}')
+        self.is_attested = any(_read_toml(self.workload)['content'].get(key) for key in ('tdx', 'mrtd'))
+        if self.is_attested and self.setup.attest is None:
+            raise ValueError('live(): a TDX workload needs attest=FILE, to judge its machine\'s quote')
+
+    async def prepare(self) -> None:
+        self.folder.mkdir(exist_ok=True)
+        if not (self.home / _RENTER).exists():
+            await program('key', 'new', self.home / _RENTER)
+
+    def machine(self, grant: str) -> Machine:
+        login = [self.setup.file, '--workload', self.workload, '--grant', grant, '--key', self.home / _RENTER]
+        login += ['--attest', self.setup.attest] if self.setup.attest else []
+        login += ['--from', self.settings['store']] if self.settings['store'] else []
+        return Machine(login, self.settings['boot'] / 1000)
+
+    def constitution(self, plan: Json, operator: str) -> bytes:
+        table = {key: value for key, value in self.own.items() if key != 'committee'}
+        # The purse is inherited, so the capital is not earned a second time.
+        table.update(name=plan['name'], operator=operator, content={**self.own['content'], **plan['content']},
+                     life={**self.own['life'], 'workload': _WORKLOAD, 'capital': 0})
+        return toml_of(table).encode()
+
+    async def ids(self, plan: Json, operator: Optional[str] = None) -> Json:
+        """Writes the candidate's agent.toml. Its ids come from this copy, never from the machine."""
+        (self.folder / 'agent.toml').write_bytes(self.constitution(plan, operator or self.own['operator']))
+        ids = json.loads(await program('organism', self.folder / 'agent.toml', '--json'))
+        return {'stable_id': ids['stable_id'], 'deployment': ids['organism_id']}
+
+    async def draw_keys(self, machine: Machine, plan: Json) -> str:
+        """The candidate's operator."""
+        found = re.search(r'^operator *= *"([0-9a-f]{64})"', await machine.make_home(plan['name']), re.M)
+        if found is None or found[1] == self.own['operator']:
+            raise Failed('the machine made no agent.toml with a new operator')
+        return found[1]
+
+    async def _shared(self, plan: Json, operator: str, arrival: Json) -> dict[str, bytes]:
+        await program('handshake', self.setup.file, '-o', self.folder / 'handshake')
+        coalition = (self.folder / 'handshake/handshake.json').read_bytes()
+        if plan['keeps_name']:  # a coalition that lists the agent may name its operator
+            coalition = coalition.replace(self.own['operator'].encode(), operator.encode())
+        return {_COALITION: coalition, 'home/agent.toml': self.constitution(plan, operator),
+                'home/' + ARRIVAL: json.dumps(arrival).encode()}
+
+    def _others(self) -> dict[str, bytes]:
+        files = {path.stem: path for path in self.home.glob('with/*.toml')}
+        for other in map(os.fsdecode, self.setup.others):
+            name, _, path = ('', '', other) if os.path.exists(other) else other.partition('=')
+            file = pathlib.Path(path, 'agent.toml') if os.path.isdir(path) else pathlib.Path(path)
+            files[name or _read_toml(file)['name']] = file
+        return {f'home/with/{name.replace("/", "_")}.toml': file.read_bytes() for name, file in files.items()}
+
+    async def start(self, machine: Machine, plan: Json, arrival: Json) -> None:
+        """The candidate gets no secret and no money."""
+        files = await self._shared(plan, plan['operator'], arrival)
+        (self.folder / _COALITION).write_bytes(files[_COALITION])
+        await self.ids(plan, plan['operator'])
+        settings = toml_of({**_read_toml(self.home / SETTINGS), 'run': plan['run']})
+        await machine.start({**files, **self._others(), 'run': plan['run'].encode() + b'\n',
+                             'home/' + SETTINGS: settings.encode(), 'home/' + _WORKLOAD: self.workload.read_bytes(),
+                             'home/mandate.toml': (self.home / 'mandate.toml').read_bytes()})
+
+    async def certified(self, plan: Json, timeout: float) -> Optional[str]:
+        """The ref of a commit of the planned deployment, read from the candidate just now with its proof."""
+        try:
+            async with Agent(self.folder / _COALITION, others=[self.folder / 'agent.toml'], timeout=timeout,
+                             proxy=self.setup.proxy) as reader:
+                for stream in plan['content'].get('speaks', self.own['content']['speaks']):
+                    page = await reader._call('read', surface=f'{plan["role"]}:{stream}', limit=1)
+                    if page['items'] and page['deployment'] == plan['deployment']:
+                        return str(page['items'][0]['ref'])
+        except Unreachable:
+            pass
+        except (MosaikError, ValueError) as e:
+            raise Failed(f'the candidate cannot be read: {shown(str(e).encode())}') from None
+        return None
+
+    async def bequeath(self, machine: Machine, plan: Json, arrival: Json) -> None:
+        files = await self._shared(plan, self.own['operator'] if plan['keeps_name'] else plan['operator'], arrival)
+        names = ['operator.key', 'agent.deployment', 'shadow.deployment'] if plan['keeps_name'] else []
+        names += [_RENTER] if self.is_attested else []  # a guest lets in only the keys that its archive names
+        await machine.bequeath({**files, **{'home/' + name: (self.home / name).read_bytes()
+                                            for name in names if (self.home / name).exists()}})

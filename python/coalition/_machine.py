@@ -1,0 +1,126 @@
+"""A granted machine, as a moving agent uses it: through `coalition compute shell` and the image's /bin/sh.
+
+Each script may be run again, also while an earlier run that a crash left behind is still under way. Files
+go as a tar on the login's standard input, so no command line holds them.
+"""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import io
+import os
+import shlex
+import signal
+import tarfile
+from typing import Mapping, Optional, Sequence
+
+from ._library import find_program
+
+_OUTPUT_MAX, _SHOWN_MAX = 1 << 20, 400
+_FOLDER = 'set -e; umask 077; mkdir -p /agent; cd /agent\n'
+_ENDED = 'exit status '
+# The candidate runs once, so that its end shows. With its inheritance it starts anew, and after each failure.
+_KEEPER = '''
+mkdir kept 2>/dev/null || exit
+tar -xf start.tar || echo "$?" >status
+setsid sh -c 'sh run; echo "$?" >status' &
+candidate=$!
+until [ -e inheritance.tar ]; do sleep 1; done
+kill -KILL "-$candidate"; wait "$candidate"; coalition agent stop home
+tar -xf inheritance.tar && : >inheritance.tar
+until sh run; do sleep 1; done
+'''
+
+
+class Failed(Exception):
+    """A program ended badly. Its text is safe to log, whoever wrote it."""
+
+
+def shown(output: bytes) -> str:
+    return ascii(output.decode(errors='replace').strip()[-_SHOWN_MAX:])
+
+
+async def _tail(stream: Optional[asyncio.StreamReader]) -> bytes:
+    """A provider can send without end."""
+    kept = b''
+    while stream is not None and (more := await stream.read(_OUTPUT_MAX)):
+        kept = (kept + more)[-_OUTPUT_MAX:]
+    return kept
+
+
+async def _feed(stream: Optional[asyncio.StreamWriter], data: bytes) -> None:
+    if stream is not None:
+        with contextlib.suppress(OSError), contextlib.closing(stream):  # its status says more
+            stream.write(data)
+            await stream.drain()
+
+
+async def program(*words: object, data: bytes = b'', timeout: float = 60) -> bytes:
+    """The output of `coalition WORDS`."""
+    what, pipe = 'coalition ' + ' '.join(map(str, words[:2])), asyncio.subprocess.PIPE
+    try:
+        process = await asyncio.create_subprocess_exec(find_program(), *map(str, words), stdin=pipe, stdout=pipe,
+                                                       stderr=pipe, start_new_session=True)
+    except OSError as e:
+        raise Failed(f'{what}: {e.strerror}; the program `coalition` must be on PATH') from None
+    try:
+        out, errors, _, status = await asyncio.wait_for(asyncio.gather(
+            _tail(process.stdout), _tail(process.stderr), _feed(process.stdin, data), process.wait()), timeout)
+    except asyncio.TimeoutError:
+        raise Failed(f'{what}: no end within {timeout:.0f} s') from None
+    finally:
+        if process.returncode is None:
+            with contextlib.suppress(ProcessLookupError):
+                os.killpg(process.pid, signal.SIGTERM)  # with its ssh
+    if status != 0:
+        raise Failed(f'{what}: status {status}: {shown(errors)}')
+    return out
+
+
+def _tar(files: Mapping[str, bytes]) -> bytes:
+    out = io.BytesIO()
+    with tarfile.open(fileobj=out, mode='w', format=tarfile.GNU_FORMAT) as tar:
+        for name, content in files.items():
+            entry = tarfile.TarInfo(name)
+            entry.size, entry.mode = len(content), 0o600
+            tar.addfile(entry, io.BytesIO(content))
+    return out.getvalue()
+
+
+class Machine:
+    def __init__(self, login: Sequence[object], timeout: float) -> None:
+        """login: the arguments of `compute shell` that name the grant."""
+        self.login, self.timeout = login, timeout
+
+    async def _sh(self, script: str, data: bytes = b'') -> bytes:
+        return await program('compute', 'shell', *self.login, '-c', script, data=data, timeout=self.timeout)
+
+    async def _send(self, name: str, files: Mapping[str, bytes], then: str = '') -> None:
+        """The archive appears whole or not at all, and the first one stays."""
+        data = _tar(files)
+        await self._sh(f'{_FOLDER}cat >in.$$; [ $(wc -c <in.$$) = {len(data)} ]\n'
+                       f'[ -e {name} ] || mv in.$$ {name}; rm -f in.$$\n{then}', data)
+
+    async def make_home(self, name: str) -> str:
+        """Has the machine draw an agent's keys, once. Returns its agent.toml, which is the machine's word."""
+        return (await self._sh(f'{_FOLDER}[ -e home ] || {{ coalition agent new -o new.$$ -- {shlex.quote(name)} '
+                               '>/dev/null; mv -T new.$$ home; }\ncat home/agent.toml')).decode(errors='replace')
+
+    async def start(self, files: Mapping[str, bytes]) -> None:
+        """Unpacks the files in /agent and runs the one named `run`, once."""
+        await self._send('start.tar', files, 'type setsid sleep tar >&2\n'
+                                             f'setsid sh -c {shlex.quote(_KEEPER)} </dev/null >>log 2>&1 &')
+
+    async def state(self) -> tuple[bool, str]:
+        """Whether the candidate has ended, and the end of its log."""
+        out = await self._sh(f'{_FOLDER}echo "$(tail -n 3 log)"; [ ! -s status ] || echo "{_ENDED}$(cat status)"')
+        return out.rstrip().rpartition(b'\n')[2].startswith(_ENDED.encode()), shown(out)
+
+    async def bequeath(self, files: Mapping[str, bytes]) -> None:
+        """Starts the candidate again with these files in place, as the successor."""
+        await self._send('inheritance.tar', files)
+
+    async def release(self) -> None:
+        """Ends the grant early, if the machine can be reached."""
+        with contextlib.suppress(Failed):  # the login ends with the machine
+            await self._sh('kill 1')

@@ -1,0 +1,223 @@
+"""An agent moves house (docs/tutorials/moving.md).
+
+    plan -> grant -> keys -> start -> a verified commit -> MARKER -> inheritance
+
+Each step is in the journal before the next begins, and may be repeated. The agent's own retirement marker is the
+one decision. Before it a candidate has no money and no secret, and the agent may give it up for another. After it
+there is no other. So a crash never leaves two successors, and the next start finishes the move or goes on living.
+"""
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import json
+from typing import Callable, Optional
+
+from ._heir import Heir
+from ._library import MosaikError, Refused
+from ._machine import Failed, Machine
+from ._memory import GENERATION, Json
+from ._senses import Senses, log, now_ms
+from ._upkeep import TopUp
+from .aio import Successor
+
+_SCHEMES = ['direct.v1', 'bridge.v1']  # by which `compute shell` logs in
+_POLL_S = 1
+_LOOK_S = 3, 30  # a look for the candidate's commit takes as long as all before, within these bounds
+_RETIRING_MS = 5000  # that an agent keeps of its grant for the marker
+_BACKOFF_MAX = 6  # doublings
+_ASK_AFTER_MS = 5000  # a login costs more than a look, so the machine is asked at twice the time that has passed
+
+
+class Mover:
+    def __init__(self, senses: Senses, life: Json, settings: Json, heir: Heir, name: str, arrival: Json,
+                 wish: Callable[[], Optional[Successor]]) -> None:
+        self.senses, self.me, self.memory, self.life = senses, senses.me, senses.memory, life
+        self.settings, self.heir, self.name, self.arrival, self.wish = settings, heir, name, arrival, wish
+        self.rentals = TopUp(senses, life)
+        self.commit: Optional[str] = None  # of the candidate, once it is verified
+        self.is_ready = False
+        self.trouble = ''  # of the last step that failed
+        self.ask_at_ms = 0
+
+    def left_ms(self) -> float:
+        """Of the grant that this agent runs on."""
+        return float(self.arrival['ends_ms'] - self.senses.time_ms('compute') if self.arrival else 'inf')
+
+    # --- whether and what
+
+    def reason(self) -> Optional[tuple[str, Successor]]:
+        m, when = self.memory, self.settings['when']
+        is_urgent = self.left_ms() <= self.settings['lead']
+        wait = 1 if is_urgent else 2 ** min(m.stays['count'] - 1, _BACKOFF_MAX)
+        if 'top up' not in m.window['may'] or (m.stays['count'] and m.window['number'] < m.stays['window'] + wait):
+            return None
+        if (wish := self.wish()) is not None:
+            return 'its policy asks for it', wish
+        why = ('a trial adopted other params' if when == 'Adopted' and m.adopted else
+               'its grant ends' if is_urgent else
+               'it has no granted machine' if when == 'Now' and not self.arrival else None)
+        return (why, Successor()) if why else None
+
+    def plan(self, why: str, wish: Successor) -> Json:
+        m, number = self.memory, self.memory.stays['count'] + 1
+        family, hop = self.arrival.get('family', self.name), self.arrival.get('hop', 1) + 1
+        name = wish.name or (self.name if self.settings['keep_name'] else f'{family}.{hop}')
+        variant = m.adopted if self.settings['when'] == 'Adopted' and m.adopted else m.variant
+        content = {'params': json.loads(variant), **wish.content}
+        generation = self.arrival.get(GENERATION, 0) + len(m.deployed) + number
+        if name == self.name:  # the same content would be the deployment that retires
+            content['params'] = {**content['params'], GENERATION: generation}
+        return {'number': number, 'why': why, 'name': name, 'keeps_name': name == self.name, 'content': content,
+                'run': wish.run or self.settings['run'],
+                'lineage': {'family': wish.name or family, 'hop': 1 if wish.name else hop, GENERATION: generation}}
+
+    # --- one attempt
+
+    def grant(self, plan: Json) -> Optional[Json]:
+        return self.memory.rentals.get(plan.get('request', ''), {}).get('grant')
+
+    def machine(self, plan: Json) -> Machine:
+        return self.heir.machine(plan['request'])
+
+    async def rent(self, plan: Json, now: int) -> Optional[str]:
+        """Like the steps below, it returns why the attempt has failed."""
+        if plan['keeps_name'] and not self.settings['keep_name']:
+            return 'a successor of the same name needs keep_name = true in move.toml'
+        try:
+            ids, roles = await self.heir.ids(plan), (await self.me._call('self'))['components']
+            self.memory.commit('move', **ids, role=roles.get(ids['stable_id'], plan['name']))
+            await self.me._call('move', once=f'{plan["deployment"]} {plan["number"]}')
+        except (Failed, Refused) as e:
+            return str(e)
+        # A workload cannot reach the machine that it runs on, so its own provider is of no use.
+        avoid = [self.arrival['provider']] if self.arrival else []
+        await self.rentals.ask(now, login={'schemes': _SCHEMES, 'avoid': avoid, 'avoid_unserved': True})
+        return None if 'request' in plan else 'no provider offers a machine for the workload'
+
+    async def boot(self, plan: Json, grant: Json) -> Optional[str]:
+        m, machine = self.memory, self.machine(plan)
+        if 'operator' not in plan:
+            m.commit('move', operator=await self.heir.draw_keys(machine, plan))
+        if 'started_ms' not in plan:
+            await self.heir.start(machine, plan, self.welcome(plan))
+            m.commit('move', started_ms=now_ms())
+            log.info('%s has started at provider %s', plan['name'], grant['provider'][:16])
+        look_s = min(max((now_ms() - plan['started_ms']) / 1000, _LOOK_S[0]), _LOOK_S[1])
+        self.commit = await self.heir.certified(plan, look_s)
+        if self.commit is None and now_ms() >= self.ask_at_ms:
+            self.ask_at_ms = now_ms() + max(now_ms() - plan['started_ms'], _ASK_AFTER_MS)
+            has_ended, words = await machine.state()
+            self.trouble = 'its log ends ' + words
+            if has_ended:
+                return 'the candidate ended: ' + words
+        return None
+
+    async def advance(self, plan: Json, now: int) -> Optional[str]:
+        if 'lost' in plan:
+            return f'its request or grant ended: {plan["lost"]}' + (f'; {self.trouble}' if self.trouble else '')
+        if 'request' not in plan:
+            return await self.rent(plan, now)
+        if (grant := self.grant(plan)) is None:
+            return None
+        if 'ends_ms' not in plan:
+            self.memory.commit('move', provider=grant['provider'], ends_ms=self.senses.time_ms('compute') +
+                               (grant['valid_to'] - now) * self.rentals.unit_ms)
+        if self.is_late(plan):
+            return 'too little of its grant is left'
+        try:
+            failure = await self.boot(plan, grant)
+        except Failed as e:
+            failure, self.trouble = None, str(e)
+        # It looks first, since the candidate may have come up in time while this agent was down.
+        if not failure and self.commit is None and now > grant['valid_from'] + self.rentals.units(self.settings['boot']):
+            return 'no certified commit within `boot`' + (f'; {self.trouble}' if self.trouble else '')
+        return failure
+
+    def is_late(self, plan: Json) -> bool:
+        return bool(plan['ends_ms'] - self.senses.time_ms('compute') <= self.settings['lead'])
+
+    async def give_up(self, failure: str) -> None:
+        m = self.memory
+        if m.move is None:
+            return
+        m.commit('move', failure=failure)
+        if self.grant(m.move):
+            await self.machine(m.move).release()
+        log.warning('attempt %d to move has failed: %s', m.move['number'], failure)
+        m.commit('stayed', failure=failure)
+        self.trouble, self.ask_at_ms = '', 0
+
+    async def step(self) -> bool:
+        """Is the candidate ready to be named?"""
+        m, self.commit = self.memory, None
+        await self.heir.prepare()
+        now = await self.rentals.settle()
+        if m.move is None and (reason := self.reason()):
+            m.commit('move', **self.plan(*reason))
+            log.info('moving, since %s', reason[0])
+        if m.move is None:
+            return False
+        if failure := m.move.get('failure') or await self.advance(m.move, now):
+            await self.give_up(failure)
+        is_renewing = m.trial is not None and m.trial.report is not None  # that ends first, or one marker is missing
+        return m.move is not None and self.commit is not None and not is_renewing and not self.is_late(m.move)
+
+    async def run(self, complain: Callable[[str, Exception], None]) -> None:
+        """Until a candidate is ready."""
+        while True:
+            try:
+                if await self.step():
+                    self.is_ready = True
+                    return
+            except (MosaikError, Failed) as e:
+                complain('moving', e)
+            await asyncio.sleep(min(_POLL_S, self.life['window'] / 1000))
+
+    async def eviction(self) -> None:
+        """Until this agent must retire, for its followers to learn of it before the machine is gone."""
+        while self.left_ms() > self.life['linger'] + _RETIRING_MS:
+            await asyncio.sleep(_POLL_S)
+
+    # --- the marker, and after it
+
+    def welcome(self, plan: Json) -> Json:
+        """The candidate's arrival.json. `purse` makes it the successor."""
+        return {**plan['lineage'], 'predecessor': self.name,
+                **{key: plan[key] for key in ('provider', 'ends_ms', 'purse') if key in plan}}
+
+    async def name_successor(self, deployment: str) -> None:
+        plan = self.memory.move or {}
+        successor = {key: plan[key] for key in ('stable_id', 'deployment')}
+        if not plan['keeps_name']:
+            successor.update(name=plan['name'], operator=plan['operator'])
+        await self.me._call('retire', deployment=deployment, successor=successor)
+        self.memory.commit('leaving', why='moved')
+
+    async def recover(self) -> None:
+        """A crash may have come between the marker and the journal."""
+        m = self.memory
+        if not m.window['retire'] and 'started_ms' in (m.move or {}) and (await self.me._call('is_retired'))['retired']:
+            m.commit('leaving', why='moved')
+
+    async def bequeath(self) -> None:
+        m, plan = self.memory, self.memory.move or {}
+        if 'purse' not in plan:
+            await self.rentals.pay_all()
+            m.commit('move', purse=await self.me.purse.free())
+        for part, amount in plan['purse'].items():
+            with contextlib.suppress(Refused):
+                await self.me.purse.hold(f'successor {plan["request"]} {part}', amount, part=part)
+                await self.me.purse.pay(f'successor {plan["request"]} {part}', amount)
+        while 'bequeathed' not in plan:
+            try:
+                await self.heir.bequeath(self.machine(plan), plan, self.welcome(plan))
+                m.commit('move', bequeathed=True)
+            except Failed as e:
+                if self.senses.time_ms('compute') > plan['ends_ms']:
+                    log.error('the grant of %s is over, and its inheritance may not have reached it: %s', plan['name'], e)
+                    return
+                if str(e) != self.trouble:
+                    log.warning('%s still lacks its inheritance; trying again: %s', plan['name'], e)
+                self.trouble = str(e)
+                await asyncio.sleep(_POLL_S)
