@@ -15,7 +15,7 @@ from typing import NamedTuple, Self
 import program
 from node_bed import toml_lines
 from program import Where, run
-from tap import PATIENCE, Missing
+from tap import PATIENCE, Missing, note
 
 BOOT_PATIENCE = 10 * PATIENCE  # an emulated guest on a busy machine is very slow
 HOST = '10.0.2.2'  # the host's loopback, as a guest sees it
@@ -27,6 +27,9 @@ def missing() -> str | None:
         return 'guests need x86-64'
     if not all(map(shutil.which, ('qemu-system-x86_64', 'swtpm', '/usr/bin/busybox'))) or not os.path.exists('/usr/share/ovmf/OVMF.fd'):
         return 'needs `tools/setup images`'
+    cache = os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache')
+    if not os.path.exists(os.path.join(cache, 'coalition/kernels/default')):  # a test cannot download it
+        return 'needs `coalition image kernel`'
     with open('/proc/net/route', encoding='ascii') as routes:
         if any(line.split()[1] == '00000000' for line in routes):
             return 'needs a network namespace without a route (harness/apart.py)'
@@ -114,6 +117,8 @@ class Guest:
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, failure: object, *_: object) -> None:
         self.process.kill()  # QEMU and swtpm die with it
         self.process.wait()
+        for line in self.output.splitlines()[-30:] if failure else ():
+            note(f'guest: {line[:300]}')

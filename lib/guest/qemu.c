@@ -9,6 +9,9 @@
 #include <inttypes.h>
 #include <string.h>
 
+/* Without SMM, which a TD cannot have, and without the controllers that nothing here uses. */
+#define QEMU_MACHINE "q35,smm=off,sata=off,smbus=off,i8042=off"
+
 static bool qemu_port(uint16_t *ret, struct mk_str text)
 {
     uint64_t port = 0;
@@ -90,7 +93,7 @@ static int qemu_put_tdx(struct qemu *q, const char *qgs, struct mk_fault *reterr
         mk_buf_put_str(&q->value, "}}");
     }
     qemu_put_value(q, "-object");
-    qemu_put(q, "-machine", "q35,kernel-irqchip=split,confidential-guest-support=tdx0");
+    qemu_put(q, "-machine", QEMU_MACHINE ",kernel-irqchip=split,confidential-guest-support=tdx0");
     qemu_put(q, "-accel", "kvm");
     qemu_put(q, "-cpu", "host");
     return 0;
@@ -98,7 +101,7 @@ static int qemu_put_tdx(struct qemu *q, const char *qgs, struct mk_fault *reterr
 
 static void qemu_put_emulation(struct qemu *q, int tpm)
 {
-    qemu_put(q, "-machine", "q35");
+    qemu_put(q, "-machine", QEMU_MACHINE);
     qemu_put(q, "-accel", "tcg");
     qemu_put(q, "-cpu", "qemu64,+rdrand"); /* a TD, too, seeds its generator from RDRAND */
     mk_buf_printf(&q->value, "socket,id=swtpm,fd=%d", tpm);

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #define REPORT_TEXT_MAX 60u
+#define REPORT_TAGGED 6u /* EV_EVENT_TAG, which Linux uses */
+#define REPORT_TAG_LEN 8u
 #define REPORT_UNKNOWN                                                                       \
     "This firmware or kernel measures other events than `coalition image measure` expects. " \
     "Use another one in the recipe, or report this output as a bug."
@@ -38,7 +40,8 @@ static void report_event(struct report *r, const struct mk_event *e, const char 
     size_t shown = 0;
 
     mk_buf_printf(r->out, "    Event %u (type 0x%x, \"", e->number, e->type);
-    for (size_t i = 0; i < e->data.n && shown < REPORT_TEXT_MAX; i++) {
+    for (size_t i = e->type == REPORT_TAGGED ? REPORT_TAG_LEN : 0;
+         i < e->data.n && shown < REPORT_TEXT_MAX; i++) {
         if (e->data.p[i] >= ' ' && e->data.p[i] <= '~') {
             mk_buf_put_u8(r->out, e->data.p[i]);
             shown++;

@@ -18,12 +18,11 @@ from pathlib import Path
 
 import guest_bed
 from frame import facts, refused, run, write
-from guest_bed import BOOT_PATIENCE, HOST, Guest, Image, build
+from guest_bed import HOST, Guest, Image, build
 from node_bed import subfolder, toml_lines
-from tap import free_port, play, skip_all, until
+from tap import PATIENCE, free_port, play, skip_all, until
 
 SERVE = '''# edition 1
-busybox --install -s
 echo "input: $(cat /run/input/deep/er/note) $(cat /run/input/empty)."
 echo "workload: $(sha256sum /run/workload/*)"
 echo "host: $(wget -qO- $(cat /run/input/url))"
@@ -32,13 +31,12 @@ grep /run/input /proc/mounts
 sh -c 'true & echo $! >/tmp/orphan'
 while [ -e /proc/$(cat /tmp/orphan) ]; do :; done
 coalition image check --print-quote $(ls /run/input/other.json)
-coalition node /etc/node.toml &
+coalition node --found /etc/node.toml &
 trap 'kill $!; wait $!; exit $((40 + $?))' TERM
 echo serving
 wait
 '''
-SANDBOX = '''busybox --install -s
-echo 1 >/proc/sys/net/ipv4/ip_forward
+SANDBOX = '''echo 1 >/proc/sys/net/ipv4/ip_forward
 echo "host: $(wget -qO- $(cat /run/input/url) 2>&1)"
 hash=$(ls /run/workload)
 sed s/HASH/$hash/g /etc/order.json | coalition-run start -
@@ -125,7 +123,7 @@ def admitted(s: Scene) -> None:
         assert 'PASSED' in g.output and all(f'quoted   {pin}' in g.output for pin in s.image.pins.values()), g.output
         quote = write(s.folder, 'quote', g.wait_for('\nquote '))
         facts('check', 'tdx', quote, '--root', s.emulator + '/root.pem', '--collateral', s.emulator + '/collateral/emulator.json')
-        until(lambda: s.read()[0] == 0, 'an answer of the guest', BOOT_PATIENCE)
+        until(lambda: s.read()[0] == 0, 'an answer of the guest', 3 * PATIENCE)
         assert g.stop() == 40, g.output
 
 
@@ -149,14 +147,14 @@ def changed(s: Scene) -> None:
     write(s.input, 'other.json', Path(s.image.dir, 'manifest.json').read_bytes())
     with s.boot(s.build('changed', SERVE.replace('edition 1', 'edition 2'))) as g:
         g.wait_for('serving')
-        for finding in 'mr_td: ok', 'rtmr1: ok', 'rtmr2: MISMATCH', 'differs from the computed one: initrd', 'FAILED':
+        for finding in 'mr_td: ok', 'rtmr1: ok', 'rtmr2: MISMATCH', '"Linux initrd") differs from the computed one: initrd', 'FAILED':
             assert finding in g.output, g.output
 
         def is_refused() -> bool:
             status, _, errors = s.read()
             assert status != 0
             return 'rtmr2 is not the required one' in ' '.join(errors)
-        until(is_refused, 'the refusal', BOOT_PATIENCE)
+        until(is_refused, 'the refusal', 3 * PATIENCE)
         started = children(g.process.pid)
         assert len(started) == 2
     until(lambda: not any(map(runs, started)), 'the end of QEMU and swtpm')

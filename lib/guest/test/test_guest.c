@@ -86,7 +86,8 @@ static void test_arguments_for_tdx(void **state)
         joined(&text, &m),
         "qemu-system-x86_64 -object {\"qom-type\":\"tdx-guest\",\"id\":\"tdx0\","
         "\"quote-generation-socket\":{\"type\":\"vsock\",\"cid\":\"2\",\"port\":\"4050\"}} "
-        "-machine q35,kernel-irqchip=split,confidential-guest-support=tdx0 -accel kvm -cpu host "
+        "-machine q35,smm=off,sata=off,smbus=off,i8042=off,"
+        "kernel-irqchip=split,confidential-guest-support=tdx0 -accel kvm -cpu host "
         "-m 2048M -smp 2 -nodefaults -no-user-config -no-reboot -display none "
         "-bios f -kernel k -initrd i -append quiet "
         "-chardev stdio,id=console,signal=off -serial chardev:console "

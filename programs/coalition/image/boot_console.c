@@ -103,13 +103,15 @@ int boot_console_follow(bool *ret_started, int line, uint32_t start_ms, uint32_t
     struct console c = {.status = CONSOLE_NO_STATUS, .deadline_ms = monotonic_ms() + start_ms};
     struct pollfd events[] = {{line, POLLIN}, {-1, POLLIN}};
     bool open = true, late = false;
+    struct sigaction hangup;
     sigset_t stops;
     int status;
 
     sigemptyset(&stops);
     sigaddset(&stops, SIGINT);
     sigaddset(&stops, SIGTERM);
-    sigaddset(&stops, SIGHUP);
+    if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN) /* as by nohup */
+        sigaddset(&stops, SIGHUP);
     events[1].fd = signalfd(-1, &stops, SFD_CLOEXEC);
     if (events[1].fd >= 0)
         sigprocmask(SIG_BLOCK, &stops, NULL);
