@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "crypto/sodium_ready.h"
+#include "crypto/verified.h"
 
 #include <sodium.h>
 #include <stdatomic.h>
@@ -112,6 +113,10 @@ static bool key_scalar_is_canonical(const uint8_t s[32])
 
 int mk_verify(const struct mk_peer *peer, struct mk_bytes message, const struct mk_signature *sig)
 {
+    struct mk_id name = mk_verified_name(peer, message, sig);
+
+    if (mk_verified_has(&name))
+        return 0;
     mk_sodium_ready();
     if (!key_y_is_canonical(peer->b) || key_is_small_order(peer->b))
         return MK_ESIGNATURE;
@@ -120,6 +125,7 @@ int mk_verify(const struct mk_peer *peer, struct mk_bytes message, const struct 
         return MK_ESIGNATURE;
     if (crypto_sign_verify_detached(sig->b, message.p, message.n, peer->b) != 0)
         return MK_ESIGNATURE;
+    mk_verified_add(&name);
     return 0;
 }
 

@@ -9,3 +9,6 @@ foreach name, extra : {
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_VECTORS=' + vectors], suite: 'unit', timeout: 300)
 endforeach
 test('blst', python, args: files('test_blst.py'), env: harness_env, protocol: 'tap', suite: 'house', timeout: 120)
+test('verified', executable('test_verified', 'test_verified.c', dependencies: [mosaik_dep, cmocka_dep, thread_dep],
+    link_args: '-Wl,--wrap=crypto_sign_verify_detached'),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'unit', timeout: 300)
