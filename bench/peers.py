@@ -6,7 +6,6 @@ import signal
 import socket
 import subprocess
 from collections.abc import Callable
-from typing import Any
 
 from harness import ROOT, Bench, Figures, Skip
 from servers import MEMBERS, WARM_S, Servers, wait_for
@@ -108,19 +107,20 @@ class JetStream(Servers):
                               f'jetstream {{ store_dir: {json.dumps(str(self.dir / str(port)))}, sync_interval: always }}\n'
                               f'cluster {{ name: bench, listen: "127.0.0.1:{port + 1}", routes: [{routes}] }}\n')
             self.spawn([NATS[-1], '-c', str(config)])
-        leader: str = wait_for('a leader of the store', lambda: self.create().get('cluster', {}).get('leader'))
-        self.leader_port = int(leader.removeprefix('n'))
+        self.leader_port = wait_for('a leader of the store', self.create)
 
-    def create(self) -> dict[str, Any]:
-        """Creates the store unless it is there. Empty while the servers are not ready."""
+    def create(self) -> int | None:
+        """Creates the store unless it is there, and returns its leader's port once it has one."""
         body = json.dumps(self.STORE)
         try:
             with socket.create_connection(('127.0.0.1', self.PORTS[0]), timeout=2) as s, s.makefile() as lines:
                 s.sendall(f'CONNECT {{"verbose":false}}\r\nSUB r 1\r\n'
                           f'PUB $JS.API.STREAM.CREATE.KV_bench r {len(body)}\r\n{body}\r\n'.encode())
-                return next((json.loads(line) for line in lines if line.startswith('{')), {})
+                answer = json.loads(next((line for line in lines if line.startswith('{')), '{}'))
         except OSError:
-            return {}
+            return None
+        leader = answer.get('cluster', {}).get('leader')
+        return int(leader.removeprefix('n')) if leader else None
 
     def client(self, mode: str, *args: object, **env: str) -> Figures:
         return self.bench.run('jetstream_load', mode, self.leader_port, *args, PIDS=self.pids(), **env)
