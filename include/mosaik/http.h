@@ -62,6 +62,9 @@ struct mk_http_trust {
     const uint8_t (*pins)[32];
     size_t n_pins;
     const char *address; /* "host:port" to connect to; NULL: the URL's */
+    /** Shown to a server that asks: certificates in PEM, the client's own first, and its private
+     * key in PEM without a password. Empty: none. If they are bad, done() gets MK_EPROTOCOL. */
+    struct mk_bytes client_cert, client_key;
 };
 
 /** Caller-allocated and zeroed except for its callbacks. It must stay in place until done() or

@@ -1,6 +1,7 @@
 /* child.c - a driver's end of its reader: it keeps it running and sorts its lines. */
 #include "sources/child.h"
 
+#include "sources/client_cert.h"
 #include "sources/input.h"
 
 #include <stdio.h>
@@ -106,6 +107,27 @@ static void child_process_end(struct mk_process *p, int status)
                 status == 0 ? "a signal" : "an error");
 }
 
+/* Only the node can open a sealed key, so the driver reads the certificates for its reader. */
+static int child_open_process(struct sources_child *c, struct mk_env *e, struct mk_fault *reterr)
+{
+    struct sources_job job = *c->job;
+    struct mk_arena arena = {0};
+    struct mk_buf line = {0};
+    int rv = sources_client_certs_read(e, &job.settings.client_cert, c->folder, &arena, reterr);
+
+    if (rv == 0) {
+        mk_print_json(&line, &sources_job_type, &job);
+        sources_client_certs_wipe(job.settings.client_cert);
+        c->process = (struct mk_process){.text = child_process_line, .end = child_process_end};
+        rv = mk_process_open(e, &c->process, c->spec.command, '\n', SOURCES_LINE_MAX, reterr);
+    }
+    if (rv == 0)
+        mk_process_write(&c->process, mk_buf_str(&line));
+    mk_buf_wipe(&line);
+    mk_arena_done(&arena);
+    return rv;
+}
+
 static void child_open(struct mk_timer *t)
 {
     struct sources_child *c = mk_container_of(t, struct sources_child, restart);
@@ -113,14 +135,11 @@ static void child_open(struct mk_timer *t)
     struct mk_fault fault;
     int rv;
 
-    if (c->job.n == 0) {
+    if (c->job == NULL) {
         c->input = (struct mk_input){.line = child_input_line, .end = child_input_end};
         rv = mk_input_open(e, &c->input, &c->spec, &fault);
     } else {
-        c->process = (struct mk_process){.text = child_process_line, .end = child_process_end};
-        rv = mk_process_open(e, &c->process, c->spec.command, '\n', SOURCES_LINE_MAX, &fault);
-        if (rv == 0)
-            mk_process_write(&c->process, mk_buf_str(&c->job));
+        rv = child_open_process(c, e, &fault);
     }
     if (rv != 0)
         child_ended(c, fault.text);
@@ -144,9 +163,11 @@ static void child_prepare_job(struct sources_child *c, const struct coa_start *s
 
     if (s->settings != NULL)
         job.settings = *(const struct sources_settings *)s->settings;
-    mk_print_json(&c->job, &sources_job_type, &job);
+    c->job = mk_arena_take(&c->arena, sizeof job);
+    mk_datum_copy(c->job, &sources_job_type, &job, &c->arena);
+    c->folder = mk_arena_str(&c->arena, mk_str_of(s->folder != NULL ? s->folder : ".")).p;
     mk_buf_put_str(&command, "cd -- ");
-    sources_put_shell_word(&command, s->folder != NULL ? s->folder : ".");
+    sources_put_shell_word(&command, c->folder);
     mk_buf_put_str(&command, " && exec ");
     sources_put_shell_word(&command, s->program != NULL ? s->program : "coalition");
     mk_buf_printf(&command, " %s -", verb);
@@ -185,7 +206,6 @@ void sources_child_done(struct sources_child *c)
 {
     child_close(c);
     json_decref(c->counts);
-    mk_buf_done(&c->job);
     mk_arena_done(&c->arena);
 }
 

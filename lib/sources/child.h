@@ -37,7 +37,8 @@ struct sources_child {
     json_t *counts;       /* the reader's last line of them, or NULL */
     struct mk_host *host; /* NULL while it does not run */
     struct mk_arena arena;
-    struct mk_buf job; /* empty where the node file names a `source` */
+    struct sources_job *job; /* NULL where the node file names a `source` */
+    const char *folder;      /* of the settings' paths */
     struct mk_input_spec spec;
     struct mk_input input;
     struct mk_process process;

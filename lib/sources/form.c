@@ -79,6 +79,7 @@ int sources_settings_shorten(struct coa_tree *table, struct mk_fault *reterr)
 {
     (void)reterr;
     coa_tree_entries(table, "resolve");
+    coa_tree_entries(table, "client_cert");
     coa_tree_entries(table, "headers");
     coa_tree_entries(table, "headers.*.value");
     return 0;

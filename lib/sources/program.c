@@ -1,8 +1,10 @@
 /* program.c - what the commands `oracle read` and `feed read` share. */
 #include "sources/child.h"
 #include "disk.h"
+#include "sources/client_cert.h"
 #include "web/http.h"
 
+#include <mosaik/files.h>
 #include <mosaik/loop.h>
 #include <string.h>
 
@@ -102,8 +104,8 @@ static int program_read_content(struct coa_tool *t, void *ret, const char *path,
     else
         status = coa_tool_error(t, MK_EINVALID, "%s: its content is not of type %s", path,
                                 service->type);
-    if (status == 0 && service->warning != NULL && service->warning(ret) != NULL)
-        coa_tool_note(t, "%s: %s", path, service->warning(ret));
+    for (size_t i = 0; status == 0 && i < file.warnings.n; i++)
+        coa_tool_note(t, "warning: %s", file.warnings.v[i].p);
     coa_organism_file_done(&file);
     return status;
 }
@@ -118,6 +120,10 @@ static int program_read_settings(struct sources_program *p, const char *path,
     if (status != 0)
         return status;
     rv = coa_read(&p->reader.settings, form, path, mk_bytes_str(text), &p->tool->arena, &fault);
+    if (rv == 0)
+        rv = sources_client_certs_read(p->reader.env, &p->reader.settings.client_cert,
+                                       mk_files_beside(&p->tool->arena, path, MK_STR(".")),
+                                       &p->tool->arena, &fault);
     return coa_tool_fail(p->tool, rv, &fault);
 }
 

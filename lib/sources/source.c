@@ -53,6 +53,14 @@ struct mk_http_trust sources_trust(const struct sources_reader *r, const struct 
     for (size_t i = 0; i < r->settings.resolve.n; i++)
         if (mk_str_eq(r->settings.resolve.v[i].name, mk_buf_str(&name)))
             trust.address = r->settings.resolve.v[i].value.p;
+    for (size_t i = 0; i < r->settings.client_cert.n; i++) {
+        const struct sources_client_cert *c = &r->settings.client_cert.v[i];
+
+        if (!mk_str_eq(c->name, mk_buf_str(&name)))
+            continue;
+        trust.client_cert = mk_str_bytes(c->value.cert);
+        trust.client_key = mk_str_bytes(c->value.key);
+    }
     mk_buf_done(&name);
     return trust;
 }

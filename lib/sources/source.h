@@ -77,7 +77,7 @@ struct sources_url sources_url_split(struct mk_str text);
 /** Unix ms. It follows the wall clock by 100 ms a second. A step of over 5 s that lasts 10 s is
  * taken whole: always if it goes back, and forward until the two have agreed for ten minutes. */
 uint64_t sources_now_ms(struct sources_reader *r);
-/** The pins of an endpoint and its address under `resolve`; lent from e and the settings. */
+/** The pins of an endpoint, and its `resolve` and `client_cert`; lent from e and the settings. */
 struct mk_http_trust sources_trust(const struct sources_reader *r,
                                    const struct sources_endpoint *e);
 /** mk_http_send() with that trust, and with the limits above. */

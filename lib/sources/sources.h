@@ -108,11 +108,22 @@ MK_SEQ_DECLARE(sources_entries, sources_entry)
     F(S, sources_entries, value)
 MK_STRUCT_DECLARE(sources_credential, SOURCES_CREDENTIAL_TABLE)
 MK_SEQ_DECLARE(sources_credentials, sources_credential)
+/** Paths in a settings file. In a reader's job, and in its settings, they are the files' texts. */
+#define SOURCES_PEM_PAIR_TABLE(F, S) \
+    F(S, mk_text, cert)              \
+    F(S, mk_text, key)
+MK_STRUCT_DECLARE(sources_pem_pair, SOURCES_PEM_PAIR_TABLE)
+#define SOURCES_CLIENT_CERT_TABLE(F, S)   \
+    F(S, mk_text, name) /* "host:port" */ \
+    F(S, sources_pem_pair, value)
+MK_STRUCT_DECLARE(sources_client_cert, SOURCES_CLIENT_CERT_TABLE)
+MK_SEQ_DECLARE(sources_client_certs, sources_client_cert)
 #define SOURCES_SETTINGS_TABLE(F, S)   \
     F(S, sources_entries, resolve)     \
     F(S, sources_credentials, headers) \
     F(S, sources_opt_text, archive)    \
-    F(S, sources_opt_text, chain)
+    F(S, sources_opt_text, chain)      \
+    F(S, sources_client_certs, client_cert)
 MK_STRUCT_DECLARE(sources_settings, SOURCES_SETTINGS_TABLE)
 
 #ifdef __cplusplus

@@ -11,6 +11,7 @@
 #include "http/message.h"
 #include "http/parser.h"
 #include "http/tls_client.h"
+#include <mosaik/key.h>
 
 struct call {
     struct mk_http_call *owner; /* NULL once it is over */
@@ -27,6 +28,7 @@ struct call {
     struct mk_work roots;
     struct mk_connect connect;
     struct mk_sock *sock;
+    struct mk_buf client_key; /* of trust; apart, so that it can be wiped */
     struct mk_tls_client *tls;
     struct mk_http_parser *parser;
     struct mk_fault why;
@@ -64,6 +66,7 @@ static void client_call_free(struct call *c)
     mk_tls_client_free(c->tls);
     mk_http_parser_free(c->parser);
     mk_buf_done(&c->request);
+    mk_buf_wipe(&c->client_key);
     mk_arena_done(&c->arena);
     mk_free(c);
 }
@@ -234,6 +237,8 @@ static void client_call_connected_cb(struct mk_connect *connect, struct mk_sock 
     c->tls = mk_tls_client_new(c->url.host, &c->trust, mk_wall_ms(c->env));
     if (c->tls == NULL)
         client_call_finish(c, mk_fault(&c->why, MK_EPROTOCOL, "OpenSSL cannot begin a session"));
+    else if (mk_tls_client_identify(c->tls, &c->trust, &c->why) != 0)
+        client_call_finish(c, MK_EPROTOCOL);
     else
         client_call_read_cb(s, NULL, 0);
 }
@@ -271,6 +276,9 @@ static int client_call_set_trust(struct call *c, const struct mk_http_trust *t,
     c->trust.address = mk_arena_str(&c->arena, mk_str_of(address)).p;
     c->trust.pins = mk_arena_copy(&c->arena, t->pins, t->n_pins * sizeof *t->pins);
     c->trust.n_pins = t->n_pins;
+    c->trust.client_cert = mk_arena_bytes(&c->arena, t->client_cert);
+    mk_buf_put(&c->client_key, t->client_key.p, t->client_key.n);
+    c->trust.client_key = mk_buf_bytes(&c->client_key);
     return 0;
 }
 

@@ -7,8 +7,10 @@
  * full. */
 #include "http/tls_client.h"
 
+#include <limits.h>
 #include <mosaik/crypto.h>
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <stdlib.h>
@@ -172,6 +174,59 @@ struct mk_tls_client *mk_tls_client_new(const char *host, const struct mk_http_t
     }
     mk_tls_client_free(t);
     return NULL;
+}
+
+/* Given no password, OpenSSL would ask for one at the terminal. */
+static char tls_no_password[] = "";
+
+static BIO *tls_open_pem(struct mk_bytes pem)
+{
+    return pem.n > 0 && pem.n <= INT_MAX ? BIO_new_mem_buf(pem.p, (int)pem.n) : NULL;
+}
+
+static bool tls_use_certificates(SSL *ssl, struct mk_bytes pem)
+{
+    BIO *in = tls_open_pem(pem);
+    bool good = false;
+    X509 *cert;
+
+    for (unsigned i = 0; in != NULL && (i == 0 || good); i++) {
+        cert = PEM_read_bio_X509(in, NULL, NULL, tls_no_password);
+        if (cert == NULL)
+            break;
+        good = (i == 0 ? SSL_use_certificate(ssl, cert) : SSL_add1_chain_cert(ssl, cert)) == 1;
+        X509_free(cert);
+    }
+    BIO_free(in);
+    return good;
+}
+
+static const char *tls_use_key(SSL *ssl, struct mk_bytes pem)
+{
+    BIO *in = tls_open_pem(pem);
+    EVP_PKEY *key = in != NULL ? PEM_read_bio_PrivateKey(in, NULL, NULL, tls_no_password) : NULL;
+    const char *rule = NULL;
+
+    if (key == NULL)
+        rule = "its key is not a private key in PEM, or has a password";
+    else if (SSL_use_PrivateKey(ssl, key) != 1 || SSL_check_private_key(ssl) != 1)
+        rule = "its key belongs to another certificate";
+    EVP_PKEY_free(key);
+    BIO_free(in);
+    return rule;
+}
+
+int mk_tls_client_identify(struct mk_tls_client *t, const struct mk_http_trust *trust,
+                           struct mk_fault *reterr)
+{
+    const char *rule;
+
+    if (trust->client_cert.n == 0 && trust->client_key.n == 0)
+        return 0;
+    rule = tls_use_certificates(t->ssl, trust->client_cert) ? tls_use_key(t->ssl, trust->client_key)
+                                                            : "it is no usable certificate in PEM";
+    ERR_clear_error();
+    return rule == NULL ? 0 : mk_fault(reterr, MK_EPROTOCOL, "our client certificate: %s", rule);
 }
 
 void mk_tls_client_free(struct mk_tls_client *t)

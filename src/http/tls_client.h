@@ -14,6 +14,9 @@ void mk_tls_client_load_roots(void);
  * OpenSSL cannot make one. */
 struct mk_tls_client *mk_tls_client_new(const char *host, const struct mk_http_trust *trust,
                                         uint64_t wall_ms);
+/** Sets the client certificate of trust, if it has one. MK_EPROTOCOL with the reason. */
+int mk_tls_client_identify(struct mk_tls_client *t, const struct mk_http_trust *trust,
+                           struct mk_fault *reterr);
 void mk_tls_client_free(struct mk_tls_client *t); /* NULL is fine */
 
 /** Takes bytes of the server (none, to begin) and appends what they decrypt to, also where it

@@ -14,7 +14,8 @@ from pathlib import Path
 from beacon_bed import COMMITTEE, FINALITY_BLOCKS, Beacon, JsonServer
 from evm_bed import ETHER, RpcError, words
 from frame import PROGRAM, facts, refused, run, write
-from node_bed import toml
+from mutual_tls_bed import MutualTlsServer, client_pair
+from node_bed import toml, toml_lines
 from pools_bed import BLOCK_S, HISTORY_S, OBSERVATIONS, TRADER, Pools, latest_round
 from service_bed import coalition_of, organism
 from tap import PATIENCE, Missing, play, skip_all, until
@@ -29,9 +30,10 @@ def oracle(sources, more=''):
     return organism(folder, 'pools', 'price-oracle', f'cadence_ms = 250\npairs = {toml(pairs)}\n{more}')
 
 
-def read(*sources, chain_file=None):
+def read(*sources, chain_file=None, **settings):
     """For each source its mantissa, or its state and why it has none."""
-    _, out, said = run('oracle', 'read', oracle(sources), '--once', '--chain', chain_file or pools.chain_file)
+    _, out, said = run('oracle', 'read', oracle(sources), '--once', '--chain', chain_file or pools.chain_file,
+                       '--settings', write(folder, 'settings.toml', toml_lines(**settings)))
     if 'blst' in out:
         raise Missing('needs blst')
     assert out, said
@@ -53,7 +55,7 @@ def serve(answer):
     return {'url': stack.enter_context(JsonServer(answer)).url}
 
 
-def node(**changes):
+def node(serving=serve, **changes):
     """An RPC node in front of anvil. For a method named here it answers change(result, *params), or its RpcError."""
     def answer(path, call):
         if isinstance(call, list):
@@ -64,7 +66,7 @@ def node(**changes):
             return {'id': call['id'], 'result': changes.get(call['method'], lambda r, *_: r)(result, *params)}
         except RpcError as e:
             return {'id': call['id'], 'error': {'code': -32000, 'message': str(e)}}
-    return serve(answer)
+    return serving(answer)
 
 
 def refusing(message, times=math.inf):
@@ -340,7 +342,16 @@ def contract():
         assert chain.call(aggregator, 'getRoundData(uint80)', sent['seq'])[1] == float(sent['price']) * UNIT
 
 
-CASES = [prices, curve, dirty_53, dirty_54, dirty_55, dirty_56, dirty_57, dirty_58, habits, execution_errors,
+def client_cert():
+    """a node that demands a client certificate is read with it, and not without"""
+    ours = client_pair(folder, 'reader')
+    server = node(lambda answer: stack.enter_context(MutualTlsServer(answer, f'{folder}/reader-root.pem')))
+    source = pools.source(nodes=[server.endpoint], quorum=1)
+    expect((source, pools.price), client_cert={server.name: ours})
+    assert isinstance(read(source)[0], str)
+
+
+CASES = [prices, client_cert, curve, dirty_53, dirty_54, dirty_55, dirty_56, dirty_57, dirty_58, habits, execution_errors,
          gloas, mainnet, follows, contract]
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, contextlib.ExitStack() as stack:
     try:
