@@ -237,6 +237,7 @@ static int node_check_derived(struct reader *r, const struct coa_tree *root,
 
 static const struct field node_fields[] = {
     TEXT(struct coa_node_file, "key", key, true),
+    TEXT(struct coa_node_file, "store_key", store_key, false),
     TEXT(struct coa_node_file, "listen", listen, true),
     TEXT(struct coa_node_file, "dir", dir, true),
     {"http", node_read_http, offsetof(struct coa_node_file, http), false, 1, 4096},

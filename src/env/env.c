@@ -3,6 +3,8 @@
  * "..", a second write in flight) end in assertions in the worlds; a path is checked
  * here, since its parts may come from a configuration.
  *
+ * Whole files are encrypted here where the env has a key (cipher.h), so no world knows of it.
+ *
  * mk_file_store() is the one recipe for replacing a file: write a new one beside it,
  * make that durable, rename it over the old one, make the rename durable. A crash
  * leaves the old content or the new one, and perhaps the temporary file, which the
@@ -11,6 +13,7 @@
 #include "env/flow.h"
 
 #include "base/assert.h"
+#include "env/cipher.h"
 #include "env/proxy.h"
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -168,16 +171,45 @@ bool mk_files_exists(struct mk_env *e, const char *path, unsigned flags)
     return rv != MK_ENOTFOUND;
 }
 
+static bool env_file_is_encrypted(const struct mk_env *e, const char *path, unsigned flags)
+{
+    return e->cipher.on && (flags & MK_FILES_OWN) != 0 && path[0] != '/';
+}
+
+/* The limit of a file whose content has that limit. */
+static size_t env_encrypted_max(size_t max)
+{
+    return mk_min(max, SIZE_MAX - MK_CIPHER_FILE_MORE) + MK_CIPHER_FILE_MORE;
+}
+
 int mk_files_read(struct mk_env *e, struct mk_buf *out, const char *path, unsigned flags,
                   size_t max, struct mk_fault *reterr)
 {
-    return e->ops->files->read(e, out, path, flags, max, reterr);
+    struct mk_buf file = {0};
+    int rv;
+
+    if (!env_file_is_encrypted(e, path, flags))
+        return e->ops->files->read(e, out, path, flags, max, reterr);
+    rv = e->ops->files->read(e, &file, path, flags, env_encrypted_max(max), reterr);
+    if (rv == 0)
+        rv = mk_cipher_open_file(e, out, path, mk_buf_bytes(&file), reterr);
+    mk_buf_done(&file);
+    return rv;
 }
 
 int mk_files_write(struct mk_env *e, const char *path, unsigned flags, struct mk_bytes content,
                    struct mk_fault *reterr)
 {
-    return e->ops->files->write(e, path, flags, content, reterr);
+    struct mk_buf file = {0};
+    int rv;
+
+    if (env_file_is_encrypted(e, path, flags)) {
+        mk_cipher_put_file(e, &file, path, content);
+        content = mk_buf_bytes(&file);
+    }
+    rv = e->ops->files->write(e, path, flags, content, reterr);
+    mk_buf_done(&file);
+    return rv;
 }
 
 void mk_files_remove(struct mk_env *e, const char *path, unsigned flags)
@@ -316,7 +348,7 @@ bool mk_env_has_node(const struct mk_env *e)
     return e->has_node;
 }
 
-int mk_file_load(struct mk_env *e, const char *path, size_t max, struct mk_buf *out)
+int mk_file_load_raw(struct mk_env *e, const char *path, size_t max, struct mk_buf *out)
 {
     struct mk_file *f;
     uint64_t size;
@@ -354,7 +386,7 @@ static int env_store_content(struct mk_env *e, const char *tmp, struct mk_bytes 
     return rv;
 }
 
-int mk_file_store(struct mk_env *e, const char *path, struct mk_bytes content)
+int mk_file_store_raw(struct mk_env *e, const char *path, struct mk_bytes content)
 {
     char tmp[MK_PATH_MAX], dir[MK_PATH_MAX];
     int rv;
@@ -367,6 +399,34 @@ int mk_file_store(struct mk_env *e, const char *path, struct mk_bytes content)
     if (rv == 0)
         rv = mk_rename(e, tmp, path);
     return rv == 0 ? mk_dir_sync(e, dir) : rv;
+}
+
+int mk_file_load(struct mk_env *e, const char *path, size_t max, struct mk_buf *out)
+{
+    struct mk_buf file = {0};
+    int rv;
+
+    if (!e->cipher.on)
+        return mk_file_load_raw(e, path, max, out);
+    rv = mk_file_load_raw(e, path, env_encrypted_max(max), &file);
+    if (rv == 0)
+        rv = mk_cipher_open_file(e, out, path, mk_buf_bytes(&file), NULL);
+    mk_buf_done(&file);
+    return rv;
+}
+
+int mk_file_store(struct mk_env *e, const char *path, struct mk_bytes content)
+{
+    struct mk_buf file = {0};
+    int rv;
+
+    if (e->cipher.on) {
+        mk_cipher_put_file(e, &file, path, content);
+        content = mk_buf_bytes(&file);
+    }
+    rv = mk_file_store_raw(e, path, content);
+    mk_buf_done(&file);
+    return rv;
 }
 
 void mk_write_sync(struct mk_file *f, struct mk_write_sync *w, const void *p, size_t n,

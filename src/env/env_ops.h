@@ -108,6 +108,10 @@ struct mk_env {
     bool dead;                      /* see mk_env_is_dead() */
     bool has_node;                  /* see mk_env_node_begin() */
     struct mk_proxy_setting *proxy; /* NULL: none; see proxy.h */
+    struct {
+        bool on;
+        uint8_t key[32], fingerprint[16];
+    } cipher; /* see cipher.h */
 };
 
 struct mk_file {

@@ -220,6 +220,7 @@ static void append_write_start(struct mk_store *s, struct mk_slot *slot)
     uint64_t off = slot->end;
 
     mk_frame_seal(&s->flight, s->key, slot->segment, s->frame++);
+    mk_frame_encrypt(&s->flight, s->key, s->env);
     MK_ASSERT(off + s->flight.n <= slot->size);
     slot->end = off + s->flight.n;
     s->flight_lsn = s->lsn;
@@ -256,9 +257,9 @@ static void append_rotate(struct mk_store *s)
         return; /* it will wake us */
     mk_buf_clear(&s->flight);
     mk_append_checkpoint(s, &s->flight);
-    slot = mk_slot_spare(s, mk_frame_bound(&s->flight));
+    slot = mk_slot_spare(s, mk_frame_bound(&s->flight, s->env));
     if (slot == NULL) {
-        mk_slot_prepare(s, 2 * mk_frame_bound(&s->flight));
+        mk_slot_prepare(s, 2 * mk_frame_bound(&s->flight, s->env));
         return;
     }
     mk_slot_path(path, slot->file);
@@ -288,7 +289,7 @@ static void append_flush(struct mk_store *s)
 
     if (s->writing || s->status != 0 || !append_gathered(s))
         return;
-    if (s->rotate_now || slot->end + mk_frame_bound(&s->gather) > slot->size) {
+    if (s->rotate_now || slot->end + mk_frame_bound(&s->gather, s->env) > slot->size) {
         append_rotate(s);
         return;
     }
@@ -311,7 +312,7 @@ static void append_seal_cb(struct mk_timer *t)
         append_seal_later(s);
         return;
     }
-    if (slot->end + mk_frame_bound(&s->gather) > slot->size)
+    if (slot->end + mk_frame_bound(&s->gather, s->env) > slot->size)
         return; /* the next slot's first frame will do */
     s->sealing = true;
     s->flight = s->gather;

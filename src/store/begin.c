@@ -18,6 +18,7 @@ static void begin_first_frame(struct mk_store *s, struct mk_buf *out, uint64_t s
 {
     mk_append_checkpoint(s, out);
     mk_frame_seal(out, s->key, segment, seq);
+    mk_frame_encrypt(out, s->key, s->env);
 }
 
 static int begin_make_first_slot(struct mk_store *s)
@@ -84,7 +85,7 @@ static int begin_look_into_slot(struct mk_store *s, bool *ret_used)
     int rv;
 
     mk_slot_path(path, FIRST);
-    rv = mk_file_load(s->env, path, MK_SLOT_FIRST, &content);
+    rv = mk_file_load_raw(s->env, path, MK_SLOT_FIRST, &content);
     *ret_used = rv == MK_ELIMIT;
     if (rv == MK_ELIMIT)
         rv = 0;

@@ -1,6 +1,7 @@
 /* frame.c - see frame.h. */
 #include "store/frame.h"
 #include "base/assert.h"
+#include "env/cipher.h"
 #include "store/record.h"
 
 #include <mosaik/datum.h>
@@ -10,6 +11,9 @@
 #define MAGIC 0x32464b4du       /* "MKF2" */
 #define RUN_MAGIC 0x4e524b4du   /* "MKRN" */
 #define INDEX_MAGIC 0x58494b4du /* "MKIX" */
+#define WRAP_MAGIC 0x52574b4du  /* "MKWR" */
+#define WRAP_FRONT 8u
+#define WRAP_MORE (WRAP_FRONT + MK_BOX_MORE)
 #define INDEX_ENTRY_MAX 53u
 #define INDEX_FRONT 16u
 
@@ -37,6 +41,14 @@ static void frame_pad(struct mk_buf *b)
 {
     while (b->n % 8 != 0)
         mk_buf_put_u8(b, 0);
+}
+
+/* Steps over the front of a wrap, if there is one: once decrypted, the run follows it. */
+static struct mk_bytes frame_unwrapped(struct mk_bytes b)
+{
+    return b.n >= WRAP_MORE && frame_get_le(b.p, 4) == WRAP_MAGIC
+               ? MK_BYTES(b.p + WRAP_MORE, b.n - WRAP_MORE)
+               : b;
 }
 
 /* --- checks -------------------------------------------------------------------------------- */
@@ -145,7 +157,7 @@ void mk_frame_add_runs(struct mk_buf *b, size_t *at_run, const struct mk_buf *ot
     }
 }
 
-uint64_t mk_frame_bound(const struct mk_buf *b)
+uint64_t mk_frame_bound(const struct mk_buf *b, const struct mk_env *e)
 {
     struct mk_bytes left = MK_BYTES(b->p + MK_FRAME_HEADER, b->n - MK_FRAME_HEADER);
     const uint8_t *run;
@@ -154,7 +166,8 @@ uint64_t mk_frame_bound(const struct mk_buf *b)
 
     while (frame_run_take(&left, &run, &n))
         runs++;
-    return frame_padded(b->n) + MK_RUN_HEADER + frame_padded(INDEX_FRONT + runs * INDEX_ENTRY_MAX);
+    return frame_padded(b->n) + MK_RUN_HEADER + frame_padded(INDEX_FRONT + runs * INDEX_ENTRY_MAX) +
+           (mk_env_encrypts(e) ? (runs + 1) * WRAP_MORE : 0);
 }
 
 static void frame_put_index_entry(struct mk_buf *out, const uint8_t *run, size_t n)
@@ -232,7 +245,54 @@ void mk_frame_seal(struct mk_buf *b, const uint8_t key[MK_FRAME_KEY], uint64_t s
     memcpy(b->p + 24, sum.b, 16);
 }
 
+void mk_frame_encrypt(struct mk_buf *b, const uint8_t key[MK_FRAME_KEY], struct mk_env *e)
+{
+    struct mk_buf out = {0};
+    struct mk_id sum;
+
+    if (!mk_env_encrypts(e))
+        return;
+    mk_buf_reserve(&out, b->n + (frame_get_le(b->p + 40, 4) + 1) * WRAP_MORE);
+    mk_buf_put(&out, b->p, MK_FRAME_HEADER);
+    for (size_t at = MK_FRAME_HEADER, n; at < b->n; at += n) {
+        n = frame_padded(MK_RUN_HEADER + frame_get_le(b->p + at + 4, 4));
+        mk_buf_put_u32le(&out, WRAP_MAGIC);
+        mk_buf_put_u32le(&out, (uint32_t)n);
+        mk_box_put(e, &out, MK_BYTES(NULL, 0), MK_BYTES(b->p + at, n));
+    }
+    frame_put_le(out.p + 4, 4, out.n - MK_FRAME_HEADER);
+    sum = frame_header_sum(key, out.p);
+    memcpy(out.p + 24, sum.b, 16);
+    mk_buf_done(b);
+    *b = out;
+}
+
 /* --- reading ------------------------------------------------------------------------------- */
+
+/* It goes by no header, since those may be damaged. */
+void mk_frames_decrypt(uint8_t *slot, size_t n, const struct mk_env *e)
+{
+    struct mk_buf run = {0};
+
+    if (!mk_env_encrypts(e))
+        return;
+    for (size_t at = 0; at + WRAP_MORE <= n; at += 8) {
+        uint8_t *p = slot + at;
+        uint64_t length;
+
+        if (frame_get_le(p, 4) != WRAP_MAGIC)
+            continue;
+        length = frame_get_le(p + 4, 4);
+        mk_buf_clear(&run);
+        if (length == 0 || length > n - at - WRAP_MORE ||
+            mk_box_open(e, &run, MK_BYTES(NULL, 0),
+                        MK_BYTES(p + WRAP_FRONT, MK_BOX_MORE + length)) != 0)
+            continue;
+        memcpy(p + WRAP_MORE, run.p, run.n);
+        at += MK_BOX_MORE + length;
+    }
+    mk_buf_done(&run);
+}
 
 /* All runs and the index of a frame whose header is whole. */
 static bool frame_runs_are_valid(const struct mk_frame *f, const uint8_t *end,
@@ -241,9 +301,10 @@ static bool frame_runs_are_valid(const struct mk_frame *f, const uint8_t *end,
     const uint8_t *p = f->runs.p;
 
     for (unsigned i = 0; i <= f->n_runs; i++) {
-        size_t n = (size_t)(end - p);
+        const struct mk_bytes left = frame_unwrapped(MK_BYTES(p, (size_t)(end - p)));
 
-        if (!frame_run_is_valid(p, n, key, i < f->n_runs ? RUN_MAGIC : INDEX_MAGIC, f->segment,
+        p = left.p;
+        if (!frame_run_is_valid(p, left.n, key, i < f->n_runs ? RUN_MAGIC : INDEX_MAGIC, f->segment,
                                 f->seq) ||
             frame_get_le(p + 12, 4) != i)
             return false;
@@ -299,6 +360,7 @@ bool mk_frame_record(struct mk_record *ret, struct mk_bytes *left, struct mk_byt
     size_t n;
 
     while (now->n == 0) {
+        *left = frame_unwrapped(*left);
         if (left->n >= MK_RUN_HEADER && frame_get_le(left->p, 4) == INDEX_MAGIC)
             *left = MK_BYTES(NULL, 0);
         if (left->n == 0 || !frame_run_take(left, &run, &n))

@@ -24,7 +24,16 @@
  *
  * Every bit but the padding is under a check. So bits that flip unnoticed are those of padding, of
  * a header or an index whose other half stands in, or of what no group needs any more (below its
- * snapshot, a slot's older life, the room behind the last frame): nothing that is read. */
+ * snapshot, a slot's older life, the room behind the last frame): nothing that is read.
+ *
+ * Where the env encrypts (env/cipher.h), each run and the index is wrapped by itself, so that
+ * damage still stays with one group:
+ *
+ *   a wrap:     0  u32  magic             8  a box with the run, padding too
+ *               4  u32  length of the run
+ *
+ * log/key is then secret, which makes every check above a MAC: that authenticates the header, and
+ * ties a run to its segment, frame and number. */
 #ifndef STORE_FRAME_H
 #define STORE_FRAME_H
 
@@ -42,6 +51,7 @@ struct mk_frame {
     uint64_t size;        /* on disk, header too */
 };
 
+struct mk_env;
 struct mk_record;
 
 /** b begins with MK_FRAME_HEADER bytes of room for the header: adds a record to its last run, or
@@ -49,11 +59,16 @@ struct mk_record;
 void mk_frame_add(struct mk_buf *b, size_t *at_run, const struct mk_record *r);
 /** The runs of another unsealed frame, too. */
 void mk_frame_add_runs(struct mk_buf *b, size_t *at_run, const struct mk_buf *other);
-/** Bytes on disk once it is sealed, at most. */
-uint64_t mk_frame_bound(const struct mk_buf *b);
+/** Bytes on disk once it is sealed and encrypted, at most. */
+uint64_t mk_frame_bound(const struct mk_buf *b, const struct mk_env *e);
 /** Fills in the header and the checks, adds the index. */
 void mk_frame_seal(struct mk_buf *b, const uint8_t key[MK_FRAME_KEY], uint64_t segment,
                    uint64_t seq);
+/** Wraps the runs of a sealed frame, if e encrypts. */
+void mk_frame_encrypt(struct mk_buf *b, const uint8_t key[MK_FRAME_KEY], struct mk_env *e);
+/** Decrypts in place every intact wrap in a slot's bytes, if e encrypts. Call it once, before the
+ * functions below: to them a run that is still encrypted is a damaged one. */
+void mk_frames_decrypt(uint8_t *slot, size_t n, const struct mk_env *e);
 /** The format of what begins like a frame, as its magic's last digit says ('2' is this one's); 0:
  * it does not. */
 char mk_frame_format(struct mk_bytes file);

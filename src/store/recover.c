@@ -22,6 +22,8 @@
 #include "base/assert.h"
 #include "store/store_int.h"
 
+#include <mosaik/key.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -129,9 +131,11 @@ static int recover_read_file(struct mk_store *s, struct found *f)
         rv = mk_file_read(file, mk_buf_grow(&f->content, size), size, 0, &got);
     f->content.n = got;
     mk_file_close(file);
-    if (rv == 0)
-        recover_read_first(s, f);
-    return rv;
+    if (rv != 0)
+        return rv;
+    mk_frames_decrypt(f->content.p, f->content.n, s->env);
+    recover_read_first(s, f);
+    return 0;
 }
 
 static int recover_read_all(struct recovery *r)
@@ -538,21 +542,41 @@ static int recover_run(struct recovery *r)
     return rv == 0 ? 0 : mk_fault(r->reterr, rv, "log: %s", mk_strerror(rv));
 }
 
+/* A wrong or missing store key is no damage, or the operator would be told to give up the log. */
+static int recover_read_key(struct mk_store *s, struct mk_fault *reterr)
+{
+    struct mk_buf file = {0}, opened = {0};
+    const struct mk_buf *key = mk_env_encrypts(s->env) ? &opened : &file;
+    int rv = mk_file_load_raw(s->env, MK_STORE_KEY_PATH, MK_FRAME_KEY + MK_CIPHER_FILE_MORE, &file);
+
+    if (rv != 0)
+        rv = mk_fault(reterr, rv == MK_ELIMIT ? MK_ECORRUPT : rv, MK_STORE_KEY_PATH ": %s",
+                      mk_strerror(rv == MK_ELIMIT ? MK_ECORRUPT : rv));
+    else if (key == &opened)
+        rv = mk_cipher_open_file(s->env, &opened, MK_STORE_KEY_PATH, mk_buf_bytes(&file), reterr);
+    else if (mk_cipher_is_file(mk_buf_bytes(&file)))
+        rv = mk_fault(reterr, MK_EINVALID,
+                      MK_STORE_KEY_PATH ": the store is encrypted, but no key is given; name its "
+                                        "key as `store_key` in the node file");
+    if (rv == 0 && key->n != MK_FRAME_KEY)
+        rv = mk_fault(reterr, MK_ECORRUPT, MK_STORE_KEY_PATH ": %s", mk_strerror(MK_ECORRUPT));
+    if (rv == 0)
+        memcpy(s->key, key->p, MK_FRAME_KEY);
+    mk_buf_wipe(&opened);
+    mk_buf_done(&file);
+    return rv;
+}
+
 int mk_recover(struct mk_store *s, struct mk_fault *reterr)
 {
     struct recovery r = {.s = s, .reterr = reterr};
-    struct mk_buf key = {0};
-    int rv = mk_file_load(s->env, MK_STORE_KEY_PATH, MK_FRAME_KEY, &key);
+    struct mk_fault why = {{0}};
+    int rv = recover_read_key(s, &why);
 
     if (rv == MK_ENOTFOUND && !s->read_only)
         return mk_begin(s, reterr);
-    if (rv != 0 || key.n != MK_FRAME_KEY) {
-        rv = rv == 0 || rv == MK_ELIMIT ? MK_ECORRUPT : rv;
-        mk_buf_done(&key);
-        return mk_fault(reterr, rv, MK_STORE_KEY_PATH ": %s", mk_strerror(rv));
-    }
-    memcpy(s->key, key.p, MK_FRAME_KEY);
-    mk_buf_done(&key);
+    if (rv != 0)
+        return mk_fault(reterr, rv, "%s", why.text);
     rv = recover_run(&r);
     for (size_t i = 0; i < r.n; i++)
         mk_buf_done(&r.a[i].content);

@@ -35,6 +35,7 @@ struct mk_scrub {
     uint64_t index;   /* its snapshot */
     /* work's own while it works */
     struct mk_file *file; /* of a slot */
+    const struct mk_env *env;
     uint8_t key[MK_FRAME_KEY];
     uint64_t end;
     uint32_t number; /* its file */
@@ -96,8 +97,10 @@ static void scrub_slot_run(struct mk_work *w)
     size_t got = 0;
 
     x->status = mk_file_read(x->file, mk_buf_grow(&b, x->end), x->end, 0, &got);
-    if (x->status == 0)
+    if (x->status == 0) {
+        mk_frames_decrypt(b.p, got, x->env);
         scrub_check_frames(x, MK_BYTES(b.p, got));
+    }
     mk_buf_done(&b);
 }
 
@@ -276,6 +279,7 @@ void mk_scrub_open(struct mk_store *s)
     x->s = s;
     x->logs = true;
     x->timer.cb = scrub_cb;
+    x->env = s->env;
     memcpy(x->key, s->key, sizeof x->key);
     scrub_again(x, FIRST_NS);
 }

@@ -18,6 +18,7 @@
  * The writer holds two blocks: one that is filled and one that is written. */
 #include "base/assert.h"
 #include "base/planted.h"
+#include "store/snap_parts.h"
 #include "store/store_int.h"
 
 #include <inttypes.h>
@@ -27,10 +28,8 @@
 #define BLOCK (2u << 20) /* the log's own syncs wait behind one of them at most */
 
 struct mk_snap_writer {
-    struct mk_env *env; /* not the store: a file that is finished outlives it */
-    struct mk_id group;
-    uint64_t index;
-    const char *ext; /* "tmp", or "part": it is resumed */
+    struct mk_snap_name name; /* not the store: a file that is finished outlives it */
+    const char *ext;          /* "tmp", or "part": it is resumed */
     struct mk_file *file;
     struct mk_buf fill, flight;
     uint64_t off; /* in the file, of what is next written */
@@ -100,19 +99,19 @@ static int snap_put_in_place(struct mk_snap_writer *w)
     char from[128], to[128], dir[128];
     int rv;
 
-    mk_snap_path(from, &w->group, w->index, w->ext);
-    mk_snap_path(to, &w->group, w->index, "snap");
-    mk_snap_path(dir, &w->group, 0, NULL);
-    rv = mk_rename(w->env, from, to);
-    return rv != 0 ? rv : mk_dir_sync(w->env, dir);
+    mk_snap_path(from, &w->name.group, w->name.index, w->ext);
+    mk_snap_path(to, &w->name.group, w->name.index, "snap");
+    mk_snap_path(dir, &w->name.group, 0, NULL);
+    rv = mk_rename(w->name.env, from, to);
+    return rv != 0 ? rv : mk_dir_sync(w->name.env, dir);
 }
 
 static void snap_discard(struct mk_snap_writer *w)
 {
     char path[128];
 
-    mk_snap_path(path, &w->group, w->index, w->ext);
-    (void)mk_unlink(w->env, path); /* else at the next opening, or by the next fetch */
+    mk_snap_path(path, &w->name.group, w->name.index, w->ext);
+    (void)mk_unlink(w->name.env, path); /* else at the next opening, or by the next fetch */
 }
 
 static void snap_writer_end(struct mk_snap_writer *w)
@@ -130,6 +129,11 @@ static void snap_writer_end(struct mk_snap_writer *w)
     cb(arg, status, &info);
 }
 
+static void snap_put_part(struct mk_snap_writer *w, struct mk_bytes content)
+{
+    mk_snap_part_put(&w->name, &w->fill, w->off + mk_snap_pending(w), content);
+}
+
 static void snap_put_end(struct mk_snap_writer *w)
 {
     struct mk_buf end = {0};
@@ -144,13 +148,13 @@ static void snap_put_end(struct mk_snap_writer *w)
         w->status = MK_ECORRUPT;
         return;
     }
-    mk_buf_put(&w->fill, w->table, w->n_table * sizeof *w->table);
+    snap_put_part(w, MK_BYTES(w->table, w->n_table * sizeof *w->table));
     mk_buf_put_str(&end, "MKSNAP02");
     mk_buf_put_u64le(&end, w->size);
     mk_buf_put(&end, w->info.hash.b, sizeof w->info.hash.b);
     check = mk_hash(mk_buf_bytes(&end));
     mk_buf_put(&end, check.b, 16);
-    mk_buf_put(&w->fill, end.p, end.n);
+    snap_put_part(w, mk_buf_bytes(&end));
     mk_buf_done(&end);
     w->ended = true;
 }
@@ -220,9 +224,7 @@ static struct mk_snap_writer *snap_writer_new(struct mk_store_group *g, struct m
 {
     struct mk_snap_writer *w = mk_alloc(sizeof *w);
 
-    w->env = g->store->env;
-    w->group = g->id;
-    w->index = index;
+    w->name = (struct mk_snap_name){g->store->env, g->id, index};
     w->ext = ext;
     w->file = file;
     mk_file_bulk(file);
@@ -254,6 +256,8 @@ int mk_snap_resume(struct mk_store_group *g, struct mk_snap_writer **ret, uint64
                    uint64_t index, uint64_t size)
 {
     struct mk_store *s = g->store;
+    const struct mk_snap_name name = {s->env, g->id, index};
+    const uint64_t whole = mk_snap_on_disk(&name, size);
     struct mk_file *file;
     uint64_t there = 0;
     char path[128];
@@ -275,13 +279,14 @@ int mk_snap_resume(struct mk_store_group *g, struct mk_snap_writer **ret, uint64
     rv = mk_dir_sync(s->env, path); /* so that a crash finds it */
     if (rv == 0)
         rv = mk_file_size(file, &there);
-    if (rv == 0 && there > size) /* it was nearly complete, or is of another size */
-        rv = mk_file_truncate(file, there = size);
+    if (rv == 0 && there > whole) /* it was nearly complete, or is of another size */
+        rv = mk_file_truncate(file, there = whole);
     if (rv != 0) {
         mk_file_close(file);
         return rv;
     }
-    *ret_there = there == size ? mk_snap_chunks(size) : there / MK_SNAP_CHUNK;
+    *ret_there =
+        there == whole ? mk_snap_chunks(size) : there / mk_snap_on_disk(&name, MK_SNAP_CHUNK);
     *ret = snap_writer_new(g, file, index, "part");
     return 0;
 }
@@ -289,13 +294,7 @@ int mk_snap_resume(struct mk_store_group *g, struct mk_snap_writer **ret, uint64
 int mk_snap_kept(struct mk_snap_writer *w, struct mk_buf *out, uint64_t i, size_t n,
                  const struct mk_id *hash)
 {
-    uint8_t *p = mk_buf_grow(out, n);
-    size_t got;
-    int rv = mk_file_read(w->file, p, n, i * MK_SNAP_CHUNK, &got);
-
-    if (rv == 0 && (got != n || !mk_snap_is_chunk(MK_BYTES(p, n), hash)))
-        rv = MK_ECORRUPT;
-    return rv;
+    return mk_snap_chunk_read(&w->name, w->file, out, i, n, hash);
 }
 
 static void snap_note_chunk(struct mk_snap_writer *w, size_t n, const struct mk_id *hash)
@@ -318,9 +317,9 @@ void mk_snap_put(struct mk_snap_writer *w, struct mk_bytes chunk, const struct m
         hash = &computed;
     }
     snap_note_chunk(w, chunk.n, hash);
-    mk_buf_put(&w->fill, chunk.p, chunk.n);
+    snap_put_part(w, chunk);
     if (w->fill.n >= BLOCK)
-        mk_later(w->env, &w->task);
+        mk_later(w->name.env, &w->task);
 }
 
 uint64_t mk_snap_pending(const struct mk_snap_writer *w)
@@ -350,12 +349,12 @@ void mk_snap_finish(struct mk_snap_writer *w, const struct mk_snap_info *expect,
         w->expects = true;
         w->expect = *expect;
     }
-    mk_later(w->env, &w->task);
+    mk_later(w->name.env, &w->task);
 }
 
 void mk_snap_cancel(struct mk_snap_writer *w)
 {
-    bool dead = mk_env_is_dead(w->env);
+    bool dead = mk_env_is_dead(w->name.env);
 
     if (!dead && strcmp(w->ext, "tmp") == 0)
         snap_discard(w);

@@ -3,6 +3,7 @@
  * The table is read and checked against the root when a file is opened: from then on each
  * chunk is checked by itself, so damage is reported with its position, and no damaged chunk is
  * given to anybody. */
+#include "store/snap_parts.h"
 #include "store/snap_source.h"
 #include "store/store_int.h"
 
@@ -13,9 +14,10 @@
 #define END_SIZE 64u
 
 struct mk_snap_reader {
+    struct mk_snap_name name;
     struct mk_file *file;
     struct mk_snap_info info;
-    struct mk_id *table;
+    struct mk_buf table;
     char path[128];
 };
 
@@ -28,43 +30,53 @@ static uint64_t snap_le64(const uint8_t *p)
     return n;
 }
 
-/* MK_ECORRUPT: it is not an end. */
-static int snap_read_end(struct mk_snap_reader *r, uint64_t file_size)
+static uint64_t snap_end_size(const struct mk_snap_reader *r)
 {
-    uint8_t end[END_SIZE];
-    struct mk_id check;
-    uint64_t size;
-    size_t got;
-    int rv;
+    return END_SIZE + mk_box_more(r->name.env);
+}
 
-    if (file_size < END_SIZE)
-        return MK_ECORRUPT;
-    rv = mk_file_read(r->file, end, END_SIZE, file_size - END_SIZE, &got);
-    if (rv != 0)
-        return rv;
-    check = mk_hash(MK_BYTES(end, 48));
-    size = snap_le64(end + 8);
-    if (got != END_SIZE || memcmp(end, "MKSNAP02", 8) != 0 || memcmp(end + 48, check.b, 16) != 0 ||
+/* MK_ECORRUPT: it is not the end of a file of that size. */
+static int snap_take_end(struct mk_snap_reader *r, const uint8_t end[END_SIZE], uint64_t file_size)
+{
+    const struct mk_id check = mk_hash(MK_BYTES(end, 48));
+    const uint64_t size = snap_le64(end + 8);
+
+    if (memcmp(end, "MKSNAP02", 8) != 0 || memcmp(end + 48, check.b, 16) != 0 ||
         size > MK_SNAP_MAX ||
-        file_size != size + mk_snap_chunks(size) * sizeof *r->table + END_SIZE)
+        file_size != mk_snap_on_disk(&r->name, size) + mk_snap_chunks(size) * sizeof(struct mk_id) +
+                         mk_box_more(r->name.env) + snap_end_size(r))
         return MK_ECORRUPT;
     r->info.size = size;
     memcpy(r->info.hash.b, end + 16, sizeof r->info.hash.b);
     return 0;
 }
 
+static int snap_read_end(struct mk_snap_reader *r, uint64_t file_size)
+{
+    struct mk_buf end = {0};
+    int rv;
+
+    if (file_size < snap_end_size(r))
+        return MK_ECORRUPT;
+    rv = mk_snap_part_read(&r->name, r->file, &end, file_size - snap_end_size(r), END_SIZE);
+    if (rv == 0)
+        rv = snap_take_end(r, end.p, file_size);
+    mk_buf_done(&end);
+    return rv;
+}
+
 static int snap_read_table(struct mk_snap_reader *r)
 {
-    size_t n = mk_snap_chunks(r->info.size) * sizeof *r->table, got;
     struct mk_id root;
     int rv;
 
-    r->table = mk_alloc(n + 1);
-    rv = mk_file_read(r->file, r->table, n, r->info.size, &got);
+    mk_buf_reserve(&r->table, 1); /* that of an empty snapshot has an address, too */
+    rv = mk_snap_part_read(&r->name, r->file, &r->table, mk_snap_on_disk(&r->name, r->info.size),
+                           mk_snap_chunks(r->info.size) * sizeof root);
     if (rv != 0)
         return rv;
-    root = mk_snap_root(r->info.size, r->table);
-    return got == n && mk_id_eq(&root, &r->info.hash) ? 0 : MK_ECORRUPT;
+    root = mk_snap_root(r->info.size, mk_snap_table(r));
+    return mk_id_eq(&root, &r->info.hash) ? 0 : MK_ECORRUPT;
 }
 
 static int snap_read_ends(struct mk_snap_reader *r, struct mk_fault *reterr)
@@ -76,12 +88,12 @@ static int snap_read_ends(struct mk_snap_reader *r, struct mk_fault *reterr)
         rv = snap_read_end(r, size);
     if (rv == MK_ECORRUPT)
         return mk_fault(reterr, rv, "%s: a damaged end, at offset %" PRIu64, r->path,
-                        size < END_SIZE ? size : size - END_SIZE);
+                        size < snap_end_size(r) ? size : size - snap_end_size(r));
     if (rv == 0)
         rv = snap_read_table(r);
     if (rv == MK_ECORRUPT)
         return mk_fault(reterr, rv, "%s: a damaged table, at offset %" PRIu64, r->path,
-                        r->info.size);
+                        mk_snap_on_disk(&r->name, r->info.size));
     return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", r->path, mk_strerror(rv));
 }
 
@@ -91,6 +103,7 @@ int mk_snap_open(struct mk_store_group *g, struct mk_snap_reader **ret, struct m
     struct mk_snap_reader *r = mk_alloc(sizeof *r);
     int rv;
 
+    r->name = (struct mk_snap_name){g->store->env, g->id, index};
     mk_snap_path(r->path, &g->id, index, "snap");
     rv = mk_file_open(g->store->env, &r->file, r->path, MK_OPEN_READ);
     if (rv != 0) {
@@ -111,32 +124,22 @@ int mk_snap_open(struct mk_store_group *g, struct mk_snap_reader **ret, struct m
 
 int mk_snap_chunk(struct mk_snap_reader *r, struct mk_buf *out, uint64_t i)
 {
-    uint64_t off = i * MK_SNAP_CHUNK, n = r->info.size - off;
-    uint8_t *p;
-    size_t got;
-    int rv;
-
     if (i >= mk_snap_chunks(r->info.size))
         return MK_EINVALID;
-    n = n > MK_SNAP_CHUNK ? MK_SNAP_CHUNK : n;
-    p = mk_buf_grow(out, n);
-    rv = mk_file_read(r->file, p, n, off, &got);
-    if (rv == 0 && (got != n || !mk_snap_is_chunk(MK_BYTES(p, n), &r->table[i])))
-        rv = MK_ECORRUPT;
-    if (rv != 0)
-        out->n -= n;
-    return rv;
+    return mk_snap_chunk_read(&r->name, r->file, out, i,
+                              mk_min(r->info.size - i * MK_SNAP_CHUNK, MK_SNAP_CHUNK),
+                              &mk_snap_table(r)[i]);
 }
 
 const struct mk_id *mk_snap_table(const struct mk_snap_reader *r)
 {
-    return r->table;
+    return (const void *)r->table.p;
 }
 
 int mk_snap_place(const struct mk_snap_reader *r, uint64_t i, struct mk_fault *reterr)
 {
     return mk_fault(reterr, MK_ECORRUPT, "%s: a damaged chunk at offset %" PRIu64, r->path,
-                    i * MK_SNAP_CHUNK);
+                    mk_snap_on_disk(&r->name, i * MK_SNAP_CHUNK));
 }
 
 void mk_snap_close(struct mk_snap_reader *r)
@@ -144,7 +147,7 @@ void mk_snap_close(struct mk_snap_reader *r)
     if (r == NULL)
         return;
     mk_file_close(r->file);
-    mk_free(r->table);
+    mk_buf_done(&r->table);
     mk_free(r);
 }
 

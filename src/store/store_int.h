@@ -18,6 +18,7 @@
 #ifndef STORE_STORE_INT_H
 #define STORE_STORE_INT_H
 
+#include "env/cipher.h"
 #include "env/env.h"
 #include "store/frame.h"
 #include "store/state.h"

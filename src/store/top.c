@@ -77,7 +77,7 @@ int mk_top_read(struct mk_store *s, struct mk_top *ret, struct mk_fault *reterr)
 {
     struct mk_buf b = {0};
     struct mk_top best = {0}, top;
-    int rv = mk_file_load(s->env, PATH, MK_TOP_BYTES, &b);
+    int rv = mk_file_load_raw(s->env, PATH, MK_TOP_BYTES, &b);
 
     for (size_t at = 0; rv == 0 && at + SECTOR <= b.n; at += SECTOR)
         if (top_record_take(s, &top, b.p + at) && top.segment > best.segment)
@@ -142,7 +142,7 @@ static int top_make(struct mk_store *s)
 
     top_current(s, b);
     memcpy(b + SECTOR, b, SECTOR);
-    return mk_file_store(s->env, PATH, MK_BYTES(b, sizeof b));
+    return mk_file_store_raw(s->env, PATH, MK_BYTES(b, sizeof b));
 }
 
 int mk_top_open(struct mk_store *s)

@@ -588,6 +588,7 @@ void mk_loop_free(struct mk_env *base)
     mk_uv_children_reap(e);
     mk_uv_reserve_done(e);
     mk_proxy_forget(base);
+    mk_wipe(&base->cipher, sizeof base->cipher);
     env_drop_done(e);
     mk_env_drop_tasks(base);
     uv_walk(&e->loop, env_check_closed, NULL);

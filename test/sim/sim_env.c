@@ -6,6 +6,7 @@
  * late, as timers do. */
 #include "world_int.h"
 #include "env/proxy.h"
+#include "env/cipher.h"
 
 #include <mosaik/files.h>
 
@@ -232,7 +233,7 @@ static const char *sim_files_local(const char *path)
 static int sim_files_read(struct mk_env *e, struct mk_buf *out, const char *path, unsigned flags,
                           size_t max, struct mk_fault *reterr)
 {
-    int rv = mk_file_load(e, sim_files_local(path), max, out);
+    int rv = mk_file_load_raw(e, sim_files_local(path), max, out);
 
     (void)flags;
     return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", path, mk_strerror(rv));
@@ -261,7 +262,7 @@ static int sim_files_write(struct mk_env *e, const char *path, unsigned flags,
     if ((flags & MK_FILES_NEW) != 0 && mk_files_exists(e, path, 0))
         rv = MK_EEXISTS;
     if (rv == 0)
-        rv = mk_file_store(e, sim_files_local(path), content);
+        rv = mk_file_store_raw(e, sim_files_local(path), content);
     return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", path, mk_strerror(rv));
 }
 

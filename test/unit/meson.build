@@ -13,6 +13,7 @@ unit_tests = {
   'clock': [],
   'collections': [],
   'store': ['store_bed.c'],
+  'encryption': [],
   'store_crash': ['store_bed.c'],
   'store_damage': ['store_bed.c'],
   'store_snapshots': ['store_bed.c'],
@@ -106,6 +107,10 @@ foreach name, extra : unit_tests
   test(name, exe,
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_VECTORS=' + vectors], timeout: 300,
     suite: ['unit'] + unit_stages.get(name, []), priority: name in long_units ? 1 : 0)
+endforeach
+foreach name : ['store', 'store_crash', 'store_damage', 'store_snapshots']
+  test(name + '_encrypted', unit_exes[name], protocol: 'tap', timeout: 300, suite: ['unit', 'heavy'],
+       env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_STORE_ENCRYPTED=1'])
 endforeach
 # The faults of the Raft library, uncured: random seeds must find them.
 test('consensus_hunt', unit_exes['consensus_chaos'], args: ['--hunt', '20000'], protocol: 'tap',

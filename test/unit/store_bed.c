@@ -1,6 +1,10 @@
 /* store_bed.c - see store_bed.h. */
 #include "store_bed.h"
 
+#include <mosaik/encryption.h>
+
+#include <stdlib.h>
+
 struct mk_id group_id(unsigned k)
 {
     struct mk_id id = {.b = {(uint8_t)(k + 1), 7}};
@@ -9,6 +13,12 @@ struct mk_id group_id(unsigned k)
 }
 
 uint32_t segment_bytes;
+uint8_t bed_key[32] = {7};
+
+bool bed_encrypts(void)
+{
+    return getenv("MK_STORE_ENCRYPTED") != NULL; /* tidy: ok, the build runs each test both ways */
+}
 
 static void *node_boot(struct mk_env *e, unsigned i, void *arg)
 {
@@ -18,6 +28,8 @@ static void *node_boot(struct mk_env *e, unsigned i, void *arg)
     (void)i;
     (void)arg;
     n->env = e;
+    if (bed_encrypts())
+        mk_encrypt_files(e, bed_key);
     n->rv = mk_store_open(e, &n->store, &o, &n->fault);
     return n;
 }

@@ -76,4 +76,8 @@ void put_removal(struct mk_store *s, unsigned k);
 void settle(struct world *w);
 void write_some(struct world *w, struct node *n, unsigned count);
 
+/** Do the nodes encrypt their files, with bed_key? */
+bool bed_encrypts(void);
+extern uint8_t bed_key[32];
+
 #endif

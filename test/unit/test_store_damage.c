@@ -159,6 +159,21 @@ static void a_missing_key_or_slot_is_reported(void **state)
     }
 }
 
+/* The opening has begun to write a second frame, of which a crash may keep any part. */
+static void keep_only_the_first_frame(struct world *w)
+{
+    struct mk_buf log = {0};
+    struct mk_reader header;
+    size_t end;
+
+    assert_int_equal(world_disk_read(w, 0, "log/000001.seg", &log), 0);
+    header = (struct mk_reader){log.p + 4, 4, false};
+    end = MK_FRAME_HEADER + mk_read_u32le(&header);
+    memset(log.p + end, 0, log.n - end);
+    world_disk_put(w, 0, "log/000001.seg", mk_buf_bytes(&log));
+    mk_buf_done(&log);
+}
+
 /* A log of one slot is refused without its key as soon as it holds something: a vote is enough. */
 static void a_young_log_without_its_key_is_refused(void **state)
 {
@@ -177,6 +192,8 @@ static void a_young_log_without_its_key_is_refused(void **state)
             assert_int_equal(mk_unlink(n->env, "log/top"), 0);
         assert_int_equal(mk_dir_sync(n->env, "log"), 0);
         world_crash(w, 0);
+        if (records == 0)
+            keep_only_the_first_frame(w);
         world_restart(w, 0);
         n = world_state(w, 0);
         if (records == 0) { /* as a crash leaves it between slot 1 and the key */
@@ -342,12 +359,12 @@ static void another_format_is_refused_by_name(void **state)
         struct node *n = boot(w);
         struct mk_buf log = {0};
 
-        assert_int_equal(mk_file_load(n->env, "log/000001.seg", 1u << 24, &log), 0);
+        assert_int_equal(mk_file_load_raw(n->env, "log/000001.seg", 1u << 24, &log), 0);
         assert_memory_equal(log.p, "MKF2", 4);
         for (size_t i = 0; i + 4 <= log.n; i += 8) /* where frames may begin */
             if (memcmp(log.p + i, "MKF2", 4) == 0)
                 log.p[i + 3] = (uint8_t)cases[k].format;
-        assert_int_equal(mk_file_store(n->env, "log/000001.seg", mk_buf_bytes(&log)), 0);
+        assert_int_equal(mk_file_store_raw(n->env, "log/000001.seg", mk_buf_bytes(&log)), 0);
         mk_buf_done(&log);
         world_kill(w, 0);
         world_restart(w, 0);

@@ -98,6 +98,14 @@ static int ignore(void *arg, struct mk_bytes chunk, struct mk_fault *reterr)
     return 0;
 }
 
+static void expect_place(const struct mk_fault *f, const char *what, size_t offset)
+{
+    char words[64];
+
+    snprintf(words, sizeof words, "%s at offset %zu", what, offset);
+    assert_non_null(strstr(f->text, words));
+}
+
 static void a_rotten_snapshot_is_not_loaded(void **state)
 {
     struct mk_fault f = {{0}};
@@ -107,6 +115,7 @@ static void a_rotten_snapshot_is_not_loaded(void **state)
     struct node *n = boot(w);
     struct mk_id id = group_id(0);
     struct mk_store_group *g = mk_store_group(n->store, &id);
+    const size_t chunk = MK_SNAP_CHUNK + mk_box_more(n->env), table = 96 + mk_box_more(n->env);
     struct mk_buf b = {0};
     char path[128], hex[MK_ID_HEX];
 
@@ -120,20 +129,20 @@ static void a_rotten_snapshot_is_not_loaded(void **state)
     assert_int_equal(mk_snap_load(g, &b, 1 << 20, 3), MK_ECORRUPT);
     assert_int_equal(make_snapshot(w, g, 4, 3 * MK_SNAP_CHUNK, NULL), 0);
     path[strlen(path) - 6] = '4';
-    world_disk_rot(w, 0, path, MK_SNAP_CHUNK + 10);
+    world_disk_rot(w, 0, path, chunk + 10);
     assert_int_equal(mk_snap_open(g, &r, &info, 4, NULL), 0);
     for (unsigned i = 0; i < 3; i++)
         assert_int_equal(mk_snap_chunk(r, &b, i), i == 1 ? MK_ECORRUPT : 0);
     mk_snap_close(r);
     assert_int_equal(mk_snap_each(g, 4, MK_SNAP_MAX, ignore, NULL, &f), MK_ECORRUPT);
     assert_non_null(strstr(f.text, path));
-    assert_non_null(strstr(f.text, "a damaged chunk at offset 262144"));
-    world_disk_rot(w, 0, path, 3 * MK_SNAP_CHUNK + 40);
+    expect_place(&f, "a damaged chunk", chunk);
+    world_disk_rot(w, 0, path, 3 * chunk + 40);
     assert_int_equal(mk_snap_open(g, &r, &info, 4, &f), MK_ECORRUPT);
-    assert_non_null(strstr(f.text, "a damaged table, at offset 786432"));
-    world_disk_rot(w, 0, path, 3 * MK_SNAP_CHUNK + 96 + 20);
+    expect_place(&f, "a damaged table,", 3 * chunk);
+    world_disk_rot(w, 0, path, 3 * chunk + table + 20);
     assert_int_equal(mk_snap_open(g, &r, &info, 4, &f), MK_ECORRUPT);
-    assert_non_null(strstr(f.text, "a damaged end, at offset 786528"));
+    expect_place(&f, "a damaged end,", 3 * chunk + table);
     mk_buf_done(&b);
     world_free(w);
 }

@@ -2,6 +2,7 @@
  * a committee exclude each other, and who signed both (mosaik/conflict.h). */
 #include "check.h"
 #include "components.h"
+#include "node_keys.h"
 #include "releases.h"
 
 #include <coalition/bind.h>
@@ -97,8 +98,9 @@ static int conflict_read_store(struct conflict_case *c, const char *config,
     const char *dir = mk_files_beside(&c->arena, config, f->dir);
     const struct component_use use = {conflict_replay, c};
     struct releases *releases;
-    int rv = path_exists(dir) ? mk_loop_open(&c->loop, dir, fault) /* opening would make it */
-                              : mk_fault(fault, MK_ENOTFOUND, "%s does not exist", dir);
+    int rv = path_exists(dir)
+                 ? store_loop_of_node(&c->loop, dir, config, f, fault) /* opening would make it */
+                 : mk_fault(fault, MK_ENOTFOUND, "%s does not exist", dir);
 
     if (rv != 0)
         return rv;

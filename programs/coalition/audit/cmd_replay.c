@@ -7,6 +7,7 @@
  * or empty, was compared with nothing: it is named, and the others are replayed all the same.
  * Pointers to what other components committed are followed to those (replay_evidence.c).
  * With --live, what the committees certify is compared with their logs (replay_audit.c). */
+#include "node_keys.h"
 #include "releases.h"
 #include "replay_audit.h"
 #include "replay_chain.h"
@@ -140,8 +141,8 @@ static int replay_restless(void *arg, struct mk_component_options *o, struct mk_
 }
 
 /** Where the node file says the log is. */
-static int replay_open_state(struct replaying *all, const struct coa_node_file *f,
-                             struct mk_fault *fault)
+static int replay_open_state(struct replaying *all, const char *config,
+                             const struct coa_node_file *f, struct mk_fault *fault)
 {
     char path[PATH_MAX];
     int n = f->dir.p[0] == '/'
@@ -152,7 +153,7 @@ static int replay_open_state(struct replaying *all, const struct coa_node_file *
         return mk_fault(fault, MK_ELIMIT, "%s: the path of its state is too long", all->member);
     if (!path_exists(path)) /* opening would make it */
         return mk_fault(fault, MK_ENOTFOUND, "%s: it does not exist", path);
-    return mk_loop_open(&all->loop, path, fault);
+    return store_loop_of_node(&all->loop, path, config, f, fault);
 }
 
 /** The components of the node file, and then those of its releases. */
@@ -185,7 +186,7 @@ static int replay_member(struct replaying *all, const char *member, struct mk_fa
     rv = load_node(&f, config, fault);
     if (rv != 0)
         return rv;
-    rv = replay_open_state(all, &f, fault);
+    rv = replay_open_state(all, config, &f, fault);
     if (rv == 0) {
         all->loops[all->n_loops++] = all->loop;
         rv = replay_each(all, config, &f, (struct component_use){replay_one, all}, fault);

@@ -4,6 +4,7 @@
 #include "host.h"
 #include "issuer_remote.h"
 #include "node_log.h"
+#include "node_keys.h"
 #include "program.h"
 #include "releases.h"
 
@@ -17,6 +18,7 @@
 #include <mosaik/node.h>
 #include <mosaik/text.h>
 #include <mosaik/wallet.h>
+#include <mosaik/encryption.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -311,11 +313,17 @@ static void node_tell_of_sealing(void *r, const char *text)
 
 static int node_open_loop(struct running *r, struct mk_fault *fault)
 {
-    const int rv =
-        mk_loop_open(&r->loop, mk_files_beside(&r->arena, r->config, r->file.dir), fault);
+    struct mk_key key = {0};
+    int rv = mk_loop_open(&r->loop, mk_files_beside(&r->arena, r->config, r->file.dir), fault);
 
     if (rv == 0 && r->sealing != NULL)
         mk_loop_set_unsealer(r->loop, signer_node_keys_unsealer(r->sealing));
+    if (rv != 0 || r->file.store_key.p == NULL)
+        return rv;
+    rv = node_key_read(r->loop, &key, r->sealing, r->config, r->file.store_key, fault);
+    if (rv == 0)
+        mk_encrypt_files(r->loop, key.secret);
+    mk_key_done(&key);
     return rv;
 }
 
@@ -324,18 +332,13 @@ static int node_open_loop(struct running *r, struct mk_fault *fault)
 static int node_open_key_and_loop(struct running *r, struct mk_fault *fault)
 {
     const char *path = mk_files_beside(&r->arena, r->config, r->file.key);
-    struct mk_id seed;
     int rv = r->sealing == NULL ? load_key(&r->key, path, fault) : 0;
 
     if (rv == 0)
         rv = node_open_loop(r, fault);
     if (rv != 0 || r->sealing == NULL)
         return rv;
-    if (!signer_node_keys_derived(r->sealing, &seed, r->file.key))
-        return credentials_key_read(r->loop, &r->key, path, fault);
-    mk_key_from_seed(&r->key, seed.b);
-    mk_wipe(&seed, sizeof seed);
-    return 0;
+    return node_key_read(r->loop, &r->key, r->sealing, r->config, r->file.key, fault);
 }
 
 static int node_open(struct running *r, struct mk_fault *fault)

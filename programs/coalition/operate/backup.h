@@ -4,17 +4,23 @@
  *   BACKUP/files/          the node file, and the files of its folder that it names
  *   BACKUP/outside/        the other files that it names, by their absolute paths
  *   BACKUP/data/           the node's `dir`
+ *   BACKUP/manifest.mac    with a store key: the manifest's hash, encrypted
+ *
+ * With a store key `data` is encrypted as it was, and `files` and `outside` are as they are copied.
  *
  * Files get mode 0600 and folders 0700. Functions return an exit status, after a complaint. */
 #ifndef PROGRAMS_BACKUP_H
 #define PROGRAMS_BACKUP_H
 
 #include "backup_manifest.h"
+#include "node_keys.h"
 #include "program.h"
 
 #include <mosaik/stored.h>
 
 #define BACKUP_MANIFEST "manifest.json"
+#define BACKUP_MAC "manifest.mac"
+#define BACKUP_NAMED_MAX UINT32_MAX /* bytes of a named file that is encrypted */
 #define BACKUP_FILES "files/"
 #define BACKUP_OUTSIDE "outside/"
 #define BACKUP_DATA "data/"
@@ -54,6 +60,7 @@ struct backup_node {
     const char *path, *key, *dir;
     struct coa_node_file file;
     struct mk_peer peer;
+    struct store_key store;
     json_t *components; /* that it is a member of: {deployment: {name, type}} */
     json_t *addresses;  /* all that its files state: {peer: "peer@host:port"} */
     json_t *named;      /* the paths of the files that it names, as keys; without the key file */
@@ -68,15 +75,16 @@ json_t *backup_describe(const struct backup_node *n, const struct mk_stored_log 
 /** The component of such an object, or else its deployment. */
 const char *backup_name_of(const json_t *log);
 /** mk_stored_logs_check() of a folder; it returns that function's code, and does not complain. */
-int backup_check_logs(const char *folder, struct mk_stored_logs *ret, struct mk_arena *a,
-                      struct mk_fault *reterr);
+int backup_check_logs(const char *folder, const struct store_key *key, struct mk_stored_logs *ret,
+                      struct mk_arena *a, struct mk_fault *reterr);
 
 /* --- backup_load.c ---------------------------------------------------------------------------- */
 
 /** Loads each log in a folder into the machine that a node file names for it. It does not complain.
  * MK_ECORRUPT: one does not load; MK_EINVALID: the node file, or one that it names, is unreadable.
  */
-int backup_load_logs(const char *node_file, const char *folder, struct mk_fault *reterr);
+int backup_load_logs(const char *node_file, const char *folder, const struct store_key *key,
+                     struct mk_fault *reterr);
 
 /* --- restore_survey.c ------------------------------------------------------------------------- */
 

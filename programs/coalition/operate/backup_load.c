@@ -41,7 +41,8 @@ static int backup_load_component(void *arg, struct mk_component_options *o, stru
     return 0;
 }
 
-int backup_load_logs(const char *node_file, const char *folder, struct mk_fault *reterr)
+int backup_load_logs(const char *node_file, const char *folder, const struct store_key *key,
+                     struct mk_fault *reterr)
 {
     struct loading l = {.reterr = reterr};
     const struct component_use use = {backup_load_component, &l};
@@ -52,7 +53,7 @@ int backup_load_logs(const char *node_file, const char *folder, struct mk_fault 
     int rv = load_node(&file, node_file, &why);
 
     if (rv == 0)
-        rv = mk_loop_open(&l.loop, folder, &why);
+        rv = store_loop_open(&l.loop, folder, key, &why);
     if (rv == 0)
         rv = each_component(node_file, &file, use, &arena, &why);
     if (rv == 0) { /* a node runs on beside a release that it cannot read */

@@ -119,16 +119,19 @@ int backup_node_open(struct backup_node *ret, const char *path)
         return complain_of(MK_EINVALID, &fault);
     ret->dir = mk_files_beside(&ret->arena, path, ret->file.dir);
     ret->key = mk_files_beside(&ret->arena, path, ret->file.key);
-    if (load_key(&key, ret->key, &fault) != 0)
+    if (node_key_fetch(&key, path, &ret->file, ret->file.key, &fault) != 0)
         return complain(STATUS_USAGE, "%s; the node's own key must be in place", fault.text);
     ret->peer = key.peer;
     mk_key_done(&key);
+    if (store_key_fetch(&ret->store, path, &ret->file, &fault) != 0)
+        return complain(STATUS_USAGE, "%s; the node's store key must be in place", fault.text);
     backup_note_releases(ret);
     return 0;
 }
 
 void backup_node_close(struct backup_node *n)
 {
+    mk_key_done(&n->store.key);
     json_decref(n->components);
     json_decref(n->addresses);
     json_decref(n->named);
@@ -152,11 +155,11 @@ const char *backup_name_of(const json_t *log)
                    json_is_string(json_object_get(log, "component")) ? "component" : "deployment");
 }
 
-int backup_check_logs(const char *folder, struct mk_stored_logs *ret, struct mk_arena *a,
-                      struct mk_fault *reterr)
+int backup_check_logs(const char *folder, const struct store_key *key, struct mk_stored_logs *ret,
+                      struct mk_arena *a, struct mk_fault *reterr)
 {
     struct mk_env *loop = NULL;
-    int rv = mk_loop_open(&loop, folder, reterr);
+    int rv = store_loop_open(&loop, folder, key, reterr);
 
     if (rv == 0)
         rv = mk_stored_logs_check(loop, ret, a, reterr);

@@ -25,7 +25,8 @@ struct backup {
     bool with_key;
 
     struct backup_node node;
-    const char *data; /* the copy of its `dir` */
+    struct mk_env *loop; /* in the backup's folder, if it is encrypted */
+    const char *data;    /* the copy of its `dir` */
     struct mk_stored_logs logs;
     json_t *left_out; /* named files that are not in the backup */
     struct mk_arena arena;
@@ -82,6 +83,23 @@ static int backup_name_releases(struct backup *b)
     return status;
 }
 
+/** name is relative to the backup. */
+static int backup_named_file(struct backup *b, const char *path, const char *name)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_buf content = {0};
+    int rv;
+
+    if (b->loop == NULL)
+        return backup_copy(path, backup_join(&b->arena, b->folder, name));
+    rv = mk_files_read(b->loop, &content, path, 0, BACKUP_NAMED_MAX, &fault);
+    if (rv == 0)
+        rv = mk_files_write(b->loop, name, MK_FILES_OWN | MK_FILES_SECRET, mk_buf_bytes(&content),
+                            &fault);
+    mk_buf_wipe(&content);
+    return complain_of(rv, &fault);
+}
+
 static int backup_outside_file(struct backup *b, const char *path)
 {
     char folder[PATH_MAX];
@@ -90,8 +108,15 @@ static int backup_outside_file(struct backup *b, const char *path)
     if (realpath(mk_files_beside(&b->arena, path, MK_STR(".")), folder) == NULL)
         return backup_failed(path);
     absolute = backup_join(&b->arena, folder, basename(path));
-    return backup_copy(
-        path, mk_arena_printf(&b->arena, "%s/" BACKUP_OUTSIDE "%s", b->folder, absolute + 1));
+    return backup_named_file(b, path,
+                             mk_arena_printf(&b->arena, BACKUP_OUTSIDE "%s", absolute + 1));
+}
+
+/** NULL without one. */
+static const char *backup_store_key_path(struct backup *b)
+{
+    return b->node.store.some ? mk_files_beside(&b->arena, b->node.path, b->node.file.store_key)
+                              : NULL;
 }
 
 static int backup_named_files(struct backup *b)
@@ -104,6 +129,8 @@ static int backup_named_files(struct backup *b)
         json_object_set_new_nocheck(b->node.named, b->node.key, json_true());
     else
         json_array_append_new(b->left_out, json_string(b->node.key));
+    if (b->node.store.some)
+        json_array_append_new(b->left_out, json_string(backup_store_key_path(b)));
     json_object_foreach(b->node.named, path, unused)
     {
         const char *name = backup_inside(b, home, path);
@@ -113,8 +140,8 @@ static int backup_named_files(struct backup *b)
         else if (status == 0 && name == NULL)
             status = backup_outside_file(b, path);
         else if (status == 0)
-            status = backup_copy(
-                path, mk_arena_printf(&b->arena, "%s/" BACKUP_FILES "%s", b->folder, name));
+            status =
+                backup_named_file(b, path, mk_arena_printf(&b->arena, BACKUP_FILES "%s", name));
     }
     return status;
 }
@@ -142,6 +169,8 @@ static int backup_data_file(struct backup *b, const char *name)
 static int backup_data_part(struct backup *b, const char *part)
 {
     const char *key = backup_inside(b, b->node.dir, b->node.key);
+    const char *store_key =
+        b->node.store.some ? backup_inside(b, b->node.dir, backup_store_key_path(b)) : NULL;
     json_t *names = json_array();
     int status = backup_list(names, b->node.dir, part);
 
@@ -149,6 +178,7 @@ static int backup_data_part(struct backup *b, const char *part)
         const char *name = json_string_value(json_array_get(names, i));
 
         if (backup_leaves_out(name) || (key != NULL && strcmp(name, key) == 0) ||
+            (store_key != NULL && strcmp(name, store_key) == 0) ||
             (part[0] == '\0' && backup_is_log(name)) || strcmp(name, "log/top") == 0)
             continue;
         status = backup_data_file(b, name);
@@ -179,7 +209,7 @@ static int backup_load(struct backup *b)
     for (unsigned pass = 0; pass < LOADS_MAX; pass++) {
         int status = backup_data_part(b, "history/");
 
-        if (status != 0 || backup_load_logs(b->node.path, b->data, &fault) == 0)
+        if (status != 0 || backup_load_logs(b->node.path, b->data, &b->node.store, &fault) == 0)
             return status;
     }
     return complain(STATUS_CHECK, "%s: %s; back up another member", b->node.dir, fault.text);
@@ -191,8 +221,13 @@ static int backup_logs(struct backup *b)
 
     for (unsigned pass = 0; pass < PASSES_MAX; pass++) {
         int status = backup_pass(b);
+        int rv = status != 0
+                     ? 0
+                     : backup_check_logs(b->data, &b->node.store, &b->logs, &b->arena, &fault);
 
-        if (status != 0 || backup_check_logs(b->data, &b->logs, &b->arena, &fault) == 0)
+        if (rv == MK_EINVALID) /* the key does not fit, which no further pass changes */
+            return complain(STATUS_USAGE, "%s: %s", b->node.dir, fault.text);
+        if (rv == 0)
             return status;
     }
     return complain(STATUS_CHECK,
@@ -227,9 +262,17 @@ static int backup_hash_all(struct backup *b, json_t *manifest)
 static int backup_write_manifest(struct backup *b, const json_t *manifest)
 {
     char *text = json_dumps(manifest, JSON_INDENT(2));
-    int status = save_file(backup_join(&b->arena, b->folder, BACKUP_MANIFEST),
-                           MK_BYTES(text, strlen(text)), 0600);
+    const struct mk_id hash = mk_hash(MK_BYTES(text, strlen(text)));
+    struct mk_fault fault = {{0}};
+    int status = 0;
 
+    if (b->loop != NULL)
+        status = complain_of(mk_files_write(b->loop, BACKUP_MAC, MK_FILES_OWN | MK_FILES_SECRET,
+                                            MK_ID_BYTES(&hash), &fault),
+                             &fault);
+    if (status == 0)
+        status = save_file(backup_join(&b->arena, b->folder, BACKUP_MANIFEST),
+                           MK_BYTES(text, strlen(text)), 0600);
     free(text);
     return status;
 }
@@ -282,12 +325,15 @@ static int backup_finish(struct backup *b, time_t begun)
 /* The logs come last, so that an archive or a driver's note is never ahead of them. */
 static int backup_fill(struct backup *b)
 {
+    struct mk_fault fault = {{0}};
     time_t begun = time(NULL);
     int status;
 
     if (backup_inside(b, b->node.dir, backup_join(&b->arena, b->folder, BACKUP_MANIFEST)) != NULL)
         return complain(STATUS_USAGE, "%s: it is inside the node's `dir`; name another place",
                         b->folder);
+    if (b->node.store.some && store_loop_open(&b->loop, b->folder, &b->node.store, &fault) != 0)
+        return complain(STATUS_CHECK, "%s", fault.text);
     b->data = backup_join(&b->arena, b->folder, BACKUP_DATA);
     status = backup_named_files(b);
     if (status == 0)
@@ -325,6 +371,7 @@ int cmd_backup(int argc, char **argv)
     status = backup_node_open(&b.node, file_in_folder(b.words.v[0], "node.toml"));
     if (status == 0)
         status = backup_run(&b);
+    mk_loop_free(b.loop);
     backup_node_close(&b.node);
     json_decref(b.left_out);
     mk_arena_done(&b.arena);

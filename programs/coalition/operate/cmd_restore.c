@@ -22,7 +22,11 @@ struct restore {
     struct words words; /* BACKUP, FOLDER */
     struct reach reach;
     bool check, accept_loss;
+    const char *key_path, *folder;
 
+    struct store_key store;
+    struct mk_env *loop; /* in the backup's folder, if it is encrypted */
+    struct mk_id manifest_hash;
     json_t *manifest, *files;
     struct mk_stored_logs logs;
     bool *lost; /* by log: it comes from the backup */
@@ -39,6 +43,9 @@ static void restore_parse(struct restore *r, int argc, char **argv)
         {"accept-loss", 0, NULL,
          "Also bring back each log that no other member has; all writes since the backup are lost",
          .given = &r->accept_loss},
+        {"store-key", 0, "FILE",
+         "The key of an encrypted backup (default: that of the node file, if FOLDER has it)",
+         .text = &r->key_path},
         OPTION_TIMEOUT(&r->reach, "the other members"),
         {0},
     };
@@ -57,6 +64,7 @@ static void restore_parse(struct restore *r, int argc, char **argv)
 
     r->reach.timeout_ms = TIMEOUT_MS_DEFAULT;
     parse_command(&r->words, &syntax, argc, argv);
+    r->folder = r->words.n > 1 && r->words.v[1][0] != '\0' ? r->words.v[1] : ".";
 }
 
 static const char *restore_source(struct restore *r, const char *name)
@@ -95,7 +103,49 @@ static int restore_read_manifest(struct restore *r)
         backup_manifest_parse(&r->manifest, path, text, &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     r->files = json_object_get(r->manifest, "files");
+    r->manifest_hash = mk_hash(text);
     return 0;
+}
+
+static int restore_find_key(struct restore *r, struct mk_fault *reterr)
+{
+    const char *config = backup_join(&r->arena, r->folder, text_at(r->manifest, "node"));
+    struct coa_node_file file = {0};
+    int rv = 0;
+
+    r->store.some = r->key_path != NULL;
+    if (r->store.some)
+        return load_key(&r->store.key, r->key_path, reterr);
+    if (load_node(&file, config, NULL) == 0)
+        rv = store_key_fetch(&r->store, config, &file, reterr);
+    coa_node_file_done(&file);
+    return rv;
+}
+
+/* Whoever expects an encrypted backup gets no other, since anybody can make a plain one. */
+static int restore_authenticate(struct restore *r)
+{
+    const bool encrypted = path_exists(restore_source(r, BACKUP_MAC));
+    struct mk_fault fault = {{0}};
+    struct mk_buf mac = {0};
+    int rv = restore_find_key(r, &fault);
+
+    if (rv != 0)
+        return complain(STATUS_USAGE, "%s", fault.text);
+    if (encrypted != r->store.some)
+        return complain(STATUS_USAGE, "%s: %s", r->words.v[0],
+                        encrypted
+                            ? "it is encrypted; name its key with --store-key"
+                            : "it is not encrypted, but --store-key or the node file has a key");
+    if (!encrypted)
+        return 0;
+    rv = store_loop_open(&r->loop, r->words.v[0], &r->store, &fault);
+    if (rv == 0)
+        rv = mk_files_read(r->loop, &mac, BACKUP_MAC, MK_FILES_OWN, sizeof(struct mk_id), &fault);
+    if (rv == 0 && !mk_bytes_eq(mk_buf_bytes(&mac), MK_ID_BYTES(&r->manifest_hash)))
+        rv = mk_fault(&fault, MK_ECORRUPT, BACKUP_MANIFEST " was changed; use another backup");
+    mk_buf_done(&mac);
+    return rv == 0 ? 0 : complain(STATUS_CHECK, "%s: %s", r->words.v[0], fault.text);
 }
 
 static int restore_verify_file(struct restore *r, const char *name)
@@ -116,25 +166,28 @@ static int restore_verify(struct restore *r)
     json_t *hash;
     int status = restore_read_manifest(r);
 
+    if (status == 0)
+        status = restore_authenticate(r);
     json_object_foreach(r->files, name, hash)
     {
         if (status == 0)
             status = restore_verify_file(r, name);
     }
     json_object_set_new(r->manifest, "bytes", json_integer((json_int_t)r->bytes));
-    if (status == 0 &&
-        backup_check_logs(restore_source(r, BACKUP_DATA), &r->logs, &r->arena, &fault) != 0)
+    if (status == 0 && backup_check_logs(restore_source(r, BACKUP_DATA), &r->store, &r->logs,
+                                         &r->arena, &fault) != 0)
         return complain(STATUS_CHECK, "%s: %s", r->words.v[0], fault.text);
     return status;
 }
 
-/** --check. The node's files may name others that are only on its own machine. Then it is
- * enough that `backup` has loaded these very bytes, which the first release did not. */
+/** --check. The node's files may be encrypted, or name others that are only on its own machine.
+ * Then it is enough that `backup` has loaded these very bytes, which the first release did not. */
 static int restore_check(struct restore *r)
 {
     const char *node = mk_arena_printf(&r->arena, BACKUP_FILES "%s", text_at(r->manifest, "node"));
     struct mk_fault fault = {{0}};
-    int rv = backup_load_logs(restore_source(r, node), restore_source(r, BACKUP_DATA), &fault);
+    int rv = backup_load_logs(restore_source(r, node), restore_source(r, BACKUP_DATA), &r->store,
+                              &fault);
 
     if (rv == MK_ECORRUPT)
         return complain(STATUS_CHECK, "%s: %s; use another backup", r->words.v[0], fault.text);
@@ -152,7 +205,20 @@ static int restore_move(const char *from, const char *to)
     return rename(from, to) == 0 && durable_sync_parent(to) == 0 ? 0 : backup_failed(to);
 }
 
-static int restore_file(struct restore *r, const char *from, const char *to)
+static int restore_decrypt(struct restore *r, const char *name, const char *to)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_buf content = {0};
+    int rv = mk_files_read(r->loop, &content, name, MK_FILES_OWN, BACKUP_NAMED_MAX, &fault);
+
+    if (rv == 0)
+        rv = mk_files_write(r->loop, to, MK_FILES_SECRET, mk_buf_bytes(&content), &fault);
+    mk_buf_wipe(&content);
+    return complain_of(rv, &fault);
+}
+
+/** name is relative to the backup. */
+static int restore_file(struct restore *r, const char *name, const char *to)
 {
     const char *temporary = mk_arena_printf(&r->arena, "%s.restore.tmp", to);
     int status;
@@ -162,8 +228,10 @@ static int restore_file(struct restore *r, const char *from, const char *to)
         return 0;
     }
     r->written++;
+    if (r->loop != NULL && backup_below(name, BACKUP_DATA) == NULL)
+        return restore_decrypt(r, name, to);
     unlink(temporary);
-    status = backup_copy(from, temporary);
+    status = backup_copy(restore_source(r, name), temporary);
     if (status == 0)
         status = backup_sync(temporary);
     return status != 0 ? status : restore_move(temporary, to);
@@ -184,7 +252,7 @@ static int restore_part(struct restore *r, enum part part, const char *folder)
         if (status != 0 || name == NULL)
             continue;
         if (part == PART_FILES || backup_is_log(name) == (part == PART_LOGS))
-            status = restore_file(r, restore_source(r, path), backup_join(&r->arena, folder, name));
+            status = restore_file(r, path, backup_join(&r->arena, folder, name));
     }
     return status;
 }
@@ -200,7 +268,7 @@ static int restore_mark(struct restore *r)
 
     if (status != 0)
         return status;
-    rv = mk_loop_open(&loop, r->node.dir, &fault);
+    rv = store_loop_open(&loop, r->node.dir, &r->store, &fault);
     for (size_t i = 0; rv == 0 && i < r->logs.n; i++)
         rv = mk_stored_mark_restored(loop, &r->logs.v[i].roster.deployment, &fault);
     json_object_foreach(r->node.components, hex, named)
@@ -214,11 +282,12 @@ static int restore_mark(struct restore *r)
     return complain_of(rv, &fault);
 }
 
-static int restore_prune(const char *stage, const struct mk_id *wanted, size_t n)
+static int restore_prune(const struct restore *r, const char *stage, const struct mk_id *wanted,
+                         size_t n)
 {
     struct mk_fault fault = {{0}};
     struct mk_env *loop = NULL;
-    int rv = mk_loop_open(&loop, stage, &fault);
+    int rv = store_loop_open(&loop, stage, &r->store, &fault);
 
     if (rv == 0)
         rv = mk_stored_logs_keep(loop, wanted, n, &fault);
@@ -245,7 +314,7 @@ static int restore_logs(struct restore *r)
     if (status == 0)
         status = backup_make_parents(backup_join(a, stage, "snap/"));
     if (status == 0)
-        status = restore_prune(stage, wanted, n);
+        status = restore_prune(r, stage, wanted, n);
     if (status == 0)
         status = restore_move(backup_join(a, stage, "snap"), backup_join(a, r->node.dir, "snap"));
     if (status == 0)
@@ -263,6 +332,9 @@ static int restore_check_place(struct restore *r)
     if (strcmp(mk_peer_hex(&r->node.peer, peer), text_at(r->manifest, "peer")) != 0)
         return complain(STATUS_CHECK, "%s is the key of %.16s, but the backup is of node %.16s",
                         r->node.key, peer, text_at(r->manifest, "peer"));
+    if (r->node.store.some != r->store.some ||
+        !mk_peer_eq(&r->node.store.key.peer, &r->store.key.peer))
+        return complain(STATUS_CHECK, "%s: its store_key is not the backup's", r->node.path);
     if (path_exists(backup_join(&r->arena, r->node.dir, "log")) ||
         path_exists(backup_join(&r->arena, r->node.dir, "snap")))
         return complain(STATUS_CHECK,
@@ -343,10 +415,14 @@ static void restore_advise_outside(struct restore *r)
     json_object_foreach(r->files, path, hash)
     {
         const char *name = backup_below(path, BACKUP_OUTSIDE);
+        const char *copy =
+            r->loop != NULL ? backup_join(&r->arena, r->folder, path) : restore_source(r, path);
 
-        if (name != NULL && access(mk_arena_printf(&r->arena, "/%s", name), R_OK) != 0)
+        if (name == NULL || access(mk_arena_printf(&r->arena, "/%s", name), R_OK) == 0)
+            continue;
+        if (r->loop == NULL || restore_file(r, path, copy) == 0)
             complain(STATUS_DONE, "the node needs /%s: copy %s there, readable for its user", name,
-                     restore_source(r, path));
+                     copy);
     }
 }
 
@@ -360,7 +436,7 @@ static int restore_releases_folder(struct restore *r)
 
 static int restore_run(struct restore *r)
 {
-    const char *folder = r->words.n > 1 && r->words.v[1][0] != '\0' ? r->words.v[1] : ".";
+    const char *folder = r->folder;
     int status = restore_part(r, PART_FILES, folder);
 
     if (status == 0)
@@ -395,6 +471,8 @@ int cmd_restore(int argc, char **argv)
         status = restore_check(&r);
     else if (status == 0)
         status = restore_run(&r);
+    mk_loop_free(r.loop);
+    mk_key_done(&r.store.key);
     backup_node_close(&r.node);
     json_decref(r.manifest);
     mk_arena_done(&r.arena);

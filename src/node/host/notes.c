@@ -7,9 +7,12 @@
  * before, and a driver that notes what it has signed would sign twice.
  *
  * Writes of one name that gather behind the one in flight become one write of the last value.
- * After a failed write the note is what it was, and the next write tries the same place again. */
+ * After a failed write the note is what it was, and the next write tries the same place again.
+ *
+ * Where the env encrypts, the value is a box (env/cipher.h) that is bound to the file's path. */
 #include "node/notes.h"
 
+#include "env/cipher.h"
 #include "env/env.h"
 
 #include <stdio.h>
@@ -102,7 +105,7 @@ static int note_read(struct note_file *f, struct mk_file *file)
     /* A process that was killed may have left a record that is readable and not yet durable. */
     int rv = mk_file_sync(file);
 
-    mk_buf_grow(&bytes, HEAD_BYTES + MK_NOTE_MAX);
+    mk_buf_grow(&bytes, HEAD_BYTES + MK_NOTE_MAX + mk_box_more(f->of->env));
     for (unsigned place = 0; place < 2 && rv == 0; place++) {
         rv = mk_file_read(file, bytes.p, bytes.n, place * PLACE_BYTES, &n);
         if (rv == 0)
@@ -162,21 +165,22 @@ int mk_notes_get(struct mk_notes *s, const char *name, struct mk_buf *ret)
         return rv;
     if (f->durable.n == 0)
         return f->damaged ? MK_ECORRUPT : MK_ENOTFOUND;
-    mk_buf_put(ret, f->durable.p + HEAD_BYTES, f->durable.n - HEAD_BYTES);
-    return 0;
+    return mk_box_open(s->env, ret, mk_str_bytes(mk_str_of(f->path)),
+                       MK_BYTES(f->durable.p + HEAD_BYTES, f->durable.n - HEAD_BYTES));
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-static void note_encode(struct mk_buf *out, uint64_t serial, struct mk_bytes value)
+static void note_encode_next(struct note_file *f, struct mk_bytes value)
 {
+    struct mk_buf *out = &f->next;
     struct mk_id hash;
 
     mk_buf_wipe(out);
     mk_buf_grow(out, HASH_BYTES);
-    mk_buf_put_u64le(out, serial);
-    mk_buf_put_u64le(out, value.n);
-    mk_buf_put(out, value.p, value.n);
+    mk_buf_put_u64le(out, ++f->serial);
+    mk_buf_put_u64le(out, value.n + mk_box_more(f->of->env));
+    mk_box_put(f->of->env, out, mk_str_bytes(mk_str_of(f->path)), value);
     hash = mk_hash(MK_BYTES(out->p + HASH_BYTES, out->n - HASH_BYTES));
     memcpy(out->p, hash.b, HASH_BYTES);
 }
@@ -283,7 +287,7 @@ void mk_notes_put(struct mk_notes *s, struct mk_note *n, const char *name, struc
         note_answer(s, r, rv);
         return;
     }
-    note_encode(&f->next, ++f->serial, value);
+    note_encode_next(f, value);
     mk_list_add_tail(&f->waiting, &r->node);
     if (f->file == NULL)
         note_write_next(f);
