@@ -59,11 +59,39 @@ static void driver_send(struct price_oracle_member *m, struct price_oracle_slot 
 {
     slot->member = m;
     slot->exec.cb = driver_answered;
-    slot->observes = c->tag == price_oracle_command_Observe;
+    slot->observes =
+        c->tag == price_oracle_command_Observe || c->tag == price_oracle_command_Publish;
     slot->busy = mk_host_execute_value(m->host, &slot->exec, &price_oracle_command_type, c) == 0;
 }
 
 /* --- rounds --- */
+
+/* The machine would compute the same from these quotes, but its log would then hold them. Revision
+ * 1 begins right after the founding, and until then no round is committed. */
+static void driver_publish(struct price_oracle_member *m, struct price_oracle_slot *slot,
+                           const struct price_oracle_observation *o)
+{
+    const struct price_oracle_pairs *pairs = &m->machine->content.pairs;
+    mk_i128_d values[PRICE_ORACLE_SOURCES_MAX] = {0};
+    struct price_oracle_price prices[PRICE_ORACLE_PAIRS_MAX];
+    size_t n = 0, first_source = 0;
+
+    if (m->machine->machine.revision < 1)
+        return;
+    for (size_t i = 0; i < o->quotes.n; i++)
+        values[o->quotes.v[i].source] = o->quotes.v[i].price;
+    for (size_t i = 0; i < pairs->n; first_source += pairs->v[i++].sources.n) {
+        struct price_oracle_result r;
+
+        if (o->round % pairs->v[i].every == 0 &&
+            price_oracle_aggregate(&r, &pairs->v[i], values + first_source))
+            prices[n++] = (struct price_oracle_price){(uint16_t)i, r.price,  r.confidence,
+                                                      r.sources,   r.quoted, r.stale};
+    }
+    driver_send(m, slot,
+                &(struct price_oracle_command){price_oracle_command_Publish,
+                                               .u.publish = {o->round, {prices, n}}});
+}
 
 /* by_source has a price of 0 where there is no quote; it is compacted here. */
 static void driver_observe(struct price_oracle_member *m, struct price_oracle_observation o,
@@ -83,6 +111,10 @@ static void driver_observe(struct price_oracle_member *m, struct price_oracle_ob
     while (slot->busy)
         if (++slot == m->observations + PRICE_ORACLE_ROUNDS_IN_FLIGHT)
             return;
+    if (m->attested && mk_host_roster(m->host)->peers.n == 1) {
+        driver_publish(m, slot, &o);
+        return;
+    }
     price_oracle_put_unsigned(&record, &o);
     mk_host_sign(m->host, PRICE_ORACLE_OBSERVATION_TAG, mk_buf_bytes(&record), &o.signature);
     mk_buf_done(&record);
@@ -238,7 +270,8 @@ static void driver_check_launch(struct mk_timer *t)
     struct price_oracle_member *m = MEMBER_OF(t, quote_again);
 
     m->quoting.cb = driver_quoted;
-    if (mk_host_quote(m->host, &m->quoting, data) == MK_ENOTSUP)
+    m->attested = mk_host_quote(m->host, &m->quoting, data) != MK_ENOTSUP;
+    if (!m->attested)
         sources_child_start(&m->child, m->host);
 }
 

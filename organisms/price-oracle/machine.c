@@ -3,7 +3,8 @@
  * A round closes when all members have observed it. With a majority it closes on a Close, or when
  * one of its observers moves on, because the machine keeps only each member's last observation.
  *
- * From revision 1 a member whose clock was ahead may go back to the present round. */
+ * From revision 1 a member whose clock was ahead may go back to the present round. And a sole
+ * member may commit a round's prices in place of its quotes, which then never reach the log. */
 #include "price-oracle/internal.h"
 
 #include <mosaik/distrust.h>
@@ -71,21 +72,12 @@ static mk_i128_d machine_value(const struct price_oracle_machine *m, const struc
     return price_oracle_agree(seen, n, m->content.seen_by, roster->peers.n);
 }
 
-static void machine_publish(struct price_oracle_machine *m, struct mk_apply *a, unsigned surface,
-                            size_t first_source)
+static void machine_append(struct price_oracle_machine *m, struct mk_apply *a, unsigned surface,
+                           size_t first_source, struct price_oracle_result result)
 {
-    const struct price_oracle_pair *pair = &m->content.pairs.v[surface];
-    mk_i128_d values[PRICE_ORACLE_PAIR_SOURCES_MAX] = {0};
-    struct price_oracle_result result;
-    struct price_tick tick;
+    struct price_tick tick =
+        price_oracle_tick_of(&m->content.pairs.v[surface], m->source_ids + first_source, &result);
 
-    for (size_t i = 0; i < pair->sources.n; i++)
-        values[i] = machine_value(m, a, (uint16_t)(first_source + i));
-    if (!price_oracle_aggregate(&result, pair, values)) {
-        m->progress.skipped++;
-        return;
-    }
-    tick = price_oracle_tick_of(pair, m->source_ids + first_source, &result);
     tick.timestamp_ms = m->progress.closed * m->content.cadence_ms;
     tick.seq = mk_surface_index(mk_apply_surfaces(a), surface) + 1;
     m->progress.stale += tick.stale;
@@ -93,6 +85,32 @@ static void machine_publish(struct price_oracle_machine *m, struct mk_apply *a, 
         (struct price_oracle_quoted){tick.seq, result.quoted};
     mk_apply_append(a, surface, &tick);
     price_oracle_report_tick(m, a, surface, &tick);
+}
+
+static void machine_publish(struct price_oracle_machine *m, struct mk_apply *a, unsigned surface,
+                            size_t first_source)
+{
+    const struct price_oracle_pair *pair = &m->content.pairs.v[surface];
+    mk_i128_d values[PRICE_ORACLE_PAIR_SOURCES_MAX] = {0};
+    struct price_oracle_result result;
+
+    for (size_t i = 0; i < pair->sources.n; i++)
+        values[i] = machine_value(m, a, (uint16_t)(first_source + i));
+    if (price_oracle_aggregate(&result, pair, values))
+        machine_append(m, a, surface, first_source, result);
+    else
+        m->progress.skipped++;
+}
+
+static void machine_count_round(struct price_oracle_progress *p, uint64_t round, bool by_all)
+{
+    if (p->closed > 0)
+        p->missed += round - p->closed - 1;
+    if (by_all)
+        p->by_all++;
+    else
+        p->by_majority++;
+    p->closed = round;
 }
 
 /* False: the round is closed already, or fewer than `needed` members have observed it. */
@@ -103,13 +121,7 @@ static bool machine_close(struct price_oracle_machine *m, struct mk_apply *a, ui
 
     if (round <= m->progress.closed || observers < needed)
         return false;
-    if (m->progress.closed > 0)
-        m->progress.missed += round - m->progress.closed - 1;
-    if (observers == mk_apply_roster(a)->peers.n)
-        m->progress.by_all++;
-    else
-        m->progress.by_majority++;
-    m->progress.closed = round;
+    machine_count_round(&m->progress, round, observers == mk_apply_roster(a)->peers.n);
     for (unsigned i = 0; i < m->content.pairs.n; i++) {
         if (round % m->content.pairs.v[i].every == 0)
             machine_publish(m, a, i, first_source);
@@ -211,6 +223,74 @@ static int machine_observe(struct price_oracle_machine *m, struct mk_apply *a,
     return 0;
 }
 
+/* --- a sole member's prices --- */
+
+static const char *machine_price_rule(const struct price_oracle_machine *m, uint64_t round,
+                                      const struct price_oracle_price *p)
+{
+    const struct price_oracle_pair *pair;
+
+    if (p->pair >= m->content.pairs.n)
+        return "pair: unknown";
+    pair = &m->content.pairs.v[p->pair];
+    if (round % pair->every != 0)
+        return "pair: not due in this round";
+    if (p->price < 1 || p->price > SOURCES_PRICE_MAX || p->confidence < 0 ||
+        p->confidence > SOURCES_PRICE_MAX)
+        return "price: out of range";
+    if (p->quoted >> pair->sources.n != 0 || (p->counted & ~p->quoted) != 0 || p->counted == 0 ||
+        (unsigned)__builtin_popcount(p->counted) < pair->min_sources)
+        return "counted: not enough of the pair's sources that had a quote";
+    return NULL;
+}
+
+static const char *machine_publish_rule(const struct price_oracle_machine *m,
+                                        const struct mk_apply *a,
+                                        const struct price_oracle_publish *c)
+{
+    const char *rule = NULL;
+    mk_i128_d any = 1;
+
+    if (mk_apply_roster(a)->peers.n != 1)
+        return "publish: the committee has several members, who commit their quotes";
+    if (machine_least_reports(a) > 1 || price_oracle_agree(&any, 1, m->content.seen_by, 1) == 0)
+        return "publish: `seen_by` or `trust` asks for more than one member";
+    if (c->round > UINT64_MAX / m->content.cadence_ms)
+        return "round: out of range";
+    for (size_t i = 0; rule == NULL && i < c->prices.n; i++)
+        rule = i > 0 && c->prices.v[i].pair <= c->prices.v[i - 1].pair
+                   ? "pair: not ascending"
+                   : machine_price_rule(m, c->round, &c->prices.v[i]);
+    return rule;
+}
+
+static int machine_take_prices(struct price_oracle_machine *m, struct mk_apply *a,
+                               const struct price_oracle_publish *c)
+{
+    const char *rule = machine_publish_rule(m, a, c);
+    size_t next = 0, first_source = 0;
+
+    if (c->round <= m->progress.closed)
+        return machine_stale(a, "round: closed already");
+    if (rule != NULL)
+        return mk_refuse(a, "%s", rule);
+    m->n_seats = 0; /* or later snapshots would keep the last quotes of before */
+    machine_count_round(&m->progress, c->round, /* by_all= */ true);
+    for (unsigned i = 0; i < m->content.pairs.n; i++) {
+        if (next < c->prices.n && c->prices.v[next].pair == i) {
+            const struct price_oracle_price *p = &c->prices.v[next++];
+
+            machine_append(m, a, i, first_source,
+                           (struct price_oracle_result){p->price, p->confidence, p->counted,
+                                                        p->stale, p->quoted});
+        } else if (c->round % m->content.pairs.v[i].every == 0) {
+            m->progress.skipped++;
+        }
+        first_source += m->content.pairs.v[i].sources.n;
+    }
+    return 0;
+}
+
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
     struct price_oracle_machine *m = MACHINE_OF(base);
@@ -218,11 +298,15 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
 
     if (mk_apply_sender(a) == NULL || !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
         return mk_refuse(a, "sender: not a member of the committee");
-    c = mk_apply_command(a, &price_oracle_command_type, command);
+    c = mk_apply_command_until(
+        a, &price_oracle_command_type,
+        base->revision > 0 ? price_oracle_command_Publish : price_oracle_command_Vouch, command);
     if (c == NULL)
         return MK_EREFUSED;
     if (c->tag == price_oracle_command_Observe)
         return machine_observe(m, a, &c->u.observe.observation);
+    if (c->tag == price_oracle_command_Publish)
+        return machine_take_prices(m, a, &c->u.publish);
     if (c->tag == price_oracle_command_Vouch)
         return price_oracle_apply_vouch(m, a, &c->u.vouch);
     if (c->u.close.round <= m->progress.closed)

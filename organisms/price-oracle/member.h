@@ -34,6 +34,7 @@ struct price_oracle_member {
     struct mk_arena arena;
     struct sources_child child;
     struct mk_quoting quoting;
+    bool attested; /* this node shows quotes */
     struct mk_timer quote_again;
     struct mk_timer grace; /* for observations of far members; then close_due is close_next */
     uint64_t close_next;

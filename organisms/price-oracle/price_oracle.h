@@ -95,10 +95,26 @@ MK_STRUCT_DECLARE(price_oracle_close, PRICE_ORACLE_CLOSE_TABLE)
     F(S, mk_signature, signature)      \
     F(S, mk_u8, v)
 MK_STRUCT_DECLARE(price_oracle_vouch, PRICE_ORACLE_VOUCH_TABLE)
+/** What the policy gave for a pair. `counted` and `quoted` have a bit for each of its sources. */
+#define PRICE_ORACLE_PRICE_TABLE(F, S) \
+    F(S, mk_u16, pair)                 \
+    F(S, mk_i128, price)               \
+    F(S, mk_i128, confidence)          \
+    F(S, mk_u32, counted)              \
+    F(S, mk_u32, quoted)               \
+    F(S, mk_bool, stale)
+MK_STRUCT_DECLARE(price_oracle_price, PRICE_ORACLE_PRICE_TABLE)
+MK_SEQ_DECLARE(price_oracle_prices, price_oracle_price)
+/** From revision 1: a round of a committee of one, without the quotes behind it. */
+#define PRICE_ORACLE_PUBLISH_TABLE(F, S) \
+    F(S, mk_u64, round)                  \
+    F(S, price_oracle_prices, prices)
+MK_STRUCT_DECLARE(price_oracle_publish, PRICE_ORACLE_PUBLISH_TABLE)
 #define PRICE_ORACLE_COMMAND_TABLE(F, S)            \
     F(S, Observe, 0, price_oracle_observe, observe) \
     F(S, Close, 1, price_oracle_close, close)       \
-    F(S, Vouch, 2, price_oracle_vouch, vouch)
+    F(S, Vouch, 2, price_oracle_vouch, vouch)       \
+    F(S, Publish, 3, price_oracle_publish, publish)
 MK_ENUM_DECLARE(price_oracle_command, PRICE_ORACLE_COMMAND_TABLE)
 
 /* --- reports for EVM chains --- */

@@ -269,6 +269,64 @@ static void dirty_48_a_lone_member_whose_clock_goes_back(void **state)
     sim_committee_free(c);
 }
 
+static void a_committee_takes_no_prices_without_quotes(void **state)
+{
+    const struct price_oracle_price price = {0, 100, 0, 1, 1};
+    const struct price_oracle_command c = {price_oracle_command_Publish,
+                                           .u.publish = {1, {&price, 1}}};
+
+    (void)state;
+    assert_int_equal(rounds_send(&twins->members[0], c), MK_EREFUSED);
+    assert_int_equal(rounds_last().seq, 0);
+}
+
+static int rounds_publish(struct sim_committee *c, uint64_t round,
+                          const struct price_oracle_price *v, size_t n)
+{
+    struct mk_buf b = {0};
+    int rv;
+
+    mk_encode(
+        &b, &price_oracle_command_type,
+        &(struct price_oracle_command){price_oracle_command_Publish, .u.publish = {round, {v, n}}});
+    rv = sim_committee_say(c, 0, mk_buf_bytes(&b));
+    mk_buf_done(&b);
+    return rv;
+}
+
+static void a_sole_member_commits_prices_that_fit_the_content(void **state)
+{
+    static const struct price_oracle_price good = {0, 100, 2, 0x3, 0x7};
+    static const struct price_oracle_price bad[] = {
+        {2, 100, 2, 1, 1},    /* no such pair */
+        {1, 100, 2, 1, 1},    /* not due in an odd round */
+        {0, 0, 2, 1, 1},      /* no price */
+        {0, 100, -1, 1, 1},   /* a negative distance */
+        {0, 100, 2, 0, 1},    /* no source counted */
+        {0, 100, 2, 3, 1},    /* one counted without a quote */
+        {0, 100, 2, 1, 0x41}, /* a seventh source */
+    };
+    struct world *w = world_new(3);
+    struct sim_committee *c = sim_committee_open(
+        w, &(struct sim_committee_options){&price_oracle_service, file, .members = 1});
+    struct price_tick t;
+
+    (void)state;
+    world_run(w, 5000);
+    for (size_t i = 0; i < MK_COUNT(bad); i++)
+        assert_int_equal(rounds_publish(c, 1, &bad[i], 1), MK_EREFUSED);
+    assert_int_equal(rounds_publish(c, 1, (struct price_oracle_price[]){good, good}, 2),
+                     MK_EREFUSED);
+    assert_int_equal(rounds_publish(c, UINT64_MAX, &good, 1), MK_EREFUSED);
+    assert_int_equal(rounds_publish(c, 1, &good, 1), 0);
+    assert_int_equal(rounds_publish(c, 1, &good, 1), MK_ESTALE);
+    t = rounds_tick(sim_committee_surfaces(c), 1);
+    assert_true(t.price.mantissa == 100 && t.confidence.mantissa == 2 && t.source_count == 2 &&
+                t.timestamp_ms == 1000);
+    world_free(w);
+    sim_committee_free(c);
+}
+
 static void ticks_and_vouchers_survive_every_fault(void **state)
 {
     struct world *w = world_new(2);
@@ -361,6 +419,8 @@ int main(void)
         ROUNDS_TEST(dirty_50_52_bad_quotes),
         ROUNDS_TEST(reports_follow_moves_and_take_one_voucher_each),
         ROUNDS_TEST(dirty_48_a_lone_member_whose_clock_goes_back),
+        ROUNDS_TEST(a_committee_takes_no_prices_without_quotes),
+        ROUNDS_TEST(a_sole_member_commits_prices_that_fit_the_content),
         ROUNDS_TEST(ticks_and_vouchers_survive_every_fault),
         cmocka_unit_test(a_guest_runs_only_the_content_that_it_was_launched_for),
         ROUNDS_TEST(history_keeps_an_hour_and_rebuilds_proofs),
