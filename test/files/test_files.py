@@ -90,11 +90,16 @@ def cut_files():
 # --- good files ---------------------------------------------------------------------------
 
 
+def without_warnings(out):
+    """A command's JSON. Warnings about pins name places in a file, and test_pins.py judges them."""
+    return {key: value for key, value in json.loads(out).items() if key != 'unpinned'}
+
+
 def same(path, command='freeze'):
     import derive
     status, out, lines = run(command, path, '--json')
     assert status == 0, (path, lines)
-    ours, theirs = json.loads(out), derive.derive_file(path)
+    ours, theirs = without_warnings(out), derive.derive_file(path)
     assert ours == theirs, [(k, ours.get(k), theirs.get(k)) for k in theirs
                             if ours.get(k) != theirs.get(k)]
     return ours
@@ -115,9 +120,9 @@ def serialised():
         path = os.path.join(d, 'rich.hex')
         with open(path, 'w', encoding='utf-8') as f:
             f.write(digits)
-        back = json.loads(run('freeze', path, '--json')[1])
+        back = without_warnings(run('freeze', path, '--json')[1])
         again = run('freeze', path, '--hex')[1]
-    ours = json.loads(run('freeze', rich, '--json')[1])
+    ours = without_warnings(run('freeze', rich, '--json')[1])
     assert back['anchors_digest'] is None
     back['anchors_digest'] = ours['anchors_digest']
     assert back == ours and again == digits
@@ -290,7 +295,7 @@ def random_files():
 def verified(folder, *args):
     status, out, lines = run('verify', *args, '--json', cwd=folder)
     assert lines == [], lines
-    return status, json.loads(out)
+    return status, without_warnings(out)
 
 
 def verify_command():

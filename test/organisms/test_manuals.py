@@ -76,7 +76,7 @@ def commands(_):
         assert len(re.findall(rf'^  {name} +\S', listing, re.M)) == 1, name
         status, text, lines = run(*name.split(), '--help')
         assert status == 0, (name, lines)
-        for option in re.findall(r'--[a-z-]+', usage):
+        for option in re.findall(r'--[a-z0-9-]+', usage):
             assert re.search(rf'^  (-\w,|   ) {option}\b', text, re.M), (name, option)
 
 
