@@ -26,7 +26,7 @@ def an_emulator_is_made_and_renewed(folder):
     emu = os.path.join(folder, 'emu')
     status, out, err = run('emulator', emu, '--mr-td', MR_TD, '--rtmr1', '11' * 48, '--json')
     assert status == 0, err
-    assert json.loads(out) == {'dir': emu, 'mr_td': MR_TD}
+    assert json.loads(out) == {'dir': emu, 'mr_td': MR_TD, 'rtmr1': '11' * 48, 'rtmr2': '00' * 48}
     assert os.stat(os.path.join(emu, 'emulator.key')).st_mode & 0o777 == 0o600
     with open(os.path.join(emu, 'measured.json'), encoding='utf-8') as f:
         measured = json.load(f)[0]['measurements']

@@ -48,7 +48,7 @@ class Page(html.parser.HTMLParser):
 def handshake(path, folder, *more, status=0):
     """(missing, the JSON file, the page)"""
     said = facts('handshake', path, '-o', folder, *more, status=status)
-    assert sorted(said) == ['files', 'missing'] and len(said['files']) == 2
+    assert said.keys() - {'unpinned'} == {'files', 'missing'} and len(said['files']) == 2
     page, text = said['files']
     assert page.endswith('.html') and text.endswith('.json')
     with open(text, encoding='utf-8') as f:
