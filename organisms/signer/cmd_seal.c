@@ -4,9 +4,11 @@
 #include "signer/commands.h"
 #include "signer/image_keys.h"
 
+#include <mosaik/pins.h>
+#include <mosaik/sealed.h>
+#include <mosaik/text.h>
 #include <mosaik/world.h>
 #include <stdio.h>
-#include <string.h>
 
 /* --- anywhere --------------------------------------------------------------------------------- */
 
@@ -26,7 +28,7 @@ static int seal_add_images(struct coa_tool *t, struct signer_image *images, size
         return coa_tool_error(t, MK_EINVALID, "%s: %s; --to takes an image's published.json", path,
                               fault.text);
     for (size_t i = 0; i < n; i++) {
-        if (v[i].any || !v[i].pins.rtmr1.some || !v[i].pins.rtmr2.some)
+        if (v[i].any || mk_measurements_unpinned(&v[i].pins) != NULL)
             return coa_tool_error(t, MK_EINVALID,
                                   "%s: entry %zu must state mr_td, rtmr1 and rtmr2, as `coalition "
                                   "image measure --published` does",
@@ -46,6 +48,18 @@ static int seal_check_signer(const struct signer_session *s)
                          signer_image_keys_check(&s->key, s->path,
                                                  coa_tool_word(s->tool, "--signer-key", 0), &fault),
                          &fault);
+}
+
+/* Sealing cannot be undone outside the guest, so it must not replace the credential itself. */
+static bool seal_may_replace(struct coa_tool *t, const char *path)
+{
+    struct mk_buf text = {0};
+    const int rv = mk_files_read(t->loop, &text, path, 0, MK_SEALED_FILE_MAX, NULL);
+    const bool sealed =
+        mk_str_starts(mk_bytes_str(mk_without_bom(mk_buf_bytes(&text))), MK_SEALED_TAG);
+
+    mk_buf_wipe(&text);
+    return rv == MK_ENOTFOUND || sealed;
 }
 
 int signer_cmd_seal(struct coa_tool *t)
@@ -69,8 +83,10 @@ int signer_cmd_seal(struct coa_tool *t)
         return status;
     if (secret.n == 0 || secret.n > SIGNER_SEALED_SECRET_MAX)
         return coa_tool_error(t, MK_EINVALID, "%s: a secret has 1 byte to 256 KiB", path);
-    if (strcmp(path, out) == 0 || mk_validate(&mk_text_type, &sealing.name, NULL) != 0)
-        return coa_tool_misuse(t, "-o takes another file than FILE, with a name in UTF-8");
+    if (mk_str_is(sealing.name, "-") || mk_validate(&mk_text_type, &sealing.name, NULL) != 0)
+        return coa_tool_misuse(t, "-o takes a file, with a name in UTF-8");
+    if (!seal_may_replace(t, out))
+        return coa_tool_error(t, MK_EINVALID, "%s exists and is not a sealed file; it stays", out);
     sealing.signer = &s->key;
     mk_entropy(t->loop, &sealing.key, sizeof sealing.key);
     signer_sealed_format(&text, &sealing, secret);

@@ -191,7 +191,10 @@ static void derive_call(struct derive *d)
             continue;
         s->awaited = mk_call_start(d->bond, &s->call, &s->peer, mk_buf_bytes(&d->request),
                                    DERIVE_CALL_MS) == 0;
-        mk_fault(&s->why, 0, s->awaited ? "it has not answered" : "it is not reached");
+        if (!s->awaited)
+            mk_network_why_not(mk_bond_network(d->bond), &s->peer, s->why.text);
+        else if (s->due_ns == 0)
+            mk_fault(&s->why, 0, "it has not answered");
     }
 }
 
@@ -233,7 +236,7 @@ static bool derive_describe(const struct derive *d, struct mk_fault *ret, unsign
 static int derive_gather(struct derive *d, uint64_t deadline_ns, struct mk_fault *reterr)
 {
     uint64_t tell_ns = mk_now(d->loop) + DERIVE_PROGRESS_MS * MK_MS;
-    const struct derive_source *best = NULL;
+    const struct derive_source *best = d->sources;
     struct mk_fault state, told = {{0}}, line;
     unsigned given;
 

@@ -23,3 +23,4 @@ organisms_live += {'validator_chain': files('test/live_forks.py')}
 organisms_interop += {'lodestar': files('test/interop_lodestar.py'), 'lodestar_types': files('test/interop_types.py')}
 organisms_src += files('cmd_seal.c', 'image_derive.c', 'image_holder.c', 'image_keys.c', 'image_node.c', 'image_sealed.c')
 organisms_heavy += {'sealing': files('test/live_sealing.py')}
+organisms_interop += {'sealing_guest': files('test/interop_sealing.py')}

@@ -296,7 +296,26 @@ static void test_a_sealed_file_opens_only_unchanged_and_by_its_image(void **stat
     mk_buf_done(&secret);
 }
 
+/* Stores are encrypted under such keys. The value is that of @noble/curves, for the secret 1. */
+static void test_the_derivation_stays_as_specified(void **state)
+{
+    const struct signer_image image = signer_image_of(&guest_image);
+    const struct signer_purpose purpose = {signer_purpose_Key,
+                                           .u.key = {MK_STR("node"), {true, {{5}}}}};
+    struct mk_point signature;
+    struct mk_id key;
+
+    (void)state;
+    if (mk_suite_check(&mk_bls_g1, NULL) != 0)
+        skip();
+    signature = signer_identity_hash(&image, &purpose);
+    key = signer_identity_key(&signature);
+    assert_string_equal(MK_HEX(&key),
+                        "85939e24a93bf202f5933eab1adb801a9db3f7d71c399c92264aa20183e461dc");
+}
+
 const struct CMUnitTest image_tests[] = {
+    cmocka_unit_test(test_the_derivation_stays_as_specified),
     cmocka_unit_test_teardown(test_a_lying_holder_is_named_and_passed_over, images_end),
     cmocka_unit_test_teardown(test_one_holder_of_two_gives_no_key, images_end),
     cmocka_unit_test_teardown(test_holders_without_collateral_give_nothing, images_end),

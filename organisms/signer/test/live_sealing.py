@@ -5,12 +5,17 @@ import shutil
 import subprocess
 import sys
 from pathlib import Path
+from types import SimpleNamespace
 
 from frame import PROGRAM, facts, main, refused, run, until, write
 from node_bed import Node, subfolder, toml_lines
 from sealing_bed import emulated_image, image_signer
 from service_bed import stored_bytes
-from signer_bed import HERE, WAIT, listed, need_bls, signer_file
+from signer_bed import HERE, WAIT, listed, need_bls, signer_file, stock
+
+# The generator, which is the public key of the secret 1.
+G2 = ('93e02b6052719f607dacd3a088274f65596bd0d09920b61ab5da61bbdc7f5049334cf11213945d57e5ac7d055d042b7e'
+      '024aa2b2f08f0a91260805272dc51051c6e47ad4fa403b02b4510b647ae3d1770bac0326a805bbefd48056c8c121bdb8')
 
 
 def images(folder):
@@ -53,6 +58,7 @@ def commands(folder):
         refused(2, 'must state mr_td, rtmr1 and rtmr2', 'seal', plain, '--signer', signer.file, '--to', emulator + '/measured.json', '-o', sealed)
         refused(2, 'must be image-key.v1', 'seal', plain, '--to', ours + '/measured.json', '-o', sealed,
                 '--signer', signer_file(outside, 'opaque', 'bls-aggregate-g1', 2, 3, key=signer.public))
+        refused(2, 'is not a sealed file', 'seal', plain, '--signer', signer.file, '--to', ours + '/measured.json', '-o', outside + '/./token')
         refused(1, 'takes no requests', 'signer', 'request', signer.file, '--text', 'x', *WAIT)
         assert run('emulator', outside + '/foreign')[0] == 0
         status, _, err = run('seal', 'derive', '--label', 'a', *guest(outside + '/foreign'))
@@ -116,6 +122,13 @@ def node_file(folder):
         fails('sealed as "provider.sealed"', key='node.sealed')
 
 
+def stock_library(folder):
+    """@noble/curves opens a sealed file by the specification"""
+    need_bls()
+    signer = SimpleNamespace(file=signer_file(folder, 'one', 'bls-aggregate-g1', 1, 1, type_tag='image-key.v1', key=G2))
+    assert stock('unseal', seal(signer, write(folder, 'token', 'a token'), folder + '/token.sealed', images(folder)[1])) == 'a token'
+
+
 def page(_):
     """the manual's commands run as they stand"""
     need_bls()
@@ -125,4 +138,4 @@ def page(_):
     assert done.returncode == 0 and 'not ok' not in done.stdout, done.stdout + done.stderr
 
 
-main(commands, node_file, page)
+main(commands, node_file, stock_library, page)

@@ -29,6 +29,25 @@ const checks = {
     const { bls12_381: bls } = require('@noble/curves/bls12-381');
     assert(bls.verify(signature, root, key, { DST: 'BLS_SIG_BLS12381G2_XMD:SHA-256_SSWU_RO_POP_' }));
   },
+
+  // Opens a file that is sealed to one image under the secret key 1, by docs/spec/signer.md.
+  async unseal(path) {
+    const { bls12_381: bls } = require('@noble/curves/bls12-381');
+    const { blake3 } = require('@noble/hashes/blake3');
+    const length = (part) => Buffer.from(BigUint64Array.of(BigInt(part.length)).buffer);
+    const tagged = (tag, part) => blake3(Buffer.concat([Buffer.from(tag + '|\x01'), part].flatMap((p) => [length(p), p])));
+    const file = Buffer.from(require('node:fs').readFileSync(path, 'ascii').replace(/^.*/, ''), 'base64');
+    const imageAt = 1 + file[0] + 1 + 96 + 1, boxAt = imageAt + 3 * 48 + 2, bodyAt = boxAt + 128;
+    const identity = Buffer.concat([file.subarray(imageAt, imageAt + 3 * 48), Buffer.of(0)]);
+    const signature = bls.G1.hashToCurve(identity, { DST: 'COALITION-IMAGE-KEY-V1_BLS12381G1_XMD:SHA-256_SSWU_RO_' });
+    const value = bls.pairing(signature, bls.G2.ProjectivePoint.fromHex(file.subarray(boxAt, boxAt + 96)));
+    const numbers = ['c0', 'c1', 'c2'].flatMap((c) => [value.c0[c], value.c1[c]]).flatMap((x) => [x.c0, x.c1]);
+    const mask = tagged('ibe-mask', Buffer.concat(numbers.map((x) => bls.fields.Fp.toBytes(x))));
+    const key = tagged('image-key-file', mask.map((b, i) => b ^ file[boxAt + 96 + i]));
+    const cipher = require('node:crypto').createDecipheriv('chacha20-poly1305', key, Buffer.alloc(12), { authTagLength: 16 });
+    cipher.setAAD(file.subarray(0, bodyAt)).setAuthTag(file.subarray(-16));
+    console.log(cipher.update(file.subarray(bodyAt + 1, -16)) + cipher.final());
+  },
 };
 
 checks[process.argv[2]](...process.argv.slice(3));
