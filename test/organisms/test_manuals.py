@@ -73,7 +73,7 @@ def commands(_):
     """each command is listed once, and its help has every option of its usage"""
     listing = run('--help')[1]
     for name, usage in {c['name']: c['usage'] for s in SERVICES for c in s['commands']}.items():
-        assert len(re.findall(rf'^  {name} +\S', listing, re.M)) == 1, name
+        assert len(re.findall(rf'^  {name} +[^ a-z]', listing, re.M)) == 1, name
         status, text, lines = run(*name.split(), '--help')
         assert status == 0, (name, lines)
         for option in re.findall(r'--[a-z0-9-]+', usage):
