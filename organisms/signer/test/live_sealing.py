@@ -90,7 +90,7 @@ def commands(folder):
 
 
 def node_file(folder):
-    """a node derives its key for its image and its host's key, and a setting names a sealed file"""
+    """a node derives its key and its store's key for its image and its host's key, and a setting names a sealed file"""
     emulator, ours, other = images(folder)
     node = Node(folder, 'guest')
     with image_signer(subfolder(folder, 'signer'), emulator) as signer:
@@ -100,19 +100,22 @@ def node_file(folder):
         seal(signer, folder + '/provider.key', node.folder + '/provider.sealed', ours)
         file = signer_file(folder, 'vault', 'frost-schnorr-ed25519', 1, 1, toml_lines(committee=[f'{peer}@{node.listen}']))
         settings = dict(card=dict(operator_key='provider.sealed', fee_wei=1, capacity=1, level=0, address=node.listen))
-        node.keys.update(key='derived:node', attest=dict(source='emulator', emulator=ours),
+        node.keys.update(key='derived:node', store_key='derived:store', attest=dict(source='emulator', emulator=ours),
                          sealing=dict(signer=signer.file, signer_key=signer.public, host_key=host))
         with node.running([file], '--found', settings=settings):
             facts('signer', 'create', file, *WAIT)
         with node.running([file], settings=settings):
             until(lambda: [(p['peer'], p['operator']) for p in listed('providers', file)] == [(peer, operator)], 'a card by the sealed key')
         assert Path(folder, 'provider.key').read_text().split()[1].encode() not in stored_bytes(node.folder)
+        assert bytes.fromhex(operator) not in stored_bytes(node.folder), 'the log has the card, encrypted'
 
         def fails(why, **changed):
             keys = {k: v for k, v in {**node.keys, 'dir': secrets.token_hex(4), **changed}.items() if v is not None}
             status, _, err = run('node', write(node.folder, 'wrong.toml', toml_lines(**keys, components=[dict(file=file, settings=settings)])))
             assert status != 0 and why in ' '.join(err), (status, err)
 
+        for moved in dict(attest=dict(source='emulator', emulator=other)), dict(sealing={**node.keys['sealing'], 'host_key': signer.operator}):
+            fails('another store key', dir='state', **moved)
         fails('not the pinned one', sealing={**node.keys['sealing'], 'signer_key': 'ab' * 96})
         fails('needs host_key', sealing=dict(signer=signer.file))
         fails('only `coalition node` with [sealing]', sealing=None)
