@@ -22,7 +22,7 @@ impl Measurements {
         Self { mr_td, mr_config_id: None, mr_owner: None, mr_owner_config: None, rtmr: [None; 4] }
     }
 
-    const fn encode(&self, h: &mut Hasher) {
+    const fn encode<'h>(&self, h: &'h mut Hasher) -> &'h mut Hasher {
         let [r0, r1, r2, r3] = self.rtmr;
         h.update(self.mr_td.bytes());
         each!(r in &[self.mr_config_id, self.mr_owner, self.mr_owner_config, r0, r1, r2, r3] => {
@@ -31,6 +31,7 @@ impl Measurements {
                 None => h.update(&[0]),
             }
         });
+        h
     }
 }
 
@@ -114,8 +115,8 @@ impl AclClause<'_> {
         }
         match *self {
             Self::RecogniseIssuer(root) => h.varint(0).id(root),
-            Self::RequireTdx(m) => return m.encode(h.varint(1)),
-            Self::VerifyPeerTdx(m) => return m.encode(h.varint(2)),
+            Self::RequireTdx(m) => m.encode(h.varint(1)),
+            Self::VerifyPeerTdx(m) => m.encode(h.varint(2)),
             Self::TdxInSet(any) => set(h.varint(3), any),
             Self::RequireJwt { issuer, algorithm, key } => {
                 h.varint(4).sized(issuer.as_bytes()).sized(algorithm.as_bytes()).sized(key)
@@ -127,7 +128,7 @@ impl AclClause<'_> {
             Self::ComputeModulePin(module) => h.varint(7).id(module),
             Self::RequesterAcl(module) => h.varint(8).id(module),
             Self::AttestationFloor(level) => h.varint(9).varint(level as u64),
-            Self::PeerList(peers) => return encode_peers(h.varint(10), peers),
+            Self::PeerList(peers) => encode_peers(h.varint(10), peers),
             Self::RecogniseOwnIssuer => h.varint(11),
             Self::OwnComputeModule => h.varint(12),
             Self::OwnRequesterAcl => h.varint(13),
@@ -142,9 +143,10 @@ impl AclClause<'_> {
     }
 }
 
-pub(crate) const fn encode_peers(h: &mut Hasher, peers: &[PeerId]) {
+pub(crate) const fn encode_peers<'h>(h: &'h mut Hasher, peers: &[PeerId]) -> &'h mut Hasher {
     h.varint(peers.len() as u64);
     each!(peer in peers => h.update(peer.bytes()));
+    h
 }
 
 /// An ACL: a peer is admitted if every clause admits it. Their order is in the fingerprint.

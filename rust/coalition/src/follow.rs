@@ -56,7 +56,7 @@ impl Shared {
             }
         };
         // The flag goes before the event, so that the reader sees it at this event at the latest.
-        let pause = self.events.len() >= UNREAD_MAX;
+        let pause = self.events.len() >= UNREAD_MAX || self.events.is_closed();
         self.paused.fetch_or(pause, SeqCst);
         let _ = self.events.try_send(event);
         !pause

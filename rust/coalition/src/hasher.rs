@@ -25,43 +25,40 @@ macro_rules! each {
 }
 pub(crate) use each;
 
-const fn mix(v: &mut [u32; 16], [a, b, c, d]: [usize; 4], x: u32, y: u32) {
-    v[a] = v[a].wrapping_add(v[b]).wrapping_add(x);
-    v[d] = (v[d] ^ v[a]).rotate_right(16);
-    v[c] = v[c].wrapping_add(v[d]);
-    v[b] = (v[b] ^ v[c]).rotate_right(12);
-    v[a] = v[a].wrapping_add(v[b]).wrapping_add(y);
-    v[d] = (v[d] ^ v[a]).rotate_right(8);
-    v[c] = v[c].wrapping_add(v[d]);
-    v[b] = (v[b] ^ v[c]).rotate_right(7);
+// The compiler's interpreter is slow at calls and at indexing, so the rounds have neither.
+macro_rules! mix {
+    ($a:ident $b:ident $c:ident $d:ident, $x:expr, $y:expr) => {
+        mix!($a $b $c $d, $x, 16, 12);
+        mix!($a $b $c $d, $y, 8, 7);
+    };
+    ($a:ident $b:ident $c:ident $d:ident, $word:expr, $r:literal, $s:literal) => {
+        $a = ($a as u64 + $b as u64 + $word as u64) as u32;
+        $d = ((($d ^ $a) as u64 * 0x1_0000_0001) >> $r) as u32; // two copies, to rotate right
+        $c = ($c as u64 + $d as u64) as u32;
+        $b = ((($b ^ $c) as u64 * 0x1_0000_0001) >> $s) as u32;
+    };
 }
 
 #[rustfmt::skip]
 const fn compress(h: [u32; 8], mut m: [u32; 16], counter: u64, len: u32, flags: u32) -> [u32; 8] {
-    let mut v = [
-        h[0], h[1], h[2], h[3], h[4], h[5], h[6], h[7],
-        IV[0], IV[1], IV[2], IV[3], counter as u32, (counter >> 32) as u32, len, flags,
-    ];
+    let [mut a0, mut a1, mut a2, mut a3, mut b0, mut b1, mut b2, mut b3] = h;
+    let [mut c0, mut c1, mut c2, mut c3, ..] = IV;
+    let [mut d0, mut d1, mut d2, mut d3] = [counter as u32, (counter >> 32) as u32, len, flags];
     let mut round = 0;
     while round < 7 {
-        mix(&mut v, [0, 4, 8, 12], m[0], m[1]);
-        mix(&mut v, [1, 5, 9, 13], m[2], m[3]);
-        mix(&mut v, [2, 6, 10, 14], m[4], m[5]);
-        mix(&mut v, [3, 7, 11, 15], m[6], m[7]);
-        mix(&mut v, [0, 5, 10, 15], m[8], m[9]);
-        mix(&mut v, [1, 6, 11, 12], m[10], m[11]);
-        mix(&mut v, [2, 7, 8, 13], m[12], m[13]);
-        mix(&mut v, [3, 4, 9, 14], m[14], m[15]);
-        m = [
-            m[2], m[6], m[3], m[10], m[7], m[0], m[4], m[13],
-            m[1], m[11], m[12], m[5], m[9], m[14], m[15], m[8],
-        ];
+        let [m0, m1, m2, m3, m4, m5, m6, m7, m8, m9, m10, m11, m12, m13, m14, m15] = m;
+        mix!(a0 b0 c0 d0, m0, m1);
+        mix!(a1 b1 c1 d1, m2, m3);
+        mix!(a2 b2 c2 d2, m4, m5);
+        mix!(a3 b3 c3 d3, m6, m7);
+        mix!(a0 b1 c2 d3, m8, m9);
+        mix!(a1 b2 c3 d0, m10, m11);
+        mix!(a2 b3 c0 d1, m12, m13);
+        mix!(a3 b0 c1 d2, m14, m15);
+        m = [m2, m6, m3, m10, m7, m0, m4, m13, m1, m11, m12, m5, m9, m14, m15, m8];
         round += 1;
     }
-    [
-        v[0] ^ v[8], v[1] ^ v[9], v[2] ^ v[10], v[3] ^ v[11],
-        v[4] ^ v[12], v[5] ^ v[13], v[6] ^ v[14], v[7] ^ v[15],
-    ]
+    [a0 ^ c0, a1 ^ c1, a2 ^ c2, a3 ^ c3, b0 ^ d0, b1 ^ d1, b2 ^ d2, b3 ^ d3]
 }
 
 #[rustfmt::skip]

@@ -17,9 +17,14 @@ const fn unhex<const N: usize>(text: &str) -> Option<[u8; N]> {
     if digits.len() != 2 * N {
         return None;
     }
-    while i < digits.len() {
-        let Some(digit) = (digits[i] as char).to_digit(16) else { return None };
-        bytes[i / 2] = (bytes[i / 2] << 4) | digit as u8;
+    while i < 2 * N {
+        let digit = match digits[i] {
+            c @ b'0'..=b'9' => c - b'0',
+            c @ b'a'..=b'f' => c - b'a' + 10,
+            c @ b'A'..=b'F' => c - b'A' + 10,
+            _ => return None,
+        };
+        bytes[i / 2] = (bytes[i / 2] << 4) | digit;
         i += 1;
     }
     Some(bytes)

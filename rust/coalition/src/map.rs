@@ -48,7 +48,8 @@ impl<K: Datum, V: Datum> Map<K, V> {
         decode(&self.0.bond.request(begin).await?)
     }
 
-    /// Looks up one key; absence is proven too. It sees the writes of this bond.
+    /// Looks up one key; absence is proven too. It sees this bond's writes, but comes from one
+    /// member, who may lag behind those of others.
     pub async fn get(&self, key: &K) -> Result<Option<V>> {
         let (_, value) = self.look_up(key.to_bytes()?).await?;
         value.as_deref().map(V::from_bytes).transpose()

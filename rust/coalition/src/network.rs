@@ -80,7 +80,7 @@ impl NetworkBuilder {
         self
     }
 
-    /// Adds a ticket to show, as the bytes of a file of `coalition ticket`.
+    /// Adds a ticket to show, as the bytes of a file of `coalition tickets request`.
     pub fn ticket(mut self, ticket: impl Into<Vec<u8>>) -> Self {
         self.tickets.push(ticket.into());
         self

@@ -148,11 +148,11 @@ impl PoliticalStance<'_> {
         };
         h.update(&[self.legitimacy.0]);
         match self.franchise {
-            FranchiseScope::Open => _ = h.varint(0),
-            FranchiseScope::Ticketed { root } => _ = h.varint(1).id(root),
-            FranchiseScope::Attested { measurements } => _ = h.varint(2).id(measurements),
+            FranchiseScope::Open => h.varint(0),
+            FranchiseScope::Ticketed { root } => h.varint(1).id(root),
+            FranchiseScope::Attested { measurements } => h.varint(2).id(measurements),
             FranchiseScope::Listed { peers } => encode_peers(h.varint(3), peers),
-        }
+        };
         h.varint(self.composition as u64).varint(self.sovereignty as u64);
         h.varint(delegations.len() as u64);
         each!(delegation in delegations => {

@@ -42,7 +42,7 @@ pub struct AgentHeartbeatBody {
     pub latest_commit: EvidencePointer,
 }
 
-fn member_id<S: Serializer>(id: &UniqueId, serializer: S) -> std::result::Result<S::Ok, S::Error> {
+fn member_id<S: Serializer>(id: &UniqueId, serializer: S) -> Result<S::Ok, S::Error> {
     id.member_id().serialize(serializer)
 }
 

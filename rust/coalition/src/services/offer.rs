@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::agent::{Local, POLL};
 use crate::datum::{decode, encode};
-use crate::{Address, Bond, Lattice, Network, PeerId, Result};
+use crate::{Address, Bond, Error, ErrorKind, Lattice, Network, PeerId, Result};
 use crate::{Start, Subscription, Target, UniqueId, sys};
 
 /// What a searcher wants in the block.
@@ -81,7 +81,7 @@ impl Offer<Bundle> {
     }
 
     /// Seals a bid for the first slot that has not closed, waits until that opens, and sends it.
-    /// It replaces this key's earlier bid there. [`Stale`](crate::ErrorKind::Stale): the slot closed first.
+    /// It replaces this key's earlier bid there. [`ErrorKind::Stale`]: the slot closed first.
     pub async fn send(&self, offered_wei: u128, bundle: &Bundle) -> Result<Bid> {
         let (bid, file) = (encode(&(offered_wei, bundle))?, self.0.file.clone());
         // SAFETY: call() gives an open bond, on its thread, and the closure keeps the file.
@@ -96,11 +96,12 @@ impl Offer<Bundle> {
         self.0.agent().sleep(Duration::from_millis(opens_in)).await;
         loop {
             match self.0.execute_bytes(command.clone()).await {
-                // The committee opens the slot a little after it is due.
-                Err(why)
-                    if why.to_string().ends_with("has not begun") && Instant::now() < closes =>
-                {
-                    self.0.agent().sleep(5 * POLL).await
+                // The committee opens the slot a little after it is due, or never if it lags.
+                Err(why) if why.to_string().ends_with("has not begun") => {
+                    if Instant::now() >= closes {
+                        return Err(Error::new(ErrorKind::Stale, why.to_string()));
+                    }
+                    self.0.agent().sleep(5 * POLL).await;
                 }
                 result => return result.map(|_| Bid { slot, id }),
             }

@@ -10,6 +10,9 @@ use crate::{Address, Error, ErrorKind, Lattice, Network, Result, Target, sys};
 /// The errors of a [`SealClient`].
 pub type SealError = Error;
 
+/// `None` until the first use.
+type Joined = Option<Handle<sys::Zipnet>>;
+
 /// A client of a lattice's zipnet and unseal.
 ///
 /// From its first use until it is dropped it sends an envelope in every round. Everybody sees when
@@ -20,11 +23,11 @@ pub struct SealClient {
     lattice: Lattice,
     refund: Option<Address>,
     /// Holds the client while no order is under way, so that orders take turns.
-    idle: (Sender<Option<Handle<sys::Zipnet>>>, Receiver<Option<Handle<sys::Zipnet>>>),
+    idle: (Sender<Joined>, Receiver<Joined>),
 }
 
 /// Gives the client back, also when the future is dropped.
-struct Turn<'a>(&'a SealClient, Option<Handle<sys::Zipnet>>);
+struct Turn<'a>(&'a SealClient, Joined);
 
 impl Drop for Turn<'_> {
     fn drop(&mut self) {

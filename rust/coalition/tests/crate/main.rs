@@ -1,0 +1,8 @@
+//! The crate against the identity vectors, and against real members under `coalition up`.
+//! The program is `$COALITION`, or `coalition` on the path. One binary, because linking is slow.
+
+mod collections;
+mod examples;
+mod identity;
+mod layouts;
+mod support;
