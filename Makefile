@@ -107,7 +107,7 @@ practice-market:
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(PLAY) demos/market/practice.py
 
-# STAGES="quick heavy sanitized" is what CI runs: docs/development/testing.md.
+# STAGES="quick heavy rust sanitized" is what CI runs: docs/development/testing.md.
 test:
 	@tools/setup test
 	@tools/blst try

@@ -1,0 +1,65 @@
+"""Runs cargo and rustc on rust/coalition, against the build that meson names in the environment."""
+import functools
+import json
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+from tap import Missing
+
+ROOT = Path(__file__).resolve().parents[2]
+CRATE = ROOT / 'rust/coalition'
+RUST_MIN = (1, 85)
+
+
+def version(path: str, *tool: str) -> str:
+    """What the tool on that PATH says of itself; empty if there is none."""
+    if not shutil.which(tool[0], path=path):
+        return ''
+    return subprocess.run([*tool, '--version'], capture_output=True, text=True, env={**os.environ, 'PATH': path}).stdout
+
+
+def is_complete(path: str) -> bool:
+    cargo = version(path, 'cargo')
+    return (bool(cargo) and tuple(map(int, cargo.split()[1].split('.')[:2])) >= RUST_MIN and
+            bool(version(path, 'cargo', 'fmt')) and bool(version(path, 'cargo', 'clippy')))
+
+
+@functools.cache
+def require() -> None:
+    """Chooses the toolchain. Without one a case is skipped; in CI, which installs one, it fails."""
+    # tools/setup installs Debian's where rustup's is old or lacks a part.
+    for path in os.environ['PATH'], '/usr/bin:' + os.environ['PATH']:
+        if is_complete(path):
+            os.environ['PATH'] = path
+            return
+    why = f'needs Rust {RUST_MIN[0]}.{RUST_MIN[1]} or newer with rustfmt and clippy (tools/setup rust)'
+    raise AssertionError(why) if os.environ.get('CI') else Missing(why)
+
+
+def run(*command: str | Path, cwd: Path = CRATE, env: dict[str, str] | None = None) -> subprocess.CompletedProcess[str]:
+    require()
+    env = {**(env or os.environ), 'PATH': os.environ['PATH']}
+    return subprocess.run(command, cwd=cwd, env=env, stdin=subprocess.DEVNULL, capture_output=True, text=True)
+
+
+def must(*command: str | Path, cwd: Path = CRATE, env: dict[str, str] | None = None) -> str:
+    ran = run(*command, cwd=cwd, env=env)
+    assert ran.returncode == 0, f'{" ".join(map(str, command))}\n{ran.stdout[-6000:]}{ran.stderr[-6000:]}'
+    return ran.stdout
+
+
+@functools.cache
+def libraries() -> dict[str, Path]:
+    """The crate and its dependencies, built as for its tests."""
+    lines = must('cargo', 'test', '--locked', '--no-run', '--message-format=json').splitlines()
+    built = [m for m in map(json.loads, lines) if m['reason'] == 'compiler-artifact']
+    return {m['target']['name']: Path(f) for m in built for f in m['filenames'] if f.endswith('.rlib')}
+
+
+def compile_source(path: Path, *crates: str) -> None:
+    """Checks a file's types, and evaluates its constants."""
+    externs = [f'--extern={name}={libraries()[name]}' for name in ('coalition', *crates)]
+    must('rustc', '--edition=2024', '--crate-type=lib', '--emit=metadata', '--cap-lints=allow', '--out-dir', path.parent,
+         f'-Ldependency={libraries()["coalition"].parent}', *externs, path)

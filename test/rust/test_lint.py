@@ -1,0 +1,56 @@
+#!/usr/bin/env python3
+"""What the crate must pass besides its tests. Speaks TAP."""
+import os
+import re
+import sys
+
+import tap
+from cargo_bed import CRATE, ROOT, must
+
+
+def layout() -> None:
+    """rustfmt changes nothing"""
+    must('cargo', 'fmt', '--check')
+
+
+def clippy() -> None:
+    """clippy finds nothing, and every unsafe block gives its reason"""
+    must('cargo', 'clippy', '--locked', '--all-targets', '--', '--deny=warnings')
+
+
+def documentation() -> None:
+    """rustdoc finds no broken link"""
+    must('cargo', 'doc', '--locked', '--no-deps', env={**os.environ, 'RUSTDOCFLAGS': '--deny=warnings'})
+
+
+def declarations() -> None:
+    """each function that the crate declares has the parameters and the result of ffi.h"""
+    scalars = {'bool': 'bool', 'int': 'c_int', 'uint8_t': 'u8', 'uint32_t': 'u32', 'uint64_t': 'u64',
+               'size_t': 'usize', 'void': ''}
+
+    def of_c(declarator: str) -> str:
+        return 'pointer' if re.search(r'[*\[]', declarator) else scalars[declarator.split()[0]]
+
+    def of_rust(declarator: str) -> str:
+        name = declarator.split(':')[-1].strip()
+        return 'pointer' if name.startswith('*') or name in ('Text', 'Err', 'Arg', 'Done', 'Event') else name
+
+    header = {name: [of_c(result), *(of_c(p) for p in parameters.split(',') if p != 'void')]
+              for result, name, parameters in re.findall(r'^MKF ([^(;]*?)(mkf_\w+)\(([^();]*)\);',
+                                                         (ROOT / 'src/ffi/ffi.h').read_text(), re.M)
+              if f'fn {name}(' in (CRATE / 'src/sys.rs').read_text()}
+    declared = re.findall(r'fn (mkf_\w+)\(([^)]*)\)(?: -> ([^;]*))?;', (CRATE / 'src/sys.rs').read_text())
+    assert declared
+    for name, parameters, result in declared:
+        ours = [of_rust(result), *(of_rust(p) for p in parameters.split(',') if p.strip())]
+        assert ours == header[name], (name, ours, header[name])
+
+
+def lock_file() -> None:
+    """every dependency is from crates.io"""
+    sources = set(re.findall(r'^source = "(.*)"', (CRATE / 'Cargo.lock').read_text(), re.M))
+    assert len(sources) == 1 and sources.pop().endswith('/crates.io-index'), sources
+
+
+if __name__ == '__main__':
+    sys.exit(1 if tap.play([layout, clippy, documentation, declarations, lock_file]) else 0)
