@@ -9,6 +9,7 @@
 #     make demo-lattice     an order goes from a wallet to its refund, on anvil
 #     make demo-superchain  an intent goes through one chain's shuffle into another's block, and its user is paid
 #     make demo-market      a searcher trades behind that order, and rents a machine with its gain
+#     make demo-tdx         a rented guest, emulated, opens a sealed credential; a swapped one cannot
 #     make practice-market  a chain with pools, a lattice and orders, for a searcher of your own
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
 #     make package  Debian packages, a wheel and a source archive, in dist/ (docs/how-to/install.md)
@@ -28,7 +29,7 @@ PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer practice-market test interop nightly soak year day bench check format clean help
+.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-tdx practice-market test interop nightly soak year day bench check format clean help
 
 all: build
 
@@ -100,6 +101,13 @@ demo-market:
 	@for set in evm chains; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(PLAY) demos/market/demo.py
+
+demo-tdx:
+	@tools/setup test sandbox images
+	@tools/blst fetch
+	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
+	@$(BUILD)/programs/coalition/coalition image kernel >/dev/null
+	@PATIENCE=$${PATIENCE:-180} $(PLAY) demos/tdx.py
 
 practice-market:
 	@tools/setup test

@@ -22,6 +22,7 @@ from pathlib import Path
 from cloud import machine
 from cloud.machine import DENIED, GATEWAY, Machine, until
 from cloud.server import Server
+from program import ROOT
 
 SSHD = '/usr/sbin/sshd'
 
@@ -115,22 +116,36 @@ class Site(contextlib.ExitStack):
             return self.add(f'{scratch}/tar')
 
     def workload(self, image, millicores=500, ram_mib=256, **more):
-        """The path of a new workload file; more: region, tdx, mrtd."""
+        """The path of a new workload file; more: region, tdx, mrtd, rtmr1, rtmr2."""
         content = {'type': 'workload', 'image': image, 'min_cpu_millicores': millicores, 'min_ram_mib': ram_mib, **more}
         with tempfile.NamedTemporaryFile('w', suffix='.toml', dir=self.folder, delete=False) as file:
             file.write('schema_version = 1\nkind = "organism"\nname = "job"\nacl = []\n[content]\n')
             file.writelines(f'{key} = {json.dumps(value)}\n' for key, value in content.items())
         return file.name
 
-    def metal(self, region='home'):
+    def metal(self, region='home', kind='metal', more=''):
         """Starts one more host, and returns its [[backend]]."""
         host = Host(self.folder)
         self.hosts.append(host)
         self.callback(host.halt)
         host.start()
-        return (f'[[backend]]\nkind = "metal"\nmachines = [{{ host = "{host.address}", key = "{host.key}", '
+        return (f'[[backend]]\nkind = "{kind}"\nmachines = [{{ {more}host = "{host.address}", key = "{host.key}", '
                 f'host_key = "{host.pinned}", run = "{self.runner}", region = "{region}", address = "{host.address}", '
                 'ports = [2200, 2299], millicores = 8000, ram_mib = 8192, core = "0.02", gib = "0.002" }]\n')
+
+    def qemu(self, launch, region='home'):
+        """The same for a host of measured guests, which it boots with this command. Builds their image."""
+        self.guest = self.folder / 'guest'
+        if not self.guest.exists():
+            output(self.program, 'image', 'build', Path(ROOT, 'programs/run/image.toml'), '-o', self.guest)
+        return self.metal(region, 'qemu', f'guest = "{self.guest}", launch = "{launch}", ')
+
+    def measured(self, requester, programs=(), files=None):
+        """After qemu(): a workload that only this peer can rent. Its file, its archive, and its published measurements."""
+        image = self.image(programs, {'/etc/coalition/requesters': requester + '\n', **(files or {})})
+        archive, published = self.store / image, self.folder / f'{image[:16]}.json'
+        said = json.loads(output(self.program, 'image', 'measure', self.guest, '--workload', archive, '--published', published, '--json'))
+        return self.workload(image, 1000, 1024, **{k: said[k] for k in ('mr_td', 'rtmr1', 'rtmr2')}), archive, published
 
     def configure(self, *backends, cap='50.00', month='900.00', **settings):
         """Writes the bridge's settings."""

@@ -3,10 +3,12 @@
 #include "compute/courier.h"
 #include "compute/mailbox.h"
 #include "compute/challenge.h"
+#include "compute/guest.h"
 #include "threshold/threshold.h"
 
 #include <mosaik/http.h>
 #include <mosaik/quoting.h>
+#include <mosaik/text.h>
 
 #include <string.h>
 
@@ -22,10 +24,12 @@
 struct courier_errand {
     struct compute_claim claim;
     struct compute_workload workload;
+    struct mk_opt_measurements pins;
+    bool guest; /* it pins all registers */
     struct compute_challenge challenge;
     struct compute_letter letter;
     struct compute_card card;
-    struct compute_receipt receipt;
+    struct mk_id binding; /* what the machine's quote must vouch for */
     struct mk_id reply_secret;
     const char *url; /* either of these is set once the provider is known */
     struct bridge_mailbox *mailbox;
@@ -73,10 +77,7 @@ static void courier_finish(struct compute_courier *c, int status)
     struct courier_errand *e = &c->errand;
 
     if (status == 0 && compute_asks_tdx(&e->workload) && e->challenge.until_ns == 0) {
-        const struct mk_id binding =
-            compute_machine_binding(&claim.grant, &e->workload.image, e->receipt.host_key.b);
-
-        compute_challenge_begin(&e->challenge, &c->client, &e->login, &binding);
+        compute_challenge_begin(&e->challenge, &c->client, &e->login, &e->binding);
         return;
     }
     courier_halt(c);
@@ -104,18 +105,13 @@ static void courier_write(struct compute_courier *c)
     e->heard_ns = mk_now(c->client.loop);
 }
 
-/* MK_EMALFORMED: the item is not sealed to this claim. */
-static int courier_read_receipt(struct compute_courier *c, struct mk_bytes item)
+static int courier_take_login(struct compute_courier *c, const struct compute_receipt *r)
 {
-    struct mk_id module_id = compute_module_id(&c->client);
     struct courier_errand *e = &c->errand;
-    struct compute_receipt *r = &e->receipt;
-    const struct mk_peer signer = e->card.operator;
 
-    if (compute_receipt_open(r, item, e->reply_secret.b, &e->arena) != 0)
-        return mk_fault(&e->fault, MK_EMALFORMED, "the provider's answer is no receipt");
-    if (compute_receipt_check(r, &e->claim.grant, &signer, &module_id, &e->fault) != 0)
-        return MK_EREFUSED;
+    e->binding = compute_machine_binding(&e->claim.grant, &e->workload.image, r->host_key.b);
+    if (e->guest)
+        e->binding = compute_guest_binding(&e->binding, &c->client.key->peer);
     compute_ssh_public_file(&e->host_key, r->host_key.b);
     compute_ssh_certificate_file(&e->certificate, r->certificate);
     e->login = (struct compute_remote){r->host,
@@ -125,6 +121,50 @@ static int courier_read_receipt(struct compute_courier *c, struct mk_bytes item)
                                        mk_buf_bytes(&e->key),
                                        mk_buf_bytes(&e->certificate)};
     return 0;
+}
+
+/* A guest trusts only the requester's key, so the requester certifies its own login. That needs no
+ * dates, for which the guest would have only its host's clock. */
+static int courier_read_guest_receipt(struct compute_courier *c, struct mk_bytes item)
+{
+    struct mk_id module_id = compute_module_id(&c->client), nonce;
+    struct courier_errand *e = &c->errand;
+    const struct compute_login login = {e->claim.grant, e->letter.ssh, .valid_to_ms = INT64_MAX,
+                                        .dir = COMPUTE_RUN_DIR, .verb = "enter"};
+    const struct mk_peer signer = e->card.operator;
+    struct mk_buf certificate = {0};
+    struct compute_guest_receipt r;
+
+    if (compute_guest_receipt_open(&r, item, e->reply_secret.b, &e->arena) != 0)
+        return mk_fault(&e->fault, MK_EMALFORMED, "the provider's answer is no receipt of a guest");
+    if (compute_guest_receipt_check(&r, &e->claim.grant, &signer, &module_id, &e->pins.v,
+                                    &e->fault) != 0)
+        return MK_EREFUSED;
+    mk_entropy(c->client.loop, &nonce, sizeof nonce);
+    compute_ssh_certificate_by(&certificate, &login, c->client.key, &nonce);
+    return courier_take_login(
+        c, &(struct compute_receipt){.host = r.host,
+                                     .port = r.port,
+                                     .user = MK_STR("root"),
+                                     .host_key = r.guest.host_key,
+                                     .certificate = mk_arena_keep_bytes(&e->arena, &certificate)});
+}
+
+/* MK_EMALFORMED: the item is not sealed to this claim. */
+static int courier_read_receipt(struct compute_courier *c, struct mk_bytes item)
+{
+    struct mk_id module_id = compute_module_id(&c->client);
+    struct courier_errand *e = &c->errand;
+    const struct mk_peer signer = e->card.operator;
+    struct compute_receipt r;
+
+    if (e->guest)
+        return courier_read_guest_receipt(c, item);
+    if (compute_receipt_open(&r, item, e->reply_secret.b, &e->arena) != 0)
+        return mk_fault(&e->fault, MK_EMALFORMED, "the provider's answer is no receipt");
+    if (compute_receipt_check(&r, &e->claim.grant, &signer, &module_id, &e->fault) != 0)
+        return MK_EREFUSED;
+    return courier_take_login(c, &r);
 }
 
 /* --- by HTTP ---------------------------------------------------------------------------------- */
@@ -271,7 +311,10 @@ static int courier_judge(struct compute_courier *c, const struct compute_report 
                         "no grant of that id is valid now; see `compute show`");
     return mk_fault(&e->fault, MK_ENOTFOUND,
                     "the grant ended without a login: the bridge got no machine in time, or the "
-                    "image was in no store, had another hash or did not fit into min_ram_mib");
+                    "image was in no store, had another hash or did not fit into min_ram_mib%s",
+                    e->guest ? "; or the guest stopped, since it had other measurements, or the "
+                               "archive's " COMPUTE_REQUESTERS_FILE " lacks this key"
+                             : "");
 }
 
 static void courier_reported(struct compute_call *call, int status,
@@ -321,7 +364,7 @@ static void courier_step(struct mk_timer *t)
         compute_call_query(&c->call, &c->client,
                            &(struct compute_query){.request = {true, e->claim.grant}});
     if (e->challenge.until_ns != 0)
-        rv = compute_challenge_judge(&e->challenge, &c->client, &e->workload.mrtd, &e->fault);
+        rv = compute_challenge_judge(&e->challenge, &c->client, &e->pins, &e->fault);
     else if (e->mailbox != NULL)
         rv = courier_collect(c);
     else if (e->url != NULL && !e->posting)
@@ -347,14 +390,18 @@ static void courier_forget(struct compute_courier *c)
 void compute_courier_claim(struct compute_courier *c, const struct compute_claim *claim)
 {
     struct courier_errand *e = &c->errand;
+    struct mk_buf content = {0};
 
     courier_forget(c);
     e->claim = *claim;
     mk_datum_copy(&e->workload, &compute_workload_type, &claim->ask->workload, &e->arena);
+    e->pins = compute_pins(&e->workload, &claim->ask->registers);
+    e->guest = claim->ask->registers.some;
+    compute_content_encode(&content, &e->workload, &claim->ask->registers);
     e->began_ns = e->heard_ns = mk_now(c->client.loop);
-    e->letter = (struct compute_letter){
-        claim->grant, mk_encode_in(&e->arena, &compute_workload_type, &e->workload),
-        claim->ask->acl_fp, .size = claim->ask->workload.min_ram_mib << 20};
+    e->letter =
+        (struct compute_letter){claim->grant, mk_arena_keep_bytes(&e->arena, &content),
+                                claim->ask->acl_fp, .size = claim->ask->workload.min_ram_mib << 20};
     if (claim->from != NULL)
         e->letter.from =
             (struct compute_opt_text){true, mk_arena_str(&e->arena, mk_str_of(claim->from))};

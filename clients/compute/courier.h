@@ -9,7 +9,8 @@
  * its name says so.
  *
  * Where the client's network verifies quotes, a card's quote must be good. A workload with `tdx` or
- * `mrtd` needs such a network, and gets its login only after a good quote from the machine. */
+ * `mrtd` needs such a network, and gets its login only after a good quote from the machine, with
+ * every register that it pins. */
 #ifndef ORGANISMS_COMPUTE_COURIER_H
 #define ORGANISMS_COMPUTE_COURIER_H
 

@@ -54,6 +54,10 @@ static int shell_claim(struct shell *s, const char *from)
                           &(struct compute_claim){s->grant, &s->ask, from, shell_answered, s});
     while (!mk_loop_run_until(s->client.loop, shell_is_answered, s, SHELL_PROGRESS_MS))
         coa_tool_note(s->tool, "grant %s: still waiting for the machine", hex);
+    if (s->answered && s->status == 0 && s->ask.registers.some &&
+        !coa_tool_has(s->tool, "--command"))
+        coa_tool_print(
+            s->tool, "grant %s: the guest's quote has the workload's mr_td, rtmr1 and rtmr2", hex);
     if (s->answered)
         return s->status;
     coa_tool_note(s->tool, "grant %s runs on; --grant with the same --key returns to it", hex);

@@ -38,8 +38,10 @@ static struct compute_submit rent_request(struct door_call *c, const struct mk_i
 {
     const struct compute_ask *ask = c->door->home.workload;
     struct compute_submit s = {.evidence.acl_fp = ask->acl_fp};
+    struct mk_buf content = {0};
 
-    s.evidence.content = mk_encode_in(&c->arena, &compute_workload_type, &ask->workload);
+    compute_content_encode(&content, &ask->workload, &ask->registers);
+    s.evidence.content = mk_arena_keep_bytes(&c->arena, &content);
     s.request = (struct compute_request){
         .nonce = web_get_number(c->arguments, "nonce"),
         .workload = ask->stable_id,

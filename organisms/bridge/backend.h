@@ -8,6 +8,7 @@
 
 #include "bridge/login.h"
 #include "bridge/settings.h"
+#include "compute/guest.h"
 #include "compute/remote.h"
 
 #include <internal/json.h>
@@ -96,6 +97,7 @@ struct bridge_task {
     struct bridge_site *site;
     const struct bridge_step *step;
     const struct compute_order *order; /* borrowed; NULL for a list or an orphan */
+    struct mk_bytes guest_input; /* borrowed: an assignment or a probe's order, encoded; or empty */
     struct mk_str type;
     uint8_t token_number; /* with the grant it names one attempt to make a machine */
     struct bridge_machine machine;
@@ -118,6 +120,8 @@ struct bridge_task {
     struct mk_buf found; /* struct bridge_machine each */
     enum bridge_workload workload;
     struct compute_meter meter;
+    struct compute_guest guest; /* all zero: none was reported */
+    struct mk_buf probe;        /* encoded; empty: none came */
     struct mk_fault why;
     const char *warning; /* static; the caller reports and clears it */
 };
@@ -157,7 +161,7 @@ struct bridge_backend {
     const struct bridge_step *list;      /* all that bear the site's mark */
     const struct bridge_step *terminate; /* also what is half made or not there: GONE */
 };
-extern const struct bridge_backend bridge_metal, bridge_aws, bridge_gcp, bridge_azure;
+extern const struct bridge_backend bridge_metal, bridge_qemu, bridge_aws, bridge_gcp, bridge_azure;
 extern const struct bridge_backend *const bridge_backends[];
 const struct bridge_backend *bridge_backend_of(struct mk_str kind);
 
@@ -236,6 +240,8 @@ const char *bridge_redact(struct bridge_task *t, const char *message);
 json_t *bridge_order_json(struct bridge_task *t); /* given */
 /** What a cloud's machine runs when it starts. */
 const char *bridge_script(struct bridge_task *t);
+/** Takes the next line of an output that is JSON of this type; lent from a. False: no more. */
+bool bridge_next_json(struct mk_str *io, void *ret, const struct mk_type *type, struct mk_arena *a);
 /** Takes the next status from the lines of an output; lent from a. False: no more. */
 bool bridge_next_status(struct mk_str *io, struct compute_status *ret, struct mk_arena *a);
 /** Reads a workload's status into the task: UP, GONE, or AGAIN where the output has none. */
@@ -244,5 +250,7 @@ enum bridge_next bridge_hear_status(struct bridge_task *t, const struct bridge_a
 bool bridge_ended_itself(const struct mk_fault *why);
 /** `run usage` through the grant's own sshd, which needs none of the cloud's credentials. */
 extern const struct bridge_step bridge_door;
+/** Has a host of the kind qemu boot its guest without a workload, for a quote (metal.c). */
+extern const struct bridge_step bridge_probe;
 
 #endif

@@ -113,8 +113,8 @@ static void driver_follow(struct bridge_shop *s)
             mk_map_open(s->module, &s->maps[i], &compute_surfaces[i], &map, &s->maps[i]);
     for (size_t i = 0; i < s->content.stalls.n && s->attestations == NULL; i++)
         if (s->content.stalls.v[i].tdx)
-            mk_map_open(s->module, &s->attestations, &compute_surfaces[COMPUTE_ATTESTATIONS], &map,
-                        &s->attestations);
+            mk_map_open(s->module, &s->attestations, &compute_all_surfaces[COMPUTE_ATTESTATIONS],
+                        &map, &s->attestations);
     if (s->clearings == NULL)
         mk_feed_open(s->module, &s->clearings, &compute_surfaces[COMPUTE_CLEARINGS],
                      &(struct mk_feed_options){MK_FEED_NEWEST}, &feed, s);

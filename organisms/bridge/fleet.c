@@ -77,7 +77,8 @@ static void fleet_add(struct bridge_fleet *f, const struct bridge_account *a,
     while (endpoint.n > 0 && endpoint.p[endpoint.n - 1] == '/')
         endpoint.n--;
     *s = (struct bridge_site){bridge_backend_of(a->kind), &f->settings, a, h, &f->secret};
-    s->stall = (struct bridge_stall){h != NULL ? h->region : bridge_account_region(a), a->tdx};
+    s->stall = (struct bridge_stall){h != NULL ? h->region : bridge_account_region(a),
+                                     a->tdx || s->backend == &bridge_qemu};
     bridge_keys_of(&keys, &f->secret, &s->stall);
     s->stall.provider = keys.provider;
     s->endpoint = mk_arena_str(&f->arena, endpoint).p;

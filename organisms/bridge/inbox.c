@@ -44,16 +44,20 @@ static void inbox_refuse(struct bridge_shop *s, const char *rule)
 /* --- letters ---------------------------------------------------------------------------------- */
 
 /* An order that the runner would refuse must not get that far: its place would be blamed. */
-static void inbox_order(struct bridge_job *j, const struct compute_letter *l)
+static void inbox_order(struct bridge_job *j, const struct compute_letter *l,
+                        const struct compute_assignment *granted)
 {
     const struct bridge_fleet *f = &j->seller->shop->fleet;
     const struct compute_capabilities stall = {{&j->seller->stall->region, 1},
                                                j->seller->stall->tdx};
     struct mk_str *stores = mk_arena_take(&j->arena, COMPUTE_LIST_MAX * sizeof *stores);
     struct compute_order *o = &j->order;
+    struct compute_opt_registers registers = {0};
     struct compute_workload w = {0};
 
-    mk_decode(&w, &compute_workload_type, l->content, NULL, NULL);
+    compute_content_decode(&w, &registers, l->content, NULL);
+    if (registers.some)
+        j->assignment = mk_encode_in(&j->arena, &compute_assignment_type, granted);
     o->from.v = stores;
     if (l->from.some)
         stores[o->from.n++] = mk_arena_str(&j->arena, l->from.v);
@@ -72,7 +76,7 @@ static void inbox_order(struct bridge_job *j, const struct compute_letter *l)
 }
 
 static int inbox_accept(struct bridge_job *j, const struct inbox_letter *in,
-                        struct mk_fault *reterr)
+                        const struct compute_assignment *granted, struct mk_fault *reterr)
 {
     const struct compute_letter *l = &in->letter;
     struct bridge_purchase *p = &j->purchase;
@@ -85,7 +89,7 @@ static int inbox_accept(struct bridge_job *j, const struct inbox_letter *in,
                         INBOX_LOGINS_MAX);
     mk_buf_put(&j->logins, &l->ssh, sizeof l->ssh);
     if (!j->ordered)
-        inbox_order(j, l);
+        inbox_order(j, l, granted);
     if (in->position < p->letter)
         return 0;
     if (p->letter != 0 && in->position > p->letter)
@@ -126,7 +130,10 @@ static int inbox_judge(struct bridge_shop *s, const struct inbox_letter *in,
         return mk_fault(reterr, MK_EREFUSED, "from: not an http(s) URL");
     if (mk_x25519(product.b, l->grant.b, l->reply.b) != 0)
         return mk_fault(reterr, MK_EREFUSED, "reply: a key of small order");
-    return inbox_accept(j, in, reterr);
+    return inbox_accept(j, in,
+                        &(struct compute_assignment){
+                            grant, {request, {l->content, l->acl_fp}}, s->content.module, 1},
+                        reterr);
 }
 
 static void inbox_forget(struct bridge_shop *s, struct inbox_letter *in)
@@ -268,8 +275,11 @@ static void inbox_answer(struct bridge_shop *s, struct bridge_job *j)
         j->grant.id,     j->login, j->purchase.number, j->grant.valid_from, j->grant.valid_to,
         COMPUTE_RUN_DIR, "enter"};
     struct mk_buf item = {0};
+    const int rv = j->assignment.n > 0 ? compute_guest_receipt_issue(&item, &issuer, &j->grant.id,
+                                                                     &j->guest, &j->reply)
+                                       : compute_receipt_issue(&item, &issuer, &login, &j->reply);
 
-    if (compute_receipt_issue(&item, &issuer, &login, &j->reply) == 0)
+    if (rv == 0)
         j->answered =
             inbox_send(s,
                        &(struct bridge_command){bridge_command_Answer,
@@ -303,7 +313,8 @@ static void inbox_tend_receipts(struct bridge_shop *s)
 {
     mk_list_each_of (struct bridge_job, j, &s->jobs, node) {
         if (!s->inbox.executing && j->phase == BRIDGE_JOB_RUNNING &&
-            j->workload == BRIDGE_RUNNING && j->addressed && !j->answered)
+            j->workload == BRIDGE_RUNNING && j->addressed && !j->answered &&
+            (j->assignment.n == 0 || j->guest.measurements.rtmr2.some))
             inbox_answer(s, j);
     }
     if (!s->inbox.executing && bridge_ms(s) >= s->inbox.drop_ms)

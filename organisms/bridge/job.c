@@ -50,8 +50,12 @@ static void job_enter(struct bridge_job *j, enum bridge_phase phase)
 static void job_call(struct bridge_job *j, const struct bridge_step *step, uint64_t limit_ms,
                      void (*done)(struct bridge_caller *c, enum bridge_next next))
 {
-    struct bridge_task task = {job_site(j), step, &j->order,
-                               .token_number = j->purchase.token_number, .machine = j->machine};
+    struct bridge_task task = {job_site(j),
+                               step,
+                               &j->order,
+                               j->assignment,
+                               .token_number = j->purchase.token_number,
+                               .machine = j->machine};
 
     if (j->place->type != NULL)
         task.type = j->place->type->name;
@@ -187,6 +191,7 @@ static void job_hear_workload(struct bridge_job *j, const struct bridge_task *t)
     const struct compute_meter *before = &j->purchase.carried;
 
     j->workload = t->workload;
+    j->guest = t->guest;
     j->silent = false;
     if (t->workload == BRIDGE_STARTING) {
         job_probe_soon(j);

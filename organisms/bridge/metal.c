@@ -1,4 +1,5 @@
-/* metal.c - the operator's own hosts: `coalition-run` over SSH, with a pinned host key. */
+/* metal.c - the operator's own hosts: `coalition-run` over SSH, with a pinned host key. Those
+ * of the kind qemu also run measured guests. */
 #include "bridge/backend.h"
 
 #include <stdio.h>
@@ -30,6 +31,22 @@ static void metal_call(struct bridge_task *t, const char *verb, const char *argu
                                              MK_BYTES(h->host_key.p, h->host_key.n),
                                              mk_buf_bytes(&t->site->password),
                                              .control = true};
+}
+
+/* The options that lead to the host's guest, then these words, then the guest's input. */
+static const char *metal_guest_words(struct bridge_task *t, const char *before_input)
+{
+    const struct bridge_host *h = t->site->host;
+    char *hex = mk_alloc(2 * t->guest_input.n + 1);
+    const char *words;
+
+    mk_hex(hex, t->guest_input.p, t->guest_input.n);
+    words = bridge_format(
+        t, "--guest '%.*s' %s %s %s", BRIDGE_TEXT(h->guest.v),
+        h->launch.some ? bridge_format(t, "--launch '%.*s'", BRIDGE_TEXT(h->launch.v)) : "",
+        before_input, hex);
+    mk_free(hex);
+    return words;
 }
 
 /* ssh has one exit status for all its failures, so its words must tell them apart. */
@@ -74,7 +91,9 @@ static void metal_ask_start(struct bridge_task *t)
     json_object_set_new(order, "port", json_integer(t->site->host->ports.v[0]));
     json_object_set_new(order, "last_port", json_integer(t->site->host->ports.v[1]));
     json_object_set_new(order, "mark", json_string(bridge_hex(t, t->site->stall.provider.b)));
-    metal_call(t, "start", "-");
+    metal_call(t, "start",
+               t->guest_input.n > 0 ? bridge_format(t, "%s -", metal_guest_words(t, "--assignment"))
+                                    : "-");
     t->call.body = bridge_json(t, order);
 }
 
@@ -120,18 +139,37 @@ static enum bridge_next metal_hear_remove(struct bridge_task *t, const struct br
     return a->status == 200 ? BRIDGE_GONE : metal_failure(t, a);
 }
 
+static void metal_ask_probe(struct bridge_task *t)
+{
+    metal_call(t, metal_guest_words(t, "probe"), "");
+    t->call.held_ms = t->site->settings->boot_ms;
+}
+
+static enum bridge_next metal_hear_probe(struct bridge_task *t, const struct bridge_answer *a)
+{
+    struct mk_str output = a->body;
+    struct mk_arena arena = {0};
+    struct compute_probe probe;
+
+    if (bridge_next_json(&output, &probe, &compute_probe_type, &arena))
+        mk_encode(&t->probe, &compute_probe_type, &probe);
+    mk_arena_done(&arena);
+    if (t->probe.n == 0 && metal_says(a->body, "the guest gave no quote"))
+        return mk_fault(&t->why, BRIDGE_ELSEWHERE,
+                        "its guest gave no quote; try `coalition image boot` there");
+    return t->probe.n > 0 ? BRIDGE_UP : metal_failure(t, a);
+}
+
+const struct bridge_step bridge_probe = {metal_ask_probe, metal_hear_probe, .ssh = true};
 static const struct bridge_step metal_start = {metal_ask_start, metal_hear_start, .ssh = true};
 static const struct bridge_step metal_usage = {metal_ask_usage, metal_hear_usage, .ssh = true};
 static const struct bridge_step metal_list = {metal_ask_list, metal_hear_list, .ssh = true};
 static const struct bridge_step metal_remove = {metal_ask_remove, metal_hear_remove, .ssh = true};
 
-const struct bridge_backend bridge_metal = {
-    .kind = "metal",
-    .login_keys = "an OpenSSH private key without a passphrase",
-    .login = metal_login,
-    .provision = &metal_start,
-    .watch = &metal_usage,
-    .usage = &metal_usage,
-    .list = &metal_list,
-    .terminate = &metal_remove,
-};
+#define METAL_STEPS                                                                               \
+    .login_keys = "an OpenSSH private key without a passphrase", .login = metal_login,            \
+    .provision = &metal_start, .watch = &metal_usage, .usage = &metal_usage, .list = &metal_list, \
+    .terminate = &metal_remove
+
+const struct bridge_backend bridge_metal = {.kind = "metal", METAL_STEPS};
+const struct bridge_backend bridge_qemu = {.kind = "qemu", .tdx = true, METAL_STEPS};

@@ -56,6 +56,8 @@ static bool places_fit(const struct bridge_place *p, const struct bridge_job *j)
 
     for (size_t i = 0; i < known.n; i++)
         measured |= memcmp(&known.v[i], &j->mrtd.v, sizeof j->mrtd.v) == 0;
+    if (j->assignment.n > 0) /* the guest itself compares its registers */
+        measured = p->depot->sweep.site->backend == &bridge_qemu;
     return measured && places_obstacle(p, left_ms) == NULL &&
            room.millicores >= j->order.millicores && room.ram_mib >= j->order.ram_mib;
 }

@@ -50,16 +50,21 @@ const char *bridge_script(struct bridge_task *t)
                          BRIDGE_TEXT(runner->url), bridge_hex(t, runner->sha256.b));
 }
 
-bool bridge_next_status(struct mk_str *io, struct compute_status *ret, struct mk_arena *a)
+bool bridge_next_json(struct mk_str *io, void *ret, const struct mk_type *type, struct mk_arena *a)
 {
     for (const char *end; (end = memchr(io->p, '\n', io->n)) != NULL;) {
         const struct mk_str line = {io->p, (size_t)(end - io->p)};
 
         *io = (struct mk_str){end + 1, io->n - line.n - 1};
-        if (coa_read_json(ret, &compute_status_type, "run", line, a, NULL) == 0)
+        if (coa_read_json(ret, type, "run", line, a, NULL) == 0)
             return true;
     }
     return false;
+}
+
+bool bridge_next_status(struct mk_str *io, struct compute_status *ret, struct mk_arena *a)
+{
+    return bridge_next_json(io, ret, &compute_status_type, a);
 }
 
 enum bridge_next bridge_hear_status(struct bridge_task *t, const struct bridge_answer *a)
@@ -75,6 +80,9 @@ enum bridge_next bridge_hear_status(struct bridge_task *t, const struct bridge_a
             if (mk_str_is(s.state, states[i]))
                 t->workload = i;
         t->meter = s.meter;
+        if (t->guest_input.n > 0 &&
+            !bridge_next_json(&output, &t->guest, &compute_guest_type, &arena))
+            t->guest = (struct compute_guest){0};
         if (s.port != 0)
             t->machine.port = s.port;
         mk_fault(&t->why, 0, "%s", bridge_string(t, s.why));

@@ -10,6 +10,7 @@
 #define SETTINGS_SSH_PORT 22
 #define SETTINGS_PERIOD_MS (10 * COA_MINUTE_MS)
 #define SETTINGS_URL_MARKS "-._~:/?&=%+@,[]" /* nothing that ends a shell's quotes */
+#define SETTINGS_COMMAND_MARKS "-._/:=+@, "
 #define SETTINGS_REFUSE(...) mk_fault(reterr, MK_EMALFORMED, __VA_ARGS__)
 
 COA_AMOUNT_DEFINE(bridge_unit_price, 100)
@@ -93,7 +94,8 @@ static int settings_check_metal(const struct bridge_account *a, struct mk_fault 
 {
     if (a->hosts.n == 0 || a->endpoint.some || a->token_endpoint.some || a->login.some ||
         a->region.some || a->place.n > 0 || a->types.n > 0)
-        return SETTINGS_REFUSE("metal takes a list of `machines` and nothing else");
+        return SETTINGS_REFUSE("%.*s takes a list of `machines` and nothing else",
+                               BRIDGE_TEXT(a->kind));
     for (const struct bridge_host *h = a->hosts.v; h < a->hosts.v + a->hosts.n; h++) {
         if (!compute_is_plain(h->host, ".-:") || !compute_is_plain(h->address, ".-:"))
             return SETTINGS_REFUSE("`host` and `address` are host names or IP addresses");
@@ -101,6 +103,16 @@ static int settings_check_metal(const struct bridge_account *a, struct mk_fault 
             return SETTINGS_REFUSE("`ports` is the first and the last port, such as [2200, 2299]");
         if (h->host_key.n == 0 || memchr(h->host_key.p, ' ', h->host_key.n) == NULL)
             return SETTINGS_REFUSE("`host_key` is the line of the host's ssh_host_ed25519_key.pub");
+        if (h->guest.some != mk_str_is(a->kind, bridge_qemu.kind) ||
+            (h->launch.some && !h->guest.some))
+            return SETTINGS_REFUSE(
+                "just the hosts of the kind qemu have a `guest`, and perhaps `launch`");
+        if (h->guest.some &&
+            (!mk_str_starts(h->guest.v, "/") ||
+             !compute_is_plain(h->guest.v, SETTINGS_COMMAND_MARKS) ||
+             (h->launch.some && !compute_is_plain(h->launch.v, SETTINGS_COMMAND_MARKS))))
+            return SETTINGS_REFUSE("`guest` is an absolute path and `launch` a command, both of "
+                                   "letters, digits and \"" SETTINGS_COMMAND_MARKS "\"");
         if (h->core > COMPUTE_MICROUSD_MAX || h->gib > COMPUTE_MICROUSD_MAX)
             return SETTINGS_REFUSE("`core` and `gib` are at most 2^40 micro-dollars");
     }
@@ -150,11 +162,11 @@ static int settings_check_account(const struct bridge_settings *s, const struct 
     const struct bridge_backend *b = bridge_backend_of(a->kind);
 
     if (b == NULL)
-        return SETTINGS_REFUSE("`kind` is metal, aws, gcp or azure");
+        return SETTINGS_REFUSE("`kind` is metal, qemu, aws, gcp or azure");
     if (a->tdx && !b->tdx)
         return SETTINGS_REFUSE("%s cannot serve `tdx`", b->kind);
-    return b == &bridge_metal ? settings_check_metal(a, reterr)
-                              : settings_check_cloud(s, a, b, reterr);
+    return b == &bridge_metal || b == &bridge_qemu ? settings_check_metal(a, reterr)
+                                                   : settings_check_cloud(s, a, b, reterr);
 }
 
 static int settings_check_numbers(const struct bridge_settings *s, struct mk_fault *reterr)

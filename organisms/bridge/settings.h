@@ -22,20 +22,22 @@ MK_STRUCT_DECLARE(bridge_type, BRIDGE_TYPE_TABLE)
 MK_SEQ_DECLARE(bridge_types, bridge_type)
 
 MK_SEQ_DECLARE(bridge_ports, mk_u16)
-#define BRIDGE_HOST_TABLE(F, S)   \
-    F(S, mk_name, host)           \
-    F(S, mk_u16, ssh_port)        \
-    F(S, compute_opt_text, user)  \
-    F(S, compute_text, key)       \
-    F(S, mk_text, host_key)       \
-    F(S, compute_opt_text, run)   \
-    F(S, mk_name, region)         \
-    F(S, mk_name, address)        \
-    F(S, bridge_ports, ports)     \
-    F(S, mk_u32, millicores)      \
-    F(S, mk_u32, ram_mib)         \
-    F(S, bridge_unit_price, core) \
-    F(S, bridge_unit_price, gib)
+#define BRIDGE_HOST_TABLE(F, S)                                                    \
+    F(S, mk_name, host)                                                            \
+    F(S, mk_u16, ssh_port)                                                         \
+    F(S, compute_opt_text, user)                                                   \
+    F(S, compute_text, key)                                                        \
+    F(S, mk_text, host_key)                                                        \
+    F(S, compute_opt_text, run)                                                    \
+    F(S, mk_name, region)                                                          \
+    F(S, mk_name, address)                                                         \
+    F(S, bridge_ports, ports)                                                      \
+    F(S, mk_u32, millicores)                                                       \
+    F(S, mk_u32, ram_mib)                                                          \
+    F(S, bridge_unit_price, core)                                                  \
+    F(S, bridge_unit_price, gib)                                                   \
+    F(S, compute_opt_text, guest)  /* of the kind qemu: the folder of its image */ \
+    F(S, compute_opt_text, launch) /* and the command that boots it */
 MK_STRUCT_DECLARE(bridge_host, BRIDGE_HOST_TABLE)
 MK_SEQ_DECLARE(bridge_hosts, bridge_host)
 
@@ -46,7 +48,7 @@ MK_STRUCT_DECLARE(bridge_entry, BRIDGE_ENTRY_TABLE)
 MK_SEQ_DECLARE(bridge_entries, bridge_entry)
 MK_SEQ_DECLARE(bridge_measurements, mk_b48)
 
-/** One [[backend]]. Metal has only `hosts`, which the file calls `machines`. */
+/** One [[backend]]. Metal and qemu have only `hosts`, which the file calls `machines`. */
 #define BRIDGE_ACCOUNT_TABLE(F, S)         \
     F(S, mk_name, kind)                    \
     F(S, compute_opt_text, endpoint)       \

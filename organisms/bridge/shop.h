@@ -36,7 +36,11 @@ struct bridge_purse {
 struct bridge_attestor {
     struct mk_id nonce;
     struct mk_buf quote; /* of that nonce; empty: none yet */
-    bool busy;           /* one is being made */
+    bool probed;         /* it is an encoded compute_probe */
+    struct mk_buf order;
+    struct bridge_caller caller;
+    size_t next_site; /* its hosts are asked in turn */
+    bool busy;        /* one is being made */
     struct mk_quoting quoting;
     struct compute_call call;
     uint64_t not_before_ms, renew_ms;
@@ -112,6 +116,7 @@ struct bridge_job {
     bool ordered, addressed, answered;
     struct compute_order order;
     struct mk_opt_b48 mrtd;
+    struct mk_bytes assignment; /* encoded; empty: it wants no measured guest */
     struct mk_b32 login, reply;
     struct mk_buf logins; /* every key so far, so that a copied letter brings no old one back */
     struct mk_arena arena;
@@ -123,6 +128,7 @@ struct bridge_job {
     struct bridge_machine machine;
     struct bridge_caller caller;
     enum bridge_workload workload;
+    struct compute_guest guest; /* as its runner reports it */
     bool resumed, must_watch, silent, last_probe;
     uint64_t probe_ms, heard_ms, seen_ms;
     struct compute_meter meter; /* of all its machines */

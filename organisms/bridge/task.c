@@ -19,8 +19,8 @@
 #define TASK_VISIBLE_MS 60000u
 #define TASK_TOKEN_S 3600u
 
-const struct bridge_backend *const bridge_backends[] = {&bridge_metal, &bridge_aws, &bridge_gcp,
-                                                        &bridge_azure, NULL};
+const struct bridge_backend *const bridge_backends[] = {&bridge_metal, &bridge_qemu,  &bridge_aws,
+                                                        &bridge_gcp,   &bridge_azure, NULL};
 const char *const bridge_next_names[BRIDGE_NEXTS] = {"call", "wait",      "again",  "garbled", "up",
                                                      "gone", "elsewhere", "closed", "late"};
 
@@ -266,4 +266,5 @@ void bridge_task_done(struct bridge_task *t)
     bridge_scratch_clear(t);
     mk_buf_done(&t->link);
     mk_buf_done(&t->found);
+    mk_buf_done(&t->probe);
 }

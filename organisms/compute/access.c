@@ -1,5 +1,6 @@
 /* access.c - sealed letters and receipts (access.h). */
 #include "compute/access.h"
+#include "compute/item.h"
 
 #include <mosaik/crypto.h>
 #include <mosaik/world.h>
@@ -105,14 +106,14 @@ int compute_letter_seal_afresh(struct mk_buf *out, const struct compute_letter *
     return rv;
 }
 
-int compute_receipt_seal(struct mk_buf *out, const struct compute_receipt *r, const uint8_t to[32],
-                         const struct mk_id *secret)
+int compute_item_seal(struct mk_buf *out, const struct mk_type *type, const void *value,
+                      const uint8_t to[32], const struct mk_id *secret)
 {
     struct mk_id context[2], ephemeral;
     struct mk_buf text = {0};
     int rv;
 
-    mk_encode(&text, &compute_receipt_type, r);
+    mk_encode(&text, type, value);
     context[0] = mk_hash(mk_buf_bytes(&text));
     memcpy(&context[1], to, ACCESS_KEY);
     ephemeral = compute_secret(secret, "seal", MK_BYTES(context, sizeof context));
@@ -120,6 +121,12 @@ int compute_receipt_seal(struct mk_buf *out, const struct compute_receipt *r, co
     mk_wipe(&ephemeral, sizeof ephemeral);
     mk_buf_done(&text);
     return rv;
+}
+
+int compute_receipt_seal(struct mk_buf *out, const struct compute_receipt *r, const uint8_t to[32],
+                         const struct mk_id *secret)
+{
+    return compute_item_seal(out, &compute_receipt_type, r, to, secret);
 }
 
 int compute_letter_open(struct compute_letter *ret, struct mk_bytes item, const uint8_t secret[32],
@@ -139,15 +146,21 @@ int compute_letter_open_with(struct compute_letter *ret, struct mk_bytes item,
     return mk_decode(ret, &compute_letter_type, text, a, NULL) == 0 ? 0 : MK_EMALFORMED;
 }
 
-int compute_receipt_open(struct compute_receipt *ret, struct mk_bytes item,
-                         const uint8_t secret[32], struct mk_arena *a)
+int compute_item_open(void *ret, const struct mk_type *type, struct mk_bytes item,
+                      const uint8_t secret[32], struct mk_arena *a)
 {
     uint8_t to[ACCESS_KEY];
     struct mk_bytes text;
 
     mk_x25519(to, secret, NULL);
     text = access_open(ACCESS_RECEIPT, item, secret, to, a);
-    return mk_decode(ret, &compute_receipt_type, text, a, NULL) == 0 ? 0 : MK_EMALFORMED;
+    return mk_decode(ret, type, text, a, NULL) == 0 ? 0 : MK_EMALFORMED;
+}
+
+int compute_receipt_open(struct compute_receipt *ret, struct mk_bytes item,
+                         const uint8_t secret[32], struct mk_arena *a)
+{
+    return compute_item_open(ret, &compute_receipt_type, item, secret, a);
 }
 
 int compute_letter_check(const struct compute_letter *l, const struct compute_grant *g,

@@ -71,7 +71,8 @@ static int attestation_verify(const struct compute *c, struct mk_apply *a,
     struct mk_fault why;
     struct mk_quote q;
 
-    *ret = (struct compute_verified){.intel = mk_quote_root_is_intel(c->verifier.root),
+    *ret = (struct compute_verified){.boot = x->boot,
+                                     .intel = mk_quote_root_is_intel(c->verifier.root),
                                      .valid_until_ms = asked->asked_ms + COMPUTE_VERIFIED_MS};
     if (coa_verifier_parse(&q, x->quote, &why) != 0)
         return mk_refuse(a, "quote: %.140s", why.text);
@@ -85,6 +86,9 @@ static int attestation_verify(const struct compute *c, struct mk_apply *a,
             a, "collateral: the module has none; bring it with `coalition compute collateral`");
     if (coa_verifier_judge(&c->verifier, &ret->valid_until_ms, &q, c->progress.time_ms, &why) != 0)
         return mk_refuse(a, "quote: %.140s", why.text);
+    if (x->boot.some &&
+        memcmp(compute_boot_rtmr2(&x->boot.v, NULL).b, q.td.rtmr[2], sizeof q.td.rtmr[2]) != 0)
+        return mk_refuse(a, "boot: this command line and initrd do not give the quote's rtmr2");
     mk_measurements_of(&q.td, &ret->measurements);
     ret->evidence = mk_hash(MK_BYTES(x->quote.p, q.len));
     return 0;

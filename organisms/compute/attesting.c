@@ -67,7 +67,7 @@ static int attesting_read(struct coa_tool *t, const struct compute_client *c,
 {
     const struct mk_id provider = compute_provider_id(&c->key->peer);
     struct mk_map *map = NULL;
-    int rv = mk_map_open(c->bond, &map, &compute_surfaces[COMPUTE_ATTESTATIONS], NULL, NULL);
+    int rv = mk_map_open(c->bond, &map, &compute_all_surfaces[COMPUTE_ATTESTATIONS], NULL, NULL);
 
     if (rv == 0)
         rv = mk_map_wait(map, t->max_age_ms, coa_tool_left_ms(t), reterr);

@@ -6,9 +6,8 @@
 #include <mosaik/quoting.h>
 
 #include <stdio.h>
-#include <string.h>
 
-#define CHALLENGE_NS (60 * MK_S)
+#define CHALLENGE_NS (300 * MK_S) /* a guest under emulation is slow */
 
 static void challenge_said(struct mk_process *p, struct mk_str line, int status)
 {
@@ -42,10 +41,11 @@ void compute_challenge_begin(struct compute_challenge *x, const struct compute_c
 }
 
 int compute_challenge_judge(struct compute_challenge *x, const struct compute_client *c,
-                            const struct mk_opt_b48 *mrtd, struct mk_fault *reterr)
+                            const struct mk_opt_measurements *pins, struct mk_fault *reterr)
 {
     struct mk_measurements measured;
     struct mk_fault why;
+    const char *differs;
     int rv;
 
     if (!x->over && mk_now(c->loop) < x->until_ns)
@@ -58,9 +58,10 @@ int compute_challenge_judge(struct compute_challenge *x, const struct compute_cl
     if (rv != 0)
         return mk_fault(reterr, rv == MK_EFULL ? rv : MK_EREFUSED,
                         "tdx: the machine's quote: %.300s", why.text);
-    if (mrtd->some && memcmp(&measured.mr_td, &mrtd->v, sizeof mrtd->v) != 0)
-        return mk_fault(reterr, MK_EREFUSED,
-                        "tdx: the machine has another mrtd than the workload's");
+    differs = pins->some ? compute_pins_differ(&pins->v, &measured) : NULL;
+    if (differs != NULL)
+        return mk_fault(reterr, MK_EREFUSED, "tdx: the machine has another %s than the workload's",
+                        differs);
     return 0;
 }
 

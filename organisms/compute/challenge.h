@@ -18,10 +18,11 @@ struct compute_challenge {
 /** binding is compute_machine_binding() of what the requester expects. */
 void compute_challenge_begin(struct compute_challenge *x, const struct compute_client *c,
                              const struct compute_remote *login, const struct mk_id *binding);
-/** 0: the machine is a TDX guest, with that mrtd if one is given. MK_EFULL: ask again. MK_EREFUSED.
+/** 0: the machine is a TDX guest, with those pins if there are any. MK_EFULL: ask again.
+ * MK_EREFUSED.
  */
 int compute_challenge_judge(struct compute_challenge *x, const struct compute_client *c,
-                            const struct mk_opt_b48 *mrtd, struct mk_fault *reterr);
+                            const struct mk_opt_measurements *pins, struct mk_fault *reterr);
 void compute_challenge_done(struct compute_challenge *x);
 
 #endif

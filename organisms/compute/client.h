@@ -24,15 +24,17 @@ struct compute_client {
     const struct mk_key *key;
 };
 
-#define COMPUTE_ASK_TABLE(F, S)                           \
-    F(S, mk_id, stable_id) /* of the workload organism */ \
-    F(S, mk_id, acl_fp)                                   \
-    F(S, compute_workload, workload)                      \
-    F(S, mk_u32, duration_sec)                            \
-    F(S, mk_id, settlement)                               \
-    F(S, mk_u32, patience_ms) /* from a request to its deadline */
+#define COMPUTE_ASK_TABLE(F, S)                                    \
+    F(S, mk_id, stable_id) /* of the workload organism */          \
+    F(S, mk_id, acl_fp)                                            \
+    F(S, compute_workload, workload)                               \
+    F(S, mk_u32, duration_sec)                                     \
+    F(S, mk_id, settlement)                                        \
+    F(S, mk_u32, patience_ms) /* from a request to its deadline */ \
+    F(S, compute_opt_registers, registers)
 MK_STRUCT_DECLARE(compute_ask, COMPUTE_ASK_TABLE)
-/** Fills in the first three from the bytes of a workload file; lent from a. MK_EMALFORMED. */
+/** Fills in the first three and `registers` from the bytes of a workload file; lent from a.
+ * MK_EMALFORMED. */
 int compute_workload_read(struct compute_ask *io, const char *path, struct mk_bytes bytes,
                           struct mk_arena *a, struct mk_fault *reterr);
 

@@ -5,6 +5,7 @@
 
 #include <coalition/clock.h>
 #include <mosaik/map.h>
+#include <mosaik/pins.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
@@ -34,10 +35,8 @@ int compute_tool_client(struct coa_tool *t, struct compute_client *ret, struct m
 int compute_workload_read(struct compute_ask *io, const char *path, struct mk_bytes bytes,
                           struct mk_arena *a, struct mk_fault *reterr)
 {
-    static const struct coa_service workload = {
-        .type = "workload",
-        .content = {&compute_workload_type, .needs = "min_cpu_millicores min_ram_mib"}};
-    static const struct coa_service *const services[] = {&workload, NULL};
+    const struct coa_service workload = {.type = "workload", .content = compute_content_form};
+    const struct coa_service *const services[] = {&workload, NULL};
     struct coa_service_loader loader = COA_SERVICE_LOADER(NULL, services);
     struct coa_organism_file file;
     int rv = coa_organism_file_read(&file, path, bytes, &loader.loader, reterr);
@@ -47,7 +46,7 @@ int compute_workload_read(struct compute_ask *io, const char *path, struct mk_by
         bytes.p = mk_arena_copy(a, bytes.p, bytes.n);
         io->stable_id = coa_organism_stable_id(&file.config);
         io->acl_fp = coa_acl_fp(&file.config.acl);
-        if (mk_decode(&io->workload, &compute_workload_type, bytes, NULL, NULL) != 0)
+        if (compute_content_decode(&io->workload, &io->registers, bytes, NULL) != 0)
             rv = mk_fault(reterr, MK_EMALFORMED,
                           "%s: a [content] of the type \"workload\" is expected", path);
     }
@@ -61,9 +60,16 @@ static int commands_read_workload(struct coa_tool *t, struct compute_ask *io, co
     struct mk_bytes bytes;
     int status = coa_tool_read(t, path, false, &bytes);
 
-    if (status != 0)
-        return status;
-    return coa_tool_fail(t, compute_workload_read(io, path, bytes, &t->arena, &fault), &fault);
+    if (status == 0)
+        status =
+            coa_tool_fail(t, compute_workload_read(io, path, bytes, &t->arena, &fault), &fault);
+    if (status == 0 && compute_asks_tdx(&io->workload) && !io->registers.some)
+        coa_tool_note(t,
+                      "warning: %s: " MK_PHRASE_UNPINNED
+                      ", so the provider chooses what runs and can log in; "
+                      "pin mr_td, rtmr1 and rtmr2 of `coalition image measure`",
+                      path);
+    return status;
 }
 
 int compute_tool_ask(struct coa_tool *t, struct compute_ask *ret)
@@ -274,8 +280,8 @@ static const struct compute_attestation *commands_attestation(struct commands_li
     if (l->tool->json || !card->capabilities.tdx_capable)
         return NULL;
     if (l->attestations == NULL &&
-        mk_map_open(l->client.bond, &l->attestations, &compute_surfaces[COMPUTE_ATTESTATIONS], NULL,
-                    NULL) == 0)
+        mk_map_open(l->client.bond, &l->attestations, &compute_all_surfaces[COMPUTE_ATTESTATIONS],
+                    NULL, NULL) == 0)
         mk_map_wait(l->attestations, l->tool->max_age_ms, coa_tool_left_ms(l->tool) / 2, NULL);
     return l->attestations != NULL &&
                    compute_map_read(l->attestations, ret, &compute_attestation_type,

@@ -48,10 +48,12 @@ enum compute_surface {
     COMPUTE_PROVIDERS,
     COMPUTE_LOGS,
     COMPUTE_CLEARINGS,
-    COMPUTE_ATTESTATIONS, /* from revision 1 */
     COMPUTE_SURFACES
 };
 extern const struct mk_surface_spec compute_surfaces[COMPUTE_SURFACES];
+/** The same, and then those of revision 1. */
+enum { COMPUTE_ATTESTATIONS = COMPUTE_SURFACES, COMPUTE_ALL_SURFACES };
+extern const struct mk_surface_spec compute_all_surfaces[COMPUTE_ALL_SURFACES];
 
 #define COMPUTE_REQUEST_TABLE(F, S)                                           \
     F(S, mk_member_id, requester) /* compute_party_id() of the key */         \
@@ -103,11 +105,19 @@ MK_STRUCT_DECLARE(compute_log, COMPUTE_LOG_TABLE)
     F(S, mk_id, evidence) /* H(pc(the winning card)) */
 MK_STRUCT_DECLARE(compute_clearing, COMPUTE_CLEARING_TABLE)
 
+MK_TEXT_DECLARE(compute_cmdline)
+/** What a guest's image gives to rtmr2, whatever its workload is. */
+#define COMPUTE_BOOT_TABLE(F, S)   \
+    F(S, compute_cmdline, cmdline) \
+    F(S, mk_b48, initrd) /* its SHA-384 */
+MK_STRUCT_DECLARE(compute_boot, COMPUTE_BOOT_TABLE)
+MK_OPTION_DECLARE(compute_opt_boot, compute_boot)
 /** A quote that the committee verified. */
-#define COMPUTE_VERIFIED_TABLE(F, S)                                            \
-    F(S, mk_measurements, measurements)                                         \
-    F(S, mk_bool, intel) /* false: under another root, such as an emulator's */ \
-    F(S, mk_u64, valid_until_ms)                                                \
+#define COMPUTE_VERIFIED_TABLE(F, S)                                                      \
+    F(S, mk_measurements, measurements)                                                   \
+    F(S, compute_opt_boot, boot) /* of a guest without a workload; it gives that rtmr2 */ \
+    F(S, mk_bool, intel)         /* false: under another root, such as an emulator's */   \
+    F(S, mk_u64, valid_until_ms)                                                          \
     F(S, mk_id, evidence) /* H(the quote) */
 MK_STRUCT_DECLARE(compute_verified, COMPUTE_VERIFIED_TABLE)
 MK_OPTION_DECLARE(compute_opt_verified, compute_verified)
@@ -130,9 +140,16 @@ MK_OPTION_DECLARE(compute_opt_text, compute_text)
     F(S, compute_opt_text, region)
 MK_STRUCT_DECLARE(compute_workload, COMPUTE_WORKLOAD_TABLE)
 
-#define COMPUTE_EVIDENCE_TABLE(F, S)          \
-    F(S, mk_blob, content) /* pc(Workload) */ \
-    F(S, mk_id, acl_fp)                       \
+/** With `mrtd`, these pin the guest that runs the workload (guest.h). From revision 1. */
+#define COMPUTE_REGISTERS_TABLE(F, S) \
+    F(S, mk_b48, rtmr1)               \
+    F(S, mk_b48, rtmr2)
+MK_STRUCT_DECLARE(compute_registers, COMPUTE_REGISTERS_TABLE)
+MK_OPTION_DECLARE(compute_opt_registers, compute_registers)
+
+#define COMPUTE_EVIDENCE_TABLE(F, S)                      \
+    F(S, mk_blob, content) /* compute_content_encode() */ \
+    F(S, mk_id, acl_fp)                                   \
     F(S, mk_opt_deployment, deployment) /* needed when the request has no pin */
 MK_STRUCT_DECLARE(compute_evidence, COMPUTE_EVIDENCE_TABLE)
 
@@ -184,9 +201,10 @@ MK_STRUCT_DECLARE(compute_withdraw, COMPUTE_WITHDRAW_TABLE)
     F(S, mk_u32, unknown)
 MK_STRUCT_DECLARE(compute_withdrawn, COMPUTE_WITHDRAWN_TABLE)
 
-#define COMPUTE_ATTEST_TABLE(F, S)                                   \
-    F(S, mk_peer, provider)                                          \
-    F(S, compute_quote, quote) /* of compute_attest_report_data() */ \
+#define COMPUTE_ATTEST_TABLE(F, S)                                               \
+    F(S, mk_peer, provider)                                                      \
+    F(S, compute_quote, quote)   /* of compute_attest_report_data() */           \
+    F(S, compute_opt_boot, boot) /* the provider runs workloads in that guest */ \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(compute_attest, COMPUTE_ATTEST_TABLE)
 MK_SEQ_DECLARE(compute_docs, mk_blob)
@@ -288,6 +306,29 @@ void compute_attest_report_data(uint8_t ret[64], const struct mk_id *module_id,
 /** Its proof if that still counts at this time, else NULL. Lent from a, which may be NULL. */
 const struct compute_verified *compute_verified_at(const struct compute_attestation *a,
                                                    uint64_t now_ms);
+
+struct coa_form;
+/** The [content] of a workload file. */
+extern const struct coa_form compute_content_form;
+/** Appends a workload's content: pc(Workload), and then its registers if it has any. */
+void compute_content_encode(struct mk_buf *out, const struct compute_workload *w,
+                            const struct compute_opt_registers *r);
+/** Reads that back; lent from content. MK_EMALFORMED. */
+int compute_content_decode(struct compute_workload *ret,
+                           struct compute_opt_registers *ret_registers, struct mk_bytes content,
+                           struct mk_fault *reterr);
+/** All that a workload pins; none without `mrtd`. */
+struct mk_opt_measurements compute_pins(const struct compute_workload *w,
+                                        const struct compute_opt_registers *r);
+/** NULL if those pins hold, else the static name of the first register that differs. */
+const char *compute_pins_differ(const struct mk_measurements *pins,
+                                const struct mk_measurements *measured);
+/** The rtmr2 of that guest with the archive of this hash; NULL: with none. */
+struct mk_b48 compute_boot_rtmr2(const struct compute_boot *b, const struct mk_id *workload);
+/** Does the proof show a TD for this workload? One of a guest serves just the workloads that pin
+ * this guest with their own archive, and any other just those without registers. */
+bool compute_can_run(const struct compute_verified *v, const struct compute_workload *w,
+                     const struct compute_opt_registers *r);
 
 /* A dishonest member can have anything certified, so readers check what it cannot forge. These
  * return 0 or MK_EREFUSED with the rule. */

@@ -62,8 +62,8 @@ static int machine_check_content(struct mk_apply *a, const struct compute_submit
     return 0;
 }
 
-static int machine_check_request(struct mk_apply *a, struct compute_entry *io,
-                                 const struct compute_submit *s)
+static int machine_check_request(const struct compute *c, struct mk_apply *a,
+                                 struct compute_entry *io, const struct compute_submit *s)
 {
     const struct compute_request *r = &s->request;
     struct mk_member_id requester = compute_party_id(&r->requester_key);
@@ -73,7 +73,10 @@ static int machine_check_request(struct mk_apply *a, struct compute_entry *io,
         return mk_refuse(a, "requester: not the first 20 bytes of the hash of requester_key");
     if (r->duration_sec == 0 || r->duration_sec > COMPUTE_DURATION_MAX)
         return mk_refuse(a, "duration_sec: must be 1 to 2^24");
-    if (mk_decode(&io->workload, &compute_workload_type, s->evidence.content, NULL, &fault) != 0)
+    if ((c->machine.revision >= 1
+             ? compute_content_decode(&io->workload, &io->registers, s->evidence.content, &fault)
+             : mk_decode(&io->workload, &compute_workload_type, s->evidence.content, NULL,
+                         &fault)) != 0)
         return mk_refuse(a, "content: not a Workload: %.120s", fault.text);
     io->job.millicores = io->workload.min_cpu_millicores;
     io->job.ram_mib = io->workload.min_ram_mib;
@@ -106,7 +109,7 @@ static int machine_submit(struct compute *c, struct mk_apply *a, const struct co
         .duration_sec = r->duration_sec,
         .content_hash = compute_content_hash(s->evidence.content, &s->evidence.acl_fp)};
     const struct compute_entry *known = compute_entry_of(c, &e.job.id);
-    int rv = machine_check_request(a, &e, s);
+    int rv = machine_check_request(c, a, &e, s);
 
     if (rv != 0)
         return rv;
@@ -453,8 +456,8 @@ struct mk_machine *compute_machine_new(const struct coa_compute_content *content
     static const struct mk_machine_ops ops = {
         .name = "compute",
         .version = 1,
-        .surfaces = compute_surfaces,
-        .n_surfaces = COMPUTE_SURFACES,
+        .surfaces = compute_all_surfaces,
+        .n_surfaces = COMPUTE_ALL_SURFACES,
         .apply = machine_apply,
         .query = machine_query,
         .snapshot = compute_snapshot,

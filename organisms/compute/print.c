@@ -6,6 +6,7 @@
 #include <mosaik/world.h>
 
 #define PRINT_MICRO 1000000u
+#define PRINT_SHOWN 8u /* bytes of a digest */
 
 static void print_dollars(struct mk_buf *out, const char *before, uint64_t microusd)
 {
@@ -17,6 +18,7 @@ static void print_card(struct mk_buf *out, const struct compute_card *card,
                        const struct compute_verified *verified)
 {
     const struct compute_capabilities *c = &card->capabilities;
+    char initrd[2 * PRINT_SHOWN + 1];
 
     mk_buf_printf(out, "provider %.16s: %" PRIu64 " millicores, %" PRIu64 " MiB%s",
                   MK_HEX(&card->provider_id), c->max_cpu_millicores, c->max_ram_mib,
@@ -24,6 +26,10 @@ static void print_card(struct mk_buf *out, const struct compute_card *card,
                   : verified == NULL ? ", TDX (not verified)"
                   : verified->intel  ? ", TDX"
                                      : ", TDX (not under Intel's root)");
+    if (verified != NULL && verified->boot.some) {
+        mk_hex(initrd, verified->boot.v.initrd.b, PRINT_SHOWN);
+        mk_buf_printf(out, ", guests with the initrd %s", initrd);
+    }
     for (size_t i = 0; i < c->regions.n; i++) {
         mk_buf_put_str(out, i == 0 ? " in " : ", ");
         mk_print_json_str(out, c->regions.v[i]);

@@ -212,7 +212,7 @@ struct compute_renter *compute_renter_open(const struct compute_client *c,
     r->timer.cb = renter_step;
     if (o != NULL)
         r->options = *o;
-    mk_encode(&r->content, &compute_workload_type, &ask->workload);
+    compute_content_encode(&r->content, &ask->workload, &ask->registers);
     r->needs.avoid_unserved = true;
     s->evidence = (struct compute_evidence){mk_buf_bytes(&r->content), ask->acl_fp};
     s->request = (struct compute_request){

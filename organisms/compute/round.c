@@ -3,7 +3,6 @@
 #include "compute/state.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 static bool round_seller(const struct compute *c, struct compute_seller *ret, struct mk_apply *a,
                          const struct compute_account *p)
@@ -61,10 +60,8 @@ static bool round_distrusts(const struct compute_buyer *b, const struct compute_
 
 static bool round_is_proven(const struct compute_buyer *b, const struct compute_seller *s)
 {
-    const struct mk_opt_b48 *mrtd = &b->workload->mrtd;
-
-    return s->verified != NULL &&
-           (!mrtd->some || memcmp(&mrtd->v, &s->verified->measurements.mr_td, sizeof mrtd->v) == 0);
+    return s->verified != NULL && compute_can_run(s->verified, b->workload,
+                                                  &compute_entry_of(b->context, b->id)->registers);
 }
 
 static struct compute_buyer round_buyer(const struct compute *c, const struct compute_waiting *w)

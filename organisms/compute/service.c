@@ -44,7 +44,7 @@ const struct coa_service compute_service = {
     .type = "compute",
     .about = "A market for machines: clears requests against providers' cards.",
     .content = {.type = &coa_compute_content_type},
-    COA_SURFACES(compute_surfaces),
+    COA_SURFACES(compute_all_surfaces),
     .machine = service_machine,
     .driver = compute_driver_new,
     .founding = service_founding,

@@ -1,5 +1,5 @@
 /* ssh.c - ed25519 keys and user certificates in OpenSSH's formats (access.h). */
-#include "compute/access.h"
+#include "compute/guest.h"
 
 #include <mosaik/base64.h>
 #include <string.h>
@@ -76,12 +76,28 @@ static void ssh_rights(struct mk_buf *out, const struct compute_login *l)
     mk_buf_done(&command);
 }
 
+void compute_ssh_certificate_by(struct mk_buf *out, const struct compute_login *l,
+                                const struct mk_key *ca, const struct mk_id *nonce)
+{
+    struct mk_signature signature;
+    size_t start = out->n;
+
+    ssh_text(out, SSH_CERTIFICATE_TYPE);
+    ssh_bytes(out, MK_ID_BYTES(nonce));
+    ssh_bytes(out, MK_ID_BYTES(&l->key));
+    ssh_number(out, l->number, sizeof(uint64_t));
+    ssh_number(out, SSH_USER_CERTIFICATE, sizeof(uint32_t));
+    ssh_rights(out, l);
+    ssh_text(out, ""); /* reserved */
+    ssh_pair(out, SSH_KEY_TYPE, MK_ID_BYTES(&ca->peer));
+    mk_sign(ca, MK_BYTES(out->p + start, out->n - start), &signature);
+    ssh_pair(out, SSH_KEY_TYPE, MK_ID_BYTES(&signature));
+}
+
 void compute_ssh_certificate(struct mk_buf *out, const struct compute_login *l,
                              const struct mk_id *secret)
 {
     struct mk_buf context = {0};
-    struct mk_signature signature;
-    size_t start = out->n;
     struct mk_id nonce;
     struct mk_key ca;
 
@@ -90,16 +106,7 @@ void compute_ssh_certificate(struct mk_buf *out, const struct compute_login *l,
     mk_put_varint(&context, l->number);
     nonce = compute_secret(secret, "nonce", mk_buf_bytes(&context));
     compute_grant_key(&ca, secret, "ca", &l->grant);
-    ssh_text(out, SSH_CERTIFICATE_TYPE);
-    ssh_bytes(out, MK_ID_BYTES(&nonce));
-    ssh_bytes(out, MK_ID_BYTES(&l->key));
-    ssh_number(out, l->number, sizeof(uint64_t));
-    ssh_number(out, SSH_USER_CERTIFICATE, sizeof(uint32_t));
-    ssh_rights(out, l);
-    ssh_text(out, ""); /* reserved */
-    ssh_pair(out, SSH_KEY_TYPE, MK_ID_BYTES(&ca.peer));
-    mk_sign(&ca, MK_BYTES(out->p + start, out->n - start), &signature);
-    ssh_pair(out, SSH_KEY_TYPE, MK_ID_BYTES(&signature));
+    compute_ssh_certificate_by(out, l, &ca, &nonce);
     mk_key_done(&ca);
     mk_buf_done(&context);
 }

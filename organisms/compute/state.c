@@ -24,10 +24,11 @@ MK_STRUCT_DECLARE(compute_state, COMPUTE_STATE_TABLE)
 MK_STRUCT_DEFINE(compute_state, "ComputeState", COMPUTE_STATE_TABLE)
 
 /* Revision 1 appends one of these for each entry. */
-#define COMPUTE_TERMS_TABLE(F, S) \
-    F(S, mk_peer, requester)      \
-    F(S, mk_id, needs_hash)       \
-    F(S, compute_needs, needs) /* while it is open */
+#define COMPUTE_TERMS_TABLE(F, S)                     \
+    F(S, mk_peer, requester)                          \
+    F(S, mk_id, needs_hash)                           \
+    F(S, compute_needs, needs) /* while it is open */ \
+    F(S, compute_opt_registers, registers)
 MK_STRUCT_DECLARE(compute_terms, COMPUTE_TERMS_TABLE)
 MK_STRUCT_DEFINE(compute_terms, "ComputeTerms", COMPUTE_TERMS_TABLE)
 MK_SEQ_DECLARE(compute_all_terms, compute_terms)
@@ -182,7 +183,7 @@ static void state_put_terms(const struct compute *c, struct mk_buf *out)
          e = coa_table_newer(e)) {
         const struct compute_waiting *w =
             coa_table_find(&c->waiting, &(struct compute_waiting){e->requester, e->job.id});
-        struct compute_terms terms = {e->requester, e->needs_hash};
+        struct compute_terms terms = {e->requester, e->needs_hash, .registers = e->registers};
 
         if (w != NULL)
             terms.needs = w->needs;
@@ -252,7 +253,8 @@ static int state_load(struct compute *c, const struct compute_revised_state *all
             return mk_fault(reterr, MK_EMALFORMED, "compute: the snapshot has a request twice");
         compute_entry_put(c,
                           &(struct compute_entry){e->job, e->duration_sec, e->content_hash,
-                                                  e->workload, t->requester, t->needs_hash},
+                                                  e->workload, t->requester, t->needs_hash,
+                                                  t->registers},
                           &t->needs);
     }
     return mk_evidence_book_restore(&c->book, s->book, reterr);

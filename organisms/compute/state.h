@@ -25,11 +25,12 @@
     F(S, mk_u32, duration_sec)          \
     F(S, mk_id, content_hash)           \
     F(S, compute_workload, workload)
-/** The last two are zero at revision 0. */
-#define COMPUTE_ENTRY_TABLE(F, S)   \
-    COMPUTE_FIRST_ENTRY_TABLE(F, S) \
-    F(S, mk_peer, requester)        \
-    F(S, mk_id, needs_hash) /* zero: it has none */
+/** The last three are zero at revision 0. */
+#define COMPUTE_ENTRY_TABLE(F, S)                   \
+    COMPUTE_FIRST_ENTRY_TABLE(F, S)                 \
+    F(S, mk_peer, requester)                        \
+    F(S, mk_id, needs_hash) /* zero: it has none */ \
+    F(S, compute_opt_registers, registers)
 MK_STRUCT_DECLARE(compute_entry, COMPUTE_ENTRY_TABLE)
 
 /** An open request. */

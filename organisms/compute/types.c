@@ -40,13 +40,16 @@ MK_SEQ_DEFINE(compute_jobs, compute_job, COMPUTE_REPORT_JOBS_MAX, 0)
 MK_STRUCT_DEFINE(compute_query, "ComputeQuery", COMPUTE_QUERY_TABLE)
 MK_STRUCT_DEFINE(compute_report, "ComputeReport", COMPUTE_REPORT_TABLE)
 
-const struct mk_surface_spec compute_surfaces[COMPUTE_SURFACES] = {
-    {MK_SURFACE_MAP, "requests", &mk_id_type, &compute_request_type},
-    {MK_SURFACE_MAP, "grants", &mk_id_type, &compute_grant_type},
-    {MK_SURFACE_MAP, "providers", &mk_id_type, &compute_card_type},
-    {MK_SURFACE_STREAM, "logs", NULL, &compute_log_type},
-    {MK_SURFACE_STREAM, "clearings", NULL, &compute_clearing_type},
-    {MK_SURFACE_MAP, "attestations", &mk_id_type, &compute_attestation_type, .since = 1},
+#define TYPES_FIRST_SURFACES                                            \
+    {MK_SURFACE_MAP, "requests", &mk_id_type, &compute_request_type},   \
+        {MK_SURFACE_MAP, "grants", &mk_id_type, &compute_grant_type},   \
+        {MK_SURFACE_MAP, "providers", &mk_id_type, &compute_card_type}, \
+        {MK_SURFACE_STREAM, "logs", NULL, &compute_log_type},           \
+        {MK_SURFACE_STREAM, "clearings", NULL, &compute_clearing_type},
+const struct mk_surface_spec compute_surfaces[COMPUTE_SURFACES] = {TYPES_FIRST_SURFACES};
+const struct mk_surface_spec compute_all_surfaces[COMPUTE_ALL_SURFACES] = {
+    TYPES_FIRST_SURFACES{MK_SURFACE_MAP, "attestations", &mk_id_type, &compute_attestation_type,
+                         .since = 1},
 };
 
 void compute_request_sign(struct compute_request *r, const struct mk_id *module_id,
@@ -116,6 +119,7 @@ int compute_grant_check(const struct compute_grant *g, const struct compute_subm
     const struct compute_request *r = &s->request;
     struct mk_id id = compute_request_id(r, module_id);
     struct mk_id hash = compute_content_hash(s->evidence.content, &s->evidence.acl_fp);
+    struct compute_opt_registers registers;
     struct compute_workload w;
 
     if (!mk_id_eq(&id, &g->request_id) ||
@@ -123,7 +127,7 @@ int compute_grant_check(const struct compute_grant *g, const struct compute_subm
                         &r->requester_key) != 0)
         return mk_fault(reterr, MK_EREFUSED, "grant: not of a request that its requester signed");
     if (!mk_id_eq(&hash, &g->content_hash) || (r->pin.some && !mk_id_eq(&hash, &r->pin.v)) ||
-        mk_decode(&w, &compute_workload_type, s->evidence.content, NULL, NULL) != 0)
+        compute_content_decode(&w, &registers, s->evidence.content, NULL) != 0)
         return mk_fault(reterr, MK_EREFUSED, "content: not what was granted");
     if (w.mrtd.some != g->expected_mrtd.some ||
         (w.mrtd.some && memcmp(&w.mrtd.v, &g->expected_mrtd.v, sizeof w.mrtd.v) != 0))

@@ -16,6 +16,7 @@
 #define CGROUP_MOUNT "/sys/fs/cgroup"
 #define CGROUP_PERIOD_US 100000u
 #define CGROUP_PROCESSES 4096u
+#define CGROUP_VM_MIB 1024u /* beyond a guest's own: QEMU, and the files that it boots from */
 #define CGROUP_TRIES 250u
 #define CGROUP_RETRY_MS 20
 
@@ -67,17 +68,19 @@ static int cgroup_delegate(const char *own)
         "limits: start it alone in a cgroup with the cpu, memory and pids controllers");
 }
 
-static int cgroup_limit(const struct compute_order *o, bool v2)
+static int cgroup_limit(const struct run *r, bool v2)
 {
+    const struct compute_order *o = &r->order;
+    const uint64_t bytes = (o->ram_mib + (r->kind == RUN_VM ? CGROUP_VM_MIB : 0)) << 20;
     const struct {
         const char *path;
         uint64_t value;
         bool optional; /* the kernel may lack swap accounting */
     } limits[] = {
         {v2 ? "cpu/cpu.max" : "cpu/cpu.cfs_quota_us", o->millicores * CGROUP_PERIOD_US / 1000},
-        {v2 ? "memory/memory.max" : "memory/memory.limit_in_bytes", o->ram_mib << 20},
-        {v2 ? "memory/memory.swap.max" : "memory/memory.memsw.limit_in_bytes",
-         v2 ? 0 : o->ram_mib << 20, true},
+        {v2 ? "memory/memory.max" : "memory/memory.limit_in_bytes", bytes},
+        {v2 ? "memory/memory.swap.max" : "memory/memory.memsw.limit_in_bytes", v2 ? 0 : bytes,
+         true},
         {"pids/pids.max", CGROUP_PROCESSES},
     };
 
@@ -134,7 +137,7 @@ int cgroup_create(const struct run *r)
             (mkdir(path, 0755) != 0 && errno != EEXIST))
             return os_fail(path);
     }
-    return cgroup_limit(&r->order, unified != NULL);
+    return cgroup_limit(r, unified != NULL);
 }
 
 int cgroup_join(pid_t pid)

@@ -14,21 +14,34 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+/* In a guest the workload shares some with the runner, and no process can enter its own user
+ * namespace again. */
+static bool enter_is_own(int fd, const char *name)
+{
+    struct stat theirs, ours;
+
+    return fstat(fd, &theirs) == 0 && stat(os_format("/proc/self/ns/%s", name), &ours) == 0 &&
+           theirs.st_ino == ours.st_ino;
+}
+
 static int enter_namespaces(void)
 {
     static const char *const names[] = {"cgroup", "ipc", "uts", "net", "pid", "mnt", "user"};
     pid_t init = (pid_t)os_number("pid", "", 0);
     int fds[MK_COUNT(names)];
+    bool own[MK_COUNT(names)];
 
-    for (size_t i = 0; i < MK_COUNT(names); i++)
+    for (size_t i = 0; i < MK_COUNT(names); i++) {
         fds[i] = open(os_format("/proc/%d/ns/%s", init, names[i]), O_RDONLY | O_CLOEXEC);
+        own[i] = enter_is_own(fds[i], names[i]);
+    }
     /* Checked after opening: the supervisor removes `pid` before that number can be used again. */
     if (!mk_str_is(supervisor_status().state, "running") || access("pid", F_OK) != 0)
         return run_refuse("the workload is not running");
     if (cgroup_join(0) != 0)
         return MK_EIO;
     for (size_t i = 0; i < MK_COUNT(names); i++)
-        if (setns(fds[i], 0) != 0)
+        if (!own[i] && setns(fds[i], 0) != 0)
             return os_fail("entering the sandbox");
     closefrom(STDERR_FILENO + 1);
     return confine_become_root() != 0 ? MK_EIO : confine_lock();

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,23 +48,34 @@ static int image_copy(struct mk_id *ret_hash, int from, int to, uint64_t size_ma
     return n == 0 ? 0 : os_fail("image");
 }
 
-static int image_extract(const struct compute_order *o, int source)
+static int image_copy_checked(const struct compute_order *o, int from, int to)
+{
+    struct mk_id hash;
+    const int rv = image_copy(&hash, from, to, o->size);
+
+    if (rv == 0 && !mk_id_eq(&hash, &o->image))
+        return run_refuse("image: %s, %s expected", MK_HEX(&hash), MK_HEX(&o->image));
+    return rv;
+}
+
+/* Unpacks it here; or, unless `file` is -1, copies it there. */
+static int image_extract(const struct compute_order *o, int source, int file)
 {
     static const char *const tar[] = {
         "tar", "-xf", "-", "--numeric-owner", "--anchored", "--exclude=dev/*", "--exclude=./dev/*",
         NULL};
-    int errors = memfd_create("errors", MFD_CLOEXEC), pipes[2], rv;
-    struct mk_id hash;
+    int errors, pipes[2], rv;
     pid_t pid;
 
+    if (file >= 0)
+        return ftruncate(file, 0) == 0 ? image_copy_checked(o, source, file) : os_fail("archive");
+    errors = memfd_create("errors", MFD_CLOEXEC);
     if (pipe2(pipes, O_CLOEXEC) != 0)
         return os_fail("pipe");
     pid = os_spawn(tar, pipes[0], -1, errors);
     close(pipes[0]);
-    rv = image_copy(&hash, source, pipes[1], o->size);
+    rv = image_copy_checked(o, source, pipes[1]);
     close(pipes[1]);
-    if (rv == 0 && !mk_id_eq(&hash, &o->image))
-        rv = run_refuse("image: %s, %s expected", MK_HEX(&hash), MK_HEX(&o->image));
     if (rv == 0)
         return os_finish(pid, "image: tar", errors);
     os_wait(pid);
@@ -71,7 +83,7 @@ static int image_extract(const struct compute_order *o, int source)
     return rv;
 }
 
-static int image_download(const struct compute_order *o, const char *url)
+static int image_download(const struct compute_order *o, const char *url, int file)
 {
     const char *const curl[] = {
         "curl", "-q",           "-fsSLg", "--proto", "=http,https", "--connect-timeout",
@@ -84,7 +96,7 @@ static int image_download(const struct compute_order *o, const char *url)
         return os_fail("pipe");
     pid = os_spawn(curl, -1, pipes[1], errors);
     close(pipes[1]);
-    rv = image_extract(o, pipes[0]);
+    rv = image_extract(o, pipes[0], file);
     close(pipes[0]);
     first = run_fault;
     if (os_finish(pid, "curl", errors) != 0 && rv != 0)
@@ -100,6 +112,44 @@ void image_open(const struct compute_order *o, int ret[COMPUTE_LIST_MAX])
                      : open(image_place(o->from.v[i], &o->image), O_RDONLY | O_CLOEXEC);
 }
 
+static int image_take(const struct compute_order *o, size_t store, int local, int file)
+{
+    return local >= 0 ? image_extract(o, local, file)
+                      : image_download(o, image_place(o->from.v[store], &o->image), file);
+}
+
+/* A requester chooses the URL, so curl must not run as root. */
+static _Noreturn void image_fetch_as(const struct compute_order *o, const int *local, int file,
+                                     uid_t user, int errors)
+{
+    int rv = run_refuse("image: none of the provider's stores has it");
+    const bool dropped = setgroups(0, NULL) == 0 && setresgid(user, user, user) == 0 &&
+                         setresuid(user, user, user) == 0;
+
+    if (!dropped)
+        os_fail("dropping privileges");
+    for (size_t i = 0; dropped && i < o->from.n && rv != 0; i++)
+        if (local[i] >= 0 || compute_is_url(o->from.v[i]))
+            rv = image_take(o, i, local[i], file);
+    dprintf(errors, "%s", run_fault.text);
+    _exit(rv != 0);
+}
+
+int image_fetch(const struct compute_order *o, const int local[COMPUTE_LIST_MAX], const char *path,
+                uid_t user)
+{
+    const int file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    const int errors = memfd_create("errors", MFD_CLOEXEC);
+    pid_t pid;
+
+    if (file < 0 || (pid = fork()) < 0)
+        return os_fail(path);
+    if (pid == 0)
+        image_fetch_as(o, local, file, user, errors);
+    close(file);
+    return os_finish(pid, "image: fetching", errors);
+}
+
 int image_unpack(const struct compute_order *o, const int local[COMPUTE_LIST_MAX])
 {
     const char *options = os_format("mode=755,size=%" PRIu64 "m", o->ram_mib);
@@ -111,8 +161,7 @@ int image_unpack(const struct compute_order *o, const int local[COMPUTE_LIST_MAX
         if (mount("image", IMAGE_MOUNT, "tmpfs", MS_NOSUID | MS_NODEV, options) != 0 ||
             chdir(IMAGE_MOUNT) != 0)
             return os_fail("mounting the root");
-        rv = local[i] >= 0 ? image_extract(o, local[i])
-                           : image_download(o, image_place(o->from.v[i], &o->image));
+        rv = image_take(o, i, local[i], -1);
         if (rv != 0)
             umount2(IMAGE_MOUNT, MNT_DETACH);
     }

@@ -1,5 +1,6 @@
 /* main.c - the verbs of `coalition-run` (run.h). */
 #include "run.h"
+#include "guest/guest.h"
 #include "init/init.h"
 
 #include <dirent.h>
@@ -15,6 +16,7 @@
 
 #define MAIN_ORDER_MAX 65536u
 #define MAIN_MISUSE 2
+#define MAIN_LAUNCH "coalition image boot"
 #define MAIN_SCOPED "COALITION_RUN_SCOPED"
 
 static const char main_help[] =
@@ -27,20 +29,23 @@ static const char main_help[] =
     "  usage GRANT     the same of one\n"
     "  enter GRANT     open a shell inside\n"
     "  stop GRANT      end it; its usage stays readable\n"
-    "  remove GRANT    end it and forget it\n\n"
+    "  remove GRANT    end it and forget it\n"
+    "  probe HEX       boot the --guest without a workload, for a quote of a module's challenge\n"
+    "  guest           the command of such a guest's image\n\n"
     "  --dir DIR       where the state is kept (" COMPUTE_RUN_DIR "); use one for each machine\n"
-    "  --no-limits     no cgroup, so no limits and no CPU or memory meter\n";
+    "  --no-limits     no cgroup, so no limits and no CPU or memory meter\n"
+    "  --guest DIR     the image of a measured guest, from `coalition image build`\n"
+    "  --launch COMMAND  what boots it (" MAIN_LAUNCH ")\n"
+    "  --assignment HEX  `start` runs the workload in that guest, for this request and grant\n";
 
-static struct run main_run;
+static struct run main_run = {.vm.launch = MAIN_LAUNCH};
 static const char *main_dir = COMPUTE_RUN_DIR;
 
 static int main_print(struct compute_status status)
 {
-    struct mk_buf json = {0};
-
-    mk_print_json(&json, &compute_status_type, &status);
-    printf("%.*s\n", (int)json.n, json.p);
-    mk_buf_done(&json);
+    os_print(&compute_status_type, &status);
+    if (mk_str_is(status.state, "running") && access(RUN_GUEST_FILE, F_OK) == 0)
+        puts(os_read(RUN_GUEST_FILE));
     return 0;
 }
 
@@ -118,10 +123,6 @@ static int main_start(const char *path)
         return MK_EIO;
     clearenv(); /* no proxy or option of the caller reaches curl and tar */
     setenv("PATH", RUN_PATH, 1);
-    mk_hex(main_run.name, &main_run.order.grant, COMPUTE_NAME_DIGITS / 2);
-    mkdir(main_run.name, 0700);
-    if (chdir(main_run.name) != 0)
-        return os_fail(main_run.name);
     if (supervisor_start(&main_run) != 0)
         return MK_EIO;
     status = supervisor_status();
@@ -177,12 +178,33 @@ static int main_on_grant(const char *verb, const char *grant)
     return strcmp(verb, "remove") == 0 ? main_remove() : 0;
 }
 
+static int main_guest(void)
+{
+    if (access(GUEST_COMMAND, F_OK) != 0)
+        return mk_fault(&run_fault, MK_EINVALID,
+                        "`guest` is the command of an image; see programs/run/image.toml");
+    if (main_enter_dir() != 0)
+        return MK_EIO;
+    return access(GUEST_INPUT_DIR "/" RUN_PROBE_FILE, F_OK) == 0 ? guest_probe()
+                                                                 : guest_serve(&main_run);
+}
+
 static int main_dispatch(int argc, char **argv)
 {
     static const char *const on_grant[] = {"usage", "enter", "stop", "remove"};
     const char *verb = optind < argc ? argv[optind] : "";
     int n = argc - optind - 1;
 
+    if (main_run.vm.assignment != NULL)
+        main_run.kind = RUN_VM;
+    if ((main_run.kind == RUN_VM || strcmp(verb, "probe") == 0) &&
+        (main_run.vm.image == NULL || main_run.vm.image[0] != '/'))
+        return mk_fault(&run_fault, MK_EINVALID,
+                        "--guest must name the absolute folder of an image");
+    if (strcmp(verb, "probe") == 0 && n == 1)
+        return main_enter_dir() != 0 ? MK_EIO : vm_probe(&main_run.vm, argv[argc - 1]);
+    if (strcmp(verb, "guest") == 0 && n == 0)
+        return main_guest();
     if (strcmp(verb, "add") == 0 && n == 2)
         return image_add(argv[argc - 2], argv[argc - 1]);
     if (strcmp(verb, "check") == 0 && n == 0)
@@ -210,6 +232,9 @@ int main(int argc, char **argv)
 {
     static const struct option options[] = {{"dir", required_argument, NULL, 'd'},
                                             {"no-limits", no_argument, NULL, 'n'},
+                                            {"guest", required_argument, NULL, 'g'},
+                                            {"launch", required_argument, NULL, 'l'},
+                                            {"assignment", required_argument, NULL, 'a'},
                                             {"help", no_argument, NULL, 'h'},
                                             {0}};
     int rv;
@@ -221,6 +246,12 @@ int main(int argc, char **argv)
             main_dir = optarg;
         else if (rv == 'n')
             main_run.unlimited = true;
+        else if (rv == 'g')
+            main_run.vm.image = optarg;
+        else if (rv == 'l')
+            main_run.vm.launch = optarg;
+        else if (rv == 'a')
+            main_run.vm.assignment = optarg;
         else
             return rv == 'h' ? fputs(main_help, stdout) < 0 : MAIN_MISUSE;
     }

@@ -60,6 +60,16 @@ char *os_read(const char *path)
     return (char *)os_read_bytes(path).p;
 }
 
+void os_print(const struct mk_type *type, const void *value)
+{
+    struct mk_buf json = {0};
+
+    mk_print_json(&json, type, value);
+    printf("%.*s\n", (int)json.n, json.p);
+    fflush(stdout);
+    mk_buf_done(&json);
+}
+
 int os_send(int fd, const void *p, size_t n)
 {
     for (size_t at = 0; at < n;) {

@@ -9,13 +9,12 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define QUOTE_EMULATOR "../emulator" /* for development: a folder of `coalition emulator` */
-
-static int quote_emulate(struct mk_env *loop, struct mk_buf *out, const uint8_t data[64])
+static int quote_emulate(struct mk_env *loop, struct mk_buf *out, const char *emulator,
+                         const uint8_t data[64])
 {
     struct credentials_attest attest;
-    int rv =
-        credentials_attest_read(&attest, loop, QUOTE_EMULATOR "/attest.toml", false, &run_fault);
+    int rv = credentials_attest_read(&attest, loop, os_format("%s/attest.toml", emulator), false,
+                                     &run_fault);
 
     if (rv == 0 && attest.options.emulator == NULL)
         rv = run_refuse("emulator/attest.toml names no emulator");
@@ -25,14 +24,16 @@ static int quote_emulate(struct mk_env *loop, struct mk_buf *out, const uint8_t 
     return rv;
 }
 
-static int quote_make(struct mk_buf *out, const uint8_t data[64])
+int quote_make(struct mk_buf *out, const char *dir, const uint8_t data[64])
 {
+    /* For development: a folder of `coalition emulator`. */
+    const char *emulator = os_format("%s/emulator", dir);
     struct mk_env *loop = NULL;
     int rv = mk_loop_open(&loop, NULL, &run_fault);
 
     if (rv == 0)
-        rv = access(QUOTE_EMULATOR, F_OK) == 0 ? quote_emulate(loop, out, data)
-                                               : mk_guest_quote_wait(loop, data, out, &run_fault);
+        rv = access(emulator, F_OK) == 0 ? quote_emulate(loop, out, emulator, data)
+                                         : mk_guest_quote_wait(loop, data, out, &run_fault);
     mk_loop_free(loop);
     return rv;
 }
@@ -50,7 +51,7 @@ int quote_print(const char *nonce_hex)
         mk_id_unhex(&binding, mk_str_of(os_read("binding"))) != 0)
         return run_refuse("the workload is not running");
     compute_machine_report_data(data, &binding, &nonce);
-    rv = quote_make(&quote, data);
+    rv = quote_make(&quote, "..", data);
     mk_base64_put(&text, mk_buf_bytes(&quote));
     if (rv == 0)
         printf("%.*s\n", (int)text.n, text.p);

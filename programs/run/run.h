@@ -4,12 +4,15 @@
  *                          +- an sshd for each connection -> `run enter` -> a shell beside process
  * 1
  *
+ * For a measured guest, process 1 runs QEMU instead (vm.c), and connections are relayed to it.
+ * Inside, the same program builds the picture above once more (guest.c).
+ *
  * Everything but main.c works in the grant's folder. Functions return 0, or an error with
  * `run_fault`. */
 #ifndef RUN_H
 #define RUN_H
 
-#include "compute/access.h"
+#include "compute/guest.h"
 
 #include <sys/types.h>
 
@@ -21,7 +24,26 @@
 #define RUN_NAMESPACES \
     (CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC)
 
+#define RUN_GUEST_PORT 22u     /* of a guest's sshd, also on the loopback of its QEMU */
+#define RUN_GUEST_FILE "guest" /* on the host: what the running guest has said of itself */
+#define RUN_PROBE_FILE "probe" /* this or the next is in a guest's input */
+#define RUN_ASSIGNMENT_FILE "assignment"
+
+enum run_kind {
+    RUN_SANDBOX,
+    RUN_VM,      /* this is the host of a measured guest */
+    RUN_IN_GUEST /* this is that guest, which the workload has to itself */
+};
+
+struct run_vm {
+    const char *image;      /* an absolute folder */
+    const char *launch;     /* a shell command like `coalition image boot` */
+    const char *assignment; /* in hex */
+};
+
 struct run {
+    enum run_kind kind;
+    struct run_vm vm;
     struct compute_order order;
     char name[COMPUTE_NAME_DIGITS + 1];
     bool unlimited;
@@ -37,6 +59,8 @@ int os_fail(const char *what);
 const char *os_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
 char *os_read(const char *path); /* "" if it cannot be read */
 struct mk_bytes os_read_bytes(const char *path);
+/** Prints a value as a line of JSON. */
+void os_print(const struct mk_type *type, const void *value);
 int os_send(int fd, const void *p, size_t n);
 int os_write(const char *path, struct mk_bytes content);
 /** Writes to a file of the kernel, which must exist. */
@@ -78,26 +102,52 @@ void network_remove(const char *name);
 void image_open(const struct compute_order *o, int ret[COMPUTE_LIST_MAX]);
 /** Leaves the verified image on a new tmpfs, which becomes the working directory. */
 int image_unpack(const struct compute_order *o, const int local[COMPUTE_LIST_MAX]);
+/** Leaves the verified archive in that file instead. It is fetched as this user. */
+int image_fetch(const struct compute_order *o, const int local[COMPUTE_LIST_MAX], const char *path,
+                uid_t user);
 int image_add(const char *path, const char *store);
 
 /* sandbox.c. *ret_channel gives one zero byte when process 1 is ready, or the text of its failure.
  */
 int sandbox_start(const struct run *r, pid_t *ret_init, int *ret_channel);
+/** The first of the machine's user ids that belong to this workload. */
+uid_t sandbox_first_id(const struct run *r);
+/** Shows these lines as /etc/resolv.conf, in this mount namespace. */
+void sandbox_lend_resolvers(const char *resolvers);
+
+/* vm.c */
+/** As process 1: runs the guest to its end, and returns why. It reports as a sandbox does. */
+int vm_run(const struct run *r, const int *images);
+/** Boots the guest without a workload, and prints its output. In the runner's own folder. */
+int vm_probe(const struct run_vm *vm, const char *order_hex);
+void vm_clean(void);
+
+/* guest.c. The first two begin in the runner's own folder. */
+int guest_probe(void);
+/** Returns when the workload has ended, with the reason as the fault. */
+int guest_serve(struct run *r);
+/** From within the workload's root: does it list this key? */
+int guest_admit(const struct mk_peer *requester);
+
 /* confine.c */
 int confine_become_root(void); /* of the user namespace that this process has entered */
 int confine_lock(void);
 /* enter.c: an exit status, or an error. */
 int enter_sandbox(void);
 /* quote.c */
+/** dir leads to the runner's own folder. The process must not start a supervisor afterwards. */
+int quote_make(struct mk_buf *out, const char *dir, const uint8_t data[64]);
 int quote_print(const char *nonce_hex);
 
 /* door.c */
-int door_open(const struct compute_order *o, int *ret_listener, uint16_t *ret_port);
-void door_accept(int listener);
+int door_open(const struct run *r, int *ret_listener, uint16_t *ret_port);
+/** Starts an sshd, or for a vm a relay into the network of its process 1. */
+void door_accept(int listener, const struct run *r, pid_t init);
 void door_close(void);
 
 /* supervisor.c */
-/** Returns when the workload runs or has failed. Nothing happens if it was started before. */
+/** Enters the grant's folder, and returns when the workload runs or has failed. Nothing happens if
+ * it was started before. */
 int supervisor_start(struct run *r);
 struct compute_status supervisor_status(void);
 /** Ends the workload, and removes whatever a killed supervisor has left. */

@@ -54,7 +54,7 @@ static int sandbox_devices(void)
 
 /* curl runs among the machine's files, whose resolv.conf may name a resolver on its loopback. If
  * this fails, only stores with a name are lost, and curl says so. */
-static void sandbox_lend_resolvers(const char *resolvers)
+void sandbox_lend_resolvers(const char *resolvers)
 {
     if (*resolvers == '\0' || mount("resolvers", "/tmp", "tmpfs", MS_NOSUID | MS_NOEXEC, NULL) != 0)
         return;
@@ -94,10 +94,19 @@ static int sandbox_pivot(const char *resolvers)
     return os_write("/etc/resolv.conf", MK_BYTES(resolvers, strlen(resolvers)));
 }
 
+/* The workload is measured, so it may have quotes made, by which it gets its keys. */
+static int sandbox_lend_quotes(void)
+{
+    unlink("sys");
+    mkdir("sys", 0755);
+    return mount("/sys", "sys", NULL, MS_BIND | MS_REC, NULL) == 0 ? 0 : os_fail("image: /sys");
+}
+
 static int sandbox_build(const struct run *r, const int *images)
 {
     static const char hostname[] = SANDBOX_HOSTNAME;
     const char *resolvers = network_resolvers("nameserver ", "\n");
+    const bool in_guest = r->kind == RUN_IN_GUEST;
     struct mount_attr read_only = {.attr_set = MOUNT_ATTR_RDONLY};
 
     umask(022);
@@ -108,18 +117,20 @@ static int sandbox_build(const struct run *r, const int *images)
         mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0)
         return os_fail("namespaces");
     /* From Linux 5.12 on, tar cannot even write to the machine's world-writable folders. */
-    if (mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &read_only, sizeof read_only) != 0 &&
+    if (!in_guest &&
+        mount_setattr(AT_FDCWD, "/", AT_RECURSIVE, &read_only, sizeof read_only) != 0 &&
         errno != ENOSYS)
         return os_fail("mount_setattr");
     sandbox_lend_resolvers(resolvers);
-    if (network_configure(r) != 0 || image_unpack(&r->order, images) != 0)
+    if ((!in_guest && network_configure(r) != 0) || image_unpack(&r->order, images) != 0 ||
+        (in_guest && sandbox_lend_quotes() != 0))
         return MK_EIO;
     /* The image's links could lead out through /proc/self/fd, so no other descriptor stays open. */
     closefrom(STDERR_FILENO + 1);
     if (sandbox_pivot(resolvers) !=
         0) /* a bridge must not blame the machine for what an image has there */
         return run_refuse("%s", os_format("image: %s", run_fault.text));
-    return confine_lock();
+    return in_guest && guest_admit(&r->order.ca) != 0 ? MK_EREFUSED : confine_lock();
 }
 
 static void sandbox_terminated(int signo)
@@ -135,7 +146,9 @@ static _Noreturn void sandbox_init(const struct run *r, const int *images)
 
     if (read(STDIN_FILENO, &go, 1) != 1)
         _exit(EXIT_FAILURE);
-    if (sandbox_build(r, images) != 0) {
+    if (r->kind == RUN_VM)
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+    if ((r->kind == RUN_VM ? vm_run(r, images) : sandbox_build(r, images)) != 0) {
         os_send(STDIN_FILENO, run_fault.text, strlen(run_fault.text));
         _exit(EXIT_FAILURE);
     }
@@ -148,16 +161,28 @@ static _Noreturn void sandbox_init(const struct run *r, const int *images)
         pause();
 }
 
+uid_t sandbox_first_id(const struct run *r)
+{
+    return SANDBOX_FIRST_ID + SANDBOX_IDS * r->slot;
+}
+
+/* QEMU needs the machine's own root, and a guest's network is its workload's. */
+static unsigned long sandbox_namespaces(enum run_kind kind)
+{
+    return RUN_NAMESPACES & ~(kind != RUN_SANDBOX ? CLONE_NEWUSER : 0) &
+           ~(kind == RUN_IN_GUEST ? CLONE_NEWNET : 0);
+}
+
 int sandbox_start(const struct run *r, pid_t *ret_init, int *ret_channel)
 {
-    const char *ids = os_format("0 %u %u", SANDBOX_FIRST_ID + SANDBOX_IDS * r->slot, SANDBOX_IDS);
+    const char *ids = os_format("0 %u %u", sandbox_first_id(r), SANDBOX_IDS);
     int channel[2], images[COMPUTE_LIST_MAX];
     pid_t init;
 
     image_open(&r->order, images);
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, channel) != 0)
         return os_fail("socketpair");
-    init = (pid_t)syscall(SYS_clone, RUN_NAMESPACES | SIGCHLD, NULL, NULL, NULL, NULL);
+    init = (pid_t)syscall(SYS_clone, sandbox_namespaces(r->kind) | SIGCHLD, NULL, NULL, NULL, NULL);
     if (init == 0) {
         close(channel[0]);
         dup2(channel[1], STDIN_FILENO);
@@ -171,9 +196,10 @@ int sandbox_start(const struct run *r, pid_t *ret_init, int *ret_channel)
     /* This descriptor stays open, so that the veth's counters outlast the workload. */
     if (open(os_format("/proc/%d/ns/net", init), O_RDONLY | O_CLOEXEC) < 0)
         return os_fail("network namespace");
-    if (os_set(os_format("/proc/%d/uid_map", init), ids) != 0 ||
-        os_set(os_format("/proc/%d/gid_map", init), ids) != 0 || cgroup_join(init) != 0 ||
-        network_create(r, init) != 0)
+    if (r->kind == RUN_SANDBOX && (os_set(os_format("/proc/%d/uid_map", init), ids) != 0 ||
+                                   os_set(os_format("/proc/%d/gid_map", init), ids) != 0))
+        return MK_EIO;
+    if (cgroup_join(init) != 0 || (r->kind != RUN_IN_GUEST && network_create(r, init) != 0))
         return MK_EIO;
     return os_send(channel[0], "", 1) == 0 ? 0 : os_fail("process 1");
 }

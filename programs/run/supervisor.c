@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
@@ -66,12 +67,14 @@ static int supervisor_build(struct supervisor *s)
 {
     struct run *r = s->run;
     const char *pid;
-    int rv = door_open(&r->order, &s->listener, &s->status.port);
+    int rv = door_open(r, &s->listener, &s->status.port);
 
     mk_wipe(&r->order.host, sizeof r->order.host);
     if (rv != 0 || supervisor_take_slot(r) != 0 || (!r->unlimited && cgroup_create(r) != 0) ||
         sandbox_start(r, &s->init, &s->channel) != 0)
         return MK_EIO;
+    if (r->kind == RUN_VM) /* there is nothing to enter */
+        return 0;
     pid = os_format("%d", s->init);
     return os_write("pid", MK_BYTES(pid, strlen(pid)));
 }
@@ -105,7 +108,7 @@ static int supervisor_watch(struct supervisor *s)
         if (fds[1].revents != 0 && supervisor_hear_init(s) != 0)
             return MK_EREFUSED;
         if (fds[2].revents != 0)
-            door_accept(s->listener);
+            door_accept(s->listener, s->run, s->init);
         supervisor_report(s);
         mk_arena_done(&run_arena);
     }
@@ -116,6 +119,7 @@ static void supervisor_clean(const char *name)
 {
     cgroup_remove();
     network_remove(name);
+    vm_clean();
 }
 
 static void supervisor_end(struct supervisor *s)
@@ -153,7 +157,7 @@ static void supervisor_linger(struct supervisor *s)
         close(s->starter);
     while (fds[0].revents == 0 && time(NULL) < until)
         if (poll(fds, MK_COUNT(fds), SUPERVISOR_SAMPLE_MS) > 0 && fds[1].revents != 0)
-            door_accept(s->listener);
+            door_accept(s->listener, s->run, s->init);
 }
 
 static _Noreturn void supervisor_main(struct run *r, int starter)
@@ -179,7 +183,7 @@ static _Noreturn void supervisor_main(struct run *r, int starter)
         supervisor_watch(&s);
     supervisor_end(&s);
     /* On a full disk the end is not on record, and only this process's exit shows it. */
-    if (s.listener > 0 && s.recorded)
+    if (s.listener > 0 && s.recorded && r->kind != RUN_VM)
         supervisor_linger(&s);
     unlink("host_key");
     if (r->order.ends == compute_ends_Power)
@@ -193,6 +197,10 @@ int supervisor_start(struct run *r)
     pid_t pid;
     char none;
 
+    mk_hex(r->name, &r->order.grant, COMPUTE_NAME_DIGITS / 2);
+    mkdir(r->name, 0700);
+    if (chdir(r->name) != 0)
+        return os_fail(r->name);
     closefrom(STDERR_FILENO + 1);
     if (pipe2(pipes, O_CLOEXEC) != 0 || (pid = fork()) < 0)
         return os_fail("starting the supervisor");

@@ -43,6 +43,8 @@ class Workload:
     region: Optional[str] = None
     tdx: bool = False
     mrtd: Optional[str] = None
+    rtmr1: Optional[str] = None  # these two go together, and with mrtd
+    rtmr2: Optional[str] = None
 
 
 class Renter(Part):
@@ -97,6 +99,7 @@ class Compute:
         return _type(self.agent, 'ComputeAsk').encode({
             'stable_id': ids[:len(_ZERO)], 'acl_fp': ids[len(_ZERO):], 'duration_sec': seconds,
             'settlement': settlement, 'patience_ms': milliseconds(wait),
+            'registers': None if w.rtmr1 is None and w.rtmr2 is None else {'rtmr1': w.rtmr1, 'rtmr2': w.rtmr2},
             'workload': {'image': w.image, 'min_cpu_millicores': w.millicores, 'min_ram_mib': w.ram_mib,
                          'tdx': w.tdx, 'mrtd': w.mrtd, 'region': w.region}})
 

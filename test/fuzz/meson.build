@@ -20,6 +20,7 @@ fuzz_src = files(
   'frame.c',
   'gossip.c',
   'guest.c',
+  'workload.c',
   'hex.c',
   'history.c',
   'http.c',

@@ -3,6 +3,10 @@
 #include "forge.h"
 #include "twins.h"
 
+#include "compute/guest.h"
+#include "image/image.h"
+
+#include <mosaik/crypto.h>
 #include <mosaik/text.h>
 
 #define SEND(command) twins_send(t, &t->stranger, &compute_command_type, command)
@@ -261,6 +265,143 @@ static void test_only_the_operator_changes_the_root(void **state)
     REFUSED(first, "at_ms:");
 }
 
+/* --- measured guests ---------------------------------------------------------------------------
+ */
+
+static const struct compute_boot runner = {MK_STR_INIT("quiet"), {{7}}};
+
+/* Makes `quote` that of the runner's guest, and a workload for it, as `image measure` computes. */
+static void attestation_measure(struct compute_workload *ret,
+                                struct compute_opt_registers *ret_registers)
+{
+    const struct image_manifest image = {
+        .qemu = MK_STR("10.1"),
+        .cmdline = runner.cmdline,
+        .digests = {.mr_td = {{1}}, .kernel = {{2}}, .initrd = runner.initrd}};
+    const struct mk_id archive = {{3}};
+    struct mk_measurements m;
+
+    image_pins(&m, &image, NULL);
+    memcpy(quote.td.mr_td, &m.mr_td, sizeof m.mr_td);
+    memcpy(quote.td.rtmr[1], &m.rtmr1.v, sizeof m.rtmr1.v);
+    memcpy(quote.td.rtmr[2], &m.rtmr2.v, sizeof m.rtmr2.v);
+    image_pins(&m, &image, &archive);
+    *ret = (struct compute_workload){archive, 1, .mrtd = {true, m.mr_td}};
+    *ret_registers = (struct compute_opt_registers){true, {m.rtmr1.v, m.rtmr2.v}};
+}
+
+static struct compute_command *attestation_pinned(const struct compute_workload *w,
+                                                  const struct compute_opt_registers *r)
+{
+    struct mk_buf content = {0};
+
+    compute_content_encode(&content, w, r);
+    return attestation_request(mk_arena_keep_bytes(&bed_arena, &content), 0);
+}
+
+static void attestation_prove_guest(uint8_t party)
+{
+    struct compute_command answer = *attestation_answer(party);
+
+    answer.u.attest.boot = (struct compute_opt_boot){true, runner};
+    answer.u.attest.boot.v.initrd.b[1] = 1;
+    REFUSED(bed_sign(party, answer), "boot:");
+    answer.u.attest.boot.v = runner;
+    ACCEPTED(bed_sign(party, answer));
+}
+
+static void test_all_registers_decide_a_guest(void **state)
+{
+    struct compute_opt_registers registers;
+    struct compute_command *request;
+    struct compute_workload w;
+    uint8_t *const pinned[] = {w.mrtd.v.b, registers.v.rtmr1.b, registers.v.rtmr2.b, w.image.b};
+
+    (void)state;
+    attestation_measure(&w, &registers);
+    REFUSED(attestation_pinned(&w, &registers), "content:");
+    attestation_prepare();
+    ACCEPTED(attestation_answer(CHEAP)); /* the same firmware and kernel, but no known runner */
+    attestation_prove_guest(DEAR);
+    ACCEPTED(request = attestation_pinned(&w, &registers));
+    assert_int_equal(attestation_clear(request), DEAR);
+    for (size_t i = 0; i < MK_COUNT(pinned); i++) {
+        pinned[i][5] ^= 1;
+        ACCEPTED(request = attestation_pinned(&w, &registers));
+        assert_int_equal(attestation_clear(request), NOBODY);
+        pinned[i][5] ^= 1;
+    }
+    attestation_register(CHEAP, false);
+    assert_int_equal(attestation_winner(&w), NOBODY);
+    w.mrtd.some = false;
+    REFUSED(attestation_pinned(&w, &registers), "content:");
+}
+
+static void test_a_guest_serves_only_its_grant(void **state)
+{
+    struct compute_assignment x = {.unit_ms = 1};
+    struct compute_opt_registers registers;
+    struct compute_command *request;
+    struct compute_workload w;
+    struct mk_measurements own;
+    struct mk_fault why;
+
+    (void)state;
+    attestation_measure(&w, &registers);
+    attestation_prepare();
+    attestation_prove_guest(DEAR);
+    ACCEPTED(request = attestation_pinned(&w, &registers));
+    attestation_clear(request);
+    assert_int_equal(bed_winner(twins_surfaces(t), request, &x.grant), DEAR);
+    x.submit = request->u.submit;
+    x.module_id = bed_module;
+    own = compute_pins(&w, &registers).v;
+    assert_int_equal(compute_assignment_check(&w, &x, &own, &why), 0);
+    own.rtmr2.v.b[0] ^= 1;
+    assert_int_equal(compute_assignment_check(&w, &x, &own, &why), MK_EREFUSED);
+    assert_non_null(strstr(why.text, "another rtmr2"));
+
+    /* A host that rewrites the pins to fit its own guest. */
+    registers.v.rtmr2 = own.rtmr2.v;
+    x.submit.evidence = attestation_pinned(&w, &registers)->u.submit.evidence;
+    x.grant.content_hash = compute_content_hash(x.submit.evidence.content, &MK_ZERO_ID);
+    assert_int_equal(compute_assignment_check(&w, &x, &own, &why), MK_EREFUSED);
+    assert_non_null(strstr(why.text, "not what was granted"));
+}
+
+static void test_a_receipt_states_the_registers(void **state)
+{
+    const struct mk_id secret = {{4}}, reply_secret = {{5}}, grant = {{6}};
+    const struct compute_issuer issuer = {&secret, &bed_module, bed_key(DEAR), MK_STR("192.0.2.1"),
+                                          2200};
+    struct compute_opt_registers registers;
+    struct compute_guest_receipt r;
+    struct compute_workload w;
+    struct mk_measurements pins;
+    struct mk_buf item = {0};
+    struct mk_b32 reply;
+
+    (void)state;
+    attestation_measure(&w, &registers);
+    pins = compute_pins(&w, &registers).v;
+    mk_x25519(reply.b, reply_secret.b, NULL);
+    assert_int_equal(compute_guest_receipt_issue(&item, &issuer, &grant,
+                                                 &(struct compute_guest){{{8}}, pins}, &reply),
+                     0);
+    assert_int_equal(
+        compute_guest_receipt_open(&r, mk_buf_bytes(&item), reply_secret.b, &bed_arena), 0);
+    assert_int_equal(
+        compute_guest_receipt_check(&r, &grant, &bed_key(DEAR)->peer, &bed_module, &pins, NULL), 0);
+    assert_int_equal(
+        compute_guest_receipt_check(&r, &grant, &bed_key(CHEAP)->peer, &bed_module, &pins, NULL),
+        MK_EREFUSED);
+    pins.rtmr1.v.b[0] ^= 1;
+    assert_int_equal(
+        compute_guest_receipt_check(&r, &grant, &bed_key(DEAR)->peer, &bed_module, &pins, NULL),
+        MK_EREFUSED);
+    mk_buf_done(&item);
+}
+
 #define ON_TWINS(test) cmocka_unit_test_setup_teardown(test, attestation_open, attestation_close)
 
 int main(void)
@@ -272,6 +413,9 @@ int main(void)
         ON_TWINS(test_a_bad_platform_is_refused),
         ON_TWINS(test_a_proof_ends_with_its_day_or_its_collateral),
         ON_TWINS(test_only_the_operator_changes_the_root),
+        ON_TWINS(test_all_registers_decide_a_guest),
+        ON_TWINS(test_a_guest_serves_only_its_grant),
+        ON_TWINS(test_a_receipt_states_the_registers),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
