@@ -60,7 +60,7 @@ class Heir:
         self.own, self.workload = _read_toml(home / 'agent.toml'), home / workload
         if self.own.get('acl'):
             raise ValueError(f'live(): an agent with an `acl` cannot move; remove that or {SETTINGS}')
-        self.is_attested = any(_read_toml(self.workload)['content'].get(key) for key in ('tdx', 'mrtd'))
+        self.is_attested = any(_read_toml(self.workload)['content'].get(key) for key in ('tdx', 'mrtd', 'mr_td'))
         if self.is_attested and self.setup.attest is None:
             raise ValueError('live(): a TDX workload needs attest=FILE, to judge its machine\'s quote')
 

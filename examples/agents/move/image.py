@@ -1,11 +1,10 @@
 """Packs an image in which a living agent can run, from the programs of this machine.
 
-    python3 examples/agents/move/image.py IMAGE.tar POLICY.py...
-
 It has busybox, ssh, `coalition`, Debian's Python with this package, and the policies in /app.
 """
 from __future__ import annotations
 
+import argparse
 import io
 import re
 import shutil
@@ -13,13 +12,12 @@ import subprocess
 import sys
 import tarfile
 from pathlib import Path
-from typing import Iterable, Optional
+from typing import Iterable, Optional, Sequence
 
 import coalition
 from coalition._library import _find, find_program
 
 PYTHON = '/usr/bin/python3'
-ROOT = b'root:*:0:0::/root:/bin/sh\n'
 UNUSED = re.compile(r'/(test|tests|config-[^/]*|distutils|ensurepip|idlelib|lib2to3|pydoc_data|tkinter|venv)(/|$)')
 
 
@@ -46,8 +44,8 @@ def put_libraries(tar: tarfile.TarFile, programs: Iterable[Path]) -> None:
         tar.add(library, library[1:] if name.startswith('ld-') else 'usr/lib/' + name, filter=as_root)
 
 
-def pack(path: Path, files: dict[str, Path]) -> None:
-    """files: more to put in, by their paths in the image."""
+def pack(path: Path, files: dict[str, Path], requesters: Sequence[str] = ()) -> None:
+    """files: more to put in, by their paths in the image. requesters: who may rent it as a measured guest."""
     stdlib = Path(output(PYTHON, '-c', 'import os; print(os.path.dirname(os.__file__))').strip())
     programs = {'bin/busybox': found('busybox'), 'usr/bin/ssh': found('ssh'), 'usr/bin/python3': found(PYTHON),
                 'usr/bin/coalition': found(find_program()),
@@ -61,12 +59,20 @@ def pack(path: Path, files: dict[str, Path]) -> None:
             link = tarfile.TarInfo('bin/' + applet)
             link.type, link.linkname = tarfile.SYMTYPE, 'busybox'
             tar.addfile(link)
-        users = tarfile.TarInfo('etc/passwd')  # ssh refuses to run for a user that it cannot look up
-        users.size = len(ROOT)
-        tar.addfile(users, io.BytesIO(ROOT))
+        # ssh refuses to run for a user that it cannot look up.
+        for name, lines in ('etc/passwd', ['root:*:0:0::/root:/bin/sh']), ('etc/coalition/requesters', requesters):
+            entry, text = tarfile.TarInfo(name), ''.join(line + '\n' for line in lines).encode()
+            entry.size = len(text)
+            tar.addfile(entry, io.BytesIO(text))
 
 
 if __name__ == '__main__':
-    if len(sys.argv) < 3 or sys.argv[1].startswith('-'):
-        sys.exit(__doc__)
-    pack(Path(sys.argv[1]), {'app/' + Path(policy).name: Path(policy) for policy in sys.argv[2:]})
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument('image', metavar='IMAGE.tar', type=Path)
+    parser.add_argument('files', metavar='FILE', type=Path, nargs='+', help='a policy, or another file or folder for /app')
+    parser.add_argument('--requester', metavar='PEER', action='append', default=[], help='for a measured guest: who may log in')
+    args = parser.parse_args()
+    try:
+        pack(args.image, {'app/' + file.resolve().name: file for file in args.files}, args.requester)
+    except OSError as e:
+        sys.exit(f'{e.filename}: {e.strerror}')

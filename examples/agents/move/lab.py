@@ -31,7 +31,8 @@ instance     = "default"
 acl          = []
 clearing     = "lowest-rate"
 card_max_age = 120000
-{0}
+committee    = ["{0}"]
+
 [[organism]]
 role      = "weather"
 config    = "weather.toml"
@@ -59,16 +60,23 @@ class Lab(contextlib.ExitStack):
         self.callback(process.terminate)
         return process
 
+    def host(self, address: str) -> str:
+        """Makes the hub's key, and the judge's file weather.toml. Returns the hub's contact."""
+        os.mkdir('hub')
+        contact = output('coalition', 'host', 'init', address, '--dir', 'hub').strip()
+        Path('weather.toml').write_text(f'committee = ["{contact}"]\n' + (HERE.parent / 'prophet/weather.toml').read_text())
+        return contact
+
+    def run_hub(self, file: str) -> None:
+        output('coalition', 'host', 'configure', file, '--dir', 'hub', '--found')
+        self.start('hub.log', 'coalition', 'node', 'hub/node.toml')
+        output('coalition', 'committee', file, '--wait', '--timeout', 60)
+
     def open(self) -> None:
         """Runs the coalition, and writes its handshake as coalition.json."""
         output('sh', '-ec', HUB_NETWORK)
-        os.mkdir('hub')
-        committee = f'committee = ["{output("coalition", "host", "init", HUB, "--dir", "hub").strip()}"]\n'
-        Path('weather.toml').write_text(committee + (HERE.parent / 'prophet/weather.toml').read_text())
-        Path('world.toml').write_text(WORLD.format(committee, output('coalition', 'stable-id', 'example.weather').split()[0]))
-        output('coalition', 'host', 'configure', 'world.toml', '--dir', 'hub', '--found')
-        self.start('hub.log', 'coalition', 'node', 'hub/node.toml')
-        output('coalition', 'committee', 'world.toml', '--wait', '--timeout', 60)
+        Path('world.toml').write_text(WORLD.format(self.host(HUB), output('coalition', 'stable-id', 'example.weather').split()[0]))
+        self.run_hub('world.toml')
         output('coalition', 'handshake', 'world.toml', '-o', 'handshake')
         os.rename('handshake/handshake.json', 'coalition.json')
 
@@ -85,11 +93,11 @@ class Lab(contextlib.ExitStack):
     def workloads(self, provider: str) -> list[Any]:
         return list(map(json.loads, output('coalition-run', '--dir', '/run/' + provider, 'list').splitlines()))
 
-    def make_agent(self, name: str, image: str, *, career: int, grant: str, move: str) -> None:
+    def make_agent(self, name: str, image: str, *, career: int, grant: str, move: str, window: str = '1s') -> None:
         """A HOME of that name for nomad.py. move: more lines for move.toml."""
         output('coalition', 'agent', 'new', name, '-o', name, '--judge', 'example.weather')
         with open(f'{name}/agent.toml', 'a') as file:
-            file.write(f'params = {{ sure = 75, career = {career} }}\n\n[life]\nwindow = "1s"\nlinger = "1s"\n'
+            file.write(f'params = {{ sure = 75, career = {career} }}\n\n[life]\nwindow = "{window}"\nlinger = "1s"\n'
                        f'capital = "1.00"\nworkload = "workload.toml"\ngrant = "{grant}"\n')
         Path(name, 'workload.toml').write_text(
             'schema_version = 1\nkind = "organism"\nname = "nomad.image"\nacl = []\n\n[content]\ntype = "workload"\n'

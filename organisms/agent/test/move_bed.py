@@ -30,7 +30,7 @@ class Bed(Lab):
 
     def publish(self, stream, **fields):
         with mosaik.Agent() as judge:
-            bond = judge.bind_file('coalition.json', 'weather').wait(PATIENCE)
+            bond = judge.bind_file('weather.toml', 'example.weather').wait(PATIENCE)
             mosaik.append(bond, bond.surface(stream), {'seq': next(self.numbers), **fields}, timeout=PATIENCE)
 
     def ask(self):
@@ -65,8 +65,10 @@ class Bed(Lab):
         return asyncio.run(asyncio.wait_for(follow(), self.patience))
 
 
-def main(bed, cases, missing=None):
-    if missing is None and 'LD_PRELOAD' in os.environ:
+def main(bed, cases, lacks=lambda: None):
+    """lacks: says what else is missing."""
+    missing = None
+    if 'LD_PRELOAD' in os.environ:
         missing = 'an image has no sanitizer for its Python'
     if missing is None and (sys.version_info < (3, 11) or not leave_the_network()):
         missing = 'it needs Python 3.11, root and namespaces'
@@ -77,12 +79,12 @@ def main(bed, cases, missing=None):
         if missing is None and subprocess.run(f'type busybox ssh && coalition-run --dir {folder}/check check',
                                               shell=True, stdout=subprocess.DEVNULL).returncode != 0:
             missing = 'it needs writable cgroups and `tools/setup sandbox`'
-        if missing is not None:
+        if missing := missing or lacks():
             skip_all(cases, missing)
         with bed:
             failed = play(cases, bed, go_on=False)
             inside = [Path('/proc', pid.read_text(), 'root/agent/log') for pid in Path('/run').glob('*/*/pid')]
-            for log in (*Path().glob('*.log'), *inside) if failed else ():
+            for log in (*Path().glob('*.log'), *Path().glob('state/*bridge*/log'), *inside) if failed else ():
                 with contextlib.suppress(OSError):
                     note(f'{log}: {log.read_text()[-3000:]}')
     sys.exit(1 if failed else 0)
