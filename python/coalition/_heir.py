@@ -60,6 +60,8 @@ class Heir:
         self.own, self.workload = _read_toml(home / 'agent.toml'), home / workload
         if self.own.get('acl'):
             raise ValueError(f'live(): an agent with an `acl` cannot move; remove that or {SETTINGS}')
+        if 'operator' not in self.own or (settings['keep_name'] and not (home / 'operator.key').exists()):
+            raise ValueError(f'live(): {SETTINGS} needs an `operator` in agent.toml, and for keep_name its operator.key')
         self.is_attested = any(_read_toml(self.workload)['content'].get(key) for key in ('tdx', 'mrtd', 'mr_td'))
         if self.is_attested and self.setup.attest is None:
             raise ValueError('live(): a TDX workload needs attest=FILE, to judge its machine\'s quote')

@@ -17,9 +17,11 @@ from typing import Mapping, Optional, Sequence
 from ._library import find_program
 
 _OUTPUT_MAX, _SHOWN_MAX = 1 << 20, 400
+_END_S = 3
 _FOLDER = 'set -e; umask 077; mkdir -p /agent; cd /agent\n'
 _ENDED = 'exit status '
 # The candidate runs once, so that its end shows. With its inheritance it starts anew, and after each failure.
+# Once it has retired, its door serves the marker for the rest of the grant.
 _KEEPER = '''
 mkdir kept 2>/dev/null || exit
 tar -xf start.tar || echo "$?" >status
@@ -29,6 +31,7 @@ until [ -e inheritance.tar ]; do sleep 1; done
 kill -KILL "-$candidate"; wait "$candidate"; coalition agent stop home
 tar -xf inheritance.tar && : >inheritance.tar
 until sh run; do sleep 1; done
+exec coalition agent run home --file coalition.json
 '''
 
 
@@ -55,6 +58,15 @@ async def _feed(stream: Optional[asyncio.StreamWriter], data: bytes) -> None:
             await stream.drain()
 
 
+async def _end(process: asyncio.subprocess.Process) -> None:
+    """With its ssh. It gets a moment to remove its login key."""
+    for number in signal.SIGTERM, signal.SIGKILL:
+        with contextlib.suppress(ProcessLookupError, asyncio.TimeoutError):
+            os.killpg(process.pid, number)
+            await asyncio.wait_for(process.wait(), _END_S)
+            return
+
+
 async def program(*words: object, data: bytes = b'', timeout: float = 60) -> bytes:
     """The output of `coalition WORDS`."""
     what, pipe = 'coalition ' + ' '.join(map(str, words[:2])), asyncio.subprocess.PIPE
@@ -70,8 +82,7 @@ async def program(*words: object, data: bytes = b'', timeout: float = 60) -> byt
         raise Failed(f'{what}: no end within {timeout:.0f} s') from None
     finally:
         if process.returncode is None:
-            with contextlib.suppress(ProcessLookupError):
-                os.killpg(process.pid, signal.SIGTERM)  # with its ssh
+            await _end(process)
     if status != 0:
         raise Failed(f'{what}: status {status}: {shown(errors)}')
     return out

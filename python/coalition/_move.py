@@ -11,6 +11,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
+import math
 from typing import Callable, Optional
 
 from ._heir import Heir
@@ -26,7 +27,7 @@ _POLL_S = 1
 _LOOK_S = 3, 30  # a look for the candidate's commit takes as long as all before, within these bounds
 _RETIRING_MS = 5000  # that an agent keeps of its grant for the marker
 _BACKOFF_MAX = 6  # doublings
-_ASK_AFTER_MS = 5000  # a login costs more than a look, so the machine is asked at twice the time that has passed
+_ASK_AFTER_MS = 5000  # a login costs more than a look, so the pauses between logins begin here and double
 
 
 class Mover:
@@ -42,7 +43,7 @@ class Mover:
 
     def left_ms(self) -> float:
         """Of the grant that this agent runs on."""
-        return float(self.arrival['ends_ms'] - self.senses.time_ms('compute') if self.arrival else 'inf')
+        return float(self.arrival['ends_ms'] - self.senses.time_ms('compute')) if self.arrival else math.inf
 
     # --- whether and what
 

@@ -48,7 +48,7 @@ def make_agent(bed, site):
     shutil.move('renter.key', 'nomad')
     Path('nomad/with').mkdir()
     shutil.copy('weather.toml', 'nomad/with')
-    Path('nomad/move.toml').write_text(f'run = "{RUN}"\nkeep_name = true\nboot = "30m"\n')
+    Path('nomad/move.toml').write_text(f'run = "{RUN}"\nboot = "30m"\n')
     bed.options = ['emulator/attest.toml']
 
 
@@ -61,7 +61,7 @@ def guest(bed):
     bed.kill_after(lambda: 'bequeathed' in bed.plan() or events(bed.home, 'stayed'))
     assert not events(bed.home, 'stayed')
     question = bed.ask()
-    bed.find('nomad', 'nomad:forecasts', lambda forecast: forecast['question'] == question)
+    bed.find('nomad/move/agent.toml', 'nomad.2:forecasts', lambda forecast: forecast['question'] == question)
 
 
 main(Bed(), [guest], lambda: isolate(PROGRAM) or guest_bed.missing())

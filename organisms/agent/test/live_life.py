@@ -24,6 +24,7 @@ from tap import PATIENCE, Missing, play
 
 import mosaik
 from mosaik import aio, span
+from mosaik._heir import Heir
 from mosaik._life import TRIAL, TRIAL_TAG
 from mosaik.atlas import Atlas
 from mosaik.chronicle import Chronicle
@@ -406,6 +407,27 @@ async def moving(bed):
 
 
 @asynchronous
+async def impostor(bed):
+    """only a commit of the planned deployment counts for a candidate, not one that its operator made of other content"""
+    if sys.version_info < (3, 11):
+        raise Missing('moving needs Python 3.11')
+    home, other = bed.home('wary', WORKLOAD), bed.home('wary.2')
+    (home / 'move.toml').write_text('run = "true"')
+    plan = {'name': 'wary.2', 'role': 'wary.2', 'keeps_name': False, 'content': {'params': {'wet': 90}}, 'run': 'true',
+            'operator': mosaik.peer_of(key_of(other / 'operator.key'))}
+    with mock.patch.dict(os.environ, PATH=os.path.dirname(os.path.abspath(PROGRAM))):
+        async with bed.agent(home=home) as me:
+            heir = Heir(me, home, (await me._call('self'))['life']['workload'], await me._call('moving'))
+            await heir.prepare()
+            plan.update(await heir.ids(plan))
+            await heir.start(mock.AsyncMock(), plan, {})
+    async with bed.agent(home=other) as candidate:
+        await candidate.say('I am it.')
+        assert await heir.certified(plan, PATIENCE) is None
+        assert await heir.certified({**plan, 'deployment': (await candidate._call('self'))['deployment']}, PATIENCE)
+
+
+@asynchronous
 async def wrong_clock(bed):
     """a heartbeat has the Chronicle's time, and beats go on once a clock that was ahead is set right"""
     home = bed.home('hasty', 'beat = 1000\ngrace = 9999')
@@ -503,5 +525,5 @@ async def obsolete(bed):
 with scratch() as folder:
     bed = Bed(folder)
     with bed.up, bed.world, enrolled(bed, 'judge', 'judge', key_of(bed.up.key)) as judge:
-        sys.exit(1 if play([mistakes, constitution, newcomer, succession, partners, renewal, compaction, no_renewal, top_up, moving, wrong_clock,
-                            society, obsolete], bed) else 0)
+        sys.exit(1 if play([mistakes, constitution, newcomer, succession, partners, renewal, compaction, no_renewal, top_up, moving, impostor,
+                            wrong_clock, society, obsolete], bed) else 0)
