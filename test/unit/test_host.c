@@ -1,10 +1,12 @@
 /* A node and a reader on one real loop, for the calls that block: pages of evidence, large
- * evidence, a proposal, and a driver's notes on a real disk. */
+ * evidence, excerpts, a proposal, and a driver's notes on a real disk. */
 #include "citer.h"
 #include "probe.h"
 
 #include "collections/certificate.h"
 #include "state/state.h"
+
+#include <mosaik/excerpt.h>
 
 #include <ftw.h>
 #include <stdlib.h>
@@ -152,6 +154,113 @@ static void test_one_exhibit_proves_a_page(void **state)
     site_close();
 }
 
+static struct {
+    struct mk_excerpt_fetch request;
+    struct mk_excerpt excerpt;
+    int status;
+} fetch;
+
+static void fetch_cb(struct mk_excerpt_fetch *f, int status, const struct mk_excerpt *e,
+                     const struct mk_fault *fault)
+{
+    struct mk_buf b = {0};
+
+    (void)f, (void)fault;
+    fetch.status = status;
+    if (status != 0)
+        return;
+    mk_encode(&b, &mk_excerpt_type, e);
+    assert_int_equal(mk_decode(&fetch.excerpt, &mk_excerpt_type,
+                               mk_arena_bytes(&site.arena, mk_buf_bytes(&b)), &site.arena, NULL),
+                     0);
+    mk_buf_done(&b);
+}
+
+static bool fetch_ended(void *arg)
+{
+    (void)arg;
+    return fetch.request.impl == NULL;
+}
+
+static int site_excerpt(const struct mk_id *deployment, uint64_t first, uint32_t timeout_ms)
+{
+    fetch.request.cb = fetch_cb;
+    assert_int_equal(
+        mk_excerpt_fetch(site.bond, &fetch.request, &probe_stream, deployment, first, timeout_ms),
+        0);
+    assert_true(mk_loop_run_until(site.loop, fetch_ended, NULL, 2 * PATIENCE_MS));
+    return fetch.status;
+}
+
+static int site_judge(const struct mk_excerpt *e)
+{
+    struct mk_str address = mk_str_of(site.address);
+    struct mk_reference anchor = probe_reference(&site.probe, &address);
+
+    return mk_excerpt_check(e, &probe_stream, &anchor, NULL);
+}
+
+static void test_an_excerpt_reaches_the_oldest_retained_item(void **state)
+{
+    static const uint8_t large[100000];
+    const struct mk_id any = {{0}}, other = {{1}};
+    const struct mk_excerpt *e = &fetch.excerpt;
+
+    (void)state;
+    site_open();
+    site_append(MK_BYTES("a", 1), 3);
+    assert_int_equal(site_excerpt(&any, 4, 20), MK_ETIMEDOUT);
+    probe_append(&site.probe, MK_BYTES("b", 1), 2);
+    assert_int_equal(site_excerpt(&any, 4, PATIENCE_MS), 0);
+    assert_int_equal(site_answer(), 0);
+    assert_true(e->first == 4 && e->items.n == 2 && site_judge(e) == 0);
+    assert_true(mk_bytes_eq(e->items.v[0], MK_BYTES("\1b", 2)));
+    assert_int_equal(site_excerpt(&other, 100, PATIENCE_MS), 0);
+    assert_true(e->first == 1 && e->items.n == 5 && site_judge(e) == 0);
+
+    for (unsigned i = 0; i < 9; i++)
+        site_append(MK_BYTES("c", 1), 128);
+    assert_int_equal(site_excerpt(&any, 1157, PATIENCE_MS), 0); /* it is certified */
+    assert_int_equal(site_excerpt(&any, 1, PATIENCE_MS), 0);
+    assert_true(e->first == 58 && e->items.n == 1100 && site_judge(e) == 0);
+
+    for (unsigned i = 0; i < 12; i++)
+        site_append(MK_BYTES(large, sizeof large), 1);
+    assert_int_equal(site_excerpt(&any, 1169, PATIENCE_MS), 0);
+    assert_int_equal(site_excerpt(&any, 1158, PATIENCE_MS), 0);
+    assert_true(e->first == 1158 && e->items.n == 10 && site_judge(e) == 0);
+    site_close();
+}
+
+static void test_only_what_was_certified_passes_as_an_excerpt(void **state)
+{
+    struct mk_excerpt e;
+    struct mk_buf b = {0};
+
+    (void)state;
+    site_open();
+    site_append(MK_BYTES("a", 1), 1);
+    site_append(MK_BYTES("b", 1), 1);
+    site_append(MK_BYTES("c", 1), 1);
+    assert_int_equal(site_excerpt(&MK_ZERO_ID, 3, PATIENCE_MS), 0);
+    assert_int_equal(site_excerpt(&MK_ZERO_ID, 2, PATIENCE_MS), 0);
+    for (uint64_t first = 0; first < 5; first++) { /* one item alone, at its index only */
+        e = fetch.excerpt;
+        e.first = first;
+        e.items = (struct mk_excerpt_items){e.items.v + 1, 1};
+        assert_int_equal(site_judge(&e), first == 3 ? 0 : MK_ESIGNATURE);
+    }
+    mk_encode(&b, &mk_excerpt_type, &fetch.excerpt);
+    for (size_t i = 0; i < b.n; i++) {
+        b.p[i] ^= (uint8_t)(1u << i % 8);
+        if (mk_decode(&e, &mk_excerpt_type, mk_buf_bytes(&b), &site.arena, NULL) == 0)
+            assert_int_not_equal(site_judge(&e), 0);
+        b.p[i] ^= (uint8_t)(1u << i % 8);
+    }
+    mk_buf_done(&b);
+    site_close();
+}
+
 static void note_first(struct mk_evidence_feed *g, const struct mk_exhibit *e)
 {
     *(uint64_t *)mk_evidence_feed_owner(g) = e->index;
@@ -237,6 +346,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_exhibit_proves_a_page),
+        cmocka_unit_test(test_an_excerpt_reaches_the_oldest_retained_item),
+        cmocka_unit_test(test_only_what_was_certified_passes_as_an_excerpt),
         cmocka_unit_test(test_large_evidence_is_for_machines_that_ask_for_it),
         cmocka_unit_test(test_a_note_is_there_after_a_restart),
         cmocka_unit_test(test_a_roster_is_proposed_with_keys_alone),
