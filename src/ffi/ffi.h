@@ -543,6 +543,16 @@ MKF int mkf_prove_begin(struct mk_bond *b, const struct mkf_surface *s, const ui
 MKF int mkf_signer_begin(struct signer_client *c, const uint8_t *body, size_t n, uint8_t floor,
                          uint32_t timeout_ms, mkf_done *done, void *arg);
 
+/* --- excerpts of streams (excerpt.c): as in mosaik/excerpt.h ---------------------------------- */
+
+/** A request as above; result: pc(Excerpt). */
+MKF int mkf_excerpt_begin(struct mk_bond *b, const struct mkf_surface *s,
+                          const struct mk_id *deployment, uint64_t first, uint32_t timeout_ms,
+                          mkf_done *done, void *arg, char *err);
+/** Judges pc(Excerpt) of a stream that the file declares. MK_ENOTFOUND: it declares none such. */
+MKF int mkf_file_check_excerpt(const struct mkf_file *f, const char *component, const char *stream,
+                               const uint8_t *excerpt, size_t n, char *err);
+
 /* --- followers that call back (follower.c) ---------------------------------------------------- */
 
 enum mkf_event_kind {

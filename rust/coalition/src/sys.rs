@@ -140,6 +140,8 @@ unsafe extern "C" {
     pub fn mkf_query_begin(b: *mut Bond, query: *const u8, n: usize, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_write_begin(b: *mut Bond, s: *const Surface, op: *const u8, n: usize, if_version: *const u64, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_prove_begin(b: *mut Bond, s: *const Surface, key: *const u8, n: usize, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_excerpt_begin(b: *mut Bond, s: *const Surface, deployment: *const UniqueId, first: u64, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_file_check_excerpt(f: *const File, component: Text, stream: Text, excerpt: *const u8, n: usize, err: Err) -> c_int;
 
     pub fn mkf_follower_open(b: *mut Bond, ret: *mut *mut Follower, s: *const Surface, from: c_int, after: Text, event: Event, arg: Arg, err: Err) -> c_int;
     pub fn mkf_follower_placed(f: *const Follower) -> bool;
