@@ -47,6 +47,7 @@ if sanitizer == 'none' # its agents load the library into a plain Python
   organisms_long += {'demo_society': files('../society/long_demo.py')}
 endif
 organisms_heavy += {'nat': files('../live/live_nat.py')}
+organisms_interop += {'gateway': files('../rust/interop_gateway.py')}
 # `make interop` runs these on geth too. docs/development/testing.md says why others need anvil.
 organisms_geth = ['evm', 'chronicle', 'settlement', 'lattice', 'lattice_operators', 'lattice_spoilers', 'lattice_hosts',
                   'superchain', 'feed_chain', 'compute_rail', 'bridge_paid', 'searcher_market']

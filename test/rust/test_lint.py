@@ -9,8 +9,9 @@ from cargo_bed import CRATE, ROOT, must
 
 
 def layout() -> None:
-    """rustfmt changes nothing"""
+    """rustfmt changes nothing, also in the gateway"""
     must('cargo', 'fmt', '--check')
+    must('cargo', 'fmt', '--check', '-p', 'coalition-gateway', '-p', 'mosaik-peer', cwd=ROOT / 'rust/gateway')
 
 
 def clippy() -> None:
