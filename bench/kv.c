@@ -124,3 +124,26 @@ struct mk_reference kv_reference(const struct kv_committee *c, const struct kv_g
                                  .addresses = c->address_list,
                                  .n_addresses = c->n};
 }
+
+int kv_node_add(struct mk_node *node, const struct kv_committee *c, unsigned number,
+                struct mk_machine *machine, bool found, struct mk_fault *reterr)
+{
+    static const struct mk_acl_composition open = {0};
+    struct kv_group g;
+
+    kv_group_init(&g, c, number);
+    return mk_node_add(node,
+                       &(struct mk_component_options){.label = mk_str_of(g.label),
+                                                      .stable_id = g.stable_id,
+                                                      .content_hash = g.content,
+                                                      .deployment = g.deployment,
+                                                      .roster = &g.roster,
+                                                      .trust = g.trust,
+                                                      .addresses = c->address_list,
+                                                      .n_addresses = c->n,
+                                                      .acl = &open,
+                                                      .machine = machine,
+                                                      .found = found,
+                                                      .read_leases = getenv("KV_LEASES") != NULL},
+                       reterr);
+}

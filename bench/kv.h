@@ -41,5 +41,8 @@ struct kv_group {
 void kv_group_init(struct kv_group *g, const struct kv_committee *c, unsigned number);
 /** Both are borrowed by the reference. */
 struct mk_reference kv_reference(const struct kv_committee *c, const struct kv_group *g);
+/** Makes the node a member of the group with that number, as mk_node_add() does. */
+int kv_node_add(struct mk_node *node, const struct kv_committee *c, unsigned number,
+                struct mk_machine *machine, bool found, struct mk_fault *reterr);
 
 #endif

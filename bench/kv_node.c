@@ -53,29 +53,6 @@ static int fail(const struct mk_fault *f)
     return 1;
 }
 
-static int add_group(struct mk_node *node, const struct kv_committee *c, unsigned number,
-                     bool found, struct mk_fault *reterr)
-{
-    static const struct mk_acl_composition open = {0};
-    struct kv_group g;
-
-    kv_group_init(&g, c, number);
-    return mk_node_add(node,
-                       &(struct mk_component_options){.label = mk_str_of(g.label),
-                                                      .stable_id = g.stable_id,
-                                                      .content_hash = g.content,
-                                                      .deployment = g.deployment,
-                                                      .roster = &g.roster,
-                                                      .trust = g.trust,
-                                                      .addresses = c->address_list,
-                                                      .n_addresses = c->n,
-                                                      .acl = &open,
-                                                      .machine = KV_MACHINE(),
-                                                      .found = found,
-                                                      .read_leases = getenv("KV_LEASES") != NULL},
-                       reterr);
-}
-
 /* The members' peer ids, in their order. */
 static int peers_main(unsigned n)
 {
@@ -125,7 +102,7 @@ int main(int argc, char **argv)
                      &fault) != 0)
         return fail(&fault);
     for (unsigned i = 0; i < groups; i++)
-        if (add_group(node, &c, i, argc > 5, &fault) != 0)
+        if (kv_node_add(node, &c, i, KV_MACHINE(), argc > 5, &fault) != 0)
             return fail(&fault);
     mk_loop_run(self.loop);
     if (!self.failed)

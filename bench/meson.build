@@ -5,8 +5,8 @@ measure_dep = declare_dependency(include_directories: '.', dependencies: mosaik_
 kv_node = executable('kv_node', 'kv_node.c', dependencies: measure_dep)
 kv_load = executable('kv_load', 'kv_load.c', dependencies: measure_dep)
 benchmarks = [kv_node, kv_load]
-foreach name : ['copy', 'fan', 'floor', 'freeze_bench', 'jetstream_load', 'link_bench', 'nats_fan',
-                'quote_bench', 'reader', 'wake']
+foreach name : ['copy', 'fan', 'floor', 'freeze_bench', 'jetstream_load', 'kv_member', 'link_bench',
+                'nats_fan', 'quote_bench', 'reader', 'wake']
   benchmarks += executable(name, name + '.c', dependencies: measure_dep)
 endforeach
 foreach name, sources : organisms_bench

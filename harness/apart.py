@@ -17,7 +17,7 @@ from wire_bed import CLONE_NEWNET, loopback_up
 CLONE_NEWUSER = 0x10000000
 
 
-def leave():
+def leave() -> bool:
     """This process is in a network namespace of its own from now on; False: it may not be."""
     libc, user, group = ctypes.CDLL(None), os.geteuid(), os.getegid()
     if libc.unshare(CLONE_NEWNET) == 0:

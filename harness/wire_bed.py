@@ -42,7 +42,7 @@ def isolate():
                dict(os.environ, WIRE_ISOLATED='1', PYTHONUNBUFFERED='1'))
 
 
-def loopback_up():
+def loopback_up() -> None:
     """In a network namespace that is new, loopback is down."""
     with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as s:
         name = struct.pack('16sh22x', b'lo', 0)
