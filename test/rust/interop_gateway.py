@@ -22,7 +22,7 @@ from tap import PATIENCE, Missing, free_port, note, play, until
 DESK = Path(__file__).resolve().parents[2] / 'rust/gateway/example/desk.toml'
 LIBRARY = str(Path(os.environ['MOSAIK_LIBRARY']).resolve().parent)
 COUNT = 10000
-SLOW = 5 * PATIENCE  # after a kill, mosaik takes 30 s to give a connection up
+SLOW = 5 * PATIENCE  # after a kill, mosaik takes up to two minutes to subscribe again
 CONFIG = '''
 file = "{file}"
 
