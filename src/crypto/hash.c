@@ -9,12 +9,15 @@
 #include "base/assert.h"
 #include "crypto/blake3_names.h"
 #include "crypto/hashes.h"
+#include "crypto/last_blocks.h"
 #include "crypto/shorthash.h"
 
 #include <blake3.h>
 #include <blake3_impl.h>
 #include <sodium.h>
 #include <string.h>
+
+#define LANES_MIN 3u
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "words leave as they lie");
 _Static_assert(MK_HASH_EACH_MAX <= BLAKE3_CHUNK_LEN, "one chunk each");
@@ -91,11 +94,11 @@ struct mk_id mk_hash(struct mk_bytes x)
     return mk_hasher_end(&h);
 }
 
-/* The library takes several inputs in step as long as all have whole blocks; what is left of each
- * ends by itself. */
+/* The library takes several inputs in step as long as all have whole blocks. What is left of them
+ * ends in step too (last_blocks.h), unless they are too few to gain by it. */
 void mk_hash_each(struct mk_id *ret, const uint8_t *const *inputs, size_t n, size_t len)
 {
-    size_t whole = len / BLAKE3_BLOCK_LEN, rest = len % BLAKE3_BLOCK_LEN;
+    size_t whole = len / BLAKE3_BLOCK_LEN, rest = len % BLAKE3_BLOCK_LEN, ended = 0;
     uint8_t ends = rest == 0 ? CHUNK_END | ROOT : 0;
 
     MK_ASSERT(len <= MK_HASH_EACH_MAX);
@@ -106,7 +109,13 @@ void mk_hash_each(struct mk_id *ret, const uint8_t *const *inputs, size_t n, siz
     }
     blake3_hash_many(inputs, n, whole, IV, /* counter= */ 0, /* increment_counter= */ false,
                      /* flags= */ 0, CHUNK_START, ends, ret[0].b);
-    for (size_t i = 0; i < n && rest > 0; i++) {
+    while (rest > 0 && n - ended >= LANES_MIN && mk_last_blocks_supported()) {
+        size_t lanes = mk_min(n - ended, MK_LAST_BLOCKS_LANES);
+
+        mk_last_blocks(ret + ended, inputs + ended, lanes, len);
+        ended += lanes;
+    }
+    for (size_t i = ended; i < n && rest > 0; i++) {
         uint8_t last[BLAKE3_BLOCK_LEN] = {0};
         uint32_t cv[8];
 
