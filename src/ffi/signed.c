@@ -116,7 +116,7 @@ int mkf_offer_sign(struct mkf_agent *a, const struct mk_bond *b, const struct mk
     if (rv == 0)
         rv = offer_bid_make(&sealed, &me, offer_open_slot(me.content, now_ms), now_ms,
                             offer.offered, &offer.bundle, &arena, mkf_fault(err));
-    if (rv == 0) {
+    if (rv == 0 && me.content != NULL) {
         mk_buf_clear(&a->lent);
         signed_put_bid(&a->lent, &me, &sealed, now_ms);
         *ret = mkf_bytes(mk_buf_bytes(&a->lent));
