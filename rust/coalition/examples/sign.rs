@@ -32,7 +32,7 @@ async fn main() -> anyhow::Result<()> {
     ensure!(signer.verify(text.as_bytes(), &signed.signature).await?);
     println!(
         "signature {}",
-        signed.signature.iter().map(|b| format!("{b:02x}")).collect::<String>()
+        signed.signature.iter().map(|b| format!("{b:02x}")).collect::<Vec<_>>().concat()
     );
 
     let outcomes = Signer::<OpaqueMessage>::outcomes(&network, file.fingerprint()).await?;

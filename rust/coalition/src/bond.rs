@@ -62,15 +62,15 @@ impl Bond {
     /// mkf_bond_wait() holds up the agent's other jobs, so it gets only the last round trips.
     async fn wait(&self) -> Result<()> {
         let (handle, last) = (self.handle.clone(), self.timeout.min(Duration::from_secs(1)));
-        // SAFETY: the handle gives an open bond, on its thread.
         let settled =
+            // SAFETY: the handle gives an open bond, on its thread.
             move |on: &Local| unsafe { sys::mkf_bond_settled(handle.get(on)) }.then_some(());
         let deadline = Instant::now() + self.timeout;
         loop {
             self.agent().poll(deadline - last, settled.clone()).await?;
             let ms = milliseconds(last);
-            // SAFETY: call() gives an open bond, on its thread.
             let wait =
+                // SAFETY: call() gives an open bond, on its thread.
                 move |_: &Local, b| sys::check(|err| unsafe { sys::mkf_bond_wait(b, ms, err) });
             let Err(why) = self.call(wait).await else { return Ok(()) };
             let (waited, text) = (format!("within {ms} ms"), why.to_string());

@@ -163,8 +163,8 @@ impl File {
         sys::mkf_skip_cleanup_at_exit(); // before anything can use OpenSSL
         let path = std::path::absolute(&path).unwrap_or_else(|_| path.as_ref().into());
         let path = sys::text(path.as_os_str().as_bytes())?;
-        // SAFETY: the path is terminated, and outlives the call.
         let parsed =
+            // SAFETY: the path is terminated, and outlives the call.
             Parsed(sys::make(|ret, err| unsafe { sys::mkf_file_new(ret, path.as_ptr(), err) })?);
         let mut described = sys::Bytes::NONE;
         // SAFETY: the file is open, and the description is given to us.

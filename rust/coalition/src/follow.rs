@@ -126,8 +126,8 @@ impl Follower {
     /// Waits until a member has said where a stream begins for us.
     pub async fn placed(&self, deadline: Instant) -> Result<()> {
         let handle = self.handle.clone();
-        // SAFETY: the handle gives an open follower, on its thread.
         let placed =
+            // SAFETY: the handle gives an open follower, on its thread.
             move |on: &Local| unsafe { sys::mkf_follower_placed(handle.get(on)) }.then_some(());
         let placed = self.handle.agent().poll(deadline, placed).await?;
         match self.error() {

@@ -105,8 +105,8 @@ impl NetworkBuilder {
             })
         })
         .await?;
-        // SAFETY: this is the agent's thread, and hex has room for an id.
         let peer =
+            // SAFETY: this is the agent's thread, and hex has room for an id.
             agent.call(|on| Ok(peer_from(|hex| unsafe { sys::mkf_agent_peer(on.agent, hex) })));
         Ok(Network { peer: peer.await?, agent, files: files.into(), timeout })
     }
