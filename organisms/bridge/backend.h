@@ -97,10 +97,10 @@ struct bridge_task {
     struct bridge_site *site;
     const struct bridge_step *step;
     const struct compute_order *order; /* borrowed; NULL for a list or an orphan */
-    struct mk_bytes guest_input; /* borrowed: an assignment or a probe's order, encoded; or empty */
     struct mk_str type;
     uint8_t token_number; /* with the grant it names one attempt to make a machine */
     struct bridge_machine machine;
+    struct mk_bytes guest_input; /* borrowed: an assignment or a probe's order, encoded; or empty */
     /* Set by the caller before each request and answer. */
     uint64_t wall_ms;
 

@@ -53,7 +53,7 @@ static void job_call(struct bridge_job *j, const struct bridge_step *step, uint6
     struct bridge_task task = {job_site(j),
                                step,
                                &j->order,
-                               j->assignment,
+                               .guest_input = j->assignment,
                                .token_number = j->purchase.token_number,
                                .machine = j->machine};
 

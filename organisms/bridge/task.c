@@ -19,8 +19,8 @@
 #define TASK_VISIBLE_MS 60000u
 #define TASK_TOKEN_S 3600u
 
-const struct bridge_backend *const bridge_backends[] = {&bridge_metal, &bridge_qemu,  &bridge_aws,
-                                                        &bridge_gcp,   &bridge_azure, NULL};
+const struct bridge_backend *const bridge_backends[] = {&bridge_metal, &bridge_aws,  &bridge_gcp,
+                                                        &bridge_azure, &bridge_qemu, NULL};
 const char *const bridge_next_names[BRIDGE_NEXTS] = {"call", "wait",      "again",  "garbled", "up",
                                                      "gone", "elsewhere", "closed", "late"};
 

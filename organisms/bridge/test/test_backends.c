@@ -39,8 +39,7 @@ static void begin(const struct bridge_backend *b, const char *type, uint64_t day
                                   .stall = {MK_STR("r")},
                                   .endpoint = "http://cloud.example",
                                   .token_until_ms = UINT64_MAX};
-    c.t = (struct bridge_task){&c.site, b->provision, &c.order, .type = mk_str_of(type),
-                               .wall_ms = NOW_MS};
+    c.t = (struct bridge_task){&c.site, b->provision, &c.order, mk_str_of(type), .wall_ms = NOW_MS};
     bridge_task_ask(&c.t);
 }
 

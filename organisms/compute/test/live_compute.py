@@ -54,15 +54,16 @@ def commands(up, *_):
     assert status == 1 and 'deadline' in err, (status, err)
 
 
-def attests(up, *_):
+def attests(up, _, buyer):
     """a card's TDX wins only after the module has verified a quote"""
     def request(wait):
         return answered('compute', 'request', up.file, '--workload', job, '--for', '1s', '--wait', wait)
 
     folder = os.path.dirname(up.dir)
     emulator = os.path.join(folder, 'emulator')
+    mrtd = ask('emulator', emulator)['mr_td']
     with open(FILE) as example:
-        job = write(folder, 'tdx.toml', f'{example.read()}tdx = true\nmrtd = "{ask("emulator", emulator)["mr_td"]}"\n')
+        job = write(folder, 'tdx.toml', f'{example.read()}tdx = true\nmrtd = "{mrtd}"\n')
     seller = up.file, '--key', up.key
     status, _, err = answered('compute', 'register', *seller, '--cpu', '1000', '--ram', '512', '--tdx', '--attest', f'{emulator}/attest.toml')
     assert status == 0 and 'compute collateral' in err, err
@@ -71,6 +72,8 @@ def attests(up, *_):
     checked('compute', 'trust', *seller, '--root', f'{emulator}/root.pem')
     checked('compute', 'collateral', up.file, '--docs', *glob.glob(f'{emulator}/collateral/*'))
     until(lambda: answered('compute', 'attest', *seller, '--attest', f'{emulator}/attest.toml')[0] == 0, 'the quote to count')
+    guest = Workload('job', 'ab' * 32, 10, 8, mrtd=mrtd, rtmr1='11' * 48, rtmr2='22' * 48)
+    assert 'deadline' in failure((mosaik.NotFound, mosaik.Refused), lambda: buyer.submit_and_await(guest, 1, wait=1))
     assert request(f'{PATIENCE}s')[0] == 0
     until(lambda: "TDX (not under Intel's root)" in checked('compute', 'list', up.file, 'providers'), 'the proof')
     checked('compute', 'deregister', *seller)
