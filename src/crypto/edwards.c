@@ -19,6 +19,7 @@ static const struct mk_scalar_field edwards_scalars = {
                    0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x10}},
     .add = crypto_core_ed25519_scalar_add,
     .mul = crypto_core_ed25519_scalar_mul,
+    .reduce = crypto_core_ed25519_scalar_reduce,
 };
 
 /* --- ed25519 --------------------------------------------------------------------------------- */

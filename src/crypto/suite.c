@@ -33,6 +33,10 @@ void mk_scalar_reduce(const struct mk_suite *s, struct mk_scalar *ret, struct mk
     const struct mk_scalar_field *f = suite_present(s)->scalars;
     struct mk_scalar sum = {0}, digit = {0};
 
+    if (wide.n == 64 && f->reduce != NULL) {
+        f->reduce(ret->b, wide.p);
+        return;
+    }
     while (wide.n > 0) {
         size_t n = (wide.n - 1) % SUITE_DIGIT + 1;
 

@@ -10,6 +10,7 @@ struct mk_scalar_field {
     bool big_endian;            /* on the wire */
     void (*add)(uint8_t *ret, const uint8_t *a, const uint8_t *b);
     void (*mul)(uint8_t *ret, const uint8_t *a, const uint8_t *b);
+    void (*reduce)(uint8_t *ret, const uint8_t *wide); /* of 64 bytes; may be NULL */
 };
 
 /** A point that is a result comes in as all zero, the identity, and is none of the arguments. */
