@@ -62,7 +62,10 @@ static void frost_combine(void *arg)
 
     threshold_frost_begin(f->suite, &session, f->key, message, THRESHOLD_ALL(T), f->pairs);
     threshold_frost_combine(&session, &out, f->partials);
-    MUST(threshold_frost_verify(f->suite, f->key, message, mk_buf_bytes(&out)) == 0);
+    if (f == &ed25519) /* mk_verify() would remember this signature from the last turn */
+        MUST(crypto_sign_verify_detached(out.p, message.p, message.n, f->key) == 0);
+    else
+        MUST(threshold_frost_verify(f->suite, f->key, message, mk_buf_bytes(&out)) == 0);
 }
 
 static void frost_decode(void *arg)
