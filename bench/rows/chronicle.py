@@ -6,6 +6,7 @@ from harness import ROOT, Bench
 from servers import WARM_S, Committee, Up
 
 OUTSTANDING = 256
+BATCH = 64
 
 
 def rows_chronicle_appends(b: Bench) -> None:
@@ -18,6 +19,15 @@ def rows_chronicle_appends(b: Bench) -> None:
     ceiling = cores * 1e6 / b.run('chronicle_append_bench', 'signatures')['cpu_us']
     b.row('the same against their Ed25519 operations alone (1/s)', [(ours['rate'], ceiling) for ours, _ in rounds],
           '>= 0.7')
+
+
+def rows_chronicle_batches(b: Bench) -> None:
+    """As many entries are outstanding as raw commits, and each has a seq and a proof of its own."""
+    with Committee(b) as raw, Up(b, ROOT / 'organisms/chronicle/example.toml') as up:
+        load = (up.run / 'local.toml', 'load', OUTSTANDING, WARM_S, b.seconds, 128)
+        rounds = b.alternate(lambda: b.run('chronicle_append_bench', *load, CHRONICLE_BATCH=str(BATCH)),
+                             lambda: raw.load(OUTSTANDING))
+    b.compare(f'Chronicle appends in batches of {BATCH}, certified, against raw commits (1/s)', rounds, 'rate', '>= 0.5')
 
 
 def rows_chronicle_proofs(b: Bench) -> None:

@@ -6,7 +6,8 @@
  *     chronicle_draft_sign(&d, &module_id, &key);
  *     rv = chronicle_append_wait(bond, &seq, &d, 5000, &fault);
  *
- * Readers follow chronicle_surfaces[0] with a feed. audit.h verifies and proves the log. */
+ * Readers follow chronicle_surfaces[0] with a feed. audit.h verifies and proves the log, and
+ * batch.h appends many entries at once. */
 #ifndef CHRONICLE_CHRONICLE_H
 #define CHRONICLE_CHRONICLE_H
 
@@ -151,16 +152,33 @@ MK_STRUCT_DECLARE(chronicle_stored, CHRONICLE_STORED_TABLE)
     F(S, mk_u64, size)              \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(chronicle_fresh, CHRONICLE_FRESH_TABLE)
-/** The rule (mosaik/refusal.h) that refuses an Append which needs to be an AppendFresh. */
+/** A draft without author and signature, and a batch of them (batch.h). */
+#define CHRONICLE_ITEM_TABLE(F, S)   \
+    F(S, chronicle_kind, kind)       \
+    F(S, mk_id, coalition)           \
+    F(S, chronicle_opt_tick, tick)   \
+    F(S, chronicle_payload, payload) \
+    F(S, mk_u64, author_nonce)
+MK_STRUCT_DECLARE(chronicle_item, CHRONICLE_ITEM_TABLE)
+MK_SEQ_DECLARE(chronicle_items, chronicle_item)
+#define CHRONICLE_BATCH_TABLE(F, S)               \
+    F(S, mk_peer, author)                         \
+    F(S, mk_u64, size) /* as in an AppendFresh */ \
+    F(S, chronicle_items, items)                  \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(chronicle_batch, CHRONICLE_BATCH_TABLE)
+/** The rule (mosaik/refusal.h) that refuses an Append which needs to be an AppendFresh, and a batch
+ * whose size is too old. */
 #define CHRONICLE_RULE_REPLAY "replay"
-/* Append and AppendFresh answer with pc(u64), the seq. The members' drivers send the others. Stored
- * and AppendFresh are of revision 1. */
-#define CHRONICLE_COMMAND_TABLE(F, S)              \
-    F(S, Append, 0, chronicle_draft, append)       \
-    F(S, Cosign, 1, chronicle_cosignature, cosign) \
-    F(S, Rotate, 2, mk_roster_change, rotate)      \
-    F(S, Stored, 3, chronicle_stored, stored)      \
-    F(S, AppendFresh, 4, chronicle_fresh, append_fresh)
+/* Append and AppendFresh answer with pc(u64), the seq; AppendBatch with that of its first item. The
+ * members' drivers send the others. Stored and all after it are of revision 1. */
+#define CHRONICLE_COMMAND_TABLE(F, S)                   \
+    F(S, Append, 0, chronicle_draft, append)            \
+    F(S, Cosign, 1, chronicle_cosignature, cosign)      \
+    F(S, Rotate, 2, mk_roster_change, rotate)           \
+    F(S, Stored, 3, chronicle_stored, stored)           \
+    F(S, AppendFresh, 4, chronicle_fresh, append_fresh) \
+    F(S, AppendBatch, 5, chronicle_batch, append_batch)
 MK_ENUM_DECLARE(chronicle_command, CHRONICLE_COMMAND_TABLE)
 /** Answered with up to MK_ANSWER_MAX bytes of a published file; with none if it does not exist.
  * Refused while the member that answers is still fetching that file. */
@@ -183,6 +201,8 @@ extern const struct mk_surface_spec chronicle_surfaces[1];
 /** The type of a kind's payload; NULL for Other with an unknown tag, whose payload is any bytes. */
 const struct mk_type *chronicle_payload_type_of(const struct chronicle_kind *kind);
 
+/** A kind from its name, as below; lent from the text. MK_EMALFORMED, with the names; MK_ELIMIT. */
+int chronicle_kind_parse(struct chronicle_kind *ret, const char *text, struct mk_fault *reterr);
 /** Fills in kind, coalition and payload from texts; lent from them and from a. kind is a name such
  * as "member-added", or "other:TAG". A typed payload is JSON; plain text as an advisory is about
  * the coalition itself. MK_EMALFORMED, with the fields that are wanted; MK_ELIMIT. */

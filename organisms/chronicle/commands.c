@@ -1,21 +1,24 @@
 /* commands.c - `coalition chronicle ...`. */
 #include "chronicle/anchor.h"
+#include "chronicle/batch.h"
 #include "chronicle/commands.h"
 #include "chronicle/copy.h"
 #include "chronicle/member.h"
 
 #include <inttypes.h>
+#include <mosaik/text.h>
 #include <string.h>
 
 #define COMMAND_NONCE_BITS 53u /* so that JSON shows it as a number */
+#define COMMAND_LINES_MAX 1000000u
 #define COMMAND_DEPLOY_MS 120000u
 
-static void command_print_entry(void *tool, const struct chronicle_entry *e)
+static void command_print_entry(struct coa_tool *t, const struct mk_id *module,
+                                const struct chronicle_entry *e)
 {
-    struct coa_tool *t = tool;
     struct mk_buf line = {0};
 
-    chronicle_entry_print(&line, e, t->coalition, t->json);
+    chronicle_entry_print_unbatched(&line, e, module, t->coalition, t->json);
     coa_tool_print_buf(t, &line);
 }
 
@@ -73,6 +76,13 @@ int chronicle_tool_open(struct coa_tool *t, struct command_log *ret)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
+static int command_nonce(struct coa_tool *t, uint64_t *ret)
+{
+    mk_entropy(t->loop, ret, sizeof *ret);
+    *ret %= UINT64_C(1) << COMMAND_NONCE_BITS;
+    return coa_tool_value(t, "--nonce", 0, &mk_u64_type, ret);
+}
+
 static int command_send(struct coa_tool *t, const struct command_log *log, uint64_t *ret_seq,
                         struct chronicle_draft *d)
 {
@@ -80,10 +90,8 @@ static int command_send(struct coa_tool *t, const struct command_log *log, uint6
     struct mk_fault fault = {{0}};
     int rv, status = coa_tool_key(t, 0, &key);
 
-    mk_entropy(log->source.loop, &d->author_nonce, sizeof d->author_nonce);
-    d->author_nonce %= UINT64_C(1) << COMMAND_NONCE_BITS;
     if (status == 0)
-        status = coa_tool_value(t, "--nonce", 0, &mk_u64_type, &d->author_nonce);
+        status = command_nonce(t, &d->author_nonce);
     if (status != 0)
         return status;
     chronicle_draft_sign(d, &log->trust.module, key);
@@ -95,15 +103,11 @@ static int command_send(struct coa_tool *t, const struct command_log *log, uint6
     return coa_tool_fail(t, rv, &fault);
 }
 
-static int command_draft(struct coa_tool *t, struct chronicle_draft *io)
+static int command_draft(struct coa_tool *t, struct chronicle_draft *io, struct mk_bytes payload)
 {
-    struct mk_bytes payload;
     struct coa_coalition_ids ids;
     struct mk_fault fault;
-    int status = coa_tool_text(t, "PAYLOAD", &payload);
 
-    if (status != 0)
-        return status;
     coa_coalition_derive(&t->coalition->config, &ids, NULL);
     if (chronicle_draft_parse(io, &ids.coalition_id, coa_tool_word(t, "KIND", 0), payload,
                               &t->arena, &fault) != 0)
@@ -128,13 +132,86 @@ int chronicle_tool_append(struct coa_tool *t, struct chronicle_draft *d)
     return status;
 }
 
+/** One item for each line of the text; lent from it and from the tool's arena. */
+static int command_items(struct coa_tool *t, struct chronicle_items *ret, struct mk_bytes text)
+{
+    struct mk_str rest = mk_bytes_str(mk_without_bom(text));
+    struct chronicle_draft d = {0};
+    struct chronicle_item *v;
+    struct mk_fault fault;
+    size_t n = 0;
+    int status;
+
+    if (chronicle_kind_parse(&d.kind, coa_tool_word(t, "KIND", 0), &fault) != 0 ||
+        chronicle_item_check(&(struct chronicle_item){d.kind}, &fault) != 0)
+        return coa_tool_misuse(t, "%s", fault.text);
+    for (struct mk_str left = rest; left.n > 0; n++)
+        tlog_cut(&left, '\n');
+    if (n == 0 || n > COMMAND_LINES_MAX)
+        return coa_tool_misuse(t, "--lines: PAYLOAD needs 1 to %u lines", COMMAND_LINES_MAX);
+    status = command_draft(t, &d, MK_BYTES("", 0));
+    if (status == 0)
+        status = command_nonce(t, &d.author_nonce);
+    v = mk_arena_take(&t->arena, n * sizeof *v);
+    for (size_t i = 0; i < n && status == 0; i++) {
+        struct mk_str line = tlog_cut(&rest, '\n');
+
+        line.n -= line.n > 0 && line.p[line.n - 1] == '\r';
+        v[i] = (struct chronicle_item){d.kind, d.coalition, d.tick, MK_BYTES(line.p, line.n),
+                                       d.author_nonce + i};
+        if (chronicle_item_check(&v[i], &fault) != 0)
+            status = coa_tool_misuse(t, "line %zu: %s", i + 1, fault.text);
+    }
+    *ret = (struct chronicle_items){v, n};
+    return status;
+}
+
+/* --timeout counts for each batch. */
+static int command_append_lines(struct coa_tool *t, struct mk_bytes text)
+{
+    const uint32_t timeout_ms = coa_tool_left_ms(t);
+    struct chronicle_items items = {0};
+    const struct mk_key *key = NULL;
+    struct command_log log;
+    struct mk_fault fault;
+    int status = command_items(t, &items, text);
+
+    if (status == 0)
+        status = chronicle_tool_open(t, &log);
+    if (status == 0)
+        status = coa_tool_key(t, 0, &key);
+    for (size_t at = 0, n; at < items.n && status == 0; at += n) {
+        uint64_t seq;
+        int rv;
+
+        n = chronicle_batch_fit(items.v + at, items.n - at);
+        rv = chronicle_append_batch_wait(log.source.bond, &seq, items.v + at, n, &log.trust.module,
+                                         key, timeout_ms, &fault);
+        if (rv != 0)
+            return coa_tool_error(t, rv,
+                                  "%.240s; a retry from line %zu with --nonce %" PRIu64
+                                  " cannot append a line twice",
+                                  fault.text, at + 1, items.v[at].author_nonce);
+        coa_tool_print(t,
+                       t->json ? "{\"seq\":%" PRIu64 ",\"last\":%" PRIu64 "}"
+                               : "appended entries %" PRIu64 " to %" PRIu64,
+                       seq, seq + n - 1);
+    }
+    return status;
+}
+
 static int command_append(struct coa_tool *t)
 {
     struct chronicle_draft d = {0};
+    struct mk_bytes payload = {0};
     int status = coa_tool_coalition(t, coa_tool_word(t, "FILE", 0));
 
     if (status == 0)
-        status = command_draft(t, &d);
+        status = coa_tool_text(t, "PAYLOAD", &payload);
+    if (status == 0 && coa_tool_has(t, "--lines"))
+        return command_append_lines(t, payload);
+    if (status == 0)
+        status = command_draft(t, &d, payload);
     return status != 0 ? status : chronicle_tool_append(t, &d);
 }
 
@@ -240,7 +317,7 @@ static int command_show_checked(struct coa_tool *t, const void *module, uint64_t
 
     (void)index;
     if (rv == 0)
-        command_print_entry(t, entry);
+        command_print_entry(t, module, entry);
     return rv;
 }
 
@@ -256,6 +333,13 @@ static int command_tail(struct coa_tool *t)
     return status != 0 ? status : coa_tool_tail(t, log.source.bond, &tail);
 }
 
+static void command_list_entry(void *arg, const struct chronicle_entry *e)
+{
+    const struct command_log *log = arg;
+
+    command_print_entry(log->source.owner, &log->trust.module, e);
+}
+
 static int command_list(struct coa_tool *t)
 {
     struct command_log log;
@@ -264,8 +348,8 @@ static int command_list(struct coa_tool *t)
 
     if (status != 0)
         return status;
-    return coa_tool_fail(t, chronicle_each(&log.trust, &log.source, command_print_entry, t, &fault),
-                         &fault);
+    return coa_tool_fail(
+        t, chronicle_each(&log.trust, &log.source, command_list_entry, &log, &fault), &fault);
 }
 
 static int command_archive(struct coa_tool *t)
@@ -358,7 +442,7 @@ static int command_check(struct coa_tool *t)
     rv = chronicle_proof_check(&trust, &proven, proof, &t->arena, &fault);
     if (rv != 0)
         return coa_tool_error(t, rv, "%s: %s", path, fault.text);
-    command_print_entry(t, &proven.entry);
+    command_print_entry(t, &trust.module, &proven.entry);
     return 0;
 }
 
@@ -441,6 +525,7 @@ static const char *const help[] = {
     "--from: Read the log from this folder or URL instead of the committee",
     "--deployment: The operator's record, if FILE states no committee",
     "--nonce: Unique among the author's entries; default: random",
+    "--lines: Append each line as an entry, in batches under one signature; --nonce is the first's",
     "--tick: An Almanac tick to note in the entry",
     "--notes: Release notes, or their hash",
     "--about: A member or module, by role, name or stable id; default: the coalition",
@@ -458,10 +543,10 @@ static const char *const help[] = {
 };
 
 const struct coa_command chronicle_commands[] = {
-    {"chronicle append", "FILE KIND PAYLOAD --key FILE [--nonce N] [--tick N] [--trace]",
+    {"chronicle append", "FILE KIND PAYLOAD --key FILE [--lines] [--nonce N] [--tick N] [--trace]",
      "Sign an entry and append it.\nKIND is advisory or other:TAG with any text, or a kind such as "
      "member-added with JSON. PAYLOAD - reads standard input.",
-     "seq", command_append, help},
+     "seq; with --lines a line for each batch: seq, last", command_append, help},
     {"advise", "FILE TEXT --key FILE [--about COMPONENT] [--nonce N]",
      "Announce something to a coalition's integrators.\nThe advisory goes into the Chronicle, and "
      "from there to the feed and to `coalition watch`. TEXT - reads standard input.",

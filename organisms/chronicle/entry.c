@@ -1,4 +1,5 @@
 /* entry.c - one entry: its payload, its author's signature, and how people write and read it. */
+#include "chronicle/envelope.h"
 #include "chronicle/member.h"
 #include "chronicle/notice.h"
 #include "typed.h"
@@ -14,6 +15,7 @@
 
 #define ENTRY_OTHER "other:"
 #define ENTRY_TAG "chronicle.entry.v1"
+#define ENTRY_HEAD_MAX 256u /* bytes that an author signs besides the payload */
 #define ENTRY_FRESH_TAG "chronicle.fresh.v1"
 
 const struct mk_type *chronicle_payload_type_of(const struct chronicle_kind *kind)
@@ -51,8 +53,7 @@ const void *chronicle_entry_value(const struct chronicle_entry *e, struct mk_are
 
 /* --- signatures ------------------------------------------------------------------------------- */
 
-/** What the author signs after the tag and the module. */
-static void entry_record(struct mk_buf *out, const struct chronicle_draft *d)
+void chronicle_draft_record(struct mk_buf *out, const struct chronicle_draft *d)
 {
     mk_encode(out, &chronicle_kind_type, &d->kind);
     mk_buf_put(out, d->coalition.b, sizeof d->coalition.b);
@@ -60,12 +61,13 @@ static void entry_record(struct mk_buf *out, const struct chronicle_draft *d)
     mk_buf_put(out, d->payload.p, d->payload.n);
 }
 
-static void entry_message(struct mk_buf *out, const struct chronicle_draft *d,
-                          const struct mk_id *module)
+void chronicle_draft_message(struct mk_buf *out, const struct chronicle_draft *d,
+                             const struct mk_id *module)
 {
+    mk_buf_reserve(out, ENTRY_HEAD_MAX + d->payload.n);
     mk_buf_put_str(out, ENTRY_TAG);
     mk_buf_put(out, module->b, sizeof module->b);
-    entry_record(out, d);
+    chronicle_draft_record(out, d);
 }
 
 void chronicle_draft_sign_as_member(struct chronicle_draft *io, struct mk_host *h)
@@ -73,7 +75,7 @@ void chronicle_draft_sign_as_member(struct chronicle_draft *io, struct mk_host *
     struct mk_buf record = {0};
 
     io->author = *mk_host_peer(h);
-    entry_record(&record, io);
+    chronicle_draft_record(&record, io);
     mk_host_sign(h, ENTRY_TAG, mk_buf_bytes(&record), &io->author_signature);
     mk_buf_done(&record);
 }
@@ -84,7 +86,7 @@ void chronicle_draft_sign_as(struct chronicle_draft *io, const struct mk_id *mod
     struct mk_buf record = {0};
 
     io->author = *mk_network_peer(author);
-    entry_record(&record, io);
+    chronicle_draft_record(&record, io);
     mk_network_sign(author, ENTRY_TAG, module, mk_buf_bytes(&record), &io->author_signature);
     mk_buf_done(&record);
 }
@@ -95,9 +97,21 @@ void chronicle_draft_sign(struct chronicle_draft *io, const struct mk_id *module
     struct mk_buf message = {0};
 
     io->author = key->peer;
-    entry_message(&message, io, module);
+    chronicle_draft_message(&message, io, module);
     mk_sign(key, mk_buf_bytes(&message), &io->author_signature);
     mk_buf_done(&message);
+}
+
+/* Making an envelope's signature again is much cheaper than verifying it. */
+static bool entry_is_signed(const struct chronicle_entry *e, struct mk_bytes message)
+{
+    if (mk_peer_eq(&e->author, &chronicle_envelope_author)) {
+        const struct mk_signature usual = chronicle_envelope_signature(message);
+
+        if (memcmp(usual.b, e->author_signature.b, sizeof usual.b) == 0)
+            return true;
+    }
+    return mk_verify(&e->author, message, &e->author_signature) == 0;
 }
 
 int chronicle_entry_check(const struct chronicle_entry *e, const struct mk_id *module,
@@ -110,8 +124,8 @@ int chronicle_entry_check(const struct chronicle_entry *e, const struct mk_id *m
     struct mk_arena a = {0};
     int rv = 0;
 
-    entry_message(&message, &d, module);
-    if (mk_verify(&e->author, mk_buf_bytes(&message), &e->author_signature) != 0)
+    chronicle_draft_message(&message, &d, module);
+    if (!entry_is_signed(e, mk_buf_bytes(&message)))
         rv = mk_fault(reterr, MK_ESIGNATURE,
                       "author_signature: not the author's over this entry and this module");
     else if (type != NULL && chronicle_entry_value(e, &a) == NULL)
@@ -130,13 +144,19 @@ static void entry_fresh_record(struct mk_buf *out, const struct chronicle_fresh 
     mk_buf_put(out, &f->draft.author_signature, sizeof f->draft.author_signature);
 }
 
+uint64_t chronicle_size_parse(struct mk_bytes answer)
+{
+    uint64_t size = 0;
+
+    tlog_number_parse(&size, mk_bytes_str(answer));
+    return size;
+}
+
 static struct chronicle_command entry_fresh_unsigned(const struct chronicle_draft *d,
                                                      struct mk_bytes size)
 {
-    struct chronicle_command c = {chronicle_command_AppendFresh, .u.append_fresh = {*d}};
-
-    tlog_number_parse(&c.u.append_fresh.size, (struct mk_str){(const char *)size.p, size.n});
-    return c;
+    return (struct chronicle_command){chronicle_command_AppendFresh,
+                                      .u.append_fresh = {*d, chronicle_size_parse(size)}};
 }
 
 struct chronicle_command chronicle_fresh_command(const struct chronicle_draft *d,
@@ -181,21 +201,32 @@ bool chronicle_fresh_is_signed(const struct chronicle_fresh *f, const struct mk_
     return rv == 0;
 }
 
+int chronicle_size_wait(struct mk_bond *b, struct mk_bytes *ret, uint32_t timeout_ms,
+                        struct mk_arena *a, struct mk_fault *reterr)
+{
+    const struct chronicle_query query = {MK_STR("size")};
+    struct mk_outcome outcome;
+    int rv = mk_query_wait(b, &outcome, mk_encode_in(a, &chronicle_query_type, &query),
+                           MK_READ_LINEAR, timeout_ms, a, reterr);
+
+    if (rv == 0)
+        *ret = outcome.answer;
+    return rv;
+}
+
 /** Turns an Append into an AppendFresh, with the key of the bond. */
 static int entry_freshen(struct mk_bond *b, struct chronicle_command *io, uint32_t timeout_ms,
                          struct mk_fault *reterr)
 {
-    const struct chronicle_query query = {MK_STR("size")};
     struct mk_bond_status status;
-    struct mk_outcome outcome;
     struct mk_arena a = {0};
-    int rv = mk_query_wait(b, &outcome, mk_encode_in(&a, &chronicle_query_type, &query),
-                           MK_READ_LINEAR, timeout_ms, &a, reterr);
+    struct mk_bytes size;
+    int rv = chronicle_size_wait(b, &size, timeout_ms, &a, reterr);
 
     if (rv == 0) {
         mk_bond_status(b, &status);
-        *io = chronicle_fresh_command_as(&io->u.append, outcome.answer, &status.deployment,
-                                         mk_bond_network(b));
+        *io =
+            chronicle_fresh_command_as(&io->u.append, size, &status.deployment, mk_bond_network(b));
     }
     mk_arena_done(&a);
     return rv;
@@ -226,7 +257,7 @@ void chronicle_kind_print(struct mk_buf *out, uint32_t tag)
         mk_buf_printf(out, "%s%c", c != name && isupper(*c) ? "-" : "", tolower(*c));
 }
 
-static int entry_parse_kind(struct chronicle_kind *ret, const char *text, struct mk_fault *reterr)
+int chronicle_kind_parse(struct chronicle_kind *ret, const char *text, struct mk_fault *reterr)
 {
     struct mk_buf names = {0};
     int rv = MK_EMALFORMED;
@@ -283,7 +314,7 @@ int chronicle_draft_parse(struct chronicle_draft *io, const struct mk_id *coalit
                           const char *kind, struct mk_bytes payload, struct mk_arena *a,
                           struct mk_fault *reterr)
 {
-    int rv = entry_parse_kind(&io->kind, kind, reterr);
+    int rv = chronicle_kind_parse(&io->kind, kind, reterr);
     const struct mk_type *type = rv == 0 ? chronicle_payload_type_of(&io->kind) : NULL;
 
     io->coalition = *coalition;

@@ -9,6 +9,8 @@
 
 #define HISTORY_FOLDER_FILES 1000u
 #define HISTORY_PACE_NS (20 * MK_MS)
+/* Once the files have caught up. Each report is a command that every member verifies. */
+#define HISTORY_REST_NS (250 * MK_MS)
 #define HISTORY_BATCH_BYTES (2u << 20)
 #define HISTORY_BATCH_BUNDLES 256u
 
@@ -174,6 +176,7 @@ static void history_store(struct chronicle_duty *d)
         if (s->planned >= reported || !chronicle_history_has(s->loop, path))
             chronicle_batch_add(&s->batch, NULL, path, chronicle_log_tile(l, tile));
     }
+    d->pace_ns = s->planned < l->size / TLOG_WIDTH ? HISTORY_PACE_NS : HISTORY_REST_NS;
     mk_work_start(s->loop, &s->work);
 }
 

@@ -209,6 +209,9 @@ int chronicle_log_append(struct chronicle_log *l, struct mk_bytes entry)
         return MK_EMALFORMED;
     if (l->size % TLOG_WIDTH == 0) {
         b = log_bundle_new(l->size / TLOG_WIDTH);
+        /* Neighbouring bundles tend to be alike, and growing one copies it. */
+        if (b->number > l->dropped)
+            mk_buf_reserve(&b->block->bytes, log_resident(l, b->number - 1)->block->bytes.n);
         mk_buf_put(&l->bundles, &b, sizeof(struct chronicle_bundle *));
     }
     b = log_resident(l, l->size / TLOG_WIDTH);

@@ -93,6 +93,14 @@ void chronicle_log_read_past(struct chronicle_log *l, struct mk_reader *in);
 
 /* --- entry.c --------------------------------------------------------------------------------- */
 
+/** Appends what a draft's author signs: only what follows the tag and the module, or all of it. */
+void chronicle_draft_record(struct mk_buf *out, const struct chronicle_draft *d);
+void chronicle_draft_message(struct mk_buf *out, const struct chronicle_draft *d,
+                             const struct mk_id *module);
+/** The answer to the query "size", lent from a; the number in it, or 0. */
+int chronicle_size_wait(struct mk_bond *b, struct mk_bytes *ret, uint32_t timeout_ms,
+                        struct mk_arena *a, struct mk_fault *reterr);
+uint64_t chronicle_size_parse(struct mk_bytes answer);
 /** Did the draft's author sign it with that size? */
 bool chronicle_fresh_is_signed(const struct chronicle_fresh *f, const struct mk_id *module);
 /** chronicle_fresh_command() with the key of a network handle. */

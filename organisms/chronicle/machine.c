@@ -6,9 +6,11 @@
  *
  * At revision 0 the state holds the whole segment, up to a limit. From revision 1 on it holds as
  * much of the newest entries (window.c), and the members' files hold the rest. */
+#include "chronicle/envelope.h"
 #include "chronicle/member.h"
 
 #include <inttypes.h>
+#include <mosaik/collection.h>
 #include <mosaik/distrust.h>
 #include <mosaik/roster.h>
 
@@ -136,18 +138,46 @@ static int machine_cosign(struct chronicle_machine *m, struct mk_apply *a,
 
 /* --- entries ---------------------------------------------------------------------------------- */
 
+/** Refuses a nonce that the author has used, in an entry or, if `or_item`, in a batch. */
+static int machine_check_nonce(const struct chronicle_machine *m, struct mk_apply *a,
+                               const struct mk_peer *author, uint64_t nonce, bool or_item)
+{
+    struct chronicle_entry e = {.author = *author, .author_nonce = nonce};
+    uint64_t earlier = chronicle_log_find(&m->log, &e);
+
+    if (earlier == CHRONICLE_NOWHERE && or_item) {
+        e.author = chronicle_envelope_author;
+        e.author_nonce = chronicle_envelope_nonce(author, nonce);
+        earlier = chronicle_log_find(&m->log, &e);
+    }
+    if (earlier == CHRONICLE_NOWHERE)
+        return 0;
+    return mk_refuse(a, "author_nonce: this author used it in entry %" PRIu64,
+                     chronicle_log_seq(&m->log, earlier));
+}
+
+/* Under the envelopes' key a stranger could take the nonces of others' items. */
+static int machine_check_author(struct mk_apply *a, const struct mk_peer *author)
+{
+    if (mk_peer_eq(author, &chronicle_envelope_author))
+        return mk_refuse(a, "author: this key is kept for the envelopes of batches");
+    return 0;
+}
+
 /** fresh: its author has shown that it is no replay. */
 static int machine_check(const struct chronicle_machine *m, struct mk_apply *a,
                          const struct chronicle_entry *e, size_t bytes, bool fresh)
 {
     bool revised = m->machine.revision > 0;
     size_t room = e->kind.tag == chronicle_kind_Published ? MACHINE_SEAL_ROOM : 0;
-    uint64_t earlier = chronicle_log_find(&m->log, e);
     struct mk_fault fault;
+    int rv = machine_check_nonce(m, a, &e->author, e->author_nonce,
+                                 revised && e->kind.tag == chronicle_kind_Other);
 
-    if (earlier != CHRONICLE_NOWHERE)
-        return mk_refuse(a, "author_nonce: this author used it in entry %" PRIu64,
-                         chronicle_log_seq(&m->log, earlier));
+    if (rv == 0 && revised)
+        rv = machine_check_author(a, &e->author);
+    if (rv != 0)
+        return rv;
     if ((!revised && m->log.bytes >= m->limits.segment + room) || e->seq == 0)
         return mk_refuse(a, "log: this segment is full; continue it with `chronicle seal`");
     if (chronicle_entry_check(e, &m->log.module, &fault) != 0)
@@ -161,14 +191,15 @@ static int machine_check(const struct chronicle_machine *m, struct mk_apply *a,
         return mk_refuse(a, CHRONICLE_RULE_REPLAY
                          ": this author's oldest nonces are forgotten; connect "
                          "with its key from an up-to-date client, or send AppendFresh");
-    return chronicle_window_admit(m, a, &e->author, bytes);
+    return chronicle_window_admit(m, a, &e->author, &e->author, bytes);
 }
 
-static int machine_append(struct chronicle_machine *m, struct mk_apply *a,
-                          const struct chronicle_draft *d, bool fresh)
+static struct chronicle_entry machine_entry(const struct mk_apply *a,
+                                            const struct chronicle_draft *d, uint64_t seq,
+                                            struct mk_id previous)
 {
-    const struct chronicle_entry e = {
-        .seq = chronicle_log_seq(&m->log, m->log.size),
+    return (struct chronicle_entry){
+        .seq = seq,
         .kind = d->kind,
         .coalition = d->coalition,
         .tick = d->tick,
@@ -177,8 +208,15 @@ static int machine_append(struct chronicle_machine *m, struct mk_apply *a,
         .author = d->author,
         .author_nonce = d->author_nonce,
         .author_signature = d->author_signature,
-        .previous = chronicle_log_previous(&m->log, m->log.size),
+        .previous = previous,
     };
+}
+
+static int machine_append(struct chronicle_machine *m, struct mk_apply *a,
+                          const struct chronicle_draft *d, bool fresh)
+{
+    const struct chronicle_entry e = machine_entry(a, d, chronicle_log_seq(&m->log, m->log.size),
+                                                   chronicle_log_previous(&m->log, m->log.size));
     const struct mk_bytes bytes = mk_encode_in(mk_apply_arena(a), &chronicle_entry_type, &e);
     int rv = machine_check(m, a, &e, bytes.n, fresh);
 
@@ -205,11 +243,107 @@ static int machine_append_fresh(struct chronicle_machine *m, struct mk_apply *a,
     return machine_append(m, a, &f->draft, /* fresh= */ true);
 }
 
+/* --- batches ---------------------------------------------------------------------------------- */
+
+_Static_assert(CHRONICLE_BATCH_MAX <= MK_OP_APPEND_MAX, "a batch is one Append to the stream");
+
+static int machine_check_items(const struct chronicle_machine *m, struct mk_apply *a,
+                               const struct chronicle_batch *b)
+{
+    uint64_t nonces[CHRONICLE_BATCH_MAX]; /* of the envelopes */
+    struct mk_fault fault;
+    int rv = 0;
+
+    for (size_t i = 0; i < b->items.n && rv == 0; i++) {
+        const struct chronicle_item *item = &b->items.v[i];
+
+        if (chronicle_item_check(item, &fault) != 0)
+            return mk_refuse(a, "%.150s", fault.text);
+        nonces[i] = chronicle_envelope_nonce(&b->author, item->author_nonce);
+        for (size_t k = 0; k < i; k++) {
+            if (nonces[k] == nonces[i])
+                return mk_refuse(a, "items: two have the same author_nonce");
+        }
+        rv = machine_check_nonce(m, a, &b->author, item->author_nonce, /* or_item= */ true);
+    }
+    return rv;
+}
+
+/* If a batch was accepted before, its entries stand after `size`, where all nonces are known. */
+static int machine_check_batch(const struct chronicle_machine *m, struct mk_apply *a,
+                               const struct chronicle_batch *b, struct chronicle_tree *ret)
+{
+    int rv = machine_check_author(a, &b->author);
+
+    if (rv == 0)
+        rv = machine_check_items(m, a, b);
+    if (rv != 0)
+        return rv;
+    if (b->items.n == 0 || chronicle_log_seq(&m->log, m->log.size) - 1 > UINT64_MAX - b->items.n)
+        return mk_refuse(a, "items: there is none, or no seq is left for them");
+    if (b->size < chronicle_nonces_first(&m->log.nonces) || b->size > m->log.size)
+        return mk_refuse(a, CHRONICLE_RULE_REPLAY
+                         ": not a recent size of the log; ask for it and sign again");
+    chronicle_tree_build(ret, b->items);
+    if (!chronicle_batch_is_signed(b, ret, &m->log.module))
+        return mk_refuse(a, "signature: not the author's over these items and this size");
+    return 0;
+}
+
+/** The encoded envelopes, lent from the command's arena. Returns the sum of their lengths. */
+static size_t machine_wrap(const struct chronicle_machine *m, struct mk_apply *a,
+                           struct mk_bytes ret[CHRONICLE_BATCH_MAX],
+                           const struct chronicle_batch *b, const struct chronicle_tree *tree)
+{
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < b->items.n; i++) {
+        const struct chronicle_draft d =
+            chronicle_envelope_of(b, tree, i, &m->log.module, mk_apply_arena(a));
+        const struct chronicle_entry e = machine_entry(
+            a, &d, chronicle_log_seq(&m->log, m->log.size + i),
+            i > 0 ? mk_hash(ret[i - 1]) : chronicle_log_previous(&m->log, m->log.size));
+
+        ret[i] = mk_encode_in(mk_apply_arena(a), &chronicle_entry_type, &e);
+        bytes += ret[i].n;
+    }
+    return bytes;
+}
+
+static int machine_append_batch(struct chronicle_machine *m, struct mk_apply *a,
+                                const struct chronicle_batch *b)
+{
+    struct mk_bytes entries[CHRONICLE_BATCH_MAX];
+    const struct mk_op op = {.tag = mk_op_Append, .u.append = {{entries, b->items.n}}};
+    const uint64_t seq = chronicle_log_seq(&m->log, m->log.size);
+    struct chronicle_tree tree;
+    struct mk_written written;
+    struct mk_fault fault;
+    int rv = machine_check_batch(m, a, b, &tree);
+
+    if (rv == 0)
+        rv = chronicle_window_admit(m, a, &b->author, &chronicle_envelope_author,
+                                    machine_wrap(m, a, entries, b, &tree));
+    if (rv != 0)
+        return rv;
+    if (mk_collection_apply(a, MACHINE_ENTRIES, &op, &written, &fault) != 0)
+        return mk_refuse(a, "%.150s", fault.text);
+    for (size_t i = 0; i < b->items.n; i++) {
+        chronicle_log_append(&m->log, entries[i]);
+        chronicle_window_appended(m);
+    }
+    machine_open_round(m);
+    mk_apply_answer(a, &mk_u64_type, &seq);
+    return 0;
+}
+
+/* --- the machine's entry points --------------------------------------------------------------- */
+
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
     const struct chronicle_command *c = mk_apply_command_until(
         a, &chronicle_command_type,
-        base->revision > 0 ? chronicle_command_AppendFresh : chronicle_command_Rotate, command);
+        base->revision > 0 ? chronicle_command_AppendBatch : chronicle_command_Rotate, command);
 
     if (c == NULL)
         return MK_EREFUSED;
@@ -217,6 +351,8 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
         return machine_append(MACHINE_OF(base), a, &c->u.append, /* fresh= */ false);
     if (c->tag == chronicle_command_AppendFresh)
         return machine_append_fresh(MACHINE_OF(base), a, &c->u.append_fresh);
+    if (c->tag == chronicle_command_AppendBatch)
+        return machine_append_batch(MACHINE_OF(base), a, &c->u.append_batch);
     if (c->tag == chronicle_command_Cosign)
         return machine_cosign(MACHINE_OF(base), a, &c->u.cosign);
     if (c->tag == chronicle_command_Stored)

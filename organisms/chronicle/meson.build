@@ -2,10 +2,11 @@ organisms_src += files('anchor.c', 'anchoring.c', 'archive.c', 'checkpoint.c', '
                        'driver.c', 'duty.c', 'entry.c', 'log.c', 'machine.c', 'proof.c', 'service.c',
                        'source.c', 'types.c', 'verify.c')
 organisms_src += files('announce.c', 'channel.c', 'feed.c', 'notice.c', 'recorder.c', 'writer.c')
-organisms_src += files('fetching.c', 'history.c', 'nonces.c', 'window.c')
-organisms_headers += ['chronicle/chronicle.h', 'chronicle/audit.h', 'chronicle/notice.h']
+organisms_src += files('batch.c', 'envelope.c', 'fetching.c', 'history.c', 'nonces.c', 'window.c')
+organisms_headers += ['chronicle/chronicle.h', 'chronicle/audit.h', 'chronicle/batch.h', 'chronicle/notice.h']
 organisms_tests += {'chronicle': files('test/test_chronicle.c'),
                     'chronicle_history': files('test/test_history.c'),
+                    'chronicle_batches': files('test/test_batches.c'),
                     'chronicle_forgeries': files('test/test_forgeries.c')}
 organisms_live += {'chronicle': files('test/live_chronicle.py')}
 organisms_live += {'changes': files('test/live_changes.py')}

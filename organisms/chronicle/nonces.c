@@ -26,16 +26,21 @@ static struct nonces_node *nonces_node(const struct mk_buf *tree, size_t place)
     return (struct nonces_node *)tree->p + place;
 }
 
+struct mk_id chronicle_nonce_hash(const struct mk_peer *author, uint64_t nonce)
+{
+    uint8_t both[sizeof author->b + sizeof nonce];
+
+    memcpy(both, author->b, sizeof author->b);
+    for (unsigned i = 0; i < sizeof nonce; i++)
+        both[sizeof author->b + i] = (uint8_t)(nonce >> 8 * i);
+    return mk_hash(MK_BYTES(both, sizeof both));
+}
+
 static struct mk_b16 nonces_key(const struct mk_peer *author, uint64_t nonce)
 {
-    struct mk_id alone = mk_hash(MK_ID_BYTES(author)), both;
-    struct mk_hasher h;
+    struct mk_id alone = mk_hash(MK_ID_BYTES(author)), both = chronicle_nonce_hash(author, nonce);
     struct mk_b16 key;
 
-    mk_hasher_init(&h);
-    mk_hasher_put(&h, author->b, sizeof author->b);
-    mk_hasher_put_u64le(&h, nonce);
-    both = mk_hasher_end(&h);
     memcpy(key.b, both.b, NONCES_AUTHOR_AT);
     memcpy(key.b + NONCES_AUTHOR_AT, alone.b, NONCES_AUTHOR_BYTES);
     return key;

@@ -24,6 +24,9 @@ struct chronicle_nonces {
     struct mk_buf forgotten;          /* a bit for each of `span` classes of authors */
 };
 
+/** H(author || u64le nonce). */
+struct mk_id chronicle_nonce_hash(const struct mk_peer *author, uint64_t nonce);
+
 /** Forgets all entries; span and operator stay. */
 void chronicle_nonces_done(struct chronicle_nonces *n);
 /** Adds the entry with the next index. */

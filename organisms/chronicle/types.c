@@ -1,5 +1,5 @@
 /* types.c - the tables of chronicle.h. */
-#include "chronicle/chronicle.h"
+#include "chronicle/batch.h"
 
 MK_STRUCT_DEFINE(chronicle_other, "Other", CHRONICLE_OTHER_TABLE)
 MK_ENUM_DEFINE(chronicle_kind, "ChronicleKind", CHRONICLE_KIND_TABLE)
@@ -26,6 +26,9 @@ MK_STRUCT_DEFINE(chronicle_source_catalog, "SourceCatalog", CHRONICLE_SOURCE_CAT
 MK_STRUCT_DEFINE(chronicle_cosignature, "Cosignature", CHRONICLE_COSIGNATURE_TABLE)
 MK_STRUCT_DEFINE(chronicle_stored, "ChronicleStored", CHRONICLE_STORED_TABLE)
 MK_STRUCT_DEFINE(chronicle_fresh, "ChronicleFresh", CHRONICLE_FRESH_TABLE)
+MK_STRUCT_DEFINE(chronicle_item, "ChronicleItem", CHRONICLE_ITEM_TABLE)
+MK_SEQ_DEFINE(chronicle_items, chronicle_item, CHRONICLE_BATCH_MAX, 0)
+MK_STRUCT_DEFINE(chronicle_batch, "ChronicleBatch", CHRONICLE_BATCH_TABLE)
 MK_ENUM_DEFINE(chronicle_command, "ChronicleCommand", CHRONICLE_COMMAND_TABLE)
 MK_STRUCT_DEFINE(chronicle_query, "ChronicleQuery", CHRONICLE_QUERY_TABLE)
 MK_STRUCT_DEFINE(chronicle_manifest, "ChronicleManifest", CHRONICLE_MANIFEST_TABLE)

@@ -42,11 +42,11 @@ struct mk_cap chronicle_window_cap(const struct chronicle_machine *m)
 }
 
 int chronicle_window_admit(const struct chronicle_machine *m, struct mk_apply *a,
-                           const struct mk_peer *author, size_t bytes)
+                           const struct mk_peer *author, const struct mk_peer *holder, size_t bytes)
 {
     const struct mk_cap cap = chronicle_window_cap(m);
 
-    return mk_cap_admit(a, &cap, author, m->window.classes[window_class(author)], bytes);
+    return mk_cap_admit(a, &cap, author, m->window.classes[window_class(holder)], bytes);
 }
 
 uint64_t chronicle_window_stored_by(const struct chronicle_machine *m, const struct mk_peer *peer)

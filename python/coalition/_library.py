@@ -221,6 +221,7 @@ _SIGNATURES = {
                                POINTER(Bytes), _S]),
     'chronicle_open': (c_int, [_A, POINTER(_A), _S, _S, _S, c_size_t, _S]),
     'chronicle_close': (None, [_A]),
+    'chronicle_append_batch': (c_int, [_A, _A, _S, POINTER(Bytes), c_size_t, c_uint64, c_uint32, POINTER(c_uint64), _S]),
     'chronicle_append': (c_int, [_A, _A, _S, _S, c_size_t, c_uint64, c_uint32, POINTER(c_uint64), _S]),
     'chronicle_entries': (c_int, [_A, _A, _S, c_uint32, POINTER(Bytes), _S]),
     'chronicle_archive': (c_int, [_A, _A, _S, c_uint32, _S, POINTER(c_uint64), _S]),

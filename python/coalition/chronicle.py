@@ -17,12 +17,17 @@ from ctypes import byref, c_uint64
 from typing import Any, Callable, Optional, Sequence, Union
 
 from ._checked import checked, whole
-from ._library import OUT, Bytes, check, handle, library, text, texts
+from ._library import OUT, Bytes, blobs, check, handle, library, text, texts
 from .agent import Agent, Bond, Part, Path, milliseconds
 
 __all__ = ['Chronicle']
 
 _NONCE_BITS = 53  # so that JSON shows it as a number
+
+
+def _encoded(payload: Union[bytes, str, dict[str, Any]]) -> bytes:
+    written = json.dumps(payload, default=bytes.hex) if isinstance(payload, dict) else payload
+    return written.encode() if isinstance(written, str) else written
 
 
 class Chronicle(Part):
@@ -64,13 +69,29 @@ class Chronicle(Part):
         kind: "advisory", "member-added", ..., or "other:TAG". A nonce is accepted once, so an append
         that timed out can be repeated with it; Refused then names the entry if it is there.
         """
-        written = json.dumps(payload, default=bytes.hex) if isinstance(payload, dict) else payload
-        data = written.encode() if isinstance(written, str) else written
+        data = _encoded(payload)
         number = secrets.randbits(_NONCE_BITS) if nonce is None else whole('append', 'nonce', nonce)
         seq = c_uint64()
         check(library.chronicle_append, self.handle, self.bond.handle, text(kind), data, len(data), number,
               milliseconds(self._timeout), byref(seq))
         return seq.value
+
+    @checked
+    def append_batch(self, kind: str, payloads: Sequence[Union[bytes, str, dict[str, Any]]], *,
+                     nonce: Optional[int] = None) -> range:
+        """Appends an entry for each payload under one signature, all or none, and returns their seqs.
+
+        kind: "other:TAG". A batch holds 128 payloads of up to 7 KiB, and 256 KiB in all. Its entries
+        use the nonces from `nonce` on, so it can be repeated as an append can.
+        """
+        if isinstance(payloads, (str, bytes)):
+            raise TypeError('append_batch: payloads must be a list; append() takes a single one')
+        data = [_encoded(payload) for payload in payloads]
+        number = secrets.randbits(_NONCE_BITS - 1) if nonce is None else whole('append_batch', 'nonce', nonce)
+        seq = c_uint64()
+        check(library.chronicle_append_batch, self.handle, self.bond.handle, text(kind), blobs(data), len(data), number,
+              milliseconds(self._timeout), byref(seq))
+        return range(seq.value, seq.value + len(data))
 
     def entries(self) -> list[dict[str, Any]]:
         """All entries of this segment. BadSignature: the log is forged."""

@@ -2,6 +2,7 @@
 #include "ffi/ffi.h"
 
 #include "chronicle/audit.h"
+#include "chronicle/batch.h"
 
 struct mkf_chronicle {
     struct mkf_agent *agent;
@@ -53,8 +54,15 @@ static void chronicle_put_entry(void *chronicle, const struct chronicle_entry *e
 {
     struct mkf_chronicle *c = chronicle;
 
-    chronicle_entry_print(&c->out, e, &c->file, true);
+    chronicle_entry_print_unbatched(&c->out, e, &c->trust.module, &c->file, true);
     mk_buf_put_u8(&c->out, '\n');
+}
+
+static int chronicle_check_key(const struct mkf_chronicle *c, char *err)
+{
+    if (!mk_peer_eq(&c->agent->key.peer, mk_network_peer(c->agent->net)))
+        return mk_fault(mkf_fault(err), MK_EINVALID, "an author needs a key: Agent(key=...)");
+    return 0;
 }
 
 int mkf_chronicle_append(struct mkf_chronicle *c, struct mk_bond *b, const char *kind,
@@ -63,16 +71,37 @@ int mkf_chronicle_append(struct mkf_chronicle *c, struct mk_bond *b, const char 
 {
     struct chronicle_draft d = {.author_nonce = nonce};
     struct mk_arena a = {0};
-    int rv;
+    int rv = chronicle_check_key(c, err);
 
-    if (!mk_peer_eq(&c->agent->key.peer, mk_network_peer(c->agent->net)))
-        return mk_fault(mkf_fault(err), MK_EINVALID, "an author needs a key: Agent(key=...)");
-    rv = chronicle_draft_parse(&d, &c->trust.coalition, kind, MK_BYTES(payload, n), &a,
-                               mkf_fault(err));
+    if (rv == 0)
+        rv = chronicle_draft_parse(&d, &c->trust.coalition, kind, MK_BYTES(payload, n), &a,
+                                   mkf_fault(err));
     if (rv == 0) {
         chronicle_draft_sign(&d, &c->trust.module, &c->agent->key);
         rv = chronicle_append_wait(b, ret_seq, &d, timeout_ms, mkf_fault(err));
     }
+    mk_arena_done(&a);
+    return rv;
+}
+
+int mkf_chronicle_append_batch(struct mkf_chronicle *c, struct mk_bond *b, const char *kind,
+                               const struct mkf_bytes *payloads, size_t n, uint64_t nonce,
+                               uint32_t timeout_ms, uint64_t *ret_seq, char *err)
+{
+    struct mk_arena a = {0};
+    struct chronicle_item *items = mk_arena_take(&a, (n + 1) * sizeof *items);
+    struct chronicle_kind parsed = {0};
+    int rv = chronicle_check_key(c, err);
+
+    if (rv == 0)
+        rv = chronicle_kind_parse(&parsed, kind, mkf_fault(err));
+    for (size_t i = 0; i < n; i++)
+        items[i] = (struct chronicle_item){parsed, c->trust.coalition,
+                                           .payload = MK_BYTES(payloads[i].p, payloads[i].n),
+                                           .author_nonce = nonce + i};
+    if (rv == 0)
+        rv = chronicle_append_batch_wait(b, ret_seq, items, n, &c->trust.module, &c->agent->key,
+                                         timeout_ms, mkf_fault(err));
     mk_arena_done(&a);
     return rv;
 }

@@ -463,6 +463,11 @@ MKF void mkf_chronicle_close(struct mkf_chronicle *c);
 MKF int mkf_chronicle_append(struct mkf_chronicle *c, struct mk_bond *b, const char *kind,
                              const uint8_t *payload, size_t n, uint64_t nonce, uint32_t timeout_ms,
                              uint64_t *ret_seq, char *err);
+/** Appends n payloads of one kind as a batch, with the nonces from `nonce` on. *ret_seq is the
+ * first one's. Fails as chronicle_append_batch_wait(). */
+MKF int mkf_chronicle_append_batch(struct mkf_chronicle *c, struct mk_bond *b, const char *kind,
+                                   const struct mkf_bytes *payloads, size_t n, uint64_t nonce,
+                                   uint32_t timeout_ms, uint64_t *ret_seq, char *err);
 /** The calls below read the log at location, or through b if that is NULL. Entries come back as
  * lines of JSON. */
 MKF int mkf_chronicle_entries(struct mkf_chronicle *c, struct mk_bond *b, const char *location,

@@ -189,6 +189,34 @@ def continues(up):
             assert (found['seq'], found['what'], found['by']) == (SIZE + 3, 'rewritten', 'anchor'), found
 
 
+def batches(_):
+    """the command and Python append in batches, and each entry has its own proof"""
+    os.mkdir('batches')
+    with Running('batches', example('batches', 'chronicle')) as up, mosaik.Agent(key=mosaik.new_key()) as agent:
+        log, author = Chronicle(agent, up.file, timeout=PATIENCE), agent.peer
+        assert log.append_batch('other:n', [b'a', 'b', {'c': 1}], nonce=5) == range(2, 5)
+        with raises(mosaik.Refused, 'in entry 4'):
+            log.append_batch('other:n', ['x', 'y'], nonce=7)
+        with raises(mosaik.MosaikError, 'send the first 128'):
+            log.append_batch('other:n', [''] * 129)
+        with raises(mosaik.MosaikError, 'append this one alone'):
+            log.append_batch('advisory', ['x'])
+        command = ('chronicle', 'append', up.file, '--key', up.key, '--lines', '--nonce', '1')
+        text = '\ufeff' + ''.join(f'line {i}\r\n' for i in range(130))
+        assert lines(*command[1:], 'other:line', text) == [{'seq': 5, 'last': 132}, {'seq': 133, 'last': 134}]
+        refused(1, 'in entry 5', *command, *WAIT, 'other:line', text)
+        refused(2, 'line 2', *command, 'other:line', 'short\n' + 'x' * 8000)
+        refused(2, 'only other:TAG', *command, 'advisory', 'x')
+        until(lambda: log.verify()['size'] == 134, 'a checkpoint')
+        listed = lines('list', up.file)
+        assert listed == log.entries() == lines('tail', up.file, '--oldest', '-n', '134')
+        assert [e['value'] for e in listed[1:]] == ['a', 'b', '{"c": 1}', *(f'line {i}' for i in range(130))]
+        proof = write('batches', 'proof', log.prove(3))
+        assert log.verify(proofs=[proof])['verdict'] == 'ok'
+    entry = facts('chronicle', 'check', up.file, proof)
+    assert entry == listed[2] and (entry['author'], entry['author_nonce'], entry['batched']) == (author, 6, True)
+
+
 def gated(_):
     """HTTP serves no file of a log whose readers are gated"""
     os.mkdir('gated')
@@ -201,4 +229,5 @@ def gated(_):
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     os.chdir(folder)
     with Running(folder, example(folder, 'chronicle'), '--http') as running:
-        sys.exit(1 if play([appends, challenges, proves, survives, foreign, convicts, rotates, continues, gated], running) else 0)
+        sys.exit(1 if play([appends, challenges, proves, survives, foreign, convicts, rotates, continues, batches, gated],
+                           running) else 0)
