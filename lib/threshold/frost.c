@@ -1,6 +1,7 @@
 /* frost.c - see frost.h. Section numbers are those of RFC 9591. */
 #include "threshold/frost.h"
 
+#include <mosaik/points.h>
 #include <string.h>
 
 #define FROST_SHA256_BLOCK 64u
@@ -128,16 +129,17 @@ void threshold_frost_nonce(const struct threshold_frost *f, struct threshold_non
 }
 
 static void frost_binding_factors(struct threshold_session *s, const uint8_t *key,
-                                  struct mk_bytes message, const struct threshold_pair *pairs)
+                                  struct mk_bytes message, const uint8_t *pairs)
 {
     const struct threshold_frost *f = s->frost;
+    size_t length = 2 * mk_point_len(f->suite);
     struct mk_buf list = {0}, input = {0};
     uint8_t digest[64];
 
     THRESHOLD_EACH (i, s->signers) {
         threshold_put_scalar(f->suite, &list, &(struct mk_scalar){{(uint8_t)i}});
-        threshold_put_point(f->suite, &list, &pairs[i].hiding);
-        threshold_put_point(f->suite, &list, &pairs[i].binding);
+        mk_buf_put(&list, pairs, length);
+        pairs += length;
     }
     if (f->x_only)
         mk_buf_put_u8(&input, THRESHOLD_SEC1_EVEN);
@@ -153,22 +155,70 @@ static void frost_binding_factors(struct threshold_session *s, const uint8_t *ke
     mk_buf_done(&input);
 }
 
+static void frost_commit(struct threshold_session *s, const uint8_t *key, struct mk_bytes message,
+                         const struct mk_point *commitment)
+{
+    const struct threshold_frost *f = s->frost;
+
+    mk_point_encode(f->suite, s->commitment, commitment);
+    frost_challenge(f, &s->challenge, s->commitment, key, message);
+    s->odd_key = f->x_only && key[0] != THRESHOLD_SEC1_EVEN;
+    s->odd_commitment = f->x_only && s->commitment[0] != THRESHOLD_SEC1_EVEN;
+}
+
 void threshold_frost_begin(const struct threshold_frost *f, struct threshold_session *ret,
                            const uint8_t *key, struct mk_bytes message, uint16_t signers,
                            const struct threshold_pair *pairs)
 {
     struct mk_point sum = {{0}};
+    struct mk_buf encoded = {0};
 
     *ret = (struct threshold_session){.frost = f, .signers = signers};
-    frost_binding_factors(ret, key, message, pairs);
+    THRESHOLD_EACH (i, signers) {
+        threshold_put_point(f->suite, &encoded, &pairs[i].hiding);
+        threshold_put_point(f->suite, &encoded, &pairs[i].binding);
+    }
+    frost_binding_factors(ret, key, message, encoded.p);
+    mk_buf_done(&encoded);
     THRESHOLD_EACH (i, signers) {
         mk_point_add(f->suite, &sum, &sum, &pairs[i].hiding);
         threshold_add_multiple(f->suite, &sum, &ret->factors[i], &pairs[i].binding);
     }
-    mk_point_encode(f->suite, ret->commitment, &sum);
-    frost_challenge(f, &ret->challenge, ret->commitment, key, message);
-    ret->odd_key = f->x_only && key[0] != THRESHOLD_SEC1_EVEN;
-    ret->odd_commitment = f->x_only && ret->commitment[0] != THRESHOLD_SEC1_EVEN;
+    frost_commit(ret, key, message, &sum);
+}
+
+/* Its own term D + rho E is (d + rho e) G, and the base point has a table. */
+uint16_t threshold_frost_begin_own(const struct threshold_frost *f, struct threshold_session *ret,
+                                   const uint8_t *key, struct mk_bytes message, uint16_t signers,
+                                   const uint8_t *pairs, unsigned i,
+                                   const struct threshold_nonce *nonce)
+{
+    size_t length = mk_point_len(f->suite);
+    struct mk_scalar own = nonce->hiding;
+    struct mk_point sum, hiding, bound;
+    uint16_t garbled = 0;
+
+    *ret = (struct threshold_session){.frost = f, .signers = signers};
+    frost_binding_factors(ret, key, message, pairs);
+    threshold_add_product(f->suite, &own, &nonce->binding, &ret->factors[i]);
+    mk_point_mul(f->suite, &sum, &own, NULL);
+    mk_wipe(&own, sizeof own);
+    THRESHOLD_EACH (j, signers) {
+        const uint8_t *pair = pairs;
+
+        pairs += 2 * length;
+        if (j == i)
+            continue;
+        if (mk_point_decode(f->suite, &hiding, pair) != 0 ||
+            mk_point_decode_mul(f->suite, &bound, &ret->factors[j], pair + length) != 0) {
+            garbled |= THRESHOLD_ONE(j);
+            continue;
+        }
+        mk_point_add(f->suite, &sum, &sum, &hiding);
+        mk_point_add(f->suite, &sum, &sum, &bound);
+    }
+    frost_commit(ret, key, message, &sum);
+    return garbled;
 }
 
 /* What holder i's share is multiplied by. */

@@ -44,6 +44,13 @@ struct threshold_session {
 void threshold_frost_begin(const struct threshold_frost *f, struct threshold_session *ret,
                            const uint8_t *key, struct mk_bytes message, uint16_t signers,
                            const struct threshold_pair *pairs);
+/** The same session at less than half the cost, for signer i, who has the nonce of its own pair.
+ * pairs: those of all signers, encoded, in their order. Returns the signers whose pair does not
+ * decode; unless that is 0, nothing may be signed. */
+uint16_t threshold_frost_begin_own(const struct threshold_frost *f, struct threshold_session *ret,
+                                   const uint8_t *key, struct mk_bytes message, uint16_t signers,
+                                   const uint8_t *pairs, unsigned i,
+                                   const struct threshold_nonce *nonce);
 /** Appends holder i's partial, and wipes the nonce. */
 void threshold_frost_sign(const struct threshold_session *s, struct mk_buf *out, unsigned i,
                           const struct mk_scalar *share, struct threshold_nonce *nonce);

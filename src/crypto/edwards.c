@@ -101,6 +101,17 @@ static void edwards_mul(struct mk_point *ret, const struct mk_scalar *k, const s
     edwards_store(ret, product);
 }
 
+/* libsodium's multiplication refuses the same points as its check does. */
+static bool edwards_decode_mul(struct mk_point *ret, const struct mk_scalar *k, const uint8_t *b)
+{
+    uint8_t product[32];
+
+    if (!edwards_library_is_strict() || crypto_scalarmult_ed25519_noclamp(product, k->b, b) != 0)
+        return false;
+    edwards_store(ret, product);
+    return true;
+}
+
 /* The top bit is the sign of x, which is zero only for the identity. */
 static void edwards_negate(struct mk_point *io)
 {
@@ -115,6 +126,7 @@ const struct mk_suite mk_ed25519 = {
     .add = edwards_add,
     .mul = edwards_mul,
     .negate = edwards_negate,
+    .decode_mul = edwards_decode_mul,
 };
 
 /* --- ristretto255 ---------------------------------------------------------------------------- */

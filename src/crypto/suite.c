@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 
+#include <mosaik/points.h>
 #include <sodium.h>
 #include <string.h>
 
@@ -165,6 +166,23 @@ void mk_point_add(const struct mk_suite *s, struct mk_point *ret, const struct m
     else
         suite_present(s)->add(&sum, a, b);
     *ret = sum;
+}
+
+int mk_point_decode_mul(const struct mk_suite *s, struct mk_point *ret, const struct mk_scalar *k,
+                        const uint8_t *b)
+{
+    struct mk_point p = {0};
+    int rv = 0;
+
+    if (s->decode_mul == NULL || !s->decode_mul(&p, k, b)) {
+        rv = mk_point_decode(s, &p, b);
+        if (rv == 0)
+            mk_point_mul(s, &p, k, &p);
+    }
+    if (rv == 0)
+        *ret = p;
+    mk_wipe(&p, sizeof p);
+    return rv;
 }
 
 void mk_point_mul(const struct mk_suite *s, struct mk_point *ret, const struct mk_scalar *k,

@@ -24,6 +24,8 @@ struct mk_suite {
     void (*mul)(struct mk_point *ret, const struct mk_scalar *k, const struct mk_point *p);
     void (*negate)(struct mk_point *io); /* never of an all-zero point */
     bool (*of_hash)(struct mk_point *ret, struct mk_bytes x, const char *dst); /* may be NULL */
+    /* May be NULL. True only if b decodes; after false, decode() and mul() decide. */
+    bool (*decode_mul)(struct mk_point *ret, const struct mk_scalar *k, const uint8_t *b);
 };
 
 /** The other byte order; ret is not b. */

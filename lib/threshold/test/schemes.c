@@ -111,6 +111,56 @@ static void test_rfc_9591(void **state)
     frost_example(&threshold_frost_secp256k1, "open/frost/secp256k1/cfrg-poc-frost-secp256k1.json");
 }
 
+/* Two holders with the share 1. Returns whose pairs holder 1 refuses, once `point` has taken the
+ * place of the hiding (0) or binding (1) commitment of holder 2. */
+static uint16_t frost_begin_both_ways(const struct threshold_frost *f, struct mk_bytes point,
+                                      size_t place)
+{
+    const struct mk_scalar share = {{1}};
+    struct threshold_session plain, own;
+    struct threshold_nonce nonces[3];
+    struct threshold_pair pairs[3];
+    struct mk_buf encoded = {0};
+    uint16_t garbled;
+
+    for (uint8_t i = 1; i <= 2; i++) {
+        threshold_frost_nonce(f, &nonces[i], &pairs[i], (uint8_t[64]){i, [32] = i + 2}, &share);
+        threshold_put_point(f->suite, &encoded, &pairs[i].hiding);
+        threshold_put_point(f->suite, &encoded, &pairs[i].binding);
+    }
+    if (point.n > 0)
+        memcpy(encoded.p + (2 + place) * point.n, point.p, point.n);
+    threshold_frost_begin(f, &plain, encoded.p, hex("ab"), THRESHOLD_ALL(2), pairs);
+    garbled = threshold_frost_begin_own(f, &own, encoded.p, hex("ab"), THRESHOLD_ALL(2), encoded.p,
+                                        1, &nonces[1]);
+    if (garbled == 0) {
+        assert_memory_equal(own.commitment, plain.commitment, sizeof own.commitment);
+        assert_memory_equal(&own.challenge, &plain.challenge, sizeof own.challenge);
+    }
+    mk_buf_done(&encoded);
+    return garbled;
+}
+
+static void test_a_signer_gets_the_same_session_from_its_nonce(void **state)
+{
+    static const char *const refused[] = {
+        "0100000000000000000000000000000000000000000000000000000000000000", /* the identity */
+        "ecffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f", /* of order 2 */
+        "9599999999999999999999999999999999999999999999999999999999999999", /* that plus G */
+        "0200000000000000000000000000000000000000000000000000000000000000", /* off the curve */
+        "f0ffffffffffffffffffffffffffffffffffffffffffffffffffffffffffff7f", /* y = p + 3 */
+    };
+
+    (void)state;
+    assert_int_equal(frost_begin_both_ways(&threshold_frost_ed25519, MK_BYTES(NULL, 0), 0), 0);
+    assert_int_equal(frost_begin_both_ways(&threshold_frost_secp256k1, MK_BYTES(NULL, 0), 0), 0);
+    assert_int_equal(frost_begin_both_ways(&threshold_frost_bip340, MK_BYTES(NULL, 0), 0), 0);
+    for (size_t i = 0; i < 2 * MK_COUNT(refused); i++)
+        assert_int_equal(
+            frost_begin_both_ways(&threshold_frost_ed25519, hex(refused[i / 2]), i % 2),
+            THRESHOLD_ONE(2));
+}
+
 /* Test vectors 1 (valid) and 6 to 13 (invalid) of BIP-340, by Wuille, Nick and Ruffing. */
 static void test_bip_340(void **state)
 {
@@ -248,6 +298,7 @@ int main(void)
         cmocka_unit_test(test_any_set_of_holders_interpolates),
         cmocka_unit_test(test_keys_of_small_order_are_refused),
         cmocka_unit_test(test_rfc_9591),
+        cmocka_unit_test(test_a_signer_gets_the_same_session_from_its_nonce),
         cmocka_unit_test(test_bip_340),
         cmocka_unit_test(test_bip_340_partials_hold_for_any_parity),
         cmocka_unit_test(test_ethereum_bls),
