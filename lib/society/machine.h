@@ -12,7 +12,7 @@ extern "C" {
 #endif
 
 #define SOCIETY_KEYS_MAX 65536u /* that a published map keeps */
-#define SOCIETY_TABLES_MAX 16u
+#define SOCIETY_TABLES_MAX 24u
 
 /** The first field of a machine from mk_alloc() whose state is tables and one fixed-size datum. */
 struct society_machine {

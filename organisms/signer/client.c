@@ -21,6 +21,7 @@ struct signer_client {
     struct mk_bond *bond;
     struct mk_feed *outcomes;
     struct mk_list pending;
+    bool signs_each; /* the committee did not know requests that are signed together */
 };
 
 enum client_stage {
@@ -40,11 +41,13 @@ struct pending {
     struct mk_timer retry, deadline;
     uint32_t retry_ms;
     struct mk_buf command;
+    bool is_leaf; /* it was signed with others */
     struct mk_b32 secret, reply;
     struct mk_id digest;
 };
 
 static void client_proceed(struct pending *p);
+static void client_sign_again(struct pending *p);
 
 void signer_call_cancel(struct signer_call *call)
 {
@@ -137,6 +140,10 @@ static void client_answered(struct mk_exec *x, int status, const struct mk_outco
     p->busy = false;
     if (p->asked != p->stage) { /* the outcome overtook this answer */
         client_proceed(p);
+    } else if (status == MK_EREFUSED && p->stage == CLIENT_SEND && p->is_leaf &&
+               strstr(why, "unknown variant") != NULL) {
+        client_sign_again(p);
+        client_proceed(p);
     } else if (status == MK_ERETIRED || (status == MK_EREFUSED && p->stage != CLIENT_FETCH)) {
         client_end(p, mk_fault_is(fault, MK_RULE_FULL) ? MK_EFULL : status, mk_str_of(why));
     } else if (status != 0) {
@@ -202,14 +209,21 @@ static void client_outcomes_ended(struct mk_feed *feed, int status, const struct
 
 /* --- asking ----------------------------------------------------------------------------------- */
 
-static void client_make_request(struct pending *p)
+static const char *client_check(const struct signer_call *call)
+{
+    if (call->body.n > SIGNER_BODY_MAX)
+        return "body: it has 1 byte to 64 KiB";
+    return call->timeout_ms > SIGNER_DEADLINE_MS_MAX ? "deadline: it is at most 600 s ahead" : NULL;
+}
+
+/* Unsigned; lent from the call and a. */
+static struct signer_request client_make_request(struct pending *p, struct mk_arena *a)
 {
     struct signer_call *call = p->call;
     struct signer_client *c = call->client;
-    struct mk_bytes shown[MK_TICKETS_MAX];
+    struct mk_bytes *shown = mk_arena_take(a, MK_TICKETS_MAX * sizeof *shown);
     struct signer_request r = {*mk_network_peer(c->network), .body = call->body,
                                .floor = call->floor};
-    struct mk_buf text = {0};
 
     mk_entropy(c->loop, &p->secret, sizeof p->secret);
     mk_x25519(p->reply.b, p->secret.b, NULL);
@@ -218,13 +232,64 @@ static void client_make_request(struct pending *p)
     r.tickets.n = mk_tickets_choose(shown, r.tickets.v, r.tickets.n, &c->key.stable_id);
     r.tickets.v = shown;
     r.deadline_ms = mk_bond_time(c->bond).ms + call->timeout_ms;
-    signer_unsigned(&text, &signer_request_type, &r);
-    mk_network_sign(c->network, SIGNER_TAG_REQUEST, &c->key.deployment, mk_buf_bytes(&text),
-                    &r.signature);
-    mk_encode(&p->command, &signer_command_type,
-              &(struct signer_command){signer_command_Request, .u.request = r});
     call->request = signer_request_id(&r, &c->key.deployment);
-    mk_buf_done(&text);
+    return r;
+}
+
+static void client_sign(struct signer_client *c, struct pending **calls,
+                        struct signer_request *requests, size_t n, struct mk_arena *a)
+{
+    const struct signer_kind kind = {&signer_request_type, SIGNER_TAG_REQUEST, &c->key.deployment};
+    struct signer_path paths[SIGNER_LEAVES_MAX];
+
+    signer_sign_batch(&kind, paths, c->network, requests, n, a);
+    for (size_t i = 0; i < n; i++) {
+        struct signer_command command = {signer_command_Request, .u.request = requests[i]};
+
+        calls[i]->is_leaf = n > 1;
+        if (calls[i]->is_leaf)
+            command = (struct signer_command){signer_command_LeafRequest,
+                                              .u.leaf = {requests[i], paths[i]}};
+        mk_buf_clear(&calls[i]->command);
+        mk_encode(&calls[i]->command, &signer_command_type, &command);
+    }
+}
+
+/* The other calls that wait to be sent get the same signature. */
+static void client_make_commands(struct pending *first)
+{
+    struct signer_client *c = first->call->client;
+    struct pending *calls[SIGNER_LEAVES_MAX] = {first};
+    struct signer_request requests[SIGNER_LEAVES_MAX];
+    struct mk_arena arena = {0};
+    size_t n = 1;
+
+    mk_list_each_of (struct pending, p, &c->pending, node) {
+        if (!c->signs_each && n < SIGNER_LEAVES_MAX && p != first && p->stage == CLIENT_SEND &&
+            p->command.n == 0 && client_check(p->call) == NULL)
+            calls[n++] = p;
+    }
+    for (size_t i = 0; i < n; i++)
+        requests[i] = client_make_request(calls[i], &arena);
+    client_sign(c, calls, requests, n, &arena);
+    mk_arena_done(&arena);
+}
+
+/* For a committee at revision 0. The id stays, so even then a request has one outcome. */
+static void client_sign_again(struct pending *p)
+{
+    struct signer_client *c = p->call->client;
+    struct mk_arena arena = {0};
+    struct mk_buf refused = p->command;
+    struct signer_command command;
+
+    c->signs_each = true;
+    p->command = (struct mk_buf){0};
+    p->is_leaf = false;
+    if (mk_decode(&command, &signer_command_type, mk_buf_bytes(&refused), &arena, NULL) == 0)
+        client_sign(c, &p, &command.u.leaf.request, 1, &arena);
+    mk_buf_done(&refused);
+    mk_arena_done(&arena);
 }
 
 /* A request leaves only once the outcomes are followed, or its own could be missed. Its
@@ -241,7 +306,7 @@ static int client_send(struct pending *p)
     if (c->outcomes == NULL || !mk_feed_cursor(c->outcomes, &cursor) || !mk_bond_time(c->bond).sure)
         return MK_EUNREACHABLE;
     if (p->command.n == 0)
-        client_make_request(p);
+        client_make_commands(p);
     return mk_execute(c->bond, &p->exec, mk_buf_bytes(&p->command), MK_STEP_RELIABLE,
                       p->call->timeout_ms);
 }
@@ -266,11 +331,8 @@ static void client_proceed(struct pending *p)
 {
     if (p->busy || p->stage == CLIENT_AWAIT)
         return;
-    if (p->call->body.n > SIGNER_BODY_MAX || p->call->timeout_ms > SIGNER_DEADLINE_MS_MAX) {
-        client_end(p, MK_EREFUSED,
-                   mk_str_of(p->call->body.n > SIGNER_BODY_MAX
-                                 ? "body: it has 1 byte to 64 KiB"
-                                 : "deadline: it is at most 600 s ahead"));
+    if (client_check(p->call) != NULL) {
+        client_end(p, MK_EREFUSED, mk_str_of(client_check(p->call)));
         return;
     }
     p->asked = p->stage;

@@ -114,7 +114,9 @@ struct signer_once {
 /** Keyed by the sender and the binding. */
 #define SIGNER_RECEIVED_TABLE(F, S) \
     F(S, mk_peer, from)             \
-    F(S, signer_partial, partial)
+    F(S, signer_partial, partial)   \
+    F(S, signer_path, path)         \
+    F(S, signer_value, commitment)
 MK_STRUCT_DECLARE(signer_received, SIGNER_RECEIVED_TABLE)
 
 struct signer_exchange {
@@ -125,6 +127,10 @@ struct signer_exchange {
     struct mk_consumer *consumers[MK_ROSTER_MAX]; /* in the roster's order */
     struct mk_b16 processes[MK_ROSTER_MAX];
     struct coa_table received;
+    /* This member's partials of the present step, which are not signed yet; lent from the tasks. */
+    struct signer_partial unsent[SIGNER_LEAVES_MAX];
+    struct mk_bytes commitments[SIGNER_LEAVES_MAX];
+    size_t n_unsent;
 };
 
 #define SIGNER_OWN_GUARD_TABLE(F, S) \
@@ -326,11 +332,14 @@ void signer_stock_clear(struct signer_driver *d);
 
 int signer_exchange_start(struct signer_driver *d, struct mk_fault *reterr);
 void signer_exchange_step(struct signer_driver *d);
-void signer_exchange_send(struct signer_driver *d, const struct signer_partial *p);
+/** Signs and sends a partial, at the latest in signer_exchange_flush(); borrowed until then. */
+void signer_exchange_send(struct signer_driver *d, const struct signer_partial *p,
+                          struct mk_bytes commitment);
+void signer_exchange_flush(struct signer_driver *d);
 /** Who of the bound holders has sent a partial for the job. */
 uint16_t signer_exchange_senders(struct signer_driver *d, const struct signer_job *job);
-/** Fills in `threshold` partials whose signatures hold, or returns false. */
-bool signer_exchange_collect(struct signer_driver *d, struct signer_partial *ret,
+/** Fills in `threshold` partials whose signatures hold, lent for this step, or returns false. */
+bool signer_exchange_collect(struct signer_driver *d, struct signer_received *ret,
                              const struct signer_job *job);
 void signer_exchange_stop(struct signer_driver *d);
 

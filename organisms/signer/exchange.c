@@ -21,30 +21,63 @@ static bool exchange_admits(struct mk_stream_rule *rule, const struct mk_bearer 
 }
 
 static void exchange_keep(struct signer_driver *d, const struct mk_peer *from,
-                          const struct signer_partial *p)
+                          const struct signer_leaf_partial *p)
 {
     struct coa_table *received = &d->exchange.received;
 
-    coa_table_put(received, &(struct signer_received){*from, *p});
+    coa_table_put(received, &(struct signer_received){*from, p->partial, p->path, p->commitment});
     coa_table_trim_range(received, coa_table_range(received, from, sizeof *from), EXCHANGE_KEPT);
 }
 
 static void exchange_item(struct mk_consumer *c, uint64_t seq, struct mk_bytes item)
 {
     struct signer_driver *d = mk_consumer_owner(c);
-    struct signer_partial p;
+    struct signer_leaf_partial p;
+    struct mk_arena arena = {0};
+    int rv = mk_decode(&p, &signer_leaf_partial_type, item, &arena, NULL);
 
     (void)seq;
-    if (mk_decode(&p, &signer_partial_type, item, NULL, NULL) != 0)
-        return;
-    exchange_keep(d, mk_consumer_producer(c), &p);
-    signer_wake(d);
+    if (rv != 0) {
+        p = (struct signer_leaf_partial){0};
+        rv = mk_decode(&p.partial, &signer_partial_type, item, NULL, NULL);
+    }
+    if (rv == 0) {
+        exchange_keep(d, mk_consumer_producer(c), &p);
+        signer_wake(d);
+    }
+    mk_arena_done(&arena);
 }
 
-void signer_exchange_send(struct signer_driver *d, const struct signer_partial *p)
+void signer_exchange_flush(struct signer_driver *d)
 {
-    mk_producer_send_datum(d->exchange.producer, &signer_partial_type, p);
-    exchange_keep(d, mk_host_peer(d->host), p);
+    const struct signer_kind kind = {&signer_partial_type, SIGNER_TAG_PARTIAL, &d->key->deployment};
+    struct signer_exchange *x = &d->exchange;
+    struct signer_path paths[SIGNER_LEAVES_MAX];
+    struct mk_arena arena = {0};
+
+    signer_sign_batch(&kind, paths, mk_host_network(d->host), x->unsent, x->n_unsent, &arena);
+    for (size_t i = 0; i < x->n_unsent; i++) {
+        struct signer_leaf_partial p = {x->unsent[i], paths[i], x->commitments[i]};
+
+        if (d->m->base.machine.revision > 0)
+            mk_producer_send_datum(x->producer, &signer_leaf_partial_type, &p);
+        else
+            mk_producer_send_datum(x->producer, &signer_partial_type, &p.partial);
+        exchange_keep(d, mk_host_peer(d->host), &p);
+    }
+    x->n_unsent = 0;
+    mk_arena_done(&arena);
+}
+
+void signer_exchange_send(struct signer_driver *d, const struct signer_partial *p,
+                          struct mk_bytes commitment)
+{
+    struct signer_exchange *x = &d->exchange;
+
+    x->commitments[x->n_unsent] = commitment;
+    x->unsent[x->n_unsent++] = *p;
+    if (x->n_unsent == SIGNER_LEAVES_MAX || d->m->base.machine.revision == 0)
+        signer_exchange_flush(d);
 }
 
 static struct signer_received *exchange_find(struct signer_driver *d, const struct signer_job *job,
@@ -69,7 +102,7 @@ uint16_t signer_exchange_senders(struct signer_driver *d, const struct signer_jo
     return senders;
 }
 
-bool signer_exchange_collect(struct signer_driver *d, struct signer_partial *ret,
+bool signer_exchange_collect(struct signer_driver *d, struct signer_received *ret,
                              const struct signer_job *job)
 {
     uint16_t senders = signer_exchange_senders(d, job);
@@ -81,9 +114,9 @@ bool signer_exchange_collect(struct signer_driver *d, struct signer_partial *ret
         struct signer_received *row = exchange_find(d, job, i);
 
         if (i == d->holder ||
-            signer_partial_valid(&row->partial, signer_record_of(d->m, SIGNER_CURRENT),
+            signer_partial_valid(&row->partial, row->path, signer_record_of(d->m, SIGNER_CURRENT),
                                  &d->key->deployment)) {
-            ret[n++] = row->partial;
+            ret[n++] = *row;
         } else {
             coa_table_remove(&d->exchange.received, row);
             d->forged++;

@@ -56,6 +56,7 @@ static void jobs_finish(struct signer_machine *m, struct signer_job *job,
     society_publish(m->apply, SIGNER_OUTCOMES, &outcome);
     coa_table_put(&m->finished, &(struct signer_finished){job->id, m->state.time_ms,
                                                           job->request.reply, signature});
+    coa_table_remove(&m->paths, &job->id);
     coa_table_remove(&m->jobs, job);
 }
 
@@ -202,19 +203,29 @@ static void jobs_open(struct signer_machine *m, const struct mk_id *id,
                 &holders);
 }
 
-const char *signer_jobs_request(struct signer_machine *m, const struct signer_request *r)
+struct signer_path signer_job_path(const struct signer_machine *m, const struct signer_job *job)
+{
+    const struct signer_job_path *row = coa_table_find(&m->paths, &job->id);
+
+    return row != NULL ? row->path : (struct signer_path){0};
+}
+
+const char *signer_jobs_request(struct signer_machine *m, const struct signer_request *r,
+                                struct signer_path path)
 {
     struct mk_id id = signer_request_id(r, &m->key.deployment);
 
     if (!jobs_can_sign(m))
         return "key: the members hold no shares yet; see `coalition signer create`";
-    if (!signer_request_valid(r, &m->key.deployment))
+    if (!signer_request_valid(r, path, &m->key.deployment))
         return "signature: the requester did not sign this request for this deployment";
     if (!jobs_is_known(m, &id)) {
         const char *rule = jobs_check(m, r);
 
         if (rule != NULL || (rule = jobs_pass_guard(m, r->body)) != NULL)
             return rule;
+        if (path.siblings.n > 0)
+            coa_table_put(&m->paths, &(struct signer_job_path){id, path});
         jobs_open(m, &id, r);
     }
     mk_apply_answer(m->apply, &mk_bool_type, &(bool){coa_table_find(&m->jobs, &id) != NULL});
@@ -269,16 +280,19 @@ const char *signer_jobs_reopen(struct signer_machine *m, uint64_t round)
 
 /* The holders who signed these partials for the job's binding; 0 unless they are `threshold`. */
 static uint16_t jobs_signers(const struct signer_machine *m, const struct signer_job *job,
-                             struct signer_partials partials)
+                             struct signer_partials partials, struct signer_paths paths)
 {
     uint16_t signers = 0;
 
+    if (paths.n != 0 && paths.n != partials.n)
+        return 0;
     for (size_t i = 0; i < partials.n; i++) {
         const struct signer_partial *p = &partials.v[i];
+        struct signer_path path = paths.n > 0 ? paths.v[i] : (struct signer_path){0};
 
         if (!threshold_has(job->bound & ~signers, p->number) ||
             !mk_id_eq(&p->request, &job->binding) ||
-            !signer_partial_valid(p, signer_record_of(m, SIGNER_CURRENT), &m->key.deployment))
+            !signer_partial_valid(p, path, signer_record_of(m, SIGNER_CURRENT), &m->key.deployment))
             return 0;
         signers |= THRESHOLD_ONE(p->number);
     }
@@ -307,19 +321,34 @@ static void jobs_investigate(struct signer_machine *m, struct signer_job *job, u
     signer_signing_free(s);
 }
 
-const char *signer_jobs_combined(struct signer_machine *m, const struct signer_combined *w)
+const char *signer_jobs_combined(struct signer_machine *m, const struct signer_leaf_combined *said)
 {
+    const struct signer_combined *w = &said->combined;
     struct signer_job *job = coa_table_find(&m->jobs, &w->request);
     uint16_t signers;
 
     if (job == NULL)
         return jobs_is_known(m, &w->request) ? NULL : jobs_unbound; /* another member was first */
-    signers = jobs_signers(m, job, w->partials);
+    signers = jobs_signers(m, job, w->partials, said->paths);
     if (signers == 0)
         return "partials: they must be `threshold` many, each signed by another bound holder";
     if (!jobs_accept(m, job, signers, w->signature) && job->disputed.n == 0)
         jobs_investigate(m, job, signers, w->partials);
     return NULL;
+}
+
+const char *signer_jobs_combined_many(struct signer_machine *m, struct signer_combined_list list)
+{
+    const char *rule = "list: it is empty";
+
+    for (size_t i = 0; i < list.n; i++) {
+        const char *refusal = signer_jobs_combined(m, &list.v[i]);
+
+        if (refusal == NULL)
+            signer_settle(m); /* a holder who was blamed just now signs no further job */
+        rule = rule != NULL ? refusal : NULL;
+    }
+    return rule;
 }
 
 const char *signer_jobs_prove(struct signer_machine *m, unsigned holder,

@@ -152,7 +152,9 @@ static const char *machine_dispatch(struct signer_machine *m, const struct signe
     case signer_command_Card:
         return signer_market_card(m, &c->u.card);
     case signer_command_Request:
-        return signer_jobs_request(m, &c->u.request);
+        return signer_jobs_request(m, &c->u.request, (struct signer_path){0});
+    case signer_command_LeafRequest:
+        return signer_jobs_request(m, &c->u.leaf.request, c->u.leaf.path);
     case signer_command_Word:
         return signer_apply_word(m, &c->u.word, /* spend= */ false);
     case signer_command_Order:
@@ -437,5 +439,6 @@ struct mk_machine *signer_machine_new(const struct signer_key *k)
     MACHINE_TABLE(m, ordered, signer_ordered, zero);
     MACHINE_TABLE(m, validators, signer_validator, key);
     MACHINE_TABLE(m, pages, signer_page_row, number);
+    MACHINE_TABLE(m, paths, signer_job_path, id);
     return &m->base.machine;
 }

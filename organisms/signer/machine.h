@@ -68,6 +68,12 @@ MK_STRUCT_DECLARE(signer_kept_record, SIGNER_KEPT_RECORD_TABLE)
     F(S, mk_u64, prove_by_ms)
 MK_STRUCT_DECLARE(signer_job, SIGNER_JOB_TABLE)
 
+/** Of an open request that was signed with others, so that each holder can verify it. */
+#define SIGNER_JOB_PATH_TABLE(F, S) \
+    F(S, mk_id, id)                 \
+    F(S, signer_path, path)
+MK_STRUCT_DECLARE(signer_job_path, SIGNER_JOB_PATH_TABLE)
+
 #define SIGNER_FINISHED_TABLE(F, S) \
     F(S, mk_id, id)                 \
     F(S, mk_u64, at_ms)             \
@@ -164,7 +170,7 @@ struct signer_machine {
     struct signer_state state;
     struct coa_table speakers, pairs, records, seats, deals, jobs, finished, rounds, batches, said,
         listings, vouchers, tallies;
-    struct coa_table ordered, validators, pages; /* from revision 1, as is the next */
+    struct coa_table ordered, validators, pages, paths; /* from revision 1, as is the next */
     struct signer_paging paging;
     uint64_t guard_refusals; /* for a metric; no part of the state */
     uint64_t last_import;    /* the number of the last Guard order that this process applied */
@@ -299,8 +305,13 @@ bool signer_pages_fit(const struct signer_machine *m);
 extern const char signer_rule_too_early[]; /* a later machine time may lift it */
 /** All jobs in the order of their requests, then NULL; given. */
 struct signer_job **signer_jobs_in_order(const struct signer_machine *m);
-const char *signer_jobs_request(struct signer_machine *m, const struct signer_request *r);
-const char *signer_jobs_combined(struct signer_machine *m, const struct signer_combined *w);
+const char *signer_jobs_request(struct signer_machine *m, const struct signer_request *r,
+                                struct signer_path path);
+/** Of its request's signature; lent from m. */
+struct signer_path signer_job_path(const struct signer_machine *m, const struct signer_job *job);
+const char *signer_jobs_combined(struct signer_machine *m, const struct signer_leaf_combined *said);
+/** Each counts alone. It refuses only if it refuses all. */
+const char *signer_jobs_combined_many(struct signer_machine *m, struct signer_combined_list list);
 const char *signer_jobs_prove(struct signer_machine *m, unsigned holder,
                               const struct signer_prove *w);
 const char *signer_jobs_decline(struct signer_machine *m, unsigned holder,
@@ -375,6 +386,14 @@ struct signer_signing {
 };
 /** Of a bound job; given. */
 struct signer_signing *signer_signing_new(const struct signer_key *k, const struct signer_job *job);
+/** The same for a bound holder with FROST, who has its nonce. It cannot tell culprits. */
+struct signer_signing *signer_signing_new_own(const struct signer_key *k,
+                                              const struct signer_job *job, unsigned holder,
+                                              const struct threshold_nonce *nonce);
+/** With FROST, from the R that the bound holders state. It can only combine. */
+struct signer_signing *signer_signing_new_stated(const struct signer_key *k,
+                                                 const struct signer_job *job,
+                                                 const uint8_t *commitment);
 void signer_signing_free(struct signer_signing *s);
 /** Appends what partials of distinct holders combine to, or nothing if one does not decode. */
 void signer_signing_combine(const struct signer_signing *s, struct mk_buf *out,

@@ -5,7 +5,7 @@ organisms_src += files(
   'interchange.c', 'jobs.c', 'key.c', 'keystore.c', 'machine.c', 'market.c',
   'offer.c', 'open.c', 'records.c', 'relay.c', 'report.c', 'schema.c', 'service.c', 'session.c', 'signing.c', 'snapshot.c',
   'speakers.c', 'stock.c', 'tasks.c', 'types.c', 'vault.c')
-organisms_src += files('cmd_quotes.c', 'notes.c')
+organisms_src += files('cmd_quotes.c', 'merkle.c', 'notes.c')
 organisms_heavy += {'signer_audit': files('test/live_audit.py')}
 organisms_tests += {'signer_revision': files('test/test_revision.c')}
 organisms_src += files('cmd_folder.c', 'cmd_table.c', 'combine.c', 'duties.c', 'guards.c', 'page_keys.c', 'page_shares.c', 'pages.c', 'pool.c',
@@ -17,7 +17,7 @@ organisms_heavy += {'validator_table': files('test/live_table.py')}
 organisms_vectors += files('test/vectors_keys.c', 'test/vectors_signing.c')
 organisms_bench += {'signer': files('bench/requests.c')}
 organisms_tests += {'signer': files('test/bed.c', 'test/ceremonies.c', 'test/lives.c', 'test/partials.c',
-                                    'test/requests.c', 'test/table.c', 'test/images.c')}
+                                    'test/requests.c', 'test/table.c', 'test/images.c', 'test/together.c')}
 organisms_tests += {'signer_chain': files('test/test_chain.c')}
 organisms_live += {'validator_chain': files('test/live_forks.py')}
 organisms_interop += {'lodestar': files('test/interop_lodestar.py'), 'lodestar_types': files('test/interop_types.py')}

@@ -44,18 +44,21 @@ bool signer_word_valid(const struct signer_signed_word *w, const struct mk_id *d
     return rv == 0;
 }
 
-bool signer_request_valid(const struct signer_request *r, const struct mk_id *deployment)
-{
-    return mk_verify_value(&signer_request_type, r, SIGNER_TAG_REQUEST, deployment,
-                           &r->requester) == 0;
-}
-
-bool signer_partial_valid(const struct signer_partial *p, const struct signer_record *r,
+bool signer_request_valid(const struct signer_request *r, struct signer_path path,
                           const struct mk_id *deployment)
 {
+    const struct signer_kind kind = {&signer_request_type, SIGNER_TAG_REQUEST, deployment};
+
+    return signer_signed_by(&kind, &r->requester, r, path);
+}
+
+bool signer_partial_valid(const struct signer_partial *p, struct signer_path path,
+                          const struct signer_record *r, const struct mk_id *deployment)
+{
+    const struct signer_kind kind = {&signer_partial_type, SIGNER_TAG_PARTIAL, deployment};
+
     return p->epoch == r->epoch && p->number >= 1 && p->number <= r->holders.n &&
-           mk_verify_value(&signer_partial_type, p, SIGNER_TAG_PARTIAL, deployment,
-                           &r->holders.v[p->number - 1]) == 0;
+           signer_signed_by(&kind, &r->holders.v[p->number - 1], p, path);
 }
 
 struct mk_id signer_request_id(const struct signer_request *r, const struct mk_id *deployment)

@@ -18,16 +18,46 @@ static void signing_begin_frost(struct signer_signing *s, const struct signer_jo
                           job->bound, s->pairs);
 }
 
-struct signer_signing *signer_signing_new(const struct signer_key *k, const struct signer_job *job)
+static struct signer_signing *signing_new(const struct signer_key *k, const struct signer_job *job)
 {
     struct signer_signing *s = mk_alloc(sizeof *s);
 
     s->key = k;
     signer_message(k, &s->message, job->request.body);
+    return s;
+}
+
+struct signer_signing *signer_signing_new(const struct signer_key *k, const struct signer_job *job)
+{
+    struct signer_signing *s = signing_new(k, job);
+
     if (k->frost != NULL)
         signing_begin_frost(s, job);
     else if (k->bls == NULL)
         memcpy(&s->presignature, job->material.p, sizeof s->presignature);
+    return s;
+}
+
+struct signer_signing *signer_signing_new_own(const struct signer_key *k,
+                                              const struct signer_job *job, unsigned holder,
+                                              const struct threshold_nonce *nonce)
+{
+    struct signer_signing *s = signing_new(k, job);
+
+    s->garbled =
+        threshold_frost_begin_own(k->frost, &s->session, k->encoded, mk_buf_bytes(&s->message),
+                                  job->bound, job->material.p, holder, nonce);
+    return s;
+}
+
+struct signer_signing *signer_signing_new_stated(const struct signer_key *k,
+                                                 const struct signer_job *job,
+                                                 const uint8_t *commitment)
+{
+    struct signer_signing *s = signing_new(k, job);
+
+    s->session = (struct threshold_session){.frost = k->frost, .signers = job->bound};
+    memcpy(s->session.commitment, commitment, mk_point_len(k->suite));
     return s;
 }
 

@@ -156,7 +156,9 @@ static const char *speaker_dispatch(struct signer_machine *m, struct signer_spea
     case signer_word_Reveal:
         return signer_batches_reveal(m, holder, &w->u.reveal);
     case signer_word_Signed:
-        return signer_jobs_combined(m, &w->u.combined);
+        return signer_jobs_combined(m, &(struct signer_leaf_combined){w->u.combined});
+    case signer_word_SignedMany:
+        return signer_jobs_combined_many(m, w->u.many.list);
     case signer_word_Prove:
         return signer_jobs_prove(m, holder, &w->u.prove);
     case signer_word_Absent:

@@ -10,6 +10,7 @@
 #define TASKS_GUARD_NOTE "guard"
 #define TASKS_DOUBLINGS_MAX 4u /* of the wait, so that a slow committee still gets done */
 #define TASKS_EVIDENCE_MS 50u  /* until a verdict that waits for a quote is tried again */
+#define TASKS_PARTIALS_MAX SIGNER_LEAVES_MAX /* in a word, which then has at most 34 KiB */
 
 enum task_state {
     TASK_WATCHING /* it is not bound */,
@@ -52,7 +53,10 @@ void signer_tasks_clear(struct signer_driver *d)
 static const struct signer_signing *task_signing(struct signer_driver *d, struct task *t,
                                                  const struct signer_job *job)
 {
-    if (t->signing == NULL)
+    if (t->signing == NULL && t->state == TASK_JUDGING && d->key->frost != NULL)
+        t->signing = signer_signing_new_own(
+            d->key, job, signer_holder_number(d->m, mk_host_peer(d->host)), &t->once.nonce);
+    else if (t->signing == NULL)
         t->signing = signer_signing_new(d->key, job);
     return t->signing;
 }
@@ -169,8 +173,9 @@ static uint64_t task_due_ms(const struct signer_driver *d, const struct signer_r
 }
 
 static void task_judge_request(struct signer_driver *d, struct task *t,
-                               const struct signer_request *r)
+                               const struct signer_job *job)
 {
+    const struct signer_request *r = &job->request;
     struct mk_verdict verdict;
 
     mk_host_judge(d->host, &verdict, &(struct mk_bearer){r->requester, r->tickets.v, r->tickets.n},
@@ -179,7 +184,7 @@ static void task_judge_request(struct signer_driver *d, struct task *t,
         signer_is_due(d, d->now_ms + TASKS_EVIDENCE_MS);
     else if (!verdict.admitted)
         task_decide(d, t, "tickets: the ACL does not admit the requester");
-    else if (!signer_request_valid(r, &d->key->deployment))
+    else if (!signer_request_valid(r, signer_job_path(d->m, job), &d->key->deployment))
         task_decide(d, t, "signature: the requester did not sign this request");
     else if (d->now_ms > r->deadline_ms + SIGNER_HEARTBEAT_MS)
         task_decide(d, t, "deadline: it has passed by this member's clock");
@@ -201,7 +206,7 @@ static void task_judge(struct signer_driver *d, struct task *t, const struct sig
     } else if (task_signing(d, t, job)->garbled != 0) {
         task_decide(d, t, "encoding: a nonce commitment is no point of the group");
     } else if (!own_round) {
-        task_judge_request(d, t, &job->request);
+        task_judge_request(d, t, job);
     } else if (signer_is_due(d, task_due_ms(d, &job->request))) {
         t->since_ms = d->now_ms;
         t->since_ns = mk_now(mk_host_loop(d->host));
@@ -225,8 +230,9 @@ static void task_sign(struct signer_driver *d, struct task *t)
     t->state = TASK_GIVEN;
     d->given++;
     p.share = mk_buf_bytes(&t->partial);
-    p.signature = signer_host_sign(d, SIGNER_TAG_PARTIAL, &signer_partial_type, &p);
-    signer_exchange_send(d, &p);
+    signer_exchange_send(
+        d, &p,
+        MK_BYTES(s->session.commitment, d->key->frost != NULL ? mk_point_len(d->key->suite) : 0));
 }
 
 static void task_advance(struct signer_driver *d, struct task *t, const struct signer_job *job,
@@ -242,8 +248,8 @@ static void task_advance(struct signer_driver *d, struct task *t, const struct s
     if (t->state == TASK_APPROVED && t->guard_version <= d->guard_durable &&
         mk_host_sealed(d->host, &t->sighting, MK_ID_BYTES(&t->binding)))
         task_sign(d, t);
-    if (d->leads)
-        task_signing(d, t, job); /* while the partials are on their way */
+    if (d->leads && d->m->base.machine.revision == 0)
+        task_signing(d, t, job); /* no partial will state R, so it uses the wait for them */
 }
 
 /* --- following the jobs ----------------------------------------------------------------------- */
@@ -290,10 +296,25 @@ void signer_tasks_step(struct signer_driver *d)
         at = at->next;
     }
     mk_free(jobs);
+    signer_exchange_flush(d);
     signer_tasks_save_guard(d);
 }
 
 /* --- words ------------------------------------------------------------------------------------ */
+
+/* What is combined in one step, for one word. */
+struct tasks_combined {
+    struct signer_leaf_combined list[SIGNER_LEAVES_MAX];
+    size_t n;
+    struct mk_arena arena;
+};
+
+static void tasks_say_combined(struct signer_driver *d, struct tasks_combined *c)
+{
+    if (c->n > 0)
+        signer_say(d, (struct signer_word){signer_word_SignedMany, .u.many = {{c->list, c->n}}});
+    c->n = 0;
+}
 
 static void task_prove(struct signer_driver *d, const struct task *t)
 {
@@ -307,23 +328,55 @@ static void task_prove(struct signer_driver *d, const struct task *t)
     mk_buf_done(&proof);
 }
 
-static bool task_combine(struct signer_driver *d, struct task *t, const struct signer_job *job)
+/* A member that did not sign takes R from those who did, if they agree. That is no trust: the
+ * machine verifies the signature, and blames only by its own arithmetic. */
+static void task_put_signature(struct signer_driver *d, struct mk_buf *out, struct task *t,
+                               const struct signer_job *job, const struct signer_received *given,
+                               struct signer_partials partials)
 {
+    bool agreed = t->signing == NULL && d->key->frost != NULL &&
+                  given[0].commitment.n == mk_point_len(d->key->suite);
+    struct signer_signing *stated;
+
+    for (size_t i = 1; i < partials.n; i++)
+        agreed = agreed && mk_bytes_eq(given[i].commitment, given[0].commitment);
+    stated = agreed ? signer_signing_new_stated(d->key, job, given[0].commitment.p) : NULL;
+    signer_signing_combine(agreed ? stated : task_signing(d, t, job), out, partials);
+    signer_signing_free(stated);
+}
+
+static bool task_combine(struct signer_driver *d, struct task *t, const struct signer_job *job,
+                         struct tasks_combined *c)
+{
+    size_t n = d->key->content.threshold;
+    struct signer_received given[MK_ROSTER_MAX];
     struct signer_partial partials[MK_ROSTER_MAX];
-    struct signer_combined w = {job->id, .partials = {partials, d->key->content.threshold}};
+    struct signer_path paths[MK_ROSTER_MAX];
+    struct signer_leaf_combined w = {{job->id, .partials = {partials, n}}, {paths, 0}};
     struct mk_buf signature = {0};
 
-    if (!signer_exchange_collect(d, partials, job))
+    if (!signer_exchange_collect(d, given, job))
         return false;
-    signer_signing_combine(task_signing(d, t, job), &signature, w.partials);
-    w.signature = mk_buf_bytes(&signature);
-    signer_say(d, (struct signer_word){signer_word_Signed, .u.combined = w});
+    for (size_t i = 0; i < n; i++) {
+        partials[i] = given[i].partial;
+        paths[i] = given[i].path;
+        if (paths[i].siblings.n > 0)
+            w.paths.n = n;
+    }
+    task_put_signature(d, &signature, t, job, given, w.combined.partials);
+    w.combined.signature = mk_buf_bytes(&signature);
+    if (w.paths.n == 0)
+        signer_say(d, (struct signer_word){signer_word_Signed, .u.combined = w.combined});
+    else
+        mk_datum_copy(&c->list[c->n++], &signer_leaf_combined_type, &w, &c->arena);
+    if ((c->n + 1) * n > TASKS_PARTIALS_MAX)
+        tasks_say_combined(d, c);
     mk_buf_done(&signature);
     return true;
 }
 
 static void task_speak(struct signer_driver *d, struct task *t, const struct signer_job *job,
-                       unsigned holder)
+                       unsigned holder, struct tasks_combined *c)
 {
     uint64_t doublings = mk_min(job->bindings - 1, TASKS_DOUBLINGS_MAX);
 
@@ -336,7 +389,7 @@ static void task_speak(struct signer_driver *d, struct task *t, const struct sig
     } else if (d->leads ||
                signer_is_due(d, t->since_ms + mk_host_patience_ms(d->host, SIGNER_WAIT_MS,
                                                                   SIGNER_WAIT_TRIPS))) {
-        if (!task_combine(d, t, job) && d->key->bls == NULL &&
+        if (!task_combine(d, t, job, c) && d->key->bls == NULL &&
             signer_is_overdue(
                 d, t->since_ms,
                 (uint64_t)mk_host_patience_ms(d->host, SIGNER_WAIT_MS, SIGNER_WAIT_TRIPS)
@@ -348,7 +401,10 @@ static void task_speak(struct signer_driver *d, struct task *t, const struct sig
 void signer_tasks_speak(struct signer_driver *d)
 {
     unsigned holder = signer_holder_number(d->m, mk_host_peer(d->host));
+    struct tasks_combined c = {0};
 
     for (struct mk_list *at = d->tasks.next; at != &d->tasks && signer_has_room(d); at = at->next)
-        task_speak(d, TASK_OF(at), coa_table_find(&d->m->jobs, &TASK_OF(at)->request), holder);
+        task_speak(d, TASK_OF(at), coa_table_find(&d->m->jobs, &TASK_OF(at)->request), holder, &c);
+    tasks_say_combined(d, &c);
+    mk_arena_done(&c.arena);
 }

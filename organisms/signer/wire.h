@@ -11,15 +11,26 @@
 #define SIGNER_TAG_PARTIAL "signer.partial.v1"
 #define SIGNER_TAG_WORD "signer.word.v1"
 #define SIGNER_TAG_ORDER "signer.order.v1"
+#define SIGNER_TAG_ROOT "signer.root.v1"
 
 #define SIGNER_WORDS_MAX 128u       /* of one command */
 #define SIGNER_DATA_MAX (32u << 10) /* bytes of a word's nonces or presigning step */
 #define SIGNER_HEARTBEAT_MS 10000u  /* machine time lags by at most so much */
 #define SIGNER_VOUCH_MS 3600000u    /* a voucher lasts so long, and is renewed at half of that */
 #define SIGNER_REST_MS 120000u      /* or so much, in a validator's committee that awaits nothing */
-#define SIGNER_STEP_COMPLAINT 255u  /* in Presign: a box did not open */
+#define SIGNER_PATH_MAX 6u          /* hashes from a record to the root that is signed */
+#define SIGNER_LEAVES_MAX (1u << SIGNER_PATH_MAX)
+#define SIGNER_STEP_COMPLAINT 255u /* in Presign: a box did not open */
 
 /* --- requests --------------------------------------------------------------------------------- */
+
+/** A record's place among those that were signed together. Without siblings it was signed alone. */
+MK_SEQ_DECLARE(signer_siblings, mk_id)
+#define SIGNER_PATH_TABLE(F, S) \
+    F(S, mk_u8, index)          \
+    F(S, signer_siblings, siblings) /* from the leaf upwards */
+MK_STRUCT_DECLARE(signer_path, SIGNER_PATH_TABLE)
+MK_SEQ_DECLARE(signer_paths, signer_path)
 
 MK_SEQ_DECLARE(signer_tickets, mk_ticket_data)
 MK_OPTION_DECLARE(signer_opt_kex, mk_b32)
@@ -32,6 +43,10 @@ MK_OPTION_DECLARE(signer_opt_kex, mk_b32)
     F(S, mk_u64, deadline_ms)                                       \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(signer_request, SIGNER_REQUEST_TABLE)
+#define SIGNER_LEAF_REQUEST_TABLE(F, S) \
+    F(S, signer_request, request)       \
+    F(S, signer_path, path)
+MK_STRUCT_DECLARE(signer_leaf_request, SIGNER_LEAF_REQUEST_TABLE)
 
 #define SIGNER_PARTIAL_TABLE(F, S)               \
     F(S, mk_id, request) /* the job's binding */ \
@@ -41,6 +56,12 @@ MK_STRUCT_DECLARE(signer_request, SIGNER_REQUEST_TABLE)
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(signer_partial, SIGNER_PARTIAL_TABLE)
 MK_SEQ_DECLARE(signer_partials, signer_partial)
+/** What a member sends the others from revision 1; before, the partial alone. */
+#define SIGNER_LEAF_PARTIAL_TABLE(F, S) \
+    F(S, signer_partial, partial)       \
+    F(S, signer_path, path)             \
+    F(S, signer_value, commitment) /* FROST's R, as a hint for whoever combines */
+MK_STRUCT_DECLARE(signer_leaf_partial, SIGNER_LEAF_PARTIAL_TABLE)
 
 #define SIGNER_ENVELOPE_TABLE(F, S)                                                \
     F(S, mk_id, request)                                                           \
@@ -106,6 +127,13 @@ MK_STRUCT_DECLARE(signer_reveal, SIGNER_REVEAL_TABLE)
     F(S, signer_value, signature)   \
     F(S, signer_partials, partials)
 MK_STRUCT_DECLARE(signer_combined, SIGNER_COMBINED_TABLE)
+#define SIGNER_LEAF_COMBINED_TABLE(F, S) \
+    F(S, signer_combined, combined)      \
+    F(S, signer_paths, paths) /* of its partials; none: each was signed alone */
+MK_STRUCT_DECLARE(signer_leaf_combined, SIGNER_LEAF_COMBINED_TABLE)
+MK_SEQ_DECLARE(signer_combined_list, signer_leaf_combined)
+#define SIGNER_SIGNED_MANY_TABLE(F, S) F(S, signer_combined_list, list)
+MK_STRUCT_DECLARE(signer_signed_many, SIGNER_SIGNED_MANY_TABLE)
 #define SIGNER_PROVE_TABLE(F, S) \
     F(S, mk_id, request)         \
     F(S, threshold_blob, proof)
@@ -140,7 +168,8 @@ MK_STRUCT_DECLARE(signer_round, SIGNER_ROUND_TABLE)
     F(S, Attest, 15, signer_attest, attest) /* from revision 1: a Judge with its quote */ \
     F(S, PageDeal, 16, signer_page_deal, page_deal)                                       \
     F(S, PageKeep, 17, signer_page_keep, page_keep)                                       \
-    F(S, PageOpen, 18, signer_page_open, page_open)
+    F(S, PageOpen, 18, signer_page_open, page_open)                                       \
+    F(S, SignedMany, 19, signer_signed_many, many)
 MK_ENUM_DECLARE(signer_word, SIGNER_WORD_TABLE)
 #define SIGNER_SIGNED_WORD_TABLE(F, S)   \
     F(S, mk_peer, peer)                  \
@@ -177,14 +206,15 @@ MK_STRUCT_DECLARE(signer_signed_order, SIGNER_SIGNED_ORDER_TABLE)
     F(S, signer_record, record)
 MK_STRUCT_DECLARE(signer_adopt, SIGNER_ADOPT_TABLE)
 
-#define SIGNER_COMMAND_TABLE(F, S)                                                         \
-    F(S, Card, 0, signer_card, card)                                                       \
-    F(S, Request, 1, signer_request, request) /* answers a bool: is it still open? */      \
-    F(S, Word, 2, signer_signed_word, word)                                                \
-    F(S, Order, 3, signer_signed_order, order)                                             \
-    F(S, Adopt, 4, signer_adopt, adopt)                                                    \
-    F(S, Words, 5, signer_words, words)    /* the answer is the first refusal, or empty */ \
-    F(S, Duties, 6, signer_duties, duties) /* from revision 1; answers a ruling for each */
+#define SIGNER_COMMAND_TABLE(F, S)                                                          \
+    F(S, Card, 0, signer_card, card)                                                        \
+    F(S, Request, 1, signer_request, request) /* answers a bool: is it still open? */       \
+    F(S, Word, 2, signer_signed_word, word)                                                 \
+    F(S, Order, 3, signer_signed_order, order)                                              \
+    F(S, Adopt, 4, signer_adopt, adopt)                                                     \
+    F(S, Words, 5, signer_words, words)    /* the answer is the first refusal, or empty */  \
+    F(S, Duties, 6, signer_duties, duties) /* from revision 1; answers a ruling for each */ \
+    F(S, LeafRequest, 7, signer_leaf_request, leaf) /* a Request that was signed with others */
 MK_ENUM_DECLARE(signer_command, SIGNER_COMMAND_TABLE)
 
 /* --- queries ---------------------------------------------------------------------------------- */
@@ -268,9 +298,10 @@ struct mk_signature signer_sign_numbered(const struct mk_key *key, const char *t
                                          const struct mk_id *deployment, uint64_t number,
                                          const struct mk_type *type, const void *value);
 bool signer_word_valid(const struct signer_signed_word *w, const struct mk_id *deployment);
-bool signer_request_valid(const struct signer_request *r, const struct mk_id *deployment);
-bool signer_partial_valid(const struct signer_partial *p, const struct signer_record *r,
+bool signer_request_valid(const struct signer_request *r, struct signer_path path,
                           const struct mk_id *deployment);
+bool signer_partial_valid(const struct signer_partial *p, struct signer_path path,
+                          const struct signer_record *r, const struct mk_id *deployment);
 struct mk_id signer_request_id(const struct signer_request *r, const struct mk_id *deployment);
 void signer_card_report_data(uint8_t ret[64], const struct signer_card *card);
 
@@ -291,6 +322,22 @@ bool signer_same_peers(struct mk_peers a, struct mk_peers b);
  * complaint is its complainer's: an Open discloses that holder's part. */
 bool signer_view_ceremony(struct threshold_ceremony *ret, const struct signer_view *v,
                           const struct signer_key *k, struct mk_peers holders);
+
+/* --- batch signing (merkle.c) ----------------------------------------------------------------- */
+
+/** Records whose last field is their signature. */
+struct signer_kind {
+    const struct mk_type *type;
+    const char *tag;
+    const struct mk_id *deployment;
+};
+/** Gives an array of up to SIGNER_LEAVES_MAX records one signature, and each its path, lent from a.
+ * A single record gets the ordinary signature, which revision 0 knows too. */
+void signer_sign_batch(const struct signer_kind *kind, struct signer_path *ret,
+                       const struct mk_network *author, void *records, size_t n,
+                       struct mk_arena *a);
+bool signer_signed_by(const struct signer_kind *kind, const struct mk_peer *author,
+                      const void *record, struct signer_path path);
 
 /* --- the content (key.c) ---------------------------------------------------------------------- */
 

@@ -6,11 +6,9 @@
 #include "web/text.h"
 
 #include <mosaik/files.h>
-#include <sodium.h>
 #include <stdlib.h>
 
-#define BED_TESTS_MAX 64u
-#define BED_VERIFIED_SLOTS (1u << 16)
+#define BED_TESTS_MAX 80u
 
 struct bed bed;
 const struct mk_witness_options *(*bed_witness)(unsigned node);
@@ -27,23 +25,6 @@ static struct {
     struct coa_table seen; /* each partial by the hash of its secret's public value */
     int status;
 } own;
-
-/* Takes the place of libsodium's function in this program. All nodes verify the same signatures,
- * and again at each restart, so the good ones are remembered. */
-int crypto_sign_verify_detached(const unsigned char *signature, const unsigned char *message,
-                                unsigned long long n, const unsigned char *key)
-{
-    static struct mk_id verified[BED_VERIFIED_SLOTS];
-    struct mk_id id = mk_hash_many(THRESHOLD_PARTS({signature, crypto_sign_BYTES}, {message, n},
-                                                   {key, crypto_sign_PUBLICKEYBYTES}));
-    struct mk_id *slot = &verified[id.b[0] << 8 | id.b[1]];
-
-    if (!mk_id_eq(slot, &id) &&
-        crypto_sign_ed25519_verify_detached(signature, message, n, key) != 0)
-        return -1;
-    *slot = id;
-    return 0;
-}
 
 unsigned bed_size(unsigned usual, unsigned thorough)
 {
@@ -482,8 +463,8 @@ struct mk_bytes bed_flipped(struct mk_bytes b, size_t at)
 /* An argument selects tests by a pattern, as "*nonce*". */
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest *files[] = {ceremony_tests, signing_tests, request_tests,
-                                        life_tests,     table_tests,   image_tests};
+    const struct CMUnitTest *files[] = {ceremony_tests, signing_tests, request_tests, life_tests,
+                                        table_tests,    image_tests,   together_tests};
     struct CMUnitTest all[BED_TESTS_MAX];
     size_t n = 0;
     int failed;

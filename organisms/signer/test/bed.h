@@ -105,6 +105,6 @@ void bed_boot_from(unsigned node, unsigned holder, const struct bed_image *image
 
 /** The tests of each file; they end with a zero. */
 extern const struct CMUnitTest ceremony_tests[], signing_tests[], request_tests[], life_tests[],
-    table_tests[], image_tests[];
+    table_tests[], image_tests[], together_tests[];
 
 #endif

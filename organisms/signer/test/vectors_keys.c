@@ -300,8 +300,8 @@ static void keys_records(struct judge *j, json_t *c)
     judge_same_bytes(j, c, "report_data", MK_BYTES(report_data, sizeof report_data));
     if (command->tag != signer_command_Word || !signer_word_valid(&command->u.word, deployment))
         judge_differs(j, c, "SignerCommand", "it is no valid word");
-    if (!signer_partial_valid(partial, &(struct signer_record){1, .holders = {&card->peer, 1}},
-                              deployment))
+    if (!signer_partial_valid(partial, (struct signer_path){0},
+                              &(struct signer_record){1, .holders = {&card->peer, 1}}, deployment))
         judge_differs(j, c, "SignaturePartial", "the first holder did not sign it");
 }
 
