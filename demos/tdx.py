@@ -32,6 +32,13 @@ echo "opening ended with $?"
 mkdir -p /run/coalition && ln -s /run/input/liar /run/coalition/emulator
 coalition-run guest | while read -r line; do rm -f /run/coalition/emulator; echo "$line"; done
 '''
+# Until the guest ends, the host keeps one connection to its SSH port, and notes what answers. Those made before the
+# guest has a network hang, so they get a limit.
+WATCH_PORT = ''': >{console}
+{{ until grep -q 'started without TDX' {console}; do sleep 0.1; done
+  limit=0.5
+  while sleep 0.05; do timeout $limit head -c 4 </dev/tcp/127.0.0.1/22; [ $? = 124 ] || limit=0; echo; done
+}} >{heard} 2>/dev/null &'''
 
 
 class Renter:
@@ -134,6 +141,18 @@ class Story(contextlib.ExitStack):
         mallory.shell('kill 1')
         mallory.closed()
 
+    def intruder(self) -> None:
+        tell("He requests Alice's own workload with his key. That guest has her registers, but never starts an sshd for him.")
+        heard = self.folder / 'heard'
+        self.host_boots(WATCH_PORT.format(console=self.console, heard=heard))
+        self.mallory.workload = self.alice.workload
+        self.mallory.request()
+        status, said = self.mallory.shell('echo in')
+        assert status != 0 and 'without a login' in said, said
+        print(' ', self.logs(self.mallory.grant[:16], 'lacks the line'), flush=True)
+        self.mallory.closed()
+        assert set(heard.read_text().splitlines()) == {''}, 'an sshd answered'
+
     def swapped_runner(self) -> None:
         tell('Now the provider cheats. For her next grant it boots a runner that lies about its registers, and tries the sealed file.')
         (self.folder / 'lie').write_text(LYING_RUNNER)
@@ -171,6 +190,7 @@ def demo() -> None:
         try:
             story.honest()
             story.thief()
+            story.intruder()
             story.swapped_runner()
             story.swapped_workload()
         except AssertionError:

@@ -94,11 +94,20 @@ static int supervisor_hear_init(struct supervisor *s)
     return 0;
 }
 
+/* In a guest the CA is whichever key the host's assignment names, and a CA can certify any command.
+ * So no sshd starts until the measured archive has admitted that key. */
+static bool supervisor_may_accept(const struct supervisor *s)
+{
+    return s->run->kind != RUN_IN_GUEST || s->starter < 0;
+}
+
 /* Returns when the workload must end, with the reason as the fault. */
 static int supervisor_watch(struct supervisor *s)
 {
     while ((uint64_t)time(NULL) < s->run->order.until) {
-        struct pollfd fds[] = {{s->signals, POLLIN}, {s->channel, POLLIN}, {s->listener, POLLIN}};
+        struct pollfd fds[] = {{s->signals, POLLIN},
+                               {s->channel, POLLIN},
+                               {supervisor_may_accept(s) ? s->listener : -1, POLLIN}};
 
         poll(fds, MK_COUNT(fds), SUPERVISOR_SAMPLE_MS);
         if (fds[0].revents != 0)
@@ -183,7 +192,7 @@ static _Noreturn void supervisor_main(struct run *r, int starter)
         supervisor_watch(&s);
     supervisor_end(&s);
     /* On a full disk the end is not on record, and only this process's exit shows it. */
-    if (s.listener > 0 && s.recorded && r->kind != RUN_VM)
+    if (s.listener > 0 && s.recorded && r->kind != RUN_VM && supervisor_may_accept(&s))
         supervisor_linger(&s);
     unlink("host_key");
     if (r->order.ends == compute_ends_Power)
