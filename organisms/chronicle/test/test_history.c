@@ -5,6 +5,7 @@
 #include "unit.h"
 
 #include "chronicle/audit.h"
+#include "chronicle/batch.h"
 #include "chronicle/history.h"
 #include "node/node.h"
 #include "state/state.h"
@@ -399,6 +400,7 @@ static void test_a_client_whose_nonces_are_forgotten_goes_on(void **state)
     enum { SIZE = SMALL_SPAN * CHRONICLE_GENERATIONS + 1 };
     struct sim_committee *c = committee_open(chronicle_small_service(), 5);
     const struct chronicle_command next = entry_of(&c->example, &c->client, SIZE, 0);
+    const struct chronicle_item item = {next.u.append.kind, .author_nonce = SIZE + 1};
     uint64_t seq = 0;
 
     (void)state;
@@ -407,6 +409,11 @@ static void test_a_client_whose_nonces_are_forgotten_goes_on(void **state)
     blocked = c->w;
     assert_int_equal(chronicle_append_wait(c->bond, &seq, &next.u.append, 10000, NULL), 0);
     assert_int_equal(seq, SIZE + 2);
+    assert_int_equal(chronicle_append_batch_wait(c->bond, &seq, &item, 1,
+                                                 &c->example.start.deployment, &c->client, 10000,
+                                                 NULL),
+                     0);
+    assert_int_equal(seq, SIZE + 3);
     committee_close(c);
 }
 
