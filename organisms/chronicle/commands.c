@@ -546,7 +546,7 @@ const struct coa_command chronicle_commands[] = {
     {"chronicle append", "FILE KIND PAYLOAD --key FILE [--lines] [--nonce N] [--tick N] [--trace]",
      "Sign an entry and append it.\nKIND is advisory or other:TAG with any text, or a kind such as "
      "member-added with JSON. PAYLOAD - reads standard input.",
-     "seq; with --lines a line for each batch: seq, last", command_append, help},
+     "seq, last (only with --lines, which prints a line for each batch)", command_append, help},
     {"advise", "FILE TEXT --key FILE [--about COMPONENT] [--nonce N]",
      "Announce something to a coalition's integrators.\nThe advisory goes into the Chronicle, and "
      "from there to the feed and to `coalition watch`. TEXT - reads standard input.",
