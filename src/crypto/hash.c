@@ -94,6 +94,23 @@ struct mk_id mk_hash(struct mk_bytes x)
     return mk_hasher_end(&h);
 }
 
+/* len < BLAKE3_BLOCK_LEN */
+static void hash_each_short(struct mk_id *ret, const uint8_t *const *inputs, size_t n, size_t len)
+{
+    size_t i = 0;
+
+    while (len >= sizeof(uint32_t) && n - i >= LANES_MIN && mk_last_blocks_supported()) {
+        size_t lanes = mk_min(n - i, MK_LAST_BLOCKS_LANES);
+
+        for (size_t k = i; k < i + lanes; k++)
+            memcpy(ret[k].b, IV, sizeof ret[k].b);
+        mk_last_blocks(ret + i, inputs + i, lanes, len);
+        i += lanes;
+    }
+    for (; i < n; i++)
+        ret[i] = hash_chunk(inputs[i], len);
+}
+
 /* The library takes several inputs in step as long as all have whole blocks. What is left of them
  * ends in step too (last_blocks.h), unless they are too few to gain by it. */
 void mk_hash_each(struct mk_id *ret, const uint8_t *const *inputs, size_t n, size_t len)
@@ -103,8 +120,7 @@ void mk_hash_each(struct mk_id *ret, const uint8_t *const *inputs, size_t n, siz
 
     MK_ASSERT(len <= MK_HASH_EACH_MAX);
     if (whole == 0) {
-        for (size_t i = 0; i < n; i++)
-            ret[i] = hash_chunk(inputs[i], len);
+        hash_each_short(ret, inputs, n, len);
         return;
     }
     blake3_hash_many(inputs, n, whole, IV, /* counter= */ 0, /* increment_counter= */ false,

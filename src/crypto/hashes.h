@@ -20,5 +20,8 @@ static inline bool mk_hash_each_alone(size_t len)
 /** ret[i] = mk_hash() of the len <= MK_HASH_EACH_MAX bytes at inputs[i], each of which is followed
  * by MK_HASH_EACH_BEHIND bytes that may be read, unless mk_hash_each_alone(). */
 void mk_hash_each(struct mk_id *ret, const uint8_t *const *inputs, size_t n, size_t len);
+/** The same for len > MK_HASH_EACH_MAX. Each input is followed by MK_HASH_EACH_BEHIND bytes that
+ * may be read. */
+void mk_hash_each_long(struct mk_id *ret, const uint8_t *const *inputs, size_t n, size_t len);
 
 #endif

@@ -92,7 +92,7 @@ AVX2 void mk_last_blocks(struct mk_id *hashes, const uint8_t *const *inputs, siz
     __m256i v[16], m[16];
 
     MK_ASSERT(n > 0 && n <= MK_LAST_BLOCKS_LANES);
-    MK_ASSERT(len > BLAKE3_BLOCK_LEN && len < BLAKE3_CHUNK_LEN && rest > 0);
+    MK_ASSERT(len >= sizeof(uint32_t) && len < BLAKE3_CHUNK_LEN && rest > 0);
     for (size_t i = 0; i < 8; i++) { /* spare lanes repeat the first */
         lanes[i] = inputs[i < n ? i : 0];
         v[i] = _mm256_loadu_si256((const void *)hashes[i < n ? i : 0].b);
@@ -104,7 +104,7 @@ AVX2 void mk_last_blocks(struct mk_id *hashes, const uint8_t *const *inputs, siz
         v[8 + i] = _mm256_set1_epi32((int)IV[i]);
     v[12] = v[13] = _mm256_setzero_si256(); /* the chunk's counter */
     v[14] = _mm256_set1_epi32((int)rest);
-    v[15] = _mm256_set1_epi32(CHUNK_END | ROOT);
+    v[15] = _mm256_set1_epi32((len == rest ? CHUNK_START : 0) | CHUNK_END | ROOT);
     for (unsigned round = 0; round < 7; round++)
         last_round(v, m, MSG_SCHEDULE[round]);
     for (unsigned i = 0; i < 8; i++)

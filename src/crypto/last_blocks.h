@@ -12,9 +12,10 @@
 /** False where the processor lacks the instructions; mk_last_blocks() must not be called then. */
 bool mk_last_blocks_supported(void);
 
-/** Ends n <= MK_LAST_BLOCKS_LANES hashes of inputs that have len bytes: more than one block, less
- * than one chunk, and no multiple of 64. hashes[i] holds the chaining value after the whole blocks
- * of inputs[i], and is replaced by the hash. Nothing behind an input is read. */
+/** Ends n <= MK_LAST_BLOCKS_LANES hashes of inputs that have len bytes: at least four, less than
+ * one chunk, and no multiple of 64. hashes[i] holds the chaining value after the whole blocks of
+ * inputs[i] (the IV where it has none), and is replaced by the hash. Nothing behind an input is
+ * read. */
 void mk_last_blocks(struct mk_id *hashes, const uint8_t *const *inputs, size_t n, size_t len);
 
 #endif

@@ -126,6 +126,29 @@ static void test_hash_each(void **state)
     mk_hash_each(each, inputs, 0, 69);
 }
 
+/* The same for several chunks: trees of every shape, and every way for the last chunk to end. */
+static void test_hash_each_long(void **state)
+{
+    static const size_t tails[] = {1, 2, 63, 64, 65, 128, 1023, 1024};
+    static uint8_t bytes[18 * 1024 + 40 + MK_HASH_EACH_BEHIND];
+    const uint8_t *inputs[40];
+    struct mk_id each[40];
+
+    (void)state;
+    for (size_t i = 0; i < sizeof bytes; i++)
+        bytes[i] = (uint8_t)(i * 7 + i / 251);
+    for (unsigned i = 0; i < 40; i++)
+        inputs[i] = bytes + i;
+    for (size_t k = 0; k < 17 * MK_COUNT(tails); k++) {
+        size_t len = (1 + k / MK_COUNT(tails)) * 1024 + tails[k % MK_COUNT(tails)];
+        size_t n = 40 - k % 23;
+
+        mk_hash_each_long(each, inputs, n, len);
+        for (size_t i = 0; i < n; i++)
+            assert_memory_equal(each[i].b, mk_hash(MK_BYTES(inputs[i], len)).b, sizeof each[i].b);
+    }
+}
+
 /* What may lie anywhere is not read beyond its end: there the next page begins, and is none. */
 static void test_hash_each_reads_no_further(void **state)
 {
@@ -169,13 +192,10 @@ static void test_text(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_id_of_text),
-        cmocka_unit_test(test_derive),
-        cmocka_unit_test(test_hash_many),
-        cmocka_unit_test(test_hasher),
-        cmocka_unit_test(test_hash_lengths),
-        cmocka_unit_test(test_hash_each),
-        cmocka_unit_test(test_hash_each_reads_no_further),
+        cmocka_unit_test(test_id_of_text),     cmocka_unit_test(test_derive),
+        cmocka_unit_test(test_hash_many),      cmocka_unit_test(test_hasher),
+        cmocka_unit_test(test_hash_lengths),   cmocka_unit_test(test_hash_each),
+        cmocka_unit_test(test_hash_each_long), cmocka_unit_test(test_hash_each_reads_no_further),
         cmocka_unit_test(test_text),
     };
 
