@@ -24,6 +24,7 @@
 #include <string.h>
 
 #define ITEM_MAX (MK_PAYLOAD_MAX + MK_KEY_MAX + 256u) /* no item has more bytes */
+#define CARRY_STEP 4096u
 
 /* --- freezing -------------------------------------------------------------------------- */
 
@@ -381,21 +382,39 @@ static int snapshot_fill_items(struct mk_surfaces_filler *f, struct mk_bytes *b,
     return 0;
 }
 
+/* Completes the item that is carried from the front of the piece, so that the rest of the piece
+ * need not be copied. Afterwards nothing is carried, or nothing is left of the piece. */
+static int snapshot_fill_carried(struct mk_surfaces_filler *f, struct mk_bytes *piece,
+                                 struct mk_fault *reterr)
+{
+    while (f->carried.n > 0 && piece->n > 0) {
+        size_t more = mk_min(piece->n, f->carried.n + CARRY_STEP);
+        struct mk_bytes rest;
+        int rv;
+
+        mk_buf_put(&f->carried, piece->p, more);
+        rest = mk_buf_bytes(&f->carried);
+        rv = snapshot_fill_items(f, &rest, reterr);
+        if (rv != 0)
+            return rv;
+        if (rest.n <= more) { /* all that is left lies in the piece too */
+            more -= rest.n;
+            rest.n = 0;
+        }
+        mk_buf_drop_front(&f->carried, f->carried.n - rest.n);
+        *piece = MK_BYTES(piece->p + more, piece->n - more);
+    }
+    return 0;
+}
+
 int mk_surfaces_fill_put(struct mk_surfaces_filler *f, struct mk_bytes piece,
                          struct mk_fault *reterr)
 {
-    struct mk_bytes b = piece;
-    int rv;
+    int rv = snapshot_fill_carried(f, &piece, reterr);
 
-    if (f->carried.n == 0) {
-        rv = snapshot_fill_items(f, &b, reterr);
-        mk_buf_put(&f->carried, b.p, b.n);
-    } else {
-        mk_buf_put(&f->carried, piece.p, piece.n);
-        b = mk_buf_bytes(&f->carried);
-        rv = snapshot_fill_items(f, &b, reterr);
-        mk_buf_drop_front(&f->carried, f->carried.n - b.n);
-    }
+    if (rv == 0)
+        rv = snapshot_fill_items(f, &piece, reterr);
+    mk_buf_put(&f->carried, piece.p, piece.n);
     if (f->stage == FILL_MAP) /* else the whole map would be hashed at once, at the end */
         mk_trie_edge_hash(&f->edge);
     return rv;

@@ -26,8 +26,13 @@
  * and a real trie has one node at each place, no second set of siblings adds up to the same
  * root. */
 #include "collections/trie_int.h"
+#include "crypto/hashes.h"
 
 #include <string.h>
+
+#define CACHE_LINE 64u
+#define PREFETCH_LEAVES 128u /* about so many are fetched together, ahead of a walk */
+#define PREFETCH_BYTES 256u  /* of each; the processor foresees the rest of a long value */
 
 /* The first bit in which two paths differ; DEPTH_MAX when they are equal. */
 static unsigned trie_first_difference(const struct mk_id *a, const struct mk_id *b)
@@ -49,7 +54,8 @@ static struct mk_bytes trie_leaf_key(const struct leaf *l)
 static struct mk_trie_node *trie_leaf_new(const struct mk_id *path, struct mk_bytes key,
                                           struct mk_bytes value, uint64_t version)
 {
-    struct leaf *l = mk_realloc(NULL, sizeof *l + key.n + value.n); /* all of it is set */
+    size_t behind = value.n > MK_HASH_EACH_MAX ? MK_HASH_EACH_BEHIND : 0; /* hashed where it lies */
+    struct leaf *l = mk_realloc(NULL, sizeof *l + key.n + value.n + behind);
 
     l->node = (struct mk_trie_node){.refs = 1, .bit = DEPTH_MAX};
     l->path = *path;
@@ -369,11 +375,52 @@ bool mk_trie_next(const struct mk_trie *t, struct mk_id *cursor, struct mk_bytes
     return true;
 }
 
+/* Nodes lie scattered, and a walk learns of each only from the one before: it would wait for one
+ * cache miss after the other. Breadth first, the misses of a whole level overlap. */
+static void trie_prefetch_below(const struct mk_trie_node *top)
+{
+    const struct mk_trie_node *queue[4 * PREFETCH_LEAVES];
+    size_t n = 0;
+
+    queue[n++] = top;
+    for (size_t i = 0; i < n; i++) {
+        if (is_leaf(queue[i])) {
+            const struct leaf *l = as_leaf(queue[i]);
+            size_t bytes = mk_min((size_t)l->n_key + l->n_value, PREFETCH_BYTES);
+
+            for (size_t at = 0; at < bytes; at += CACHE_LINE)
+                __builtin_prefetch(l->bytes + at);
+            __builtin_prefetch(l->bytes + bytes);
+            continue;
+        }
+        for (unsigned side = 0; side < 2 && n < MK_COUNT(queue); side++) {
+            queue[n] = as_branch(queue[i])->child[side];
+            __builtin_prefetch(queue[n]);
+            __builtin_prefetch((const uint8_t *)queue[n++] + offsetof(struct leaf, n_value));
+        }
+    }
+}
+
 void mk_trie_walk_begin(struct mk_trie_walk *w, const struct mk_trie *t)
 {
     w->n = 0;
+    w->cold = 1;
+    w->prefetch_bit = 0;
+    for (size_t leaves = t->count; leaves > PREFETCH_LEAVES; leaves /= 2)
+        w->prefetch_bit++;
     if (t->root != NULL)
         w->stack[w->n++] = t->root;
+}
+
+/* The leftmost node below n that parts at `bit` or later. */
+static const struct mk_trie_node *trie_walk_down(struct mk_trie_walk *w,
+                                                 const struct mk_trie_node *n, unsigned bit)
+{
+    while (n->bit < bit) {
+        w->stack[w->n++] = as_branch(n)->child[1];
+        n = as_branch(n)->child[0];
+    }
+    return n;
 }
 
 bool mk_trie_walk_next(struct mk_trie_walk *w, struct mk_bytes *ret_key, struct mk_bytes *ret_value)
@@ -384,12 +431,12 @@ bool mk_trie_walk_next(struct mk_trie_walk *w, struct mk_bytes *ret_key, struct 
     if (w->n == 0)
         return false;
     n = w->stack[--w->n];
-    while (!is_leaf(n)) {
-        w->stack[w->n++] = as_branch(n)->child[1];
-        __builtin_prefetch(as_branch(n)->child[1]);
-        n = as_branch(n)->child[0];
+    if (w->n < w->cold) {
+        n = trie_walk_down(w, n, w->prefetch_bit);
+        w->cold = w->n;
+        trie_prefetch_below(n);
     }
-    l = as_leaf(n);
+    l = as_leaf(trie_walk_down(w, n, DEPTH_MAX));
     w->version = l->version;
     *ret_key = trie_leaf_key(l);
     *ret_value = leaf_value(l);

@@ -96,7 +96,9 @@ bool mk_trie_next(const struct mk_trie *t, struct mk_id *cursor, struct mk_bytes
 struct mk_trie_walk {
     const struct mk_trie_node *stack[257]; /* a leaf's depth is at most 256 */
     unsigned n;
-    uint64_t version; /* of the leaf that was given last */
+    unsigned cold;         /* so many at the bottom of the stack are not prefetched yet */
+    unsigned prefetch_bit; /* from this depth on a subtree is prefetched whole */
+    uint64_t version;      /* of the leaf that was given last */
 };
 void mk_trie_walk_begin(struct mk_trie_walk *w, const struct mk_trie *t);
 /** Lent until t is freed. Returns false at the end. */

@@ -77,11 +77,13 @@ static void hash_values(struct job *const lanes[LANES], unsigned n)
         for (end = i; end < n && as_leaf(lanes[end]->n)->n_value == v.n; end++)
             inputs[end] = leaf_value(as_leaf(lanes[end]->n)).p;
         for (unsigned k = i; k < end && v.n <= MK_HASH_EACH_MAX && !mk_hash_each_alone(v.n); k++)
-            inputs[k] = memcpy(copies[k], inputs[k], v.n); /* a leaf ends with its value */
+            inputs[k] = memcpy(copies[k], inputs[k], v.n); /* its leaf ends with it */
         if (v.n <= MK_HASH_EACH_MAX)
             mk_hash_each(h + i, inputs + i, end - i, v.n);
+        else
+            mk_hash_each_long(h + i, inputs + i, end - i, v.n);
         for (unsigned k = i; k < end; k++)
-            *lanes[k]->out = v.n <= MK_HASH_EACH_MAX ? h[k] : mk_hash(MK_BYTES(inputs[k], v.n));
+            *lanes[k]->out = h[k];
     }
 }
 

@@ -442,6 +442,43 @@ static void test_head(void **state)
     mk_surfaces_done(&s);
 }
 
+/* Pieces smaller and larger than an item, so that an item spans none, one or many of their ends. */
+static void test_snapshot_in_pieces(void **state)
+{
+    static const size_t pieces[] = {1, 7, 100, 4096, 5000, 20011, 70000};
+    static const size_t lengths[] = {0, 3, 4098, 4098, 4098, 30000};
+    static uint8_t value[30000];
+    struct mk_surfaces s = fresh();
+    struct mk_buf bytes = {0};
+    bool changed;
+
+    (void)state;
+    for (unsigned k = 0; k < 48; k++) {
+        struct mk_map_op op = {
+            .tag = mk_map_op_Insert,
+            .u.insert = {MK_BYTES(&k, sizeof k), MK_BYTES(value, lengths[k % MK_COUNT(lengths)])}};
+
+        memset(value, (int)k, sizeof value);
+        assert_int_equal(apply(&s.v[0], op, &changed), 0);
+    }
+    mk_surfaces_snapshot(&s, &bytes);
+    for (size_t i = 0; i < MK_COUNT(pieces); i++) {
+        struct mk_surfaces back = fresh();
+        struct mk_surfaces_filler *f = mk_surfaces_fill(&back);
+
+        for (size_t at = 0; at < bytes.n; at += pieces[i]) {
+            struct mk_bytes piece = MK_BYTES(bytes.p + at, mk_min(pieces[i], bytes.n - at));
+
+            assert_int_equal(mk_surfaces_fill_put(f, piece, NULL), 0);
+        }
+        assert_int_equal(mk_surfaces_fill_end(f, NULL), 0);
+        assert_memory_equal(mk_trie_root(&back.v[0].map).b, mk_trie_root(&s.v[0].map).b, 32);
+        mk_surfaces_done(&back);
+    }
+    mk_buf_done(&bytes);
+    mk_surfaces_done(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -453,6 +490,7 @@ int main(void)
         cmocka_unit_test(test_what_is_made_while_time_stands_is_young),
         cmocka_unit_test(test_retention_text),
         cmocka_unit_test(test_snapshot),
+        cmocka_unit_test(test_snapshot_in_pieces),
         cmocka_unit_test(test_marker),
         cmocka_unit_test(test_snapshot_damaged),
         cmocka_unit_test(test_head),
