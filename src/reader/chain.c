@@ -7,6 +7,9 @@
 #include "reader/chain.h"
 
 #include "base/assert.h"
+#include "crypto/hashes.h"
+
+#define KEYS_AT_ONCE 64u
 
 void mk_chain_init(struct mk_chain *c, enum mk_surface_kind kind, const struct mk_id *schema)
 {
@@ -68,30 +71,56 @@ void mk_chain_begin(struct mk_chain *c, uint64_t index, const struct mk_id *comm
 }
 
 /* Members send items in the order of their paths; an item out of order costs a walk. */
-static void chain_add_item(struct mk_chain *c, struct mk_bytes key, struct mk_bytes value)
+static int chain_add_item(struct mk_chain *c, const struct mk_id *path,
+                          const struct mk_snap_item *item, struct mk_fault *reterr)
 {
-    struct mk_id path = mk_hash(key);
-
-    c->unordered = c->unordered || !mk_trie_append(&c->base, &c->edge, &path, key, value);
-    if (c->unordered)
-        mk_trie_put(&c->base, &path, key, value);
-}
-
-int mk_chain_item(struct mk_chain *c, struct mk_bytes key, struct mk_bytes value,
-                  struct mk_fault *reterr)
-{
+    struct mk_bytes key = item->key, value = item->value;
     size_t count = c->base.count;
 
-    MK_ASSERT(c->based && c->fresh && c->is_map);
     if (key.n > MK_KEY_MAX || value.n > MK_VALUE_MAX)
         return mk_fault(reterr, MK_ELIMIT, "the snapshot has a key or value over its limit");
     if (c->base.bytes + key.n + value.n > MK_CHAIN_SNAPSHOT_MAX)
         return mk_fault(reterr, MK_ELIMIT, "the snapshot has more than %u bytes",
                         MK_CHAIN_SNAPSHOT_MAX);
-    chain_add_item(c, key, value);
+    c->unordered = c->unordered || !mk_trie_append(&c->base, &c->edge, path, key, value);
+    if (c->unordered)
+        mk_trie_put(&c->base, path, key, value);
     if (c->base.count == count)
         return mk_fault(reterr, MK_ESIGNATURE, "the snapshot has a key twice");
     return 0;
+}
+
+/* Hashes the first key, and with it those that follow and have its length. Returns how many. */
+static size_t chain_hash_keys(struct mk_id paths[KEYS_AT_ONCE], const struct mk_snap_item *v,
+                              size_t n)
+{
+    const uint8_t *keys[KEYS_AT_ONCE] = {0};
+    size_t len = v[0].key.n, same = 0;
+
+    if (len > MK_HASH_EACH_MAX || !mk_hash_each_alone(len)) {
+        paths[0] = mk_hash(v[0].key);
+        return 1;
+    }
+    for (; same < mk_min(n, KEYS_AT_ONCE) && v[same].key.n == len; same++)
+        keys[same] = v[same].key.p;
+    mk_hash_each(paths, keys, same, len);
+    return same;
+}
+
+int mk_chain_items(struct mk_chain *c, const struct mk_snap_item *v, size_t n,
+                   struct mk_fault *reterr)
+{
+    struct mk_id paths[KEYS_AT_ONCE];
+    int rv = 0;
+
+    MK_ASSERT(c->based && c->fresh && c->is_map);
+    for (size_t i = 0; i < n && rv == 0;) {
+        size_t hashed = chain_hash_keys(paths, v + i, n - i);
+
+        for (size_t k = 0; k < hashed && rv == 0; k++)
+            rv = chain_add_item(c, &paths[k], &v[i++], reterr);
+    }
+    return rv;
 }
 
 static void chain_make_room(struct mk_chain *c)

@@ -9,6 +9,7 @@
 #define READER_CHAIN_H
 
 #include "collections/surface.h"
+#include "reader/wire.h"
 
 #define MK_CHAIN_PENDING_MAX (256u << 20)   /* bytes of commits that no certificate covers yet */
 #define MK_CHAIN_SNAPSHOT_MAX (1024u << 20) /* bytes of keys and values of a snapshot */
@@ -48,9 +49,9 @@ void mk_chain_forget(struct mk_chain *c);
 void mk_chain_continue(struct mk_chain *c);
 /** The member begins at a point of its own; a map's items follow. */
 void mk_chain_begin(struct mk_chain *c, uint64_t index, const struct mk_id *commit);
-/** One item of a snapshot, one commit. 0; MK_ESIGNATURE or MK_ELIMIT with what is wrong. Copied. */
-int mk_chain_item(struct mk_chain *c, struct mk_bytes key, struct mk_bytes value,
-                  struct mk_fault *reterr);
+/** Items of a snapshot, one commit. 0; MK_ESIGNATURE or MK_ELIMIT with what is wrong. Copied. */
+int mk_chain_items(struct mk_chain *c, const struct mk_snap_item *v, size_t n,
+                   struct mk_fault *reterr);
 int mk_chain_push(struct mk_chain *c, struct mk_bytes payload, bool marker,
                   struct mk_fault *reterr);
 /** Index of the last commit that the member showed. */

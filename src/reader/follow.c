@@ -292,19 +292,19 @@ static void follow_on_snap_begin(struct mk_follow *f, const struct mk_snap_begin
 
 static void follow_on_snap_items(struct mk_follow *f, const struct mk_snap_items *items)
 {
+    size_t had = f->chain.base.bytes;
     struct mk_fault fault;
 
     if (!f->snap_begun || items->n > f->snap_left) {
         follow_reject_liar(f, "its snapshot has more items than it announced");
         return;
     }
-    for (size_t i = 0; i < items->n; i++) {
-        if (mk_chain_item(&f->chain, items->v[i].key, items->v[i].value, &fault) != 0) {
-            follow_reject_liar(f, fault.text);
-            return;
-        }
-        mk_pace_advance(&f->pace, mk_now(f->env), items->v[i].key.n + items->v[i].value.n);
+    if (mk_chain_items(&f->chain, items->v, items->n, &fault) != 0) {
+        follow_reject_liar(f, fault.text);
+        return;
     }
+    if (items->n > 0)
+        mk_pace_advance(&f->pace, mk_now(f->env), f->chain.base.bytes - had);
     f->snap_left -= items->n;
 }
 

@@ -105,7 +105,7 @@ bool fuzz_chain(const uint8_t *p, size_t n)
             break;
         case 2:
             if (c.based && c.fresh && c.n == c.n_verified)
-                mk_chain_item(&c, some(&r, 3), some(&r, 3), NULL);
+                mk_chain_items(&c, &(struct mk_snap_item){some(&r, 3), some(&r, 3)}, 1, NULL);
             break;
         case 3:
             mk_chain_forget(&c);

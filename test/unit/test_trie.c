@@ -2,6 +2,7 @@
 #include "unit.h"
 
 #include "collections/trie.h"
+#include "reader/chain.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -487,13 +488,47 @@ static void test_proof_too_deep(void **state)
     assert_string_equal(fault.text, "the proof has more than 256 levels");
 }
 
+/* A reader hashes keys of one length together, and so does the trie with long values. */
+static void test_items_of_a_reader(void **state)
+{
+    static const size_t lengths[] = {3, 9, 9, 9, 64, 120, MK_KEY_MAX};
+    static struct mk_snap_item items[700];
+    static struct known known[MK_COUNT(items)];
+    static uint8_t bytes[2000];
+    struct mk_chain chain;
+    uint64_t x = 1;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof bytes; i++) {
+        x = x * 6364136223846793005u + 1442695040888963407u;
+        bytes[i] = (uint8_t)(x >> 56);
+    }
+    for (size_t i = 0; i < MK_COUNT(items); i++) {
+        items[i].key = MK_BYTES(bytes + i, lengths[i / 100]);
+        items[i].value = MK_BYTES(bytes + i, i % 10 == 0 ? 5 : 1100);
+        known[i] = (struct known){mk_hash(items[i].key), mk_hash(items[i].value)};
+    }
+    qsort(known, MK_COUNT(known), sizeof known[0], by_known);
+    mk_chain_init(&chain, MK_SURFACE_MAP, &MK_ZERO_ID);
+    mk_chain_begin(&chain, 1, &MK_ZERO_ID);
+    assert_int_equal(mk_chain_items(&chain, items, MK_COUNT(items), NULL), 0);
+    assert_root(&chain.base, known_root(known, MK_COUNT(known), 0));
+    assert_int_equal(mk_chain_items(&chain, items + 150, 20, NULL), MK_ESIGNATURE);
+    mk_chain_done(&chain);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_vectors), cmocka_unit_test(test_model),
-        cmocka_unit_test(test_many),    cmocka_unit_test(test_append),
-        cmocka_unit_test(test_get),     cmocka_unit_test(test_history_independent),
-        cmocka_unit_test(test_proofs),  cmocka_unit_test(test_proof_too_deep),
+        cmocka_unit_test(test_vectors),
+        cmocka_unit_test(test_model),
+        cmocka_unit_test(test_many),
+        cmocka_unit_test(test_append),
+        cmocka_unit_test(test_items_of_a_reader),
+        cmocka_unit_test(test_get),
+        cmocka_unit_test(test_history_independent),
+        cmocka_unit_test(test_proofs),
+        cmocka_unit_test(test_proof_too_deep),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
