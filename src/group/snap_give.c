@@ -57,17 +57,18 @@ static void give_send_chunk(struct mk_member *m, uint64_t index, uint64_t offset
         .tag = mk_member_message_SnapChunk,
         .u.snap_chunk = {.index = index, .offset = offset, .bytes = bytes},
     };
-    struct mk_buf b = {0};
-    struct mk_bytes whole;
+    struct mk_buf head = {0};
 
     if (m->chunks.conv == NULL) {
         mk_member_send(m, &msg);
         return;
     }
-    mk_encode(&b, &mk_snap_chunk_type, &msg.u.snap_chunk);
-    whole = mk_buf_bytes(&b);
-    (void)mk_outbox_put(&m->chunks, &whole, 1); /* full: it asks and does not read */
-    mk_buf_done(&b);
+    mk_put_varint(&head, index); /* a SnapChunk, without a copy of its bytes */
+    mk_put_varint(&head, offset);
+    mk_put_varint(&head, bytes.n);
+    /* An outbox is full only if the member asks and does not read. */
+    (void)mk_outbox_put(&m->chunks, (struct mk_bytes[]){mk_buf_bytes(&head), bytes}, 2);
+    mk_buf_done(&head);
 }
 
 void mk_snap_give_stop(struct mk_member *m)

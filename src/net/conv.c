@@ -230,6 +230,11 @@ static void conv_queue(struct conv *c, const struct mk_bytes *parts, size_t n_pa
 {
     size_t queued = CONV_QUEUED_HEAD + total;
 
+    /* What was sent is dropped only now, so a queue that just drains is never moved. */
+    if (c->out_at > c->out.n / 2 && c->out_at >= MK_FRAME_BODY_MAX) {
+        mk_buf_drop_front(&c->out, c->out_at);
+        c->out_at = 0;
+    }
     mk_buf_reserve(&c->out, queued);
     mk_buf_put_u32le(&c->out, (uint32_t)total);
     for (size_t i = 0; i < n_parts; i++)
@@ -305,16 +310,13 @@ static size_t conv_emit_frame(struct conv *c)
 /* The queue's memory follows its content. */
 static void conv_trim_out(struct conv *c)
 {
-    if (c->out_at == c->out.n) {
-        c->out_at = 0;
-        if (c->out.cap > MK_FRAME_BODY_MAX)
-            mk_buf_done(&c->out);
-        else
-            mk_buf_clear(&c->out);
-    } else if (c->out_at > c->out.n / 2 && c->out_at >= MK_FRAME_BODY_MAX) {
-        mk_buf_drop_front(&c->out, c->out_at);
-        c->out_at = 0;
-    }
+    if (c->out_at < c->out.n)
+        return;
+    c->out_at = 0;
+    if (c->out.cap > MK_FRAME_BODY_MAX)
+        mk_buf_done(&c->out);
+    else
+        mk_buf_clear(&c->out);
 }
 
 void mk_conv_emit_next(struct mk_link *l)
@@ -409,6 +411,10 @@ static void conv_keep(struct conv *c, struct mk_bytes piece)
         c->in_partial = true;
         c->partial_strange = l->stranger;
         l->partials_in++;
+        if (c->window.most > 0) {
+            c->partial = l->net->assembly;
+            l->net->assembly = (struct mk_buf){0};
+        }
     }
     mk_buf_put(&c->partial, piece.p, piece.n);
     if (piece.n > 0)
@@ -421,6 +427,7 @@ static void conv_keep(struct conv *c, struct mk_bytes piece)
 static void conv_recv_piece(struct conv *c, const struct mk_frame *f)
 {
     struct mk_link *l = c->pub.link;
+    bool bulk = c->window.most > 0;
     struct mk_buf whole;
 
     if (f->body.n > c->recv_credit) {
@@ -446,7 +453,12 @@ static void conv_recv_piece(struct conv *c, const struct mk_frame *f)
     c->in_partial = false;
     c->partial = (struct mk_buf){0};
     conv_deliver(c, mk_buf_bytes(&whole));
-    mk_buf_done(&whole);
+    if (bulk && l->net->assembly.cap == 0) {
+        mk_buf_clear(&whole);
+        l->net->assembly = whole;
+    } else {
+        mk_buf_done(&whole);
+    }
 }
 
 static void conv_recv_open(struct mk_link *l, const struct mk_frame *f)

@@ -429,6 +429,7 @@ void mk_net_close(struct mk_net *net)
     mk_instances_free(net);
     mk_tls_close(net->tls);
     mk_buf_done(&net->stage);
+    mk_buf_done(&net->assembly);
     mk_buf_done(&net->wire);
     mk_free(net->plain);
     mk_free(net);

@@ -113,9 +113,10 @@ struct mk_net {
     struct net_source sources[NET_SOURCES];
     struct mk_timer timer;
     uint64_t timer_at;
-    uint8_t *plain;      /* NET_PLAIN_MAX, while a link reads */
-    struct mk_buf stage; /* plaintext on its way out, within one flush */
-    struct mk_buf wire;  /* the same encrypted */
+    uint8_t *plain;         /* NET_PLAIN_MAX, while a link reads */
+    struct mk_buf stage;    /* plaintext on its way out, within one flush */
+    struct mk_buf assembly; /* empty; the next message in pieces of a bulk transfer reuses it */
+    struct mk_buf wire;     /* the same encrypted */
     struct mk_net_stats stats;
 };
 
