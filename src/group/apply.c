@@ -5,11 +5,16 @@
  * that is far behind applies in slices, so that its links live meanwhile.
  *
  * Where consensus had something to write or to say in this turn, applying waits for the
- * next one: the disk and the other members then work while we do. */
+ * next one: the disk and the other members then work while we do.
+ *
+ * Among many busy groups, each finds its sessions and its state gone from the cache. So a follower
+ * for which nobody waits lets some batches gather while more are under way, and applies them
+ * together. */
 #include "base/planted.h"
 #include "collections/versions.h"
 #include "group/group_int.h"
 #include "group/handover.h"
+#include "group/hub_int.h"
 #include "group/seals.h"
 #include "group/serve.h"
 #include "group/signed.h"
@@ -19,6 +24,9 @@
 #define APPLY_CLOCK_EVERY 32u       /* entries */
 #define APPLY_SLICE_KEYS 16384u     /* whose versions are hashed in one turn */
 #define APPLY_WAITS 3u              /* turns that applying waits for consensus */
+#define GATHER_NS (20 * MK_MS)
+#define GATHER_ENTRIES 64u
+#define GATHER_FROM_GROUPS 8u /* awake in this process */
 
 static void apply_command(struct mk_group *g, uint64_t index, const struct mk_applied *a)
 {
@@ -117,13 +125,37 @@ static bool apply_is_prepared(struct mk_group *g, const struct mk_entry *e)
     return mk_versions_prepare(mk_state_surfaces(g->st), APPLY_SLICE_KEYS);
 }
 
+static bool apply_gathers(const struct mk_group *g)
+{
+    if (!g->options.gathers || g->hub.joined == NULL ||
+        g->hub.joined->n_awake < GATHER_FROM_GROUPS || g->drive.role != MK_ROLE_FOLLOWER)
+        return false;
+    if (g->pending.table.n > 0 || g->query.n > 0 || mk_marks_awaited(g) ||
+        mk_state_tolerates_liars(g->st))
+        return false;
+    return mk_consensus_last(g->drive.raft) > g->drive.commit &&
+           g->drive.commit - mk_state_index(g->st) < GATHER_ENTRIES &&
+           mk_now(g->env) < g->apply.moved_ns + GATHER_NS;
+}
+
+uint64_t mk_apply_deadline(const struct mk_group *g)
+{
+    uint64_t next = mk_state_index(g->st) + 1;
+
+    if (next > g->drive.commit || mk_consensus_entry(g->drive.raft, next) == NULL)
+        return UINT64_MAX;
+    return apply_gathers(g) ? g->apply.moved_ns + GATHER_NS : mk_now(g->env);
+}
+
 void mk_apply_turn(struct mk_group *g)
 {
     uint64_t index = mk_state_index(g->st), from = index, began;
 
+    if (index < g->drive.commit && apply_gathers(g))
+        return;
     if (g->drive.busy && index < g->drive.commit && g->apply.waited < APPLY_WAITS) {
         g->apply.waited++;
-        return; /* turn_founded_deadline() asks for a turn at once */
+        return; /* mk_apply_deadline() asks for a turn at once */
     }
     g->apply.waited = 0;
     if (index >= g->drive.commit)

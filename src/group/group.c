@@ -108,6 +108,7 @@ static void group_copy_options(struct mk_group *g, const struct mk_group_options
     group_keep_tickets(g, o);
     g->options.found = o->found;
     g->options.join = o->join;
+    g->options.gathers = o->gathers;
     g->options.election_ms = o->election_ms;
     g->options.lease_ms = o->lease_ms;
     g->options.applied = o->applied;

@@ -62,6 +62,9 @@ struct mk_group_options {
     /** A command that cites evidence has made commits; nothing may be called back. May be NULL. */
     void (*cited)(void *arg, const struct mk_applied *a);
     void *cited_arg;
+    /** No driver reacts to changes here. So among many busy groups, a follower for which no
+     * command, read or certificate waits may apply commits up to 20 ms late. */
+    bool gathers;
 };
 
 /** Opens a member on its store (its records are already recovered). The net must be open; protocols

@@ -446,6 +446,8 @@ void mk_marks_leads(struct mk_group *g); /* we lead from now on */
 void mk_marks_refused(struct mk_group *g, unsigned unmarked);
 void mk_marks_interest(struct mk_group *g, int more);
 void mk_marks_turn(struct mk_group *g);
+/** Somebody may wait for certificates, here or at another member. */
+bool mk_marks_awaited(const struct mk_group *g);
 uint64_t mk_marks_deadline(const struct mk_group *g);
 
 struct mk_process; /* beat.h */
@@ -465,6 +467,7 @@ void mk_quiet_close(struct mk_group *g);
 void mk_apply_turn(struct mk_group *g);
 /** A new turn of the loop has begun, so the next slice may be applied. */
 void mk_apply_resume(struct mk_group *g);
+uint64_t mk_apply_deadline(const struct mk_group *g);
 
 void mk_time_open(struct mk_group *g);
 void mk_time_want(struct mk_group *g);              /* asks for one Advance */

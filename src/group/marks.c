@@ -2,9 +2,9 @@
  *
  * The leader marks the last entry of a batch. Where somebody waits for certificates (a client, a
  * reader, here or at another member, whose process says so) a batch is what one turn proposes.
- * Where nobody does it is what MARK_NS propose, and no more than MARK_EVERY entries, which the
- * specification asks for: each mark costs every member the state root and a signature, and with
- * many groups of few writes each that is most of what a write costs.
+ * Where nobody does it is what MARK_NS propose (MARK_BUSY_NS while writes never pause), and no more
+ * than MARK_EVERY entries, which the specification asks for: each mark costs every member the state
+ * root and a signature, and with many groups of few writes each that is most of what a write costs.
  *
  *   entries without a mark --MARK_NS, or somebody waits--> the next batch's last entry is
  *   marked, or, when none comes, an entry that is nothing but a mark
@@ -20,6 +20,8 @@
 #include "state/writes.h"
 
 #define MARK_NS (100 * MK_MS)
+#define MARK_BUSY_NS (500 * MK_MS)
+#define PAUSE_NS (20 * MK_MS)
 #define MARK_EVERY 256u
 #define MARKS_A_TRIP \
     (MK_SIGNATURES_KEPT - 3)  /* the rest: two in a row, and the group's own entries */
@@ -42,19 +44,24 @@ static bool marks_all_would_say(const struct mk_group *g)
     return true;
 }
 
-static bool marks_somebody_waits(const struct mk_group *g)
+bool mk_marks_awaited(const struct mk_group *g)
 {
     return g->marks.interest > 0 || g->hub.joined == NULL || !marks_all_would_say(g);
 }
 
-/* The time counts from the first entry without a mark. */
+/* The time counts from the first entry without a mark. Later batches put the mark off. */
 static bool marks_late(struct mk_group *g, bool first)
 {
     uint64_t now = mk_now(g->env);
 
-    if (first && now >= g->marks.due_ns)
+    if (first) {
         g->marks.due_ns = now + MARK_NS;
-    return now >= g->marks.due_ns;
+        g->marks.latest_ns = now + MARK_BUSY_NS;
+    }
+    if (now >= g->marks.due_ns)
+        return true;
+    g->marks.due_ns = mk_max(g->marks.due_ns, mk_min(now + PAUSE_NS, g->marks.latest_ns));
+    return false;
 }
 
 static void marks_pace(struct mk_group *g)
@@ -81,7 +88,7 @@ void mk_marks_set(struct mk_group *g, struct mk_blob **batch, unsigned n)
             g->marks.unmarked = 0;
     }
     if (g->marks.unmarked > 0 &&
-        ((!marks_late(g, first || g->marks.unmarked < n) && !marks_somebody_waits(g)) ||
+        ((!marks_late(g, first || g->marks.unmarked < n) && !mk_marks_awaited(g)) ||
          mk_now(g->env) < g->marks.paced_ns))
         return;
     batch[n - 1]->p[0] |= MK_ENTRY_MARK;
@@ -152,7 +159,7 @@ void mk_marks_turn(struct mk_group *g)
         mk_beats_interest(g, false);
     }
     if (marks_may_propose(g) && mk_now(g->env) >= marks_allowed_ns(g) &&
-        (mk_now(g->env) >= g->marks.due_ns || marks_somebody_waits(g)))
+        (mk_now(g->env) >= g->marks.due_ns || mk_marks_awaited(g)))
         marks_propose(g);
 }
 

@@ -126,12 +126,13 @@ struct mk_quiet_part {
 
 /** At which entries heads are signed. */
 struct mk_marks_part {
-    unsigned unmarked; /* entries proposed since the last mark */
-    uint64_t due_ns;   /* they get one then */
-    bool queued;       /* an entry that is only a mark waits to be proposed */
-    uint64_t again_ns; /* one was refused: no other before */
-    uint64_t paced_ns; /* over a long path: no mark before */
-    unsigned interest; /* how many wait here for certificates of any surface */
+    unsigned unmarked;  /* entries proposed since the last mark */
+    uint64_t due_ns;    /* they get one then */
+    uint64_t latest_ns; /* further batches put that off, but not beyond this */
+    bool queued;        /* an entry that is only a mark waits to be proposed */
+    uint64_t again_ns;  /* one was refused: no other before */
+    uint64_t paced_ns;  /* over a long path: no mark before */
+    unsigned interest;  /* how many wait here for certificates of any surface */
     uint64_t interest_ns;
     bool interest_told; /* the others know that somebody does, or did a moment ago */
 };
@@ -390,7 +391,7 @@ struct mk_group {
     struct mk_wallet own_wallet;
     bool adopted; /* the log named no machine; ours is recorded there now (written.h) */
     struct {      /* as in struct mk_group_options */
-        bool found, join;
+        bool found, join, gathers;
         unsigned election_ms, heartbeat_ms, lease_ms, quiet_ms, uncured;
         uint64_t snapshot_entries;
         unsigned trailing; /* entries that are kept below a snapshot */

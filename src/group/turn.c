@@ -51,9 +51,7 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
         at = UINT64_MAX; /* until it is its turn */
     if (g->drive.nudge_ns != 0)
         at = mk_min(at, g->drive.nudge_ns);
-    if (mk_state_index(g->st) < g->drive.commit &&
-        mk_consensus_entry(g->drive.raft, mk_state_index(g->st) + 1) != NULL)
-        at = mk_now(g->env); /* another slice */
+    at = mk_min(at, mk_apply_deadline(g));
     at = mk_min(at, mk_quiet_deadline(g));
     at = mk_min(at, mk_marks_deadline(g));
     at = mk_min(at, mk_reseat_deadline(g));

@@ -60,6 +60,7 @@ static void open_group(struct shop *s, unsigned k)
         .acl = &open_acl,
         .found = true,
         .snapshot_entries = m->snapshot_entries,
+        .gathers = true,
     };
     struct mk_fault f = {{0}};
 
@@ -504,9 +505,10 @@ static void marks_are_rare_where_nobody_waits(void **state)
     struct many *m = quiet(7, 2);
     unsigned l = (unsigned)leader_of(m, 0), n = 300, answered = 0;
     struct asked *a = mk_alloc(n * sizeof *a);
-    struct mk_group_status s;
+    struct mk_group_status s, before;
 
     (void)state;
+    mk_group_status(shop_of(m, l)->groups[0], &before);
     for (unsigned i = 0; i < n; i++) {
         char command[32];
 
@@ -524,10 +526,51 @@ static void marks_are_rare_where_nobody_waits(void **state)
         mk_group_status(g, &s); /* assembles */
         assert_int_equal(mk_group_certificate(g, &mk_group_surfaces(g)->v[0].id, &c), 0);
         assert_int_equal(c->head.index, n);
-        assert_in_range(s.signatures, 5, 40);
+        assert_in_range(s.signatures - before.signatures, 2, 3); /* of 600 ms without a pause */
     }
     assert_true(until(m, all_quiet, 10000)); /* no mark asks for another one */
     mk_free(a);
+    many_free(m);
+}
+
+/* Every group gets a write each millisecond, for 200. In how many does a follower of group 0
+ * apply? */
+static unsigned applies_under_load(struct many *m)
+{
+    const struct mk_group *g = shop_of(m, ((unsigned)leader_of(m, 0) + 1) % NODES)->groups[0];
+    unsigned n = 200 * m->n, answered = 0, applies = 0;
+    struct asked *a = mk_alloc(n * sizeof *a);
+
+    for (unsigned i = 0; i < n;) {
+        uint64_t before = mk_state_index(g->st);
+
+        for (unsigned k = 0; k < m->n; k++, i++) {
+            a[i].answered = &answered;
+            ask(m, (unsigned)leader_of(m, k), k, &a[i], "set key value");
+        }
+        world_run(m->w, 1);
+        applies += mk_state_index(g->st) > before;
+    }
+    world_run(m->w, 400);
+    assert_int_equal(answered, n);
+    assert_true(all_equal(m));
+    mk_free(a);
+    return applies;
+}
+
+/* Not where groups are few, nor while somebody waits for certificates. */
+static void followers_of_many_busy_groups_apply_batches_together(void **state)
+{
+    struct many *few = quiet(7, 2), *m;
+
+    (void)state;
+    assert_in_range(applies_under_load(few), 30, 200);
+    many_free(few);
+    m = quiet(7, 10);
+    assert_in_range(applies_under_load(m), 9, 15);
+    mk_marks_interest(shop_of(m, (unsigned)leader_of(m, 0))->groups[0], 1);
+    world_run(m->w, 400);
+    assert_in_range(applies_under_load(m), 30, 200);
     many_free(m);
 }
 
@@ -783,6 +826,7 @@ int main(void)
         cmocka_unit_test(a_one_way_cut_heals),
         cmocka_unit_test(a_power_cut_of_all),
         cmocka_unit_test(marks_are_rare_where_nobody_waits),
+        cmocka_unit_test(followers_of_many_busy_groups_apply_batches_together),
         cmocka_unit_test(a_rest_does_not_look_uncertified),
         cmocka_unit_test(a_head_that_an_epoch_lost_is_signed_again),
         cmocka_unit_test(a_mark_that_was_refused_comes_again),

@@ -482,6 +482,7 @@ static int host_open_group(struct mk_host *h, const struct mk_component_options 
         .join = o->join,
         .cited = h->of->history != NULL ? mk_page_note_citations : NULL,
         .cited_arg = h,
+        .gathers = o->driver == NULL,
         .lease_ms = o->read_leases ? READ_LEASE_MS : 0};
 
     return mk_group_open(h->of->env, net->net, h->of->store, &h->group, &g, reterr);
