@@ -8,7 +8,7 @@ use std::{fmt, ptr};
 use crate::agent::{Agent, Completion, Handle, Local, milliseconds};
 use crate::streams::Stream;
 use crate::{Component, Datum, Error, ErrorKind, File, Map, Network, Result};
-use crate::{Surface, SurfaceKind, UniqueId, sys};
+use crate::{Raw, Surface, SurfaceKind, UniqueId, sys};
 
 /// A bond with one component's committee. It fails over between members by itself, and follows
 /// new rosters and deployments. Clones share it.
@@ -86,14 +86,14 @@ impl Bond {
         &self.component
     }
 
-    /// One of its streams. This sends nothing.
+    /// One of its streams. This sends nothing, and fails if `T` does not fit the layout.
     pub fn stream<T: Datum>(&self, name: &str) -> Result<Stream<T>> {
-        self.surface(SurfaceKind::Stream, name).map(Stream::new)
+        self.surface::<Raw, T>(SurfaceKind::Stream, name).map(Stream::new)
     }
 
-    /// One of its maps. This sends nothing.
+    /// One of its maps. This sends nothing, and fails if `K` or `V` does not fit the layout.
     pub fn map<K: Datum, V: Datum>(&self, name: &str) -> Result<Map<K, V>> {
-        self.surface(SurfaceKind::Map, name).map(Map::new)
+        self.surface::<K, V>(SurfaceKind::Map, name).map(Map::new)
     }
 
     /// Sends a command to its machine, and gives the answer once the command is certified.
@@ -143,7 +143,7 @@ impl Bond {
         self.agent().request(self.timeout, move |on, c| begin(handle.get(on), c)).await
     }
 
-    fn surface(&self, kind: SurfaceKind, name: &str) -> Result<BoundSurface> {
+    fn surface<K: Datum, V: Datum>(&self, kind: SurfaceKind, name: &str) -> Result<BoundSurface> {
         let Component { label, surfaces, .. } = &*self.component;
         let Some(surface) = surfaces.iter().find(|s| s.kind == kind && s.name == name) else {
             let known: Vec<_> =
@@ -153,6 +153,7 @@ impl Bond {
                 format!("{label} has no {} `{name}`; its file declares {known}", kind.name());
             return Err(Error::new(ErrorKind::NotFound, text));
         };
+        surface.check::<K, V>()?;
         let (key, value) = match surface.layout.split_once('>') {
             Some((key, value)) => (Some(sys::text(key)?), sys::text(value)?),
             None => (None, sys::text(&*surface.layout)?),

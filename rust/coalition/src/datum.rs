@@ -16,6 +16,11 @@ pub trait Datum: Sized + Send + 'static {
     fn to_bytes(&self) -> Result<Vec<u8>>;
     /// It fails if any bytes are left over.
     fn from_bytes(bytes: &[u8]) -> Result<Self>;
+    /// It fails if the type visibly differs from a layout such as `Sale{what:str,cents:u64}`.
+    /// Serde types are compared up to their first enum or map; by default every layout fits.
+    fn check_layout(_layout: &str) -> Result<()> {
+        Ok(())
+    }
 }
 
 impl<T: Serialize + DeserializeOwned + Send + 'static> Datum for T {
@@ -25,6 +30,10 @@ impl<T: Serialize + DeserializeOwned + Send + 'static> Datum for T {
 
     fn from_bytes(bytes: &[u8]) -> Result<Self> {
         decode(bytes)
+    }
+
+    fn check_layout(layout: &str) -> Result<()> {
+        crate::layout::check::<T>(layout)
     }
 }
 

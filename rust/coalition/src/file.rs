@@ -68,6 +68,14 @@ pub struct Surface {
 }
 
 impl Surface {
+    /// Compares the types with the layout; `K` only if that has a key.
+    pub(crate) fn check<K: Datum, V: Datum>(&self) -> Result<()> {
+        match self.layout.split_once('>') {
+            Some((key, value)) => K::check_layout(key).and_then(|()| V::check_layout(value)),
+            None => V::check_layout(&self.layout),
+        }
+    }
+
     /// Its id under the component with that stable id.
     pub fn id(&self, stable_id: UniqueId) -> UniqueId {
         self.kind.id(stable_id, &self.name, &UniqueId::hash(self.layout.as_bytes()))
@@ -162,6 +170,9 @@ impl File {
     pub fn open(path: impl AsRef<Path>) -> Result<Self> {
         sys::mkf_skip_cleanup_at_exit(); // before anything can use OpenSSL
         let path = std::path::absolute(&path).unwrap_or_else(|_| path.as_ref().into());
+        if let Err(why) = std::fs::File::open(&path) {
+            return Err(Error::new(ErrorKind::NotFound, format!("{}: {why}", path.display())));
+        }
         let path = sys::text(path.as_os_str().as_bytes())?;
         let parsed =
             // SAFETY: the path is terminated, and outlives the call.
@@ -218,6 +229,9 @@ impl File {
         })?;
         // SAFETY: on success the result is given to us.
         let p: ProvenEntry<Vec<u8>, Vec<u8>> = decode(&unsafe { proven.take() })?;
+        let component = self.components.iter().filter(|c| c.stable_id == p.stable_id);
+        let mut surfaces = component.flat_map(|c| &c.surfaces);
+        surfaces.find(|s| s.id(p.stable_id) == p.surface).map_or(Ok(()), Surface::check::<K, V>)?;
         Ok(ProvenEntry {
             stable_id: p.stable_id,
             surface: p.surface,

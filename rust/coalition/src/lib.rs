@@ -40,6 +40,7 @@ mod follow;
 mod hasher;
 mod id;
 mod key;
+mod layout;
 mod map;
 mod network;
 pub mod political_theory;

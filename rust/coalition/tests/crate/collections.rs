@@ -197,7 +197,7 @@ async fn mistakes_get_errors_that_name_them() {
     let folder = Folder::new("mistakes");
     let up = shop(&folder);
     let network = up.network().await;
-    fails(File::open(folder.0.join("none.toml")), ErrorKind::NotFound, "none.toml");
+    fails(File::open(folder.0.join("none.toml")), ErrorKind::NotFound, "none.toml: No such");
     fails(Key::read(folder.0.join("shop.toml")), ErrorKind::Malformed, "no key file");
     let other = CoalitionConfig::new("other");
     fails(Network::open(&other, up.dir()).await, ErrorKind::Identity, "built for other");
@@ -208,14 +208,20 @@ async fn mistakes_get_errors_that_name_them() {
     let content = up.file().component("shop").unwrap().content_hash.unwrap();
     let bond = network.bind(&shop.pinned(content)).await.unwrap();
     fails(bond.stream::<Sale>("stock"), ErrorKind::NotFound, "the map `stock`");
-    let (right, wrong) = (bond.stream("sales").unwrap(), bond.stream::<u64>("sales").unwrap());
-    fails(wrong.append(&1).await, ErrorKind::Malformed, "layout");
-    let wrong_map = bond.map::<String, String>("stock").unwrap();
-    fails(wrong_map.insert(&"a".into(), &"b".into()).await, ErrorKind::Malformed, "layout");
+    fails(bond.stream::<u64>("sales"), ErrorKind::Malformed, "ends before `what`");
+    fails(bond.map::<String, i64>("stock"), ErrorKind::Malformed, "i64 does not fit");
+    fails(bond.map::<u64, u64>("stock"), ErrorKind::Malformed, "the layout `str`");
+    let proof = bond.map::<String, u64>("stock").unwrap().prove(&"a".into()).await.unwrap();
+    fails(up.file().check_entry::<String, i64>(&proof), ErrorKind::Malformed, "does not fit");
+
+    // An enum is not compared beforehand, so its mismatch shows with the first item.
+    type Other = Result<u64, u64>;
+    let (right, wrong) = (bond.stream("sales").unwrap(), bond.stream::<Other>("sales").unwrap());
+    fails(wrong.append(&Ok(1)).await, ErrorKind::Malformed, "layout");
     right.append_all(&sales(1..=2)).await.unwrap();
     let subscription = wrong.subscribe(Start::Oldest).await.unwrap();
     assert_eq!(patiently(subscription.next()).await, None);
-    fails::<()>(Err(subscription.error().unwrap()), ErrorKind::Malformed, "not a u64");
+    fails::<()>(Err(subscription.error().unwrap()), ErrorKind::Malformed, "left over");
     fails(
         right.subscribe(Start::After("feed:1".parse().unwrap())).await,
         ErrorKind::Malformed,

@@ -51,10 +51,11 @@ fn sample<'a>(layout: &'a str, variant: usize, out: &mut Vec<u8>) -> &'a str {
 }
 
 /// A key and a value for each variant of the surface's enums.
-fn samples(file: &File, service: &str, surface: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
+fn samples<T: Datum>(file: &File, service: &str, surface: &str) -> Vec<(Vec<u8>, Vec<u8>)> {
     let component = file.components().iter().find(|c| c.service == service).unwrap();
     let layout = &component.surfaces.iter().find(|s| s.name == surface).unwrap().layout;
     let (key_type, value_type) = layout.split_once('>').unwrap_or(("u8", layout));
+    assert_eq!(T::check_layout(value_type), Ok(()));
     let entry = |variant| {
         let (mut key, mut value) = (Vec::new(), Vec::new());
         assert_eq!(
@@ -67,7 +68,7 @@ fn samples(file: &File, service: &str, surface: &str) -> Vec<(Vec<u8>, Vec<u8>)>
 }
 
 fn round_trip<T: Datum>(file: &File, service: &str, surface: &str) {
-    for (_, value) in samples(file, service, surface) {
+    for (_, value) in samples::<T>(file, service, surface) {
         assert_eq!(T::from_bytes(&value).and_then(|record| record.to_bytes()), Ok(value));
     }
 }
@@ -82,13 +83,14 @@ fn records_have_their_surfaces_layouts() {
     round_trip::<compute::ComputeLog>(&superchain, "compute", "logs");
     round_trip::<compute::ProviderCard>(&superchain, "compute", "providers");
     round_trip::<oracle::PriceTick>(&superchain, "price-feed", "EUR/USD");
-    let (key, value) = &samples(&superchain, "ledger", "shared")[0];
+    let (key, value) = &samples::<Raw>(&superchain, "ledger", "shared")[0];
     let refund = &ledger::Refund::from_entry(key, value).unwrap()[0];
     assert_eq!((refund.slot, refund.share), (u64::MAX, u128::MAX));
 
     let signer = File::open(in_repository("organisms/signer/example.toml")).unwrap();
     round_trip::<signer::Provider>(&signer, "signer", "providers");
-    let outcomes = samples(&signer, "signer", "outcomes").into_iter().take(3).map(|(_, value)| {
+    let outcomes = samples::<signer::SignatureOutcome<()>>(&signer, "signer", "outcomes");
+    let outcomes = outcomes.into_iter().take(3).map(|(_, value)| {
         let outcome = signer::SignatureOutcome::<()>::from_bytes(&value).unwrap();
         [AttestationLevel::TdxLocal, AttestationLevel::TdxRemote].map(|l| outcome.admissible(l))
     });
@@ -99,6 +101,27 @@ fn records_have_their_surfaces_layouts() {
     let lattice = File::open(folder.0.join("lattice/lattice.toml")).unwrap();
     round_trip::<offer::AuctionOutcome>(&lattice, "offer", "outcomes");
     round_trip::<tally::Attribution>(&lattice, "tally", "refunds");
+}
+
+#[test]
+fn a_type_is_compared_with_a_layout() {
+    fn verdict<T: Datum>() -> String {
+        let layout = "Parcel{net_grams:u32,to:?Place{city:str,zip:[2]u8},seals:*id}";
+        T::check_layout(layout).map_or_else(|why| why.to_string(), |()| "fits".into())
+    }
+    type Place = Option<(String, [u8; 2])>;
+    for (said, expected) in [
+        (verdict::<(u32, Place, Vec<UniqueId>)>(), "fits"),
+        (verdict::<(u64, Option<(Vec<u8>, u8, u8)>, Vec<[u8; 32]>)>(), "fits"),
+        (verdict::<Raw>(), "fits"),
+        (verdict::<(i32, Place, Vec<UniqueId>)>(), "an i32 for `net_grams`"),
+        (verdict::<(u32, String)>(), "a string for `to`"),
+        (verdict::<(u32, Option<(String, u16)>)>(), "a u16 for `zip`"),
+        (verdict::<(u32, Place)>(), "before `seals`"),
+        (verdict::<(u32, Place, Vec<UniqueId>, bool)>(), "a bool after the layout's end"),
+    ] {
+        assert!(said.ends_with(expected), "{said}");
+    }
 }
 
 #[test]
