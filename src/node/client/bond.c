@@ -458,8 +458,8 @@ int mk_bond_open(struct mk_network *n, struct mk_bond **ret, const struct mk_ref
 
     if (!r->has_version0 && !r->operator_.some)
         return mk_fault(reterr, MK_EINVALID,
-                        "%.*s: the reference names neither a config nor an operator, so there is "
-                        "nothing to bind to",
+                        "%.*s: neither a committee nor an operator is stated, so there is nothing "
+                        "to bind to; if `coalition up` runs it, name that command's directory",
                         (int)r->label.n, r->label.p);
     if (r->has_version0 && !mk_id_eq(&r->roster.deployment, &r->deployment))
         return mk_fault(reterr, MK_EINVALID, "%.*s: the roster's deployment is not the reference's",
