@@ -227,29 +227,32 @@ static const struct mk_evidence *gate_level(struct gate_case *c, unsigned level,
     return NULL;
 }
 
-static const char *gate_differ48(const struct mk_opt_b48 *pin, const struct mk_opt_b48 *v,
-                                 const char *name)
+/* The first register that has not its pinned value; NULL: all have. ret is the quote's value. */
+static const char *gate_differ(struct mk_b48 *ret, const struct mk_measurements *pin,
+                               const struct mk_measurements *v)
 {
-    return pin->some && (!v->some || memcmp(pin->v.b, v->v.b, sizeof v->v.b) != 0) ? name : NULL;
-}
-
-/* The first register that has not its pinned value; NULL: all have. */
-static const char *gate_differ(const struct mk_measurements *pin, const struct mk_measurements *v)
-{
-    const char *differs[] = {
-        memcmp(pin->mr_td.b, v->mr_td.b, sizeof v->mr_td.b) != 0 ? "mr_td" : NULL,
-        gate_differ48(&pin->mr_config_id, &v->mr_config_id, "mr_config_id"),
-        gate_differ48(&pin->mr_owner, &v->mr_owner, "mr_owner"),
-        gate_differ48(&pin->mr_owner_config, &v->mr_owner_config, "mr_owner_config"),
-        gate_differ48(&pin->rtmr0, &v->rtmr0, "rtmr0"),
-        gate_differ48(&pin->rtmr1, &v->rtmr1, "rtmr1"),
-        gate_differ48(&pin->rtmr2, &v->rtmr2, "rtmr2"),
-        gate_differ48(&pin->rtmr3, &v->rtmr3, "rtmr3"),
+    const struct {
+        const char *name;
+        const struct mk_opt_b48 *pin, *v;
+    } optional[] = {
+        {"mr_config_id", &pin->mr_config_id, &v->mr_config_id},
+        {"mr_owner", &pin->mr_owner, &v->mr_owner},
+        {"mr_owner_config", &pin->mr_owner_config, &v->mr_owner_config},
+        {"rtmr0", &pin->rtmr0, &v->rtmr0},
+        {"rtmr1", &pin->rtmr1, &v->rtmr1},
+        {"rtmr2", &pin->rtmr2, &v->rtmr2},
+        {"rtmr3", &pin->rtmr3, &v->rtmr3},
     };
 
-    for (size_t i = 0; i < MK_COUNT(differs); i++) {
-        if (differs[i] != NULL)
-            return differs[i];
+    *ret = v->mr_td;
+    if (memcmp(pin->mr_td.b, ret->b, sizeof ret->b) != 0)
+        return "mr_td";
+    for (size_t i = 0; i < MK_COUNT(optional); i++) {
+        const struct mk_opt_b48 *want = optional[i].pin, *has = optional[i].v;
+
+        *ret = has->some ? has->v : (struct mk_b48){{0}};
+        if (want->some && (!has->some || memcmp(want->v.b, ret->b, sizeof ret->b) != 0))
+            return optional[i].name;
     }
     return NULL;
 }
@@ -258,7 +261,8 @@ static int gate_tdx(struct gate_case *c, const struct mk_measurements *pin, uint
                     struct mk_fault *reterr)
 {
     const struct mk_evidence *e = gate_level(c, MK_LEVEL_TDX_REMOTE, reterr);
-    const char *differs = e != NULL ? gate_differ(pin, &e->measured) : NULL;
+    struct mk_b48 quoted;
+    const char *differs = e != NULL ? gate_differ(&quoted, pin, &e->measured) : NULL;
 
     if (e == NULL)
         return MK_EREFUSED;
@@ -266,8 +270,8 @@ static int gate_tdx(struct gate_case *c, const struct mk_measurements *pin, uint
     if (differs == NULL)
         return 0;
     return mk_fault(reterr, MK_EREFUSED,
-                    "the quote's %s is not the required one (its mr_td is %.16s...)", differs,
-                    MK_HEX(&e->measured.mr_td));
+                    "the quote's %s is not the required one (its %s is %.16s...)", differs, differs,
+                    MK_HEX(&quoted));
 }
 
 static int gate_tdx_set(struct gate_case *c, const struct mk_measurements_set *set, uint64_t *end,
@@ -279,7 +283,9 @@ static int gate_tdx_set(struct gate_case *c, const struct mk_measurements_set *s
         return MK_EREFUSED;
     *end = e->expires_ms;
     for (size_t i = 0; i < set->n; i++) {
-        if (gate_differ(&set->v[i], &e->measured) == NULL)
+        struct mk_b48 quoted;
+
+        if (gate_differ(&quoted, &set->v[i], &e->measured) == NULL)
             return 0;
     }
     return mk_fault(reterr, MK_EREFUSED,

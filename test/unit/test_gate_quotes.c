@@ -123,15 +123,17 @@ static void test_each_register_is_compared(void **state)
     struct mk_measurements m = td();
     struct mk_opt_b48 *pins[] = {
         &m.mr_config_id, &m.mr_owner, &m.mr_owner_config, &m.rtmr0, &m.rtmr1, &m.rtmr2, &m.rtmr3};
-    char want[64];
+    char want[128];
 
     for (size_t i = 0; i < 8; i++) {
-        uint8_t *byte = i == 0 ? &m.mr_td.b[47] : &pins[i - 1]->v.b[47];
+        struct mk_b48 *pin = i == 0 ? &m.mr_td : &pins[i - 1]->v;
+        uint8_t *byte = &pin->b[47];
 
         *byte ^= 1;
         s->acl.clauses.n = 0;
         add(s, mk_acl_clause_RequireTdx, &m);
-        snprintf(want, sizeof want, "the quote's %s is not the required one", names[i]);
+        snprintf(want, sizeof want, "the quote's %s is not the required one (its %s is %02x%02x",
+                 names[i], names[i], pin->b[0], pin->b[1]);
         refused(s, MK_SCOPE_WRITE, false, want);
         if (i > 0) { /* not pinned: not compared */
             pins[i - 1]->some = false;
