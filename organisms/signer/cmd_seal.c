@@ -4,6 +4,7 @@
 #include "signer/commands.h"
 #include "signer/image_keys.h"
 
+#include <mosaik/files.h>
 #include <mosaik/pins.h>
 #include <mosaik/sealed.h>
 #include <mosaik/text.h>
@@ -12,9 +13,22 @@
 
 /* --- anywhere --------------------------------------------------------------------------------- */
 
-static int seal_add_images(struct coa_tool *t, struct signer_image *images, size_t *io_n,
-                           const char *path)
+/* The published.json in an image's folder, or else `to` itself. It is read to tell, because for
+ * mk_files_exists() a path below a regular file is present. */
+static const char *seal_find_published(struct coa_tool *t, const char *to)
 {
+    const char *inside = mk_files_join(&t->arena, to, MK_STR("published.json"));
+    struct mk_buf text = {0};
+    const int rv = mk_files_read(t->loop, &text, inside, 0, 1u << 20, NULL);
+
+    mk_buf_done(&text);
+    return rv == 0 ? inside : to;
+}
+
+static int seal_add_images(struct coa_tool *t, struct signer_image *images, size_t *io_n,
+                           const char *to)
+{
+    const char *path = seal_find_published(t, to);
     struct mk_published *v = NULL;
     struct mk_fault fault;
     struct mk_bytes json;
@@ -25,7 +39,8 @@ static int seal_add_images(struct coa_tool *t, struct signer_image *images, size
         return status;
     mk_fault(&fault, 0, "it names no TDX image");
     if (mk_published_parse(&v, &n, &t->arena, json, &fault) != 0 || n == 0)
-        return coa_tool_error(t, MK_EINVALID, "%s: %s; --to takes an image's published.json", path,
+        return coa_tool_error(t, MK_EINVALID,
+                              "%s: %s; --to takes an image's folder or its published.json", path,
                               fault.text);
     for (size_t i = 0; i < n; i++) {
         if (v[i].any || mk_measurements_unpinned(&v[i].pins) != NULL)

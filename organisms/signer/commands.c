@@ -346,7 +346,8 @@ const struct coa_command signer_commands[] = {
      "- is standard input. OUT opens only under its own name, in any folder.",
      NULL, signer_cmd_seal,
      (const char *const[]){COMMAND_SIGNER_HELP,
-                           "--to: A file of published measurements; each image in it can open OUT",
+                           "--to: An image's folder, or a file of published measurements; each "
+                           "image in it can open OUT",
                            "-o: The sealed file", NULL},
      true},
     {"seal show", "FILE", "List the images that a sealed file names.",

@@ -56,6 +56,9 @@ def commands(folder):
         refused(2, 'not a file of `coalition seal`', 'seal', 'show', plain)
         refused(2, 'cut short', 'seal', 'show', write(outside, 'short', Path(sealed).read_bytes()[:200]))
         refused(2, 'must state mr_td, rtmr1 and rtmr2', 'seal', plain, '--signer', signer.file, '--to', emulator + '/measured.json', '-o', sealed)
+        write(outside, 'published.json', Path(ours, 'measured.json').read_bytes())
+        assert run('seal', plain, '--signer', signer.file, '--to', outside, '-o', outside + '/by-folder')[0] == 0
+        assert run('seal', 'open', outside + '/by-folder', *guest(ours))[:2] == (0, Path(plain).read_text())
         refused(2, 'must be image-key.v1', 'seal', plain, '--to', ours + '/measured.json', '-o', sealed,
                 '--signer', signer_file(outside, 'opaque', 'bls-aggregate-g1', 2, 3, key=signer.public))
         refused(2, 'is not a sealed file', 'seal', plain, '--signer', signer.file, '--to', ours + '/measured.json', '-o', outside + '/./token')
