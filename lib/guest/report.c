@@ -170,7 +170,7 @@ static bool report_rtmr(struct report *r, unsigned rtmr, const struct mk_b48 *co
         report_advise(r,
                       "Nothing was measured, so any kernel could claim any value: trust no quote "
                       "with this mr_td. Name a firmware in the recipe that was built with edk2's "
-                      "TdTcg2Dxe. Debian 12's OVMF.fd was not.");
+                      "TdTcg2Dxe, such as Debian 13's OVMF.fd. Debian 12's was not.");
     else if (o->log == NULL)
         report_advise(r, "There is no event log that could name the cause. Use a firmware that "
                          "writes the ACPI table CCEL.");

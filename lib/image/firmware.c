@@ -20,6 +20,8 @@
 #define SECTIONS_MAX 64u
 #define ADDED_MAX (64u << 20) /* bytes in all sections; OVMF has about 4 MiB */
 
+#define VARIABLE_GUID 44u /* where an authenticated variable's header has its vendor */
+
 #define IS_MEASURED 1u
 #define IS_ADDED_LATER 2u /* after the TD has started, so mr_td does not cover it */
 
@@ -153,4 +155,20 @@ int image_firmware_measure(struct mk_b48 *ret, struct mk_bytes firmware,
         mk_sha384(ret->b, mk_buf_bytes(&log));
     mk_buf_done(&log);
     return rv;
+}
+
+bool image_firmware_has_secure_boot(struct mk_bytes firmware)
+{
+    /* A variable that is not deleted begins so. Its header ends with the vendor, here
+     * 8be4df61-93ca-11d2-aa0d-00e098032b8c, and its name follows in UTF-16. */
+    static const char live[] = "\xaa\x55\x3f";
+    static const char pk[] = "\x61\xdf\xe4\x8b\xca\x93\xd2\x11\xaa\x0d\x00\xe0\x98\x03\x2b\x8c"
+                             "P\0K\0\0";
+
+    for (size_t at = 0; fields_fit(firmware, at, VARIABLE_GUID + sizeof pk); at += 4) {
+        if (memcmp(firmware.p + at, live, sizeof live - 1) == 0 &&
+            memcmp(firmware.p + at + VARIABLE_GUID, pk, sizeof pk) == 0)
+            return true;
+    }
+    return false;
 }

@@ -15,6 +15,9 @@ enum image_page_order {
 int image_firmware_measure(struct mk_b48 *ret, struct mk_bytes firmware,
                            enum image_page_order order, struct mk_fault *reterr);
 
+/** Does its variable store hold a platform key, which turns Secure Boot on? */
+bool image_firmware_has_secure_boot(struct mk_bytes firmware);
+
 /** Fills in the boot loader's fields of a bzImage, as QEMU does on a q35 machine with that much
  * memory. MK_ELIMIT: the memory is too small for the initrd. */
 int image_kernel_patch(struct mk_buf *io, size_t initrd_len, uint32_t memory_mib,

@@ -9,6 +9,7 @@ import os
 import shutil
 import subprocess
 import tomllib
+import uuid
 from pathlib import Path
 from typing import Any
 
@@ -156,10 +157,22 @@ def mistakes(top: str) -> None:
             ('/init: two different things', true + 'files = [{ from = "script", to = "/init" }]')):
         Path(recipe).write_text(PARTS + text)
         refused(2, part, 'image', 'build', recipe, '-o', Path(top, 'out'))
-    for part, text in (('no TDX metadata', 'kernel = "./kernel"\nfirmware = "script"'), ('an unpacked kernel', 'kernel = "./"')):
+    for part, text in (('no TDX metadata', 'kernel = "./kernel"\nfirmware = "script"'), ('an unpacked kernel', 'kernel = "./"'),
+                       ('no such folder', 'kernel = "./none"'), ('no such folder', 'kernel = "kernel/boot/vmlinuz-6.12.0"')):
         Path(recipe).write_text(true + text)
         refused(2, part, 'image', 'build', recipe, '-o', Path(top, 'out'))
     assert not Path(top, 'out').exists()
+
+
+def secure_boot(top: str) -> None:
+    """a firmware with a platform key gets a warning, and one whose key was deleted gets none"""
+    recipe = lay_out(Path(top), 'command = ["true"]\n')
+    vendor = uuid.UUID('8be4df61-93ca-11d2-aa0d-00e098032b8c').bytes_le
+    for state, name, warned in (0x3f, 'PK', True), (0x3c, 'PK', False), (0x3f, 'PKDefault', False):
+        variable = bytes([0xaa, 0x55, state]).ljust(44, b'\0') + vendor + f'{name}\0'.encode('utf-16le')
+        write(top, 'firmware', (bytes(100) + variable).ljust(PAGE, b'\xff') + firmware()[PAGE:])
+        ran = program.run('image', 'build', recipe, '-o', Path(top, 'out'))
+        assert ran.status == 0 and ('Secure Boot' in ran.err) == warned, ran
 
 
 def cached(top: str) -> None:
@@ -181,4 +194,4 @@ def cached(top: str) -> None:
 
 
 if __name__ == '__main__':
-    main(same, verified, measured, mistakes, cached)
+    main(same, verified, measured, mistakes, secure_boot, cached)

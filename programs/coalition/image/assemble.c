@@ -34,7 +34,12 @@ static int assemble_find_kernel(struct gather *g, const struct image_recipe *r, 
 {
     if (r->kernel.n > 0 && strchr(r->kernel.p, '/') != NULL) {
         g->kernel = mk_files_beside(g->arena, g->recipe, r->kernel);
-        return STATUS_DONE;
+        if (path_exists(mk_arena_printf(g->arena, "%s/.", g->kernel)))
+            return STATUS_DONE;
+        return complain(STATUS_USAGE,
+                        "%s: %s: no such folder; `kernel` takes a Debian package's name, or a "
+                        "folder that `dpkg-deb -R` made of one. Leave it out for Debian's newest",
+                        g->recipe, g->kernel);
     }
     return image_find_kernel(&g->kernel, r->kernel.n > 0 ? r->kernel.p : package, g->arena);
 }

@@ -1,5 +1,6 @@
 /* build.c - `coalition image build`: writes an image's folder. */
 #include "commands.h"
+#include "image/formats.h"
 
 #include <mosaik/text.h>
 
@@ -65,6 +66,11 @@ int image_build(int argc, char **argv)
     status = image_assemble(&image, words.v[0], NULL);
     if (status == STATUS_DONE)
         status = build_save(&image, dir);
+    if (status == STATUS_DONE && image_firmware_has_secure_boot(image.firmware))
+        fputs("warning: the firmware has Secure Boot on, and an image's kernel has no valid "
+              "signature, so it will not boot; turn it off with `virt-fw-vars -i FIRMWARE -o NEW "
+              "--delete PK`\n",
+              stderr);
     if (status == STATUS_DONE && !words.json)
         printf("%s: %zu inputs, an initrd of %zu MiB\n", dir, image.manifest.inputs.n,
                (image.initrd.n + (1u << 19)) >> 20);

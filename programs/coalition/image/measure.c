@@ -145,7 +145,7 @@ static void measure_warn_of_firmware(const struct image_manifest *m)
 
     if (f != NULL && mk_str_is(f->package, "ovmf") && mk_str_starts(f->version, "2022."))
         fputs("warning: Debian 12's OVMF measures a kernel only under emulation; for real TDX, set "
-              "`firmware` to a build of edk2's OvmfPkg/IntelTdx\n",
+              "`firmware` to a copy of OVMF.fd from Debian 13's package ovmf\n",
               stderr);
 }
 
