@@ -219,6 +219,21 @@ void mk_pending_written(struct mk_group *g, const struct mk_applied *a)
 
 /* --- finding its way ------------------------------------------------------------------------- */
 
+/* The node before which p goes. What the first leader's driver sends at once begins the history,
+ * such as a Chronicle's first entry, although clients may have waited longer for the Founding. */
+static struct mk_list *pending_place(struct mk_group *g, const struct mk_pending *p)
+{
+    const struct mk_peer *self = mk_net_self(g->net);
+
+    if (mk_state_founding(g->st) == NULL && mk_peer_eq(&p->sender, self)) {
+        mk_list_each_of (struct mk_pending, other, &g->pending.queue, queue) {
+            if (!mk_peer_eq(&other->sender, self))
+                return &other->queue;
+        }
+    }
+    return &g->pending.queue;
+}
+
 static void pending_enqueue(struct mk_group *g, struct mk_pending *p)
 {
     struct mk_blob *fresh;
@@ -231,7 +246,7 @@ static void pending_enqueue(struct mk_group *g, struct mk_pending *p)
     p->entry->p[0] = 0;
     p->where = MK_PENDING_QUEUED;
     mk_list_del(&p->queue);
-    mk_list_add_tail(&g->pending.queue, &p->queue);
+    mk_list_add_tail(pending_place(g, p), &p->queue);
 }
 
 /* Both messages end with what follows the entry's frame byte and tag. */

@@ -111,6 +111,40 @@ static void test_a_client_without_the_key(void **state)
     cluster_free(c);
 }
 
+static bool a_command_waits_for_the_founding(void *arg)
+{
+    struct cluster *c = arg;
+
+    return cluster_leader(c) >= 0 && mk_state_founding(leader_of(c)->st) == NULL &&
+           leader_of(c)->pending.table.n > 0;
+}
+
+/* The client's command waits at the leader only if it happened to ask that member first. */
+static void test_the_first_leaders_own_command_begins_the_history(void **state)
+{
+    unsigned waited = 0;
+
+    (void)state;
+    for (uint64_t seed = 1; seed <= 12; seed++) {
+        struct cluster *c = cluster_new(&(struct cluster_options){.seed = seed, .n = 3});
+        struct reader *r = reader_new(c, READER_NODE);
+        struct call x;
+
+        reader_start(r, &x, "set a client", MK_WANT_COMMITTED, 20000);
+        if (world_run_until(c->w, a_command_waits_for_the_founding, c, 3000)) {
+            const unsigned leader = (unsigned)cluster_leader(c);
+
+            assert_int_equal(cluster_command(c, leader, "set a driver", 5000), 0);
+            assert_int_equal(reader_finish(r, &x), 0);
+            assert_string_equal(cluster_value(c, leader, "a"), "client");
+            waited++;
+        }
+        reader_free(r);
+        cluster_free(c);
+    }
+    assert_true(waited > 0);
+}
+
 /* The writer follows no surface, so only the answer to its command can bring the chain. The command
  * meets the change before, in and after the log. */
 static void test_a_writer_goes_on_when_the_committee_takes_the_trust(void **state)
@@ -501,6 +535,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_turn_is_one_entry),
         cmocka_unit_test(test_a_client_without_the_key),
+        cmocka_unit_test(test_the_first_leaders_own_command_begins_the_history),
         cmocka_unit_test(test_a_writer_goes_on_when_the_committee_takes_the_trust),
         cmocka_unit_test(test_a_committee_without_the_key),
         cmocka_unit_test(test_rest_and_wrong_clocks),
