@@ -41,7 +41,7 @@ static const char style[] =
     "@media(min-width:44rem){dl>div{display:grid;grid-template-columns:10rem 1fr;gap:.75rem}"
     "dt{margin-top:.2rem}}\n"
     "@page{size:A4;margin:7mm}\n"
-    "@media print{:root{color-scheme:light}body{font-size:6.1pt;line-height:1.08;max-width:none;"
+    "@media print{:root{color-scheme:light}body{font-size:6pt;line-height:1.05;max-width:none;"
     "padding:0;column-count:2;column-gap:5mm}h1{font-size:11pt;margin:0}h2{font-size:8pt;"
     "margin:3pt 0 1pt;border-width:1px;break-after:avoid}h3{font-size:7pt;margin:0;"
     "break-after:avoid}article{border:0;padding:0;margin:1pt 0 2.5pt}dl>div{display:block}"
