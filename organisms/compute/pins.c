@@ -12,8 +12,8 @@
     COMPUTE_WORKLOAD_TABLE(F, S) \
     F(S, mk_opt_b48, rtmr1)      \
     F(S, mk_opt_b48, rtmr2)
-MK_STRUCT_DECLARE(pins_content, PINS_CONTENT_TABLE)
-MK_STRUCT_DEFINE(pins_content, "Workload", PINS_CONTENT_TABLE)
+MK_STRUCT_DECLARE(compute_pinned_content, PINS_CONTENT_TABLE)
+MK_STRUCT_DEFINE(compute_pinned_content, "Workload", PINS_CONTENT_TABLE)
 
 /* As coa_form_encode() writes an added key: its number, that it is set, its value. */
 struct pins_added {
@@ -38,7 +38,7 @@ static int pins_shorten(struct coa_tree *table, struct mk_fault *reterr)
 
 static int pins_check(const void *value, struct mk_fault *reterr)
 {
-    const struct pins_content *c = value;
+    const struct compute_pinned_content *c = value;
 
     if ((c->rtmr1.some || c->rtmr2.some) && !(c->mrtd.some && c->rtmr1.some && c->rtmr2.some))
         return mk_fault(reterr, MK_EMALFORMED,
@@ -47,7 +47,7 @@ static int pins_check(const void *value, struct mk_fault *reterr)
     return 0;
 }
 
-const struct coa_form compute_content_form = {.type = &pins_content_type,
+const struct coa_form compute_content_form = {.type = &compute_pinned_content_type,
                                               .needs = "min_cpu_millicores min_ram_mib",
                                               .shorten = pins_shorten,
                                               .check = pins_check,
@@ -57,14 +57,14 @@ void compute_content_encode(struct mk_buf *out, const struct compute_workload *w
                             const struct compute_opt_registers *r)
 {
     coa_form_encode(out, &compute_content_form,
-                    &(struct pins_content){w->image,
-                                           w->min_cpu_millicores,
-                                           w->min_ram_mib,
-                                           w->tdx,
-                                           w->mrtd,
-                                           w->region,
-                                           {r->some, r->v.rtmr1},
-                                           {r->some, r->v.rtmr2}});
+                    &(struct compute_pinned_content){w->image,
+                                                     w->min_cpu_millicores,
+                                                     w->min_ram_mib,
+                                                     w->tdx,
+                                                     w->mrtd,
+                                                     w->region,
+                                                     {r->some, r->v.rtmr1},
+                                                     {r->some, r->v.rtmr2}});
 }
 
 static bool pins_decode_with_registers(struct compute_workload *ret,

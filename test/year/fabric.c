@@ -23,8 +23,9 @@ static void fabric_edit(struct mk_buf *text)
         forge_quote(&pki, &quote, 4, MK_BODY_TDX10);
     }
     forge_certificate(&pki, &pki.cert[FORGE_ROOT], &root);
-    run_edit(text, "\naccept = [",
-             mk_arena_printf(&a, "\nroot = '%s'\naccept = [{ mr_td = '%s' }, ",
+    run_edit(text, "\n[[content.accept]]",
+             mk_arena_printf(&a,
+                             "root = '%s'\n[[content.accept]]\nmr_td = '%s'\n[[content.accept]]",
                              web_hex(mk_buf_bytes(&root), &a),
                              web_hex(MK_BYTES(quote.td.mr_td, sizeof quote.td.mr_td), &a)));
     mk_buf_done(&root);
