@@ -12,21 +12,28 @@ void society_machine_table(struct society_machine *m, struct coa_table *t,
                            const struct mk_type *type, size_t key_size)
 {
     *t = (struct coa_table){type, key_size};
-    m->tables[m->n_tables++] = t;
+    if (m->later.revision > 0)
+        m->later.tables[m->later.n_tables++] = t;
+    else
+        m->tables[m->n_tables++] = t;
 }
 
 void society_machine_since(struct society_machine *m, uint16_t revision, const struct mk_type *type,
                            void *scalars)
 {
     m->later.revision = revision;
-    m->later.first_table = m->n_tables;
     m->later.scalars_type = type;
     m->later.scalars = scalars;
 }
 
+struct coa_table *society_machine_table_at(const struct society_machine *s, unsigned i)
+{
+    return i < s->n_tables ? s->tables[i] : s->later.tables[i - s->n_tables];
+}
+
 static unsigned machine_tables_in_force(const struct society_machine *s)
 {
-    return s->machine.revision < s->later.revision ? s->later.first_table : s->n_tables;
+    return s->n_tables + (s->machine.revision < s->later.revision ? 0 : s->later.n_tables);
 }
 
 static bool machine_has_later_scalars(const struct society_machine *s)
@@ -39,7 +46,7 @@ void society_machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
     const struct society_machine *s = machine_of(m);
 
     for (unsigned i = 0; i < machine_tables_in_force(s); i++)
-        coa_table_save(s->tables[i], out);
+        coa_table_save(society_machine_table_at(s, i), out);
     if (machine_has_later_scalars(s)) {
         mk_put_varint(out, mk_encoded_len(s->later.scalars_type, s->later.scalars));
         mk_encode(out, s->later.scalars_type, s->later.scalars);
@@ -53,10 +60,10 @@ int society_machine_restore(struct mk_machine *m, struct mk_bytes snapshot, stru
     struct society_machine *s = machine_of(m);
     struct mk_reader in = {snapshot.p, snapshot.n};
 
-    for (unsigned i = 0; i < s->n_tables; i++) {
-        coa_table_clear(s->tables[i]);
+    for (unsigned i = 0; i < s->n_tables + s->later.n_tables; i++) {
+        coa_table_clear(society_machine_table_at(s, i));
         if (i < machine_tables_in_force(s))
-            coa_table_load(s->tables[i], &in);
+            coa_table_load(society_machine_table_at(s, i), &in);
     }
     if (s->later.scalars_type != NULL)
         memset(s->later.scalars, 0, s->later.scalars_type->size);
@@ -76,8 +83,8 @@ void society_machine_free(struct mk_machine *m)
 {
     struct society_machine *s = machine_of(m);
 
-    for (unsigned i = 0; i < s->n_tables; i++)
-        coa_table_clear(s->tables[i]);
+    for (unsigned i = 0; i < s->n_tables + s->later.n_tables; i++)
+        coa_table_clear(society_machine_table_at(s, i));
     mk_arena_done(&s->arena);
     mk_free(s);
 }

@@ -12,7 +12,7 @@ extern "C" {
 #endif
 
 #define SOCIETY_KEYS_MAX 65536u /* that a published map keeps */
-#define SOCIETY_TABLES_MAX 24u
+#define SOCIETY_TABLES_MAX 16u
 
 /** The first field of a machine from mk_alloc() whose state is tables and one fixed-size datum. */
 struct society_machine {
@@ -24,11 +24,14 @@ struct society_machine {
     unsigned n_tables;
     struct {
         uint16_t revision; /* 0: it has no such part */
-        unsigned first_table;
+        struct coa_table *tables[SOCIETY_TABLES_MAX];
+        unsigned n_tables;
         const struct mk_type *scalars_type;
         void *scalars;
     } later; /* society_machine_since() */
 };
+/** Counts through `tables`, and on through `later.tables`. */
+struct coa_table *society_machine_table_at(const struct society_machine *s, unsigned i);
 /** Makes *t, which lives inside the machine, an empty table that is part of its state. */
 void society_machine_table(struct society_machine *m, struct coa_table *t,
                            const struct mk_type *type, size_t key_size);

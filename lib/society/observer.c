@@ -50,9 +50,12 @@ static void observer_forget_deployment(struct mk_machine *machine,
 {
     struct society_machine *m = mk_container_of(machine, struct society_machine, machine);
 
-    for (unsigned i = 0; i < m->n_tables; i++)
-        if (m->tables[i]->type == &society_heard_type)
-            coa_table_remove(m->tables[i], &(struct society_heard){*member, *deployment});
+    for (unsigned i = 0; i < m->n_tables + m->later.n_tables; i++) {
+        struct coa_table *t = society_machine_table_at(m, i);
+
+        if (t->type == &society_heard_type)
+            coa_table_remove(t, &(struct society_heard){*member, *deployment});
+    }
 }
 
 int society_observe(struct mk_machine **ret, struct society_machine *m,
