@@ -290,18 +290,6 @@ void mk_heads_interest(struct mk_group *g, unsigned surface, int more)
     mk_group_wake(g);
 }
 
-void mk_heads_turn(struct mk_group *g)
-{
-    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
-        if (!g->heads.surfaces[i].ask)
-            continue;
-        g->heads.surfaces[i].ask = false;
-        mk_heads_assemble(g, i);
-        if (g->heads.surfaces[i].has_certificate) /* for a reader who came after it */
-            mk_serve_certified(g->serve, i, &g->heads.surfaces[i].certificate);
-    }
-}
-
 /* --- signing ---------------------------------------------------------------------------------- */
 
 static void heads_add_signature(struct mk_head_signature *v, size_t *n, const struct mk_head *h,
@@ -427,6 +415,22 @@ static bool heads_may_sign(struct mk_group *g)
         return false;
     mk_found_joined(g);
     return heads_counts(g, g->members.self);
+}
+
+void mk_heads_turn(struct mk_group *g)
+{
+    /* Also without a head to sign: an idle committee that took the trust with most of its members
+     * still waiting could never seal again. */
+    if (g->found.sign_wait && g->heads.marked == 0)
+        (void)heads_may_sign(g);
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
+        if (!g->heads.surfaces[i].ask)
+            continue;
+        g->heads.surfaces[i].ask = false;
+        mk_heads_assemble(g, i);
+        if (g->heads.surfaces[i].has_certificate) /* for a reader who came after it */
+            mk_serve_certified(g->serve, i, &g->heads.surfaces[i].certificate);
+    }
 }
 
 /* old: those before it are not signed any more. */

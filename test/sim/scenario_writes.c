@@ -171,6 +171,30 @@ static void test_a_writer_goes_on_when_the_committee_takes_the_trust(void **stat
     }
 }
 
+/* The two new members hear the follower only after the last head, and no other follows. */
+static void test_an_idle_committee_that_has_grown_takes_the_trust(void **state)
+{
+    struct cluster *c = cluster_new(&(struct cluster_options){.seed = 5, .n = 2, .spares = 2});
+
+    (void)state;
+    assert_true(cluster_until_ready(c, 10000));
+    for (unsigned joins = 2; joins <= 3; joins++) {
+        cut(c, 1 - (unsigned)cluster_leader(c), joins);
+        assert_int_equal(cluster_propose(c, (2u << joins) - 1), 0);
+        world_run(c->w, 1000);
+        assert_true(cluster_until_settled(c, 10000));
+    }
+    world_heal(c->w);
+    world_run(c->w, 2000);
+    assert_int_equal(cluster_propose_taking(c, 0xf, MK_TRUST_MAJORITY), 0);
+    world_run(c->w, 1000);
+    assert_true(cluster_until_settled(c, 10000));
+    assert_non_null(mk_group_change(leader_of(c), 4));
+    assert_int_equal(cluster_set(c, "a", "1", 3000), 0);
+    assert_true(cluster_until_certified(c, 10000));
+    cluster_free(c);
+}
+
 static void test_a_committee_without_the_key(void **state)
 {
     struct cluster *c = cluster_new(&(struct cluster_options){.seed = 3});
@@ -535,6 +559,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_turn_is_one_entry),
         cmocka_unit_test(test_a_client_without_the_key),
+        cmocka_unit_test(test_an_idle_committee_that_has_grown_takes_the_trust),
         cmocka_unit_test(test_the_first_leaders_own_command_begins_the_history),
         cmocka_unit_test(test_a_writer_goes_on_when_the_committee_takes_the_trust),
         cmocka_unit_test(test_a_committee_without_the_key),
