@@ -30,12 +30,12 @@ class Bed:
     relay: Relay
 
     @contextmanager
-    def direct(self) -> Iterator[None]:
-        """Fails if the relay, which would slow mosaik down, carried more than a trace of the block's traffic."""
+    def direct(self, share: float = 0.01) -> Iterator[None]:
+        """Fails if the relay, which would slow mosaik down, carried more than that share of the block's traffic."""
         relayed, sent = self.relay.forwarded(), loopback_bytes()
         yield
         relayed, sent = self.relay.forwarded() - relayed, loopback_bytes() - sent
-        if relayed > 65536 + sent / 100:
+        if relayed > 65536 + sent * share:
             raise RuntimeError(f'{relayed} of {sent} bytes went through the relay')
 
 

@@ -75,7 +75,8 @@ def machine(bed: Bed) -> None:
 
 def their_fan(bed: Bed, peers: Mosaik, subscribers: int, readers: int, rate: int = 0) -> Figures:
     producer, reader = peers.talkers[:2]
-    with bed.direct():
+    # The direct path to a stopped subscriber seems dead, so its share may go to the relay.
+    with bed.direct(0.01 + 1.2 * (subscribers - readers) / subscribers):
         producer.tell('send', subscribers, readers, 2 * WARM_S + bed.disk.seconds, rate)
         found = figures(reader.ask('count', WARM_S, bed.disk.seconds, producer.pid))
         producer.hear()
@@ -96,6 +97,10 @@ def subscribers(bed: Bed) -> None:
                 rounds = b.alternate(lambda: fan(b, 'pace', n, 10000), lambda: their_fan(bed, peers, n, n, 10000))
                 for p in ('p50', 'p99'):
                     compare(b, f'latency at 10,000 items a second to 8: {p} (us)', rounds, f'{p}_us')
+
+
+def stopped_subscriber(bed: Bed) -> None:
+    b = bed.disk
 
     def one_stopped() -> Figures:
         with Mosaik(b, 3) as peers:
@@ -216,6 +221,10 @@ def rows_mosaik_machine(b: Bench) -> None:
 
 def rows_mosaik_subscribers(b: Bench) -> None:
     isolated(b, subscribers)
+
+
+def rows_mosaik_stopped(b: Bench) -> None:
+    isolated(b, stopped_subscriber)
 
 
 def rows_mosaik_late(b: Bench) -> None:
