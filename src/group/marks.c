@@ -75,20 +75,33 @@ static void marks_pace(struct mk_group *g)
     g->marks.paced_ns = mk_min(mk_max(g->marks.paced_ns + gap, now), now + gap);
 }
 
+/* Members compute the state root at a mark before they apply the next entry, so a mark inside a
+ * batch delays the batch's answers. If another batch like this one would need such a mark, this one
+ * ends with it instead. */
+static bool marks_next_would_split(const struct mk_group *g, unsigned weight)
+{
+    return weight <= MARK_EVERY && g->marks.unmarked + weight > MARK_EVERY;
+}
+
 void mk_marks_set(struct mk_group *g, struct mk_blob **batch, unsigned n)
 {
     bool first = g->marks.unmarked == 0;
+    unsigned weight = 0;
 
     g->marks.queued = false;
     for (unsigned i = 0; i < n; i++) {
-        g->marks.unmarked += mk_entry_weight(MK_BYTES(batch[i]->p, batch[i]->n));
+        unsigned one = mk_entry_weight(MK_BYTES(batch[i]->p, batch[i]->n));
+
+        weight += one;
+        g->marks.unmarked += one;
         if (g->marks.unmarked >= MARK_EVERY)
             batch[i]->p[0] |= MK_ENTRY_MARK;
         if ((batch[i]->p[0] & MK_ENTRY_MARK) != 0)
             g->marks.unmarked = 0;
     }
     if (g->marks.unmarked > 0 &&
-        ((!marks_late(g, first || g->marks.unmarked < n) && !mk_marks_awaited(g)) ||
+        ((!marks_late(g, first || g->marks.unmarked < n) && !mk_marks_awaited(g) &&
+          !marks_next_would_split(g, weight)) ||
          mk_now(g->env) < g->marks.paced_ns))
         return;
     batch[n - 1]->p[0] |= MK_ENTRY_MARK;
