@@ -198,6 +198,10 @@ int mk_consensus_persisted(struct mk_consensus *c, uint64_t index, uint64_t term
 int mk_consensus_submit(struct mk_consensus *c, uint64_t *ret_first, struct mk_blob **blobs,
                         unsigned n, uint64_t now_ms);
 
+/** While on, a leader that gets writes in quick succession sends each at once only to the quickest
+ * majority, and to the other voters a few milliseconds later (thrifty.c). Off at first. */
+void mk_consensus_thrifty(struct mk_consensus *c, bool on);
+
 /** The link to a server came up or broke. A hint: it may end the wait for a dead
  * leader early, and costs nothing when wrong (pre-vote protects a living one).
  * Idempotent. Groups call it for every server of the configuration. */

@@ -9,6 +9,7 @@
  *   lease.c     ... and without a round, while a majority has promised
  *   change.c    submit, configurations, transfer
  *   flow.c      the bytes under way to each member
+ *   thrifty.c   which voters may wait for a batch
  *   snapshot.c  describe, compact, fetch, install
  *   consensus.c open, free, effects, queries
  *
@@ -57,8 +58,11 @@ struct mk_core_flow {
     uint64_t probed_term, again_ms; /* ... not again before */
     uint64_t mark_bytes;            /* under way when it left */
     uint64_t short_ms;              /* since when it says that it lacks what it acknowledged */
+    uint64_t ack_number;            /* of all acknowledgements, the one that brought `match` */
+    uint64_t hold_until_ms;         /* entries may wait till then (thrifty.c) */
     uint32_t shorts;                /* ... and how often, with nothing else in between */
     uint32_t window, least, pause_ms;
+    bool held;     /* entries wait because of that */
     bool probing;  /* where its log agrees with ours is not known */
     bool starts;   /* the window doubles */
     bool was_used; /* ... if a quarter of it was under way since the mark */
@@ -88,6 +92,12 @@ struct mk_consensus {
     /* flow.c; leader only */
     struct mk_core_flow *flows;
     unsigned n_flows;
+    uint64_t n_acks;
+
+    /* thrifty.c */
+    uint64_t moved_ms; /* the last mk_core_thrifty_moved() */
+    unsigned steady;   /* how many came in quick succession */
+    bool thrifty;
     struct mk_consensus_short shortened; /* id 0: nobody's log is */
 
     /* election.c */
@@ -198,6 +208,15 @@ void mk_core_flow_held(struct mk_consensus *c, uint64_t id, uint64_t match, uint
 void mk_core_flow_acked(struct mk_consensus *c, uint64_t id); /* the core has heard of it */
 void mk_core_flow_link(struct mk_consensus *c, uint64_t id);
 void mk_core_flow_role(struct mk_consensus *c); /* forgets everything */
+void mk_core_flow_timeout(struct mk_consensus *c);
+
+/* thrifty.c */
+/** A commit, or a submit when all before it is committed. */
+void mk_core_thrifty_moved(struct mk_consensus *c);
+/** May the entries that f lacks wait? */
+bool mk_core_thrifty_holds(const struct mk_consensus *c, const struct mk_core_flow *f);
+void mk_core_thrifty_sent(const struct mk_consensus *c, struct mk_core_flow *f);
+uint64_t mk_core_thrifty_deadline(const struct mk_consensus *c); /* UINT64_MAX: none */
 
 /* change.c */
 void mk_core_lately(struct mk_consensus *c);

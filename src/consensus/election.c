@@ -229,9 +229,11 @@ int mk_consensus_timeout(struct mk_consensus *c, uint64_t now_ms)
         rv = election_hint_fire(c);
     if (rv == 0 && mk_core_time(c) >= raft_timeout(&c->raft))
         rv = election_core_timeout(c);
-    if (rv == 0)
-        mk_core_read_timeout(c);
-    return rv;
+    if (rv != 0)
+        return rv;
+    mk_core_read_timeout(c);
+    mk_core_flow_timeout(c);
+    return 0;
 }
 
 uint64_t mk_core_deadline(const struct mk_consensus *c)
@@ -250,5 +252,6 @@ uint64_t mk_core_deadline(const struct mk_consensus *c)
         at = c->promised_until;
     if (mk_core_read_deadline(c) < at)
         at = mk_core_read_deadline(c);
+    at = mk_min(at, mk_core_thrifty_deadline(c));
     return at > c->now ? at : c->now + 1;
 }

@@ -177,6 +177,7 @@ static void flow_settle(struct mk_consensus *c, struct mk_core_flow *f)
     if (match <= before)
         return;
     f->match = match;
+    f->ack_number = ++c->n_acks;
     if (f->probing) {
         flow_know_where(c, f);
     } else if (match > f->sent) {
@@ -240,11 +241,11 @@ static uint64_t flow_piece_room(const struct mk_core_flow *f)
 }
 
 /* Sends what is wanted as far as there is room. True: something was sent. */
-static bool flow_pump(struct mk_consensus *c, struct mk_core_flow *f)
+static bool flow_send(struct mk_consensus *c, struct mk_core_flow *f)
 {
     bool any = false;
 
-    while (!f->probing && f->sent < f->wanted) {
+    while (f->sent < f->wanted) {
         const struct mk_entry *e = mk_log_get(&c->log, f->sent + 1);
         struct mk_message *m;
 
@@ -268,6 +269,24 @@ static bool flow_pump(struct mk_consensus *c, struct mk_core_flow *f)
         any = true;
     }
     return any;
+}
+
+static bool flow_pump(struct mk_consensus *c, struct mk_core_flow *f)
+{
+    bool lacks = !f->probing && f->sent < f->wanted;
+
+    f->held = lacks && mk_core_thrifty_holds(c, f);
+    if (!lacks || f->held || !flow_send(c, f))
+        return false;
+    mk_core_thrifty_sent(c, f);
+    return true;
+}
+
+void mk_core_flow_timeout(struct mk_consensus *c)
+{
+    for (unsigned i = 0; i < c->n_flows; i++)
+        if (c->flows[i].held)
+            flow_pump(c, &c->flows[i]);
 }
 
 /* Where do our logs agree? Entries make the answer quicker, and cost when it is no. */

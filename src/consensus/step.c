@@ -306,6 +306,7 @@ static int step_collect_commit(struct mk_consensus *c)
             c->backlog -= e->blob->n;
     }
     c->commit = now;
+    mk_core_thrifty_moved(c);
     c->fx_commit = true;
     mk_core_committed(c);
     return step_commit_configurations(c, before, now);
@@ -389,6 +390,8 @@ int mk_core_submit(struct mk_consensus *c, const struct mk_entry *entries, unsig
 
     ev.submit.entries = array;
     ev.submit.n = n;
+    if (c->commit == mk_log_last(&c->log))
+        mk_core_thrifty_moved(c);
     rv = mk_core_step(c, &ev, array, entries, n);
     if (rv == MK_ENOTLEADER || rv == MK_EFULL)
         raft_free(token); /* refused: still ours */

@@ -25,6 +25,7 @@
 
 #define RAFT_HELD_MAX (2u << 20) /* bytes waiting for a member above which raft's are dropped */
 #define NUDGE_NS (3 * MK_MS)
+#define NUDGE_AGAIN_NS (12 * MK_MS) /* after a commit; later the next heartbeat tells of it */
 
 struct held {
     struct mk_list node;
@@ -425,12 +426,27 @@ static void drive_carry_out(struct mk_group *g, const struct mk_effects *fx)
         drive_role_changed(g);
 }
 
-static bool drive_commit_is_awaited(const struct mk_group *g)
+static bool drive_follower_waits(const struct mk_group *g)
 {
     for (unsigned i = 0; i < g->members.n; i++)
         if (g->members.v[i]->up && g->members.v[i]->waits)
             return true;
-    return g->marks.interest > 0;
+    return false;
+}
+
+static bool drive_commit_is_awaited(const struct mk_group *g)
+{
+    return g->marks.interest > 0 || drive_follower_waits(g);
+}
+
+/* Over a long path a sync is the least of a commit's costs. Seals need more than a majority, and a
+ * follower whose readers wait needs each entry at once. */
+static bool drive_may_be_thrifty(const struct mk_group *g)
+{
+    const struct mk_link *l = mk_members_majority_link(g);
+
+    return l != NULL && mk_link_least_rtt_ms(l) == 0 && !mk_state_tolerates_liars(g->st) &&
+           !drive_follower_waits(g);
 }
 
 /* Entries that are under way will tell of the commit later. Seals leave no time for that wait. */
@@ -446,6 +462,7 @@ static void drive_nudge(struct mk_group *g)
     uint64_t commit = mk_consensus_commit(g->drive.raft);
     bool recent = g->drive.nudge_ns != 0 || commit > g->drive.commit;
     bool due = g->drive.nudge_ns != 0 && mk_now(g->env) >= g->drive.nudge_ns;
+    bool behind = false;
 
     if (due)
         g->drive.nudge_ns = 0;
@@ -457,7 +474,12 @@ static void drive_nudge(struct mk_group *g)
         if (m->up && m->told_commit < commit &&
             mk_consensus_tell_commit(g->drive.raft, m->raft_id, mk_drive_now_ms(g)))
             m->told_commit = commit;
+        behind = behind || (m->up && m->told_commit < commit);
     }
+    /* A follower from which entries were held has only just been sent them. */
+    if (due && behind && mk_now(g->env) < g->apply.moved_ns + NUDGE_AGAIN_NS &&
+        drive_may_be_thrifty(g))
+        g->drive.nudge_ns = mk_now(g->env) + NUDGE_NS;
 }
 
 void mk_drive_turn(struct mk_group *g)
@@ -465,6 +487,7 @@ void mk_drive_turn(struct mk_group *g)
     struct mk_effects fx;
 
     drive_tell_paths(g);
+    mk_consensus_thrifty(g->drive.raft, mk_group_leads(g) && drive_may_be_thrifty(g));
     if (mk_drive_now_ms(g) >= g->drive.deadline_ms && mk_candidacy_may(g)) {
         int rv = drive_tell_transfers(g);
 

@@ -99,10 +99,9 @@ void mk_marks_set(struct mk_group *g, struct mk_blob **batch, unsigned n)
         if ((batch[i]->p[0] & MK_ENTRY_MARK) != 0)
             g->marks.unmarked = 0;
     }
-    if (g->marks.unmarked > 0 &&
-        ((!marks_late(g, first || g->marks.unmarked < n) && !mk_marks_awaited(g) &&
-          !marks_next_would_split(g, weight)) ||
-         mk_now(g->env) < g->marks.paced_ns))
+    if (g->marks.unmarked > 0 && ((!marks_late(g, first || g->marks.unmarked < n) &&
+                                   !mk_marks_awaited(g) && !marks_next_would_split(g, weight)) ||
+                                  mk_now(g->env) < g->marks.paced_ns))
         return;
     batch[n - 1]->p[0] |= MK_ENTRY_MARK;
     g->marks.unmarked = 0;

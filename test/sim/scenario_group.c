@@ -90,6 +90,32 @@ static void test_followers_hear_of_a_commit_soon(void **state)
     converge_and_end(c);
 }
 
+/* A busy leader holds entries back from one follower, which must not wait for a heartbeat either.
+ */
+static void test_a_spared_follower_hears_of_the_last_commit_soon(void **state)
+{
+    struct cluster *c = ready(&(struct cluster_options){.seed = 12});
+    struct told t = {.c = c};
+    struct mk_group_status s;
+    uint64_t lag = 0;
+
+    (void)state;
+    world_disk_speed(c->w, cluster_follower(c), 3000, 3500); /* too slow for the first notice */
+    for (unsigned i = 0; i < 16; i++) {
+        world_run(c->w, 237);
+        assert_true(cluster_write_many(c, 60 + i));
+        cluster_status(c, (unsigned)cluster_leader(c), &s);
+        t.index = s.commit;
+        for (unsigned m = 0; m < c->n; m++) {
+            cluster_status(c, m, &s);
+            lag = mk_max(lag, t.index - s.applied);
+        }
+        assert_true(world_run_until(c->w, all_know, &t, 30));
+    }
+    assert_true(lag >= 5); /* else nobody was behind */
+    converge_and_end(c);
+}
+
 /* A command's course is told to its sender, step by step, and to nobody else. */
 static void test_a_write_is_traced(void **state)
 {
@@ -276,6 +302,7 @@ static void test_snapshot_catches_up_who_was_away(void **state)
     assert_true(s.snapshot > 100);
     world_restart(c->w, away);
     assert_true(cluster_until_equal(c, 20000));
+    world_run(c->w, 20); /* the state is restored before the snapshot's record is durable */
     cluster_status(c, away, &s);
     assert_true(s.snapshot > 100);
     assert_true(cluster_write_many(c, 20));
@@ -452,6 +479,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_founds_and_commits),
         cmocka_unit_test(test_followers_hear_of_a_commit_soon),
+        cmocka_unit_test(test_a_spared_follower_hears_of_the_last_commit_soon),
         cmocka_unit_test(test_a_write_is_traced),
         cmocka_unit_test(test_founds_alone),
         cmocka_unit_test(test_founds_over_tls),

@@ -31,6 +31,7 @@ unit_tests = {
   'consensus': files('raft_world.c'),
   'consensus_chaos': files('raft_world.c'),
   'consensus_faults': files('raft_world.c'),
+  'consensus_thrifty': files('raft_world.c'),
   'crypto': [],
   'crypto_open': ['vectors.c'],
   'datum': [],

@@ -560,6 +560,7 @@ void world_start(struct world *w, unsigned id)
         found(w, "a member does not open");
         return;
     }
+    mk_consensus_thrifty(x->c, w->thrifty);
     x->up = true;
     x->incarnation++;
     x->applied = d->snap.meta.index;

@@ -66,6 +66,7 @@ struct world {
     size_t n_heap, cap_heap;
     unsigned drop_percent, delay_max, disk_max;
     unsigned uncured, election_ms, heartbeat_ms;
+    bool thrifty;      /* of members that start from now on */
     bool hints;        /* crashes and cuts are told to the others as broken links */
     uint64_t *history; /* hash of (term, bytes) by index */
     uint64_t *states;  /* machine's state by index */
