@@ -28,6 +28,12 @@ def rows_commits(b: Bench) -> None:
     b.compare('commits, 1 outstanding: p50 against the floor (us)', rounds, 'p50_us', '<= 1.25')
 
 
+def rows_floor(b: Bench) -> None:
+    for n in (64, 256):
+        rounds = b.alternate(lambda: load(Committee(b), n), lambda: b.run('floor', b.dir, n, WARM_S, b.seconds))
+        b.compare(f'commits, {n} outstanding: rate against the floor', rounds, 'rate', '')
+
+
 def rows_groups(b: Bench) -> None:
     etcd = faster_etcd(b, 256)
     rounds = b.alternate(lambda: load(Committee(b, groups=64), 256), lambda: load(Etcd(b, program=etcd), 256))

@@ -26,13 +26,13 @@ OUR_TIMINGS_MS = 100, 300  # heartbeat and election timeout, as in src/consensus
 COLUMNS = {'rate': 'a second', 'p50_us': 'p50 (us)', 'p99_us': 'p99 (us)', 'srv_cpu_us_per_op': 'CPU of each (us)'}
 
 
-def row(b: Bench, what: str, pairs: Sequence[tuple[float, float]], *notes: str) -> None:
-    b.row('; '.join([f'mosaik: {what}', *notes]), pairs, '')
+def row(b: Bench, what: str, pairs: Sequence[tuple[float, float]], *notes: str, needed: str = '') -> None:
+    b.row('; '.join([f'mosaik: {what}', *notes]), pairs, needed)
 
 
-def compare(b: Bench, what: str, rounds: Sequence[Round], figure: str) -> None:
-    """A row, and one more if ours has the figure on disk too."""
-    row(b, what, [(ours[figure], theirs[figure]) for ours, theirs in rounds])
+def compare(b: Bench, what: str, rounds: Sequence[Round], figure: str, needed: str = '') -> None:
+    """A row, and one more without a target if ours has the figure on disk too."""
+    row(b, what, [(ours[figure], theirs[figure]) for ours, theirs in rounds], needed=needed)
     if f'disk_{figure}' in rounds[0][0]:
         row(b, what, [(ours[f'disk_{figure}'], theirs[figure]) for ours, theirs in rounds], 'disk')
 
@@ -57,7 +57,7 @@ def map_writes(bed: Bed) -> None:
         for n in (1, 64, 256):
             rounds = closed_loops(bed, (theirs, tmpfs, disk), 'load', n)
             for figure, words in COLUMNS.items():
-                compare(bed.disk, f'map writes, {n} outstanding: {words}', rounds, figure)
+                compare(bed.disk, f'map writes, {n} outstanding: {words}', rounds, figure, '>= 2' if figure == 'rate' else '')
 
 
 def machine(bed: Bed) -> None:

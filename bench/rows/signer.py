@@ -31,8 +31,8 @@ def rows_threshold(b: Bench) -> None:
 
 def rows_signer(b: Bench) -> None:
     us = b.run('threshold_bench')
-    # Of the example's two signers: decoding their four points, a partial, combining and verifying.
-    arithmetic = 4 * us['ed25519_decode'] + (us['ed25519_partial'] + us['ed25519_combine']) * 2 / SIGNERS
+    # One of the example's two signers: the other's two points, and verifying the signature.
+    arithmetic = us['ed25519_decode'] + us['ed25519_multiply'] + us['ed25519_combine'] - us['ed25519_partial']
     with Committee(b) as raw, Up(b, ROOT / 'organisms/signer/example.toml') as up:
         file = up.run / 'signer.example.toml'
         subprocess.run([b.coalition, 'signer', 'create', file], check=True, capture_output=True)

@@ -3,6 +3,7 @@ root = meson.project_source_root()
 foreach tool : ['check-layers', 'check-public', 'check-conformance', 'check-spec', 'tidy', 'check-format']
   test(tool, python, args: [root / 'tools' / tool], suite: 'house', timeout: 300)
 endforeach
+test('chart', python, args: [root / 'tools/chart', '--check'], suite: 'house')
 foreach tool : ['check-lint', 'check-js', 'check-types']
   test(tool, find_program(root / 'tools' / tool), suite: ['house', 'heavy'], timeout: 300)
 endforeach
