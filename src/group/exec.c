@@ -489,14 +489,6 @@ void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader)
 
 /* --- step two -------------------------------------------------------------------------------- */
 
-static int exec_surface_number(const struct mk_group *g, const struct mk_id *id)
-{
-    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
-        if (mk_id_eq(&mk_state_surface(g->st, i)->id, id))
-            return (int)i;
-    return -1;
-}
-
 static unsigned exec_receipts(const struct mk_group *g)
 {
     return mk_state_surfaces(g->st)->n;
@@ -517,7 +509,7 @@ static uint64_t exec_surfaces_of(struct mk_group *g, const struct mk_waiter *w,
     uint64_t bits = w->is_signed ? 1ull << exec_receipts(g) : 0;
 
     for (size_t i = 0; i < o->commits.n; i++) {
-        int n = exec_surface_number(g, &o->commits.v[i].surface);
+        int n = mk_heads_surface(g, &o->commits.v[i].surface);
 
         if (n >= 0)
             bits |= 1ull << n;
@@ -538,7 +530,7 @@ static bool exec_covered(const struct mk_group *g, const struct mk_waiter *w,
     if (w->is_signed && exec_receipts_certified(g) < w->receipt)
         return false;
     for (size_t i = 0; i < o->commits.n; i++) {
-        int n = exec_surface_number(g, &o->commits.v[i].surface);
+        int n = mk_heads_surface(g, &o->commits.v[i].surface);
 
         if (n < 0 || !g->heads.surfaces[n].has_certificate ||
             g->heads.surfaces[n].certificate.head.index < o->commits.v[i].index)
@@ -549,7 +541,7 @@ static bool exec_covered(const struct mk_group *g, const struct mk_waiter *w,
 
 static void exec_put_proof(struct mk_group *g, const struct mk_commit_ref *ref, struct mk_buf *out)
 {
-    int n = exec_surface_number(g, &ref->surface);
+    int n = mk_heads_surface(g, &ref->surface);
     const struct mk_surface *s = mk_state_surface(g->st, (unsigned)n);
     const struct mk_certificate *c = &g->heads.surfaces[n].certificate;
 
@@ -611,7 +603,7 @@ static void exec_answer_signed(struct mk_group *g, const struct mk_waiter *w,
         return;
     }
     for (size_t i = 0; i < o->commits.n; i++) {
-        int n = exec_surface_number(g, &o->commits.v[i].surface);
+        int n = mk_heads_surface(g, &o->commits.v[i].surface);
         const struct mk_head *h = &g->heads.surfaces[n].certificate.head;
 
         if (o->commits.v[i].index < w->client->unshown[n])

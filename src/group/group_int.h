@@ -305,6 +305,8 @@ struct mk_surface_heads {
     bool ask;          /* try to assemble one in this turn */
 };
 
+/** The number of a surface whose heads are signed, the receipts included; -1: there is none. */
+int mk_heads_surface(const struct mk_group *g, const struct mk_id *id);
 void mk_heads_open(struct mk_group *g);
 void mk_heads_close(struct mk_group *g);
 /** The surfaces of the bits are due; called right after the marked entry was applied. */

@@ -17,6 +17,7 @@
  * once. Its signer is dropped, and the members look for evidence (conflicts.c). Once a majority
  * signed the other one, two certificates exist: under the default trust this member stops. */
 #include "base/planted.h"
+#include "collections/signatures.h"
 #include "group/conflicts.h"
 #include "group/group_int.h"
 #include "group/seals.h"
@@ -75,17 +76,6 @@ static void heads_keep(struct mk_group *g, unsigned surface, unsigned member,
 
 /* --- conflicts ---------------------------------------------------------------------------- */
 
-/* Slots are in no order, the signatures of a certificate are sorted by peer. */
-static void heads_put_sorted(struct mk_peer_signature *v, size_t *n, const struct mk_peer *peer,
-                             const struct mk_signature *s)
-{
-    size_t at = (*n)++;
-
-    for (; at > 0 && mk_peer_cmp(&v[at - 1].peer, peer) > 0; at--)
-        v[at] = v[at - 1];
-    v[at] = (struct mk_peer_signature){*peer, *s};
-}
-
 static void heads_put_signers(struct mk_group *g, unsigned surface, const struct mk_head *h,
                               struct mk_certificate *ret)
 {
@@ -100,26 +90,11 @@ static void heads_put_signers(struct mk_group *g, unsigned surface, const struct
         if (!k->verified && mk_head_verify(h, &g->members.v[m]->peer, &k->signature) != 0)
             continue;
         k->verified = true;
-        heads_put_sorted(v, &n, &g->members.v[m]->peer, &k->signature);
+        mk_signatures_insert(v, &n, &g->members.v[m]->peer, &k->signature);
     }
     ret->head = *h;
     ret->signatures.v = mk_arena_copy(&g->heads.conflict_mem, v, n * sizeof *v);
     ret->signatures.n = n;
-}
-
-static void heads_find_guilty(struct mk_group *g)
-{
-    const struct mk_peer_signatures *a = &g->heads.conflict[0].signatures,
-                                    *b = &g->heads.conflict[1].signatures;
-    struct mk_peer v[MK_ROSTER_MAX];
-    size_t n = 0;
-
-    for (size_t i = 0; i < a->n; i++)
-        for (size_t j = 0; j < b->n; j++)
-            if (mk_peer_eq(&a->v[i].peer, &b->v[j].peer))
-                v[n++] = a->v[i].peer;
-    g->heads.guilty.v = mk_arena_copy(&g->heads.conflict_mem, v, n * sizeof *v);
-    g->heads.guilty.n = n;
 }
 
 static void heads_conflict(struct mk_group *g, unsigned surface, unsigned member,
@@ -134,7 +109,8 @@ static void heads_conflict(struct mk_group *g, unsigned surface, unsigned member
     mk_arena_done(&g->heads.conflict_mem);
     heads_put_signers(g, surface, &theirs->head, &g->heads.conflict[0]);
     heads_put_signers(g, surface, ours, &g->heads.conflict[1]);
-    heads_find_guilty(g);
+    mk_signed_both(&g->heads.conflict[0], &g->heads.conflict[1], &g->heads.guilty,
+                   &g->heads.conflict_mem);
     if (g->heads.guilty.n > 0)
         mk_conflicts_submit(g, &g->heads.conflict[0], &g->heads.conflict[1]);
     mk_conflicts_suspect(g);
@@ -216,7 +192,7 @@ static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_
         struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
 
         if (k != NULL && k->verified && heads_counts(g, m))
-            heads_put_sorted(known->signatures, &n, &g->members.v[m]->peer, &k->signature);
+            mk_signatures_insert(known->signatures, &n, &g->members.v[m]->peer, &k->signature);
     }
     known->certificate = (struct mk_certificate){*h, {known->signatures, n}};
     known->has_certificate = true;
@@ -266,7 +242,7 @@ bool mk_heads_newest(struct mk_group *g, unsigned surface, struct mk_certificate
             const struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
 
             if (k != NULL && heads_counts(g, m))
-                heads_put_sorted(v, &n, &g->members.v[m]->peer, &k->signature);
+                mk_signatures_insert(v, &n, &g->members.v[m]->peer, &k->signature);
         }
         if (n >= quorum) {
             *ret = (struct mk_certificate){*h, {mk_arena_copy(arena, v, n * sizeof *v), n}};
@@ -574,15 +550,20 @@ void mk_heads_slot_free(struct mk_group *g, unsigned member)
 
 /* --- receiving ------------------------------------------------------------------------------- */
 
+int mk_heads_surface(const struct mk_group *g, const struct mk_id *id)
+{
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
+        if (mk_id_eq(&mk_state_surface(g->st, i)->id, id))
+            return (int)i;
+    return -1;
+}
+
 static int heads_surface_of(struct mk_group *g, const struct mk_head *h)
 {
     if (!mk_id_eq(&h->deployment, &g->deployment) || h->epoch < g->reseat.roster.epoch ||
         h->epoch > g->reseat.roster.epoch + 1)
         return -1;
-    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
-        if (mk_id_eq(&mk_state_surface(g->st, i)->id, &h->surface))
-            return (int)i;
-    return -1;
+    return mk_heads_surface(g, &h->surface);
 }
 
 void mk_heads_received(struct mk_group *g, struct mk_member *m,

@@ -17,6 +17,7 @@
 #include "group/removal.h"
 #include "group/seals.h"
 #include "base/planted.h"
+#include "collections/signatures.h"
 
 #include <string.h>
 
@@ -265,15 +266,6 @@ static bool seals_is_wanted(const struct mk_group *g, const struct mk_open_point
            p->got.point.index == g->snap_check.index;
 }
 
-static void seals_put_sorted(struct mk_sealed_copy *s, const struct mk_peer_signature *x)
-{
-    size_t at = s->n++;
-
-    for (; at > 0 && mk_peer_cmp(&s->v[at - 1].peer, &x->peer) > 0; at--)
-        s->v[at] = s->v[at - 1];
-    s->v[at] = *x;
-}
-
 /* Verifies no more seals than the quorum needs, and forgets bad ones. */
 static void seals_try(struct mk_group *g, struct mk_open_point *p)
 {
@@ -285,11 +277,11 @@ static void seals_try(struct mk_group *g, struct mk_open_point *p)
     good = (struct mk_sealed_copy){.point = p->got.point};
     for (size_t i = 0; i < p->got.n; i++)
         if ((p->verified >> i & 1) != 0)
-            seals_put_sorted(&good, &p->got.v[i]);
+            mk_signatures_insert(good.v, &good.n, &p->got.v[i].peer, &p->got.v[i].signature);
     for (size_t i = 0; i < p->got.n && good.n < quorum; i++)
         if ((p->verified >> i & 1) == 0 &&
             mk_log_point_verify(&good.point, &p->got.v[i].peer, &p->got.v[i].signature) == 0)
-            seals_put_sorted(&good, &p->got.v[i]);
+            mk_signatures_insert(good.v, &good.n, &p->got.v[i].peer, &p->got.v[i].signature);
     p->got = good;
     p->verified = (1u << good.n) - 1;
     if (good.n >= quorum)

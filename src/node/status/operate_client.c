@@ -1,4 +1,5 @@
 /* operate_client.c - asking a committee for another roster or leader, or to retire. */
+#include "collections/signatures.h"
 #include "group/ballot.h"
 #include "group/conflicts.h"
 #include "state/state.h"
@@ -103,21 +104,6 @@ int mk_node_conflicts_set_aside(struct mk_network *n, struct mk_str address,
     return operate_request(n, address, &o, timeout_ms, reterr);
 }
 
-/** Keeps v sorted by peer; a peer that signs twice counts once. Returns the new count. */
-static size_t operate_signers_insert(struct mk_peer_signature *v, size_t n,
-                                     const struct mk_peer_signature *s)
-{
-    size_t at = n;
-
-    for (size_t i = 0; i < n; i++)
-        if (mk_peer_eq(&v[i].peer, &s->peer))
-            return n;
-    for (; at > 0 && mk_peer_cmp(&v[at - 1].peer, &s->peer) > 0; at--)
-        v[at] = v[at - 1];
-    v[at] = *s;
-    return n + 1;
-}
-
 /* Signatures made elsewhere are verified here, where the error can name the bad one. */
 static int operate_signers_gather(const struct mk_signers *by, struct mk_peer_signatures *ret,
                                   struct mk_peer_signature v[MK_ROSTER_MAX],
@@ -132,13 +118,13 @@ static int operate_signers_gather(const struct mk_signers *by, struct mk_peer_si
             return mk_fault(reterr, MK_ESIGNATURE,
                             "the signature of %.16s is for another message, or by another key",
                             MK_HEX(&by->made[i].peer));
-        n = operate_signers_insert(v, n, &by->made[i]);
+        mk_signatures_insert(v, &n, &by->made[i].peer, &by->made[i].signature);
     }
     for (size_t i = 0; i < by->n_keys; i++) {
-        struct mk_peer_signature s = {.peer = by->keys[i].peer};
+        struct mk_signature s;
 
-        mk_sign(&by->keys[i], message, &s.signature);
-        n = operate_signers_insert(v, n, &s);
+        mk_sign(&by->keys[i], message, &s);
+        mk_signatures_insert(v, &n, &by->keys[i].peer, &s);
     }
     *ret = (struct mk_peer_signatures){v, n};
     return 0;
