@@ -366,15 +366,15 @@ static void heads_sign_due(struct mk_timer *t)
 
 /* A member that came with an empty disk does not know what it signed before: it signs
  * nothing up to the highest index that a majority reports. */
-static bool heads_may_sign(struct mk_group *g)
+static void heads_try_end_wait(struct mk_group *g)
 {
     unsigned reports = 0, others = (unsigned)g->reseat.roster.peers.n, need;
     uint64_t highest = 0;
 
     if (!g->found.sign_wait)
-        return heads_counts(g, g->members.self);
+        return;
     if (mk_trusted_doubts(g))
-        return false; /* rejoin.c decides */
+        return; /* rejoin.c decides */
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
 
@@ -387,18 +387,21 @@ static bool heads_may_sign(struct mk_group *g)
     need = (unsigned)mk_group_quorum(g);
     if (heads_counts(g, g->members.self))
         others--;
-    if (reports < (need < others ? need : others) || mk_state_index(g->st) <= highest)
-        return false;
-    mk_found_joined(g);
-    return heads_counts(g, g->members.self);
+    if (reports >= mk_min(need, others) && mk_state_index(g->st) > highest)
+        mk_found_joined(g);
+}
+
+static bool heads_may_sign(const struct mk_group *g)
+{
+    return !g->found.sign_wait && heads_counts(g, g->members.self);
 }
 
 void mk_heads_turn(struct mk_group *g)
 {
     /* Also without a head to sign: an idle committee that took the trust with most of its members
      * still waiting could never seal again. */
-    if (g->found.sign_wait && g->heads.marked == 0)
-        (void)heads_may_sign(g);
+    if (g->heads.marked == 0)
+        heads_try_end_wait(g);
     for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
         if (!g->heads.surfaces[i].ask)
             continue;
@@ -440,6 +443,8 @@ void mk_heads_settle(struct mk_group *g)
     if (surfaces == 0)
         return;
     g->heads.marked = 0;
+    if (mk_state_index(g->st) > g->heads.caught_up)
+        heads_try_end_wait(g);
     old = mk_state_index(g->st) <= g->heads.caught_up || !heads_may_sign(g);
     for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
         struct mk_head h;
