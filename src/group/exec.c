@@ -1,16 +1,8 @@
 /* Clients: the protocol "exec".
  *
  *   hello --gate--> open; non-writers may still query (unless readers are gated too)
- *   Execute --> pending --> step one (committed) --> step two (certified, with proofs)
+ *   Execute --> pending --> step one (committed) --> step two (certified; proving.c)
  *   Query --> query.c
- *
- * Step two waits until the certificate of each surface that the command committed to
- * covers its commits; the proof is that certificate and the payload hashes between. A
- * refusal, and a command without a commit, has nothing to prove and ends with step one.
- *
- * A signed command always has its receipt to prove. One proof covers all receipts up to the
- * certificate, so the answers that follow it need none of their own. A receipt also vouches for the
- * command's commits, so a surface's certificate is sent once, and without the hashes between.
  *
  * A client holds at most MK_EXECUTING_MAX requests here, its answers are bounded by the
  * outbox; above either it gets an error or is closed as too slow. */
@@ -22,10 +14,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PROOFS_MAX (900u << 10) /* bytes of the proofs of one answer */
-#define SAY_MAX                                                                                    \
-    64u          /* late requests that are all told why they wait; of the rest, one of each client \
-                  */
+/* Late requests that are all told why they wait; of the rest, one of each client. */
+#define SAY_MAX 64u
 #define TRIPS 4u /* between members: to the leader and back, a commit, and as much to spare */
 
 /* --- admission ------------------------------------------------------------------------- */
@@ -157,20 +147,6 @@ void mk_exec_retake(struct mk_group *g, const struct mk_peer *peer,
     mk_exec_rejudge(g, peer);
 }
 
-/* Only while the paths explain it: after that, silence sends the client to the next member. */
-static void exec_say_proving(struct mk_group *g)
-{
-    uint64_t now = mk_now(g->env);
-
-    if (g->exec.n_proving == 0 || now < g->exec.say_ns)
-        return;
-    g->exec.say_ns = now + MK_SAY_NS;
-    mk_list_each_of (struct mk_waiter, w, &g->exec.proving, node) {
-        if (mk_exec_in_time(g, w->proving_ns))
-            mk_exec_say(w->client, w->id, 0, "committed; waiting for signatures", true);
-    }
-}
-
 void mk_exec_turn(struct mk_group *g)
 {
     char detail[MK_REASON_MAX] = "";
@@ -179,7 +155,7 @@ void mk_exec_turn(struct mk_group *g)
 
     while ((at = mk_list_pop(&g->exec.dead_clients)) != NULL)
         exec_free(mk_container_of(at, struct mk_exec_conv, dead));
-    exec_say_proving(g);
+    mk_proving_say(g);
     if (g->exec.expires_ms == UINT64_MAX)
         return;
     now = mk_wall_ms(g->env);
@@ -196,7 +172,7 @@ void mk_exec_turn(struct mk_group *g)
 
 uint64_t mk_exec_deadline(const struct mk_group *g)
 {
-    uint64_t say = g->exec.n_proving > 0 ? g->exec.say_ns : UINT64_MAX, wall;
+    uint64_t say = mk_proving_deadline(g), wall;
 
     if (g->exec.expires_ms == UINT64_MAX)
         return say;
@@ -209,7 +185,6 @@ void mk_exec_init(struct mk_group *g)
 {
     mk_list_init(&g->exec.clients);
     mk_list_init(&g->exec.dead_clients);
-    mk_list_init(&g->exec.proving);
     g->exec.expires_ms = UINT64_MAX;
 }
 
@@ -223,8 +198,7 @@ void mk_exec_close(struct mk_group *g)
 
 /* --- requests ------------------------------------------------------------------------------- */
 
-static void exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err,
-                       const char *text)
+void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err, const char *text)
 {
     struct mk_buf b = {0};
 
@@ -235,7 +209,7 @@ static void exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int e
 
 static void exec_plain_error(struct mk_exec_conv *x, uint64_t id, int err, const char *text)
 {
-    exec_error(x, id, 1, err, text);
+    mk_exec_error(x, id, 1, err, text);
 }
 
 static const char *exec_not_taken(int err)
@@ -256,7 +230,7 @@ static struct mk_waiter *exec_waiter_new(struct mk_exec_conv *x, uint64_t id, bo
     return w;
 }
 
-static void exec_waiter_done(struct mk_waiter *w)
+void mk_exec_waiter_done(struct mk_waiter *w)
 {
     w->client->n_waiting--;
     mk_waiter_free(w);
@@ -268,8 +242,7 @@ static void exec_deny(struct mk_exec_conv *x, uint64_t id)
     exec_plain_error(x, id, MK_EREFUSED, x->denied.reason);
 }
 
-/* The chain of rosters comes before the first answer that needs it. */
-static void exec_send_chain(struct mk_exec_conv *x, uint64_t id)
+void mk_exec_send_chain(struct mk_exec_conv *x, uint64_t id)
 {
     const struct mk_group *g = x->g;
 
@@ -293,7 +266,7 @@ static void exec_send_chain(struct mk_exec_conv *x, uint64_t id)
 /* A writer that began before the committee took the trust learns it from the chain, and signs. */
 static void exec_refuse_unsigned(struct mk_exec_conv *x, uint64_t id)
 {
-    exec_send_chain(x, id);
+    mk_exec_send_chain(x, id);
     exec_plain_error(x, id,
                      x->epoch < mk_state_trust(x->g->st)->since ? MK_ENOTLEADER : MK_EREFUSED,
                      MK_WRITE_UNSIGNED);
@@ -323,7 +296,7 @@ static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command
     rv = mk_pending_add(x->g, sender, c->session, c->number, c->command, w);
     if (rv == 0)
         return;
-    exec_waiter_done(w);
+    mk_exec_waiter_done(w);
     exec_plain_error(x, c->id, rv, exec_not_taken(rv));
 }
 
@@ -359,7 +332,7 @@ static int exec_write_add(struct mk_exec_conv *x, const struct mk_exec_write *w,
     if (rv == 0)
         return 0;
     for (size_t i = 0; i < w->ids.n; i++)
-        exec_waiter_done(waiters[i]);
+        mk_exec_waiter_done(waiters[i]);
     return mk_fault(reterr, rv, "%s", exec_not_taken(rv));
 }
 
@@ -377,7 +350,7 @@ static void exec_write_in(struct mk_exec_conv *x, const struct mk_exec_write *w)
     if (rv == 0)
         rv = exec_write_add(x, w, &why);
     for (size_t i = 0; i < w->ids.n && rv != 0; i++)
-        exec_error(x, w->ids.v[i], MK_EXEC_STEP_TURNED_AWAY, rv, why.text);
+        mk_exec_error(x, w->ids.v[i], MK_EXEC_STEP_TURNED_AWAY, rv, why.text);
 }
 
 static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
@@ -432,8 +405,8 @@ static void exec_on_closed(struct mk_conv *c, unsigned close, const char *detail
 
 /* --- answers --------------------------------------------------------------------------------- */
 
-static void exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
-                             struct mk_bytes outcome, struct mk_bytes proofs)
+void mk_exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
+                         struct mk_bytes outcome, struct mk_bytes proofs)
 {
     static const uint8_t none = 0; /* pc of no proofs */
     uint8_t head[16];
@@ -451,7 +424,7 @@ static void exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
 
 void mk_exec_plain(struct mk_exec_conv *x, uint64_t id, unsigned step, struct mk_bytes outcome)
 {
-    exec_send_answer(x, id, step, outcome, MK_BYTES(NULL, 0));
+    mk_exec_send_answer(x, id, step, outcome, MK_BYTES(NULL, 0));
 }
 
 bool mk_exec_in_time(const struct mk_group *g, uint64_t since_ns)
@@ -487,197 +460,6 @@ void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader)
     mk_buf_done(&b);
 }
 
-/* --- step two -------------------------------------------------------------------------------- */
-
-static unsigned exec_receipts(const struct mk_group *g)
-{
-    return mk_state_surfaces(g->st)->n;
-}
-
-/* 0: nothing is certified. */
-static uint64_t exec_receipts_certified(const struct mk_group *g)
-{
-    const struct mk_surface_heads *heads = &g->heads.surfaces[exec_receipts(g)];
-
-    return heads->has_certificate ? heads->certificate.head.index : 0;
-}
-
-/* The surfaces that a proving waiter waits for, as bits. */
-static uint64_t exec_surfaces_of(struct mk_group *g, const struct mk_waiter *w,
-                                 const struct mk_outcome *o)
-{
-    uint64_t bits = w->is_signed ? 1ull << exec_receipts(g) : 0;
-
-    for (size_t i = 0; i < o->commits.n; i++) {
-        int n = mk_heads_surface(g, &o->commits.v[i].surface);
-
-        if (n >= 0)
-            bits |= 1ull << n;
-    }
-    return bits;
-}
-
-static void exec_interest(struct mk_group *g, uint64_t bits, int more)
-{
-    for (unsigned i = 0; i < MK_SURFACES_MAX; i++)
-        if ((bits >> i & 1) != 0)
-            mk_heads_interest(g, i, more);
-}
-
-static bool exec_covered(const struct mk_group *g, const struct mk_waiter *w,
-                         const struct mk_outcome *o)
-{
-    if (w->is_signed && exec_receipts_certified(g) < w->receipt)
-        return false;
-    for (size_t i = 0; i < o->commits.n; i++) {
-        int n = mk_heads_surface(g, &o->commits.v[i].surface);
-
-        if (n < 0 || !g->heads.surfaces[n].has_certificate ||
-            g->heads.surfaces[n].certificate.head.index < o->commits.v[i].index)
-            return false;
-    }
-    return true;
-}
-
-static void exec_put_proof(struct mk_group *g, const struct mk_commit_ref *ref, struct mk_buf *out)
-{
-    int n = mk_heads_surface(g, &ref->surface);
-    const struct mk_surface *s = mk_state_surface(g->st, (unsigned)n);
-    const struct mk_certificate *c = &g->heads.surfaces[n].certificate;
-
-    mk_encode(out, &mk_commit_ref_type, ref);
-    mk_encode(out, &mk_certificate_type, c);
-    mk_put_varint(out, c->head.index - ref->index);
-    for (uint64_t i = ref->index + 1; i <= c->head.index; i++) {
-        struct mk_commit commit;
-        struct mk_id payload = {{0}}, digest = {{0}};
-
-        if (mk_surface_commit_at(s, i, &commit) == 0) {
-            payload = mk_hash(commit.payload);
-            digest = commit.digest;
-        }
-        mk_buf_put(out, digest.b, sizeof digest.b);
-        mk_buf_put(out, payload.b, sizeof payload.b);
-    }
-}
-
-static void exec_send_proof(struct mk_group *g, const struct mk_waiter *w,
-                            const struct mk_commit_ref *ref)
-{
-    struct mk_buf outcome = {0}, proof = {0};
-
-    mk_outcome_plain(&outcome, 0, "");
-    mk_put_varint(&proof, 1);
-    exec_put_proof(g, ref, &proof);
-    exec_send_answer(w->client, w->id, MK_EXEC_STEP_PROOF, mk_buf_bytes(&outcome),
-                     mk_buf_bytes(&proof));
-    mk_buf_done(&outcome);
-    mk_buf_done(&proof);
-}
-
-/* The proof of the commit before the receipt has it as its first link. false: it is not retained.
- */
-static bool exec_send_receipts(struct mk_group *g, const struct mk_waiter *w)
-{
-    const struct mk_surface *s = mk_state_surface(g->st, exec_receipts(g));
-    struct mk_commit_ref before = {.surface = s->id, .index = w->receipt - 1};
-    struct mk_exec_conv *x = w->client;
-
-    if (w->receipt > x->proven_after && w->receipt <= x->proven_to)
-        return true;
-    if (mk_surface_hash_at(s, before.index, &before.commit) != 0 ||
-        exec_receipts_certified(g) - before.index > MK_WIRE_BATCH_MAX)
-        return false;
-    exec_send_proof(g, w, &before);
-    x->proven_after = before.index;
-    x->proven_to = exec_receipts_certified(g);
-    return true;
-}
-
-static void exec_answer_signed(struct mk_group *g, const struct mk_waiter *w,
-                               const struct mk_outcome *o)
-{
-    if (!exec_send_receipts(g, w)) {
-        exec_error(w->client, w->id, MK_EXEC_STEP_TURNED_AWAY, MK_ETIMEDOUT,
-                   "its receipt is not retained any more");
-        return;
-    }
-    for (size_t i = 0; i < o->commits.n; i++) {
-        int n = mk_heads_surface(g, &o->commits.v[i].surface);
-        const struct mk_head *h = &g->heads.surfaces[n].certificate.head;
-
-        if (o->commits.v[i].index < w->client->unshown[n])
-            continue;
-        exec_send_proof(g, w, &(struct mk_commit_ref){h->surface, h->index, h->commit});
-        w->client->unshown[n] = h->index + 1;
-    }
-    mk_exec_plain(w->client, w->id, 2, mk_buf_bytes(&w->outcome));
-}
-
-static void exec_answer_certified(struct mk_group *g, struct mk_waiter *w,
-                                  const struct mk_outcome *o)
-{
-    struct mk_buf proofs = {0};
-
-    exec_send_chain(w->client, w->id);
-    if (w->is_signed) {
-        exec_answer_signed(g, w, o);
-        return;
-    }
-    mk_put_varint(&proofs, o->commits.n);
-    for (size_t i = 0; i < o->commits.n; i++)
-        exec_put_proof(g, &o->commits.v[i], &proofs);
-    if (proofs.n > PROOFS_MAX)
-        mk_buf_clear(&proofs);
-    exec_send_answer(w->client, w->id, 2, mk_buf_bytes(&w->outcome), mk_buf_bytes(&proofs));
-    mk_buf_done(&proofs);
-}
-
-void mk_exec_unproving(struct mk_group *g, struct mk_waiter *w)
-{
-    exec_interest(g, w->surfaces, -1);
-    w->surfaces = 0;
-    g->exec.n_proving--;
-}
-
-static void exec_try_prove(struct mk_group *g, struct mk_waiter *w)
-{
-    struct mk_arena arena = {0};
-    struct mk_outcome o;
-
-    MK_ASSERT(mk_decode(&o, &mk_outcome_type, mk_buf_bytes(&w->outcome), &arena, NULL) == 0);
-    if (exec_covered(g, w, &o)) {
-        exec_answer_certified(g, w, &o);
-        mk_exec_unproving(g, w);
-        exec_waiter_done(w);
-    }
-    mk_arena_done(&arena);
-}
-
-void mk_exec_certified(struct mk_group *g, unsigned surface)
-{
-    mk_list_each_of (struct mk_waiter, w, &g->exec.proving, node) {
-        if ((w->surfaces >> surface & 1) != 0)
-            exec_try_prove(g, w);
-    }
-}
-
-static void exec_start_proving(struct mk_group *g, struct mk_waiter *w, const struct mk_outcome *o,
-                               struct mk_bytes outcome)
-{
-    mk_buf_put(&w->outcome, outcome.p, outcome.n);
-    w->surfaces = exec_surfaces_of(g, w, o);
-    mk_list_add_tail(&g->exec.proving, &w->node);
-    w->proving_ns = mk_now(g->env);
-    if (g->exec.n_proving++ == 0)
-        g->exec.say_ns = w->proving_ns + MK_SAY_NS;
-    exec_interest(g, w->surfaces, 1);
-    if (exec_covered(g, w, o))
-        exec_try_prove(g, w);
-    else
-        mk_group_wake(g);
-}
-
 void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes outcome)
 {
     bool turned_away = w->is_signed && w->receipt == 0;
@@ -685,14 +467,14 @@ void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes o
     struct mk_outcome o;
 
     mk_exec_plain(w->client, w->id, turned_away ? MK_EXEC_STEP_TURNED_AWAY : 1, outcome);
-    if (turned_away || !w->certified || g->exec.n_proving >= MK_PROVING_MAX) {
-        exec_waiter_done(w);
+    if (turned_away || !w->certified || g->proving.n >= MK_PROVING_MAX) {
+        mk_exec_waiter_done(w);
         return;
     }
     MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
     if (w->is_signed || (o.status == 0 && o.commits.n > 0))
-        exec_start_proving(g, w, &o, outcome);
+        mk_proving_start(g, w, &o, outcome);
     else
-        exec_waiter_done(w);
+        mk_exec_waiter_done(w);
     mk_arena_done(&arena);
 }

@@ -1,4 +1,4 @@
-/* exec.h - one client's conversation, as exec.c and query.c see it. */
+/* exec.h - one client's conversation, as exec.c, proving.c and query.c see it. */
 #ifndef GROUP_EXEC_H
 #define GROUP_EXEC_H
 
@@ -24,5 +24,14 @@ struct mk_exec_conv {
     struct mk_bytes *tickets;
     size_t n_tickets;
 };
+
+/** proofs: pc of their list, or empty for none. Drops a client that does not read. */
+void mk_exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
+                         struct mk_bytes outcome, struct mk_bytes proofs);
+void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err, const char *text);
+/** The chain of rosters comes before the first answer that needs it. */
+void mk_exec_send_chain(struct mk_exec_conv *x, uint64_t id);
+/** Frees a client's waiter, which makes room for another of its requests. */
+void mk_exec_waiter_done(struct mk_waiter *w);
 
 #endif

@@ -172,6 +172,7 @@ static void group_open_parts(struct mk_group *g, const struct mk_trust *trust)
 {
     mk_drive_init(g);
     mk_exec_init(g);
+    mk_proving_init(g);
     mk_admit_init(g);
     mk_query_init(g);
     mk_lineage_init(g);

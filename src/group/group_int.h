@@ -159,7 +159,7 @@ struct mk_pending;
 
 /** Who wants the answer of a command. */
 struct mk_waiter {
-    struct mk_list node;  /* in the pending's, then (step two) in g->exec.proving */
+    struct mk_list node;  /* in the pending's, then (step two) in g->proving.waiters */
     struct mk_list owner; /* in the client's or member's list of what it is owed */
     enum mk_waiter_kind kind;
     union {
@@ -242,12 +242,10 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
                         char detail[MK_REASON_MAX]);
 /** Step one; takes w: frees it, or keeps it for step two. */
 void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes outcome);
-void mk_exec_unproving(struct mk_group *g, struct mk_waiter *w); /* it waits no more */
 /** Tells a client, once, who leads: its command was passed on. */
 void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader);
 /** A step one, or an answer of a query, that no waiter stands for. */
 void mk_exec_plain(struct mk_exec_conv *x, uint64_t id, unsigned step, struct mk_bytes outcome);
-void mk_exec_certified(struct mk_group *g, unsigned surface); /* a newer certificate is there */
 /** Step 0, of the request that is nth in line. in_time: the paths explain its wait so far. */
 void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *why, bool in_time);
 /** Do the round trips between members explain a wait since then? */
@@ -260,6 +258,15 @@ void mk_exec_retake(struct mk_group *g, const struct mk_peer *peer,
                     const struct mk_wire_tickets *tickets);
 void mk_exec_turn(struct mk_group *g); /* expiries, and memory of those that ended */
 uint64_t mk_exec_deadline(const struct mk_group *g);
+
+/** Takes w, whose outcome is o, and answers step two once that is certified. */
+void mk_proving_start(struct mk_group *g, struct mk_waiter *w, const struct mk_outcome *o,
+                      struct mk_bytes outcome);
+void mk_proving_stop(struct mk_group *g, struct mk_waiter *w);   /* it waits no more */
+void mk_proving_certified(struct mk_group *g, unsigned surface); /* a newer certificate is there */
+void mk_proving_say(struct mk_group *g); /* tells clients that they wait; part of the turn */
+uint64_t mk_proving_deadline(const struct mk_group *g);
+void mk_proving_init(struct mk_group *g);
 
 /* --- reads ------------------------------------------------------------------------------------ */
 

@@ -200,7 +200,7 @@ static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_
     if (h->time_ms > g->heads.certified_ms)
         g->heads.certified_ms = h->time_ms;
     mk_serve_certified(g->serve, surface, &known->certificate);
-    mk_exec_certified(g, surface);
+    mk_proving_certified(g, surface);
     mk_group_changed(g);
 }
 

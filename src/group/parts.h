@@ -199,11 +199,15 @@ struct mk_neglect_part {
 struct mk_exec_part {
     struct mk_list clients;
     struct mk_list dead_clients;
-    struct mk_list proving; /* waiters for certificates */
     unsigned n_clients;
-    unsigned n_proving;
-    uint64_t say_ns;     /* when those are next told that they wait */
     uint64_t expires_ms; /* the first admission to expire */
+};
+
+/** Clients' commands that wait for certificates. */
+struct mk_proving_part {
+    struct mk_list waiters;
+    unsigned n;
+    uint64_t say_ns; /* when they are next told that they wait */
 };
 
 /** Reads that are not answered yet. */
@@ -424,6 +428,7 @@ struct mk_group {
     struct mk_admit_part admit;
     struct mk_neglect_part neglect;
     struct mk_exec_part exec;
+    struct mk_proving_part proving;
     struct mk_query_part query;
     struct mk_heads_part heads;
     struct mk_conflicts *conflicts; /* NULL: it has met none */

@@ -479,7 +479,7 @@ void mk_waiters_forget(struct mk_group *g, struct mk_list *owner)
         struct mk_waiter *w = mk_container_of(at, struct mk_waiter, owner);
 
         if (w->pending == NULL && !mk_list_empty(&w->node))
-            mk_exec_unproving(g, w);
+            mk_proving_stop(g, w);
         mk_waiter_free(w);
     }
 }
