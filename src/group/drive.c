@@ -268,7 +268,7 @@ static void drive_persist_done(struct mk_store_wait *w, int status)
     }
     g->drive.persisted_ns = mk_now(g->env);
     drive_input_done(g, mk_consensus_persisted(g->drive.raft, index, term, mk_drive_now_ms(g)));
-    mk_pending_persisted(g, index);
+    mk_batch_persisted(g, index);
 }
 
 /* --- effects --------------------------------------------------------------------------------- */

@@ -177,6 +177,7 @@ static void group_open_parts(struct mk_group *g, const struct mk_trust *trust)
     mk_query_init(g);
     mk_lineage_init(g);
     mk_pending_init(g);
+    mk_batch_init(g);
     mk_trusted_init(g, trust);
     mk_reseat_init(g);
     mk_members_open(g);
@@ -369,6 +370,7 @@ static void group_close_parts(struct mk_group *g)
     mk_life_move(g, MK_GROUP_FAILED); /* nothing new is taken */
     mk_query_close(g);
     mk_pending_close(g);
+    mk_batch_close(g);
     mk_exec_close(g);
     mk_admit_close(g);
     mk_serve_close(g->serve);

@@ -223,18 +223,27 @@ void mk_pending_forwarded(struct mk_group *g, struct mk_member *m, uint64_t id,
                           const struct mk_outcome *outcome);
 /** Leadership or a link changed: everything not answered finds its way anew. */
 void mk_pending_routes_changed(struct mk_group *g);
-/** Proposes what is queued; part of the turn. */
-void mk_pending_turn(struct mk_group *g);
-void mk_pending_old(struct mk_group *g); /* explains long waits; part of the turn */
-void mk_pending_persisted(struct mk_group *g, uint64_t index);
+/** Carries that out; false: nothing has changed. */
+bool mk_pending_reroute(struct mk_group *g);
+/** The entries of the first queued commands, given; these count as proposed. How many. */
+unsigned mk_pending_take(struct mk_group *g, struct mk_blob **ret, unsigned room);
+/** Queues again, in order of arrival, those whose entries neither a batch nor the log holds. */
+void mk_pending_put_back(struct mk_group *g);
+void mk_pending_old(struct mk_group *g);  /* explains long waits; part of the turn */
 void mk_pending_fail(struct mk_group *g); /* the member has failed: notifies all waiters */
 void mk_pending_init(struct mk_group *g);
 void mk_pending_close(struct mk_group *g);
 uint64_t mk_pending_deadline(const struct mk_group *g);
-/** Proposes an entry of the group's own (an Advance). Takes blob. */
-void mk_pending_extra(struct mk_group *g, struct mk_blob *blob);
 /** The answer goes to one waiter; frees it, or keeps it for step two. */
 void mk_waiter_answer(struct mk_group *g, struct mk_waiter *w, struct mk_bytes outcome);
+
+/** Proposes an entry of the group's own, such as an Advance. Takes blob. */
+void mk_batch_add(struct mk_group *g, struct mk_blob *blob);
+/** Proposes what is queued; part of the turn. */
+void mk_batch_turn(struct mk_group *g);
+void mk_batch_persisted(struct mk_group *g, uint64_t index);
+void mk_batch_init(struct mk_group *g);
+void mk_batch_close(struct mk_group *g);
 
 /* --- clients ------------------------------------------------------------------------------- */
 

@@ -24,7 +24,7 @@ void mk_level_propose(struct mk_group *g, const struct mk_logged *e)
 
     mk_buf_put_u8(&b, 0);
     mk_encode(&b, &mk_logged_type, e);
-    mk_pending_extra(g, mk_blob_new(b.p, b.n));
+    mk_batch_add(g, mk_blob_new(b.p, b.n));
     mk_buf_done(&b);
 }
 

@@ -115,7 +115,7 @@ static void marks_propose(struct mk_group *g)
     const uint8_t mark = MK_ENTRY_MARK;
 
     g->marks.queued = true;
-    mk_pending_extra(g, mk_blob_new(&mark, 1));
+    mk_batch_add(g, mk_blob_new(&mark, 1));
 }
 
 void mk_marks_refused(struct mk_group *g, unsigned unmarked)

@@ -168,15 +168,18 @@ struct mk_placement_part {
 /** Commands that are not answered yet. */
 struct mk_pending_part {
     struct mk_table table;
-    struct mk_list all;    /* by arrival */
-    struct mk_list queue;  /* for the next batch */
-    struct mk_list extras; /* the group's own entries */
+    struct mk_list all;   /* by arrival */
+    struct mk_list queue; /* for the next batch */
     size_t bytes;
-    uint64_t batch_last; /* last index of the batch that our disk has not got yet; 0: none */
     uint64_t old_ns;
     uint64_t n_answered;
     bool reroute;
-    bool queue_full;
+};
+
+/** What a leader proposes. */
+struct mk_batch_part {
+    struct mk_list extras; /* the group's own entries, for the next batch */
+    uint64_t last;         /* last index of the batch that our disk has not got yet; 0: none */
 };
 
 /** Writers that the members are being asked about. */
@@ -425,6 +428,7 @@ struct mk_group {
     struct mk_operate_part operate;
     struct mk_placement_part placement;
     struct mk_pending_part pending;
+    struct mk_batch_part batch;
     struct mk_admit_part admit;
     struct mk_neglect_part neglect;
     struct mk_exec_part exec;

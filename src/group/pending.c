@@ -2,7 +2,7 @@
  * waiting.
  *
  *   add --session knows it--> answer at once
- *      \--we lead-----------> QUEUED --batch--> PROPOSED --applied--> answers
+ *      \--we lead-----------> QUEUED --batch.c--> PROPOSED --applied--> answers
  *      \--leader linked-----> FORWARDED ---its answer, or applied here---> answers
  *      \--neither-----------> WAITS, told why every 100 ms
  *
@@ -11,31 +11,19 @@
  * that only other members asked for are dropped instead: those members send them to the new leader.
  *
  * A Write is one item here, however many commands it has. It WAITS also while the log would turn it
- * away (signed.c), and is answered only from this member's own log.
- *
- * Batches: everything queued becomes one proposal whose last entry is marked (a point to
- * sign). While a batch of ours is on its way to the disk the next one gathers, unless it
- * is large: the disk takes one write at a time anyway, and fewer batches mean fewer
- * messages and signatures. */
+ * away (signed.c), and is answered only from this member's own log. */
 #include "base/planted.h"
-#include "group/seals.h"
 #include "group/signed.h"
 #include "state/sessions.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define BATCH_ENTRIES 1024u /* of one proposal at most; also goes without waiting for the disk */
 #define TRANSFER_MAX_NS \
     (120 * MK_S) /* for which transfers excuse a wait: they may be of other groups */
 #define TRANSFER_GAP_NS (500 * MK_MS)
 #define REROUTE_NS (100 * MK_MS)
 #define WRITE_MAX (MK_COMMAND_MAX + 4096u) /* bytes of a Write: its commands, and their numbers */
-
-struct extra {
-    struct mk_list node;
-    struct mk_blob *blob;
-};
 
 /* --- waiters ------------------------------------------------------------------------- */
 
@@ -310,10 +298,14 @@ static void pending_route(struct mk_group *g, struct mk_pending *p)
         pending_forward(g, p, leader);
 }
 
-static void pending_reroute(struct mk_group *g)
+bool mk_pending_reroute(struct mk_group *g)
 {
+    if (!g->pending.reroute)
+        return false;
+    g->pending.reroute = false;
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order)
         pending_route(g, p);
+    return true;
 }
 
 void mk_pending_release(struct mk_group *g)
@@ -484,104 +476,29 @@ void mk_waiters_forget(struct mk_group *g, struct mk_list *owner)
     }
 }
 
-/* --- batches --------------------------------------------------------------------------------- */
+/* --- for batch.c ------------------------------------------------------------------------------ */
 
-void mk_pending_extra(struct mk_group *g, struct mk_blob *blob)
-{
-    struct extra *x;
-
-    /* A log that cannot be sealed cannot be cut either, so it must not grow with time alone. */
-    if (blob->n > 1 && blob->p[1] == mk_logged_Advance && mk_seals_stalled(g)) {
-        mk_blob_unref(blob);
-        return;
-    }
-    x = mk_alloc(sizeof *x);
-    x->blob = blob;
-    mk_list_add_tail(&g->pending.extras, &x->node);
-    mk_group_wake(g);
-}
-
-void mk_pending_persisted(struct mk_group *g, uint64_t index)
-{
-    if (g->pending.batch_last != 0 && index >= g->pending.batch_last) {
-        g->pending.batch_last = 0;
-        mk_group_wake(g);
-    }
-}
-
-static unsigned pending_gather(struct mk_group *g, struct mk_blob **blobs)
+unsigned mk_pending_take(struct mk_group *g, struct mk_blob **ret, unsigned room)
 {
     struct mk_list *at;
     unsigned n = 0;
 
-    while (n < BATCH_ENTRIES && (at = mk_list_pop(&g->pending.extras)) != NULL) {
-        struct extra *x = mk_container_of(at, struct extra, node);
-
-        x->blob->p[0] |= MK_ENTRY_MARK;
-        blobs[n++] = x->blob;
-        mk_free(x);
-    }
-    /* Commands wait until the Founding is applied. By then the newest protocol and revisions are
-     * queued ahead of them, so a new committee never refuses a command that its members know. */
-    if (mk_state_founding(g->st) == NULL || mk_seals_stalled(g))
-        return n;
-    while (n < BATCH_ENTRIES && (at = mk_list_pop(&g->pending.queue)) != NULL) {
+    while (n < room && (at = mk_list_pop(&g->pending.queue)) != NULL) {
         struct mk_pending *p = mk_container_of(at, struct mk_pending, queue);
 
         p->where = MK_PENDING_PROPOSED;
-        blobs[n++] = mk_blob_ref(p->entry);
+        ret[n++] = mk_blob_ref(p->entry);
     }
     return n;
 }
 
-/* Not taken (the log is full, or leadership is being handed over): what was gathered goes
- * back into the queue, all of it in order of arrival, until the next turn that consensus
- * or a client causes. Asking for one here would spin. Entries of the group's own are dropped:
- * the code that made them sees that they did not come, and makes them again. */
-static void pending_put_back(struct mk_group *g, struct mk_blob **blobs, unsigned n)
+void mk_pending_put_back(struct mk_group *g)
 {
-    for (unsigned i = 0; i < n; i++)
-        mk_blob_unref(blobs[i]);
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         if (p->where == MK_PENDING_QUEUED ||
             (p->where == MK_PENDING_PROPOSED && p->entry->refs == 1))
             pending_enqueue(g, p);
     }
-}
-
-static void pending_propose(struct mk_group *g)
-{
-    struct mk_blob *blobs[BATCH_ENTRIES];
-    unsigned n = pending_gather(g, blobs), unmarked = g->marks.unmarked;
-    uint64_t first;
-
-    if (n == 0)
-        return;
-    mk_marks_set(g, blobs, n);
-    if (mk_consensus_submit(g->drive.raft, &first, blobs, n, mk_drive_now_ms(g)) != 0) {
-        pending_put_back(g, blobs, n);
-        mk_marks_refused(g, unmarked);
-        g->pending.queue_full = true;
-        return;
-    }
-    g->pending.batch_last = first + n - 1;
-}
-
-void mk_pending_turn(struct mk_group *g)
-{
-    bool busy = g->pending.batch_last != 0;
-
-    if (g->pending.reroute) {
-        g->pending.reroute = false;
-        g->pending.batch_last = 0;
-        pending_reroute(g);
-        busy = false;
-    }
-    g->pending.queue_full = false;
-    if (g->drive.raft == NULL || !mk_group_leads(g) || busy)
-        return;
-    if (!mk_list_empty(&g->pending.queue) || !mk_list_empty(&g->pending.extras))
-        pending_propose(g);
 }
 
 /* --- time ------------------------------------------------------------------------------------ */
@@ -668,21 +585,12 @@ void mk_pending_init(struct mk_group *g)
 {
     mk_list_init(&g->pending.all);
     mk_list_init(&g->pending.queue);
-    mk_list_init(&g->pending.extras);
     mk_entropy(g->env, &g->pending.table.seed, sizeof g->pending.table.seed);
 }
 
 void mk_pending_close(struct mk_group *g)
 {
-    struct mk_list *at;
-
     pending_give_all_up(g, MK_ECANCELED, "the member is shutting down");
-    while ((at = mk_list_pop(&g->pending.extras)) != NULL) {
-        struct extra *x = mk_container_of(at, struct extra, node);
-
-        mk_blob_unref(x->blob);
-        mk_free(x);
-    }
     mk_table_done(&g->pending.table);
 }
 

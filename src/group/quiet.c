@@ -33,7 +33,7 @@ static bool quiet_all_know(struct mk_group *g)
 
 static bool quiet_is_idle(const struct mk_group *g)
 {
-    return mk_list_empty(&g->pending.all) && mk_list_empty(&g->pending.extras) &&
+    return mk_list_empty(&g->pending.all) && mk_list_empty(&g->batch.extras) &&
            mk_list_empty(&g->query.all) && mk_list_empty(&g->drive.held) &&
            mk_list_empty(&g->drive.persists) && g->snap_take.running == NULL &&
            g->snap_fetch.running == NULL && g->snap_fetch.installing == NULL &&

@@ -115,7 +115,7 @@ static void time_propose(struct mk_group *g, uint64_t unix_ms)
     mk_sign(g->key, mk_buf_bytes(&m), &a->signature);
     mk_buf_done(&m);
     if (mk_group_leads(g))
-        mk_pending_extra(g, time_blob_of(a));
+        mk_batch_add(g, time_blob_of(a));
     else if (leader != NULL)
         mk_member_send(leader, &msg);
 }
@@ -214,7 +214,7 @@ void mk_time_received(struct mk_group *g, struct mk_member *m, const struct mk_a
     if (m->advance_ns != 0 && now < m->advance_ns + LEAST_NS / 2)
         return;
     m->advance_ns = now;
-    mk_pending_extra(g, time_blob_of(a));
+    mk_batch_add(g, time_blob_of(a));
 }
 
 uint64_t mk_time_deadline(const struct mk_group *g)

@@ -84,13 +84,13 @@ static void turn_rearm(struct mk_group *g)
 
 static void turn_run_founded(struct mk_group *g)
 {
-    bool commands_wait = mk_state_founding(g->st) == NULL; /* see pending_gather() */
+    bool commands_wait = mk_state_founding(g->st) == NULL; /* see batch_gather() */
 
     mk_snap_stalled(g);
     mk_snap_give_old(g);
     mk_time_turn(g);
     mk_marks_turn(g);
-    mk_pending_turn(g);
+    mk_batch_turn(g);
     mk_drive_turn(g);
     if (g->life.state == MK_GROUP_FAILED)
         return;

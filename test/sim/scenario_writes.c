@@ -502,7 +502,7 @@ static void test_a_leader_passes_a_command_over(void **state)
     struct mk_pending *p;
 
     (void)state;
-    leader->pending.batch_last = UINT64_MAX; /* so that it stays in the queue */
+    leader->batch.last = UINT64_MAX; /* so that it stays in the queue */
     assert_int_equal(mk_group_submit(cluster_group(c, victim), &submit, 9, 1, MK_BYTES("add k", 5)),
                      0);
     assert_true(world_run_until(c->w, has_pending, leader, 1000));
@@ -510,7 +510,7 @@ static void test_a_leader_passes_a_command_over(void **state)
     assert_int_equal(p->where, MK_PENDING_QUEUED);
     mk_list_del(&p->queue);
     p->where = MK_PENDING_PROPOSED;
-    leader->pending.batch_last = 0;
+    leader->batch.last = 0;
     world_run(c->w, 7000);
     assert_false(cluster_warns(c, victim, "passed over")); /* nothing later was logged */
     for (unsigned i = 0; i < 16; i++) {

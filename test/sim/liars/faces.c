@@ -220,7 +220,7 @@ void face_log(struct liars *l, struct mk_group *g, enum lie lie, const struct mk
 
     mk_buf_put_u8(&b, MK_ENTRY_MARK);
     mk_encode(&b, &mk_logged_type, e);
-    mk_pending_extra(g, mk_blob_new(b.p, b.n));
+    mk_batch_add(g, mk_blob_new(b.p, b.n));
     if (lie != LIES) {
         mk_buf_put(&l->baits, &(struct bait){mk_hash(MK_BYTES(b.p + 1, b.n - 1)), lie},
                    sizeof(struct bait));
