@@ -62,6 +62,7 @@ unit_tests = {
   'credit': ['net_bed.c'],
   'pace': [],
   'streams_distance': ['stream_bed.c'],
+  'conversations': ['net_bed.c'],
   'link': ['net_bed.c'],
   'link_chaos': ['net_bed.c'],
   'proxy': [],
@@ -95,8 +96,8 @@ unit_stages = {'store': ['heavy'], 'store_crash': ['heavy'], 'store_damage': ['h
                'store_snapshots': ['heavy'], 'world': ['nightly']}
 long_units = ['store_crash', 'store_damage', 'strangers_crowds', 'strangers_handshake']
 # These meet deadlines of the product on real sockets: a stall must not count.
-idle_units = ['link', 'node', 'node_refusals', 'node_tickets', 'strangers', 'strangers_crowds',
-              'strangers_handshake', 'tsm']
+idle_units = ['conversations', 'link', 'node', 'node_refusals', 'node_tickets', 'strangers',
+              'strangers_crowds', 'strangers_handshake', 'tsm']
 idle_clock_dep = declare_dependency(sources: 'idle_clock.c',
                                     link_args: '-Wl,--wrap=uv_hrtime,--wrap=uv_run')
 unit_exes = {}
