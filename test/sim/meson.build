@@ -4,13 +4,14 @@ sim_lib = static_library('sim', sim_src, include_directories: [inc, include_dire
 seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependencies: mosaik_dep)
 sim_dep = declare_dependency(link_with: sim_lib, link_whole: seeded_openssl,
                              include_directories: include_directories('.'))
-scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c']}
-heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'slow', 'snapshots']
+scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
+                  'many': ['many_bed.c'], 'marks': ['many_bed.c']}
+heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow', 'snapshots']
 # These move gigabytes, and meson has malloc() overwrite every block twice.
 scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [mosaik_dep, cmocka_dep])
 foreach name : ['admission', 'bulk', 'byzantine', 'clocks', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
-                'group', 'leases', 'liars', 'lineage', 'many', 'members', 'notes', 'orders', 'private', 'quote_cheats', 'quote_readers', 'quotes',
+                'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'members', 'notes', 'orders', 'private', 'quote_cheats', 'quote_readers', 'quotes',
                 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'retirement', 'revocation', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'versions', 'writes']
   test('scenario_' + name,
