@@ -150,15 +150,13 @@ bool mk_testimony_refutes(struct mk_group *g, const struct mk_gap *gap, struct m
                           struct mk_arena *arena)
 {
     const struct mk_id log = mk_log_surface();
-    const struct mk_surface *s = NULL;
+    int number = mk_heads_surface(g, &gap->low.surface);
+    const struct mk_surface *s = number < 0 ? NULL : mk_state_surface(g->st, (unsigned)number);
     uint64_t n = gap->high.index - gap->low.index;
     struct mk_chain_link *v;
     struct mk_id high;
 
     *ret = (struct mk_run){gap->low.surface, gap->low.index};
-    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
-        if (mk_id_eq(&mk_state_surface(g->st, i)->id, &ret->surface))
-            s = mk_state_surface(g->st, i);
     if (s != NULL
             ? mk_surface_hash_at(s, ret->index, &ret->hash) != 0
             : !mk_id_eq(&ret->surface, &log) || !testimony_log_hash(g, ret->index, &ret->hash))
