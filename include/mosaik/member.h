@@ -27,10 +27,6 @@ struct mk_reference mk_host_reference(const struct mk_host *h);
  */
 const struct mk_roster *mk_bond_roster(const struct mk_bond *b, uint64_t epoch);
 
-/** Has this member take a snapshot soon. Call it when the machine's state has shrunk by much: the
- * next snapshot is due by the size of the last, which every start until then would load. */
-void mk_host_snapshot(struct mk_host *h);
-
 /** What mk_host_secret() gives on the node of this key. */
 void mk_key_secret(const struct mk_key *key, const char *label, uint8_t n, uint8_t ret[32]);
 

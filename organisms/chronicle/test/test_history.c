@@ -12,7 +12,6 @@
 
 #include <inttypes.h>
 #include <mosaik/files.h>
-#include <mosaik/member.h>
 
 #define EVERY 100u
 #define IN_FLIGHT 64u
@@ -446,7 +445,7 @@ static void test_a_backlog_drains_and_a_refilled_member_says_what_it_lacks(void 
     world_run(c->w, 60000);
     assert_int_equal(member(c, 0)->log.dropped, SIZE / TLOG_WIDTH);
     for (unsigned i = 0; i < c->members; i++)
-        mk_host_snapshot(sim_committee_host(c, i));
+        mk_group_snapshot(sim_committee_host(c, i)->group);
     world_run(c->w, 3000);
     world_crash(c->w, 0);
     world_lose_disk(c->w, 0);

@@ -12,12 +12,6 @@ void mk_host_judge(struct mk_host *h, struct mk_verdict *ret, const struct mk_be
     mk_gate_judge(mk_group_gate(h->group), ret, bearer, scope, mk_host_time_ms(h));
 }
 
-void mk_host_snapshot(struct mk_host *h)
-{
-    if (h->group != NULL)
-        mk_group_snapshot(h->group);
-}
-
 int mk_host_ask(struct mk_host *h, struct mk_ask *x, const struct mk_peer *member,
                 struct mk_bytes query)
 {
