@@ -7,6 +7,7 @@ from exchange_replay import Exchange
 from live_bed import ask
 from mosaik.board import Board
 from mosaik.intents import Intents
+from mosaik.layout import type_of
 from mosaik.voice import Voice
 from society_bed import NAME, Society, coalition
 from tap import PATIENCE, free_ports
@@ -15,6 +16,7 @@ BEAT_S = 10
 HOUR_MS = 3_600_000
 EURO = {'base': 'EUR', 'quote': 'USD', 'scale': 5}
 ETHER = {'base': 'ETH', 'quote': 'USDC', 'scale': 2}
+WORKSPACE_COMMAND = type_of('Command(Take=0{names:*str,until_ms:u64})')
 PRICES = f'''#!/bin/sh
 while printf '{{"pair":"EUR/USD","price":"1.08%s","time_ms":%s}}\\n' "$(date +%S)" "$(date +%s%3N)"; do sleep {BEAT_S}; done
 '''
@@ -60,7 +62,8 @@ class Everything(Society):
         image = ask('emulator', self.tdx)['mr_td']
         self.beside('fabric', {'accept': [{'mr_td': image}], 'root': (self.tdx / 'root.pem').read_bytes().hex()})
         self.observer('roll', 'members', ['fabric'], quorum=1)
-        self.beside('board', {})
+        for role in 'board', 'workspace':
+            self.beside(role, {})
         for role in 'vote', 'shards':
             self.beside(role, {'enrol': 'curated'})
         self.beside('watchdog', {'enrol': 'curated', 'window': '1m', 'watch': 'opinions'})
@@ -83,7 +86,7 @@ class Traffic:
         self.s = society
         self.voices = [self.voice(name) for name in ('left', 'right')]
         coalition('fabric', 'collateral', society.up.organism(f'{NAME}.fabric'), '--docs', *society.tdx.glob('collateral/*'))
-        self.jobs = [self.announce, self.speak, self.work, self.attest, self.intend, self.consult]
+        self.jobs = [self.announce, self.speak, self.work, self.hold, self.attest, self.intend, self.consult]
 
     def voice(self, name):
         s = self.s
@@ -110,6 +113,13 @@ class Traffic:
         with mosaik.Agent() as agent:
             board = Board(agent.bind_file(self.s.file, 'board'), PATIENCE)
             board.claim(board.post(b'Count the ships.')).done(b'Seven.')
+
+    def hold(self):
+        with mosaik.Agent() as agent:
+            bond = agent.bind_file(self.s.file, 'workspace').wait(PATIENCE)
+            until_ms = bond.time_ms(bond.surface('holds'), PATIENCE) + HOUR_MS
+            take = {'names': [f'docks/{secrets.token_hex(8)}'], 'until_ms': until_ms}
+            bond.execute(WORKSPACE_COMMAND.encode({'Take': take}), PATIENCE)
 
     def attest(self):
         s = self.s
