@@ -3,6 +3,7 @@
 #     make demo     installs what is missing, builds, plays the demonstration
 #     make test     the same, then runs the tests
 #     make interop  tests against outside programs that are slow to build (tools/outside)
+#     make nightly STAGE=asan MINUTES=60    a long stage, or all; the same command goes on where it stopped
 #     make demo-society     a whole coalition with agents, on a page; STAY=1 keeps it running
 #     make demo-oracle      a price holds while one exchange lies and another dies
 #     make demo-signer      a threshold key is born, signs and moves
@@ -132,13 +133,13 @@ interop:
 	@$(BUILD)/programs/coalition/coalition image kernel >/dev/null || echo "interop: no kernel, so no guest is booted"
 	@tools/run-tests interop
 
-# The long variants: a night on two cores. docs/development/testing.md lists the stages and their variables.
+# The long stages, in pieces: docs/development/testing.md. A run that stops early (75) says so, and is no error.
 nightly:
 	@tools/setup test format nightly package page sandbox interop
 	@tools/blst try
 	@tools/npm try
-	@SIM_SEEDS=$${SIM_SEEDS:-1000} TXN_SEEDS=$${TXN_SEEDS:-200} LIVE_KILLS=$${LIVE_KILLS:-20} LEASE_ROUNDS=$${LEASE_ROUNDS:-30} \
-	    QUOTE_BITS=$${QUOTE_BITS:-9} FUZZ_SECONDS=$${FUZZ_SECONDS:-240} tools/run-tests --long plain asan tsan valgrind swarm year caps soak writes package fuzz
+	@tools/nightly $(if $(MINUTES),--minutes '$(MINUTES)') $(if $(ONLY),--only '$(ONLY)') $(if $(AFRESH),--afresh) \
+	    $(or $(STAGE),$(STAGES)) || [ $$? -eq 75 ]
 
 # Forty minutes (SOAK_MINUTES=...) of five members, and ten million writes: docs/development/testing.md.
 soak:

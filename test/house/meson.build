@@ -14,6 +14,8 @@ test('test_new_files', python, args: [files('test_new_files.py')], protocol: 'ta
 test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_lib, organisms_lib], suite: 'house',
      timeout: 300)
 test('test_house', python, args: [files('test_house.py')], protocol: 'tap', suite: 'house', timeout: 300)
+test('test_nightly', python, args: [files('test_nightly.py')], protocol: 'tap', suite: ['house', 'heavy'],
+     env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)
 if host_machine.cpu_family() in ['x86_64', 'aarch64']
   plain = get_option('b_sanitize') == 'none' and not get_option('b_coverage') and not get_option('fuzz')
   most = plain and get_option('optimization') in ['1', '2', 's'] ? ['1200000'] : []

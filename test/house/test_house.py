@@ -15,6 +15,11 @@ import sys
 import tempfile
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+sys.dont_write_bytecode = True
+sys.path.insert(0, os.path.join(ROOT, 'tools'))
+from testing.results import count_test
+from testing.stages import STAGES
+
 LAYERS = """
 include/mosaik: mosaik
 src/base: public
@@ -28,7 +33,6 @@ def load(tool):
     path = os.path.join(ROOT, 'tools', tool)
     loader = importlib.machinery.SourceFileLoader(tool.replace('-', '_'), path)
     module = importlib.util.module_from_spec(importlib.util.spec_from_loader(loader.name, loader))
-    sys.dont_write_bytecode = True
     loader.exec_module(module)
     return module
 
@@ -193,9 +197,8 @@ def counting():
         ({'result': 'SKIP', 'stdout': 'format: skipped\n'}, (0, 0, 1)),
         ({'result': 'OK', 'stdout': ''}, (1, 0, 0)),
     ]
-    runner = load('run-tests')
     for test, want in tests:
-        c = runner.count_test(test)
+        c = count_test(test)
         if (c.passed, c.failed, c.skipped) != want:
             return f'{json.dumps(test)}: {c.line()}, wanted {want}'
     return None
@@ -203,10 +206,9 @@ def counting():
 
 def stages_share_the_tests():
     """Each test runs in either `quick` or `heavy`, and all of them in `asan`."""
-    runner = load('run-tests')
     for suites, wanted in ((['unit'], 'quick'), (['new'], 'quick'), (['sim', 'heavy'], 'heavy')):
         test = {'name': 't', 'suite': ['coalition:' + s for s in suites]}
-        stages = [s for s in ('quick', 'heavy', 'asan') if runner.belongs(test, s, None)]
+        stages = [s for s in ('quick', 'heavy', 'asan') if STAGES[s].has(test)]
         if stages != [wanted, 'asan']:
             return f'{suites}: {stages}'
     return None

@@ -34,6 +34,8 @@ foreach half : ['1', '2']
   test('swarm_' + half, swarm, protocol: 'tap', env: ['SIM_FROM=' + half, 'SIM_STEP=2'],
        suite: ['sim', 'heavy'], timeout: 3600)
 endforeach
+# tools/nightly runs this in their place, once for each range of seeds.
+test('swarm_range', swarm, protocol: 'tap', suite: ['sim', 'alone'], timeout: 3600)
 # The seeds that `make test` plays under the sanitizers, too; 8 has attested members.
 test('swarm_sample', swarm, protocol: 'tap', env: ['SIM_FROM=4', 'SIM_SEEDS=10'], suite: 'sim', timeout: 900)
 test('swarm_trust', swarm, args: ['--trust'], protocol: 'tap', env: ['SIM_SEEDS=24'],

@@ -1,0 +1,231 @@
+#!/usr/bin/env python3
+"""tools/nightly and `make nightly` on a tiny project with real meson and git. Speaks TAP.
+
+Its tests are one script, which notes each call, and fails, hangs or "takes time" as files in state/ say.
+The budget's clock is the size of a file, a byte for a minute, so nothing depends on this machine's speed.
+"""
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from tap import Missing, play, until
+
+ROOT = Path(__file__).resolve().parents[2]
+ENV = {'PATH': os.environ['PATH'], 'PYTHONDONTWRITEBYTECODE': '1', 'LC_ALL': 'C.UTF-8'}
+PLAY = '''#!/bin/sh
+cd "$(dirname "$0")/state" || exit 1
+name=$1
+shift
+echo "$name$(for variable; do printf ' %s' "$(printenv "$variable")"; done)" >>calls
+echo $$ >"$name.pid"
+[ ! -e "$name.takes" ] || truncate -s "+$(cat "$name.takes")" clock
+[ ! -e "$name.hangs" ] || exec sleep 600
+[ ! -e "$name.fails" ] || [ "$(cat "$name.fails")" != "$(grep -c "^$name" calls)" ] || { echo "$name broke"; exit 1; }
+'''
+FUZZ = '''#!/bin/sh
+case $1 in
+--decoders) echo hex json url ;;
+--seed) touch "$3/seed" ;;
+*) test -e "$1/seed" && SHARE=$2 exec ./play "$FUZZ_TARGET" SHARE ;;
+esac
+'''
+FILES = {
+    'play': PLAY,
+    'meson.build': '''project('coalition')
+play = find_program('play')
+foreach name : ['a', 'b', 'c']
+  test(name, play, args: name, suite: 'unit')
+endforeach
+test('swarm_1', play, args: 'swarm_1', suite: 'alone')
+test('swarm_2', play, args: 'swarm_2', suite: 'alone')
+test('swarm_range', play, args: ['swarm', 'SIM_FROM', 'SIM_SEEDS'], suite: 'alone')
+test('live_soak', play, args: ['soak', 'SOAK_MINUTES'], suite: 'alone')
+test('live_ledger', play, args: ['writes', 'LEDGER_WRITES'], suite: 'alone')
+subdir('test/fuzz')
+''',
+    'meson_options.txt': "option('fuzz', type: 'boolean', value: false)\n",
+    'test/fuzz/meson.build': '''foreach name : ['fuzz', 'fuzz_replay']
+  custom_target(name, input: 'both', output: name, command: ['cp', '@INPUT@', '@OUTPUT@'])
+endforeach
+''',
+    'test/fuzz/both': FUZZ,
+    **dict.fromkeys(['tools/setup', 'tools/blst', 'tools/npm'], '#!/bin/sh\n'),
+}
+WITH_OUR_CLOCK = '''import os, runpy, sys
+sys.path.insert(0, 'tools')
+from testing import budget
+budget.now = lambda: 60 * os.path.getsize('state/clock')
+runpy.run_path('tools/nightly', run_name='__main__')
+'''
+
+
+class Project:
+    def __init__(self, root: Path) -> None:
+        self.root, self.state = root, root / 'state'
+        for name, text in FILES.items():
+            (root / name).parent.mkdir(parents=True, exist_ok=True)
+            (root / name).write_text(text)
+            (root / name).chmod(0o755)
+        for name in 'Makefile', 'tools/build', 'tools/nightly', 'tools/run-tests':
+            shutil.copy(ROOT / name, root / name)
+        shutil.copytree(ROOT / 'tools/testing', root / 'tools/testing')
+        self.reset()
+
+    def reset(self) -> None:
+        for folder in self.state, *self.root.glob('build*/nightly'):
+            shutil.rmtree(folder, ignore_errors=True)
+        self.state.mkdir()
+        self.set('clock')
+        self.set('calls')
+        self.seen = 0
+
+    def set(self, name: str, value: object = '') -> None:
+        (self.state / name).write_text(str(value))
+
+    def unset(self, *names: str) -> None:
+        for name in names:
+            (self.state / name).unlink()
+
+    def git(self, *words: str) -> None:
+        subprocess.run(['git', '-c', 'user.name=test', '-c', 'user.email=test@example.org', *words], cwd=self.root,
+                       env=ENV, check=True, capture_output=True)
+
+    def start(self, *command: str, **env: str) -> subprocess.Popen[str]:
+        return subprocess.Popen(command, cwd=self.root, env={**ENV, **env}, stdout=subprocess.PIPE,
+                                stderr=subprocess.STDOUT, text=True, start_new_session=True,
+                                preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+
+    def nightly(self, words: str, **env: str) -> subprocess.Popen[str]:
+        return self.start(sys.executable, '-c', WITH_OUR_CLOCK, '--jobs', '1', *words.split(), **env)
+
+    def expect(self, process: subprocess.Popen[str], status: int, calls: list[str], last: str, *said: str) -> None:
+        """It ends with this status and last line, after these calls of tests."""
+        out = process.communicate()[0]
+        called = (self.state / 'calls').read_text().splitlines()
+        assert (process.returncode, called[self.seen:]) == (status, calls), (process.returncode, called, out)
+        assert out.splitlines()[-1].endswith(last) and all(text in out for text in said), out
+        self.seen = len(called)
+
+    def has_ended(self, name: str) -> bool:
+        stat = ['cat', f'/proc/{int((self.state / f"{name}.pid").read_text())}/stat']
+        return bool(until(lambda: b') S ' not in subprocess.run(stat, capture_output=True).stdout, f'{name} to end'))
+
+
+def budget(p: Project) -> None:
+    """the budget ends the piece under way, which is no failure, and the next run goes on there"""
+    p.set('a.takes', 50)
+    p.set('b.takes', 10)
+    p.set('b.hangs')
+    p.expect(p.nightly('plain asan --minutes 60'), 75, ['a', 'b'], '1 passed, 0 failed, 2 pieces left, 1 stages not begun',
+             "to go on: make nightly STAGE='plain asan' MINUTES=60\n")
+    assert p.has_ended('b')
+    p.unset('b.hangs')
+    p.expect(p.nightly('plain --minutes 60'), 0, ['b', 'c'], '3 passed, 0 failed')
+    p.expect(p.nightly('plain'), 0, [], '3 passed, 0 failed', '0 of 3 pieces to run')
+
+
+def ctrl_c(p: Project) -> None:
+    """Ctrl-C loses only the piece under way, and two pieces run side by side"""
+    p.set('a.hangs')
+    process = p.start('tools/nightly', 'plain', '--jobs', '2')
+    until(lambda: (p.state / 'a.pid').read_text() and '"c"' in next(p.root.glob('build/nightly/*'), p.state).read_text(),
+          'the other tests to pass beside the first')
+    os.killpg(process.pid, signal.SIGINT)
+    out = process.communicate()[0]
+    assert process.returncode == 75 and out.endswith('\n2 passed, 0 failed, 1 pieces left\n') and p.has_ended('a'), out
+    p.unset('a.hangs')
+    p.seen = 3
+    p.expect(p.nightly('plain'), 0, ['a'], '3 passed, 0 failed')
+
+
+def failure(p: Project) -> None:
+    """a piece that failed runs again and is still named; a torn line of the record does no harm"""
+    p.set('b.fails', 1)
+    p.expect(p.nightly('plain'), 1, ['a', 'b', 'c'], '2 passed, 1 failed', 'b broke', 'NOT WELL')
+    with next(p.root.glob('build/nightly/*')).open('a') as record:
+        record.write('\n{"piece": "b", "sec')
+    p.expect(p.nightly('plain'), 0, ['b'], '3 passed, 0 failed', 'b failed once')
+    p.expect(p.nightly('plain'), 0, [], '3 passed, 0 failed')
+
+
+def afresh(p: Project) -> None:
+    """another commit, an edit, other variables and --afresh each start afresh"""
+    def runs(calls: list[str], words: str = '', **env: str) -> None:
+        p.expect(p.nightly('plain --only a ' + words, **env), 0, calls, '1 passed, 0 failed')
+
+    if not shutil.which('git'):
+        raise Missing('needs git')
+    p.git('init')
+    p.git('add', 'play')
+    p.git('commit', '-m', 'first')
+    runs(['a'])
+    runs(['a'], SIM_SEEDS='2')
+    runs([])
+    runs(['a'], '--afresh')
+    p.git('commit', '--allow-empty', '-m', 'second')
+    runs(['a'])
+    (p.root / 'play').write_text(PLAY + '\n')
+    runs(['a'])
+
+
+def too_long(p: Project) -> None:
+    """a piece that cannot fit is said and not started, and one that passes the hour fails"""
+    p.expect(p.nightly('soak --minutes 30'), 75, [], '1 pieces left', 'live_soak 1 can never fit this budget')
+    p.set('a.takes', 10)
+    p.set('a.hangs')
+    p.expect(p.nightly('plain --minutes 10'), 75, ['a'], '3 pieces left', 'a can never fit this budget: give it MINUTES=13')
+    p.expect(p.nightly('plain --minutes 10'), 75, ['b', 'c'], '2 passed, 0 failed, 1 pieces left', 'a can never fit')
+    p.set('a.takes', 61)
+    p.expect(p.nightly('plain'), 1, ['a'], '2 passed, 1 failed', 'a has run for more than an hour')
+    assert p.has_ended('a')
+
+
+def cuts(p: Project) -> None:
+    """the pieces of the swarm, the soak and the writes add up to the whole"""
+    p.expect(p.nightly('swarm soak writes', SWARM_SEEDS='130', SOAK_MINUTES='80', LEDGER_WRITES='1000001'), 0,
+             ['swarm 1 100', 'swarm 101 130', 'soak 40', 'soak 40', 'writes 1000000', 'writes 1'], '6 passed, 0 failed')
+
+
+def fuzzers(p: Project) -> None:
+    """the fuzz targets share an hour, or the budget"""
+    def shares(seconds: int) -> list[str]:
+        return [f'{name} -max_total_time={seconds}' for name in ('hex', 'json', 'url')]
+
+    p.expect(p.nightly('fuzz'), 0, shares(1192), '3 passed, 0 failed')
+    p.set('json.fails', 2)
+    p.expect(p.nightly('fuzz --minutes 3'), 1, shares(52), '2 passed, 1 failed', 'json broke')
+    p.expect(p.start('tools/run-tests', 'fuzz', FUZZ_SECONDS='7', FUZZ_TARGETS='hex'), 0, shares(7)[:1], '1 passed, 0 failed')
+
+
+def repeat(p: Project) -> None:
+    """`repeat` names a test that failed in one of its runs, and no second try hides it"""
+    p.set('b.fails', 2)
+    for calls in ['b'] * 3, []:
+        p.expect(p.nightly('repeat --only b', REPEAT_RUNS='3'), 1, calls, '2 passed, 1 failed', 'b failed once: b 2\n')
+    out = p.nightly('repeat', REPEAT_RUNS='2').communicate()[0]
+    assert '2/2 quick 2: 3 passed' in out and out.endswith('\n6 passed, 0 failed\n'), out
+
+
+def make(p: Project) -> None:
+    """make passes its variables on; a stop by the real clock is no error, and a failure is one"""
+    p.expect(p.start('make', 'nightly', 'STAGE=plain', 'MINUTES=1e-12'), 0, [], '0 passed, 0 failed, 1 stages not begun')
+    p.set('b.fails', 1)
+    p.expect(p.start('make', 'nightly', 'STAGE=plain', 'ONLY=[b] x*', 'AFRESH=1'), 2, ['b'], 'Error 1', '0 passed, 1 failed')
+
+
+def mistakes(p: Project) -> None:
+    """a wrong stage, number or pattern is said, and is no pass"""
+    p.expect(p.nightly('asam'), 2, [], 'repeat', 'no stage asam')
+    p.expect(p.nightly('--minutes 0'), 2, [], "invalid minutes value: '0'")
+    p.expect(p.nightly('swarm', SWARM_SEEDS='10k'), 2, [], 'SWARM_SEEDS=10k: give a whole number above 0')
+    p.expect(p.nightly('plain --only d'), 1, [], '0 passed, 0 failed', 'no test or target of these stages is called d')
+
+
+with tempfile.TemporaryDirectory(prefix='coalition-nightly-') as home:
+    project = Project(Path(home))
+    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, cuts, fuzzers, repeat, make, mistakes], project,
+                       between=project.reset) else 0)

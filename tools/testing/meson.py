@@ -1,0 +1,64 @@
+"""The commands that build a stage and run its tests, and what meson knows about them."""
+import json
+import os
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from .results import Test
+from .stages import CORES, Stage
+
+ROOT = Path(os.path.abspath(__file__)).parents[2]
+TIMEOUTS, LONG_TIMEOUTS = '2', '60'  # factors on the tests' own limits
+SANITIZE = ['-Db_sanitize=address,undefined', '-Db_lundef=false']
+BUILDS: dict[str, list[str]] = {
+    'build': [],
+    'build-asan': SANITIZE + ['-Doptimization=g'],
+    'build-tsan': ['-Db_sanitize=thread', '-Db_lundef=false'],
+    'build-release': ['--buildtype=release'],
+    'build-fuzz': SANITIZE + ['-Dfuzz=true'],
+}
+VALGRIND = ('valgrind --quiet --error-exitcode=99 --leak-check=full '
+            '--errors-for-leak-kinds=definite,indirect --child-silent-after-fork=yes')
+
+
+def build_command(stage: Stage, *targets: str) -> list[str]:
+    """It builds everything when no target is named."""
+    compilers = ['env', 'CC=clang', 'CXX=clang++'] if stage.name == 'fuzz' else []
+    return [*compilers, str(ROOT / 'tools/build'), stage.build, '-j', str(CORES), *BUILDS[stage.build], *targets]
+
+
+def introspect(stage: Stage, what: str) -> Any:
+    return json.loads((ROOT / stage.build / f'meson-info/intro-{what}.json').read_text('utf-8'))
+
+
+def tests_of(stage: Stage, suite: str | None = None) -> list[Test]:
+    return [test for test in introspect(stage, 'tests') if stage.has(test, suite)]
+
+
+def targets_of(stage: Stage, names: list[str]) -> list[str]:
+    """What ninja must build for the tests of these names."""
+    needed = {target for test in introspect(stage, 'tests') if test['name'] in names for target in test['depends']}
+    top = os.path.realpath(ROOT / stage.build)
+    return [os.path.relpath(target['filename'][0], top)
+            for target in introspect(stage, 'targets') if target['id'] in needed]
+
+
+@dataclass(frozen=True)
+class Run:
+    """One call of `meson test`."""
+    stage: Stage
+    names: list[str]
+    jobs: int
+    long: bool
+    logbase: str = 'testlog'
+
+    def command(self) -> list[str]:
+        wrapper = ['--wrapper', VALGRIND] if self.stage.name == 'valgrind' else []
+        return ['meson', 'test', '-C', self.stage.build, '--no-rebuild', '--logbase', self.logbase,
+                '--num-processes', str(self.jobs), '--timeout-multiplier', LONG_TIMEOUTS if self.long else TIMEOUTS,
+                *wrapper, *self.names]
+
+    def log(self) -> Path:
+        wrapper = '-valgrind' if self.stage.name == 'valgrind' else ''
+        return ROOT / self.stage.build / 'meson-logs' / f'{self.logbase}{wrapper}.json'

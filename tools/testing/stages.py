@@ -1,0 +1,84 @@
+"""Which tests a stage runs, in which build, and with which variables: docs/development/testing.md."""
+import os
+from dataclasses import dataclass, field
+
+from .results import Test
+
+CORES = len(os.sched_getaffinity(0))
+TESTS_PER_CORE = 3  # tests of real processes wait most of the time
+
+# What `make test` samples and what `make nightly` plays, unless the environment says otherwise.
+SAMPLE = {'SIM_SEEDS': '24', 'SWEEP_STRIDE': '7', 'FUZZ_ROUNDS': '50'}
+FULL = {'SIM_SEEDS': '1000', 'TXN_SEEDS': '200', 'LIVE_KILLS': '20', 'LEASE_ROUNDS': '30', 'QUOTE_BITS': '9'}
+# ASan's usual quarantine of 256 MiB is too much for tests that start a hundred processes.
+SANITIZER_ENV = {
+    'ASAN_OPTIONS': 'detect_leaks=1:detect_stack_use_after_return=1:strict_string_checks=1'
+                    ':abort_on_error=0:allocator_may_return_null=0:quarantine_size_mb=32',
+    'UBSAN_OPTIONS': 'halt_on_error=1:print_stacktrace=1',
+    'TSAN_OPTIONS': 'halt_on_error=1:second_deadlock_stack=1',
+}
+
+
+@dataclass(frozen=True)
+class Stage:
+    name: str
+    build: str = 'build'
+    suites: tuple[str, ...] = ()  # it runs only these
+    tests: tuple[str, ...] = ()  # it runs these and no others
+    defaults: dict[str, str] = field(default_factory=dict)  # of its variables
+    sampled: bool = False
+    builds_all: bool = False  # else only what its tests say that they need
+
+    def has(self, test: Test, suite: str | None = None) -> bool:
+        """Whether the stage runs this test; `suite` is that of --suite."""
+        suites = {s.split(':')[-1] for s in test['suite']}
+        if self.tests:
+            return test['name'] in self.tests
+        if 'alone' in suites or any((own in suites) != (self.name == own) for own in ('interop', 'rust')):
+            return False
+        if self.sampled and ('nightly' in suites or ('heavy' in suites) != (self.name == 'heavy')):
+            return False
+        return suite in suites if suite else bool(suites.intersection(self.suites or suites))
+
+    def jobs(self) -> int:
+        """Tests at a time."""
+        return TESTS_PER_CORE * CORES if self.sampled else 1 if self.name == 'interop' else CORES
+
+    def environment(self, nightly: bool = False) -> dict[str, str]:
+        defaults = {**(SAMPLE if self.sampled else FULL if nightly else {}), **self.defaults}
+        env = {**os.environ, **{k: os.environ.get(k) or v for k, v in defaults.items()}, **SANITIZER_ENV}
+        if self.name == 'valgrind':
+            env['MK_VALGRIND'] = '1'
+        if self.name == 'swarm':
+            env['SIM_SEEDS'] = env['SWARM_SEEDS']
+        if self.name == 'plain' and nightly:
+            env['TEST_LONG'] = '1'
+        return env
+
+
+STAGES = {stage.name: stage for stage in (
+    Stage('quick', sampled=True, builds_all=True),
+    Stage('heavy', sampled=True),
+    Stage('sanitized', 'build-asan', suites=('unit', 'sim', 'fuzz'), sampled=True),
+    Stage('rust'),
+    Stage('interop'),
+    Stage('plain', builds_all=True),
+    Stage('asan', 'build-asan', builds_all=True),
+    Stage('tsan', 'build-tsan', suites=('unit', 'live'), builds_all=True),
+    Stage('valgrind', suites=('unit',), builds_all=True),
+    Stage('swarm', 'build-release', tests=('swarm_1', 'swarm_2', 'swarm_days'), defaults={'SWARM_SEEDS': '10000'}),
+    Stage('year', tests=('year_odd', 'year_even', 'year_issuer')),
+    Stage('caps', tests=('caps_odd', 'caps_even')),
+    Stage('soak', tests=('live_soak',), defaults={'SOAK_MINUTES': '40'}),
+    Stage('writes', tests=('live_ledger',), defaults={'LEDGER_WRITES': '10000000', 'LEDGER_FAULT_S': '0.15'}),
+    Stage('package', tests=('packages',), defaults={'TEST_PACKAGES': '1'}),
+    Stage('day', tests=('live_day',), defaults={'SOCIETY_MINUTES': '1440', 'SLOT': '15', 'PATIENCE': '180'}),
+    Stage('fuzz', 'build-fuzz'),
+    Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
+)}
+NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'year', 'caps', 'soak', 'writes', 'package', 'fuzz', 'repeat')
+
+# The variables that change what a pass means. A rehearsal with small values must not count as the real run.
+VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'EVM_NODE', 'HUNT_SEEDS', 'LEDGER_FAULT_S', 'LEDGER_WRITES',
+             'LIARS_FROM', 'LIARS_SEEDS', 'LIVE_SEED', 'MK_RELEASED', 'MK_VECTORS', 'SIM_FROM', 'SOAK_KILL_S',
+             'SOAK_MINUTES', 'SOAK_RATE', 'SWARM_DAYS', 'TEST_LONG', 'YEAR_CAP', 'YEAR_LONG')
