@@ -234,7 +234,7 @@ def retention(bed):
         'oldest': 1, 'commits': 100000, 'ms': 7 * 86400000, 'bytes': 16 << 20, 'members': 1}, bound
     bad = os.path.join(feed.dir, 'bad.toml')
     with open(os.path.join(feed.dir, 'node.toml'), encoding='utf-8') as f:
-        text = f.read().replace('7d', 'a week')
+        text = f.read().replace(', 7d', ', a week')
     with open(bad, 'w', encoding='utf-8') as f:
         f.write(text)
     status, _, err = run('node', bad)

@@ -30,7 +30,7 @@ def serving(folder, change=lambda text: text):
     port = str(free_port())
     for name in 'shelf.toml', 'shelf-1.toml':
         with open(os.path.join(ROOT, 'examples', name), encoding='utf-8') as f:
-            text = f.read().replace('PEER-1@', peer + '@').replace('7810', port)
+            text = f.read().replace(':7810', ':' + port).replace('PEER-1@', peer + '@')
         write(folder, name, change(text))
     p = subprocess.Popen([SHELF, 'serve', 'shelf-1.toml', '--found'], cwd=folder,
                          stderr=subprocess.PIPE, text=True)
