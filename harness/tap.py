@@ -52,11 +52,12 @@ def until(condition: Callable[[], Any], what: str, seconds: float = PATIENCE) ->
 
 
 def free_ports(n):
-    """The first of n ports in a row that nobody has; below those that the kernel gives to who
-    connects, so nobody takes one before its owner listens, or while it is restarted. Each has a name
-    that is held until this test ends, for others that share its network (apart.py)."""
+    """The first of n ports in a row that nobody has. They lie above those that the kernel gives to who
+    connects, and the program chooses its own below those, so nobody takes one before its owner listens,
+    or while it is restarted. Each has a name that is held until this test ends, for others that share
+    its network (apart.py)."""
     for _ in range(200):
-        base = random.randrange(20000, 32000)
+        base = random.randrange(61000, 65536 - n)
         names, socks = [], []
         try:
             for port in range(base, base + n):

@@ -17,11 +17,12 @@ import os
 import re
 import shutil
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import time
+
+from tap import free_port
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 ROOT = os.path.dirname(os.path.dirname(HERE))
@@ -82,8 +83,7 @@ class Page:
             os.symlink(path, os.path.join(bin_, os.path.basename(path)))
         # Addresses of nobody else: two runs of one page on one host do not meet.
         self.net = f'127.{20 + os.getpid() % 200}.{1 + os.getpid() // 200 % 250}.'
-        with socket.create_server(('127.0.0.1', 0)) as free:
-            self.door = f'127.0.0.1:{free.getsockname()[1]}'
+        self.door = f'127.0.0.1:{free_port()}'
         source = os.path.join(folder, '.source', 'examples')
         os.makedirs(source)
         for name in (n for n in os.listdir(os.path.join(ROOT, 'examples')) if n.endswith('.toml')):

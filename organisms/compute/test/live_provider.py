@@ -53,7 +53,7 @@ class Bed(contextlib.ExitStack):
         self.callback(lambda: [sh(f'{RUN} remove {w["grant"]}') for w in workloads()])
         self.up = self.enter_context(Running(folder, example(folder, 'compute')))
         ask('key', 'new', 'seller.key')
-        self.port = free_ports(1)
+        self.port = free_ports(1 + 256)  # logins take those behind it
         self.provide()
 
     def start(self, *command, **streams):
