@@ -14,7 +14,7 @@ import threading
 from collections.abc import Callable, Collection, Iterable, Iterator
 from typing import Any, NamedTuple, Self
 
-from tap import PATIENCE
+from tap import PATIENCE, until
 
 Where = str | os.PathLike[str]
 Event = dict[str, Any]  # a line of `coalition up --json`
@@ -58,7 +58,8 @@ def run(*args: object, cwd: Where | None = None, timeout: float = 2 * PATIENCE, 
 class Up:
     """`coalition up`: the members it says it started, as they live now.
 
-    Inside a `with` block it is ready; after the block it has ended well."""
+    Inside a `with` block it is ready, which takes only a majority, and every member listens. After the
+    block it has ended well."""
 
     def __init__(self, folder: Where, file: Where = FILE, more: Iterable[Where] = (), name: str = 'state',
                  env: dict[str, str] | None = None) -> None:
@@ -81,6 +82,7 @@ class Up:
     def __enter__(self) -> Self:
         try:
             self.wait(lambda: self.ready, '`up` to be ready', 4 * PATIENCE)  # its own limit grows with its parts
+            until(lambda: all('listens on' in log or m in self.ended for m, log in self.logs()), 'all members to start')
         except BaseException:
             self.stop()
             raise

@@ -130,13 +130,8 @@ def hosts(folder):
             connection.request('GET', path, headers={'Host': host, **{k.replace('_', '-'): v for k, v in fields.items()}})
             return connection.getresponse().status
 
-    def listens():  # `up` is ready with a majority, which this member need not be of
-        with contextlib.suppress(ConnectionError):
-            return status('/livez', address)
-
     with up(folder, f'{ROOT}/organisms/board/example.toml', '--http') as (_, events):
         address = urllib.parse.urlsplit(next(e['http'] for e in events if 'http' in e)).netloc
-        until(listens, 'the first member')
         for path in '/status', '/society.json':
             for host in address, 'LOCALHOST:1', '[::1]:80', '10.0.0.1:9464', 'tunnel', 'host.docker.internal':
                 assert status(path, host) == 200, host
