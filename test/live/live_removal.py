@@ -53,7 +53,7 @@ def mistakes(o):
 
 def replaced(o):
     """three owners replace the leader, which hangs: one is asked, one names the order, one says --yes"""
-    leader = next(host for host in 'abcd' if o.peer[host] == o.healthy()['leader'])
+    leader = {peer: host for host, peer in o.peer.items()}[o.healthy()['leader']]
     o.rest = x, y, z = [host for host in 'abcd' if host != leader]
     o.running[leader].send_signal(signal.SIGSTOP)
     o.start('e')

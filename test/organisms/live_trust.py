@@ -91,8 +91,8 @@ def whole_coalition(folder):
         assert [forks[name] for name in (*MODULES, 'board', 'oracle')] == [2] * 7, forks
         up.wait_for_clocks()
         use_each(up, folder, agent, 1)
-        leader = next(n['peer'] for n in nodes(up) for c in n['components']
-                      if (c['component'], c['state']) == ('almanac', 'leading'))
+        leader = until(lambda: [n['peer'] for n in nodes(up) for c in n['components']
+                                if (c['component'], c['state']) == ('almanac', 'leading')], 'a leader')[0]
         up.kill([name for name, m in up.members.items() if m['peer'] == leader])
         use_each(up, folder, agent, 2)
         until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'each log to replay')

@@ -133,7 +133,7 @@ def main():
     failed = 0
     print(f'1..{len(FILES)}', flush=True)
     for number, name in enumerate(FILES, 1):
-        with tempfile.TemporaryDirectory() as folder:
+        with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:  # Chromium's helpers outlive it
             try:
                 check(name, folder)
                 print(f'ok {number} - {name}', flush=True)

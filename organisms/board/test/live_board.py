@@ -54,8 +54,8 @@ def careless(up, stack):
     assert refusal(lambda: flood.post(b'again')).startswith('full: this key has its share')
     status = run('status', up.file, *WAIT)[1]
     assert 'warning: unfinished_tasks 20 of 25, nearly full' in status and f'20 held by {flood.bond.agent.peer}\n' in status
-    assert 'cap="unfinished_tasks",at_limit="refuses"} 20\n' in get(up, '/metrics')
-    assert get(up, '/readyz') == 'ready\nboard: unfinished_tasks is nearly full, 20 of 25\n'
+    until(lambda: 'cap="unfinished_tasks",at_limit="refuses"} 20\n' in get(up, '/metrics'), 'this member to have all 20')
+    until(lambda: get(up, '/readyz') == 'ready\nboard: unfinished_tasks is nearly full, 20 of 25\n', 'its warning')
     other.cancel(other.post(b'real work'), 'no need')
     for option in (), ('--key', up.key), ('--json',):
         status, out, err = run('board', 'post', up.file, 'board', '--body', 'whose', *option, *WAIT)
@@ -67,7 +67,8 @@ def careless(up, stack):
     shown = ask('board', 'show', up.file, 'board', '--task', tasks[0], *WAIT)['outcome']
     assert (shown['cause'], shown['reason']) == ('Cancelled', 'a loop')
     assert refusal(lambda: flood.result(tasks[0])) == "parked: the task has ended as Cancelled, 'a loop'"
-    assert get(up, '/readyz') == 'ready\n' and flood.cancel_all() == 0
+    until(lambda: get(up, '/readyz') == 'ready\n', 'the warning to end')
+    assert flood.cancel_all() == 0
     assert Board(stack.enter_context(Agent(key=read_key(up.key))).bind_file(up.file, 'board'), PATIENCE).cancel_all(
         other.bond.agent.peer) == 0
     assert 'not a key file' in refusal(lambda: read_key(write_private(up.dir, 'no key')), ValueError)

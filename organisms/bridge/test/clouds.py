@@ -8,6 +8,7 @@ from market import NODE
 from bridge_bed import trust_emulator
 from cloud.server import Cloud
 from live_bed import PROGRAM, ask, checked
+from service_bed import stored_bytes
 from tap import note, until
 
 REGIONS = {'aws': 'eu-central-1', 'gcp': 'europe-west4', 'azure': 'westeurope'}
@@ -69,7 +70,7 @@ def leaves_nothing(m):
 
 def keeps_secrets(m):
     """no secret is in a log, the status, the metrics, the page or a surface, and the node can leave no core file"""
-    shown = b''.join(p.read_bytes() for p in Path(m.up.dir).rglob('*') if p.is_file())
+    shown = stored_bytes(m.up.dir)
     shown += (checked('status', m.up.file, '--json') + json.dumps(m.state())).encode()
     shown += urlopen(m.up.members[NODE]['http'] + '/metrics').read()
     assert re.search(rb'coalition_bridge_calls_total{.*backend="aws-1",then="up"} [1-9]', shown)

@@ -108,7 +108,7 @@ def withdraws(up, seller, buyer):
                            '--wait', '1h'], stderr=subprocess.PIPE, text=True) as asking:
         try:
             request, = until(lambda: waiting(71), 'the request')
-            assert request in checked('compute', 'list', up.file, 'requests')
+            until(lambda: request in checked('compute', 'list', up.file, 'requests'), 'whichever member answers to list it')
             assert select.select([asking.stderr], [], [], PATIENCE)[0] and request in asking.stderr.readline()
         finally:
             asking.send_signal(signal.SIGINT)

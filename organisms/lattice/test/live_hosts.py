@@ -10,13 +10,14 @@ import re
 import shutil
 import sys
 import tempfile
+import time
 import tomllib
 from pathlib import Path
 
 from frame import PATIENCE, facts, refused, until, write
 from node_bed import background, toml_lines
 from tap import free_port, play
-from trial import Trial, retried, slot_seconds
+from trial import SlotLost, Trial, retried, slot_seconds
 
 ORGANISMS = 'zipnet', 'unseal', 'offer', 'atelier', 'relay', 'tally'
 
@@ -41,8 +42,9 @@ def configure(t, folder, seat, secrets):
 
 def hosts():
     """members, the aggregator and covering clients start from `host configure`, and an order is mined"""
+    slot_s = slot_seconds(3)
     with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, \
-            Trial(folder, '--slot', f'{slot_seconds(3)}s') as t, contextlib.ExitStack() as nodes:
+            Trial(folder, '--slot', f'{slot_s}s') as t, contextlib.ExitStack() as nodes:
         lattice = tomllib.loads(Path(t.file).read_text())
         secrets = Path(shutil.move(Path(t.dir, 'seats'), Path(folder, 'secrets')))
         for o in ORGANISMS:
@@ -59,9 +61,15 @@ def hosts():
             lattice=[dict(name=lattice['name'], stable_id=ids['stable_id'], content_hash=ids['lattice_id'],
                           operator=lattice['operator'])]))
 
+        def mined(sent):
+            return t.chain.rpc('eth_getTransactionReceipt', sent['hash'])
+
         def order():
             sent = t.ask('send', f'{referring}:{lattice["name"]}', t.sign())
-            until(lambda: t.chain.rpc('eth_getTransactionReceipt', sent['hash']), 'the order to be mined')
+            over = time.monotonic() + 3 * slot_s  # the order of a lost slot is in no later one
+            until(lambda: mined(sent) or time.monotonic() > over, 'the end of its slot')
+            if not mined(sent):
+                raise SlotLost(f'no block has the order of slot {sent["slot"]}')
             return sent['slot']
 
         walk = facts('lattice', 'slot', referring, lattice['name'], retried(order), '--timeout', PATIENCE)

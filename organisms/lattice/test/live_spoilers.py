@@ -5,6 +5,7 @@
 
 Speaks TAP.
 """
+import contextlib
 import re
 import sys
 import tempfile
@@ -22,7 +23,8 @@ def nonce():
 
         def attempt():
             order = t.ask('send', t.file, t.sign())
-            t.bid(order, '--tx', t.sign(3, to=delegated, gas=hex(100_000)), '--tx', t.sign(2))
+            with contextlib.suppress(SlotLost):  # the order is mined all the same, and the next one's nonce depends on it
+                t.bid(order, '--tx', t.sign(3, to=delegated, gas=hex(100_000)), '--tx', t.sign(2))
             candidate = t.commit('atelier', 'candidates', order['slot'], grace=1)
             assert t.block(candidate)['transactions'] == [order['hash']]
             if not re.search(r'atelier_left_out_total{.*why="error".*} [1-9]', t.fetch('metrics')):
