@@ -13,9 +13,11 @@ import struct
 import subprocess
 from pathlib import Path
 
+import apart
 import frame
-from frame import PATIENCE, facts, refused, run, until, write
+from frame import PATIENCE, Missing, facts, refused, run, until, write
 from program import Up
+from wire_bed import loopback_up
 
 FILE = 'schema_version = 1\ninstance_name = "up"\n[atlas]\ninstance = "default"\nacl = []\n'
 
@@ -42,7 +44,7 @@ def reasons(folder):
         ended(up, 'atlas-1', 'killed by signal 9')
         pauses = [e['again_ms'] for e in ended(up, 'atlas-1', 'node.toml:1:1: unknown key "x"', 5)]
         assert pauses[0] < 1000 < 1500 < pauses[-1], pauses
-        shutil.rmtree(os.path.join(up.dir, 'atlas-2'))
+        os.rename(os.path.join(up.dir, 'atlas-2'), os.path.join(folder, 'gone'))  # at once: it may be making files
         up.signal('atlas-2', signal.SIGKILL)
         e = ended(up, 'atlas-2', 'atlas-2/log: No such file or directory', 2)[-1]
         assert 'put its node.key and node.toml back' in e['remedy'], e
@@ -181,4 +183,22 @@ def outside(folder):
         assert 'If the key file was replaced, put the old one back' in (home / 'log').read_text()
 
 
-frame.main(reasons, ports, bit, odd_texts, outside)
+def stated(folder):
+    """a port that a file states for one member is not drawn for another, even if only five are left"""
+    if not apart.leave():  # for good, so this test is the last
+        raise Missing('no network namespace')
+    loopback_up()
+    try:
+        Path('/proc/sys/net/ipv4/ip_local_port_range').write_text('10245 60999')  # `up` draws from 10240
+    except OSError as e:
+        raise Missing(e) from e
+    os.mkdir(os.path.join(folder, 'seats'))
+    seats = [f'{facts("key", "new", f"{folder}/seats/{port}.key")["peer"]}@127.0.0.1:{port}' for port in (10240, 10242)]
+    notes = write(folder, 'notes.toml', f'schema_version = 1\nkind = "organism"\nname = "notes"\ncommittee = {seats}\n'
+                                        '[[surface]]\nkind = "map"\nname = "notes"\nlayout = "str>str"\n')
+    with start(folder, '--with', notes) as up:
+        assert 'is taken' not in up.said(), up.said()
+        assert all(seat in Path(up.dir, 'notes.toml').read_text() for seat in seats)
+
+
+frame.main(reasons, ports, bit, odd_texts, outside, stated)

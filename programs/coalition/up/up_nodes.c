@@ -47,24 +47,47 @@ static bool nodes_port_is_planned(const struct up *u, uint16_t port)
     return false;
 }
 
+/** 0 unless the address is on loopback. address may be NULL. */
+static uint16_t nodes_loopback_port(const char *address)
+{
+    static const char loopback[] = "@127.0.0.1:";
+    const char *at = address != NULL ? strstr(address, loopback) : NULL;
+    uint64_t port;
+
+    if (at == NULL || parse_u64(&port, at + strlen(loopback), UINT16_MAX) != 0)
+        return 0;
+    return (uint16_t)port;
+}
+
+/** Whether a file states it, also for a member that is not planned yet. */
+static bool nodes_port_is_stated(const struct up *u, uint16_t port)
+{
+    for (const struct part *p = u->parts; p < u->parts + u->n_parts; p++) {
+        for (size_t i = 0; i < p->notes->committee.n; i++) {
+            if (nodes_loopback_port(p->notes->committee.v[i].address.p) == port)
+                return true;
+        }
+    }
+    return false;
+}
+
 /** A member that keeps its key also keeps a port on loopback that the file states, so that clients
  * can bind through the user's own file. stated may be NULL. */
 static uint16_t nodes_choose_port(struct up *u, const char *stated)
 {
-    static const char loopback[] = "@127.0.0.1:";
-    const char *at = stated != NULL ? strstr(stated, loopback) : NULL;
-    uint64_t port;
+    const uint16_t port = nodes_loopback_port(stated);
 
-    if (at != NULL && parse_u64(&port, at + strlen(loopback), UINT16_MAX) == 0) {
-        if (!nodes_port_is_planned(u, (uint16_t)port) && port_is_free((uint16_t)port))
-            return (uint16_t)port;
-        complain(STATUS_DONE,
-                 "warning: %s is taken, so that member gets another port; bind through %s", at + 1,
-                 u->dir);
+    if (port != 0) {
+        if (!nodes_port_is_planned(u, port) && port_is_free(port))
+            return port;
+        complain(
+            STATUS_DONE,
+            "warning: 127.0.0.1:%u is taken, so that member gets another port; bind through %s",
+            port, u->dir);
     }
     do
         u->port = free_port(u->port);
-    while (u->port != 0 && nodes_port_is_planned(u, u->port));
+    while (u->port != 0 && (nodes_port_is_planned(u, u->port) || nodes_port_is_stated(u, u->port)));
     return u->port;
 }
 
