@@ -4,15 +4,16 @@
  * cofactorless equation, S < L, canonical A and R, neither of small order.
  * libsodium 1.0.18 checks S, the canonical form and the order of A, the order
  * of R, and compares R with the recomputed point byte for byte, which settles
- * its canonical form and the equation. A later release could compare points,
- * or multiply by the cofactor, without anybody here noticing. So what can be
- * seen in the bytes alone is checked here as well, and a unit test holds
- * a signature that only a cofactored verifier accepts. */
+ * its canonical form and the equation; 1.0.22 gives the same verdicts. Some
+ * development versions let the two sides differ by a point of small order, and
+ * members must agree whichever they have loaded. So what can be seen in the
+ * bytes alone is checked here as well, and with such a library the equation. */
 #include <mosaik/crypto.h>
 #include <mosaik/key.h>
 #include <mosaik/text.h>
 
 #include "base/assert.h"
+#include "crypto/edwards.h"
 #include "crypto/sodium_ready.h"
 #include "crypto/verified.h"
 
@@ -111,6 +112,60 @@ static bool key_scalar_is_canonical(const uint8_t s[32])
     return key_below(s, l);
 }
 
+/* The key is B + T with T of order 2, R is B, S is 1 + k and k is odd: the sides differ by T. */
+static bool key_library_is_cofactored(void)
+{
+    static const uint8_t signature[64] = {
+        0x58, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66,
+        0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x66,
+        0x66, 0x66, 0x66, 0x66, 0x66, 0x66, 0x78, 0x87, 0x69, 0x27, 0x85, 0xf8, 0x93,
+        0x34, 0x01, 0x84, 0x5b, 0xae, 0x4a, 0x9d, 0xe7, 0xaf, 0x2c, 0xdc, 0x01, 0x8a,
+        0xe8, 0x71, 0x0d, 0xb2, 0x45, 0x71, 0x2b, 0xe8, 0x8b, 0x4c, 0xb6, 0x0f};
+    enum { UNKNOWN, EXACT, COFACTORED };
+    static atomic_int library;
+    uint8_t key[32];
+
+    if (library == UNKNOWN) {
+        memset(key, 0x99, sizeof key);
+        key[0] = 0x95;
+        library =
+            crypto_sign_verify_detached(signature, &(uint8_t){5}, 1, key) == 0 ? COFACTORED : EXACT;
+    }
+    return library == COFACTORED;
+}
+
+/* [S]B = R + [k]A, of a signature whose sides differ at most by a point of small order. libsodium
+ * multiplies only points of prime order, so [k]A is [k / 8][8]A + [k mod 8]A. */
+static bool key_equation_is_exact(const struct mk_peer *peer, struct mk_bytes message,
+                                  const struct mk_signature *sig)
+{
+    uint8_t hash[64], k[33] = {0}, multiple[32], left[32], right[32];
+    crypto_hash_sha512_state h;
+    struct mk_point p;
+
+    if (mk_point_decode(&mk_ed25519, &p, peer->b) == 0)
+        return mk_point_decode(&mk_ed25519, &p, sig->b) == 0; /* then only R can add one */
+    crypto_hash_sha512_init(&h);
+    crypto_hash_sha512_update(&h, sig->b, 32);
+    crypto_hash_sha512_update(&h, peer->b, sizeof peer->b);
+    crypto_hash_sha512_update(&h, message.p, message.n);
+    crypto_hash_sha512_final(&h, hash);
+    crypto_core_ed25519_scalar_reduce(k, hash);
+    memcpy(right, sig->b, sizeof right);
+    memcpy(multiple, peer->b, sizeof multiple);
+    for (unsigned bit = 0; bit < 3; bit++) {
+        if ((k[0] >> bit & 1) != 0)
+            mk_edwards_add(right, right, multiple);
+        mk_edwards_add(multiple, multiple, multiple);
+    }
+    for (size_t i = 0; i < 32; i++)
+        k[i] = (uint8_t)(k[i] >> 3 | k[i + 1] << 5);
+    mk_edwards_mul(left, k, multiple);
+    mk_edwards_add(right, right, left);
+    mk_edwards_mul(left, sig->b + 32, NULL);
+    return memcmp(left, right, sizeof left) == 0;
+}
+
 int mk_verify(const struct mk_peer *peer, struct mk_bytes message, const struct mk_signature *sig)
 {
     struct mk_id name = mk_verified_name(peer, message, sig);
@@ -124,6 +179,8 @@ int mk_verify(const struct mk_peer *peer, struct mk_bytes message, const struct 
         !key_scalar_is_canonical(sig->b + 32))
         return MK_ESIGNATURE;
     if (crypto_sign_verify_detached(sig->b, message.p, message.n, peer->b) != 0)
+        return MK_ESIGNATURE;
+    if (key_library_is_cofactored() && !key_equation_is_exact(peer, message, sig))
         return MK_ESIGNATURE;
     mk_verified_add(&name);
     return 0;

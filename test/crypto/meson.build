@@ -12,3 +12,7 @@ test('blst', python, args: files('test_blst.py'), env: harness_env, protocol: 't
 test('verified', executable('test_verified', 'test_verified.c', dependencies: [mosaik_dep, cmocka_dep, thread_dep],
     link_args: '-Wl,--wrap=crypto_sign_verify_detached'),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'unit', timeout: 300)
+test('cofactored', executable('test_cofactored', 'test_cofactored.c', dependencies: [mosaik_dep, cmocka_dep],
+    include_directories: include_directories('../organisms'),
+    link_args: '-Wl,--wrap=crypto_sign_verify_detached'),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'unit', timeout: 300)

@@ -61,9 +61,10 @@ static struct mk_id name_of(uint32_t number)
  * by the verifier, as it would be in another process. */
 static void test_a_good_signature_is_verified_once(void **state)
 {
-    struct sample s = sample_of(1);
+    struct sample s = sample_of(1), first = sample_of(0);
 
     (void)state;
+    assert_int_equal(sample_verify(&first), 0); /* with which mk_verify() probes the library */
     n_calls = 0;
     for (unsigned i = 0; i < 3; i++) {
         assert_int_equal(sample_verify(&s), 0);
