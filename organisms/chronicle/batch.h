@@ -19,9 +19,13 @@ extern "C" {
 #endif
 
 #define CHRONICLE_BATCH_MAX 128u /* items */
-#define CHRONICLE_ITEM_MAX                                                \
-    (7u << 10) /* bytes of an item's payload; the envelope needs the rest \
-                */
+/* Bytes of an item's payload; the envelope needs the rest. */
+#define CHRONICLE_ITEM_MAX (7u << 10)
+
+/** The rule (mosaik/refusal.h) that names an entry which has the nonce of this one's envelope, and
+ * is another's or too old for the committee to open. Unlike `author_nonce` it does not say that the
+ * author's entry is there. */
+#define CHRONICLE_RULE_ENVELOPE "envelope"
 
 /** Can it be part of a batch? MK_EINVALID: its kind is not Other, or has a typed payload, whose
  * readers open no envelopes; MK_ELIMIT. */

@@ -6,6 +6,7 @@
 #include "chronicle/member.h"
 
 #include <inttypes.h>
+#include <mosaik/refusal.h>
 #include <mosaik/text.h>
 #include <string.h>
 
@@ -166,6 +167,24 @@ static int command_items(struct coa_tool *t, struct chronicle_items *ret, struct
     return status;
 }
 
+/** Says how to go on after the batch of n items from `at` on has failed. */
+static int command_batch_failed(struct coa_tool *t, int rv, const struct mk_fault *why,
+                                struct chronicle_items items, size_t at, size_t n)
+{
+    const bool repeated = rv == MK_EREFUSED && mk_fault_is(why, "author_nonce");
+
+    if (repeated && at + n < items.n)
+        return coa_tool_error(t, rv,
+                              "%.200s; if lines %zu to %zu are there, go on from line %zu with "
+                              "--nonce %" PRIu64,
+                              why->text, at + 1, at + n, at + n + 1, items.v[at + n].author_nonce);
+    if (repeated || (rv == MK_EREFUSED && mk_fault_is(why, CHRONICLE_RULE_ENVELOPE)))
+        return coa_tool_error(t, rv, "%.240s (lines %zu to %zu)", why->text, at + 1, at + n);
+    return coa_tool_error(
+        t, rv, "%.240s; a retry from line %zu with --nonce %" PRIu64 " cannot append a line twice",
+        why->text, at + 1, items.v[at].author_nonce);
+}
+
 /* --timeout counts for each batch. */
 static int command_append_lines(struct coa_tool *t, struct mk_bytes text)
 {
@@ -188,10 +207,7 @@ static int command_append_lines(struct coa_tool *t, struct mk_bytes text)
         rv = chronicle_append_batch_wait(log.source.bond, &seq, items.v + at, n, &log.trust.module,
                                          key, timeout_ms, &fault);
         if (rv != 0)
-            return coa_tool_error(t, rv,
-                                  "%.240s; a retry from line %zu with --nonce %" PRIu64
-                                  " cannot append a line twice",
-                                  fault.text, at + 1, items.v[at].author_nonce);
+            return command_batch_failed(t, rv, &fault, items, at, n);
         coa_tool_print(t,
                        t->json ? "{\"seq\":%" PRIu64 ",\"last\":%" PRIu64 "}"
                                : "appended entries %" PRIu64 " to %" PRIu64,

@@ -210,15 +210,27 @@ static bool envelope_includes(const struct chronicle_batched *x, const struct mk
     return tlog_includes(&(struct tlog_subtree){0, x->count, x->root}, x->index, &leaf, &path);
 }
 
+static bool envelope_decode(struct chronicle_batched *ret, const struct chronicle_entry *e)
+{
+    return mk_peer_eq(&e->author, &chronicle_envelope_author) &&
+           e->kind.tag == chronicle_kind_Other && mk_str_is(e->kind.u.other.tag, ENVELOPE_KIND) &&
+           mk_decode(ret, &chronicle_batched_type, e->payload, NULL, NULL) == 0;
+}
+
+struct mk_peer chronicle_entry_named_author(const struct chronicle_entry *e)
+{
+    struct chronicle_batched x;
+
+    return envelope_decode(&x, e) ? x.author : e->author;
+}
+
 /* At revision 0 anybody may append under the envelopes' key, so one that does not open convicts
  * nobody. */
 bool chronicle_entry_unbatch(struct chronicle_entry *io, const struct mk_id *module)
 {
     struct chronicle_batched x;
 
-    if (!mk_peer_eq(&io->author, &chronicle_envelope_author) ||
-        io->kind.tag != chronicle_kind_Other || !mk_str_is(io->kind.u.other.tag, ENVELOPE_KIND) ||
-        mk_decode(&x, &chronicle_batched_type, io->payload, NULL, NULL) != 0 ||
+    if (!envelope_decode(&x, io) ||
         io->author_nonce != chronicle_envelope_nonce(&x.author, x.author_nonce) ||
         !envelope_includes(&x, &io->coalition) || !envelope_is_signed(&x, module))
         return false;

@@ -12,6 +12,9 @@ struct mk_signature chronicle_envelope_signature(struct mk_bytes message);
 /** The nonce of the envelope of an author's item. */
 uint64_t chronicle_envelope_nonce(const struct mk_peer *author, uint64_t nonce);
 
+/** The author that an envelope names, unchecked; of any other entry its own. */
+struct mk_peer chronicle_entry_named_author(const struct chronicle_entry *e);
+
 /** The Merkle tree of a batch, level by level from the leaves to the root. */
 struct chronicle_tree {
     struct mk_b32 nodes[2 * CHRONICLE_BATCH_MAX];

@@ -138,21 +138,46 @@ static int machine_cosign(struct chronicle_machine *m, struct mk_apply *a,
 
 /* --- entries ---------------------------------------------------------------------------------- */
 
-/** Refuses a nonce that the author has used, in an entry or, if `or_item`, in a batch. */
-static int machine_check_nonce(const struct chronicle_machine *m, struct mk_apply *a,
-                               const struct mk_peer *author, uint64_t nonce, bool or_item)
+static int machine_refuse_nonce(const struct chronicle_machine *m, struct mk_apply *a,
+                                uint64_t earlier)
 {
-    struct chronicle_entry e = {.author = *author, .author_nonce = nonce};
-    uint64_t earlier = chronicle_log_find(&m->log, &e);
+    return mk_refuse(a, "author_nonce: this author used it in entry %" PRIu64,
+                     chronicle_log_seq(&m->log, earlier));
+}
 
-    if (earlier == CHRONICLE_NOWHERE && or_item) {
-        e.author = chronicle_envelope_author;
-        e.author_nonce = chronicle_envelope_nonce(author, nonce);
-        earlier = chronicle_log_find(&m->log, &e);
-    }
+/** Refuses a nonce that the author has used outside of batches. */
+static int machine_check_nonce(const struct chronicle_machine *m, struct mk_apply *a,
+                               const struct mk_peer *author, uint64_t nonce)
+{
+    const uint64_t earlier = chronicle_log_find(
+        &m->log, &(struct chronicle_entry){.author = *author, .author_nonce = nonce});
+
+    return earlier == CHRONICLE_NOWHERE ? 0 : machine_refuse_nonce(m, a, earlier);
+}
+
+/** Refuses a nonce that the author has used in a batch, or whose envelope's nonce is taken though
+ * `needs_envelope`. That one has only 64 bits, and anybody could take it at revision 0. So only an
+ * envelope that opens may tell the author that its entry is there. */
+static int machine_check_envelope(const struct chronicle_machine *m, struct mk_apply *a,
+                                  const struct mk_peer *author, uint64_t nonce, bool needs_envelope)
+{
+    struct chronicle_entry e = {.author = chronicle_envelope_author,
+                                .author_nonce = chronicle_envelope_nonce(author, nonce)};
+    const uint64_t earlier = chronicle_log_find(&m->log, &e);
+
     if (earlier == CHRONICLE_NOWHERE)
         return 0;
-    return mk_refuse(a, "author_nonce: this author used it in entry %" PRIu64,
+    if (earlier / TLOG_WIDTH >= m->log.dropped) { /* members' files are no part of the state */
+        e = chronicle_log_entry(&m->log, earlier);
+        if (chronicle_entry_unbatch(&e, &m->log.module) && mk_peer_eq(&e.author, author) &&
+            e.author_nonce == nonce)
+            return machine_refuse_nonce(m, a, earlier);
+        if (!needs_envelope)
+            return 0;
+    }
+    return mk_refuse(a,
+                     CHRONICLE_RULE_ENVELOPE ": entry %" PRIu64 " has the nonce of this one's "
+                                             "envelope; unless that is yours, use another nonce",
                      chronicle_log_seq(&m->log, earlier));
 }
 
@@ -171,9 +196,10 @@ static int machine_check(const struct chronicle_machine *m, struct mk_apply *a,
     bool revised = m->machine.revision > 0;
     size_t room = e->kind.tag == chronicle_kind_Published ? MACHINE_SEAL_ROOM : 0;
     struct mk_fault fault;
-    int rv = machine_check_nonce(m, a, &e->author, e->author_nonce,
-                                 revised && e->kind.tag == chronicle_kind_Other);
+    int rv = machine_check_nonce(m, a, &e->author, e->author_nonce);
 
+    if (rv == 0 && revised && e->kind.tag == chronicle_kind_Other)
+        rv = machine_check_envelope(m, a, &e->author, e->author_nonce, /* needs_envelope= */ false);
     if (rv == 0 && revised)
         rv = machine_check_author(a, &e->author);
     if (rv != 0)
@@ -191,7 +217,7 @@ static int machine_check(const struct chronicle_machine *m, struct mk_apply *a,
         return mk_refuse(a, CHRONICLE_RULE_REPLAY
                          ": this author's oldest nonces are forgotten; connect "
                          "with its key from an up-to-date client, or send AppendFresh");
-    return chronicle_window_admit(m, a, &e->author, &e->author, bytes);
+    return chronicle_window_admit(m, a, &e->author, bytes);
 }
 
 static struct chronicle_entry machine_entry(const struct mk_apply *a,
@@ -264,7 +290,10 @@ static int machine_check_items(const struct chronicle_machine *m, struct mk_appl
             if (nonces[k] == nonces[i])
                 return mk_refuse(a, "items: two have the same author_nonce");
         }
-        rv = machine_check_nonce(m, a, &b->author, item->author_nonce, /* or_item= */ true);
+        rv = machine_check_nonce(m, a, &b->author, item->author_nonce);
+        if (rv == 0)
+            rv = machine_check_envelope(m, a, &b->author, item->author_nonce,
+                                        /* needs_envelope= */ true);
     }
     return rv;
 }
@@ -322,8 +351,7 @@ static int machine_append_batch(struct chronicle_machine *m, struct mk_apply *a,
     int rv = machine_check_batch(m, a, b, &tree);
 
     if (rv == 0)
-        rv = chronicle_window_admit(m, a, &b->author, &chronicle_envelope_author,
-                                    machine_wrap(m, a, entries, b, &tree));
+        rv = chronicle_window_admit(m, a, &b->author, machine_wrap(m, a, entries, b, &tree));
     if (rv != 0)
         return rv;
     if (mk_collection_apply(a, MACHINE_ENTRIES, &op, &written, &fault) != 0)

@@ -79,10 +79,9 @@ struct mk_bytes chronicle_machine_file(const struct chronicle_machine *m, struct
 /* --- window.c --------------------------------------------------------------------------------- */
 
 struct mk_cap chronicle_window_cap(const struct chronicle_machine *m);
-/** May the author add so many bytes, which count for `holder`? 0, or the result of mk_refuse(). */
+/** May the author add so many bytes? 0, or the result of mk_refuse(). */
 int chronicle_window_admit(const struct chronicle_machine *m, struct mk_apply *a,
-                           const struct mk_peer *author, const struct mk_peer *holder,
-                           size_t bytes);
+                           const struct mk_peer *author, size_t bytes);
 void chronicle_window_appended(struct chronicle_machine *m);
 /** Applies the command Stored; what a member has last reported with it. */
 int chronicle_window_report(struct chronicle_machine *m, struct mk_apply *a,

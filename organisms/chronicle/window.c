@@ -3,6 +3,7 @@
  * It holds a segment's worth of the newest. Each member also writes every full bundle to its own
  * files, and reports how far they reach. A bundle that is past the segment leaves the state once a
  * majority has it. What no majority has yet is a cap that authors share. */
+#include "chronicle/envelope.h"
 #include "chronicle/member.h"
 
 #include <mosaik/cap.h>
@@ -18,12 +19,14 @@ static uint32_t window_class(const struct mk_peer *author)
     return (uint32_t)(hash.b[0] << 8 | hash.b[1]) % CHRONICLE_CLASSES;
 }
 
-/** Counts the entry at an index, which is in memory, as coming or as going. */
+/** Counts the entry at an index, which is in memory, as coming or as going. Only entries of
+ * revision 1 are counted, so the machine has made each envelope among them. */
 static void window_count(struct chronicle_machine *m, uint64_t index, bool comes)
 {
     struct chronicle_window *w = &m->window;
     struct chronicle_entry e = chronicle_log_entry(&m->log, index);
-    uint64_t *own = &w->classes[window_class(&e.author)];
+    const struct mk_peer author = chronicle_entry_named_author(&e);
+    uint64_t *own = &w->classes[window_class(&author)];
     uint64_t n = chronicle_log_bytes(&m->log, index).n;
 
     *own = comes ? *own + n : *own - n;
@@ -42,11 +45,11 @@ struct mk_cap chronicle_window_cap(const struct chronicle_machine *m)
 }
 
 int chronicle_window_admit(const struct chronicle_machine *m, struct mk_apply *a,
-                           const struct mk_peer *author, const struct mk_peer *holder, size_t bytes)
+                           const struct mk_peer *author, size_t bytes)
 {
     const struct mk_cap cap = chronicle_window_cap(m);
 
-    return mk_cap_admit(a, &cap, author, m->window.classes[window_class(holder)], bytes);
+    return mk_cap_admit(a, &cap, author, m->window.classes[window_class(author)], bytes);
 }
 
 uint64_t chronicle_window_stored_by(const struct chronicle_machine *m, const struct mk_peer *peer)

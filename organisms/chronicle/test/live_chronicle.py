@@ -204,7 +204,7 @@ def batches(_):
         command = ('chronicle', 'append', up.file, '--key', up.key, '--lines', '--nonce', '1')
         text = '\ufeff' + ''.join(f'line {i}\r\n' for i in range(130))
         assert lines(*command[1:], 'other:line', text) == [{'seq': 5, 'last': 132}, {'seq': 133, 'last': 134}]
-        refused(1, 'in entry 5', *command, *WAIT, 'other:line', text)
+        refused(1, 'in entry 5; if lines 1 to 128 are there, go on from line 129 with --nonce 129', *command, *WAIT, 'other:line', text)
         refused(2, 'line 2', *command, 'other:line', 'short\n' + 'x' * 8000)
         refused(2, 'only other:TAG', *command, 'advisory', 'x')
         until(lambda: log.verify()['size'] == 134, 'a checkpoint')

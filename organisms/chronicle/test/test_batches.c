@@ -181,6 +181,25 @@ static void test_the_largest_batches_fit_and_share_the_cap(void **state)
     assert_true(twins_close(t));
 }
 
+static void test_a_batch_counts_for_its_authors_share(void **state)
+{
+    struct twins *t = small_twins(true);
+    struct chronicle_command c;
+
+    (void)state;
+    do {
+        items_from(log_of(t)->size);
+        for (size_t i = 0; i < 8; i++)
+            items[i].payload.n = CHRONICLE_ITEM_MAX;
+        c = batch_of(t, 8, 0);
+    } while (twins_send(t, &t->members[0], &chronicle_command_type, &c) == 0);
+    assert_judged(t, batch_of(t, 1, 0), "its share");
+    assert_judged(t, chronicle_batch_command(items, 1, 0, &log_of(t)->module, &t->members[1]),
+                  NULL);
+    assert_judged(t, single_of(t, UINT64_MAX), "its share");
+    assert_true(twins_close(t));
+}
+
 static void test_nobody_replays_a_batch_whose_nonces_are_forgotten(void **state)
 {
     struct twins *t = small_twins(true);
@@ -220,6 +239,30 @@ static void test_revision_0_keeps_its_rules(void **state)
     assert_judged(t, (struct chronicle_command){.u.append = envelope_of(t, 3, 1)}, "author:");
     items_from(1);
     assert_judged(t, batch_of(t, 2, 0), NULL);
+    assert_true(twins_close(t));
+}
+
+/* Writers take the rule `author_nonce` to mean that their entry is there. Revision 0 lets anybody
+ * take an envelope's nonce; later that needs a collision of 64 bits. */
+static void test_a_strangers_envelope_does_not_pass_for_the_authors(void **state)
+{
+    struct twins *t = small_twins(false);
+    struct chronicle_command c = {0};
+    struct mk_buf message = {0};
+
+    (void)state;
+    items_from(7);
+    c.u.append = envelope_of(t, 1, 0);
+    c.u.append.payload.n = 0;
+    chronicle_draft_message(&message, &c.u.append, &log_of(t)->module);
+    c.u.append.author_signature = chronicle_envelope_signature(mk_buf_bytes(&message));
+    mk_buf_done(&message);
+    assert_judged(t, c, NULL);
+    twins_revise(t);
+    assert_judged(t, batch_of(t, 2, 0), "envelope: entry 1 ");
+    assert_judged(t, single_of(t, 7), NULL);
+    assert_sound(log_of(t), 1);
+    assert_judged(t, batch_of(t, 2, 0), "author_nonce: this author used it in entry 2");
     assert_true(twins_close(t));
 }
 
@@ -263,8 +306,10 @@ int main(void)
         cmocka_unit_test(test_each_item_is_a_sound_entry_that_names_its_author),
         cmocka_unit_test(test_a_batch_is_refused_whole),
         cmocka_unit_test(test_the_largest_batches_fit_and_share_the_cap),
+        cmocka_unit_test(test_a_batch_counts_for_its_authors_share),
         cmocka_unit_test(test_nobody_replays_a_batch_whose_nonces_are_forgotten),
         cmocka_unit_test(test_revision_0_keeps_its_rules),
+        cmocka_unit_test(test_a_strangers_envelope_does_not_pass_for_the_authors),
         cmocka_unit_test(test_no_changed_envelope_names_the_author),
     };
 

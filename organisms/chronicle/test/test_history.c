@@ -158,6 +158,36 @@ static void test_a_full_segment_goes_on_and_drops_what_is_stored(void **state)
     assert_true(twins_close(t));
 }
 
+/* The nonces reach further back than the entries, and members' files must not decide a rule. */
+static void test_an_envelope_that_has_left_the_state_is_not_opened(void **state)
+{
+    struct twins *t = twins_open(chronicle_small_service(), coalition);
+    const struct chronicle_command single = entry_of(&t->example, &t->members[0], 1, 0);
+    const struct chronicle_item item = {single.u.append.kind, .author_nonce = 1};
+    const struct chronicle_command batch =
+        chronicle_batch_command(&item, 1, 0, &t->example.start.deployment, &t->members[0]);
+    struct chronicle_item others[CHRONICLE_BATCH_MAX];
+
+    (void)state;
+    assert_judged(t, &t->stranger, batch, NULL);
+    assert_judged(t, &t->stranger, batch, "author_nonce:");
+    while (log_of(t)->size < TLOG_WIDTH + CHRONICLE_BATCH_MAX) {
+        for (size_t i = 0; i < MK_COUNT(others); i++)
+            others[i] = (struct chronicle_item){item.kind, .author_nonce = log_of(t)->size + i};
+        assert_judged(t, &t->stranger,
+                      chronicle_batch_command(others, MK_COUNT(others), 0,
+                                              &t->example.start.deployment, &t->stranger),
+                      NULL);
+    }
+    cosign_all(t);
+    report(t, &t->members[0], 1, NULL);
+    report(t, &t->members[1], 1, NULL);
+    assert_int_equal(log_of(t)->dropped, 1);
+    assert_judged(t, &t->stranger, batch, "envelope: entry 1 ");
+    assert_judged(t, &t->stranger, single, "envelope: entry 1 ");
+    assert_true(twins_close(t));
+}
+
 static void test_while_nothing_is_stored_no_author_takes_all_the_room(void **state)
 {
     struct twins *t = tight_twins();
@@ -465,6 +495,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_full_segment_goes_on_and_drops_what_is_stored),
+        cmocka_unit_test(test_an_envelope_that_has_left_the_state_is_not_opened),
         cmocka_unit_test(test_while_nothing_is_stored_no_author_takes_all_the_room),
         cmocka_unit_test(test_nobody_replays_an_entry_whose_nonce_is_forgotten),
         cmocka_unit_test(test_the_log_goes_on_through_faults_in_level_memory),
