@@ -355,6 +355,7 @@ static void found_join(struct mk_group *g, const struct mk_founding *f)
     mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&yes, 1));
     mk_written_put(g->disk, mk_state_machine(g->st)->ops);
     mk_trusted_store(g);
+    mk_rejoin_announce(g);
     mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
     g->found.wait.cb = found_join_stored;
     mk_store_wait(g->store, &g->found.wait, lsn);
@@ -368,6 +369,7 @@ void mk_found_joined(struct mk_group *g)
 
     g->found.sign_wait = false;
     mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&no, 1));
+    mk_rejoin_announce(g);
     mk_group_changed(g);
 }
 

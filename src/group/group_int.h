@@ -102,7 +102,8 @@ struct mk_member {
     struct mk_giving *giving; /* snap_give.c; NULL: it is given no snapshot */
     struct mk_heard *heard;   /* seals.c; NULL: it has sent no seal */
     struct mk_position asks_held, asked_held, held; /* rejoin.c: its question, ours, its answer */
-    uint64_t seat_signed;                           /* reseat.c: the Raft id that it has signed */
+    bool sign_wait;       /* rejoin.c: it says that it signs nothing yet */
+    uint64_t seat_signed; /* reseat.c: the Raft id that it has signed */
     struct mk_signature seat_signature;
 };
 

@@ -83,8 +83,10 @@ int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_
             reterr, MK_EREFUSED, "roster: %s knows protocols up to %u, the group works at %u", hex,
             mk_link_protocols(mk_net_link(g->outer, absent)).newest, mk_state_level(g->st));
     }
-    operate_propose(g, &(struct mk_logged){.tag = mk_logged_Propose, .u.propose = *p});
-    return 0;
+    rv = mk_rejoin_check_signers(g, &p->roster, mk_proposal_takes(g->st, p), reterr);
+    if (rv == 0)
+        operate_propose(g, &(struct mk_logged){.tag = mk_logged_Propose, .u.propose = *p});
+    return rv;
 }
 
 int mk_group_retire(struct mk_group *g, const struct mk_retire *r, struct mk_fault *reterr)

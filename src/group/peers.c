@@ -281,6 +281,9 @@ static void peers_dispatch(struct mk_member *m, const struct mk_member_message *
     case mk_member_message_Held:
         mk_rejoin_answered(m, &msg->u.held);
         break;
+    case mk_member_message_SignWait:
+        m->sign_wait = msg->u.sign_wait;
+        break;
     case mk_member_message_Founding:
         mk_found_received(g, m, &msg->u.founding);
         break;

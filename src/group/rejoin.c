@@ -20,6 +20,66 @@
                */
 #define NEWCOMERS_NS (10 * MK_S)
 
+/* --- before the trust is taken ---------------------------------------------------------------- */
+
+static void rejoin_tell(struct mk_member *m)
+{
+    struct mk_member_message msg = {.tag = mk_member_message_SignWait,
+                                    .u.sign_wait = m->g->found.sign_wait};
+
+    if (m->newest >= MK_PROTOCOL_TRUST && !mk_state_tolerates_liars(m->g->st))
+        mk_member_send(m, &msg);
+}
+
+void mk_rejoin_announce(struct mk_group *g)
+{
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (i != g->members.self)
+            rejoin_tell(g->members.v[i]);
+}
+
+/* New peers count, since their first Seat frees them. */
+static int rejoin_check_roster(struct mk_group *g, const struct mk_roster *r,
+                               const struct mk_trust *trust, struct mk_fault *reterr)
+{
+    const struct mk_peer *silent = NULL;
+    size_t signers = 0;
+
+    for (size_t i = 0; i < r->peers.n; i++) {
+        const struct mk_peer *p = &r->peers.v[i];
+        const struct mk_member *m = mk_member_of_peer(g, p);
+
+        if (!mk_roster_has(&g->reseat.roster, p) ||
+            (mk_peer_eq(p, mk_net_self(g->net)) ? !g->found.sign_wait
+                                                : m != NULL && m->up && !m->sign_wait))
+            signers++;
+        else
+            silent = p;
+    }
+    if (silent == NULL || signers >= mk_trust_quorum(trust, r))
+        return 0;
+    return mk_fault(
+        reterr, MK_EREFUSED,
+        "roster: a trust needs %zu members that sign, and %zu do; %.16s " MK_PHRASE_UNLINKED
+        " or is new and has not met enough of the others; let all members reach each "
+        "other, then ask again",
+        mk_trust_quorum(trust, r), signers, MK_HEX(silent));
+}
+
+/* Once the trust is taken only a quorum's seals end a member's wait. So if fewer sign before, they
+ * stay fewer, and the change never ends. */
+int mk_rejoin_check_signers(struct mk_group *g, const struct mk_roster *next,
+                            enum mk_trust_rule takes, struct mk_fault *reterr)
+{
+    const struct mk_trust trust = {(uint8_t)takes, next->epoch};
+    int rv;
+
+    if (takes == MK_TRUST_ALL)
+        return 0;
+    rv = rejoin_check_roster(g, &g->reseat.roster, &trust, reterr);
+    return rv != 0 ? rv : rejoin_check_roster(g, next, &trust, reterr);
+}
+
 /* --- a quorum of the others ------------------------------------------------------------------- */
 
 static bool rejoin_is_same(const struct mk_position *a, const struct mk_position *b)
@@ -83,6 +143,9 @@ void mk_rejoin_turn(struct mk_group *g)
 void mk_rejoin_greet(struct mk_member *m)
 {
     m->asked_held = m->asks_held = m->held = (struct mk_position){0};
+    m->sign_wait = false;
+    if (m->g->found.sign_wait)
+        rejoin_tell(m);
 }
 
 void mk_rejoin_asked(struct mk_member *m, const struct mk_position *p)

@@ -136,7 +136,8 @@ MK_STRUCT_DECLARE(mk_position, MK_POSITION_TABLE)
     F(S, mk_wire_raft, dossier)
 MK_STRUCT_DECLARE(mk_testimony, MK_TESTIMONY_TABLE)
 
-/* Revisions: the newest that the sender knows. AskSeat: sign your Raft id, which is this one. */
+/* Revisions: the newest that the sender knows. AskSeat: sign your Raft id, which is this one.
+ * SignWait: the sender came with an empty disk and signs nothing yet, or (false) does now. */
 #define MK_MEMBER_MESSAGE_TABLE(F, S)                     \
     F(S, Hello, 0, mk_member_hello, hello)                \
     F(S, Founding, 1, mk_founding, founding)              \
@@ -169,7 +170,8 @@ MK_STRUCT_DECLARE(mk_testimony, MK_TESTIMONY_TABLE)
     F(S, Judged, 28, mk_admit_judged, judged)             \
     F(S, Admit, 29, mk_admit, admit)                      \
     F(S, Testimony, 30, mk_testimony, testimony)          \
-    F(S, Handover, 31, mk_handover, handover)
+    F(S, Handover, 31, mk_handover, handover)             \
+    F(S, SignWait, 32, mk_bool, sign_wait)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

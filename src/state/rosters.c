@@ -242,6 +242,13 @@ int mk_proposal_check(const struct mk_state *s, const struct mk_proposal *p,
     return roster_check_proposal(s, p, &takes, reterr);
 }
 
+enum mk_trust_rule mk_proposal_takes(const struct mk_state *s, const struct mk_proposal *p)
+{
+    enum mk_trust_rule takes = MK_TRUST_ALL;
+
+    return roster_is_authorised(s, p, &takes) ? takes : MK_TRUST_ALL;
+}
+
 static int roster_by_surface(const struct mk_head *a, const struct mk_head *b)
 {
     return mk_id_cmp(&a->surface, &b->surface);

@@ -124,6 +124,8 @@ const struct mk_roster_change *mk_state_change(const struct mk_state *s, uint64_
 /** Would it be taken now? 0; MK_EREFUSED, MK_EMALFORMED with the rule. */
 int mk_proposal_check(const struct mk_state *s, const struct mk_proposal *p,
                       struct mk_fault *reterr);
+/** The trust that a proposal which would be taken brings; MK_TRUST_ALL: none. */
+enum mk_trust_rule mk_proposal_takes(const struct mk_state *s, const struct mk_proposal *p);
 int mk_seat_check(const struct mk_state *s, const struct mk_seat *x);
 /** What a proposal's signers sign: "mosaik.roster.propose.v1" || pc(Roster). */
 void mk_proposal_message(struct mk_buf *out, const struct mk_roster *r);

@@ -171,19 +171,25 @@ static void test_a_writer_goes_on_when_the_committee_takes_the_trust(void **stat
     }
 }
 
-/* The two new members hear the follower only after the last head, and no other follows. */
-static void test_an_idle_committee_that_has_grown_takes_the_trust(void **state)
+/** Two founders, and two new members that vote but have never heard the follower. */
+static struct cluster *grown_apart(bool new_ones_meet)
 {
     struct cluster *c = cluster_new(&(struct cluster_options){.seed = 5, .n = 2, .spares = 2});
 
-    (void)state;
     assert_true(cluster_until_ready(c, 10000));
+    if (!new_ones_meet)
+        cut(c, 2, 3);
     for (unsigned joins = 2; joins <= 3; joins++) {
         cut(c, 1 - (unsigned)cluster_leader(c), joins);
         assert_int_equal(cluster_propose(c, (2u << joins) - 1), 0);
         world_run(c->w, 1000);
         assert_true(cluster_until_settled(c, 10000));
     }
+    return c;
+}
+
+static void heal_and_take_the_trust(struct cluster *c)
+{
     world_heal(c->w);
     world_run(c->w, 2000);
     assert_int_equal(cluster_propose_taking(c, 0xf, MK_TRUST_MAJORITY), 0);
@@ -192,6 +198,27 @@ static void test_an_idle_committee_that_has_grown_takes_the_trust(void **state)
     assert_non_null(mk_group_change(leader_of(c), 4));
     assert_int_equal(cluster_set(c, "a", "1", 3000), 0);
     assert_true(cluster_until_certified(c, 10000));
+}
+
+/* The new members hear the follower only after the last head, and no other follows. */
+static void test_an_idle_committee_that_has_grown_takes_the_trust(void **state)
+{
+    struct cluster *c = grown_apart(/* new_ones_meet= */ true);
+
+    (void)state;
+    heal_and_take_the_trust(c);
+    cluster_free(c);
+}
+
+/* Under the trust only a quorum's seals could free the new members, and two are too few. */
+static void test_the_trust_is_refused_until_a_quorum_signs(void **state)
+{
+    struct cluster *c = grown_apart(/* new_ones_meet= */ false);
+
+    (void)state;
+    assert_true(cluster_group(c, 2)->found.sign_wait && cluster_group(c, 3)->found.sign_wait);
+    assert_int_equal(cluster_propose_taking(c, 0xf, MK_TRUST_MAJORITY), MK_EREFUSED);
+    heal_and_take_the_trust(c);
     cluster_free(c);
 }
 
@@ -560,6 +587,7 @@ int main(void)
         cmocka_unit_test(test_a_turn_is_one_entry),
         cmocka_unit_test(test_a_client_without_the_key),
         cmocka_unit_test(test_an_idle_committee_that_has_grown_takes_the_trust),
+        cmocka_unit_test(test_the_trust_is_refused_until_a_quorum_signs),
         cmocka_unit_test(test_the_first_leaders_own_command_begins_the_history),
         cmocka_unit_test(test_a_writer_goes_on_when_the_committee_takes_the_trust),
         cmocka_unit_test(test_a_committee_without_the_key),
