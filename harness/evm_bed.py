@@ -133,12 +133,3 @@ class Anvil(Chain):
     def __exit__(self, *_):
         self.process.kill()
         self.process.wait()
-
-
-def fresh_chain(*options):
-    """anvil with these options or, with EVM_NODE=geth, geth."""
-    if os.environ.get('EVM_NODE', 'anvil') == 'anvil':
-        return Anvil(*options)
-    from geth_bed import Geth
-    assert os.environ['EVM_NODE'] == 'geth', 'EVM_NODE: expected anvil or geth'
-    return Geth(*options)

@@ -8,7 +8,8 @@ import subprocess
 import urllib.request
 from pathlib import Path
 
-from evm_bed import ETHER, fresh_chain
+from chain_bed import fresh_chain
+from evm_bed import ETHER
 from live_bed import PROGRAM, run
 from tap import Unanswered, free_ports, until
 

@@ -9,7 +9,8 @@ import sys
 import tempfile
 from pathlib import Path
 
-from evm_bed import CONTRACTS, fresh_chain
+from chain_bed import fresh_chain
+from evm_bed import CONTRACTS
 from frame import facts, refused, write
 from stock import node_modules
 from tap import play

@@ -7,7 +7,7 @@ import json
 import re
 import signal
 
-from evm_bed import fresh_chain
+from chain_bed import fresh_chain
 from live_bed import ask, checked
 from market import Rental, main
 from rail_bed import Rail, due

@@ -15,7 +15,8 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from evm_bed import RpcError, fresh_chain
+from chain_bed import fresh_chain
+from evm_bed import RpcError
 from frame import facts, refused, write
 from live_bed import GATED, ask, checked, run
 from service_bed import Running, example

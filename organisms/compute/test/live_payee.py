@@ -6,7 +6,7 @@
 import sys
 from pathlib import Path
 
-from evm_bed import fresh_chain
+from chain_bed import fresh_chain
 from live_bed import ask, checked
 from live_provider import main, workloads
 from rail_bed import Rail, due

@@ -9,7 +9,8 @@ import tempfile
 from contextlib import ExitStack
 from pathlib import Path
 
-from evm_bed import RpcError, committed_bytecodes, fresh_chain
+from chain_bed import fresh_chain
+from evm_bed import RpcError, committed_bytecodes
 from live_bed import ROOT, ask, run
 from rail_bed import WEI, Rail
 from service_bed import Running, example

@@ -7,7 +7,8 @@ Speaks TAP.
 """
 import json
 
-from evm_bed import fresh_chain, words
+from chain_bed import fresh_chain
+from evm_bed import words
 from frame import PATIENCE, free_port, main, refused, run, until
 from oracle_bed import Following, content_file
 from service_bed import Running

@@ -8,7 +8,8 @@ Speaks TAP.
 import sys
 from pathlib import Path
 
-from evm_bed import RpcError, committed_bytecodes, fresh_chain, words
+from chain_bed import fresh_chain
+from evm_bed import RpcError, committed_bytecodes, words
 from tap import play
 
 BYTECODE = committed_bytecodes(Path(__file__).parents[1] / 'settlement.inc')['LATTICE_SETTLEMENT']
