@@ -22,7 +22,6 @@ spec:
   serviceName: coalition
   replicas: 3
   podManagementPolicy: Parallel # no pod gets ready alone
-  minReadySeconds: 30 # to catch up, before an upgrade stops the next pod
   selector:
     matchLabels: {app.kubernetes.io/name: coalition}
   template:
@@ -75,6 +74,7 @@ spec:
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 5
+            successThreshold: 7 # 30 s to catch up, before an upgrade or a drain stops the next pod
             timeoutSeconds: 5
           resources: # no CPU limit: a throttled leader misses its heartbeats
             requests: {cpu: 250m, memory: 256Mi}
