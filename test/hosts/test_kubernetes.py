@@ -1,25 +1,22 @@
 #!/usr/bin/env python3
 """system/kubernetes.yml: its schema, and its pods. Speaks TAP.
 
-There is no cluster here. Each pod is a host of hosts_bed.py, on which this test does what a kubelet
-would: it lays out the manifest's volumes, runs its command as its user, and asks its probes.
+There is no cluster here: each pod is made from the template, and run by pod_bed.py.
+interop_kubernetes.py has the pods that Kubernetes makes.
 """
 import functools
 import json
-import os
+import re
 import shutil
 import subprocess
 
-from hosts_bed import HERE, ROOT, play_on_hosts
+from hosts_bed import HERE, play_on_hosts
+from pod_bed import FIRST_TICK, HEALTHY, MANIFEST, MANUAL, Pod
 from run_page import blocks
 from stock import node_env
 from tap import PATIENCE, until
 
-TEXT = (ROOT / 'system/kubernetes.yml').read_text()
-MANUAL = (ROOT / 'docs/how-to/kubernetes.md').read_text()
 PODS = [f'coalition-{i}.coalition' for i in range(3)]
-HEALTHY = 'coalition committee coalition.toml --wait'
-FIRST_TICK = 'coalition stream tail coalition.toml almanac ticks --oldest -n 1 --timeout 60'
 running = {}
 
 
@@ -30,54 +27,35 @@ def validate(text):
 
 @functools.cache
 def specs():
-    checked = validate(TEXT)
+    checked = validate(MANIFEST)
     assert checked.returncode == 0, checked.stderr
     return {o['kind']: o['spec'] | {'name': o['metadata']['name']} for o in json.loads(checked.stdout)}
 
 
-def pod_spec():
-    return specs()['StatefulSet']['template']['spec']
+def start(hosts, name, founds=False):
+    pods, desk = specs()['StatefulSet'], hosts['desk'].home
+    spec, claim = pods['template']['spec'], pods['volumeClaimTemplates'][0]['metadata']['name']
+    volumes = [*spec['volumes'], {'name': claim, 'persistentVolumeClaim': {'claimName': claim}}]
 
+    def files(plural, named):
+        """What the manual's `kubectl create` puts there."""
+        how, source = re.search(rf'create {plural[:-1]} (?:generic )?{named} --from-(\w+)=(\S+)', MANUAL).groups()
+        if how == 'literal':
+            key, value = source.split('=')
+            return {key: value.encode()} if founds else None
+        path = desk / source
+        return {file.name: file.read_bytes() for file in (path.iterdir() if path.is_dir() else [path])}
 
-def mount(host, desk, where):
-    volume = next((v for v in pod_spec()['volumes'] if v['name'] == where['name']), {})
-    path = host.folder / where['mountPath'].lstrip('/')
-    (path.parent if 'subPathExpr' in where else path).mkdir(exist_ok=True)
-    if 'secret' in volume:
-        assert f'secret generic {volume["secret"]["secretName"]} --from-file=keys' in MANUAL
-        shutil.copy(desk.home / 'keys' / where['subPathExpr'].replace('$(POD)', host.name.split('.')[0]), path)
-        path.chmod(volume['secret']['defaultMode'])
-    elif 'configMap' in volume:
-        assert f'configmap {volume["configMap"]["name"]} --from-file=coalition.toml' in MANUAL
-        shutil.copy(desk.home / 'coalition.toml', path)
-    else:
-        assert where['name'] == specs()['StatefulSet']['volumeClaimTemplates'][0]['metadata']['name']
-        path.chmod(0o2775)
-    os.chown(path, 0, pod_spec()['securityContext']['fsGroup'])
-
-
-def start(hosts, name, **env):
-    host, (container,), user = hosts[name], pod_spec()['containers'], pod_spec()['securityContext']
-    assert set(env) <= {variable['name'] for variable in container['env']}
-    for where in container['volumeMounts']:
-        mount(host, hosts['desk'], where)
-    with open(host.folder / 'run/coalition.log', 'ab') as log:
-        running[name] = subprocess.Popen(
-            host.inside('setpriv', f'--reuid={user["runAsUser"]}', f'--regid={user["runAsGroup"]}',
-                        f'--groups={user["fsGroup"]}', '--no-new-privs', 'env', '-C', container['workingDir'],
-                        *container['command']), env=host.env | env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+    running[name] = Pod(hosts[name], {'metadata': {'name': name.split('.')[0]}, 'spec': spec | {'volumes': volumes}},
+                        files, lambda _: hosts[name].folder / 'volume')
 
 
 def stop(name):
-    running[name].terminate()
-    assert running.pop(name).wait(PATIENCE) == 0
+    running.pop(name).stop()
 
 
 def probe(name, kind):
-    container = pod_spec()['containers'][0]
-    get = container[kind + 'Probe']['httpGet']
-    port = next(p['containerPort'] for p in container['ports'] if p['name'] == get['port'])
-    return f'curl -fsS http://{name}:{port}{get["path"]}'
+    return running[name].probe(kind, name)
 
 
 def schema(hosts):
@@ -87,18 +65,17 @@ def schema(hosts):
     assert pods['serviceName'] == service['name']
     assert (pods['template']['metadata']['labels'] == service['selector'] == pods['selector']['matchLabels'] ==
             specs()['PodDisruptionBudget']['selector']['matchLabels'] == specs()['NetworkPolicy']['podSelector']['matchLabels'])
-    assert 'replicas' in validate(TEXT.replace('replicas: 3', 'replicas: three')).stderr
-    assert 'subPathExp' in validate(TEXT.replace('subPathExpr', 'subPathExp')).stderr
+    assert 'replicas' in validate(MANIFEST.replace('replicas: 3', 'replicas: three')).stderr
+    assert 'subPathExp' in validate(MANIFEST.replace('subPathExpr', 'subPathExp')).stderr
 
 
 def founding(hosts):
     """the pods found their committee, and pass their probes"""
     for host in hosts.values():
         host.install()
-    for block in blocks(MANUAL):
-        hosts['desk'].type(block)
+    hosts['desk'].type(blocks(MANUAL)[0])
     for name in PODS:
-        start(hosts, name, FOUND='yes')
+        start(hosts, name, founds=True)
     hosts['desk'].run(HEALTHY)
     for kind in ('startup', 'liveness', 'readiness'):
         hosts['desk'].eventually(probe(PODS[0], kind))
@@ -111,7 +88,7 @@ def identities(hosts):
     for name, loses_volume in (PODS[0], False), (PODS[1], True):
         stop(name)
         if loses_volume:
-            shutil.rmtree(hosts[name].folder / 'var/lib/coalition')
+            shutil.rmtree(hosts[name].folder / 'volume')
         start(hosts, name)
         hosts['desk'].run(HEALTHY, 'almanac: epoch 1, every member votes')
     assert hosts['desk'].run(FIRST_TICK) == before
@@ -122,7 +99,7 @@ def no_second_history(hosts):
     specs()  # skips the case without the npm set
     for name in PODS:
         stop(name)
-        shutil.rmtree(hosts[name].folder / 'var/lib/coalition')
+        shutil.rmtree(hosts[name].folder / 'volume')
         (hosts[name].folder / 'run/coalition.log').unlink()
     for name in PODS:
         start(hosts, name)
