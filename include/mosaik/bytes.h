@@ -1,8 +1,8 @@
 /* bytes.h - borrowed slices, a growing buffer, an arena, hex, counts.
  *
- * A failed allocation ends the process with a one-line message (see ARCHITECTURE.md, "Memory"):
- * everything that a stranger can make us hold has a named limit, checked before anything is
- * allocated. */
+ * A failed allocation ends the process with a one-line message (docs/explanation/runtime.md,
+ * "Memory"): everything that a stranger can make us hold has a named limit, checked before anything
+ * is allocated. */
 #ifndef MOSAIK_BYTES_H
 #define MOSAIK_BYTES_H
 

@@ -8,7 +8,7 @@
  *
  * Both run on the loop's byte streams, so they work alike in the real and in the simulated world.
  * Callbacks come from the loop, never from inside a call, and may call anything here. Messages are
- * lent for a callback and copied by calls. There are no redirects, proxies, cookies or compression.
+ * lent for a callback and copied by calls. There are no redirects, cookies or compression.
  */
 #ifndef MOSAIK_HTTP_H
 #define MOSAIK_HTTP_H
