@@ -63,10 +63,13 @@ const char *workspace_name_normal(struct mk_str *ret, struct mk_str name, struct
         out[n++] = '*';
         n++;
     }
-    if (n - 1 > WORKSPACE_NAME_MAX)
-        return "a name has 1 to 200 bytes";
-    *ret = (struct mk_str){out, n - 1};
-    return NULL;
+    /* Its holder releases a name as it is listed, so that must be spelled as itself. */
+    rest = (struct mk_str){out, n - 1};
+    fault =
+        mk_str_trim(rest).n != rest.n ? "a name does not begin with a space" : names_fault(rest);
+    if (fault == NULL)
+        *ret = rest;
+    return fault;
 }
 
 /* --- overlap ---------------------------------------------------------------------------------- */

@@ -79,6 +79,8 @@ static void test_spellings_of_one_name_are_one(void **state)
                                            {"src/**/", "src/**"},
                                            {"/etc/x", "refused"},
                                            {"~/x", "refused"},
+                                           {"./~/x", "refused"},
+                                           {"./ x", "refused"},
                                            {"C:\\x", "refused"},
                                            {"../x", "refused"},
                                            {"**/../x", "refused"},
