@@ -67,6 +67,7 @@ struct maker {
     struct fuzz_random *r;
     struct mk_arena arena;
     unsigned depth;
+    const struct fuzz_known *known; /* NULL: any value is as good as another */
 };
 
 static void make_value(struct maker *m, const struct mk_type *t, void *out);
@@ -184,9 +185,23 @@ static void make_number(struct maker *m, uint8_t *out, size_t n)
 {
     uint64_t low = fuzz_odd_number(m->r), high = fuzz_odd_number(m->r);
 
+    if (m->known != NULL && fuzz_below(m->r, 4) > 0)
+        low = fuzz_below(m->r, 2) == 0 ? 1 : fuzz_below(m->r, 16);
     memcpy(out, &low, n < 8 ? n : 8);
     if (n > 8)
         memcpy(out + 8, &high, n - 8);
+}
+
+static void make_name(struct maker *m, const struct mk_type *t, uint8_t *out)
+{
+    const struct fuzz_known *k = m->known;
+
+    if (k == NULL || fuzz_below(m->r, 16) == 0)
+        make_bytes(m, out, t->size);
+    else if (t->kind == MK_KIND_PEER)
+        memcpy(out, &k->peers.v[fuzz_below(m->r, k->peers.n)], t->size);
+    else
+        memcpy(out, &k->ids.v[fuzz_below(m->r, 3) > 0 ? 0 : fuzz_below(m->r, k->ids.n)], t->size);
 }
 
 static void make_value(struct maker *m, const struct mk_type *t, void *out)
@@ -236,6 +251,8 @@ static void make_value(struct maker *m, const struct mk_type *t, void *out)
     }
     case MK_KIND_ID:
     case MK_KIND_PEER:
+        make_name(m, t, bytes);
+        break;
     case MK_KIND_ARRAY:
         make_bytes(m, bytes, t->size);
         break;
@@ -258,13 +275,19 @@ static void make_value(struct maker *m, const struct mk_type *t, void *out)
     m->depth--;
 }
 
-void fuzz_make_datum(const struct mk_type *t, struct fuzz_random *r, struct mk_buf *out)
+void fuzz_make_known(const struct mk_type *t, struct fuzz_random *r, const struct fuzz_known *known,
+                     struct mk_buf *out)
 {
-    struct maker m = {.r = r};
+    struct maker m = {.r = r, .known = known};
     void *value = mk_alloc(t->size);
 
     make_value(&m, t, value);
     mk_encode(out, t, value);
     mk_arena_done(&m.arena);
     mk_free(value);
+}
+
+void fuzz_make_datum(const struct mk_type *t, struct fuzz_random *r, struct mk_buf *out)
+{
+    fuzz_make_known(t, r, NULL, out);
 }

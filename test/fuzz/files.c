@@ -1,8 +1,8 @@
 /* files.c - the files that people write: coalition, organism, node.
  *
  * Whatever the bytes: accepted, or refused with one line that begins with the
- * file's name. An accepted coalition file serialises, and its serialised form is
- * read back as the same config. */
+ * file's name, or that of a file in a handshake. An accepted coalition file serialises, and its
+ * serialised form is read back as the same config. */
 #include "targets.h"
 
 #include <coalition/file.h>
@@ -10,9 +10,12 @@
 
 #define NAME "some.toml"
 
-static void check_refusal(const struct mk_fault *f)
+static void check_refusal(const struct mk_fault *f, const uint8_t *p, size_t n)
 {
-    FUZZ_CHECK(strncmp(f->text, NAME ":", sizeof NAME) == 0);
+    const bool is_handshake = n > 0 && memmem(p, n, "\"files\"", strlen("\"files\"")) != NULL;
+
+    FUZZ_CHECK(is_handshake ? strchr(f->text, ':') != NULL
+                            : strncmp(f->text, NAME ":", sizeof NAME) == 0);
     FUZZ_CHECK(strchr(f->text, '\n') == NULL);
 }
 
@@ -44,7 +47,7 @@ bool fuzz_coalition_file(const uint8_t *p, size_t n)
     if (rv == 0)
         check_serialised(&f.config);
     else
-        check_refusal(&fault);
+        check_refusal(&fault, p, n);
     coa_coalition_file_done(&f);
     return rv == 0;
 }
@@ -60,7 +63,7 @@ bool fuzz_organism_file(const uint8_t *p, size_t n)
 
         FUZZ_CHECK(!mk_id_is_zero(&id));
     } else {
-        check_refusal(&fault);
+        check_refusal(&fault, p, n);
     }
     coa_organism_file_done(&f);
     return rv == 0;
@@ -73,7 +76,7 @@ bool fuzz_node_file(const uint8_t *p, size_t n)
     int rv = coa_node_file_parse(&f, NAME, MK_BYTES(p, n), &fault);
 
     if (rv != 0)
-        check_refusal(&fault);
+        check_refusal(&fault, p, n);
     coa_node_file_done(&f);
     return rv == 0;
 }
@@ -148,6 +151,8 @@ void fuzz_make_coalition_file(struct fuzz_random *r, struct mk_buf *out)
     put_acl(r, out);
     put_contacts(r, out, "committee", 3);
     if (fuzz_below(r, 2))
+        mk_buf_put_str(out, "trust = \"majority\"\nquorum = \"two-thirds\"\ntrust_since = 2\n");
+    if (fuzz_below(r, 2))
         mk_buf_put_str(out, "[almanac]\ninstance = \"default\"\ncadence_ms = 250\nacl = []\n");
     if (fuzz_below(r, 2))
         mk_buf_put_str(out, "[publish]\nnotes = \"\xc3\xa9 \xe3\x80\x80 \\u00e9\"\n"
@@ -183,4 +188,9 @@ void fuzz_make_node_file(struct fuzz_random *r, struct mk_buf *out)
     mk_buf_put_str(out, "key = \"node.key\"\nlisten = \"127.0.0.1:7701\"\ndir = \"state\"\n");
     put_contacts(r, out, "peers", (unsigned)fuzz_below(r, 3));
     mk_buf_put_str(out, "components = [{ file = \"a.toml\", component = \"atlas\" }]\n");
+    if (fuzz_below(r, 2))
+        mk_buf_put_str(out,
+                       "advertise = [\"a.example:1\", \"[::1]:2\"]\nstore_key = \"store.key\"\n"
+                       "proxy = \"socks5://a:b@127.0.0.1:1080\"\n"
+                       "[relay]\nacl = []\nmbit = 8\npeers = 2\n");
 }

@@ -5,7 +5,22 @@
 #include "http/message.h"
 #include "http/parser.h"
 
+#include <mosaik/http_guard.h>
+#include <string.h>
+
 #define HTTP_BODY_MAX 256u
+
+/* A page that may write has a host that nobody can register. */
+static void http_check_guard(const struct mk_http_message *m, struct mk_arena *a)
+{
+    const struct mk_str origin = mk_http_value(m, "Origin");
+    struct mk_url url;
+
+    if (mk_http_refusal(m, /* loopback= */ true) == NULL && mk_str_is(m->method, "POST") &&
+        origin.p != NULL && mk_url_parse(&url, mk_arena_str(a, origin).p, NULL) == 0)
+        FUZZ_CHECK(strcasecmp(url.host, "localhost") == 0 || strcmp(url.host, "::1") == 0 ||
+                   strspn(url.host, "0123456789.") == strlen(url.host));
+}
 
 /* Feeds pieces of step bytes. Of a whole message, out gets the body and how much was left. */
 static bool http_parse_by(enum mk_http_expect expect, struct mk_bytes all, size_t step,
@@ -26,6 +41,7 @@ static bool http_parse_by(enum mk_http_expect expect, struct mk_bytes all, size_
         mk_http_parser_eof(p);
     ok = ok && p->complete;
     if (ok) {
+        http_check_guard(m, &arena);
         m->status = 200;
         FUZZ_CHECK(mk_http_answer_is_valid(m)); /* its fields may be passed on */
         FUZZ_CHECK(m->body.n <= HTTP_BODY_MAX && mk_http_path(m, &arena).n > 0);
@@ -63,6 +79,8 @@ void fuzz_make_http(struct fuzz_random *r, struct mk_buf *out)
         "Transfer-Encoding: chunked\r\n\r\n2;a=\"b\"\r\nab\r\n1\r\nc\r\n0\r\nT: 1\r\n\r\n"};
 
     mk_buf_printf(out, "%s\r\n", starts[fuzz_below(r, 4)]);
+    if (fuzz_below(r, 2) == 0)
+        mk_buf_put_str(out, "Host: a.internal:1\r\nOrigin: http://127.0.0.1:80\r\n");
     for (uint64_t n = fuzz_below(r, 5); n > 0; n--)
         mk_buf_printf(out, "%s\r\n", fields[fuzz_below(r, 4)]);
     mk_buf_put_str(out, ends[fuzz_below(r, 3)]);

@@ -12,6 +12,7 @@ bool fuzz_image_firmware(const uint8_t *p, size_t n)
     struct mk_b48 mr_td;
     const int rv = image_firmware_measure(&mr_td, MK_BYTES(p, n), IMAGE_ONE_PASS, NULL);
 
+    FUZZ_CHECK(!image_firmware_has_secure_boot(MK_BYTES(p, n)) || memmem(p, n, "P\0K", 3) != NULL);
     FUZZ_CHECK(rv == image_firmware_measure(&mr_td, MK_BYTES(p, n), IMAGE_TWO_PASS, NULL));
     return rv == 0;
 }

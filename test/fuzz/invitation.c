@@ -6,8 +6,6 @@
 
 bool fuzz_invitation(const uint8_t *p, size_t n)
 {
-    const struct membership_file file = {MK_STR(MEMBERSHIP_COALITION), {(const char *)p, n}};
-    struct membership_charter *charter = NULL;
     struct society_invitation x, again;
     struct mk_arena arena = {0};
     struct mk_buf text = {0};
@@ -22,8 +20,6 @@ bool fuzz_invitation(const uint8_t *p, size_t n)
         other = society_invitation_digest(&again);
         FUZZ_CHECK(mk_id_eq(&digest, &other));
     }
-    /* A society has at least one organism's file. */
-    FUZZ_CHECK(membership_charter_parse(&charter, &(struct membership_files){&file, 1}, NULL) != 0);
     mk_buf_done(&text);
     mk_arena_done(&arena);
     return accepted;
@@ -37,4 +33,45 @@ void fuzz_make_invitation(struct fuzz_random *r, struct mk_buf *out)
 
     mk_buf_put_str(out, "> Hello\r\n");
     society_invitation_put(out, &x);
+}
+
+#define CHARTER_FOUNDER "13aad82f1b006d9fa6cce864a1ebd63f2b82a001a8e36c6f0763f0b107ae5824"
+#define CHARTER_COMMITTEE "committee = [\"" CHARTER_FOUNDER "@a.example:7700\"]\n"
+
+/* The coalition's file, a zero, and the file of the role `board`. What is taken is written into a
+ * folder that holds keys, so its names must be these two. */
+bool fuzz_charter(const uint8_t *p, size_t n)
+{
+    struct mk_str second = mk_bytes_str(MK_BYTES(p, n));
+    const struct mk_str first = mk_str_cut(&second, '\0');
+    const struct membership_file files[] = {{MK_STR(MEMBERSHIP_COALITION), first},
+                                            {MK_STR("board" MEMBERSHIP_ORGANISM), second}};
+    struct membership_charter *c, *again;
+
+    if (membership_charter_parse(&c, &(struct membership_files){files, 2}, NULL) != 0)
+        return false;
+    for (size_t i = 0; i < c->files.n; i++)
+        FUZZ_CHECK(mk_str_eq(c->files.v[i].name, files[i > 0].name));
+    FUZZ_CHECK(membership_charter_parse(&again, &c->files, NULL) == 0);
+    FUZZ_CHECK(mk_id_eq(&again->digest, &c->digest) && membership_charter_follows(again, c));
+    membership_charter_free(again);
+    membership_charter_free(c);
+    return true;
+}
+
+void fuzz_make_charter(struct fuzz_random *r, struct mk_buf *out)
+{
+    const struct mk_id board =
+        coa_organism_stable_id(&(struct coa_organism_config){MK_STR("a.board")});
+
+    mk_buf_printf(out,
+                  "schema_version = 1\ninstance_name = \"a\"\n"
+                  "[ticket_issuer]\nname = \"a.tickets\"\n" CHARTER_COMMITTEE
+                  "acl = [{ require = \"peers\", peers = [\"" CHARTER_FOUNDER "\"] }]\n"
+                  "[[organism]]\nrole = \"board\"\nstable_id = \"%s\"\n"
+                  "config = \"board" MEMBERSHIP_ORGANISM "\"\n%c"
+                  "schema_version = 1\nkind = \"organism\"\nname = \"a.board\"\n" CHARTER_COMMITTEE
+                  "%s[content]\ntype = \"board\"\n",
+                  MK_HEX(&board), 0,
+                  fuzz_below(r, 2) == 0 ? "trust = \"majority\"\ntrust_since = 3\n" : "");
 }

@@ -114,3 +114,29 @@ void fuzz_make_claims(struct fuzz_random *r, struct mk_buf *out)
     claims.exp = claims.nbf + 1 + fuzz_below(r, 80 * 86400u);
     mk_claims_format(&claims, out);
 }
+
+/* A scope has one text, and admits to no surface that it does not spell. */
+bool fuzz_scope(const uint8_t *p, size_t n)
+{
+    struct mk_claims claims = {0};
+    struct mk_buf text = {0};
+
+    if (mk_scope_parse(&claims, mk_bytes_str(MK_BYTES(p, n)), NULL) != 0)
+        return false;
+    mk_scope_format(&claims, &text);
+    FUZZ_CHECK(mk_bytes_eq(mk_buf_bytes(&text), MK_BYTES(p, n)));
+    mk_buf_put_u8(&text, ' ');
+    FUZZ_CHECK(mk_scope_reads(&claims, "a") ==
+               (claims.read || mk_str_starts(mk_buf_str(&text), "read:a ") ||
+                strstr(mk_buf_text(&text), " read:a ") != NULL));
+    mk_buf_done(&text);
+    return true;
+}
+
+void fuzz_make_scope(struct fuzz_random *r, struct mk_buf *out)
+{
+    static const char *const reads[] = {"read", "read:a", "read:ab read:a read:c.d"};
+
+    mk_buf_put_str(out, reads[fuzz_below(r, MK_COUNT(reads))]);
+    mk_buf_put_str(out, fuzz_below(r, 2) == 0 ? " write" : "");
+}

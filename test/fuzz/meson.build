@@ -5,13 +5,17 @@ fuzz_src = files(
   'backup.c', '../../programs/coalition/operate/backup_manifest.c',
   'batch.c',
   'chain.c',
+  'chronicle.c',
   'curves.c',
   'cloud.c',
   'completion.c',
+  'conversations.c',
   'login.c',
   'datum.c',
   'door.c',
+  'door_rpc.c',
   'dossier.c',
+  'encryption.c',
   'ethereum.c',
   'blocks.c',
   'evm.c',
@@ -20,12 +24,14 @@ fuzz_src = files(
   'frame.c',
   'gossip.c',
   'guest.c',
+  'handshake.c',
   'workload.c',
   'hex.c',
   'history.c',
   'http.c',
   'image.c', '../../lib/image/test/samples.c',
   'invitation.c',
+  'intent.c',
   'jws.c', 'jwt.c',
   'key.c',
   'lan.c',
@@ -40,6 +46,7 @@ fuzz_src = files(
   'signer.c',
   'surfaces.c',
   'targets.c',
+  'text.c',
   'sealed_state.c',
   'searcher.c',
   'seat.c',
@@ -52,7 +59,11 @@ datum_types = custom_target('datum_types', output: 'datum_types.inc',
             root / 'include', root / 'src', root / 'lib', root / 'organisms', root / 'clients',
             meson.current_source_dir()],
   build_always_stale: true)
-fuzz_deps = [organisms_dep, mosaik_dep, jansson_dep]
+fuzz_deps = [organisms_dep, mosaik_dep, sim_dep, jansson_dep]
+if get_option('fuzz') and get_option('b_sanitize').contains('undefined')
+  fuzz_deps += declare_dependency(sources: files('null_offset.c'),
+                                  link_args: '-Wl,--wrap=__ubsan_handle_pointer_overflow')
+endif
 fuzz_replay = executable('fuzz_replay', fuzz_src, files('replay.c'), datum_types,
                          include_directories: inc, dependencies: fuzz_deps)
 test('fuzz_replay', fuzz_replay, args: [meson.current_source_dir() / 'corpus'],

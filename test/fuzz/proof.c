@@ -1,7 +1,11 @@
-/* proof.c - the judge of look-up proofs: whatever it accepts is true of the map that was signed. */
+/* proof.c - the judges of look-up proofs and of excerpts: whatever they accept is true of the map
+ * or the stream that was signed. */
 #include "targets.h"
 
 #include "../unit/proof_bed.h"
+#include "collections/surface.h"
+
+#include <mosaik/excerpt.h>
 
 static struct proof_bed *proof_bed(void)
 {
@@ -36,4 +40,68 @@ void fuzz_make_proof(struct fuzz_random *r, struct mk_buf *out)
 
     p.record.some = fuzz_below(r, 2) == 0;
     mk_proof_encode(out, &p);
+}
+
+/* Item i of this stream is the byte i. */
+static const struct mk_surface_spec proof_counts = {MK_SURFACE_STREAM, "counts",
+                                                    .value = &mk_u8_type};
+static const uint8_t proof_items[] = {1, 2, 3, 4, 5, 6};
+#define PROOF_ITEMS MK_COUNT(proof_items)
+
+bool fuzz_excerpt(const uint8_t *p, size_t n)
+{
+    struct proof_bed *b = proof_bed();
+    struct mk_arena arena = {0};
+    struct mk_excerpt e;
+    const bool accepted = mk_decode(&e, &mk_excerpt_type, MK_BYTES(p, n), &arena, NULL) == 0 &&
+                          (mk_excerpt_check(&e, &proof_counts, &b->by_roster, NULL) == 0 ||
+                           mk_excerpt_check(&e, &proof_counts, &b->by_operator, NULL) == 0);
+
+    FUZZ_CHECK(!accepted || mk_id_eq(&e.deployment, &b->record.deployment));
+    for (size_t i = 0; accepted && i < e.items.n; i++)
+        FUZZ_CHECK(e.items.v[i].n == 1 && e.items.v[i].p[0] == e.first + i);
+    mk_arena_done(&arena);
+    return accepted;
+}
+
+/** Sets the link of each item, and the chain's hash before each item and after the last. */
+static void proof_chain(struct mk_excerpt_link *links, struct mk_id *hashes)
+{
+    const struct mk_id schema = mk_surface_schema(&proof_counts);
+
+    hashes[0] = MK_ZERO_ID;
+    for (size_t i = 0; i < PROOF_ITEMS; i++) {
+        links[i] = (struct mk_excerpt_link){false, mk_hash(MK_BYTES(&proof_items[i], 1))};
+        hashes[i + 1] = mk_commit_hash(&hashes[i], i + 1, &schema, &links[i].payload);
+    }
+}
+
+void fuzz_make_excerpt(struct fuzz_random *r, struct mk_buf *out)
+{
+    struct proof_bed *b = proof_bed();
+    const unsigned epoch = 1 + (unsigned)fuzz_below(r, PROOF_EPOCHS);
+    const size_t skipped = fuzz_below(r, PROOF_ITEMS), n = 1 + fuzz_below(r, PROOF_ITEMS - skipped);
+    struct mk_excerpt_link links[PROOF_ITEMS];
+    struct mk_id hashes[PROOF_ITEMS + 1];
+    struct mk_bytes items[PROOF_ITEMS];
+    struct mk_proof certified = {0};
+    struct mk_buf proof = {0};
+
+    proof_chain(links, hashes);
+    for (size_t i = 0; i < n; i++)
+        items[i] = MK_BYTES(&proof_items[skipped + i], 1);
+    certified.certificate.head = (struct mk_head){
+        b->record.deployment, epoch, mk_surface_id(&proof_counts, &b->record.stable_id),
+        PROOF_ITEMS, hashes[PROOF_ITEMS]};
+    proof_bed_certify(b, &certified, epoch, 2);
+    mk_encode(&proof, &mk_excerpt_proof_type,
+              &(struct mk_excerpt_proof){{fuzz_below(r, 2) == 0, b->record},
+                                         {b->chain, epoch - 1},
+                                         certified.certificate,
+                                         hashes[skipped],
+                                         {links + skipped, PROOF_ITEMS - skipped}});
+    mk_encode(
+        out, &mk_excerpt_type,
+        &(struct mk_excerpt){b->record.deployment, skipped + 1, {items, n}, mk_buf_bytes(&proof)});
+    mk_buf_done(&proof);
 }

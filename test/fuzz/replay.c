@@ -1,6 +1,7 @@
 /* replay.c - feeds the targets without a fuzzer: in every test run, with any compiler.
  *
  *   fuzz_replay CORPUS            each target: its corpus, made inputs, mutations of both (TAP)
+ *   fuzz_replay CORPUS NAME       the same for one target
  *   fuzz_replay --list            the names of the targets
  *   fuzz_replay --decoders        those that a fuzzer is run on, where `datum` stands for all types
  *   fuzz_replay --run NAME FILE   one input
@@ -20,6 +21,7 @@
 #include <sys/stat.h>
 
 #define ROUNDS 150u
+#define SLOW_SHARE 25u /* a slow target gets one round in so many */
 #define MUTATIONS 8u
 #define FILE_MAX (1u << 20)
 #define SEEDS 64u
@@ -197,17 +199,17 @@ static unsigned rounds_wanted(void)
     return n ? n : ROUNDS;
 }
 
-static int replay_all(const char *corpus)
+static int replay_all(const char *corpus, const struct fuzz_target *targets, size_t n)
 {
     unsigned rounds = rounds_wanted();
     int status = 0;
 
-    printf("1..%zu\n", fuzz_n_targets);
-    for (size_t i = 0; i < fuzz_n_targets; i++) {
+    printf("1..%zu\n", n);
+    for (size_t i = 0; i < n; i++) {
         bool ok;
 
-        current = &fuzz_targets[i];
-        ok = replay(corpus, rounds);
+        current = &targets[i];
+        ok = replay(corpus, current->slow ? (rounds + SLOW_SHARE - 1) / SLOW_SHARE : rounds);
         printf("%s %zu - %s\n", ok ? "ok" : "not ok", i + 1, current->name);
         fflush(stdout);
         status |= !ok;
@@ -260,14 +262,15 @@ int main(int argc, char **argv)
         return 0;
     }
     if (argc == 2 && argv[1][0] != '-')
-        return replay_all(argv[1]);
+        return replay_all(argv[1], fuzz_targets, fuzz_n_targets);
+    if (argc == 3 && argv[1][0] != '-' && fuzz_find(argv[2]) != NULL)
+        return replay_all(argv[1], fuzz_find(argv[2]), 1);
     current = argc == 4 ? fuzz_find(argv[2]) : NULL;
     if (current && strcmp(argv[1], "--run") == 0)
         return run_file(argv[3]);
     if (current && strcmp(argv[1], "--seed") == 0)
         return write_seeds(argv[3]);
-    fprintf(
-        stderr,
-        "usage: fuzz_replay CORPUS | --list | --decoders | --run NAME FILE | --seed NAME DIR\n");
+    fprintf(stderr, "usage: fuzz_replay CORPUS [NAME] | --list | --decoders | --run NAME FILE | "
+                    "--seed NAME DIR\n");
     return 2;
 }

@@ -4,6 +4,7 @@
 
 #include "state/state.h"
 
+#include <mosaik/blocks.h>
 #include <string.h>
 
 static const struct coa_service *services_pick(uint8_t byte)
@@ -111,6 +112,33 @@ void fuzz_make_service_log(struct fuzz_random *r, struct mk_buf *out)
     script_make(services_choose(r, out), 2, r, out);
 }
 
+struct services_trickle {
+    struct mk_source source;
+    struct mk_bytes rest;
+};
+
+static int services_read_byte(struct mk_source *s, struct mk_buf *out, struct mk_fault *reterr)
+{
+    struct services_trickle *t = mk_container_of(s, struct services_trickle, source);
+
+    (void)reterr;
+    FUZZ_CHECK(t->rest.n > 0);
+    mk_buf_put_u8(out, *t->rest.p++);
+    t->rest.n--;
+    return 0;
+}
+
+/** A machine that reads its snapshot from a file judges it alike, however little each read gives.
+ */
+static void services_restore_again(struct mk_machine *m, struct mk_bytes in, bool taken)
+{
+    struct services_trickle t = {{in.n, services_read_byte}, in};
+    struct mk_fault fault;
+
+    FUZZ_CHECK((m->ops->restore_from(m, &t.source, &fault) == 0) == taken);
+    mk_source_done(&t.source);
+}
+
 /** Restores a new machine and takes its snapshot. head: the service, and whether it is revised. */
 static bool services_restore(const uint8_t head[2], struct mk_bytes in, struct mk_buf *out)
 {
@@ -123,6 +151,8 @@ static bool services_restore(const uint8_t head[2], struct mk_bytes in, struct m
     for (struct mk_machine *layer = m; layer != NULL; layer = layer->inner)
         layer->revision = head[1] % 2 == 1 ? layer->ops->revision : 0;
     taken = m->ops->restore != NULL ? m->ops->restore(m, in, &fault) == 0 : in.n == 0;
+    if (m->ops->restore_from != NULL)
+        services_restore_again(m, in, taken);
     if (taken && m->ops->snapshot != NULL)
         m->ops->snapshot(m, out);
     m->ops->free(m);

@@ -1,12 +1,12 @@
 /* signer.c - what signers and Randomness read: drand's answers, a validator's requests,
- * interchange files, keystores, share files and sealed files. */
+ * interchange files, keystores, share files, sealed files and records of a signed batch. */
+#include "node/network.h"
 #include "randomness/drand.h"
 #include "signer/eth2.h"
 #include "signer/image_keys.h"
+#include "signer/wire.h"
 #include "targets.h"
 #include "threshold/share_file.h"
-
-#include <inttypes.h>
 
 #define ZEROS_16 "00000000000000000000000000000000"
 #define ROOT "'0x" ZEROS_16 ZEROS_16 "'"
@@ -15,17 +15,6 @@
 #define VOTE \
     "{'slot':'#','index':'#','beacon_block_root':" ROOT ",'source':" POINT ",'target':" POINT "}"
 #define VALIDATOR MK_BYTES("key", 3)
-
-/* In the pattern ' stands for a double quote and # for any number. */
-static void put_json(struct fuzz_random *r, struct mk_buf *out, const char *pattern)
-{
-    for (const char *c = pattern; *c != '\0'; c++) {
-        if (*c == '#')
-            mk_buf_printf(out, "%" PRIu64, fuzz_odd_number(r) >> 1);
-        else
-            mk_buf_put(out, *c == '\'' ? "\"" : c, 1);
-    }
-}
 
 bool fuzz_drand(const uint8_t *p, size_t n)
 {
@@ -46,10 +35,10 @@ void fuzz_make_drand(struct fuzz_random *r, struct mk_buf *out)
     uint64_t rounds = fuzz_below(r, 3);
 
     if (rounds == 0)
-        put_json(r, out, "{'schemeID':'x','public_key':'ab','genesis_time':#,'period':3}");
+        fuzz_put_json(r, out, "{'schemeID':'x','public_key':'ab','genesis_time':#,'period':3}");
     while (rounds-- > 0)
-        put_json(r, out,
-                 "{'round':#,'signature':'ab','previous_signature':'cd','randomness':'ef'}\n");
+        fuzz_put_json(r, out,
+                      "{'round':#,'signature':'ab','previous_signature':'cd','randomness':'ef'}\n");
 }
 
 bool fuzz_duty(const uint8_t *p, size_t n)
@@ -100,10 +89,11 @@ void fuzz_make_duty(struct fuzz_random *r, struct mk_buf *out)
         "},'selection_proof':" SIGNATURE "}}",
     };
 
-    put_json(r, out,
-             "{'fork_info':{'fork':{'previous_version':'0x04000000','current_version':'0x05000000',"
-             "'epoch':'#'},'genesis_validators_root':" ROOT "},'type':");
-    put_json(r, out, duties[fuzz_below(r, sizeof duties / sizeof *duties)]);
+    fuzz_put_json(
+        r, out,
+        "{'fork_info':{'fork':{'previous_version':'0x04000000','current_version':'0x05000000',"
+        "'epoch':'#'},'genesis_validators_root':" ROOT "},'type':");
+    fuzz_put_json(r, out, duties[fuzz_below(r, sizeof duties / sizeof *duties)]);
 }
 
 bool fuzz_interchange(const uint8_t *p, size_t n)
@@ -146,11 +136,13 @@ bool fuzz_keystore(const uint8_t *p, size_t n)
 
 void fuzz_make_keystore(struct fuzz_random *r, struct mk_buf *out)
 {
-    put_json(r, out,
-             "{'version':4,'crypto':{'checksum':{'function':'sha256','message':" ROOT
-             "},'cipher':{'function':'aes-128-ctr','params':{'iv':'" ZEROS_16 "'},'message':" ROOT
-             "},'kdf':{'params':{'salt':'ab','prf':'hmac-sha256','c':#,'n':#,'r':#,'p':#},");
-    put_json(r, out, fuzz_below(r, 2) == 0 ? "'function':'scrypt'}}}" : "'function':'pbkdf2'}}}");
+    fuzz_put_json(r, out,
+                  "{'version':4,'crypto':{'checksum':{'function':'sha256','message':" ROOT
+                  "},'cipher':{'function':'aes-128-ctr','params':{'iv':'" ZEROS_16
+                  "'},'message':" ROOT
+                  "},'kdf':{'params':{'salt':'ab','prf':'hmac-sha256','c':#,'n':#,'r':#,'p':#},");
+    fuzz_put_json(r, out,
+                  fuzz_below(r, 2) == 0 ? "'function':'scrypt'}}}" : "'function':'pbkdf2'}}}");
 }
 
 bool fuzz_share_file(const uint8_t *p, size_t n)
@@ -190,4 +182,107 @@ void fuzz_make_sealed_file(struct fuzz_random *r, struct mk_buf *out)
     const uint8_t secret[200] = {0};
 
     signer_sealed_format(out, &nobody, MK_BYTES(secret, fuzz_below(r, sizeof secret)));
+}
+
+/* --- a sealed file, opened by the guest that it is for ---------------------------------------- */
+
+#define SEALED_SECRET "a credential"
+static const struct signer_image sealed_image = {{{1}}};
+static const struct mk_scalar sealed_master = {{7}};
+
+static bool sealed_is_possible(void)
+{
+    return mk_suite_check(&mk_bls_g1, NULL) == 0;
+}
+
+/* The input is the file without its base64. What opens is what was sealed, under that name. */
+bool fuzz_sealed_secret(const uint8_t *p, size_t n)
+{
+    struct mk_arena arena = {0};
+    struct mk_buf secret = {0};
+    struct signer_sealed file;
+    struct mk_point signature;
+    bool opened = false;
+
+    if (!sealed_is_possible())
+        return n == 0;
+    if (mk_decode(&file, &signer_sealed_type, MK_BYTES(p, n), &arena, NULL) == 0) {
+        const struct mk_point identity =
+            signer_identity_hash(&sealed_image, &(struct signer_purpose){signer_purpose_Files});
+
+        mk_point_mul(&mk_bls_g1, &signature, &sealed_master, &identity);
+        opened = signer_sealed_open(&secret, &file, "f", &sealed_image, &signature, NULL) == 0;
+    }
+    FUZZ_CHECK(!opened || mk_str_is(file.head.name, "f"));
+    FUZZ_CHECK(mk_str_is(mk_buf_str(&secret), opened ? SEALED_SECRET : ""));
+    mk_buf_done(&secret);
+    mk_arena_done(&arena);
+    return opened;
+}
+
+void fuzz_make_sealed_secret(struct fuzz_random *r, struct mk_buf *out)
+{
+    struct signer_key key = {0};
+    const struct signer_sealing sealing = {
+        &key, &sealed_image, 1, MK_STR("f"), {{(uint8_t)fuzz_u64(r)}}};
+    struct mk_arena arena = {0};
+    struct mk_buf text = {0};
+    struct signer_sealed file;
+
+    if (!sealed_is_possible())
+        return;
+    mk_point_mul(&mk_bls_g2, &key.point, &sealed_master, NULL);
+    signer_sealed_format(&text, &sealing, mk_str_bytes(MK_STR(SEALED_SECRET)));
+    FUZZ_CHECK(signer_sealed_parse(&file, "f", mk_buf_bytes(&text), &arena, NULL) == 0);
+    mk_encode(out, &signer_sealed_type, &file);
+    mk_buf_done(&text);
+    mk_arena_done(&arena);
+}
+
+/* --- a record of a batch ---------------------------------------------------------------------- */
+
+#define LEAVES_MAX 9u
+static const struct signer_kind leaf_kind = {&signer_partial_type, SIGNER_TAG_PARTIAL,
+                                             &MK_UNIVERSE};
+
+static const struct mk_network *leaf_author(void)
+{
+    static struct mk_network author;
+    static bool made;
+
+    if (!made)
+        mk_key_from_seed(&author.key, (uint8_t[32]){1});
+    made = true;
+    return &author;
+}
+
+/* The author signs only partials whose number is their place, and whose epoch is one more. */
+bool fuzz_signed_leaf(const uint8_t *p, size_t n)
+{
+    struct mk_arena arena = {0};
+    struct signer_leaf_partial x;
+    const bool accepted =
+        mk_decode(&x, &signer_leaf_partial_type, MK_BYTES(p, n), &arena, NULL) == 0 &&
+        signer_signed_by(&leaf_kind, &leaf_author()->key.peer, &x.partial, x.path);
+
+    if (accepted)
+        FUZZ_CHECK(x.partial.number == x.path.index && x.partial.epoch == x.path.index + 1u &&
+                   mk_id_is_zero(&x.partial.request) && x.partial.share.n == 0);
+    mk_arena_done(&arena);
+    return accepted;
+}
+
+void fuzz_make_signed_leaf(struct fuzz_random *r, struct mk_buf *out)
+{
+    const size_t n = 1 + fuzz_below(r, LEAVES_MAX), chosen = fuzz_below(r, n);
+    struct signer_partial partials[LEAVES_MAX];
+    struct signer_path paths[LEAVES_MAX];
+    struct mk_arena arena = {0};
+
+    for (uint16_t i = 0; i < LEAVES_MAX; i++)
+        partials[i] = (struct signer_partial){.number = i, .epoch = i + 1u};
+    signer_sign_batch(&leaf_kind, paths, leaf_author(), partials, n, &arena);
+    mk_encode(out, &signer_leaf_partial_type,
+              &(struct signer_leaf_partial){partials[chosen], paths[chosen]});
+    mk_arena_done(&arena);
 }

@@ -13,7 +13,9 @@ FUZZ_DATUM_TABLE(FUZZ_EXTERN_TYPE)
 #define FUZZ_TARGET_ROW(n, r, m) {.name = #n, .run = r, .make = m},
 const struct fuzz_target fuzz_targets[] = {
 #define X FUZZ_TARGET_ROW
+#define SLOW(n, r, m) {.name = #n, .run = (r), .make = (m), .slow = true},
 #include "targets.inc"
+#undef SLOW
 #undef X
     FUZZ_DATUM_TABLE(FUZZ_DATUM_ROW)};
 const size_t fuzz_n_targets = sizeof fuzz_targets / sizeof fuzz_targets[0];

@@ -23,7 +23,7 @@
 #ifndef FUZZ_TARGETS_H
 #define FUZZ_TARGETS_H
 
-#include <mosaik/datum.h>
+#include <mosaik/records.h>
 
 /** The same numbers for the same seed, everywhere. */
 struct fuzz_random {
@@ -35,11 +35,16 @@ uint64_t fuzz_below(struct fuzz_random *r, uint64_t below);
 /** Small numbers, powers of two and their neighbours more often than others. */
 uint64_t fuzz_odd_number(struct fuzz_random *r);
 
+/** Appends a pattern of JSON, in which ' stands for a double quote, # for any number, and $20 for a
+ * string of 0x and so many random bytes in hex. */
+void fuzz_put_json(struct fuzz_random *r, struct mk_buf *out, const char *pattern);
+
 struct fuzz_target {
     const char *name;
     bool (*run)(const uint8_t *p, size_t n);                 /* NULL for a datum */
     void (*make)(struct fuzz_random *r, struct mk_buf *out); /* NULL for a datum */
     const struct mk_type *type;                              /* of a datum */
+    bool slow; /* an input takes milliseconds, so the replay makes fewer */
 };
 extern const struct fuzz_target fuzz_targets[];
 extern const size_t fuzz_n_targets;
@@ -56,16 +61,27 @@ void fuzz_make_none(struct fuzz_random *r, struct mk_buf *out);
 bool fuzz_datum(const struct mk_type *t, const uint8_t *p, size_t n);
 void fuzz_make_datum(const struct mk_type *t, struct fuzz_random *r, struct mk_buf *out);
 
+/** What a receiver knows. A message that names anything else is turned away at once. */
+struct fuzz_known {
+    struct mk_ids ids; /* the first is the commonest */
+    struct mk_peers peers;
+};
+/** As fuzz_make_datum(), with these ids and peers, and mostly with small numbers. */
+void fuzz_make_known(const struct mk_type *t, struct fuzz_random *r, const struct fuzz_known *known,
+                     struct mk_buf *out);
+
 /** Ends the process with what, where and (fuzz_replay) the input in hex. */
 void fuzz_broken(const char *what, const char *file, int line) __attribute__((noreturn));
 #define FUZZ_CHECK(cond) ((cond) ? (void)0 : fuzz_broken(#cond, __FILE__, __LINE__))
 
-/* targets.inc: X(name, run, make), make being fuzz_make_none where there is none. */
+/* targets.inc: X(name, run, make) or SLOW(...), make being fuzz_make_none where there is none. */
 #define FUZZ_DECLARE(name, run, make)     \
     bool run(const uint8_t *p, size_t n); \
     void make(struct fuzz_random *r, struct mk_buf *out);
 #define X FUZZ_DECLARE
+#define SLOW FUZZ_DECLARE
 #include "targets.inc"
+#undef SLOW
 #undef X
 #undef FUZZ_DECLARE
 
