@@ -49,6 +49,10 @@ def debian(folder):
     assert output(folder, program, '--version').split()[1] in package
     assert folder + '/usr/lib/coalition/libraft' in output(
         folder, sys.executable, '-c', USE, PYTHONPATH='usr/lib/python3/dist-packages')
+    # The crate reaches the library through a link, from which no relative path leads to libraft.
+    library, = Path(folder).glob('usr/lib/*/libmosaik_ffi.so')
+    assert '/usr/lib/coalition' in output(folder, 'patchelf', '--print-rpath', library).strip().split(':')
+    assert os.path.isfile(folder + '/usr/share/coalition/rust/coalition/build.rs')
     with subprocess.Popen([program, 'up', 'usr/share/coalition/examples/map.toml', '--dir', 'demo'],
                           cwd=folder, stdout=subprocess.PIPE, text=True) as up:
         try:

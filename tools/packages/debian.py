@@ -61,7 +61,7 @@ def build(stage: Path, out: Path) -> list[Path]:
         for script in 'postinst', 'prerm':
             run('install', '-m755', ROOT / 'system' / script, runtime / 'DEBIAN')
         run('gzip', '-9nr', runtime / 'usr/share/man')
-        binaries = [*runtime.glob('usr/bin/*'), *runtime.rglob('libmosaik_ffi.so')]
+        binaries = [*runtime.glob('usr/bin/*'), *runtime.glob('usr/libexec/*/*'), *runtime.rglob('libmosaik_ffi.so')]
         run('strip', *binaries)
 
         # libraft goes inside: Debian 12 has a safe version only in its backports.
@@ -69,13 +69,13 @@ def build(stage: Path, out: Path) -> list[Path]:
                                     if name.startswith('libraft.')})
         needs = [need for need in dependencies([*binaries, *raft.shared.values()], Path(folder))
                  if not need.startswith('libraft')]
-        libraries.bundle(raft, runtime / 'usr/lib/coalition', binaries)
+        libraries.bundle(raft, runtime / 'usr/lib/coalition', binaries, fixed=('/usr/lib/coalition',))
         llhttp = '-lllhttp' in next(development.rglob('coalition.pc')).read_text()
         return [
             archive(runtime, out, libraries.notices(raft), Version=version, Section='net',
                     Depends=', '.join([*needs, 'passwd']), Recommends='ca-certificates',
                     Suggests='python3',
-                    Description=f'{SUMMARY}\n The program, its systemd unit and the Python package.'),
+                    Description=f'{SUMMARY}\n The program, its systemd unit, the Python package and the Rust crate.'),
             archive(development, out, libraries.notices(libraries.of_debian({})), Version=version,
                     Section='libdevel', Depends=f'coalition (= {version}), {DEVELOPMENT}' + ', libllhttp-dev' * llhttp,
                     Description=f'{SUMMARY} (development)\n Headers and static libraries.'),

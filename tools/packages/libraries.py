@@ -57,9 +57,11 @@ def without_prefix(library: bytes, prefix: Path | None) -> bytes:
                   library)
 
 
-def bundle(foreign: Foreign, folder: Path, users: list[Path], installed: tuple[str, ...] = ()) -> None:
+def bundle(foreign: Foreign, folder: Path, users: list[Path], installed: tuple[str, ...] = (),
+           fixed: tuple[str, ...] = ()) -> None:
     """Copies the libraries into folder and makes users load the copies. installed: where the copies are
-    after installation, seen from users, if that moves them.
+    after installation, seen from users, if that moves them. fixed: their absolute place, if they have one.
+    A library that is reached through a link needs that, since its $ORIGIN is then the link's folder.
 
     Each copy gets a new soname, because a process has one library of a name and may hold the
     system's already: Python loads OpenSSL, for example.
@@ -78,7 +80,7 @@ def bundle(foreign: Foreign, folder: Path, users: list[Path], installed: tuple[s
             run('patchelf', '--replace-needed', name, copies[name].name, user)
         if needed:
             places = [*(installed if user in users else ()), os.path.relpath(folder, user.parent)]
-            run('patchelf', '--set-rpath', ':'.join(f'$ORIGIN/{place}' for place in places), user)
+            run('patchelf', '--set-rpath', ':'.join([*(f'$ORIGIN/{place}' for place in places), *fixed]), user)
 
 
 def notices(foreign: Foreign) -> str:
