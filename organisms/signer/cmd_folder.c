@@ -263,9 +263,10 @@ static int folder_fill_table(struct folder *f)
                               "command again");
     if (status == 0)
         coa_tool_note(s->tool,
-                      "%zu keys are dealt, and sign once `coalition signer interchange import` has "
+                      "the signer now holds %zu keys. The new ones sign once `coalition signer "
+                      "interchange import` has "
                       "their history. Any copy of their files can still sign alone",
-                      f->n);
+                      (size_t)s->n_validators + 1);
     return status;
 }
 
