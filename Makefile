@@ -7,6 +7,7 @@
 #     make demo-society     a whole coalition with agents, on a page; STAY=1 keeps it running
 #     make demo-oracle      a price holds while one exchange lies and another dies
 #     make demo-signer      a threshold key is born, signs and moves
+#     make demo-distance    four members who need not trust each other, 300 ms apart; as root
 #     make demo-lattice     an order goes from a wallet to its refund, on anvil
 #     make demo-superchain  an intent goes through one chain's shuffle into another's block, and its user is paid
 #     make demo-market      a searcher trades behind that order, and rents a machine with its gain
@@ -26,11 +27,11 @@ PREFIX ?= /usr/local
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 LIBRARY = src/ffi/libmosaik_ffi.so
 # All that is installed is built on the way to these.
-PRODUCT = programs/coalition/coalition programs/run/coalition-run $(LIBRARY)
+PRODUCT = programs/coalition/coalition programs/run/coalition-run test/wire/wire $(LIBRARY)
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-tdx practice-market test interop nightly soak year day bench check format clean help
+.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-tdx practice-market test interop nightly soak year day bench check format clean help
 
 all: build
 
@@ -84,6 +85,11 @@ demo-signer:
 	@tools/setup test
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(PLAY) demos/signer.sh
+
+demo-distance:
+	@tools/setup test wan
+	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
+	@$(PLAY) demos/distance.py
 
 demo-lattice:
 	@tools/setup test

@@ -45,7 +45,7 @@ class Ran(NamedTuple):
 def need(*programs: str) -> None:
     for program in programs:
         if not shutil.which(program):
-            raise Missing(f'{program} is not installed (tools/setup wan)')
+            raise Missing(f'{program} is not installed (apt install iproute2 nftables util-linux)')
 
 
 class Wan:
@@ -80,11 +80,11 @@ class Wan:
     def __enter__(self) -> Self:
         return self
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, *error: Any) -> None:
         for child in self._children:
             child.kill()
             child.communicate()
-        self._undo.close()
+        self._undo.__exit__(*error)  # close() would hide a Ctrl-C behind the failure of the wire, which it ends too
 
     # The network
 

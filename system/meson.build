@@ -11,15 +11,18 @@ install_subdir('../examples', install_dir: get_option('datadir') / 'coalition',
   exclude_files: 'meson.build', exclude_directories: '__pycache__')
 # The demonstrations that need no checkout, and the fixtures that they import: demos/README.md.
 foreach top, names : {
-  'demos': ['basics.py', 'lattice.py', 'market/practice.py', 'signer.sh', 'superchain.py'],
+  'demos': ['basics.py', 'distance.py', 'lattice.py', 'market/practice.py', 'signer.sh', 'superchain.py'],
   'harness': ['beacon_bed.py', 'chain_bed.py', 'demo_bed.py', 'evm_bed.py', 'frame.py', 'live_bed.py', 'market_bed.py',
               'node_bed.py', 'oracle_bed.py', 'pools_bed.py', 'program.py', 'service_bed.py', 'stock.py', 'tap.py',
-              'tokens.inc', 'tokens.sol', 'trial.py'],
+              'tokens.inc', 'tokens.sol', 'trial.py', 'wan.py', 'wan_bed.py', 'wire_bed.py'],
 }
   foreach name : names
     install_data('..' / top / name, rename: name, install_dir: get_option('datadir') / 'coalition' / top)
   endforeach
 endforeach
+# The crate of this very library, for `cargo add --path`. Its tests need a checkout.
+install_subdir('../rust/coalition', install_dir: get_option('datadir') / 'coalition/rust',
+  exclude_directories: ['target', 'tests'])
 install_subdir('../docs', install_dir: get_option('datadir') / 'doc/coalition')
 install_data('../README.md', '../CHANGELOG.md', '../ARCHITECTURE.md', '../LICENSE',
   install_dir: get_option('datadir') / 'doc/coalition')

@@ -1,14 +1,27 @@
-//! Finds libmosaik_ffi.so: in `COALITION_LIB_DIR`, or through pkg-config.
+//! Finds libmosaik_ffi.so: in `COALITION_LIB_DIR`, beside an installed crate, or through pkg-config.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{Command, exit};
 use std::{env, fs};
 
 const LIBRARY: &str = "libmosaik_ffi.so";
 
+/// An installed crate takes the library of its own prefix, which has its version: in `lib64`, `lib` or `lib/ARCH`.
+fn installed() -> Option<PathBuf> {
+    let here = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let prefix =
+        here.ancestors().nth(4).filter(|_| here.ends_with("share/coalition/rust/coalition"))?;
+    let arch = env::var("CARGO_CFG_TARGET_ARCH").ok()?;
+    let folders = [&format!("lib/{arch}-linux-gnu"), "lib64", "lib"].map(|name| prefix.join(name));
+    folders.into_iter().find(|folder| folder.join(LIBRARY).exists())
+}
+
 fn directory() -> Result<PathBuf, String> {
     if let Some(given) = env::var_os("COALITION_LIB_DIR") {
         return Ok(given.into());
+    }
+    if let Some(folder) = installed() {
+        return Ok(folder);
     }
     let program = env::var_os("PKG_CONFIG").unwrap_or_else(|| "pkg-config".into());
     let said = Command::new(program)
@@ -33,7 +46,8 @@ fn main() {
     let library = library().unwrap_or_else(|why| {
         eprintln!(
             "The crate `coalition` needs the C library {LIBRARY}, but {why}.\n\
-             Run `make install` in a clone of coalition. With a PREFIX of your own, add the folder\n\
+             With the Debian package, use its crate: cargo add coalition --path /usr/share/coalition/rust/coalition\n\
+             Otherwise run `make install` in a clone of coalition. With a PREFIX of your own, add the folder\n\
              of mosaik_ffi.pc to PKG_CONFIG_PATH. Or set COALITION_LIB_DIR to the absolute path of\n\
              the library's folder, such as build/src/ffi."
         );

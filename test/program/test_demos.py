@@ -13,8 +13,9 @@ import subprocess
 import sys
 from pathlib import Path
 
+from demo_bed import MISSING
 from evm_bed import find_anvil
-from frame import PATIENCE, main, until
+from frame import PATIENCE, Missing, main, until
 from installation import only, prefix
 from trial import slot_seconds
 
@@ -42,6 +43,22 @@ def basics(folder):
     assert p.returncode == 0 and 'all steps done' in p.stdout, p
 
 
+def distance(folder):
+    """four members with trust outlive their leader at a distance, one of them behind NAT; Ctrl-C ends it quietly"""
+    env = user(folder)
+    env['PATH'] += ':/usr/sbin:/sbin'
+    p = subprocess.run([demo('distance.py'), '--rtt=40', '--nat'], env=env, cwd=folder, capture_output=True, text=True)
+    if p.returncode == MISSING and 'came without' not in p.stderr:
+        raise Missing(p.stderr.strip())
+    assert p.returncode == 0 and '3 of 4 sign' in p.stdout, p
+    with subprocess.Popen([demo('distance.py')], env=env, cwd=folder, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          process_group=0) as run:
+        assert any(line.startswith('$ coalition') for line in run.stdout)
+        os.killpg(run.pid, signal.SIGINT)
+        said = run.stdout.read()
+    assert run.returncode == 128 + signal.SIGINT and 'Traceback' not in said, said
+
+
 def practice(folder):
     """the bot that the practice market proposes lands a trade there, and Ctrl-C leaves nothing"""
     os.symlink(find_anvil(), folder + '/anvil')
@@ -65,4 +82,4 @@ def practice(folder):
     assert not list(Path(folder).glob('coalition-market-*'))
 
 
-main(lacking, basics, practice)
+main(lacking, basics, distance, practice)

@@ -9,4 +9,4 @@ foreach name : ['cargo', 'fingerprints', 'listings', 'lint']
 endforeach
 test('rust_tutorial', python, env: rust_env, protocol: 'tap', suite: 'rust', timeout: 900,
      args: [files('test_tutorial.py'), coalition_exe, meson.project_build_root(), get_option('b_sanitize')],
-     depends: [coalition_exe, run_exe, mosaik_lib, organisms_lib, mosaik_ffi])
+     depends: [coalition_exe, run_exe, wire, mosaik_lib, organisms_lib, mosaik_ffi])

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/tutorials/rust.md as it is typed: the crate from a git URL, against an installed library.
+"""docs/tutorials/rust.md as it is typed: with the installed crate, and with one from a git URL.
 
   test_tutorial.py PROGRAM BUILD SANITIZERS CC...
 
@@ -38,17 +38,14 @@ def environment(folder: Path) -> dict[str, str]:
 
 
 def tutorial(folder: Path) -> None:
-    """the tutorial's commands print what it says"""
+    """the tutorial's commands print what it says, without pkg-config's help"""
     require()
-    url = repository()
-    (folder / 'pkgconfig').mkdir()
-    installed = Path(installation.only('**/mosaik_ffi.pc')).read_text()
-    (folder / 'pkgconfig/mosaik_ffi.pc').write_text(re.sub('(?m)^prefix=.*', f'prefix={installation.prefix()}', installed))
     assert installation.only('include/mosaik/ffi.h')
     (folder / 'hello').mkdir()
     shutil.copy(CRATE / 'Cargo.lock', folder / 'hello')  # so that a release on crates.io cannot fail this test
     page = run_page.Page(str(folder), [installation.only('bin/coalition')])
-    page.env = {**environment(folder / 'pkgconfig'), 'REPOSITORY': url, 'MACHINES': str(folder), 'PATH': page.env['PATH']}
+    page.env = {**environment(folder / 'nothing'), 'SOURCE': installation.only('share/coalition'), 'MACHINES': str(folder),
+                'PATH': page.env['PATH']}
     run_page.PATIENCE *= 3  # a block may compile, or wait for another cargo
     try:
         for block in run_page.blocks((ROOT / 'docs/tutorials/rust.md').read_text(encoding='utf-8')):
@@ -59,14 +56,23 @@ def tutorial(folder: Path) -> None:
 
 
 def without_library(folder: Path) -> None:
-    """without the library the build says what to do"""
-    require()
+    """a crate from git that finds no library says what to do"""
+    must('cargo', 'remove', 'coalition', cwd=folder / 'hello')
+    must('cargo', 'add', 'coalition', '--git', repository(), cwd=folder / 'hello')
     ran = run('cargo', 'build', cwd=folder / 'hello', env=environment(folder / 'nothing'))
     assert ran.returncode != 0 and 'pkg-config does not know `mosaik_ffi`' in ran.stderr, ran.stderr
     assert 'make install' in ran.stderr, ran.stderr
 
 
+def through_pkg_config(folder: Path) -> None:
+    """it builds once pkg-config knows the library"""
+    (folder / 'pkgconfig').mkdir()
+    installed = Path(installation.only('**/mosaik_ffi.pc')).read_text()
+    (folder / 'pkgconfig/mosaik_ffi.pc').write_text(re.sub('(?m)^prefix=.*', f'prefix={installation.prefix()}', installed))
+    must('cargo', 'build', cwd=folder / 'hello', env=environment(folder / 'pkgconfig'))
+
+
 if __name__ == '__main__':
     with tempfile.TemporaryDirectory() as temporary:
-        failed = tap.play([tutorial, without_library], Path(temporary))
+        failed = tap.play([tutorial, without_library, through_pkg_config], Path(temporary))
     sys.exit(1 if failed else 0)
