@@ -132,6 +132,7 @@ struct rpc_sample {
     const char *method, *name, *params;
 };
 static const struct rpc_sample rpc_mcp[] = {
+    {"server/discover", "", "'cursor':''"},
     {"tools/list", "", "'cursor':''"},
     {"tools/call", "coalition_overview", "'name':'coalition_overview','requestState':'AA'"},
     {"tools/call", "coalition_read",

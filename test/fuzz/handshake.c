@@ -135,11 +135,27 @@ static void handshake_put_example(struct fuzz_random *r, struct mk_buf *out)
     coa_example_done(&e);
 }
 
+static void handshake_put_lattice(struct mk_buf *out)
+{
+    mk_buf_put_str(out, "schema_version = 1\nkind = \"lattice\"\nname = \"a\"\nchain_id = 1\n"
+                        "trust = \"majority\"\n");
+    for (unsigned i = 0; i < COA_LATTICE_ORGANISMS; i++)
+        mk_buf_printf(out, "%s = \"%c.toml\"\n", COA_LATTICE_ORGANISM_NAMES[i], 'b' + i);
+    for (unsigned i = 0; i < COA_LATTICE_ORGANISMS; i++)
+        mk_buf_printf(out,
+                      "%cschema_version = 1\nkind = \"organism\"\nname = \"a.%s\"\n"
+                      "trust = \"majority\"\n[content]\nhex = \"00\"\n",
+                      0, COA_LATTICE_ORGANISM_NAMES[i]);
+}
+
 void fuzz_make_handshake(struct fuzz_random *r, struct mk_buf *out)
 {
     struct mk_buf texts = {0};
 
-    handshake_put_example(r, &texts);
+    if (fuzz_below(r, 8) == 0)
+        handshake_put_lattice(&texts);
+    else
+        handshake_put_example(r, &texts);
     if (fuzz_below(r, 3) == 0)
         json_decref(handshake_publish(out, mk_buf_bytes(&texts)));
     else
