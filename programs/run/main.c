@@ -99,11 +99,18 @@ static int main_read_order(const char *path)
     return rv;
 }
 
-/* Under systemd the workload gets a scope of its own, so it outlives the caller's unit. */
+/* Under systemd the workload gets a scope of its own, so it outlives the caller's unit. A scope's
+ * default TasksMax is below the workload's own limit on a small machine, and a workload that
+ * reached it would leave its supervisor no process for a login. */
 static void main_leave_unit(char **argv, int argc)
 {
-    static const char *const prefix[] = {
-        "systemd-run", "--scope", "--quiet", "--collect", "--property=Delegate=yes", "--"};
+    static const char *const prefix[] = {"systemd-run",
+                                         "--scope",
+                                         "--quiet",
+                                         "--collect",
+                                         "--property=Delegate=yes",
+                                         "--property=TasksMax=infinity",
+                                         "--"};
     char **scoped = mk_arena_take(&run_arena, sizeof prefix + ((size_t)argc + 1) * sizeof *scoped);
 
     if (geteuid() != 0 || getenv(MAIN_SCOPED) != NULL || access(RUN_SYSTEMD, F_OK) != 0)
