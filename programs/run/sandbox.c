@@ -133,15 +133,21 @@ static int sandbox_build(const struct run *r, const int *images)
     return in_guest && guest_admit(&r->order.ca) != 0 ? MK_EREFUSED : confine_lock();
 }
 
-static void sandbox_terminated(int signo)
+/* A sender outside the namespace has no pid in it. systemd signals all processes of a scope, and
+ * the supervisor must not take that for the workload's own `kill 1`. */
+static void sandbox_terminated(int signo, siginfo_t *info, void *context)
 {
     (void)signo;
-    _exit(0);
+    (void)context;
+    if (info->si_pid != 0)
+        _exit(0);
 }
 
 /* Process 1. Its standard input is the channel to the supervisor. */
 static _Noreturn void sandbox_init(const struct run *r, const int *images)
 {
+    const struct sigaction terminated = {.sa_sigaction = sandbox_terminated,
+                                         .sa_flags = SA_SIGINFO | SA_RESTART};
     char go;
 
     if (read(STDIN_FILENO, &go, 1) != 1)
@@ -153,7 +159,7 @@ static _Noreturn void sandbox_init(const struct run *r, const int *images)
         _exit(EXIT_FAILURE);
     }
     signal(SIGCHLD, SIG_IGN); /* the kernel reaps orphans */
-    signal(SIGTERM, sandbox_terminated);
+    sigaction(SIGTERM, &terminated, NULL);
     os_reset_signals();
     if (os_send(STDIN_FILENO, "", 1) != 0)
         _exit(EXIT_FAILURE);
