@@ -131,7 +131,7 @@ test:
 
 # ONLY="NAME..." installs only those programs; the tests that need another say "skipped".
 interop:
-	@tools/setup test npm sandbox frameworks images
+	@tools/setup test npm sandbox frameworks images systemd
 	@tools/blst fetch
 	@tools/npm install
 	@tools/outside install $(ONLY)

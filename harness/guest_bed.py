@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import threading
 from collections.abc import Iterable, Mapping
+from pathlib import Path
 from typing import NamedTuple, Self
 
 import program
@@ -19,6 +20,7 @@ from tap import PATIENCE, Missing, note
 
 BOOT_PATIENCE = 10 * PATIENCE  # an emulated guest on a busy machine is very slow
 HOST = '10.0.2.2'  # the host's loopback, as a guest sees it
+KERNEL = Path(os.environ.get('XDG_CACHE_HOME') or Path.home() / '.cache', 'coalition/kernels/default')
 
 
 def missing() -> str | None:
@@ -27,8 +29,7 @@ def missing() -> str | None:
         return 'guests need x86-64'
     if not all(map(shutil.which, ('qemu-system-x86_64', 'swtpm', '/usr/bin/busybox'))) or not os.path.exists('/usr/share/ovmf/OVMF.fd'):
         return 'needs `tools/setup images`'
-    cache = os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache')
-    if not os.path.exists(os.path.join(cache, 'coalition/kernels/default')):  # a test cannot download it
+    if not KERNEL.exists():  # a test cannot download it
         return 'needs `coalition image kernel`'
     with open('/proc/net/route', encoding='ascii') as routes:
         if any(line.split()[1] == '00000000' for line in routes):

@@ -23,7 +23,22 @@ PRIVATE = ('etc', 'var', 'run', 'opt', 'usr/local')
 PATH = '/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 
 
-class Host:
+class Shell:
+    """Runs scripts somewhere. A subclass has `name` and attempt()."""
+    patience = PATIENCE
+
+    def run(self, script, prints='', status=0):
+        """Its output. until() tries again when the status or the output is another."""
+        ran = self.attempt(script)
+        if ran.returncode != status or missing(prints, ran.stdout):
+            raise Unanswered(f'{self.name}: {script}\nended with {ran.returncode}:\n{ran.stdout}expected:\n{prints}')
+        return ran.stdout
+
+    def eventually(self, script, prints=''):
+        until(lambda: [self.run(script, prints)], script, self.patience)
+
+
+class Host(Shell):
     def __init__(self, hosts, name, index):
         self.name, self.index, self.folder = name, index, hosts.folder / name
         self.home = self.folder / 'home'
@@ -45,16 +60,6 @@ class Host:
         return subprocess.run(self.inside('bash', '-euo', 'pipefail', '-c', script), env=self.env, text=True,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               timeout=5 * PATIENCE)
-
-    def run(self, script, prints='', status=0):
-        """Its output. until() tries again when the status or the output is another."""
-        ran = self.attempt(script)
-        if ran.returncode != status or missing(prints, ran.stdout):
-            raise Unanswered(f'{self.name}: {script}\nended with {ran.returncode}:\n{ran.stdout}expected:\n{prints}')
-        return ran.stdout
-
-    def eventually(self, script, prints=''):
-        until(lambda: [self.run(script, prints)], script)
 
     def type(self, block):
         """Runs a block of run_page.blocks()."""

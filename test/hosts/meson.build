@@ -7,5 +7,9 @@ foreach name, how : {'hosts': ['test_hosts.py', 'heavy', 600], 'kubernetes': ['t
        depends: [wire, run_exe, mosaik_lib, organisms_lib, mosaik_ffi], env: hosts_env + ['MK_WIRE=' + wire.full_path()],
        protocol: 'tap', suite: ['live', how[1]], timeout: how[2])
 endforeach
+test('systemd', python,
+     args: [apart, files('interop_systemd.py'), coalition_exe, meson.project_build_root(), get_option('b_sanitize')],
+     depends: [wire, run_exe, mosaik_lib, organisms_lib, mosaik_ffi], env: hosts_env,
+     protocol: 'tap', suite: ['live', 'interop'], timeout: 1800)
 test('host_configure', python, args: [files('test_configure.py'), coalition_exe], env: hosts_env,
      protocol: 'tap', suite: 'program', timeout: 300)
