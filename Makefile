@@ -163,14 +163,14 @@ day:
 	@for set in evm chains; do tools/npm install $$set || exit; done
 	@SOCIETY_SAMPLES=$(abspath build/day.jsonl) tools/run-tests day && python3 -B test/society/growth.py build/day.jsonl
 
-# JSON=1 prints one object a row.
+# ONLY=NAME,NAME runs only those parts. JSON=1 prints one object a row.
 bench:
 	@tools/setup bench
 	@tools/blst try
 	@tools/npm try
 	@tools/outside install etcd nats || true
 	@tools/build build-release -j $(JOBS) --buildtype=release $(PRODUCT) benchmarks test/wire/wire
-	@tools/bench build-release $(if $(JSON),--json)
+	@tools/bench build-release $(if $(ONLY),--only $(ONLY)) $(if $(JSON),--json)
 
 # The checks of the house alone: layers, public functions, conformance, citations, banned words, layout, lint, types, symbols.
 check:
