@@ -120,7 +120,7 @@ def budget(p: Project) -> None:
     p.set('a.takes', 50)
     p.set('b.takes', 10)
     p.set('b.hangs')
-    p.expect(p.nightly('plain asan --minutes 60'), 75, ['a', 'b'], '1 passed, 0 failed, 2 pieces left, 1 stages not begun',
+    p.expect(p.nightly('plain asan --minutes 60'), 75, ['a', 'b'], '1 passed, 0 failed, 2 pieces left, 1 stage not begun',
              "to go on: make nightly STAGE='plain asan' MINUTES=60\n")
     assert p.has_ended('b')
     p.unset('b.hangs')
@@ -136,7 +136,7 @@ def ctrl_c(p: Project) -> None:
           'the other tests to pass beside the first')
     os.killpg(process.pid, signal.SIGINT)
     out = process.communicate()[0]
-    assert process.returncode == 75 and out.endswith('\n2 passed, 0 failed, 1 pieces left\n') and p.has_ended('a'), out
+    assert process.returncode == 75 and out.endswith('\n2 passed, 0 failed, 1 piece left\n') and p.has_ended('a'), out
     p.unset('a.hangs')
     p.seen = 3
     p.expect(p.nightly('plain'), 0, ['a'], '3 passed, 0 failed')
@@ -174,11 +174,11 @@ def afresh(p: Project) -> None:
 
 def too_long(p: Project) -> None:
     """a piece that cannot fit is said and not started, and one that passes the hour fails"""
-    p.expect(p.nightly('soak --minutes 30'), 75, [], '1 pieces left', 'live_soak 1 can never fit this budget')
+    p.expect(p.nightly('soak --minutes 30'), 75, [], '1 piece left', 'live_soak 1 can never fit this budget')
     p.set('a.takes', 10)
     p.set('a.hangs')
     p.expect(p.nightly('plain --minutes 10'), 75, ['a'], '3 pieces left', 'a can never fit this budget: give it MINUTES=13')
-    p.expect(p.nightly('plain --minutes 10'), 75, ['b', 'c'], '2 passed, 0 failed, 1 pieces left', 'a can never fit')
+    p.expect(p.nightly('plain --minutes 10'), 75, ['b', 'c'], '2 passed, 0 failed, 1 piece left', 'a can never fit')
     p.set('a.takes', 61)
     p.expect(p.nightly('plain'), 1, ['a'], '2 passed, 1 failed', 'a has run for more than an hour')
     assert p.has_ended('a')
@@ -212,7 +212,7 @@ def repeat(p: Project) -> None:
 
 def make(p: Project) -> None:
     """make passes its variables on; a stop by the real clock is no error, and a failure is one"""
-    p.expect(p.start('make', 'nightly', 'STAGE=plain', 'MINUTES=1e-12'), 0, [], '0 passed, 0 failed, 1 stages not begun')
+    p.expect(p.start('make', 'nightly', 'STAGE=plain', 'MINUTES=1e-12'), 0, [], '0 passed, 0 failed, 1 stage not begun')
     p.set('b.fails', 1)
     p.expect(p.start('make', 'nightly', 'STAGE=plain', 'ONLY=[b] x*', 'AFRESH=1'), 2, ['b'], 'Error 1', '0 passed, 1 failed')
 
