@@ -41,7 +41,10 @@ class Upgrade:
     def replace(self, host):
         self.committee.stop(host)
         self.committee.start(host)
+        # Only a new member passes on a question for an old one behind NAT. It must be asked although it answers last.
+        self.wan.path('desk', public := 'gateway' if host == 'c' else host, 2 * RTT_MS)
         self.must(PROGRAM, 'committee', '--wait')
+        self.wan.path('desk', public, RTT_MS)
         self.write()
 
     def levels(self):
@@ -54,9 +57,9 @@ def upgrade():
     with Wan(sys.argv[2], 'a b gateway desk', RTT_MS) as wan:
         u = Upgrade(wan, old)
         before = max(u.levels())
-        for host in 'ab':
+        for host in sorted('ab', key=u.committee.peer.get):  # as the roster has them
             u.replace(host)
-            for leader in 'ca':
+            for leader in 'c', host:
                 u.committee.lead(leader)
                 u.write()
             u.must(PROGRAM, 'committee', '--check', '--key', u.committee.key)

@@ -28,7 +28,7 @@ struct survey_node {
     bool parsed;
     uint64_t wanted_ns, answered_ns; /* when it was dialed first; when it first answered itself */
     struct survey_node *through;     /* who is asked in its stead, or has answered so */
-    size_t next_through;             /* the place in the roster of whom to try next */
+    bool tried[MK_ROSTER_MAX];       /* who was asked in its stead, by place in the roster */
     struct mk_question forwarded;
     struct mk_status_answer forwarded_answer;
     char host_port[MK_HOST_PORT_MAX];
@@ -60,7 +60,7 @@ static void survey_reset(struct survey_node *node)
     node->answer = (struct mk_status_answer){.status = 0};
     node->question.conv = NULL;
     node->through = NULL;
-    node->next_through = 0;
+    memset(node->tried, 0, sizeof node->tried);
     node->parsed = node->question.asked = node->question.done = false;
 }
 
@@ -189,17 +189,18 @@ static bool survey_is_forwarding(const struct survey_node *node)
     return node->forwarded.answer != NULL;
 }
 
-/* Asks one helper after the other. Returns whether there is an answer. */
+/* Asks one helper after the other, in the order in which they answer for themselves. Returns
+ * whether there is an answer. */
 static bool survey_forward(struct mk_survey *s, const struct survey_committee *c,
                            struct survey_node *node)
 {
     const struct mk_peer *peer = &node->question.peer;
 
-    for (size_t i = node->next_through; i < c->n_members && !survey_is_forwarding(node); i++) {
-        if (!survey_can_forward(s, c, c->members[i], node))
+    for (size_t i = 0; i < c->n_members && !survey_is_forwarding(node); i++) {
+        if (node->tried[i] || !survey_can_forward(s, c, c->members[i], node))
             continue;
         node->through = c->members[i];
-        node->next_through = i + 1;
+        node->tried[i] = true;
         node->forwarded = (struct mk_question){.network = s->network,
                                                .answer = &node->forwarded_answer,
                                                .peer = node->through->question.peer};
