@@ -73,18 +73,19 @@ def rows_install(b: Bench) -> None:
         mib, victim = os.path.getsize(snapshot()) / MIB, (leader + 1) % MEMBERS
         alone = mib / reinstall(committee, victim)
         remove_lost(committee)
-        with writer(b, 6) as calm:
-            pass
         with writer(b, 0.5) as disturbed:
             beside = mib / reinstall(committee, victim)
         remove_lost(committee)
-        return {'alone': alone, 'beside': beside, 'calm': calm['p99_us'], 'disturbed': disturbed['p99_us']}
+        return {'alone': alone, 'beside': beside, 'disturbed': disturbed['p99_us']}
 
     with Committee(b) as committee:
         fill(committee, b.install_mib * MIB // VALUE_BYTES)
         leader = committee.leader()
+        os.sync()
+        with writer(b, 15) as calm:  # before any install, since writes stay slow for a while after one
+            pass
         rounds = dataclasses.replace(b, rounds=min(b.rounds, 3)).alternate(install, copy)
     for words, figure, needed in (('no writer', 'alone', '>= 0.5'), ('a writer at 500/s', 'beside', '>= 0.2')):
         b.compare(f'install of {b.install_mib} MiB, {words}: MiB/s against a copy', rounds, figure, needed, 'rate')
     b.row('p99 of a writer at 500/s during it, and without (us)',
-          [(ours['disturbed'], ours['calm']) for ours, _ in rounds], '<= 3')
+          [(ours['disturbed'], calm['p99_us']) for ours, _ in rounds], '<= 3')
