@@ -24,8 +24,11 @@ endforeach
 install_subdir('../rust/coalition', install_dir: get_option('datadir') / 'coalition/rust',
   exclude_directories: ['target', 'tests'])
 install_subdir('../docs', install_dir: get_option('datadir') / 'doc/coalition')
-install_data('../README.md', '../CHANGELOG.md', '../ARCHITECTURE.md', '../LICENSE',
+install_data('../README.md', '../CHANGELOG.md', '../ARCHITECTURE.md', '../CONTRIBUTING.md', '../LICENSE',
   install_dir: get_option('datadir') / 'doc/coalition')
+foreach folder : ['bench', 'harness', 'harness/cloud', 'programs/run']
+  install_data('..' / folder / 'README.md', install_dir: get_option('datadir') / 'doc/coalition' / folder)
+endforeach
 
 # Examples run the services' sample files, and the pages link to the services' manuals and those to
 # their contracts and templates.
@@ -46,3 +49,4 @@ endforeach
 
 meson.add_install_script(python, files('../tools/manual'), coalition_exe.full_path(),
   get_option('mandir'), get_option('datadir'))
+meson.add_install_script(python, files('../tools/relink'), get_option('prefix') / get_option('includedir'))

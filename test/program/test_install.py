@@ -144,6 +144,22 @@ def samples(folder):
                 only(f'share/doc/coalition/{linked.relative_to(ROOT)}')
 
 
+def links(folder):
+    """each relative link of an installed page leads to something in share/, which the runtime package has too"""
+    share, dead, count = Path(prefix(), 'share').resolve(), [], 0
+    for page in share.rglob('*.md'):
+        for link in re.findall(r'\]\(([^)#:]+)[)#]', page.read_text(encoding='utf-8')):
+            target = (page.parent / link).resolve()
+            count += 1
+            if not target.exists() or share not in target.parents:
+                dead.append(f'{page.relative_to(share)}: {link}')
+    assert count > 500 and not dead, (count, dead)
+    for page, text in (('README.md', '[agent.py](../../coalition/examples/agent.py)'),
+                       ('docs/reference/caps.md', '`mosaik/cap.h`'),
+                       ('docs/tutorials/contributors.md', 'correlate (`organisms/correlate/machine.c` in the source)')):
+        assert text in (share / 'doc/coalition' / page).read_text(encoding='utf-8'), (page, text)
+
+
 def unit(folder):
     """systemd accepts and enables the unit, and creates its user; the alert rules are installed"""
     only('share/coalition/alerts.yml')
@@ -159,4 +175,4 @@ def unit(folder):
 
 
 frame.main(install, headers, cplusplus, integrator, shelf, package, package_elsewhere, both_names,
-           man_pages, completion, samples, unit)
+           man_pages, completion, samples, links, unit)
