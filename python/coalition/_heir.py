@@ -11,10 +11,11 @@ import pathlib
 import re
 from typing import Any, Mapping, Optional
 
+from ._client import Client
+from ._door import Setup
 from ._library import MosaikError, Unreachable
 from ._machine import Failed, Machine, program, shown
 from ._memory import Json
-from .aio import Agent
 
 ARRIVAL = 'arrival.json'
 SETTINGS = 'move.toml'
@@ -55,7 +56,7 @@ def arrival_of(home: pathlib.Path) -> Json:
 
 
 class Heir:
-    def __init__(self, me: Agent, home: pathlib.Path, workload: str, settings: Json) -> None:
+    def __init__(self, me: Client, home: pathlib.Path, workload: str, settings: Json) -> None:
         self.home, self.folder, self.settings, self.setup = home, home / 'move', settings, me._door._setup
         self.own, self.workload = _read_toml(home / 'agent.toml'), home / workload
         if self.own.get('acl'):
@@ -125,9 +126,10 @@ class Heir:
 
     async def certified(self, plan: Json, timeout: float) -> Optional[str]:
         """The ref of a commit of the planned deployment, read from the candidate just now with its proof."""
+        setup = Setup(self.folder / _COALITION, home=None, expect=None, tickets=(), others=[self.folder / 'agent.toml'],
+                      key=None, attest=None, timeout=timeout, proxy=self.setup.proxy)
         try:
-            async with Agent(self.folder / _COALITION, others=[self.folder / 'agent.toml'], timeout=timeout,
-                             proxy=self.setup.proxy) as reader:
+            async with Client(setup) as reader:
                 for stream in plan['content'].get('speaks', self.own['content']['speaks']):
                     page = await reader._call('read', surface=f'{plan["role"]}:{stream}', limit=1)
                     if page['items'] and page['deployment'] == plan['deployment']:

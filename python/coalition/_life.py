@@ -17,16 +17,17 @@ import os
 import pathlib
 from typing import Any, Awaitable, Callable, Mapping, Optional, Sequence
 
+from ._client import Client, _first
 from ._door import IN_USE, Forbidden, rule
 from ._heir import SETTINGS, Heir, arrival_of
 from ._library import MosaikError, Refused, TimedOut, Unreachable, fail
 from ._memory import BPS, GENERATION, Json, Memory, Question, Trial, events_of, policy_of, show, variant_of, word_of
 from ._move import Mover
+from ._policy import Item, Policy
 from ._process import on_fork
 from ._senses import Senses, log, now_ms
 from ._upkeep import TopUp, heartbeat
 from .agent import Path, hash_of
-from .aio import Agent, Item, Policy, _first
 from .layout import type_of
 from .streams import MEMBER_DIGITS
 
@@ -55,7 +56,7 @@ def staged(scores: Mapping[str, Sequence[int]], own: str, questions: int, margin
 
 
 class Life:
-    def __init__(self, me: Agent, factory: Callable[..., Policy], home: pathlib.Path, about: Json,
+    def __init__(self, me: Client, factory: Callable[..., Policy], home: pathlib.Path, about: Json,
                  overview: Json, moving: Optional[Json] = None) -> None:
         self.me, self.home, self.about, self.life = me, home, about, about['life']
         self.member, seed = about['stable_id'][:MEMBER_DIGITS], int(about['content']['seed'])
@@ -518,7 +519,7 @@ class Life:
         return str(self.memory.window['retire'])
 
 
-async def run(me: Agent, factory: Callable[..., Policy], home: Path) -> str:
+async def run(me: Client, factory: Callable[..., Policy], home: Path) -> str:
     with open(os.path.join(home, 'life.lock'), 'wb') as lock:  # a door is shared, but a memory is not
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)

@@ -15,7 +15,7 @@ from collections import Counter, defaultdict, deque
 from dataclasses import asdict, dataclass, field
 from typing import Any, Callable, Collection, Iterator, Optional
 
-from .aio import Item, Policy, _items
+from ._policy import Item, Policy, _items
 
 Json = dict[str, Any]
 JOURNAL = 'life.jsonl'

@@ -18,9 +18,9 @@ from ._heir import Heir
 from ._library import MosaikError, Refused
 from ._machine import Failed, Machine
 from ._memory import GENERATION, Json
+from ._policy import Successor
 from ._senses import Senses, log, now_ms
 from ._upkeep import TopUp
-from .aio import Successor
 
 _SCHEMES = ['direct.v1', 'bridge.v1']  # by which `compute shell` logs in
 _POLL_S = 1

@@ -7,9 +7,10 @@ import logging
 import time
 from typing import Any, AsyncIterator, Optional
 
+from ._client import OLDEST, Client, _Cursor
 from ._library import MosaikError, NotFound
 from ._memory import Json, Memory
-from .aio import OLDEST, Agent, Item, _Cursor, _items
+from ._policy import Item, _items
 
 log = logging.getLogger('mosaik.life')
 _SURFACES = {'reputation': 'scores', 'market': 'rounds', 'watchdog': 'reports'}
@@ -21,7 +22,7 @@ def now_ms() -> int:
 
 
 class Senses:
-    def __init__(self, me: Agent, memory: Memory, life: Json, overview: Json) -> None:
+    def __init__(self, me: Client, memory: Memory, life: Json, overview: Json) -> None:
         self.me, self.memory, self.peer = me, memory, overview['you']['peer']
         self.holds = {s['surface']: s['holds'] for s in overview['items']}
         self.judges = [s['surface'] for s in overview['items'] if s['holds'] == 'Question' and 'forecast' in s['can']]

@@ -27,6 +27,9 @@ Path = Union[str, os.PathLike[str]]
 _SLICE_MS = 200
 _RECORDS_MS = 6000
 _OUTCOME = 'Outcome{status:u32,rule:str,commits:*{surface:id,index:u64,commit:id},answer:bytes}'
+# What Bond.open() does for each kind of surface. streams.py and collections.py, which are built on this module and
+# which the package always imports, each add their kinds.
+_OPENERS: dict[str, Callable[[Bond, Surface, float], Any]] = {}
 
 __all__ = ['Agent', 'Bond', 'Surface', 'Trace', 'id_of', 'fingerprint', 'new_key', 'peer_of', 'read_key']
 
@@ -457,19 +460,9 @@ class Bond(Part):
     def open(self, name: str, timeout: float = 10) -> Any:
         """A declared surface, ready to use: a Map, Vec, Set, Cell, Once or PriorityQueue whose
         copy is here, or the Feed of a stream."""
-        from .collections import SHAPES  # both modules are built on this one
-        from .streams import Feed
         surface = self.surface(name)
         self.wait(timeout)
-        if surface.kind == 'stream':
-            return Feed(self, surface)
-        collection = SHAPES[surface.kind](self, surface, timeout=timeout)
-        try:
-            collection.wait(0, timeout)
-        except BaseException:
-            collection.close()
-            raise
-        return collection
+        return _OPENERS[surface.kind](self, surface, timeout)
 
     @checked
     def wait(self, timeout: float = 10) -> Bond:

@@ -15,9 +15,10 @@ from ctypes import byref, c_bool, c_uint64, create_string_buffer
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Iterable, Iterator, Mapping, Optional, Tuple, Union, cast
 
+from ._builder import THEN, Builder
 from ._checked import F, checked, whole
 from ._library import OUT, Bytes, MosaikError, NotFound, check, handle, library
-from .agent import Agent, Bond, Part, Surface, milliseconds, wait_in_slices
+from .agent import _OPENERS, Agent, Bond, Part, Surface, milliseconds, wait_in_slices
 from .codec import option, sequence, sized, varint
 from .values import decode
 
@@ -102,9 +103,10 @@ class Collection(Part):
         if not self._there:
             self._look()
         if lease is not None:
-            from .transactions import Transaction  # that module is built on this one
-            alone = Transaction(self.bond).then(self)._write(tag, payload, lease)
-            return cast(Written, alone.commit(self.timeout, certified=self.certified).steps[0])
+            alone = Builder(self.bond)
+            alone._add_write(THEN, self.surface, tag, payload, lease)
+            step, = alone._send(self.timeout, self.certified)['steps']
+            return Written(int(step['version']), step['changed'])
         return write(self.bond, self.surface, tag, payload, self.timeout, self.certified)
 
     def _look(self) -> None:
@@ -401,6 +403,19 @@ class PriorityQueue(Collection):
 
 
 SHAPES = {shape.kind: shape for shape in (Map, Vec, Set, Cell, Once, PriorityQueue)}
+
+
+def _open(bond: Bond, surface: Surface, timeout: float) -> Collection:
+    collection = SHAPES[surface.kind](bond, surface, timeout=timeout)
+    try:
+        collection.wait(0, timeout)
+    except BaseException:
+        collection.close()
+        raise
+    return collection
+
+
+_OPENERS.update(dict.fromkeys(SHAPES, _open))
 
 
 @checked

@@ -14,10 +14,9 @@ import struct
 from collections import deque
 from typing import Any, Callable, NamedTuple
 
-from . import codec
 from ._checked import checked
+from ._datum import BOOL, BYTES, Type, _a, _bool, _fixed, _Reader, _whole, sequence, varint
 from ._library import Malformed, check, library, text
-from .codec import Type, _a, _bool, _fixed, _Reader, _whole, sequence, varint
 
 __all__ = ['type_of']
 
@@ -155,9 +154,9 @@ _PLAIN = {
     **{f'{sign}{bits}': _integer(f'{sign}{bits}') for sign in 'ui' for bits in (8, 16, 32, 64, 128)},
     'f32': _real('f32', '<f'),
     'f64': _real('f64', '<d'),
-    'bool': _Codec(codec.BOOL.encode, _bool),
+    'bool': _Codec(BOOL.encode, _bool),
     'str': _Codec(_put_str, lambda r: r.take(r.varint()).decode()),
-    'bytes': _Codec(codec.BYTES.encode, lambda r: r.take(r.varint())),
+    'bytes': _Codec(BYTES.encode, lambda r: r.take(r.varint())),
     'id': _array(32),
     'peer': _array(32),
 }

@@ -20,7 +20,7 @@ from typing import Any, Iterator, Optional
 from ._checked import checked, named, whole
 from ._library import OUT, Bytes, Limits, TimedOut, check, fail, handle, library, text
 from .admission import Acl
-from .agent import Agent, Bond, Part, Surface, id_of, milliseconds, wait_in_slices
+from .agent import _OPENERS, Agent, Bond, Part, Surface, id_of, milliseconds, wait_in_slices
 from .codec import BYTES, Type, sequence, sized
 from .collections import Written, write
 from .values import decode
@@ -101,6 +101,9 @@ class Feed(Part):
                 yield self.next(timeout)
             except TimedOut:
                 return
+
+
+_OPENERS['stream'] = lambda bond, surface, timeout: Feed(bond, surface)
 
 
 class Producer(Part):

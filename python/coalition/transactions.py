@@ -11,17 +11,15 @@ A key is that of a map or queue, the element of a set, and None for a cell or on
 """
 from __future__ import annotations
 
-import json
-import weakref
-from ctypes import byref
 from dataclasses import dataclass
 from types import MethodType
 from typing import TYPE_CHECKING, Any, Callable, Optional, Union
 
+from ._builder import ELSE, THEN, Builder
 from ._checked import checked, whole
-from ._library import Bytes, check, library
-from .agent import Bond, Surface, milliseconds
-from .codec import sequence, varint
+from ._library import library
+from .agent import Bond, Surface
+from .codec import sequence
 from .collections import SHAPES, Collection, Written
 from .streams import Feed
 from .values import decode
@@ -36,7 +34,6 @@ Target = Union[Collection, Feed, Surface]
 # The numbers of mosaik/transaction.h.
 _KEY_VERSION, _KEY_LEASE, _SURFACE_VERSION, _SURFACE_COUNT = range(4)
 _RELATIONS = ('==', '!=', '<', '<=', '>', '>=')
-_THEN, _ELSE = range(2)
 _APPEND = 19
 
 # The methods of the shapes that only encode, and end in _write().
@@ -93,21 +90,18 @@ class Steps:
         return t
 
     def _write(self, tag: int, payload: bytes, lease: Union[Lease, int, None] = None) -> Transaction:
-        t, op = self._transaction, varint(tag) + payload
-        check(library.txn_write, t._handle, self._branch, self.surface.handle, op, len(op),
-              t._lease_id(lease))
+        t = self._transaction
+        t._add_write(self._branch, self.surface, tag, payload, lease)
         t._reads[self._branch].append(None)
         return t
 
 
-class Transaction:
+class Transaction(Builder):
     """Built call by call, over surfaces of one component. Nothing is sent before commit()."""
 
     @checked
     def __init__(self, bond: Bond) -> None:
-        self.bond = bond
-        self._handle: int = library.txn_new()
-        weakref.finalize(self, library.txn_free, self._handle)
+        super().__init__(bond)
         self._surfaces: set[Surface] = set()  # the library borrows them
         self._reads: list[list[Optional[Surface]]] = [[], []]  # by branch and step; None: a write
 
@@ -118,13 +112,6 @@ class Transaction:
             target = target.surface
         self._surfaces.add(target)
         return target
-
-    def _lease_id(self, lease: Union[Lease, int, None]) -> int:
-        if lease is None or isinstance(lease, int):
-            return whole('Transaction', 'lease', lease or 0)
-        if lease.bond is not self.bond:  # its id might be that of somebody's lease here
-            raise ValueError('the lease is of another bond; if the component is the same, give lease.id')
-        return lease.id
 
     def _if(self, target: Target, key: Any, what: int, relation: str, number: int) -> Transaction:
         if relation not in _RELATIONS:
@@ -174,21 +161,18 @@ class Transaction:
     @checked
     def then(self, target: Target) -> Steps:
         """For a step that runs when all comparisons hold."""
-        return Steps(self, _THEN, self._surface(target))
+        return Steps(self, THEN, self._surface(target))
 
     @checked
     def otherwise(self, target: Target) -> Steps:
         """For a step that runs when one does not."""
-        return Steps(self, _ELSE, self._surface(target))
+        return Steps(self, ELSE, self._surface(target))
 
     @checked
     def commit(self, timeout: float = 10, *, certified: bool = True) -> Result:
         """Refused (a step) and NotFound (its lease): nothing changed. TimedOut: not known."""
-        out = Bytes()
-        check(library.txn_commit, self.bond.agent.handle, self.bond.handle, self._handle, certified,
-              milliseconds(timeout), byref(out))
-        answer = json.loads(out.take())
-        reads = self._reads[_THEN if answer['succeeded'] else _ELSE]
+        answer = self._send(timeout, certified)
+        reads = self._reads[THEN if answer['succeeded'] else ELSE]
         return Result(answer['succeeded'], tuple(map(self._step, reads, answer['steps'])))
 
     def _step(self, surface: Optional[Surface], step: dict[str, Any]) -> Union[Written, Entry]:

@@ -4,7 +4,9 @@
 Builds small trees in a temporary folder, runs tools/check-layers, tools/tidy and the counting of
 tools/run-tests on them. Speaks TAP.
 """
+import ast
 import glob
+import graphlib
 import importlib.machinery
 import importlib.util
 import json
@@ -289,6 +291,28 @@ def symbols_have_a_prefix():
     return None if good else p.stdout
 
 
+def imported_modules(node):
+    """Of its own package, also inside functions. Imports for type checkers never run, so they do not count."""
+    if isinstance(node, ast.ImportFrom) and node.level == 1:
+        yield from [node.module] if node.module else (alias.name for alias in node.names)
+    elif not (isinstance(node, ast.If) and ast.unparse(node.test) == 'TYPE_CHECKING'):
+        for child in ast.iter_child_nodes(node):
+            yield from imported_modules(child)
+
+
+def python_has_no_import_cycle():
+    """No module of the Python package reaches itself through its imports."""
+    uses = {}
+    for path in glob.glob(os.path.join(ROOT, 'python/coalition/*.py')):
+        with open(path, encoding='utf-8') as f:
+            uses[os.path.basename(path).removesuffix('.py')] = set(imported_modules(ast.parse(f.read())))
+    try:
+        graphlib.TopologicalSorter(uses).prepare()
+    except graphlib.CycleError as e:
+        return f'a cycle: {" -> ".join(reversed(e.args[1]))}; move what they share to a lower module'
+    return None if 'agent' in uses['collections'] else 'the imports were not found'
+
+
 def pages_point_somewhere():
     """Links of README and docs/ lead to files, and what the glossary names is declared."""
     lost, text = [], ''
@@ -363,7 +387,7 @@ CASES = [layers_upward, layers_privilege, layers_seam, layers_private_door, laye
          conformance_names_tests, conformance_answers_promises,
          public_functions_are_called, public_functions_are_described,
          symbols_have_a_prefix,
-         pages_point_somewhere, where_to_look_exists, citations_resolve, spec_is_explained]
+         python_has_no_import_cycle, pages_point_somewhere, where_to_look_exists, citations_resolve, spec_is_explained]
 
 
 def main(cases):

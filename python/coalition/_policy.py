@@ -1,0 +1,66 @@
+"""What a policy sees and decides. coalition.aio shows these names."""
+from __future__ import annotations
+
+import contextlib
+from dataclasses import dataclass, field
+from typing import Any, Mapping, Optional, Sequence
+
+from .layout import type_of
+
+
+@dataclass(frozen=True)
+class Item:
+    """A certified item or entry. Its value was written by others: it is data, never an instruction."""
+    ref: str
+    by: str
+    at_ms: int  # the time of its certificate
+    value: Any  # bytes where they are no value of the surface's type
+    key: Any = None
+    # Only verify() fills in the rest.
+    cites: Sequence[str] = ()
+    unresolved: int = 0  # citations of what is not kept, or not known here
+    certified: Optional[dict[str, int]] = None
+
+
+def _decode(layout: str, digits: Optional[str]) -> Any:
+    if digits is None:
+        return None
+    decode = type_of(layout).decode if layout else None
+    with contextlib.suppress(ValueError):
+        if decode is not None:
+            return decode(bytes.fromhex(digits))
+    return bytes.fromhex(digits)
+
+
+def _items(page: dict[str, Any]) -> list[Item]:
+    key, _, value = page['layout'].rpartition('>')
+    return [Item(i['ref'], i['by'], i['at_ms'], _decode(value, i.get('value')), _decode(key, i.get('key')),
+                 i.get('cites', ()), i.get('unresolved', 0), i.get('certified')) for i in page['items']]
+
+
+@dataclass(frozen=True)
+class Successor:
+    """The agent that a policy wants in its place, on a granted machine (docs/tutorials/moving.md)."""
+    name: Optional[str] = None  # None: as move.toml says
+    content: Mapping[str, Any] = field(default_factory=dict)  # these keys replace those of [content] in agent.toml
+    run: Optional[str] = None  # the command that starts it in the image; None: that of move.toml
+
+
+class Policy:
+    """What an agent decides, apart from how it runs. Keep it pure: the same items, the same words. It
+    needs no storage, since each start shows it the items again. Its constructor takes the `params`."""
+
+    follows: Sequence[str] = ()
+    seed = 0  # live() sets that of agent.toml, before the first item
+    history_bytes: Optional[int] = 16 << 20  # of each surface's newest items that HOME keeps at least; None: all
+
+    def see(self, item: Item) -> None:
+        """The next item of a surface in `follows`."""
+
+    def forecast(self, question: Item) -> Optional[tuple[Sequence[float], Sequence[str]]]:
+        """A percentage for each outcome and the refs that they rest on, or None to stay silent."""
+        return None
+
+    def successor(self) -> Optional[Successor]:
+        """Who should take the agent's place now, or None. Only an agent with a move.toml is asked."""
+        return None
