@@ -1,6 +1,7 @@
 # Vectors that are not in the tree; a test that needs them says skipped without.
 vectors = meson.project_source_root() / '..' / 'shared' / 'vectors'
 # A unit test is one file test_<noun>.c with cmocka; name it here.
+raft_world = files('raft_world.c', 'raft_checks.c', 'raft_disk.c')
 unit_tests = {
   'attest': ['forge.c', 'vectors.c'],
   'collateral': ['forge.c', 'vectors.c'],
@@ -28,10 +29,10 @@ unit_tests = {
   'tsm': [],
   'base': [],
   'config': [],
-  'consensus': files('raft_world.c'),
-  'consensus_chaos': files('raft_world.c'),
-  'consensus_faults': files('raft_world.c'),
-  'consensus_thrifty': files('raft_world.c'),
+  'consensus': raft_world,
+  'consensus_chaos': raft_world,
+  'consensus_faults': raft_world,
+  'consensus_thrifty': raft_world,
   'crypto': [],
   'crypto_open': ['vectors.c'],
   'datum': [],
@@ -67,7 +68,7 @@ unit_tests = {
   'link_chaos': ['net_bed.c'],
   'proxy': [],
   'relay': ['net_bed.c'],
-  'quiet': files('raft_world.c'),
+  'quiet': raft_world,
   'peers': ['stream_bed.c'],
   'node': ['node_bed.c'],
   'node_feeds': ['node_bed.c'],

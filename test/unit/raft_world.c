@@ -3,13 +3,11 @@
 #include "raft_world.h"
 
 #include "base/assert.h"
-#include "consensus/core.h"
+#include "raft_checks.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define CHECK_EVERY 16
 
 enum item_kind { ITEM_MESSAGE, ITEM_WRITTEN, ITEM_FETCHED, ITEM_LINK };
 
@@ -22,47 +20,12 @@ struct world_item {
     bool flag;           /* FETCHED: it went well; LINK: up */
 };
 
-struct world_write {
-    struct world_write *next;
-    bool has_meta, installs;
-    uint64_t term, vote;
-    uint64_t from; /* entries from here; 0: none */
-    struct mk_entry *e;
-    size_t n;
-    struct world_snapshot snap;
-    struct mk_buf *held; /* messages that wait for it */
-    uint64_t *held_to;
-    size_t n_held;
-};
-
-static void found(struct world *w, const char *what)
-{
-    if (w->found == NULL)
-        w->found = what;
-}
-
 uint32_t world_random(struct world *w, uint32_t below)
 {
     w->random ^= w->random << 13;
     w->random ^= w->random >> 7;
     w->random ^= w->random << 17;
     return below == 0 ? 0 : (uint32_t)((w->random * 0x9e3779b97f4a7c15ull >> 33) % below);
-}
-
-static uint64_t mix(uint64_t s, const void *p, size_t n)
-{
-    const uint8_t *b = p;
-
-    for (size_t i = 0; i < n; i++)
-        s = (s ^ b[i]) * 1099511628211ull;
-    return s ^ s >> 29;
-}
-
-static uint64_t entry_hash(const struct mk_entry *e)
-{
-    uint64_t h = mix(14695981039346656037ull, &e->term, sizeof e->term);
-
-    return mix(h, e->blob->p, e->blob->n) | 1;
 }
 
 /* --- the heap --------------------------------------------------------------------- */
@@ -115,159 +78,7 @@ static struct world_item pop(struct world *w)
     }
 }
 
-/* --- the disk ---------------------------------------------------------------------- */
-
-static void disk_truncate(struct world_disk *d, size_t n)
-{
-    while (d->n > n)
-        mk_blob_unref(d->e[--d->n].blob);
-}
-
-static void disk_drop_before(struct world_disk *d, uint64_t first)
-{
-    size_t k = 0;
-
-    while (k < d->n && d->first + k < first)
-        mk_blob_unref(d->e[k++].blob);
-    memmove(d->e, d->e + k, (d->n - k) * sizeof *d->e);
-    d->n -= k;
-    if (d->first < first)
-        d->first = first;
-}
-
-static void disk_put(struct world_disk *d, const struct world_write *wr)
-{
-    if (wr->from == 0)
-        return;
-    if (d->n == 0)
-        d->first = wr->from;
-    MK_ASSERT(wr->from >= d->first && wr->from <= d->first + d->n);
-    disk_truncate(d, wr->from - d->first);
-    for (size_t i = 0; i < wr->n; i++) {
-        if (d->n == d->cap) {
-            d->cap = d->cap == 0 ? 64 : 2 * d->cap;
-            d->e = mk_realloc(d->e, d->cap * sizeof *d->e);
-        }
-        d->e[d->n] = wr->e[i];
-        mk_blob_ref(d->e[d->n++].blob);
-    }
-}
-
-static void write_apply(struct world *w, struct world_node *x, const struct world_write *wr)
-{
-    struct world_disk *d = &x->disk;
-
-    if (wr->has_meta) {
-        if (wr->term < d->term || (wr->term == d->term && d->vote != 0 && wr->vote != d->vote))
-            found(w, "durable term or vote went back");
-        d->term = wr->term;
-        d->vote = wr->vote;
-    }
-    if (wr->installs) {
-        disk_truncate(d, 0);
-        d->first = wr->snap.meta.index + 1;
-        d->snap = wr->snap;
-    }
-    disk_put(d, wr);
-}
-
-static void write_free(struct world_write *wr)
-{
-    for (size_t i = 0; i < wr->n; i++)
-        mk_blob_unref(wr->e[i].blob);
-    for (size_t i = 0; i < wr->n_held; i++)
-        mk_buf_done(&wr->held[i]);
-    mk_free(wr->held);
-    mk_free(wr->held_to);
-    mk_free(wr->e);
-    mk_free(wr);
-}
-
-static struct world_write *write_add(struct world *w, struct world_node *x)
-{
-    struct world_write *wr = mk_alloc(sizeof *wr), **at = &x->writes;
-
-    while (*at != NULL)
-        at = &(*at)->next;
-    *at = wr;
-    x->n_writes++;
-    push(w, (struct world_item){.at = w->now + world_random(w, w->disk_max + 1) + 1,
-                                .kind = ITEM_WRITTEN,
-                                .to = (unsigned)x->id});
-    return wr;
-}
-
-/* --- checkers ------------------------------------------------------------------------ */
-
-static void check_vote(struct world *w, uint64_t voter, uint64_t term, uint64_t candidate)
-{
-    if (term >= WORLD_TERMS)
-        return;
-    if (w->votes[term][voter] != 0 && w->votes[term][voter] != candidate)
-        found(w, "two votes in one term");
-    w->votes[term][voter] = candidate;
-}
-
-static void check_leader(struct world *w, const struct world_node *x)
-{
-    uint64_t term = mk_consensus_term(x->c);
-
-    if (mk_consensus_role(x->c) != MK_ROLE_LEADER || term >= WORLD_TERMS)
-        return;
-    if (w->leaders[term] != 0 && w->leaders[term] != x->id)
-        found(w, "two leaders in one term");
-    w->leaders[term] = x->id;
-}
-
-/* Two logs that agree on (index, term) agree on everything before. */
-static void check_matching(struct world *w, const struct world_node *a, const struct world_node *b)
-{
-    uint64_t i = mk_consensus_last(a->c), first = mk_consensus_first(a->c);
-    bool agree = false;
-
-    if (i > mk_consensus_last(b->c))
-        i = mk_consensus_last(b->c);
-    if (first < mk_consensus_first(b->c))
-        first = mk_consensus_first(b->c);
-    for (; i >= first && i > 0; i--) {
-        const struct mk_entry *x = mk_consensus_entry(a->c, i), *y = mk_consensus_entry(b->c, i);
-
-        if (x->term == y->term)
-            agree = true;
-        if (agree && entry_hash(x) != entry_hash(y))
-            found(w, "logs agree at an index and differ before it");
-        if (agree && x->blob == y->blob && i + 64 < mk_consensus_last(a->c))
-            return;
-    }
-}
-
-static void check_node(struct world *w, struct world_node *x)
-{
-    check_leader(w, x);
-    if (!mk_core_check(x->c))
-        found(w, "the core and its mirror differ");
-    if (w->events % CHECK_EVERY != 0)
-        return;
-    for (unsigned i = 1; i <= WORLD_NODES; i++)
-        if (i != x->id && w->node[i].up)
-            check_matching(w, x, &w->node[i]);
-}
-
 /* --- effects --------------------------------------------------------------------------- */
-
-/* A vote counts once it leaves: before, a crash takes it back. */
-static void check_sent(struct world *w, uint64_t from, uint64_t to, const struct mk_buf *bytes)
-{
-    struct mk_message m;
-    int rv = mk_message_decode(&m, mk_buf_bytes(bytes));
-
-    MK_ASSERT(rv == 0); /* what we send, we can read */
-    if (m.kind == MK_MSG_VOTE_RESULT && m.granted && !m.pre_vote)
-        check_vote(w, from, m.term, to);
-    if (m.kind == MK_MSG_VOTE && !m.pre_vote)
-        check_vote(w, from, m.term, from);
-    mk_message_done(&m);
-}
 
 static void deliver_later(struct world *w, unsigned from, uint64_t to, struct mk_buf *bytes)
 {
@@ -304,6 +115,27 @@ static void send(struct world *w, struct world_node *x, unsigned i)
     wr->held_to[wr->n_held++] = to;
 }
 
+static struct world_write *write_add(struct world *w, struct world_node *x)
+{
+    struct world_write *wr = mk_alloc(sizeof *wr), **at = &x->writes;
+
+    while (*at != NULL)
+        at = &(*at)->next;
+    *at = wr;
+    x->n_writes++;
+    push(w, (struct world_item){.at = w->now + world_random(w, w->disk_max + 1) + 1,
+                                .kind = ITEM_WRITTEN,
+                                .to = (unsigned)x->id});
+    return wr;
+}
+
+static void write_apply(struct world *w, struct world_node *x, const struct world_write *wr)
+{
+    if (wr->has_meta)
+        check_meta(w, &x->disk, wr->term, wr->vote);
+    disk_apply(&x->disk, wr);
+}
+
 static void persist(struct world *w, struct world_node *x, const struct mk_effects *fx)
 {
     struct world_write *wr;
@@ -337,17 +169,10 @@ static void apply(struct world *w, struct world_node *x, uint64_t commit)
     const struct mk_entry *e;
 
     while (x->applied < commit && (e = mk_consensus_entry(x->c, x->applied + 1)) != NULL) {
-        uint64_t h = entry_hash(e), i = ++x->applied;
-
-        if (i >= WORLD_HISTORY)
+        if (++x->applied >= WORLD_HISTORY)
             return;
-        x->state = mix(x->state, &h, sizeof h);
-        if (w->history[i] != 0 && w->history[i] != h)
-            found(w, "a committed entry changed");
-        if (w->states[i] != 0 && w->states[i] != x->state)
-            found(w, "machines differ");
-        w->history[i] = h;
-        w->states[i] = x->state;
+        x->state = check_state_after(x->state, e);
+        check_applied(w, x, e);
     }
     if (x->applied > w->committed)
         w->committed = x->applied;
@@ -368,8 +193,7 @@ static void read_done(struct world *w, struct world_node *x, const struct mk_eff
         x->read_ticket = 0;
     if (x->read_ticket == 0 || fx->reads_done < x->read_ticket)
         return;
-    if (fx->read_index < x->read_floor)
-        found(w, "a confirmed read misses what was committed");
+    check_read(w, x, fx->read_index);
     x->read_ticket = 0;
     w->reads++;
 }
@@ -393,13 +217,6 @@ static void react(struct world *w, struct world_node *x)
     check_node(w, x);
 }
 
-static void judge(struct world *w, int rv)
-{
-    if (rv != 0 && rv != MK_ENOTLEADER && rv != MK_EFULL && rv != MK_EINVALID &&
-        rv != MK_ENOTFOUND && rv != MK_ELIMIT)
-        found(w, rv == MK_EPROTOCOL ? "an honest message was refused" : "a member died");
-}
-
 /* --- events ---------------------------------------------------------------------------- */
 
 static void on_written(struct world *w, struct world_node *x)
@@ -415,14 +232,14 @@ static void on_written(struct world *w, struct world_node *x)
     if (wr->installs) {
         x->applied = wr->snap.meta.index;
         x->state = wr->snap.state;
-        if (w->states[x->applied] != x->state)
-            found(w, "an installed snapshot is another history");
-        judge(w, mk_consensus_installed(x->c, wr->snap.meta.index, w->now));
+        check_installed(w, x);
+        check_result(w, mk_consensus_installed(x->c, wr->snap.meta.index, w->now));
         w->installs++;
     }
     if (wr->from != 0)
-        judge(w, mk_consensus_persisted(x->c, wr->from + wr->n - 1, wr->e[wr->n - 1].term, w->now));
-    write_free(wr);
+        check_result(
+            w, mk_consensus_persisted(x->c, wr->from + wr->n - 1, wr->e[wr->n - 1].term, w->now));
+    disk_write_free(wr);
     react(w, x);
 }
 
@@ -446,14 +263,14 @@ static void on_item(struct world *w, struct world_item *it)
     hear(w, x);
     switch (it->kind) {
     case ITEM_MESSAGE:
-        judge(w, mk_consensus_receive(x->c, it->from, mk_buf_bytes(&it->bytes), w->now));
+        check_result(w, mk_consensus_receive(x->c, it->from, mk_buf_bytes(&it->bytes), w->now));
         break;
     case ITEM_WRITTEN:
         on_written(w, x);
         return;
     case ITEM_FETCHED:
         if (it->flag)
-            judge(w, mk_consensus_fetched(x->c, it->index, w->now));
+            check_result(w, mk_consensus_fetched(x->c, it->index, w->now));
         else
             mk_consensus_fetch_failed(x->c, it->index);
         break;
@@ -491,7 +308,7 @@ void world_run(struct world *w, uint64_t ms)
         if (at > w->now)
             w->now = at;
         x->timeouts++;
-        judge(w, mk_consensus_timeout(x->c, w->now));
+        check_result(w, mk_consensus_timeout(x->c, w->now));
         react(w, x);
     }
     w->now = until;
@@ -557,7 +374,7 @@ void world_start(struct world *w, unsigned id)
 
     MK_ASSERT(!x->up);
     if (mk_consensus_open(&x->c, &o, &s, w->now) != 0) {
-        found(w, "a member does not open");
+        check_fail(w, "a member does not open");
         return;
     }
     mk_consensus_thrifty(x->c, w->thrifty);
@@ -585,7 +402,7 @@ void world_crash(struct world *w, unsigned id)
         keep = keep && world_random(w, 2) == 0;
         if (keep)
             write_apply(w, x, wr);
-        write_free(wr);
+        disk_write_free(wr);
     }
     mk_consensus_free(x->c);
     x->c = NULL;
@@ -710,7 +527,7 @@ int world_submit(struct world *w, struct world_node *x, size_t bytes)
     rv = mk_consensus_submit(x->c, &first, &b, 1, w->now);
     if (rv != 0)
         mk_blob_unref(b);
-    judge(w, rv);
+    check_result(w, rv);
     react(w, x);
     return rv;
 }
@@ -719,7 +536,7 @@ int world_rest(struct world *w, struct world_node *x)
 {
     int rv = mk_consensus_rest(x->c, w->now);
 
-    judge(w, rv);
+    check_result(w, rv);
     react(w, x);
     return rv;
 }
@@ -744,7 +561,7 @@ int world_change(struct world *w, struct world_node *x, const struct mk_configur
     uint64_t index;
     int rv = mk_consensus_change(x->c, &index, conf, w->now);
 
-    judge(w, rv);
+    check_result(w, rv);
     if (rv == 0)
         w->changes++;
     react(w, x);
@@ -755,7 +572,7 @@ int world_transfer(struct world *w, struct world_node *x, uint64_t to)
 {
     int rv = mk_consensus_transfer(x->c, to, w->now);
 
-    judge(w, rv);
+    check_result(w, rv);
     react(w, x);
     return rv;
 }
@@ -781,7 +598,7 @@ bool world_snapshot(struct world *w, struct world_node *x, unsigned trailing)
     if (mk_consensus_stored(x->c) < s.meta.index && x->writes != NULL)
         return false; /* our store is in order: what is referenced is durable */
     x->disk.snap = s;
-    judge(w, mk_consensus_compact(x->c, &s.meta, trailing, w->now));
+    check_result(w, mk_consensus_compact(x->c, &s.meta, trailing, w->now));
     disk_drop_before(&x->disk, mk_consensus_first(x->c));
     react(w, x);
     return true;

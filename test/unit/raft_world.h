@@ -2,7 +2,7 @@
  *
  * No env, no store, no links: messages are the real bytes of consensus/wire.c, the
  * disk is a list of writes that end one after the other, a crash keeps a prefix of
- * the writes under way. After every event the world checks:
+ * the writes under way. After every event the world checks (raft_checks.h):
  *
  *   - one leader a term, one vote a term and server, also across restarts
  *   - durable term and vote never go back
@@ -17,27 +17,13 @@
 #define UNIT_RAFT_WORLD_H
 
 #include "consensus/consensus.h"
+#include "raft_disk.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #define WORLD_NODES 5 /* ids 1..5 */
 #define WORLD_HISTORY 200000
-
-struct world_snapshot {
-    struct mk_snapshot_meta meta;
-    uint64_t state;
-};
-
-struct world_disk {
-    uint64_t term, vote;
-    uint64_t first;
-    struct mk_entry *e;
-    size_t n, cap;
-    struct world_snapshot snap; /* meta.index 0: none */
-};
-
-struct world_write; /* a write under way */
 
 struct world_node {
     uint64_t id;
