@@ -15,6 +15,8 @@ static const char *names_fault(struct mk_str name)
 {
     size_t braces = 0;
 
+    if (mk_str_trim(name).n != name.n)
+        return "a name does not begin with a space";
     if (name.n == 0 || name.n > WORKSPACE_NAME_MAX)
         return "a name has 1 to 200 bytes";
     if (name.p[0] == '/' || name.p[0] == '\\' || mk_str_starts(name, "~/") ||
@@ -65,8 +67,7 @@ const char *workspace_name_normal(struct mk_str *ret, struct mk_str name, struct
     }
     /* Its holder releases a name as it is listed, so that must be spelled as itself. */
     rest = (struct mk_str){out, n - 1};
-    fault =
-        mk_str_trim(rest).n != rest.n ? "a name does not begin with a space" : names_fault(rest);
+    fault = names_fault(rest);
     if (fault == NULL)
         *ret = rest;
     return fault;
