@@ -32,7 +32,7 @@ int signer_read_histories(struct signer_session *s, struct signer_histories *ret
     ret->listed = mk_arena_take(a, keys->n * sizeof *ret->listed);
     for (ret->own = 0; memcmp(&keys->sorted[ret->own], keys->v, sizeof *keys->v) != 0;)
         ret->own++;
-    rv = signer_histories_parse(ret->v, ret->listed, json, &s->key.content.chain.v,
+    rv = signer_histories_parse(ret->v, ret->listed, &ret->counts, json, &s->key.content.chain.v,
                                 MK_BYTES(keys->sorted, keys->n * sizeof *keys->sorted), keys->n,
                                 horizon, &fault);
     return rv == 0 ? 0 : coa_tool_error(s->tool, rv, "%s: %s", path, fault.text);
@@ -83,6 +83,31 @@ static int interchange_order(struct signer_session *s, const struct signer_histo
         census.held);
 }
 
+static const char *interchange_count(struct coa_tool *t, size_t n, const char *noun)
+{
+    return mk_arena_printf(&t->arena, "%zu %s%s", n, noun, n == 1 ? "" : "s");
+}
+
+/* The committee does not say which guards were as high already, hence "at least". */
+static void interchange_report(struct coa_tool *t, const struct signer_histories *h,
+                               size_t n_unlisted, const struct mk_b48 *unlisted)
+{
+    coa_tool_note(t,
+                  "imported %s and %s for %zu of %s; each guard is now at least as high as its "
+                  "key's records",
+                  interchange_count(t, h->counts.blocks, "block"),
+                  interchange_count(t, h->counts.votes, "attestation"), h->keys.n - n_unlisted,
+                  interchange_count(t, h->keys.n, "key"));
+    if (unlisted != NULL)
+        coa_tool_note(t, "%zu of %zu keys have no entry and stay as they were, as 0x%s", n_unlisted,
+                      h->keys.n, MK_HEX(unlisted));
+    if (h->counts.unknown > 0)
+        coa_tool_note(t,
+                      "skipped %zu %s whose key this signer does not hold; if you add such a key, "
+                      "import the file again",
+                      h->counts.unknown, h->counts.unknown == 1 ? "entry" : "entries");
+}
+
 static int interchange_import(struct signer_session *s, const struct signer_histories *h,
                               const char *path)
 {
@@ -112,9 +137,7 @@ static int interchange_import(struct signer_session *s, const struct signer_hist
             MK_HEX(unlisted));
     if ((status = interchange_order(s, h, census)) != 0)
         return status;
-    if (unlisted != NULL)
-        coa_tool_note(s->tool, "%zu of %zu keys have no entry and stay as they were, as 0x%s",
-                      n_unlisted, h->keys.n, MK_HEX(unlisted));
+    interchange_report(s->tool, h, n_unlisted, unlisted);
     coa_tool_say(s->tool, &signer_maxima_type, &all.highest);
     return 0;
 }

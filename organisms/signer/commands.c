@@ -298,8 +298,9 @@ const struct coa_command signer_commands[] = {
      "keys (*.hex); run it again to go on or to add more.",
      COMMAND_KEY_FACTS, signer_cmd_import, command_options},
     {"signer interchange import", "ORGANISM JSON --key FILE",
-     "Raise the slashing guard to an EIP-3076 file.", "slot, source, target",
-     signer_cmd_interchange_import},
+     "Raise the slashing guard to an EIP-3076 file.\nIt prints the highest slot and epochs that it "
+     "imported. Standard error counts the records and keys, and what was skipped.",
+     "slot, source, target", signer_cmd_interchange_import},
     {"signer interchange export", "ORGANISM JSON",
      "Write a retired validator's guard as an EIP-3076 file.", "slot, source, target",
      signer_cmd_interchange_export},

@@ -147,6 +147,7 @@ struct signer_histories {
     struct signer_keys keys;
     struct signer_history *v;
     bool *listed;
+    struct signer_interchange_counts counts;
     size_t own; /* the place of the file's key */
 };
 int signer_read_histories(struct signer_session *s, struct signer_histories *ret, const char *path,

@@ -209,9 +209,14 @@ int signer_interchange_parse(struct signer_maxima *ret, struct mk_bytes json,
 int signer_history_parse(struct signer_history *ret, struct mk_bytes json,
                          const struct mk_id *chain, struct mk_bytes key,
                          struct signer_moment horizon, struct mk_fault *reterr);
+struct signer_interchange_counts {
+    size_t blocks, votes; /* records of the keys that were asked for */
+    size_t unknown;       /* entries of other keys */
+};
 /** The same for n keys, which are joined and sorted; ret and ret_listed have room for each. The
  * file must list one of them. */
-int signer_histories_parse(struct signer_history *ret, bool *ret_listed, struct mk_bytes json,
+int signer_histories_parse(struct signer_history *ret, bool *ret_listed,
+                           struct signer_interchange_counts *ret_counts, struct mk_bytes json,
                            const struct mk_id *chain, struct mk_bytes keys, size_t n,
                            struct signer_moment horizon, struct mk_fault *reterr);
 /** Of n keys, which are joined; and of one. */

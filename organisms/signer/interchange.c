@@ -29,11 +29,14 @@ static void interchange_add(struct signer_history *io, struct signer_maxima m,
 }
 
 static void interchange_read_history(struct web_reader *j, struct signer_history *io,
-                                     const json_t *entry, struct signer_moment horizon)
+                                     struct signer_interchange_counts *counts, const json_t *entry,
+                                     struct signer_moment horizon)
 {
     const json_t *blocks = web_read_list(j, entry, "signed_blocks");
     const json_t *votes = web_read_list(j, entry, "signed_attestations");
 
+    counts->blocks += json_array_size(blocks);
+    counts->votes += json_array_size(votes);
     for (size_t i = 0; i < json_array_size(blocks); i++)
         interchange_add(
             io, (struct signer_maxima){interchange_number(j, json_array_get(blocks, i), "slot")},
@@ -68,10 +71,12 @@ static size_t interchange_find(struct mk_bytes keys, size_t n, struct mk_bytes k
     return n;
 }
 
-int signer_histories_parse(struct signer_history *ret, bool *ret_listed, struct mk_bytes json,
+int signer_histories_parse(struct signer_history *ret, bool *ret_listed,
+                           struct signer_interchange_counts *ret_counts, struct mk_bytes json,
                            const struct mk_id *chain, struct mk_bytes keys, size_t n,
                            struct signer_moment horizon, struct mk_fault *reterr)
 {
+    struct signer_interchange_counts counts = {0};
     struct mk_arena arena = {0};
     const json_t *metadata, *data;
     struct web_reader j;
@@ -91,9 +96,11 @@ int signer_histories_parse(struct signer_history *ret, bool *ret_listed, struct 
     for (size_t i = 0; i < json_array_size(data); i++) {
         size_t at = interchange_find(keys, n, web_read_hex(&j, json_array_get(data, i), "pubkey"));
 
-        if (at == n)
+        if (at == n) {
+            counts.unknown++;
             continue;
-        interchange_read_history(&j, &ret[at], json_array_get(data, i), horizon);
+        }
+        interchange_read_history(&j, &ret[at], &counts, json_array_get(data, i), horizon);
         listed = ret_listed[at] = true;
     }
     mk_arena_done(&arena);
@@ -106,6 +113,7 @@ int signer_histories_parse(struct signer_history *ret, bool *ret_listed, struct 
         return mk_fault(reterr, MK_EREFUSED,
                         "guard: it has no entry for this key; one that never signed needs an entry "
                         "with empty lists");
+    *ret_counts = counts;
     return 0;
 }
 
@@ -113,9 +121,11 @@ int signer_history_parse(struct signer_history *ret, struct mk_bytes json,
                          const struct mk_id *chain, struct mk_bytes key,
                          struct signer_moment horizon, struct mk_fault *reterr)
 {
+    struct signer_interchange_counts counts;
     struct signer_history history;
     bool listed;
-    int rv = signer_histories_parse(&history, &listed, json, chain, key, 1, horizon, reterr);
+    int rv =
+        signer_histories_parse(&history, &listed, &counts, json, chain, key, 1, horizon, reterr);
 
     if (rv == 0)
         *ret = history;

@@ -5,7 +5,7 @@ import shutil
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
-from frame import facts, main, refused, until, write
+from frame import facts, main, refused, run, until, write
 from node_bed import Node, fetch, subfolder, toml_lines
 from remote_api import CHAIN, FORK_INFO, HEAD, KEY, KEYSTORES, PASSWORD, REQUESTS, vote_data
 from service_bed import Running
@@ -71,7 +71,11 @@ def imported(folder):
         assert len(set(keys)) == len(keys) == 38 and keys[-1] == KEY
         until(lambda: json.loads(fetch(url + '/api/v1/eth2/publicKeys')[1]) == sorted('0x' + k for k in keys), 'publicKeys')
         assert statuses(url, keys, vote(9)) == {412}
-        facts('signer', 'interchange', 'import', up.dir, history(folder, keys[1:], 5), '--key', up.key, *WAIT)
+        partial = history(folder, [*keys[1:], keys[1], 'aa' * 48, 'bb' * 48], 5)
+        status, out, notes = run('signer', 'interchange', 'import', up.dir, partial, '--key', up.key, *WAIT, '--json')
+        assert (status, json.loads(out)['target']) == (0, 5), (status, out, notes)
+        for part in '0 blocks and 38 attestations for 37 of 38 keys', '1 of 38 keys have no entry', 'skipped 2 entries':
+            assert any(part in note for note in notes), (part, notes)
         assert statuses(url, keys[:1], vote(9)) == statuses(url, keys, vote(5)) == {412}
         assert statuses(url, keys[1:], vote(6)) == {200}
         unslashable = next(r for r in REQUESTS if r['type'] == 'RANDAO_REVEAL')

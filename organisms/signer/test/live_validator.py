@@ -55,7 +55,8 @@ def assert_guard_is_needed(folder, up, url):
     expect(url, 412, block(9), 'guard')
     command = ('signer', 'interchange', 'import', up.dir, '--key', up.key, *WAIT)
     refused(1, 'guard', *command, write(folder, 'history', json.dumps(history(5, chain='11' * 32))))
-    facts(*command, write(folder, 'history', json.dumps(history(5))))
+    status, _, notes = run(*command, write(folder, 'history', json.dumps(history(5))))
+    assert status == 0 and '1 block and 0 attestations for 1 of 1 key;' in notes[-1], (status, notes)
 
 
 def assert_refusals(url):
