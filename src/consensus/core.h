@@ -258,6 +258,9 @@ void mk_core_read_pong(struct mk_consensus *c, uint64_t from, uint64_t round, bo
 uint64_t mk_core_read_deadline(const struct mk_consensus *c); /* UINT64_MAX: none */
 void mk_core_read_timeout(struct mk_consensus *c);
 void mk_core_read_role(struct mk_consensus *c);
+/** The last round that each voter answered, or answered with a promise, newest first: so a majority
+ * has reached ret[n / 2]. ret has room for MK_CONSENSUS_SERVERS_MAX. Returns n. */
+unsigned mk_core_read_rounds(const struct mk_consensus *c, uint64_t *ret, bool promised);
 
 /* lease.c */
 bool mk_core_promised(const struct mk_consensus *c); /* our vote is promised away */

@@ -28,8 +28,6 @@
 #include "base/planted.h"
 #include "consensus/core.h"
 
-#include <stdlib.h>
-
 #define TICK_MS 1u /* what the clocks, in whole milliseconds, hide on each side */
 #define PLANTED_MS 3000u
 
@@ -84,34 +82,16 @@ void mk_core_lease_round(struct mk_consensus *c)
     c->round_lease = ask ? c->o.lease_ms : 0;
 }
 
-static int lease_newest_first(const void *a, const void *b)
-{
-    uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
-
-    return x < y ? 1 : x > y ? -1 : 0;
-}
-
 void mk_core_lease_tally(struct mk_consensus *c)
 {
     uint64_t rounds[MK_CONSENSUS_SERVERS_MAX], round, end;
-    unsigned n = 0;
+    unsigned n;
 
     if (!lease_is_allowed(c))
         return;
-    for (unsigned i = 0; i < c->conf.n; i++) {
-        const struct mk_server *s = &c->conf.servers[i];
-
-        if (s->role != MK_SERVER_VOTER)
-            continue;
-        rounds[n] = s->id == c->o.id ? c->read_round : 0;
-        for (unsigned k = 0; k < c->n_peers; k++)
-            if (c->peers[k].id == s->id)
-                rounds[n] = c->peers[k].promised;
-        n++;
-    }
+    n = mk_core_read_rounds(c, rounds, /* promised= */ true);
     if (n == 0)
         return;
-    qsort(rounds, n, sizeof rounds[0], lease_newest_first);
     round = rounds[n / 2];
     if (round <= c->lease_after || round + MK_CORE_ROUNDS <= c->read_round)
         return;

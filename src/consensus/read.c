@@ -37,10 +37,8 @@ static int read_round_cmp(const void *a, const void *b)
     return x < y ? 1 : x > y ? -1 : 0;
 }
 
-/* The highest round that a majority of voters answered. */
-static void read_tally(struct mk_consensus *c)
+unsigned mk_core_read_rounds(const struct mk_consensus *c, uint64_t *ret, bool promised)
 {
-    uint64_t rounds[MK_CONSENSUS_SERVERS_MAX];
     unsigned n = 0;
 
     for (unsigned i = 0; i < c->conf.n; i++) {
@@ -48,15 +46,24 @@ static void read_tally(struct mk_consensus *c)
 
         if (s->role != MK_SERVER_VOTER)
             continue;
-        rounds[n] = s->id == c->o.id ? c->read_round : 0;
+        ret[n] = s->id == c->o.id ? c->read_round : 0;
         for (unsigned k = 0; k < c->n_peers; k++)
             if (c->peers[k].id == s->id)
-                rounds[n] = c->peers[k].round;
+                ret[n] = promised ? c->peers[k].promised : c->peers[k].round;
         n++;
     }
+    qsort(ret, n, sizeof *ret, read_round_cmp);
+    return n;
+}
+
+/* The highest round that a majority of voters answered. */
+static void read_tally(struct mk_consensus *c)
+{
+    uint64_t rounds[MK_CONSENSUS_SERVERS_MAX];
+    unsigned n = mk_core_read_rounds(c, rounds, /* promised= */ false);
+
     if (n == 0)
         return;
-    qsort(rounds, n, sizeof rounds[0], read_round_cmp);
     if (MK_PLANTED(STALE_READ))
         n = 1; /* our own answer */
     if (rounds[n / 2] > c->read_done)
