@@ -124,7 +124,7 @@ static const struct fill fills[] = {
     {"marks", board_mark, .large = "half_life = \"1d\"", .slow = true, .reserve = true},
     {"parked_tasks", board_fail, "attempts = 1\nopen = 40", "attempts = 1\nopen = 16384"},
     {"result_bytes", board_finish_largest, "results_mib = 1"},
-    {"body_bytes", board_cancel_largest, "results_mib = 1"},
+    {"body_bytes", board_cancel_largest, "results_mib = 1", "open = 16384"},
     {"done_tasks", .slow = true},
     {0},
 };

@@ -86,7 +86,8 @@ static int chronicle_add_change(struct run *r, const struct mk_key *writer)
 
 static const struct fill fills[] = {
     {"unstored_bytes", chronicle_add_unstored, .reserve = true},
-    {"nonces"},
+    /* The simulator's disks are memory, and four million entries on six of them do not fit. */
+    {"nonces", .always_small = true},
     {"roster_changes", chronicle_add_change, .slow = true},
     {0},
 };

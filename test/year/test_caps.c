@@ -215,7 +215,8 @@ static void caps_close(struct run *r)
 static void caps_try_full(const struct coa_service *s, const struct workload *w,
                           const struct fill *f)
 {
-    struct run *r = run_open(s, w, cases_are_long() ? f->large : f->small, !cases_are_long());
+    const bool small = !cases_are_long() || f->always_small;
+    struct run *r = run_open(s, w, small ? f->small : f->large, small);
     struct mk_key writer = *run_stranger(r);
     uint64_t turns;
 

@@ -21,6 +21,7 @@ struct fill {
     int (*add)(struct run *r, const struct mk_key *writer);
     const char *small, *large; /* lines of its content: for seconds, and for the documented size */
     bool slow;                 /* it is left to the long run */
+    bool always_small;         /* the long run, too, fills it with the small limits */
     bool reserve;              /* the operator's add() must succeed when it is full */
 };
 
