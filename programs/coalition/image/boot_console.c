@@ -1,66 +1,46 @@
 /* boot_console.c - follows a guest's serial line (boot.h).
  *
- * What the firmware and the kernel print before process 1 is held back, and shown only if the guest
- * does not get that far. The exit status is what the guest says: nothing vouches for it. */
+ * What the firmware and the kernel print before process 1 is shown only if the guest does not get
+ * that far. */
 #include "boot.h"
+#include "guest/console.h"
 #include "supervise.h"
 
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#define CONSOLE_LINE_MAX 65536u
-#define CONSOLE_EARLY_MAX 4096u
 #define CONSOLE_SIGNALLED 128
-#define CONSOLE_NO_STATUS (-1)
 
 struct console {
-    struct mk_buf line, early;
-    bool started;
-    int status;
+    struct guest_console guest;
+    struct mk_buf shown;
     int signal;           /* by which we were asked to stop, or 0 */
     uint64_t deadline_ms; /* 0: none */
 };
 
-static void console_take_line(struct console *c)
+static void console_show(struct console *c)
 {
-    const char *text = mk_buf_text(&c->line);
-    const char *ended = memmem(text, c->line.n, GUEST_ENDED, strlen(GUEST_ENDED));
-    uint64_t status = 0;
-
-    if (!c->started && mk_str_starts(mk_buf_str(&c->line), GUEST_STARTED)) {
-        c->started = true;
-        c->deadline_ms = 0;
-    }
-    if (ended != NULL &&
-        mk_str_u64(&status, mk_str_trim(mk_str_of(ended + strlen(GUEST_ENDED))), UINT8_MAX) == 0)
-        c->status = (int)status;
-    if (!c->started) {
-        mk_buf_put(&c->early, c->line.p, c->line.n);
-        mk_buf_drop_front(&c->early, mk_sub_sat(c->early.n, CONSOLE_EARLY_MAX));
-    } else if (c->status == CONSOLE_NO_STATUS || strstr(text, "reboot: Power down") == NULL) {
-        fwrite(c->line.p, 1, c->line.n, stdout);
-    }
-    mk_buf_clear(&c->line);
+    if (c->shown.n > 0)
+        fwrite(c->shown.p, 1, c->shown.n, stdout);
+    mk_buf_clear(&c->shown);
+    flush_output();
 }
 
 /* False at the end of the line. */
 static bool console_read(struct console *c, int fd)
 {
+    const bool had_started = c->guest.started;
     uint8_t part[BUFSIZ];
     ssize_t n = read(fd, part, sizeof part);
 
-    for (ssize_t i = 0; i < n; i++) {
-        if (part[i] != '\r')
-            mk_buf_put_u8(&c->line, part[i]);
-        if (part[i] == '\n' || c->line.n == CONSOLE_LINE_MAX)
-            console_take_line(c);
-    }
-    flush_output();
+    guest_console_feed(&c->guest, &c->shown, MK_BYTES(part, n > 0 ? (size_t)n : 0));
+    if (c->guest.started && !had_started)
+        c->deadline_ms = 0;
+    console_show(c);
     return n > 0;
 }
 
@@ -74,25 +54,25 @@ static bool console_ask_to_stop(struct console *c, int signals, int line, uint32
         return true;
     c->signal = (int)info.ssi_signo;
     c->deadline_ms = monotonic_ms() + stop_ms;
-    return c->started && !again && send(line, "\n", 1, MSG_NOSIGNAL) == 1;
+    return c->guest.started && !again && send(line, "\n", 1, MSG_NOSIGNAL) == 1;
 }
 
 static int console_conclude(struct console *c, bool late)
 {
-    if (c->line.n > 0)
-        console_take_line(c);
-    if (c->status != CONSOLE_NO_STATUS)
-        return c->status;
+    guest_console_finish(&c->guest, &c->shown);
+    console_show(c);
+    if (c->guest.ended)
+        return c->guest.status;
     if (c->signal != 0) {
         if (late)
             complain(STATUS_TIMEOUT, "the guest did not stop within --grace, and was killed");
         return CONSOLE_SIGNALLED + c->signal;
     }
-    if (c->started)
+    if (c->guest.started)
         complain(STATUS_CHECK, "the guest ended without a status: its kernel or QEMU failed");
-    else if (c->early.n > 0)
-        fprintf(stderr, "%s\n", mk_buf_text(&c->early));
-    if (!c->started)
+    else if (c->guest.early.n > 0)
+        fprintf(stderr, "%s\n", mk_buf_text(&c->guest.early));
+    if (!c->guest.started)
         complain(STATUS_CHECK, late ? "the guest did not start within --timeout"
                                     : "the guest did not start; see the messages above");
     return GUEST_FAILED;
@@ -100,7 +80,7 @@ static int console_conclude(struct console *c, bool late)
 
 int boot_console_follow(bool *ret_started, int line, uint32_t start_ms, uint32_t stop_ms)
 {
-    struct console c = {.status = CONSOLE_NO_STATUS, .deadline_ms = monotonic_ms() + start_ms};
+    struct console c = {.deadline_ms = monotonic_ms() + start_ms};
     struct pollfd events[] = {{line, POLLIN}, {-1, POLLIN}};
     bool open = true, late = false;
     struct sigaction hangup;
@@ -124,9 +104,9 @@ int boot_console_follow(bool *ret_started, int line, uint32_t start_ms, uint32_t
         late = open && c.deadline_ms != 0 && monotonic_ms() >= c.deadline_ms;
     }
     status = console_conclude(&c, late);
-    *ret_started = c.started;
+    *ret_started = c.guest.started;
     close(events[1].fd);
-    mk_buf_done(&c.line);
-    mk_buf_done(&c.early);
+    guest_console_done(&c.guest);
+    mk_buf_done(&c.shown);
     return status;
 }
