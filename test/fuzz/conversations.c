@@ -328,6 +328,8 @@ bool fuzz_conversations(const uint8_t *p, size_t n)
     struct world *w = world_new(1);
     bool whole;
 
+    world_hash_bytes(w,
+                     false); /* nobody reads the hash, and each store begins with 1 MiB of zeros */
     for (unsigned i = 0; i < MEMBERS; i++)
         world_boot(w, i, &program, NULL);
     FUZZ_CHECK(world_run_until(w, committee_is_founded, w, PATIENCE_MS));

@@ -1,11 +1,9 @@
 /* door_rpc.c - a door's clients: MCP as lines, and MCP or A2A as a request of HTTP.
  *
- * The door is a guest's, so no tool writes a file, and it knows no address, so it dials nobody.
  * Whatever comes, all that it sends is JSON-RPC, a request has one response at most, and a client
  * that leaves holds nothing. An input is accepted if no message of it was refused as malformed. */
-#include "targets.h"
+#include "door_bed.h"
 
-#include "door/rpc.h"
 #include "http/parser.h"
 
 #include <mosaik/loop.h>
@@ -25,7 +23,7 @@ struct rpc_client {
     bool malformed;
 };
 
-static struct door *rpc_door(void)
+struct door *fuzz_the_door(void)
 {
     static struct door *door;
     char path[32];
@@ -40,6 +38,15 @@ static struct door *rpc_door(void)
         door_open(&door, &(struct door_options){path, .timeout_ms = DOOR_TIMEOUT_MS}, NULL) == 0);
     fclose(file);
     return door;
+}
+
+/* A turn frees the calls that were cancelled. */
+void fuzz_door_check_idle(void)
+{
+    struct door *door = fuzz_the_door();
+
+    mk_loop_turn(door->loop, 0);
+    FUZZ_CHECK(mk_list_empty(&door->calls));
 }
 
 static void rpc_check(struct rpc_client *c, const json_t *message)
@@ -69,20 +76,17 @@ static void rpc_send(struct door_client *base, json_t *message, unsigned status)
 
 static void rpc_open(struct rpc_client *c, bool http)
 {
-    *c = (struct rpc_client){{rpc_door(), rpc_send, "caller", http, .url = "http://a"}};
+    *c = (struct rpc_client){{fuzz_the_door(), rpc_send, "caller", http, .url = "http://a"}};
     mk_list_init(&c->base.exchanges);
 }
 
-/* One turn runs the first step of each call, and the next frees those that were cancelled. */
+/* One turn runs the first step of each call. */
 static bool rpc_close(struct rpc_client *c, unsigned requests)
 {
-    struct door *door = c->base.door;
-
-    mk_loop_turn(door->loop, 0);
+    mk_loop_turn(c->base.door->loop, 0);
     FUZZ_CHECK(c->responses <= requests);
     door_rpc_drop_all(&c->base);
-    mk_loop_turn(door->loop, 0);
-    FUZZ_CHECK(mk_list_empty(&door->calls));
+    fuzz_door_check_idle();
     for (unsigned kind = 0; kind < RPC_KINDS; kind++)
         FUZZ_CHECK(c->base.load[kind] == 0);
     return requests > 0 && !c->malformed;
@@ -149,6 +153,8 @@ static const struct rpc_sample rpc_legacy[] = {
     {"resources/unsubscribe", "", "'uri':" RPC_URI},
     {"ping", "", ""},
 };
+static const struct rpc_sample rpc_initialize = {"initialize", "",
+                                                 "'protocolVersion':'2025-03-26'"};
 static const struct rpc_sample rpc_listen = {
     "subscriptions/listen", "",
     "'notifications':{'toolsListChanged':true,'resourceSubscriptions':[" RPC_URI "]}"};
@@ -177,10 +183,14 @@ static const struct rpc_sample *rpc_any_mcp(struct fuzz_random *r, bool modern)
                                            : &rpc_mcp[fuzz_below(r, MK_COUNT(rpc_mcp))];
 }
 
+void fuzz_put_mcp(struct fuzz_random *r, struct mk_buf *out)
+{
+    rpc_put(r, out, fuzz_below(r, 6) == 0 ? &rpc_initialize : rpc_any_mcp(r, false), false);
+}
+
 void fuzz_make_door_stdio(struct fuzz_random *r, struct mk_buf *out)
 {
-    rpc_put(r, out, &(struct rpc_sample){"initialize", "", "'protocolVersion':'2025-03-26'"},
-            false);
+    rpc_put(r, out, &rpc_initialize, false);
     for (uint64_t left = fuzz_below(r, 4); left > 0; left--) {
         const uint64_t kind = fuzz_below(r, 5);
 

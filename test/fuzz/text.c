@@ -1,6 +1,7 @@
-/* text.c - other people's text: made safe to show, and as the names that a workspace holds. */
+/* text.c - other people's text: made safe to show, as held names, and as a task's title. */
 #include "targets.h"
 
+#include "board/listing.h"
 #include "workspace/workspace.h"
 
 #include <mosaik/display.h>
@@ -76,4 +77,34 @@ void fuzz_make_held_name(struct fuzz_random *r, struct mk_buf *out)
             mk_buf_put_u8(out, left > 1 ? '/' : '\n');
         }
     }
+}
+
+/* A title is one line of UTF-8 that begins the body, and says so if it was cut. */
+bool fuzz_task_title(const uint8_t *p, size_t n)
+{
+    char room[BOARD_TITLE_MAX];
+    const struct mk_str title = board_title_of(MK_BYTES(p, n), room);
+    struct mk_str rest = mk_str_trim(mk_bytes_str(MK_BYTES(p, n)));
+    const struct mk_str line = mk_str_trim(mk_str_cut(&rest, '\n'));
+    const size_t mark = strlen("…");
+
+    if (title.n == 0)
+        return false;
+    FUZZ_CHECK(title.n <= sizeof room && mk_utf8_valid(title.p, title.n));
+    if (line.n <= sizeof room)
+        FUZZ_CHECK(mk_str_eq(title, line));
+    else
+        FUZZ_CHECK(title.n > mark && memcmp(title.p, line.p, title.n - mark) == 0 &&
+                   memcmp(title.p + title.n - mark, "…", mark) == 0);
+    return true;
+}
+
+void fuzz_make_task_title(struct fuzz_random *r, struct mk_buf *out)
+{
+    static const char *const pieces[] = {"word", " ", "é", "€", "\U0001f468"};
+
+    mk_buf_put_str(out, "\n a");
+    for (uint64_t left = fuzz_below(r, 60); left > 0; left--)
+        mk_buf_put_str(out, pieces[fuzz_below(r, MK_COUNT(pieces))]);
+    mk_buf_put_str(out, "\r\nmore");
 }
