@@ -247,8 +247,8 @@ static void front_put_request(struct fuzz_random *r, struct mk_buf *out, bool la
                                         "127.0.0.1.example"};
     static const char *const tokens[] = {TOKEN, TOKEN, TOKEN "0", "eyJhbGciOiJFZERTQSJ9.e30.AA"};
     static const char *const fields[] = {
-        "Origin: " ALLOWED,
-        "Origin: https://" OWN_HOST,
+        ("Origin: " ALLOWED),
+        ("Origin: https://" OWN_HOST),
         "Origin: http://localhost:3000",
         "Origin: http://localhost.example",
         "Origin: null",
