@@ -1,6 +1,6 @@
 /* blocks.c - what a beacon node and a proposer send to a lattice: the stream of payload attributes,
  * which may be cut anywhere, and blinded blocks; and payloads, from a node and from the log. */
-#include "targets.h"
+#include "blocks.h"
 
 #include "atelier/beacon.h"
 #include "relay/boost.h"
@@ -40,7 +40,7 @@ void fuzz_make_payload_attributes(struct fuzz_random *r, struct mk_buf *out)
 
 /* --- a blinded block's body ------------------------------------------------------------------- */
 
-static const json_t *blocks_spec(void)
+json_t *fuzz_beacon_spec(void)
 {
     static const char *const limits[] = {"MAX_EXTRA_DATA_BYTES",
                                          "MAX_DEPOSIT_REQUESTS_PER_PAYLOAD",
@@ -52,6 +52,8 @@ static const json_t *blocks_spec(void)
                                          "MAX_ATTESTER_SLASHINGS_ELECTRA",
                                          "MAX_ATTESTATIONS_ELECTRA",
                                          "MAX_DEPOSITS",
+                                         "MAX_WITHDRAWALS_PER_PAYLOAD",
+                                         "MAX_TRANSACTIONS_PER_PAYLOAD",
                                          "MAX_VOLUNTARY_EXITS",
                                          "MAX_BLS_TO_EXECUTION_CHANGES",
                                          "MAX_BLOB_COMMITMENTS_PER_BLOCK"};
@@ -69,7 +71,7 @@ bool fuzz_blinded_block(const uint8_t *p, size_t n)
 {
     json_t *body = relay_json_of(&(struct mk_http_message){.body = {p, n}});
     json_t *header = json_object_get(body, "execution_payload_header");
-    struct relay_hasher h = {blocks_spec()};
+    struct relay_hasher h = {fuzz_beacon_spec()};
     const struct relay_body roots = relay_body_roots(&h, body);
     const bool accepted = !h.failed;
 

@@ -3,13 +3,13 @@
  *
  * The server listens in the simulated world. If the first byte is odd, the door wants the JWTs of
  * an issuer, which no fuzzer can sign. An input is accepted if the door answered a request of it.
- */
+ * For `door_jwt` the input is a token's claims, which the target signs as that issuer. */
 #include "door_bed.h"
+#include "http_bed.h"
 
 #include "door/card.h"
-#include "http/parser.h"
-#include "world.h"
 
+#include <mosaik/jwt.h>
 #include <mosaik/loop.h>
 
 #include <string.h>
@@ -18,18 +18,21 @@
 #define TOKEN "0123456789abcdef"
 #define OWN_HOST "door.example"
 #define ALLOWED "https://app.example"
-#define ISSUER                                    \
-    "{\"kty\":\"OKP\",\"crv\":\"Ed25519\",\"x\":" \
-    "\"11qYAYKxCrfVS_7TyWQHOg7hcvPapiMlrwIaaPcHURo\"}" /* RFC 8037's */
+#define ISSUER_SECRET TOKEN TOKEN
+#define ISSUER \
+    "{\"kty\":\"oct\",\"alg\":\"HS256\",\"k\":\"MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY\"}"
+#define ADDRESS "n0:7790"
 #define ROUNDS 4u
-#define ROUND_MS 50u
+#define CLAIMS_MAX 2048u /* so that the token fits a request's head */
+#define SKEW_S 30
+#define YEAR_10000 253402300800.0
+#define AUDIENCES_MAX 16u
 
 struct front {
     struct coa_tool tool;
     bool has_issuer;
-    struct mk_connect connect;
-    struct mk_sock *sock;
-    struct mk_buf answers;
+    struct fuzz_client client;
+    unsigned status; /* of the last answer */
 };
 
 /* --- the command line ------------------------------------------------------------------------- */
@@ -71,6 +74,9 @@ static int front_fail(struct coa_tool *t, int err, const struct mk_fault *fault)
     return 0;
 }
 
+static const struct coa_tool_ops front_ops = {
+    .word = front_word, .read = front_read, .print = front_print, .fail = front_fail};
+
 /* --- the rules, written a second time --------------------------------------------------------- */
 
 static bool front_is(struct mk_str s, const char *text)
@@ -78,35 +84,20 @@ static bool front_is(struct mk_str s, const char *text)
     return s.n == strlen(text) && strncasecmp(s.p, text, s.n) == 0;
 }
 
-static bool front_is_local(struct mk_str host, struct mk_arena *a)
-{
-    const char *text = mk_arena_str(a, host).p;
-    size_t n = 0;
-
-    if (strncasecmp(text, "localhost", strlen("localhost")) == 0)
-        n = strlen("localhost");
-    else if (mk_str_starts(host, "[::1]"))
-        n = strlen("[::1]");
-    else if (mk_str_starts(host, "127."))
-        n = strspn(text, "0123456789.");
-    if (n > 0 && text[n] == ':')
-        n += 1 + strspn(text + n + 1, "0123456789");
-    return n > 0 && n == host.n;
-}
-
 static bool front_is_welcome(const struct mk_http_message *request, struct mk_arena *a)
 {
     struct mk_str host = mk_http_value(request, "Host"), origin = mk_http_value(request, "Origin");
 
-    return (mk_str_is(host, OWN_HOST) || front_is_local(host, a)) &&
+    return (mk_str_is(host, OWN_HOST) || fuzz_host_is_local(host, a)) &&
            (origin.p == NULL || mk_str_is(origin, "https://" OWN_HOST) ||
             front_is(origin, ALLOWED) ||
-            (mk_str_skip(&origin, "http://") && front_is_local(origin, a)));
+            (mk_str_skip(&origin, "http://") && fuzz_host_is_local(origin, a)));
 }
 
-static void front_judge(struct front *f, const struct mk_http_message *request,
+static void front_judge(struct fuzz_client *c, const struct mk_http_message *request,
                         const struct mk_http_message *answer)
 {
+    struct front *f = mk_container_of(c, struct front, client);
     struct mk_arena *a = &f->tool.arena;
     const struct mk_str reader = mk_http_value(answer, "Access-Control-Allow-Origin");
     const struct mk_str path = mk_http_path(request, a);
@@ -128,61 +119,7 @@ static void front_judge(struct front *f, const struct mk_http_message *request,
     FUZZ_CHECK(answer->status != 401 || mk_http_value(answer, "WWW-Authenticate").n > 0);
 }
 
-/* The answers come in the order of the requests; the last may be a stream that goes on. */
-static unsigned front_judge_all(struct front *f, struct mk_bytes requests)
-{
-    struct mk_bytes answers = mk_buf_bytes(&f->answers);
-    unsigned judged = 0;
-
-    for (bool whole = true; whole && requests.n > 0 && answers.n > 0;) {
-        struct mk_http_parser *request = mk_http_parser_new(MK_HTTP_REQUEST, RPC_MESSAGE_MAX);
-        struct mk_http_parser *answer;
-
-        whole = mk_http_parse(request, &requests, NULL) == 0 && request->complete;
-        answer = mk_http_parser_new(
-            mk_str_is(request->message.method, "HEAD") ? MK_HTTP_ANSWER_TO_HEAD : MK_HTTP_ANSWER,
-            SIZE_MAX);
-        if (whole)
-            FUZZ_CHECK(mk_http_parse(answer, &answers, NULL) == 0);
-        if (answer->has_head) {
-            front_judge(f, &request->message, &answer->message);
-            judged++;
-        }
-        whole = answer->complete;
-        mk_http_parser_free(answer);
-        mk_http_parser_free(request);
-    }
-    return judged;
-}
-
 /* --- the client ------------------------------------------------------------------------------- */
-
-static void front_received(struct mk_sock *s, const uint8_t *p, size_t n)
-{
-    mk_buf_put(&((struct front *)s->owner)->answers, p, n);
-}
-
-static void front_writable(struct mk_sock *s)
-{
-    (void)s;
-}
-
-static void front_ended(struct mk_sock *s, int status)
-{
-    (void)s;
-    (void)status;
-}
-
-static void front_connected(struct mk_connect *c, struct mk_sock *s, int status)
-{
-    static const struct mk_sock_cbs cbs = {front_received, front_writable, front_ended};
-    struct front *f = mk_container_of(c, struct front, connect);
-
-    FUZZ_CHECK(status == 0);
-    s->cbs = &cbs;
-    s->owner = f;
-    f->sock = s;
-}
 
 /* The door has the world's loop only while its server is opened. */
 static struct door_http *front_listen(struct front *f, struct world *w)
@@ -199,37 +136,26 @@ static struct door_http *front_listen(struct front *f, struct world *w)
 
 bool fuzz_door_front(const uint8_t *p, size_t n)
 {
-    static const struct coa_tool_ops ops = {
-        .word = front_word, .read = front_read, .print = front_print, .fail = front_fail};
     struct mk_reader in = {p, n};
-    struct front f = {{&ops, "fuzz"}, mk_read_u8(&in) % 2 != 0, {front_connected}};
+    struct front f = {{&front_ops, "fuzz"}, mk_read_u8(&in) % 2 != 0, {front_judge}};
     struct world *w = world_new(1);
     struct door_http *http = front_listen(&f, w);
     unsigned judged;
 
-    world_hash_bytes(w, false);
-    FUZZ_CHECK(mk_connect(world_node(w, 1), &f.connect, "n0:7790") == 0);
-    world_run(w, ROUND_MS);
-    FUZZ_CHECK(f.sock != NULL);
-    if (in.n > 0)
-        (void)mk_sock_write(f.sock, in.p, in.n);
+    fuzz_client_send(&f.client, w, ADDRESS, MK_BYTES(in.p, in.n));
     for (unsigned round = 0; round < ROUNDS; round++) {
         mk_loop_turn(fuzz_the_door()->loop, 0);
-        world_run(w, ROUND_MS);
+        world_run(w, FUZZ_ROUND_MS);
     }
-    judged = front_judge_all(&f, MK_BYTES(in.p, in.n));
-    mk_sock_close(f.sock);
+    judged = fuzz_client_finish(&f.client, RPC_MESSAGE_MAX);
     door_http_close(http);
     fuzz_door_check_idle();
     world_free(w);
-    mk_buf_done(&f.answers);
     mk_arena_done(&f.tool.arena);
     return judged > 0;
 }
 
 /* --- requests --------------------------------------------------------------------------------- */
-
-#define FRONT_ANY(r, choices) ((choices)[fuzz_below(r, MK_COUNT(choices))])
 
 static void front_put_request(struct fuzz_random *r, struct mk_buf *out, bool last)
 {
@@ -263,11 +189,11 @@ static void front_put_request(struct fuzz_random *r, struct mk_buf *out, bool la
 
     if (posts)
         fuzz_put_mcp(r, &body);
-    mk_buf_printf(out, "%s HTTP/1.1\r\n", posts ? "POST /mcp" : FRONT_ANY(r, starts));
-    mk_buf_printf(out, "Host: %s\r\n", FRONT_ANY(r, hosts));
-    mk_buf_printf(out, "Authorization: Bearer %s\r\n", FRONT_ANY(r, tokens));
+    mk_buf_printf(out, "%s HTTP/1.1\r\n", posts ? "POST /mcp" : FUZZ_ANY(r, starts));
+    mk_buf_printf(out, "Host: %s\r\n", FUZZ_ANY(r, hosts));
+    mk_buf_printf(out, "Authorization: Bearer %s\r\n", FUZZ_ANY(r, tokens));
     for (uint64_t left = fuzz_below(r, 3); left > 0; left--)
-        mk_buf_printf(out, "%s\r\n", FRONT_ANY(r, fields));
+        mk_buf_printf(out, "%s\r\n", FUZZ_ANY(r, fields));
     if (posts)
         mk_buf_printf(out, "Content-Type: application/json\r\nContent-Length: %zu\r\n", body.n);
     mk_buf_put_str(out, "\r\n");
@@ -281,4 +207,99 @@ void fuzz_make_door_front(struct fuzz_random *r, struct mk_buf *out)
     mk_buf_put_u8(out, fuzz_below(r, 4) == 0);
     front_put_request(r, out, /* last= */ false);
     front_put_request(r, out, /* last= */ true);
+}
+
+/* --- signed claims ---------------------------------------------------------------------------- */
+
+/* In whole seconds. An absent date is 0, and a malformed one -1. */
+static int64_t front_date(const json_t *claims, const char *name)
+{
+    const json_t *date = json_object_get(claims, name);
+    const double seconds = json_number_value(date);
+
+    if (date != NULL && (!json_is_number(date) || seconds < 0 || seconds > YEAR_10000 - 1))
+        return -1;
+    return (int64_t)seconds;
+}
+
+static bool front_is_meant(const json_t *audience)
+{
+    return mk_str_is(web_str(audience), "https://" OWN_HOST) ||
+           mk_str_is(web_str(audience), "https://" OWN_HOST "/mcp");
+}
+
+static unsigned front_status_of(const json_t *claims, uint64_t now_ms, struct mk_arena *a)
+{
+    const json_t *audience = json_object_get(claims, "aud");
+    const char *scopes = mk_arena_printf(a, " %s ", web_get_text(claims, "scope"));
+    const int64_t now = (int64_t)(now_ms / 1000);
+    const int64_t begins = front_date(claims, "nbf"), issued = front_date(claims, "iat");
+    bool meant = front_is_meant(audience);
+
+    for (size_t i = 0; i < json_array_size(audience); i++)
+        meant |= front_is_meant(json_array_get(audience, i));
+    if (!meant || json_array_size(audience) > AUDIENCES_MAX || front_date(claims, "exp") <= now ||
+        begins < 0 || issued < 0 || begins > now + SKEW_S || issued > now + SKEW_S)
+        return 401;
+    return strstr(scopes, " read ") != NULL || strstr(scopes, " write ") != NULL ? 200 : 403;
+}
+
+static void front_note_status(struct fuzz_client *c, const struct mk_http_message *request,
+                              const struct mk_http_message *answer)
+{
+    (void)request;
+    mk_container_of(c, struct front, client)->status = answer->status;
+}
+
+/* The bearer comes in if and only if the token is for this door, for now, and has a scope. The door
+ * keeps the world's loop for its clock, and /metrics starts nothing on it. */
+bool fuzz_door_jwt(const uint8_t *p, size_t n)
+{
+    struct front f = {{&front_ops, "fuzz"}, /* has_issuer= */ true, {front_note_status}};
+    struct door *door = fuzz_the_door();
+    struct mk_env *own = door->loop;
+    struct mk_buf request = {0};
+    struct door_http *http;
+    struct world *w;
+    uint64_t sent_ms;
+    json_t *claims;
+
+    if (n == 0 || n > CLAIMS_MAX)
+        return false;
+    claims = json_loadb((const char *)p, n, JSON_REJECT_DUPLICATES, NULL);
+    mk_buf_put_str(&request, "GET /metrics HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer ");
+    FUZZ_CHECK(mk_jwt_issue_secret(&request, MK_STR("HS256"), mk_str_bytes(MK_STR(ISSUER_SECRET)),
+                                   MK_BYTES(p, n), NULL) == 0);
+    mk_buf_put_str(&request, "\r\n\r\n");
+    w = world_new(1);
+    http = front_listen(&f, w);
+    door->loop = world_node(w, 0);
+    fuzz_client_send(&f.client, w, ADDRESS, mk_buf_bytes(&request));
+    sent_ms = world_wall_ms(w, 0);
+    world_run(w, FUZZ_ROUND_MS);
+    door->loop = own;
+    FUZZ_CHECK(fuzz_client_finish(&f.client, RPC_MESSAGE_MAX) == 1);
+    FUZZ_CHECK(f.status == front_status_of(claims, sent_ms, &f.tool.arena) ||
+               f.status == front_status_of(claims, world_wall_ms(w, 0), &f.tool.arena));
+    door_http_close(http);
+    world_free(w);
+    json_decref(claims);
+    mk_buf_done(&request);
+    mk_arena_done(&f.tool.arena);
+    return f.status == 200;
+}
+
+void fuzz_make_door_jwt(struct fuzz_random *r, struct mk_buf *out)
+{
+    static const char *const audiences[] = {"{'aud':'https://" OWN_HOST "',",
+                                            "{'aud':[#,'https://" OWN_HOST "/mcp'],"};
+    static const char *const scopes[] = {"'scope':'read',", "'scope':'write',",
+                                         "'scope':'openid  reader write',"};
+    static const char *const others[] = {"", "'sub':$4,", "'sub':#,'iss':'\\u00e9',",
+                                         "'nbf':1000000000,", "'iat':1.5e3,"};
+
+    fuzz_put_json(r, out, FUZZ_ANY(r, audiences));
+    fuzz_put_json(r, out, FUZZ_ANY(r, scopes));
+    fuzz_put_json(r, out, FUZZ_ANY(r, others));
+    fuzz_put_json(r, out, "'exp':4102444800}");
 }
