@@ -24,6 +24,7 @@ class Stage:
     name: str
     build: str = 'build'
     suites: tuple[str, ...] = ()  # it runs only these
+    without: tuple[str, ...] = ()  # suites that it leaves out
     tests: tuple[str, ...] = ()  # it runs these and no others
     defaults: dict[str, str] = field(default_factory=dict)  # of its variables
     sampled: bool = False
@@ -34,7 +35,7 @@ class Stage:
         suites = {s.split(':')[-1] for s in test['suite']}
         if self.tests:
             return test['name'] in self.tests
-        if 'alone' in suites or any((own in suites) != (self.name == own) for own in ('interop', 'rust')):
+        if suites & {'alone', *self.without} or any((own in suites) != (self.name == own) for own in ('interop', 'rust')):
             return False
         if self.sampled and ('nightly' in suites or ('heavy' in suites) != (self.name == 'heavy')):
             return False
@@ -63,10 +64,12 @@ STAGES = {stage.name: stage for stage in (
     Stage('rust'),
     Stage('interop'),
     Stage('plain', builds_all=True),
-    Stage('asan', 'build-asan', builds_all=True),
+    # A sanitizer cannot change the verdict of a linter or of Spin, and makes a seed ten times as dear.
+    Stage('asan', 'build-asan', without=('house', 'model'), defaults={'SIM_SEEDS': '100'}, builds_all=True),
     Stage('tsan', 'build-tsan', suites=('unit', 'live'), builds_all=True),
     Stage('valgrind', suites=('unit',), builds_all=True),
     Stage('swarm', 'build-release', tests=('swarm_1', 'swarm_2', 'swarm_days'), defaults={'SWARM_SEEDS': '10000'}),
+    Stage('liars', tests=('liars_four_full', 'liars_seven_full', 'liars_three_full', 'liars_honest_full')),
     Stage('year', tests=('year_odd', 'year_even', 'year_issuer')),
     Stage('caps', tests=('caps_odd', 'caps_even')),
     Stage('soak', tests=('live_soak',), defaults={'SOAK_MINUTES': '40'}),
@@ -76,7 +79,8 @@ STAGES = {stage.name: stage for stage in (
     Stage('fuzz', 'build-fuzz'),
     Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
 )}
-NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'year', 'caps', 'soak', 'writes', 'package', 'fuzz', 'repeat')
+NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liars', 'year', 'caps', 'soak', 'writes', 'package', 'fuzz',
+           'repeat')
 
 # The variables that change what a pass means. A rehearsal with small values must not count as the real run.
 VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'EVM_NODE', 'HUNT_SEEDS', 'LEDGER_FAULT_S', 'LEDGER_WRITES',

@@ -5,7 +5,7 @@ swarm_liars = executable('swarm_liars',
 foreach mode : ['four', 'seven', 'three', 'honest']
   test('liars_' + mode, swarm_liars, args: [mode], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900)
   test('liars_' + mode + '_full', swarm_liars, args: [mode, '--full'], protocol: 'tap',
-       suite: ['sim', 'nightly'], timeout: 14400)
+       suite: ['sim', 'alone'], timeout: 14400)
 endforeach
 # A member that had confirmed a removal sealed a first Seat of the ended epoch when its pause was over.
 test('liars_late_seal', swarm_liars, args: ['four', '--seed', '5377'], suite: 'sim')
