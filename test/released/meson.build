@@ -9,7 +9,11 @@ test('released_checks', python,
      depends: [mosaik_lib, organisms_lib, mosaik_ffi], protocol: 'tap', suite: ['program', 'heavy'],
      is_parallel: false, timeout: 600)
 # They build each release from git, which takes minutes.
-foreach name : ['upgrade', 'upgrade_board', 'upgrade_chronicle', 'upgrade_trust']
+upgrades = ['upgrade', 'upgrade_chronicle', 'upgrade_trust']
+if get_option('b_sanitize') == 'none' # it loads the library into a plain Python
+  upgrades += 'upgrade_board'
+endif
+foreach name : upgrades
   test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
        env: ['PYTHONPATH=' + root / 'python', 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path()], depends: mosaik_ffi,
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
