@@ -50,8 +50,8 @@ def real_model(folder):
     """three workers with a server each agree on the model's answer, and the smoke test passes"""
     if [name for _, name in socket.if_nameindex()] != ['lo']:
         raise Missing('needs a network namespace, since Ollama may call out')
-    weights, first = outside('ollama').resolve() / 'model', free_ports(3)
-    ports = range(first, first + 3)
+    weights, first = outside('ollama').resolve() / 'model', free_ports(4)
+    ports = range(first, first + 4)  # the last is no worker's: a server that has cached a prompt may answer it otherwise
     urls = [f'openai:smollm2@http://127.0.0.1:{port}/v1' for port in ports]
     (folder / 'Modelfile').write_text(f'FROM {weights}\nTEMPLATE """{TEMPLATE}"""\nPARAMETER num_thread 1\n')
 
@@ -70,7 +70,8 @@ def real_model(folder):
         question = 'What is the capital of France?'
         answer = b.do('ask', question, '--wallet', b.wallet)
         note(repr(answer['text']))
-        assert 'Paris' in answer['text'] and answer['text'] == direct(ports[0], question), answer
+        whole = direct(ports[-1], question)  # a worker's answer ends where the broker's room does
+        assert 'Paris' in answer['text'] and whole.startswith(answer['text']), (answer, whole)
         assert b.end(b.smoke(4, 2, '--no-timing'))['answered'] == 4
         note('dissent by worker: %s' % [account['dissent'] for account in b.books(5)['accounts']])
         b.search()
