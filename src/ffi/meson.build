@@ -1,13 +1,11 @@
 # The library for other languages: its functions alone are exported.
-# It reads any service's files, so it holds all services. The bridge's expat is linked statically,
-# since nothing here parses XML and a user of the library should not have to install it.
+# It reads any service's files, so it holds all services.
 mosaik_ffi = shared_library('mosaik_ffi', 'admission.c', 'atlas.c', 'tickets.c',
   'collections.c', 'door.c', 'embed.c', 'files.c', 'network.c', 'streams.c',
   'chronicle.c', 'commands.c', 'compute.c', 'fabric.c', 'transactions.c', 'voice.c', 'when.c',
   'zipnet.c',
   'signer.c', 'excerpt.c', 'follower.c', 'parsed.c', 'requests.c', 'signed.c',
-  include_directories: [inc, organisms_inc], link_with: organisms_lib,
-  dependencies: [mosaik_dep, meson.get_compiler('c').find_library('expat', static: true)],
+  include_directories: inc, dependencies: organisms_dep,
   link_args: ['-Wl,--version-script,' + meson.current_source_dir() / 'exports.map'],
   link_depends: files('exports.map'), install: true)
 install_headers('ffi.h', subdir: 'mosaik')

@@ -139,7 +139,7 @@ class Toolchain:
         loaded = libraries.loaded_by(self.build / PROGRAM, self.build / LIBRARY)
         if strays := [str(path) for path in loaded.values() if self.lib not in path.resolve().parents]:
             sys.exit(f'package: these are not of the toolchain; unset LD_LIBRARY_PATH: {" ".join(strays)}')
-        owners = {'expat', 'raft'}
+        owners = {'raft'}
         for record in (self.prefix / 'conda-meta').glob('*.json'):
             package = json.loads(record.read_text('utf-8'))
             if any(f'lib/{name}' in package['files'] for name in loaded):
