@@ -9,6 +9,7 @@
 /* Linux 3.15 and 3.17 added these; the sysroot's headers are older. */
 #define NR_RENAMEAT2 316
 #define NR_GETRANDOM 318
+#define NR_MEMFD_CREATE 319
 
 void explicit_bzero(void *p, size_t n)
 {
@@ -19,6 +20,11 @@ void explicit_bzero(void *p, size_t n)
 int gettid(void)
 {
     return (int)syscall(SYS_gettid);
+}
+
+int memfd_create(const char *name, unsigned flags)
+{
+    return (int)syscall(NR_MEMFD_CREATE, name, flags);
 }
 
 int renameat2(int from_base, const char *from, int to_base, const char *to, unsigned flags)

@@ -5,12 +5,14 @@
 #define MK_GLIBC_NEWER_H
 #ifndef __ASSEMBLER__
 
+#define MFD_CLOEXEC 1
 #define RENAME_NOREPLACE 1
 #define SO_BINDTOIFINDEX 62
 #define TCP_NOTSENT_LOWAT 25
 
 void explicit_bzero(void *p, __SIZE_TYPE__ n);
 int gettid(void);
+int memfd_create(const char *name, unsigned flags);
 int renameat2(int from_base, const char *from, int to_base, const char *to, unsigned flags);
 
 #endif
