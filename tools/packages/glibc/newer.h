@@ -5,6 +5,9 @@
 #define MK_GLIBC_NEWER_H
 #ifndef __ASSEMBLER__
 
+/* Its <fts.h> refuses this macro, without which offsets on x86-64 have 64 bits too. */
+#undef _FILE_OFFSET_BITS
+
 #define MFD_CLOEXEC 1
 #define RENAME_NOREPLACE 1
 #define SO_BINDTOIFINDEX 62
