@@ -81,7 +81,16 @@ int relay_get_wait(struct mk_env *e, json_t **ret, const char *endpoint, const c
 
 json_t *relay_json_of(const struct mk_http_message *m)
 {
-    return m != NULL ? json_loadb((const char *)m->body.p, m->body.n, 0, NULL) : NULL;
+    size_t values = 0;
+
+    if (m == NULL)
+        return NULL;
+    /* A tree can take dozens of times the bytes of its text, so length alone is a poor bound. */
+    for (size_t i = 0; i < m->body.n; i++)
+        values += m->body.p[i] == ',' || m->body.p[i] == '[' || m->body.p[i] == '{';
+    if (values > RELAY_JSON_VALUES_MAX)
+        return NULL;
+    return json_loadb((const char *)m->body.p, m->body.n, 0, NULL);
 }
 
 bool evm_boost_is_of(const json_t *j, uint64_t slot)

@@ -4,6 +4,7 @@
 #include "world.h"
 
 #include "evm/block.h"
+#include "evm/mev_boost.h"
 #include "evm/rpc.h"
 
 /* From anvil's eth_signTransaction, one of each type; the last two have an access list. */
@@ -197,6 +198,29 @@ static void test_an_error_after_sending_does_not_end_the_wait(void **state)
                      MK_ETIMEDOUT);
 }
 
+static bool list_of_zeros_is_read(size_t n)
+{
+    struct mk_buf text = {0};
+    json_t *list;
+    bool whole;
+
+    for (size_t i = 0; i < n; i++)
+        mk_buf_put(&text, i == 0 ? "[0" : ",0", 2);
+    mk_buf_put(&text, "]", 1);
+    list = relay_json_of(&(struct mk_http_message){.body = mk_buf_bytes(&text)});
+    whole = json_array_size(list) == n;
+    json_decref(list);
+    mk_buf_done(&text);
+    return whole;
+}
+
+static void test_a_body_of_too_many_values_is_refused(void **state)
+{
+    (void)state;
+    assert_true(list_of_zeros_is_read(RELAY_JSON_VALUES_MAX));
+    assert_false(list_of_zeros_is_read(RELAY_JSON_VALUES_MAX + 1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +230,7 @@ int main(void)
         cmocka_unit_test(test_abi_offsets_count_from_their_tuple),
         cmocka_unit_test(test_a_send_says_what_went_wrong),
         cmocka_unit_test(test_an_error_after_sending_does_not_end_the_wait),
+        cmocka_unit_test(test_a_body_of_too_many_values_is_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
