@@ -5,16 +5,8 @@ foreach package : ['coalition', 'mosaik']
                  exclude_directories: '__pycache__')
 endforeach
 
-# The Python package, against real members; under the sanitizers the interpreter must load theirs.
-python_env = ['MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'COALITION=' + coalition_exe.full_path(),
-              'PYTHONDONTWRITEBYTECODE=1']
-sanitizer = get_option('b_sanitize')
-if sanitizer.contains('address')
-  found = run_command(cc.cmd_array() + ['-print-file-name=libasan.so'], check: false).stdout().strip()
-  python_env += ['LD_PRELOAD=' + found, 'ASAN_OPTIONS=detect_leaks=0']
-endif
-# clang keeps its runtime elsewhere, and an interpreter that is not instrumented makes no sense of TSan.
-if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
+# The Python package, against real members.
+if python_loads_library
   python_rows = ['rows_cells', 'rows_maps', 'rows_sequences', 'rows_sync', 'rows_auth']
   python_heavy = ['groups', 'served', 'streams'] + python_rows
   foreach name : ['types', 'layout', 'memory', 'move', 'transactions', 'signed', 'mosaik', 'agent', 'command'] + python_heavy

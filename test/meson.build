@@ -5,6 +5,16 @@ subdir('house')
 harness = root / 'harness'
 apart = files('../harness/apart.py')
 harness_env = ['PYTHONPATH=' + harness, 'PYTHONDONTWRITEBYTECODE=1']
+# For tests that load the library into Python. Under ASan the interpreter must load the sanitizer's runtime first.
+python_env = ['MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'COALITION=' + coalition_exe.full_path(),
+              'PYTHONDONTWRITEBYTECODE=1']
+sanitizer = get_option('b_sanitize')
+if sanitizer.contains('address')
+  found = run_command(cc.cmd_array() + ['-print-file-name=libasan.so'], check: false).stdout().strip()
+  python_env += ['LD_PRELOAD=' + found, 'ASAN_OPTIONS=detect_leaks=0']
+endif
+# clang keeps its runtime elsewhere, and an interpreter that is not instrumented makes no sense of TSan.
+python_loads_library = sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
 subdir('docs')
 subdir('files')
 subdir('page')

@@ -56,7 +56,7 @@ organisms_geth = ['evm', 'chronicle', 'settlement', 'lattice', 'lattice_operator
 organisms_first = ['examples', 'modules', 'searcher_market', 'bridge_clouds']
 # A live test gets the program as its argument, and can import harness/, the Python package and the demos' stories.
 organisms_path = 'PYTHONPATH=' + ':'.join([root / 'python', root / 'demos/market', root / 'demos/society'])
-if sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
+if python_loads_library
   foreach name, script : organisms_live + organisms_heavy + organisms_long + organisms_interop
     suites = name in organisms_heavy ? ['live', 'services', 'heavy'] : ['live', 'services']
     suites = name in organisms_interop ? ['live', 'interop'] : suites

@@ -9,14 +9,14 @@ test('released_checks', python,
      depends: [mosaik_lib, organisms_lib, mosaik_ffi], protocol: 'tap', suite: ['program', 'heavy'],
      is_parallel: false, timeout: 600)
 # They build each release from git, which takes minutes.
-upgrades = ['upgrade', 'upgrade_chronicle', 'upgrade_trust']
-if get_option('b_sanitize') == 'none' # it loads the library into a plain Python
-  upgrades += 'upgrade_board'
-endif
-foreach name : upgrades
+foreach name : ['upgrade', 'upgrade_chronicle', 'upgrade_trust']
   test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
-       env: ['PYTHONPATH=' + root / 'python', 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path()], depends: mosaik_ffi,
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach
+if python_loads_library
+  test('released_upgrade_board', python, args: [apart, files('test_upgrade_board.py'), coalition_exe],
+       env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
+       protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
+endif
 test('released_upgrade_far', python, args: [apart, files('test_upgrade_far.py'), coalition_exe, wire],
      protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
