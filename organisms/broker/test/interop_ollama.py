@@ -19,6 +19,7 @@ from broker_bed import PATIENCE, Broker, edit
 from stock import outside
 from tap import Missing, free_ports, note, play, until
 
+ANSWER_BYTES = 965  # the default of `broker new`
 TEMPLATE = '<|im_start|>user\n{{ .Prompt }}<|im_end|>\n<|im_start|>assistant\n'
 
 
@@ -40,10 +41,12 @@ def ollama(folder, port):
 
 
 def direct(port, text):
-    body = {'model': 'smollm2', 'messages': [{'role': 'user', 'content': text}], 'temperature': 0}
+    """The server's own answer, within the limits that the README of the broker's worker states."""
+    body = {'model': 'smollm2', 'messages': [{'role': 'user', 'content': text}], 'temperature': 0, 'seed': 0,
+            'max_tokens': ANSWER_BYTES // 4 + 1}
     request = urllib.request.Request(f'http://127.0.0.1:{port}/v1/chat/completions', json.dumps(body).encode())
     with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
-        return json.load(answer)['choices'][0]['message']['content']
+        return json.load(answer)['choices'][0]['message']['content'].encode()[:ANSWER_BYTES].decode(errors='ignore')
 
 
 def real_model(folder):
@@ -70,8 +73,8 @@ def real_model(folder):
         question = 'What is the capital of France?'
         answer = b.do('ask', question, '--wallet', b.wallet)
         note(repr(answer['text']))
-        whole = direct(ports[-1], question)  # a worker's answer ends where the broker's room does
-        assert 'Paris' in answer['text'] and whole.startswith(answer['text']), (answer, whole)
+        expected = direct(ports[-1], question)
+        assert 'Paris' in expected and answer['text'] == expected, (answer, expected)
         assert b.end(b.smoke(4, 2, '--no-timing'))['answered'] == 4
         note('dissent by worker: %s' % [account['dissent'] for account in b.books(5)['accounts']])
         b.search()
