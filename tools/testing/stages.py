@@ -64,7 +64,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('rust'),
     Stage('interop'),
     Stage('plain', builds_all=True),
-    # A sanitizer cannot change the verdict of a linter or of Spin, and makes a seed ten times as dear.
+    # A sanitizer cannot change the verdict of a linter or of Spin, and makes each seed much slower.
     Stage('asan', 'build-asan', without=('house', 'model'), defaults={'SIM_SEEDS': '100'}, builds_all=True),
     Stage('tsan', 'build-tsan', suites=('unit', 'live'), builds_all=True),
     Stage('valgrind', suites=('unit',), builds_all=True),
