@@ -379,6 +379,15 @@ def spec_is_explained():
     return f'missing: {", ".join(sorted(missing))}' if missing else None
 
 
+def native_packages_need_no_node():
+    """An older Node would leave them out in silence; `tools/npm lock` drops the demand."""
+    found = []
+    for path in glob.glob(ROOT + '/test/npm/*/package-lock.json'):
+        with open(path, encoding='utf-8') as f:
+            found += [name for name, package in json.load(f)['packages'].items() if {'cpu', 'engines'} <= package.keys()]
+    return ', '.join(found) or None
+
+
 CASES = [layers_upward, layers_privilege, layers_seam, layers_private_door, layers_public_upward,
          layers_unknown_folder, layers_missing_file, layers_cycle, layers_internals, layers_of_the_tree,
          layers_good, tidy_words, tidy_notes,
@@ -386,7 +395,7 @@ CASES = [layers_upward, layers_privilege, layers_seam, layers_private_door, laye
          headers_compile_as_cplusplus,
          conformance_names_tests, conformance_answers_promises,
          public_functions_are_called, public_functions_are_described,
-         symbols_have_a_prefix,
+         symbols_have_a_prefix, native_packages_need_no_node,
          python_has_no_import_cycle, pages_point_somewhere, where_to_look_exists, citations_resolve, spec_is_explained]
 
 
