@@ -88,18 +88,23 @@ def on_term(*_):
 def play(cases, *args, between=lambda: None, go_on=True):
     """TAP of the cases; how many failed. Missing skips one; the others go on.
 
-    between: after each case; go_on: after one that failed, too. CASES in the environment (names,
-    blanks between) are the only ones that run, besides the first."""
+    between: after each case. Without go_on the cases build on each other: a failure ends them, and
+    what the first one misses skips all. CASES in the environment (names, blanks between) are the
+    only ones that run, besides the first."""
     signal.signal(signal.SIGTERM, on_term)
-    failed, only = 0, os.environ.get('CASES', '').split()
+    failed, missing, only = 0, None, os.environ.get('CASES', '').split()
     cases = [c for i, c in enumerate(cases) if not only or i == 0 or c.__name__ in only]
     print(f'1..{len(cases)}', flush=True)
     for number, case in enumerate(cases, 1):
         began, what = time.monotonic(), ' '.join((case.__doc__ or case.__name__).split())
         try:
+            if missing:
+                raise missing
             case(*args)
             verdict = f'ok {number} - {what}'
         except Missing as e:
+            if number == 1 and not go_on:
+                missing = e
             verdict = f'ok {number} - {what} # SKIP {e}'
         except Exception:  # reported, and the others go on
             failed += 1
