@@ -300,7 +300,7 @@ def _library_folders(here: str) -> Iterator[str]:
     for _ in range(4):
         here = os.path.dirname(here)
         if os.path.basename(here) == 'lib':
-            yield from (here, os.path.join(here, triple))
+            yield from (here, os.path.join(here, triple), here + '64')
 
 
 def _find() -> str:
