@@ -55,7 +55,8 @@ def play(story, page, stay):
         print(f'\nAll done: {len(narrator.proofs)} proofs were checked offline.', flush=True)
         status = 0
     except (AssertionError, Missing) as error:
-        print(f'\n{error}\n', file=sys.stderr, flush=True)
+        cause = f'; the last try ended with {error.__cause__!r}' if error.__cause__ else ''
+        print(f'\n{error}{cause}\n', file=sys.stderr, flush=True)
         narrator.say(f'Step {narrator.step["number"]} failed; the terminal has the details. Slots are missed on a busy machine, and '
                      f'its load is {os.getloadavg()[0]:.0f}. Try again when it is quieter, or with SLOT=30.')
         status = 1

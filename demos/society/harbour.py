@@ -117,9 +117,8 @@ class Harbour:
         fell = self.price() < self.before
         self.judge('questions', question=self.question, event={'Answer': {'outcome': FALLS if fell else HOLDS}})
         self.say(f'The judge answers that the price {"fell" if fell else "did not fall"}.')
-        last = self.auditor.items(f'{self.forecasters[0]}:forecasts', limit=1)[0]['ref'].partition('~')[2]
-        ranks = self.auditor.item('reputation:ranks', lambda r: any(e['last'] and e['last']['commit'].startswith(last)
-                                                                    for e in r['entries']))
+        last = self.auditor.items(f'{self.forecasters[0]}:forecasts', limit=1)[0]['ref']
+        ranks = self.auditor.item('reputation:ranks', lambda r: any(e['last'] == last for e in r['entries']))
         by_member = {entry['member']: entry['score_bps'] / 10_000 for entry in ranks.value['entries']}
         self.scores = {role: by_member[self.member(role)] for role in self.forecasters}
         self.proven('The scores are ' + ', '.join(f'{role} {score:.2f}' for role, score in self.scores.items()) + '.', ranks)

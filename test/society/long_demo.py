@@ -40,7 +40,7 @@ def demo(folder, last_words, status):
             said = ''
             while last_words not in said:
                 said += (line := process.stdout.readline())
-                assert line, said
+                assert line and 'failed;' not in line, said
             yield said
         finally:
             os.killpg(process.pid, signal.SIGINT)
