@@ -118,8 +118,13 @@ def stock(bed):
                        env={**node_env('agents'), 'DOOR_TOKEN': door.token}, check=True, timeout=4 * PATIENCE)
 
 
+# That client knows the door of 0.2.0. Since then the tools' descriptions are others, and taking one's own task again asks for more time.
+OUTDATED = ('tools/list: few, flat, always in one order, as specified: coalition_overview: ',
+            'a task: posted, taken by one, done, cited: coalition_take_task: no error with isError')
+
+
 def reference(bed):
-    """the specification's own client passes on both transports"""
+    """the specification's own client passes on both transports, but for two changes since 0.2.0"""
     client = pathlib.Path(os.environ['MK_VECTORS']).resolve().parent / 'reference/mcp_client.mjs'
     if not LONG or not client.exists():
         raise Missing('needs TEST_LONG=1 and the specification; it also measures times')
@@ -130,11 +135,14 @@ def reference(bed):
         for options in (['--', os.path.abspath(PROGRAM), 'mcp', bed.file, '--home', bed.home()],
                         ['--url', door.url, '--token', bed.folder / 'token']):
             with subprocess.Popen(command + options, cwd=folder, stdout=subprocess.PIPE, text=True) as node:
+                lines = []
                 for line in node.stdout:
                     note(line.rstrip())
+                    lines.append(line)
                     if 'the card' in line:  # an earlier worker would take the task that the client means to
                         workers.enter_context(example('guest.py', bed.file, bed.home()))
-            assert node.returncode == 0
+            failed = [line.removeprefix('FAILED').strip() for line in lines if line.startswith('FAILED')]
+            assert ' passed, ' in lines[-1] and all(why.startswith(OUTDATED) for why in failed), failed
 
 
 play_in_society(cards, admission, issuer, a2a, stock, reference)
