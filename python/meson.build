@@ -4,6 +4,17 @@ foreach package : ['coalition', 'mosaik']
   install_subdir(package, install_dir: python_installation.get_install_dir(),
                  exclude_directories: '__pycache__')
 endforeach
+# Below /usr/local or ~/.local, Debian's Python searches another folder than meson's. A .pth file there leads it on.
+searched = run_command(python_installation, '-c', '''
+import os, site, sys
+below, target = sys.argv[1:]
+folders = [f for f in (*site.getsitepackages(), site.getusersitepackages()) if f.startswith(below)]
+if folders and os.path.normpath(target) not in folders:
+    print(folders[0], os.path.relpath(target, folders[0]), sep=os.linesep, end="")
+''', get_option('prefix') / 'lib/', python_installation.get_install_dir(), check: true).stdout().split('\n')
+if searched.length() == 2
+  configure_file(output: 'coalition.pth', command: ['echo', searched[1]], capture: true, install_dir: searched[0])
+endif
 
 # The Python package, against real members.
 if python_loads_library

@@ -9,6 +9,7 @@ import glob
 import os
 import re
 import shutil
+import site
 import subprocess
 import sys
 from pathlib import Path
@@ -16,6 +17,7 @@ from pathlib import Path
 import frame
 from frame import ROOT
 from installation import CC, TREE, flags, must, only, prefix, python_environment
+from tap import Missing
 
 
 def install(folder):
@@ -85,6 +87,17 @@ def package(folder):
                'import mosaik; from mosaik import _library\nprint(_library._find())\n'
                'with mosaik.Agent() as a: print(a.peer)', cwd=folder, env=env).split()
     assert out[0] == only('**/libmosaik_ffi.so') and len(out[1]) == 64, out
+
+
+def package_is_searched(folder):
+    """a Python that searches below the prefix finds the package without PYTHONPATH"""
+    staged = [path for path in (TREE.name + f for f in site.getsitepackages()) if path.startswith(prefix() + '/lib/')]
+    if not staged:
+        raise Missing('this Python searches nowhere below the prefix')
+    found = must(sys.executable, '-I', '-S', '-c', 'import importlib.util, site, sys\n'
+                 'for folder in sys.argv[1:]: site.addsitedir(folder)\n'
+                 'print(importlib.util.find_spec("coalition").origin)', *staged, cwd=folder)
+    assert found.strip() == only('**/coalition/__init__.py'), found
 
 
 def package_elsewhere(folder):
@@ -174,5 +187,5 @@ def unit(folder):
     must('grep', '^coalition:.*:/var/lib/coalition:', TREE.name + '/etc/passwd')
 
 
-frame.main(install, headers, cplusplus, integrator, shelf, package, package_elsewhere, both_names,
+frame.main(install, headers, cplusplus, integrator, shelf, package, package_is_searched, package_elsewhere, both_names,
            man_pages, completion, samples, links, unit)
