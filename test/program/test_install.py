@@ -17,7 +17,6 @@ from pathlib import Path
 import frame
 from frame import ROOT
 from installation import CC, TREE, flags, must, only, prefix, python_environment
-from tap import Missing
 
 
 def install(folder):
@@ -93,7 +92,7 @@ def package_is_searched(folder):
     """a Python that searches below the prefix finds the package without PYTHONPATH"""
     staged = [path for path in (TREE.name + f for f in site.getsitepackages()) if path.startswith(prefix() + '/lib/')]
     if not staged:
-        raise Missing('this Python searches nowhere below the prefix')
+        raise frame.Missing('this Python searches nowhere below the prefix')
     found = must(sys.executable, '-I', '-S', '-c', 'import importlib.util, site, sys\n'
                  'for folder in sys.argv[1:]: site.addsitedir(folder)\n'
                  'print(importlib.util.find_spec("coalition").origin)', *staged, cwd=folder)
