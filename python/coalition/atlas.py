@@ -77,7 +77,8 @@ class Atlas:
 
     @checked
     def get(self, member: str, *, max_age: float = 0) -> Card:
-        """One card, with a proof. NotFound: the committee proved that there is none."""
+        """One card, with a proof. NotFound: the committee proved that there is none.
+        The member that answers may be behind, by max_age at most if that is given."""
         return dict(lookup(self.bond.wait(self.timeout), self._surface, self._id(member)[:MEMBER_DIGITS],
                            max_age=max_age, timeout=self.timeout))
 

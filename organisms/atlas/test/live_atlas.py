@@ -46,7 +46,7 @@ def operators(up, atlas):
     with raises(mosaik.Refused, 'catalogue'):
         atlas.publish(OUTSIDE, THIRD, role='c')
     assert atlas.publish(B, THIRD, endpoint_hints=['\x1b[2J"é']) == 2
-    assert atlas.get(B)['operator'] == mosaik.peer_of(THIRD)
+    until(lambda: atlas.get(B)['operator'] == mosaik.peer_of(THIRD), 'the new operator')
     until(lambda: r'"\u001b[2J\"é"' in run('atlas', 'get', up.file, B, *WAIT)[1], 'the hint, escaped')
 
 
