@@ -120,9 +120,10 @@ def images(m):
 def hosts_fail(m):
     """a full disk and a reboot send a grant elsewhere, and a changed host key closes the host"""
     first, second = m.hosts
-    first.run('mount -o remount,size=1m /run; ! head -c 2M /dev/zero >/run/full 2>&-')
-    rental = m.rent().enter()
-    assert 'its disk is full' in rental.log() and 'runs at metal-2' in rental.log()
+    first.run('mount -o remount,size=1m /run; ! head -c 2M /dev/zero >/run/full 2>&-; truncate -s -4096 /run/full')
+    rental = m.rent().enter()  # one page is free, or a second if the last workload has just left
+    assert 'its disk is full' in rental.log() or 'No space left' in rental.log()
+    until(lambda: 'runs at metal-2' in rental.log(), 'the other host')
     first.run('rm /run/full')
     m.all_open()
     second.halt()
