@@ -152,6 +152,9 @@ static void supervisor_end(struct supervisor *s)
     s->status.state = MK_STR("ended");
     s->status.why = mk_str_of(why.text);
     supervisor_report(s);
+    /* The first status took the disk's last room. Left there, it would blame a kill. */
+    if (!s->recorded && s->starter >= 0)
+        unlink("status");
     supervisor_clean(s->run->name);
 }
 
