@@ -10,6 +10,7 @@
 
 #define FLOOD_COMMANDS 50u
 #define FLOOD_BYTES 200000u
+#define FLOOD_COPIES 3u /* a new leader logs unanswered commands again, and loss slows the line */
 
 /* --- options ------------------------------------------------------------------------------ */
 
@@ -114,9 +115,10 @@ void plan_distance(struct plan *plan)
 uint64_t plan_patience_ms(const struct plan *p, uint64_t ms, unsigned trips)
 {
     bool floods = (p->kinds >> FAULT_FLOOD & 1) != 0 && p->link.bytes_per_s > 0;
+    uint64_t backlog = (uint64_t)p->faults * FLOOD_COPIES * FLOOD_COMMANDS * FLOOD_BYTES;
 
     return ms + (uint64_t)trips * p->distance.rtt_ms +
-           (floods ? 1000ull * p->faults * FLOOD_COMMANDS * FLOOD_BYTES / p->link.bytes_per_s : 0);
+           (floods ? 1000 * backlog / p->link.bytes_per_s : 0);
 }
 
 static void plan_links(struct cluster *c, const struct plan *p)
