@@ -14,6 +14,7 @@
 static const char *names_fault(struct mk_str name)
 {
     size_t braces = 0;
+    bool bracket = false;
 
     if (mk_str_trim(name).n != name.n)
         return "a name does not begin with a space";
@@ -29,6 +30,10 @@ static const char *names_fault(struct mk_str name)
         braces -= name.p[i] == '}' && braces > 0;
         if (braces > 0 && (name.p[i] == '/' || name.p[i] == '\\'))
             return "give paths in braces as separate names";
+        /* Some tools read "[^/]" as a set, and others as the border of two segments. */
+        bracket = name.p[i] == '[' || (bracket && name.p[i] != ']');
+        if (bracket && name.p[i] == '/' && memchr(name.p + i, ']', name.n - i) != NULL)
+            return "no `/` stands in brackets; `*` keeps within one segment";
     }
     return NULL;
 }

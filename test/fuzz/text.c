@@ -47,6 +47,17 @@ static const char *text_spell(struct mk_str name, struct mk_arena *a)
     return mk_arena_str(a, once).p;
 }
 
+/* Segment by segment, as POSIX has it: with FNM_PATHNAME, glibc lets a bracket span a slash. */
+static bool text_matches(struct mk_str glob, struct mk_str path, struct mk_arena *a)
+{
+    while (glob.p != NULL && path.p != NULL) {
+        if (fnmatch(mk_arena_str(a, mk_str_cut(&glob, '/')).p,
+                    mk_arena_str(a, mk_str_cut(&path, '/')).p, 0) != 0)
+            return false;
+    }
+    return glob.p == NULL;
+}
+
 /* Two names, a line each. They overlap at least where libc finds that one matches the other. */
 bool fuzz_held_name(const uint8_t *p, size_t n)
 {
@@ -60,7 +71,7 @@ bool fuzz_held_name(const uint8_t *p, size_t n)
 
         FUZZ_CHECK(overlap == workspace_names_overlap(mk_str_of(y), mk_str_of(x)));
         FUZZ_CHECK(overlap || strpbrk(y, "*?[{") != NULL ||
-                   fnmatch(x, y, FNM_PATHNAME | FNM_LEADING_DIR) != 0);
+                   !text_matches(mk_str_of(x), mk_str_of(y), &arena));
     }
     mk_arena_done(&arena);
     return accepted;

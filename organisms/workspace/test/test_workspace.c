@@ -86,7 +86,9 @@ static void test_spellings_of_one_name_are_one(void **state)
                                            {"**/../x", "refused"},
                                            {"", "refused"},
                                            {"a\nb", "refused"},
-                                           {"{a/b,c}", "refused"}};
+                                           {"{a/b,c}", "refused"},
+                                           {"src/[^/]*.c", "refused"},
+                                           {"[id]/[[...slug]]/a[/b", "[id]/[[...slug]]/a[/b"}};
 
     (void)state;
     for (size_t i = 0; i < MK_COUNT(cases); i++)
