@@ -213,6 +213,8 @@ static void follower_answered(struct mk_http_call *c, int status,
 
     if (status != 0)
         why = *fault;
+    else if (web_check_values(answer->body, &why) != 0)
+        status = MK_ELIMIT;
     else if (answer->status == HTTP_OK)
         status = (body = web_parse(answer->body, &why)) != NULL ? 0 : MK_EMALFORMED;
     else if (answer->status != HTTP_NOT_FOUND)

@@ -1,6 +1,8 @@
 /* mev_boost.c - see mev_boost.h. */
 #include "evm/mev_boost.h"
 
+#include "web/json.h"
+
 #include <mosaik/loop.h>
 #include <mosaik/text.h>
 
@@ -81,14 +83,7 @@ int relay_get_wait(struct mk_env *e, json_t **ret, const char *endpoint, const c
 
 json_t *relay_json_of(const struct mk_http_message *m)
 {
-    size_t values = 0;
-
-    if (m == NULL)
-        return NULL;
-    /* A tree can take dozens of times the bytes of its text, so length alone is a poor bound. */
-    for (size_t i = 0; i < m->body.n; i++)
-        values += m->body.p[i] == ',' || m->body.p[i] == '[' || m->body.p[i] == '{';
-    if (values > RELAY_JSON_VALUES_MAX)
+    if (m == NULL || web_check_values(m->body, NULL) != 0)
         return NULL;
     return json_loadb((const char *)m->body.p, m->body.n, 0, NULL);
 }

@@ -21,9 +21,7 @@ int relay_request(struct mk_env *e, struct mk_http_call *c, const char *endpoint
 /** Blocks for a GET of a beacon node. *ret is the answer's `data`, given. MK_EPROTOCOL without. */
 int relay_get_wait(struct mk_env *e, json_t **ret, const char *endpoint, const char *path,
                    uint32_t timeout_ms, struct mk_fault *reterr);
-/** Of a body's commas and opening brackets. 18,000 registrations have a quarter of that. */
-#define RELAY_JSON_VALUES_MAX 500000u
-/** A message's body; NULL if m is NULL, or has no JSON or more than RELAY_JSON_VALUES_MAX. */
+/** A message's body; NULL if m is NULL, or has no JSON or more than WEB_VALUES_MAX. */
 json_t *relay_json_of(const struct mk_http_message *m);
 
 /** The registration of a slot's proposer. */

@@ -67,6 +67,17 @@ json_t *web_parse(struct mk_bytes text, struct mk_fault *reterr)
     return v;
 }
 
+int web_check_values(struct mk_bytes text, struct mk_fault *reterr)
+{
+    size_t values = 0;
+
+    for (size_t i = 0; i < text.n; i++)
+        values += text.p[i] == ',' || text.p[i] == '[' || text.p[i] == '{';
+    if (values > WEB_VALUES_MAX)
+        return mk_fault(reterr, MK_ELIMIT, "the body has more than %u JSON values", WEB_VALUES_MAX);
+    return 0;
+}
+
 json_t *web_json_of(const struct mk_type *type, const void *value)
 {
     struct mk_buf text = {0};

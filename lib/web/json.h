@@ -29,6 +29,11 @@ void web_set_number(json_t *o, const char *key, uint64_t number);
 /** An object or a list without repeated keys, which may follow a byte order mark. NULL: it is none,
  * and reterr has the line. */
 json_t *web_parse(struct mk_bytes text, struct mk_fault *reterr);
+/** Of a text's commas and opening brackets. 18,000 registrations at a relay have a quarter. */
+#define WEB_VALUES_MAX 500000u
+/** MK_ELIMIT if the text may hold more values than that. Call it before you parse a large body of
+ * a stranger: a tree can take dozens of times the bytes of its text, so length is a poor bound. */
+int web_check_values(struct mk_bytes text, struct mk_fault *reterr);
 /** A datum as mk_print_json() has it. */
 json_t *web_json_of(const struct mk_type *type, const void *value);
 /** Strings: of a buffer, which is taken; of bytes in hex. */

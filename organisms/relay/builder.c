@@ -328,9 +328,12 @@ static void builder_asked(struct mk_http_server *s, struct mk_http_asked *a,
     json_t *body = relay_json_of(m);
     struct mk_arena arena = {0};
     struct mk_str path = mk_http_path(m, &arena);
+    struct mk_fault fault;
 
     if (post && mk_str_starts(mk_http_value(m, "Content-Type"), "application/octet-stream"))
         relay_answer(a, RELAY_UNSUPPORTED_TYPE, "send JSON");
+    else if (body == NULL && web_check_values(m->body, &fault) != 0)
+        relay_answer(a, RELAY_TOO_LARGE, fault.text);
     else if (post && mk_str_is(path, "/eth/v1/builder/validators"))
         relay_registry_add(&d->builder.registry, a, body);
     else if (post && mk_str_is(path, "/eth/v1/builder/blinded_blocks"))

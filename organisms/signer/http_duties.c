@@ -163,6 +163,7 @@ void signer_http_sign(struct exchange *x)
 {
     struct served *signer;
     struct mk_bytes key = {0};
+    struct mk_fault fault;
 
     web_unhex(&key, x->path, &x->arena);
     signer = signer_http_find(x->server, SIGNER_ETH2, &key);
@@ -170,6 +171,8 @@ void signer_http_sign(struct exchange *x)
         web_answer_text(x->asked, 405, "use POST");
     } else if (mk_http_value(x->message, "Origin").p != NULL) {
         web_answer_text(x->asked, 403, "requests from web pages are not signed");
+    } else if (web_check_values(x->message->body, &fault) != 0) {
+        web_answer_text(x->asked, 413, fault.text);
     } else if (signer == NULL && signer_pool_is_loading(x->server->pool)) {
         signer_http_count(x->server, 503);
         web_answer_text(x->asked, 503, "a committee has not given its list of keys yet");

@@ -228,6 +228,7 @@ def habits():
     expect(*((pools.source(beacon=failing(fails)), pools.price) for fails in (
                far, lambda path: 'finality' in path, lambda path: 'count=' in path and not path.endswith('count=1'))),
            (pools.source(beacon=failing(lambda path: 'updates' in path)), 'updates: HTTP status 500: none yet'),
+           (pools.source(beacon=[beacon(lambda m: m.update(padding=[0] * 500_000))]), '500000 JSON values'),
            (pools.source(execution=[reth()]), '--rpc.eth-proof-window'))
 
 

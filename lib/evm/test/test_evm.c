@@ -6,6 +6,7 @@
 #include "evm/block.h"
 #include "evm/mev_boost.h"
 #include "evm/rpc.h"
+#include "web/json.h"
 
 /* From anvil's eth_signTransaction, one of each type; the last two have an access list. */
 static const char *const signed_by_anvil[] = {
@@ -217,8 +218,8 @@ static bool list_of_zeros_is_read(size_t n)
 static void test_a_body_of_too_many_values_is_refused(void **state)
 {
     (void)state;
-    assert_true(list_of_zeros_is_read(RELAY_JSON_VALUES_MAX));
-    assert_false(list_of_zeros_is_read(RELAY_JSON_VALUES_MAX + 1));
+    assert_true(list_of_zeros_is_read(WEB_VALUES_MAX));
+    assert_false(list_of_zeros_is_read(WEB_VALUES_MAX + 1));
 }
 
 int main(void)

@@ -234,6 +234,7 @@ class Builder(Beacon):
         forged = {**self.registrations[0], 'message': {**self.registrations[0]['message'], 'fee_recipient': fresh_address()}}
         assert self.ask('v1/builder/validators', [forged])[0] == 400
         assert self.ask('v1/builder/validators', self.registrations, 'application/octet-stream')[0] == 415
+        assert self.ask('v1/builder/validators', [0] * 500_001)[0] == 413
         assert self.ask('v1/builder/validators', self.registrations)[0] == 200
 
     def answer(self, path, body, headers):

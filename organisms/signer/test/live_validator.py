@@ -65,6 +65,7 @@ def assert_refusals(url):
         expect(url, status, body)
     expect(url, 400, {**block(7), 'signingRoot': HEAD}, 'signingRoot')
     expect(url, 412, {**block(7), 'fork_info': {**FORK_INFO, 'genesis_validators_root': HEAD}}, 'chain')
+    expect(url, 413, {**block(7), 'padding': [0] * 500_000}, '500000 JSON values')
     assert fetch(url + SIGN[:-2] + '00', block(7))[0] == 404
     assert fetch(url + SIGN, block(7), Origin=url)[0] == 403
     assert fetch(url + '/api/v1/eth2/publicKeys', Host='rebound.example')[0] == 403

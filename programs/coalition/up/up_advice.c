@@ -160,7 +160,7 @@ static json_t *advice_open(const struct up *u, struct mk_buf *out)
         mk_buf_printf(out, "%s%s",
                       json_array_size(names) > 0
                           ? ", "
-                          : "\nWithout an `acl`, everybody who can connect may write to ",
+                          : "\nWith an empty or no `acl`, everybody who can connect may write to ",
                       p->name);
         json_array_append_new(names, json_string(p->name));
     }
