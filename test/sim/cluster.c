@@ -437,6 +437,10 @@ int cluster_propose_taking(struct cluster *c, unsigned bits, enum mk_trust_rule 
     mk_buf_done(&m);
     p.signatures = (struct mk_peer_signatures){signatures, n_signatures};
     rv = mk_group_propose(cluster_group(c, (unsigned)leader), &p, NULL);
+    if (rv == 0 && p.roster.epoch >= c->proposed_epoch) {
+        c->proposed = bits | (p.roster.epoch == c->proposed_epoch ? c->proposed : 0);
+        c->proposed_epoch = p.roster.epoch;
+    }
     return rv;
 }
 

@@ -113,6 +113,8 @@ struct cluster {
     unsigned rogues;       /* bit i: another program runs on member i's node */
     unsigned aside;        /* bits: at its next boot puts its log away as damaged */
     unsigned wiped;        /* bits: lost the disk in this swarm */
+    unsigned proposed;     /* bits: peers of the rosters that a leader took for proposed_epoch */
+    uint64_t proposed_epoch;
     struct mk_buf history;
 };
 

@@ -562,6 +562,17 @@ static bool can_miss(const struct quorums *q, unsigned out)
     return true;
 }
 
+/* The peers of a roster that was proposed and that no member shows yet. It may still come into
+ * force, and the committee then waits for a majority of them. */
+static unsigned awaited_peers(struct cluster *c)
+{
+    for (unsigned i = 0; i < c->n; i++)
+        if (cluster_group(c, i) != NULL &&
+            cluster_group(c, i)->reseat.roster.epoch >= c->proposed_epoch)
+            return 0;
+    return c->proposed;
+}
+
 /* Who is left out: those of no configuration and no roster, then who lost its disk, then some. */
 static unsigned choose_out(struct cluster *c)
 {
@@ -593,7 +604,7 @@ static void heal_core_of_roster(struct cluster *c)
 
     for (unsigned i = 0; i < c->n; i++)
         restart(c, i);
-    out = choose_out(c);
+    out = choose_out(c) & ~awaited_peers(c);
     world_heal(c->w);
     for (unsigned i = 0; i < c->n; i++)
         if (out >> i & 1)

@@ -300,6 +300,7 @@ static const struct {
     {396, "a leader asked where logs agree with all its tail in each question"},
     {8608,
      "a wiped member whose first roster's peers knew no later one refused the newest members"},
+    {9236, "the test cut off the majority of a roster that had just been proposed"},
 };
 
 static int again_once(void)
