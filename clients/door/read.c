@@ -290,7 +290,8 @@ static void read_step(struct door_call *c)
     else if (text != NULL &&
              (!door_ref_parse(&after, web_str(text)) || !mk_str_is(after.surface, s->name)))
         door_fail(c, "argument", "after: a ref of %s", s->name);
-    else if (text != NULL ? door_need(c, s) : door_need_current(c, s))
+    else if (text != NULL ? door_need(c, s)
+                          : door_need_current(c, s) && door_board_has_caught_up(c, s))
         read_surface(c, s, text != NULL ? &after : NULL);
     if (c->raw && json_object_get(c->result, "items") != NULL && s != NULL)
         json_object_set_new(c->result, "clock_ahead_ms",

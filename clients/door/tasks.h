@@ -32,6 +32,10 @@ bool door_board_view(struct door_board *ret, struct door_call *c);
 /** The same, but it never fails the call: for tools that have more to tell than the board. */
 bool door_board_peek(struct door_board *ret, struct door_call *c);
 
+/** Does the loaded copy of a surface have all that this door knew of the board when the call began,
+ * such as its own acts? It asks nobody, and is true of other components' surfaces. */
+bool door_board_has_caught_up(struct door_call *c, const struct door_surface *s);
+
 /** Tasks by state, with true counts. */
 bool door_board_list(struct door_board *v, struct board_page *ret, const struct board_filter *f);
 /** The task of a short id, a whole id or a ref. `argument` is its name, for messages. */

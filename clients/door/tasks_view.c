@@ -16,6 +16,7 @@ struct door_board_state {
     int status; /* of the last that was answered */
     struct mk_fault fault;
     struct board_heads heads;
+    bool overstated; /* a read has waited for these heads in vain */
 
     struct mk_id of[2]; /* the commits from which the cards were made */
     struct board_card *cards;
@@ -55,6 +56,7 @@ static void view_answered(struct mk_exec *x, int status, const struct mk_outcome
     struct door_board_state *s = mk_container_of(x, struct door_board_state, exec);
 
     s->answered = s->asked;
+    s->overstated = false;
     s->status =
         mk_fault(&s->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
     if (status != 0 || mk_decode(&s->heads, &board_heads_type, outcome->answer, NULL, NULL) != 0)
@@ -141,6 +143,29 @@ struct door_surface *door_board_need(const struct door_board *v, unsigned surfac
                             door_before(v->call, web_get_number(heads, "patience_ms"))))
         return NULL;
     return s;
+}
+
+bool door_board_has_caught_up(struct door_call *c, const struct door_surface *s)
+{
+    struct door_board_state *state = c->door->board;
+    const struct door_surface *traces = door_board_traces(c->door);
+    json_t *heads;
+    bool behind;
+
+    if (state == NULL || state->overstated || door_extra(c, "held") != NULL || traces == NULL ||
+        s->component != traces->component)
+        return true;
+    /* The call keeps its first number, or it would chase the heads that other calls hear. */
+    if (!web_has(c->scratch, "board_index")) {
+        heads = web_json_of(&board_heads_type, &state->heads);
+        web_set_number(c->scratch, "board_index", web_get_number(heads, s->spec.name));
+        json_decref(heads);
+    }
+    behind = view_newest(s)->head.index < web_get_number(c->scratch, "board_index");
+    if (behind && door_before(c, c->door->timeout_ms / 2))
+        return false;
+    state->overstated = behind;
+    return true;
 }
 
 /* --- the copies ------------------------------------------------------------------------------- */
@@ -232,7 +257,7 @@ static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
         view_unfollow(backlog); /* or the refusal of a released member would outlast its upgrade */
     v->copy = (struct board_copy){
         .now_ms = door_time_ms(v->traces), .get = view_get, .arg = v, .arena = &c->arena};
-    /* Whoever reads `tasks` through this door finds there what an act has done. */
+    /* Whoever takes the copy of `tasks` as it is finds there what an act has done. */
     if (!view_cards(v, c->door->board) ||
         (tasks->archive != NULL && door_board_need(v, BOARD_TASKS) == NULL))
         return false;

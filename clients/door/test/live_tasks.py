@@ -216,6 +216,18 @@ def python(up, stack):
     board.cancel(second)
 
 
+def own_acts(up, stack):
+    """`read` finds what the door's last act has done, in a map that it did not follow before too"""
+    for _ in range(3):
+        with Member(up, 'reader') as door:
+            for _ in range(15):
+                task = door.act('post_task', text='read me')
+                door.act('take_task', task=task['task'])
+                assert 'Held' in door.tool('read', surface='board:tasks', key=task['id'])['items'][0]['untrusted']['state']
+                door.act('finish_task', task=task['task'], result='ok')
+                assert door.tool('read', surface='board:finished', key=task['id'])['items']
+
+
 def commands(up, _):
     """so do the commands, by short ids"""
     def board(verb, *options):
@@ -240,4 +252,4 @@ def commands(up, _):
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     file = organism(folder, 'board', 'board', 'lease = "1s"\nattempts = 2')
     with coalition_of(folder, [file]) as running, ExitStack() as agents:
-        sys.exit(1 if play([lists, plans, claims, setbacks, together, python, commands], running, agents) else 0)
+        sys.exit(1 if play([lists, plans, claims, setbacks, together, python, commands, own_acts], running, agents) else 0)
