@@ -58,7 +58,7 @@ def run(*args: object, cwd: Where | None = None, timeout: float = 2 * PATIENCE, 
 class Up:
     """`coalition up`: the members it says it started, as they live now.
 
-    Inside a `with` block it is ready, which takes only a majority, and every member listens. After the
+    Inside a `with` block it is ready, which may take only a majority, and every member listens. After the
     block it has ended well."""
 
     def __init__(self, folder: Where, file: Where = FILE, more: Iterable[Where] = (), name: str = 'state',

@@ -5,6 +5,7 @@
 
 Real processes on loopback. Speaks TAP.
 """
+import json
 import os
 import re
 import shutil
@@ -183,6 +184,27 @@ def outside(folder):
         assert 'If the key file was replaced, put the old one back' in (home / 'log').read_text()
 
 
+def late(folder):
+    """while a late member holds a new committee at its first rules, `up` is not ready, or warns"""
+    def protocols():
+        said = json.loads(run('status', up.file, '--json', '-t', '1')[1] or '{}')
+        return [c['protocol'] for n in said.get('nodes', []) for c in n.get('components', [])]
+
+    up = start(folder)
+    try:
+        up.wait(lambda: 'atlas-3' in up.members, 'the last member')
+        up.signal('atlas-3', signal.SIGSTOP)
+        until(lambda: len(protocols()) == 2, 'a majority to answer')
+        was_ready, held = up.ready, max(until(protocols, 'their answer'))
+        up.signal('atlas-3', signal.SIGCONT)
+        up.wait(lambda: up.ready, '`up` to be ready')
+        if 'until all of its members are linked' not in up.said():
+            assert held > 1 or not was_ready
+            assert max(until(protocols, 'their answer')) > 1
+    finally:
+        up.stop()
+
+
 def stated(folder):
     """a port that a file states for one member is not drawn for another, even if only five are left"""
     if not apart.leave():  # for good, so this test is the last
@@ -201,4 +223,4 @@ def stated(folder):
         assert all(seat in Path(up.dir, 'notes.toml').read_text() for seat in seats)
 
 
-frame.main(reasons, ports, bit, odd_texts, outside, stated)
+frame.main(reasons, ports, bit, odd_texts, outside, late, stated)

@@ -6,6 +6,8 @@
 #include "up.h"
 
 #include "atlas/atlas.h"
+#include "health.h"
+#include "json_values.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -14,6 +16,8 @@
 #include <unistd.h>
 
 #define START_MS_A_PART 2000u /* all nodes start at once, and share this machine's processors */
+#define SLICE_MS 200u
+#define ASK_AGAIN_MS 10u
 
 static volatile sig_atomic_t stopping;
 
@@ -44,18 +48,23 @@ static struct atlas_card up_card_of(struct up *u, const struct coa_atlas_member 
     return c;
 }
 
+static unsigned up_patience_ms(const struct up *u)
+{
+    return PUBLISH_MS + START_MS_A_PART * (u->n_parts - 1);
+}
+
 /** Waits in slices, so that meanwhile members are tended and Ctrl-C is heard. 0: ready, or told to
  * stop. */
 static int up_wait_bond(struct up *u, struct mk_bond *bond, struct mk_fault *reterr)
 {
-    unsigned patience_ms = PUBLISH_MS + START_MS_A_PART * (u->n_parts - 1);
+    unsigned patience_ms = up_patience_ms(u);
     uint64_t deadline = deadline_in(patience_ms);
     struct mk_fault slice = {{0}};
     const char *why;
     int rv;
 
     do {
-        rv = mk_bond_wait(bond, 200, &slice);
+        rv = mk_bond_wait(bond, SLICE_MS, &slice);
         up_tend(u);
     } while (rv == MK_EUNREACHABLE && left_until(deadline) > 1 && !stopping);
     if (stopping || rv == 0)
@@ -127,9 +136,61 @@ static bool up_is_retired(struct up *u, const struct part *p, struct mk_bond *bo
                            &u->arena, &ignored) == MK_ERETIRED;
 }
 
+static bool up_has_newest_rules(const struct health_member *m)
+{
+    const json_t *revisions = json_object_get(m->component, "revisions");
+    bool newest = number_of(m->component, "protocol") >= number_of(m->node, "newest_protocol");
+
+    for (size_t i = 0; i < json_array_size(revisions); i++) {
+        const json_t *r = json_array_get(revisions, i);
+
+        newest &= number_of(r, "in_force") >= number_of(r, "known");
+    }
+    return newest;
+}
+
+static bool up_has_lost_member(const struct up *u)
+{
+    for (unsigned i = 0; i < u->children.n; i++) {
+        if (u->children.v[i].reason[0] != '\0')
+            return true;
+    }
+    return false;
+}
+
+/** A bond is ready once a majority answers. A new committee may then still wait for its founder,
+ * and it refuses commands of later protocols and revisions until its last member is linked. */
+static void up_wait_newest_rules(struct up *u, struct agent *a, const struct mk_reference *r,
+                                 uint64_t deadline)
+{
+    struct mk_survey *survey = mk_survey_new(a->net);
+    struct health h;
+    bool newest;
+
+    mk_survey_add(survey, r);
+    for (;;) {
+        mk_survey_ask(survey, SLICE_MS);
+        health_read(&h, survey, 0, r, /* any_deployment= */ true);
+        newest = h.best != NULL && up_has_newest_rules(h.best);
+        health_done(&h);
+        up_tend(u);
+        if (newest || stopping || up_has_lost_member(u) || left_until(deadline) <= 1)
+            break;
+        agent_pause(a, ASK_AGAIN_MS);
+    }
+    if (!newest && !stopping)
+        complain(STATUS_DONE,
+                 "warning: %.*s may refuse commands until all of its members are linked; "
+                 "see `coalition status %s`",
+                 (int)r->label.n, r->label.p, u->dir);
+    mk_survey_free(survey);
+}
+
 /** Waits until the committee of each part answers: by a bond that is ready. */
 static int up_wait_ready(struct up *u, struct agent *a)
 {
+    const uint64_t deadline = deadline_in(up_patience_ms(u));
+
     for (unsigned i = 0; i < u->n_parts && !stopping; i++) {
         struct component c;
         struct mk_bond *bond;
@@ -143,6 +204,8 @@ static int up_wait_ready(struct up *u, struct agent *a)
             up_wait_bond(u, bond, &fault) != 0)
             return complain(STATUS_TIMEOUT, "%s: %s", u->parts[i].name, fault.text);
         u->parts[i].retired = up_is_retired(u, &u->parts[i], bond);
+        if (u->fresh)
+            up_wait_newest_rules(u, a, &c.reference, deadline);
         mk_bond_close(bond);
     }
     return 0;
@@ -177,7 +240,7 @@ static int up_run(struct up *u)
         if (rv == 0 && !stopping)
             up_say_ready(u);
         while (rv == 0 && !stopping) {
-            mk_loop_turn(a.loop, 200);
+            mk_loop_turn(a.loop, SLICE_MS);
             up_tend(u);
         }
         agent_close(&a);
