@@ -20,7 +20,8 @@
  *   3  the machine of collections takes transactions and leases, and keeps a version for each key;
  *      Retire: the marker on every surface; sessions outlast a rest that ends in several steps
  *   4  Revise: a machine gains rules and surfaces (state/revision.h); links tell of progress;
- *      credit grows, and snapshots have a conversation of their own; Handover */
+ *      credit grows, and snapshots have a conversation of their own; Handover
+ *   5  the rules that keep a committee with a healthy quorum serving (spec/committees.md) */
 #ifndef BASE_PROTOCOL_H
 #define BASE_PROTOCOL_H
 
@@ -28,7 +29,7 @@
 #include <stdint.h>
 
 #define MK_PROTOCOL_OLDEST 1u
-#define MK_PROTOCOL_NEWEST 4u
+#define MK_PROTOCOL_NEWEST 5u
 #define MK_PROTOCOL_CHECK 2u
 #define MK_PROTOCOL_SESSIONS 2u
 #define MK_PROTOCOL_TRANSACTIONS 3u
@@ -40,6 +41,7 @@
 #define MK_PROTOCOL_HANDOVER 4u
 #define MK_PROTOCOL_BULK 4u
 #define MK_PROTOCOL_RELAY 4u /* and call backs */
+#define MK_PROTOCOL_LIVENESS 5u
 
 struct mk_protocols {
     uint16_t oldest, newest;

@@ -116,7 +116,7 @@ def rolled(up, load):
         until(lambda: is_whole(up), 'all to be linked and to vote')
         assert number == MEMBERS or set(levels(up)) <= {1, None}, (number, levels(up))
         load.more(5)
-    until(lambda: levels(up) == [4] * MEMBERS, 'the committee to go on at protocol 4')
+    until(lambda: levels(up) == [5] * MEMBERS, 'the committee to go on at protocol 5')
     load.more(5)
     note(f'{load.count} updates, {load.retried} were retried, {len(load.failed)} failed; rolled in '
          f'{time.monotonic() - began:.1f} s')
@@ -160,7 +160,7 @@ def refused(up, load, program, words):
 
 def back(up, load):
     """a member of the build before is refused by name once the committee has gone on"""
-    refused(up, load, BEFORE, 'the group works at protocol 4; node')
+    refused(up, load, BEFORE, 'the group works at protocol 5; node')
 
 
 def foreign(up, load):
