@@ -121,7 +121,7 @@ def rolled(up, load):
     note(f'{load.count} updates, {load.retried} were retried, {len(load.failed)} failed; rolled in '
          f'{time.monotonic() - began:.1f} s')
     assert not load.failed, load.failed[0]
-    until(lambda: protocols(up) == [(1, 4)] * MEMBERS, 'all to answer')
+    until(lambda: protocols(up) == [(1, 5)] * MEMBERS, 'all to answer')
 
 
 def checked(up, load):
