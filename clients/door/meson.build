@@ -12,6 +12,7 @@ organisms_src += files('artifact.c', 'hold.c', 'mail.c', 'outbox.c', 'sharing.c'
 organisms_src += files('tasks_first.c', 'tasks_show.c', 'tasks_view.c')
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])
+organisms_src += files('cursors.c', 'rollback.c')
 organisms_src += files('page.c', 'page_data.c')
 # The owners' page shares two files with the operators'.
 organisms_src += custom_target(output: 'door_page_files.c',

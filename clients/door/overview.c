@@ -93,6 +93,8 @@ static const char *overview_obstacle(struct door_call *c, const struct door_surf
         return "the file states neither its committee nor its operator";
     if (k->hosted == NULL && door_member_obstacle(c->door, why) != NULL)
         return mk_arena_str(&c->arena, mk_str_of(why)).p;
+    if (k->rollback != NULL)
+        return k->rollback;
     if (k->refuses_reads || (held != NULL && door_is_acl_refusal(held->error, &held->fault)))
         return door_ticket_advice(c->door, k, false, &c->arena);
     return held != NULL && held->error != 0 ? mk_strerror(held->error) : NULL;

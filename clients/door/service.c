@@ -2,6 +2,7 @@
 #include "atlas/atlas.h"
 #include "door/card.h"
 #include "door/page.h"
+#include "door/rollback.h"
 #include "door/share.h"
 #include "web/http.h"
 
@@ -450,6 +451,10 @@ static const struct coa_command commands[] = {
      "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles",
      door_daemon_status, NULL, true},
     {"agent stop", "HOME", "End an agent's door at once.", "stopped", service_stop, NULL, true},
+    {"agent resync", "HOME",
+     "Accept that an agent's hosts went back to older data, as after a restore.\n"
+     "Ask the host first: a dishonest one could use a rollback to undo work.",
+     "kept", door_resync, NULL, true},
     {"agent card", "[COALITION] [--home HOME] --url URL", "Print the signed A2A agent card.", NULL,
      service_card, card_help, true},
     {"artifact put", "FILE" USAGE_ARTIFACT,

@@ -12,7 +12,8 @@ struct door_surface *door_workspace(const struct door *d, unsigned surface)
 
 const struct mk_archive_status *door_peek(struct door *d, struct door_surface *s, bool *io_coming)
 {
-    const struct mk_archive_status *status = s != NULL ? door_follow(d, s) : NULL;
+    const struct mk_archive_status *status =
+        s != NULL && s->component->rollback == NULL ? door_follow(d, s) : NULL;
 
     if (status == NULL || status->newest != NULL)
         return status;

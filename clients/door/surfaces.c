@@ -1,5 +1,5 @@
 /* surfaces.c - following surfaces when they are first asked for, and finding what a ref names. */
-#include "door/internal.h"
+#include "door/rollback.h"
 
 #include <mosaik/clock.h>
 
@@ -16,6 +16,14 @@ static void surfaces_bond_changed(struct mk_bond_watch *w, struct mk_bond *b)
     door_wake(mk_container_of(w, struct door_component, watch)->door);
 }
 
+static void surfaces_copy_changed(void *arg)
+{
+    struct door_surface *s = arg;
+
+    door_rollback_detect(s);
+    door_wake(s->component->door);
+}
+
 const struct mk_archive_status *door_follow(struct door *d, struct door_surface *s)
 {
     struct door_component *k = s->component;
@@ -29,7 +37,7 @@ const struct mk_archive_status *door_follow(struct door *d, struct door_surface 
         mk_bond_watch(k->bond, &k->watch);
     }
     if (s->archive == NULL)
-        s->archive = mk_archive_open(k->bond, &s->spec, door_wake, d);
+        s->archive = mk_archive_open(k->bond, &s->spec, surfaces_copy_changed, s);
     return mk_archive_status(s->archive);
 }
 
@@ -85,6 +93,9 @@ bool door_need(struct door_call *c, struct door_surface *s)
         return door_fail(c, "unreachable",
                          "%s: the file states neither its committee nor its operator",
                          s->component->name);
+    door_rollback_detect(s);
+    if (!door_rollback_check(c, s->component))
+        return false;
     if (status->error == 0 && status->newest != NULL)
         s->component->refuses_reads = false;
     if (status->error == 0 || (status->error == MK_ERETIRED && status->newest != NULL))

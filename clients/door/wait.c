@@ -3,11 +3,11 @@
  * A cursor is an index in each of three streams. HOME/wait.json keeps it by deployment and stream,
  * and is written in the step that answers. So of two calls that wait, one gets each item. A source
  * that is down keeps its index, and holds up neither the others nor the answer. */
+#include "door/cursors.h"
 #include "door/names.h"
+#include "door/rollback.h"
 #include "door/sharing.h"
 #include "door/tasks.h"
-
-#include <mosaik/files.h>
 
 #include <inttypes.h>
 
@@ -19,31 +19,10 @@ enum { SOURCE_MAIL, SOURCE_LAPSES, SOURCE_BOARD, SOURCES };
 struct source {
     struct door_surface *surface;
     const struct mk_archive_status *status; /* NULL: its copy is not here */
-    char key[MK_ID_HEX];                    /* in the file */
-    uint64_t from, at;
+    uint64_t stored, from, at;
 };
 
 /* --- the cursor ------------------------------------------------------------------------------- */
-
-static const char *wait_path(struct door_call *c)
-{
-    return mk_files_join(&c->arena, c->door->home.path, MK_STR("wait.json"));
-}
-
-/* Given. Without the file everything that is kept is news. */
-static json_t *wait_load(struct door_call *c)
-{
-    struct mk_buf text = {0};
-    json_t *stored = NULL;
-
-    if (mk_files_read(c->door->loop, &text, wait_path(c), 0, COA_FILE_MAX, NULL) == 0)
-        stored = web_parse(mk_buf_bytes(&text), NULL);
-    mk_buf_done(&text);
-    if (json_is_object(stored))
-        return stored;
-    json_decref(stored);
-    return json_object();
-}
 
 static bool wait_place(struct door_call *c, struct source *sources, const json_t *stored)
 {
@@ -53,14 +32,11 @@ static bool wait_place(struct door_call *c, struct source *sources, const json_t
     for (struct source *s = sources; s < sources + SOURCES; s++) {
         struct mk_str part = after.p != NULL ? mk_str_cut(&after, '.') : MK_STR("");
 
-        if (s->surface != NULL && s->status != NULL) {
-            struct mk_id key =
-                mk_derive(&s->status->newest->head.deployment, mk_str_of(s->surface->spec.name));
-
-            s->from = web_get_number(stored, mk_id_hex(&key, s->key));
-        }
+        s->from = s->stored = s->status != NULL ? door_cursor_get(stored, s->surface) : 0;
         if (given && !mk_str_is(part, "-") && mk_str_u64(&s->from, part, INT64_MAX) != 0)
             return door_fail(c, "argument", "after: `next` of an earlier wait, or leave it out");
+        if (s->status != NULL && s->from > s->status->last) /* an `after` from before a rollback */
+            s->from = mk_min(s->from, s->stored);
         s->at = s->from;
     }
     return true;
@@ -84,24 +60,17 @@ static json_t *wait_next(const struct source *sources)
 /* The file neither goes back nor skips what an `after` passed over. */
 static bool wait_store(struct door_call *c, const struct source *sources, json_t *stored)
 {
-    struct mk_buf text = {0};
     struct mk_fault fault;
     bool moved = false;
-    int rv = 0;
 
     for (const struct source *s = sources; s < sources + SOURCES; s++) {
-        const uint64_t was = web_get_number(stored, s->key);
-
-        if (s->status != NULL && s->from <= was && was < s->at) {
-            web_set_number(stored, s->key, s->at);
+        if (s->status != NULL && s->from <= s->stored && s->stored < s->at) {
+            door_cursor_set(stored, s->surface, s->at);
             moved = true;
         }
     }
-    web_dump(&text, stored, 0);
-    if (moved)
-        rv = mk_files_write(c->door->loop, wait_path(c), 0, mk_buf_bytes(&text), &fault);
-    mk_buf_done(&text);
-    return rv == 0 || door_fail(c, "refused", "%s", fault.text);
+    return !moved || door_cursors_save(c->door->loop, c->door->home.path, stored, &fault) == 0 ||
+           door_fail(c, "refused", "%s", fault.text);
 }
 
 /* --- news ------------------------------------------------------------------------------------- */
@@ -208,9 +177,12 @@ static void wait_step(struct door_call *c)
         door_fail(c, "not_found", "wait: it needs a HOME, and a board or a workspace");
         return;
     }
-    for (struct source *s = sources; s < sources + SOURCES; s++)
+    for (struct source *s = sources; s < sources + SOURCES; s++) {
+        if (s->surface != NULL && !door_rollback_check(c, s->surface->component))
+            return;
         s->status = door_peek(d, s->surface, &coming);
-    stored = wait_load(c);
+    }
+    stored = door_cursors_load(d->loop, d->home.path);
     if (wait_place(c, sources, stored))
         wait_answer(c, sources, stored, coming);
     json_decref(stored);

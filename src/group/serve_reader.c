@@ -80,6 +80,57 @@ void mk_serve_reader_restart(struct mk_serve_reader *r)
     r->any_sent = false;
 }
 
+/* --- certificates ---------------------------------------------------------------------- */
+
+static bool reader_certificate_is_new(const struct mk_serve_reader *r, const struct mk_head *head)
+{
+    return !r->any_sent || head->index != r->sent_index || head->time_ms != r->sent_ms;
+}
+
+/* The chain of rosters comes before the first certificate that needs it. */
+static size_t reader_send_roster_change(struct mk_serve_reader *r, uint64_t epoch)
+{
+    struct mk_surface_message m = {.tag = mk_surface_message_RosterChange};
+    const struct mk_roster_change *change = r->serve->host->change(r->serve->host, r->epoch + 1);
+    size_t sent = 1;
+
+    if (change == NULL) {
+        r->epoch = epoch; /* before our own first: the reader has to find another member */
+        return sent;
+    }
+    m.u.roster_change = *change;
+    sent = reader_send_message(r, &m);
+    if (sent > 0)
+        r->epoch++;
+    return sent;
+}
+
+static size_t reader_send_certificate(struct mk_serve_reader *r)
+{
+    const struct mk_surface_message m = {.tag = mk_surface_message_Certificate,
+                                         .u.certificate = reader_served_of(r)->certificate};
+    const struct mk_head *head = &m.u.certificate.head;
+    size_t sent = reader_certificate_is_new(r, head) ? reader_send_message(r, &m) : 0;
+
+    if (sent > 0) {
+        r->any_sent = true;
+        r->sent_index = head->index;
+        r->sent_ms = head->time_ms;
+    }
+    return sent;
+}
+
+/* From its certificates a reader that is ahead can tell whether this member is only behind, or the
+ * committee went back to older data. Older readers accept nothing before the welcome. */
+static size_t reader_show_position(struct mk_serve_reader *r)
+{
+    const uint64_t epoch = reader_served_of(r)->certificate.head.epoch;
+
+    if (mk_link_protocols(r->conv->link).newest < MK_PROTOCOL_LIVENESS)
+        return 0;
+    return r->epoch < epoch ? reader_send_roster_change(r, epoch) : reader_send_certificate(r);
+}
+
 /* --- where to begin -------------------------------------------------------------------- */
 
 static void reader_begin_at(struct mk_welcome *w, const struct mk_surface *s, uint64_t next)
@@ -144,8 +195,10 @@ static size_t reader_step_start(struct mk_serve_reader *r, const struct mk_surfa
     struct mk_served *v = reader_served_of(r);
     size_t sent;
 
-    if (!v->certified || !reader_plan_welcome(r, s, &m.u.welcome))
+    if (!v->certified)
         return 0;
+    if (!reader_plan_welcome(r, s, &m.u.welcome))
+        return reader_show_position(r);
     sent = reader_send_message(r, &m);
     if (sent == 0)
         return 0;
@@ -197,7 +250,7 @@ static size_t reader_step_snapshot(struct mk_serve_reader *r)
     return sent;
 }
 
-/* --- commits and certificates ---------------------------------------------------------------- */
+/* --- commits --------------------------------------------------------------------------------- */
 
 static size_t reader_send_commits(struct mk_serve_reader *r, const struct mk_surface *s,
                                   uint64_t last)
@@ -225,35 +278,10 @@ static size_t reader_send_commits(struct mk_serve_reader *r, const struct mk_sur
     return sent;
 }
 
-static bool reader_certificate_is_new(const struct mk_serve_reader *r, const struct mk_head *head)
-{
-    return !r->any_sent || head->index != r->sent_index || head->time_ms != r->sent_ms;
-}
-
-/* The chain of rosters comes before the first certificate that needs it. */
-static size_t reader_send_roster_change(struct mk_serve_reader *r, uint64_t epoch)
-{
-    struct mk_surface_message m = {.tag = mk_surface_message_RosterChange};
-    const struct mk_roster_change *change = r->serve->host->change(r->serve->host, r->epoch + 1);
-    size_t sent = 1;
-
-    if (change == NULL) {
-        r->epoch = epoch; /* before our own first: the reader has to find another member */
-        return sent;
-    }
-    m.u.roster_change = *change;
-    sent = reader_send_message(r, &m);
-    if (sent > 0)
-        r->epoch++;
-    return sent;
-}
-
 static size_t reader_step_follow(struct mk_serve_reader *r, const struct mk_surface *s)
 {
     struct mk_served *v = reader_served_of(r);
     const struct mk_head *head = &v->certificate.head;
-    struct mk_surface_message m = {.tag = mk_surface_message_Certificate};
-    size_t sent;
 
     if (!v->certified || r->from.tag == mk_from_Lookups)
         return 0;
@@ -266,16 +294,7 @@ static size_t reader_step_follow(struct mk_serve_reader *r, const struct mk_surf
     }
     if (r->next <= head->index)
         return reader_send_commits(r, s, head->index);
-    if (!reader_certificate_is_new(r, head))
-        return 0;
-    m.u.certificate = v->certificate;
-    sent = reader_send_message(r, &m);
-    if (sent > 0) {
-        r->any_sent = true;
-        r->sent_index = head->index;
-        r->sent_ms = head->time_ms;
-    }
-    return sent;
+    return reader_send_certificate(r);
 }
 
 /* --- look-ups -------------------------------------------------------------------------------- */

@@ -16,6 +16,7 @@
 #include "reader/chain.h"
 #include "reader/choose.h"
 #include "reader/pace.h"
+#include "reader/rollback.h"
 #include "reader/rooting.h"
 #include "state/retirement.h"
 
@@ -59,6 +60,8 @@ struct mk_follow {
     bool snap_begun;
     uint64_t snap_left; /* items to come */
     uint64_t gap_from, gap_to;
+    bool heard_newest; /* a member has shown this follow a certificate that it has not reached */
+    unsigned diverged; /* members whose history lacks a point that the reader knew before */
     bool has_certificate;
     struct mk_certificate certificate;
     struct mk_peer_signature signatures[MK_ROSTER_MAX];
@@ -234,9 +237,12 @@ static void follow_certify(struct mk_follow *f)
     if (rv == MK_ENOTFOUND)
         return;
     if (rv != 0) {
+        f->diverged += !f->heard_newest;
         follow_reject_liar(f, fault.text);
         return;
     }
+    f->heard_newest = false;
+    f->diverged = 0;
     mk_pace_restart(&f->pace, mk_now(f->env));
     mk_chooser_served(&f->chooser, &f->peer);
     if (new)
@@ -269,6 +275,7 @@ static void follow_on_welcome(struct mk_follow *f, const struct mk_welcome *w)
         return;
     }
     if (c->is_map || (c->have && w->next <= c->index + 1 && !mk_id_is_zero(&c->commit))) {
+        f->diverged++;
         follow_reject_liar(f, MK_FOLLOW_DIVERGES);
         return;
     }
@@ -361,6 +368,9 @@ static void follow_on_certificate(struct mk_follow *f, const struct mk_certifica
         return;
     }
     rv = mk_reader_accept(f->memory, c, &fault);
+    f->heard_newest |= rv == 0;
+    if (rv == MK_ESTALE && mk_rollback_is_proven(f->memory, &c->head, &fault))
+        rv = MK_ECONFLICT;
     if (rv == MK_ECONFLICT)
         follow_fail(f, rv, &fault);
     else if (rv == MK_ESIGNATURE)
@@ -384,9 +394,17 @@ static void follow_on_roster_change(struct mk_follow *f, const struct mk_roster_
         follow_reject_liar(f, fault.text);
 }
 
+/* A member that is behind the reader cannot welcome it, and shows where it stands instead. */
+static bool follow_may_come_first(const struct mk_follow *f, const struct mk_surface_message *m)
+{
+    return m->tag == mk_surface_message_Welcome ||
+           (f->chain.have && (m->tag == mk_surface_message_Certificate ||
+                              m->tag == mk_surface_message_RosterChange));
+}
+
 static void follow_dispatch(struct mk_follow *f, const struct mk_surface_message *m)
 {
-    if (f->state == FOLLOW_HELLO && m->tag != mk_surface_message_Welcome) {
+    if (f->state == FOLLOW_HELLO && !follow_may_come_first(f, m)) {
         follow_reject_liar(f, "it does not begin with a welcome");
         return;
     }
@@ -478,10 +496,23 @@ static void follow_ask(struct mk_follow *f, struct mk_link *link)
     follow_wake(f); /* to watch its silence */
 }
 
+/* A restored committee may have passed the reader's index again. No certificate shows that, but a
+ * majority of its members then serves a history without the reader's commit. */
+static void follow_give_up(struct mk_follow *f)
+{
+    const size_t members = mk_reader_roster(f->memory, mk_reader_epoch(f->memory))->peers.n;
+    struct mk_fault why, fault;
+    const int status = mk_chooser_why(&f->chooser, &why);
+
+    fault = why;
+    if (f->through.n == 0 && f->diverged > members / 2)
+        mk_rollback_fault(&fault, status, why.text);
+    follow_fail(f, status, &fault);
+}
+
 static void follow_choose(struct mk_follow *f)
 {
     struct mk_link *link = mk_chooser_pick(&f->chooser);
-    struct mk_fault fault;
     uint64_t at;
 
     if (link != NULL) {
@@ -489,9 +520,7 @@ static void follow_choose(struct mk_follow *f)
         return;
     }
     if (mk_chooser_hopeless(&f->chooser)) {
-        int why = mk_chooser_why(&f->chooser, &fault);
-
-        follow_fail(f, why, &fault);
+        follow_give_up(f);
         return;
     }
     at = mk_chooser_retry_ns(&f->chooser);

@@ -7,6 +7,7 @@
  * deadline, since heads are renewed; one that does not add up costs the member its place. */
 #include "reader/client_int.h"
 #include "reader/proof.h"
+#include "reader/rollback.h"
 #include "state/retirement.h"
 
 #include "base/assert.h"
@@ -105,6 +106,8 @@ static int lookup_check_fresh(struct mk_lookups *l, const struct get *g,
     const struct mk_certificate *newest = c;
 
     mk_reader_newest(l->client->memory, &l->surface, &newest);
+    if (mk_rollback_is_proven(l->client->memory, &c->head, reterr))
+        return MK_ESTALE;
     if (newest->head.index != c->head.index)
         return mk_fault(reterr, MK_ESTALE, "the member is at index %llu, %llu is known",
                         (unsigned long long)c->head.index, (unsigned long long)newest->head.index);

@@ -1,2 +1,2 @@
 mosaik_src += files('answers.c', 'chain.c', 'choose.c', 'client.c', 'follow.c', 'lookup.c', 'pace.c', 'proof.c',
-                    'rooting.c', 'sessions.c', 'signing.c', 'wire.c')
+                    'rollback.c', 'rooting.c', 'sessions.c', 'signing.c', 'wire.c')

@@ -1,6 +1,7 @@
 /* test_follow.c - readers of surfaces: honest members, slow readers, members that lie. */
 #include "reader_bed.h"
 
+#include "reader/rollback.h"
 #include "reader/rooting.h"
 
 static void put_n(struct bed *b, unsigned from, unsigned n)
@@ -435,6 +436,79 @@ static void test_rollback(void **state)
 }
 
 /* Two certificates of one index that exclude each other: the reader stops and has the proof. */
+/* A reader that has verified item `index` of a history which the members do not have. */
+static struct bed_reader *reader_of_lost_item(struct bed *b, uint64_t index, uint64_t time_ms)
+{
+    struct bed_reader *r = bed_reader(b, 10);
+    struct mk_peer_signature signatures[BED_MEMBERS + 1];
+    struct mk_certificate lost;
+    struct mk_head head;
+
+    bed_head(b, BED_STREAM, &head);
+    head.index = index;
+    head.time_ms = time_ms;
+    head.commit.b[0] ^= 1;
+    bed_sign(b, &lost, &head, 7, signatures);
+    assert_int_equal(mk_reader_accept(r->memory, &lost, NULL), 0);
+    for (unsigned i = 0; i < BED_MEMBERS; i++)
+        bed_dial(r, i);
+    return r;
+}
+
+static void test_restored_committee(void **state)
+{
+    static const struct {
+        uint64_t index;
+        int ahead_ms; /* of the reader's certificate */
+        enum mk_from_tag from;
+        bool reported;
+    } rows[] = {
+        {12, -1, mk_from_Oldest, true}, /* the reader starts again */
+        {12, -1, mk_from_After, true},  /* it kept running */
+        {5, -1, mk_from_Oldest, true},  /* the committee has passed it again */
+        {12, 0, mk_from_After, false},  /* the members are only behind */
+        {12, 1, mk_from_Oldest, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(rows); i++) {
+        struct bed *b = bed_new(i + 1);
+        struct bed_reader *r;
+
+        put_n(b, 0, 8);
+        bed_certify(b, 7);
+        put_n(b, 8, 4);
+        r = reader_of_lost_item(b, rows[i].index, b->machine_ms + (uint64_t)rows[i].ahead_ms);
+        bed_follow_stream(r, rows[i].from, rows[i].index);
+        world_run(b->w, 2000);
+        assert_int_equal(r->commits + r->certified, 0);
+        assert_int_equal(r->failed != 0, rows[i].reported);
+        assert_int_equal(mk_is_rollback(&r->why), rows[i].reported);
+        bed_reader_free(r);
+        bed_free(b);
+    }
+}
+
+static void test_former_members_prove_no_rollback(void **state)
+{
+    struct bed *b = bed_new(1);
+    struct bed_reader *r;
+    struct mk_head served;
+
+    (void)state;
+    put_n(b, 0, 8);
+    bed_certify(b, 7);
+    served = b->newest[BED_STREAM].head;
+    put_n(b, 8, 4);
+    r = reader_of_lost_item(b, 10, served.time_ms - 1);
+    assert_true(mk_rollback_is_proven(r->memory, &served, NULL));
+    bed_new_epoch(b);
+    assert_int_equal(mk_reader_learn(r->memory, &b->change, NULL), 0);
+    assert_false(mk_rollback_is_proven(r->memory, &served, NULL));
+    bed_reader_free(r);
+    bed_free(b);
+}
+
 static void test_conflict(void **state)
 {
     struct bed *b = bed_new(11);
@@ -717,6 +791,8 @@ int main(void)
         cmocka_unit_test(test_forged_certificates),
         cmocka_unit_test(test_uncertified),
         cmocka_unit_test(test_rollback),
+        cmocka_unit_test(test_restored_committee),
+        cmocka_unit_test(test_former_members_prove_no_rollback),
         cmocka_unit_test(test_conflict),
         cmocka_unit_test(test_refused),
         cmocka_unit_test(test_marker),
