@@ -36,10 +36,13 @@ static bool bid_acts_on(const struct door *d, const struct door_surface *s)
 void door_bid_extend(struct door *d)
 {
     json_t *tool = json_object_get(json_object_get(d->schema, "tools"), door_bid.name);
+    json_t *numbered = json_object_get(d->schema, "numbered_bid");
 
     for (const struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next) {
-        if (bid_terms(s) != NULL && bid_is_numbered(bid_terms(s)))
-            json_object_update_recursive(tool, json_object_get(d->schema, "numbered_bid"));
+        if (bid_terms(s) != NULL && bid_is_numbered(bid_terms(s))) {
+            json_object_update_recursive(tool, numbered);
+            json_object_update_recursive(door_schema_of_0_2(d->schema, door_bid.name), numbered);
+        }
     }
 }
 

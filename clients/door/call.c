@@ -327,6 +327,15 @@ static json_t *call_check(json_t *schema, json_t *arguments, bool raw, struct mk
     return checked;
 }
 
+/* In 0.2.0 an empty `result` finishes a task. Since 0.3.0 it counts as left out. */
+static void call_keep_empty_result(struct door_call *c, const json_t *given)
+{
+    json_t *result = json_object_get(given, "result");
+
+    if (c->arguments != NULL && !web_has(c->arguments, "outcome") && json_is_string(result))
+        json_object_set(c->arguments, "result", result);
+}
+
 void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments)
 {
     struct door_call *c = door_call_new(d, call_tool_for(d, r, tool));
@@ -334,10 +343,14 @@ void door_call(struct door *d, struct door_request *r, const char *tool, json_t 
 
     c->request = r;
     c->raw = r->raw;
+    c->as_0_2 = d->compatibility == DOOR_AS_0_2 ||
+                (d->compatibility == DOOR_AS_0_2_INFERRED && !r->from_shell);
     r->call = c;
     if (r->timeout_ms != NULL)
         c->limit_ms = c->timeout_ms = *r->timeout_ms;
     c->arguments = call_check(call_schema(d, tool), arguments, r->raw, &fault);
+    if (c->as_0_2 && c->tool == &door_finish_task)
+        call_keep_empty_result(c, arguments);
     if (c->tool == NULL)
         door_fail(c, "not_found", "this build has no such tool");
     else if (c->arguments == NULL)

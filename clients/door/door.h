@@ -55,6 +55,8 @@ struct door_request {
     const char *caller;         /* whose `once` it is; NULL: the HOME's owner's */
     const char *word;           /* the `once` of an act that has none; NULL or "": a new one */
     const uint32_t *timeout_ms; /* NULL: the door's */
+    bool from_shell;            /* `agent do`, which ends with its call */
+    const int *pid;             /* of the process that makes a raw call; NULL: this one */
     struct door_call *call;     /* private; NULL while none is in flight */
 };
 /** Calls a tool by its name without the prefix. arguments are copied and may be NULL. */

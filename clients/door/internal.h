@@ -68,8 +68,9 @@ struct door {
     struct mk_id files;         /* the hash of what it and HOME say of who runs where */
     void (*log)(void *arg, const char *line); /* may be NULL */
     void *log_arg;
-    struct door_broker *broker;     /* NULL: a guest, or the coalition has none */
-    struct door_board_state *board; /* NULL until a call needs the board */
+    struct door_broker *broker;            /* NULL: a guest, or the coalition has none */
+    struct door_board_state *board;        /* NULL until a call needs the board */
+    enum door_compatibility compatibility; /* by the last valid mandate */
     json_t *schema;
     json_t *counts; /* of calls, by their labels in Prometheus' text */
     uint64_t answered, busy_ms;
@@ -117,6 +118,7 @@ struct door_call {
     json_t *scratch;       /* an object for the step */
     struct mk_arena arena; /* emptied after each step */
     bool is_duty, raw;
+    bool as_0_2; /* it behaves as in 0.2.0 where the releases disagree */
 
     uint64_t began_ns, elapsed_ms, told_ms, every_ms;
     uint32_t timeout_ms;

@@ -43,10 +43,11 @@ MK_STRUCT_DEFINE(door_may, "May", MAY_TABLE)
     F(S, coa_small_amount, confirm_over)
 MK_STRUCT_DECLARE(door_spend, SPEND_TABLE)
 MK_STRUCT_DEFINE(door_spend, "Spend", SPEND_TABLE)
-#define MANDATE_TABLE(F, S)     \
-    F(S, mk_u64, until)         \
-    F(S, door_folders, folders) \
-    F(S, door_may, may)         \
+#define MANDATE_TABLE(F, S)      \
+    F(S, mk_u64, until)          \
+    F(S, door_folders, folders)  \
+    F(S, mk_text, compatibility) \
+    F(S, door_may, may)          \
     F(S, door_spend, spend)
 MK_STRUCT_DECLARE(door_mandate, MANDATE_TABLE)
 MK_STRUCT_DEFINE(door_mandate, "Mandate", MANDATE_TABLE)
@@ -146,6 +147,9 @@ static int mandate_check(const void *value, struct mk_fault *reterr)
         if (m->folders.v[i].n == 0 || m->folders.v[i].p[0] == '~')
             rv = mk_fault(reterr, MK_EMALFORMED, "folders: each is a full path, or one from HOME");
     }
+    if (m->compatibility.n > 0 && !mk_str_is(m->compatibility, "0.2") &&
+        !mk_str_is(m->compatibility, "0.3"))
+        rv = mk_fault(reterr, MK_EMALFORMED, "compatibility: write \"0.2\" or \"0.3\"");
     json_decref(may);
     return rv;
 }
@@ -164,8 +168,25 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
                             mandate_folders(&m), "may", mandate_may(&m), "per_act",
                             (json_int_t)m.spend.per_act, "per_day", (json_int_t)m.spend.per_day,
                             "confirm_over", (json_int_t)m.spend.confirm_over);
+    if (mandate != NULL && m.compatibility.n > 0)
+        json_object_set_new(mandate, "compatibility",
+                            json_stringn(m.compatibility.p, m.compatibility.n));
     mk_arena_done(&arena);
     return mandate;
+}
+
+enum door_compatibility door_mandate_compatibility(const json_t *mandate, bool in_society)
+{
+    static const char *const tools_0_2[] = {
+        "say", "forecast", "label", "post_task", "take_task", "finish_task", "bid", "ask", "renew"};
+    const json_t *may = json_object_get(mandate, "may");
+    size_t named = 0;
+
+    if (web_has(mandate, "compatibility"))
+        return web_is(mandate, "compatibility", "0.2") ? DOOR_AS_0_2 : DOOR_AS_0_3;
+    for (size_t i = 0; i < MK_COUNT(tools_0_2); i++)
+        named += web_has(may, tools_0_2[i]);
+    return !in_society && named == json_object_size(may) ? DOOR_AS_0_2_INFERRED : DOOR_AS_0_3;
 }
 
 static struct rate mandate_rate_of(const json_t *mandate, const char *tool)

@@ -10,9 +10,18 @@
 #define DOOR_INBOX "inbox"
 
 /** {until, may: {tool: "confirm 5/h", write: {surface: rate}}, folders, per_act, per_day,
- * confirm_over} of a file's text; given. NULL: reterr has the place and the rule. */
+ * confirm_over, compatibility?} of a file's text; given. NULL: reterr has the place and the rule.
+ */
 json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_fault *reterr);
 bool door_mandate_offers(const json_t *mandate, const char *tool);
+
+/** Which release the gateway follows where they disagree (docs/reference/compatibility.md). */
+enum door_compatibility {
+    DOOR_AS_0_3,
+    DOOR_AS_0_2_INFERRED, /* its clients may be of either release, so what 0.3.0 added stays */
+    DOOR_AS_0_2,          /* the mandate asks for it */
+};
+enum door_compatibility door_mandate_compatibility(const json_t *mandate, bool in_society);
 
 struct door_verdict {
     const char *refused; /* "may", "until", "rate", "per_act", "per_day"; NULL: allowed */

@@ -230,6 +230,26 @@ void door_mcp_call_tool(struct door_exchange *x)
         tools_start(x, false);
 }
 
+/* Hosts written for 0.2.0 read each tool's title and all its annotations. Others are spared their
+ * tokens. Only an explicit setting hides the arguments that 0.3.0 added. */
+static json_t *tools_listed(const struct door *d, const char *name, const json_t *tool)
+{
+    json_t *old = door_schema_of_0_2(d->schema, name), *listed;
+
+    if (d->compatibility == DOOR_AS_0_2 && old != NULL)
+        return json_incref(old);
+    listed = door_schema_listed(d->schema, name);
+    if (d->compatibility == DOOR_AS_0_3 && d->home.component != NULL)
+        return listed;
+    json_object_set_new(listed, "title",
+                        json_string(old != NULL ? web_get_text(old, "title") : name));
+    json_object_update_missing(json_object_get(listed, "annotations"),
+                               json_object_get(tool, "annotations"));
+    if (d->compatibility == DOOR_AS_0_2) /* this form has no anyOf */
+        json_object_set(listed, "inputSchema", json_object_get(tool, "inputSchema"));
+    return listed;
+}
+
 void door_mcp_list_tools(struct door_exchange *x)
 {
     json_t *offered = json_array(), *tool;
@@ -238,7 +258,7 @@ void door_mcp_list_tools(struct door_exchange *x)
     json_object_foreach(json_object_get(x->client->door->schema, "tools"), name, tool)
     {
         if (tools_offered(x->client, name))
-            json_array_append_new(offered, door_schema_listed(x->client->door->schema, name));
+            json_array_append_new(offered, tools_listed(x->client->door, name, tool));
     }
     door_mcp_reply(x, json_pack("{s:o}", "tools", offered), LIST_TTL_MS);
 }

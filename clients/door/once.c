@@ -71,12 +71,18 @@ bool door_once_is_same(const json_t *record, json_t *arguments)
            once_matches(record, arguments, "params");
 }
 
-/* A record that names no caller is from a release in which all callers had the same words. */
-static bool once_is_everybodys(const struct door_call *c)
+static json_t *once_record(const struct door_call *c)
 {
     char key[MK_ID_HEX];
-    json_t *record =
-        json_object_get(c->door->home.acts, door_once_key(key, c->tool->name, c->arguments));
+
+    return json_object_get(c->door->home.acts, door_once_key(key, c->tool->name, c->arguments));
+}
+
+/* A record that names no caller was made by the rules of 0.2.0, where all callers share their keys.
+ */
+static bool once_is_everybodys(const struct door_call *c)
+{
+    const json_t *record = once_record(c);
 
     return record != NULL && !web_has(record, "caller");
 }
@@ -96,6 +102,8 @@ void door_once_scope(struct door_call *c)
         return;
     caller = mk_id_of_text(mk_str_of(r->caller));
     json_object_set_new(c->arguments, "caller", web_json_hex(MK_BYTES(caller.b, CALLER_BYTES)));
+    if (c->as_0_2 && once_record(c) == NULL) /* a record made by the rules of 0.3.0 still counts */
+        json_object_del(c->arguments, "caller");
 }
 
 /* The outcome is known whatever the board says, so its silence or refusal only costs the state.

@@ -91,14 +91,18 @@ static json_t *schema_listed_output(const json_t *output)
     return listed;
 }
 
+json_t *door_schema_of_0_2(const json_t *schema, const char *name)
+{
+    return json_object_get(json_object_get(schema, "first_tools"), name);
+}
+
 /* An output schema costs half a tool, so only those are listed that clients may rely on.
  * Annotations with their default values are left out. */
 json_t *door_schema_listed(const json_t *schema, const char *name)
 {
     json_t *tool = json_object_get(json_object_get(schema, "tools"), name), *rule;
     json_t *input = json_object_get(tool, "inputSchema"), *rules = json_object();
-    json_t *output = json_object_get(json_object_get(json_object_get(schema, "first_tools"), name),
-                                     "outputSchema");
+    json_t *output = json_object_get(door_schema_of_0_2(schema, name), "outputSchema");
     json_t *required = json_object_get(input, "required");
     bool reads =
         json_is_true(json_object_get(json_object_get(tool, "annotations"), "readOnlyHint"));

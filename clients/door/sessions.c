@@ -66,12 +66,12 @@ static void sessions_status(struct door_session *s, json_t *unused)
     }
     door_channel_send(
         &s->channel, "status",
-        json_pack("{s:b,s:i,s:s,s:s,s:I,s:o,s:s,s:o,s:o,s:o}", "running", true, "pid",
+        json_pack("{s:b,s:i,s:s,s:s,s:I,s:o,s:s,s:o,s:o,s:o,s:s}", "running", true, "pid",
                   (int)getpid(), "kept_by", owners[s->share->owner], "release", MK_RELEASE, "up_s",
                   (json_int_t)((mk_now(d->loop) - d->opened_ns) / MK_S), "file",
                   json_string(d->file), "fingerprint", MK_HEX(&d->catalog.fingerprint), "clients",
                   door_share_clients(s->share), "duties", door_share_duties(s->share), "troubles",
-                  troubles));
+                  troubles, "compatibility", d->compatibility == DOOR_AS_0_3 ? "0.3" : "0.2"));
 }
 
 static void sessions_end_door(struct door_session *s, bool may, const char *farewell,
@@ -197,7 +197,9 @@ static void sessions_call(struct door_session *s, json_t *asked)
                               .raw = json_is_true(json_object_get(asked, "raw")),
                               .confirmed = json_is_true(json_object_get(asked, "confirmed")),
                               .word = web_get_text(asked, "word"),
-                              .timeout_ms = &s->timeout_ms};
+                              .timeout_ms = &s->timeout_ms,
+                              .pid = &s->pid};
+    c->request.from_shell = !c->request.raw;
     mk_list_add_tail(&s->calls, &c->node);
     door_call(s->share->door, &c->request, web_get_text(asked, "tool"),
               json_object_get(asked, "arguments"));

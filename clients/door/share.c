@@ -107,6 +107,24 @@ json_t *door_share_clients(const struct door_share *s)
     return all;
 }
 
+json_t *door_share_client_of(const struct door_request *r)
+{
+    return r->raw ? json_integer(r->pid != NULL ? *r->pid : getpid()) : json_string("mcp");
+}
+
+bool door_share_is_connected(const struct door_share *s, const json_t *client)
+{
+    if (s->fd < 0 || json_integer_value(client) == getpid())
+        return true;
+    mk_list_each_of (const struct door_session, session, &s->sessions, node) {
+        if (json_is_integer(client) ? session->pid == json_integer_value(client)
+                                    : session->http != NULL || (session->kind != NULL &&
+                                                                strcmp(session->kind, "mcp") == 0))
+            return true;
+    }
+    return false;
+}
+
 json_t *door_share_duties(const struct door_share *s)
 {
     const uint64_t now_ms = mk_wall_ms(s->door->loop);
@@ -115,7 +133,8 @@ json_t *door_share_duties(const struct door_share *s)
     mk_list_each_of (const struct door_call, c, &s->door->calls, node) {
         const uint64_t due = web_get_number(c->record, "due");
 
-        if (c->is_duty && c->result == NULL && now_ms < due + OVERDUE_MS)
+        if (c->is_duty && c->result == NULL && !web_has(c->record, "client") &&
+            now_ms < due + OVERDUE_MS)
             json_array_append_new(
                 all, json_pack("{s:s,s:I}", "tool", c->tool->name, "until_ms", (json_int_t)due));
     }

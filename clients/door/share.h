@@ -82,6 +82,11 @@ bool door_share_is_home(const struct door_share *s);
 /** Those who have greeted, and what is due: lists as `agent status` shows them; given. */
 json_t *door_share_clients(const struct door_share *s);
 json_t *door_share_duties(const struct door_share *s);
+/** Identifies the client of a request, for the key `client` of a record; given. A duty with that
+ * key serves only that client, and does not keep the door running. MCP clients all count as one, so
+ * that a restarted one continues. */
+json_t *door_share_client_of(const struct door_request *r);
+bool door_share_is_connected(const struct door_share *s, const json_t *client);
 /** Adds a client's setup to the door's. *ret_note is a warning or NULL. MK_ECLOSED: the door gives
  * way, and has begun to end. Any other error refuses the client. */
 int door_share_admit(struct door_share *s, const char **ret_note, const json_t *hello,

@@ -6,6 +6,7 @@
 #include "door/tasks.h"
 
 #include "door/names.h"
+#include "door/share.h"
 #include "door/sharing.h"
 #include "society/numbers.h"
 
@@ -401,6 +402,19 @@ static uint64_t tasks_claim_ms(const struct door_call *c)
     return COA_MINUTE_MS * web_get_number(c->arguments, "minutes");
 }
 
+/* As in 0.2.0: the claim lasts one lease, and is renewed while its client is connected. */
+static bool tasks_is_tied(const struct door_call *c)
+{
+    return c->as_0_2 && !c->request->from_shell;
+}
+
+/* Does taking one's own task ask for more time? In 0.2.0 it is refused, so that only one of an
+ * agent's workers gets the task. */
+static bool tasks_may_extend(const struct door_call *c)
+{
+    return !c->as_0_2 || door_extra(c, "extend") != NULL;
+}
+
 /* May a claim of this call be on its way, or be committed? Not after it was lost. */
 static bool tasks_is_claiming(const struct door_call *c)
 {
@@ -429,6 +443,34 @@ static struct mk_ids tasks_to_skip(struct door_call *c)
     }
     n = ids.n / sizeof id;
     return (struct mk_ids){(const void *)mk_arena_keep(&c->arena, &ids).p, n};
+}
+
+static bool tasks_is_skipped(struct door_call *c, const struct board_card *card)
+{
+    const struct mk_ids skipped = tasks_to_skip(c);
+
+    for (size_t i = 0; i < skipped.n; i++) {
+        if (mk_id_eq(&skipped.v[i], &card->id))
+            return true;
+    }
+    return false;
+}
+
+/* `untrusted` has the reason in the form in which the board refuses a claim. */
+static void tasks_refuse_claim(const struct door_board *v, const struct board_card *card)
+{
+    json_t *reason = NULL;
+
+    if (card->stage.tag == board_stage_Held)
+        reason =
+            json_sprintf("held: %s has this task until %llu, with fence %u",
+                         MK_HEX(&card->worker.v), (unsigned long long)card->until_ms, card->fence);
+    else if (card->stage.tag == board_stage_Done)
+        reason = json_sprintf("done: %s has finished this task", MK_HEX(&card->worker.v));
+    else if (card->stage.tag == board_stage_Failed)
+        reason = json_string("parked: this task has failed; its author may release it");
+    tasks_refuse(v, card, "it cannot be taken");
+    json_object_set_new(json_object_get(v->call->result, "error"), "untrusted", reason);
 }
 
 static void tasks_none_is_ready(struct door_board *v)
@@ -495,6 +537,31 @@ static json_t *tasks_text(const struct door_board *v, struct mk_bytes body, json
     return shown;
 }
 
+/* Makes this act the only one that renews the claim, if the claim needs renewals. */
+static void tasks_plan_renewals(const struct door_board *v, const struct board_card *card)
+{
+    struct door_call *c = v->call;
+    uint64_t due = mk_wall_ms(c->door->loop) + tasks_claim_ms(c);
+
+    mk_list_each_of (struct door_call, other, &c->door->calls, node) {
+        if (other->is_duty && other->tool == c->tool && other->result == NULL &&
+            web_is(other->record, "task", MK_HEX(&card->id)) &&
+            web_get_number(other->record, "fence") == card->fence) {
+            due = mk_max(due, web_get_number(other->record, "due"));
+            other->result = json_object();
+        }
+    }
+    if (tasks_is_tied(c)) {
+        json_object_set_new(c->record, "client", door_share_client_of(c->request));
+        if (c->raw)
+            json_object_set_new(c->result, "compatibility", json_string("0.2"));
+    }
+    if (tasks_is_tied(c) || !v->revised) {
+        web_set_number(c->record, "due", due);
+        web_set_number(c->record, "fence", card->fence);
+    }
+}
+
 static void tasks_taken(struct door_board *v, const struct board_card *card)
 {
     struct door_call *c = v->call;
@@ -513,21 +580,18 @@ static void tasks_taken(struct door_board *v, const struct board_card *card)
         c->result, "untrusted",
         tasks_text(v, texts.body.v, ref != NULL ? ref : json_object_get(c->result, "task")));
     json_decref(details);
-    if (!v->revised)
-        json_object_update_new(
-            c->record, json_pack("{s:I,s:I}", "due",
-                                 (json_int_t)(mk_wall_ms(c->door->loop) + tasks_claim_ms(c)),
-                                 "fence", (json_int_t)card->fence));
+    tasks_plan_renewals(v, card);
 }
 
 static void tasks_claim(struct door_board *v, const struct board_card *card)
 {
     struct board_command command = {board_command_Take,
                                     .u.take = {card->id, tasks_claim_ms(v->call)}};
+    const bool leased = !v->revised || tasks_is_tied(v->call);
 
-    if (!v->revised && tasks_holds(v, card))
+    if (leased && tasks_holds(v, card) && tasks_may_extend(v->call))
         command = (struct board_command){board_command_Renew, .u.renew = {card->id, card->fence}};
-    else if (!v->revised)
+    else if (leased)
         command = (struct board_command){board_command_Claim, .u.claim = {card->id}};
     tasks_send(v, &card->id, &command, card);
 }
@@ -572,37 +636,49 @@ static void tasks_take(struct door_call *c)
                                : named    ? tasks_named(&v, &card)
                                           : tasks_choose(&v, &card)))
         return;
-    if (c->resumed || tasks_holds(&v, card) ||
-        board_stage_at(card, v.copy.now_ms) == board_stage_Open)
+    if (!c->resumed && !tasks_may_extend(c) &&
+        (tasks_is_skipped(c, card) ||
+         (tasks_holds(&v, card) && board_stage_at(card, v.copy.now_ms) == board_stage_Held)))
+        door_fail(c, "stale", "task: you hold it already");
+    else if (c->resumed || tasks_holds(&v, card) ||
+             board_stage_at(card, v.copy.now_ms) == board_stage_Open)
         tasks_claim(&v, card);
     else if (card->stage.tag >= board_stage_Done || !door_before(c, tasks_wait_ms(c)))
-        tasks_refuse(&v, card, "it cannot be taken");
+        tasks_refuse_claim(&v, card);
 }
 
-/* At revision 0 a claim lasts one lease, so the door renews it until `due`. Then it lets the lease
- * end and does not give the task back, since a late result counts until somebody else claims. */
+/* Renews a claim of one lease until `due`. A claim that is tied to a client is then given back. Any
+ * other is left to run out, since a late result counts until somebody else claims. */
 static void tasks_hold(struct door_call *c)
 {
     const struct board_fenced held = {web_get_id(c->record, "task"),
                                       (uint32_t)web_get_number(c->record, "fence")};
     const struct door_board v = {c, door_board_traces(c->door)};
     const struct door_surface *tasks = v.traces != NULL ? door_board_need(&v, BOARD_TASKS) : NULL;
+    const json_t *client = json_object_get(c->record, "client");
+    const bool wanted = client == NULL || door_share_is_connected(c->door->share, client);
+    const bool over = mk_wall_ms(c->door->loop) >= web_get_number(c->record, "due");
     const struct board *terms;
-    struct board_task task;
+    struct board_task task = {0};
     struct mk_bytes value;
 
-    if (v.traces == NULL || mk_wall_ms(c->door->loop) >= web_get_number(c->record, "due"))
+    if (c->result == NULL &&
+        (v.traces == NULL || (over && (client == NULL || c->status == MK_EREFUSED)) ||
+         mk_fault_is(&c->fault, "done") || mk_fault_is(&c->fault, "task")))
         c->result = json_object();
     if (tasks == NULL || c->result != NULL)
         return;
     terms = v.traces->component->organism->content;
-    if (mk_archive_get(door_present(tasks), MK_ID_BYTES(&held.task), &value) != 0 ||
-        mk_decode(&task, &board_task_type, value, NULL, NULL) != 0 ||
-        task.state.tag != board_state_Held || task.fence != held.fence)
+    /* The copy may not show the claim yet. */
+    if (mk_archive_get(door_present(tasks), MK_ID_BYTES(&held.task), &value) == 0 &&
+        mk_decode(&task, &board_task_type, value, NULL, NULL) == 0 &&
+        (task.fence > held.fence ||
+         (task.fence == held.fence && task.state.tag != board_state_Held)))
         c->result = json_object();
-    else if (door_every(c, terms->lease / RENEWALS_PER_LEASE))
+    else if ((over || wanted) && door_every(c, terms->lease / RENEWALS_PER_LEASE))
         door_send(c, v.traces->component, &board_command_type,
-                  &(struct board_command){board_command_Renew, .u.renew = held});
+                  &(struct board_command){over ? board_command_Release : board_command_Renew,
+                                          .u.renew = held});
 }
 
 const struct door_tool door_post_task = {"post_task", tasks_post, door_board_traces};

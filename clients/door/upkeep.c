@@ -66,6 +66,7 @@ static void upkeep_list_tools(struct door *d)
 {
     struct door_upkeep *u = &d->upkeep;
     struct mk_id mandate = upkeep_hash(d, d->home.mandate_path);
+    const enum door_compatibility before = d->compatibility;
     unsigned surfaces = 0;
     struct mk_fault fault;
     json_t *tools, *read;
@@ -76,9 +77,11 @@ static void upkeep_list_tools(struct door *d)
         return;
     read = door_mandate(d, &fault);
     door_upkeep_trouble(d, d->home.mandate_path, read == NULL ? fault.text : NULL);
+    if (read != NULL)
+        d->compatibility = door_mandate_compatibility(read, d->member != NULL);
     json_decref(read);
     tools = door_offered(d);
-    if (!json_equal(tools, u->tools)) {
+    if (!json_equal(tools, u->tools) || d->compatibility != before) {
         u->tools_version++;
         door_sessions_tell(d, MCP_TOOLS_CHANGED);
     }

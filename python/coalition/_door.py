@@ -41,7 +41,8 @@ class Forbidden(Refused):
 def exception_of(error: dict[str, Any]) -> Exception:
     what = error['what']
     if 'untrusted' in error:
-        what = f'{what.partition(";")[0]}: {error["untrusted"]}'
+        what = what if what.startswith('task:') else what.partition(';')[0]
+        what = f'{what}: {error["untrusted"]}'
     if error['code'] == 'argument':
         return ValueError(what)
     if error['code'] in _CODES:

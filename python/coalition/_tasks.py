@@ -105,14 +105,15 @@ class Tasks:
     @contextlib.asynccontextmanager
     async def task(self, ref: Optional[str] = None, *, minutes: int = 10, tags: Sequence[str] = ()) -> AsyncIterator[Task]:
         """Takes that task for `minutes`, or waits for one with any of `tags`. Unless the block calls done(),
-        fail() or give_back(), it has failed if the block raised an Exception, and is given back otherwise."""
+        fail() or give_back(), it has failed if the block raised an Exception, and is given back otherwise.
+        With the behaviour of 0.2.0 (docs/reference/compatibility.md) it is given back in both cases."""
         taken = await self._take(ref, minutes, tags)
         task = Task(self, taken['ref'], _text(taken['untrusted']), id=taken['task'], after=taken.get('after', ()),
                     attachments=taken.get('attachments', ()), redo=taken.get('redo', {}).get('untrusted'))
         try:
             yield task
         except Exception as e:
-            if not task.finished:
+            if not task.finished and taken.get('compatibility') != '0.2':
                 with contextlib.suppress(MosaikError):
                     await task.fail(type(e).__name__)  # its message may hold a secret
             raise
@@ -141,7 +142,7 @@ class Task:
 
     async def extend(self, minutes: int = 10) -> None:
         """Keeps the task for at least so long from now. Stale: it has gone to another."""
-        await self.agent._take(self.id or self.ref, minutes, ())
+        await self.agent._on_board('take_task', None, task=self.id or self.ref, minutes=minutes, extra={'extend': True})
 
     async def done(self, result: str, *, cites: Sequence[str] = (), once: Optional[str] = None,
                    attachments: Sequence[str] = ()) -> str:

@@ -13,7 +13,7 @@ import subprocess
 import threading
 import time
 
-from door_bed import LONG, PERSON, WebDoor, example, play_in_society
+from door_bed import LONG, MANDATE, PERSON, WebDoor, example, play_in_society
 from live_bed import PROGRAM, ask, checked, run
 from stock import node_env, node_modules
 from tap import PATIENCE, Missing, note, until
@@ -118,21 +118,17 @@ def stock(bed):
                        env={**node_env('agents'), 'DOOR_TOKEN': door.token}, check=True, timeout=4 * PATIENCE)
 
 
-# That client knows the door of 0.2.0. Since then the tools' descriptions are others, and taking one's own task again asks for more time.
-OUTDATED = ('tools/list: few, flat, always in one order, as specified: coalition_overview: ',
-            'a task: posted, taken by one, done, cited: coalition_take_task: no error with isError')
-
-
 def reference(bed):
-    """the specification's own client passes on both transports, but for two changes since 0.2.0"""
+    """the specification's own client passes on both transports"""
     client = pathlib.Path(os.environ['MK_VECTORS']).resolve().parent / 'reference/mcp_client.mjs'
     if not LONG or not client.exists():
         raise Missing('needs TEST_LONG=1 and the specification; it also measures times')
     folder = node_modules('agents').parent
     command = ['node', client, '--answer', f'{os.path.abspath(PROGRAM)} check answer - --file {bed.file}']
     bed.post_lot('1h')
-    with web(bed, '--home', bed.home()) as door, contextlib.ExitStack() as workers:
-        for options in (['--', os.path.abspath(PROGRAM), 'mcp', bed.file, '--home', bed.home()],
+    mandate = 'compatibility = "0.2"\n' + MANDATE.replace('review_task', '# review_task')  # it compares schemas byte for byte
+    with web(bed, '--home', bed.home(mandate=mandate)) as door, contextlib.ExitStack() as workers:
+        for options in (['--', os.path.abspath(PROGRAM), 'mcp', bed.file, '--home', bed.home(mandate=mandate)],
                         ['--url', door.url, '--token', bed.folder / 'token']):
             with subprocess.Popen(command + options, cwd=folder, stdout=subprocess.PIPE, text=True) as node:
                 lines = []
@@ -142,7 +138,7 @@ def reference(bed):
                     if 'the card' in line:  # an earlier worker would take the task that the client means to
                         workers.enter_context(example('guest.py', bed.file, bed.home()))
             failed = [line.removeprefix('FAILED').strip() for line in lines if line.startswith('FAILED')]
-            assert ' passed, ' in lines[-1] and all(why.startswith(OUTDATED) for why in failed), failed
+            assert ' passed, ' in lines[-1] and node.returncode == 0 and not failed, failed
 
 
 play_in_society(cards, admission, issuer, a2a, stock, reference)
