@@ -1,6 +1,8 @@
 """What the tests of the program share: running it, TAP, and a reader of the datum encoding."""
 import json
 import os
+import pty
+import subprocess
 import sys
 import tempfile
 import traceback
@@ -14,6 +16,14 @@ def run(*args, cwd=None):
     """(status, standard output, lines of standard error without the warnings)."""
     status, out, err = program.run(*args, cwd=cwd)
     return status, out, [s for s in err.splitlines() if not s.startswith('warning: ')]
+
+
+def on_terminal(*args):
+    ours, theirs = pty.openpty()
+    with os.fdopen(ours, 'rb', buffering=0) as screen:
+        subprocess.run([PROGRAM, *args], stdout=theirs, check=True, timeout=120)
+        os.close(theirs)
+        return screen.read(4096).decode()
 
 
 def facts(*args, cwd=None, status=0):

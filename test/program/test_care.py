@@ -7,14 +7,12 @@ import contextlib
 import http.client
 import json
 import os
-import pty
-import subprocess
 import urllib.parse
 from pathlib import Path
 from unittest import mock
 
 import frame
-from frame import PROGRAM, ROOT, facts, refused, run, until, write
+from frame import ROOT, facts, refused, on_terminal, run, until, write
 from program import Up
 
 TRICK = 'see \x1b[2J\x9b31m \u202egnp.exe \U000e0041 caf\xe9'
@@ -26,14 +24,6 @@ def up(folder, file, *options):
     """Yields its directory and its events."""
     with Up(folder, file, options, 'up') as running:
         yield Path(running.dir), running.events
-
-
-def on_terminal(*args):
-    ours, theirs = pty.openpty()
-    with os.fdopen(ours, 'rb', buffering=0) as screen:
-        subprocess.run([PROGRAM, *args], stdout=theirs, check=True, timeout=120)
-        os.close(theirs)
-        return screen.read(4096).decode()
 
 
 def files_in(folder):

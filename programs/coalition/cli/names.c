@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #define NAMES_SHOWN_MAX 8u /* on one line */
 
@@ -16,11 +17,13 @@ static struct {
     struct coa_named *v;
     size_t n;
     struct mk_arena arena;
+    bool shown;
 } known;
 
 void names_learn(const struct coa_coalition_file *f)
 {
     mk_arena_done(&known.arena);
+    known.shown = isatty(STDOUT_FILENO);
     known.n = coa_file_names(f, &known.v, &known.arena);
     for (size_t i = 0; i < known.n; i++)
         known.v[i].name = mk_arena_str(&known.arena, known.v[i].name);
@@ -41,6 +44,8 @@ void names_print(const char *before, struct mk_str text)
     const char *shown[NAMES_SHOWN_MAX];
     size_t n = 0;
 
+    if (!known.shown)
+        return;
     for (size_t at = 0, end = 0; at < text.n && n < NAMES_SHOWN_MAX; at = ++end) {
         size_t k = 0;
 
@@ -62,7 +67,8 @@ void names_print_of(const char *before, const struct mk_type *t, struct mk_bytes
     struct mk_buf text = {0};
     void *decoded = mk_arena_take(&arena, t->size);
 
-    if (t->kind != mk_text_type.kind && mk_decode(decoded, t, value, &arena, NULL) == 0)
+    if (known.shown && t->kind != mk_text_type.kind &&
+        mk_decode(decoded, t, value, &arena, NULL) == 0)
         mk_print_json(&text, t, decoded);
     names_print(before, mk_buf_str(&text));
     mk_buf_done(&text);
