@@ -1,5 +1,5 @@
 /* admission.c - tokens and clauses (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include <mosaik/attest.h>
 #include <mosaik/jwt.h>

@@ -1,5 +1,5 @@
 /* atlas.c - what Atlas needs signed or verified, for other languages (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include "atlas/atlas.h"
 

@@ -1,5 +1,5 @@
 /* chronicle.c - a coalition's Chronicle for other languages (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include "chronicle/audit.h"
 #include "chronicle/batch.h"

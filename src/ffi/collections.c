@@ -1,5 +1,5 @@
 /* collections.c - components of collections, and their readers and writers (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include <string.h>
 

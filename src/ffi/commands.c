@@ -1,5 +1,5 @@
 /* commands.c - commands and queries of any machine, as bytes (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 void mkf_lend_encoded(struct mkf_agent *a, const struct mk_type *type, const void *value,
                       struct mkf_bytes *ret)

@@ -1,6 +1,6 @@
 /* compute.c - a client of the Compute module (ffi.h). */
 #include "compute/client.h"
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 int mkf_compute_layout(struct mkf_agent *a, const char *name, struct mkf_bytes *ret, char *err)
 {

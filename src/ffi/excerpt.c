@@ -1,5 +1,5 @@
 /* excerpt.c - a stream's items with their proof: fetched from a bond, judged by a file (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include <coalition/bind.h>
 #include <coalition/service.h>

@@ -1,5 +1,5 @@
 /* fabric.c - claiming a fabric's card (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include "fabric/fabric.h"
 

@@ -114,9 +114,6 @@ MKF int mkf_key_parse(const uint8_t *file, size_t n, uint8_t seed[32]);
 
 /* --- Atlas and the ticket issuer (atlas.c, tickets.c) ---------------------------------------- */
 
-struct coa_coalition_file;
-/** coa_file_open(); expect as in mkf_bind_file(). End the file in any case. */
-int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *expect, char *err);
 /** Signs pc(MemberCard) with the operator's key, and publishes it. */
 MKF int mkf_atlas_publish(struct mk_bond *b, const uint8_t seed[32], const uint8_t *card, size_t n,
                           uint32_t timeout_ms, char *err);
@@ -206,9 +203,6 @@ MKF int mkf_layout_check(const char *layout, char *err);
 
 /* --- commands and queries of any machine (commands.c) ----------------------------------------- */
 
-/** Lends pc(*value). */
-void mkf_lend_encoded(struct mkf_agent *a, const struct mk_type *type, const void *value,
-                      struct mkf_bytes *ret);
 /** H(bytes), for commands that carry a digest. */
 MKF void mkf_hash(const uint8_t *p, size_t n, char hex[MK_ID_HEX]);
 /** ret: pc(Outcome). */
@@ -251,12 +245,9 @@ MKF int mkf_surface_new(struct mkf_surface **ret, const char *kind, const char *
 MKF int mkf_bond_time(struct mk_bond *b, const struct mkf_surface *s, uint32_t timeout_ms,
                       uint64_t *ret_ms, char *err);
 MKF void mkf_surface_free(struct mkf_surface *s);
-const struct mk_surface_spec *mkf_spec(const struct mkf_surface *s);
 /** A value of a named type as JSON text. */
 MKF int mkf_json(struct mkf_agent *a, const char *type, const uint8_t *p, size_t n,
                  struct mkf_bytes *ret, char *err);
-/** NULL: none of that name, and no layout. One of a layout is built in arena. */
-const struct mk_type *mkf_type(const char *name, struct mk_arena *arena);
 
 /* --- components of collections (node.c) ------------------------------------------------------ */
 
@@ -597,7 +588,7 @@ MKF int mkf_chronicle_sign(struct mkf_agent *a, const struct mk_bond *b, const u
 MKF int mkf_offer_sign(struct mkf_agent *a, const struct mk_bond *b, const struct mkf_file *f,
                        const uint8_t *bid, size_t n, struct mkf_bytes *ret, char *err);
 
-/* --- between the files ------------------------------------------------------------------------ */
+/* --- conversions ------------------------------------------------------------------------------ */
 
 static inline struct mk_fault *mkf_fault(char *err)
 {
@@ -609,31 +600,6 @@ static inline struct mkf_bytes mkf_bytes(struct mk_bytes b)
 
     return same;
 }
-/** Makes the agent lend it. */
-void mkf_lend(struct mkf_agent *a, struct mk_bytes b, struct mkf_bytes *ret);
-int mkf_parse_id(struct mk_id *ret, const char *what, const char *hex, char *err);
-struct coa_coalition_file;
-/** Reads a file and compares its fingerprint unless expect is NULL. End it with _done in any case.
- */
-int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *expect, char *err);
-/** A roster and addresses out of "<peer>@host:port" texts, in arena. */
-int mkf_roster(struct mk_roster *ret, struct mk_str **ret_addresses, const struct mk_id *deployment,
-               const char *const *addresses, size_t n, struct mk_arena *arena, char *err);
-/** n 0: OPEN. Into arena. */
-int mkf_acl(struct mk_acl_composition *ret, const uint8_t *p, size_t n, struct mk_arena *arena,
-            char *err);
-struct mk_consumer *mkf_consumer_of(struct mkf_consumer *c);
-const struct coa_coalition_file *mkf_parsed(const struct mkf_file *f);
-/** The fingerprint of a coalition, or the organism id of an organism file. */
-struct mk_id mkf_fingerprint(const struct coa_coalition_file *f);
-/** mkf_feed_open() with callbacks. */
-int mkf_feed_follow(struct mk_bond *b, struct mk_feed **ret, const struct mkf_surface *s, int from,
-                    const char *after, const struct mk_feed_cbs *cbs, void *owner, char *err);
-/** Appends the text of the feed's cursor, if it has one. */
-void mkf_feed_cursor_put(struct mk_buf *out, const struct mk_feed *f);
-/** Appends one answer of mkf_signer_request(). */
-struct signer_call;
-void mkf_signer_answer_put(struct mk_buf *out, const struct signer_call *c);
 
 #ifdef __cplusplus
 }

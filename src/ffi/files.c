@@ -1,6 +1,6 @@
 /* files.c - what other languages do with a file: bind through it, and judge proofs by it (ffi.h).
  */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include "atlas/atlas.h"
 

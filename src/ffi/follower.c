@@ -1,5 +1,5 @@
 /* follower.c - a committee's stream or map, followed through one callback (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include <mosaik/map.h>
 

@@ -3,7 +3,7 @@
  * An agent is a loop with one network handle on it, turned by its caller. Each function is a call
  * of the public headers with its arguments taken apart; what it gives back is lent until the
  * agent's next call. */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include <coalition/bind.h>
 #include <coalition/service.h>

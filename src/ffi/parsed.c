@@ -1,5 +1,5 @@
 /* parsed.c - a file that is read once: what it states, and proofs judged by it (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include <coalition/bind.h>
 #include <mosaik/proof.h>

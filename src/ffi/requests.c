@@ -1,5 +1,5 @@
 /* requests.c - commands, queries, look-ups and signatures that end in a callback (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include "signer/client.h"
 

@@ -1,5 +1,5 @@
 /* signed.c - commands of services that carry the agent's signature, made but not sent (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include "chronicle/chronicle.h"
 #include "compute/client.h"

@@ -1,5 +1,5 @@
 /* signer.c - asking signers from other languages (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include "signer/client.h"
 

@@ -1,6 +1,6 @@
 /* streams.c - feeds, producers, consumers (ffi.h). A consumer's items wait in a queue until
  * they are taken; above ITEMS_MAX of them it is paused, and the producer keeps its place. */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include <mosaik/bytes.h>
 

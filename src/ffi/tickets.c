@@ -1,5 +1,5 @@
 /* tickets.c - asking a running ticket issuer, for other languages (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include <coalition/bind.h>
 #include <mosaik/issuance.h>

@@ -1,5 +1,5 @@
 /* transactions.c - transactions, leases and locks, for other languages (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 static void transactions_lend(struct mkf_agent *a, const struct mk_type *t, const void *value,
                               struct mkf_bytes *ret)

@@ -2,7 +2,7 @@
  *
  * It is a committee of one that only its own key may write to. Its Deployment names no address:
  * observers find the peer through discovery, so the record stays the same when the port changes. */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include "voice/voice.h"
 

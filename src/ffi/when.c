@@ -1,6 +1,6 @@
 /* when.c - conditions (ffi.h). A filter of another language is a function without an
  * argument of its own, so it is passed as the argument of one that calls it. */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 static bool when_call_filter(struct mk_bytes item, void *arg)
 {

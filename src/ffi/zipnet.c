@@ -1,5 +1,5 @@
 /* zipnet.c - a zipnet client with one letter at a time, for other languages (ffi.h). */
-#include "ffi/ffi.h"
+#include "ffi/private.h"
 
 #include "unseal/wallet.h"
 

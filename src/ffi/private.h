@@ -1,0 +1,39 @@
+/* private.h - what the files of this folder share. The library does not export it. */
+#ifndef FFI_PRIVATE_H
+#define FFI_PRIVATE_H
+
+#include "ffi/ffi.h"
+
+/** Makes the agent lend it. */
+void mkf_lend(struct mkf_agent *a, struct mk_bytes b, struct mkf_bytes *ret);
+/** Lends pc(*value). */
+void mkf_lend_encoded(struct mkf_agent *a, const struct mk_type *type, const void *value,
+                      struct mkf_bytes *ret);
+const struct mk_surface_spec *mkf_spec(const struct mkf_surface *s);
+/** NULL: none of that name, and no layout. One of a layout is built in arena. */
+const struct mk_type *mkf_type(const char *name, struct mk_arena *arena);
+int mkf_parse_id(struct mk_id *ret, const char *what, const char *hex, char *err);
+struct coa_coalition_file;
+/** Reads a file and compares its fingerprint unless expect is NULL. End it with _done in any case.
+ */
+int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *expect, char *err);
+/** A roster and addresses out of "<peer>@host:port" texts, in arena. */
+int mkf_roster(struct mk_roster *ret, struct mk_str **ret_addresses, const struct mk_id *deployment,
+               const char *const *addresses, size_t n, struct mk_arena *arena, char *err);
+/** n 0: OPEN. Into arena. */
+int mkf_acl(struct mk_acl_composition *ret, const uint8_t *p, size_t n, struct mk_arena *arena,
+            char *err);
+struct mk_consumer *mkf_consumer_of(struct mkf_consumer *c);
+const struct coa_coalition_file *mkf_parsed(const struct mkf_file *f);
+/** The fingerprint of a coalition, or the organism id of an organism file. */
+struct mk_id mkf_fingerprint(const struct coa_coalition_file *f);
+/** mkf_feed_open() with callbacks. */
+int mkf_feed_follow(struct mk_bond *b, struct mk_feed **ret, const struct mkf_surface *s, int from,
+                    const char *after, const struct mk_feed_cbs *cbs, void *owner, char *err);
+/** Appends the text of the feed's cursor, if it has one. */
+void mkf_feed_cursor_put(struct mk_buf *out, const struct mk_feed *f);
+/** Appends one answer of mkf_signer_request(). */
+struct signer_call;
+void mkf_signer_answer_put(struct mk_buf *out, const struct signer_call *c);
+
+#endif
