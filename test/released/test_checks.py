@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Runs the check that each release left in ../shared/released (or in MK_RELEASED) against this build.
+"""Runs the check that each release left in this folder (or in MK_RELEASED) against this build.
 
   test_checks.py PROGRAM BUILD SANITIZERS
 
-Without the folder the test is skipped. The checks make network namespaces of their own. Speaks TAP.
+The checks make network namespaces of their own. Speaks TAP.
 """
 import os
 import re
@@ -16,7 +16,7 @@ ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / 'harness'))  # PYTHONPATH is the checks' own
 from tap import note, play, skip_all
 
-RELEASED = Path(os.environ.get('MK_RELEASED') or ROOT.parent / 'shared' / 'released')
+RELEASED = Path(os.environ.get('MK_RELEASED') or ROOT / 'test/released')
 PROGRAM, BUILD, SANITIZERS = os.path.abspath(sys.argv[1]), *sys.argv[2:4]
 
 
@@ -34,8 +34,6 @@ def case_of(check):
 
 
 def obstacle():
-    if not any(RELEASED.glob('check-*')):
-        return f'there is no check in {RELEASED}'
     if SANITIZERS != 'none':
         return 'the checks compile and load the libraries without sanitizers'
     verdict = subprocess.run([PROGRAM, 'signer', 'verify', ROOT / 'organisms/signer/beacon.toml', '--text', 'x',
@@ -44,6 +42,7 @@ def obstacle():
 
 
 if __name__ == '__main__':
+    assert any(RELEASED.glob('check-*')), f'there is no check in {RELEASED}'
     if why := obstacle():
         skip_all([case_of(Path('the check of a release'))], why)
     sys.exit(play([case_of(check) for check in sorted(RELEASED.glob('check-*'))]) > 0)

@@ -3,8 +3,8 @@
 
   test_released.py PROGRAM BUILD SANITIZERS CC...
 
-Every case runs for every archive in ../shared/released (or in MK_RELEASED); without any, the test
-is skipped. The archives name their ports, so run it through harness/apart.py. Speaks TAP.
+Every case runs for every archive in this folder (or in MK_RELEASED).
+The archives name their ports, so run it through harness/apart.py. Speaks TAP.
 """
 import contextlib
 import functools
@@ -21,9 +21,9 @@ sys.dont_write_bytecode = True
 ROOT = Path(__file__).resolve().parents[2]
 from installation import CC, flags, must, python_environment
 from live_bed import FILE, Up, agree, ask, checked, unharmed
-from tap import PATIENCE, free_port, play, skip_all
+from tap import PATIENCE, free_port, play
 
-ARCHIVES = Path(os.environ.get('MK_RELEASED') or ROOT.parent / 'shared' / 'released')
+ARCHIVES = Path(os.environ.get('MK_RELEASED') or ROOT / 'test/released')
 EXAMPLES = ROOT / 'examples'
 CARDS = 4
 # What `coalition replay run` of the released build prints: each hash covers a surface's history.
@@ -186,8 +186,7 @@ def unpacked(archive, case):
 def main():
     cases = (covered, board, board_transacts, run_goes_on, readers, shelf, ticks, python_component)
     archives = sorted(ARCHIVES.glob('*.tar.gz'))
-    if not archives:
-        skip_all(cases, f'no archive in {ARCHIVES}')
+    assert archives, f'no archive in {ARCHIVES}'
     sys.exit(1 if play([unpacked(archive, case) for archive in archives for case in cases]) else 0)
 
 
