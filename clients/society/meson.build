@@ -3,3 +3,4 @@ organisms_src += files('evict.c', 'found.c', 'invitation.c', 'invite.c', 'join.c
 organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py')}
 organisms_heavy += {'society_story': files('test/live_story.py')}
 organisms_tests += {'membership': files('test/test_membership.c')}
+organisms_heavy += {'society_restore': files('test/live_restore.py')}

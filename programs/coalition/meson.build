@@ -17,6 +17,8 @@ coalition_src += files('image/assemble.c', 'image/build.c', 'image/cmd_image.c',
   'image/debian.c', 'image/gather.c', 'image/kernel.c', 'image/measure.c', 'image/verify.c')
 coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c', 'node/components.c',
   'node/host_file.c', 'node/host_settings.c', 'node/init.c', 'node/node_log.c', 'node/releases.c')
+coalition_src += files('operate/backup_directory.c', 'operate/backup_store.c', 'operate/backup_writer.c',
+  'operate/restore_directory.c', 'operate/restore_files.c')
 coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'operate/backup_manifest.c',
   'operate/backup_node.c', 'operate/check_states.c', 'operate/cmd_backup.c', 'operate/cmd_committee.c', 'operate/committee_print.c',
   'operate/owners.c', 'operate/removal.c',

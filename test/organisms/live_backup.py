@@ -222,14 +222,51 @@ def signer():
 
 
 def zipnet():
-    """a backup lacks the note by which a server would trust itself to open the running slot"""
+    """a backup has the seat that the settings name, but not the note that would let a server open the running slot"""
     with tempfile.TemporaryDirectory() as folder:
         os.chdir(folder)
         facts('lattice', 'new', 'mix', '--only', 'zipnet', '-o', 'mix')
         with Running(folder, 'mix/coalition.toml') as up:
             note = until(lambda: next(Path(up.dir).glob('*/state/notes/*/opened*'), None), 'an opened slot')
-            files = facts('backup', note.parents[3] / 'node.toml', '-o', 'backup')['files']
-        assert not [name for name in files if 'opened' in name]
+            plain = facts('backup', note.parents[3] / 'node.toml', '-o', 'backup')
+            whole = facts('backup', note.parents[3], '-o', 'with-keys', '--with-key')
+        assert not [name for name in plain['files'] if 'opened' in name or name.endswith('.seat')]
+        assert any(name.endswith('.seat') for name in plain['left_out'])
+        assert any(name.endswith('.seat') for name in whole['files']) and whole['left_out'] == []
+        for directory in 'mix', up.dir:
+            facts('backup', directory, '-o', f'{directory}.backup', '--with-key')
+        for directory in 'mix', up.dir:
+            shutil.rmtree(directory)
+            facts('restore', f'{directory}.backup', directory, '--accept-loss')
+        assert not note.exists()
+        with Running(folder, 'mix/coalition.toml'):
+            until(note.exists, 'a slot that the restored server opens')
+
+
+def whole_up():
+    """the directory of a stopped `up` comes back with every member, and never with only some"""
+    with tempfile.TemporaryDirectory() as folder:
+        os.chdir(folder)
+        Path('map.toml').write_text(f'schema_version = 1\nkind = "organism"\nname = "notes"\n{MAP}')
+        with Running(folder, 'map.toml') as up:
+            facts('put', up.dir, 'k', 'kept', *WAIT)
+            facts('committee', up.file, '--wait', *WAIT)
+            refused(1, 'stop them all', 'backup', up.dir, '-o', 'backup')
+        refused(2, "only a node's data", 'backup', f'{up.dir}/notes-1/state', '-o', 'backup')
+        manifest = facts('backup', up.dir, '-o', 'backup', '--with-key')
+        assert len(manifest['logs']) == 3 and manifest['loaded'] and manifest['left_out'] == []
+        shutil.rmtree(f'{up.dir}/notes-1')
+        refused(2, 'each node by itself', 'backup', up.dir, '-o', 'partial')
+        refused(1, 'has a log', 'restore', 'backup', up.dir, '--accept-loss')
+        shutil.rmtree(up.dir)
+        facts('restore', 'backup', up.dir, '--accept-loss')
+        assert len(list(Path(up.dir).glob('*/state/restored/*'))) == 3
+        with Running(folder, 'map.toml') as up:
+            assert run('get', up.dir, 'k', *WAIT)[1].strip() == 'kept'
+            facts('put', up.dir, 'k', 'later', *WAIT)
+        for key in 'stores', 'folders', 'executables':
+            Path('backup/manifest.json').write_text(json.dumps({**manifest, key: ['../escaped']}))
+            refused(2, 'outside', 'restore', 'backup', 'elsewhere', '--accept-loss')
 
 
 def under_load():
@@ -265,4 +302,4 @@ def under_load():
         until(lambda: int(run('get', 'solo.toml', 'k')[1] or 0) >= before, 'the last write')
 
 
-sys.exit(1 if play([mistakes, outside, majority, disaster, signer, zipnet, under_load]) else 0)
+sys.exit(1 if play([mistakes, outside, majority, disaster, signer, zipnet, whole_up, under_load]) else 0)

@@ -1,9 +1,10 @@
 /* backup.h - what `backup` and `restore` share (docs/how-to/backup.md).
  *
  *   BACKUP/manifest.json   whose it is, and each file's BLAKE3; written last
- *   BACKUP/files/          the node file, and the files of its folder that it names
+ *   BACKUP/files/          the node file and the files of its folder that it names; or all of a
+ *                          directory that the program made
  *   BACKUP/outside/        the other files that it names, by their absolute paths
- *   BACKUP/data/           the node's `dir`
+ *   BACKUP/data/           the node's `dir`; a backup without a node file has its logs in `files`
  *   BACKUP/manifest.mac    with a store key: the manifest's hash, encrypted
  *
  * With a store key `data` is encrypted as it was, and `files` and `outside` are as they are copied.
@@ -18,13 +19,16 @@
 
 #include <mosaik/stored.h>
 
+#include <dirent.h>
+
 #define BACKUP_MANIFEST "manifest.json"
 #define BACKUP_MAC "manifest.mac"
 #define BACKUP_NAMED_MAX UINT32_MAX /* bytes of a named file that is encrypted */
 #define BACKUP_FILES "files/"
 #define BACKUP_OUTSIDE "outside/"
 #define BACKUP_DATA "data/"
-#define BACKUP_STAGE ".restoring" /* in the node's `dir` */
+#define BACKUP_MEMBERSHIP "membership.json" /* marks a society's host or agent */
+#define BACKUP_STAGE ".restoring"           /* in the node's `dir` */
 
 /** Prints what a backup holds. */
 void backup_print(const char *folder, json_t *manifest, bool json);
@@ -37,6 +41,10 @@ const char *backup_join(struct mk_arena *a, const char *folder, const char *name
 const char *backup_below(const char *path, const char *prefix);
 /** Is this path, relative to a node's `dir`, part of a log or a snapshot? */
 bool backup_is_log(const char *path);
+/** Does this folder hold the logs of a node or an agent? */
+bool backup_is_store(const char *folder);
+/** The filter for scandir(). */
+int backup_is_listed(const struct dirent *entry);
 /** Appends the paths of all regular files below folder/part, relative to folder, to the array. part
  * is empty or ends with a slash. A file or folder that vanishes meanwhile is left out. */
 int backup_list(json_t *paths, const char *folder, const char *part);
@@ -58,12 +66,15 @@ int backup_failed(const char *path);
 
 struct backup_node {
     const char *path, *key, *dir;
+    const char *store_key; /* its path, or NULL */
     struct coa_node_file file;
     struct mk_peer peer;
     struct store_key store;
-    json_t *components; /* that it is a member of: {deployment: {name, type}} */
-    json_t *addresses;  /* all that its files state: {peer: "peer@host:port"} */
-    json_t *named;      /* the paths of the files that it names, as keys; without the key file */
+    json_t *components;  /* that it is a member of: {deployment: {name, type}} */
+    json_t *addresses;   /* all that its files state: {peer: "peer@host:port"} */
+    json_t *named;       /* the paths of the files that it names, as keys; without the key file */
+    json_t *in_settings; /* likewise, every text of its settings that might be a path */
+    struct mk_fault bad_settings; /* why some settings cannot be read; else empty */
     struct mk_arena arena;
 };
 /** Reads a node file and all that it names. End with _close(), also after a failure. */
@@ -85,6 +96,8 @@ int backup_check_logs(const char *folder, const struct store_key *key, struct mk
  */
 int backup_load_logs(const char *node_file, const char *folder, const struct store_key *key,
                      struct mk_fault *reterr);
+/** Fails if a society's host or agent could not read its membership from this folder. */
+int backup_check_membership(const char *folder);
 
 /* --- restore_survey.c ------------------------------------------------------------------------- */
 

@@ -34,6 +34,24 @@ bool backup_is_log(const char *path)
     return backup_below(path, "log/") != NULL || backup_below(path, "snap/") != NULL;
 }
 
+bool backup_is_store(const char *folder)
+{
+    struct mk_arena a = {0};
+    const bool found = path_exists(backup_join(&a, folder, "log/top")) ||
+                       (path_exists(backup_join(&a, folder, "log/.")) &&
+                        path_exists(backup_join(&a, folder, "snap/.")));
+
+    mk_arena_done(&a);
+    return found;
+}
+
+int backup_is_listed(const struct dirent *entry)
+{
+    const char *name = entry->d_name;
+
+    return strcmp(name, ".") != 0 && strcmp(name, "..") != 0 && strcmp(name, "lost+found") != 0;
+}
+
 int backup_failed(const char *path)
 {
     return complain(STATUS_CHECK, "%s: %s", path, strerror(errno));
@@ -61,14 +79,13 @@ int backup_list(json_t *paths, const char *folder, const char *part)
     struct mk_arena a = {0};
     const char *path = backup_join(&a, folder, part);
     struct dirent **entries = NULL;
-    int n = scandir(path, &entries, NULL, alphasort);
+    int n = scandir(path, &entries, backup_is_listed, alphasort);
     int status = n < 0 && errno != ENOENT ? backup_failed(path) : 0;
 
     for (int i = 0; i < n; i++) {
         const char *name = entries[i]->d_name;
 
-        if (status == 0 && strcmp(name, ".") != 0 && strcmp(name, "..") != 0 &&
-            strcmp(name, "lost+found") != 0)
+        if (status == 0)
             status = backup_list_entry(paths, folder, mk_arena_printf(&a, "%s%s", part, name), &a);
         free(entries[i]);
     }

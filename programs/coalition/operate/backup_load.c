@@ -4,6 +4,7 @@
 #include "backup.h"
 #include "chronicle/history.h"
 #include "releases.h"
+#include "society/records.h"
 
 #include <mosaik/replay.h>
 
@@ -66,4 +67,28 @@ int backup_load_logs(const char *node_file, const char *folder, const struct sto
     coa_node_file_done(&file);
     mk_arena_done(&arena);
     return l.status != 0 || rv == 0 ? l.status : mk_fault(reterr, MK_EINVALID, "%s", why.text);
+}
+
+int backup_check_membership(const char *folder)
+{
+    struct society_records records = {.dir = folder};
+    struct membership membership = {0};
+    struct mk_fault fault = {{0}};
+    struct mk_arena arena = {0};
+    struct mk_env *loop = NULL;
+    const bool is_member = path_exists(backup_join(&arena, folder, BACKUP_MEMBERSHIP));
+    int rv = is_member ? mk_loop_open(&loop, NULL, &fault) : 0;
+
+    records.loop = loop;
+    if (rv == 0 && is_member)
+        rv = membership_read(&membership, loop, folder, &fault);
+    if (rv == 0 && is_member && path_exists(backup_join(&arena, folder, SOCIETY_MEMBERS)))
+        rv = society_records_refresh(&records, &fault);
+    if (rv == 0 && records.skipped.text[0] != '\0')
+        rv = mk_fault(&fault, MK_ECORRUPT, "%s", records.skipped.text);
+    society_records_done(&records);
+    membership_done(&membership);
+    mk_loop_free(loop);
+    mk_arena_done(&arena);
+    return rv == 0 ? 0 : complain(STATUS_CHECK, "%s; a backup of this would not work", fault.text);
 }

@@ -67,9 +67,91 @@ static int backup_note_component(void *arg, struct mk_component_options *o, stru
     return 0;
 }
 
+static void backup_note_setting(struct backup_node *n, const char *base, struct mk_str text)
+{
+    if (text.n > 0 && text.n < PATH_MAX)
+        json_object_set_new_nocheck(n->in_settings, mk_files_beside(&n->arena, base, text),
+                                    json_true());
+}
+
+/* Settings do not declare which of their texts are paths, so each text is a candidate. */
+static void backup_note_texts(struct backup_node *n, const char *base, const struct mk_type *t,
+                              const void *value)
+{
+    const uint8_t *bytes = value;
+
+    if (t->kind == MK_KIND_STR) {
+        backup_note_setting(n, base, *(const struct mk_str *)value);
+    } else if (t->kind == MK_KIND_OPTION && *(const bool *)value) {
+        backup_note_texts(n, base, t->inner, bytes + t->offset);
+    } else if (t->kind == MK_KIND_SEQ) {
+        const struct mk_ids *seq = value;
+
+        for (size_t i = 0; i < seq->n; i++)
+            backup_note_texts(n, base, t->inner, (const uint8_t *)seq->v + i * t->inner->size);
+    } else if (t->kind == MK_KIND_STRUCT || t->kind == MK_KIND_ENUM) {
+        for (const struct mk_field *f = t->fields; f < t->fields + t->n_fields; f++) {
+            if (t->kind == MK_KIND_STRUCT || f->tag == *(const uint32_t *)value)
+                backup_note_texts(n, base, f->type, bytes + f->offset);
+        }
+    }
+}
+
+struct noting {
+    struct backup_node *node;
+    const struct coa_node_component *component;
+};
+
+/* `restore` comes here too, before the user has put a settings file from elsewhere in place. */
+static int backup_note_with_settings(void *arg, struct mk_component_options *o,
+                                     struct mk_fault *fault)
+{
+    const struct noting *x = arg;
+    struct backup_node *n = x->node;
+    const struct coa_service *service = coa_service_of(coa_services, mk_str_of(o->type));
+    const struct mk_str file = x->component->settings;
+    struct coa_start start = {0};
+
+    if (service != NULL && service->settings.type != NULL &&
+        (file.p != NULL || x->component->settings_table != NULL || !o->replica) &&
+        load_settings(&start, service, n->path, x->component, &n->arena, &n->bad_settings) == 0)
+        backup_note_texts(n, file.p != NULL ? mk_files_beside(&n->arena, n->path, file) : n->path,
+                          service->settings.type, start.settings);
+    return backup_note_component(n, o, fault);
+}
+
+static int backup_note_one(struct backup_node *n, const struct coa_node_component *c,
+                           struct mk_fault *reterr)
+{
+    struct noting noting = {n, c};
+    struct coa_node_file alone = n->file;
+
+    alone.components = c;
+    alone.n_components = 1;
+    return each_component(n->path, &alone,
+                          (struct component_use){backup_note_with_settings, &noting}, &n->arena,
+                          reterr);
+}
+
+static void backup_note_attestation(struct backup_node *n)
+{
+    const struct coa_attest *attest = n->file.attest;
+
+    if (n->file.sealing != NULL) {
+        backup_note_file(n, n->file.sealing->signer);
+        backup_note_setting(n, n->path, n->file.sealing->host_key);
+    }
+    if (attest == NULL)
+        return;
+    backup_note_file(n, attest->root);
+    backup_note_setting(n, n->path, attest->emulator);
+    backup_note_setting(n, n->path, attest->collateral);
+    for (size_t i = 0; i < attest->n_published; i++)
+        backup_note_file(n, attest->published[i]);
+}
+
 static int backup_note_all(struct backup_node *n, struct mk_fault *reterr)
 {
-    const struct component_use use = {backup_note_component, n};
     int rv = 0;
 
     json_object_set_new_nocheck(n->named, n->path, json_true());
@@ -85,8 +167,12 @@ static int backup_note_all(struct backup_node *n, struct mk_fault *reterr)
         rv = backup_note_config(n, c->coalition, reterr);
         if (rv == 0)
             rv = backup_note_config(n, c->file, reterr);
+        if (rv == 0)
+            rv = backup_note_one(n, c, reterr);
     }
-    return rv != 0 ? rv : each_component(n->path, &n->file, use, &n->arena, reterr);
+    backup_note_setting(n, n->path, n->file.anchor_key);
+    backup_note_attestation(n);
+    return rv;
 }
 
 /* A node runs on beside a release that cannot start, so that is no reason to refuse a backup. */
@@ -114,7 +200,7 @@ int backup_node_open(struct backup_node *ret, const char *path)
     struct mk_key key;
 
     *ret = (struct backup_node){path, .components = json_object(), .addresses = json_object(),
-                                .named = json_object()};
+                                .named = json_object(), .in_settings = json_object()};
     if (load_node(&ret->file, path, &fault) != 0 || backup_note_all(ret, &fault) != 0)
         return complain_of(MK_EINVALID, &fault);
     ret->dir = mk_files_beside(&ret->arena, path, ret->file.dir);
@@ -125,6 +211,8 @@ int backup_node_open(struct backup_node *ret, const char *path)
     mk_key_done(&key);
     if (store_key_fetch(&ret->store, path, &ret->file, &fault) != 0)
         return complain(STATUS_USAGE, "%s; the node's store key must be in place", fault.text);
+    if (ret->store.some)
+        ret->store_key = mk_files_beside(&ret->arena, path, ret->file.store_key);
     backup_note_releases(ret);
     return 0;
 }
@@ -135,6 +223,7 @@ void backup_node_close(struct backup_node *n)
     json_decref(n->components);
     json_decref(n->addresses);
     json_decref(n->named);
+    json_decref(n->in_settings);
     coa_node_file_done(&n->file);
     mk_arena_done(&n->arena);
 }

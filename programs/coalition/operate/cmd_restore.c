@@ -4,9 +4,8 @@
  * there: the member starts blank, draws a new Raft id, and is refilled by the others. Only
  * --accept-loss brings a log back, and only one that no other member has (restore_survey.c).
  *
- * No existing file is replaced, since it is at least as new as the backup. Each file appears whole
- * and the log appears last, so an interrupted restore can be run again. */
-#include "backup.h"
+ * The log appears last, so an interrupted restore can be run again. */
+#include "restore.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -17,24 +16,6 @@
 #include <unistd.h>
 
 #define MANIFEST_MAX UINT32_MAX /* bytes; some twenty million files */
-
-struct restore {
-    struct words words; /* BACKUP, FOLDER */
-    struct reach reach;
-    bool check, accept_loss;
-    const char *key_path, *folder;
-
-    struct store_key store;
-    struct mk_env *loop; /* in the backup's folder, if it is encrypted */
-    struct mk_id manifest_hash;
-    json_t *manifest, *files;
-    struct mk_stored_logs logs;
-    bool *lost; /* by log: it comes from the backup */
-    struct backup_node node;
-    uint64_t bytes;
-    unsigned written, kept;
-    struct mk_arena arena;
-};
 
 static void restore_parse(struct restore *r, int argc, char **argv)
 {
@@ -52,8 +33,10 @@ static void restore_parse(struct restore *r, int argc, char **argv)
     const struct syntax syntax = {
         .usage = "BACKUP [FOLDER]",
         .about =
-            "Bring a node back from a backup. FOLDER gets the node file (default: the current "
-            "directory).\vThe node rejoins without its logs, and the other members refill them. "
+            "Bring a society, an agent, a node or another directory back from a backup, into "
+            "FOLDER (default: the current "
+            "directory).\vAn only host, an agent and the directory of `up` need --accept-loss. Any "
+            "other node rejoins without its logs, and the other members refill them. "
             "No existing file is replaced. If every member lost its data, restore and start all "
             "but one, then restore the last with --accept-loss.",
         .options = options,
@@ -65,11 +48,6 @@ static void restore_parse(struct restore *r, int argc, char **argv)
     r->reach.timeout_ms = TIMEOUT_MS_DEFAULT;
     parse_command(&r->words, &syntax, argc, argv);
     r->folder = r->words.n > 1 && r->words.v[1][0] != '\0' ? r->words.v[1] : ".";
-}
-
-static const char *restore_source(struct restore *r, const char *name)
-{
-    return backup_join(&r->arena, r->words.v[0], name);
 }
 
 /* --- verifying -------------------------------------------------------------------------------- */
@@ -116,7 +94,7 @@ static int restore_find_key(struct restore *r, struct mk_fault *reterr)
     r->store.some = r->key_path != NULL;
     if (r->store.some)
         return load_key(&r->store.key, r->key_path, reterr);
-    if (load_node(&file, config, NULL) == 0)
+    if (!backup_is_of_directory(r->manifest) && load_node(&file, config, NULL) == 0)
         rv = store_key_fetch(&r->store, config, &file, reterr);
     coa_node_file_done(&file);
     return rv;
@@ -174,10 +152,27 @@ static int restore_verify(struct restore *r)
             status = restore_verify_file(r, name);
     }
     json_object_set_new(r->manifest, "bytes", json_integer((json_int_t)r->bytes));
-    if (status == 0 && backup_check_logs(restore_source(r, BACKUP_DATA), &r->store, &r->logs,
-                                         &r->arena, &fault) != 0)
+    if (status == 0 && !backup_is_of_directory(r->manifest) &&
+        backup_check_logs(restore_source(r, BACKUP_DATA), &r->store, &r->logs, &r->arena, &fault) !=
+            0)
         return complain(STATUS_CHECK, "%s: %s", r->words.v[0], fault.text);
     return status;
+}
+
+/* Release 0.3.0 called such a backup verified. */
+static int restore_check_society(struct restore *r, int status)
+{
+    if (json_object_get(r->files, BACKUP_FILES "names.organism.toml") == NULL ||
+        json_object_get(r->files, BACKUP_FILES "workspace.organism.toml") == NULL ||
+        json_object_get(r->manifest, "folders") != NULL ||
+        path_exists(backup_join(&r->arena, r->folder, BACKUP_MEMBERSHIP)))
+        return 0;
+    return complain(
+        status,
+        "%s was made by release 0.3.0, and lacks the society's members. Make a new backup, or "
+        "copy " BACKUP_MEMBERSHIP
+        " and the founder's members/, operator.key, tickets.toml and mandate.toml into %s",
+        r->words.v[0], r->folder);
 }
 
 /** --check. The node's files may be encrypted, or name others that are only on its own machine.
@@ -199,88 +194,6 @@ static int restore_check(struct restore *r)
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */
-
-static int restore_move(const char *from, const char *to)
-{
-    return rename(from, to) == 0 && durable_sync_parent(to) == 0 ? 0 : backup_failed(to);
-}
-
-static int restore_decrypt(struct restore *r, const char *name, const char *to)
-{
-    struct mk_fault fault = {{0}};
-    struct mk_buf content = {0};
-    int rv = mk_files_read(r->loop, &content, name, MK_FILES_OWN, BACKUP_NAMED_MAX, &fault);
-
-    if (rv == 0)
-        rv = mk_files_write(r->loop, to, MK_FILES_SECRET, mk_buf_bytes(&content), &fault);
-    mk_buf_wipe(&content);
-    return complain_of(rv, &fault);
-}
-
-/** name is relative to the backup. */
-static int restore_file(struct restore *r, const char *name, const char *to)
-{
-    const char *temporary = mk_arena_printf(&r->arena, "%s.restore.tmp", to);
-    int status;
-
-    if (path_exists(to)) {
-        r->kept++;
-        return 0;
-    }
-    r->written++;
-    if (r->loop != NULL && backup_below(name, BACKUP_DATA) == NULL)
-        return restore_decrypt(r, name, to);
-    unlink(temporary);
-    status = backup_copy(restore_source(r, name), temporary);
-    if (status == 0)
-        status = backup_sync(temporary);
-    return status != 0 ? status : restore_move(temporary, to);
-}
-
-enum part { PART_FILES, PART_DATA, PART_LOGS };
-
-static int restore_part(struct restore *r, enum part part, const char *folder)
-{
-    const char *path;
-    json_t *hash;
-    int status = 0;
-
-    json_object_foreach(r->files, path, hash)
-    {
-        const char *name = backup_below(path, part == PART_FILES ? BACKUP_FILES : BACKUP_DATA);
-
-        if (status != 0 || name == NULL)
-            continue;
-        if (part == PART_FILES || backup_is_log(name) == (part == PART_LOGS))
-            status = restore_file(r, path, backup_join(&r->arena, folder, name));
-    }
-    return status;
-}
-
-/* The marks come before the data, so that no driver ever finds old notes without one. */
-static int restore_mark(struct restore *r)
-{
-    struct mk_fault fault = {{0}};
-    struct mk_env *loop = NULL;
-    const char *hex;
-    json_t *named;
-    int rv, status = backup_make_parents(backup_join(&r->arena, r->node.dir, ""));
-
-    if (status != 0)
-        return status;
-    rv = store_loop_open(&loop, r->node.dir, &r->store, &fault);
-    for (size_t i = 0; rv == 0 && i < r->logs.n; i++)
-        rv = mk_stored_mark_restored(loop, &r->logs.v[i].roster.deployment, &fault);
-    json_object_foreach(r->node.components, hex, named)
-    {
-        struct mk_id deployment; /* its log may have been blank */
-
-        if (rv == 0 && mk_unhex(deployment.b, sizeof deployment.b, hex, strlen(hex)) == 0)
-            rv = mk_stored_mark_restored(loop, &deployment, &fault);
-    }
-    mk_loop_free(loop);
-    return complain_of(rv, &fault);
-}
 
 static int restore_prune(const struct restore *r, const char *stage, const struct mk_id *wanted,
                          size_t n)
@@ -310,9 +223,7 @@ static int restore_logs(struct restore *r)
     if (n == 0)
         return 0;
     backup_discard(stage);
-    status = restore_part(r, PART_LOGS, stage);
-    if (status == 0)
-        status = backup_make_parents(backup_join(a, stage, "snap/"));
+    status = restore_store_part(r, BACKUP_DATA, /* logs= */ true, stage);
     if (status == 0)
         status = restore_prune(r, stage, wanted, n);
     if (status == 0)
@@ -335,13 +246,7 @@ static int restore_check_place(struct restore *r)
     if (r->node.store.some != r->store.some ||
         !mk_peer_eq(&r->node.store.key.peer, &r->store.key.peer))
         return complain(STATUS_CHECK, "%s: its store_key is not the backup's", r->node.path);
-    if (path_exists(backup_join(&r->arena, r->node.dir, "log")) ||
-        path_exists(backup_join(&r->arena, r->node.dir, "snap")))
-        return complain(STATUS_CHECK,
-                        "%s has a log, which may be newer than the backup; to give it up, stop the "
-                        "node and move `log` and `snap` out of that folder",
-                        r->node.dir);
-    return 0;
+    return restore_check_no_log(r, r->node.dir);
 }
 
 static int restore_choose(struct restore *r)
@@ -406,24 +311,21 @@ static void restore_report(struct restore *r)
     json_decref(logs);
 }
 
-/* A manifest is not signed, so it must not choose where files are written. The operator does. */
-static void restore_advise_outside(struct restore *r)
+static void restore_advise_society(struct restore *r)
 {
-    const char *path;
-    json_t *hash;
+    bool went_back = false;
 
-    json_object_foreach(r->files, path, hash)
-    {
-        const char *name = backup_below(path, BACKUP_OUTSIDE);
-        const char *copy =
-            r->loop != NULL ? backup_join(&r->arena, r->folder, path) : restore_source(r, path);
-
-        if (name == NULL || access(mk_arena_printf(&r->arena, "/%s", name), R_OK) == 0)
-            continue;
-        if (r->loop == NULL || restore_file(r, path, copy) == 0)
-            complain(STATUS_DONE, "the node needs /%s: copy %s there, readable for its user", name,
-                     copy);
-    }
+    for (size_t i = 0; i < r->logs.n; i++)
+        went_back |= r->lost[i];
+    if (path_exists(backup_join(&r->arena, r->folder, "members")))
+        complain(STATUS_DONE,
+                 "the members are those of %s: check `coalition society members %s`, and repeat "
+                 "each later removal before you start the host",
+                 text_at(r->manifest, "time"), r->folder);
+    complain(STATUS_DONE, "start the host with `coalition society run %s`", r->folder);
+    if (went_back)
+        complain(STATUS_DONE, "tell the agents' owners: each accepts the older data with "
+                              "`coalition agent resync HOME`");
 }
 
 /* A backup lists only files, so it lacks this folder while that is empty. */
@@ -437,8 +339,10 @@ static int restore_releases_folder(struct restore *r)
 static int restore_run(struct restore *r)
 {
     const char *folder = r->folder;
-    int status = restore_part(r, PART_FILES, folder);
+    int status = restore_make_folder(r);
 
+    if (status == 0)
+        status = restore_tree(r);
     if (status == 0)
         status = backup_node_open(&r->node,
                                   backup_join(&r->arena, folder, text_at(r->manifest, "node")));
@@ -450,14 +354,18 @@ static int restore_run(struct restore *r)
     if (status == 0 && r->node.file.releases.p != NULL)
         status = restore_releases_folder(r);
     if (status == 0)
-        status = restore_mark(r);
+        status = restore_mark(r, r->node.dir);
     if (status == 0)
-        status = restore_part(r, PART_DATA, r->node.dir);
+        status = restore_store_part(r, BACKUP_DATA, /* logs= */ false, r->node.dir);
     if (status == 0)
         status = restore_logs(r);
-    if (status == 0)
-        restore_report(r);
-    return status;
+    if (status != 0)
+        return status;
+    restore_report(r);
+    restore_advise_keys(r);
+    if (!r->words.json && path_exists(backup_join(&r->arena, folder, BACKUP_MEMBERSHIP)))
+        restore_advise_society(r);
+    return 0;
 }
 
 int cmd_restore(int argc, char **argv)
@@ -468,6 +376,12 @@ int cmd_restore(int argc, char **argv)
     restore_parse(&r, argc, argv);
     status = restore_verify(&r);
     if (status == 0 && r.check)
+        status = restore_check_society(&r, STATUS_CHECK);
+    else if (status == 0) /* the files can still be added afterwards */
+        restore_check_society(&r, STATUS_DONE);
+    if (status == 0 && backup_is_of_directory(r.manifest))
+        status = restore_directory(&r);
+    else if (status == 0 && r.check)
         status = restore_check(&r);
     else if (status == 0)
         status = restore_run(&r);

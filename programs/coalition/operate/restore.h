@@ -1,0 +1,50 @@
+/* restore.h - what the files of `coalition restore` share. Functions return an exit status. */
+#ifndef PROGRAMS_RESTORE_H
+#define PROGRAMS_RESTORE_H
+
+#include "backup.h"
+
+struct restore {
+    struct words words; /* BACKUP, FOLDER */
+    struct reach reach;
+    bool check, accept_loss;
+    const char *key_path, *folder;
+
+    struct store_key store;
+    struct mk_env *loop; /* in the backup's folder, if it is encrypted */
+    struct mk_id manifest_hash;
+    json_t *manifest, *files;
+    struct mk_stored_logs logs;
+    bool *lost; /* by log: it comes from the backup */
+    struct backup_node node;
+    uint64_t bytes;
+    unsigned written, kept;
+    struct mk_arena arena;
+};
+
+/* --- restore_files.c -------------------------------------------------------------------------- */
+
+/** The path of a file of the backup. */
+const char *restore_source(struct restore *r, const char *name);
+/** Renames durably. */
+int restore_move(const char *from, const char *to);
+/** Creates r->folder, unless it exists. */
+int restore_make_folder(struct restore *r);
+/** Writes all below BACKUP/files into r->folder, with empty folders and execute permissions. */
+int restore_tree(struct restore *r);
+/** Writes the logs and snapshots of the store at `prefix` in the backup into dir, or all else. */
+int restore_store_part(struct restore *r, const char *prefix, bool logs, const char *dir);
+/** Marks r->logs and the components of r->node as restored, in dir. */
+int restore_mark(struct restore *r, const char *dir);
+/** Fails if dir has a log already. */
+int restore_check_no_log(struct restore *r, const char *dir);
+/** These name the files that the user must put in place. */
+void restore_advise_outside(struct restore *r);
+void restore_advise_keys(struct restore *r);
+
+/* --- restore_directory.c ---------------------------------------------------------------------- */
+
+/** Checks or restores a backup of backup_directory(), whose hashes have been verified. */
+int restore_directory(struct restore *r);
+
+#endif

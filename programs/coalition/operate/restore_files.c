@@ -1,0 +1,190 @@
+/* restore_files.c - writing a backup's files back (restore.h).
+ *
+ * No existing file is replaced, since it is at least as new as the backup. Each file appears whole.
+ */
+#include "restore.h"
+
+#include <mosaik/files.h>
+#include <mosaik/rollback.h>
+#include <mosaik/text.h>
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+const char *restore_source(struct restore *r, const char *name)
+{
+    return backup_join(&r->arena, r->words.v[0], name);
+}
+
+int restore_move(const char *from, const char *to)
+{
+    return rename(from, to) == 0 && durable_sync_parent(to) == 0 ? 0 : backup_failed(to);
+}
+
+static int restore_decrypt(struct restore *r, const char *name, const char *to)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_buf content = {0};
+    int rv = mk_files_read(r->loop, &content, name, MK_FILES_OWN, BACKUP_NAMED_MAX, &fault);
+
+    if (rv == 0)
+        rv = mk_files_write(r->loop, to, MK_FILES_SECRET, mk_buf_bytes(&content), &fault);
+    mk_buf_wipe(&content);
+    return complain_of(rv, &fault);
+}
+
+/** name is relative to the backup. */
+static int restore_file(struct restore *r, const char *name, const char *to)
+{
+    const char *temporary = mk_arena_printf(&r->arena, "%s.restore.tmp", to);
+    int status;
+
+    if (path_exists(to)) {
+        r->kept++;
+        return 0;
+    }
+    r->written++;
+    if (r->loop != NULL && backup_below(name, BACKUP_DATA) == NULL)
+        return restore_decrypt(r, name, to);
+    unlink(temporary);
+    status = backup_copy(restore_source(r, name), temporary);
+    if (status == 0)
+        status = backup_sync(temporary);
+    return status != 0 ? status : restore_move(temporary, to);
+}
+
+int restore_make_folder(struct restore *r)
+{
+    return backup_make_parents(backup_join(&r->arena, r->folder, ""));
+}
+
+/** The path in r->folder of an item of one of the manifest's lists; NULL after the last. */
+static const char *restore_listed(struct restore *r, const char *list, size_t i)
+{
+    const char *name = json_string_value(json_array_get(json_object_get(r->manifest, list), i));
+
+    return name != NULL ? backup_join(&r->arena, r->folder, name) : NULL;
+}
+
+int restore_tree(struct restore *r)
+{
+    json_t *executables = json_object(), *hash;
+    const char *path;
+    int status = 0;
+
+    for (size_t i = 0; status == 0 && (path = restore_listed(r, "folders", i)) != NULL; i++)
+        status = backup_make_parents(backup_join(&r->arena, path, ""));
+    for (size_t i = 0; (path = restore_listed(r, "executables", i)) != NULL; i++) {
+        if (!path_exists(path)) /* a file that is kept also keeps its mode */
+            json_object_set_new_nocheck(executables, path, json_true());
+    }
+    json_object_foreach(r->files, path, hash)
+    {
+        const char *name = backup_below(path, BACKUP_FILES), *to;
+
+        if (status != 0 || name == NULL)
+            continue;
+        to = backup_join(&r->arena, r->folder, name);
+        status = restore_file(r, path, to);
+        if (status == 0 && json_object_get(executables, to) != NULL && chmod(to, 0700) != 0)
+            status = backup_failed(to);
+    }
+    json_decref(executables);
+    return status;
+}
+
+/* The committee may resume from another member's older backup. The node would then refuse its own
+ * committee as rolled back. */
+static bool restore_is_memory_of_own(const struct restore *r, const char *name)
+{
+    const char *deployment = backup_below(name, MK_READERS_FOLDER "/");
+
+    return deployment != NULL && json_object_get(r->node.components, deployment) != NULL;
+}
+
+int restore_store_part(struct restore *r, const char *prefix, bool logs, const char *dir)
+{
+    const char *path;
+    json_t *hash;
+    int status = 0;
+
+    json_object_foreach(r->files, path, hash)
+    {
+        const char *name = backup_below(path, prefix);
+
+        if (status == 0 && name != NULL && backup_is_log(name) == logs &&
+            !restore_is_memory_of_own(r, name))
+            status = restore_file(r, path, backup_join(&r->arena, dir, name));
+    }
+    return status != 0 || !logs ? status
+                                : backup_make_parents(backup_join(&r->arena, dir, "snap/"));
+}
+
+/* The marks come before the data, so that no driver ever finds old notes without one. */
+int restore_mark(struct restore *r, const char *dir)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_env *loop = NULL;
+    const char *hex;
+    json_t *named;
+    int rv, status = backup_make_parents(backup_join(&r->arena, dir, ""));
+
+    if (status != 0)
+        return status;
+    rv = store_loop_open(&loop, dir, &r->store, &fault);
+    for (size_t i = 0; rv == 0 && i < r->logs.n; i++)
+        rv = mk_stored_mark_restored(loop, &r->logs.v[i].roster.deployment, &fault);
+    json_object_foreach(r->node.components, hex, named)
+    {
+        struct mk_id deployment; /* its log may have been blank */
+
+        if (rv == 0 && mk_unhex(deployment.b, sizeof deployment.b, hex, strlen(hex)) == 0)
+            rv = mk_stored_mark_restored(loop, &deployment, &fault);
+    }
+    mk_loop_free(loop);
+    return complain_of(rv, &fault);
+}
+
+int restore_check_no_log(struct restore *r, const char *dir)
+{
+    if (path_exists(backup_join(&r->arena, dir, "log")) ||
+        path_exists(backup_join(&r->arena, dir, "snap")))
+        return complain(STATUS_CHECK,
+                        "%s has a log, which may be newer than the backup; to give it up, stop the "
+                        "node and move `log` and `snap` out of that folder",
+                        dir);
+    return 0;
+}
+
+/* A manifest is not signed, so it must not choose where files are written. The operator does. */
+void restore_advise_outside(struct restore *r)
+{
+    const char *path;
+    json_t *hash;
+
+    json_object_foreach(r->files, path, hash)
+    {
+        const char *name = backup_below(path, BACKUP_OUTSIDE);
+        const char *copy =
+            r->loop != NULL ? backup_join(&r->arena, r->folder, path) : restore_source(r, path);
+
+        if (name == NULL || access(mk_arena_printf(&r->arena, "/%s", name), R_OK) == 0)
+            continue;
+        if (r->loop == NULL || restore_file(r, path, copy) == 0)
+            complain(STATUS_DONE, "the node needs /%s: copy %s there, readable for its user", name,
+                     copy);
+    }
+}
+
+void restore_advise_keys(struct restore *r)
+{
+    const char *path;
+
+    for (size_t i = 0; (path = restore_listed(r, "keys_left_out", i)) != NULL; i++) {
+        if (!path_exists(path))
+            complain(STATUS_DONE,
+                     "%s is not in the backup: copy it there from where you keep your keys", path);
+    }
+}
