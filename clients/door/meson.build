@@ -25,6 +25,7 @@ organisms_live += {'door_mcp': files('test/live_mcp.py'), 'door_http': files('te
 organisms_live += {'door_protocol': files('test/live_protocol.py'), 'door_a2a': files('test/live_a2a.py')}
 organisms_live += {'door_sharing': files('test/live_sharing.py')}
 organisms_live += {'door_tasks': files('test/live_tasks.py')}
+organisms_live += {'door_compatibility': files('test/live_compatibility.py')}
 organisms_heavy += {'door_reach': files('test/live_reach.py')}
 organisms_heavy += {'door_frameworks': files('test/live_frameworks.py'), 'door_tokens': files('test/live_tokens.py')}
 organisms_heavy += {'door_page': files('../../test/page/test_owners.py')}

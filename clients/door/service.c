@@ -448,7 +448,8 @@ static const struct coa_command commands[] = {
      "Show the backlog, results, holds and mail in a browser on this machine.", "url", service_page,
      page_help, true},
     {"agent status", "HOME", "Say whether an agent's door runs, for whom, and what is due.",
-     "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles",
+     "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles, "
+     "compatibility",
      door_daemon_status, NULL, true},
     {"agent stop", "HOME", "End an agent's door at once.", "stopped", service_stop, NULL, true},
     {"agent resync", "HOME",
