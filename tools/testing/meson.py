@@ -15,6 +15,8 @@ BUILDS: dict[str, list[str]] = {
     'build': [],
     'build-asan': SANITIZE + ['-Doptimization=g'],
     'build-tsan': ['-Db_sanitize=thread', '-Db_lundef=false'],
+    # An optimiser merges the `return` statements of a function, and gcov could no longer tell them apart.
+    'build-coverage': ['-Db_coverage=true', '-Doptimization=0'],
     'build-release': ['--buildtype=release'],
     'build-fuzz': SANITIZE + ['-Dfuzz=true'],
 }

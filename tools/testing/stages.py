@@ -61,6 +61,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('quick', sampled=True, builds_all=True),
     Stage('heavy', sampled=True),
     Stage('sanitized', 'build-asan', suites=('unit', 'sim', 'fuzz'), sampled=True),
+    Stage('coverage', 'build-coverage', without=('house', 'model'), sampled=True, builds_all=True),
     Stage('rust'),
     Stage('interop'),
     Stage('plain', builds_all=True),
