@@ -104,6 +104,7 @@ struct mk_member {
     struct mk_position asks_held, asked_held, held; /* rejoin.c: its question, ours, its answer */
     bool sign_wait;       /* rejoin.c: it says that it signs nothing yet */
     uint64_t seat_signed; /* reseat.c: the Raft id that it has signed */
+    uint64_t ask_seat_ns; /* when it may be asked for that again */
     struct mk_signature seat_signature;
 };
 
