@@ -28,12 +28,16 @@ def date_of(release):
     return int(shown.stdout)
 
 
+def export(release, tree):
+    must('tar', '-xC', tree, input=must('git', '-C', ROOT, 'archive', commit_of(release)))
+
+
 def built(release):
     tree = Path(ROOT, 'build-deps/released', commit_of(release))
     if not (tree / 'build' / TARGET).exists():
         shutil.rmtree(tree, ignore_errors=True)
         tree.mkdir(parents=True)
-        must('tar', '-xC', tree, input=must('git', '-C', ROOT, 'archive', commit_of(release)))
+        export(release, tree)
         must('meson', 'setup', 'build', '-Doptimization=0', '-Ddebug=false', '-Dwerror=false', cwd=tree)
         must('ninja', '-C', 'build', f'-j{os.cpu_count()}', TARGET, cwd=tree)
     return str(tree / 'build' / TARGET)

@@ -1,4 +1,4 @@
-# Data and programs of released builds (../shared/released), against an installation of this one.
+# Data and programs of released builds (README.md), against an installation of this one.
 test('released', python,
      args: [apart, files('test_released.py'), coalition_exe, meson.project_build_root(),
             get_option('b_sanitize')] + cc.cmd_array(),
@@ -18,5 +18,15 @@ if python_loads_library
        env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endif
-test('released_upgrade_far', python, args: [apart, files('test_upgrade_far.py'), coalition_exe, wire],
-     protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
+# 0.2.0 has fixed timeouts and no relays, so the newest release does not cover it.
+foreach name, commit : {'far': '22289b03', 'far_f1e0b37b': 'f1e0b37b'}
+  test('released_upgrade_' + name, python, args: [apart, files('test_upgrade_far.py'), coalition_exe, wire, commit],
+       protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
+endforeach
+# The nightly stage `released`. It builds no release.
+if python_loads_library
+  foreach commit : ['ecab3b9', '22289b03', 'f1e0b37b']
+    test('released_tests_' + commit, python, args: [apart, files('test_old_tests.py'), coalition_exe, commit],
+         env: python_env + ['MK_VECTORS=' + root / '../shared/vectors'], depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 3600)
+  endforeach
+endif

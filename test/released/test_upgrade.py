@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Rolling upgrades from each released build to each later one, and to this one. Speaks TAP.
 
-  test_upgrade.py PROGRAM
+  test_upgrade.py PROGRAM [COMMIT...]      only these releases
 
 A release is a commit with a file COMMIT.endpoints.json here; an empty one is filled in.
 Clients of the older build write throughout.
@@ -86,7 +86,7 @@ def case(older, newer):
 def main():
     """rolling upgrades"""
     try:
-        builds = [*sorted(RELEASES, key=date_of), None]
+        builds = [*sorted((r for r in RELEASES if commit_of(r) in sys.argv[2:] or not sys.argv[2:]), key=date_of), None]
     except Missing as e:
         skip_all([main], e)
     sys.exit(1 if play([case(*pair) for pair in itertools.combinations(builds, 2)]) else 0)

@@ -1,16 +1,16 @@
 #!/usr/bin/env python3
-"""A rolling upgrade from the newest release while the members are far apart, and one is behind NAT. Speaks TAP.
+"""A rolling upgrade from a release while the members are far apart, and one is behind NAT. Speaks TAP.
 
-  test_upgrade_far.py PROGRAM WIRE
+  test_upgrade_far.py PROGRAM WIRE COMMIT
 
-The round trip is one at which that release's fixed timeouts still work. Clients of both builds write at every step.
+The round trip is one at which the fixed timeouts of 0.2.0 still work. Clients of both builds write at every step.
 """
 import itertools
 import json
 import sys
+from pathlib import Path
 
 from builds import built, date_of
-from endpoints import RELEASES
 from program import PROGRAM
 from tap import PATIENCE, play, until
 from wan import Wan
@@ -53,7 +53,8 @@ class Upgrade:
 
 def upgrade():
     """members of both builds form one committee, each build leads the other, and no write is lost"""
-    old = built(max(RELEASES, key=date_of))
+    date_of(release := Path(sys.argv[3]))
+    old = built(release)
     with Wan(sys.argv[2], 'a b gateway desk', RTT_MS) as wan:
         u = Upgrade(wan, old)
         before = max(u.levels())
