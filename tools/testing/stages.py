@@ -73,6 +73,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('liars', tests=('liars_four_full', 'liars_seven_full', 'liars_three_full', 'liars_honest_full')),
     Stage('year', tests=('year_odd', 'year_even', 'year_issuer')),
     Stage('caps', tests=('caps_odd', 'caps_even')),
+    Stage('released', tests=('released_tests_ecab3b9', 'released_tests_22289b03', 'released_tests_f1e0b37b')),
     Stage('soak', tests=('live_soak',), defaults={'SOAK_MINUTES': '40'}),
     Stage('writes', tests=('live_ledger',), defaults={'LEDGER_WRITES': '10000000', 'LEDGER_FAULT_S': '0.15'}),
     Stage('package', tests=('packages',), defaults={'TEST_PACKAGES': '1'}),
@@ -80,8 +81,8 @@ STAGES = {stage.name: stage for stage in (
     Stage('fuzz', 'build-fuzz'),
     Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
 )}
-NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liars', 'year', 'caps', 'soak', 'writes', 'package', 'fuzz',
-           'repeat')
+NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liars', 'year', 'caps', 'released', 'soak', 'writes',
+           'package', 'fuzz', 'repeat')
 
 # The variables that change what a pass means. A rehearsal with small values must not count as the real run.
 VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'EVM_NODE', 'HUNT_SEEDS', 'LEDGER_FAULT_S', 'LEDGER_WRITES',
