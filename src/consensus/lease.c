@@ -7,8 +7,8 @@
  * committed here is all there is.
  *
  * What it rests on: of two members' clocks none runs more than a tenth faster than the
- * other, and none stands still while the process lives (CLOCK_MONOTONIC: a machine that
- * is suspended, or a guest that is paused and whose clock is, breaks this). Nothing else
+ * other, and none stands still while the process lives (CLOCK_BOOTTIME counts a suspend;
+ * a guest that is paused together with its clock breaks this). Nothing else
  * in consensus rests on clocks; so a lease is the owner's choice, and a round is the
  * default.
  *

@@ -9,7 +9,10 @@
  * The clock is read when it is first asked for after a wait, at most twice a turn.
  * Our timers sit in one heap; a single uv_timer wakes the poll for the earliest, so a
  * thousand timers cost libuv nothing and moving one costs no system call. Nothing
- * polls: with no timer armed the process sleeps in epoll_wait for ever. */
+ * polls: with no timer armed the process sleeps in epoll_wait for ever.
+ *
+ * The clock is CLOCK_BOOTTIME, so a suspend counts as elapsed time for leases, deadlines and
+ * machine time. libuv and epoll use CLOCK_MONOTONIC, which stops during a suspend. */
 #include "uv/uv_env.h"
 
 #include "base/assert.h"
@@ -23,6 +26,9 @@
 #include <sys/random.h>
 #include <time.h>
 #include <unistd.h>
+
+/* A timer that came due during a suspend fires at most this long after the host wakes. */
+#define WAIT_MAX_MS 30000u
 
 int mk_uv_errno(int err)
 {
@@ -46,22 +52,25 @@ int mk_uv_errno(int err)
 
 /* --- time ------------------------------------------------------------------ */
 
+static uint64_t env_clock(struct mk_env *base)
+{
+    struct timespec ts;
+
+    (void)base;
+    clock_gettime(CLOCK_BOOTTIME, &ts);
+    return (uint64_t)ts.tv_sec * MK_S + (uint64_t)ts.tv_nsec;
+}
+
 static uint64_t env_now(struct mk_env *base)
 {
     struct mk_uv_env *e = mk_uv_env_of(base);
 
     if (e->now_stale) {
-        e->now_ns = uv_hrtime();
+        e->now_ns = env_clock(base);
         /* Between turns the program may be away for longer than its next call's timeout. */
         e->now_stale = !e->turning;
     }
     return e->now_ns;
-}
-
-static uint64_t env_clock(struct mk_env *base)
-{
-    (void)base;
-    return uv_hrtime();
 }
 
 static uint64_t env_wall_ms(struct mk_env *base)
@@ -103,7 +112,8 @@ static void env_arm(struct mk_uv_env *e, uint32_t wait_ms_max)
     uint64_t at_ms = UINT64_MAX, now_ms = uv_now(&e->loop);
 
     if (top != NULL)
-        at_ms = top->at / MK_MS + 1;
+        at_ms = now_ms +
+                mk_min(mk_sub_sat(top->at / MK_MS + 1, env_clock(&e->base) / MK_MS), WAIT_MAX_MS);
     if (wait_ms_max != UINT32_MAX && (now_ms + wait_ms_max < at_ms))
         at_ms = now_ms + wait_ms_max;
     if (at_ms == e->timer_at_ms)
@@ -348,10 +358,10 @@ void mk_loop_wake(struct mk_env *base)
 
 bool mk_loop_run_until(struct mk_env *base, bool (*cond)(void *arg), void *arg, uint32_t timeout_ms)
 {
-    uint64_t end = uv_hrtime() + timeout_ms * MK_MS, now;
+    uint64_t end = env_clock(base) + timeout_ms * MK_MS, now;
 
     while (!cond(arg)) {
-        now = uv_hrtime();
+        now = env_clock(base);
         if (now >= end)
             return false;
         mk_loop_turn(base, (uint32_t)((end - now) / MK_MS + 1));

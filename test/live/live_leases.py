@@ -12,7 +12,8 @@ check history`; with one answer changed it is not.
 
 What leases rest on is broken once, on a committee of its own: the monotonic clock of a leader that is
 cut off stands still, as that of a paused guest. It then reads on under its lease after others have
-written, and the same judge must refuse what clients saw.
+written, and the same judge must refuse what clients saw. A suspend, which stops CLOCK_MONOTONIC but not
+CLOCK_BOOTTIME, must cause no such read.
 
 LEASE_ROUNDS (9) faults; LIVE_SEED chooses them (printed). Speaks TAP; skipped where no TUN device or
 namespace is to be had. Only processes that this script started are ever signalled.
@@ -49,7 +50,7 @@ class Scene(history_bed.Scene):
         self.clocks, env = [os.path.join(folder, f'clock{i}') for i in range(MEMBERS)], {}
         for i, path in enumerate(self.clocks):
             with open(path, 'wb') as f:
-                f.write(struct.pack('=qqq', 0, time.monotonic_ns(), rates[i]))
+                f.write(struct.pack('=6q', 0, time.monotonic_ns(), rates[i], 0, 0, 0))
             env[i] = {'CLOCK_SHIFT': path, 'LD_PRELOAD': clock, 'KV_LEASES': '1',
                       'ASAN_OPTIONS': ':'.join(filter(None, (os.environ.get('ASAN_OPTIONS'),
                                                              'verify_asan_link_order=0')))}
@@ -241,7 +242,20 @@ def stood_still(scene):
         bad.close()
 
 
-CASES = (stands, disturbed, history_bed.judged(800 + 60 * ROUNDS), ended_here, stood_still)
+def suspended(scene):
+    """only CLOCK_MONOTONIC of a leader that is cut off stands still, as in a suspend: its lease ends"""
+    laptops = Scene(scene.programs, os.path.join(scene.folder, 'suspended'), [USUAL] * MEMBERS)
+    try:
+        for i in range(MEMBERS):
+            laptops.set_clock(i, 5, 1)
+        laptops.stand_up()
+        for _ in range(3):
+            assert stale_read(laptops) is None
+    finally:
+        laptops.close()
+
+
+CASES = (stands, disturbed, history_bed.judged(800 + 60 * ROUNDS), ended_here, stood_still, suspended)
 
 
 def scene_in(folder):

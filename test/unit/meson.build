@@ -100,7 +100,7 @@ long_units = ['store_crash', 'store_damage', 'strangers_crowds', 'strangers_hand
 idle_units = ['conversations', 'link', 'node', 'node_refusals', 'node_tickets', 'strangers',
               'strangers_crowds', 'strangers_handshake', 'tsm']
 idle_clock_dep = declare_dependency(sources: 'idle_clock.c',
-                                    link_args: '-Wl,--wrap=uv_hrtime,--wrap=uv_run')
+                                    link_args: '-Wl,--wrap=clock_gettime,--wrap=uv_hrtime,--wrap=uv_run')
 unit_exes = {}
 foreach name, extra : unit_tests
   exe = executable('test_' + name, ['test_' + name + '.c'] + extra, include_directories: inc,

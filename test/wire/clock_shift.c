@@ -5,7 +5,10 @@
  *
  *     ns that are added to the real time: the wall clock jumps, as when an administrator sets it;
  *     the monotonic time from which that clock runs otherwise, 0: it does not;
- *     how fast it runs from there, in millionths: 1000000 as all others, 0: it stands still.
+ *     how fast it runs from there, in millionths: 1000000 as all others, 0: it stands still;
+ *     ns spent suspended: added to the wall clock and CLOCK_BOOTTIME, but not to CLOCK_MONOTONIC;
+ *     ns that have passed while awake: added to all three;
+ *     not 0: the rate applies to CLOCK_MONOTONIC alone, so a rate of 0 is a suspend in real time.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -21,7 +24,7 @@
 #define EXPORT __attribute__((visibility("default")))
 #define SECOND 1000000000
 
-enum { SHIFT, FROM, RATE, NUMBERS };
+enum { SHIFT, FROM, RATE, SUSPENDED, AWAKE, MONOTONIC_ONLY, NUMBERS };
 
 static const _Atomic int64_t *numbers;
 
@@ -38,21 +41,28 @@ static __attribute__((constructor)) void map(void)
         numbers = p; /* behind the end of the file, on its page, are zeros */
 }
 
+static int64_t at_rate(int64_t ns)
+{
+    const int64_t from = atomic_load(&numbers[FROM]);
+
+    return from == 0 || ns < from ? ns
+                                  : from + (ns - from) / 1000 * atomic_load(&numbers[RATE]) / 1000;
+}
+
 static int64_t otherwise(clockid_t clock, int64_t ns)
 {
-    int64_t from;
+    const int64_t awake = atomic_load(&numbers[AWAKE]);
+    const int64_t passed = awake + atomic_load(&numbers[SUSPENDED]);
 
     switch (clock) {
     case CLOCK_REALTIME:
     case CLOCK_REALTIME_COARSE:
-        return ns + atomic_load(&numbers[SHIFT]);
+        return ns + atomic_load(&numbers[SHIFT]) + passed;
     case CLOCK_MONOTONIC:
     case CLOCK_MONOTONIC_COARSE:
+        return at_rate(ns) + awake;
     case CLOCK_BOOTTIME:
-        from = atomic_load(&numbers[FROM]);
-        return from == 0 || ns < from
-                   ? ns
-                   : from + (ns - from) / 1000 * atomic_load(&numbers[RATE]) / 1000;
+        return (atomic_load(&numbers[MONOTONIC_ONLY]) != 0 ? ns : at_rate(ns)) + passed;
     default:
         return ns;
     }
