@@ -119,6 +119,8 @@ static int door_open_loop(struct door *d, const struct door_options *o, struct m
 
     if (o->home != NULL && door_home_check(o->home, reterr) != 0)
         return MK_EINVALID;
+    if (o->home != NULL && !o->offline && door_folder_check_user(o->home, reterr) != 0)
+        return MK_EREFUSED;
     return mk_loop_open(&d->loop, o->home != NULL && !o->offline ? state : NULL, reterr);
 }
 

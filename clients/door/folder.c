@@ -2,6 +2,7 @@
 #include "door/folder.h"
 
 #include <mosaik/files.h>
+#include <mosaik/gitignore.h>
 
 #include <dirent.h>
 #include <errno.h>
@@ -66,6 +67,41 @@ int door_folder_make(const char *path, struct mk_fault *reterr)
         return mk_fault(reterr, MK_EINVALID, "%s: %s", path, strerror(errno));
     folder_sync_parent(path);
     return 0;
+}
+
+int door_folder_make_secret(const char *path, struct mk_fault *reterr)
+{
+    const bool is_new = !door_path_exists(path);
+    const int rv = door_folder_make(path, reterr);
+
+    if (rv == 0 && is_new && !mk_gitignore_new_directory(path))
+        return mk_fault(reterr, MK_EIO, "%s/.gitignore: %s", path, strerror(errno));
+    return rv;
+}
+
+/* The log shows who runs the directory, and before the first run the key does. The directory's own
+ * owner does not: a container's volume often belongs to somebody else. */
+int door_folder_check_user(const char *path, struct mk_fault *reterr)
+{
+    static const char *const names[] = {"state/log", "state", "node.key", "peer.key"};
+    struct mk_arena a = {0};
+    const char *found = NULL;
+    struct stat st;
+    int rv = 0;
+
+    for (size_t i = 0; found == NULL && i < MK_COUNT(names); i++) {
+        const char *entry = mk_files_join(&a, path, mk_str_of(names[i]));
+
+        if (stat(entry, &st) == 0)
+            found = entry;
+    }
+    if (found != NULL && st.st_uid != geteuid() && (geteuid() == 0 || access(found, R_OK) != 0))
+        rv = mk_fault(reterr, MK_EREFUSED,
+                      "%s belongs to another user (uid %u); run the command as that user%s, or "
+                      "take the directory over with `chown -R`",
+                      found, (unsigned)st.st_uid, geteuid() == 0 ? ", without sudo" : "");
+    mk_arena_done(&a);
+    return rv;
 }
 
 json_t *door_folder_list(const char *path)

@@ -7,6 +7,7 @@
 #include "door/internal.h"
 #include "toml_out.h"
 
+#include <mosaik/gitignore.h>
 #include <mosaik/reach.h>
 #include <mosaik/crypto.h>
 #include <mosaik/deployment.h>
@@ -131,7 +132,7 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
     w.error = coa_disk_parse(&parsed, "agent.toml", mk_buf_bytes(&constitution), reterr);
     if (w.error == 0) {
         home_put_deployment(&w.text, &parsed, peer.peer, &operator_);
-        w.error = door_folder_make(plan->path, reterr);
+        w.error = door_folder_make_secret(plan->path, reterr);
     }
     if (w.error == 0)
         w.error = door_folder_make(mk_files_join(&arena, plan->path, MK_STR("tickets")), reterr);
@@ -225,6 +226,7 @@ int door_home_read(struct door *d, const char *path, struct mk_fault *reterr)
     int rv;
 
     h->path = door_path_absolute(&d->catalog.arena, path);
+    mk_gitignore_existing(h->path);
     h->mandate_path = door_home_file(d, "mandate.toml");
     rv = credentials_key_read(d->loop, &d->key, door_home_file(d, "peer.key"), reterr);
     if (rv == 0)

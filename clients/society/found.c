@@ -4,6 +4,8 @@
 #include "internal.h"
 #include "toml_out.h"
 
+#include <mosaik/gitignore.h>
+
 #include <coalition/bind.h>
 
 #include <errno.h>
@@ -215,7 +217,8 @@ static int found_charter(struct membership_charter **ret, const struct founding 
 static int found_write(struct membership *m, const struct founding *f, struct mk_fault *reterr)
 {
     const uint64_t now_s = society_now_s(m->loop);
-    struct coa_disk_writer w = {m->loop, m->folder, reterr, door_folder_make(m->folder, reterr)};
+    struct coa_disk_writer w = {m->loop, m->folder, reterr,
+                                door_folder_make_secret(m->folder, reterr)};
     struct society_records records = {m->loop, m->folder};
     const struct society_record founder = {.name = m->state.name,
                                            .host = true,
@@ -326,6 +329,8 @@ int society_run(struct coa_tool *t)
                               "the host of %s is running already, and one is enough; to restart "
                               "it, first stop that one by Ctrl-C or SIGTERM",
                               dir);
+    /* Invitations and the owner's agents are usually beside the society's directory. */
+    mk_gitignore_existing(mk_files_join(&t->arena, dir, MK_STR("..")));
     execvp(program, (char *const *)argv);
     return coa_tool_error(t, MK_EIO, "cannot run %s: %s", program, strerror(errno));
 }

@@ -34,6 +34,8 @@ int society_leave(struct coa_tool *t);
 
 uint64_t society_now_s(struct mk_env *loop);
 /** Reads a member's folder. End with membership_done(), also after a failure. */
+int society_read(struct coa_tool *t, struct membership *ret, const char *folder);
+/** The same for a command that writes there, so it refuses another user's folder. */
 int society_open(struct coa_tool *t, struct membership *ret, const char *folder);
 /** Has the folder the list of members? */
 bool society_is_founder(struct coa_tool *t, const char *folder);

@@ -7,6 +7,8 @@
 #include "door/mandate.h"
 #include "internal.h"
 
+#include <mosaik/gitignore.h>
+
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -82,6 +84,8 @@ static int join_read_invitation(struct joining *j, bool host)
     if (status != 0)
         return status;
     rv = society_invitation_read(x, text, &t->arena, &fault);
+    if (rv == 0 && strcmp(j->path, "-") != 0)
+        mk_gitignore_path(j->path);
     if (rv == 0 && x->host != host)
         rv = mk_fault(&fault, MK_EINVALID, "it %s; use it with `coalition %s`",
                       host ? "invites an agent" : "offers a host's seat",
@@ -136,6 +140,8 @@ static int join_check_folder(struct joining *j)
     struct mk_fault fault;
 
     json_decref(inside);
+    if (door_folder_check_user(j->m.folder, &fault) != 0)
+        return coa_tool_fail(t, MK_EREFUSED, &fault);
     j->has_key = join_has(j, join_key_name(j)) && (j->invitation.host || join_has(j, "agent.toml"));
     if (j->has_key && !join_has(j, MEMBERSHIP_COALITION))
         fits = !join_has(j, "node.toml");
@@ -308,7 +314,7 @@ static int join_make_key(struct joining *j, struct mk_fault *reterr)
                    ? w.error
                    : credentials_key_read(t->loop, &j->key, join_file(j, "peer.key"), reterr);
     }
-    w.error = door_folder_make(j->m.folder, reterr);
+    w.error = door_folder_make_secret(j->m.folder, reterr);
     credentials_key_draw(t->loop, &j->key);
     coa_disk_save_key(&w, &j->key, "node.key");
     return w.error;

@@ -136,7 +136,7 @@ int society_members(struct coa_tool *t)
     struct society_records records = {t->loop, coa_tool_word(t, "DIR", 0)};
     struct membership m = {0};
     struct mk_fault fault;
-    int status = society_open(t, &m, records.dir);
+    int status = society_read(t, &m, records.dir);
 
     if (status == 0 && society_is_founder(t, m.folder))
         status = coa_tool_fail(t, society_records_refresh(&records, &fault), &fault);

@@ -4,3 +4,4 @@ organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts':
 organisms_heavy += {'society_story': files('test/live_story.py')}
 organisms_tests += {'membership': files('test/test_membership.c')}
 organisms_heavy += {'society_restore': files('test/live_restore.py')}
+organisms_live += {'secrets_and_git': files('test/live_git.py')}

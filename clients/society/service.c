@@ -12,7 +12,7 @@ uint64_t society_now_s(struct mk_env *loop)
     return mk_wall_ms(loop) / 1000;
 }
 
-int society_open(struct coa_tool *t, struct membership *ret, const char *folder)
+int society_read(struct coa_tool *t, struct membership *ret, const char *folder)
 {
     struct mk_fault fault;
     const int rv = membership_read(ret, t->loop, folder, &fault);
@@ -23,6 +23,14 @@ int society_open(struct coa_tool *t, struct membership *ret, const char *folder)
                               "`society host` or `agent join` made",
                               folder);
     return coa_tool_fail(t, rv, &fault);
+}
+
+int society_open(struct coa_tool *t, struct membership *ret, const char *folder)
+{
+    struct mk_fault fault;
+    const int rv = door_folder_check_user(folder, &fault);
+
+    return rv != 0 ? coa_tool_fail(t, rv, &fault) : society_read(t, ret, folder);
 }
 
 bool society_is_founder(struct coa_tool *t, const char *folder)

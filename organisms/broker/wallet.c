@@ -3,6 +3,7 @@
 #include "threshold/threshold.h"
 
 #include <mosaik/files.h>
+#include <mosaik/gitignore.h>
 
 #include <dirent.h>
 #include <errno.h>
@@ -25,6 +26,7 @@ int broker_wallet_put(const struct broker_wallet *w, const struct broker_coupon 
 
     mk_entropy(w->loop, &label, sizeof label);
     snprintf(name, sizeof name, NAME_FORMAT, MK_HEX(w->mint), MK_HEX(&label));
+    mk_gitignore_matching(w->folder, "*.coupon");
     rv = mk_files_write(w->loop, mk_files_join(&arena, w->folder, mk_str_of(name)), MK_FILES_SECRET,
                         MK_BYTES(coupon, sizeof *coupon), reterr);
     mk_arena_done(&arena);
@@ -64,6 +66,7 @@ int broker_wallet_take(const struct broker_wallet *w, struct broker_coupon *ret,
 
     if (folder == NULL && errno != ENOENT)
         return mk_fault(reterr, MK_EIO, "%s: %s", w->folder, strerror(errno));
+    mk_gitignore_matching(w->folder, "*.coupon");
     snprintf(pattern, sizeof pattern, NAME_FORMAT, MK_HEX(w->mint), "*");
     while (folder != NULL && rv == MK_ENOTFOUND && (entry = readdir(folder)) != NULL)
         if (fnmatch(pattern, entry->d_name, 0) == 0)

@@ -7,10 +7,13 @@
 #include "uv/uv_env.h"
 
 #include "base/assert.h"
+
+#include <mosaik/gitignore.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
@@ -313,12 +316,25 @@ static int disk_dir_lock_holder(struct mk_uv_env *e)
     return e->lockfd;
 }
 
+/* A node's log and its drivers' notes can hold secrets. The directory may be shared with a user's
+ * files, so only the node's own entries are named. */
+static void disk_ignore_store(const struct mk_uv_env *e)
+{
+    static const char *const names[] = {"log", "snap", "notes", "damaged"};
+    char directory[32];
+
+    snprintf(directory, sizeof directory, "/proc/self/fd/%d", e->dirfd);
+    for (size_t i = 0; i < MK_COUNT(names); i++)
+        mk_gitignore_matching(directory, names[i]);
+}
+
 int mk_uv_disk_dir_lock(struct mk_env *base)
 {
     struct mk_uv_env *e = mk_uv_env_of(base);
 
     if (e->dirfd < 0)
         return MK_ENOTSUP;
+    disk_ignore_store(e);
     if (flock(disk_dir_lock_holder(e), LOCK_EX | LOCK_NB) == 0)
         return 0;
     return errno == EWOULDBLOCK ? MK_EINUSE : MK_EIO;

@@ -3,11 +3,13 @@
  * A file is written and synced under a temporary name, gets its own name, and then its folder is
  * synced: a name is part of the folder, and syncing the file does not save it. */
 #include "uv/uv_env.h"
+#include "uv/uv_secrets.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <mosaik/gitignore.h>
 #include <mosaik/key.h>
 #include <mosaik/files.h>
 #include <mosaik/sealed.h>
@@ -91,6 +93,19 @@ static int files_unseal(const struct mk_unsealer *u, struct mk_buf *out, const c
     return rv;
 }
 
+/** Keeps a secret out of git if it is new, or has one of this project's formats. A user's own
+ * secret, such as an API key, is left to its owner. */
+static void files_ignore(int base, const char *path, unsigned flags, size_t size)
+{
+    struct mk_arena a = {0};
+
+    if (base != AT_FDCWD && path[0] != '/')
+        path = mk_arena_printf(&a, "/proc/self/fd/%d/%s", base, path);
+    if ((flags & MK_FILES_NEW) != 0 || size == SECRET_BYTES || mk_uv_is_own_secret(path))
+        mk_gitignore_path(path);
+    mk_arena_done(&a);
+}
+
 static int files_read(struct mk_env *e, struct mk_buf *out, const char *path, unsigned flags,
                       size_t max, struct mk_fault *reterr)
 {
@@ -111,6 +126,8 @@ static int files_read(struct mk_env *e, struct mk_buf *out, const char *path, un
     else if (!files_take(fd, out, (size_t)st.st_size))
         rv = files_fail(path, reterr);
     close(fd);
+    if (rv == 0 && (flags & MK_FILES_SECRET) != 0)
+        files_ignore(files_base(e, flags), path, 0, (size_t)st.st_size);
     return rv;
 }
 
@@ -161,8 +178,8 @@ static bool files_put(int fd, struct mk_bytes content)
     return fdatasync(fd) == 0;
 }
 
-/** head is terminated. */
-static bool files_looks_secret(const char *head, const struct stat *st)
+/** head is terminated. own: only the formats that this project writes. */
+static bool files_looks_secret(const char *head, const struct stat *st, bool own)
 {
     static const char *const tags[] = {"mosaik-ed25519-key-", "mosaik-share-", "lattice-seat-"};
     struct mk_str line = mk_str_trim(mk_bytes_str(mk_without_bom(MK_BYTES(head, strlen(head)))));
@@ -174,6 +191,10 @@ static bool files_looks_secret(const char *head, const struct stat *st)
     if (!mk_files_is_private(st->st_mode, st->st_uid))
         return false;
     mk_str_skip(&line, "0x");
+    if (own)
+        return (mk_str_starts(line, "An invitation for ") &&
+                strstr(head, "\n    coalition ") != NULL) ||
+               (line.n == 2 * SECRET_BYTES && strspn(line.p, "0123456789abcdef") == line.n);
     return st->st_size == SECRET_BYTES ||
            (line.n >= SECRET_DIGITS && line.n <= 4 * SECRET_BYTES &&
             strspn(line.p, "0123456789abcdefABCDEF") == line.n) ||
@@ -182,18 +203,25 @@ static bool files_looks_secret(const char *head, const struct stat *st)
 }
 
 /* Another user's private file cannot be examined, so it counts as a secret. */
-static bool files_holds_secret(int base, const char *path, const struct stat *st)
+static bool files_holds_secret(int base, const char *path, const struct stat *st, bool own)
 {
     const int fd = openat(base, path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     char head[HEAD_MAX + 1] = "";
     bool secret;
 
     if (fd < 0)
-        return errno == EACCES;
-    secret = read(fd, head, HEAD_MAX) > 0 && files_looks_secret(head, st);
+        return !own && errno == EACCES;
+    secret = read(fd, head, HEAD_MAX) > 0 && files_looks_secret(head, st, own);
     mk_wipe(head, sizeof head);
     close(fd);
     return secret;
+}
+
+bool mk_uv_is_own_secret(const char *path)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && files_holds_secret(AT_FDCWD, path, &st, true);
 }
 
 static int files_refuse_taken(const char *path, struct mk_fault *reterr)
@@ -215,7 +243,7 @@ static int files_check_replaceable(int base, const char *path, unsigned flags,
     if (!S_ISREG(st.st_mode))
         return mk_fault(reterr, MK_EINVALID,
                         "%s: it exists and is not a regular file; name another", path);
-    if ((flags & MK_FILES_SPARE_SECRETS) != 0 && files_holds_secret(base, path, &st))
+    if ((flags & MK_FILES_SPARE_SECRETS) != 0 && files_holds_secret(base, path, &st, false))
         return mk_fault(reterr, MK_EINVALID,
                         "%s: it holds a key or another secret, which is never overwritten; name "
                         "another file",
@@ -255,6 +283,8 @@ static int files_store(int base, const char *path, unsigned flags, unsigned mode
         unlinkat(base, temporary, 0);
     }
     close(fd);
+    if (rv == 0 && (mode & 077) == 0)
+        files_ignore(base, path, flags, content.n);
     return rv;
 }
 

@@ -2,7 +2,9 @@
 #include "durable.h"
 
 #include <mosaik/files.h>
+#include <mosaik/gitignore.h>
 
+#include <stdio.h>
 #include <sys/stat.h>
 
 int durable_sync_parent(const char *path)
@@ -28,5 +30,12 @@ int write_file(const char *path, struct mk_bytes content, unsigned mode, struct 
 
 int write_secret(const char *path, struct mk_bytes content, struct mk_fault *reterr)
 {
-    return durable_error(mk_files_store(path, MK_FILES_NEW, 0600, content, reterr));
+    const int rv = mk_files_store(path, MK_FILES_NEW, 0600, content, reterr);
+
+    if (rv == 0 && !mk_gitignore_path(path))
+        fprintf(stderr,
+                "warning: %s is a secret, and .git/info/exclude cannot be written; make sure that "
+                "your .gitignore covers it\n",
+                path);
+    return durable_error(rv);
 }

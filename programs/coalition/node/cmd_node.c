@@ -11,6 +11,7 @@
 #include "signer/image_node.h"
 #include "society/society.h"
 
+#include <mosaik/gitignore.h>
 #include <mosaik/handover.h>
 #include <mosaik/reach.h>
 #include <mosaik/loop.h>
@@ -334,6 +335,8 @@ static int node_open_key_and_loop(struct running *r, struct mk_fault *fault)
     const char *path = mk_files_beside(&r->arena, r->config, r->file.key);
     int rv = r->sealing == NULL ? load_key(&r->key, path, fault) : 0;
 
+    mk_gitignore_existing(mk_files_beside(&r->arena, r->config, MK_STR(".")));
+    mk_gitignore_existing(mk_files_beside(&r->arena, path, MK_STR(".")));
     if (rv == 0)
         rv = node_open_loop(r, fault);
     if (rv != 0 || r->sealing == NULL)

@@ -5,6 +5,8 @@
 #include "up.h"
 
 #include <coalition/service.h>
+#include <mosaik/files.h>
+#include <mosaik/gitignore.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
@@ -174,8 +176,13 @@ int up_open_directory(struct up *u)
     struct mk_buf b = {0};
     struct mk_id id;
     char other[MK_ID_HEX];
+    const bool is_new = !path_exists(u->dir);
     int rv = up_make_dir(u->dir);
 
+    if (rv == 0 && is_new)
+        mk_gitignore_new_directory(u->dir);
+    mk_gitignore_existing(u->dir);
+    mk_gitignore_existing(mk_files_beside(&u->arena, u->in.file, MK_STR(".")));
     if (rv == 0)
         rv = dir_lock(u);
     if (rv != 0)
