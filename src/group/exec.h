@@ -17,6 +17,7 @@ struct mk_exec_conv {
     uint64_t expires_ms;               /* of its admission; unix */
     struct mk_verdict denied;          /* of the scope that it lacks; counted when it is used */
     uint64_t said_ns;                  /* when it was last told that it waits */
+    uint64_t barriers_ns;              /* its rate limit (barriers.c) */
     struct mk_peer hinted;             /* the leader it was told of last */
     uint64_t proven_after, proven_to;  /* the receipts of the last proof that it was sent */
     uint64_t unshown[MK_SURFACES_MAX]; /* the first index beyond the last certificate it was sent */

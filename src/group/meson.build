@@ -9,6 +9,6 @@ mosaik_src += files('admission.c', 'apply.c', 'beat.c', 'candidacy.c', 'course.c
                     'stored.c', 'turn.c', 'warning.c', 'wire.c', 'written.c')
 mosaik_src += files('rejoin.c', 'seals.c', 'sightings.c', 'snap_check.c', 'snap_judge.c', 'snap_load.c',
                     'trusted.c', 'withheld.c')
-mosaik_src += files('admit.c', 'batch.c', 'neglect.c', 'proving.c', 'signed.c')
+mosaik_src += files('admit.c', 'barriers.c', 'batch.c', 'neglect.c', 'proving.c', 'signed.c')
 mosaik_src += files('ballot.c', 'removal.c', 'removal_agree.c', 'removal_ask.c', 'removal_log.c',
                     'removal_restart.c', 'removal_talk.c')

@@ -203,7 +203,8 @@ struct mk_exec_part {
     struct mk_list clients;
     struct mk_list dead_clients;
     unsigned n_clients;
-    uint64_t expires_ms; /* the first admission to expire */
+    uint64_t expires_ms;  /* the first admission to expire */
+    uint64_t barriers_ns; /* the rate limit of all readers (barriers.c) */
 };
 
 /** Clients' commands that wait for certificates. */
@@ -336,10 +337,11 @@ struct mk_mend_part {
     char damage[160]; /* what was found last: file and place */
     uint64_t n_damages;
     uint64_t n_mended;
-    uint64_t ask_ns; /* when to ask again */
-    uint64_t asked;  /* requests with a higher id are the present ones */
-    bool refilling;  /* it began anew, and does not vote yet */
-    bool forgot;     /* it lost what it had acknowledged, and is stopping */
+    uint64_t ask_ns;  /* when to ask again */
+    uint64_t asked;   /* requests with a higher id are the present ones */
+    uint64_t next_id; /* the Raft id that it takes once the damaged data is removed */
+    bool refilling;   /* it began anew, and does not vote yet */
+    bool forgot;      /* it lost what it had acknowledged, and is stopping */
     struct mk_store_wait forgot_wait;
 };
 
