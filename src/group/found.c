@@ -103,6 +103,7 @@ void mk_found_forget(struct mk_group *g)
 void mk_found_anew(struct mk_group *g)
 {
     mk_found_forget(g);
+    g->found.raft_id = g->mend.next_id;
     found_draw_raft_id(g);
 }
 

@@ -21,11 +21,13 @@
  * again what it had: nothing is removed without the word of a majority of the others.
  *
  * Where a minority may lie, that report is only a warning, and nothing is removed before a quorum
- * of the others have each shown a log of their own.
+ * of the others have each shown a log of their own, or the owners have signed a recovery
+ * (recover.c).
  *
  * Other groups of the process are not concerned. */
 #include "base/planted.h"
 #include "group/group_int.h"
+#include "group/mend.h"
 #include "group/removal.h"
 #include "group/seals.h"
 
@@ -48,6 +50,9 @@ void mk_mend_begin(struct mk_group *g, const char *why)
     mk_life_move(g, MK_GROUP_DAMAGED);
     mk_seals_forget(g);
     g->mend.ask_ns = 0;
+    do
+        mk_entropy(g->env, &g->mend.next_id, sizeof g->mend.next_id);
+    while (g->mend.next_id == 0);
 }
 
 static void mend_forgot_stored(struct mk_store_wait *w, int status)
@@ -153,14 +158,12 @@ static bool mend_others_suffice(const struct mk_group *g)
     return n >= mk_trust_quorum(mk_seals_trust(g), roster);
 }
 
-void mk_mend_answered(struct mk_group *g, uint64_t id, const struct mk_outcome *o)
+void mk_mend_discard(struct mk_group *g)
 {
     uint64_t lsn;
     int rv;
 
-    if (g->life.state != MK_GROUP_DAMAGED || id <= g->mend.asked || !mend_is_confirmed(o) ||
-        !mend_others_suffice(g))
-        return;
+    MK_ASSERT(g->life.state == MK_GROUP_DAMAGED);
     rv = mk_store_remove(g->disk, &lsn);
     if (rv != 0) {
         mk_group_fail(g, rv, "the damaged data could not be removed");
@@ -173,6 +176,13 @@ void mk_mend_answered(struct mk_group *g, uint64_t id, const struct mk_outcome *
     mk_found_anew(g);
     mk_removal_store_again(g);
     mk_group_changed(g);
+}
+
+void mk_mend_answered(struct mk_group *g, uint64_t id, const struct mk_outcome *o)
+{
+    if (g->life.state == MK_GROUP_DAMAGED && id > g->mend.asked && mend_is_confirmed(o) &&
+        mend_others_suffice(g))
+        mk_mend_discard(g);
 }
 
 void mk_mend_voting(struct mk_group *g)

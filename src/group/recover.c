@@ -12,9 +12,11 @@
  *
  * Under a trust a quorum of the members decides instead of the operator. Those that lost their data
  * stay silent until a quorum of others has sealed their return (rejoin.c), which too few are left
- * to do. So each of them verifies the signatures itself, and is freed by them. */
+ * to do. So each of them verifies the signatures itself, and is freed by them. A damaged member
+ * discards its data on the same signatures, which name the Raft id that it takes afterwards. */
 #include "group/group_int.h"
 #include "group/handover.h"
+#include "group/mend.h"
 #include "group/seals.h"
 
 bool mk_group_has_log(const struct mk_group *g, uint64_t *ret_last_term)
@@ -87,10 +89,15 @@ int mk_group_recover(struct mk_group *g, struct mk_fault *reterr)
     return rv == 0 ? 0 : mk_fault(reterr, rv, "recovery: %s", mk_strerror(rv));
 }
 
+static uint64_t recover_own_disk(const struct mk_group *g)
+{
+    return g->life.state == MK_GROUP_DAMAGED ? g->mend.next_id : g->found.raft_id;
+}
+
 uint64_t mk_group_disk(const struct mk_group *g, bool *ret_silent)
 {
     *ret_silent = g->found.sign_wait;
-    return g->found.raft_id;
+    return recover_own_disk(g);
 }
 
 static int recover_check_signed(const struct mk_group *g, const struct mk_recovery *r,
@@ -105,7 +112,7 @@ static int recover_check_signed(const struct mk_group *g, const struct mk_recove
 
     for (size_t i = 0; i < roster->peers.n && r->raft_ids.n == roster->peers.n; i++)
         names_disk |= mk_peer_eq(&roster->peers.v[i], mk_net_self(g->net)) &&
-                      r->raft_ids.v[i] == g->found.raft_id;
+                      r->raft_ids.v[i] == recover_own_disk(g);
     if (!names_disk)
         return mk_fault(reterr, MK_EREFUSED,
                         "recovery: it was signed for another roster, or before this member's "
@@ -124,6 +131,53 @@ static int recover_check_signed(const struct mk_group *g, const struct mk_recove
     return 0;
 }
 
+/* The survivor's own disk outlasts a later loss, so only the others' ids show that the signatures
+ * are old. A damaged member names no id until it has accepted these signatures itself. */
+static int recover_check_others(struct mk_group *g, const struct mk_recovery *r,
+                                struct mk_fault *reterr)
+{
+    const struct mk_peers *peers = &mk_reseat_newest(g)->peers;
+    const struct mk_peer *self = mk_net_self(g->net);
+
+    MK_ASSERT(r->raft_ids.n == peers->n);
+    for (size_t i = 0; i < peers->n; i++) {
+        const struct mk_member *m = mk_member_of_peer(g, &peers->v[i]);
+
+        if (mk_peer_eq(&peers->v[i], self) || m == NULL || !m->up)
+            continue;
+        if (m->raft_id == 0 && mk_peer_eq(&r->survivor, self))
+            return mk_fault(reterr, MK_ENOMAJORITY,
+                            "recovery: %.16s is damaged, and has not accepted these signatures",
+                            MK_HEX(&m->peer));
+        if (m->raft_id != 0 && m->raft_id != r->raft_ids.v[i])
+            return mk_fault(reterr, MK_EREFUSED,
+                            "recovery: it was signed before the present disk of %.16s; collect the "
+                            "signatures again",
+                            MK_HEX(&m->peer));
+    }
+    return 0;
+}
+
+static int recover_check(struct mk_group *g, const struct mk_recovery *r,
+                         const struct mk_peer_signatures *signatures, struct mk_fault *reterr)
+{
+    const int rv = recover_check_signed(g, r, signatures, reterr);
+
+    return rv != 0 ? rv : recover_check_others(g, r, reterr);
+}
+
+/* The damaged data may be the last copy, so it stays unless the survivor is there. */
+static int recover_discard(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr)
+{
+    const struct mk_member *survivor = mk_member_of_peer(g, &r->survivor);
+
+    if (survivor == NULL || !survivor->up || !survivor->founded)
+        return mk_fault(reterr, MK_ENOMAJORITY,
+                        "recovery: this damaged member has no link to a survivor with a log");
+    mk_mend_discard(g);
+    return 0;
+}
+
 int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
                         const struct mk_peer_signatures *signatures, struct mk_fault *reterr)
 {
@@ -134,10 +188,17 @@ int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
         return mk_fault(reterr, MK_EREFUSED,
                         "recovery: the file of this member states no trust; give it the "
                         "committee's `trust` and `trust_since`");
+    if (g->life.state == MK_GROUP_DAMAGED) {
+        rv = recover_check(g, r, signatures, reterr);
+        if (rv == 0)
+            rv = recover_discard(g, r, reterr);
+        if (rv != 0)
+            return rv;
+    }
     if (!g->found.known)
         return mk_fault(reterr, MK_ENOMAJORITY,
                         "recovery: this member has not heard of the committee yet");
-    rv = recover_check_signed(g, r, signatures, reterr);
+    rv = recover_check(g, r, signatures, reterr);
     if (rv == 0 && mk_peer_eq(&r->survivor, mk_net_self(g->net)) &&
         (!mk_group_has_log(g, &term) || recover_needed(g)))
         rv = mk_group_recover(g, reterr);

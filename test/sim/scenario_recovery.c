@@ -1,6 +1,7 @@
 /* A committee loses its majority: to a partition, to older copies of logs, to empty disks. */
 #include "checks.h"
 #include "cluster.h"
+#include "group/group_int.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -238,6 +239,114 @@ static void test_a_copied_key_is_named_and_kept_out(void **state)
     }
 }
 
+/* --- by the owners' signatures: four members, of which 2 and 3 lose their data ---------------- */
+
+struct order {
+    uint64_t raft_ids[4];
+    struct mk_recovery recovery;
+    struct mk_peer_signature by[3];
+};
+
+static void sign_order(struct cluster *c, struct order *o)
+{
+    struct mk_buf message = {0};
+    bool silent;
+
+    for (unsigned i = 0; i < c->n; i++)
+        o->raft_ids[i] = mk_group_disk(cluster_group(c, i), &silent);
+    o->recovery = (struct mk_recovery){c->deployment, c->peers[0], {o->raft_ids, c->n}};
+    mk_recovery_message(&message, &o->recovery);
+    for (unsigned i = 0; i < MK_COUNT(o->by); i++) {
+        o->by[i].peer = c->peers[i];
+        mk_sign(&c->keys[i], mk_buf_bytes(&message), &o->by[i].signature);
+    }
+    mk_buf_done(&message);
+}
+
+/* Asks again as the command does. */
+static int give_order(struct cluster *c, unsigned i, const struct order *o, size_t signatures)
+{
+    int rv = MK_ENOMAJORITY;
+
+    for (unsigned tries = 0; tries < 100 && rv == MK_ENOMAJORITY; tries++) {
+        world_run(c->w, 100);
+        rv = mk_group_recover_by(cluster_group(c, i), &o->recovery,
+                                 &(struct mk_peer_signatures){o->by, signatures}, NULL);
+    }
+    return rv;
+}
+
+static void damage(struct cluster *c, unsigned i)
+{
+    assert_int_equal(mk_store_set_damage(cluster_group(c, i)->disk, NULL, "a flipped bit"), 0);
+    world_run(c->w, 500);
+}
+
+static void lose_two(struct cluster *c, unsigned damaged)
+{
+    for (unsigned i = 2; i < 2 + damaged; i++)
+        damage(c, i);
+    rewrite_history(c);
+    for (unsigned i = 2; i < 4; i++)
+        (i < 2 + damaged ? reboot : wipe)(c, i);
+    world_run(c->w, 8000);
+}
+
+static void recover_by_owners(struct cluster *c, struct order *o)
+{
+    sign_order(c, o);
+    for (unsigned i = 1; i <= c->n; i++)
+        assert_int_equal(give_order(c, i % c->n, o, 3), 0);
+    assert_true(cluster_until_settled(c, 30000));
+    assert_int_equal(cluster_set(c, "after", "v", 10000), 0);
+    assert_true(cluster_until_equal(c, 10000));
+    assert_true(cluster_until_certified(c, 10000));
+    assert_string_equal(cluster_value(c, 3, "before"), "v");
+}
+
+static struct cluster *trusted_four(uint64_t seed)
+{
+    struct cluster *c =
+        committee(&(struct cluster_options){.seed = seed, .n = 4, .trust = MK_TRUST_MAJORITY});
+
+    assert_int_equal(cluster_set(c, "before", "v", 5000), 0);
+    assert_true(cluster_until_equal(c, 5000));
+    return c;
+}
+
+static void test_signatures_recover_from_one_loss_only(void **state)
+{
+    (void)state;
+    for (unsigned damaged = 0; damaged <= 2; damaged++) {
+        struct cluster *c = trusted_four(940 + damaged);
+        struct order order;
+
+        lose_two(c, damaged);
+        recover_by_owners(c, &order);
+        lose_two(c, damaged);
+        assert_int_equal(give_order(c, 2, &order, 3), MK_EREFUSED);
+        assert_int_equal(give_order(c, 0, &order, 3), damaged > 0 ? MK_ENOMAJORITY : MK_EREFUSED);
+        recover_by_owners(c, &order);
+        cluster_free(c);
+    }
+}
+
+static void test_damaged_data_stays_without_a_quorum_or_a_survivor(void **state)
+{
+    struct cluster *c = trusted_four(944);
+    struct order order;
+
+    (void)state;
+    lose_two(c, 2);
+    sign_order(c, &order);
+    assert_int_equal(give_order(c, 2, &order, 2), MK_EREFUSED);
+    world_kill(c->w, 0);
+    world_run(c->w, 1000);
+    assert_int_equal(give_order(c, 2, &order, 3), MK_ENOMAJORITY);
+    assert_true(cluster_until_state(c, 2, MK_GROUP_DAMAGED, 1));
+    cluster_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -247,6 +356,8 @@ int main(void)
         cmocka_unit_test(test_a_survivor_brings_the_committee_back),
         cmocka_unit_test(test_a_snapshot_does_not_overwrite_a_commit),
         cmocka_unit_test(test_a_copied_key_is_named_and_kept_out),
+        cmocka_unit_test(test_signatures_recover_from_one_loss_only),
+        cmocka_unit_test(test_damaged_data_stays_without_a_quorum_or_a_survivor),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
