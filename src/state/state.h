@@ -126,6 +126,9 @@ int mk_proposal_check(const struct mk_state *s, const struct mk_proposal *p,
                       struct mk_fault *reterr);
 /** The trust that a proposal which would be taken brings; MK_TRUST_ALL: none. */
 enum mk_trust_rule mk_proposal_takes(const struct mk_state *s, const struct mk_proposal *p);
+/** Is it signed by the operator, or by a majority of the present roster? */
+bool mk_state_authorises(const struct mk_state *s, struct mk_bytes message,
+                         const struct mk_peer_signatures *signatures);
 int mk_seat_check(const struct mk_state *s, const struct mk_seat *x);
 /** What a proposal's signers sign: "mosaik.roster.propose.v1" || pc(Roster). */
 void mk_proposal_message(struct mk_buf *out, const struct mk_roster *r);

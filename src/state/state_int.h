@@ -103,10 +103,7 @@ void mk_rosters_init(struct mk_state *s, const struct mk_roster *first);
 void mk_rosters_done(struct mk_state *s);
 void mk_rosters_reset(struct mk_state *s);   /* to the first roster */
 void mk_rosters_founded(struct mk_state *s); /* the genesis was applied */
-/** Is it signed by the operator, or by a majority of the present roster? */
-bool mk_state_authorises(const struct mk_state *s, struct mk_bytes message,
-                         const struct mk_peer_signatures *signatures);
-/** The refusal of `what` where that is false. */
+/** The refusal of `what` where mk_state_authorises() is false. */
 int mk_state_unauthorised(const struct mk_state *s, const char *what, struct mk_fault *reterr);
 void mk_apply_seat(struct mk_state *s, const struct mk_seat *x, struct mk_applied *ret);
 void mk_apply_signed_seat(struct mk_state *s, const struct mk_signed_seat *x,
