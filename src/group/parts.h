@@ -83,10 +83,16 @@ struct mk_lineage_part {
     char disowned[208];     /* rosters that were refused last: by whom, and why */
 };
 
+/** The leader's work on a roster change before it is logged. */
+struct mk_prepare_part {
+    struct mk_prepared *change; /* NULL: none */
+};
+
 /** Signing a change of the roster. */
 struct mk_epoch_part {
     uint64_t vouched; /* epoch of the change that we signed */
     uint64_t change_ns;
+    uint64_t awaited, await_ns; /* the epoch whose new peers the leader waits for, and until when */
 };
 
 /** Consensus, and its effects that are under way. */
@@ -420,6 +426,7 @@ struct mk_group {
     struct mk_found_part found;
     struct mk_reseat_part reseat;
     struct mk_lineage_part lineage;
+    struct mk_prepare_part prepare;
     struct mk_epoch_part epoch;
     struct mk_drive_part drive;
     struct mk_candidacy_part candidacy;
