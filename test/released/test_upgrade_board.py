@@ -59,8 +59,8 @@ class Worker(threading.Thread):
         assert not self.failed, self.failed
 
 
-def revisions(up):
-    return [r['in_force'] for n in nodes(up) for c in n.get('components', []) for r in c.get('revisions', [])]
+def revisions(up, which='in_force'):
+    return [r[which] for n in nodes(up) for c in n.get('components', []) for r in c.get('revisions', [])]
 
 
 def at_the_door(up, name):
@@ -95,7 +95,7 @@ def roll(up, old, workers):
         replace(up, member, PROGRAM)
         for worker in workers:
             worker.goes_on()
-    until(lambda: revisions(up) == [1] * len(up.members), 'revision 1')
+    until(lambda: revisions(up) == [revisions(up, 'known')[0]] * len(up.members), 'the newest revision')
     assert board(PROGRAM, up, 'cancel', '--task', unwanted)[0] == 0
     assert board(old, up, 'show', '--task', unwanted)[1]['state'] == 'Parked'
     for worker in workers:
