@@ -1,12 +1,12 @@
 /* change.c - what a leader is asked to do: submit, change the configuration, hand over.
  *
- * Fault 4: a server whose own configuration does not list it as a voter refuses its
- * vote. After quick changes enough servers can be in that state to make elections
- * impossible. So a change waits until every voter of the new configuration holds
- * the present one, durably, and nearly all of the log: all but NEARLY entries, or what
- * there was a heartbeat and a round trip ago, since under load the last entries are on their way.
- * A server that is to be promoted must hold the latter: it has then caught up with everything that
- * was committed before it was let in. */
+ * Fault 4: a server whose own configuration does not list it refuses its vote. After quick changes
+ * enough servers can be in that state to make elections impossible. So a server is promoted only
+ * when it durably holds the configuration that lists it as a learner, which lets it vote (fault
+ * 10), and what the log had a heartbeat and a round trip ago.
+ *
+ * A configuration takes effect when it is appended. So a majority of its voters must hold the
+ * present one and nearly all of the log, or commits would pause. Nothing waits for the rest. */
 #include "base/assert.h"
 #include "consensus/core.h"
 
@@ -101,22 +101,6 @@ static bool change_is_near(const struct mk_consensus *c, uint64_t id, uint64_t m
     return now != NULL && now->role == MK_SERVER_VOTER && match + NEARLY >= mk_log_last(&c->log);
 }
 
-void mk_consensus_gone(struct mk_consensus *c, uint64_t id)
-{
-    struct mk_core_peer *p = id == 0 ? NULL : mk_core_peer(c, id);
-
-    if (p != NULL)
-        p->gone = true;
-}
-
-static bool change_is_gone(const struct mk_consensus *c, uint64_t id)
-{
-    for (unsigned i = 0; i < c->n_peers; i++)
-        if (c->peers[i].id == id)
-            return c->peers[i].gone;
-    return false;
-}
-
 /* Fault 4's cure. */
 static bool change_voters_hold_the_last_one(const struct mk_consensus *c,
                                             const struct mk_configuration *next)
@@ -125,6 +109,7 @@ static bool change_voters_hold_the_last_one(const struct mk_consensus *c,
     unsigned holders = 0;
 
     for (unsigned i = 0; i < next->n; i++) {
+        const struct mk_server *now = mk_configuration_find(&c->conf, next->servers[i].id);
         uint64_t match;
 
         if (next->servers[i].role != MK_SERVER_VOTER)
@@ -132,7 +117,7 @@ static bool change_voters_hold_the_last_one(const struct mk_consensus *c,
         match = mk_consensus_match(c, next->servers[i].id);
         if (match != 0 && match >= held && change_is_near(c, next->servers[i].id, match))
             holders++;
-        else if (!change_is_gone(c, next->servers[i].id))
+        else if (now == NULL || now->role != MK_SERVER_VOTER)
             return false;
     }
     return holders > mk_configuration_voters(next) / 2;

@@ -131,7 +131,7 @@ enum mk_cure {
     MK_CURE_TRIM = 1 << 0,         /* 1: an AppendEntries that starts before our snapshot is cut */
     MK_CURE_SPLIT = 1 << 1,        /* 2: a configuration comes first in its message */
     MK_CURE_REFUSAL_TERM = 1 << 2, /* 3: the refusal of a pre-vote carries our term */
-    MK_CURE_CHANGE = 1 << 3,       /* 4: a change waits until all voters hold the last one */
+    MK_CURE_CHANGE = 1 << 3,       /* 4: a new voter must hold the last configuration */
     MK_CURE_INSTALL = 1 << 4,      /* 5: an install during an install is dropped */
     MK_CURE_START = 1 << 5,        /* 6: no entries at start that end before the snapshot */
     MK_CURE_COMMIT = 1 << 6,       /* 7: a late AppendEntries never takes the commit index back */
@@ -225,7 +225,7 @@ int mk_consensus_transfer(struct mk_consensus *c, uint64_t id, uint64_t now_ms);
 bool mk_consensus_tell_commit(struct mk_consensus *c, uint64_t id, uint64_t now_ms);
 /** Proposes the next configuration: one server added, removed, or with another role.
  * MK_ENOTLEADER; MK_EINVALID: not one step from the present one; MK_EFULL: not now
- * (a change is pending, nothing of this term is committed, or a voter of the new
+ * (a change is pending, nothing of this term is committed, or a new voter or a majority of the new
  * configuration does not hold the present one and nearly all of the log: what the log
  * had a heartbeat and a round trip ago). */
 int mk_consensus_change(struct mk_consensus *c, uint64_t *ret_index,
@@ -235,10 +235,6 @@ int mk_consensus_change(struct mk_consensus *c, uint64_t *ret_index,
  * its whole log. Unsafe unless a majority of the voters is gone for ever; what only they had is
  * lost. MK_EFULL: a snapshot is being installed. */
 int mk_consensus_force(struct mk_consensus *c, uint64_t now_ms);
-
-/** This server has lost its disk, or left for ever: a change need not wait for it, as long as a
- * majority of the new configuration holds the present one. Nothing else depends on it. */
-void mk_consensus_gone(struct mk_consensus *c, uint64_t id);
 
 /** Starts a linearizable read: *ret_ticket. When fx.reads_done reaches it, leadership
  * was confirmed by a majority after this call, and the machine may answer once it

@@ -41,8 +41,7 @@ struct mk_core_peer {
     uint64_t quiet_round; /* leader: it sleeps since that round, or slept */
     uint64_t promised;    /* ... with a promise (lease.c) */
     struct mk_core_path path;
-    bool up;   /* link hint */
-    bool gone; /* never waited for */
+    bool up; /* link hint */
 };
 
 /** A leader's book of what it sent to one member; flow.c. */

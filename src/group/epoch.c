@@ -8,12 +8,14 @@
  * is harmless. Certificates of the new epoch wait for the Changed entry: before it, no
  * reader could verify them. */
 #include "group/group_int.h"
+#include "group/prepare.h"
 #include "group/removal.h"
 #include "group/seals.h"
 
 #include <string.h>
 
 #define AGAIN_MS 500u
+#define NEWCOMERS_MS 5000u
 
 static bool epoch_is_concerned(const struct mk_group *g, const struct mk_peer *peer)
 {
@@ -65,14 +67,6 @@ static bool epoch_vouches(struct mk_member *m, const struct mk_roster_change *dr
     return m->vouch_checked;
 }
 
-static struct mk_member *epoch_slot_of_peer(struct mk_group *g, const struct mk_peer *p)
-{
-    for (unsigned i = 0; i < g->members.n; i++)
-        if (g->members.v[i]->used && mk_peer_eq(&g->members.v[i]->peer, p))
-            return g->members.v[i];
-    return NULL;
-}
-
 /* Rosters are sorted, so the list is. */
 static size_t epoch_gather(struct mk_group *g, const struct mk_roster_change *draft,
                            const struct mk_roster *r, struct mk_peer_signature *v)
@@ -80,7 +74,7 @@ static size_t epoch_gather(struct mk_group *g, const struct mk_roster_change *dr
     size_t n = 0;
 
     for (size_t i = 0; i < r->peers.n; i++) {
-        struct mk_member *m = epoch_slot_of_peer(g, &r->peers.v[i]);
+        struct mk_member *m = mk_members_find(g, &r->peers.v[i]);
 
         if (m != NULL && epoch_vouches(m, draft))
             v[n++] = (struct mk_peer_signature){m->peer, m->vouch};
@@ -99,6 +93,28 @@ static void epoch_propose(struct mk_group *g, const struct mk_roster_change *c)
     mk_buf_done(&b);
 }
 
+/* Under a trust a new peer signs only once it has the old roster's seals on its Seat, and those are
+ * forgotten when the change is certified. It would then need a quorum of the others, which one more
+ * failure takes away. So a new peer that answers is given a moment. */
+static bool epoch_awaits_newcomers(struct mk_group *g, const struct mk_roster_change *draft)
+{
+    if (!mk_state_tolerates_liars(g->st))
+        return false;
+    if (g->epoch.awaited != draft->roster.epoch) {
+        g->epoch.awaited = draft->roster.epoch;
+        g->epoch.await_ns = mk_now(g->env) + mk_members_patience_ns(g, NEWCOMERS_MS, 10);
+    }
+    for (size_t i = 0; i < draft->roster.peers.n; i++) {
+        struct mk_member *m = mk_members_find(g, &draft->roster.peers.v[i]);
+
+        if (m != NULL && !mk_roster_has(mk_state_roster_before(g->st), &m->peer) &&
+            (mk_member_is_live(m) || (!m->up && mk_net_link(g->outer, &m->peer) != NULL)) &&
+            !epoch_vouches(m, draft))
+            return mk_now(g->env) < g->epoch.await_ns;
+    }
+    return false;
+}
+
 static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *draft)
 {
     const struct mk_roster *old = mk_state_roster_before(g->st);
@@ -115,17 +131,10 @@ static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *dr
     if (c.old.n < mk_trust_quorum(mk_state_trust(g->st), old) ||
         c.new.n < mk_trust_quorum(mk_state_trust(g->st), &draft->roster))
         return;
+    if (known == NULL && epoch_awaits_newcomers(g, draft))
+        return;
     g->epoch.change_ns = mk_now(g->env) + mk_members_patience_ns(g, AGAIN_MS, 2);
     epoch_propose(g, &c);
-}
-
-bool mk_epoch_left(struct mk_group *g)
-{
-    const struct mk_roster *old = mk_state_roster_before(g->st);
-    struct mk_peer_signature v[MK_ROSTER_MAX];
-
-    return old != NULL && epoch_gather(g, mk_state_draft(g->st), old, v) >=
-                              mk_trust_quorum(mk_state_trust(g->st), old);
 }
 
 void mk_epoch_turn(struct mk_group *g)

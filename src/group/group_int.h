@@ -404,8 +404,6 @@ void mk_lineage_init(struct mk_group *g);
 void mk_lineage_close(struct mk_group *g);
 
 void mk_epoch_turn(struct mk_group *g);
-/** A change is under way, and a majority of the roster before it has signed it. */
-bool mk_epoch_left(struct mk_group *g);
 void mk_epoch_greet(struct mk_group *g, struct mk_member *m);
 void mk_epoch_received(struct mk_group *g, struct mk_member *m,
                        const struct mk_change_signature *s);

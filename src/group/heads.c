@@ -364,8 +364,18 @@ static void heads_sign_due(struct mk_timer *t)
     }
 }
 
+/* It was promoted only when it had all that was committed, and so all that it may have signed. */
+static bool heads_was_promoted(const struct mk_group *g)
+{
+    return g->drive.raft != NULL && heads_counts(g, g->members.self) &&
+           (g->life.state == MK_GROUP_FOLLOWING || g->life.state == MK_GROUP_LEADING) &&
+           mk_state_seat(g->st, mk_net_self(g->net)) == g->found.raft_id &&
+           mk_state_index(g->st) >= mk_consensus_changed_at(g->drive.raft);
+}
+
 /* A member that came with an empty disk does not know what it signed before: it signs
- * nothing up to the highest index that a majority reports. */
+ * nothing up to the highest index that a majority reports. Once promoted it is one of that
+ * majority, which it may be needed for. */
 static void heads_try_end_wait(struct mk_group *g)
 {
     unsigned reports = 0, others = (unsigned)g->reseat.roster.peers.n, need;
@@ -384,7 +394,7 @@ static void heads_try_end_wait(struct mk_group *g)
         if (m->highest_signed > highest)
             highest = m->highest_signed;
     }
-    need = (unsigned)mk_group_quorum(g);
+    need = (unsigned)mk_group_quorum(g) - heads_was_promoted(g);
     if (heads_counts(g, g->members.self))
         others--;
     if (reports >= mk_min(need, others) && mk_state_index(g->st) > highest)

@@ -30,6 +30,7 @@
  * lost, it is asked again seldom. */
 #include "group/conflicts.h"
 #include "group/group_int.h"
+#include "group/prepare.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -91,7 +92,7 @@ bool mk_lineage_change(const struct mk_group *g, struct mk_roster_change *ret, u
 
 /* --- who it is ------------------------------------------------------------------------ */
 
-static bool lineage_was_of(const struct mk_group *g, const struct mk_peer *peer)
+bool mk_lineage_was_member(const struct mk_group *g, const struct mk_peer *peer)
 {
     const struct mk_roster_change *c;
     uint64_t last = mk_state_roster(g->st)->epoch;
@@ -105,6 +106,12 @@ static bool lineage_was_of(const struct mk_group *g, const struct mk_peer *peer)
             return true;
     }
     return false;
+}
+
+/* A new peer needs the chain before it accepts the leader that is to fill it. */
+static bool lineage_may_know(const struct mk_group *g, const struct mk_peer *peer)
+{
+    return mk_lineage_was_member(g, peer) || mk_prepare_names(g, peer);
 }
 
 /* --- ends ----------------------------------------------------------------------------- */
@@ -198,7 +205,7 @@ static bool lineage_give(struct mk_showing *s, const struct mk_roster_known *k)
     char text[MK_REASON_MAX];
     bool goes_on;
 
-    if (!lineage_was_of(g, mk_link_peer(s->conv->link))) {
+    if (!lineage_may_know(g, mk_link_peer(s->conv->link))) {
         snprintf(text, sizeof text, "not a peer of the roster of epoch %llu, nor of one before",
                  (unsigned long long)lineage_epoch_of(g));
         return lineage_finish(s, MK_CLOSE_REFUSED, text);
@@ -350,7 +357,7 @@ unsigned mk_lineage_accept(struct mk_group *g, struct mk_conv *c, const struct m
 
     if (g->life.state == MK_GROUP_FAILED)
         return MK_CLOSE_NOT_READY;
-    if (k->epoch <= lineage_epoch_of(g) && !lineage_was_of(g, peer)) {
+    if (k->epoch <= lineage_epoch_of(g) && !lineage_may_know(g, peer)) {
         snprintf(detail, MK_REASON_MAX, "not a peer of the roster of epoch %llu, nor of one before",
                  (unsigned long long)lineage_epoch_of(g));
         return MK_CLOSE_REFUSED;
@@ -383,7 +390,7 @@ void mk_lineage_link(struct mk_member *m)
 void mk_lineage_meet(struct mk_group *g, struct mk_link *l)
 {
     if (g->life.state != MK_GROUP_FAILED && lineage_epoch_of(g) > g->plan.roster.epoch &&
-        lineage_was_of(g, mk_link_peer(l)))
+        lineage_may_know(g, mk_link_peer(l)))
         lineage_open_with(g, l);
 }
 

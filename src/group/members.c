@@ -2,6 +2,7 @@
  * Raft configuration. A slot keeps its address until the group closes. Conversations are in
  * peers.c. */
 #include "group/group_int.h"
+#include "group/prepare.h"
 #include "group/removal.h"
 
 #include <stdio.h>
@@ -13,13 +14,25 @@ uint64_t mk_members_forward_id(struct mk_group *g)
 
 /* --- finding ----------------------------------------------------------------------------- */
 
-struct mk_member *mk_member_of_peer(struct mk_group *g, const struct mk_peer *peer)
+struct mk_member *mk_members_find(const struct mk_group *g, const struct mk_peer *peer)
 {
     for (unsigned i = 0; i < g->members.n; i++)
-        if (i != g->members.self && g->members.v[i]->used &&
-            mk_peer_eq(&g->members.v[i]->peer, peer))
+        if (g->members.v[i]->used && mk_peer_eq(&g->members.v[i]->peer, peer))
             return g->members.v[i];
     return NULL;
+}
+
+struct mk_member *mk_member_of_peer(struct mk_group *g, const struct mk_peer *peer)
+{
+    struct mk_member *m = mk_members_find(g, peer);
+
+    return m != NULL && m->i != g->members.self ? m : NULL;
+}
+
+bool mk_member_is_live(const struct mk_member *m)
+{
+    return m != NULL &&
+           (m->i == m->g->members.self || (m->up && !mk_link_is_silent(m->conv->link)));
 }
 
 struct mk_member *mk_member_of_raft(struct mk_group *g, uint64_t raft_id)
@@ -104,11 +117,10 @@ static struct mk_member *members_slot_take(struct mk_group *g)
 
 struct mk_member *mk_members_slot(struct mk_group *g, const struct mk_peer *peer)
 {
-    struct mk_member *m;
+    struct mk_member *m = mk_members_find(g, peer);
 
-    for (unsigned i = 0; i < g->members.n; i++)
-        if (g->members.v[i]->used && mk_peer_eq(&g->members.v[i]->peer, peer))
-            return g->members.v[i];
+    if (m != NULL)
+        return m;
     m = members_slot_take(g);
     if (m == NULL)
         return NULL;
@@ -180,6 +192,7 @@ static bool members_in_configuration(const struct mk_group *g, const struct mk_m
 
 void mk_members_roster(struct mk_group *g)
 {
+    const struct mk_roster *before = mk_state_roster_before(g->st);
     bool unaccounted = members_is_unaccounted(g);
 
     for (unsigned i = 0; i < g->members.n; i++) {
@@ -191,7 +204,7 @@ void mk_members_roster(struct mk_group *g)
         if (m->remembered && unaccounted)
             continue;
         if (m->used && !m->in_roster && i != g->members.self && !members_in_configuration(g, m) &&
-            !members_is_ahead(g, m) && !members_is_leaving(g, m))
+            !members_is_ahead(g, m) && !members_is_leaving(g, m) && !mk_prepare_names(g, &m->peer))
             members_slot_free(m);
     }
     for (size_t i = 0;
@@ -203,6 +216,10 @@ void mk_members_roster(struct mk_group *g)
         if (m != NULL)
             m->in_roster = true;
     }
+    /* A member that met the change in a snapshot needs the old roster's signatures too. */
+    for (size_t i = 0; before != NULL && i < before->peers.n; i++)
+        if (!mk_removal_bars(g, &before->peers.v[i]))
+            mk_members_slot(g, &before->peers.v[i]);
 }
 
 void mk_members_open(struct mk_group *g)

@@ -1,4 +1,4 @@
-mosaik_src += files('conflicts.c', 'testimony.c')
+mosaik_src += files('conflicts.c', 'prepare.c', 'testimony.c')
 mosaik_src += files('admission.c', 'apply.c', 'beat.c', 'candidacy.c', 'course.c', 'drive.c',
                     'epoch.c', 'exec.c', 'found.c', 'group.c', 'handover.c', 'heads.c', 'hub.c', 'level.c',
                     'life.c', 'lineage.c', 'marks.c', 'members.c', 'mend.c', 'operate.c',

@@ -1,11 +1,10 @@
 /* What operators ask of a group: another roster, another leader, its retirement.
  *
- * A proposal is judged where it arrives, by the rule of the log (rosters.c), then goes to
- * the leader as an entry; the requester sees it done when the roster of that epoch is the present
- * one. The leader also wants every peer that is new to be linked already: a roster whose majority
- * never comes would end the group. Asking twice does no harm: the second is refused by its
- * epoch. */
+ * A proposal is verified where it arrives, by the rule of the log (rosters.c), and goes to the
+ * leader, which prepares it (prepare.c). The requester sees it done when the roster of that epoch
+ * is the present one. Asking twice does no harm. */
 #include "group/group_int.h"
+#include "group/prepare.h"
 #include "group/seals.h"
 #include "state/retirement.h"
 
@@ -62,14 +61,12 @@ int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_
     int rv = mk_proposal_check(g->st, p, reterr);
 
     if (rv != 0)
-        return rv;
+        return mk_prepare_is_cancel(g, p) ? mk_prepare_cancel(g, reterr) : rv;
     if (!mk_group_leads(g)) {
         if (leader == NULL || !mk_member_send(leader, &msg))
             return mk_fault(reterr, MK_ENOTLEADER, "no leader is known here now");
         return 0;
     }
-    if (!mk_group_settled(g))
-        return mk_fault(reterr, MK_EREFUSED, "roster: a member " MK_PHRASE_REPLACING "; ask again");
     absent = operate_missing(g, &p->roster);
     if (absent != NULL) {
         mk_hex(hex, absent, 8);
@@ -83,10 +80,7 @@ int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_
             reterr, MK_EREFUSED, "roster: %s knows protocols up to %u, the group works at %u", hex,
             mk_link_protocols(mk_net_link(g->outer, absent)).newest, mk_state_level(g->st));
     }
-    rv = mk_rejoin_check_signers(g, &p->roster, mk_proposal_takes(g->st, p), reterr);
-    if (rv == 0)
-        operate_propose(g, &(struct mk_logged){.tag = mk_logged_Propose, .u.propose = *p});
-    return rv;
+    return mk_prepare_begin(g, p, reterr);
 }
 
 int mk_group_retire(struct mk_group *g, const struct mk_retire *r, struct mk_fault *reterr)
@@ -203,7 +197,7 @@ bool mk_group_settled(const struct mk_group *g)
 {
     const struct mk_configuration *c;
 
-    if (g->drive.raft == NULL || mk_state_draft(g->st) != NULL ||
+    if (g->drive.raft == NULL || g->prepare.change != NULL || mk_state_draft(g->st) != NULL ||
         mk_state_founding(g->st) == NULL || mk_consensus_changing(g->drive.raft) != 0)
         return false;
     c = mk_consensus_configuration(g->drive.raft);

@@ -11,8 +11,9 @@
  * it signs the change. So that disk is older than the new epoch, and has forgotten nothing of it.
  * Old members therefore put off signing until the new peers are seated.
  *
- * Failure modes: a new peer stays away. If the others make a quorum, the change goes on after a
- * while, and that peer joins like a member that lost its disk. */
+ * Failure modes: a new peer stays away. If the others that answer make a quorum, the change goes on
+ * after a while, and that peer joins like a member that lost its disk. */
+#include "group/prepare.h"
 #include "group/seals.h"
 
 #define FACT_VOUCHED                                                             \
@@ -20,14 +21,14 @@
                */
 #define NEWCOMERS_NS (10 * MK_S)
 
-/* --- before the trust is taken ---------------------------------------------------------------- */
+/* --- who signs -------------------------------------------------------------------------------- */
 
 static void rejoin_tell(struct mk_member *m)
 {
     struct mk_member_message msg = {.tag = mk_member_message_SignWait,
                                     .u.sign_wait = m->g->found.sign_wait};
 
-    if (m->newest >= MK_PROTOCOL_TRUST && !mk_state_tolerates_liars(m->g->st))
+    if (m->newest >= MK_PROTOCOL_TRUST)
         mk_member_send(m, &msg);
 }
 
@@ -195,12 +196,20 @@ void mk_rejoin_ordered(struct mk_group *g, uint64_t epoch)
 static bool rejoin_awaits_newcomers(struct mk_group *g, const struct mk_roster *next)
 {
     const struct mk_roster *old = mk_state_roster_before(g->st);
-    size_t ready = 0;
+    size_t ready = 0, awaited = 0;
 
-    for (size_t i = 0; i < next->peers.n; i++)
-        ready +=
-            mk_roster_has(old, &next->peers.v[i]) || mk_state_seat(g->st, &next->peers.v[i]) != 0;
-    if (ready == next->peers.n)
+    for (size_t i = 0; i < next->peers.n; i++) {
+        const struct mk_peer *p = &next->peers.v[i];
+        const struct mk_member *m = mk_members_find(g, p);
+
+        if (mk_roster_has(old, p))
+            ready += mk_member_is_live(m) && !m->sign_wait;
+        else if (mk_state_seat(g->st, p) != 0)
+            ready++;
+        else
+            awaited++;
+    }
+    if (awaited == 0)
         return false;
     if (ready < mk_trust_quorum(mk_state_trust(g->st), next))
         return true;

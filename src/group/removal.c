@@ -8,6 +8,7 @@
  * and a task of its own, and goes on in a member that has failed. Only a damaged member takes no
  * part. This file keeps the one fact that all promises are in, and pauses sealing by it. */
 #include "base/planted.h"
+#include "group/prepare.h"
 #include "group/removal_int.h"
 
 #define FACT_REMOVAL "removal" /* pc(RemovalRecord) */
@@ -364,7 +365,7 @@ bool mk_removal_bars(const struct mk_group *g, const struct mk_peer *peer)
 {
     const struct mk_roster *roster, *newest = mk_reseat_newest(g);
 
-    if (mk_removal_generation(g) == 0)
+    if (mk_removal_generation(g) == 0 || mk_prepare_names(g, peer))
         return false;
     roster = mk_removal_roster(g->removal);
     return roster->epoch == mk_removal_generation(g) && !mk_roster_has(roster, peer) &&

@@ -3,6 +3,7 @@
  * A request names who leaves and who joins, not a roster, so the same one serves again when an
  * earlier change had to be completed first. It is repeated until it is done, and each answer is
  * computed afresh: a crash of the member or of the command loses nothing. */
+#include "group/prepare.h"
 #include "group/removal_int.h"
 
 #include <stdlib.h>
@@ -71,6 +72,23 @@ static bool ask_is_granted(const struct asking *a)
         if (!mk_roster_has(roster, &x->joining.v[i]))
             return false;
     return x->leaving.n + x->joining.n > 0 || roster->epoch > x->epoch;
+}
+
+/* A request is repeated after its members have left, so former members are no mistake then. */
+static int ask_check_leaving(const struct asking *a, struct mk_fault *reterr)
+{
+    const struct mk_opt_order_roster *before = &a->r->record.before;
+
+    for (size_t i = 0; i < a->request->leaving.n; i++) {
+        const struct mk_peer *p = &a->request->leaving.v[i];
+
+        if (!mk_roster_has(mk_removal_roster(a->r), p) &&
+            !(before->some && mk_roster_has(&before->v, p)) && !mk_lineage_was_member(a->r->g, p))
+            return mk_fault(reterr, MK_EREFUSED,
+                            "%.16s is not a member; `coalition status -v` prints the members' ids",
+                            MK_HEX(p));
+    }
+    return 0;
 }
 
 static void ask_tell_rebuilding(const struct asking *a)
@@ -224,6 +242,8 @@ int mk_group_remove(struct mk_group *g, struct mk_removal_progress *ret,
         ask_tell_rebuilding(&a);
     else if (request->action == MK_REMOVAL_WITHDRAW)
         ask_withdraw(&a);
+    else if (ask_check_leaving(&a, reterr) != 0)
+        rv = MK_EREFUSED;
     else if (ask_is_granted(&a))
         ask_tell_granted(&a);
     else

@@ -2,14 +2,14 @@
  * "Rosters in time").
  *
  * The log says whose Raft id is whose (rosters.c); the configuration says which ids vote.
- * Where they differ, the leader takes one step at a time, each when every voter that
- * remains has applied the step before:
+ * Where they differ, the leader takes one step at a time, each when a majority of the voters that
+ * remain has applied the step before. A step that must wait holds up no other:
  *
  *   a peer names another id than its seat's -----> Seat entry (its old id has no link then)
- *   an id without a seat, not linked ------------> removed
- *   a seat's id that is not in the configuration > learner
- *   a learner that holds nearly all of the log --> voter
- *   an id without a seat, linked ----------------> removed, once all seats vote
+ *   an id without a seat, not linked or a learner > removed, unless prepare.c fills it
+ *   the id of a seat, or of a peer to be filled -> learner
+ *   a seated learner with nearly all of the log -> voter
+ *   a voter without a seat, linked --------------> removed, once all seats vote
  *   that is the leader's own --------------------> it hands over to a seat that votes, before
  *             all else: a joiner knows the new roster alone; the next leader removes it
  *
@@ -27,6 +27,7 @@
  * Failure modes: the leader goes between two steps: the next one sees the same difference.
  * The peer loses its disk again meanwhile: a new Seat, and the learner's id has no seat. */
 #include "group/group_int.h"
+#include "group/prepare.h"
 #include "group/removal.h"
 #include "group/seals.h"
 #include "group/written.h"
@@ -158,6 +159,7 @@ void mk_reseat_reset(struct mk_group *g, const struct mk_roster *r)
 
 void mk_reseat_close(struct mk_group *g)
 {
+    mk_prepare_close(g);
     mk_store_wait_cancel(&g->reseat.notable_wait);
     mk_arena_done(&g->reseat.ahead_mem);
 }
@@ -314,57 +316,32 @@ static void reseat_note_state(struct mk_group *g)
 
 /* --- the leader's steps --------------------------------------------------------------------- */
 
-/* An id that will not answer any more: its peer is to leave and is not there, or names another
- * one, so that it has lost the disk behind it. */
-static bool reseat_is_gone(const struct mk_group *g, uint64_t id)
+/* Does it answer, and has it applied the last configuration, the seats and the roster? */
+static bool reseat_is_current(struct mk_group *g, uint64_t id)
 {
-    if (reseat_is_linked(g, id))
-        return false;
-    for (unsigned i = 0; i < g->members.n; i++) {
-        const struct mk_member *m = g->members.v[i];
+    const struct mk_member *m = mk_member_of_raft(g, id);
+    uint64_t since =
+        mk_max(mk_state_membership_index(g->st), mk_consensus_changed_at(g->drive.raft));
 
-        if (m->used && mk_state_seat(g->st, &m->peer) == id)
-            return m->up && m->raft_id != id;
-    }
-    return true;
+    if (id == g->found.raft_id)
+        return g->reseat.said >= since;
+    return mk_member_is_live(m) && m->applied >= since;
 }
 
-/* Every voter of the next configuration that is to remain has applied the last one, the seats
- * and the roster. */
-static bool reseat_all_applied(const struct mk_group *g, const struct mk_configuration *next)
+/* This and the steps below return whether a configuration was proposed. */
+static bool reseat_change_to(struct mk_group *g, const struct mk_configuration *next)
 {
-    uint64_t since = mk_state_membership_index(g->st);
-    uint64_t change = mk_consensus_changed_at(g->drive.raft);
-
-    if (change > since)
-        since = change;
-    for (unsigned i = 0; i < next->n; i++) {
-        const struct mk_member *m;
-
-        if (next->servers[i].role != MK_SERVER_VOTER)
-            continue;
-        if (reseat_is_gone(g, next->servers[i].id)) {
-            mk_consensus_gone(g->drive.raft, next->servers[i].id);
-            continue;
-        }
-        m = mk_member_of_raft((struct mk_group *)g, next->servers[i].id);
-        if (next->servers[i].id == g->found.raft_id ? g->reseat.said < since
-                                                    : m == NULL || m->applied < since)
-            return false;
-    }
-    return true;
-}
-
-static void reseat_change_to(struct mk_group *g, const struct mk_configuration *next)
-{
+    unsigned current = 0;
     uint64_t index;
 
-    if (reseat_all_applied(g, next))
-        mk_consensus_change(g->drive.raft, &index, next,
-                            mk_drive_now_ms(g)); /* or later: MK_EFULL */
+    for (unsigned i = 0; i < next->n; i++)
+        current +=
+            next->servers[i].role == MK_SERVER_VOTER && reseat_is_current(g, next->servers[i].id);
+    return current > mk_configuration_voters(next) / 2 &&
+           mk_consensus_change(g->drive.raft, &index, next, mk_drive_now_ms(g)) == 0;
 }
 
-static void reseat_remove_id(struct mk_group *g, uint64_t id)
+static bool reseat_remove_id(struct mk_group *g, uint64_t id)
 {
     struct mk_configuration next = *mk_consensus_configuration(g->drive.raft);
     unsigned k = 0;
@@ -373,92 +350,118 @@ static void reseat_remove_id(struct mk_group *g, uint64_t id)
         if (next.servers[i].id != id)
             next.servers[k++] = next.servers[i];
     next.n = k;
-    reseat_change_to(g, &next);
+    return reseat_change_to(g, &next);
 }
 
-static void reseat_put_id(struct mk_group *g, uint64_t id, enum mk_server_role role)
+static bool reseat_put_id(struct mk_group *g, uint64_t id, enum mk_server_role role)
 {
     struct mk_configuration next = *mk_consensus_configuration(g->drive.raft);
 
     for (unsigned i = 0; i < next.n; i++)
         if (next.servers[i].id == id) {
             next.servers[i].role = role;
-            reseat_change_to(g, &next);
-            return;
+            return reseat_change_to(g, &next);
         }
     if (next.n == MK_CONSENSUS_SERVERS_MAX)
-        return;
+        return false;
     next.servers[next.n++] = (struct mk_server){id, role};
-    if (mk_configuration_check(&next) == 0)
-        reseat_change_to(g, &next);
+    return mk_configuration_check(&next) == 0 && reseat_change_to(g, &next);
 }
 
-/* An id without a seat that may go; 0: there is none. A leaving peer stays until the change is
- * certified, since it may be one of the majority that has to sign it; one that is not there goes
- * once the old roster's majority has signed without it. */
-static uint64_t reseat_stray(struct mk_group *g, bool linked)
+/* An id that has no seat and is not about to get one. */
+static bool reseat_is_stray(struct mk_group *g, uint64_t id)
+{
+    const struct mk_member *m = mk_member_of_raft(g, id);
+
+    return id != g->found.raft_id && !reseat_is_seat(g, id) &&
+           (m == NULL || !(m->in_roster || mk_prepare_names(g, &m->peer)));
+}
+
+static bool reseat_all_vote(const struct mk_group *g)
+{
+    for (size_t i = 0; i < g->reseat.roster.peers.n; i++)
+        if (!reseat_is_voter(mk_consensus_configuration(g->drive.raft),
+                             mk_state_seat(g->st, &g->reseat.roster.peers.v[i])))
+            return false;
+    return true;
+}
+
+/* Removes a stray id: one that helps to commit, or one that does not. All stay until a change is
+ * certified, since they may have to sign it. */
+static bool reseat_remove_stray(struct mk_group *g, bool helpful, bool *ret_waits)
 {
     const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
 
-    if (mk_state_draft(g->st) != NULL && (linked || !mk_epoch_left(g)))
-        return 0;
-    for (unsigned i = 0; i < c->n; i++) {
+    for (unsigned i = 0; i < c->n && mk_state_draft(g->st) == NULL; i++) {
         uint64_t id = c->servers[i].id;
 
-        if (id != g->found.raft_id && !reseat_is_seat(g, id) && reseat_is_linked(g, id) == linked)
-            return id;
+        if (!reseat_is_stray(g, id) ||
+            helpful != (reseat_is_voter(c, id) && reseat_is_linked(g, id)))
+            continue;
+        *ret_waits = true;
+        if (reseat_remove_id(g, id))
+            return true;
     }
-    return 0;
+    return false;
 }
 
-/* A seat's id that is to be a learner, or to be promoted. Returns whether there is a seat
- * that does not vote. */
-static bool reseat_seat_step(struct mk_group *g)
+/* A new peer votes only once its roster is certified. It can then prove itself to a voter that
+ * has missed the change. */
+static bool reseat_may_promote(struct mk_group *g, const struct mk_member *m)
+{
+    const struct mk_roster *before = mk_state_roster_before(g->st);
+
+    return m->in_roster && (before == NULL || mk_roster_has(before, &m->peer)) &&
+           reseat_is_current(g, m->raft_id);
+}
+
+/* Adds a learner, or promotes one. */
+static bool reseat_advance(struct mk_group *g, bool *ret_waits)
 {
     const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
-    bool pending = false;
 
-    for (size_t i = 0; i < g->reseat.roster.peers.n; i++) {
-        uint64_t id = mk_state_seat(g->st, &g->reseat.roster.peers.v[i]);
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+        uint64_t id = m->raft_id;
 
-        if (id == 0 || reseat_is_voter(c, id)) {
-            pending = pending || id == 0;
+        if (!m->up || id == 0 || reseat_is_voter(c, id) ||
+            !(m->in_roster ? mk_state_seat(g->st, &m->peer) == id : mk_prepare_names(g, &m->peer)))
             continue;
-        }
-        pending = true;
-        if (!reseat_is_linked(g, id))
-            continue;
-        reseat_put_id(g, id,
-                      mk_configuration_find(c, id) == NULL ? MK_SERVER_LEARNER : MK_SERVER_VOTER);
-        return true;
+        *ret_waits = true;
+        if (mk_configuration_find(c, id) == NULL
+                ? reseat_put_id(g, id, MK_SERVER_LEARNER)
+                : reseat_may_promote(g, m) && reseat_put_id(g, id, MK_SERVER_VOTER))
+            return true;
     }
-    return pending;
+    return false;
 }
 
-static void reseat_propose_seat(struct mk_group *g, struct mk_member *m)
+bool mk_reseat_can_seat(struct mk_member *m)
 {
-    struct mk_logged e = {.tag = mk_logged_Seat,
-                          .u.seat = {m->peer, mk_state_seat(g->st, &m->peer), m->raft_id}};
-    struct mk_buf b = {0};
+    struct mk_member_message ask = {.tag = mk_member_message_AskSeat, .u.ask_seat = m->raft_id};
+    struct mk_group *g = m->g;
 
-    if (mk_now(g->env) < g->reseat.seat_ns + mk_members_patience_ns(g, SEAT_MS, 2) &&
-        g->reseat.seat_ns != 0)
-        return;
-    g->reseat.seat_ns = mk_now(g->env);
-    if (mk_state_tolerates_liars(g->st)) {
-        struct mk_member_message ask = {.tag = mk_member_message_AskSeat, .u.ask_seat = m->raft_id};
-        struct mk_signed_seat seat = {e.u.seat, m->seat_signature};
-
-        if (m->seat_signed != m->raft_id) {
-            mk_member_send(m, &ask);
-            return;
-        }
-        e = (struct mk_logged){.tag = mk_logged_SignedSeat, .u.signed_seat = seat};
+    if (!mk_state_tolerates_liars(g->st) || m->seat_signed == m->raft_id)
+        return true;
+    if (mk_now(g->env) >= m->ask_seat_ns) {
+        m->ask_seat_ns = mk_now(g->env) + mk_members_patience_ns(g, SEAT_MS, 2);
+        mk_member_send(m, &ask);
     }
-    mk_buf_put_u8(&b, MK_ENTRY_MARK);
-    mk_encode(&b, &mk_logged_type, &e);
-    mk_batch_add(g, mk_blob_new(b.p, b.n));
-    mk_buf_done(&b);
+    return false;
+}
+
+void mk_reseat_seat(struct mk_member *m)
+{
+    struct mk_group *g = m->g;
+    struct mk_seat seat = {m->peer, mk_state_seat(g->st, &m->peer), m->raft_id};
+    struct mk_logged e = {.tag = mk_logged_Seat, .u.seat = seat};
+
+    if (!mk_reseat_can_seat(m))
+        return;
+    if (mk_state_tolerates_liars(g->st))
+        e = (struct mk_logged){.tag = mk_logged_SignedSeat,
+                               .u.signed_seat = {seat, m->seat_signature}};
+    mk_level_propose(g, &e);
 }
 
 void mk_reseat_signed(struct mk_group *g, struct mk_member *m, const struct mk_signature *s)
@@ -475,37 +478,28 @@ void mk_reseat_signed(struct mk_group *g, struct mk_member *m, const struct mk_s
     mk_buf_done(&b);
 }
 
-/* A peer of the roster that names another id than its seat's, while every other seat votes,
- * or has no one yet: one replacement at a time. Where a minority may lie, new peers come first,
- * since the change waits for their Seats (rejoin.c). */
-static struct mk_member *reseat_unseated(const struct mk_group *g)
+/* Seats the peers of the roster that name another id than their seat's. Returns whether there are
+ * any. */
+static bool reseat_seat_all(struct mk_group *g)
 {
-    const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
-    struct mk_member *found = NULL;
-    bool replacing = false;
+    const uint64_t now = mk_now(g->env);
+    const bool due =
+        g->reseat.seat_ns == 0 || now >= g->reseat.seat_ns + mk_members_patience_ns(g, SEAT_MS, 2);
+    bool any = false;
 
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
-        uint64_t seat = mk_state_seat(g->st, &m->peer), named = reseat_named_id(g, m);
 
-        if (!m->used || !m->in_roster)
+        if (!m->up || !m->in_roster || m->raft_id == 0 ||
+            m->raft_id == mk_state_seat(g->st, &m->peer))
             continue;
-        if (named != 0 && seat == 0 && i != g->members.self && mk_state_tolerates_liars(g->st))
-            return m;
-        if (named != 0 && named != seat && i != g->members.self)
-            found = found == NULL ? m : found;
-        else if (seat != 0 && !reseat_is_voter(c, seat) && reseat_is_linked(g, seat))
-            replacing = true;
+        any = true;
+        if (due) {
+            g->reseat.seat_ns = now;
+            mk_reseat_seat(m);
+        }
     }
-    return replacing ? NULL : found;
-}
-
-static bool reseat_all_linked(const struct mk_group *g)
-{
-    for (size_t i = 0; i < g->reseat.roster.peers.n; i++)
-        if (!reseat_is_linked(g, mk_state_seat(g->st, &g->reseat.roster.peers.v[i])))
-            return false;
-    return true;
+    return any;
 }
 
 /* We leave and the change is certified: the seat that leads from now on; 0: nobody can yet, or
@@ -521,7 +515,9 @@ static uint64_t reseat_successor(const struct mk_group *g)
         uint64_t id = mk_state_seat(g->st, &g->reseat.roster.peers.v[i]);
         uint64_t match = mk_consensus_match(g->drive.raft, id);
 
-        if (!reseat_is_voter(c, id) || !reseat_is_linked(g, id) || match < best_match)
+        if (!reseat_is_voter(c, id) ||
+            !mk_member_is_live(mk_members_find(g, &g->reseat.roster.peers.v[i])) ||
+            match < best_match)
             continue;
         best = id;
         best_match = match;
@@ -532,50 +528,35 @@ static uint64_t reseat_successor(const struct mk_group *g)
 /* Returns whether something remains to be done. */
 static bool reseat_step(struct mk_group *g)
 {
-    struct mk_member *m = reseat_unseated(g);
     uint64_t id = reseat_successor(g);
-    bool pending;
+    bool waits;
 
     if (id != 0) {
         mk_consensus_transfer(g->drive.raft, id, mk_drive_now_ms(g));
         return true;
     }
-    if (m != NULL) {
-        reseat_propose_seat(g, m);
-        return true;
-    }
-    id = reseat_stray(g, /* linked= */ false);
-    if (id != 0) {
-        reseat_remove_id(g, id);
-        return true;
-    }
-    pending = reseat_seat_step(g);
-    if (pending)
-        return true;
-    id = reseat_stray(g, /* linked= */ true);
-    if (id != 0) {
-        if (reseat_all_linked(g)) /* nobody who can help goes while one of those who stay is away */
-            reseat_remove_id(g, id);
-        return true;
-    }
-    return false;
+    waits =
+        reseat_seat_all(g) || mk_state_draft(g->st) != NULL || !reseat_is_seat(g, g->found.raft_id);
+    return reseat_remove_stray(g, /* helpful= */ false, &waits) || reseat_advance(g, &waits) ||
+           (reseat_all_vote(g) && reseat_remove_stray(g, /* helpful= */ true, &waits)) || waits;
 }
 
 void mk_reseat_turn(struct mk_group *g)
 {
     uint64_t now = mk_now(g->env);
-    bool more;
+    bool prepares, more;
 
     reseat_note_state(g);
     if (now < g->reseat.step_ns)
         return;
+    prepares = mk_prepare_step(g);
     if (!mk_group_leads(g))
         more = false;
     else if (!mk_consensus_ready(g->drive.raft) || mk_consensus_changing(g->drive.raft) != 0)
         more = true;
     else
         more = mk_state_founding(g->st) == NULL || reseat_step(g);
-    g->reseat.step_ns = more ? now + STEP_NS : UINT64_MAX;
+    g->reseat.step_ns = prepares || more ? now + STEP_NS : UINT64_MAX;
 }
 
 void mk_reseat_look(struct mk_group *g)

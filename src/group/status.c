@@ -1,5 +1,6 @@
 /* What a group says about itself: numbers, members, and in words what it waits for. */
 #include "group/group_int.h"
+#include "group/prepare.h"
 #include "group/removal.h"
 #include "group/seals.h"
 #include "group/serve.h"
@@ -334,8 +335,8 @@ const char *mk_group_place(const struct mk_group *g, unsigned i)
         s = mk_configuration_find(mk_consensus_configuration(g->drive.raft),
                                   mk_state_seat(g->st, &m->peer));
     if (s == NULL)
-        return m->in_roster ? "joining" : "none";
-    if (!m->in_roster)
+        return m->in_roster || mk_prepare_names(g, &m->peer) ? "joining" : "none";
+    if (!m->in_roster && s->role == MK_SERVER_VOTER)
         return "leaving";
     return s->role == MK_SERVER_VOTER ? "voter" : "learner";
 }

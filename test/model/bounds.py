@@ -74,6 +74,12 @@ BOUNDS = [
     Bound('roster', FOUR + CHANGE + 'liars=1 replaced=1 wipes=1', ROSTER, reaches='joined'),
     Bound('roster', THREE + CHANGE + 'replaced=1 wipes=1', ROSTER, reaches='joined'),
 
+    Bound('steps', THREE + 'joining=1', 'finishes', reaches='changed', without=each('no_filling no_majority_step', 'finishes')),
+    Bound('steps', THREE + 'leaving=1', 'finishes', without=each('no_next_quorum', 'finishes')),
+    Bound('steps', THREE + 'leaving=3 joining=3', 'finishes'),
+    Bound('steps', FOUR + 'leaving=2 joining=2', 'finishes', reaches='changed'),
+    Bound('steps', 'members=5 quorum=3 leaving=1 joining=1', 'finishes', reaches='changed'),
+
     Bound('state', FOUR + 'liars=1', 'nothing_forged', reaches='installed',
           without=each('no_snapshot_seals no_state_hash no_versions no_founding_check no_second_driver no_distinct '
                        'no_seat_signature no_roster_quorum', 'nothing_forged')),

@@ -26,6 +26,7 @@ struct client {
     bool running, busy;
     size_t op; /* in the history */
     uint64_t session, number, started_ns;
+    uint64_t written; /* commands of this session; reads must not count, since it begins with 1 */
     struct mk_write_command command; /* where a minority may lie */
     unsigned asked;                  /* the member */
 };
@@ -60,6 +61,10 @@ static void finish(struct client *x, bool known, uint64_t value)
     op->returned = known ? world_time_ns(x->c->w) : UINT64_MAX;
     if (known && (op->kind == OP_GET || op->kind == OP_ADD))
         op->value = value;
+    if (!known) { /* the committee may not have the session, and would refuse all that follows */
+        x->session += CLUSTER_CLIENTS_MAX;
+        x->written = 0;
+    }
     x->busy = false;
     mk_timer_start(x->env, &x->timer,
                    mk_now(x->env) + (x->c->snatched != 0 ? 1 : x->pause_ms) * MK_MS);
@@ -134,7 +139,7 @@ static void put_request(struct client *x, struct mk_exec_request *r, char text[6
         mk_write_sign(&r->u.write.write, &x->c->client_keys[x->i], &x->c->deployment);
     } else {
         r->tag = mk_exec_request_Execute;
-        r->u.execute = (struct mk_exec_command){x->number, x->session, x->number, false,
+        r->u.execute = (struct mk_exec_command){x->number, x->session, x->written, false,
                                                 MK_BYTES(text, strlen(text))};
     }
 }
@@ -188,9 +193,12 @@ static void begin(struct client *x)
     mk_buf_put(&x->c->history, &op, sizeof op);
     x->busy = true;
     x->number++;
+    x->written += op.kind != OP_GET;
     x->command =
-        (struct mk_write_command){x->session, x->number, mk_wall_ms(x->env) + MK_WRITE_LIFE_MS};
+        (struct mk_write_command){x->session, x->written, mk_wall_ms(x->env) + MK_WRITE_LIFE_MS};
     x->started_ns = mk_now(x->env);
+    if (x->c->o.loyal_clients)
+        x->asked += x->c->n - 1;
     ask(x);
 }
 

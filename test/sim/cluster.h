@@ -38,10 +38,11 @@ enum cluster_surface { CLUSTER_MAP, CLUSTER_TICKS };
 
 struct cluster_options {
     uint64_t seed;
-    unsigned n;       /* members; 0: 3 */
-    unsigned spares;  /* processes beyond the first roster, which may join it later */
-    unsigned clients; /* nodes with a client on them */
-    bool tls;         /* real TLS on the simulated streams */
+    unsigned n;         /* members; 0: 3 */
+    unsigned spares;    /* processes beyond the first roster, which may join it later */
+    unsigned clients;   /* nodes with a client on them */
+    bool tls;           /* real TLS on the simulated streams */
+    bool loyal_clients; /* they ask the member that answered last, instead of each in turn */
     uint64_t snapshot_entries;
     uint32_t quiet_ms; /* 0: the default */
     unsigned old; /* bits: members of the build before, that knows protocol 1 (c->old goes on) */

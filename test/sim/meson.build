@@ -12,7 +12,7 @@ scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [mosaik_dep, cmocka_dep])
 foreach name : ['admission', 'bulk', 'byzantine', 'clocks', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
                 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'members', 'notes', 'orders', 'private', 'quote_cheats', 'quote_readers', 'quotes',
-                'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'retirement', 'revocation', 'seals', 'shapes', 'slow',
+                'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'retirement', 'revocation', 'rosters', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'versions', 'writes']
   test('scenario_' + name,
     executable('scenario_' + name, 'scenario_' + name + '.c', scenario_extra.get(name, []),
@@ -28,7 +28,7 @@ test('scenario_crowd',
   executable('scenario_crowd', 'scenario_crowd.c', 'crowd.c', include_directories: inc,
              dependencies: [mosaik_dep, cmocka_dep]),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'] + crowd_peers, suite: ['sim', 'nightly'], timeout: 600)
-swarm = executable('swarm', 'swarm.c', 'attested.c', 'faults.c', 'watch.c', include_directories: inc, dependencies: [mosaik_dep, sim_dep])
+swarm = executable('swarm', 'swarm.c', 'attested.c', 'faults.c', 'liveness.c', 'watch.c', include_directories: inc, dependencies: [mosaik_dep, sim_dep])
 # Two halves, so that two cores share them.
 foreach half : ['1', '2']
   test('swarm_' + half, swarm, protocol: 'tap', env: ['SIM_FROM=' + half, 'SIM_STEP=2'],
@@ -40,6 +40,11 @@ test('swarm_range', swarm, protocol: 'tap', suite: ['sim', 'alone'], timeout: 36
 test('swarm_sample', swarm, protocol: 'tap', env: ['SIM_FROM=4', 'SIM_SEEDS=10'], suite: 'sim', timeout: 900)
 test('swarm_trust', swarm, args: ['--trust'], protocol: 'tap', env: ['SIM_SEEDS=24'],
      suite: ['sim', 'heavy'], timeout: 3600)
+# tools/nightly runs the second of each pair, once for each range of seeds.
+foreach name, args : {'liveness_default': ['--liveness'], 'liveness_trust': ['--liveness', '--trust']}
+  test(name, swarm, args: args, protocol: 'tap', env: ['SIM_FROM=1', 'SIM_SEEDS=20'], suite: 'sim', timeout: 900)
+  test(name + '_range', swarm, args: args, protocol: 'tap', suite: ['sim', 'alone'], timeout: 3600)
+endforeach
 test('swarm_usage', find_program('sh'), args: ['-c', '"$0" --help && { "$0" --bogus; test $? = 2; }', swarm], suite: 'sim')
 test('swarm_once', swarm, args: ['--once'], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900, priority: 1)
 test('swarm_days', find_program('sh'), args: ['-c', 'exec "$0" --seed 1 --days "${SWARM_DAYS:-100}"', swarm],

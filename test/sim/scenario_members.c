@@ -133,7 +133,8 @@ static unsigned step_at(struct cluster *c, unsigned i, enum mk_course_step step,
     unsigned at = 0, n = 0;
 
     for (unsigned k = 0; mk_group_course(cluster_group(c, i), k, &x); k++) {
-        if (x.step != step || x.epoch != 2 || (of != NULL && !mk_peer_eq(&x.peer, of)))
+        if (x.step != step || x.epoch != (step == MK_COURSE_LEARNER ? 1 : 2) ||
+            (of != NULL && !mk_peer_eq(&x.peer, of)))
             continue;
         at = k;
         n++;
@@ -156,7 +157,7 @@ static void check_course(struct cluster *c, unsigned came, unsigned left)
 
     for (unsigned k = 1; k < sizeof at / sizeof at[0]; k++)
         assert_true(at[k - 1] < at[k]);
-    assert_true(at[0] < learner && learner < voter && voter < at[3]);
+    assert_true(learner < at[0] && at[2] < voter && voter < at[3]);
     step_at(c, came, MK_COURSE_PROPOSED, NULL);
     step_at(c, came, MK_COURSE_CERTIFIED, NULL);
 }
@@ -275,7 +276,7 @@ static void test_a_proposal_is_judged(void **state)
     world_restart(c->w, 3);
     world_run(c->w, 3000);
     assert_int_equal(cluster_propose(c, 0xe), 0);
-    assert_int_equal(cluster_propose(c, 0xe), 0); /* twice: the second is refused by its epoch */
+    assert_int_equal(cluster_propose(c, 0xe), 0); /* twice: that is one change */
     assert_true(cluster_until_settled(c, 10000));
     end(c);
 }

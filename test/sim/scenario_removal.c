@@ -428,6 +428,13 @@ static void test_the_same_members_begin_a_new_epoch(void **state)
     bed_done(&t);
 }
 
+static bool has_applied_a_propose(void *arg)
+{
+    struct bed *t = arg;
+
+    return mk_state_draft(cluster_group(t->c, t->liar)->st) != NULL;
+}
+
 static bool has_sealed_a_propose(void *arg)
 {
     struct bed *t = arg;
@@ -447,6 +454,7 @@ static void test_a_sealed_propose_is_completed_first(void **state)
 
     (void)state;
     assert_int_equal(cluster_propose(t.c, stay | BIT(t.liar)), 0);
+    assert_true(world_run_until(t.c->w, has_applied_a_propose, &t, 5000));
     world_pause(t.c->w, SPARE);
     assert_true(world_run_until(t.c->w, has_sealed_a_propose, &t, 5000));
     world_run(t.c->w, 50);

@@ -210,14 +210,17 @@ static void test_an_idle_committee_that_has_grown_takes_the_trust(void **state)
     cluster_free(c);
 }
 
-/* Under the trust only a quorum's seals could free the new members, and two are too few. */
+/* Under the trust only a quorum's seals could free the last new member, and two are too few. */
 static void test_the_trust_is_refused_until_a_quorum_signs(void **state)
 {
     struct cluster *c = grown_apart(/* new_ones_meet= */ false);
 
     (void)state;
-    assert_true(cluster_group(c, 2)->found.sign_wait && cluster_group(c, 3)->found.sign_wait);
+    assert_true(cluster_group(c, 3)->found.sign_wait);
+    world_kill(c->w, 2);
+    world_run(c->w, 100);
     assert_int_equal(cluster_propose_taking(c, 0xf, MK_TRUST_MAJORITY), MK_EREFUSED);
+    world_restart(c->w, 2);
     heal_and_take_the_trust(c);
     cluster_free(c);
 }

@@ -4,7 +4,8 @@
  * seed is a long life: many such storms with minutes of calm between, an hour or more in all. In
  * every third the nodes are far apart, and get more time for each round trip. The
  * checkers of cluster.h run after every event, the history is judged at the end. Every seed
- * runs twice, and both runs must be the same to the last event.
+ * runs twice, and both runs must be the same to the last event. Each run ends with a minority that
+ * fails for good (liveness.h).
  *
  *     swarm                     seeds SIM_FROM (1) to SIM_SEEDS (200), every SIM_STEP-th (1)
  *     swarm --seed N            one, with a line
@@ -12,6 +13,7 @@
  *     swarm --seed N --bug NAME ... with a planted bug
  *     swarm --seed N --days D   ... once, as a life of D days with a storm on each
  *     swarm --trust [--seed N]  committees of four, or five, in which a minority may lie
+ *     swarm --liveness [--trust] [--seed N]   three to seven members, a short storm, played once
  *     swarm --once              seeds that found something once
  *     swarm --hunt              each planted bug: HUNT_SEEDS (1000) at most until it is caught
  *     swarm --hunt NAME         one of them
@@ -20,6 +22,7 @@
 #include "attested.h"
 #include "group/group_int.h"
 #include "hunt.h"
+#include "liveness.h"
 #include "watch.h"
 
 #include <stdio.h>
@@ -31,6 +34,7 @@
 static const struct planted *bug; /* NULL: none */
 static uint64_t days;             /* 0: as long as the seed says */
 static bool trust;
+static bool liveness; /* little but the last phase, and each seed once */
 static const struct plan *running;
 static FILE *print_to;
 static uint64_t simulated_ms; /* in both runs of all seeds */
@@ -160,11 +164,23 @@ static void demand_evenness(struct cluster *c, struct watch *w)
         demand(watch_until_even(w, patience_ms()), c, "a reader that has what the members have");
 }
 
+static void demand_liveness(struct cluster *c, const struct plan *plan)
+{
+    const char *missing = liveness_run(c, plan);
+
+    demand(missing == NULL, c, missing);
+}
+
 static void storm(struct cluster *c, const struct plan *plan)
 {
     for (unsigned i = 0; i < plan->faults; i++) {
         world_run(c->w, world_chaos(c->w, 2 * plan->mean_ms));
         fault(c, plan);
+    }
+    if (liveness) {
+        heal_all(c);
+        demand_until(c, cluster_until_settled, "every peer of the roster votes");
+        return;
     }
     if (cluster_operations(c) == 0) { /* perhaps before the founding, which needs all */
         heal_all(c);
@@ -201,20 +217,23 @@ static bool is_long_life(uint64_t seed)
 
 static uint64_t run(uint64_t seed, uint64_t *ret_operations)
 {
+    const unsigned far_every = liveness ? 4 * FAR_EVERY : FAR_EVERY;
     struct plan plan = plan_draw(seed);
     struct cluster *c;
     struct watch *w;
     uint64_t hash;
 
-    if (days > 0)
+    if (liveness)
+        liveness_plan(&plan, trust);
+    else if (days > 0)
         plan_days(&plan, (unsigned)days);
     else if (seed % ATTESTED_EVERY == 0)
         attested_plan(&plan);
     else if (is_long_life(seed))
         plan_long_life(&plan);
-    if (trust)
+    if (trust && !liveness)
         plan_trust(&plan);
-    if (days == 0 && bug == NULL && seed % FAR_EVERY == 2) /* a hunt wants many operations */
+    if (days == 0 && bug == NULL && seed % far_every == 2) /* a hunt wants many operations */
         plan_distance(&plan);
     running = &plan;
     c = cluster_new(&plan.o);
@@ -237,9 +256,10 @@ static uint64_t run(uint64_t seed, uint64_t *ret_operations)
             night(c, &plan);
     }
     demand_evenness(c, w);
-    cluster_check_history(c);
     if (w != NULL)
         watch_check_ticks(w);
+    demand_liveness(c, &plan);
+    cluster_check_history(c);
     *ret_operations = cluster_operations(c);
     simulated_ms += world_time(c->w);
     hash = world_hash(c->w);
@@ -253,18 +273,19 @@ static const char *again(uint64_t seed)
 {
     static char text[160];
 
-    snprintf(text, sizeof text, "test/sim/swarm --seed %llu%s%s%s", (unsigned long long)seed,
-             trust ? " --trust" : "", bug != NULL ? " --bug " : "", bug != NULL ? bug->name : "");
+    snprintf(text, sizeof text, "test/sim/swarm --seed %llu%s%s%s%s", (unsigned long long)seed,
+             liveness ? " --liveness" : "", trust ? " --trust" : "", bug != NULL ? " --bug " : "",
+             bug != NULL ? bug->name : "");
     return text;
 }
 
-static uint64_t run_twice(uint64_t seed)
+static uint64_t play(uint64_t seed)
 {
     uint64_t operations, hash;
 
     cluster_again = again(seed);
     hash = run(seed, &operations);
-    if (run(seed, &operations) != hash)
+    if (!liveness && run(seed, &operations) != hash)
         cluster_violation("two runs of seed %llu differ", (unsigned long long)seed);
     return operations;
 }
@@ -281,11 +302,13 @@ static int all(void)
         return 1;
     }
     for (uint64_t seed = from; seed <= seeds; seed += step)
-        operations += run_twice(seed);
-    printf("ok 1 - seeds %llu to %llu by %llu, each twice: %llu operations answered, %.2f hours "
+        operations += play(seed);
+    liveness_print_coverage();
+    printf("ok 1 - seeds %llu to %llu by %llu, each %s: %llu operations answered, %.2f hours "
            "simulated\n",
            (unsigned long long)from, (unsigned long long)seeds, (unsigned long long)step,
-           (unsigned long long)operations, (double)simulated_ms / 3600000);
+           liveness ? "once" : "twice", (unsigned long long)operations,
+           (double)simulated_ms / 3600000);
     return 0;
 }
 
@@ -309,7 +332,7 @@ static int again_once(void)
 
     printf("1..%u\n", n);
     for (unsigned i = 0; i < n; i++) {
-        run_twice(once_failed[i].seed);
+        play(once_failed[i].seed);
         printf("ok %u - seed %llu: %s\n", i + 1, (unsigned long long)once_failed[i].seed,
                once_failed[i].what);
     }
@@ -382,7 +405,7 @@ static int one(uint64_t seed, bool print)
     if (days > 0)
         run(seed, &operations);
     else
-        operations = run_twice(seed);
+        operations = play(seed);
     printf("seed %llu: %llu operations answered\n", (unsigned long long)seed,
            (unsigned long long)operations);
     return 0;
@@ -392,6 +415,7 @@ static const char usage[] =
     "usage: swarm                      seeds SIM_FROM (1) to SIM_SEEDS (200), every SIM_STEP-th\n"
     "       swarm --seed N [--print] [--bug NAME] [--days D]\n"
     "       swarm --trust [--seed N]   committees in which a minority may lie\n"
+    "       swarm --liveness [--trust] [--seed N]   a short storm, then a minority fails\n"
     "       swarm --once               seeds that found something once\n"
     "       swarm --hunt [NAME]        planted bugs, until each is caught\n";
 
@@ -427,6 +451,8 @@ int main(int argc, char **argv)
             print = true;
         } else if (strcmp(argv[i], "--trust") == 0) {
             trust = true;
+        } else if (strcmp(argv[i], "--liveness") == 0) {
+            liveness = true;
         } else if (strcmp(argv[i], "--bug") == 0 && (bug = planted_find(next)) != NULL) {
             i++;
         } else if (strcmp(argv[i], "--days") == 0 && read_number(next, &days)) {

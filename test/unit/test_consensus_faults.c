@@ -179,8 +179,8 @@ static bool refuses_a_pre_vote_with_its_own_term(unsigned uncured)
     return well;
 }
 
-/* 4: a change waits for a voter that does not hold the last one. */
-static bool waits_with_a_change_for_all_voters(unsigned uncured)
+/* 4: a promotion waits for a learner that does not hold the last change. */
+static bool promotes_only_who_holds_the_last_change(unsigned uncured)
 {
     struct world *w = world_new(4);
     struct mk_configuration conf = servers(3, 1);
@@ -191,9 +191,9 @@ static bool waits_with_a_change_for_all_voters(unsigned uncured)
     world_boot(w, 3);
     l = world_wait_leader(w, 3000);
     world_wait_agreement(w, 1000);
-    world_isolate(w, l->id == 3 ? 2 : 3, true);
+    world_isolate(w, 4, true);
     well = world_change(w, l, &conf) == 0;
-    world_run(w, 100); /* a majority has it, and it commits; one voter does not know it */
+    world_run(w, 100); /* a majority has it, and it commits; the learner does not know it */
     conf.servers[3].role = MK_SERVER_VOTER;
     well = well && mk_consensus_changing(l->c) == 0 && world_change(w, l, &conf) == MK_EFULL;
     world_free(w);
@@ -450,7 +450,7 @@ static bool ends_badly(bool (*scenario)(unsigned uncured), unsigned cure)
 SCENARIO(trims_what_the_snapshot_covers, MK_CURE_TRIM)
 SCENARIO(records_a_configuration_where_it_stands, MK_CURE_SPLIT)
 SCENARIO(refuses_a_pre_vote_with_its_own_term, MK_CURE_REFUSAL_TERM)
-SCENARIO(waits_with_a_change_for_all_voters, MK_CURE_CHANGE)
+SCENARIO(promotes_only_who_holds_the_last_change, MK_CURE_CHANGE)
 SCENARIO(drops_an_install_during_an_install, MK_CURE_INSTALL)
 SCENARIO(starts_from_the_snapshot_when_the_log_ends_before_it, MK_CURE_START)
 SCENARIO(never_takes_the_commit_index_back, MK_CURE_COMMIT)
@@ -464,7 +464,7 @@ int main(void)
         cmocka_unit_test(trims_what_the_snapshot_covers_test),
         cmocka_unit_test(records_a_configuration_where_it_stands_test),
         cmocka_unit_test(refuses_a_pre_vote_with_its_own_term_test),
-        cmocka_unit_test(waits_with_a_change_for_all_voters_test),
+        cmocka_unit_test(promotes_only_who_holds_the_last_change_test),
         cmocka_unit_test(drops_an_install_during_an_install_test),
         cmocka_unit_test(starts_from_the_snapshot_when_the_log_ends_before_it_test),
         cmocka_unit_test(never_takes_the_commit_index_back_test),

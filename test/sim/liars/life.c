@@ -131,6 +131,13 @@ static void mishap(struct life *x)
     }
 }
 
+static bool has_prepared(void *arg)
+{
+    int leader = cluster_leader(arg);
+
+    return leader < 0 || cluster_group(arg, (unsigned)leader)->prepare.change == NULL;
+}
+
 /* The owners replace an honest member with the second spare, through whoever leads. */
 static void propose_replacement(struct life *x)
 {
@@ -142,6 +149,8 @@ static void propose_replacement(struct life *x)
     start(x, spare);
     audit_allow_roster(x->audit, next);
     x->replacing = cluster_propose(x->c, next) == 0;
+    if (draw(x, 4) > 0) /* most lies are to meet a change that is in the log */
+        world_run_until(x->c->w, has_prepared, x->c, 1000);
     world_run(x->c->w, draw(x, 8));
 }
 
