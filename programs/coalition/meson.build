@@ -21,7 +21,7 @@ coalition_src += files('operate/backup_directory.c', 'operate/backup_store.c', '
   'operate/restore_directory.c', 'operate/restore_files.c')
 coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'operate/backup_manifest.c',
   'operate/backup_node.c', 'operate/check_states.c', 'operate/cmd_backup.c', 'operate/cmd_committee.c', 'operate/committee_print.c',
-  'operate/owners.c', 'operate/removal.c',
+  'operate/owners.c', 'operate/removal.c', 'operate/roster_change.c',
   'operate/cmd_handover.c',
   'operate/cmd_restore.c', 'operate/cmd_retire.c', 'operate/cmd_rotate.c', 'operate/cmd_status.c',
   'operate/cmd_tickets.c', 'operate/issuer.c', 'operate/issuer_remote.c', 'operate/recover.c',

@@ -17,6 +17,7 @@
 #include "owners.h"
 #include "recover.h"
 #include "removal.h"
+#include "roster_change.h"
 #include "signing.h"
 
 #include <mosaik/node.h>
@@ -42,7 +43,7 @@ struct input {
     const char *remove[MK_ROSTER_MAX], *to; /* leaving and leader as they were typed */
     unsigned n_add, n_remove;
     const char *order;
-    bool force, yes;
+    bool force, yes, cancel;
     enum mk_trust_rule takes; /* with the next roster */
     bool transfer, check, recover, accept_loss, wait, trace, json, timeout_given;
     uint32_t timeout_ms;
@@ -50,7 +51,7 @@ struct input {
 
 static bool committee_changes_roster(const struct input *in)
 {
-    return in->n_add + in->n_remove > 0 || in->takes != MK_TRUST_ALL || in->force;
+    return in->n_add + in->n_remove > 0 || in->takes != MK_TRUST_ALL || in->force || in->cancel;
 }
 
 static void committee_take_peer(const struct cli_option *o, const char *value)
@@ -87,6 +88,8 @@ static void committee_check_input(const struct input *in)
         (s->by.n_keys != 1 || s->by.n_made > 0 || s->message || in->takes != MK_TRUST_ALL))
         wrong_usage(
             "--force takes one --key, your own member's, and no --signature, --message or --trust");
+    if (in->cancel && (in->n_add + in->n_remove > 0 || in->takes != MK_TRUST_ALL || in->force))
+        wrong_usage("give --cancel alone; another change replaces an unfinished one by itself");
     if ((in->yes || in->order != NULL) && !in->force)
         wrong_usage("--yes and --order go with --force");
     if (!roster && !in->recover && (s->message || s->by.n_made > 0))
@@ -113,6 +116,8 @@ static void committee_parse(struct input *in, int argc, char **argv)
          .take = committee_take_peer, .to = in->add, .count = &in->n_add, .max = MK_ROSTER_MAX},
         {"remove", 'r', "PEER", "Remove this member from the roster", .text = in->remove,
          .count = &in->n_remove, .max = MK_ROSTER_MAX},
+        {"cancel", 0, NULL, "Cancel a roster change whose new members are still catching up",
+         .given = &in->cancel},
         {"trust", 0, NULL,
          "Take trust = \"majority\" for good, by a roster change; prints the lines for the files",
          .given = &trust},
@@ -244,11 +249,6 @@ static bool committee_is_retired(const struct view *v)
 
 /* --- the next roster ---------------------------------------------------------------------- */
 
-static int committee_cmp_peers(const void *a, const void *b)
-{
-    return mk_peer_cmp(a, b);
-}
-
 /* Completes the start of a peer id from the present roster. */
 static int committee_find_member(struct mk_peer *ret, const struct view *v, const char *word)
 {
@@ -279,24 +279,17 @@ static int committee_next_roster(const struct input *in, const struct component 
     struct mk_peer members[MK_ROSTER_MAX];
     struct mk_roster present;
     struct mk_id id;
-    size_t i, n = 0;
+    const struct roster_change change = {
+        {in->add, in->n_add}, {in->leaving, in->n_remove}, in->takes, in->cancel};
     int status = owners_roster(&present, &id, members, v->component, &c->reference, v->address);
 
     if (status != 0)
         return status;
     *ret = (struct mk_roster){present.deployment, present.epoch + 1, id};
-    for (i = 0; i < present.peers.n; i++)
-        if (!mk_peer_among(&members[i], in->leaving, in->n_remove))
-            peers[n++] = members[i];
-    for (i = 0; i < in->n_add; i++)
-        if (!mk_peer_among(&in->add[i], peers, n))
-            peers[n++] = in->add[i];
-    if (n == 0 || n > MK_ROSTER_MAX)
-        return complain(STATUS_USAGE, "a roster has 1 to %u peers, this would have %zu",
-                        MK_ROSTER_MAX, n);
-    qsort(peers, n, sizeof *peers, committee_cmp_peers);
-    ret->peers = (struct mk_peers){peers, n};
-    return 0;
+    status = roster_change_apply(&change, &ret->peers, peers, &present);
+    if (status == 0 && !in->cancel)
+        roster_change_warn(&change, v->component, &present, ret);
+    return status;
 }
 
 static bool committee_is_done(const struct view *v, uint64_t epoch, const struct input *in)
@@ -309,17 +302,19 @@ static bool committee_is_done(const struct view *v, uint64_t epoch, const struct
 }
 
 static int committee_wait_done(struct agent *a, const struct component *c, struct view *v,
-                               const struct input *in, uint64_t epoch, uint64_t deadline)
+                               const struct input *in, const struct mk_roster *next,
+                               uint64_t deadline)
 {
-    while (!committee_survey(c, v, v->look_ms) || !committee_is_done(v, epoch, in)) {
+    while (!committee_survey(c, v, v->look_ms) || !committee_is_done(v, next->epoch, in)) {
         if (left_until(deadline) <= 1)
             return complain(
                 STATUS_TIMEOUT,
-                "the change was accepted, but not done within %u ms: %s; follow it with --wait",
-                in->timeout_ms, v->health.verdict.why);
+                "the change was accepted, but not done within %u ms: %s; follow it with --wait%s",
+                in->timeout_ms, v->health.verdict.why,
+                roster_change_advice(v->component, next).text);
         agent_pause(a, AGAIN_MS);
     }
-    return 0;
+    return in->transfer ? 0 : roster_change_verify(v->component, next);
 }
 
 /* Looks on until the committee is healthy, or the deadline has passed. Members answer at different
@@ -398,6 +393,8 @@ static int committee_request(struct agent *a, struct mk_network *asker, const st
         return status;
     do {
         rv = committee_ask_once(a, asker, c, v, in, &next, deadline, &fault);
+        if (in->cancel)
+            return roster_change_cancelled(rv, &fault);
         if (rv != 0 && !committee_is_passing(in, rv, &fault))
             break;
         if (rv == MK_EREFUSED && !told) {
@@ -411,7 +408,7 @@ static int committee_request(struct agent *a, struct mk_network *asker, const st
                                    deadline_in(rv == 0 ? ASK_AGAIN_MS : AGAIN_MS), deadline));
     if (!asked)
         return complain_of(rv, &fault);
-    return committee_wait_done(a, c, v, in, next.epoch, deadline);
+    return committee_wait_done(a, c, v, in, &next, deadline);
 }
 
 /* --- as whom ------------------------------------------------------------------------------- */

@@ -1,0 +1,140 @@
+/* roster_change.c - see roster_change.h. */
+#include "roster_change.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define SAME_ROSTER "roster: it is the present one" /* as a member says it */
+
+static int change_cmp_peers(const void *a, const void *b)
+{
+    return mk_peer_cmp(a, b);
+}
+
+int roster_change_apply(const struct roster_change *x, struct mk_peers *ret,
+                        struct mk_peer room[2 * MK_ROSTER_MAX], const struct mk_roster *present)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < x->remove.n; i++)
+        if (!mk_peer_among(&x->remove.v[i], present->peers.v, present->peers.n))
+            return complain(STATUS_CHECK,
+                            "%.16s is not a member in epoch %llu; `coalition status -v` prints the "
+                            "members' ids",
+                            MK_HEX(&x->remove.v[i]), (unsigned long long)present->epoch);
+    for (size_t i = 0; i < present->peers.n; i++)
+        if (!mk_peer_among(&present->peers.v[i], x->remove.v, x->remove.n))
+            room[n++] = present->peers.v[i];
+    for (size_t i = 0; i < x->add.n; i++)
+        if (!mk_peer_among(&x->add.v[i], room, n))
+            room[n++] = x->add.v[i];
+    if (n == 0 || n > MK_ROSTER_MAX)
+        return complain(STATUS_USAGE, "a roster has 1 to %u peers, this would have %zu",
+                        MK_ROSTER_MAX, n);
+    qsort(room, n, sizeof *room, change_cmp_peers);
+    /* The leader would take this for a cancellation. */
+    if (!x->cancel && x->add.n > 0 && x->takes == MK_TRUST_ALL && n == present->peers.n &&
+        memcmp(room, present->peers.v, n * sizeof *room) == 0)
+        return complain_of(MK_EREFUSED, &(struct mk_fault){SAME_ROSTER});
+    *ret = (struct mk_peers){room, n};
+    return 0;
+}
+
+/* What the status says of that peer; NULL: nothing. */
+static const json_t *change_member(const json_t *component, const struct mk_peer *peer)
+{
+    const json_t *m;
+    size_t i;
+
+    json_array_foreach(json_object_get(component, "members"), i, m)
+    {
+        if (strcmp(text_at(m, "peer"), MK_HEX(peer)) == 0)
+            return m;
+    }
+    return NULL;
+}
+
+/* How many more of its members may fail; negative if too many are away already. */
+static int change_margin(const json_t *component, const struct mk_trust *trust,
+                         const struct mk_roster *r, const struct mk_peers *add)
+{
+    int margin = -(int)mk_trust_quorum(trust, r);
+
+    for (size_t i = 0; i < r->peers.n; i++)
+        margin += mk_peer_among(&r->peers.v[i], add->v, add->n) ||
+                  flag_at(change_member(component, &r->peers.v[i]), "linked");
+    return margin;
+}
+
+void roster_change_warn(const struct roster_change *x, const json_t *component,
+                        const struct mk_roster *present, const struct mk_roster *next)
+{
+    const struct mk_trust now = owners_trust(component);
+    const struct mk_trust then =
+        x->takes != MK_TRUST_ALL ? (struct mk_trust){(uint8_t)x->takes, next->epoch} : now;
+    const size_t spare[2] = {present->peers.n - mk_trust_quorum(&now, present),
+                             next->peers.n - mk_trust_quorum(&then, next)};
+    const size_t to_fork[2] = {mk_trust_to_fork(&now, present), mk_trust_to_fork(&then, next)};
+    const int margin = change_margin(component, &then, next, &x->add);
+
+    if (to_fork[1] < to_fork[0])
+        complain(STATUS_DONE,
+                 "warning: after this change %zu of the %zu members can fork the committee; now it "
+                 "takes %zu of %zu",
+                 to_fork[1], next->peers.n, to_fork[0], present->peers.n);
+    if (spare[1] < spare[0])
+        complain(
+            STATUS_DONE,
+            "warning: after this change the committee can spare %zu of its %zu members; now it "
+            "can spare %zu of %zu",
+            spare[1], next->peers.n, spare[0], present->peers.n);
+    else if (margin >= 0 && (size_t)margin < spare[1])
+        complain(STATUS_DONE,
+                 "warning: the next roster keeps members that are away, so it can spare %d more "
+                 "instead of %zu; --remove any that will not return",
+                 margin, spare[1]);
+}
+
+struct mk_fault roster_change_advice(const json_t *component, const struct mk_roster *next)
+{
+    struct mk_fault advice = {{0}}, waits = {{0}};
+
+    if (component == NULL || (uint64_t)number_of(component, "epoch") >= next->epoch)
+        return advice;
+    for (size_t i = 0; i < next->peers.n; i++) {
+        const json_t *m = change_member(component, &next->peers.v[i]);
+
+        if (m != NULL && strcmp(text_at(m, "place"), "voter") != 0)
+            mk_fault(&waits, 0, ", and %.16s has not caught up%s%s", text_at(m, "peer"),
+                     text_at(m, "detail")[0] != '\0' ? ": " : "", text_at(m, "detail"));
+    }
+    mk_fault(&advice, 0,
+             ", end it with --cancel, or ask for another; the roster is unchanged so far%s",
+             waits.text);
+    return advice;
+}
+
+int roster_change_verify(const json_t *component, const struct mk_roster *next)
+{
+    const json_t *roster = json_object_get(component, "roster");
+    bool same = json_array_size(roster) == next->peers.n;
+
+    for (size_t i = 0; same && i < next->peers.n; i++) {
+        const char *hex = json_string_value(json_array_get(roster, i));
+
+        same = hex != NULL && strcmp(hex, MK_HEX(&next->peers.v[i])) == 0;
+    }
+    if (same)
+        return 0;
+    return complain(STATUS_CHECK,
+                    "another change has replaced this one; `coalition committee` shows the roster");
+}
+
+int roster_change_cancelled(int rv, const struct mk_fault *why)
+{
+    if (rv != MK_EREFUSED || strstr(why->text, SAME_ROSTER) == NULL)
+        return complain_of(rv, why);
+    return complain(STATUS_CHECK,
+                    "nothing was cancelled: no change is being prepared, or these keys "
+                    "may not change the roster; undo a completed change with --add and --remove");
+}
