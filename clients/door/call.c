@@ -3,6 +3,8 @@
 #include "door/page.h"
 #include "door/sharing.h"
 
+#include <mosaik/consistency.h>
+
 #include <string.h>
 
 #define EVERY_MIN_MS 50u
@@ -127,6 +129,12 @@ static void call_sent(struct mk_exec *x, int status, const struct mk_outcome *ou
         c->sent_to->refuses_writes = false;
     c->status =
         mk_fault(&c->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    /* A command to a hosted component does not pass through the bond that reads it. */
+    if (outcome != NULL && !c->queried && c->sent_to->hosted != NULL && c->sent_to->bond != NULL) {
+        for (size_t i = 0; i < outcome->commits.n; i++)
+            mk_bond_expect(c->sent_to->bond, &outcome->commits.v[i].surface,
+                           outcome->commits.v[i].index);
+    }
     mk_buf_clear(&c->answer);
     if (outcome != NULL)
         mk_buf_put(&c->answer, outcome->answer.p, outcome->answer.n);

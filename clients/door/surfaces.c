@@ -2,6 +2,7 @@
 #include "door/rollback.h"
 
 #include <mosaik/clock.h>
+#include <mosaik/consistency.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -106,6 +107,19 @@ bool door_need(struct door_call *c, struct door_surface *s)
     return false;
 }
 
+/* The call keeps the first version that it waits for, or it would chase the writes of others. */
+static bool surfaces_lacks_own_write(struct door_call *c, const struct door_surface *s)
+{
+    const struct mk_head *head = &mk_archive_status(s->archive)->newest->head;
+    const uint64_t expected = mk_bond_expected(s->component->bond, head);
+
+    if (expected == 0)
+        return false;
+    if (!web_has(c->scratch, s->name))
+        web_set_number(c->scratch, s->name, expected);
+    return head->index < web_get_number(c->scratch, s->name);
+}
+
 /* Through a single member or a replica, a renewed certificate shows that a majority lives. */
 bool door_need_current(struct door_call *c, struct door_surface *s)
 {
@@ -119,6 +133,9 @@ bool door_need_current(struct door_call *c, struct door_surface *s)
     if (door_extra(c, "held") != NULL) /* the caller takes the copy as it is, and never waits */
         return true;
     status = mk_archive_status(s->archive);
+    if (status->error == 0 && surfaces_lacks_own_write(c, s) &&
+        door_before(c, c->door->timeout_ms / 2))
+        return false;
     mk_bond_status(s->component->bond, &bond);
     return status->error == MK_ERETIRED || 2 * bond.linked > bond.members ||
            (bond.state == MK_BOND_READY &&

@@ -2,6 +2,7 @@
 #include "atlas/internal.h"
 
 #include <coalition/members.h>
+#include <mosaik/consistency.h>
 #include <mosaik/distance.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
@@ -243,11 +244,21 @@ static int command_copy(struct coa_tool *t, struct mk_bond *bond, struct maps *i
     return 0;
 }
 
+/* Each command is a new agent, which knows nothing of what the one before it has published. */
+static int command_bond_to_read(struct coa_tool *t, struct mk_bond **ret)
+{
+    const int status = command_bond(t, ret);
+
+    if (status == 0)
+        mk_bond_expect_newest(*ret, &atlas_surfaces[0], coa_tool_left_ms(t));
+    return status;
+}
+
 static int command_maps(struct coa_tool *t, struct maps *io)
 {
     struct mk_fault fault = {{0}};
     struct mk_bond *bond;
-    const int status = command_bond(t, &bond);
+    const int status = command_bond_to_read(t, &bond);
 
     return status != 0 ? status : coa_tool_fail(t, command_copy(t, bond, io, &fault), &fault);
 }
@@ -319,7 +330,7 @@ static int command_get(struct coa_tool *t)
     int rv, status = command_member(t, "MEMBER", &member);
 
     if (status == 0)
-        status = command_bond(t, &bond);
+        status = command_bond_to_read(t, &bond);
     if (status != 0)
         return status;
     rv =

@@ -139,6 +139,8 @@ _SIGNATURES = {
     'vec_at': (c_int, [_A, c_uint64, POINTER(Bytes)]),
     'queue_at': (c_int, [_A, c_uint64, POINTER(c_uint64), POINTER(Bytes), POINTER(Bytes)]),
     'queue_priority': (c_int, [_A, _S, c_size_t, POINTER(c_uint64)]),
+    'collection_lags': (c_bool, [_A]),
+    'expect_newest': (c_bool, [_A, _A, c_uint32]),
     'barrier': (c_int, [_A, _A, c_uint32, _S]),
     'lookup': (c_int, [_A, _A, _A, _S, c_size_t, c_uint64, c_uint32, POINTER(Bytes), _S]),
     'txn_new': (_A, []),

@@ -42,6 +42,9 @@ class Atlas:
         named = [stable_id for stable_id, name in self.bond._catalogue.items() if name == member]
         return named[0] if len(named) == 1 else member
 
+    def _expect_newest(self) -> None:
+        library.expect_newest(self.bond.wait(self.timeout).handle, self._surface.handle, milliseconds(self.timeout))
+
     def _observed(self) -> dict[str, Any]:
         """Reports by stable id; none from a committee that works by revision 0."""
         if 'observed' not in self.bond._revised:
@@ -72,13 +75,15 @@ class Atlas:
 
     def cards(self) -> list[Card]:
         """All cards, under one certificate."""
+        self._expect_newest()
         with self.bond.open('cards', self.timeout) as cards:
             return [card for _, card in cards.items()]
 
     @checked
     def get(self, member: str, *, max_age: float = 0) -> Card:
         """One card, with a proof. NotFound: the committee proved that there is none.
-        The member that answers may be behind, by max_age at most if that is given."""
+        It is the newest while a majority answers; else one member's, max_age old at most if that is given."""
+        self._expect_newest()
         return dict(lookup(self.bond.wait(self.timeout), self._surface, self._id(member)[:MEMBER_DIGITS],
                            max_age=max_age, timeout=self.timeout))
 

@@ -2,10 +2,12 @@
 writes to them.
 
 A collection object reads a copy that this agent keeps and verifies; a write goes to the
-committee, and says at which version it is visible:
+committee. A read first waits until the copy has this agent's own writes. Another agent waits for
+the version that the write returns:
 
     written = jobs.insert('k', 'v')
-    jobs.wait(written.version)      # this copy has it
+    jobs['k']                       # 'v'
+    theirs.wait(written.version)    # that copy has it too
 """
 from __future__ import annotations
 
@@ -51,6 +53,7 @@ def _at_one_version(method: F) -> F:
     @functools.wraps(method)
     def call(self: Collection, *args: Any, **named: Any) -> Any:
         with self.agent._guard:
+            self._await_own_writes()
             return method(self, *args, **named)
     return cast(F, call)
 
@@ -96,7 +99,12 @@ class Collection(Part):
     def clear(self) -> Written:
         return self._write(0, b'')
 
+    def _await_own_writes(self) -> None:
+        if library.collection_lags(self.handle):
+            self.wait(0, self.timeout)
+
     def __len__(self) -> int:
+        self._await_own_writes()
         return int(library.collection_count(self.handle))
 
     def _write(self, tag: int, payload: bytes, lease: Union[Lease, int, None] = None) -> Written:
@@ -121,6 +129,7 @@ class Collection(Part):
         self._there = True  # or we may not read, or not yet: the write tells
 
     def _get(self, key: bytes) -> Optional[bytes]:
+        self._await_own_writes()
         out = Bytes()
         if library.collection_get(self.handle, key, len(key), byref(out)) != 0:
             return None
@@ -341,6 +350,7 @@ class PriorityQueue(Collection):
         return self._get(self.surface.encode_key(key)) is not None
 
     def priority(self, key: Any) -> Optional[int]:
+        self._await_own_writes()
         encoded, out = self.surface.encode_key(key), c_uint64()
         found = library.queue_priority(self.handle, encoded, len(encoded), byref(out)) == 0
         return out.value if found else None

@@ -29,6 +29,22 @@ class TestMap(Rows):
         self.sees(w.remove(3), want, r)
         self.sees(w.clear(), {}, r)
 
+    def test_an_agent_reads_its_own_writes(self):
+        w = self.open(0)
+        other = self.committee.bind(self.agents[0])
+        self.addCleanup(other.close)
+
+        def from_a_new_copy():
+            with self.shape(other, self.surface('n')) as copy:
+                copy.wait(0, PATIENCE)
+                return copy[1]
+        reads = (lambda: w[1], lambda: dict(w.items())[1], from_a_new_copy,
+                 lambda: mosaik.lookup(other, self.surface('n'), 1, timeout=PATIENCE))
+        for i in range(80):
+            w.certified = i >= 40
+            w.insert(1, i)
+            self.assertEqual(reads[i % len(reads)](), i)
+
     def test_catchup_single_reader(self):
         w = self.open(0)
         for i in range(100):

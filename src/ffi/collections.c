@@ -1,6 +1,7 @@
 /* collections.c - components of collections, and their readers and writers (ffi.h). */
 #include "ffi/private.h"
 
+#include <mosaik/consistency.h>
 #include <string.h>
 
 /* --- components ------------------------------------------------------------------------------- */
@@ -180,6 +181,16 @@ int mkf_queue_priority(const struct mk_collection *c, const uint8_t *key, size_t
     const struct mk_view *v = mk_collection_view(c);
 
     return v != NULL ? mk_queue_priority(v, MK_BYTES(key, n), ret) : MK_ENOTFOUND;
+}
+
+bool mkf_collection_lags(const struct mk_collection *c)
+{
+    return mk_collection_lags(c);
+}
+
+bool mkf_expect_newest(struct mk_bond *b, const struct mkf_surface *s, uint32_t timeout_ms)
+{
+    return mk_bond_expect_newest(b, mkf_spec(s), timeout_ms);
 }
 
 int mkf_barrier(struct mk_bond *b, const struct mkf_surface *s, uint32_t timeout_ms, char *err)

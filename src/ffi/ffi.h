@@ -284,6 +284,10 @@ MKF int mkf_queue_at(const struct mk_collection *c, uint64_t rank, uint64_t *ret
                      struct mkf_bytes *ret_key, struct mkf_bytes *ret_value);
 MKF int mkf_queue_priority(const struct mk_collection *c, const uint8_t *key, size_t n,
                            uint64_t *ret);
+/** mk_collection_lags(). */
+MKF bool mkf_collection_lags(const struct mk_collection *c);
+/** mk_bond_expect_newest(). */
+MKF bool mkf_expect_newest(struct mk_bond *b, const struct mkf_surface *s, uint32_t timeout_ms);
 /** mk_barrier_wait(). */
 MKF int mkf_barrier(struct mk_bond *b, const struct mkf_surface *s, uint32_t timeout_ms, char *err);
 /** mk_collection_prove_wait(). */

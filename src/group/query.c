@@ -11,7 +11,10 @@
  * to one member (ask.h) stays ASKED until that member answers or its time is up. */
 #include "group/ask.h"
 #include "group/exec.h"
+#include "reader/newest.h"
 #include "state/retirement.h"
+
+#include <string.h>
 
 #define QUERY_LIFE_NS (10 * MK_S)
 #define QUERY_RETRY_NS (100 * MK_MS) /* and the client is told that it waits */
@@ -119,11 +122,31 @@ static void query_evaluate(struct mk_group *g, struct mk_bytes query, struct mk_
     mk_buf_done(&answer);
 }
 
+/* false: it is a query for the machine. */
+static bool query_newest(struct mk_group *g, struct mk_bytes query, struct mk_buf *outcome)
+{
+    const size_t prefix = sizeof MK_QUERY_NEWEST - 1;
+    const struct mk_surface *s;
+    struct mk_commit_ref last;
+
+    if (query.n != prefix + sizeof last.surface.b || memcmp(query.p, MK_QUERY_NEWEST, prefix) != 0)
+        return false;
+    memcpy(last.surface.b, query.p + prefix, sizeof last.surface.b);
+    s = mk_surfaces_find(mk_state_surfaces(g->st), &last.surface);
+    if (s == NULL)
+        return false;
+    last.index = s->index;
+    last.commit = MK_ZERO_ID; /* the ACL may keep this surface from the client */
+    mk_encode(outcome, &mk_outcome_type, &(struct mk_outcome){.commits = {&last, 1}});
+    return true;
+}
+
 static void query_run(struct mk_group *g, struct query *q)
 {
     struct mk_buf b = {0};
 
-    query_evaluate(g, MK_BYTES(q->p, q->n), &b);
+    if (!query_newest(g, MK_BYTES(q->p, q->n), &b))
+        query_evaluate(g, MK_BYTES(q->p, q->n), &b);
     query_answer(g, q, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }

@@ -1,5 +1,5 @@
 mosaik_src += files('client/bond.c', 'client/bond_status.c',
-  'client/call.c', 'client/clock.c', 'client/collection.c', 'client/exec.c',
+  'client/call.c', 'client/clock.c', 'client/collection.c', 'client/consistency.c', 'client/exec.c',
   'client/feed.c', 'client/lease.c', 'client/map.c', 'client/memory.c', 'client/network.c', 'client/peers.c',
   'client/probe.c', 'client/quoting.c', 'client/renew.c', 'client/request.c', 'client/revocations.c',
   'client/standing.c', 'client/stream.c', 'client/succession.c', 'client/transaction.c')

@@ -32,7 +32,8 @@ struct mk_network {
     struct mk_wallet wallet;              /* our tickets */
     struct mk_arena arena;                /* of the tickets */
     struct mk_list bonds;
-    struct mk_list capped; /* of struct mk_capped (caps.h) */
+    struct mk_deployment_acks *acks; /* consistency.c */
+    struct mk_list capped;           /* of struct mk_capped (caps.h) */
     struct mk_streams streams;
     struct mk_id *surfaces, *deployments; /* what the node's hosts offer */
     size_t n_surfaces, n_deployments;
@@ -142,6 +143,9 @@ unsigned mk_bond_through_linked(const struct mk_bond *b);
 /** Looks again at files, Deployments and links; moves the state. */
 void mk_bond_advance(struct mk_bond *b);
 void mk_bond_end_all(struct mk_network *n);
+/** Lent until mk_network_acks_end(), which follows the end of the bonds. */
+struct mk_acks *mk_network_acks(struct mk_network *n, const struct mk_id *deployment);
+void mk_network_acks_end(struct mk_network *n);
 /** What a member said, for people; the newest is shown while the bond is not ready. */
 void mk_bond_note(struct mk_bond *b, const struct mk_peer *peer, unsigned close, const char *text);
 /** Asks the linked members whether they run the deployment, if that is not under way. */

@@ -31,6 +31,7 @@ static void answers_call_again(struct mk_client_call *k, int status, struct mk_s
 
     k->last = status;
     k->tries++;
+    k->put_off++;
     k->with_member = false;
     k->again_ns = mk_now(k->client->env) + (wait < AGAIN_MAX_MS ? wait : AGAIN_MAX_MS) * MK_MS;
     snprintf(k->said, sizeof k->said, "%.*s", (int)said.n, said.p);
@@ -213,10 +214,11 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
     if (k == NULL || !k->with_member)
         return; /* timed out here meanwhile, or answered by another member */
     mk_chooser_served(&c->chooser, &c->peer);
-    if (a->step != 0) {
+    if (a->step != 0 && !answers_is_again(-(int)a->outcome.status)) {
         c->answered_ns = c->heard_ns;
         c->stuck = 0;
-    } else if (a->outcome.answer.n > 0 && a->outcome.answer.p[0] == MK_EXEC_IN_TIME) {
+    } else if (a->step == 0 && a->outcome.answer.n > 0 &&
+               a->outcome.answer.p[0] == MK_EXEC_IN_TIME) {
         c->answered_ns = c->heard_ns;
     }
     if (c->moving)

@@ -180,6 +180,38 @@ struct mk_link *mk_chooser_pick(struct mk_chooser *c)
     return NULL;
 }
 
+bool mk_chooser_has_other(struct mk_chooser *c, const struct mk_peer *peer)
+{
+    const struct mk_peers *peers = chooser_newest_peers(c);
+
+    for (size_t i = 0; i < peers->n; i++) {
+        const struct mk_choice *choice = chooser_choice_of(c, &peers->v[i]);
+
+        if (!mk_peer_eq(&choice->peer, peer) && !choice->lied &&
+            choice->retry_ns <= mk_now(c->env) && mk_net_link(c->net, &choice->peer) != NULL)
+            return true;
+    }
+    return false;
+}
+
+uint64_t mk_chooser_patience_ns(const struct mk_chooser *c, const struct mk_peer *peer,
+                                uint32_t least_ms, unsigned trips)
+{
+    const struct mk_peers *peers = chooser_newest_peers(c);
+    const size_t n = mk_min(peers->n, MK_ROSTER_MAX);
+    uint64_t sorted[MK_ROSTER_MAX] = {0};
+
+    for (size_t i = 0; i < n; i++) {
+        const uint64_t ns = mk_link_patience_ns(mk_net_link(c->net, &peers->v[i]), 0, trips);
+        size_t at = i;
+
+        for (; at > 0 && sorted[at - 1] > ns; at--)
+            sorted[at] = sorted[at - 1];
+        sorted[at] = ns;
+    }
+    return mk_max(sorted[n / 2], mk_link_patience_ns(mk_net_link(c->net, peer), least_ms, trips));
+}
+
 bool mk_chooser_prefer(struct mk_chooser *c, const struct mk_peer *peer)
 {
     const struct mk_peers *peers = chooser_newest_peers(c);

@@ -49,6 +49,11 @@ void mk_chooser_forgive(struct mk_chooser *c);
 bool mk_chooser_still(struct mk_chooser *c, const struct mk_peer *peer, char detail[MK_REASON_MAX]);
 /** The link of a member to be used now; NULL: none. */
 struct mk_link *mk_chooser_pick(struct mk_chooser *c);
+/** Is there a member besides `peer` that could be tried now? */
+bool mk_chooser_has_other(struct mk_chooser *c, const struct mk_peer *peer);
+/** mk_link_patience_ns() of `peer`, or of the farthest of the nearest majority if that is more. */
+uint64_t mk_chooser_patience_ns(const struct mk_chooser *c, const struct mk_peer *peer,
+                                uint32_t least_ms, unsigned trips);
 /** Picks `peer` from now on, if it could be picked now; false: it could not. */
 bool mk_chooser_prefer(struct mk_chooser *c, const struct mk_peer *peer);
 /** When one that failed may be tried again, ns; UINT64_MAX: only a new link helps. */

@@ -22,6 +22,11 @@
  * does not help either (a committee without a majority, a disk that takes seconds). */
 #define STUCK_MS 1000u
 #define STUCK_DOUBLINGS 3u
+/* Whatever a member says, and whichever other calls it answers, it has so long for the oldest call.
+ * That doubles with each member, and large commands add the time of a slow line. */
+#define OVERDUE_MS 5000u
+#define OVERDUE_TRIPS 12u
+#define OVERDUE_BYTES_PER_MS 4u
 
 void mk_client_enter(struct mk_client *c)
 {
@@ -50,6 +55,15 @@ static bool client_is_clause(const struct mk_fault *fault)
     return fault != NULL && mk_str_starts(mk_str_of(fault->text), MK_PHRASE_CLAUSE);
 }
 
+/* Where members may lie, one could hold up reads by naming commits in the answer to a query. */
+static void client_record(const struct mk_client_call *k, const struct mk_commit_ref *commit)
+{
+    const struct mk_client *c = k->client;
+
+    if (!k->query || c->component.trust.rule == MK_TRUST_ALL)
+        mk_acks_record(c->component.acks, c->env, &commit->surface, commit->index, k->began_ns);
+}
+
 void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_outcome *outcome,
                         const struct mk_fault *fault)
 {
@@ -58,6 +72,10 @@ void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_ou
     bool known = status == 0 || (status == MK_EREFUSED && !client_is_clause(fault)) ||
                  status == MK_ESTALE || status == MK_ERETIRED;
 
+    for (size_t i = 0; outcome != NULL && i < outcome->commits.n; i++)
+        client_record(k, &outcome->commits.v[i]);
+    if (c->calls.next == &k->node)
+        c->oldest_ns = mk_now(c->env);
     mk_list_del(&k->node);
     c->n_calls--;
     mk_client_session_give(c, k->session, known);
@@ -114,6 +132,7 @@ static void client_leave_member(struct mk_client *c)
     mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
         k->with_member = false;
         k->again_ns = 0;
+        k->put_off = 0;
     }
     mk_client_wake(c);
 }
@@ -205,7 +224,7 @@ static void client_open_conv(struct mk_client *c, struct mk_link *link)
     c->peer = *mk_link_peer(link);
     rv = mk_conv_open_datum(link, &c->conv, "exec", &mk_exec_hello_type, &hello, &client_conv_cbs,
                             c);
-    c->heard_ns = mk_now(c->env);
+    c->heard_ns = c->oldest_ns = mk_now(c->env);
     if (rv != 0)
         client_lose_member(c, MK_CLOSE_LOST, mk_strerror(rv), /* lied= */ false);
 }
@@ -213,9 +232,10 @@ static void client_open_conv(struct mk_client *c, struct mk_link *link)
 static void client_send(struct mk_client *c)
 {
     uint64_t now = mk_now(c->env);
-    bool waiting = false;
+    bool waiting = false, put_off = false;
 
     mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
+        put_off = put_off || k->put_off > 0;
         if (!k->with_member && k->again_ns <= now && !c->blocked && !c->moving) {
             bool signs = c->component.trust.rule != MK_TRUST_ALL && !k->query;
 
@@ -225,7 +245,9 @@ static void client_send(struct mk_client *c)
                 continue;
             }
             if (!waiting) /* silence counts from the first question on */
-                c->heard_ns = c->answered_ns = now;
+                c->heard_ns = now;
+            if (!waiting && !put_off)
+                c->answered_ns = now;
             k->with_member = k->sent = true;
         }
         waiting = waiting || k->with_member;
@@ -292,6 +314,24 @@ static uint64_t client_stuck_ns(const struct mk_client *c)
     return since + (STUCK_MS << c->stuck) * MK_MS + client_patience_ns(c);
 }
 
+static struct mk_client_call *client_oldest(const struct mk_client *c)
+{
+    MK_ASSERT(c->n_calls > 0);
+    return mk_container_of(c->calls.next, struct mk_client_call, node);
+}
+
+/* A call with a short timeout keeps half of it for another member. */
+static uint64_t client_overdue_ns(const struct mk_client *c)
+{
+    const struct mk_client_call *k = client_oldest(c);
+    const uint32_t ms = (uint32_t)mk_min(OVERDUE_MS, mk_max(k->timeout_ms / 2, SILENT_MS));
+    const size_t bytes = mk_max(client_bytes_out(c), k->request.n);
+
+    return c->oldest_ns +
+           (mk_chooser_patience_ns(&c->chooser, &c->peer, ms, OVERDUE_TRIPS) << k->overdue) +
+           (bytes >= MK_EXEC_LARGE ? bytes / OVERDUE_BYTES_PER_MS * MK_MS : 0);
+}
+
 static void client_arm(struct mk_client *c)
 {
     uint64_t at = UINT64_MAX, now = mk_now(c->env);
@@ -305,6 +345,8 @@ static void client_arm(struct mk_client *c)
         at = mk_min(at, mk_chooser_retry_ns(&c->chooser));
     else if (client_bytes_out(c) > 0)
         at = mk_min(at, mk_min(client_silent_ns(c), client_stuck_ns(c)));
+    if (c->conv != NULL && c->n_calls > 0)
+        at = mk_min(at, client_overdue_ns(c));
     mk_timer_stop(&c->timer);
     if (at != UINT64_MAX)
         mk_timer_start(c->env, &c->timer, at);
@@ -326,6 +368,25 @@ static void client_leave_stuck(struct mk_client *c)
     }
 }
 
+/* The member keeps putting calls off and works on none, or keeps the oldest one for too long. */
+static void client_leave_unhelpful(struct mk_client *c)
+{
+    struct mk_client_call *k = client_oldest(c);
+
+    if (c->conv == NULL)
+        return;
+    if (mk_now(c->env) >= client_overdue_ns(c)) {
+        k->overdue += k->overdue < STUCK_DOUBLINGS;
+        c->oldest_ns = mk_now(c->env);
+    } else if (k->put_off < 2 || client_bytes_out(c) > 0) {
+        return;
+    }
+    if (mk_chooser_has_other(&c->chooser, &c->peer))
+        mk_client_drop_member(c, MK_CLOSE_NONE,
+                              k->put_off > 0 ? k->said : "it keeps a request waiting",
+                              /* lied= */ false);
+}
+
 static void client_advance(struct mk_client *c)
 {
     char detail[MK_REASON_MAX];
@@ -340,6 +401,7 @@ static void client_advance(struct mk_client *c)
         return;
     mk_client_move(c);
     client_leave_stuck(c);
+    client_leave_unhelpful(c);
     if (c->conv == NULL) {
         link = mk_chooser_pick(&c->chooser);
         if (link != NULL)
@@ -395,7 +457,10 @@ static int client_call_start(struct mk_client *c, struct mk_call *user, struct m
     k->user = user;
     k->id = ++c->ids;
     k->timeout_ms = timeout_ms;
-    k->deadline_ns = mk_now(c->env) + timeout_ms * MK_MS;
+    k->began_ns = mk_now(c->env);
+    k->deadline_ns = k->began_ns + timeout_ms * MK_MS;
+    if (c->n_calls == 0)
+        c->oldest_ns = k->began_ns;
     user->impl = k;
     mk_list_add_tail(&c->calls, &k->node);
     c->n_calls++;

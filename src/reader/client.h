@@ -4,13 +4,14 @@
  *
  * A client is given the deployment's first roster (from a file or a Deployment)
  * and finds members through links that somebody keeps (discovery, mk_net_dial). It
- * uses any member that has a link, leaves one that refuses, lies or falls silent
+ * uses any member that has a link, leaves one that refuses, lies or gives no useful answer
  * (naming it), and goes on with another. */
 #ifndef READER_CLIENT_H
 #define READER_CLIENT_H
 
 #include "collections/certificate.h"
 #include "collections/trie.h"
+#include "reader/acks.h"
 #include "reader/wire.h"
 #include "net/net.h"
 #include "tickets/wallet.h"
@@ -33,6 +34,7 @@ struct mk_component {
     struct mk_witness *witness;           /* borrowed; NULL: we verify no quotes */
     bool rebinds; /* the owner moves on to a later Deployment of this stable id by itself */
     struct mk_trust trust; /* from a file, a Deployment or the chain; never a member's word */
+    struct mk_acks *acks;  /* borrowed; NULL: reads wait only for certified writes */
 };
 
 /** What happened to a member, for people: "<peer>: dropped: snapshot does not add up ...". */

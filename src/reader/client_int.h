@@ -20,7 +20,8 @@ struct mk_lookups {
     struct mk_list gets;
     unsigned n_gets;
     uint64_t ids;
-    uint64_t heard_ns;
+    uint64_t heard_ns; /* the answer that was due first, or when gets began to wait */
+    unsigned misses;   /* members in a row that were left without a useful answer */
     struct mk_task task;
     struct mk_timer timer;
 };
@@ -40,6 +41,7 @@ struct mk_client {
     bool blocked;
     uint64_t heard_ns;
     uint64_t answered_ns; /* a call, or when they began to wait */
+    uint64_t oldest_ns;   /* since when the oldest call is that, at this member */
     unsigned stuck;       /* members in a row that were left because they answered none */
     uint64_t moved_ns;    /* when it last went to the leader on a member's advice */
     bool moving;          /* to `leader`, once the large calls that the member has are answered */
@@ -71,10 +73,12 @@ struct mk_client_call {
     struct mk_client_session *session;
     struct mk_buf request; /* pc(ExecRequest) */
     size_t command_len;    /* the command is its end */
-    uint64_t deadline_ns;
+    uint64_t began_ns, deadline_ns;
     uint32_t timeout_ms;
     uint64_t again_ns; /* not before; 0: now */
     unsigned tries;
+    unsigned put_off; /* times that the member in use said "ask again" */
+    unsigned overdue; /* times that it took too long as the oldest call */
     bool with_member; /* sent on the present conversation, not answered */
     bool sent;        /* ever */
     int last;         /* status of the last "ask again" */

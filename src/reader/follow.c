@@ -28,6 +28,10 @@
 #define WELCOME_MS 6000u /* to say where it begins; it may have to wait for a certificate */
 #define QUIET_MS 15000u  /* without a word: heads are renewed every 5 s while readers are served */
 #define TRIPS 8u         /* either wait lasts that many round trips at least */
+/* While another member could be asked, one that sends nothing is left sooner: when it misses a
+ * renewal, or owes a commit or a head. The latter doubles with each member that does no better. */
+#define RENEWAL_MS 7000u
+#define OWING_MS 1500u
 
 enum follow_state { FOLLOW_IDLE, FOLLOW_HELLO, FOLLOW_SNAPSHOT, FOLLOW_FOLLOWS, FOLLOW_FAILED };
 
@@ -51,6 +55,10 @@ struct mk_follow {
     struct mk_conv *conv;
     struct mk_peer peer; /* the member in use */
     struct mk_pace pace;
+    struct mk_ack first; /* what a map's first snapshot must include */
+    struct mk_watch acks;
+    uint64_t owing_ns; /* since when the copy is known to be behind; 0: it is not */
+    unsigned misses;   /* members in a row that left it so */
     bool paused;
     bool resumed; /* what was held back by the pause goes on in the next turn */
     size_t owed;  /* credit not given back while paused */
@@ -219,6 +227,38 @@ static bool follow_is_known(const struct mk_follow *f, const struct mk_certifica
            f->certificate.head.epoch == c->head.epoch;
 }
 
+/* Does the member owe a welcome, a write of this agent, or the renewal of a head that came old? */
+static bool follow_is_behind(const struct mk_follow *f)
+{
+    const struct mk_ack ack = mk_acks_newest(f->component.acks, &f->o.surface);
+
+    return f->state == FOLLOW_HELLO || !f->has_certificate ||
+           !mk_ack_allows(&ack, f->env, &f->certificate.head) ||
+           f->certificate.head.time_ms + RENEWAL_MS < mk_wall_ms(f->env);
+}
+
+static void follow_note_behind(struct mk_follow *f)
+{
+    if (!follow_is_behind(f)) {
+        f->owing_ns = 0;
+        f->misses = 0;
+    } else if (f->owing_ns == 0) {
+        f->owing_ns = mk_now(f->env);
+        follow_wake(f);
+    }
+}
+
+static void follow_acks_cb(struct mk_watch *w, const struct mk_bytes *item)
+{
+    struct mk_follow *f = mk_container_of(w, struct mk_follow, acks);
+
+    (void)item;
+    if (w->signal != NULL)
+        follow_note_behind(f);
+    else
+        f->component.acks = NULL;
+}
+
 /* Holds what the member showed against the newest certificate known. */
 static void follow_certify(struct mk_follow *f)
 {
@@ -229,6 +269,8 @@ static void follow_certify(struct mk_follow *f)
 
     if (f->paused || f->state != FOLLOW_FOLLOWS || mk_rooting_busy(&f->rooting) ||
         mk_reader_newest(f->memory, &f->o.surface, &c) != 0)
+        return;
+    if (!f->has_certificate && !mk_ack_allows(&f->first, f->env, &c->head))
         return;
     new = !follow_is_known(f, c);
     if (!new && !f->chain.fresh)
@@ -247,6 +289,7 @@ static void follow_certify(struct mk_follow *f)
     mk_chooser_served(&f->chooser, &f->peer);
     if (new)
         follow_keep_certificate(f, c);
+    follow_note_behind(f);
     if (fresh && f->chain.is_map)
         follow_swallow_commits(f);
     follow_deliver(f);
@@ -528,20 +571,47 @@ static void follow_choose(struct mk_follow *f)
         mk_timer_start(f->env, &f->timer, at);
 }
 
+/* When a member that sends nothing is left for another one. */
+static uint64_t follow_switch_ns(struct mk_follow *f, struct mk_arriving arriving)
+{
+    /* What is not verified yet would be lost, so then a busy line excuses the member. */
+    const uint64_t heard =
+        mk_max(f->pace.moved_ns, f->pace.bytes > 0 ? mk_link_transfer_ns(f->conv->link) : 0);
+    const uint64_t trips = mk_chooser_patience_ns(&f->chooser, &f->peer, 0, TRIPS);
+    uint64_t at = heard + RENEWAL_MS * MK_MS;
+
+    if (f->state == FOLLOW_SNAPSHOT || mk_rooting_busy(&f->rooting) || arriving.bytes > 0)
+        return mk_now(f->env) + OWING_MS * MK_MS; /* a transfer is left to the pace */
+    follow_note_behind(f);
+    if (f->owing_ns != 0)
+        at = mk_min(at, mk_max(heard, f->owing_ns) + (OWING_MS << f->misses) * MK_MS);
+    at += trips;
+    return at > mk_now(f->env) || mk_chooser_has_other(&f->chooser, &f->peer)
+               ? at
+               : mk_now(f->env) + OWING_MS * MK_MS;
+}
+
 static void follow_watch_silence(struct mk_follow *f)
 {
     struct mk_arriving arriving = mk_conv_arriving(f->conv);
     uint32_t least_ms = f->state == FOLLOW_HELLO ? WELCOME_MS : QUIET_MS;
     uint64_t patience = mk_link_patience_ns(f->conv->link, least_ms, TRIPS);
     uint64_t deadline = mk_pace_deadline(&f->pace, arriving, patience);
+    uint64_t switch_ns;
     char text[MK_REASON_MAX];
 
     if (f->paused)
         return;
     if (mk_rooting_busy(&f->rooting) && f->pace.welcomes <= 1) /* the delay is ours */
         deadline = mk_max(deadline, mk_now(f->env) + MK_S);
+    switch_ns = follow_switch_ns(f, arriving);
+    if (mk_now(f->env) >= switch_ns) {
+        f->misses += (OWING_MS << f->misses) < RENEWAL_MS;
+        follow_drop_member(f, MK_CLOSE_NONE, "silent: no newer head", /* lied= */ false);
+        return;
+    }
     if (mk_now(f->env) < deadline) {
-        mk_timer_start(f->env, &f->timer, deadline);
+        mk_timer_start(f->env, &f->timer, mk_min(deadline, switch_ns));
         return;
     }
     mk_pace_expire(&f->pace, text, mk_now(f->env), arriving, patience);
@@ -624,6 +694,11 @@ int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
     }
     mk_chooser_init(&f->chooser, e, net, memory, &f->component, report, &f->task);
     mk_chooser_through(&f->chooser, &f->through);
+    if (map)
+        f->first = mk_acks_newest(c->acks, &o->surface);
+    f->acks.cb = follow_acks_cb;
+    if (c->acks != NULL)
+        mk_watch_start(&c->acks->signal, &f->acks);
     f->task.cb = follow_task_cb;
     f->timer.cb = follow_timer_cb;
     f->watch = (struct mk_net_watch){.up = follow_up_cb};
@@ -653,6 +728,7 @@ void mk_follow_close(struct mk_follow *f)
         mk_conv_close(f->conv, MK_CLOSE_NONE, NULL);
     f->conv = NULL;
     mk_net_unwatch(&f->watch);
+    mk_watch_stop(&f->acks);
     mk_chooser_done(&f->chooser);
     mk_later_cancel(&f->task);
     mk_timer_stop(&f->timer);

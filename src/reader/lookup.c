@@ -4,7 +4,8 @@
  * for a while (a member keeps its heads fresh for readers that are there). An answer
  * counts when its certificate is of the roster, its proof adds up to the certified root,
  * and the head is as fresh as the caller wants. A stale one is asked for again until the
- * deadline, since heads are renewed; one that does not add up costs the member its place. */
+ * deadline, since heads are renewed, and soon at another member; one that does not add up costs the
+ * member its place. */
 #include "reader/client_int.h"
 #include "reader/proof.h"
 #include "reader/rollback.h"
@@ -15,8 +16,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SILENT_MS 4000u
-#define AGAIN_MS 250u
+/* How long a member may be silent, or stale. Both double with each member that does no better. */
+#define SILENT_MS 1000u
+#define STALE_MS 500u
+#define DOUBLINGS 2u
+#define TRIPS 4u
+#define AGAIN_MS 250u /* at most: a certificate that is on its way takes far less */
+#define AGAIN_MIN_MS 2u
 #define IDLE_MS 10000u
 #define LOOKUP_MAPS_MAX 256u /* conversations of one client */
 #define GETS_MAX 4096u       /* of one map */
@@ -29,6 +35,9 @@ struct get {
     struct mk_buf key;
     uint64_t max_age_ms;
     uint64_t deadline_ns, again_ns;
+    uint64_t sent_ns;  /* last */
+    uint64_t stale_ns; /* the first stale answer of the member in use; 0: none */
+    struct mk_ack ack; /* what it must include */
     uint32_t timeout_ms;
     bool with_member;
     bool stale; /* the last answer was, says: */
@@ -84,7 +93,7 @@ static void lookup_lose_member(struct mk_lookups *l, unsigned close, const char 
     l->blocked = false;
     mk_list_each_of (struct get, g, &l->gets, node) {
         g->with_member = false;
-        g->again_ns = 0;
+        g->again_ns = g->stale_ns = 0;
     }
     mk_chooser_failed(&l->chooser, &l->peer, close, detail, lied);
     lookups_wake(l);
@@ -111,6 +120,9 @@ static int lookup_check_fresh(struct mk_lookups *l, const struct get *g,
     if (newest->head.index != c->head.index)
         return mk_fault(reterr, MK_ESTALE, "the member is at index %llu, %llu is known",
                         (unsigned long long)c->head.index, (unsigned long long)newest->head.index);
+    if (!mk_ack_allows(&g->ack, l->client->env, &newest->head))
+        return mk_fault(reterr, MK_ESTALE, "the member is at index %llu, %llu was acknowledged",
+                        (unsigned long long)c->head.index, (unsigned long long)g->ack.index);
     if (g->max_age_ms == 0)
         return 0;
     if (newest->head.epoch != mk_reader_epoch(l->client->memory))
@@ -119,21 +131,47 @@ static int lookup_check_fresh(struct mk_lookups *l, const struct get *g,
     return mk_reader_fresh(newest, mk_wall_ms(l->client->env), g->max_age_ms, reterr);
 }
 
-/* A member that may lie could stay behind what a barrier has shown for ever. */
-static bool lookup_is_held_back(const struct mk_lookups *l, const struct mk_certificate *c)
+static void lookup_try_next_member(struct mk_lookups *l, const char *why)
 {
-    const struct mk_certificate *newest = c;
-
-    mk_reader_newest(l->client->memory, &l->surface, &newest);
-    return l->client->component.trust.rule != MK_TRUST_ALL && c->head.index < newest->head.index;
+    l->misses += l->misses < DOUBLINGS;
+    lookup_drop_member(l, MK_CLOSE_NONE, why, /* lied= */ false);
 }
 
-/** The get that an answer is for; NULL: it timed out meanwhile. */
-static struct get *lookups_find(struct mk_lookups *l, uint64_t id)
+/* A member that is cut off from the others would give this answer for ever. */
+static void lookup_on_stale(struct mk_lookups *l, struct get *g)
 {
+    const uint64_t now = mk_now(l->client->env);
+    const uint32_t ms = (uint32_t)mk_min(STALE_MS, g->timeout_ms / 4);
+
+    g->stale = true;
+    if (g->stale_ns == 0)
+        g->stale_ns = now;
+    if (now - g->stale_ns >= mk_chooser_patience_ns(&l->chooser, &l->peer, ms, TRIPS)
+                                 << l->misses &&
+        mk_chooser_has_other(&l->chooser, &l->peer)) {
+        lookup_try_next_member(l, g->said.text);
+        return;
+    }
+    g->with_member = false;
+    g->again_ns = now + mk_min(AGAIN_MIN_MS * MK_MS + now - g->stale_ns, AGAIN_MS * MK_MS);
+    lookups_wake(l);
+}
+
+/** The get that an answer is for; NULL: it timed out meanwhile. Members answer in order, so an
+ * answer that skips a get does not end the member's silence. */
+static struct get *lookups_answered(struct mk_lookups *l, uint64_t id)
+{
+    uint64_t first_ns = UINT64_MAX;
+
     mk_list_each_of (struct get, g, &l->gets, node) {
-        if (g->id == id && g->with_member)
-            return g;
+        if (!g->with_member)
+            continue;
+        first_ns = mk_min(first_ns, g->sent_ns);
+        if (g->id != id)
+            continue;
+        if (g->sent_ns == first_ns)
+            l->heard_ns = mk_now(l->client->env);
+        return g;
     }
     return NULL;
 }
@@ -163,7 +201,7 @@ static void lookups_got_gone(struct mk_lookups *l, const struct mk_gone *m)
     const struct mk_head *head = &m->certificate.head;
     struct mk_id digest = mk_marker_digest(), payload = mk_hash(m->marker);
     struct mk_id commit = mk_commit_hash(&m->before, head->index, &digest, &payload);
-    struct get *g = lookups_find(l, m->id);
+    struct get *g = lookups_answered(l, m->id);
     struct mk_fault fault;
     int rv;
 
@@ -179,7 +217,7 @@ static void lookups_got_gone(struct mk_lookups *l, const struct mk_gone *m)
 
 static void lookup_on_found(struct mk_lookups *l, const struct mk_found *m)
 {
-    struct get *g = lookups_find(l, m->id);
+    struct get *g = lookups_answered(l, m->id);
     struct mk_fault fault;
     int rv;
 
@@ -195,16 +233,10 @@ static void lookup_on_found(struct mk_lookups *l, const struct mk_found *m)
     }
     mk_chooser_served(&l->chooser, &l->peer);
     if (lookup_check_fresh(l, g, &m->certificate, &g->said) != 0) {
-        if (g->stale && lookup_is_held_back(l, &m->certificate)) {
-            lookup_drop_member(l, MK_CLOSE_NONE, g->said.text, /* lied= */ false);
-            return;
-        }
-        g->stale = true;
-        g->with_member = false;
-        g->again_ns = mk_now(l->client->env) + AGAIN_MS * MK_MS;
-        lookups_wake(l);
+        lookup_on_stale(l, g);
         return;
     }
+    l->misses = 0;
     g->user->path = &m->proof;
     lookup_get_end(g, m->value.some ? 0 : MK_ENOTFOUND,
                    m->value.some ? m->value.v : MK_BYTES(NULL, 0), &m->certificate, NULL);
@@ -221,7 +253,6 @@ static void lookups_message_cb(struct mk_conv *conv, struct mk_bytes bytes)
 
     mk_client_enter(c);
     mk_conv_consumed(conv, bytes.n);
-    l->heard_ns = mk_now(c->env);
     rv = mk_decode(&m, &mk_surface_message_type, bytes, &arena, &fault);
     if (rv != 0) {
         lookup_drop_member(l, MK_CLOSE_MALFORMED, fault.text, /* lied= */ true);
@@ -294,13 +325,14 @@ static bool lookups_send(struct mk_lookups *l)
             mk_encode(&b, &mk_lookup_type, &m);
             g->with_member = mk_conv_send(l->conv, mk_buf_bytes(&b)) == 0;
             l->blocked = !g->with_member;
+            g->sent_ns = now;
             if (g->with_member && !waiting)
                 l->heard_ns = now;
         }
         waiting = waiting || g->with_member;
     }
     mk_buf_done(&b);
-    return waiting;
+    return waiting || (l->blocked && l->n_gets > 0);
 }
 
 static struct get *lookup_late_get(struct mk_lookups *l)
@@ -348,11 +380,16 @@ static void lookups_free(struct mk_lookups *l)
     mk_free(l);
 }
 
-static uint64_t lookups_silent_ns(const struct mk_lookups *l)
+static uint64_t lookups_silent_ns(struct mk_lookups *l)
 {
-    const struct mk_link *link = l->conv->link;
+    const struct get *oldest = mk_container_of(l->gets.next, struct get, node);
+    const uint64_t ms = mk_chooser_has_other(&l->chooser, &l->peer)
+                            ? mk_min(SILENT_MS, mk_max(oldest->timeout_ms / 2, AGAIN_MS))
+                                  << l->misses
+                            : SILENT_MS << DOUBLINGS;
 
-    return mk_max(l->heard_ns, mk_link_transfer_ns(link)) + mk_link_patience_ns(link, SILENT_MS, 4);
+    return mk_max(l->heard_ns, mk_link_transfer_ns(l->conv->link)) +
+           mk_chooser_patience_ns(&l->chooser, &l->peer, (uint32_t)ms, TRIPS);
 }
 
 static void lookups_arm(struct mk_lookups *l, bool waiting)
@@ -403,7 +440,7 @@ static void lookups_advance(struct mk_lookups *l)
     if (l->conv != NULL)
         waiting = lookups_send(l);
     if (waiting && now >= lookups_silent_ns(l)) {
-        lookup_drop_member(l, MK_CLOSE_NONE, "silent: no answer", /* lied= */ false);
+        lookup_try_next_member(l, "silent: no answer");
         return; /* which asked for another turn */
     }
     lookups_arm(l, waiting);
@@ -487,6 +524,7 @@ int mk_client_get(struct mk_client *c, struct mk_get *user, const struct mk_id *
     g->id = ++l->ids;
     mk_buf_put(&g->key, key.p, key.n);
     g->max_age_ms = max_age_ms;
+    g->ack = mk_acks_newest(c->component.acks, surface);
     g->timeout_ms = timeout_ms;
     g->deadline_ns = mk_now(c->env) + timeout_ms * MK_MS;
     user->impl = g;

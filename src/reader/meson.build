@@ -1,2 +1,2 @@
-mosaik_src += files('answers.c', 'chain.c', 'choose.c', 'client.c', 'follow.c', 'lookup.c', 'pace.c', 'proof.c',
+mosaik_src += files('acks.c', 'answers.c', 'chain.c', 'choose.c', 'client.c', 'follow.c', 'lookup.c', 'pace.c', 'proof.c',
                     'rollback.c', 'rooting.c', 'sessions.c', 'signing.c', 'wire.c')

@@ -218,8 +218,7 @@ def another_roster(up, load):
         assert newcomer.peer in view['roster'] and up.members[left]['peer'] not in view['roster']
         until(lambda: state_of(up, left) == 'outside', 'the one that left to know it')
         for entry, (version, _) in load.acknowledged.items():
-            until(lambda e=entry, v=version: ask('atlas', 'get', up.file, e)['version'] >= v,
-                  'what was acknowledged')
+            assert ask('atlas', 'get', up.file, entry)['version'] >= version
     finally:
         newcomer.stop()
 

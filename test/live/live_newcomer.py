@@ -58,8 +58,7 @@ def refused(up):
     """a status goes in any spelling, never back, and no other"""
     card = ask('atlas', 'list', up.file)['cards'][0]
     assert publish(up, card, '--status', 'retiring')[0] == 0
-    until(lambda: ask('atlas', 'get', up.file, card['stable_id'])['status'] == 'Retiring',
-          'whichever member answers to have it')
+    assert ask('atlas', 'get', up.file, card['stable_id'])['status'] == 'Retiring'
     status, _, err = publish(up, card, '--status', 'Active')
     assert status == 1 and 'only moves forward' in err, err
     status, _, err = publish(up, card, '--status', 'asleep')

@@ -94,7 +94,7 @@ class Harbour:
         checked('atlas', 'publish', self.file, '--member', MEMBER, '--hint', hint, *self.operator, *WAIT)
 
     def shows(self, hint):
-        until(lambda: ask('atlas', 'get', self.file, MEMBER)['endpoint_hints'] == [hint], hint)
+        assert ask('atlas', 'get', self.file, MEMBER)['endpoint_hints'] == [hint]
 
     def end(self):
         for process in self.running.values():

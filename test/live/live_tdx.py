@@ -87,10 +87,9 @@ class Scene:
             self.while_up()
 
     def while_up(self):
-        def all_cards():  # the member that answers may be behind
-            cards = ask('atlas', 'list', self.local, '--attest', self.attest)['cards']
-            return len(cards) == 4 and cards
-        self.entry = until(all_cards, 'four cards')[0]['stable_id']
+        cards = ask('atlas', 'list', self.local, '--attest', self.attest)['cards']
+        assert len(cards) == 4, cards
+        self.entry = cards[0]['stable_id']
 
     def config(self, member, attest):
         """Gives a member this [attest]."""

@@ -54,8 +54,7 @@ def use_each(up, folder, agent, step):
     facts('key', 'new', stranger[1])
 
     facts('atlas', 'publish', up.file, '--member', LATTICE, '--hint', step, *operator)
-    atlas = Atlas(agent.bind_file(up.file, 'atlas'), timeout=PATIENCE)
-    until(lambda: atlas.get(LATTICE)['endpoint_hints'] == [str(step)], 'the card at the member that is asked')
+    assert Atlas(agent.bind_file(up.file, 'atlas'), timeout=PATIENCE).get(LATTICE)['endpoint_hints'] == [str(step)]
     almanac = Almanac(agent.bind_file(up.file, 'almanac'), timeout=PATIENCE)
     almanac.wait(until(almanac.latest, 'a tick').seq + 2, PATIENCE)
     assert facts('chronicle', 'append', up.file, 'other:step', step, *stranger)['seq'] == 1 + step

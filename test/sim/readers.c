@@ -57,6 +57,7 @@ static struct reader *reader_make(struct cluster *c, unsigned node,
         r->component.acl = c->o.acl;
         r->component.witness = r->witness;
     }
+    r->component.acks = &r->acks;
     r->component.through = &r->through;
     r->component.n_through = replica != NULL ? 1 : 0;
     assert_int_equal(
@@ -96,6 +97,7 @@ void reader_free(struct reader *r)
     mk_witness_close(r->witness);
     mk_net_close(r->net);
     mk_reader_memory_free(r->memory);
+    mk_acks_done(&r->acks);
     mk_free(r);
 }
 

@@ -20,6 +20,7 @@ struct reader {
     struct mk_follow *map, *ticks;
     struct mk_client *client;
     struct mk_component component;
+    struct mk_acks acks;
     struct mk_peer through;
     unsigned snapshots, changes, gaps;
     uint64_t ticks_seen, index;

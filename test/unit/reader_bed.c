@@ -353,6 +353,12 @@ static void exec_message_cb(struct mk_conv *c, struct mk_bytes bytes)
         a.id = r.u.query.id;
         a.outcome.answer = r.u.query.query; /* an echo */
         exec_send(c, &a);
+    } else if (m->exec_manner == EXEC_STALLS) {
+        m->stalled = r.u.execute.id;
+    } else if (m->exec_manner == EXEC_BUSY) {
+        a.id = r.u.execute.id;
+        a.outcome.status = -MK_EFULL;
+        exec_send(c, &a);
     } else if (m->exec_manner == EXEC_REFUSES) {
         a.id = r.u.execute.id;
         a.outcome.status = -MK_EREFUSED;
@@ -378,6 +384,17 @@ static void exec_message_cb(struct mk_conv *c, struct mk_bytes bytes)
         }
     }
     mk_arena_done(&arena);
+}
+
+void bed_stall(struct bed_member *m, uint8_t step)
+{
+    const uint8_t in_time = MK_EXEC_IN_TIME;
+    const struct mk_commit_ref ref = {.index = 1};
+    struct mk_exec_answer a = {
+        .id = m->stalled, .step = step, .outcome = {.commits = {&ref, 1}, .answer = {&in_time, 1}}};
+
+    if (m->client != NULL)
+        exec_send(m->client, &a);
 }
 
 static void exec_closed_cb(struct mk_conv *c, unsigned close, const char *detail)

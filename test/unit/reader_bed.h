@@ -57,6 +57,7 @@ struct bed_member {
     unsigned interest;
     /* exec */
     struct mk_conv *client;
+    uint64_t stalled; /* the id of that command */
     unsigned executed;
     unsigned conversations;
     enum {
@@ -66,6 +67,8 @@ struct bed_member {
         EXEC_REFUSES,
         EXEC_BUSY_ONCE,
         EXEC_LEAVES_ONCE, /* answers once that it shuts down */
+        EXEC_BUSY,        /* always */
+        EXEC_STALLS,      /* only says that the answer is on its way, see bed_stall() */
         EXEC_POINTS,      /* executes, but leaves the answer to points_to, whom it names */
         EXEC_MISLEADS,    /* answers, and names points_to */
     } exec_manner;
@@ -109,6 +112,8 @@ void bed_sign(struct bed *b, struct mk_certificate *ret, const struct mk_head *h
               struct mk_peer_signature *sigs);
 void bed_head(struct bed *b, unsigned surface, struct mk_head *ret);
 
+/** The member sends this step for its stalled command, and claims to be in time. */
+void bed_stall(struct bed_member *m, uint8_t step);
 /** A second epoch begins (of the same peers): certificates are of it from now on. */
 void bed_new_epoch(struct bed *b);
 

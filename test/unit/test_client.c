@@ -458,17 +458,55 @@ static void test_get_waits_for_certificate(void **state)
     bed_free(b);
 }
 
+/* Always busy; always "in time"; always "committed", without a proof. */
+static void test_a_member_is_left_whatever_it_claims(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < 6; i++) {
+        const unsigned claim = i % 3;
+        struct bed *b = bed_new(70 + i);
+        struct bed_reader *r = linked(b);
+        struct bed_member *m = b->members;
+        struct result x;
+
+        execute(r, &x, "first", MK_WANT_CERTIFIED, 5000);
+        assert_int_equal(wait_for(r, &x), 0);
+        while (m->client == NULL)
+            m++;
+        m->exec_manner = claim == 2 ? EXEC_BUSY : EXEC_STALLS;
+        execute(r, &x, "second", MK_WANT_CERTIFIED, i < 3 ? 1000 : 60000);
+        for (unsigned ms = 0; ms < (claim == 2 ? 200 : 5500); ms += 100) {
+            world_run(b->w, 100);
+            if (claim < 2)
+                bed_stall(m, (uint8_t)claim);
+        }
+        assert_int_equal(x.n, 1);
+        assert_int_equal(x.status, 0);
+        bed_reader_free(r);
+        bed_free(b);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_execute),       cmocka_unit_test(test_query),
-        cmocka_unit_test(test_forged_proof),  cmocka_unit_test(test_silent_member),
-        cmocka_unit_test(test_member_dies),   cmocka_unit_test(test_asked_again),
-        cmocka_unit_test(test_to_the_leader), cmocka_unit_test(test_misled),
-        cmocka_unit_test(test_refusals),      cmocka_unit_test(test_nobody),
-        cmocka_unit_test(test_closed),        cmocka_unit_test(test_too_much),
-        cmocka_unit_test(test_get),           cmocka_unit_test(test_get_stale),
-        cmocka_unit_test(test_get_forged),    cmocka_unit_test(test_get_waits_for_certificate),
+        cmocka_unit_test(test_execute),
+        cmocka_unit_test(test_a_member_is_left_whatever_it_claims),
+        cmocka_unit_test(test_query),
+        cmocka_unit_test(test_forged_proof),
+        cmocka_unit_test(test_silent_member),
+        cmocka_unit_test(test_member_dies),
+        cmocka_unit_test(test_asked_again),
+        cmocka_unit_test(test_to_the_leader),
+        cmocka_unit_test(test_misled),
+        cmocka_unit_test(test_refusals),
+        cmocka_unit_test(test_nobody),
+        cmocka_unit_test(test_closed),
+        cmocka_unit_test(test_too_much),
+        cmocka_unit_test(test_get),
+        cmocka_unit_test(test_get_stale),
+        cmocka_unit_test(test_get_forged),
+        cmocka_unit_test(test_get_waits_for_certificate),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -238,8 +238,8 @@ async def succession(bed):
         assert [(await bed.window(home))['mean'] for _ in range(2)] == [3000, 0] and await me.life == 'low'
         with raises(mosaik.MosaikError, 'replacement heir ' + bed.ids['heir']):
             await drain(follower, 'elder:acts')
-    card = await eventually(lambda: (now := atlas.get(bed.ids['elder']))['status'] == 'Retired' and now)
-    assert card['version'] == active['version'] + 2
+    card = atlas.get(bed.ids['elder'])
+    assert (card['status'], card['version']) == ('Retired', active['version'] + 2)
     atlas.publish(bed.ids['heir'], key_of(bed.up.key), role='heir', status='Retiring', successor_hint=bed.ids['elder'])
     with raises(mosaik.Refused, 'loop'):
         atlas.successors(bed.ids['elder'])

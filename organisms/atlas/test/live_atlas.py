@@ -46,8 +46,8 @@ def operators(up, atlas):
     with raises(mosaik.Refused, 'catalogue'):
         atlas.publish(OUTSIDE, THIRD, role='c')
     assert atlas.publish(B, THIRD, endpoint_hints=['\x1b[2J"é']) == 2
-    until(lambda: atlas.get(B)['operator'] == mosaik.peer_of(THIRD), 'the new operator')
-    until(lambda: r'"\u001b[2J\"é"' in run('atlas', 'get', up.file, B, *WAIT)[1], 'the hint, escaped')
+    assert atlas.get(B)['operator'] == mosaik.peer_of(THIRD)
+    assert r'"\u001b[2J\"é"' in run('atlas', 'get', up.file, B, *WAIT)[1]
 
 
 def watching(up, atlas):
@@ -72,9 +72,9 @@ def successors(up, atlas):
     facts(*publish(up, A, '--status', 'retiring', '--successor', B))
     atlas.publish(B, THIRD, status='Retired', successor_hint=OUTSIDE)
     assert atlas.successors(A) == [B, OUTSIDE]
-    until(lambda: facts(*follow) == {'stable_id': OUTSIDE, 'has_card': False}, 'the last successor')
+    assert facts(*follow) == {'stable_id': OUTSIDE, 'has_card': False}
     atlas.publish(B, THIRD, successor_hint=A)
-    until(lambda: 'loop' in str(run(*follow)[2]), 'the loop')
+    assert 'loop' in str(run(*follow)[2])
     with raises(mosaik.Refused, 'loop'):
         atlas.successors(A)
 

@@ -8,6 +8,7 @@
 #include "names.h"
 
 #include <coalition/service.h>
+#include <mosaik/consistency.h>
 #include <mosaik/proof.h>
 
 #include <inttypes.h>
@@ -388,8 +389,12 @@ static int entry_begin_read(struct entry_call *c, const struct mk_bytes *key, st
             "no majority confirmed the newest version in time; --stale reads what one member has");
     if (rv != 0 && mk_bond_tolerates_liars(*ret))
         return entry_complain(c, rv, &fault);
-    if (rv == 0)
+    if (rv == 0) {
+        const struct mk_id surface = mk_surface_id(c->spec, &c->bound.reference.stable_id);
+
+        mk_bond_expect(*ret, &surface, newest.version);
         *ret_version = newest.version;
+    }
     c->retired = rv == MK_ERETIRED;
     return 0;
 }
@@ -476,6 +481,8 @@ static int entry_look_up(struct entry_call *c, struct mk_bytes key, struct mk_pr
         rv = entry_prove(c, bond, key, bytes, &fault);
         if (rv == 0)
             rv = mk_proof_decode(ret, mk_buf_bytes(bytes), &c->agent.arena, &fault);
+        if (rv == MK_ESTALE && version > 0 && c->reach.max_age_ms == 0)
+            return complain(STATUS_TIMEOUT, "%s; --stale reads what one member has", fault.text);
         if (rv != 0)
             return entry_complain(c, rv, &fault);
         if (ret->certificate.head.index >= version)

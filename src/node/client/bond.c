@@ -261,6 +261,7 @@ static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
                               .witness = n->witness,
                               .rebinds = b->reference.operator_.some &&
                                          !b->reference.content_hash.some && !bond_is_anchored(b)};
+    b->component.acks = mk_network_acks(n, &b->component.deployment);
     mk_datum_copy(&b->component.roster, &mk_roster_type, roster, &b->deployed);
     b->memory = mk_bond_recall(n->env, &b->component.deployment);
     if (b->memory == NULL ||

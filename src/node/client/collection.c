@@ -7,6 +7,7 @@
 
 #include "collections/view.h"
 #include <mosaik/collection.h>
+#include <mosaik/consistency.h>
 
 struct mk_collection {
     struct mk_map_shape shape;
@@ -126,6 +127,11 @@ bool mk_collection_online(const struct mk_collection *c)
     return mk_map_synced(c->map);
 }
 
+bool mk_collection_lags(const struct mk_collection *c)
+{
+    return mk_map_lags(c->map);
+}
+
 uint64_t mk_collection_version(const struct mk_collection *c)
 {
     return c->version;
@@ -160,7 +166,7 @@ int mk_collection_wait(struct mk_collection *c, uint64_t version, uint32_t timeo
 {
     struct version_wait w = {c, version};
 
-    if (!mk_collection_online(c) && c->map->ended == 0) {
+    if ((!mk_collection_online(c) || mk_map_lags(c->map)) && c->map->ended == 0) {
         int rv = mk_map_wait(c->map, 0, timeout_ms, reterr);
 
         if (rv != 0)
@@ -237,6 +243,11 @@ int mk_collection_write_wait(struct mk_bond *b, const struct mk_surface_spec *sp
     }
     if (rv == 0)
         rv = mk_written_read(ret, outcome.answer, reterr);
+    if (rv == 0 && outcome.commits.n == 0) { /* it found its value there, and so must a read */
+        const struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id);
+
+        mk_bond_expect(b, &surface, ret->version);
+    }
     mk_buf_done(&command);
     mk_arena_done(&arena);
     return rv;

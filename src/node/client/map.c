@@ -6,6 +6,8 @@
 #include "node/client/interrupt.h"
 #include "node/map.h"
 
+#include <mosaik/consistency.h>
+
 static void map_end(struct mk_map *m, int status, const struct mk_fault *fault)
 {
     if (m->ended != 0)
@@ -223,12 +225,24 @@ uint64_t mk_map_certified(const struct mk_map *m)
     return c != NULL ? c->head.index : 0;
 }
 
+bool mk_map_lags(const struct mk_map *m)
+{
+    return mk_map_synced(m) &&
+           mk_bond_expected(m->bond, &mk_follow_certificate(m->follow)->head) != 0;
+}
+
 /* --- blocking ------------------------------------------------------------------------------- */
 
 struct fresh_wait {
     struct mk_map *map;
     uint64_t max_age_ms;
+    uint64_t version; /* expected when the wait began: later writes do not prolong it */
 };
+
+static bool map_lacks_write(const struct fresh_wait *w)
+{
+    return w->map->version < w->version && mk_map_lags(w->map);
+}
 
 static bool map_is_fresh(const struct mk_map *m, uint64_t max_age_ms, struct mk_fault *reterr)
 {
@@ -242,19 +256,27 @@ static bool map_fresh_or_ended(void *arg)
 {
     const struct fresh_wait *w = arg;
 
-    return w->map->ended != 0 || map_is_fresh(w->map, w->max_age_ms, NULL);
+    return w->map->ended != 0 || (map_is_fresh(w->map, w->max_age_ms, NULL) && !map_lacks_write(w));
 }
 
 int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    struct fresh_wait w = {m, max_age_ms};
+    struct fresh_wait w = {.map = m, .max_age_ms = max_age_ms};
     struct mk_fault clock;
     struct mk_bond_status st;
 
-    if (m->ended == 0)
+    if (m->ended == 0) {
+        const struct mk_id surface = mk_surface_id(m->spec, &m->bond->reference.stable_id);
+
+        w.version = mk_acks_newest(m->bond->component.acks, &surface).index;
         mk_loop_run_until(m->bond->network->env, map_fresh_or_ended, &w, timeout_ms);
+    }
     if (m->ended != 0)
         return mk_fault(reterr, m->ended, "%s", m->why.text);
+    if (map_lacks_write(&w))
+        return mk_fault(reterr, MK_ETIMEDOUT, "%s is at version %llu, not at %llu, after %u ms",
+                        m->spec->name, (unsigned long long)m->version,
+                        (unsigned long long)w.version, timeout_ms);
     if (map_is_fresh(m, max_age_ms, reterr))
         return 0;
     if (mk_map_synced(m) && mk_bond_time(m->bond).ahead_ms > 0 &&

@@ -303,6 +303,7 @@ void mk_network_close(struct mk_network *n)
     mk_network_renewals_end(n);
     mk_standings_free(n->standings);
     mk_bond_end_all(n);
+    mk_network_acks_end(n);
     n->streams.changed = NULL; /* the departure says it all */
     mk_network_lists_end(n);
     mk_streams_done(&n->streams);
