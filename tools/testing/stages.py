@@ -70,6 +70,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('tsan', 'build-tsan', suites=('unit', 'live'), builds_all=True),
     Stage('valgrind', suites=('unit',), builds_all=True),
     Stage('swarm', 'build-release', tests=('swarm_1', 'swarm_2', 'swarm_days'), defaults={'SWARM_SEEDS': '10000'}),
+    Stage('liveness', tests=('liveness_default_range', 'liveness_trust_range'), defaults={'SIM_SEEDS': '5000'}),
     Stage('liars', tests=('liars_four_full', 'liars_seven_full', 'liars_three_full', 'liars_honest_full')),
     Stage('year', tests=('year_odd', 'year_even', 'year_issuer')),
     Stage('caps', tests=('caps_odd', 'caps_even')),
@@ -81,7 +82,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('fuzz', 'build-fuzz'),
     Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
 )}
-NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liars', 'year', 'caps', 'released', 'soak', 'writes',
+NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'liars', 'year', 'caps', 'released', 'soak', 'writes',
            'package', 'fuzz', 'repeat')
 
 # The variables that change what a pass means. A rehearsal with small values must not count as the real run.
