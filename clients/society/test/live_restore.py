@@ -5,9 +5,10 @@
 import json
 import os
 import shutil
+import subprocess
 
 from program import run
-from tap import PATIENCE, until
+from tap import PATIENCE, Missing, until
 from team_bed import play_in_team
 
 
@@ -123,6 +124,19 @@ def agent(team):
         assert messages(alice, 'after') == ['before', 'between', 'after']
 
 
+def in_a_checkout(team):
+    """git stages nothing of a backup or a restore, and still sees the user's own files"""
+    if not shutil.which('git'):
+        raise Missing('needs git')
+    checkout = team.folder / 'checkout'
+    subprocess.run(['git', 'init', '-q', checkout], check=True)
+    team.does('backup', 'bob', '-o', 'checkout/backup', '--with-key')
+    for target in 'checkout/new', 'checkout':
+        team.does('restore', 'checkout/backup', target, '--accept-loss')
+    (checkout / 'own.txt').touch()
+    assert subprocess.check_output(['git', 'status', '--porcelain', '-uall'], cwd=checkout, text=True) == '?? own.txt\n'
+
+
 def not_verified(team):
     """a backup is not called verified with a damaged member, or without the members"""
     team.founder.stop()
@@ -163,4 +177,4 @@ def three_hosts(team):
             assert f'After the backup of {name}' in titles(alice)
 
 
-play_in_team(only_host, overtaken, agent, not_verified, three_hosts)
+play_in_team(only_host, overtaken, agent, in_a_checkout, not_verified, three_hosts)

@@ -1,6 +1,7 @@
 /* backup_writer.c - a backup's ordinary files, and its manifest (backup_writer.h). */
 #include "backup_writer.h"
 
+#include <mosaik/gitignore.h>
 #include <mosaik/text.h>
 
 #include <dirent.h>
@@ -102,8 +103,9 @@ static int backup_add_file(struct backup *b, const char *path, bool is_key)
 /* The names that commands give to files with which somebody can act as their owner. */
 static bool backup_is_key_name(const char *name)
 {
-    static const char *const patterns[] = {"*.key",    "*.key.*",  "*.seat",   "*.account",
-                                           "*.secret", "*.coupon", "*.invite", "*.token"};
+    static const char *const patterns[] = {"*.key",      "*.key.*",     "*.seat",   "*.account",
+                                           "*.secret",   "*.coupon",    "*.invite", "*.token",
+                                           "proxy.json", "*/proxy.json"};
 
     for (size_t i = 0; i < MK_COUNT(patterns); i++)
         if (fnmatch(patterns[i], name, 0) == 0)
@@ -181,6 +183,8 @@ static int backup_add_entry(struct backup *b, json_t *stores, const char *name)
     const char *path = backup_join(&b->arena, b->source, name);
     struct stat st, link;
 
+    if (strcmp(name, ".gitignore") == 0) /* restored into a checkout, it would hide all of that */
+        return 0;
     if (lstat(path, &link) != 0 || stat(path, &st) != 0)
         return errno == ENOENT ? 0 : backup_failed(path);
     if (!mk_utf8_valid(name, strlen(name)))
@@ -243,6 +247,8 @@ static int backup_hash_all(struct backup *b, json_t *manifest)
         const char *path = backup_join(&b->arena, b->folder, name);
         struct mk_id hash = {0};
 
+        if (strcmp(name, ".gitignore") == 0) /* a backup is whole without it */
+            continue;
         status = backup_sync(path);
         if (status == 0)
             status = backup_hash(path, &hash, &bytes);
@@ -304,6 +310,8 @@ int backup_begin(struct backup *b, const char *format)
     if (mkdir_durably(b->folder, 0700) != 0)
         return complain(STATUS_USAGE, "%s: %s; name a new folder in an existing one", b->folder,
                         strerror(errno));
+    if (!mk_gitignore_new_directory(b->folder))
+        return backup_end(b, backup_failed(b->folder));
     b->handled = json_object();
     b->manifest = json_pack("{s:s, s:s, s:[], s:[], s:[], s:[], s:[], s:b}", "format", format,
                             "time", mk_date_text((uint64_t)time(NULL), date), "logs", "left_out",

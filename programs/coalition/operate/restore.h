@@ -28,7 +28,7 @@ struct restore {
 const char *restore_source(struct restore *r, const char *name);
 /** Renames durably. */
 int restore_move(const char *from, const char *to);
-/** Creates r->folder, unless it exists. */
+/** Creates r->folder, unless it exists, and keeps what will be restored out of git. */
 int restore_make_folder(struct restore *r);
 /** Writes all below BACKUP/files into r->folder, with empty folders and execute permissions. */
 int restore_tree(struct restore *r);

@@ -5,6 +5,7 @@
 #include "restore.h"
 
 #include <mosaik/files.h>
+#include <mosaik/gitignore.h>
 #include <mosaik/rollback.h>
 #include <mosaik/text.h>
 
@@ -55,9 +56,50 @@ static int restore_file(struct restore *r, const char *name, const char *to)
     return status != 0 ? status : restore_move(temporary, to);
 }
 
+static int restore_make_ignored(struct restore *r, const char *folder)
+{
+    const int status = backup_make_parents(backup_join(&r->arena, folder, ""));
+
+    return status != 0 || mk_gitignore_new_directory(folder) ? status : backup_failed(folder);
+}
+
+/** Has git ignore the outermost part of the path that does not exist yet. */
+static int restore_ignore(struct restore *r, const char *name, json_t *ignored)
+{
+    const char *path = r->folder;
+
+    for (struct mk_str rest = mk_str_of(name); rest.p != NULL && path_exists(path);)
+        path = mk_files_join(&r->arena, path, mk_str_cut(&rest, '/'));
+    if (path_exists(path) || json_object_get(ignored, path) != NULL)
+        return 0;
+    json_object_set_new_nocheck(ignored, path, json_true());
+    return mk_gitignore_path(path)
+               ? 0
+               : complain(STATUS_CHECK, "%s cannot be kept out of git; restore into a new folder",
+                          path);
+}
+
+static int restore_ignore_new_files(struct restore *r)
+{
+    json_t *ignored = json_object(), *hash;
+    const char *path;
+    int status = 0;
+
+    json_object_foreach(r->files, path, hash)
+    {
+        const char *name = backup_below(path, BACKUP_FILES);
+
+        if (status == 0 && name != NULL)
+            status = restore_ignore(r, name, ignored);
+    }
+    json_decref(ignored);
+    return status;
+}
+
 int restore_make_folder(struct restore *r)
 {
-    return backup_make_parents(backup_join(&r->arena, r->folder, ""));
+    return path_exists(r->folder) ? restore_ignore_new_files(r)
+                                  : restore_make_ignored(r, r->folder);
 }
 
 /** The path in r->folder of an item of one of the manifest's lists; NULL after the last. */
@@ -129,7 +171,7 @@ int restore_mark(struct restore *r, const char *dir)
     struct mk_env *loop = NULL;
     const char *hex;
     json_t *named;
-    int rv, status = backup_make_parents(backup_join(&r->arena, dir, ""));
+    int rv, status = path_exists(dir) ? 0 : restore_make_ignored(r, dir);
 
     if (status != 0)
         return status;
