@@ -2,6 +2,7 @@
 #
 #     make demo     installs what is missing, builds, plays the demonstration
 #     make test     the same, then runs the tests
+#     make coverage the tests under gcov: coverage by folder, and the refusals that no test reaches
 #     make interop  tests against outside programs that are slow to build (tools/outside)
 #     make nightly STAGE=asan MINUTES=60    a long stage, or all; the same command goes on where it stopped
 #     make demo-society     a whole coalition with agents, on a page; STAY=1 keeps it running
@@ -31,7 +32,7 @@ PRODUCT = programs/coalition/coalition programs/run/coalition-run test/wire/wire
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-tdx practice-market test interop nightly soak year day bench check format clean help
+.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-tdx practice-market test coverage interop nightly soak year day bench check format clean help
 
 all: build
 
@@ -129,6 +130,14 @@ test:
 	@tools/npm try
 	@tools/run-tests $(STAGES)
 
+# Counts of earlier runs are dropped. The report is printed even if a test fails.
+coverage:
+	@tools/setup test coverage
+	@tools/blst try
+	@tools/npm try
+	@[ ! -d build-coverage ] || find build-coverage -name '*.gcda' -delete
+	@tools/run-tests coverage; status=$$?; tools/coverage && exit $$status
+
 # ONLY="NAME..." installs only those programs; the tests that need another say "skipped".
 interop:
 	@tools/setup test npm sandbox frameworks images systemd
@@ -182,7 +191,7 @@ format:
 	@tools/check-format --write || [ $$? -eq 77 ]
 
 clean:
-	rm -rf build build-asan build-tsan build-fuzz build-release build-portable dist
+	rm -rf build build-asan build-coverage build-tsan build-fuzz build-release build-portable dist
 
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile

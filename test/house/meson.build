@@ -14,6 +14,7 @@ test('test_new_files', python, args: [files('test_new_files.py')], protocol: 'ta
 test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_lib, organisms_lib], suite: 'house',
      timeout: 300)
 test('test_house', python, args: [files('test_house.py')], protocol: 'tap', suite: 'house', timeout: 300)
+test('test_coverage', python, args: [files('test_coverage.py')], protocol: 'tap', suite: 'house', timeout: 300)
 test('test_nightly', python, args: [files('test_nightly.py')], protocol: 'tap', suite: ['house', 'heavy'],
      env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)
 if host_machine.cpu_family() in ['x86_64', 'aarch64']
