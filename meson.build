@@ -88,6 +88,7 @@ subdir('system')
 subdir('test')
 subdir('python')
 subdir('test/organisms') # uses the beds of both
+subdir('test/guards')
 subdir('test/year')
 
 # What builds outside the tree need (test/program/test_install.py builds so). Both libraries are archives, so who links
@@ -101,4 +102,5 @@ import('pkgconfig').generate(name: 'coalition', filebase: 'coalition',
   subdirs: ['.', 'coalition/organisms'],
   requires: ['raft >= 0.22.1', 'libuv', 'openssl >= 3.0', 'libsodium', 'libsecp256k1', 'jansson', 'libutf8proc',
              'expat'],
-  libraries: ['-L${libdir}', '-lcoalition_organisms', '-lmosaik', '-lstdc++', '-lpthread'] + llhttp_libs)
+  libraries: ['-L${libdir}', '-lcoalition_organisms', '-lmosaik', '-lstdc++', '-lpthread'] + llhttp_libs
+             + (get_option('b_coverage') ? ['--coverage'] : []))

@@ -163,7 +163,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             if self.fault == 'gzip':
                 self.answer(200, {'Content-Encoding': 'gzip'}, gzip.compress(body))
             else:
-                self.answer(200, {'X-Signature': 'signed'}, body)
+                self.answer(200, {'X-Signature': 'signed', 'X-Long-Signature': 's' * 4097}, body)
         elif self.venue == 'capture':
             self.upgrade()
             self.replay(pathlib.Path(self.server.captures, pathlib.Path(self.fault).name + '.jsonl'))

@@ -62,13 +62,12 @@ static void twins_restore(struct twins *t)
                  "the restored replica waits for another time");
 }
 
-/** Returns pc(Outcome) of a command, lent until the next entry. */
-static struct mk_bytes twins_apply(struct twins *t, const struct mk_logged *logged)
+struct mk_bytes twins_apply(struct twins *t, const struct mk_logged *logged)
 {
     struct mk_applied a, b;
     struct mk_buf entry = {0};
 
-    mk_buf_put_u8(&entry, 0);
+    mk_buf_put_u8(&entry, logged->tag == mk_logged_Propose ? MK_ENTRY_MARK : 0); /* as a leader */
     mk_encode(&entry, &mk_logged_type, logged);
     mk_state_apply(t->plain, ++t->index, mk_buf_bytes(&entry), &a);
     mk_state_apply(t->restored, t->index, mk_buf_bytes(&entry), &b);

@@ -10,6 +10,8 @@
 
 #define TWINS_MEMBERS 3u
 
+struct mk_logged;
+
 struct twins {
     struct mk_key members[TWINS_MEMBERS], operator_, stranger;
     struct coa_example example;
@@ -38,6 +40,8 @@ int twins_execute(struct twins *t, const struct mk_key *sender, struct mk_bytes 
 /** The same of pc(*command). */
 int twins_send(struct twins *t, const struct mk_key *sender, const struct mk_type *type,
                const void *command);
+/** Applies any entry. Returns pc(Outcome) of a command, lent until the next entry. */
+struct mk_bytes twins_apply(struct twins *t, const struct mk_logged *logged);
 /** Moves machine time on. */
 void twins_advance(struct twins *t, uint64_t ms);
 /** Asks both; the answer is appended. */

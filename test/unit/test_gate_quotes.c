@@ -278,11 +278,23 @@ static void test_preparing_asks_only_where_it_matters(void **state)
     assert_int_equal(s->asked, 2);
 }
 
+static void test_collateral_does_not_count_early(void **state)
+{
+    struct scene *s = *state;
+
+    add(s, mk_acl_clause_RequireTdx, &s->evidence.measured);
+    s->evidence.from_ms = NOW_MS;
+    admitted(s, MK_SCOPE_WRITE);
+    s->evidence.from_ms++;
+    refused(s, MK_SCOPE_WRITE, false, "not valid before");
+}
+
 int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
     const struct CMUnitTest tests[] = {
         T(test_require_admits_and_ends_with_the_evidence),
+        T(test_collateral_does_not_count_early),
         T(test_each_register_is_compared),
         T(test_a_set_wants_one_of_its_members),
         T(test_who_serves_may_run_one_of_several_images),

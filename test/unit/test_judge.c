@@ -176,6 +176,16 @@ static void without_two_quorums_only_heads_of_one_index_count(void **state)
     expect(judge(certified(X, 5, A | B), forged, 0, NULL, 0), MK_FINDING_NONE, 0);
 }
 
+static void a_roster_change_with_forged_signatures_convicts_nobody(void **state)
+{
+    struct mk_statement honest = changed(X, false, 5, A | B), other = changed(Y, false, 5, A | B);
+
+    (void)state;
+    assert_int_not_equal(judge(honest, other, 3, NULL, 0).finding, MK_FINDING_NONE);
+    other.u.change.old = honest.u.change.old;
+    expect(judge(honest, other, 3, NULL, 0), MK_FINDING_NONE, 0);
+}
+
 static void a_member_that_crossed_over_is_cleared_and_the_liar_convicted(void **state)
 {
     const struct mk_crossing crossings[] = {
@@ -252,6 +262,7 @@ int main(void)
         cmocka_unit_test(two_places_conflict_if_and_only_if_both_are_past_the_fork),
         cmocka_unit_test(a_run_counts_only_where_it_leads_to_the_higher_statement),
         cmocka_unit_test(without_two_quorums_only_heads_of_one_index_count),
+        cmocka_unit_test(a_roster_change_with_forged_signatures_convicts_nobody),
         cmocka_unit_test(a_member_that_crossed_over_is_cleared_and_the_liar_convicted),
         cmocka_unit_test(an_excuse_that_cannot_be_checked_neither_clears_nor_convicts),
         cmocka_unit_test(a_snapshot_that_it_sealed_or_that_agrees_is_no_excuse),

@@ -57,6 +57,23 @@ static void test_the_events_fold_to_the_pins(void **state)
     assert_false(pins.rtmr0.some);
 }
 
+static void test_qemu_measures_in_one_pass_from_version_9(void **state)
+{
+    static const struct {
+        const char *qemu;
+        uint8_t passes;
+    } cases[] = {{"8.2.2", 2}, {"9", 1}, {"9.0.0", 1}, {"10.1", 1}};
+    struct image_manifest m = {.digests = {.mr_td = {{1}}, .mr_td_two_pass = {{2}}}};
+    struct mk_measurements pins;
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(cases); i++) {
+        m.qemu = mk_str_of(cases[i].qemu);
+        image_pins(&pins, &m, NULL);
+        assert_int_equal(pins.mr_td.b[0], cases[i].passes);
+    }
+}
+
 /* The digest changes with every byte but those of the checksum and of the signatures. */
 static void test_authenticode_covers_all_but_the_signatures(void **state)
 {
@@ -150,6 +167,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_folding_gives_the_registers_of_a_real_quote),
         cmocka_unit_test(test_the_events_fold_to_the_pins),
+        cmocka_unit_test(test_qemu_measures_in_one_pass_from_version_9),
         cmocka_unit_test(test_authenticode_covers_all_but_the_signatures),
         cmocka_unit_test(test_the_initrd_lies_below_the_acpi_tables),
         cmocka_unit_test(test_mr_td_covers_the_code_and_not_the_variables),

@@ -53,6 +53,15 @@ def broken_books(folder):
             assert max(map(step_of, reader.lines)) < 3
 
 
+def long_signature(folder):
+    """a response whose signature would not fit into a record is refused"""
+    with Exchange() as x:
+        file = content_file(folder, 'page', 'feed', **x.page(), signature='x-long-signature')
+        with Following('feed', 'read', file, '--counts') as reader:
+            line = reader.wait(lambda line: 'Record' in line or 'counts' in line and line['counts']['refused'])
+    assert list(line['counts']['refused']) == ['signature: longer than 4096 bytes'], line
+
+
 def archive_limits(folder):
     """an archive drops its oldest bodies and nothing else"""
     archive = pathlib.Path(folder, 'bodies')
@@ -105,4 +114,4 @@ def certified(folder):
             assert facts(*audit, status=1)['missing'] == 1
 
 
-main(books, broken_books, archive_limits, certified)
+main(books, broken_books, long_signature, archive_limits, certified)

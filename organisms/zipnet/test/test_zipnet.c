@@ -119,14 +119,20 @@ static const char *play_fold(struct play *p, struct zipnet_command c)
     return rules_sign(p->r, &p->r->plan->aggregator, &c);
 }
 
-static const char *play_partial(struct play *p, unsigned server, struct zipnet_command of)
+static struct zipnet_command play_unsigned_partial(struct play *p, unsigned server,
+                                                   struct zipnet_command of)
 {
-    struct zipnet_command c = {
+    return (struct zipnet_command){
         zipnet_command_Partial,
         .u.partial = {
             p->round.slot,
             lattice_record_id("zipnet", &p->r->deployment, &zipnet_aggregate_type, &of.u.aggregate),
             play_pads(p, server % SERVERS, of.u.aggregate.present.p[0])}};
+}
+
+static const char *play_partial(struct play *p, unsigned server, struct zipnet_command of)
+{
+    struct zipnet_command c = play_unsigned_partial(p, server, of);
 
     return rules_sign(p->r,
                       server < SERVERS ? &p->r->plan->members[server] : &p->r->twins->stranger, &c);
@@ -174,9 +180,12 @@ static void cheats_7_and_8_of_a_server(void **state)
 {
     struct play *p = *state;
     const struct zipnet_command set = play_aggregate(p, 0x3f);
+    struct zipnet_command forged = play_unsigned_partial(p, 0, set);
 
     assert_string_equal(play_partial(p, 0, set), "partial: there is no aggregate");
     assert_taken(play_fold(p, set));
+    forged.u.partial.peer = p->r->plan->members[0].peer;
+    assert_string_equal(rules_send(p->r, &forged, NULL, 0), "signature: not this peer's");
     assert_string_equal(play_partial(p, 0, play_aggregate(p, 0x3e)),
                         "partial: of another aggregate");
     assert_string_equal(play_partial(p, SERVERS, set), "peer: no server");
