@@ -350,6 +350,9 @@ struct mk_group_check {
 };
 /** The last one that was applied here since the start; false: none was. */
 bool mk_group_checked(const struct mk_group *g, struct mk_group_check *ret);
+/** As mk_hosted_revise_first(). */
+void mk_group_revise_first(struct mk_group *g);
+
 /** A state hash over machine, sessions, time and surfaces at `applied` (tests, on demand). */
 struct mk_id mk_group_state_hash(struct mk_group *g);
 /** Takes a snapshot soon, whether or not one is due. */

@@ -427,6 +427,9 @@ void mk_revise_greet(struct mk_group *g, struct mk_member *m);
 void mk_revise_received(struct mk_group *g, struct mk_member *m, const struct mk_revises *known);
 /** Do all members know a revision that is not in force? */
 bool mk_revise_due(const struct mk_group *g);
+/** Must this member's first clock reading wait for a revision? And mk_time_deadline() with that. */
+bool mk_revise_holds_time(struct mk_group *g);
+uint64_t mk_revise_time_deadline(const struct mk_group *g);
 void mk_revise_propose(struct mk_group *g);
 
 /* --- the rest -------------------------------------------------------------------------------- */

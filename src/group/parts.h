@@ -298,6 +298,12 @@ struct mk_overdue_part {
     struct mk_waiting *surfaces;
 };
 
+/** The delay of this member's first clock reading while a revision is pending. */
+struct mk_revise_part {
+    bool holds_time;
+    uint64_t held_since_ns; /* when it could first have proposed a reading */
+};
+
 /** This member's share in machine time. */
 struct mk_time_part {
     struct mk_slewed clock;
@@ -451,6 +457,7 @@ struct mk_group {
     struct mk_trusted_part trusted;
     struct mk_snap_check_part snap_check;
     struct mk_overdue_part overdue;
+    struct mk_revise_part revise;
     struct mk_time_part time;
     struct mk_snap_take_part snap_take;
     struct mk_snap_give_part snap_give;

@@ -75,3 +75,62 @@ void mk_revise_propose(struct mk_group *g)
         }
     }
 }
+
+/* --- the revision before the time ---------------------------------------------------------------
+ *
+ * The first clock readings after an outage move machine time over all of it, and the rules in force
+ * decide what that expires. So a member may delay its first reading. The delay is bounded: a
+ * committee with a member that is older, or never returns, goes on by its old rules. */
+
+/* The longer the outage, the more would expire: a night gives half a minute, a week the most. */
+#define OUTAGE_PARTS 1000u
+#define SHORTEST_MS 3000u
+#define LONGEST_MS 600000u
+
+void mk_group_revise_first(struct mk_group *g)
+{
+    g->revise.holds_time = true;
+}
+
+static bool revise_meets_older_build(const struct mk_group *g)
+{
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i != g->members.self && mk_level_takes_part(g, m) && m->up &&
+            m->newest < mk_net_protocols(g->net).newest)
+            return true;
+    }
+    return false;
+}
+
+static uint64_t revise_hold_ns(const struct mk_group *g)
+{
+    const struct mk_machine *m = mk_machine_innermost(mk_state_machine(g->st));
+    uint64_t ms;
+
+    if (!g->revise.holds_time || g->revise.held_since_ns == 0 || m->revision == m->ops->revision)
+        return 0;
+    if (mk_revise_due(g))
+        ms = LONGEST_MS; /* only the commit is missing, however slow the disk is */
+    else if (revise_meets_older_build(g))
+        ms = SHORTEST_MS;
+    else
+        ms = mk_sub_sat(mk_wall_ms(g->env), mk_state_time_ms(g->st)) / OUTAGE_PARTS;
+    return g->revise.held_since_ns + mk_min(mk_max(ms, SHORTEST_MS), LONGEST_MS) * MK_MS;
+}
+
+bool mk_revise_holds_time(struct mk_group *g)
+{
+    if (!g->revise.holds_time || mk_time_deadline(g) == UINT64_MAX)
+        return false; /* no reading could be proposed */
+    if (g->revise.held_since_ns == 0)
+        g->revise.held_since_ns = mk_now(g->env);
+    g->revise.holds_time = revise_hold_ns(g) > mk_now(g->env);
+    return g->revise.holds_time;
+}
+
+uint64_t mk_revise_time_deadline(const struct mk_group *g)
+{
+    return mk_max(mk_time_deadline(g), revise_hold_ns(g));
+}

@@ -57,7 +57,7 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
     at = mk_min(at, mk_reseat_deadline(g));
     at = mk_min(at, mk_level_deadline(g));
     at = mk_min(at, mk_placement_deadline(g));
-    at = mk_min(at, mk_time_deadline(g));
+    at = mk_min(at, mk_revise_time_deadline(g));
     at = mk_min(at, mk_snap_give_deadline(g));
     at = mk_min(at, mk_snap_check_deadline(g));
     at = mk_min(at, mk_rejoin_deadline(g));
@@ -88,7 +88,8 @@ static void turn_run_founded(struct mk_group *g)
 
     mk_snap_stalled(g);
     mk_snap_give_old(g);
-    mk_time_turn(g);
+    if (!mk_revise_holds_time(g))
+        mk_time_turn(g);
     mk_marks_turn(g);
     mk_batch_turn(g);
     mk_drive_turn(g);
