@@ -31,6 +31,7 @@ extern "C" {
 #define BOARD_ATTACHMENTS_MAX 8u
 #define BOARD_TITLE_MAX 80u   /* bytes */
 #define BOARD_RETURNED_MAX 8u /* peers that a card names as having given it back */
+#define BOARD_NOTES_MAX 256u  /* in the history of one task */
 #define BOARD_NAME_BYTES 4u   /* of its id that a task's name has at least */
 
 #define BOARD_TABLE(F, S)                                      \
@@ -192,7 +193,22 @@ MK_STRUCT_DECLARE(board_card, BOARD_CARD_TABLE)
     F(S, mk_id, newest)
 MK_STRUCT_DECLARE(board_tally, BOARD_TALLY_TABLE)
 
-/** The surfaces of the first release, and then those that revisions added. */
+/** A key of the map `history`. A task's notes count from 0. */
+#define BOARD_NOTE_KEY_TABLE(F, S) \
+    F(S, mk_id, task)              \
+    F(S, mk_u32, index)
+MK_STRUCT_DECLARE(board_note_key, BOARD_NOTE_KEY_TABLE)
+MK_OPTION_DECLARE(board_opt_cause, board_cause)
+#define BOARD_NOTE_TABLE(F, S)                                              \
+    F(S, mk_u64, seq)            /* of the trace */                         \
+    F(S, board_opt_cause, cause) /* none: a result that was not accepted */ \
+    F(S, mk_peer, by)                                                       \
+    F(S, board_body, text)                                                  \
+    F(S, voice_cites, cites)                                                \
+    F(S, board_attachments, attachments)
+MK_STRUCT_DECLARE(board_note, BOARD_NOTE_TABLE)
+
+/** The surfaces of the first release, those up to revision 1, and those up to revision 2. */
 enum { BOARD_TASKS, BOARD_TRACES, BOARD_SURFACES };
 extern const struct mk_surface_spec board_surfaces[BOARD_SURFACES];
 enum {
@@ -203,8 +219,10 @@ enum {
     BOARD_ALL_SURFACES
 };
 extern const struct mk_surface_spec board_all_surfaces[BOARD_ALL_SURFACES];
+enum { BOARD_HISTORY = BOARD_ALL_SURFACES, BOARD_SURFACES_V2 };
+extern const struct mk_surface_spec board_surfaces_v2[BOARD_SURFACES_V2];
 
-/* --- commands: all but CancelAll and Evict answer pc(BoardEntry) ----------------------------- */
+/* --- commands: those on one task answer pc(BoardEntry) --------------------------------------- */
 
 #define BOARD_POST_TABLE(F, S)                                    \
     F(S, mk_u64, nonce) /* the same post again changes nothing */ \
@@ -266,24 +284,41 @@ MK_STRUCT_DECLARE(board_take, BOARD_TAKE_TABLE)
     BOARD_DONE_TABLE(F, S)       \
     F(S, board_attachments, attachments)
 MK_STRUCT_DECLARE(board_submit, BOARD_SUBMIT_TABLE)
+MK_TEXT_DECLARE(board_text) /* up to BOARD_BODY_MAX */
+/** GiveBack, Fail, Cancel, Redo or Accept, as `cause` says, with a long reason and attachments. All
+ * of it goes into `history`. Redo also opens a failed task, and Accepted adds to a done one. */
+#define BOARD_EXPLAIN_TABLE(F, S) \
+    BOARD_FENCED_TABLE(F, S)      \
+    F(S, board_cause, cause)      \
+    F(S, board_text, text)        \
+    F(S, voice_cites, cites)      \
+    F(S, board_attachments, attachments)
+MK_STRUCT_DECLARE(board_explain, BOARD_EXPLAIN_TABLE)
+MK_SEQ_DECLARE(board_batch, mk_id) /* up to BOARD_BATCH_MAX */
+/** The operator removes each of these tasks that is cancelled, or is the oldest done one. */
+#define BOARD_FORGET_TABLE(F, S) F(S, board_batch, tasks)
+MK_STRUCT_DECLARE(board_forget, BOARD_FORGET_TABLE)
 /** A Claim that finds the last attempt lapsed succeeds and parks the task: look at its state. */
-#define BOARD_COMMAND_TABLE(F, S)                                                             \
-    F(S, Post, 0, board_post, post)                                                           \
-    F(S, Mark, 1, board_mark, mark)                                                           \
-    F(S, Claim, 2, board_claim, claim)                                                        \
-    F(S, Renew, 3, board_fenced, renew)                                                       \
-    F(S, Release, 4, board_fenced, release)                                                   \
-    F(S, Done, 5, board_done, done)                                                           \
-    F(S, Fail, 6, board_fail, fail) /* this and the next came with revision 1 */              \
-    F(S, Cancel, 7, board_cancel, cancel)                                                     \
-    F(S, CancelAll, 8, board_cancel_all, cancel_all)                                          \
-    F(S, Plan, 9, board_plan, plan)                                                           \
-    F(S, Take, 10, board_take, take)                                                          \
-    F(S, Submit, 11, board_submit, submit)    /* Done with attachments */                     \
-    F(S, GiveBack, 12, board_fail, give_back) /* Release with a reason */                     \
-    F(S, Accept, 13, board_fail, accept)      /* by the author; the fence names the result */ \
-    F(S, Redo, 14, board_fail, redo)                                                          \
-    F(S, Evict, 15, board_evict, evict)
+#define BOARD_COMMAND_TABLE(F, S)                                                              \
+    F(S, Post, 0, board_post, post)                                                            \
+    F(S, Mark, 1, board_mark, mark)                                                            \
+    F(S, Claim, 2, board_claim, claim)                                                         \
+    F(S, Renew, 3, board_fenced, renew)                                                        \
+    F(S, Release, 4, board_fenced, release)                                                    \
+    F(S, Done, 5, board_done, done)                                                            \
+    F(S, Fail, 6, board_fail, fail) /* this and the next came with revision 1 */               \
+    F(S, Cancel, 7, board_cancel, cancel)                                                      \
+    F(S, CancelAll, 8, board_cancel_all, cancel_all)                                           \
+    F(S, Plan, 9, board_plan, plan)                                                            \
+    F(S, Take, 10, board_take, take)                                                           \
+    F(S, Submit, 11, board_submit, submit)    /* Done with attachments */                      \
+    F(S, GiveBack, 12, board_fail, give_back) /* Release with a reason */                      \
+    F(S, Accept, 13, board_fail, accept)      /* by the author; the fence names the result */  \
+    F(S, Redo, 14, board_fail, redo)                                                           \
+    F(S, Evict, 15, board_evict, evict)                                                        \
+    F(S, Explain, 16, board_explain, explain) /* this and the next came with revision 2 */     \
+    F(S, Retain, 17, mk_unit, retain)         /* the operator lifts keep, expire and review */ \
+    F(S, Forget, 18, board_forget, forget)
 MK_ENUM_DECLARE(board_command, BOARD_COMMAND_TABLE)
 
 /** A task as the board has it. Of commands, only Claim and Take answer with the body. */
@@ -316,6 +351,14 @@ MK_STRUCT_DECLARE(board_texts, BOARD_TEXTS_TABLE)
     F(S, mk_u64, finished)      \
     F(S, mk_u64, tallies)
 MK_STRUCT_DECLARE(board_heads, BOARD_HEADS_TABLE)
+#define BOARD_HEADS_V2_TABLE(F, S) \
+    BOARD_HEADS_TABLE(F, S)        \
+    F(S, mk_u64, history)
+MK_STRUCT_DECLARE(board_heads_v2, BOARD_HEADS_V2_TABLE)
+#define BOARD_SURPLUS_TABLE(F, S)                     \
+    F(S, mk_bool, retains)   /* Retain is in force */ \
+    F(S, board_batch, tasks) /* the next to archive and Forget, since a cap is filling */
+MK_STRUCT_DECLARE(board_surplus, BOARD_SURPLUS_TABLE)
 #define BOARD_QUERY_TABLE(F, S)                                                                  \
     F(S, Next, 0, board_next, next)        /* mk_ids: what that peer should claim, best first */ \
     F(S, Show, 1, board_claim, show)       /* BoardEntry */                                      \
@@ -323,7 +366,9 @@ MK_STRUCT_DECLARE(board_heads, BOARD_HEADS_TABLE)
     F(S, Outcome, 3, board_claim, outcome) /* an option of BoardOutcome */                       \
     F(S, Pick, 4, board_pick, pick)        /* as Next, of the tasks that have one of the tags */ \
     F(S, Texts, 5, board_claim, texts)     /* BoardTexts */                                      \
-    F(S, Heads, 6, mk_unit, heads)         /* BoardHeads */
+    F(S, Heads, 6, mk_unit, heads)         /* BoardHeads */                                      \
+    F(S, Surplus, 7, mk_unit, surplus)     /* BoardSurplus */                                    \
+    F(S, HeadsV2, 8, mk_unit, heads_v2)    /* BoardHeadsV2 */
 MK_ENUM_DECLARE(board_query, BOARD_QUERY_TABLE)
 
 /* --- choosing a task -------------------------------------------------------------------------- */

@@ -129,14 +129,15 @@ void board_fail(struct board_machine *b, struct mk_apply *a, struct board_entry 
 void board_redo(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                 struct mk_str reason)
 {
+    board_history_save_result(b, a, e);
     board_let_go(b, e);
     board_trace(b, a, e,
-                (struct board_trace){.author = e->task.author,
+                (struct board_trace){.author = *mk_apply_sender(a),
                                      .event.tag = board_event_Released,
                                      .body = mk_str_bytes(reason)});
     endings_note(b, a, e,
                  (struct board_outcome){
-                     .cause.tag = board_cause_Redo, .by = e->task.author, .reason = reason});
+                     .cause.tag = board_cause_Redo, .by = *mk_apply_sender(a), .reason = reason});
     board_start_expiry(b, e);
 }
 
@@ -145,15 +146,37 @@ void board_redo(struct board_machine *b, struct mk_apply *a, struct board_entry 
 void board_cancel(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                   struct mk_str reason)
 {
+    board_history_save_result(b, a, e);
     endings_park(b, a, e,
                  &(struct board_outcome){.cause.tag = board_cause_Cancelled,
                                          .by = *mk_apply_sender(a),
                                          .reason = reason});
 }
 
+struct board_entry *board_reopen(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                                 struct mk_str advice)
+{
+    const struct mk_peer *by = mk_apply_sender(a);
+
+    board_open_or_block(b, e);
+    e->task.lapsed = 0;
+    board_trace(b, a, e,
+                (struct board_trace){.author = *by,
+                                     .event.tag = board_event_Released,
+                                     .body = mk_str_bytes(advice)});
+    if (advice.n > 0)
+        endings_note(
+            b, a, e,
+            (struct board_outcome){.cause.tag = board_cause_Redo, .by = *by, .reason = advice});
+    board_start_expiry(b, e);
+    e = coa_table_put(&b->unfinished, e);
+    coa_table_remove(&b->parked, e);
+    return e;
+}
+
 void board_expire(struct board_machine *b, struct mk_apply *a)
 {
-    for (unsigned n = 0; n < BOARD_BATCH_MAX; n++) {
+    for (unsigned n = 0; n < BOARD_BATCH_MAX && board_timers_run(b); n++) {
         const struct board_touch *oldest = coa_table_oldest(&b->authors);
         struct board_entry *e;
 

@@ -15,6 +15,7 @@ MK_STRUCT_DEFINE(board_edge, "BoardEdge", BOARD_EDGE_TABLE)
 MK_STRUCT_DEFINE(board_streak, "BoardStreak", BOARD_STREAK_TABLE)
 MK_STRUCT_DEFINE(board_totals, "BoardTotals", BOARD_TOTALS_TABLE)
 MK_STRUCT_DEFINE(board_progress, "BoardProgress", BOARD_PROGRESS_TABLE)
+MK_STRUCT_DEFINE(board_keeping, "BoardKeeping", BOARD_KEEPING_TABLE)
 
 #define JUMP_MS 2500u /* a longer step means that it had stood still */
 
@@ -74,6 +75,8 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
         machine_redate(b, a, before);
     if (board_is_revised(b) && before > 0)
         b->totals.running_ms += mk_min(b->progress.now_ms - before, BOARD_EXPIRY_STEP_MS);
+    if (board_has_history(b))
+        society_retention_advance(&b->keeping.retention, b->progress.now_ms);
     board_accept_overdue(b, a);
     board_expire(b, a);
     board_sweep(b, a);
@@ -234,6 +237,13 @@ static int machine_answer(const struct board_machine *b, const struct mk_surface
     case board_query_Heads:
         machine_heads(&b->base.machine, s, answer);
         break;
+    case board_query_HeadsV2:
+        machine_heads(&b->base.machine, s, answer);
+        mk_encode(answer, &mk_u64_type, &(uint64_t){mk_surface_index(s, BOARD_HISTORY)});
+        break;
+    case board_query_Surplus:
+        board_surplus(b, s, answer);
+        break;
     case board_query_Show:
     case board_query_Outcome:
     case board_query_Texts:
@@ -269,7 +279,7 @@ static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, stru
     return rv;
 }
 
-/* --- revision 1 ------------------------------------------------------------------------------- */
+/* --- revisions -------------------------------------------------------------------------------- */
 
 /* A done task's body and result are saved from the traces, where those still have them. */
 static void machine_adopt(struct board_machine *b, struct mk_apply *a, const struct board_entry *e)
@@ -292,9 +302,8 @@ static void machine_adopt(struct board_machine *b, struct mk_apply *a, const str
 }
 
 /* Each task gets a card, and open ones their whole time until they expire. */
-static void machine_revised(struct mk_machine *m, struct mk_apply *a)
+static void machine_begin_cards(struct board_machine *b, struct mk_apply *a)
 {
-    struct board_machine *b = board_machine_of(m);
     const struct coa_table *tables[] = {&b->unfinished, &b->parked, &b->done};
     const struct board_entry *e;
 
@@ -305,14 +314,66 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
             machine_adopt(b, a, e);
 }
 
+/* An operator who chose the time limits is not about to lift them. */
+static bool machine_needs_grace(const struct board_machine *b, const struct mk_apply *a)
+{
+    const struct board_content *usual = board_service.content.defaults;
+
+    return mk_map_count(mk_apply_surfaces(a), BOARD_TASKS) > 0 && b->terms.keep == usual->keep &&
+           b->terms.expire == usual->expire && b->terms.review == usual->review;
+}
+
+static void machine_revised(struct mk_machine *m, struct mk_apply *a)
+{
+    struct board_machine *b = board_machine_of(m);
+
+    if (!board_has_history(b)) {
+        machine_begin_cards(b, a);
+        return;
+    }
+    b->keeping.retention = (struct society_retention){
+        .grace_ms = machine_needs_grace(b, a) ? SOCIETY_GRACE_MS : 0, .now_ms = b->progress.now_ms};
+    board_history_adopt(b, a);
+}
+
+/* The state of revision 2 comes first, and then that of the earlier ones. */
+static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
+{
+    const struct board_machine *b = board_machine_of(m);
+
+    if (board_has_history(b)) {
+        mk_put_varint(out, mk_encoded_len(&board_keeping_type, &b->keeping));
+        mk_encode(out, &board_keeping_type, &b->keeping);
+    }
+    society_machine_snapshot(m, out);
+}
+
+static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr)
+{
+    struct board_machine *b = board_machine_of(m);
+    struct mk_reader in = {snapshot.p, snapshot.n};
+
+    b->keeping = (struct board_keeping){0};
+    if (board_has_history(b) && mk_decode(&b->keeping, &board_keeping_type,
+                                          mk_read_bytes(&in, mk_read_varint(&in)), NULL, NULL) != 0)
+        return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of board is damaged");
+    return society_machine_restore(m, MK_BYTES(in.p, in.n), reterr);
+}
+
 int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
-    static const struct mk_machine_ops ops = {SOCIETY_OPS("board", board_all_surfaces),
+    static const struct mk_machine_ops ops = {.name = "board",
+                                              .version = 1,
+                                              .surfaces = board_surfaces_v2,
+                                              .n_surfaces = BOARD_SURFACES_V2,
+                                              .snapshot = machine_snapshot,
+                                              .restore = machine_restore,
+                                              .free = society_machine_free,
                                               .apply = board_apply,
                                               .query = machine_query,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
-                                              .revision = 1,
+                                              .revision = 2,
                                               .revised = machine_revised,
                                               .caps = board_caps};
     struct board_machine *b = mk_alloc(sizeof *b);

@@ -52,7 +52,8 @@ void board_hand_in(struct board_machine *b, struct mk_apply *a, struct board_ent
                        &(struct board_handed){e->task.seq, mk_hash(s->result), s->attachments});
     coa_table_remove(&b->holds, &(struct board_touch){held->by, e->id});
     coa_table_put(&b->submissions, s);
-    held->until_ms = mk_add_sat(b->progress.now_ms, b->terms.review);
+    held->until_ms = mk_add_sat(
+        b->progress.now_ms, b->keeping.retention.retains ? SOCIETY_CENTURY_MS : b->terms.review);
 }
 
 void board_accept(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
@@ -61,7 +62,7 @@ void board_accept(struct board_machine *b, struct mk_apply *a, struct board_entr
     board_card_note(
         b, &e->id,
         &(struct board_outcome){
-            society_next_seq(a, BOARD_TRACES), {board_cause_Accepted}, e->task.author, words});
+            society_next_seq(a, BOARD_TRACES), {board_cause_Accepted}, *mk_apply_sender(a), words});
     results_finish(b, a, e, coa_table_find(&b->submissions, &e->id));
 }
 
@@ -73,8 +74,26 @@ uint64_t board_review_due(const struct board_machine *b)
     return oldest != NULL ? board_find(b, &oldest->task)->task.state.u.held.until_ms : UINT64_MAX;
 }
 
+void board_postpone_reviews(struct board_machine *b, struct mk_apply *a, uint64_t ms)
+{
+    const uint64_t until_ms = mk_add_sat(b->progress.now_ms, ms);
+
+    for (const struct board_submit *s = coa_table_oldest(&b->submissions); s != NULL;
+         s = coa_table_newer(s)) {
+        struct board_entry *e = board_find(b, &s->task);
+
+        e->task.state.u.held.until_ms = mk_max(e->task.state.u.held.until_ms, until_ms);
+        board_publish(b, a, e);
+    }
+}
+
 void board_accept_overdue(struct board_machine *b, struct mk_apply *a)
 {
+    const struct society_retention *r = &b->keeping.retention;
+
+    /* A deadline in the past would let another worker claim the task. */
+    if (!board_timers_run(b) && board_review_due(b) <= b->progress.now_ms)
+        board_postpone_reviews(b, a, r->retains ? SOCIETY_CENTURY_MS : r->grace_ms);
     while (b->submissions.n > 0 && board_review_due(b) <= b->progress.now_ms) {
         const struct board_submit *oldest = coa_table_oldest(&b->submissions);
 

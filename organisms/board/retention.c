@@ -23,13 +23,12 @@ struct mk_cap board_cap_of_marks(const struct board_machine *b)
                            .of = &b->marks};
 }
 
-/* The room that the map `tasks` has left for them. */
-static size_t retention_done_max(const struct board_machine *b)
+size_t board_done_max(const struct board_machine *b)
 {
     return SOCIETY_KEYS_MAX - b->unfinished.n - b->parked.n - b->cancelled.n;
 }
 
-static uint64_t retention_result_bytes_max(const struct board_machine *b)
+uint64_t board_text_bytes_max(const struct board_machine *b)
 {
     return (uint64_t)b->terms.results_mib << 20;
 }
@@ -41,12 +40,18 @@ void board_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct 
     (void)s;
     mk_caps_put(io, board_cap_of_tasks(b));
     mk_caps_put(io, board_cap_of_marks(b));
+    if (board_has_history(b))
+        mk_caps_put(io, board_cap_of_history(b));
+    if (b->keeping.retention.retains) {
+        board_retained_caps(b, io);
+        return;
+    }
     mk_caps_put(io, (struct mk_cap){"parked_tasks", b->parked.n, b->terms.open, .rolls = true});
-    mk_caps_put(io, (struct mk_cap){"done_tasks", b->done.n, retention_done_max(b), .rolls = true});
-    mk_caps_put(io, (struct mk_cap){"result_bytes", b->totals.result_bytes,
-                                    retention_result_bytes_max(b), .rolls = true});
-    mk_caps_put(io, (struct mk_cap){"body_bytes", b->totals.body_bytes,
-                                    retention_result_bytes_max(b), .rolls = true});
+    mk_caps_put(io, (struct mk_cap){"done_tasks", b->done.n, board_done_max(b), .rolls = true});
+    mk_caps_put(io, (struct mk_cap){"result_bytes", b->totals.result_bytes, board_text_bytes_max(b),
+                                    .rolls = true});
+    mk_caps_put(io, (struct mk_cap){"body_bytes", b->totals.body_bytes, board_text_bytes_max(b),
+                                    .rolls = true});
 }
 
 /* --- forgetting ------------------------------------------------------------------------------- */
@@ -73,23 +78,31 @@ static bool retention_is_over(const struct board_machine *b, uint64_t at_ms, uin
     return mk_add_sat(at_ms, life_ms) <= b->progress.now_ms;
 }
 
+void board_forget_task(struct board_machine *b, struct mk_apply *a, struct coa_table *t,
+                       const struct board_entry *e)
+{
+    mk_apply_set(a, BOARD_TASKS, &e->id, NULL);
+    if (board_is_revised(b)) {
+        mk_apply_set(a, BOARD_OUTCOMES, &e->id, NULL);
+        board_card_forget(b, a, e);
+    }
+    retention_drop(&b->results, &b->totals.result_bytes, coa_table_find(&b->results, &e->id));
+    retention_drop(&b->bodies, &b->totals.body_bytes, coa_table_find(&b->bodies, &e->id));
+    coa_table_remove(&b->origins, &e->id);
+    if (board_has_history(b))
+        board_history_forget(b, a, &e->id);
+    coa_table_remove(t, e);
+}
+
 static void retention_forget_tasks(struct board_machine *b, struct mk_apply *a, struct coa_table *t,
                                    size_t limit)
 {
     const struct board_entry *e;
 
     while ((e = coa_table_oldest(t)) != NULL &&
-           (t->n > limit || retention_is_over(b, e->task.at_ms, b->terms.keep))) {
-        mk_apply_set(a, BOARD_TASKS, &e->id, NULL);
-        if (board_is_revised(b)) {
-            mk_apply_set(a, BOARD_OUTCOMES, &e->id, NULL);
-            board_card_forget(b, a, e);
-        }
-        retention_drop(&b->results, &b->totals.result_bytes, coa_table_find(&b->results, &e->id));
-        retention_drop(&b->bodies, &b->totals.body_bytes, coa_table_find(&b->bodies, &e->id));
-        coa_table_remove(&b->origins, &e->id);
-        coa_table_remove(t, e);
-    }
+           (t->n > limit ||
+            (board_timers_run(b) && retention_is_over(b, e->task.at_ms, b->terms.keep))))
+        board_forget_task(b, a, t, e);
 }
 
 static void retention_forget_touches(struct board_machine *b, struct coa_table *t, uint64_t life_ms)
@@ -100,17 +113,23 @@ static void retention_forget_touches(struct board_machine *b, struct coa_table *
         coa_table_remove(t, touch);
 }
 
+static void retention_sweep_tasks(struct board_machine *b, struct mk_apply *a)
+{
+    retention_forget_tasks(b, a, &b->parked, b->terms.open); /* they keep their bodies */
+    retention_forget_tasks(b, a, &b->cancelled, b->terms.open);
+    retention_forget_tasks(b, a, &b->done, board_done_max(b));
+    while (b->totals.result_bytes > board_text_bytes_max(b))
+        retention_drop(&b->results, &b->totals.result_bytes, coa_table_oldest(&b->results));
+    while (b->totals.body_bytes > board_text_bytes_max(b))
+        retention_drop(&b->bodies, &b->totals.body_bytes, coa_table_oldest(&b->bodies));
+}
+
 void board_sweep(struct board_machine *b, struct mk_apply *a)
 {
     const struct board_streak *streak;
 
-    retention_forget_tasks(b, a, &b->parked, b->terms.open); /* they keep their bodies */
-    retention_forget_tasks(b, a, &b->cancelled, b->terms.open);
-    retention_forget_tasks(b, a, &b->done, retention_done_max(b));
-    while (b->totals.result_bytes > retention_result_bytes_max(b))
-        retention_drop(&b->results, &b->totals.result_bytes, coa_table_oldest(&b->results));
-    while (b->totals.body_bytes > retention_result_bytes_max(b))
-        retention_drop(&b->bodies, &b->totals.body_bytes, coa_table_oldest(&b->bodies));
+    if (!b->keeping.retention.retains)
+        retention_sweep_tasks(b, a);
     retention_forget_touches(b, &b->marks, b->terms.half_life);
     retention_forget_touches(b, &b->returns, b->terms.expire);
     while ((streak = coa_table_oldest(&b->streaks)) != NULL &&
@@ -128,6 +147,8 @@ uint64_t board_sweep_due(const struct board_machine *b)
     const struct board_touch *waiting = coa_table_oldest(&b->authors);
     uint64_t due = mark != NULL ? mk_add_sat(mark->at_ms, b->terms.half_life) : UINT64_MAX, left;
 
+    if (!board_timers_run(b))
+        return mk_min(due, society_retention_due(&b->keeping.retention));
     due = mk_min(due, board_review_due(b));
     for (size_t i = 0; i < MK_COUNT(ended); i++)
         if (ended[i] != NULL)

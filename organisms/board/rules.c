@@ -218,7 +218,7 @@ static int rules_post(struct board_machine *b, struct mk_apply *a, const struct 
     for (size_t i = 0; i < plan->after.n; i++)
         if (board_find(b, &plan->after.v[i]) == NULL)
             return mk_refuse(a, "after: this board has no task %s", MK_HEX(&plan->after.v[i]));
-    if (rules_check_room(b, a) != 0)
+    if (rules_check_room(b, a) != 0 || board_check_retained_room(b, a) != 0)
         return MK_EREFUSED;
     if (board_is_revised(b))
         coa_table_put(&b->origins,
@@ -339,15 +339,12 @@ static int rules_take(struct board_machine *b, struct mk_apply *a, struct board_
                                     : rules_claim(b, a, e, ms);
 }
 
-static int rules_reopen(struct board_machine *b, struct mk_apply *a, struct board_entry *e)
+static int rules_reopen(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                        struct mk_str advice)
 {
     if (rules_check_room(b, a) != 0)
         return MK_EREFUSED;
-    board_open_or_block(b, e);
-    e->task.lapsed = 0;
-    rules_trace(b, a, e, (struct board_trace){.event.tag = board_event_Released});
-    board_start_expiry(b, e);
-    coa_table_remove(&b->parked, coa_table_put(&b->unfinished, e));
+    board_reopen(b, a, e, board_has_history(b) ? advice : MK_STR(""));
     return 0;
 }
 
@@ -355,7 +352,7 @@ static int rules_release(struct board_machine *b, struct mk_apply *a, struct boa
                          uint32_t fence, struct mk_str reason)
 {
     if (coa_table_find(&b->parked, e) != NULL && mk_peer_eq(&e->task.author, mk_apply_sender(a)))
-        return rules_reopen(b, a, e);
+        return rules_reopen(b, a, e, reason);
     if (rules_check_holder(b, a, e, fence) != 0)
         return MK_EREFUSED;
     board_give_back(b, a, e, reason);
@@ -380,10 +377,18 @@ static int rules_submit(struct board_machine *b, struct mk_apply *a, struct boar
     return 0;
 }
 
+/* Where silence accepts nothing, somebody must be able to answer for an author who has left. */
+static bool rules_may_review(const struct board_machine *b, const struct mk_apply *a,
+                             const struct board_entry *e)
+{
+    return mk_peer_eq(&e->task.author, mk_apply_sender(a)) ||
+           (b->keeping.retention.retains && mk_apply_is_operator(a, mk_apply_sender(a)));
+}
+
 static int rules_review(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                         const struct board_fail *verdict, bool accept)
 {
-    if (!mk_peer_eq(&e->task.author, mk_apply_sender(a)))
+    if (!rules_may_review(b, a, e))
         return mk_refuse(a, "author: only a task's author may review it");
     if (!board_is_submitted(b, &e->id) || e->task.fence != verdict->fence)
         return mk_refuse(a, "review: no result with fence %u waits for a review", verdict->fence);
@@ -475,9 +480,49 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_Plan:
     case board_command_CancelAll:
     case board_command_Evict:
-        break; /* they name no task */
+    case board_command_Explain:
+    case board_command_Retain:
+    case board_command_Forget:
+        break; /* the callers have handled these */
     }
     return 0;
+}
+
+static int rules_explain(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                         const struct board_explain *x)
+{
+    const bool reviewer = e != NULL && rules_may_review(b, a, e);
+    struct board_command plain;
+
+    if (!board_plain_command(&plain, x, mk_apply_arena(a)))
+        return mk_refuse(a, "cause: no command has that cause");
+    if (!board_history_has_room(b, a, &x->task))
+        return mk_refuse(
+            a, "full: the history has no room; give at most %u bytes of text, and no attachments",
+            BOARD_REASON_MAX);
+    if (reviewer && plain.tag == board_command_Redo && coa_table_find(&b->parked, e) != NULL)
+        return rules_reopen(b, a, e, plain.u.redo.reason);
+    if (reviewer && plain.tag == board_command_Accept && e->task.state.tag == board_state_Done)
+        return 0;
+    return rules_dispatch(b, a, e, &plain);
+}
+
+/* Applies a command on a task that exists, and adds its reason to the task's history. */
+static int rules_change(struct board_machine *b, struct mk_apply *a, const struct mk_id *id,
+                        const struct board_command *c)
+{
+    struct board_entry *e = board_find(b, id);
+    struct board_note note;
+    const bool noted = board_note_of(&note, c) && board_history_has_room(b, a, id);
+    const int rv = c->tag == board_command_Explain ? rules_explain(b, a, e, &c->u.explain)
+                                                   : rules_dispatch(b, a, e, c);
+
+    if (rv == 0 && noted) {
+        note.seq = board_find(b, id)->task.seq;
+        note.by = *mk_apply_sender(a);
+        board_history_add(b, a, id, &note);
+    }
+    return rv;
 }
 
 static int rules_plan(struct board_machine *b, struct mk_apply *a, struct mk_id *ret_id,
@@ -500,7 +545,7 @@ static int rules_on_task(struct board_machine *b, struct mk_apply *a, const stru
     struct mk_id id = posts ? MK_ZERO_ID : c->u.claim.task; /* all others begin with it */
     struct board_entry answer;
 
-    if ((posts ? rules_plan(b, a, &id, c) : rules_dispatch(b, a, board_find(b, &id), c)) != 0)
+    if ((posts ? rules_plan(b, a, &id, c) : rules_change(b, a, &id, c)) != 0)
         return MK_EREFUSED;
     answer = *board_find(b, &id);
     if (c->tag != board_command_Claim && c->tag != board_command_Take)
@@ -510,16 +555,28 @@ static int rules_on_task(struct board_machine *b, struct mk_apply *a, const stru
     return 0;
 }
 
+static int rules_run(struct board_machine *b, struct mk_apply *a, const struct board_command *c)
+{
+    if (c->tag == board_command_CancelAll)
+        return rules_cancel_all(b, a, &c->u.cancel_all);
+    if (c->tag == board_command_Evict)
+        return rules_evict(b, a, &c->u.evict);
+    if (c->tag == board_command_Retain)
+        return board_retain(b, a);
+    if (c->tag == board_command_Forget)
+        return board_forget(b, a, c->u.forget.tasks);
+    return rules_on_task(b, a, c);
+}
+
 int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
+    static const uint32_t last_by_revision[] = {board_command_Done, board_command_Evict,
+                                                board_command_Forget};
     struct board_machine *b = board_machine_of(m);
-    const struct board_command *c = mk_apply_command_until(
-        a, &board_command_type, board_is_revised(b) ? board_command_Evict : board_command_Done,
-        command);
+    const struct board_command *c =
+        mk_apply_command_until(a, &board_command_type, last_by_revision[m->revision], command);
 
-    if (c == NULL || (c->tag == board_command_CancelAll ? rules_cancel_all(b, a, &c->u.cancel_all)
-                      : c->tag == board_command_Evict   ? rules_evict(b, a, &c->u.evict)
-                                                        : rules_on_task(b, a, c)) != 0)
+    if (c == NULL || rules_run(b, a, c) != 0)
         return MK_EREFUSED;
     board_sweep(b, a);
     b->progress.wake_ms = b->progress.now_ms + BOARD_STEP_MS;

@@ -5,6 +5,8 @@
  *   results.c    how one ends with a result, and its review
  *   cards.c      the cards, and how tasks wait for each other
  *   retention.c  the caps, and what is forgotten when
+ *   retain.c     the same once the operator has lifted the time limits
+ *   history.c    each task's reasons and rejected results
  *   machine.c    time, queries, snapshots
  *
  * What is marked "revision 1" stays empty until that is in force (docs/reference/revisions.md). */
@@ -13,6 +15,7 @@
 
 #include "board/board.h"
 #include "society/observer.h"
+#include "society/retention.h"
 
 #include <mosaik/cap.h>
 
@@ -68,6 +71,11 @@ MK_STRUCT_DECLARE(board_progress, BOARD_PROGRESS_TABLE)
     F(S, mk_u64, blocked)         /* tasks */
 MK_STRUCT_DECLARE(board_totals, BOARD_TOTALS_TABLE)
 
+#define BOARD_KEEPING_TABLE(F, S)      \
+    F(S, society_retention, retention) \
+    F(S, mk_u64, history_bytes)
+MK_STRUCT_DECLARE(board_keeping, BOARD_KEEPING_TABLE)
+
 struct board_machine {
     struct society_machine base;
     struct board_content terms;
@@ -85,6 +93,8 @@ struct board_machine {
     struct coa_table results, bodies; /* of board_kept: of the tasks that have ended for good */
     struct coa_table cards;           /* as the map `backlog` */
     struct coa_table submissions;     /* of board_submit: results that wait for their review */
+
+    struct board_keeping keeping; /* revision 2 */
 };
 
 static inline struct board_machine *board_machine_of(const struct mk_machine *m)
@@ -95,6 +105,17 @@ static inline struct board_machine *board_machine_of(const struct mk_machine *m)
 static inline bool board_is_revised(const struct board_machine *b)
 {
     return b->base.machine.revision >= 1;
+}
+
+static inline bool board_has_history(const struct board_machine *b)
+{
+    return b->base.machine.revision >= 2;
+}
+
+/** Do `keep`, `expire` and `review` apply now? */
+static inline bool board_timers_run(const struct board_machine *b)
+{
+    return society_timers_run(&b->keeping.retention);
 }
 
 /** How many tasks are open, without those whose lease has ended. */
@@ -133,6 +154,9 @@ void board_cancel(struct board_machine *b, struct mk_apply *a, struct board_entr
                   struct mk_str reason);
 void board_redo(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                 struct mk_str reason);
+/** Opens a parked task again, and returns its new entry. */
+struct board_entry *board_reopen(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                                 struct mk_str advice);
 /** Parks the tasks that nobody has claimed for `expire`. */
 void board_expire(struct board_machine *b, struct mk_apply *a);
 /** For how much longer a peer that fails at everything is given no task; 0: it may claim. */
@@ -148,6 +172,8 @@ void board_accept(struct board_machine *b, struct mk_apply *a, struct board_entr
 /** When silence next accepts a result, or UINT64_MAX; and doing that. */
 uint64_t board_review_due(const struct board_machine *b);
 void board_accept_overdue(struct board_machine *b, struct mk_apply *a);
+/** Gives each waiting result at least so long from now. */
+void board_postpone_reviews(struct board_machine *b, struct mk_apply *a, uint64_t ms);
 
 /* cards.c */
 /** NULL: the task is done, or revision 1 is not in force. */
@@ -169,14 +195,52 @@ void board_card_forget(struct board_machine *b, struct mk_apply *a, const struct
 /* retention.c */
 struct mk_cap board_cap_of_tasks(const struct board_machine *b);
 struct mk_cap board_cap_of_marks(const struct board_machine *b);
+/** The room that the map `tasks` has left for done ones; and that of `results` or `bodies`. */
+size_t board_done_max(const struct board_machine *b);
+uint64_t board_text_bytes_max(const struct board_machine *b);
 void board_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct mk_caps *io);
 /** Puts bytes into `results` or `bodies`, and counts them. */
 void board_keep(struct coa_table *t, uint64_t *io_bytes, const struct mk_id *task,
                 struct mk_bytes bytes);
+/** Removes an ended task of that table, with all that is kept of it. It frees e. */
+void board_forget_task(struct board_machine *b, struct mk_apply *a, struct coa_table *t,
+                       const struct board_entry *e);
 /** Removes what is too old or too much. */
 void board_sweep(struct board_machine *b, struct mk_apply *a);
 /** The machine time at which board_sweep() or board_expire() next has work; or UINT64_MAX. */
 uint64_t board_sweep_due(const struct board_machine *b);
+
+/* retain.c */
+void board_retained_caps(const struct board_machine *b, struct mk_caps *io);
+/** Refuses a new task while one of those caps is full. */
+int board_check_retained_room(const struct board_machine *b, struct mk_apply *a);
+/** The commands Retain and Forget, and the query Surplus. */
+int board_retain(struct board_machine *b, struct mk_apply *a);
+int board_forget(struct board_machine *b, struct mk_apply *a, struct board_batch tasks);
+void board_surplus(const struct board_machine *b, const struct mk_surfaces *s,
+                   struct mk_buf *answer);
+
+/* history.c */
+struct mk_cap board_cap_of_history(const struct board_machine *b);
+uint64_t board_history_bytes(const struct mk_surfaces *s, const struct mk_id *task);
+/** May one more command add its notes? False before revision 2. */
+bool board_history_has_room(const struct board_machine *b, const struct mk_apply *a,
+                            const struct mk_id *task);
+/** Appends a note, unless it is empty or repeats the last one. */
+void board_history_add(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
+                       const struct board_note *note);
+/** Appends the result that waits for a review, if there is one and there is room. */
+void board_history_save_result(struct board_machine *b, struct mk_apply *a,
+                               const struct board_entry *e);
+/** Begins each history with the reason that the task's card has. */
+void board_history_adopt(struct board_machine *b, struct mk_apply *a);
+void board_history_forget(struct board_machine *b, struct mk_apply *a, const struct mk_id *task);
+/** The command that an Explain stands for, with the start of its text. False: its cause has none.
+ */
+bool board_plain_command(struct board_command *ret, const struct board_explain *x,
+                         struct mk_arena *arena);
+/** What a command adds to the history, without `seq` and `by`. False: it gives no reason. */
+bool board_note_of(struct board_note *ret, const struct board_command *c);
 
 /* machine.c */
 int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr);

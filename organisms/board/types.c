@@ -40,12 +40,21 @@ MK_STRUCT_DEFINE(board_evict, "BoardEvict", BOARD_EVICT_TABLE)
 MK_STRUCT_DEFINE(board_plan, "BoardPlan", BOARD_PLAN_TABLE)
 MK_STRUCT_DEFINE(board_take, "BoardTake", BOARD_TAKE_TABLE)
 MK_STRUCT_DEFINE(board_submit, "BoardSubmit", BOARD_SUBMIT_TABLE)
+MK_STRUCT_DEFINE(board_note_key, "BoardNoteKey", BOARD_NOTE_KEY_TABLE)
+MK_OPTION_DEFINE(board_opt_cause, board_cause)
+MK_STRUCT_DEFINE(board_note, "BoardNote", BOARD_NOTE_TABLE)
+MK_TEXT_DEFINE(board_text, BOARD_BODY_MAX, 0)
+MK_STRUCT_DEFINE(board_explain, "BoardExplain", BOARD_EXPLAIN_TABLE)
+MK_SEQ_DEFINE(board_batch, mk_id, BOARD_BATCH_MAX, 0)
+MK_STRUCT_DEFINE(board_forget, "BoardForget", BOARD_FORGET_TABLE)
+MK_STRUCT_DEFINE(board_surplus, "BoardSurplus", BOARD_SURPLUS_TABLE)
 MK_ENUM_DEFINE(board_command, "BoardCommand", BOARD_COMMAND_TABLE)
 MK_STRUCT_DEFINE(board_entry, "BoardEntry", BOARD_ENTRY_TABLE)
 MK_STRUCT_DEFINE(board_next, "BoardNext", BOARD_NEXT_TABLE)
 MK_STRUCT_DEFINE(board_pick, "BoardPick", BOARD_PICK_TABLE)
 MK_STRUCT_DEFINE(board_texts, "BoardTexts", BOARD_TEXTS_TABLE)
 MK_STRUCT_DEFINE(board_heads, "BoardHeads", BOARD_HEADS_TABLE)
+MK_STRUCT_DEFINE(board_heads_v2, "BoardHeadsV2", BOARD_HEADS_V2_TABLE)
 MK_ENUM_DEFINE(board_query, "BoardQuery", BOARD_QUERY_TABLE)
 
 #define FIRST_SURFACES                                                                        \
@@ -59,13 +68,17 @@ MK_ENUM_DEFINE(board_query, "BoardQuery", BOARD_QUERY_TABLE)
         .kind = MK_SURFACE_MAP, .name = (text), .key = &K##_type, .value = &V##_type, .since = 1 \
     }
 
+#define REVISION_1_MAPS                                                                   \
+    LATER_MAP("outcomes", mk_id, board_outcome), LATER_MAP("backlog", mk_id, board_card), \
+        LATER_MAP("finished", mk_id, board_card), LATER_MAP("tallies", mk_peer, board_tally)
+
 const struct mk_surface_spec board_surfaces[BOARD_SURFACES] = {FIRST_SURFACES};
-const struct mk_surface_spec board_all_surfaces[BOARD_ALL_SURFACES] = {
+const struct mk_surface_spec board_all_surfaces[BOARD_ALL_SURFACES] = {FIRST_SURFACES,
+                                                                       REVISION_1_MAPS};
+const struct mk_surface_spec board_surfaces_v2[BOARD_SURFACES_V2] = {
     FIRST_SURFACES,
-    LATER_MAP("outcomes", mk_id, board_outcome),
-    LATER_MAP("backlog", mk_id, board_card),
-    LATER_MAP("finished", mk_id, board_card),
-    LATER_MAP("tallies", mk_peer, board_tally),
+    REVISION_1_MAPS,
+    {MK_SURFACE_MAP, "history", &board_note_key_type, &board_note_type, .since = 2},
 };
 
 uint64_t board_strength(const struct board_task *task, uint64_t now_ms, uint64_t half_life)

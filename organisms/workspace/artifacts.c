@@ -5,18 +5,25 @@
 
 #include <inttypes.h>
 
-#define REMEDY "remove artifacts with `coalition artifact rm`, or wait until they expire"
+static const char *artifacts_remedy(const struct workspace_machine *w)
+{
+    return w->retention.retains
+               ? "remove artifacts with `coalition artifact rm`, or wait until old ones are "
+                 "archived"
+               : "remove artifacts with `coalition artifact rm`, or wait until they expire";
+}
 
-struct mk_cap workspace_artifacts_cap(const struct mk_surfaces *s)
+struct mk_cap workspace_artifacts_cap(const struct workspace_machine *w,
+                                      const struct mk_surfaces *s)
 {
     return (struct mk_cap){"artifacts", mk_map_count(s, WORKSPACE_ARTIFACTS),
-                           WORKSPACE_ARTIFACTS_MAX, .remedy = REMEDY};
+                           WORKSPACE_ARTIFACTS_MAX, .remedy = artifacts_remedy(w)};
 }
 
 struct mk_cap workspace_bytes_cap(const struct workspace_machine *w)
 {
     return (struct mk_cap){"artifact_bytes", w->totals.artifact_bytes,
-                           (uint64_t)w->terms.artifacts_mib << 20, .remedy = REMEDY};
+                           (uint64_t)w->terms.artifacts_mib << 20, .remedy = artifacts_remedy(w)};
 }
 
 /* Lent until the next mutation. */
@@ -42,14 +49,17 @@ static int artifacts_keep(struct workspace_machine *w, struct mk_apply *a,
                           const struct workspace_copy *copy, struct workspace_artifact *io)
 {
     io->until_ms = mk_apply_time_ms(a) + (io->whole ? w->terms.keep : WORKSPACE_UPLOAD_MS);
-    workspace_is_due(w, a, io->until_ms);
+    if (io->whole && w->retention.retains)
+        io->until_ms += SOCIETY_CENTURY_MS;
+    else
+        workspace_is_due(w, a, io->until_ms);
     return mk_apply_set(a, WORKSPACE_ARTIFACTS, copy, io);
 }
 
 static int artifacts_admit(struct workspace_machine *w, struct mk_apply *a, uint32_t bytes)
 {
     const struct workspace_entries all = workspace_entries_of(a, WORKSPACE_ARTIFACTS);
-    const struct mk_cap count = workspace_artifacts_cap(mk_apply_surfaces(a));
+    const struct mk_cap count = workspace_artifacts_cap(w, mk_apply_surfaces(a));
     const struct mk_cap size = workspace_bytes_cap(w);
     const struct mk_peer *sender = mk_apply_sender(a);
     uint64_t own = 0, own_bytes = 0;
@@ -63,8 +73,8 @@ static int artifacts_admit(struct workspace_machine *w, struct mk_apply *a, uint
         }
     }
     if (own_bytes + bytes > (uint64_t)w->terms.quota_mib << 20)
-        return mk_refuse(a, "full: a key keeps %" PRIu32 " MiB at most; " REMEDY,
-                         w->terms.quota_mib);
+        return mk_refuse(a, "full: a key keeps %" PRIu32 " MiB at most; %s", w->terms.quota_mib,
+                         artifacts_remedy(w));
     return mk_cap_admit(a, &count, sender, own, 1) != 0
                ? MK_EREFUSED
                : mk_cap_admit(a, &size, sender, own_bytes, bytes);
@@ -136,6 +146,38 @@ int workspace_drop(struct workspace_machine *w, struct mk_apply *a, const struct
     return begun != NULL ? artifacts_remove(w, a, &copy, begun->bytes) : 0;
 }
 
+/* Each `until_ms` moves by a century, so it still tells when `keep` has passed. */
+int workspace_retain(struct workspace_machine *w, struct mk_apply *a)
+{
+    struct workspace_entries all;
+
+    if (!mk_apply_is_operator(a, mk_apply_sender(a)))
+        return mk_refuse(a, "operator: only the workspace's operator lifts its time limit");
+    if (w->retention.retains)
+        return 0;
+    w->retention = (struct society_retention){.retains = true};
+    all = workspace_entries_of(a, WORKSPACE_ARTIFACTS);
+    for (const struct workspace_entry *e = all.v; e < all.v + all.n; e++) {
+        struct workspace_artifact artifact = *(const struct workspace_artifact *)e->value;
+
+        artifact.until_ms += artifact.whole ? SOCIETY_CENTURY_MS : 0;
+        mk_apply_set(a, WORKSPACE_ARTIFACTS, e->key, &artifact);
+    }
+    return 0;
+}
+
+int workspace_forget(struct workspace_machine *w, struct mk_apply *a,
+                     const struct workspace_forget *c)
+{
+    const struct workspace_artifact *kept = mk_apply_get(a, WORKSPACE_ARTIFACTS, &c->copy);
+
+    if (!mk_apply_is_operator(a, mk_apply_sender(a)))
+        return mk_refuse(a, "operator: only the workspace's operator removes another's artifact");
+    return kept != NULL && kept->until_ms == c->until_ms
+               ? artifacts_remove(w, a, &c->copy, kept->bytes)
+               : 0;
+}
+
 void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a,
                                 const struct mk_peer *evicted)
 {
@@ -144,8 +186,9 @@ void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a,
     for (const struct workspace_entry *e = all.v; e < all.v + all.n; e++) {
         const struct workspace_artifact *artifact = e->value;
         const struct workspace_copy *copy = e->key;
+        const bool expires = !artifact->whole || society_timers_run(&w->retention);
 
-        if (workspace_is_due(w, a, artifact->until_ms) ||
+        if ((expires && workspace_is_due(w, a, artifact->until_ms)) ||
             (evicted != NULL && mk_peer_eq(evicted, &copy->owner)))
             artifacts_remove(w, a, copy, artifact->bytes);
     }
@@ -173,10 +216,11 @@ int workspace_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk
     struct mk_bytes data;
     int rv = 0;
 
-    (void)m;
     if (mk_decode(&q, &workspace_query_type, query, NULL, reterr) != 0)
         return MK_EMALFORMED;
-    if (q.tag == workspace_query_Stored)
+    if (q.tag == workspace_query_Retains)
+        mk_encode(answer, &mk_bool_type, &workspace_machine_of(m)->retention.retains);
+    else if (q.tag == workspace_query_Stored)
         artifacts_stored(s, &q.u.stored, answer, &arena);
     else if (artifacts_chunk(s, &data, &q.u.chunk, &arena))
         mk_buf_put(answer, data.p, data.n);

@@ -5,11 +5,6 @@ MK_STRUCT_DEFINE(workspace_posted, "WorkspacePosted", WORKSPACE_POSTED_TABLE)
 MK_STRUCT_DEFINE(workspace_author, "WorkspaceAuthor", WORKSPACE_AUTHOR_TABLE)
 MK_STRUCT_DEFINE(workspace_totals, "WorkspaceTotals", WORKSPACE_TOTALS_TABLE)
 
-static struct workspace_machine *machine_of(const struct mk_machine *m)
-{
-    return mk_container_of(m, struct workspace_machine, base.machine);
-}
-
 struct workspace_entries workspace_entries_of(struct mk_apply *a, unsigned surface)
 {
     const struct mk_surface_spec *spec = &workspace_surfaces[surface];
@@ -57,8 +52,10 @@ static int machine_evict(struct workspace_machine *w, struct mk_apply *a, const 
 
 static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
-    const struct workspace_command *c = mk_apply_command(a, &workspace_command_type, command);
-    struct workspace_machine *w = machine_of(m);
+    const struct workspace_command *c = mk_apply_command_until(
+        a, &workspace_command_type,
+        m->revision >= 1 ? workspace_command_Forget : workspace_command_EndHolds, command);
+    struct workspace_machine *w = workspace_machine_of(m);
 
     if (c == NULL)
         return MK_EREFUSED;
@@ -83,6 +80,10 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
         return machine_answer(
             a, WORKSPACE_HOLDS,
             machine_evict(w, a, &c->u.evict.key, c->tag == workspace_command_Evict));
+    case workspace_command_Retain:
+        return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_retain(w, a));
+    case workspace_command_Forget:
+        return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_forget(w, a, &c->u.forget));
     case workspace_command_Drop:
         break;
     }
@@ -91,9 +92,12 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
 
 static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
 {
-    struct workspace_machine *w = machine_of(m);
+    struct workspace_machine *w = workspace_machine_of(m);
+    const bool in_grace = w->retention.grace_ms > 0;
 
-    if (mk_apply_time_ms(a) < w->totals.due_ms)
+    if (in_grace)
+        society_retention_advance(&w->retention, mk_apply_time_ms(a));
+    if (!in_grace && mk_apply_time_ms(a) < w->totals.due_ms)
         return;
     w->totals.due_ms = UINT64_MAX;
     workspace_expire_holds(w, a, NULL);
@@ -103,16 +107,29 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
 
 static uint64_t machine_waits_for(const struct mk_machine *m)
 {
-    return machine_of(m)->totals.due_ms;
+    const struct workspace_machine *w = workspace_machine_of(m);
+
+    return mk_min(w->totals.due_ms, society_retention_due(&w->retention));
+}
+
+/* An operator who chose `keep` is not about to lift it. */
+static void machine_revised(struct mk_machine *m, struct mk_apply *a)
+{
+    const struct workspace_content *usual = workspace_service.content.defaults;
+    struct workspace_machine *w = workspace_machine_of(m);
+
+    if (w->terms.keep == usual->keep && mk_map_count(mk_apply_surfaces(a), WORKSPACE_ARTIFACTS) > 0)
+        w->retention =
+            (struct society_retention){.grace_ms = SOCIETY_GRACE_MS, .now_ms = mk_apply_time_ms(a)};
 }
 
 static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s,
                          struct mk_caps *io)
 {
     mk_caps_put(io, workspace_holds_cap(s));
-    mk_caps_put(io, workspace_mail_cap(machine_of(m)));
-    mk_caps_put(io, workspace_artifacts_cap(s));
-    mk_caps_put(io, workspace_bytes_cap(machine_of(m)));
+    mk_caps_put(io, workspace_mail_cap(workspace_machine_of(m)));
+    mk_caps_put(io, workspace_artifacts_cap(workspace_machine_of(m), s));
+    mk_caps_put(io, workspace_bytes_cap(workspace_machine_of(m)));
 }
 
 int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
@@ -129,6 +146,8 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
                                               .free = society_machine_free,
+                                              .revision = 1,
+                                              .revised = machine_revised,
                                               .caps = machine_caps};
     struct workspace_machine *w = mk_alloc(sizeof *w);
 
@@ -138,6 +157,7 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
     w->totals.due_ms = 1; /* so that a new committee learns the time */
     society_machine_table(&w->base, &w->posted, &workspace_posted_type, sizeof(struct mk_id));
     society_machine_table(&w->base, &w->authors, &workspace_author_type, sizeof(struct mk_peer));
+    society_machine_since(&w->base, 1, &society_retention_type, &w->retention);
     *ret = &w->base.machine;
     return 0;
 }

@@ -4,6 +4,7 @@
 #define ORGANISMS_WORKSPACE_STATE_H
 
 #include "society/machine.h"
+#include "society/retention.h"
 #include "workspace/workspace.h"
 
 #include <mosaik/cap.h>
@@ -30,7 +31,13 @@ struct workspace_machine {
     struct workspace_content terms;
     struct workspace_totals totals;
     struct coa_table posted, authors;
+    struct society_retention retention; /* revision 1 */
 };
+
+static inline struct workspace_machine *workspace_machine_of(const struct mk_machine *m)
+{
+    return mk_container_of(m, struct workspace_machine, base.machine);
+}
 
 /** All entries of one of its maps, decoded into the command's arena, so they outlast mutations. */
 struct workspace_entries {
@@ -55,13 +62,17 @@ int workspace_post(struct workspace_machine *w, struct mk_apply *a,
                    const struct workspace_letter *letter);
 void workspace_expire_mail(struct workspace_machine *w, struct mk_apply *a);
 
-struct mk_cap workspace_artifacts_cap(const struct mk_surfaces *s);
+struct mk_cap workspace_artifacts_cap(const struct workspace_machine *w,
+                                      const struct mk_surfaces *s);
 struct mk_cap workspace_bytes_cap(const struct workspace_machine *w);
 int workspace_begin(struct workspace_machine *w, struct mk_apply *a,
                     const struct workspace_begin *c);
 int workspace_put(struct mk_apply *a, const struct workspace_put *c);
 int workspace_finish(struct workspace_machine *w, struct mk_apply *a, const struct mk_id *artifact);
 int workspace_drop(struct workspace_machine *w, struct mk_apply *a, const struct mk_id *artifact);
+int workspace_retain(struct workspace_machine *w, struct mk_apply *a);
+int workspace_forget(struct workspace_machine *w, struct mk_apply *a,
+                     const struct workspace_forget *c);
 void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a,
                                 const struct mk_peer *evicted);
 int workspace_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,

@@ -18,6 +18,7 @@ MK_STRUCT_DEFINE(workspace_begin, "WorkspaceBegin", WORKSPACE_BEGIN_TABLE)
 MK_STRUCT_DEFINE(workspace_put, "WorkspacePut", WORKSPACE_PUT_TABLE)
 MK_STRUCT_DEFINE(workspace_which, "WorkspaceWhich", WORKSPACE_WHICH_TABLE)
 MK_STRUCT_DEFINE(workspace_whose, "WorkspaceWhose", WORKSPACE_WHOSE_TABLE)
+MK_STRUCT_DEFINE(workspace_forget, "WorkspaceForget", WORKSPACE_FORGET_TABLE)
 MK_ENUM_DEFINE(workspace_command, "WorkspaceCommand", WORKSPACE_COMMAND_TABLE)
 MK_ENUM_DEFINE(workspace_query, "WorkspaceQuery", WORKSPACE_QUERY_TABLE)
 

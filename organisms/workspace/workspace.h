@@ -105,24 +105,32 @@ MK_STRUCT_DECLARE(workspace_put, WORKSPACE_PUT_TABLE)
 MK_STRUCT_DECLARE(workspace_which, WORKSPACE_WHICH_TABLE)
 #define WORKSPACE_WHOSE_TABLE(F, S) F(S, mk_peer, key)
 MK_STRUCT_DECLARE(workspace_whose, WORKSPACE_WHOSE_TABLE)
+/** The operator removes a copy that it has archived, unless that was attached again since. */
+#define WORKSPACE_FORGET_TABLE(F, S) \
+    F(S, workspace_copy, copy)       \
+    F(S, mk_u64, until_ms) /* as the operator saw it */
+MK_STRUCT_DECLARE(workspace_forget, WORKSPACE_FORGET_TABLE)
 
 /** Each may be repeated. The answer is a u64: the version of `holds` or `artifacts` that shows the
  * outcome, or the letter's index in `mail`. MK_ESTALE: another key holds one of the names. */
-#define WORKSPACE_COMMAND_TABLE(F, S)            \
-    F(S, Take, 0, workspace_take, take)          \
-    F(S, Release, 1, workspace_release, release) \
-    F(S, Post, 2, workspace_letter, post)        \
-    F(S, Begin, 3, workspace_begin, begin)       \
-    F(S, Put, 4, workspace_put, put)             \
-    F(S, Finish, 5, workspace_which, finish)     \
-    F(S, Drop, 6, workspace_which, drop)         \
-    F(S, Evict, 7, workspace_whose, evict)       \
-    F(S, EndHolds, 8, workspace_whose, end_holds)
+#define WORKSPACE_COMMAND_TABLE(F, S)                                             \
+    F(S, Take, 0, workspace_take, take)                                           \
+    F(S, Release, 1, workspace_release, release)                                  \
+    F(S, Post, 2, workspace_letter, post)                                         \
+    F(S, Begin, 3, workspace_begin, begin)                                        \
+    F(S, Put, 4, workspace_put, put)                                              \
+    F(S, Finish, 5, workspace_which, finish)                                      \
+    F(S, Drop, 6, workspace_which, drop)                                          \
+    F(S, Evict, 7, workspace_whose, evict)                                        \
+    F(S, EndHolds, 8, workspace_whose, end_holds)                                 \
+    F(S, Retain, 9, mk_unit, retain) /* this and the next came with revision 1 */ \
+    F(S, Forget, 10, workspace_forget, forget)
 MK_ENUM_DECLARE(workspace_command, WORKSPACE_COMMAND_TABLE)
 
 #define WORKSPACE_QUERY_TABLE(F, S)                                               \
     F(S, Stored, 0, workspace_copy, stored) /* a byte for each chunk; 1: it is */ \
-    F(S, Chunk, 1, workspace_place, chunk)  /* its bytes as they are */
+    F(S, Chunk, 1, workspace_place, chunk)  /* its bytes as they are */           \
+    F(S, Retains, 2, mk_unit, retains)      /* a bool: Retain is in force */
 MK_ENUM_DECLARE(workspace_query, WORKSPACE_QUERY_TABLE)
 
 /** The number of chunks of an artifact of that size, and the size of one of them. */

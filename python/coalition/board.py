@@ -28,7 +28,10 @@ _COMMAND = type_of('BoardCommand(Post=0{nonce:u64,body:bytes,%s},Mark=1{task:id,
                    'Plan=9{nonce:u64,body:bytes,%s,after:*id,tags:*str,review:bool,attachments:*id},'
                    'Take=10{task:id,ms:u64},Submit=11{task:id,fence:u32,result:bytes,%s,attachments:*id},'
                    'GiveBack=12{task:id,fence:u32,reason:str},Accept=13{task:id,fence:u32,reason:str},'
-                   'Redo=14{task:id,fence:u32,reason:str},Evict=15{worker:peer,reason:str})' % ((_CITES,) * 5))
+                   'Redo=14{task:id,fence:u32,reason:str},Evict=15{worker:peer,reason:str},'
+                   'Explain=16{task:id,fence:u32,cause:(GivenBack=0,Failed=1,Cancelled=4,Redo=5,Accepted=6),text:str,%s,'
+                   'attachments:*id})' % ((_CITES,) * 6))
+_CAUSES = {'GiveBack': 'GivenBack', 'Fail': 'Failed', 'Cancel': 'Cancelled', 'Redo': 'Redo', 'Accept': 'Accepted'}
 _QUERY = type_of('BoardQuery(Next=0{peer:peer},Show=1{task:id},Terms=2,Outcome=3{task:id},'
                  'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6)')
 _TEXTS = type_of('BoardTexts{body:bytes,result:bytes}')
@@ -48,8 +51,8 @@ _UNFINISHED = ('ready', 'blocked', 'held', 'review')
 _ARTIFACT = 'blake3:'
 
 
-def _cut(reason: str) -> str:
-    return reason.encode(errors='replace')[:_REASON_BYTES].decode(errors='ignore')
+def _utf8(reason: str) -> str:
+    return reason.encode(errors='replace').decode()
 
 
 def _hashes(attachments: Sequence[str]) -> list[str]:
@@ -67,6 +70,9 @@ class Board:
     def _send(self, command: str, **fields: Any) -> dict[str, Any]:
         if 'task' in fields:
             fields['task'] = self._id(fields['task'])
+        if len(fields.get('reason', '').encode()) > _REASON_BYTES:  # only the task's history can store it
+            command, fields = 'Explain', {'task': fields['task'], 'fence': fields.get('fence', 0), 'cause': _CAUSES[command],
+                                          'text': fields['reason'], 'cites': (), 'attachments': ()}
         outcome = self.bond.execute(_COMMAND.encode({command: fields}), self.timeout)
         return dict(decode(self.bond.agent, _ENTRY, outcome.answer))
 
@@ -147,12 +153,12 @@ class Board:
     @checked
     def accept(self, task: str, text: str = '') -> None:
         """Accepts the result that waits for the review of its author."""
-        self._send('Accept', task=task, fence=self.show(task)['fence'], reason=_cut(text))
+        self._send('Accept', task=task, fence=self.show(task)['fence'], reason=_utf8(text))
 
     @checked
     def redo(self, task: str, reason: str = '') -> None:
         """Opens the task again instead. Its next worker finds the reason in its card."""
-        self._send('Redo', task=task, fence=self.show(task)['fence'], reason=_cut(reason))
+        self._send('Redo', task=task, fence=self.show(task)['fence'], reason=_utf8(reason))
 
     @checked
     def mark(self, task: str, amount: int, *, cites: Sequence[Any] = ()) -> int:
@@ -167,12 +173,12 @@ class Board:
     @checked
     def cancel(self, task: str, reason: str = '') -> None:
         """Ends a task for good. Its author and the operator may."""
-        self._send('Cancel', task=task, reason=_cut(reason))
+        self._send('Cancel', task=task, reason=_utf8(reason))
 
     @checked
     def cancel_all(self, author: Optional[str] = None, reason: str = '') -> int:
         """Cancels one's own unfinished tasks or, as the operator, that peer's. Returns how many."""
-        command = _COMMAND.encode({'CancelAll': {'author': author or self.bond.agent.peer, 'reason': _cut(reason)}})
+        command = _COMMAND.encode({'CancelAll': {'author': author or self.bond.agent.peer, 'reason': _utf8(reason)}})
         total, last = 0, _BATCH
         while last == _BATCH:
             last = decode(self.bond.agent, type_of('u32'), self.bond.execute(command, self.timeout).answer)
@@ -278,7 +284,7 @@ class Task:
     def release(self, reason: str = '') -> None:
         """Gives the task back."""
         if reason:
-            self._send('GiveBack', reason=_cut(reason))
+            self._send('GiveBack', reason=_utf8(reason))
         else:
             self._send('Release')
         self.held = False
@@ -286,7 +292,7 @@ class Task:
     @checked
     def fail(self, reason: str = '') -> None:
         """Gives the task up, which counts as one of its attempts. Whoever may read the board sees the reason."""
-        self._send('Fail', reason=_cut(reason))
+        self._send('Fail', reason=_utf8(reason))
         self.held = False
 
     @checked

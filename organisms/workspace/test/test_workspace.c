@@ -341,6 +341,40 @@ static void test_only_the_operator_evicts(void **state)
     assert_true(count(WORKSPACE_HOLDS) == 0 && count(WORKSPACE_ARTIFACTS) == 1);
 }
 
+static void test_retained_artifacts_go_only_when_the_operator_says(void **state)
+{
+    const struct workspace_copy copy = {mk_hash(MK_BYTES("", 0)), BOB->peer};
+    const struct workspace_command retain = {workspace_command_Retain};
+    struct workspace_command forget = {workspace_command_Forget, .u.forget = {copy}};
+    struct workspace_artifact kept;
+    struct mk_bytes value;
+
+    (void)state;
+    assert_true(twins_close(t));
+    t = twins_open_unrevised(
+        &workspace_service,
+        "schema_version = 1\nkind = 'organism'\nname = 'w'\n[content]\ntype = 'workspace'");
+    twins_advance(t, 1000);
+    assert_true(begin(BOB, copy.artifact, 0) == 0 && finish(BOB, copy.artifact) == 0);
+    assert_int_equal(send_as(&t->operator_, retain), MK_EREFUSED);
+    twins_revise(t);
+    twins_advance(t, 20 * COA_DAY_MS); /* within the grace period */
+    assert_int_equal(send_as(BOB, retain), MK_EREFUSED);
+    assert_int_equal(send_as(&t->operator_, retain), 0);
+    assert_int_equal(begin(ALICE, MK_ZERO_ID, 1), 0); /* an abandoned upload still ends */
+    for (unsigned day = 0; day < 100; day++)
+        twins_advance(t, COA_DAY_MS);
+    assert_int_equal(send_as(&t->operator_, forget), 0); /* with another until_ms */
+    assert_int_equal(mk_map_get(twins_surfaces(t), WORKSPACE_ARTIFACTS,
+                                mk_encode_in(&arena, &workspace_copy_type, &copy), &value),
+                     0);
+    assert_int_equal(mk_decode(&kept, &workspace_artifact_type, value, NULL, NULL), 0);
+    forget.u.forget.until_ms = kept.until_ms;
+    assert_int_equal(send_as(ALICE, forget), MK_EREFUSED);
+    assert_int_equal(send_as(&t->operator_, forget), 0);
+    assert_int_equal(count(WORKSPACE_ARTIFACTS), 0);
+}
+
 #define CASE(test) cmocka_unit_test_setup_teardown(test, open_twins, close_twins)
 
 int main(void)
@@ -355,6 +389,7 @@ int main(void)
         CASE(test_nobody_spoils_blocks_or_removes_anothers_artifact),
         CASE(test_a_key_has_a_quota_which_an_abandoned_upload_frees),
         CASE(test_only_the_operator_evicts),
+        CASE(test_retained_artifacts_go_only_when_the_operator_says),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
