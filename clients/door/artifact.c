@@ -83,8 +83,8 @@ static bool artifact_find(struct door_call *c, struct workspace_copy *io,
     if (!door_need_current(c, s))
         return false;
     if (!door_artifact_kept(s, io, ret) && door_patience_ended(c))
-        door_fail(c, "not_found", "%s: %.8s… was not attached, or has expired", argument,
-                  MK_HEX(&io->artifact));
+        door_fail(c, "not_found", "%s: %.8s… was not attached, or has expired or been archived",
+                  argument, MK_HEX(&io->artifact));
     return ret->whole;
 }
 

@@ -9,7 +9,7 @@ organisms_src += files('deeds.c', 'hosting.c', 'life.c', 'rent.c', 'rules.c', 't
 organisms_src += files('member.c', 'names.c', 'overview.c', 'team.c')
 organisms_src += files('a2a_tasks.c', 'arguments.c', 'download.c', 'legend.c', 'reply.c')
 organisms_src += files('artifact.c', 'hold.c', 'mail.c', 'outbox.c', 'sharing.c', 'transfer.c', 'wait.c', 'write.c')
-organisms_src += files('tasks_first.c', 'tasks_show.c', 'tasks_view.c')
+organisms_src += files('tasks_first.c', 'tasks_history.c', 'tasks_show.c', 'tasks_view.c')
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])
 organisms_src += files('cursors.c', 'rollback.c')

@@ -51,6 +51,7 @@ static void overview_put_purpose(struct door *d, json_t *item, const struct door
                  {&board_all_surfaces[BOARD_BACKLOG], "tasks that are not done", "tasks"},
                  {&board_all_surfaces[BOARD_FINISHED], "done tasks", "tasks"},
                  {&board_all_surfaces[BOARD_TALLIES], "counts of done tasks", "tasks"},
+                 {&board_surfaces_v2[BOARD_HISTORY], "notes on tasks", "tasks"},
                  {&workspace_surfaces[WORKSPACE_HOLDS], "who has reserved which paths", NULL},
                  {&workspace_surfaces[WORKSPACE_LAPSES], "holds that ran out", "wait"},
                  {&workspace_surfaces[WORKSPACE_MAIL], "everybody's messages", "wait"},

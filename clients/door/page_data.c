@@ -396,6 +396,11 @@ static void data_task(struct door_call *c)
         json_decref(task);
         return;
     }
+    if (!door_task_put_history(&v, task, card)) {
+        json_decref(proof);
+        json_decref(task);
+        return;
+    }
     handed = &card->result.v.attachments;
     json_object_update_new(
         task, json_pack("{s:o*,s:b,s:o,s:o,s:o*,s:o,s:o*}", "text",

@@ -264,20 +264,29 @@ static bool tasks_hands_in(const json_t *arguments)
            json_array_size(json_object_get(arguments, "attachments")) > 0;
 }
 
-/* A reason that is too long is cut, since the failure matters more than its wording. */
-static struct mk_str tasks_reason(struct mk_bytes text)
+static bool tasks_need_history(const struct door_board *v, const char *what)
 {
-    size_t n = mk_min(text.n, BOARD_REASON_MAX);
+    return v->has_history ||
+           door_fail(v->call, "refused",
+                     "%s: the board can store that once every member of its committee is upgraded; "
+                     "until then, send it with coalition_say",
+                     what);
+}
 
-    while (!mk_utf8_valid(text.p, n))
-        n--;
-    return (struct mk_str){(const char *)text.p, n};
+/* Does an attempt end with more than Fail and GiveBack can carry? */
+static bool tasks_explains(const struct door_call *c, const struct board_submit *s)
+{
+    return !tasks_hands_in(c->arguments) &&
+           (s->result.n > BOARD_REASON_MAX || s->attachments.n > 0);
 }
 
 /* Revision 0 knows no failure and no reasons, so there both are a plain giving back. */
 static struct board_command tasks_ending(const struct door_board *v, const struct board_submit *s)
 {
     const json_t *arguments = v->call->arguments;
+    const bool failed = web_is(arguments, "outcome", "failed");
+    const bool cites = json_array_size(json_object_get(arguments, "cites")) > 0;
+    const struct mk_str reason = web_get_str(arguments, "result");
 
     if (tasks_hands_in(arguments) && v->revised)
         return (struct board_command){board_command_Submit, .u.submit = *s};
@@ -286,9 +295,17 @@ static struct board_command tasks_ending(const struct door_board *v, const struc
                                       .u.done = {s->task, s->fence, s->result, s->cites}};
     if (!v->revised)
         return (struct board_command){board_command_Release, .u.release = {s->task, s->fence}};
-    return (struct board_command){web_is(arguments, "outcome", "failed") ? board_command_Fail
-                                                                         : board_command_GiveBack,
-                                  .u.fail = {s->task, s->fence, tasks_reason(s->result)}};
+    if (tasks_explains(v->call, s) || (cites && v->has_history))
+        return (struct board_command){
+            board_command_Explain,
+            .u.explain = {s->task,
+                          s->fence,
+                          {failed ? board_cause_Failed : board_cause_GivenBack},
+                          reason,
+                          s->cites,
+                          s->attachments}};
+    return (struct board_command){failed ? board_command_Fail : board_command_GiveBack,
+                                  .u.fail = {s->task, s->fence, reason}};
 }
 
 /* The card of a done task is not looked at, so that a worker need not follow `finished`. */
@@ -316,12 +333,20 @@ static void tasks_finish(struct door_call *c)
                      tasks_hands_in(c->arguments) ? EVENT(Done) | EVENT(Marked)
                                                   : EVENT(Released) | EVENT(Lapsed))) {
         tasks_finished(&v, &trace);
+        if (!v.revised && trace.body.n < web_get_str(c->arguments, "result").n)
+            json_object_set_new(
+                c->result, "note",
+                json_string(
+                    "The reason was not stored: this board keeps none until it is upgraded."));
         return;
     }
     if (!tasks_unsent(&v) || !tasks_named(&v, &card) ||
         !tasks_bytes(c, &s.result, "result", BOARD_BODY_MAX) ||
         !tasks_attachments(c, &s.attachments) ||
         (s.attachments.n > 0 && !tasks_need_revision(&v, "attachments")) ||
+        (tasks_explains(c, &s) &&
+         !tasks_need_history(&v,
+                             s.attachments.n > 0 ? "attachments" : "a reason over 1024 bytes")) ||
         !door_cites(c, &s.cites, tasks_posting(&v, card)))
         return;
     if (!tasks_holds(&v, card)) {
@@ -336,16 +361,23 @@ static void tasks_finish(struct door_call *c)
 
 /* --- reviewing -------------------------------------------------------------------------------- */
 
+/* Only the history takes a long text, or one on a task that has ended. */
+static bool tasks_verdict_explains(const struct board_card *card, struct mk_str text)
+{
+    const bool repeats = card->stage.tag != board_stage_Failed && card->last.some &&
+                         mk_str_eq(card->last.v.reason, text);
+
+    return text.n > BOARD_REASON_MAX ||
+           (text.n > 0 && card->stage.tag >= board_stage_Done && !repeats);
+}
+
 static bool tasks_verdict(const struct door_board *v, struct board_command *ret,
                           const struct board_card *card)
 {
     struct door_call *c = v->call;
     const bool redo = web_is(c->arguments, "verdict", "redo");
     struct board_fail verdict = {card->id, card->fence, web_get_str(c->arguments, "text")};
-    struct mk_bytes text;
 
-    if (!tasks_bytes(c, &text, "text", BOARD_REASON_MAX))
-        return false;
     if (web_is(c->arguments, "verdict", "cancel")) {
         *ret = (struct board_command){board_command_Cancel, .u.cancel = {card->id, verdict.reason}};
         return tasks_need_revision(v, "cancel");
@@ -358,9 +390,27 @@ static bool tasks_verdict(const struct door_board *v, struct board_command *ret,
     }
     *ret = (struct board_command){redo ? board_command_Redo : board_command_Accept,
                                   .u.accept = verdict};
-    if (card->stage.tag != board_stage_Submitted)
+    if (card->stage.tag != board_stage_Submitted && (redo || card->stage.tag != board_stage_Done))
         tasks_refuse(v, card, "no result waits for a review");
     return c->result == NULL;
+}
+
+static bool tasks_explain_verdict(const struct door_board *v, struct board_command *io,
+                                  const struct board_card *card)
+{
+    const struct mk_str text = web_get_str(v->call->arguments, "text");
+    const bool cancels = io->tag == board_command_Cancel;
+    const struct board_cause cause = {cancels                           ? board_cause_Cancelled
+                                      : io->tag == board_command_Accept ? board_cause_Accepted
+                                                                        : board_cause_Redo};
+
+    if (!tasks_verdict_explains(card, text) ||
+        (cancels && text.n <= BOARD_REASON_MAX && card->stage.tag != board_stage_Cancelled))
+        return true;
+    *io = (struct board_command){board_command_Explain,
+                                 .u.explain = {card->id, card->fence, cause, text}};
+    return tasks_bytes(v->call, &(struct mk_bytes){0}, "text", BOARD_BODY_MAX) &&
+           tasks_need_history(v, "text");
 }
 
 /* Accepting leaves the worker's trace, and cancelling twice leaves none. So the state tells. */
@@ -381,11 +431,12 @@ static void tasks_review(struct door_call *c)
             tasks_succeed(&v, door_task_state(&v, card), answer.task.seq);
     } else if (tasks_unsent(&v) && tasks_named(&v, &card)) {
         if (card->stage.tag == board_stage_Done && web_is(c->arguments, "verdict", "accept") &&
-            mk_peer_eq(&card->author, &c->door->key.peer))
+            mk_peer_eq(&card->author, &c->door->key.peer) &&
+            !tasks_verdict_explains(card, web_get_str(c->arguments, "text")))
             c->result =
                 json_pack("{s:o,s:s,s:o*}", "task", door_task_name(card), "state",
                           door_task_state(&v, card), "ref", door_ref_at(v.traces, card->seq));
-        else if (tasks_verdict(&v, &command, card))
+        else if (tasks_verdict(&v, &command, card) && tasks_explain_verdict(&v, &command, card))
             tasks_send(&v, &card->id, &command, card);
     }
 }
@@ -568,7 +619,7 @@ static void tasks_taken(struct door_board *v, const struct board_card *card)
     struct door_task_texts texts;
     json_t *details, *ref;
 
-    if (!door_task_texts(v, &texts, card) || (details = door_task_details(v, card)) == NULL)
+    if (!door_task_texts(v, &texts, card) || (details = door_task_briefing(v, card)) == NULL)
         return;
     ref = json_object_get(details, "ref");
     c->result = json_pack("{s:o,s:o,s:O,s:o*}", "task", door_task_name(card), "by",

@@ -3,6 +3,7 @@
  *   tasks_view.c   the copies, and which task a name means
  *   tasks_first.c  cards for a board at revision 0, which publishes none
  *   tasks_show.c   rows, the tool `tasks`, news
+ *   tasks_history.c  the notes and mail that are shown with a task
  *   tasks.c        the acts
  *
  * A call first asks a member how far the surfaces have come, and waits for the copies to get there.
@@ -20,6 +21,7 @@ struct door_board {
     struct door_surface *traces;
     const struct board_content *terms;
     bool revised;           /* false: it works by revision 0, without plans and timed claims */
+    bool has_history;       /* it works by revision 2 */
     uint64_t seq;           /* the copies have all that happened up to this trace */
     struct board_copy copy; /* lent for the step; it points to this view */
     bool quiet;             /* of door_board_peek() */
@@ -63,7 +65,7 @@ bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, si
 
 /* --- among the files above -------------------------------------------------------------------- */
 
-/** Follows one of board_all_surfaces, until the copy is current. NULL: it has failed or waits. */
+/** Follows one of board_surfaces_v2, until the copy is current. NULL: it has failed or waits. */
 struct door_surface *door_board_need(const struct door_board *v, unsigned surface);
 /** The next view of this call sees all that has happened by now. */
 void door_board_ask_again(struct door_call *c);
@@ -85,5 +87,13 @@ bool door_task_texts(const struct door_board *v, struct door_task_texts *ret,
                      const struct board_card *card);
 /** What a worker needs beside the text; given. NULL: the call has failed or waits. */
 json_t *door_task_details(const struct door_board *v, const struct board_card *card);
+/** The same with its history. */
+json_t *door_task_briefing(const struct door_board *v, const struct board_card *card);
+/** Adds `history` and `messages`, where there are any. */
+bool door_task_put_history(const struct door_board *v, json_t *io, const struct board_card *card);
+/** Others' bytes: escaped for a model, exact for a program; given. */
+json_t *door_task_words(const struct door_board *v, struct mk_bytes words);
+/** By the tags of board_cause. */
+extern const char *const door_task_causes[];
 
 #endif

@@ -20,8 +20,7 @@ const char *door_task_state(const struct door_board *v, const struct board_card 
     return board_stage_names[board_stage_at(card, v->copy.now_ms)];
 }
 
-/* Others' bytes: escaped for a model, exact for a program. */
-static json_t *show_words(const struct door_board *v, struct mk_bytes words)
+json_t *door_task_words(const struct door_board *v, struct mk_bytes words)
 {
     json_t *exact = door_body(words), *shown;
 
@@ -49,7 +48,7 @@ static json_t *show_tags(const struct door_board *v, const struct board_card *ca
     json_t *tags = card->tags.n > 0 ? json_array() : NULL;
 
     for (size_t i = 0; i < card->tags.n; i++)
-        json_array_append_new(tags, show_words(v, mk_str_bytes(card->tags.v[i])));
+        json_array_append_new(tags, door_task_words(v, mk_str_bytes(card->tags.v[i])));
     return tags;
 }
 
@@ -78,10 +77,11 @@ static bool show_was_returned(const struct board_card *card)
     return card->last.some && card->last.v.cause.tag <= board_cause_Lapsed;
 }
 
+const char *const door_task_causes[] = {"given_back", "failed", "lapsed",  "expired",
+                                        "cancelled",  "redo",   "accepted"};
+
 static json_t *show_last(const struct door_board *v, const struct board_card *card, size_t most)
 {
-    static const char *const causes[] = {"given_back", "failed", "lapsed",  "expired",
-                                         "cancelled",  "redo",   "accepted"};
     const struct board_outcome lapse = {.cause.tag = board_cause_Lapsed, .by = card->worker.v};
     const struct board_outcome *last = show_has_lapsed(v, card) ? &lapse
                                        : card->last.some        ? &card->last.v
@@ -89,7 +89,7 @@ static json_t *show_last(const struct door_board *v, const struct board_card *ca
 
     if (last == NULL || last->cause.tag == board_cause_Redo) /* which `redo` shows */
         return NULL;
-    return json_pack("{s:s,s:o,s:o*}", "cause", causes[last->cause.tag], "by",
+    return json_pack("{s:s,s:o,s:o*}", "cause", door_task_causes[last->cause.tag], "by",
                      door_name_of(v->call->door, &last->by), "untrusted",
                      show_reason(v, card, last->reason, most));
 }
@@ -124,8 +124,9 @@ json_t *door_task_row(const struct door_board *v, const struct board_card *card)
                            COA_MINUTE_MS);
     show_put_setback(v, row, card);
     json_object_set_new(row, "untrusted",
-                        json_pack("{s:o,s:o*}", "title", show_words(v, mk_str_bytes(card->title)),
-                                  "tags", show_tags(v, card)));
+                        json_pack("{s:o,s:o*}", "title",
+                                  door_task_words(v, mk_str_bytes(card->title)), "tags",
+                                  show_tags(v, card)));
     return row;
 }
 
@@ -255,7 +256,7 @@ static json_t *show_whole(struct door_board *v, const struct board_card *card)
     struct door_task_texts texts;
     json_t *task, *words, *details;
 
-    if (!door_task_texts(v, &texts, card) || (details = door_task_details(v, card)) == NULL)
+    if (!door_task_texts(v, &texts, card) || (details = door_task_briefing(v, card)) == NULL)
         return NULL;
     task = door_task_row(v, card);
     words = json_incref(json_object_get(task, "untrusted"));
@@ -270,10 +271,10 @@ static json_t *show_whole(struct door_board *v, const struct board_card *card)
         json_object_set_new(task, "uncertified", json_true());
     if (texts.body.some) {
         json_object_del(words, "title");
-        json_object_set_new(words, "text", show_words(v, texts.body.v));
+        json_object_set_new(words, "text", door_task_words(v, texts.body.v));
     }
     if (texts.result.some)
-        json_object_set_new(words, "result", show_words(v, texts.result.v));
+        json_object_set_new(words, "result", door_task_words(v, texts.result.v));
     if (!texts.body.some || texts.result.some != card->result.some)
         json_object_set_new(task, "note",
                             json_sprintf("The board did not supply its %s, which it keeps only "

@@ -15,7 +15,8 @@ struct door_board_state {
     uint64_t asked_ns;
     int status; /* of the last that was answered */
     struct mk_fault fault;
-    struct board_heads heads;
+    struct board_heads_v2 heads;
+    bool asked_v2;   /* only once the board is known to work by revision 2 */
     bool overstated; /* a read has waited for these heads in vain */
 
     struct mk_id of[2]; /* the commits from which the cards were made */
@@ -34,7 +35,7 @@ struct door_surface *door_board_traces(const struct door *d)
 static struct door_surface *view_surface(const struct door_board *v, unsigned surface)
 {
     return door_surface_like(&v->call->door->catalog, v->traces->component,
-                             &board_all_surfaces[surface]);
+                             &board_surfaces_v2[surface]);
 }
 
 static const struct mk_certificate *view_newest(const struct door_surface *s)
@@ -59,8 +60,10 @@ static void view_answered(struct mk_exec *x, int status, const struct mk_outcome
     s->overstated = false;
     s->status =
         mk_fault(&s->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
-    if (status != 0 || mk_decode(&s->heads, &board_heads_type, outcome->answer, NULL, NULL) != 0)
-        s->heads = (struct board_heads){0};
+    s->heads.history = 0;
+    if (status != 0 || mk_decode(&s->heads, s->asked_v2 ? &board_heads_v2_type : &board_heads_type,
+                                 outcome->answer, NULL, NULL) != 0)
+        s->heads = (struct board_heads_v2){0};
     door_wake(s->door);
 }
 
@@ -73,14 +76,16 @@ static bool view_was_heard(int status)
 static void view_ask(const struct door_board *v, struct door_board_state *s)
 {
     struct door_call *c = v->call;
-    struct mk_bytes query =
-        mk_encode_in(&c->arena, &board_query_type, &(struct board_query){board_query_Heads});
+    struct mk_bytes query = mk_encode_in(
+        &c->arena, &board_query_type,
+        &(struct board_query){s->heads.revision >= 2 ? board_query_HeadsV2 : board_query_Heads});
     int rv;
 
     if (v->quiet && !view_was_heard(s->status) &&
         mk_now(c->door->loop) - s->asked_ns < RETRY_MS * MK_MS)
         return;
     s->asked++;
+    s->asked_v2 = s->heads.revision >= 2;
     s->asked_ns = mk_now(c->door->loop);
     rv = mk_query(v->traces->component->bond, &s->exec, query, MK_READ_LINEAR, c->door->timeout_ms);
     if (rv != 0)
@@ -115,7 +120,7 @@ static json_t *view_heads(const struct door_board *v, struct door_board_state *s
             door_fail_by(c, v->traces->component, s->status, &s->fault);
         return NULL;
     }
-    heads = web_json_of(&board_heads_type, &s->heads);
+    heads = web_json_of(&board_heads_v2_type, &s->heads);
     web_set_number(heads, "patience_ms", c->elapsed_ms + c->door->timeout_ms / 2);
     json_object_set_new(c->scratch, "board_heads", heads);
     return heads;
@@ -157,7 +162,7 @@ bool door_board_has_caught_up(struct door_call *c, const struct door_surface *s)
         return true;
     /* The call keeps its first number, or it would chase the heads that other calls hear. */
     if (!web_has(c->scratch, "board_index")) {
-        heads = web_json_of(&board_heads_type, &state->heads);
+        heads = web_json_of(&board_heads_v2_type, &state->heads);
         web_set_number(c->scratch, "board_index", web_get_number(heads, s->spec.name));
         json_decref(heads);
     }
@@ -253,6 +258,7 @@ static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
         return false;
     v->terms = v->traces->component->organism->content;
     v->revised = web_get_number(heads, "revision") > 0 || view_newest(backlog) != NULL;
+    v->has_history = web_get_number(heads, "revision") >= 2;
     if (!v->revised && backlog->archive != NULL && mk_archive_status(backlog->archive)->error != 0)
         view_unfollow(backlog); /* or the refusal of a released member would outlast its upgrade */
     v->copy = (struct board_copy){

@@ -49,12 +49,14 @@ function obstacle({after}) {
     after.length > 1 && (first.stuck ? `; it waits for ${after.length - 1} more` : ` and ${after.length - 1} more`)];
 }
 
+const NO_DEADLINE_MS = 50 * 365 * 86400000; // a board without time limits publishes a century
+
 // Where a task stands, in one sentence.
 export function standing(task, now) {
   switch (task.state) {
     case 'held': return [name(task.worker), ` works on it ${until(task.until_ms, now)}`];
     case 'review': return [name(task.worker), ' handed it in; ', name(task.by),
-      ` can review it until ${clock(task.until_ms, now)}`];
+      task.until_ms - now > NO_DEADLINE_MS ? ' has yet to review it' : ` can review it until ${clock(task.until_ms, now)}`];
     case 'done': return ['Done by ', name(task.worker)];
     case 'blocked': return obstacle(task);
     default:

@@ -59,6 +59,9 @@ export function taskView(task, now) {
     Boolean(task.redo) && part('Sent back because', h('p', {class: 'prose', dir: 'auto'}, words(task.redo.untrusted))),
     Boolean(task.last) && ['held', 'review', 'done'].includes(task.state) &&
       part(task.last.cause === 'accepted' ? 'Review' : 'Earlier', h('p', {}, outcome(task))),
+    Boolean(task.history) && part('History', task.history.map((note, i) => h('div', {'data-key': `note ${i}`},
+      h('p', {class: 'hint'}, name(note.by), `: ${note.cause.replace('_', ' ')}`),
+      text(`${task.task} note ${i}`, note.untrusted)))),
     task.after.length > 0 && part('Depends on', mentions(task.after)),
     task.dependents.total > 0 && part('Needed by', mentions(task.dependents.items), rest(task.dependents)),
     Boolean(task.proof) && part('Result', text(`${task.task} result`, task.result), files(task.result_attachments),
