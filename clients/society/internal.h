@@ -5,6 +5,7 @@
 
 #include "door/folder.h"
 #include "invitation.h"
+#include "keep.h"
 #include "records.h"
 #include "society.h"
 
@@ -104,7 +105,8 @@ struct society_node {
     struct mk_timer timer;
     bool due, ready;
     struct mk_buf news;
-    struct mk_fault troubles[4];
+    struct mk_fault troubles[5];
+    struct society_keeper keeper;
     struct membership_proposals proposals;
     struct mk_arena seats_arena; /* of those, or of the renewer's consents */
     struct mk_id told;           /* the hash of the last proposals that the owner was told of */

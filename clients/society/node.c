@@ -11,7 +11,7 @@
 
 #define ASK_MS 2000u /* hosts are few, and a change of seats waits for their answers */
 
-enum trouble { OF_RENEWAL, OF_RECORDS, OF_COMMITTEES, OF_EVICTION };
+enum trouble { OF_RENEWAL, OF_RECORDS, OF_COMMITTEES, OF_EVICTION, OF_KEEPING };
 
 void society_tell(struct society_node *s, const char *fmt, ...)
 {
@@ -218,6 +218,7 @@ int society_node_open(struct society_node **ret, const struct society_node_optio
     *ret = s;
     s->o = *o;
     s->records = (struct society_records){o->loop, o->folder};
+    society_keep_open(s);
     r->net = mk_node_network(o->node);
     r->every_ms = ASK_MS;
     r->asked = node_asked_cb;
@@ -266,6 +267,8 @@ void society_node_work(struct society_node *s, struct mk_buf *news)
         return;
     s->due = false;
     ready = mk_node_ready(s->o.node, NULL);
+    if (ready)
+        node_trouble(s, OF_KEEPING, society_keep_work(s, &fault) != 0 ? fault.text : NULL);
     if (ready && s->o.signer != NULL) {
         const int rv = node_write_names(s, &fault);
 

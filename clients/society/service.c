@@ -111,6 +111,9 @@ static const char *const join_help[] = {
     "-o: The agent's folder (its name); one from `agent new` keeps its key and mandate",
     "--name: With the society's folder in place of an invitation: the name of your own agent",
     HELP_ACCEPT, NULL};
+static const char *const archive_help[] = {
+    "--task: Show that task with its text, history and result",
+    "--artifacts: List the attachments, with their paths", "--mail: Show the messages", NULL};
 static const char *const leave_help[] = {HELP_TIMEOUT, NULL};
 
 static const struct coa_command commands[] = {
@@ -135,6 +138,10 @@ static const struct coa_command commands[] = {
      "INVITATION --at HOST [--listen ADDR] [-o DIR] [--yes] [--expect HEX] [--timeout S]",
      "Accept a seat, and make the folder for `society run`.", "society, fingerprint, name, dir",
      society_host, host_help, true},
+    {"society archive", "DIR [--task ID | --artifacts | --mail]",
+     "List the old tasks in a host's archive.",
+     "task, state, by, worker, text, result, history, card", society_archive_show, archive_help,
+     true},
     {"agent join", "INVITATION [-o HOME] [--name NAME] [--yes] [--expect HEX] [--timeout S]",
      "Join a society, and print the entry for an MCP client.",
      "society, fingerprint, name, home, peer, mcpServers", society_join, join_help, true},

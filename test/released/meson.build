@@ -14,6 +14,9 @@ foreach name : ['upgrade', 'upgrade_chronicle', 'upgrade_trust']
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach
 if python_loads_library
+  test('released_upgrade_retention', python, args: [apart, files('test_upgrade_retention.py'), coalition_exe, clock_shift],
+       env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
+       protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
   test('released_upgrade_board', python, args: [apart, files('test_upgrade_board.py'), coalition_exe],
        env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)

@@ -1,0 +1,307 @@
+/* archive.c - see archive.h. */
+#include "archive.h"
+
+#include "web/json.h"
+
+#include <mosaik/files.h>
+#include <mosaik/text.h>
+
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define SEGMENT_BYTES (4u << 20)
+#define SEGMENT_ITEMS 16384u
+
+const void *society_local_get(const struct mk_hosted *h, unsigned surface, const void *key,
+                              struct mk_arena *a)
+{
+    const struct mk_surface_spec *spec = &h->machine->ops->surfaces[surface];
+    struct mk_bytes value;
+
+    if (mk_map_get(h->surfaces, surface, mk_encode_in(a, spec->key, key), &value) != 0)
+        return NULL;
+    return mk_decode_in(a, spec->value, value);
+}
+
+const void *society_local_query(const struct mk_hosted *h, struct mk_bytes query,
+                                const struct mk_type *answer, struct mk_arena *a)
+{
+    struct mk_buf out = {0};
+    const int rv = h->machine->ops->query(h->machine, h->surfaces, query, &out, NULL);
+    const struct mk_bytes bytes = mk_str_bytes(mk_arena_keep(a, &out));
+
+    return rv == 0 ? mk_decode_in(a, answer, bytes) : NULL;
+}
+
+/* --- files ------------------------------------------------------------------------------------ */
+
+static int archive_by_name(const void *x, const void *y)
+{
+    return strcmp(*(const char *const *)x, *(const char *const *)y);
+}
+
+const char **society_archive_list(const char *folder, const char *part, const char *suffix,
+                                  struct mk_arena *a)
+{
+    const char *dir = mk_arena_printf(a, "%s/" SOCIETY_ARCHIVE "/%s", folder, part), *path, **paths;
+    DIR *d = opendir(dir);
+    struct mk_buf all = {0};
+
+    if (d == NULL && errno != ENOENT)
+        return NULL;
+    for (const struct dirent *e; d != NULL && (e = readdir(d)) != NULL;) {
+        const char *dot = strchr(e->d_name, '.');
+
+        if (dot != NULL && strcmp(dot, suffix) == 0) {
+            path = mk_arena_printf(a, "%s/%s", dir, e->d_name);
+            mk_buf_put(&all, (const void *)&path, sizeof path);
+        }
+    }
+    if (d != NULL)
+        closedir(d);
+    path = NULL;
+    mk_buf_put(&all, (const void *)&path, sizeof path);
+    qsort(all.p, all.n / sizeof path - 1, sizeof path, archive_by_name);
+    paths = (const char **)mk_arena_copy(a, all.p, all.n);
+    mk_buf_done(&all);
+    return paths;
+}
+
+/* It takes the content. Only members may read a society, so the file is private. */
+static int archive_write(const struct society_local *l, const char *name, struct mk_buf *content,
+                         struct mk_fault *reterr)
+{
+    struct mk_buf path = {0}, present = {0};
+    int rv = 0;
+
+    mk_buf_printf(&path, "%s/" SOCIETY_ARCHIVE "/%s", l->folder, name);
+    if (mk_files_read(l->loop, &present, mk_buf_text(&path), 0, content->n, NULL) != 0 ||
+        !mk_bytes_eq(mk_buf_bytes(&present), mk_buf_bytes(content)))
+        rv = mk_files_write(l->loop, mk_buf_text(&path), MK_FILES_SECRET, mk_buf_bytes(content),
+                            reterr);
+    mk_buf_done(&present);
+    mk_buf_done(&path);
+    mk_buf_done(content);
+    return rv;
+}
+
+static int archive_write_json(const struct society_local *l, const char *name, json_t *taken,
+                              struct mk_fault *reterr)
+{
+    struct mk_buf text = {0};
+
+    web_put(&text, taken);
+    mk_buf_put_u8(&text, '\n');
+    return archive_write(l, name, &text, reterr);
+}
+
+/* --- tasks and artifacts ---------------------------------------------------------------------- */
+
+/* The member's name, or else its key. */
+static json_t *archive_name(const struct society_local *l, const struct mk_peer *peer)
+{
+    struct mk_id cursor = MK_ZERO_ID;
+    struct mk_bytes key, value;
+    struct mk_str name;
+
+    while (mk_map_next(l->names.surfaces, 0, &cursor, &key, &value))
+        if (mk_bytes_eq(value, MK_ID_BYTES(peer)) &&
+            mk_decode(&name, &mk_text_type, key, NULL, NULL) == 0)
+            return json_text(name);
+    return json_id(peer);
+}
+
+static json_t *archive_text(struct mk_bytes b)
+{
+    return mk_utf8_valid(b.p, b.n) ? json_stringn(b.n > 0 ? (const char *)b.p : "", b.n)
+                                   : json_pack("{s:o}", "hex", web_json_hex(b));
+}
+
+static json_t *archive_history(const struct society_local *l, const struct mk_id *task,
+                               struct mk_arena *a)
+{
+    const struct board_note *note;
+    json_t *notes = json_array();
+
+    for (struct board_note_key key = {*task};
+         (note = society_local_get(&l->board, BOARD_HISTORY, &key, a)) != NULL; key.index++) {
+        json_t *row = web_json_of(&board_note_type, note);
+
+        json_object_set_new(row, "by", archive_name(l, &note->by));
+        json_object_set_new(row, "text", archive_text(note->text));
+        json_array_append_new(notes, row);
+    }
+    return notes;
+}
+
+int society_archive_task(const struct society_local *l, const struct mk_id *task,
+                         struct mk_fault *reterr)
+{
+    const struct board_query query = {board_query_Texts, .u.texts = {*task}};
+    struct mk_arena a = {0};
+    const struct board_texts *texts = society_local_query(
+        &l->board, mk_encode_in(&a, &board_query_type, &query), &board_texts_type, &a);
+    const struct board_card *card = society_local_get(&l->board, BOARD_FINISHED, task, &a);
+    int rv;
+
+    if (card == NULL)
+        card = society_local_get(&l->board, BOARD_BACKLOG, task, &a);
+    if (card == NULL || texts == NULL)
+        rv = mk_fault(reterr, MK_ENOTFOUND, "the board has no task %s", MK_HEX(task));
+    else
+        rv = archive_write_json(
+            l, mk_arena_printf(&a, "tasks/%s.json", MK_HEX(task)),
+            json_pack("{s:s,s:s,s:o,s:o*,s:o,s:o*,s:o,s:o}", "task",
+                      board_name(task, card->name_bytes).text, "state",
+                      board_stage_names[card->stage.tag], "by", archive_name(l, &card->author),
+                      "worker", card->worker.some ? archive_name(l, &card->worker.v) : NULL, "text",
+                      archive_text(texts->body), "result",
+                      card->result.some ? archive_text(texts->result) : NULL, "history",
+                      archive_history(l, task, &a), "card", web_json_of(&board_card_type, card)),
+            reterr);
+    mk_arena_done(&a);
+    return rv;
+}
+
+int society_archive_artifact(const struct society_local *l, const struct workspace_copy *copy,
+                             struct mk_fault *reterr)
+{
+    struct mk_arena a = {0};
+    const struct workspace_artifact *about =
+        society_local_get(&l->workspace, WORKSPACE_ARTIFACTS, copy, &a);
+    const char *name = mk_arena_printf(&a, "artifacts/%s", MK_HEX(&copy->artifact));
+    const struct mk_bytes *chunk;
+    struct mk_buf content = {0};
+    struct mk_id hash;
+    int rv;
+
+    for (struct workspace_place place = {*copy};
+         (chunk = society_local_get(&l->workspace, WORKSPACE_CHUNKS, &place, &a)) != NULL;
+         place.index++)
+        mk_buf_put(&content, chunk->p, chunk->n);
+    hash = mk_hash(mk_buf_bytes(&content));
+    if (about == NULL || !mk_id_eq(&hash, &copy->artifact))
+        rv = mk_fault(reterr, MK_ENOTFOUND, "%s: the workspace does not have all of it", name);
+    else if ((rv = archive_write(l, name, &content, reterr)) == 0)
+        rv = archive_write_json(
+            l, mk_arena_printf(&a, "%s.json", name),
+            json_pack("{s:o,s:o,s:o,s:I}", "artifact", json_sprintf("blake3:%s", MK_HEX(&hash)),
+                      "name", json_text(about->name), "by", archive_name(l, &copy->owner), "bytes",
+                      (json_int_t)about->bytes),
+            reterr);
+    mk_buf_done(&content);
+    mk_arena_done(&a);
+    return rv;
+}
+
+/* --- streams ---------------------------------------------------------------------------------- */
+
+struct stream {
+    const struct mk_hosted *of;
+    unsigned surface;
+    json_t *(*row)(const struct society_local *l, const void *item);
+};
+
+static json_t *archive_mail_row(const struct society_local *l, const void *item)
+{
+    const struct workspace_letter *letter = item;
+    json_t *row = web_json_of(&workspace_letter_type, letter);
+
+    json_object_del(json_object_get(row, "act"), "body");
+    json_object_set_new(row, "by", archive_name(l, &letter->author));
+    json_object_set_new(row, "text", archive_text(letter->act.body));
+    return row;
+}
+
+static json_t *archive_trace_row(const struct society_local *l, const void *item)
+{
+    const struct board_trace *trace = item;
+    json_t *row = web_json_of(&board_trace_type, trace);
+
+    json_object_del(row, "body");
+    json_object_set_new(row, "by", archive_name(l, &trace->author));
+    json_object_set_new(row, "text", archive_text(trace->body));
+    return row;
+}
+
+static int archive_segment(const struct society_local *l, const struct stream *s,
+                           struct society_stream_cursor *io, struct mk_fault *reterr)
+{
+    const struct mk_surface_spec *spec = &s->of->machine->ops->surfaces[s->surface];
+    struct mk_buf lines = {0};
+    struct mk_arena a = {0};
+    struct mk_bytes item;
+    int rv;
+
+    for (uint64_t i = io->written + 1; i <= io->measured; i++) {
+        const void *value = mk_stream_get(s->of->surfaces, s->surface, i, &item) == 0
+                                ? mk_decode_in(&a, spec->value, item)
+                                : NULL;
+        json_t *row;
+
+        if (value == NULL)
+            continue;
+        row = s->row(l, value);
+        web_set_number(row, "index", i);
+        web_put(&lines, row);
+        mk_buf_put_u8(&lines, '\n');
+    }
+    rv = archive_write(l, mk_arena_printf(&a, "%s/%012" PRIu64 ".jsonl", spec->name, io->measured),
+                       &lines, reterr);
+    if (rv == 0)
+        *io = (struct society_stream_cursor){true, io->measured, io->measured};
+    mk_arena_done(&a);
+    return rv;
+}
+
+static void archive_load_cursor(const struct society_local *l, const char *part,
+                                struct society_stream_cursor *ret)
+{
+    struct mk_arena a = {0};
+
+    for (const char **p = society_archive_list(l->folder, part, ".jsonl", &a);
+         p != NULL && *p != NULL; p++)
+        ret->written = mk_max(ret->written, strtoull(strrchr(*p, '/') + 1, NULL, 10));
+    ret->measured = ret->written;
+    ret->loaded = true;
+    mk_arena_done(&a);
+}
+
+static int archive_stream(const struct society_local *l, const struct stream *s,
+                          struct society_stream_cursor *io, struct mk_fault *reterr)
+{
+    const uint64_t last = mk_surface_index(s->of->surfaces, s->surface);
+    struct mk_bytes item;
+    int rv = 0;
+
+    if (!io->loaded)
+        archive_load_cursor(l, s->of->machine->ops->surfaces[s->surface].name, io);
+    while (rv == 0) {
+        if (io->bytes >= SEGMENT_BYTES || io->measured - io->written >= SEGMENT_ITEMS)
+            rv = archive_segment(l, s, io, reterr);
+        else if (io->measured >= last)
+            break;
+        else if (mk_stream_get(s->of->surfaces, s->surface, ++io->measured, &item) == 0)
+            io->bytes += item.n;
+        else /* it was dropped before this host saw it */
+            *io = (struct society_stream_cursor){true, io->measured, io->measured};
+    }
+    return rv;
+}
+
+int society_archive_mail(const struct society_local *l, struct society_stream_cursor *io,
+                         struct mk_fault *reterr)
+{
+    return archive_stream(l, &(struct stream){&l->workspace, WORKSPACE_MAIL, archive_mail_row}, io,
+                          reterr);
+}
+
+int society_archive_traces(const struct society_local *l, struct society_stream_cursor *io,
+                           struct mk_fault *reterr)
+{
+    return archive_stream(l, &(struct stream){&l->board, BOARD_TRACES, archive_trace_row}, io,
+                          reterr);
+}

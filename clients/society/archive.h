@@ -1,0 +1,58 @@
+/* archive.h - a host's folder `archive`: history that has left the society's committees, or may.
+ *
+ *   tasks/ID.json                     a task with its text, result and history
+ *   artifacts/HASH, HASH.json         an artifact's bytes; its name and owner
+ *   mail/LAST.jsonl, traces/LAST.jsonl  a stream's items up to that index, one a line
+ *
+ * The functions copy from the node's own members. They block, and return once the file is durable.
+ * docs/reference/timers.md is the manual. */
+#ifndef SOCIETY_ARCHIVE_H
+#define SOCIETY_ARCHIVE_H
+
+#include "board/listing.h"
+#include "workspace/workspace.h"
+
+#include <internal/hosted.h>
+
+#define SOCIETY_ARCHIVE "archive"
+#define SOCIETY_ARCHIVE_FILE_MAX (64u << 20)
+
+/** A host's state; lent until the loop is entered again. */
+struct society_local {
+    struct mk_env *loop;
+    const char *folder;
+    struct mk_hosted board, workspace, names;
+};
+
+/** A map's value, and the answer to a query; lent from h and a. NULL: there is none. */
+const void *society_local_get(const struct mk_hosted *h, unsigned surface, const void *key,
+                              struct mk_arena *a);
+const void *society_local_query(const struct mk_hosted *h, struct mk_bytes query,
+                                const struct mk_type *answer, struct mk_arena *a);
+
+int society_archive_task(const struct society_local *l, const struct mk_id *task,
+                         struct mk_fault *reterr);
+int society_archive_artifact(const struct society_local *l, const struct workspace_copy *copy,
+                             struct mk_fault *reterr);
+
+/** How far a stream is archived. It starts as all zero. */
+struct society_stream_cursor {
+    bool loaded;
+    uint64_t written, measured; /* indexes */
+    uint64_t bytes;             /* between the two */
+};
+/** Each writes a file whenever a quarter of what the stream retains is in none. */
+int society_archive_mail(const struct society_local *l, struct society_stream_cursor *io,
+                         struct mk_fault *reterr);
+int society_archive_traces(const struct society_local *l, struct society_stream_cursor *io,
+                           struct mk_fault *reterr);
+
+/** The paths of the files in one of the archive's folders, sorted; the list ends with NULL and is
+ * lent from a. NULL: the folder cannot be read, see errno. A missing one is empty. */
+const char **society_archive_list(const char *folder, const char *part, const char *suffix,
+                                  struct mk_arena *a);
+
+/** The command `society archive` (archive_show.c). */
+int society_archive_show(struct coa_tool *t);
+
+#endif

@@ -1,0 +1,140 @@
+/* archive_show.c - `society archive`: reads a host's archive (archive.h), also while it is down. */
+#include "archive.h"
+#include "internal.h"
+
+#include <errno.h>
+#include <string.h>
+
+/* Others wrote these texts, so control characters must not reach a terminal. */
+static const char *show_text(struct coa_tool *t, json_t *row, const char *key)
+{
+    json_t *shown = web_has(row, key) ? door_shown(json_object_get(row, key), SIZE_MAX, "") : NULL;
+    const char *text = mk_arena_printf(
+        &t->arena, "%s", json_is_object(shown) ? "(binary; see --json)" : web_str(shown).p);
+
+    json_decref(shown);
+    return text;
+}
+
+static void show_task_line(struct coa_tool *t, json_t *task, const char *path)
+{
+    (void)path;
+    coa_tool_print(t, "%s %s %s", show_text(t, task, "task"), show_text(t, task, "state"),
+                   show_text(t, json_object_get(task, "card"), "title"));
+}
+
+static void show_part(struct coa_tool *t, const char *heading, const char *by, const char *text,
+                      const json_t *with)
+{
+    const json_t *attachments = json_object_get(with, "attachments");
+
+    coa_tool_print(t, "%s by %s:\n%s", heading, by, text);
+    for (size_t i = 0; i < json_array_size(attachments); i++)
+        coa_tool_print(t, "Attachment: blake3:%s", web_str(json_array_get(attachments, i)).p);
+}
+
+static void show_task(struct coa_tool *t, json_t *task, const char *path)
+{
+    const json_t *card = json_object_get(task, "card"), *history = json_object_get(task, "history");
+
+    show_task_line(t, task, path);
+    show_part(t, "\nPosted", show_text(t, task, "by"), show_text(t, task, "text"), card);
+    for (size_t i = 0; i < json_array_size(history); i++) {
+        json_t *note = json_array_get(history, i);
+
+        show_part(t, web_has(note, "cause") ? "\nNote" : "\nEarlier result",
+                  show_text(t, note, "by"), show_text(t, note, "text"), note);
+    }
+    if (web_has(task, "result"))
+        show_part(t, "\nResult", show_text(t, task, "worker"), show_text(t, task, "result"),
+                  json_object_get(card, "result"));
+}
+
+static void show_artifact(struct coa_tool *t, json_t *artifact, const char *path)
+{
+    coa_tool_print(t, "%.*s %s %s", (int)(strrchr(path, '.') - path), path,
+                   show_text(t, artifact, "by"), show_text(t, artifact, "name"));
+}
+
+static void show_message(struct coa_tool *t, json_t *message, const char *path)
+{
+    (void)path;
+    show_part(t, "Message", show_text(t, message, "by"), show_text(t, message, "text"), message);
+}
+
+struct listing {
+    const char *part, *suffix;
+    void (*show)(struct coa_tool *t, json_t *row, const char *path);
+    const char *prefix; /* of the files' names */
+};
+
+static int show_file(struct coa_tool *t, const struct listing *l, const char *path)
+{
+    struct mk_buf file = {0};
+    struct mk_fault fault;
+    int rv = mk_files_read(t->loop, &file, path, 0, SOCIETY_ARCHIVE_FILE_MAX, &fault);
+
+    for (struct mk_str rest = {(const char *)file.p, file.n}; rv == 0 && rest.n > 0;) {
+        json_t *row = door_parse(mk_str_bytes(mk_str_cut(&rest, '\n')));
+
+        if (!json_is_object(row))
+            rv = mk_fault(&fault, MK_ECORRUPT, "%s: it is damaged; restore it from a backup", path);
+        else if (t->json)
+            web_print(t, json_incref(row));
+        else
+            l->show(t, row, path);
+        json_decref(row);
+    }
+    mk_buf_done(&file);
+    return coa_tool_fail(t, rv, &fault);
+}
+
+/* A damaged file does not hide the others. */
+static int show_all(struct coa_tool *t, const char *dir, const struct listing *l)
+{
+    const char **paths = society_archive_list(dir, l->part, l->suffix, &t->arena);
+    bool found = false;
+    int status = 0;
+
+    if (paths == NULL)
+        return coa_tool_error(t, MK_EIO, "%s/" SOCIETY_ARCHIVE ": %s", dir, strerror(errno));
+    for (; *paths != NULL; paths++) {
+        if (strncmp(strrchr(*paths, '/') + 1, l->prefix, strlen(l->prefix)) == 0) {
+            const int shown = show_file(t, l, *paths);
+
+            status = status != 0 ? status : shown;
+            found = true;
+        }
+    }
+    if (!found && l->prefix[0] != '\0')
+        return coa_tool_error(
+            t, MK_ENOTFOUND,
+            "this host's archive has no such task; look on the board, or on the founder's host");
+    if (!found && !t->json)
+        coa_tool_note(t, "this host has archived no %s", l->part);
+    return status;
+}
+
+int society_archive_show(struct coa_tool *t)
+{
+    const char *dir = coa_tool_word(t, "DIR", 0), *task = coa_tool_word(t, "--task", 0);
+    struct listing l = {"tasks", ".json", show_task_line, ""};
+    struct mk_id id;
+    unsigned bytes;
+
+    if (!door_path_exists(mk_files_join(&t->arena, dir, MK_STR("node.toml"))))
+        return coa_tool_error(
+            t, MK_EINVALID,
+            "%s has no node.toml; name the folder that `society new` or `society host` made", dir);
+    if (coa_tool_has(t, "--mail")) {
+        l = (struct listing){"mail", ".jsonl", show_message, ""};
+    } else if (coa_tool_has(t, "--artifacts")) {
+        l = (struct listing){"artifacts", ".json", show_artifact, ""};
+    } else if (task != NULL) {
+        if (!board_name_parse(&id, &bytes, mk_str_of(task)))
+            return coa_tool_misuse(t, "--task: expected an id such as t-49673f4e");
+        l.show = show_task;
+        l.prefix = mk_arena_printf(&t->arena, "%.*s", (int)(2 * bytes), MK_HEX(&id));
+    }
+    return show_all(t, dir, &l);
+}

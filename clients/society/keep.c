@@ -1,0 +1,355 @@
+/* keep.c - see keep.h. */
+#include "keep.h"
+
+#include "credentials/credentials.h"
+#include "internal.h"
+#include "surplus.h"
+
+#include <mosaik/cap.h>
+
+#include <string.h>
+
+#define ARTIFACTS_NS (60 * MK_S)
+#define UPGRADE_NS (1500 * MK_MS) /* in which upgraded hosts normally begin the new rules */
+#define COPY_NS (3600 * MK_S)
+#define COPY_BATCH 256u
+
+enum { OF_TASKS, OF_ARTIFACTS, OF_MAIL };
+static const struct {
+    const char *name, *text;
+} warnings[] = {
+    [OF_TASKS] = {"tasks", "The board's room for ended tasks is half full. From two thirds on, the "
+                           "oldest move to the archive."},
+    [OF_ARTIFACTS] = {"artifacts",
+                      "The room for attachments, or a member's quota, is half full. From two "
+                      "thirds on, old ones that no unfinished task needs move to the archive."},
+    [OF_MAIL] = {"mail", "The room for mail is a quarter full. Once it is full, the oldest "
+                         "messages are only in the archive, even if they are unread."}};
+
+void society_keep_open(struct society_node *s)
+{
+    const struct membership_charter *c = s->renewer.m.charter;
+    struct society_keeper *k = &s->keeper;
+
+    for (size_t i = 0; i < c->n_organisms; i++) {
+        const struct coa_organism_file *f = &c->organisms[i];
+        const struct mk_str file = c->files.v[1 + i].name;
+        struct coa_organism_ids ids;
+
+        coa_organism_file_ids(f, &ids);
+        if (mk_str_is(file, SOCIETY_NAMES MEMBERSHIP_ORGANISM)) {
+            k->names = ids.organism_id;
+        } else if (mk_str_is(file, "board" MEMBERSHIP_ORGANISM) && f->service == &board_service) {
+            k->board = ids.organism_id;
+        } else if (mk_str_is(file, "workspace" MEMBERSHIP_ORGANISM) &&
+                   f->service == &workspace_service) {
+            k->workspace = ids.organism_id;
+            k->terms = *(const struct workspace_content *)f->content;
+        }
+    }
+    mk_hosted_revise_first(s->o.node, &k->board);
+    mk_hosted_revise_first(s->o.node, &k->workspace);
+}
+
+/* Needed again after anything that runs the loop. */
+static int keep_look(const struct society_node *s, struct society_local *ret,
+                     struct mk_fault *reterr)
+{
+    *ret = (struct society_local){s->o.loop, s->o.folder};
+    if (mk_hosted_state(s->o.node, &ret->board, &s->keeper.board) &&
+        mk_hosted_state(s->o.node, &ret->workspace, &s->keeper.workspace) &&
+        mk_hosted_state(s->o.node, &ret->names, &s->keeper.names))
+        return 0;
+    mk_fault(reterr, MK_ENOTFOUND, "this host does not have the society's state yet");
+    return MK_ENOTFOUND;
+}
+
+static int keep_send(struct mk_bond *bond, const struct mk_type *type, const void *command,
+                     struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct mk_outcome outcome;
+
+    return mk_execute_wait(bond, &outcome, mk_encode_in(a, type, command), MK_STEP_CERTIFIED,
+                           SOCIETY_WRITE_MS, a, reterr);
+}
+
+/* --- lifting the time limits ------------------------------------------------------------------ */
+
+static struct board_surplus keep_ask_board(const struct society_local *l, struct mk_arena *a)
+{
+    const struct board_query query = {board_query_Surplus};
+    const struct board_surplus *surplus = society_local_query(
+        &l->board, mk_encode_in(a, &board_query_type, &query), &board_surplus_type, a);
+
+    return surplus != NULL ? *surplus : (struct board_surplus){0};
+}
+
+static bool keep_workspace_retains(const struct society_local *l, struct mk_arena *a)
+{
+    const struct workspace_query query = {workspace_query_Retains};
+    const bool *retains = society_local_query(
+        &l->workspace, mk_encode_in(a, &workspace_query_type, &query), &mk_bool_type, a);
+
+    return retains != NULL && *retains;
+}
+
+static int keep_retain(struct society_node *s, struct mk_network *net, struct mk_arena *a,
+                       struct mk_fault *reterr)
+{
+    struct mk_bond *bond;
+    int rv = society_open_role(s, &bond, net, "board", a, reterr);
+
+    if (rv == 0)
+        rv = keep_send(bond, &board_command_type, &(struct board_command){board_command_Retain}, a,
+                       reterr);
+    if (rv == 0)
+        rv = society_open_role(s, &bond, net, "workspace", a, reterr);
+    if (rv == 0)
+        rv = keep_send(bond, &workspace_command_type,
+                       &(struct workspace_command){workspace_command_Retain}, a, reterr);
+    return rv;
+}
+
+/* --- while the old rules apply ---------------------------------------------------------------- */
+
+static bool keep_is_revised(const struct society_local *l)
+{
+    return mk_machine_innermost(l->board.machine)->revision >= 2 &&
+           mk_machine_innermost(l->workspace.machine)->revision >= 1;
+}
+
+static int keep_copy_entry(const struct society_local *l, bool of_board, struct mk_bytes key,
+                           struct mk_bytes value, struct mk_fault *reterr)
+{
+    struct workspace_artifact artifact;
+    struct workspace_copy copy;
+    struct board_task task;
+    struct mk_id id;
+
+    if (of_board && mk_decode(&id, &mk_id_type, key, NULL, NULL) == 0 &&
+        mk_decode(&task, &board_task_type, value, NULL, NULL) == 0 &&
+        (task.state.tag == board_state_Done || task.state.tag == board_state_Parked))
+        return society_archive_task(l, &id, reterr);
+    if (!of_board && mk_decode(&copy, &workspace_copy_type, key, NULL, NULL) == 0 &&
+        mk_decode(&artifact, &workspace_artifact_type, value, NULL, NULL) == 0 && artifact.whole)
+        return society_archive_artifact(l, &copy, reterr);
+    return 0;
+}
+
+/* A batch at a time, so that the node goes on serving. */
+static int keep_copy(struct society_keeper *k, const struct society_local *l,
+                     struct mk_fault *reterr)
+{
+    struct mk_bytes key, value;
+    int rv = 0;
+
+    for (unsigned n = 0; rv == 0 && n < COPY_BATCH && k->copy_due_ns <= mk_now(l->loop); n++) {
+        const bool of_board = !k->copies_artifacts;
+
+        k->outdated = true;
+        if (mk_map_next(of_board ? l->board.surfaces : l->workspace.surfaces,
+                        of_board ? BOARD_TASKS : WORKSPACE_ARTIFACTS, &k->copy_cursor, &key,
+                        &value)) {
+            rv = keep_copy_entry(l, of_board, key, value, reterr);
+            continue;
+        }
+        k->copy_cursor = MK_ZERO_ID;
+        k->copies_artifacts = of_board;
+        if (!of_board)
+            k->copy_due_ns = mk_now(l->loop) + COPY_NS;
+    }
+    return rv;
+}
+
+static int keep_until_revised(struct society_keeper *k, const struct society_local *l,
+                              struct mk_fault *reterr)
+{
+    int rv;
+
+    if (k->copy_due_ns == 0)
+        k->copy_due_ns = mk_now(l->loop) + UPGRADE_NS;
+    rv = keep_copy(k, l, reterr);
+    if (rv != 0 || !k->outdated)
+        return rv;
+    return mk_fault(reterr, MK_ENOTSUP,
+                    "tasks still expire and unreviewed results are accepted, since a host is older "
+                    "or away; upgrade and start it, or use `society remove --host`");
+}
+
+/* --- warning ---------------------------------------------------------------------------------- */
+
+static const char *keep_warning_text(const struct society_node *s, struct mk_arena *a)
+{
+    return mk_arena_printf(a, "%s The founder reads it with `coalition society archive`.",
+                           warnings[s->keeper.warning].text);
+}
+
+static int keep_mail_warning(struct society_node *s, struct mk_network *net, struct mk_arena *a,
+                             struct mk_fault *reterr)
+{
+    struct workspace_command c = {workspace_command_Post};
+    struct workspace_letter *letter = &c.u.post;
+    struct mk_bond *bond;
+    struct mk_key key;
+    int rv = society_open_role(s, &bond, net, "workspace", a, reterr);
+
+    if (rv == 0)
+        rv = credentials_key_read(s->o.loop, &key,
+                                  mk_files_join(a, s->o.folder, MK_STR("operator.key")), reterr);
+    if (rv != 0)
+        return rv;
+    *letter =
+        (struct workspace_letter){.author = key.peer,
+                                  .sent_ms = mk_wall_ms(s->o.loop),
+                                  .act.body = mk_str_bytes(mk_str_of(keep_warning_text(s, a)))};
+    mk_sign_value(&workspace_letter_type, letter, WORKSPACE_LETTER_TAG, &s->keeper.workspace, &key);
+    mk_key_done(&key);
+    return keep_send(bond, &workspace_command_type, &c, a, reterr);
+}
+
+/* Each warning is sent once. A file remembers that across restarts. */
+static int keep_warn(struct society_node *s, unsigned warning, struct mk_arena *a,
+                     struct mk_fault *reterr)
+{
+    const char *path =
+        mk_arena_printf(a, "%s/" SOCIETY_ARCHIVE "/warned-%s", s->o.folder, warnings[warning].name);
+    int rv;
+
+    if (mk_files_exists(s->o.loop, path, 0))
+        return 0;
+    s->keeper.warning = warning;
+    if ((s->keeper.warned & 1u << warning) == 0) {
+        rv = society_as_operator(s, keep_mail_warning, reterr);
+        if (rv != 0)
+            return rv;
+        s->keeper.warned |= 1u << warning;
+        society_tell(s, "warning: %s", keep_warning_text(s, a));
+    }
+    return mk_files_write(s->o.loop, path, 0, MK_BYTES("", 0), reterr);
+}
+
+/* --- making room ------------------------------------------------------------------------------ */
+
+static bool keep_board_is_half_full(const struct society_local *l)
+{
+    static const char *const archived[] = {"done_tasks", "cancelled_tasks", "result_bytes",
+                                           "body_bytes", "history_bytes"};
+    struct mk_caps caps = {.n = 0};
+
+    mk_machine_caps(l->board.machine, l->board.surfaces, &caps);
+    for (const struct mk_cap *cap = caps.v; cap < caps.v + caps.n; cap++)
+        for (size_t i = 0; i < MK_COUNT(archived); i++)
+            if (strcmp(cap->name, archived[i]) == 0 && cap->used > cap->allowed / 2)
+                return true;
+    return false;
+}
+
+static int keep_move_tasks(struct society_node *s, struct mk_network *net, struct mk_arena *a,
+                           struct mk_fault *reterr)
+{
+    struct board_command c = {board_command_Forget};
+    struct society_local l;
+    struct mk_bond *bond;
+    int rv = society_open_role(s, &bond, net, "board", a, reterr);
+
+    if (rv == 0)
+        rv = keep_look(s, &l, reterr);
+    if (rv == 0)
+        c.u.forget.tasks = keep_ask_board(&l, a).tasks;
+    for (size_t i = 0; rv == 0 && i < c.u.forget.tasks.n; i++)
+        rv = society_archive_task(&l, &c.u.forget.tasks.v[i], reterr);
+    return rv != 0 ? rv : keep_send(bond, &board_command_type, &c, a, reterr);
+}
+
+static int keep_move_artifacts(struct society_node *s, struct mk_network *net, struct mk_arena *a,
+                               struct mk_fault *reterr)
+{
+    struct society_surplus surplus = {0};
+    struct society_local l;
+    struct mk_bond *bond;
+    int rv = society_open_role(s, &bond, net, "workspace", a, reterr);
+
+    if (rv == 0)
+        rv = keep_look(s, &l, reterr);
+    if (rv == 0)
+        surplus = society_surplus_artifacts(&l, &s->keeper.terms);
+    for (size_t i = 0; rv == 0 && i < surplus.n; i++) {
+        const struct workspace_command c = {workspace_command_Forget, .u.forget = surplus.v[i]};
+
+        rv = keep_look(s, &l, reterr);
+        if (rv == 0)
+            rv = society_archive_artifact(&l, &c.u.forget.copy, reterr);
+        if (rv == 0)
+            rv = keep_send(bond, &workspace_command_type, &c, a, reterr);
+    }
+    return rv;
+}
+
+static struct society_surplus keep_examine_artifacts(struct society_keeper *k,
+                                                     const struct society_local *l)
+{
+    const uint64_t index = mk_surface_index(l->workspace.surfaces, WORKSPACE_ARTIFACTS);
+
+    if (index == k->artifacts_index && mk_now(l->loop) < k->artifacts_due_ns)
+        return (struct society_surplus){0};
+    k->artifacts_index = index;
+    k->artifacts_due_ns = mk_now(l->loop) + ARTIFACTS_NS;
+    return society_surplus_artifacts(l, &k->terms);
+}
+
+static int keep_make_room(struct society_node *s, const struct society_local *l, bool surplus_tasks,
+                          struct mk_arena *a, struct mk_fault *reterr)
+{
+    const struct society_surplus artifacts = keep_examine_artifacts(&s->keeper, l);
+    const bool filling[] = {[OF_TASKS] = keep_board_is_half_full(l),
+                            [OF_ARTIFACTS] = artifacts.half_full,
+                            [OF_MAIL] = s->keeper.mail.written > 0};
+    int rv = 0;
+
+    for (unsigned i = 0; rv == 0 && i < MK_COUNT(filling); i++)
+        rv = filling[i] ? keep_warn(s, i, a, reterr) : 0;
+    if (rv == 0 && surplus_tasks)
+        rv = society_as_operator(s, keep_move_tasks, reterr);
+    if (rv == 0 && artifacts.n > 0)
+        rv = society_as_operator(s, keep_move_artifacts, reterr);
+    if (rv != 0)
+        s->keeper.artifacts_due_ns = 0;
+    return rv;
+}
+
+static int keep_as_founder(struct society_node *s, const struct society_local *l,
+                           struct mk_fault *reterr)
+{
+    struct mk_arena a = {0};
+    const struct board_surplus board = keep_ask_board(l, &a);
+    const bool retains = board.retains && keep_workspace_retains(l, &a);
+    struct mk_fault why;
+    const int rv = retains ? keep_make_room(s, l, board.tasks.n > 0, &a, &why)
+                           : society_as_operator(s, keep_retain, &why);
+
+    mk_arena_done(&a);
+    if (rv == 0)
+        return 0;
+    return mk_fault(reterr, rv, "%s: %s",
+                    retains ? "old history is not archived yet"
+                            : "the time limits on tasks are not lifted yet",
+                    why.text);
+}
+
+int society_keep_work(struct society_node *s, struct mk_fault *reterr)
+{
+    struct society_keeper *k = &s->keeper;
+    struct society_local l;
+    int streams, rv = 0;
+
+    if (keep_look(s, &l, NULL) != 0)
+        return 0;
+    streams = society_archive_mail(&l, &k->mail, reterr);
+    if (streams == 0)
+        streams = society_archive_traces(&l, &k->traces, reterr);
+    if (!keep_is_revised(&l))
+        rv = keep_until_revised(k, &l, reterr);
+    else if (s->o.signer != NULL)
+        rv = keep_as_founder(s, &l, reterr);
+    return rv != 0 ? rv : streams;
+}

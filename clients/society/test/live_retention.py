@@ -1,0 +1,148 @@
+#!/usr/bin/env python3
+"""A society keeps its work through time, stores texts whole, and archives before it drops history.
+
+  live_retention.py PROGRAM
+"""
+import json
+import os
+import pathlib
+import re
+import struct
+import sys
+import tempfile
+
+from tap import play, until
+from team_bed import Team
+
+
+class SmallTeam(Team):
+    """Its caps are small. They can only be set before the first start."""
+
+    def ask(self, *words):
+        answer = super().ask(*words)
+        if words[:2] == ('society', 'new'):
+            for role, line in ('board', 'results_mib = 1\n'), ('workspace', 'quota_mib = 1\n'):
+                with open(self.folder / f'team/{role}.organism.toml', 'a') as f:
+                    f.write(line)
+            mandate = self.folder / 'team/mandate.toml'
+            mandate.write_text(re.sub(r'"\d+/h"', '"9999/h"', mandate.read_text()))
+        return answer
+
+    def restart_on_day(self, day):
+        self.founder.stop()
+        with open(os.environ['CLOCK_SHIFT'], 'r+b') as f:
+            f.write(struct.pack('q', day * 86400 * 10**9))
+        self.founder.start()
+        self.founder.says('ready')
+
+    def archived(self, *options):
+        return [json.loads(line) for line in self.does('society', 'archive', 'team', *options, '--json').splitlines()]
+
+
+def act(door, tool, **arguments):
+    return door.tool(tool, once=os.urandom(8).hex(), **arguments)
+
+
+def attach(team, door, name, content):
+    (team.folder / 'ann/outbox').mkdir(exist_ok=True)
+    (team.folder / 'ann/outbox' / name).write_bytes(content)
+    return act(door, 'attach', path=name)['artifact']
+
+
+def fetch(door, artifact):
+    return pathlib.Path(act(door, 'fetch', artifact=artifact)['path']).read_bytes()
+
+
+def work(door, task, **ending):
+    act(door, 'take_task', task=task)
+    act(door, 'finish_task', task=task, **ending)
+    return task
+
+
+def texts(team):
+    """the next worker sees long reasons, their attachments, rejected results, advice and mail"""
+    with team.door('ann') as ann, team.door('bob') as bob:
+        posted = act(ann, 'post_task', text='Port the cache', review=True)
+        task, patch = posted['task'], attach(team, ann, 'wip.patch', b'diff')
+        said = ['é' * 700 + 'the end', 'first result', 'ü' * 1000, 'no image', 'use slim', 'semicolons']
+        act(ann, 'say', text=said[5], cites=[posted['ref']])
+        work(ann, task, outcome='give_back', result=said[0], attachments=[patch])
+        work(ann, task, result=said[1])
+        act(ann, 'review_task', task=task, verdict='redo', text=said[2])
+        for _ in range(3):
+            work(ann, task, outcome='failed', result=said[3])
+        act(ann, 'review_task', task=task, verdict='redo', text=said[4])
+        seen = str(act(bob, 'take_task', task=task))
+        assert all(text in seen for text in [*said, patch]), seen
+        act(bob, 'finish_task', task=task, result='second result')
+        for text in 'thanks', 'an afterthought':
+            act(ann, 'review_task', task=task, verdict='accept', text=text)
+            assert text in str(bob.tool('tasks', task=task))
+
+
+def time_passes(team):
+    """after 40 days all work is there; a full quota moves only a file that no task names"""
+    files = [os.urandom(250_000) for _ in range(3)]
+    with team.door('ann') as ann:
+        ids = [attach(team, ann, f'{i}.bin', content) for i, content in enumerate(files)]
+        ready = act(ann, 'post_task', text='Some day', attachments=ids[:1])['task']
+        done = work(ann, act(ann, 'post_task', text='Choose')['task'], result='SQLite', attachments=ids[1:2])
+        waiting = work(ann, act(ann, 'post_task', text='Migrate', review=True)['task'], result='untested')
+        act(ann, 'say', text='unread', to='bob')
+    team.founder.says('room for attachments')
+    assert not team.archived('--artifacts')
+    team.restart_on_day(40)
+    until(lambda: ids[2] in str(team.archived('--artifacts')), 'the archived file')
+    assert pathlib.Path(team.folder, team.does('society', 'archive', 'team', '--artifacts').split()[0]).read_bytes() == files[2]
+    with team.door('bob') as bob:
+        until(lambda: 'error' not in bob.value('tasks'), 'new tickets')
+        assert [bob.tool('tasks', task=task)['state'] for task in (ready, done, waiting)] == ['ready', 'done', 'review']
+        assert [fetch(bob, artifact) for artifact in ids[:2]] == files[:2]
+        news = str(bob.tool('wait'))
+        assert 'unread' in news and news.count('room for attachments') == 1, news
+    key = '--key', 'team/operator.key'
+    team.does('tickets', 'request', 'team/coalition.toml', '--aud', 'board', '--days', 1, '-o', 'board.ticket', *key)
+    team.does('board', 'accept', 'team/coalition.toml', 'board', '--task', waiting, *key, '--ticket', 'board.ticket')
+
+
+def tasks_move(team):
+    """old tasks leave a filling board only once they are in the archive, where they can be read"""
+    obstacle, result = team.folder / 'team/archive/tasks', 'é' * 8000
+    obstacle.touch()
+    with team.door('bob') as bob:
+        tasks = [work(bob, act(bob, 'post_task', text=f'Job {i}')['task'], result=result) for i in range(45)]
+        team.founder.says('room for ended tasks')
+        team.founder.says('Not a directory')
+        assert bob.tool('tasks', task=tasks[0])['untrusted']['result'] == result
+        obstacle.unlink()
+        until(lambda: 'error' in bob.value('tasks', task=tasks[1]), 'the removal')
+        assert bob.tool('tasks', task=tasks[2])['untrusted']['result'] == result
+    assert f'{tasks[0]} done Job 0' in team.does('society', 'archive', 'team')
+    assert f'Result by bob:\n{result}' in team.does('society', 'archive', 'team', '--task', tasks[1])
+    assert 'first result' in str(team.archived())
+    team.does('society', 'archive', 'team', '--task', tasks[2], status=1)
+
+
+def mail_moves(team):
+    """mail is archived long before its stream drops any"""
+    with team.door('bob') as bob:
+        for _ in range(270):
+            act(bob, 'say', text='😀' * 4000, to='ann')
+    team.founder.says('room for mail')
+    mail = team.archived('--mail')
+    assert [m['index'] for m in mail] == list(range(1, len(mail) + 1)) and mail[-1]['text'] == '😀' * 4000
+    assert 'Message by ann:\nunread' in team.does('society', 'archive', 'team', '--mail')
+
+
+with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
+    pathlib.Path(folder, 'clock').write_bytes(bytes(64))
+    os.environ.update(CLOCK_SHIFT=f'{folder}/clock',
+                      LD_PRELOAD=f'{os.environ.get("LD_PRELOAD", "")} {os.environ["MK_CLOCK_SHIFT"]}',
+                      ASAN_OPTIONS=os.environ.get('ASAN_OPTIONS', '') + ':verify_asan_link_order=0')
+    small = SmallTeam(pathlib.Path(folder))
+    with small.stack:
+        small.founder.says('ready')
+        for member in 'ann', 'bob':
+            small.join(member, '--days', 0)
+        failed = play([texts, time_passes, tasks_move, mail_moves], small, go_on=True)
+sys.exit(1 if failed else 0)
