@@ -21,6 +21,7 @@ endforeach
 # Real processes, sockets, TLS and kill -9: live_NAME.py, with the program and these others. Each has a
 # network of its own (harness/apart.py), so they run side by side.
 live_tests = {
+  'changes': [],
   'damage': [],
   'disks': [kv_node, history_clients, fault_disk, clock_shift, kv_load],
   'distance': [wire],
