@@ -5,6 +5,7 @@
 #include "world.h"
 
 #include "issuance/signer.h"
+#include "tickets/quorum.h"
 
 #include <mosaik/deployment.h>
 
@@ -109,6 +110,8 @@ static uint64_t now_ms(void)
 static void ask(unsigned who, struct mk_issuer_request r, uint32_t timeout_ms)
 {
     mk_poll_done(&t.poll);
+    if (r.tag == mk_issuer_request_Issue)
+        mk_quorum_message(&t.poll.message, MK_TICKET_TAG, &ROOT, t.roster.epoch, r.u.issue.claims);
     mk_poll_start(&t.poll, t.parties[who].network, &ROOT, &t.roster, &r, timeout_ms);
     assert_true(world_run_until(t.w, mk_wait_done, &t.poll.result, 2 * timeout_ms));
 }
@@ -175,6 +178,17 @@ static void test_each_rule_refuses_by_name(void **state)
     REFUSED_WITH(c.exp -= LIFE_S / 2, "another ticket");
     ask(ANN, (struct mk_issuer_request){mk_issuer_request_Records}, 1000);
     expect("operator");
+}
+
+static void test_a_false_signature_is_no_consent(void **state)
+{
+    (void)state;
+    issue(ANN, claims_of(ANN, 0), 0, NULL);
+    for (unsigned i = 0; i < 2; i++) {
+        t.parties[i].network->key = t.keys[DENIED];
+        t.parties[i].network->key.peer = t.peers[i];
+    }
+    issue(ANN, claims_of(ANN, 1), 1, "its signature does not verify");
 }
 
 static void test_nothing_is_signed_without_a_durable_record(void **state)
@@ -456,6 +470,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_deployment_brings_the_roster_and_earlier_lists,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_each_rule_refuses_by_name, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_false_signature_is_no_consent, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_nothing_is_signed_without_a_durable_record, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_a_revocation_outlasts_days_and_an_outage, set_up,
