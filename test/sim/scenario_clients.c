@@ -1,6 +1,7 @@
 /* Clients beside a follower that is cut off or hangs; reading one's own writes; readers' barriers.
  */
 #include "group/barriers.h"
+#include "group/signed.h"
 #include "reader/client_int.h"
 #include "reader/newest.h"
 #include "readers.h"
@@ -209,6 +210,26 @@ static void test_only_a_surface_id_is_logged_as_a_barrier(void **state)
     bed_close(&b);
 }
 
+static void test_the_leader_checks_a_forwarded_barrier(void **state)
+{
+    struct bed b = bed_open(16, MK_TRUST_MAJORITY);
+    struct mk_group *leader = cluster_group(b.c, (unsigned)cluster_leader(b.c));
+    const uint64_t before = receipts(&b);
+
+    (void)state;
+    for (unsigned valid = 0; valid < 2; valid++) {
+        const struct mk_id *id = valid ? &b.map : &b.c->deployment;
+        const struct mk_write_command command = {.command = MK_ID_BYTES(id)};
+        struct mk_forward_write f = {.write = {.commands = {&command, 1}, .barrier = true}};
+
+        mk_write_sign(&f.write, &b.r->key, &b.c->deployment);
+        mk_signed_forwarded_in(mk_member_of_peer(leader, &b.c->peers[b.follower]), &f);
+        world_run(b.c->w, 1000);
+        assert_int_equal(receipts(&b), before + valid);
+    }
+    bed_close(&b);
+}
+
 /* How many barriers a new conversation gets at once, of 5,000. */
 static unsigned burst(struct bed *b, bool may_write)
 {
@@ -245,6 +266,7 @@ int main(void)
         cmocka_unit_test(test_a_false_acknowledgement_stops_counting),
         cmocka_unit_test(test_the_newest_version_includes_the_writes_of_others),
         cmocka_unit_test(test_only_a_surface_id_is_logged_as_a_barrier),
+        cmocka_unit_test(test_the_leader_checks_a_forwarded_barrier),
         cmocka_unit_test(test_readers_have_a_bounded_share_of_barriers),
     };
 
