@@ -24,8 +24,12 @@ pub struct Cursor {
 
 impl State {
     pub fn open(path: &Path) -> Result<Self> {
+        let is_new = !path.exists();
         let made = DirBuilder::new().recursive(true).mode(0o700).create(path);
         made.with_context(|| format!("cannot make the folder {}", path.display()))?;
+        if is_new {
+            fs::write(path.join(".gitignore"), "*\n")?; // it will hold the key
+        }
         Ok(Self(path.into()))
     }
 
