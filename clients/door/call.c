@@ -98,7 +98,7 @@ bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
     json_object_set_new(json_object_get(c->result, "error"), "untrusted",
                         door_shown(said, MK_FAULT_MAX, ""));
     json_decref(said);
-    return false;
+    return strcmp(code, "unreachable") == 0 && door_member_explain_outage(c);
 }
 
 bool door_before(struct door_call *c, uint64_t ms)

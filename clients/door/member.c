@@ -1,10 +1,15 @@
 /* member.c - see member.h. */
 #include "door/member.h"
 #include "door/internal.h"
+#include "door/proxy.h"
 #include "membership/membership.h"
 
+#include <string.h>
+
 #define ASK_MS 60000u
+#define SKEW_S 30u /* by which verifiers accept a ticket early */
 #define REASON_CHARACTERS 200u
+#define EXPIRED "the tickets have run out, and the founder's host does not renew them"
 
 struct door_member {
     struct membership_renewer renewer;
@@ -116,11 +121,64 @@ static bool member_has_tickets(const struct door *d)
     return mk_wall_ms(d->loop) / 1000 < d->member->renewer.m.exp;
 }
 
+/* Tickets from the future were issued under a clock that may have been corrected since. */
+static bool member_should_renew(const struct door *d)
+{
+    const struct membership_renewer *r = &d->member->renewer;
+
+    return !member_has_tickets(d) ||
+           (mk_wall_ms(d->loop) / 1000 + SKEW_S < r->m.iat && (r->reached || r->answered_ms == 0));
+}
+
+bool door_member_has_renewed(struct door_call *c)
+{
+    const struct door *d = c->door;
+
+    return d->member == NULL || !member_is_in(d) || !member_should_renew(d) ||
+           member_has_asked(c, "member_asked");
+}
+
+const char *door_member_expiry(const struct door *d)
+{
+    return d->member != NULL && !member_has_tickets(d) ? EXPIRED : NULL;
+}
+
+/* The reason can quote the other side, so it goes under `untrusted`. */
+bool door_member_explain_outage(struct door_call *c)
+{
+    const struct membership *m = door_membership(c->door);
+    json_t *error = json_object_get(c->result, "error"), *said;
+    struct mk_buf text = {0};
+    char why[MK_FAULT_MAX];
+
+    for (size_t i = 0; m != NULL && i < m->charter->coalition.peers.n; i++) {
+        const struct coa_contact *host = &m->charter->coalition.peers.v[i];
+
+        mk_network_why_not(c->door->net, &host->peer, why);
+        if (why[0] != '\0')
+            mk_buf_printf(&text, "%sno connection to %s: %s", text.n > 0 ? "; " : "",
+                          strchr(host->address.p, '@') + 1, why);
+    }
+    if (text.n == 0)
+        return false;
+    if (web_has(error, "untrusted"))
+        mk_buf_printf(&text, "; %s", web_get_text(error, "untrusted"));
+    said = web_json_string(&text);
+    json_object_set_new(error, "untrusted", door_shown(said, MK_FAULT_MAX, ""));
+    json_decref(said);
+    door_advise(
+        c,
+        "Call again later. If it lasts, tell your owner the reason under `untrusted`: a "
+        "host may be down, or this machine may need another proxy (HTTPS_PROXY, or " DOOR_PROXY_FILE
+        " in the agent's directory).");
+    return false;
+}
+
 bool door_need_membership(struct door_call *c)
 {
     struct door *d = c->door;
 
-    if (d->member == NULL || (member_is_in(d) && member_has_tickets(d))) {
+    if (d->member == NULL || (member_is_in(d) && !member_should_renew(d))) {
         json_object_del(c->scratch, "member_asked");
         return true;
     }
@@ -132,8 +190,7 @@ bool door_need_membership(struct door_call *c)
     return member_has_tickets(d) ||
            (d->member->renewer.answered_ms >= web_get_number(c->scratch, "member_asked") &&
             d->member->renewer.reached) ||
-           door_fail(c, "unreachable",
-                     "the tickets have run out, and the founder's host does not renew them");
+           door_fail(c, "unreachable", EXPIRED) || door_member_explain_outage(c);
 }
 
 void door_member_note_refusal(struct door_call *c)

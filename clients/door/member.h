@@ -23,6 +23,12 @@ extern const struct door_tool door_member_chore;
 /** Before another's committee is asked: waits for the issuer if the tickets have run out, and fails
  * if the agent is no member. */
 bool door_need_membership(struct door_call *c);
+/** Only the waiting: false while the issuer is being asked for tickets that are valid now. */
+bool door_member_has_renewed(struct door_call *c);
+/** What to say of an ACL's refusal if the tickets have expired; else NULL. */
+const char *door_member_expiry(const struct door *d);
+/** Adds to the call's error which connection to a host failed, and why. Returns false. */
+bool door_member_explain_outage(struct door_call *c);
 /** Why the agent is no member, in `why`; NULL: it is one, or has joined nothing. */
 const char *door_member_obstacle(const struct door *d, char why[MK_FAULT_MAX]);
 /** Notes that an ACL has refused the call. */

@@ -1,6 +1,6 @@
 organisms_src += files('a2a.c', 'acts.c', 'answer.c', 'ask.c', 'bid.c', 'call.c', 'card.c', 'catalog.c', 'door.c',
   'folder.c', 'home.c', 'http.c', 'items.c', 'journal.c', 'mandate.c', 'mcp.c', 'mcp_resources.c', 'mcp_tools.c',
-  'purse.c', 'read.c', 'rpc.c', 'schema.c', 'service.c', 'speak.c', 'stdio.c', 'surfaces.c', 'tasks.c',
+  'proxy.c', 'purse.c', 'read.c', 'rpc.c', 'schema.c', 'service.c', 'speak.c', 'stdio.c', 'surfaces.c', 'tasks.c',
   'text.c')
 organisms_src += files('channel.c', 'daemon.c', 'invoke.c', 'link.c', 'once.c', 'outline.c', 'relay.c', 'sessions.c',
   'setup.c', 'share.c', 'tickets.c', 'upkeep.c')

@@ -97,7 +97,9 @@ static const char *overview_obstacle(struct door_call *c, const struct door_surf
     if (k->rollback != NULL)
         return k->rollback;
     if (k->refuses_reads || (held != NULL && door_is_acl_refusal(held->error, &held->fault)))
-        return door_ticket_advice(c->door, k, false, &c->arena);
+        return door_member_expiry(c->door) != NULL
+                   ? door_member_expiry(c->door)
+                   : door_ticket_advice(c->door, k, false, &c->arena);
     return held != NULL && held->error != 0 ? mk_strerror(held->error) : NULL;
 }
 
@@ -137,6 +139,8 @@ static void overview_step(struct door_call *c)
         door_fail(c, "argument", "after: `next` of the last overview");
         return;
     }
+    if (!door_member_has_renewed(c))
+        return;
     you = overview_you(c);
     told = after != NULL || door_team(c, &team); /* both are asked, so that they wait together */
     if ((after == NULL && !door_put_held(c, you)) || !told) {

@@ -68,9 +68,11 @@ static bool surfaces_wait(struct door_call *c, const struct door_surface *s)
         return false;
     mk_bond_status(s->component->bond, &bond);
     if (mk_archive_status(s->archive)->newest == NULL && (young || 2 * bond.linked > bond.members))
-        return door_fail(c, "starting", "%s: nothing certified has come yet", s->name);
-    return door_fail(c, "unreachable", "%s: %u of %u known members answer", s->component->name,
-                     bond.linked, bond.members);
+        door_fail(c, "starting", "%s: nothing certified has come yet", s->name);
+    else
+        door_fail(c, "unreachable", "%s: %u of %u known members answer", s->component->name,
+                  bond.linked, bond.members);
+    return bond.linked < bond.members && door_member_explain_outage(c);
 }
 
 /* Just after a renewal the copy is still that of the deployment before. */

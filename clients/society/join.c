@@ -5,6 +5,7 @@
 #include "credentials/credentials.h"
 #include "door/door.h"
 #include "door/mandate.h"
+#include "door/proxy.h"
 #include "internal.h"
 
 #include <mosaik/gitignore.h>
@@ -324,6 +325,8 @@ static int join_keep(struct joining *j, struct mk_fault *reterr)
 {
     int rv = membership_charter_write(j->m.charter, j->t->loop, j->m.folder, reterr);
 
+    if (rv == 0 && !j->invitation.host)
+        rv = door_proxy_remember(j->t->loop, j->m.folder, reterr);
     j->m.state.name = j->invitation.name;
     j->m.state.status.standing = membership_standing_Unknown; /* so the answer is news */
     return rv != 0 ? rv : membership_keep(&j->m, &j->call, reterr);
@@ -402,6 +405,9 @@ static void join_print_entry(const struct joining *j)
         json_object_update_new(entry, join_facts(j, "home"));
         json_object_set_new(entry, "peer", json_string(MK_HEX(&j->key.peer)));
     } else {
+        if (join_has(j, DOOR_PROXY_FILE))
+            coa_tool_print(t, "The proxy is stored in %s, so the entry below needs no variables.",
+                           join_file(j, DOOR_PROXY_FILE));
         coa_tool_print(t,
                        "%.*s is a member of %.*s. Its key and its mandate are in %s.\n"
                        "`coalition agent page %s` shows the society's work in a browser.\n\n"
@@ -466,7 +472,8 @@ int society_leave(struct coa_tool *t)
     }
     if (status != 0)
         return join_done(&j, status);
-    if (membership_call_wait(&j.call, &j.m, &j.key,
+    if (door_proxy_recall(t->loop, j.path, NULL) != 0 ||
+        membership_call_wait(&j.call, &j.m, &j.key,
                              &(struct membership_request){membership_request_Leave},
                              j.timeout_ms) != 0)
         coa_tool_note(t, "warning: the society's host was not told, so it still lists this agent; "

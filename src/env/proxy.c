@@ -64,6 +64,13 @@ int mk_loop_set_proxy(struct mk_env *e, const char *url, struct mk_fault *reterr
     return 0;
 }
 
+void mk_loop_default_proxy(struct mk_env *e, const char *source, const char *url,
+                           const char *no_proxy)
+{
+    mk_proxy_forget(e);
+    mk_proxy_inherit(e, source, url, no_proxy);
+}
+
 void mk_proxy_forget(struct mk_env *e)
 {
     if (e->proxy == NULL)

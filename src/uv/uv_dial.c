@@ -9,6 +9,8 @@
 
 #include "base/assert.h"
 #include "env/proxy.h"
+
+#include <mosaik/reach.h>
 #include <errno.h>
 #include <netdb.h>
 #include <stdlib.h>
@@ -230,12 +232,26 @@ static const char *dial_variable(const char **ret_name, const char *const *names
     return NULL;
 }
 
-void mk_uv_dial_inherit_proxy(struct mk_env *e)
+static const char *dial_proxy(const char **ret_name, const char **ret_no_proxy)
 {
     static const char *const urls[] = {"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY",
                                        NULL};
     static const char *const lists[] = {"no_proxy", "NO_PROXY", NULL};
-    const char *name, *no_proxy = dial_variable(&name, lists), *url = dial_variable(&name, urls);
+
+    *ret_no_proxy = dial_variable(ret_name, lists);
+    return dial_variable(ret_name, urls);
+}
+
+const char *mk_proxy_variables(const char **ret_no_proxy)
+{
+    const char *name;
+
+    return dial_proxy(&name, ret_no_proxy);
+}
+
+void mk_uv_dial_inherit_proxy(struct mk_env *e)
+{
+    const char *name, *no_proxy, *url = dial_proxy(&name, &no_proxy);
 
     mk_proxy_inherit(e, name, url, no_proxy);
 }
