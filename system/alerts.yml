@@ -136,4 +136,4 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: The revocation list has expired, so revoked tickets are admitted again. Sign it again.
+          summary: The revocation list is over a day old. It stays in force, but a newer one may be missing here.

@@ -295,8 +295,7 @@ int society_new(struct coa_tool *t)
 
 /* --- running ---------------------------------------------------------------------------------- */
 
-/* Only for a plainer message: the node's own lock is what keeps a second one out. */
-static bool found_is_running(struct coa_tool *t, const char *dir)
+bool society_is_running(struct coa_tool *t, const char *dir)
 {
     const char *state = mk_files_join(&t->arena, dir, MK_STR("state"));
     const int fd = open(state, O_RDONLY | O_CLOEXEC); /* tidy: ok, to test its lock */
@@ -324,7 +323,7 @@ int society_run(struct coa_tool *t)
                               "%s has no node.toml, so it is no host's folder; an agent needs only "
                               "its MCP client",
                               dir);
-    if (found_is_running(t, dir))
+    if (society_is_running(t, dir))
         return coa_tool_error(t, MK_EINUSE,
                               "the host of %s is running already, and one is enough; to restart "
                               "it, first stop that one by Ctrl-C or SIGTERM",

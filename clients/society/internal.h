@@ -56,6 +56,8 @@ struct society_place {
 };
 /** Of "host:port". */
 bool society_is_loopback(const char *address);
+/** Does a node hold the lock of that directory now? */
+bool society_is_running(struct coa_tool *t, const char *dir);
 /** Of --at and --listen. */
 int society_place(struct coa_tool *t, struct society_place *ret);
 /** The contact at which the machine itself reaches a node; lent from a. */
@@ -73,6 +75,13 @@ extern const struct coa_form society_settings_form;
  * *io has `host` set and maybe `until_s`; it is lent from t and m. */
 int society_offer(struct coa_tool *t, struct society_invitation *io, const struct membership *m,
                   const char *path);
+
+/* --- removing (confirm.c) --------------------------------------------------------------------- */
+
+/** Has the host act on the ended record x now, verifies the effect, and prints the outcome. */
+int society_confirm_removal(struct coa_tool *t, const struct membership *m,
+                            const struct society_record *x, const struct membership_hosts *hosts,
+                            uint32_t timeout_ms);
 
 /* --- consent (members.c, seats.c) ------------------------------------------------------------- */
 

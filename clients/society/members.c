@@ -207,17 +207,23 @@ static int members_check_seat(struct coa_tool *t, const struct membership *m,
     return 0;
 }
 
-static int members_end(struct coa_tool *t, struct society_record *ret, const struct membership *m,
+static int members_end(struct coa_tool *t, struct society_record *ret,
+                       struct membership_hosts *ret_hosts, const struct membership *m,
                        struct mk_str name)
 {
     struct society_records r = {t->loop, m->folder};
     struct society_record *x = NULL;
+    struct membership_hosts hosts;
     struct mk_fault fault;
     int status = coa_tool_fail(t, society_records_lock(&r, &fault), &fault);
 
     if (status == 0)
         x = society_records_named(&r, name, coa_tool_has(t, "--host"));
-    if (x == NULL) {
+    /* The unreadable file may be that member's present record. */
+    if (r.skipped.text[0] != '\0' && (x == NULL || x->ended != membership_standing_Member))
+        status = coa_tool_error(
+            t, MK_EIO, "%s; repair or delete that file, then repeat this command", r.skipped.text);
+    if (x == NULL || status != 0) {
         if (status == 0)
             status = coa_tool_error(t, MK_ENOTFOUND, "there is no %s %s; %s",
                                     coa_tool_has(t, "--host") ? "host" : "agent", name.p,
@@ -237,42 +243,18 @@ static int members_end(struct coa_tool *t, struct society_record *ret, const str
         status = coa_tool_fail(t, society_records_end(&r, x, how, &fault), &fault);
     }
     mk_datum_copy(ret, &society_record_type, x, &t->arena);
+    hosts = society_records_hosts(&r, &t->arena);
+    mk_datum_copy(ret_hosts, &membership_hosts_type, &hosts, &t->arena);
     society_records_done(&r);
     return status;
-}
-
-/* The record alone decides. The host is only asked to act on it now instead of within a second. */
-static int members_revoke(struct coa_tool *t, const struct membership *m, const char *name,
-                          uint32_t timeout_ms)
-{
-    struct membership_call call = {0};
-    int rv = membership_call_wait(
-        &call, m, NULL, &(struct membership_request){membership_request_Sync}, timeout_ms);
-
-    if (rv == 0)
-        coa_tool_print(t,
-                       "Removed %s: its tickets are revoked, for reading too.\nIts holds end, and "
-                       "the tasks that it had taken become ready. What it has read, it keeps.",
-                       name);
-    else if (rv == MK_EUNREACHABLE)
-        coa_tool_print(
-            t,
-            "Removed %s. The host does not answer; it revokes the tickets as it starts%s.\n"
-            "Next:\n  coalition society run %s",
-            name, m->state.status.hosts.n > 1 ? ", and until then the other hosts accept them" : "",
-            society_quote(&t->arena, m->folder));
-    else
-        rv = coa_tool_error(t, rv, "%s is removed, but its tickets may not be revoked yet: %s",
-                            name, call.fault.text);
-    membership_call_done(&call);
-    return rv == MK_EUNREACHABLE ? 0 : rv;
 }
 
 static int members_remove(struct coa_tool *t, const struct membership *m, struct mk_str name,
                           uint32_t timeout_ms)
 {
     struct society_record x = {0};
-    const int status = members_end(t, &x, m, name);
+    struct membership_hosts hosts = {0};
+    const int status = members_end(t, &x, &hosts, m, name);
 
     if (status != 0)
         return status;
@@ -288,7 +270,7 @@ static int members_remove(struct coa_tool *t, const struct membership *m, struct
                   "Ask %s to stop only when `coalition society members` says `removed`.",
             name.p, name.p);
     else
-        return members_revoke(t, m, name.p, timeout_ms);
+        return society_confirm_removal(t, m, &x, &hosts, timeout_ms);
     return 0;
 }
 

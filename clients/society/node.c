@@ -184,7 +184,7 @@ static void node_timer_cb(struct mk_timer *t)
 }
 
 /* Tickets are revoked before the loop first runs, so a member that was removed meanwhile gets
- * nothing. */
+ * nothing. If that fails the node still starts: the timer tries again, and logs the reason. */
 static int node_open_founder(struct society_node *s, struct mk_fault *reterr)
 {
     struct membership *m = &s->renewer.m;
@@ -200,7 +200,11 @@ static int node_open_founder(struct society_node *s, struct mk_fault *reterr)
     s->registrar.decide = society_registrar_decide;
     if (rv == 0)
         rv = mk_issuer_signer_delegate(s->o.signer, &s->registrar, reterr);
-    return rv != 0 ? rv : society_registrar_sync(s, reterr);
+    if (rv == 0)
+        rv = society_records_refresh(&s->records, reterr);
+    if (rv == 0)
+        society_registrar_sync(s, NULL);
+    return rv;
 }
 
 int society_node_open(struct society_node **ret, const struct society_node_options *o,

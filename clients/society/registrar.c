@@ -17,27 +17,87 @@ struct deciding {
     struct mk_arena *arena;
 };
 
+/* An empty file that marks a key whose tickets the host revoked on grounds that may pass. Only such
+ * tickets are replaced early, and not those that the operator revoked. */
+static const char *registrar_suspension(const struct society_node *s, const struct mk_peer *peer,
+                                        struct mk_arena *a)
+{
+    return mk_arena_printf(a, "%s/suspended/%s", s->o.folder, MK_HEX(peer));
+}
+
+static void registrar_suspend(const struct society_node *s, const struct mk_peer *peer)
+{
+    struct mk_arena a = {0};
+    const char *path = registrar_suspension(s, peer, &a);
+
+    if (!door_path_exists(path))
+        mk_files_write(s->o.loop, path, 0, MK_BYTES("", 0), NULL);
+    mk_arena_done(&a);
+}
+
+/* An unreadable record may be that of a removal. So agents that hold tickets and have no readable
+ * record lose them, and get new ones once it is repaired. Only an agent's ticket for `names` is
+ * read-only. */
+static void registrar_put_unrecorded(struct society_node *s, struct mk_buf *peers, uint64_t now_s)
+{
+    const struct coa_organism_refs *roles = &s->renewer.m.charter->coalition.config.organisms;
+    const struct mk_issued *tickets;
+    struct mk_buf records = {0};
+    struct mk_id names = {{0}};
+
+    for (size_t i = 0; i < roles->n; i++) {
+        if (mk_str_is(roles->v[i].role, SOCIETY_NAMES))
+            names = roles->v[i].stable_id;
+    }
+    mk_issuer_signer_records(s->o.signer, &records, NULL);
+    tickets = (const void *)records.p;
+    for (size_t i = 0; i < records.n / sizeof *tickets; i++) {
+        if (!tickets[i].write && mk_id_eq(&tickets[i].aud, &names) &&
+            society_records_of(&s->records, &tickets[i].sub, now_s) == NULL) {
+            registrar_suspend(s, &tickets[i].sub);
+            mk_buf_put(peers, &tickets[i].sub, sizeof tickets[i].sub);
+        }
+    }
+    mk_buf_done(&records);
+}
+
+/* A key whose time is merely over is not barred: the clock may be wrong, or the time extended. */
 int society_registrar_sync(struct society_node *s, struct mk_fault *reterr)
 {
     const struct society_records *r = &s->records;
     const uint64_t now_s = society_now_s(s->o.loop);
-    struct mk_buf out = {0};
-    int rv = society_records_refresh(&s->records, reterr);
+    const size_t size = sizeof(struct mk_peer);
+    struct mk_buf out = {0}, barred = {0};
+    int revoked, rv = society_records_refresh(&s->records, reterr);
 
-    for (size_t i = 0; rv == 0 && i < r->n; i++) {
-        const struct mk_peer *peer = &r->v[i].peer.v;
-
-        if (r->v[i].peer.some && !society_record_admits(&r->v[i], now_s) &&
-            !society_record_admits(society_records_of(r, peer, now_s), now_s))
-            mk_buf_put(&out, peer, sizeof *peer);
+    if (rv != 0)
+        return rv;
+    for (const struct society_record *x = r->v; x < r->v + r->n; x++) {
+        if (!x->peer.some || society_record_admits(x, now_s) ||
+            society_records_of(r, &x->peer.v, now_s) != x)
+            continue;
+        mk_buf_put(&out, &x->peer.v, size);
+        if (x->ended != membership_standing_Member)
+            mk_buf_put(&barred, &x->peer.v, size);
+        else
+            registrar_suspend(s, &x->peer.v);
     }
-    if (rv == 0)
-        rv = mk_issuer_signer_revoke(s->o.signer, (const void *)out.p,
-                                     out.n / sizeof(struct mk_peer), reterr);
-    if (rv == 0)
-        society_evict_note(s, (const void *)out.p, out.n / sizeof(struct mk_peer));
+    society_evict_note(s, (const void *)out.p, out.n / size);
+    if (r->skipped.text[0] != '\0')
+        registrar_put_unrecorded(s, &out, now_s);
+    rv = mk_issuer_signer_bar(s->o.signer, (const void *)barred.p, barred.n / size, reterr);
+    revoked = mk_issuer_signer_revoke(s->o.signer, (const void *)out.p, out.n / size,
+                                      rv == 0 ? reterr : NULL);
     mk_buf_done(&out);
-    return rv;
+    mk_buf_done(&barred);
+    return rv != 0 ? rv : revoked;
+}
+
+/* The list outranks a record that admits the key, which may come from an older backup. */
+static bool registrar_is_barred(const struct deciding *d)
+{
+    return mk_issuer_has_barred(d->s->renewer.net, &d->s->renewer.m.charter->ids.tickets_root,
+                                d->applicant);
 }
 
 static void registrar_refuse(struct deciding *d, const struct society_record *x)
@@ -59,22 +119,31 @@ static void registrar_admit(struct deciding *d, const struct society_record *x,
 {
     const struct membership_charter *c = d->s->renewer.m.charter;
     const uint64_t life_s = d->s->settings.ticket_life / 1000;
+    const uint64_t period_s = life_s / RENEWALS_IN_A_LIFE;
     struct mk_grant *g = d->grant;
     bool current;
 
     society_evict_forget(d->s, &x->peer.v);
-    g->iat = d->now_s - mk_sub_sat(d->now_s, x->joined_s) % (life_s / RENEWALS_IN_A_LIFE);
+    /* joined_s lies in the future if the clock was fast then. */
+    g->iat = d->now_s - mk_sub_sat(d->now_s, x->joined_s % period_s) % period_s;
     g->exp = mk_min(g->iat + life_s, x->until_s != 0 ? x->until_s : UINT64_MAX);
     /* Tickets that were revoked at a membership's end must not come again once it is extended. */
     g->salt =
         mk_derive(&x->secret, mk_bytes_str(mk_encode_in(d->arena, &mk_u64_type, &x->until_s)));
     current = has->iat == g->iat && has->exp == g->exp && has->until_s == x->until_s;
-    for (size_t i = 0; !current && i < c->n_organisms; i++) {
+    for (size_t i = 0; i < c->n_organisms; i++) {
         const struct coa_organism_ref *o = &c->coalition.config.organisms.v[i];
 
         g->tickets[g->n_tickets++] = (struct mk_grant_ticket){
             o->stable_id, true, x->host || !mk_str_is(o->role, SOCIETY_NAMES)};
     }
+    while (mk_issuer_signer_has_revoked(d->s->o.signer, g, d->applicant) &&
+           door_path_exists(registrar_suspension(d->s, d->applicant, d->arena))) {
+        g->salt = mk_derive(&g->salt, MK_STR("again"));
+        current = false;
+    }
+    if (current)
+        g->n_tickets = 0;
     d->answer.status =
         (struct membership_status){membership_standing_Member, x->joined_s, .until_s = x->until_s,
                                    .hosts = society_records_hosts(&d->s->records, d->arena)};
@@ -93,6 +162,10 @@ static void registrar_renew(struct deciding *d, const struct membership_renew *h
 
     if (x == NULL || !society_record_admits(x, d->now_s)) {
         registrar_refuse(d, x);
+        return;
+    }
+    if (registrar_is_barred(d)) {
+        registrar_refuse(d, NULL);
         return;
     }
     if (x->host)
@@ -119,6 +192,8 @@ static struct society_record *registrar_judge(struct deciding *d, const struct m
         registrar_refuse(d, x);
     else if (x->peer.some && !mk_peer_eq(&x->peer.v, d->applicant))
         *status = (struct membership_status){membership_standing_Used, x->joined_s};
+    else if (x->peer.some && registrar_is_barred(d))
+        status->standing = membership_standing_Removed;
     else if (own != NULL && own != x && society_record_admits(own, d->now_s))
         status->standing = membership_standing_Twice;
     else
@@ -161,6 +236,8 @@ static int registrar_join(struct deciding *d, const struct membership_join *j,
     rv = society_records_lock(&d->s->records, reterr);
     x = rv == 0 ? registrar_judge(d, j) : NULL;
     if (x != NULL)
+        rv = mk_issuer_signer_unbar(d->s->o.signer, d->applicant, reterr);
+    if (x != NULL && rv == 0)
         rv = registrar_bind(d, x, j, reterr);
     if (x != NULL && rv == 0)
         registrar_admit(d, x, &(struct membership_renew){0});

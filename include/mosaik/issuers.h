@@ -6,7 +6,8 @@
  *
  * The rosters come from a trusted source: the file that names the issuer, or a Deployment of that
  * root signed by the operator that the file names. Lists come from anybody, since they are signed
- * by a majority of the roster. */
+ * by a majority of the roster. A list stays in force until a newer one replaces it, whatever its
+ * date: no clock can admit a revoked ticket. */
 #ifndef MOSAIK_ISSUERS_H
 #define MOSAIK_ISSUERS_H
 
@@ -18,7 +19,7 @@ extern "C" {
 
 #define MK_ISSUER_ROOTS_MAX 256u        /* roots a book holds */
 #define MK_ISSUER_EPOCHS_MAX 64u        /* rosters per root; the oldest is dropped */
-#define MK_REVOCATION_LIFE_MS 86400000u /* a list is valid for 24 h after its version */
+#define MK_REVOCATION_LIFE_MS 86400000u /* a list is fresh for 24 h after its version */
 #define MK_REVOCATIONS_BYTES_MAX \
     ((1u << 20) - (1u << 15)) /* of pc(SignedRevocations); fits a message */
 
@@ -67,8 +68,8 @@ const struct mk_issuer_source *mk_issuer_book_source(const struct mk_issuer_book
 
 /** Accepts a list (pc(SignedRevocations), copied) when it is signed by its epoch's roster and newer
  * than the known one. 0; MK_EEXISTS: that version or a newer one is known; MK_ESIGNATURE: no
- * majority of that roster signed it; MK_EREFUSED (unknown issuer or epoch, from the future, over 24
- * h old), MK_EMALFORMED, MK_ELIMIT, MK_ECONFLICT (that version, another content). */
+ * majority of that roster signed it; MK_EREFUSED (unknown issuer or epoch), MK_EMALFORMED,
+ * MK_ELIMIT, MK_ECONFLICT (that version, another content). now_ms is not used. */
 int mk_issuer_book_revoke(struct mk_issuer_book *b, struct mk_bytes signed_revocations,
                           uint64_t now_ms, struct mk_fault *reterr);
 /** Verifies only the signatures of such a list, and stores nothing. */
@@ -92,8 +93,8 @@ struct mk_issuer_state {
 bool mk_issuer_book_state(const struct mk_issuer_book *b, size_t i, struct mk_issuer_state *ret,
                           uint64_t now_ms);
 
-/** Is there a fresh list of that root? Without one a revoked ticket is accepted until it expires,
- * which `status` says. */
+/** Is there a fresh list of that root? Without one, a newer list may exist that has not arrived
+ * here. */
 bool mk_issuer_book_is_fresh(const struct mk_issuer_book *b, const struct mk_id *root,
                              uint64_t now_ms);
 

@@ -100,11 +100,11 @@ int mk_network_sync_wait(struct mk_network *n, struct mk_str peer, uint32_t time
  * Gates of this agent's components and producers judge by it. Lent until the network closes. */
 struct mk_issuer_book *mk_network_issuers(struct mk_network *n);
 /** Takes a list of revocations (pc(SignedRevocations), <mosaik/issuers.h>) and spreads it. 0, also
- * when it is known; MK_EREFUSED (issuer unknown, old, from the future), MK_ESIGNATURE,
+ * when it is known; MK_EREFUSED (issuer unknown), MK_ESIGNATURE,
  * MK_EMALFORMED, MK_ELIMIT. */
 int mk_network_revoke(struct mk_network *n, struct mk_bytes list, struct mk_fault *reterr);
 /** The newest list of an issuer's root that has come here; lent until the loop is entered again.
- * MK_ENOTFOUND: none of the last 24 hours. */
+ * MK_ENOTFOUND: none has. */
 int mk_network_revocations(struct mk_network *n, struct mk_bytes *ret, const struct mk_id *root);
 
 /** Replaces all our tickets with these (each pc(Ticket); copied) and sends them to linked peers at

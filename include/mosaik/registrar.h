@@ -58,9 +58,27 @@ struct mk_registrar {
 int mk_issuer_signer_delegate(struct mk_issuer_signer *s, struct mk_registrar *r,
                               struct mk_fault *reterr);
 /** Of a signer with a registrar: revokes all unexpired tickets of these peers, at once on this
- * node. If that is done already, it only signs a list again that has lapsed. */
+ * node. After an error it has still revoked what it could. MK_ELIMIT: the list is full; errors of
+ * the disk: its records cannot be read, or the list cannot be stored. */
 int mk_issuer_signer_revoke(struct mk_issuer_signer *s, const struct mk_peer *bearers, size_t n,
                             struct mk_fault *reterr);
+/** The same, and it also lists the peers themselves. That revokes all their tickets, whatever the
+ * signer's records and clock say, until mk_issuer_signer_unbar(). Name all barred peers each time:
+ * a stored list that is damaged is rebuilt from them. */
+int mk_issuer_signer_bar(struct mk_issuer_signer *s, const struct mk_peer *bearers, size_t n,
+                         struct mk_fault *reterr);
+/** Takes a peer off the list, so that new tickets admit it. Its revoked tickets stay there. */
+int mk_issuer_signer_unbar(struct mk_issuer_signer *s, const struct mk_peer *bearer,
+                           struct mk_fault *reterr);
+/** Does the newest list that this network has of that issuer bar the peer? */
+bool mk_issuer_has_barred(struct mk_network *n, const struct mk_id *root,
+                          const struct mk_peer *bearer);
+/** Would this grant repeat a revoked ticket? */
+bool mk_issuer_signer_has_revoked(struct mk_issuer_signer *s, const struct mk_grant *g,
+                                  const struct mk_peer *bearer);
+/** Appends a struct mk_issued for each unexpired ticket on record, as far as that is readable. */
+int mk_issuer_signer_records(struct mk_issuer_signer *s, struct mk_buf *out,
+                             struct mk_fault *reterr);
 
 #ifdef __cplusplus
 }

@@ -32,7 +32,7 @@ struct mk_bearer {
 struct mk_issuers {
     const struct mk_roster *(*roster)(struct mk_issuers *i, const struct mk_id *root,
                                       uint64_t epoch);
-    /** Is this jti on a revocation list of that root that is fresh at now_ms? May
+    /** Is this jti on the newest revocation list of that root, of any age? May
      * be NULL: no lists. */
     bool (*revoked)(struct mk_issuers *i, const struct mk_id *root, const uint8_t jti[16],
                     uint64_t now_ms);

@@ -139,7 +139,7 @@ static int record_read_revocations(struct mk_record_head *h, struct mk_bytes byt
     h->key = mk_record_revocations_key(&list.root);
     h->root = list.root;
     h->version = list.version;
-    h->expires_ms = list.version + MK_REVOCATION_LIFE_MS;
+    h->expires_ms = UINT64_MAX;
     h->hash = mk_hash(body.list);
     return 0;
 }

@@ -81,13 +81,11 @@ static int take_life(struct mk_discovery *d, const struct mk_record_head *head,
 {
     uint64_t wall_ms = mk_wall_ms(d->env);
 
-    if (head->kind == MK_RECORD_DEPLOYMENT)
+    if (head->kind != MK_RECORD_PEER)
         return 0;
     if (wall_ms >= head->expires_ms)
         return take_refused(d, MK_RUMOUR_EXPIRED,
                             mk_fault(reterr, MK_EREFUSED, "a record that has expired"));
-    if (head->kind == MK_RECORD_REVOCATIONS)
-        return 0; /* the book judges the rest */
     if (head->version > wall_ms + MK_DISCOVERY_DRIFT_MS)
         return take_refused(d, MK_RUMOUR_FUTURE,
                             mk_fault(reterr, MK_EREFUSED, "an entry from %llu s in the future",
@@ -145,8 +143,6 @@ int mk_discovery_revoke(struct mk_discovery *d, struct mk_bytes list, struct mk_
     struct mk_record_head head;
     int rv = mk_record_read(&head, MK_RECORD_REVOCATIONS, list, &d->network, reterr);
 
-    if (rv == 0)
-        rv = take_life(d, &head, reterr);
     return rv != 0 ? rv : take_list(d, &head, list, &self, reterr);
 }
 

@@ -1,5 +1,6 @@
 /* registrar.c - see mosaik/registrar.h. A sole signer is its own majority, so it polls nobody. */
 #include "issuance/signer.h"
+#include "tickets/book.h"
 
 #include <string.h>
 
@@ -149,15 +150,30 @@ static int registrar_unrevoked(struct mk_issuer_signer *s, struct mk_buf *jtis,
     return rv;
 }
 
-static int registrar_publish(struct mk_issuer_signer *s, const struct mk_issuer_extend *x,
-                             struct mk_fault *reterr)
+static bool registrar_lost_list(const struct mk_issuer_signer *s)
 {
+    return mk_issuer_book_is_damaged(s->network->issuers, &s->options.root);
+}
+
+/** Signs and spreads the list that has the entries of both. A rebuilt list gets the lowest version,
+ * so that a peer's copy of the lost one replaces it. */
+static int registrar_publish(struct mk_issuer_signer *s, struct mk_jtis kept,
+                             const struct mk_buf *added, struct mk_fault *reterr)
+{
+    const struct mk_ticket_revocations base = {.root = s->options.root, .jti = kept};
+    const struct mk_issuer_extend x = {
+        .version =
+            registrar_lost_list(s) ? 1 : mk_max(mk_wall_ms(s->network->env), s->list.version + 1),
+        .added = {(const void *)added->p, added->n / sizeof *kept.v}};
     struct mk_peer_signature share = {s->network->key.peer};
     struct mk_buf list = {0}, whole = {0};
     int rv;
 
-    s->list.root = s->options.root; /* there may be no list yet */
-    mk_issuer_next_list(&list, &s->list, s->roster.epoch, x);
+    if (kept.n * sizeof *kept.v + added->n + MK_SIGNATURES_ROOM > MK_REVOCATIONS_BYTES_MAX)
+        return mk_fault(reterr, MK_ELIMIT,
+                        "the revocation list is full; start a new one with `coalition tickets "
+                        "revoke --replace` and the signer's key file");
+    mk_issuer_next_list(&list, &base, s->roster.epoch, &x);
     mk_revocations_sign(&s->network->key, &s->options.root, s->roster.epoch, mk_buf_bytes(&list),
                         &share.signature);
     rv = mk_revocations_build(&whole, mk_buf_bytes(&list), &share, 1, reterr);
@@ -169,24 +185,86 @@ static int registrar_publish(struct mk_issuer_signer *s, const struct mk_issuer_
     return rv;
 }
 
+static int registrar_revoke(struct mk_issuer_signer *s, const struct mk_peer *bearers, size_t n,
+                            bool bar, struct mk_fault *reterr)
+{
+    struct mk_buf entries = {0};
+    int unread = 0, rv = registrar_check_sole(&s->roster, reterr);
+
+    if (rv != 0)
+        return rv;
+    mk_signer_refresh_list(s);
+    for (size_t i = 0; i < n; i++) {
+        const struct mk_b16 entry = mk_revocation_of_bearer(&bearers[i]);
+        /* Verifiers of release 0.3.0 need each ticket listed, also those of a barred peer. */
+        const int error = registrar_unrevoked(s, &entries, &bearers[i], reterr);
+
+        unread = error != 0 ? error : unread;
+        if (bar && !mk_issuer_list_has(&s->list, &entry))
+            mk_buf_put(&entries, &entry, sizeof entry);
+    }
+    if (!bar && registrar_lost_list(s))
+        rv = mk_fault(reterr, MK_ECORRUPT, "the stored revocation list is unreadable; restore it");
+    else if (entries.n > 0 || registrar_lost_list(s))
+        rv = registrar_publish(s, s->list.jti, &entries, reterr);
+    mk_buf_done(&entries);
+    if (rv == 0)
+        rv = mk_network_lists_stored(s->network, reterr);
+    return rv != 0 ? rv : unread;
+}
+
 int mk_issuer_signer_revoke(struct mk_issuer_signer *s, const struct mk_peer *bearers, size_t n,
                             struct mk_fault *reterr)
 {
-    const uint64_t now_ms = mk_wall_ms(s->network->env);
-    struct mk_buf jtis = {0};
-    bool lapsed;
+    return registrar_revoke(s, bearers, n, /* bar= */ false, reterr);
+}
+
+int mk_issuer_signer_bar(struct mk_issuer_signer *s, const struct mk_peer *bearers, size_t n,
+                         struct mk_fault *reterr)
+{
+    return registrar_revoke(s, bearers, n, /* bar= */ true, reterr);
+}
+
+int mk_issuer_signer_unbar(struct mk_issuer_signer *s, const struct mk_peer *bearer,
+                           struct mk_fault *reterr)
+{
+    const struct mk_b16 entry = mk_revocation_of_bearer(bearer);
+    struct mk_buf others = {0};
     int rv = registrar_check_sole(&s->roster, reterr);
 
     mk_signer_refresh_list(s);
-    lapsed = s->list.version > 0 && now_ms >= s->list.version + MK_REVOCATION_LIFE_MS;
-    for (size_t i = 0; rv == 0 && i < n; i++)
-        rv = registrar_unrevoked(s, &jtis, &bearers[i], reterr);
-    if (rv == 0 && (jtis.n > 0 || lapsed))
-        rv = registrar_publish(s,
-                               &(struct mk_issuer_extend){
-                                   .version = mk_max(now_ms, s->list.version + 1),
-                                   .added = {(const void *)jtis.p, jtis.n / sizeof(struct mk_b16)}},
-                               reterr);
-    mk_buf_done(&jtis);
-    return rv;
+    if (rv != 0 || !mk_issuer_list_has(&s->list, &entry))
+        return rv;
+    for (size_t i = 0; i < s->list.jti.n; i++) {
+        if (memcmp(&s->list.jti.v[i], &entry, sizeof entry) != 0)
+            mk_buf_put(&others, &s->list.jti.v[i], sizeof entry);
+    }
+    rv = registrar_publish(s, (struct mk_jtis){0}, &others, reterr);
+    mk_buf_done(&others);
+    return rv != 0 ? rv : mk_network_lists_stored(s->network, reterr);
+}
+
+bool mk_issuer_has_barred(struct mk_network *n, const struct mk_id *root,
+                          const struct mk_peer *bearer)
+{
+    struct mk_issuers *issuers = mk_issuer_book_issuers(n->issuers);
+    const struct mk_b16 entry = mk_revocation_of_bearer(bearer);
+
+    return issuers->revoked(issuers, root, entry.b, mk_wall_ms(n->env));
+}
+
+bool mk_issuer_signer_has_revoked(struct mk_issuer_signer *s, const struct mk_grant *g,
+                                  const struct mk_peer *bearer)
+{
+    struct mk_arena arena = {0};
+    bool revoked = false;
+
+    mk_signer_refresh_list(s);
+    for (size_t i = 0; !revoked && i < g->n_tickets; i++) {
+        const struct mk_issued record = registrar_record(g, i, bearer, &arena);
+
+        revoked = mk_issuer_list_has(&s->list, &record.jti);
+    }
+    mk_arena_done(&arena);
+    return revoked;
 }

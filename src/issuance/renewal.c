@@ -1,4 +1,4 @@
-/* renewal.c - the signers sign their revocation list again before it lapses.
+/* renewal.c - the signers sign their revocation list again while it is still fresh.
  *
  * Any signer that finds the list old asks the others. A renewal names the same tickets as the list
  * before it, so two at once do no harm. It is dated back a little: a revocation that was just
@@ -103,11 +103,7 @@ static void renewal_look_cb(struct mk_timer *t)
 
 void mk_signer_renewal_start(struct mk_issuer_signer *s)
 {
-    struct mk_buf stored = {0};
-
-    if (mk_network_stored_list(s->network, &stored, &s->options.root) == 0)
-        renewal_adopt(s, mk_buf_bytes(&stored));
-    mk_buf_done(&stored);
+    mk_signer_refresh_list(s);
     s->renewal_timer.cb = renewal_look_cb;
     renewal_look_in(s, FIRST_LOOK_MS);
 }

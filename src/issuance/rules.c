@@ -3,6 +3,7 @@
 
 #include "collections/certificate.h"
 #include "tickets/times.h"
+#include "tickets/book.h"
 
 #include <mosaik/standing.h>
 #include <mosaik/text.h>
@@ -10,9 +11,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define CLOCKS_APART_S 300u   /* between a request's iat and the signer's clock */
-#define AWAIT_NS (5 * MK_S)   /* for a list that the operator is collecting signatures for */
-#define SIGNATURES_ROOM 2048u /* bytes that a signed list has more than the list */
+#define CLOCKS_APART_S 300u /* between a request's iat and the signer's clock */
+#define AWAIT_NS (5 * MK_S) /* for a list that the operator is collecting signatures for */
 
 int mk_signer_judge_operator(const struct mk_issuer_signer *s, const struct mk_peer *asker,
                              struct mk_fault *reterr)
@@ -20,6 +20,16 @@ int mk_signer_judge_operator(const struct mk_issuer_signer *s, const struct mk_p
     if (s->options.operator_.some && mk_peer_eq(asker, &s->options.operator_.v))
         return 0;
     return mk_fault(reterr, MK_EREFUSED, "this needs the key of the issuer's operator");
+}
+
+/** A signer that lost its list would forget earlier revocations in whatever it signs. */
+static int rules_list_known(const struct mk_issuer_signer *s, struct mk_fault *reterr)
+{
+    if (!mk_issuer_book_is_damaged(s->network->issuers, &s->options.root))
+        return 0;
+    return mk_fault(reterr, MK_EREFUSED,
+                    "it cannot read its stored revocation list; restore its revocations/, or sign "
+                    "a list with the signers' key files");
 }
 
 /* --- tickets ---------------------------------------------------------------------------------- */
@@ -99,6 +109,8 @@ static int rules_applicant(struct mk_issuer_signer *s, const struct mk_bearer *a
         rv = mk_signer_judge_denied(s, &c->sub, reterr);
     if (rv == 0)
         rv = rules_policy(&s->options.policy, c, reterr);
+    if (rv == 0)
+        rv = rules_list_known(s, reterr);
     return rv != 0 ? rv : rules_not_revoked(s, &c->sub, now_s, reterr);
 }
 
@@ -133,7 +145,7 @@ int mk_signer_judge_issue(struct mk_issuer_signer *s, struct mk_issued *ret,
 
 /** Of two lists that extend one base, the later would undo the earlier. So after signing one that
  * adds tickets, a signer signs no other until that one has arrived or is overdue. */
-static int rules_version(struct mk_issuer_signer *s, uint64_t base, uint64_t version,
+static int rules_version(struct mk_issuer_signer *s, uint64_t base, uint64_t version, bool renews,
                          struct mk_fault *reterr)
 {
     struct mk_env *e = s->network->env;
@@ -142,7 +154,9 @@ static int rules_version(struct mk_issuer_signer *s, uint64_t base, uint64_t ver
         return mk_fault(reterr, MK_ESTALE, "it has a newer revocation list");
     if (base < s->awaited_version && mk_now(e) < s->awaited_ns)
         return mk_fault(reterr, MK_EFULL, "another revocation is under way");
-    if (version <= base || version > mk_wall_ms(e) + MK_TICKET_SKEW_MS)
+    /* A base that was signed under a fast clock must not hold up later revocations. */
+    if (version <= base ||
+        version > mk_max(mk_wall_ms(e) + MK_TICKET_SKEW_MS, renews ? 0 : base + 1))
         return mk_fault(reterr, MK_EREFUSED, "version: your clock and the signer's differ");
     return 0;
 }
@@ -172,8 +186,10 @@ int mk_signer_judge_extend(struct mk_issuer_signer *s, struct mk_buf *out,
 
     if (rv == 0)
         rv = mk_issuer_read_list(s->network, &base, &s->options.root, x->base, &arena, reterr);
+    if (rv == 0 && base.version == 0)
+        rv = rules_list_known(s, reterr);
     if (rv == 0)
-        rv = rules_version(s, base.version, x->version, reterr);
+        rv = rules_version(s, base.version, x->version, renews, reterr);
     if (rv == 0 && renews)
         rv = rules_backdated(s, x->version, reterr);
     if (rv == 0)
@@ -181,7 +197,7 @@ int mk_signer_judge_extend(struct mk_issuer_signer *s, struct mk_buf *out,
     mk_arena_done(&arena);
     if (rv != 0 || renews)
         return rv;
-    if (out->n + SIGNATURES_ROOM > MK_REVOCATIONS_BYTES_MAX)
+    if (out->n + MK_SIGNATURES_ROOM > MK_REVOCATIONS_BYTES_MAX)
         return mk_fault(reterr, MK_EREFUSED,
                         "the revocation list is full; start a new one with the signers' key files");
     s->awaited_version = x->version;

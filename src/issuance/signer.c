@@ -149,25 +149,39 @@ static int signer_exchange(struct mk_issuer_signer *s, struct call *c, struct mk
     mk_network_lists_changed(s->network); /* stores it before the answer leaves */
     mk_signer_refresh_list(s);
     mk_buf_put(&c->answer, s->signed_list.p, s->signed_list.n);
-    return 0;
+    return list.n > 0 ? mk_network_lists_stored(s->network, &c->fault) : 0;
+}
+
+int mk_issuer_signer_records(struct mk_issuer_signer *s, struct mk_buf *out,
+                             struct mk_fault *reterr)
+{
+    const uint64_t now_s = mk_wall_ms(s->network->env) / 1000;
+    int error = 0;
+
+    mk_signer_refresh_list(s);
+    for (unsigned shard = 0; shard < MK_LEDGER_SHARDS; shard++) {
+        struct mk_issued_list list = {0};
+        const int rv = mk_ledger_read(&s->ledger, &list, shard, now_s, reterr);
+
+        error = rv != 0 ? rv : error;
+        for (size_t i = 0; i < list.n; i++) {
+            struct mk_issued record = list.v[i];
+
+            record.revoked = mk_issuer_list_has(&s->list, &record.jti);
+            mk_buf_put(out, &record, sizeof record);
+        }
+    }
+    return error;
 }
 
 static int signer_records(struct mk_issuer_signer *s, struct call *c)
 {
-    const uint64_t now_s = mk_wall_ms(s->network->env) / 1000;
-    struct mk_issued_list list = {0};
+    struct mk_issued_list list;
     struct mk_buf all = {0};
     int rv = mk_signer_judge_operator(s, &c->asker, &c->fault);
 
-    for (unsigned shard = 0; rv == 0 && shard < MK_LEDGER_SHARDS; shard++) {
-        rv = mk_ledger_read(&s->ledger, &list, shard, now_s, &c->fault);
-        for (size_t i = 0; rv == 0 && i < list.n; i++) {
-            struct mk_issued record = list.v[i];
-
-            record.revoked = mk_issuer_list_has(&s->list, &record.jti);
-            mk_buf_put(&all, &record, sizeof record);
-        }
-    }
+    if (rv == 0)
+        rv = mk_issuer_signer_records(s, &all, &c->fault);
     list = (struct mk_issued_list){(const void *)all.p, all.n / sizeof *list.v};
     mk_encode(&c->answer, &mk_issued_list_type, &list);
     mk_buf_done(&all);

@@ -9,6 +9,8 @@
 
 #include <mosaik/registrar.h>
 
+#define MK_SIGNATURES_ROOM 2048u /* bytes that a signed list has more than the list */
+
 struct mk_issuer_signer {
     struct mk_network *network;
     struct mk_issuer_options options;
@@ -22,7 +24,7 @@ struct mk_issuer_signer {
     unsigned n_calls;
     struct mk_registrar *registrar; /* NULL: it takes no applications */
 
-    /* The newest revocation list, which stays here after it has lapsed. */
+    /* The newest revocation list. */
     struct mk_ticket_revocations list;
     struct mk_bytes signed_list;
     struct mk_arena list_arena;

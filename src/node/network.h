@@ -27,7 +27,8 @@ struct mk_network {
     struct mk_discovery *discovery;
     struct mk_issuer_book *issuers;
     uint64_t lists_seen; /* of the book's changes: kept, and the streams were judged by them */
-    struct mk_task recall;
+    int lists_error;     /* of the last attempt to store them */
+    struct mk_timer lists_retry;
     struct mk_discovery_sync *list_syncs; /* after a roster came late; may be NULL */
     struct mk_wallet wallet;              /* our tickets */
     struct mk_arena arena;                /* of the tickets */
@@ -191,8 +192,8 @@ void mk_network_renewals_end(struct mk_network *n);
 void mk_network_lists_changed(struct mk_network *n);
 void mk_network_lists_recall(struct mk_network *n);
 void mk_network_lists_end(struct mk_network *n);
-/** The list of a root that is on disk, however old; not verified. */
-int mk_network_stored_list(struct mk_network *n, struct mk_buf *out, const struct mk_id *root);
+/** 0, or why the newest lists are not on disk. */
+int mk_network_lists_stored(const struct mk_network *n, struct mk_fault *reterr);
 
 struct mk_standings *mk_standings_new(void);
 struct mk_standing *mk_standings_standing(struct mk_standings *s);

@@ -7,7 +7,8 @@
 
 #include "base/assert.h"
 #include "tickets/quorum.h"
-#include "tickets/times.h"
+#include "tickets/book.h"
+#include <mosaik/crypto.h>
 #include <mosaik/key.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,6 +23,7 @@ struct issuer {
     struct mk_id list_hash;
     struct mk_b16 *jti; /* owned, sorted */
     size_t n_jti;
+    bool damaged; /* its stored list is lost, so any ticket may be a revoked one */
 };
 
 /* A root's trust may be known before its roster. */
@@ -37,6 +39,8 @@ struct mk_issuer_book {
     uint64_t changes;
     struct mk_buf sources; /* struct mk_issuer_source */
     struct mk_buf trusts;  /* struct issuer_trust */
+    void (*new_root)(void *arg, const struct mk_id *root);
+    void *new_root_arg;
 };
 
 static struct issuer *issuers_find(const struct mk_issuer_book *b, const struct mk_id *root)
@@ -100,8 +104,36 @@ static bool issuers_revoked(struct mk_issuers *view, const struct mk_id *root,
     struct mk_issuer_book *b = mk_container_of(view, struct mk_issuer_book, view);
     const struct issuer *s = issuers_find(b, root);
 
-    return s != NULL && s->n_jti > 0 && issuers_fresh(s, now_ms) &&
+    (void)now_ms;
+    return s != NULL && s->n_jti > 0 &&
            bsearch(jti, s->jti, s->n_jti, sizeof *s->jti, issuers_cmp_jti) != NULL;
+}
+
+struct mk_b16 mk_revocation_of_bearer(const struct mk_peer *bearer)
+{
+    const struct mk_id hash =
+        mk_tagged("revoked-bearer", &(struct mk_bytes){bearer->b, sizeof bearer->b}, 1);
+    struct mk_b16 entry;
+
+    memcpy(entry.b, hash.b, sizeof entry.b);
+    return entry;
+}
+
+int mk_issuers_check_revoked(struct mk_issuers *view, const struct mk_claims *c, uint64_t now_ms,
+                             struct mk_fault *reterr)
+{
+    const bool is_book = view->revoked == issuers_revoked; /* a program may have its own view */
+    const struct mk_b16 bearer = mk_revocation_of_bearer(&c->sub);
+
+    if (is_book &&
+        mk_issuer_book_is_damaged(mk_container_of(view, struct mk_issuer_book, view), &c->iss))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "the verifier cannot read its stored revocation list; it refuses the "
+                        "issuer's tickets until it receives a list");
+    if ((view->revoked != NULL && view->revoked(view, &c->iss, c->jti, now_ms)) ||
+        (is_book && issuers_revoked(view, &c->iss, bearer.b, now_ms)))
+        return mk_fault(reterr, MK_EREFUSED, "ticket was revoked by its issuer");
+    return 0;
 }
 
 struct mk_issuer_book *mk_issuer_book_new(void)
@@ -201,7 +233,16 @@ int mk_issuer_book_add(struct mk_issuer_book *b, const struct mk_id *root,
         issuers_drop_roster(s, 0);
     }
     issuers_insert(s, roster);
+    if (s->n_rosters == 1 && b->new_root != NULL)
+        b->new_root(b->new_root_arg, root);
     return 0;
+}
+
+void mk_issuer_book_watch(struct mk_issuer_book *b, void (*cb)(void *arg, const struct mk_id *root),
+                          void *arg)
+{
+    b->new_root = cb;
+    b->new_root_arg = arg;
 }
 
 int mk_issuer_book_trust(struct mk_issuer_book *b, const struct mk_id *root,
@@ -269,18 +310,14 @@ int mk_revocations_build(struct mk_buf *out, struct mk_bytes list,
     return rv;
 }
 
-/* Is this list newer than what is known, and of now? */
+/* Is this list newer than what is known? */
 static int issuers_version(const struct issuer *s, const struct mk_ticket_revocations *list,
-                           const struct mk_id *hash, uint64_t now_ms, struct mk_fault *reterr)
+                           const struct mk_id *hash, struct mk_fault *reterr)
 {
     if (list->version == s->list_version && !mk_id_eq(hash, &s->list_hash))
         return mk_fault(reterr, MK_ECONFLICT, "two revocation lists of one version");
     if (list->version <= s->list_version)
         return mk_fault(reterr, MK_EEXISTS, "an equally new revocation list is already known");
-    if (list->version > now_ms + MK_TICKET_SKEW_MS)
-        return mk_fault(reterr, MK_EREFUSED, "a revocation list from the future");
-    if (now_ms > list->version && now_ms - list->version >= MK_REVOCATION_LIFE_MS)
-        return mk_fault(reterr, MK_EREFUSED, "a revocation list older than 24 h");
     return 0;
 }
 
@@ -326,6 +363,49 @@ static void issuers_take(struct issuer *s, const struct mk_ticket_revocations *l
     s->n_jti = list->jti.n;
     s->list_version = list->version;
     s->list_hash = *hash;
+    s->damaged = false;
+}
+
+/* Any one of its signatures serves as a checksum. */
+static bool issuers_intact(struct mk_ticket_revocations *ret, const struct mk_id *root,
+                           struct mk_bytes stored, struct mk_arena *arena)
+{
+    struct mk_signed_revocations body;
+    struct mk_buf message = {0};
+    bool intact = false;
+
+    if (mk_decode(&body, &mk_signed_revocations_type, stored, arena, NULL) != 0 ||
+        mk_decode(ret, &mk_ticket_revocations_type, body.list, arena, NULL) != 0)
+        return false;
+    mk_quorum_message(&message, MK_REVOCATIONS_TAG, root, ret->epoch, body.list);
+    for (size_t i = 0; !intact && i < body.signatures.n; i++)
+        intact = mk_verify(&body.signatures.v[i].peer, mk_buf_bytes(&message),
+                           &body.signatures.v[i].signature) == 0;
+    mk_buf_done(&message);
+    return intact;
+}
+
+void mk_issuer_book_salvage(struct mk_issuer_book *b, const struct mk_id *root,
+                            struct mk_bytes stored)
+{
+    struct issuer *s = issuers_find(b, root);
+    struct mk_ticket_revocations list;
+    struct mk_arena arena = {0};
+
+    MK_ASSERT(s != NULL);
+    s->damaged = !issuers_intact(&list, root, stored, &arena);
+    if (!s->damaged) {
+        list.version = 0; /* any list of the present roster replaces it */
+        issuers_take(s, &list, &(struct mk_id){{0}});
+    }
+    mk_arena_done(&arena);
+}
+
+bool mk_issuer_book_is_damaged(const struct mk_issuer_book *b, const struct mk_id *root)
+{
+    const struct issuer *s = issuers_find(b, root);
+
+    return s != NULL && s->damaged;
 }
 
 int mk_issuer_book_verify(const struct mk_issuer_book *b, struct mk_bytes signed_revocations,
@@ -350,11 +430,12 @@ int mk_issuer_book_revoke(struct mk_issuer_book *b, struct mk_bytes signed_revoc
     struct mk_id hash;
     int rv = issuers_read(b, signed_revocations, &arena, &body, &list, reterr);
 
+    (void)now_ms;
     if (rv == 0) {
         s = issuers_find(b, &list.root);
         MK_ASSERT(s != NULL); /* it has the roster */
         hash = mk_hash(body.list);
-        rv = issuers_version(s, &list, &hash, now_ms, reterr);
+        rv = issuers_version(s, &list, &hash, reterr);
     }
     if (rv == 0) {
         issuers_take(s, &list, &hash);

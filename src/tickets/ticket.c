@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "tickets/quorum.h"
 #include "tickets/times.h"
+#include "tickets/book.h"
 #include <mosaik/key.h>
 
 void mk_ticket_sign(const struct mk_key *signer, const struct mk_id *root, uint64_t epoch,
@@ -137,8 +138,8 @@ int mk_ticket_check(struct mk_claims *ret, struct mk_bytes ticket, struct mk_iss
         rv = ticket_claims(&claims, root, aud, sub, scope, reterr);
     if (rv == 0)
         rv = mk_ticket_times("ticket", claims.nbf, claims.exp, now_ms, reterr);
-    if (rv == 0 && issuers->revoked != NULL && issuers->revoked(issuers, root, claims.jti, now_ms))
-        rv = mk_fault(reterr, MK_EREFUSED, "ticket was revoked by its issuer");
+    if (rv == 0)
+        rv = mk_issuers_check_revoked(issuers, &claims, now_ms, reterr);
     mk_arena_done(&arena);
     if (rv == 0)
         *ret = claims;

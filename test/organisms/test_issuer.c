@@ -210,7 +210,9 @@ static void test_nothing_is_signed_without_a_durable_record(void **state)
 static struct mk_issuer_extend extend(unsigned who, struct mk_bytes base, const struct mk_b16 *jti,
                                       const char *refusal)
 {
-    struct mk_issuer_extend x = {.base = base, .version = now_ms(), .added = {jti, 1}};
+    struct mk_issuer_extend x = {.base = base,
+                                 .version = mk_max(now_ms(), t.parties[0].signer->list.version + 1),
+                                 .added = {jti, 1}};
 
     ask(who, (struct mk_issuer_request){mk_issuer_request_Extend, .u.extend = x}, 1000);
     expect(refusal);
@@ -243,6 +245,41 @@ static bool is_revoked(void *jti)
     return view->revoked(view, &ROOT, jti, now_ms());
 }
 
+static bool is_fresh(void *unused)
+{
+    (void)unused;
+    return mk_issuer_book_is_fresh(t.parties[ANN].network->issuers, &ROOT, now_ms());
+}
+
+static void test_a_list_from_a_fast_clock_can_be_extended(void **state)
+{
+    struct mk_b16 first = {{7}}, second = {{8}};
+
+    (void)state;
+    for (unsigned i = 0; i < NODES; i++)
+        world_clock_jump(t.w, i, 2 * HOUR_MS);
+    revoke_ticket(&first);
+    for (unsigned i = 0; i < NODES; i++)
+        world_clock_jump(t.w, i, -2 * (int64_t)HOUR_MS);
+    revoke_ticket(&second);
+    assert_true(is_revoked(&first) && is_revoked(&second));
+}
+
+static void test_signers_that_lost_their_list_start_no_new_one(void **state)
+{
+    (void)state;
+    revoke_ticket(&(struct mk_b16){{7}});
+    mk_poll_done(&t.poll);
+    for (unsigned i = 0; i < NODES; i++) {
+        world_kill(t.w, i);
+        world_disk_fail_on(t.w, i, WORLD_READS, "revocations", MK_EIO, 1000);
+    }
+    for (unsigned i = 0; i < NODES; i++)
+        world_restart(t.w, i);
+    world_run(t.w, 5000);
+    extend(OPERATOR, (struct mk_bytes){0}, &(struct mk_b16){{8}}, "cannot read");
+}
+
 static void test_a_revocation_outlasts_days_and_an_outage(void **state)
 {
     struct mk_b16 jti = {{7}};
@@ -259,16 +296,17 @@ static void test_a_revocation_outlasts_days_and_an_outage(void **state)
     }
     for (unsigned hour = 0; hour < (getenv("TEST_LONG") != NULL ? 7 * 24 : 26); hour++) {
         world_run(t.w, HOUR_MS);
-        assert_true(is_revoked(&jti));
+        assert_true(is_revoked(&jti) && is_fresh(NULL));
     }
     world_kill(t.w, 0);
     world_kill(t.w, 1);
     for (unsigned i = 0; i < NODES; i++)
         world_clock_jump(t.w, i, 48 * HOUR_MS);
-    assert_false(is_revoked(&jti));
+    assert_true(is_revoked(&jti) && !is_fresh(NULL));
     world_restart(t.w, 1);
     world_restart(t.w, 2);
-    assert_true(world_run_until(t.w, is_revoked, &jti, 120000));
+    assert_true(world_run_until(t.w, is_fresh, NULL, 120000));
+    assert_true(is_revoked(&jti));
 }
 
 /* A renewal that a signer keeps back must not supersede a later revocation. */
@@ -477,6 +515,10 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_under_trust_a_signer_gets_no_renewal_with_a_late_date,
                                         set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_list_from_a_fast_clock_can_be_extended, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_signers_that_lost_their_list_start_no_new_one, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_a_year, set_up, tear_down),
     };
 

@@ -73,7 +73,7 @@ static void issue(struct scene *s, unsigned i, uint64_t now_ms)
                           .write = true,
                           .iat = now_ms / 1000,
                           .nbf = now_ms / 1000,
-                          .exp = now_ms / 1000 + 86400};
+                          .exp = now_ms / 1000 + 7 * 86400};
     struct mk_peer_signature share = {.peer = s->signer_peer};
     struct mk_buf claims = {0};
 
@@ -399,20 +399,80 @@ static void test_a_revoked_member_is_dropped_by_name(void **state)
     assert_true(member_dropped(s));
 }
 
-static void test_a_list_outlives_everybody(void **state)
+static void revoke_bearer(struct scene *s)
 {
-    struct scene *s = *state;
-
     revoke(s, BEARER, 0);
     assert_true(world_run_until(s->w, bearer_refused, s, 2000));
+}
+
+static void restart_all(struct scene *s)
+{
     for (unsigned i = 0; i <= MEMBERS; i++)
         world_crash(s->w, i);
     world_run(s->w, 100);
     for (unsigned i = 0; i <= MEMBERS; i++)
         world_restart(s->w, i);
-    assert_true(world_run_until(s->w, all_linked, s, 20000));
-    assert_true(world_run_until(s->w, bearer_refused, s, 20000));
+}
+
+static void expect_only_bearer_out(struct scene *s)
+{
+    assert_true(world_run_until(s->w, all_linked, s, 60000));
+    assert_true(world_run_until(s->w, bearer_refused, s, 60000));
     assert_false(bearer_synced(s));
+}
+
+static void shift_clocks(struct scene *s, int64_t hours)
+{
+    for (unsigned i = 0; i <= MEMBERS; i++)
+        world_clock_jump(s->w, i, hours * 3600000);
+}
+
+static void test_a_list_outlives_everybody(void **state)
+{
+    static const int64_t hours[] = {0, -2, 72};
+
+    shift_clocks(*state, 2);
+    revoke_bearer(*state);
+    for (size_t i = 0; i < MK_COUNT(hours); i++) {
+        shift_clocks(*state, hours[i]);
+        restart_all(*state);
+        expect_only_bearer_out(*state);
+    }
+}
+
+static void test_a_list_is_stored_once_the_disk_has_room(void **state)
+{
+    struct scene *s = *state;
+
+    for (unsigned i = 0; i <= MEMBERS; i++)
+        world_disk_fail(s->w, i, "revocations", MK_ENOSPACE, 2);
+    revoke_bearer(s);
+    world_run(s->w, 20000);
+    restart_all(s);
+    expect_only_bearer_out(s);
+}
+
+static void test_a_damaged_list_admits_nobody_until_one_copy_is_restored(void **state)
+{
+    struct scene *s = *state;
+    struct mk_buf copy = {0};
+    char path[96];
+
+    revoke_bearer(s);
+    world_run(s->w, 2000);
+    snprintf(path, sizeof path, "revocations/%s", MK_HEX(&s->root));
+    assert_int_equal(world_disk_read(s->w, 0, path, &copy), 0);
+    for (unsigned i = 0; i < MEMBERS; i++)
+        world_disk_rot(s->w, i, path, i * copy.n / MEMBERS);
+    world_disk_remove(s->w, BEARER, path);
+    restart_all(s);
+    assert_false(world_run_until(s->w, bearer_synced, s, 10000));
+    assert_true(said(bearer_of(s)->bond, "cannot read its stored revocation list"));
+    world_disk_put(s->w, 0, path, mk_buf_bytes(&copy));
+    assert_true(world_run_until(s->w, all_linked, s, 60000));
+    restart_all(s);
+    expect_only_bearer_out(s);
+    mk_buf_done(&copy);
 }
 
 static bool is_shown(void *arg)
@@ -521,6 +581,8 @@ int main(void)
         SCENE(test_a_revoked_ticket_ends_running_bonds),
         SCENE(test_a_revoked_member_is_dropped_by_name),
         SCENE(test_a_list_outlives_everybody),
+        SCENE(test_a_list_is_stored_once_the_disk_has_room),
+        SCENE(test_a_damaged_list_admits_nobody_until_one_copy_is_restored),
         SCENE(test_an_entry_shows_the_tickets),
         SCENE(test_a_revoked_subscriber_is_let_go),
         SCENE(test_a_revoked_producer_is_let_go),

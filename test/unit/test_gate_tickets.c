@@ -327,9 +327,9 @@ static void test_revocation(void **state)
     assert_int_equal(revoke(s, NOW_MS + 1, jti, 2, 2, NOW_MS), 0);
     refused(s, 0, "RecogniseOwnIssuer", "revoked");
     assert_true(mk_issuer_book_is_fresh(s->book, &s->root, NOW_MS + day));
-    /* a day later it counts no more, as the specification has it */
+    /* a day later the list is stale, and still in force */
     judge_at(s, MK_SCOPE_WRITE, NOW_MS + 1 + day);
-    assert_true(s->verdict.admitted);
+    assert_false(s->verdict.admitted);
     assert_false(mk_issuer_book_is_fresh(s->book, &s->root, NOW_MS + 1 + day));
 }
 
@@ -339,12 +339,12 @@ static void test_revocation_versions(void **state)
     struct mk_b16 jti[1] = {{{1, 2, 3}}};
     uint64_t day = UINT64_C(86400000);
 
-    assert_int_equal(revoke(s, NOW_MS + 30001, jti, 1, 2, NOW_MS), MK_EREFUSED);
-    assert_int_equal(revoke(s, NOW_MS - day, jti, 1, 2, NOW_MS), MK_EREFUSED);
+    assert_int_equal(revoke(s, NOW_MS - day, jti, 1, 2, NOW_MS), 0);
     assert_int_equal(revoke(s, NOW_MS, jti, 1, 2, NOW_MS), 0);
     assert_int_equal(revoke(s, NOW_MS, jti, 1, 3, NOW_MS), MK_EEXISTS);
     assert_int_equal(revoke(s, NOW_MS - 1, jti, 0, 2, NOW_MS), MK_EEXISTS);
     assert_int_equal(revoke(s, NOW_MS, jti, 0, 2, NOW_MS), MK_ECONFLICT);
+    assert_int_equal(revoke(s, NOW_MS + day, jti, 1, 2, NOW_MS), 0);
     s->root = s->other_root;
     assert_int_equal(revoke(s, NOW_MS + 5, jti, 1, 2, NOW_MS), MK_EREFUSED);
 }

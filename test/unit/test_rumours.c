@@ -592,9 +592,9 @@ static void test_a_list_is_taken_and_kept_for_others(void **state)
     assert_int_equal(stats(s).expelled, 0);
     /* node 1 does not know the issuer: it keeps nothing that it cannot verify */
     assert_int_equal(mk_discovery_list(bed_d(s->b, 1), &list, &i.root), MK_ENOTFOUND);
-    /* a day after its signing it is gone, here too */
+    /* a day after its signing it is still passed on */
     world_run(s->b->w, 86400000 + 60000);
-    assert_int_equal(mk_discovery_list(bed_d(s->b, 0), &list, &i.root), MK_ENOTFOUND);
+    assert_int_equal(mk_discovery_list(bed_d(s->b, 0), &list, &i.root), 0);
     forget_issuer(s, &i);
 }
 
@@ -610,10 +610,11 @@ static void test_a_list_of_an_unknown_issuer(void **state)
     assert_non_null(s->r->conv); /* nobody's fault */
     assert_int_equal(stats(s).refused, 1);
     assert_int_equal(mk_discovery_list(bed_d(s->b, 0), &list, &other.root), MK_ENOTFOUND);
-    tell_list(s, &i, &i.key, s->wall_ms + 3600000, 1);  /* from the future */
-    tell_list(s, &i, &i.key, s->wall_ms - 86400001, 1); /* too old */
-    assert_false(revokes(&i, 1, s->wall_ms));
-    assert_int_equal(stats(s).refused, 3);
+    tell_list(s, &i, &i.key, s->wall_ms - 86400001, 1); /* a known issuer's counts at any date */
+    assert_true(revokes(&i, 1, s->wall_ms));
+    tell_list(s, &i, &i.key, s->wall_ms + 3600000, 2);
+    assert_true(revokes(&i, 2, s->wall_ms));
+    assert_int_equal(stats(s).refused, 1);
     forget_issuer(s, &i);
 }
 

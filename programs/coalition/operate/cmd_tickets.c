@@ -8,6 +8,7 @@
 #include "issuer.h"
 #include "issuer_remote.h"
 
+#include <mosaik/files.h>
 #include <mosaik/text.h>
 #include <mosaik/issuers.h>
 #include <mosaik/ticket.h>
@@ -318,7 +319,13 @@ static bool tickets_by_operator(const struct input *in, const struct issuer *i)
 static int tickets_revoke(const struct input *in, const struct issuer *i)
 {
     const struct revoke *r = &in->revoke;
+    struct mk_arena a = {0};
 
+    if (path_exists(mk_files_beside(&a, in->file, MK_STR("membership.json"))))
+        fputs("warning: a society's members get new tickets regularly; to end a membership, use "
+              "`coalition society remove`\n",
+              stderr);
+    mk_arena_done(&a);
     if (!r->offline && !r->replace && r->list == NULL && tickets_by_operator(in, i))
         return remote_revoke(r, &in->reach, in->bearer.some ? &in->bearer.v : NULL);
     if (in->bearer.some)

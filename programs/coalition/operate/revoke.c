@@ -3,9 +3,8 @@
  *
  * A list takes the place of the one before, so it names every ticket that is to stay revoked:
  * those of the newest list that the members have, of --list, and of the list that --output would
- * overwrite. Its version is the time of its signing; it counts for 24 hours, so an issuer with
- * revoked tickets signs it again each day (`revoke --list OLD`). It is spread like any record: one
- * node that takes it is enough, and the command waits until one says that it has. */
+ * overwrite. Its version is the time of its signing, or follows the newest one. It is spread like
+ * any record, and the command waits until every member that answers has stored it. */
 #include "revoke.h"
 #include "agent.h"
 #include "health.h"
@@ -80,9 +79,9 @@ struct members {
     struct mk_survey *survey;
     size_t n_committees;
     /* By the last round of questions: */
-    unsigned answered, having;
+    unsigned answered, having, damaged;
     uint64_t newest; /* the version of the newest list that any has */
-    bool fresh;      /* that list still counts, and so it is still spread */
+    bool fresh;      /* that list is still spread; release 0.3.0 drops it after 24 hours */
 };
 
 static int revoke_connect(struct members *m, const char *file)
@@ -109,14 +108,16 @@ static void revoke_count(struct members *m, const json_t *node, uint64_t version
     json_array_foreach(json_object_get(node, "issuers"), i, issuer)
     {
         uint64_t has = (uint64_t)number_of(issuer, "list_ms");
+        const char *storage = text_at(issuer, "storage");
 
         if (strcmp(text_at(issuer, "root"), root) != 0)
             continue;
         m->answered++;
-        m->having += has >= version;
+        m->having += has >= version && strcmp(storage, "unsaved") != 0;
+        m->damaged += strcmp(storage, "damaged") == 0;
         if (has > m->newest) {
             m->newest = has;
-            m->fresh = flag_at(issuer, "fresh");
+            m->fresh = flag_at(issuer, "fresh") || storage[0] != '\0';
         }
     }
 }
@@ -133,7 +134,7 @@ static void revoke_ask(struct members *m, uint64_t version, uint64_t deadline)
     for (size_t c = 0; c < m->n_committees; c++)
         for (size_t i = 0; (a = mk_survey_member(m->survey, c, i)) != NULL; i++)
             json_object_setn_new(nodes, a->address.p, a->address.n, health_node(a));
-    m->answered = m->having = 0;
+    m->answered = m->having = m->damaged = 0;
     json_object_foreach(nodes, address, node) revoke_count(m, node, version);
     json_decref(nodes);
     if (m->answered == 0) /* they may be far */
@@ -159,6 +160,9 @@ static int revoke_merge_newest(struct list *l, struct members *m, const struct i
 
     do {
         revoke_ask(m, l->version, deadline);
+        if (m->damaged > 0 && m->newest == 0 && l->version == 0)
+            return complain(STATUS_CHECK, "the members cannot read their stored list: give a copy "
+                                          "with --list, or start a new list with --replace");
         if (m->answered > 0 && (m->newest <= l->version || m->newest <= revoke_received(m))) {
             if (mk_network_revocations(m->agent.net, &bytes, &i->ids.tickets_root) == 0)
                 revoke_merge(l, bytes, i, NULL); /* the issuer book has verified it */
@@ -231,6 +235,18 @@ static int revoke_build(struct list *l, const struct revoke *r, const struct iss
 
 /* --- spreading ------------------------------------------------------------------------- */
 
+/** Has a newer list, which lacks one of our tickets, replaced ours? */
+static bool revoke_is_superseded(struct members *m, const struct list *l)
+{
+    struct mk_issuers *issuers = mk_issuer_book_issuers(mk_network_issuers(m->agent.net));
+
+    for (size_t k = 0; k < l->n; k++) {
+        if (!issuers->revoked(issuers, &m->agent.ids.tickets_root, l->jti[k].b, 0))
+            return true;
+    }
+    return false;
+}
+
 static int revoke_spread(struct members *m, const struct list *l, uint64_t deadline)
 {
     struct mk_fault fault = {{0}};
@@ -240,10 +256,18 @@ static int revoke_spread(struct members *m, const struct list *l, uint64_t deadl
         return complain_of(rv, &fault);
     do {
         revoke_ask(m, l->version, deadline);
-    } while (m->having == 0 && left_until(deadline) > 1);
+    } while ((m->having < mk_max(m->answered, 1) || revoke_received(m) < m->newest) &&
+             left_until(deadline) > 1);
     if (m->having == 0)
         return complain(STATUS_TIMEOUT,
                         "no member confirmed that it has the list; run it again until one does");
+    if (revoke_received(m) < m->newest || revoke_is_superseded(m, l))
+        return complain(STATUS_CHECK, "another list has replaced this one; run it again");
+    if (m->having < m->answered)
+        return complain(STATUS_TIMEOUT,
+                        "only %u of the %u members that answer have stored the list; see "
+                        "`coalition status`, and run it again",
+                        m->having, m->answered);
     return 0;
 }
 
@@ -277,6 +301,13 @@ int revoke_run(const struct revoke *r)
         status = revoke_connect(&m, r->file);
     if (status == 0 && !r->offline && !r->replace)
         status = revoke_merge_newest(&l, &m, &i, deadline);
+    if (status == 0 && !r->offline && r->replace) { /* theirs may be dated ahead of our clock */
+        do {
+            revoke_ask(&m, 0, deadline);
+        } while (m.fresh && revoke_received(&m) < m.newest &&
+                 left_until(deadline) > r->timeout_ms / 2);
+        l.version = mk_max(l.version, revoke_received(&m));
+    }
     if (status == 0)
         status = revoke_gather(&l, r);
     if (status == 0)

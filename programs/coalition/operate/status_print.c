@@ -274,7 +274,16 @@ static void status_print_admission(const json_t *node)
 
     json_array_foreach(json_object_get(node, "issuers"), i, o)
     {
-        if (flag_at(o, "fresh"))
+        const char *storage = text_at(o, "storage"); /* none: the node drops a stale list */
+
+        if (strcmp(storage, "unsaved") == 0)
+            printf("  issuer %.16s: its revocation list cannot be stored; check the disk\n",
+                   shown_at(o, "root"));
+        if (strcmp(storage, "damaged") == 0)
+            printf("  issuer %.16s: its stored revocation list is unreadable, so its tickets are "
+                   "refused; restore revocations/, or run `coalition tickets revoke --list`\n",
+                   shown_at(o, "root"));
+        else if (flag_at(o, "fresh") || (storage[0] != '\0' && number_of(o, "revoked") > 0))
             printf("  issuer %.16s: tickets revoked: %lld\n", shown_at(o, "root"),
                    number_of(o, "revoked"));
         else

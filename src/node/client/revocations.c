@@ -4,46 +4,81 @@
  *
  *     revocations/<issuer's root>      pc(SignedRevocations), the newest
  *
- * Without a directory there is nothing to keep them in: an integrator fetches them again. */
+ * Without a directory there is nothing to keep them in: an integrator fetches them again. A list
+ * that cannot be written or read is tried again; see mk_issuer_book_salvage() for the time between.
+ */
 #include "node/network.h"
+#include "tickets/book.h"
 
 #include <mosaik/deployment.h>
 
 #include <stdio.h>
 
 #define SYNCS_MAX 16u
+#define RETRY_NS (5 * MK_S)
 
 static void revocations_path_of(char out[96], const struct mk_id *root)
 {
     snprintf(out, 96, "revocations/%s", MK_HEX(root));
 }
 
-int mk_network_stored_list(struct mk_network *n, struct mk_buf *out, const struct mk_id *root)
+static void revocations_retry_later(struct mk_network *n)
 {
+    mk_timer_start(n->env, &n->lists_retry, mk_now(n->env) + RETRY_NS);
+}
+
+static int revocations_store(struct mk_network *n, const struct mk_id *root, struct mk_bytes list)
+{
+    struct mk_buf old = {0};
     char path[96];
+    int rv;
 
     revocations_path_of(path, root);
-    return mk_file_load(n->env, path, MK_REVOCATIONS_BYTES_MAX, out);
+    rv = mk_file_load(n->env, path, MK_REVOCATIONS_BYTES_MAX, &old);
+    if (rv != 0 || n->lists_error != 0 || !mk_bytes_eq(mk_buf_bytes(&old), list)) {
+        rv = mk_mkdir(n->env, "revocations");
+        if (rv == 0)
+            rv = mk_dir_sync(n->env, "");
+        if (rv == 0)
+            rv = mk_file_store(n->env, path, list);
+    }
+    mk_buf_done(&old);
+    return rv == MK_ENOTSUP ? 0 : rv;
 }
 
 /** Writes what is not on disk yet. */
 static void revocations_keep_lists(struct mk_network *n)
 {
     struct mk_issuer_state st;
+    struct mk_bytes list;
+    int error = 0;
 
-    for (size_t i = 0; mk_issuer_book_state(n->issuers, i, &st, mk_wall_ms(n->env)); i++) {
-        struct mk_buf old = {0};
-        struct mk_bytes list;
-        char path[96];
+    for (size_t i = 0; mk_issuer_book_state(n->issuers, i, &st, 0); i++) {
+        if (mk_discovery_list(n->discovery, &list, &st.root) == 0) {
+            const int rv = revocations_store(n, &st.root, list);
 
-        revocations_path_of(path, &st.root);
-        if (mk_discovery_list(n->discovery, &list, &st.root) == 0 &&
-            (mk_file_load(n->env, path, MK_REVOCATIONS_BYTES_MAX, &old) != 0 ||
-             !mk_bytes_eq(mk_buf_bytes(&old), list)) &&
-            mk_mkdir(n->env, "revocations") == 0 && mk_dir_sync(n->env, "") == 0)
-            mk_file_store(n->env, path, list);
-        mk_buf_done(&old);
+            error = rv != 0 ? rv : error;
+        }
     }
+    n->lists_error = error;
+    if (error != 0)
+        revocations_retry_later(n);
+}
+
+int mk_network_lists_stored(const struct mk_network *n, struct mk_fault *reterr)
+{
+    if (n->lists_error == 0)
+        return 0;
+    return mk_fault(reterr, n->lists_error, "the revocation list cannot be stored: %s",
+                    mk_strerror(n->lists_error));
+}
+
+static void revocations_cancel_syncs(struct mk_network *n)
+{
+    for (unsigned i = 0; n->list_syncs != NULL && i < SYNCS_MAX; i++)
+        mk_discovery_sync_cancel(&n->list_syncs[i]);
+    mk_free(n->list_syncs);
+    n->list_syncs = NULL;
 }
 
 static void revocations_synced_cb(struct mk_discovery_sync *s, int status,
@@ -59,8 +94,7 @@ static void revocations_ask_again(struct mk_network *n)
 {
     struct mk_link *l = NULL;
 
-    mk_network_lists_end(n);
-    mk_network_lists_recall(n);
+    revocations_cancel_syncs(n);
     n->list_syncs = mk_alloc(SYNCS_MAX * sizeof *n->list_syncs);
     for (unsigned i = 0; i < SYNCS_MAX && (l = mk_net_next_link(n->net, l)) != NULL; i++) {
         n->list_syncs[i].cb = revocations_synced_cb;
@@ -70,11 +104,8 @@ static void revocations_ask_again(struct mk_network *n)
 
 void mk_network_lists_end(struct mk_network *n)
 {
-    mk_later_cancel(&n->recall);
-    for (unsigned i = 0; n->list_syncs != NULL && i < SYNCS_MAX; i++)
-        mk_discovery_sync_cancel(&n->list_syncs[i]);
-    mk_free(n->list_syncs);
-    n->list_syncs = NULL;
+    mk_timer_stop(&n->lists_retry);
+    revocations_cancel_syncs(n);
 }
 
 static void revocations_learn_rosters(struct mk_network *n)
@@ -100,9 +131,10 @@ static void revocations_learn_rosters(struct mk_network *n)
 
 void mk_network_lists_changed(struct mk_network *n)
 {
-    uint64_t changes = mk_issuer_book_changes(n->issuers);
+    uint64_t changes;
 
     revocations_learn_rosters(n);
+    changes = mk_issuer_book_changes(n->issuers);
     if (changes == n->lists_seen)
         return;
     n->lists_seen = changes;
@@ -110,25 +142,43 @@ void mk_network_lists_changed(struct mk_network *n)
     mk_streams_rejudge(&n->streams);
 }
 
-/** At the end of the first turn: by then the issuers' rosters are in the book. */
-static void revocations_recall_cb(struct mk_task *t)
+static void revocations_load(void *network, const struct mk_id *root)
 {
-    struct mk_network *n = mk_container_of(t, struct mk_network, recall);
+    struct mk_network *n = network;
+    struct mk_buf stored = {0};
+    struct mk_bytes accepted;
+    char path[96];
+    int rv;
+
+    revocations_path_of(path, root);
+    rv = mk_file_load(n->env, path, MK_REVOCATIONS_BYTES_MAX, &stored);
+    if (rv == 0)
+        mk_discovery_revoke(n->discovery, mk_buf_bytes(&stored), NULL);
+    if (rv != MK_ENOTFOUND && rv != MK_ENOTSUP &&
+        mk_discovery_list(n->discovery, &accepted, root) != 0)
+        mk_issuer_book_salvage(n->issuers, root, mk_buf_bytes(&stored));
+    if (mk_issuer_book_is_damaged(n->issuers, root))
+        revocations_retry_later(n);
+    mk_buf_done(&stored);
+}
+
+static void revocations_retry_cb(struct mk_timer *t)
+{
+    struct mk_network *n = mk_container_of(t, struct mk_network, lists_retry);
     struct mk_issuer_state st;
 
-    for (size_t i = 0; mk_issuer_book_state(n->issuers, i, &st, mk_wall_ms(n->env)); i++) {
-        struct mk_buf list = {0};
-
-        if (mk_network_stored_list(n, &list, &st.root) == 0)
-            mk_discovery_revoke(n->discovery, mk_buf_bytes(&list), NULL); /* or it is too old */
-        mk_buf_done(&list);
+    for (size_t i = 0; mk_issuer_book_state(n->issuers, i, &st, 0); i++) {
+        if (mk_issuer_book_is_damaged(n->issuers, &st.root))
+            revocations_load(n, &st.root);
     }
+    if (n->lists_error != 0)
+        revocations_keep_lists(n);
 }
 
 void mk_network_lists_recall(struct mk_network *n)
 {
-    n->recall.cb = revocations_recall_cb;
-    mk_later(n->env, &n->recall);
+    n->lists_retry.cb = revocations_retry_cb;
+    mk_issuer_book_watch(n->issuers, revocations_load, n);
 }
 
 struct mk_issuer_book *mk_network_issuers(struct mk_network *n)

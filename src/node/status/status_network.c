@@ -9,6 +9,7 @@
 #include "node/status.h"
 #include "streams/consumer.h"
 #include "streams/producer.h"
+#include "tickets/book.h"
 
 #include <mosaik/issuance.h>
 
@@ -109,6 +110,10 @@ static json_t *status_issuers_of(const struct mk_network *n)
         mk_json_u64(o, "list_ms", st.list_version);
         json_object_set_new(o, "fresh", json_boolean(st.fresh));
         mk_json_u64(o, "revoked", st.revoked);
+        json_object_set_new(o, "storage",
+                            json_string(mk_issuer_book_is_damaged(n->issuers, &st.root) ? "damaged"
+                                        : n->lists_error != 0                           ? "unsaved"
+                                                                                        : "ok"));
         json_array_append_new(list, o);
     }
     return list;

@@ -84,7 +84,7 @@ export function nodeProblems(node) {
   const about = (subject, problems) => problems.map((p) => ({...p, text: `${subject} ${p.text}`}));
   const problems = [
     !node.store_healthy && critical('A write to the log has failed', 'Free space or replace the disk.'),
-    node.stale_lists > 0 && warning('A revocation list has expired', 'Revoked tickets count until it is signed again.'),
+    node.stale_lists > 0 && warning('A revocation list is over a day old', 'It stays in force; a newer one may be missing.'),
     ...node.components.flatMap((c) => about(nameOf(node, c.id), componentProblems(c))),
     ...spannedMembers(node).flatMap((m) => about(nameOf(node, m.id), spannedProblems(m))),
     ...node.tickets.flatMap((t) => about(`The ticket for ${nameOf(node, t.audience)}`, ticketProblems(t, node.unix_ms))),

@@ -1,0 +1,205 @@
+#!/usr/bin/env python3
+"""A removal holds under wrong clocks and damaged files, and is reported only once it holds.
+
+  live_removal.py PROGRAM
+"""
+import contextlib
+import json
+import os
+import shutil
+import struct
+from unittest import mock
+
+from program import run
+from tap import PATIENCE, Missing, until
+from team_bed import play_in_team
+
+HOUR, DAY = 3600, 86400
+
+
+def write(team, name):
+    """With the stored ticket, which no gateway has renewed or deleted."""
+    return run('put', f'{name}/memory.organism.toml', name, 'here', '--key', f'{name}/peer.key', '--ticket',
+               f'{name}/tickets/memory.ticket', '-t', PATIENCE, cwd=team.folder)
+
+
+def is_out(team, name):
+    return 'revoked' in write(team, name).err
+
+
+def remove(team, name, status=0, folder='team', timeout=PATIENCE):
+    return team.does('society', 'remove', folder, name, '--timeout', timeout, status=status)
+
+
+@contextlib.contextmanager
+def stopped(team):
+    team.founder.stop()
+    yield team.folder / 'team/state'
+    team.founder.start()
+    team.founder.says('ready')
+
+
+@contextlib.contextmanager
+def clock_ahead(team, seconds):
+    """For the host, and for all commands within the block."""
+    (team.folder / 'shift').write_bytes(struct.pack('q', seconds * 10**9))
+    with mock.patch.dict(os.environ, LD_PRELOAD=os.environ['MK_CLOCK_SHIFT'], CLOCK_SHIFT=str(team.folder / 'shift'),
+                         ASAN_OPTIONS=os.environ.get('ASAN_OPTIONS', '') + ':verify_asan_link_order=0'):
+        with stopped(team):
+            pass
+        yield
+    with stopped(team):
+        pass
+
+
+def reads(team, name):
+    with team.door(name) as door:
+        until(lambda: not door.call('read', {'surface': 'memory:notes'})['result'].get('isError'), f'{name} to read')
+
+
+def lost_ledger(team):
+    """a removal needs no record of the tickets, and a new invitation readmits the same key"""
+    team.join('bob')
+    key = team.join('eve')['peer']
+    with stopped(team) as state:
+        shutil.rmtree(next(state.glob('notes/*/issued-*')).parent)
+    remove(team, 'eve')
+    assert is_out(team, 'eve')
+    assert team.join('eve')['peer'] == key and write(team, 'eve').status == 0
+
+
+def older_record(team):
+    """a record from before the removal does not readmit its member"""
+    team.join('ivy')
+    record, = team.folder.glob('team/members/ivy-*')
+    before = record.read_bytes()
+    remove(team, 'ivy')
+    with stopped(team):
+        record.write_bytes(before)
+    assert is_out(team, 'ivy')
+    team.does('agent', 'join', 'ivy.invite', '--yes', status=1)
+    with team.door('ivy') as ivy:
+        assert 'new invitation' in json.dumps(ivy.fails('refused', 'tasks'))
+
+
+def damaged_list(team):
+    """the founder rebuilds a damaged list"""
+    remove(team, 'eve')
+    with stopped(team) as state:
+        next(state.glob('revocations/*')).write_bytes(b'damaged')
+    assert is_out(team, 'eve') and write(team, 'bob').status == 0
+
+
+def damaged_record(team):
+    """an unreadable record shuts out its own agent until it is repaired"""
+    team.join('dan')
+    record, = team.folder.glob('team/members/dan-*')
+    whole = record.read_bytes()
+    with stopped(team):
+        record.write_bytes(whole[:20])
+    assert is_out(team, 'dan') and write(team, 'bob').status == 0
+    assert record.name in remove(team, 'dan', status=1)
+    record.write_bytes(whole)
+    reads(team, 'dan')
+
+
+def by_operator(team):
+    """a ticket that the operator revoked is not replaced early"""
+    said = team.does('tickets', 'revoke', 'team/coalition.toml', '--key', 'team/operator.key', '--sub', team.join('joe')['peer'])
+    assert 'society remove' in said
+    team.does('agent', 'join', 'joe.invite', '--yes')
+    assert is_out(team, 'joe')
+
+
+def unconfirmed(team):
+    """remove fails in a copy of the directory, and while the list cannot be stored"""
+    shutil.copytree(team.folder / 'team', team.folder / 'copy', ignore=shutil.ignore_patterns('state', '*.new'))
+    assert 'runs from this directory' in remove(team, 'dan', status=1, folder='copy', timeout=5)
+    obstacle = next(team.folder.glob('team/state/revocations/*')).with_suffix('.tmp')
+    (obstacle / 'full').mkdir(parents=True)
+    assert 'may still work' in remove(team, 'dan', status=1)
+    shutil.rmtree(obstacle)
+    until(lambda: run('society', 'remove', 'team', 'dan', cwd=team.folder).status == 0, 'the list to be stored')
+
+
+def another_user(team):
+    """root changes nothing in another user's directory"""
+    team.join('gus')
+    paths = [path for name in ('copy', 'gus') for path in (team.folder / name).rglob('*')]
+    try:
+        for path in paths:
+            os.chown(path, 61000, -1)
+    except OSError:
+        raise Missing('it needs root') from None
+    for words in (('society', 'remove', 'copy', 'bob'), ('society', 'invite', 'copy', '--name', 'bob', '--extend'),
+                  ('society', 'run', 'copy'), ('agent', 'do', 'gus', 'tasks'), ('agent', 'leave', 'gus')):
+        ran = run(*words, cwd=team.folder)
+        assert ran.status != 0 and 'without sudo' in ran.err, (words, ran)
+    assert team.states('copy')['bob'] == 'member'
+    assert not [path for name in ('copy', 'gus') for path in (team.folder / name).rglob('*') if path.stat().st_uid != 61000]
+
+
+def fast_clock(team):
+    """after a fast clock is corrected, removals hold and those who joined meanwhile get valid tickets"""
+    team.join('fay')
+    team.join('hal')
+    with clock_ahead(team, 2 * HOUR):
+        remove(team, 'fay')
+        team.join('kim')
+    remove(team, 'hal')
+    assert is_out(team, 'fay') and is_out(team, 'hal')
+    with team.door('kim') as kim:
+        kim.tool('write', surface='memory:notes', key='kim', value='here')
+
+
+def fortnight(team):
+    """the first overview after a fortnight renews the tickets first"""
+    with clock_ahead(team, 14 * DAY), team.door('bob') as bob:
+        assert not [item for item in bob.tool('overview')['items'] if 'why_not' in item]
+    reads(team, 'bob')
+
+
+def ended_too_early(team):
+    """a membership that a fast clock ended is back once the clock is right"""
+    team.join('lee', '--days', 5)
+    team.does('society', 'invite', 'team', '--name', 'lee', '--extend', '--days', 1)
+    with clock_ahead(team, 2 * DAY):
+        assert is_out(team, 'lee')
+    reads(team, 'lee')
+
+
+def varint(n):
+    return bytes([n]) if n < 128 else bytes([n & 127 | 128]) + varint(n >> 7)
+
+
+def full_list(team):
+    """a full list fails the removal and not the host; --replace makes room, and earlier removals stay"""
+    team.join('max')
+    root, entries = bytes.fromhex(next(team.folder.glob('team/state/revocations/*')).name), 63400
+    body = root + varint(1) + varint(1) + varint(entries) + b''.join(i.to_bytes(16, 'big') for i in range(entries))
+    (team.folder / 'long.list').write_bytes(varint(len(body)) + body + varint(0))
+    revoke = 'tickets', 'revoke', 'team/coalition.toml', '--key', 'team/node.key', '-t', PATIENCE
+    team.does(*revoke, '--list', 'long.list')
+    assert 'may still work' in remove(team, 'max', status=1)
+    with stopped(team):
+        pass
+    team.founder.says('list is full')
+    team.does(*revoke, '--replace', '--jti', '1' * 32)
+    remove(team, 'max')
+    assert is_out(team, 'max') and is_out(team, 'hal')
+
+
+def other_hosts(team):
+    """with another host, remove succeeds only while the founder's host runs"""
+    team.host('carol').says('ready')
+    until(lambda: team.states(role='host')['carol'] == 'seated', 'the seat')
+    with stopped(team):
+        assert 'other hosts accept' in remove(team, 'kim', status=3, timeout=1)
+    remove(team, 'kim')
+    ours, theirs = (next(team.folder.glob(f'{name}/state/revocations/*')) for name in ('team', 'carol-host'))
+    assert ours.read_bytes() == theirs.read_bytes()
+
+
+if __name__ == '__main__':
+    play_in_team(lost_ledger, older_record, damaged_list, damaged_record, by_operator, unconfirmed, another_user, fast_clock,
+                 fortnight, ended_too_early, full_list, other_hosts)
