@@ -436,7 +436,15 @@ void mk_write_sync(struct mk_file *f, struct mk_write_sync *w, const void *p, si
     w->file = f;
     w->p = p;
     w->n = n;
+    w->dir = NULL;
     w->off = off;
+    f->env->ops->write_sync(f, w);
+}
+
+void mk_dir_sync_start(struct mk_file *f, struct mk_write_sync *w, const char *dir)
+{
+    MK_ASSERT(w->cb != NULL && mk_path_ok(dir));
+    *w = (struct mk_write_sync){.cb = w->cb, .file = f, .dir = dir};
     f->env->ops->write_sync(f, w);
 }
 

@@ -105,10 +105,14 @@ struct mk_write_sync {
     const void *p;
     size_t n;
     uint64_t off;
+    const char *dir; /* not NULL: this directory is synced instead */
     void *impl;
 };
 void mk_write_sync(struct mk_file *f, struct mk_write_sync *w, const void *p, size_t n,
                    uint64_t off);
+/** mk_dir_sync() off the loop, as the one request in flight of f, a file in or below that
+ * directory. dir is borrowed until cb, whose status is that of mk_dir_sync(). */
+void mk_dir_sync_start(struct mk_file *f, struct mk_write_sync *w, const char *dir);
 
 /* --- byte streams ------------------------------------------------------------ */
 

@@ -169,6 +169,7 @@ static void append_note_write(struct mk_store *s)
 
     while (i < MK_STORE_BUCKETS && ns > mk_store_bucket_us[i] * UINT64_C(1000))
         i++;
+    s->recent_ns[s->stats.frames % MK_STORE_RECENT] = ns;
     s->stats.frames++;
     s->stats.bytes += s->flight.n;
     s->stats.sync_ns += ns;

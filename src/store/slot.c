@@ -190,8 +190,6 @@ static void slot_prep_end(struct mk_store *s, int status)
         mk_store_closed(s);
         return;
     }
-    if (status == 0)
-        status = mk_dir_sync(s->env, "log");
     if (status != 0) {
         mk_append_open_failed(s, status);
         return;
@@ -205,8 +203,11 @@ static void slot_prep_cb(struct mk_write_sync *w, int status)
     struct mk_store *s = mk_container_of(w, struct mk_store, prep);
 
     s->prep_done += w->n;
-    if (status != 0 || s->closing || s->prep_done == s->prep_size)
+    s->prep_ns = mk_now(s->env);
+    if (status != 0 || s->closing || w->dir != NULL)
         slot_prep_end(s, status);
+    else if (s->prep_done == s->prep_size)
+        mk_dir_sync_start(s->prep_file, w, "log");
     else
         slot_prep_next(s);
 }
@@ -239,6 +240,7 @@ void mk_slot_prepare(struct mk_store *s, uint64_t size)
     s->next_file++;
     s->zeros = mk_alloc(MK_SLOT_CHUNK);
     s->preparing = true;
+    s->prep_ns = mk_now(s->env);
     slot_prep_next(s);
 }
 

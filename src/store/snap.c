@@ -38,7 +38,9 @@ struct mk_snap_writer {
     size_t n_table, cap_table;
     struct mk_write_sync write;
     struct mk_task task;
-    bool writing, finishing, ended, canceled, expects;
+    bool writing, finishing, ended, canceled, expects, renamed;
+    unsigned dir_syncs; /* still to do: the file's directory, and before it that one's parent */
+    char dir[128];
     int status;
     struct mk_snap_info expect, info;
     void (*watch)(void *arg);
@@ -94,16 +96,15 @@ static void snap_writer_free(struct mk_snap_writer *w)
     mk_free(w);
 }
 
-static int snap_put_in_place(struct mk_snap_writer *w)
+static void snap_put_in_place(struct mk_snap_writer *w)
 {
-    char from[128], to[128], dir[128];
-    int rv;
+    char from[128], to[128];
 
     mk_snap_path(from, &w->name.group, w->name.index, w->ext);
     mk_snap_path(to, &w->name.group, w->name.index, "snap");
-    mk_snap_path(dir, &w->name.group, 0, NULL);
-    rv = mk_rename(w->name.env, from, to);
-    return rv != 0 ? rv : mk_dir_sync(w->name.env, dir);
+    w->status = mk_rename(w->name.env, from, to);
+    w->renamed = true;
+    w->dir_syncs = 2;
 }
 
 static void snap_discard(struct mk_snap_writer *w)
@@ -121,8 +122,6 @@ static void snap_writer_end(struct mk_snap_writer *w)
     struct mk_snap_info info = w->info;
     int status = w->status;
 
-    if (status == 0)
-        status = snap_put_in_place(w);
     if (status != 0)
         snap_discard(w);
     snap_writer_free(w);
@@ -166,12 +165,15 @@ static void snap_write_cb(struct mk_write_sync *req, int status)
     struct mk_snap_writer *w = mk_container_of(req, struct mk_snap_writer, write);
 
     w->writing = false;
+    if (w->off == 0 && !w->finishing && strcmp(w->ext, "part") == 0)
+        w->dir_syncs = 2; /* so that a crash finds it */
     w->off += w->flight.n;
+    mk_buf_clear(&w->flight);
     if (w->canceled) {
         snap_writer_free(w);
         return;
     }
-    if (status != 0)
+    if (status != 0 && (req->dir == NULL || w->renamed)) /* else only resuming is at stake */
         w->status = status;
     snap_writer_step(w);
 }
@@ -194,6 +196,13 @@ static void snap_writer_step(struct mk_snap_writer *w)
         return;
     if (w->finishing && !w->ended && w->status == 0)
         snap_put_end(w);
+    if (w->finishing && w->status == 0 && w->fill.n == 0 && !w->renamed)
+        snap_put_in_place(w);
+    if (w->status == 0 && w->dir_syncs > 0) {
+        w->writing = true;
+        mk_dir_sync_start(w->file, &w->write, --w->dir_syncs > 0 ? "snap" : w->dir);
+        return;
+    }
     if (w->finishing && (w->status != 0 || w->fill.n == 0)) {
         snap_writer_end(w);
         return;
@@ -212,11 +221,9 @@ static void snap_task_cb(struct mk_task *t)
 static int snap_make_dir(struct mk_store *s, const struct mk_id *group)
 {
     char dir[128];
-    int rv;
 
     mk_snap_path(dir, group, 0, NULL);
-    rv = mk_mkdir(s->env, dir);
-    return rv != 0 ? rv : mk_dir_sync(s->env, "snap");
+    return mk_mkdir(s->env, dir);
 }
 
 static struct mk_snap_writer *snap_writer_new(struct mk_store_group *g, struct mk_file *file,
@@ -226,6 +233,7 @@ static struct mk_snap_writer *snap_writer_new(struct mk_store_group *g, struct m
 
     w->name = (struct mk_snap_name){g->store->env, g->id, index};
     w->ext = ext;
+    mk_snap_path(w->dir, &g->id, 0, NULL);
     w->file = file;
     mk_file_bulk(file);
     w->task.cb = snap_task_cb;
@@ -275,10 +283,7 @@ int mk_snap_resume(struct mk_store_group *g, struct mk_snap_writer **ret, uint64
         rv = mk_file_open(s->env, &file, path, MK_OPEN_CREATE);
     if (rv != 0)
         return rv;
-    mk_snap_path(path, &g->id, 0, NULL);
-    rv = mk_dir_sync(s->env, path); /* so that a crash finds it */
-    if (rv == 0)
-        rv = mk_file_size(file, &there);
+    rv = mk_file_size(file, &there);
     if (rv == 0 && there > whole) /* it was nearly complete, or is of another size */
         rv = mk_file_truncate(file, there = whole);
     if (rv != 0) {
@@ -356,7 +361,7 @@ void mk_snap_cancel(struct mk_snap_writer *w)
 {
     bool dead = mk_env_is_dead(w->name.env);
 
-    if (!dead && strcmp(w->ext, "tmp") == 0)
+    if (!dead && !w->renamed && strcmp(w->ext, "tmp") == 0)
         snap_discard(w);
     mk_later_cancel(&w->task);
     w->canceled = true;

@@ -134,7 +134,25 @@ void mk_store_stats(const struct mk_store *s, struct mk_store_stats *ret)
 
 uint64_t mk_store_writing_ns(const struct mk_store *s)
 {
-    return s->writing ? s->write_ns : 0;
+    if (s->writing)
+        return s->write_ns;
+    /* A batch that has no room waits for the next slot. */
+    return s->preparing && mk_store_pending(s) > 0 ? s->prep_ns : 0;
+}
+
+uint64_t mk_store_sync_ns(const struct mk_store *s)
+{
+    uint64_t sorted[MK_STORE_RECENT] = {0};
+    size_t n = mk_min(s->stats.frames, MK_STORE_RECENT);
+
+    for (size_t i = 0; i < n; i++) {
+        size_t at = i;
+
+        for (; at > 0 && sorted[at - 1] > s->recent_ns[i]; at--)
+            sorted[at] = sorted[at - 1];
+        sorted[at] = s->recent_ns[i];
+    }
+    return mk_max(sorted[n / 2], s->writing ? mk_now(s->env) - s->write_ns : 0);
 }
 
 int mk_store_status(const struct mk_store *s)

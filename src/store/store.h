@@ -79,6 +79,8 @@ struct mk_store_stats {
     size_t segments;
 };
 void mk_store_stats(const struct mk_store *s, struct mk_store_stats *ret);
+/** The median time of the last few syncs, or the age of the one under way if that is more. */
+uint64_t mk_store_sync_ns(const struct mk_store *s);
 /** 0, or why the store is dead. */
 int mk_store_status(const struct mk_store *s);
 

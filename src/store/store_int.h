@@ -52,6 +52,7 @@ struct mk_top {
     uint32_t file;
 };
 #define MK_TOP_BYTES 1024u
+#define MK_STORE_RECENT 9u
 
 struct mk_store {
     struct mk_env *env;
@@ -80,8 +81,9 @@ struct mk_store {
     struct mk_timer seal_timer;
     struct mk_timer retry_timer; /* a slot could not be opened for lack of descriptors */
     struct mk_store_stats stats;
-    struct mk_file *old_file; /* the slot before, closed when the rotation is durable */
-    bool rotating;            /* the frame in flight begins a slot */
+    uint64_t recent_ns[MK_STORE_RECENT]; /* of the last syncs; a ring */
+    struct mk_file *old_file;            /* the slot before, closed when the rotation is durable */
+    bool rotating;                       /* the frame in flight begins a slot */
     struct mk_file *top_file;
     struct mk_write_sync top_write; /* ... which is noted before it counts as written */
     uint8_t top[MK_TOP_BYTES / 2];
@@ -95,6 +97,7 @@ struct mk_store {
     bool preparing;
     uint32_t prep_number;
     uint64_t prep_size, prep_done;
+    uint64_t prep_ns; /* when its request in flight began */
     struct mk_file *prep_file;
     struct mk_write_sync prep;
     uint8_t *zeros;

@@ -28,6 +28,7 @@ struct mk_uv_file {
     struct mk_uv_job job;            /* at most one write in flight */
     struct mk_uv_deferred here;
     struct mk_write_sync *req;
+    int dir_fd; /* of a request that syncs a directory; -1: it could not be opened */
     int status;
     uint64_t took_ns;
     unsigned slow; /* of the last writes; see HERE_NS */
@@ -403,6 +404,24 @@ static void disk_write_sync_here(struct mk_uv_deferred *d)
     disk_write_sync_done(&f->job);
 }
 
+static void disk_dir_sync_run(struct mk_uv_job *j)
+{
+    struct mk_uv_file *f = mk_container_of(j, struct mk_uv_file, job);
+
+    if (f->dir_fd >= 0)
+        f->status = disk_sync_fd(f->dir_fd, /* data_only= */ false);
+}
+
+static void disk_dir_sync_done(struct mk_uv_job *j)
+{
+    struct mk_uv_file *f = mk_container_of(j, struct mk_uv_file, job);
+
+    if (f->dir_fd >= 0)
+        close(f->dir_fd);
+    mk_uv_reserve_fill(mk_uv_env_of(f->base.env));
+    disk_write_sync_done(j);
+}
+
 void mk_uv_disk_write_sync(struct mk_file *base, struct mk_write_sync *w)
 {
     struct mk_uv_file *f = disk_file_of(base);
@@ -411,6 +430,13 @@ void mk_uv_disk_write_sync(struct mk_file *base, struct mk_write_sync *w)
     MK_ASSERT(f->req == NULL);
     f->req = w;
     e->n_writes++;
+    if (w->dir != NULL) {
+        f->dir_fd = -1;
+        f->status = disk_dir_open(base->env, w->dir, &f->dir_fd);
+        f->job = (struct mk_uv_job){.run = disk_dir_sync_run, .done = disk_dir_sync_done};
+        mk_uv_pool_add(&e->disk, &f->job);
+        return;
+    }
     if (w->n <= HERE_BYTES && f->slow < SLOW_LIMIT) {
         f->here.cb = disk_write_sync_here;
         mk_list_add_tail(&e->writes, &f->here.node);

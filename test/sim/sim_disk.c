@@ -294,7 +294,9 @@ static void synced_fire(struct sim_event *ev)
     struct mk_write_sync *w = f->req;
     int status = f->status;
 
-    if (status != 0)
+    if (w->dir != NULL)
+        status = mk_dir_sync(w->file->env, w->dir);
+    else if (status != 0)
         sim_inode_doom(f->inode, f->mark);
     else if (!f->skipped)
         sim_inode_settle(f->inode, f->mark);
@@ -312,12 +314,14 @@ void sim_write_sync(struct mk_file *base, struct mk_write_sync *w)
     MK_ASSERT(f->req == NULL);
     if (l->dead)
         return;
-    f->status = file_write(f, w->p, w->n, w->off);
-    if (f->status == 0)
-        f->status = disk_fault(d, WORLD_SYNCS, f->path); /* or the sync fails */
     f->req = w;
-    f->mark = sim_inode_mark(f->inode);
-    f->skipped = sync_skipped(f, w->p, w->n);
+    if (w->dir == NULL) {
+        f->status = file_write(f, w->p, w->n, w->off);
+        if (f->status == 0)
+            f->status = disk_fault(d, WORLD_SYNCS, f->path); /* or the sync fails */
+        f->mark = sim_inode_mark(f->inode);
+        f->skipped = sync_skipped(f, w->p, w->n);
+    }
     sim_event_at(l->w, l, &f->ev,
                  l->w->now_ns + 1000 * prng_delay(&l->w->prng[SIM_DISKS], d->min_us, d->mean_us));
 }
