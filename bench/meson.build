@@ -4,7 +4,9 @@ measure_dep = declare_dependency(include_directories: '.', dependencies: mosaik_
                             dependencies: mosaik_dep))
 kv_node = executable('kv_node', 'kv_node.c', dependencies: measure_dep)
 kv_load = executable('kv_load', 'kv_load.c', dependencies: measure_dep)
-benchmarks = [kv_node, kv_load]
+kv_faulty = executable('kv_faulty', 'kv_node.c', 'kv_faults.c', dependencies: measure_dep,
+                       link_args: '-Wl,--wrap=fsync,--wrap=fdatasync,--wrap=mk_pending_take')
+benchmarks = [kv_node, kv_load, kv_faulty]
 foreach name : ['copy', 'fan', 'floor', 'freeze_bench', 'jetstream_load', 'kv_member', 'link_bench',
                 'nats_fan', 'quote_bench', 'reader', 'wake']
   benchmarks += executable(name, name + '.c', dependencies: measure_dep)

@@ -79,6 +79,8 @@ class Servers:
 class Committee(Servers):
     """Members of kv_node: the substrate's raw commits."""
 
+    program = 'kv_node'
+
     def __init__(self, bench: Bench, groups: int = 1, members: int = MEMBERS, **env: str) -> None:
         super().__init__(bench)
         self.groups, self.members, self.env = groups, members, env
@@ -91,7 +93,7 @@ class Committee(Servers):
         self.client('start')
 
     def start_member(self, i: int) -> None:
-        self.spawn(self.bench.command('kv_node', self.dir / f'n{i}', i, self.members, BASE_PORT, 'found',
+        self.spawn(self.bench.command(self.program, self.dir / f'n{i}', i, self.members, BASE_PORT, 'found',
                                       self.groups), **self.env)
 
     def client(self, mode: str, *args: object, **env: str) -> Figures:

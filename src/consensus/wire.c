@@ -2,6 +2,7 @@
  * as zero, and one check at the end decides. Nothing is allocated for a count or a
  * length that the bytes at hand do not cover. */
 #include "consensus/wire.h"
+#include "consensus/peek.h"
 #include "base/assert.h"
 
 #include <string.h>
@@ -359,4 +360,22 @@ void mk_message_done(struct mk_message *m)
     mk_free(m->snapshot);
     m->entries = NULL;
     m->snapshot = NULL;
+}
+
+struct mk_peek mk_message_peek(struct mk_bytes message)
+{
+    struct rd r = {message.p, message.n, false};
+    unsigned kind = wire_read_u8(&r);
+    struct mk_peek peek = {.claims_lead = kind == MK_MSG_APPEND || kind == MK_MSG_VOTE ||
+                                          kind == MK_MSG_INSTALL || kind == MK_MSG_TIMEOUT_NOW ||
+                                          kind == MK_MSG_PING || kind == MK_MSG_QUIET};
+
+    if (kind != MK_MSG_APPEND)
+        return peek;
+    (void)wire_read_number(&r); /* term */
+    peek.prev = wire_read_number(&r);
+    (void)wire_read_number(&r); /* its term */
+    (void)wire_read_number(&r); /* commit */
+    peek.n_entries = (uint32_t)wire_read_le(&r, 4);
+    return peek;
 }

@@ -13,6 +13,7 @@
 #include "base/planted.h"
 #include "collections/versions.h"
 #include "group/group_int.h"
+#include "group/leader_checks.h"
 #include "group/handover.h"
 #include "group/hub_int.h"
 #include "group/seals.h"
@@ -44,6 +45,8 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
     mk_heads_settle(g);
     mk_snap_applied(g, e->blob->n);
     mk_neglect_applied(g, e->blob->n);
+    mk_censorship_applied(g, e->blob);
+    mk_intake_applied(g, index);
     if (e->type != MK_ENTRY_COMMAND) {
         mk_state_skip(g->st, index);
         if (e->type == MK_ENTRY_CHANGE) {

@@ -17,6 +17,7 @@
  * certificates it does so at once, to each follower as that acknowledges the last entry. */
 #include "base/planted.h"
 #include "group/group_int.h"
+#include "group/leader_checks.h"
 #include "group/removal.h"
 #include "group/seals.h"
 
@@ -228,7 +229,7 @@ void mk_drive_received(struct mk_group *g, struct mk_member *m, struct mk_bytes 
 {
     int rv;
 
-    if (!drive_speaks_raft(g, m))
+    if (!drive_speaks_raft(g, m) || !mk_intake_allows_message(m, raft))
         return;
     mk_quiet_said(m);
     mk_quiet_heard(g);

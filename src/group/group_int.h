@@ -106,6 +106,12 @@ struct mk_member {
     uint64_t seat_signed; /* reseat.c: the Raft id that it has signed */
     uint64_t ask_seat_ns; /* when it may be asked for that again */
     struct mk_signature seat_signature;
+
+    struct mk_disk_report report; /* reports.c: its last one */
+    uint64_t report_ns;
+    struct mk_tracked_write *tracked; /* censorship.c: a write that it finds overdue, or NULL */
+    struct mk_peer complains_of;
+    uint64_t complains_until_ns;
 };
 
 void mk_members_open(struct mk_group *g);

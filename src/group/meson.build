@@ -12,3 +12,4 @@ mosaik_src += files('rejoin.c', 'seals.c', 'sightings.c', 'snap_check.c', 'snap_
 mosaik_src += files('admit.c', 'barriers.c', 'batch.c', 'neglect.c', 'proving.c', 'signed.c')
 mosaik_src += files('ballot.c', 'removal.c', 'removal_agree.c', 'removal_ask.c', 'removal_log.c',
                     'removal_restart.c', 'removal_talk.c')
+mosaik_src += files('censorship.c', 'intake.c', 'reports.c', 'slow_disk.c')

@@ -204,6 +204,38 @@ struct mk_neglect_part {
     uint64_t applied; /* the cost of all entries that were applied here */
 };
 
+/** Comparing this member's disk with the others', while it leads. */
+struct mk_slow_disk_part {
+    uint64_t compared_ns, next_ns;
+    uint64_t commit;    /* at the last comparison: a successor must have that much */
+    unsigned streak;    /* comparisons in a row in which a quorum was much faster */
+    unsigned doublings; /* of the streak that is needed */
+    bool handing_over;
+    uint64_t handed_ns;
+    uint64_t slow_sync_ns; /* the sync time then; 0: the disk has recovered */
+};
+
+/** Overdue writes, and the leader that was replaced for one. */
+struct mk_censorship_part {
+    unsigned n_tracked;
+    uint64_t next_ns; /* this member announces no other overdue write before */
+    bool bars;
+    struct mk_peer barred;
+    uint64_t until_ns;      /* when the bar and the doublings end */
+    uint64_t leaderless_ns; /* when the bar ends unless another member leads; 0: one does */
+    unsigned doublings;     /* of the patience with a leader */
+};
+
+/** Limits on unsealed data. */
+struct mk_intake_part {
+    uint64_t room;    /* bytes of entries that may come before the log is counted again */
+    uint64_t exempt;  /* the last entry that was applied under the default trust */
+    uint64_t senders; /* slots of the members that sent entries to a full log, as bits */
+    uint64_t ask_ns, warn_ns;
+    uint64_t large_ns; /* when a large message with entries last came */
+    bool refused_snapshot;
+};
+
 /** Conversations with clients. */
 struct mk_exec_part {
     struct mk_list clients;
@@ -446,6 +478,9 @@ struct mk_group {
     struct mk_batch_part batch;
     struct mk_admit_part admit;
     struct mk_neglect_part neglect;
+    struct mk_slow_disk_part slow_disk;
+    struct mk_censorship_part censorship;
+    struct mk_intake_part intake;
     struct mk_exec_part exec;
     struct mk_proving_part proving;
     struct mk_query_part query;

@@ -12,6 +12,7 @@
  * member whose messages pile up is dropped and greeted again: consensus repeats what was lost, and
  * commands are routed again. */
 #include "group/conflicts.h"
+#include "group/leader_checks.h"
 #include "group/ask.h"
 #include "group/beat.h"
 #include "group/group_int.h"
@@ -355,8 +356,17 @@ static void peers_dispatch(struct mk_member *m, const struct mk_member_message *
     case mk_member_message_Placement:
         mk_placement_received(g, m, &msg->u.placement);
         break;
+    case mk_member_message_DiskReport:
+        mk_reports_received(m, &msg->u.disk_report);
+        break;
+    case mk_member_message_Overdue:
+        mk_censorship_overdue_received(m, msg->u.overdue);
+        break;
+    case mk_member_message_Complaint:
+        mk_censorship_complaint_received(m, &msg->u.complaint);
+        break;
     case mk_member_message_Transfer:
-        if (mk_group_leads(g))
+        if (mk_group_leads(g) && !mk_censorship_bars(m))
             mk_group_transfer(g, msg->u.transfer.some ? &msg->u.transfer.v : NULL);
         break;
     }
@@ -679,6 +689,7 @@ uint64_t mk_peers_deadline(const struct mk_group *g)
 
 void mk_peers_close(struct mk_group *g)
 {
+    mk_censorship_close(g);
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
         struct mk_conv *c = m->conv;

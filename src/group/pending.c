@@ -14,6 +14,7 @@
  * away (signed.c), and is answered only from this member's own log. */
 #include "base/planted.h"
 #include "group/signed.h"
+#include "group/leader_checks.h"
 #include "state/sessions.h"
 
 #include <stdio.h>
@@ -22,6 +23,7 @@
 #define TRANSFER_MAX_NS \
     (120 * MK_S) /* for which transfers excuse a wait: they may be of other groups */
 #define TRANSFER_GAP_NS (500 * MK_MS)
+#define OVERDUE_ID UINT64_MAX /* of the waiter for an overdue write; no request has it */
 #define REROUTE_NS (100 * MK_MS)
 #define WRITE_MAX (MK_COMMAND_MAX + 4096u) /* bytes of a Write: its commands, and their numbers */
 
@@ -247,9 +249,8 @@ static void pending_forward(struct mk_group *g, struct mk_pending *p, struct mk_
     p->forward_id = mk_members_forward_id(g);
     mk_put_varint(&h, p->is_signed ? mk_member_message_Write : mk_member_message_Forward);
     mk_put_varint(&h, p->forward_id);
-    if (p->is_signed)
-        mk_neglect_sent(g, &p->sent);
-    else
+    mk_neglect_sent(g, &p->sent);
+    if (!p->is_signed)
         mk_buf_put_u8(&h, 0); /* no query */
     parts[0] = mk_buf_bytes(&h);
     mk_member_put(leader, parts, 2);
@@ -372,6 +373,14 @@ static bool pending_answered_at_once(struct mk_group *g, const struct mk_execute
     return true;
 }
 
+/* Each member may have one overdue write taken into a full queue. */
+static size_t pending_room(const struct mk_waiter *w)
+{
+    bool overdue = w != NULL && w->kind == MK_WAITER_MEMBER && w->id == OVERDUE_ID;
+
+    return MK_PROPOSED_MAX + (overdue ? (size_t)w->member->g->members.n * WRITE_MAX : 0);
+}
+
 int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t session,
                    uint64_t number, struct mk_bytes command, struct mk_waiter *w)
 {
@@ -381,7 +390,7 @@ int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t se
 
     if (command.n > MK_COMMAND_MAX)
         return MK_ELIMIT;
-    if (fresh && g->pending.bytes + command.n > MK_PROPOSED_MAX && !MK_PLANTED(UNBOUNDED_QUEUE))
+    if (fresh && g->pending.bytes + command.n > pending_room(w) && !MK_PLANTED(UNBOUNDED_QUEUE))
         return MK_EFULL;
     if (fresh && w->kind != MK_WAITER_SUBMIT && pending_answered_at_once(g, &x, w))
         return 0;
@@ -426,7 +435,7 @@ int mk_pending_add_signed(struct mk_group *g, const struct mk_signed_write *writ
     mk_write_name(write, &name.session, &name.number);
     p = pending_find(g, &name.sender, name.session, name.number, /* is_signed= */ true);
     fresh = p == NULL;
-    if (fresh && g->pending.bytes + bytes > MK_PROPOSED_MAX)
+    if (fresh && g->pending.bytes + bytes > pending_room(n > 0 ? waiters[0] : NULL))
         return MK_EFULL;
     if (fresh)
         p = pending_new_signed(g, &name, write, bytes);
@@ -438,6 +447,37 @@ int mk_pending_add_signed(struct mk_group *g, const struct mk_signed_write *writ
     if (fresh)
         pending_route(g, p);
     return 0;
+}
+
+bool mk_pending_is_write(const struct mk_group *g, const struct mk_logged *e)
+{
+    if (!mk_state_tolerates_liars(g->st))
+        return e->tag == mk_logged_Execute && e->u.execute.command.n <= MK_COMMAND_MAX;
+    return e->tag == mk_logged_Write && e->u.write.commands.n > 0 &&
+           mk_encoded_len(&mk_signed_write_type, &e->u.write) <= WRITE_MAX;
+}
+
+void mk_pending_expedite(struct mk_member *from, const struct mk_logged *e)
+{
+    struct mk_group *g = from->g;
+    struct mk_waiter *w = mk_waiter_new(MK_WAITER_MEMBER, OVERDUE_ID, false);
+    bool is_signed = e->tag == mk_logged_Write;
+    struct mk_execute x =
+        is_signed ? (struct mk_execute){.sender = e->u.write.sender} : e->u.execute;
+    struct mk_pending *p;
+
+    if (is_signed)
+        mk_write_name(&e->u.write, &x.session, &x.number);
+    w->member = from;
+    mk_list_add_tail(&from->waiters, &w->owner);
+    if ((is_signed ? mk_pending_add_signed(g, &e->u.write, &w, 1)
+                   : mk_pending_add(g, &x.sender, x.session, x.number, x.command, w)) != 0)
+        mk_waiter_free(w);
+    p = pending_find(g, &x.sender, x.session, x.number, is_signed);
+    if (p == NULL || p->where != MK_PENDING_QUEUED)
+        return;
+    mk_list_del(&p->queue);
+    mk_list_add_tail(g->pending.queue.next, &p->queue);
 }
 
 void mk_pending_forwarded(struct mk_group *g, struct mk_member *m, uint64_t id,
@@ -537,6 +577,8 @@ void mk_pending_old(struct mk_group *g)
         return;
     mk_group_why(g, why);
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
+        if (p->where == MK_PENDING_FORWARDED && now >= p->sent.due_ns && !pending_in_time(g, p))
+            mk_censorship_overdue(g, p->entry);
         if (now >= p->since_ns + MK_PENDING_LIFE_MS * MK_MS && !pending_in_time(g, p))
             pending_give_up(g, p, MK_ETIMEDOUT, why);
         else if (p->where == MK_PENDING_WAITS ||

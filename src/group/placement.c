@@ -7,6 +7,7 @@
  * its followers', and would move with the lead. After a hand-over, also an operator's, the lead
  * stays for HOLD_MS. Every member keeps that time, since any of them may lead next. */
 #include "group/group_int.h"
+#include "group/leader_checks.h"
 
 #define NEAR_MS 20u /* below this, differences are the scheduler's as much as the path's */
 #define HOLD_MS 300000u
@@ -31,7 +32,7 @@ static void placement_send(struct mk_group *g, struct mk_member *m, bool asks)
     uint64_t now = mk_now(g->env), until = g->placement.hold_ns;
     struct mk_member_message msg = {
         mk_member_message_Placement,
-        .u.placement = {asks, placement_own_ms(g),
+        .u.placement = {asks, mk_slow_disk_persists(g) ? UINT32_MAX : placement_own_ms(g),
                         until > now ? (uint32_t)((until - now) / MK_MS) : 0}};
 
     if (m->up && m->conv != NULL && mk_link_speaks(m->conv->link, MK_PROTOCOL_PLACEMENT))
@@ -60,7 +61,8 @@ void mk_placement_leads(struct mk_group *g)
 static bool placement_is_better(struct mk_group *g, const struct mk_member *m, uint32_t theirs_ms)
 {
     return mk_group_leads(g) && mk_now(g->env) >= g->placement.hold_ns && placement_is_far(g) &&
-           2ull * theirs_ms < placement_own_ms(g) && m->in_roster && mk_group_settled(g) &&
+           2ull * theirs_ms < placement_own_ms(g) && m->in_roster && !mk_censorship_bars(m) &&
+           mk_group_settled(g) &&
            mk_consensus_match(g->drive.raft, m->raft_id) >= g->placement.commit;
 }
 

@@ -21,6 +21,7 @@
  * A disk that has no room for it stops this member: it would lag for ever. */
 #include "base/assert.h"
 #include "group/group_int.h"
+#include "group/leader_checks.h"
 #include "group/seals.h"
 #include "state/image.h"
 #include "group/serve.h"
@@ -370,7 +371,8 @@ static int fetch_new(struct mk_group *g, const struct mk_snapshot_meta *meta, ui
     struct mk_fetching *f = mk_alloc(sizeof *f);
     int rv = MK_EMALFORMED;
 
-    if (mk_snap_handle_get(meta, &f->info))
+    if (mk_snap_handle_get(meta, &f->info) &&
+        mk_intake_allows_snapshot(mk_member_of_raft(g, from), f->info.size))
         rv = mk_snap_resume(g->disk, &f->writer, &f->there, meta->index, f->info.size);
     if (rv != 0) {
         mk_free(f);

@@ -7,6 +7,7 @@
  * a hundred commands of one loop turn become one proposal, one write, one message to each
  * follower. */
 #include "group/group_int.h"
+#include "group/leader_checks.h"
 #include "group/removal.h"
 #include "group/seals.h"
 
@@ -58,6 +59,7 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
     at = mk_min(at, mk_level_deadline(g));
     at = mk_min(at, mk_placement_deadline(g));
     at = mk_min(at, mk_revise_time_deadline(g));
+    at = mk_min(at, mk_censorship_deadline(g));
     at = mk_min(at, mk_snap_give_deadline(g));
     at = mk_min(at, mk_snap_check_deadline(g));
     at = mk_min(at, mk_rejoin_deadline(g));
@@ -99,6 +101,8 @@ static void turn_run_founded(struct mk_group *g)
     if (g->snap_take.again || g->snap_take.behind)
         mk_snap_turn(g);
     mk_operate_turn(g);
+    mk_slow_disk_turn(g);
+    mk_censorship_turn(g);
     mk_placement_turn(g);
     mk_course_turn(g);
     mk_reseat_turn(g);

@@ -2,6 +2,7 @@
  * processes use (net/instances.c), clocks that disagree, elections that lead nowhere, and a member
  * that is not believed. */
 #include "group/group_int.h"
+#include "group/leader_checks.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -15,6 +16,7 @@
 enum warning_kind {
     WARNING_NONE,
     WARNING_KEY,
+    WARNING_DISK,
     WARNING_DOUBT,
     WARNING_STEP,
     WARNING_AHEAD,
@@ -115,6 +117,8 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
         snprintf(out, MK_REASON_MAX, "%s", g->warning.key);
         return WARNING_KEY;
     }
+    if (mk_slow_disk_warning(g, out))
+        return WARNING_DISK;
     if (mk_now(g->env) < g->warning.doubt_until_ns) {
         snprintf(out, MK_REASON_MAX, "%s", g->warning.doubt);
         return WARNING_DOUBT;
@@ -141,6 +145,7 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
     g->warning.told = kind;
     g->warning.told_ns = mk_now(g->env);
     return kind == WARNING_KEY     ? "key"
+           : kind == WARNING_DISK  ? "disk"
            : kind == WARNING_DOUBT ? "member"
            : kind == WARNING_TERMS ? "elections"
                                    : "clock";

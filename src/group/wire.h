@@ -136,6 +136,16 @@ MK_STRUCT_DECLARE(mk_position, MK_POSITION_TABLE)
     F(S, mk_wire_raft, dossier)
 MK_STRUCT_DECLARE(mk_testimony, MK_TESTIMONY_TABLE)
 
+/* The sender's usual sync time, its highest sealed index and the size of its snapshot. One that
+ * asks is answered with the receiver's. From protocol 5 on, like Overdue (the pc(Logged) of a write
+ * that the leader has not logged) and Complaint (that leader keeps a write out of the log). */
+#define MK_DISK_REPORT_TABLE(F, S) \
+    F(S, mk_bool, asks)            \
+    F(S, mk_u64, sync_ns)          \
+    F(S, mk_u64, sealed)           \
+    F(S, mk_u64, snapshot_bytes)
+MK_STRUCT_DECLARE(mk_disk_report, MK_DISK_REPORT_TABLE)
+
 /* Revisions: the newest that the sender knows. AskSeat: sign your Raft id, which is this one.
  * SignWait: the sender came with an empty disk and signs nothing yet, or (false) does now. */
 #define MK_MEMBER_MESSAGE_TABLE(F, S)                     \
@@ -171,7 +181,10 @@ MK_STRUCT_DECLARE(mk_testimony, MK_TESTIMONY_TABLE)
     F(S, Admit, 29, mk_admit, admit)                      \
     F(S, Testimony, 30, mk_testimony, testimony)          \
     F(S, Handover, 31, mk_handover, handover)             \
-    F(S, SignWait, 32, mk_bool, sign_wait)
+    F(S, SignWait, 32, mk_bool, sign_wait)                \
+    F(S, DiskReport, 33, mk_disk_report, disk_report)     \
+    F(S, Overdue, 34, mk_wire_raft, overdue)              \
+    F(S, Complaint, 35, mk_peer, complaint)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

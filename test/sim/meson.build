@@ -22,6 +22,10 @@ foreach name : ['admission', 'bulk', 'byzantine', 'clients', 'clocks', 'collecti
     timeout: 900, priority: name == 'many' ? 2 : 0,
     suite: name in heavy_scenarios ? ['sim', 'heavy'] : 'sim')
 endforeach
+test('scenario_leaders',
+  executable('scenario_leaders', 'scenario_leaders.c', include_directories: inc, link_with: readers_lib,
+             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take'),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 # Its crowd.c stands in for src/net. Fewer peers where each step costs ten times as much.
 crowd_peers = get_option('b_sanitize') == 'none' ? [] : ['CROWD_PEERS=1000']
 test('scenario_crowd',

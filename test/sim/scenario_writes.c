@@ -532,6 +532,13 @@ static void test_a_leader_passes_a_command_over(void **state)
     struct mk_pending *p;
 
     (void)state;
+    for (unsigned i = 0; i < c->n; i++) {
+        if (i != victim && cluster_group(c, i) != leader) {
+            world_kill(c->w, i); /* two followers cannot elect another leader, and only warn */
+            break;
+        }
+    }
+    world_run(c->w, 1000);
     leader->batch.last = UINT64_MAX; /* so that it stays in the queue */
     assert_int_equal(mk_group_submit(cluster_group(c, victim), &submit, 9, 1, MK_BYTES("add k", 5)),
                      0);
