@@ -26,12 +26,9 @@ struct mk_uv_file {
     int fd;
     struct mk_uv_bulk reads, writes; /* where base.bulk says so */
     struct mk_uv_job job;            /* at most one write in flight */
-    struct mk_uv_deferred here;
     struct mk_write_sync *req;
     int dir_fd; /* of a request that syncs a directory; -1: it could not be opened */
     int status;
-    uint64_t took_ns;
-    unsigned slow; /* of the last writes; see HERE_NS */
 };
 
 static struct mk_uv_file *disk_file_of(struct mk_file *f)
@@ -343,22 +340,10 @@ int mk_uv_disk_dir_lock(struct mk_env *base)
 
 /* --- the data path ------------------------------------------------------------------ */
 
-/* A disk that is quick with a small write is waited for on the loop, once the turn's sends have
- * left: on a member that follows, nothing could go on meanwhile but the answer to this very
- * write, and a thread costs two switches there and back (at one write in flight a fifth of all
- * that a commit costs). Every fast write counts one, every slow one eight or more, the more the
- * longer it took: a disk that is slow one time in eight works on a thread for good, one that
- * hung for a second for its next thousand writes. */
-#define HERE_BYTES (64u << 10)
-#define HERE_NS (1000u * 1000u)
-#define SLOW_COST 8u
-#define SLOW_LIMIT 16u
-#define SLOW_MAX 10000u
-
+/* Even a fast disk is synced on a thread: any sync may be the one that hangs. */
 static void disk_write_sync_run(struct mk_uv_job *j)
 {
     struct mk_uv_file *f = mk_container_of(j, struct mk_uv_file, job);
-    uint64_t begun = uv_hrtime();
     const uint8_t *p = f->req->p;
     size_t n = f->req->n, done = 0;
 
@@ -369,20 +354,6 @@ static void disk_write_sync_run(struct mk_uv_job *j)
         f->status = disk_sync_fd(f->fd, /* data_only= */ true);
     if (f->status != 0 && f->status != MK_ENOSPACE)
         f->status = MK_EIO;
-    f->took_ns = uv_hrtime() - begun;
-}
-
-static void disk_note_time(struct mk_uv_file *f)
-{
-    uint64_t cost = f->took_ns / HERE_NS;
-
-    if (f->took_ns <= HERE_NS) {
-        f->slow -= f->slow > 0;
-        return;
-    }
-    if (cost < SLOW_COST)
-        cost = SLOW_COST;
-    f->slow = cost < SLOW_MAX - f->slow ? f->slow + (unsigned)cost : SLOW_MAX;
 }
 
 static void disk_write_sync_done(struct mk_uv_job *j)
@@ -390,18 +361,9 @@ static void disk_write_sync_done(struct mk_uv_job *j)
     struct mk_uv_file *f = mk_container_of(j, struct mk_uv_file, job);
     struct mk_write_sync *w = f->req;
 
-    disk_note_time(f);
     f->req = NULL;
     mk_uv_env_of(f->base.env)->n_writes--;
     w->cb(w, f->status);
-}
-
-static void disk_write_sync_here(struct mk_uv_deferred *d)
-{
-    struct mk_uv_file *f = mk_container_of(d, struct mk_uv_file, here);
-
-    disk_write_sync_run(&f->job);
-    disk_write_sync_done(&f->job);
 }
 
 static void disk_dir_sync_run(struct mk_uv_job *j)
@@ -435,11 +397,6 @@ void mk_uv_disk_write_sync(struct mk_file *base, struct mk_write_sync *w)
         f->status = disk_dir_open(base->env, w->dir, &f->dir_fd);
         f->job = (struct mk_uv_job){.run = disk_dir_sync_run, .done = disk_dir_sync_done};
         mk_uv_pool_add(&e->disk, &f->job);
-        return;
-    }
-    if (w->n <= HERE_BYTES && f->slow < SLOW_LIMIT) {
-        f->here.cb = disk_write_sync_here;
-        mk_list_add_tail(&e->writes, &f->here.node);
         return;
     }
     f->job = (struct mk_uv_job){.run = disk_write_sync_run, .done = disk_write_sync_done};

@@ -255,7 +255,7 @@ static void env_run_deferred(struct mk_uv_env *e)
     }
 }
 
-static void env_tasks_and_sends(struct mk_uv_env *e)
+static void env_end_turn(struct mk_uv_env *e)
 {
     struct mk_list *n;
 
@@ -264,25 +264,6 @@ static void env_tasks_and_sends(struct mk_uv_env *e)
         while ((n = mk_list_pop(&e->dirty)) != NULL)
             mk_uv_sock_flush(mk_container_of(n, struct mk_uv_sock, dirty));
     } while (!mk_list_empty(&e->base.tasks));
-}
-
-/* What is written on the loop itself waits until all that was to be sent is on its way. Writes
- * that follow from these wait for the next turn: the sockets come first. */
-static void env_end_turn(struct mk_uv_env *e)
-{
-    struct mk_list mine, *n;
-
-    env_tasks_and_sends(e);
-    mk_list_init(&mine);
-    while ((n = mk_list_pop(&e->writes)) != NULL)
-        mk_list_add_tail(&mine, n);
-    while ((n = mk_list_pop(&mine)) != NULL) {
-        struct mk_uv_deferred *d = mk_container_of(n, struct mk_uv_deferred, node);
-
-        d->cb(d);
-        e->now_stale = true;
-        env_tasks_and_sends(e);
-    }
 }
 
 /* Runs just before the poll waits: what the clock said before is old afterwards. */
@@ -303,7 +284,7 @@ static bool env_is_due(struct mk_uv_env *e)
 static bool env_is_busy(struct mk_uv_env *e)
 {
     return !mk_list_empty(&e->deferred) || !mk_list_empty(&e->base.tasks) ||
-           !mk_list_empty(&e->dirty) || !mk_list_empty(&e->writes) || env_is_due(e);
+           !mk_list_empty(&e->dirty) || env_is_due(e);
 }
 
 int mk_loop_fd(struct mk_env *base)
@@ -491,7 +472,6 @@ int mk_loop_open(struct mk_env **ret, const char *dir, struct mk_fault *reterr)
     mk_env_base_init(&e->base, &mk_uv_ops);
     mk_list_init(&e->deferred);
     mk_list_init(&e->dirty);
-    mk_list_init(&e->writes);
     mk_list_init(&e->done);
     mk_list_init(&e->queries);
     mk_list_init(&e->children);

@@ -108,6 +108,7 @@ def hung_disks(scene):
         who, began = pick(scene.committee.leader()), time.monotonic()
         scene.disks[who].tell('set sync hang=1')
         scene.history.more(100)
+        until(lambda: 'has not finished a write' in scene.committee.ask(who).get('warning', ''), 'status to name the disk')
         scene.disks[who].tell('set sync hang=0')
         healed = time.monotonic()
         scene.well()

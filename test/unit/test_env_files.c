@@ -110,7 +110,7 @@ struct synced {
     bool done;
 };
 
-static const uint8_t synced_bytes[100000] = {'0', '1'}; /* more than is written on the loop */
+static const uint8_t synced_bytes[100000] = {'0', '1'};
 
 static void synced_cb(struct mk_write_sync *w, int status)
 {
