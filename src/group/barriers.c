@@ -24,14 +24,14 @@ bool mk_barriers_are_valid(const struct mk_group *g, const struct mk_signed_writ
 }
 
 /* Each limit is a token bucket, kept as the time at which it is full again. */
-int mk_barriers_admit(struct mk_exec_conv *x, const struct mk_signed_write *w,
+int mk_barriers_admit(struct mk_exec_conv *x, uint64_t *io_all_ns, const struct mk_signed_write *w,
                       struct mk_fault *reterr)
 {
     struct mk_group *g = x->g;
     const uint64_t now = mk_now(g->env);
     const uint64_t cost = w->commands.n * MK_S;
     const uint64_t own = mk_max(x->barriers_ns, now) + cost / MK_BARRIERS_OF_READER;
-    const uint64_t all = mk_max(g->exec.barriers_ns, now) + cost / MK_BARRIERS_OF_ALL_READERS;
+    const uint64_t all = mk_max(*io_all_ns, now) + cost / MK_BARRIERS_OF_ALL_READERS;
 
     if (!mk_barriers_are_valid(g, w))
         return mk_fault(reterr, MK_EREFUSED, "this component has no such surface");
@@ -40,6 +40,6 @@ int mk_barriers_admit(struct mk_exec_conv *x, const struct mk_signed_write *w,
     if (mk_max(own, all) > now + MK_S)
         return mk_fault(reterr, MK_EFULL, "too many linearizable reads here; try again later");
     x->barriers_ns = own;
-    g->exec.barriers_ns = all;
+    *io_all_ns = all;
     return 0;
 }

@@ -10,9 +10,10 @@
 
 /** Is every command the id of one of the component's surfaces? */
 bool mk_barriers_are_valid(const struct mk_group *g, const struct mk_signed_write *w);
-/** Counts a client's barriers against its share. MK_EREFUSED: not valid; MK_EFULL: over the share.
+/** Counts a client's barriers against its share, and against that of all readers in *io_all_ns.
+ * MK_EREFUSED: not valid; MK_EFULL: over the share.
  */
-int mk_barriers_admit(struct mk_exec_conv *x, const struct mk_signed_write *w,
+int mk_barriers_admit(struct mk_exec_conv *x, uint64_t *io_all_ns, const struct mk_signed_write *w,
                       struct mk_fault *reterr);
 
 #endif

@@ -313,7 +313,7 @@ static int exec_write_check(struct mk_exec_conv *x, const struct mk_exec_write *
     if (x->n_waiting + w->ids.n > MK_EXECUTING_MAX)
         return mk_fault(reterr, MK_EFULL, "too many commands of this client in flight");
     if (mk_state_tolerates_liars(g->st))
-        return w->write.barrier ? mk_barriers_admit(x, &w->write, reterr) : 0;
+        return w->write.barrier ? mk_barriers_admit(x, &g->exec.barriers_ns, &w->write, reterr) : 0;
     if (g->drive.leader == 0 || mk_state_index(g->st) < mk_consensus_last(g->drive.raft))
         return mk_fault(reterr, MK_ENOTLEADER, "this member is behind, or " MK_WRITE_UNTRUSTED);
     return mk_fault(reterr, MK_EREFUSED, MK_WRITE_UNTRUSTED);

@@ -238,7 +238,7 @@ static unsigned burst(struct bed *b, bool may_write)
     const struct mk_signed_write write = {.commands = {&command, 1}, .barrier = true};
     unsigned n = 0;
 
-    while (n < 5000 && mk_barriers_admit(&x, &write, NULL) == 0)
+    while (n < 5000 && mk_barriers_admit(&x, &x.g->exec.barriers_ns, &write, NULL) == 0)
         n++;
     return n;
 }
