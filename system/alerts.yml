@@ -15,6 +15,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: This member knows no leader. Its /readyz says what it waits for.
+      - alert: WritesBlocked
+        expr: coalition_component_writes_blocked == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: Too few members have a right clock or seal the log. `coalition status FILE` names the cause.
+      - alert: ClockWrong
+        expr: abs(coalition_component_clock_seconds - timestamp(coalition_component_clock_seconds)) > 120
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: This member's clock differs from that of Prometheus by over two minutes. Set it before you stop another member.
       - alert: MemberFailed
         expr: coalition_component_failed == 1 or coalition_store_healthy == 0
         labels: {severity: critical}

@@ -69,6 +69,11 @@ static bool surfaces_wait(struct door_call *c, const struct door_surface *s)
     mk_bond_status(s->component->bond, &bond);
     if (mk_archive_status(s->archive)->newest == NULL && (young || 2 * bond.linked > bond.members))
         door_fail(c, "starting", "%s: nothing certified has come yet", s->name);
+    else if (2 * bond.linked > bond.members && !mk_bond_time(s->component->bond).sure)
+        door_fail(c, "unreachable",
+                  "%s: its time disagrees with this host's clock; check the clocks of this host "
+                  "and of its members",
+                  s->component->name);
     else
         door_fail(c, "unreachable", "%s: %u of %u known members answer", s->component->name,
                   bond.linked, bond.members);

@@ -8,6 +8,7 @@
 #include "group/signed.h"
 
 #include "base/planted.h"
+#include "group/clocks.h"
 #include "group/seals.h"
 #include "state/admissions.h"
 
@@ -63,8 +64,9 @@ static bool admit_verdict(struct mk_group *g, const struct mk_admit_judge *j, st
         return false;
     mk_group_judge(g, v, &bearer, MK_SCOPE_WRITE);
     if (v->admitted)
-        ret->share = mk_admit_sign(g->key, &g->deployment, &j->writer,
-                                   mk_min(v->expires_ms, now_ms + MK_ADMIT_LIFE_MS));
+        ret->share =
+            mk_admit_sign(g->key, &g->deployment, &j->writer,
+                          mk_time_from_wall(g, mk_min(v->expires_ms, now_ms + MK_ADMIT_LIFE_MS)));
     else if (mk_utf8_valid(v->reason, strlen(v->reason)))
         ret->reason = mk_str_of(v->reason);
     return !v->pending;
@@ -196,7 +198,8 @@ int mk_admit_ready(struct mk_group *g, const struct mk_exec_conv *x, struct mk_f
     writer = mk_link_peer(x->conv->link);
     until_ms = mk_state_admitted_ms(g->st, writer);
     if (mk_roster_has(mk_state_roster(g->st), writer) || MK_PLANTED(UNADMITTED_WRITE) ||
-        until_ms >= mk_min(x->expires_ms, mk_wall_ms(g->env) + MK_ADMIT_LIFE_MS / 2))
+        until_ms >=
+            mk_time_from_wall(g, mk_min(x->expires_ms, mk_wall_ms(g->env) + MK_ADMIT_LIFE_MS / 2)))
         return 0;
     r = admit_round(g, x, admit_is_open(g) ? &mk_anybody : writer);
     if (until_ms != 0)

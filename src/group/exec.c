@@ -380,6 +380,8 @@ static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes)
         exec_execute_in(x, &r.u.execute);
     else if (r.tag == mk_exec_request_Write)
         exec_write_in(x, &r.u.write);
+    else if (r.tag == mk_exec_request_Time)
+        mk_proving_time(x, &r.u.time);
     else
         exec_query_in(x, &r.u.query);
     mk_arena_done(&arena);

@@ -32,6 +32,8 @@ void mk_exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
 void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err, const char *text);
 /** The chain of rosters comes before the first answer that needs it. */
 void mk_exec_send_chain(struct mk_exec_conv *x, uint64_t id);
+/** Answers a Time request (proving.c). */
+void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request);
 /** Frees a client's waiter, which makes room for another of its requests. */
 void mk_exec_waiter_done(struct mk_waiter *w);
 

@@ -341,9 +341,13 @@ struct mk_time_part {
     struct mk_slewed clock;
     bool linked_once; /* an Advance of this life is applied */
     bool advance_wanted;
-    uint64_t advance_ns; /* when it last proposed one */
-    uint64_t first_ms;   /* the first reading that this process proposed */
-    uint64_t last_ms;    /* the oldest that may not be applied yet */
+    uint64_t advance_ns;             /* when it last proposed one */
+    uint64_t first_ms;               /* the first reading that this process proposed */
+    uint64_t last_ms;                /* the oldest that may not be applied yet */
+    uint64_t machine_ms, machine_ns; /* a machine time, and when it was applied here */
+    uint64_t deferred_ns;            /* a due reading waits until then; 0: none does */
+    uint64_t lagging_ns; /* since when machine time lags far behind ours; 0: it does not */
+    bool held;           /* a Write has waited for it since */
     struct mk_sent sent;
     unsigned readers;
 };

@@ -7,8 +7,11 @@
  * A signed command always has its receipt to prove. One proof covers all receipts up to the
  * certificate, so the answers that follow it need none of their own. A receipt also vouches for the
  * command's commits, so a surface's certificate is sent once, and without the hashes between. */
+#include "group/clocks.h"
 #include "group/exec.h"
+#include "state/retirement.h"
 
+#define TIME_NEAR_MS 60000u     /* well within the life of a signed command */
 #define PROOFS_MAX (900u << 10) /* bytes of the proofs of one answer */
 
 static unsigned proving_receipts(const struct mk_group *g)
@@ -154,6 +157,32 @@ static void proving_answer_certified(struct mk_group *g, struct mk_waiter *w,
         mk_buf_clear(&proofs);
     mk_exec_send_answer(w->client, w->id, 2, mk_buf_bytes(&w->outcome), mk_buf_bytes(&proofs));
     mk_buf_done(&proofs);
+}
+
+void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
+{
+    struct mk_group *g = x->g;
+    const uint64_t least_ms = mk_sub_sat(mk_time_continued_ms(g), TIME_NEAR_MS);
+
+    if (mk_state_tolerates_liars(g->st) && !mk_state_retired(g->st) &&
+        request->wall_ms < least_ms) {
+        const struct mk_surface_heads *heads = &g->heads.surfaces[proving_receipts(g)];
+        const struct mk_head *h = &heads->certificate.head;
+
+        mk_heads_assemble(g, proving_receipts(g));
+        if (!heads->has_certificate || h->time_ms < least_ms) {
+            mk_time_want(g);
+            mk_exec_error(
+                x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT,
+                "the committee's time is ahead of this host's clock, and not certified yet");
+            return;
+        }
+        mk_exec_send_chain(x, request->id);
+        proving_send_proof(g, &(struct mk_waiter){.client = x, .id = request->id},
+                           &(struct mk_commit_ref){h->surface, h->index, h->commit});
+        x->proven_after = x->proven_to = 0; /* a client keeps only the last proof's receipts */
+    }
+    mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, 0, "");
 }
 
 void mk_proving_stop(struct mk_group *g, struct mk_waiter *w)

@@ -6,6 +6,7 @@
 #include "group/signed.h"
 
 #include "group/barriers.h"
+#include "group/clocks.h"
 #include "state/retirement.h"
 
 /* Writing keeps machine time so close, so that ends pass and sessions can be forgotten. */
@@ -13,7 +14,7 @@
 
 static int signed_time_ready(struct mk_group *g, uint64_t end_ms, struct mk_fault *reterr)
 {
-    uint64_t now_ms = mk_slewed_now_ms(mk_group_clock(g), g->env);
+    uint64_t now_ms = mk_time_reading_ms(g);
 
     if (end_ms <= mk_state_time_ms(g->st) + MK_WRITE_AHEAD_MS) {
         if (mk_state_last_ms(g->st, mk_net_self(g->net)) + TIME_LAG_MS < now_ms)
@@ -22,7 +23,7 @@ static int signed_time_ready(struct mk_group *g, uint64_t end_ms, struct mk_faul
     }
     if (end_ms > now_ms + MK_WRITE_AHEAD_MS)
         return mk_fault(reterr, MK_EREFUSED, MK_WRITE_AHEAD);
-    mk_time_want(g);
+    mk_time_holds_write(g);
     mk_fault(reterr, MK_ETIMEDOUT, "the committee's time is behind; waiting for members' clocks");
     return MK_SIGNED_HOLD;
 }
@@ -51,8 +52,7 @@ int mk_signed_submit(struct mk_group *g, struct mk_waiter *w, uint64_t session, 
     if (command.n > MK_COMMAND_MAX)
         return MK_ELIMIT;
     if (c->end_ms == 0 || c->session != session || c->number != number)
-        c->end_ms = mk_max(mk_slewed_now_ms(mk_group_clock(g), g->env), mk_state_time_ms(g->st)) +
-                    MK_WRITE_LIFE_MS;
+        c->end_ms = mk_time_reading_ms(g) + MK_WRITE_LIFE_MS;
     *c = (struct mk_write_command){session, number, c->end_ms, command};
     mk_write_sign(&write, g->key, &g->deployment);
     return mk_pending_add_signed(g, &write, &w, 1);

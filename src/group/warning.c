@@ -1,8 +1,11 @@
 /* warning.c - what an operator must put right although the member goes on working: a key that two
  * processes use (net/instances.c), clocks that disagree, elections that lead nowhere, and a member
  * that is not believed. */
+#include "group/clocks.h"
 #include "group/group_int.h"
 #include "group/leader_checks.h"
+#include "group/seals.h"
+#include "state/retirement.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -74,7 +77,8 @@ static bool warning_ahead(const struct mk_group *g, uint64_t wall, char out[MK_R
         snprintf(out, MK_REASON_MAX,
                  "the committee's time is %" PRIu64
                  " s ahead of this host's clock: check the clocks of all "
-                 "members; if this one is right, readers that set a maximum age fail for that long",
+                 "members; if this one is right, readers that set a maximum age fail until "
+                 "the gap has closed",
                  (ms - wall) / MS_PER_S);
         return true;
     }
@@ -128,6 +132,49 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
     if (warning_step(g, wall, out))
         return WARNING_STEP;
     return warning_ahead(g, wall, out) ? WARNING_AHEAD : WARNING_NONE;
+}
+
+/* Of the members that are linked, the one whose logged reading is lowest. */
+static const struct mk_peer *warning_slowest(const struct mk_group *g, unsigned *ret_linked)
+{
+    const struct mk_peer *slowest = mk_net_self(g->net);
+
+    *ret_linked = 1;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i == g->members.self || !m->in_roster || !m->up)
+            continue;
+        ++*ret_linked;
+        if (mk_state_last_ms(g->st, &m->peer) < mk_state_last_ms(g->st, slowest))
+            slowest = &m->peer;
+    }
+    return slowest;
+}
+
+bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
+{
+    const unsigned quorum =
+        (unsigned)mk_trust_quorum(mk_state_trust(g->st), mk_state_roster(g->st));
+    unsigned linked;
+    const struct mk_peer *slowest = warning_slowest(g, &linked);
+
+    if (!mk_state_tolerates_liars(g->st) || mk_state_retired(g->st) || g->drive.leader == 0)
+        return false;
+    if (mk_group_leads(g) && linked < quorum)
+        snprintf(ret, MK_REASON_MAX, "%u members are linked and the quorum is %u: start the others",
+                 linked, quorum);
+    else if (mk_group_leads(g) && mk_seals_stalled(g))
+        snprintf(ret, MK_REASON_MAX, "no quorum seals the log");
+    else if (mk_time_blocks_writes(g))
+        snprintf(ret, MK_REASON_MAX,
+                 "the committee's time is %" PRIu64 " s behind: set the clock of member %.16s, and "
+                 "start any member that is down",
+                 mk_sub_sat(mk_time_own_ms(g), mk_state_time_ms(g->st)) / MS_PER_S,
+                 MK_HEX(slowest));
+    else
+        return false;
+    return true;
 }
 
 bool mk_group_warning(const struct mk_group *g, char ret[MK_REASON_MAX])

@@ -9,6 +9,7 @@ struct mk_estimate {
     uint64_t newest_ms;        /* the highest machine time that was seen */
     uint64_t base_ms, base_ns; /* a machine time, and the monotonic clock when it came */
     uint64_t steady_ns;        /* since when machine time has not jumped */
+    uint64_t low_ms, low_ns;   /* as the base, but far below the estimate; 0: the last was not */
     int64_t ahead_ms;          /* of the wall clock, when machine time last kept pace */
 };
 

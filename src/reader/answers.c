@@ -89,14 +89,10 @@ static void answers_on_committed(struct mk_client_call *k, const struct mk_outco
 /* The outcome of a signed command. Only a receipt is reason to sign it again with a later end. */
 static void answers_on_applied(struct mk_client_call *k, const struct mk_outcome *o, bool proven)
 {
-    struct mk_fault fault;
-
     if (o->status != (uint32_t)-MK_ETIMEDOUT || !mk_str_is(o->rule, MK_WRITE_ENDED)) {
+        if (!k->barrier)
+            mk_signing_in_time(k->client);
         answers_call_answer(k, o);
-    } else if (proven && mk_wall_ms(k->client->env) + MK_WRITE_LIFE_MS / 2 < k->end_ms) {
-        mk_fault(&fault, MK_EINVALID, "%s, by the committee's time: check this host's clock",
-                 MK_WRITE_ENDED);
-        mk_client_call_end(k, MK_EINVALID, NULL, &fault);
     } else {
         k->end_ms = proven ? 0 : k->end_ms;
         k->certified = true;
@@ -111,6 +107,8 @@ static void answers_on_turned_away(struct mk_client_call *k, const struct mk_out
     struct mk_client *c = k->client;
     int status = -(int)o->status;
 
+    if (status == MK_EUNKNOWN)
+        c->time_known_ns = 0;
     if (!answers_is_again(status) && mk_signing_turned_away(k, status)) {
         mk_client_session_give(c, k->session, /* known= */ false);
         k->session = NULL;
@@ -194,6 +192,17 @@ static void answers_on_leader(struct mk_client *c, struct mk_bytes to)
     mk_client_move(c);
 }
 
+/* Nothing else answers a Time request: the command has not been signed yet. */
+static void answers_on_time(struct mk_client_call *k, const struct mk_exec_answer *a)
+{
+    if (!k->asks_time || a->step != MK_EXEC_STEP_TIME)
+        return;
+    if (a->outcome.status == 0)
+        mk_signing_time_known(k->client);
+    else
+        answers_call_again(k, MK_ETIMEDOUT, a->outcome.rule);
+}
+
 void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
 {
     struct mk_client_call *k = answers_call_find(c, a->id);
@@ -213,6 +222,10 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
     }
     if (k == NULL || !k->with_member)
         return; /* timed out here meanwhile, or answered by another member */
+    if (k->asks_time || a->step == MK_EXEC_STEP_TIME) {
+        answers_on_time(k, a);
+        return;
+    }
     mk_chooser_served(&c->chooser, &c->peer);
     if (a->step != 0 && !answers_is_again(-(int)a->outcome.status)) {
         c->answered_ns = c->heard_ns;

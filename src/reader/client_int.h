@@ -48,6 +48,7 @@ struct mk_client {
     struct mk_peer leader;
     char turned_away[MK_CALL_SAID_MAX]; /* if not empty, why the member is to be left */
     struct mk_buf receipts;             /* the hashes of those that were proven last */
+    uint64_t time_known_ns;             /* until when ends are chosen without a Time request */
     struct mk_list calls;               /* oldest first */
     struct mk_list sessions;            /* idle ones */
     unsigned n_calls, n_sessions;
@@ -85,6 +86,7 @@ struct mk_client_call {
     char said[MK_CALL_SAID_MAX];
     /* signing.c */
     bool is_signed; /* when it was last sent */
+    bool asks_time; /* a Time request was sent in its place */
     uint64_t end_ms;
     struct mk_buf turned; /* the members that turned it away, */
     int turned_status;    /* all with this */
@@ -103,6 +105,10 @@ struct mk_bytes mk_client_call_command(const struct mk_client_call *k);
 
 /** Sends this call, and the next ones that are ready, under one signature. As mk_conv_send(). */
 int mk_signing_send(struct mk_client_call *first);
+/** A Time request was answered: the calls that waited for it are signed next. */
+void mk_signing_time_known(struct mk_client *c);
+/** A command was applied before its end. */
+void mk_signing_in_time(struct mk_client *c);
 /** A member's proof of receipts or of a head. As mk_commit_proofs_check(), but never MK_EUNKNOWN.
  */
 int mk_signing_learn(struct mk_client *c, const struct mk_commit_proofs *proofs,

@@ -48,10 +48,16 @@ MK_SEQ_DECLARE(mk_exec_ids, mk_u64)
     F(S, mk_bool, certified)      \
     F(S, mk_signed_write, write)
 MK_STRUCT_DECLARE(mk_exec_write, MK_EXEC_WRITE_TABLE)
+/* From protocol 5 on, before a writer chooses an end: is machine time far ahead of this clock? */
+#define MK_EXEC_TIME_TABLE(F, S) \
+    F(S, mk_u64, id)             \
+    F(S, mk_u64, wall_ms)
+MK_STRUCT_DECLARE(mk_exec_time, MK_EXEC_TIME_TABLE)
 #define MK_EXEC_REQUEST_TABLE(F, S)            \
     F(S, Execute, 0, mk_exec_command, execute) \
     F(S, Query, 1, mk_exec_query, query)       \
-    F(S, Write, 2, mk_exec_write, write)
+    F(S, Write, 2, mk_exec_write, write)       \
+    F(S, Time, 3, mk_exec_time, time)
 MK_ENUM_DECLARE(mk_exec_request, MK_EXEC_REQUEST_TABLE)
 
 /* The proof: the certificate of a head at or after the commit, and what lies between: digest and
@@ -82,6 +88,8 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
 /* One proof for the signed commands whose steps 2 follow it, and have none of their own. Either its
  * links are their receipts, or its certificate covers their commits to another surface. */
 #define MK_EXEC_STEP_PROOF 6u
+/* Answers Time. If it is ahead, a step 6 with a recent head came first. MK_ETIMEDOUT: ask again. */
+#define MK_EXEC_STEP_TIME 7u
 #define MK_EXEC_ANSWER_TABLE(F, S) \
     F(S, mk_u64, id)               \
     F(S, mk_u8, step)              \

@@ -6,6 +6,7 @@
  * machine could write must be read again, and memory is only taken for bytes that have come. */
 #include "state/image.h"
 #include "base/protocol.h"
+#include "state/readings.h"
 #include "state/revision.h"
 #include "state/state_int.h"
 
@@ -24,7 +25,9 @@
 #define IMAGE_SEALED (1u << 16)
 /* Set there once the operator has changed. The hand-overs follow the Founding. */
 #define IMAGE_HANDED (1u << 17)
-#define IMAGE_FLAGS ((uint64_t)IMAGE_SEALED | IMAGE_HANDED)
+/* Set there once a member has corrected its clock. The counts follow the hand-overs. */
+#define IMAGE_CORRECTED (1u << 19)
+#define IMAGE_FLAGS ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED)
 #define IMAGE_SEALED_TAG "mosaik.state.sealed.v1"
 
 static void image_put_part(struct mk_buf *out, struct mk_bytes part)
@@ -47,6 +50,7 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
 
     if (s->level > 1)
         mk_buf_put_u64le(out, s->level | (sealed ? IMAGE_SEALED : 0) |
+                                  (s->corrections.n > 0 ? IMAGE_CORRECTED : 0) |
                                   (s->n_handovers > 0 ? IMAGE_HANDED : 0));
     mk_revisions_snapshot(s, out);
     if (sealed) {
@@ -64,6 +68,8 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
         mk_buf_put_u64le(out, mk_encoded_len(&mk_handovers_type, &all));
         mk_encode(out, &mk_handovers_type, &all);
     }
+    if (s->corrections.n > 0)
+        image_put_part(out, mk_buf_bytes(&s->corrections));
     mk_buf_put_u64le(out, mk_surfaces_live(&s->surfaces));
     for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
         mk_buf_put_u64le(out, s->surfaces.v[i].head_index);
@@ -438,7 +444,7 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
                              struct heads *heads)
 {
     const bool sealed = (flags & IMAGE_SEALED) != 0;
-    struct mk_bytes founding, handovers = {0};
+    struct mk_bytes founding, handovers = {0}, corrections = {0};
 
     if (!sealed && mk_trust_tolerates_liars(&s->trust, s->first.epoch))
         return MK_EMALFORMED;
@@ -456,7 +462,9 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
         return MK_EMALFORMED;
     if ((flags & IMAGE_HANDED) != 0 && (handovers = image_get_part(in)).n == 0)
         return MK_EMALFORMED;
-    if (mk_handovers_restore(s, handovers) != 0)
+    if ((flags & IMAGE_CORRECTED) != 0 && (corrections = image_get_part(in)).n == 0)
+        return MK_EMALFORMED;
+    if (mk_handovers_restore(s, handovers) != 0 || !mk_readings_restore(s, corrections))
         return MK_EMALFORMED;
     heads->n = mk_revision_surfaces(s->machine);
     if (mk_read_u64le(in) != heads->n)

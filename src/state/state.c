@@ -14,6 +14,7 @@
 #include "base/planted.h"
 #include "base/protocol.h"
 #include "collections/certificate.h"
+#include "state/readings.h"
 #include "state/revision.h"
 #include "state/state_int.h"
 #include "state/writes.h"
@@ -55,6 +56,7 @@ void mk_state_free(struct mk_state *s)
     mk_sessions_done(&s->sessions);
     mk_writes_done(s);
     s->machine->ops->free(s->machine);
+    mk_buf_done(&s->corrections);
     mk_buf_done(&s->outcome);
     mk_buf_done(&s->apply.refs);
     mk_buf_done(&s->apply.answer);
@@ -131,19 +133,6 @@ static uint64_t state_lower_median(const uint64_t *v, size_t n)
     return sorted[(n - 1) / 2];
 }
 
-static bool state_advance_valid(const struct mk_state *s, const struct mk_advance *a)
-{
-    struct mk_buf m = {0};
-    bool ok;
-
-    mk_buf_put_str(&m, "mosaik.time.v1");
-    mk_buf_put(&m, s->deployment.b, sizeof s->deployment.b);
-    mk_buf_put_u64le(&m, a->unix_ms);
-    ok = mk_verify(&a->peer, mk_buf_bytes(&m), &a->signature) == 0;
-    mk_buf_done(&m);
-    return ok;
-}
-
 /* What happened while machine time stood still ages from `now`. After a rest the first reading may
  * only move the median to another old one; then the same things age again with the next step. */
 static void state_age(struct mk_state *s, uint64_t now, uint64_t reading)
@@ -161,14 +150,12 @@ static void state_age(struct mk_state *s, uint64_t now, uint64_t reading)
 static void state_apply_advance(struct mk_state *s, const struct mk_advance *a,
                                 struct mk_applied *ret)
 {
-    int slot = mk_roster_slot(&s->roster, &a->peer);
     uint64_t now;
 
-    if (slot < 0 || a->unix_ms <= s->last_ms[slot] || !state_advance_valid(s, a)) {
+    if (!mk_reading_apply(s, a)) {
         ret->refused = true;
         return;
     }
-    s->last_ms[slot] = a->unix_ms;
     if (mk_state_over(s)) {
         /* Time has stopped, and the last heads are signed again: a restart loses their
          * certificates. */

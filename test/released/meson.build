@@ -37,3 +37,6 @@ if python_loads_library
          env: python_env + ['MK_VECTORS=' + root / '../shared/vectors'], depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 3600)
   endforeach
 endif
+test('released_upgrade_clocks', python, args: [apart, files('test_upgrade_clocks.py'), coalition_exe],
+     env: ['MK_CLOCK_SHIFT=' + clock_shift.full_path()], depends: clock_shift,
+     protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)

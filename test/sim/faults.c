@@ -59,6 +59,7 @@ struct plan plan_draw(uint64_t seed)
     if (plan.kinds >> FAULT_ROSTER & 1)
         plan.o.spares = 1 + (unsigned)prng_below(&p, 2);
     plan.o.quiet_ms = quiets[prng_below(&p, 4)];
+    plan.laptops = prng_one_in(&p, 3);
     return plan;
 }
 
@@ -403,6 +404,17 @@ static void forget_all(struct cluster *c, unsigned i)
         world_forget(c->w, i, other);
 }
 
+static void boot_with_wrong_clock(struct cluster *c, unsigned i)
+{
+    const int64_t off_ms = ((int64_t)world_chaos(c->w, 2400) - 1200) * 1000;
+
+    world_clock_jump(c->w, i, off_ms);
+    crash(c, i);
+    restart(c, i);
+    world_run(c->w, world_chaos(c->w, 3000));
+    world_clock_jump(c->w, i, -off_ms);
+}
+
 static void on_network(struct cluster *c, const struct plan *p, enum fault_kind kind, unsigned i)
 {
     if (kind == FAULT_HEAL)
@@ -452,6 +464,14 @@ void fault(struct cluster *c, const struct plan *p)
     enum fault_kind kind = choose(c, p->kinds);
     unsigned i = pick(c);
 
+    if (p->laptops && kind == FAULT_PAUSE && world_is_up(c->w, i)) {
+        world_suspend(c->w, i, world_chaos(c->w, 8000));
+        return;
+    }
+    if (p->laptops && kind == FAULT_CLOCK) {
+        boot_with_wrong_clock(c, i);
+        return;
+    }
     switch (kind) {
     case FAULT_CLOCK:
         world_clock_jump(c->w, i, (int64_t)world_chaos(c->w, 20000000) - 10000000);

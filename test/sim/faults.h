@@ -43,6 +43,7 @@ struct plan {
     uint32_t kinds;   /* bits */
     bool early;       /* faults from the first moment, before the founding */
     bool reader;
+    bool laptops; /* a pause is a suspend, and a wrong clock is booted with and then corrected */
     struct world_link link;
     struct distance {
         unsigned rtt_ms;         /* the longest; 0: all are in one building */

@@ -2,7 +2,9 @@
  * the majority and never goes back (cluster.h checks it after every event), sessions
  * keep their memory, and nothing is committed twice. */
 #include "cluster.h"
+#include "group/clocks.h"
 #include "group/group_int.h"
+#include "readers.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,6 +15,7 @@
 
 #define WALL_START_MS UINT64_C(1700000000000) /* of the simulated world */
 #define HOUR_MS 3600000
+#define YEAR_MS (INT64_C(8760) * HOUR_MS)
 
 static struct cluster *ready(uint64_t seed, unsigned clients)
 {
@@ -127,8 +130,7 @@ static void test_a_member_wakes_up_in_the_past(void **state)
     jump_and_restart(303, -300 * HOUR_MS);
 }
 
-/* A majority's clocks go back: time stands still, and goes on when they have caught up;
- * it does not go back. */
+/* A majority's clocks go back: machine time does not. */
 static void test_a_majority_goes_back(void **state)
 {
     struct cluster *c = ready(304, 0);
@@ -304,6 +306,160 @@ static void test_a_brief_or_late_step_is_not_taken(void **state)
     cluster_free(c);
 }
 
+static void test_a_lasting_late_step_is_taken(void **state)
+{
+    struct cluster *c = ready_with_clocks(7, -HOUR_MS);
+
+    (void)state;
+    world_run(c->w, 11 * 60000);
+    serve_a_reader(c, 0, 1000);
+    set_all_clocks(c, HOUR_MS);
+    serve_a_reader(c, 0, 11 * 60000);
+    assert_near(c, 6000);
+    cluster_free(c);
+}
+
+static struct cluster *four_with_trust(uint64_t seed)
+{
+    struct cluster *c = cluster_new(&(struct cluster_options){
+        .seed = seed, .n = 4, .snapshot_entries = 20, .trust = MK_TRUST_MAJORITY});
+
+    assert_true(cluster_until_ready(c, 10000));
+    world_run(c->w, 3000);
+    return c;
+}
+
+static void reboot(struct cluster *c, unsigned i)
+{
+    world_kill(c->w, i);
+    world_restart(c->w, i);
+    world_run(c->w, 5000);
+}
+
+/* Under both trust settings, corrected with a restart and without. */
+static void test_clocks_wrong_in_turn(void **state)
+{
+    (void)state;
+    for (unsigned round = 0; round < 4; round++) {
+        struct cluster *c = round < 2 ? ready(320 + round, 0) : four_with_trust(320 + round);
+
+        for (unsigned k = 0; k < 2 * c->n; k++) {
+            const unsigned i = k % c->n;
+
+            world_clock_jump(c->w, i, YEAR_MS);
+            reboot(c, i);
+            assert_true(cluster_warns(c, (i + 1) % c->n, ""));
+            world_clock_jump(c->w, i, -YEAR_MS);
+            if (round % 2 == 0)
+                reboot(c, i);
+            world_run(c->w, 2000);
+        }
+        restart_all(c);
+        serve_a_reader(c, 0, 12000);
+        assert_near(c, 6000);
+        assert_false(cluster_warns(c, 0, ""));
+        assert_int_equal(cluster_set(c, "k", "v", 3000), 0);
+        cluster_free(c);
+    }
+}
+
+static void jump_and_correct(struct cluster *c, int64_t ms)
+{
+    set_all_clocks(c, ms);
+    restart_all(c);
+    world_run(c->w, 3000);
+    set_all_clocks(c, -ms);
+    restart_all(c);
+    assert_true(time_of(c, 0) + 10000 > true_ms(c) + (uint64_t)ms);
+}
+
+static void test_time_that_jumped_keeps_running(void **state)
+{
+    struct cluster *c = ready(330, 0);
+    uint64_t before;
+
+    (void)state;
+    jump_and_correct(c, 120000);
+    before = time_of(c, 0);
+    serve_a_reader(c, 0, 60000);
+    assert_in_range(time_of(c, 0) - before, 48000, 56000);
+    world_run(c->w, 20 * 60000);
+    serve_a_reader(c, 0, 6000);
+    assert_near(c, 6000);
+    cluster_free(c);
+}
+
+/* The second writer comes when sessions with later ends than its clock gives are forgotten. */
+static void test_signed_writes_after_a_jump(void **state)
+{
+    struct cluster *c = four_with_trust(331);
+
+    (void)state;
+    jump_and_correct(c, YEAR_MS);
+    for (unsigned round = 0; round < 2; round++) {
+        struct reader *r;
+        struct call x;
+
+        if (round > 0) {
+            serve_a_reader(c, 0, 12000);
+            world_run(c->w, 70 * 60000);
+        }
+        r = reader_new(c, READER_NODE + round);
+        assert_int_equal(reader_execute(r, &x, "add k", MK_WANT_CERTIFIED), 0);
+        assert_string_equal(x.text, round == 0 ? "1" : "2");
+        reader_free(r);
+    }
+    cluster_free(c);
+}
+
+static bool writes_blocked(struct cluster *c, char cause[MK_REASON_MAX])
+{
+    for (unsigned i = 0; i < c->n; i++)
+        if (cluster_group(c, i) != NULL && mk_group_writes_blocked(cluster_group(c, i), cause))
+            return true;
+    return false;
+}
+
+static void test_a_slow_clock_and_a_dead_member(void **state)
+{
+    struct cluster *c = four_with_trust(332);
+    char cause[MK_REASON_MAX], slow[17];
+
+    (void)state;
+    world_clock_jump(c->w, 2, HOUR_MS);
+    reboot(c, 2);
+    assert_false(writes_blocked(c, cause));
+    world_clock_jump(c->w, 2, -2 * HOUR_MS);
+    reboot(c, 2);
+    world_kill(c->w, 3);
+    world_run(c->w, HOUR_MS);
+    (void)writes_blocked(c, cause); /* asks for readings */
+    world_run(c->w, 5000);
+    assert_true(writes_blocked(c, cause));
+    mk_hex(slow, &c->peers[2], 8);
+    assert_non_null(strstr(cause, slow));
+    assert_int_equal(cluster_command(c, 0, "set k v", 3000), MK_ETIMEDOUT);
+    world_clock_jump(c->w, 2, HOUR_MS);
+    serve_a_reader(c, 0, 25000);
+    assert_false(writes_blocked(c, cause));
+    assert_int_equal(cluster_command(c, 0, "set k v", 3000), 0);
+    cluster_free(c);
+}
+
+static void test_a_suspended_leader(void **state)
+{
+    struct cluster *c = ready(333, 0);
+    const unsigned sleeper = (unsigned)cluster_leader(c);
+
+    (void)state;
+    add_again(c, 1, "1");
+    world_suspend(c->w, sleeper, 15 * 60000);
+    serve_a_reader(c, sleeper, 15000);
+    assert_near(c, 6000);
+    add_again(c, 2, "2");
+    cluster_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -317,6 +473,12 @@ int main(void)
         cmocka_unit_test(test_slow_clocks_are_set_after_the_start),
         cmocka_unit_test(test_fast_clocks_are_set_after_the_start),
         cmocka_unit_test(test_a_brief_or_late_step_is_not_taken),
+        cmocka_unit_test(test_a_lasting_late_step_is_taken),
+        cmocka_unit_test(test_clocks_wrong_in_turn),
+        cmocka_unit_test(test_time_that_jumped_keeps_running),
+        cmocka_unit_test(test_signed_writes_after_a_jump),
+        cmocka_unit_test(test_a_slow_clock_and_a_dead_member),
+        cmocka_unit_test(test_a_suspended_leader),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -409,6 +409,15 @@ void world_resume(struct world *w, unsigned i)
     }
 }
 
+void world_suspend(struct world *w, unsigned i, uint64_t ms)
+{
+    world_pause(w, i);
+    for (unsigned other = 0; other < WORLD_NODES_MAX; other++)
+        world_forget(w, i, other);
+    world_run(w, ms);
+    world_resume(w, i);
+}
+
 void world_lose_disk(struct world *w, unsigned i)
 {
     struct sim_node *n = sim_node_get(w, i);

@@ -71,6 +71,8 @@ void world_restart(struct world *w, unsigned i);
 /** SIGSTOP: its events wait. */
 void world_pause(struct world *w, unsigned i);
 void world_resume(struct world *w, unsigned i);
+/** Runs the world while node i sleeps: its clocks go on, and its connections are silently lost. */
+void world_suspend(struct world *w, unsigned i, uint64_t ms);
 /** The node has crashed; its disk is replaced by an empty one. */
 void world_lose_disk(struct world *w, unsigned i);
 

@@ -107,6 +107,21 @@ static void test_a_drifting_monotonic_clock_is_corrected(void **state)
     }
 }
 
+/* It was two hours ahead, and did not count the hour for which it was down. */
+static void test_the_estimate_comes_down_to_a_committee_that_lost_time(void **state)
+{
+    struct host h = {.wall_ahead_ms = -2 * HOUR_MS};
+    struct mk_time t;
+
+    (void)state;
+    for (unsigned i = 0; i < 3; i++)
+        host_hear(&h, RENEW_MS, 20);
+    assert_false(host_hear(&h, HOUR_MS + RENEW_MS, HOUR_MS).sure);
+    t = host_hear(&h, RENEW_MS, HOUR_MS);
+    assert_true(t.sure);
+    assert_int_equal(t.ms, EPOCH_MS + h.true_ms - HOUR_MS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -114,6 +129,7 @@ int main(void)
         cmocka_unit_test(test_a_wrong_clock_is_named_and_left_out),
         cmocka_unit_test(test_a_host_that_slept_keeps_its_wall_clock),
         cmocka_unit_test(test_a_drifting_monotonic_clock_is_corrected),
+        cmocka_unit_test(test_the_estimate_comes_down_to_a_committee_that_lost_time),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

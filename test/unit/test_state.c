@@ -1,6 +1,7 @@
 /* state.c and its neighbours: what a group decides from its log alone. */
 #include "collections/certificate.h"
 #include "collections/surface.h"
+#include "state/readings.h"
 #include "state/sessions.h"
 #include "state/state.h"
 #include "toy.h"
@@ -141,6 +142,44 @@ static void time_is_the_lower_median(void **state)
     advance(b, 2, 9000, 0);
     assert_false(b->last.advanced);
     assert_int_equal(mk_state_last_ms(b->s, &b->peers[2]), 9000);
+    bed_free(b);
+}
+
+static bool takes_reading(struct bed *b, struct mk_advance a)
+{
+    apply(b, &(struct mk_logged){mk_logged_Advance, .u.advance = a}, 0);
+    return !b->last.refused;
+}
+
+/* Also across a snapshot. */
+static void a_withdrawn_reading_cannot_be_logged_again(void **state)
+{
+    static const uint64_t readings[] = {1000, 900000, 2000, 800000, 3000, 4000};
+    struct mk_advance logged[MK_COUNT(readings)];
+    struct bed *b = bed_new();
+
+    (void)state;
+    found(b);
+    advance(b, 1, 5000, 0);
+    for (uint16_t level = 2; level <= MK_PROTOCOL_LIVENESS; level++) {
+        assert_false(takes_reading(b, mk_reading_sign(b->s, &b->keys[1], 10)));
+        apply(b, &(struct mk_logged){.tag = mk_logged_Level, .u.level.protocol = level}, 0);
+    }
+    for (size_t i = 0; i < MK_COUNT(readings); i++) {
+        struct mk_buf image = {0};
+
+        logged[i] = mk_reading_sign(b->s, &b->keys[0], readings[i]);
+        assert_true(takes_reading(b, logged[i]));
+        mk_state_snapshot(b->s, &image);
+        mk_state_free(b->s);
+        b->s = state_of(b);
+        assert_int_equal(mk_state_restore(b->s, mk_buf_bytes(&image), NULL), 0);
+        mk_buf_done(&image);
+        for (size_t k = 0; k <= i; k++)
+            assert_false(takes_reading(b, logged[k]));
+        assert_int_equal(mk_state_last_ms(b->s, &b->peers[0]), readings[i]);
+        assert_int_equal(mk_state_time_ms(b->s), i == 0 ? 1000 : 5000);
+    }
     bed_free(b);
 }
 
@@ -625,6 +664,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(time_is_the_lower_median),
+        cmocka_unit_test(a_withdrawn_reading_cannot_be_logged_again),
         cmocka_unit_test(an_advance_must_be_signed_by_a_peer_of_the_roster),
         cmocka_unit_test(a_founding_is_taken_once_and_only_ours),
         cmocka_unit_test(what_is_no_entry_changes_nothing),

@@ -33,7 +33,8 @@ static void status_parse(struct input *in, int argc, char **argv)
         .about = "Print the status of every present member of FILE's committees, or of one node: "
                  "roles, terms, indices, certificates, caps, bonds, refusals and lag.\vExits with "
                  "1 if a "
-                 "committee has no majority or a member holds evidence of a conflict, and with 3 "
+                 "committee has no majority or cannot take writes, "
+                 "or a member holds evidence of a conflict, and with 3 "
                  "if no node answers.",
         .options = options,
         .json = JSON_ONE,
@@ -174,7 +175,9 @@ static json_t *status_spanned_one(const struct component *c, const struct health
     json_object_set_new(o, "module", json_boolean(c->is_module));
     json_object_set_new(o, "members", json_integer(h->n));
     json_object_set_new(o, "voting", json_integer(h->verdict.voting));
-    json_object_set_new(o, "available", json_boolean(h->verdict.majority && !h->verdict.edited));
+    json_object_set_new(
+        o, "available",
+        json_boolean(h->verdict.majority && !h->verdict.edited && !h->verdict.writes_blocked));
     json_object_set_new(o, "answered", json_integer(s.answered));
     json_object_set_new(o, "leader", s.leader != NULL ? json_string(s.leader) : json_null());
     json_object_set_new(o, "commit", s.answered > 0 ? json_integer(s.commit) : json_null());

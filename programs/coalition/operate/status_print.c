@@ -174,6 +174,8 @@ static void status_print_component(const json_t *c, const json_t *all)
     status_print_driver(json_object_get(c, "driver"));
     if (json_is_object(json_object_get(c, "retired")))
         printf("    retired: it takes no more commands\n");
+    if (json_is_string(json_object_get(c, "writes_blocked")))
+        printf("    writes are blocked: %s\n", shown_at(c, "writes_blocked"));
     if (json_is_string(json_object_get(c, "warning")))
         printf("    warning: %s\n", json_string_value(json_object_get(c, "warning")));
     if (json_is_string(json_object_get(c, "unpinned")))

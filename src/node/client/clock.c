@@ -19,6 +19,7 @@
 #define CLOCK_STEADY_NS (2 * MK_S)
 /* A monotonic clock that is fast by less than this part does not carry the estimate away. */
 #define CLOCK_RATE_PART 8u
+#define CLOCK_DELAY_MS 60000u /* by which a congested link may delay certificates */
 
 static int64_t clock_gap(uint64_t a, uint64_t b)
 {
@@ -35,15 +36,43 @@ static bool clock_is_near(int64_t gap_ms)
     return gap_ms >= -CLOCK_PACE_MS && gap_ms <= CLOCK_PACE_MS;
 }
 
+/* A committee that is ahead of its clocks does not count the time for which it was down. So the
+ * estimate must come down to a machine time that runs steadily below it. */
+static bool clock_runs_lower(struct mk_estimate *e, uint64_t machine_ms, uint64_t mono_ns)
+{
+    const uint64_t passed_ms = mk_sub_sat(mono_ns, e->low_ns) / MK_MS;
+    const uint64_t moved_ms = machine_ms - e->low_ms;
+
+    if (e->low_ms != 0 && passed_ms < CLOCK_STEADY_NS / MK_MS)
+        return false;
+    if (e->low_ms != 0 && moved_ms >= passed_ms / 2 && moved_ms <= passed_ms + CLOCK_PACE_MS)
+        return true;
+    e->low_ms = machine_ms;
+    e->low_ns = mono_ns;
+    return false;
+}
+
 void mk_estimate_note(struct mk_estimate *e, uint64_t machine_ms, uint64_t mono_ns,
                       uint64_t wall_ms)
 {
     const uint64_t passed_ms = mk_sub_sat(mono_ns, e->base_ns) / MK_MS;
     const uint64_t expected_ms = mk_add_sat(e->base_ms, passed_ms);
+    const bool low = clock_gap(expected_ms, machine_ms) >
+                     (machine_ms >= wall_ms ? CLOCK_PACE_MS : (int64_t)CLOCK_DELAY_MS);
     const bool paced = e->newest_ms != 0 && clock_is_near(clock_gap(machine_ms, expected_ms));
 
     if (machine_ms <= e->newest_ms)
         return;
+    if (!low || e->newest_ms == 0) {
+        e->low_ms = 0;
+    } else if (clock_runs_lower(e, machine_ms, mono_ns)) {
+        *e = (struct mk_estimate){.newest_ms = machine_ms,
+                                  .base_ms = machine_ms,
+                                  .base_ns = mono_ns,
+                                  .steady_ns = e->low_ns,
+                                  .ahead_ms = clock_gap(wall_ms, machine_ms)};
+        return;
+    }
     if (e->newest_ms == 0 || machine_ms >= expected_ms - passed_ms / CLOCK_RATE_PART) {
         e->base_ms = machine_ms;
         e->base_ns = mono_ns;
@@ -67,7 +96,8 @@ struct mk_time mk_estimate_read(const struct mk_estimate *e, uint64_t mono_ns, u
         return (struct mk_time){mk_max(wall_ms, least_ms), least_ms, .sure = true};
     if (clock_agrees(e->ahead_ms)) /* no verdict; but a lower bound convicts a slow clock */
         return (struct mk_time){mk_max(wall_ms, least_ms), least_ms, ahead_ms < 0 ? ahead_ms : 0};
-    return (struct mk_time){least_ms, least_ms, ahead_ms, clock_is_near(ahead_ms - e->ahead_ms)};
+    return (struct mk_time){least_ms, least_ms, ahead_ms,
+                            e->low_ms == 0 && clock_is_near(ahead_ms - e->ahead_ms)};
 }
 
 /* --- of a bond -------------------------------------------------------------------------------- */

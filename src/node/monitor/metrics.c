@@ -5,6 +5,7 @@
  * number is which metric. So a metric's samples come together, as the format wants them, and a name
  * appears once. Everything is read where it lies: a scrape costs what `coalition status` costs. */
 #include "collections/certificate.h"
+#include "group/clocks.h"
 #include "group/conflicts.h"
 #include "group/serve.h"
 #include "node/caps.h"
@@ -288,7 +289,7 @@ struct component_facts {
     const struct mk_subject *subject;
     struct mk_group_status st;
     struct mk_serve_stats serve;
-    uint64_t conflicts;
+    uint64_t conflicts, writes_blocked, clock_s;
     uint64_t leading, failed, retired, roster, on_roster, time_s, certified_s, expires_s, queued;
 };
 
@@ -297,6 +298,9 @@ struct component_facts {
 static const struct metric component_metrics[] = {
     {"component_leading", GAUGE, FACT(leading), "1 at the member that leads."},
     {"component_has_leader", GAUGE, FACT(st.has_leader), "1 when a leader is known."},
+    {"component_writes_blocked", GAUGE, FACT(writes_blocked),
+     "1 when writes cannot succeed although there is a leader."},
+    {"component_clock_seconds", GAUGE, FACT(clock_s), "This member's own clock, in unix time."},
     {"component_failed", GAUGE, FACT(failed), "1 when this member has stopped."},
     {"component_retired", GAUGE, FACT(retired), "1 once its retirement marker is applied."},
     {"component_term", GAUGE, FACT(st.term), "Raft's term."},
@@ -345,6 +349,7 @@ static void metrics_gather(struct component_facts *f, const struct mk_subject *s
     const struct mk_host *h = subject->of;
     const struct mk_roster *roster = mk_group_roster(h->group);
     uint64_t expires_ms = mk_group_expires_ms(h->group);
+    char cause[MK_REASON_MAX];
 
     *f = (struct component_facts){.host = h, .subject = subject, .queued = h->queued};
     mk_group_status(h->group, &f->st);
@@ -352,6 +357,8 @@ static void metrics_gather(struct component_facts *f, const struct mk_subject *s
     f->leading = f->st.state == MK_GROUP_LEADING;
     f->failed = f->st.state == MK_GROUP_FAILED;
     f->conflicts = mk_group_conflicts(h->group);
+    f->writes_blocked = mk_group_writes_blocked(h->group, cause);
+    f->clock_s = mk_time_own_ms(h->group) / 1000;
     f->retired = mk_host_marker(h).n > 0;
     f->roster = roster->peers.n;
     f->on_roster = mk_roster_has(roster, mk_network_peer(h->of->network));

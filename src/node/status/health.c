@@ -11,6 +11,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Less than the five minutes that stop signed commands, and more than a survey takes. */
+#define HEALTH_SKEW_MS 120000u
+
 struct health_member {
     struct mk_str address;   /* begins with the peer id */
     json_t *node;            /* its status; NULL: no answer */
@@ -184,6 +187,43 @@ static bool health_lacks_trust(const json_t *component, const struct mk_referenc
             health_number(trust, "since") != r->trust.since);
 }
 
+/* A clock is wrong unless most of the members that report theirs agree with it. */
+static void health_check_clock(struct mk_health *h, const struct health_member *members,
+                               const struct health_member *m)
+{
+    const uint64_t ms = health_number(m->component, "clock_ms");
+    unsigned known = 0, differ = 0;
+    uint64_t other_ms = 0;
+
+    for (unsigned i = 0; i < h->n && ms != 0; i++) {
+        const uint64_t theirs = health_number(members[i].component, "clock_ms");
+
+        known += theirs != 0;
+        if (theirs != 0 && mk_max(ms, theirs) - mk_min(ms, theirs) > HEALTH_SKEW_MS) {
+            differ++;
+            other_ms = theirs;
+        }
+    }
+    if (differ > 0 && 2 * differ >= known)
+        health_say(h, "the clock of %.16s is %" PRIu64 " s %s other members", m->address.p,
+                   (mk_max(ms, other_ms) - mk_min(ms, other_ms)) / 1000,
+                   ms < other_ms ? "behind" : "ahead of");
+}
+
+static void health_check_writes(struct mk_health *h, const struct health_member *members,
+                                const struct mk_reference *r)
+{
+    for (unsigned i = 0; i < h->n && h->majority && !h->writes_blocked; i++) {
+        const char *cause = health_text(members[i].component, "writes_blocked");
+
+        h->writes_blocked = cause[0] != '\0';
+        if (h->writes_blocked)
+            health_say(h, "writes are blocked: %.200s", cause);
+    }
+    for (unsigned i = 0; i < h->n && r->trust.rule != MK_TRUST_ALL; i++)
+        health_check_clock(h, members, &members[i]);
+}
+
 static void health_judge(struct mk_health *h, const struct health_member *members,
                          const struct mk_reference *r)
 {
@@ -211,6 +251,7 @@ static void health_judge(struct mk_health *h, const struct health_member *member
         health_say(h, "a member is being added or removed");
     for (unsigned i = 0; i < h->n; i++)
         health_judge_member(h, &members[i], best);
+    health_check_writes(h, members, r);
     if (h->why[0] == '\0' && h->n > 2)
         health_judge_links(h, members);
     if (!health_leads(best) && h->n - h->lost <= h->n / 2)
@@ -297,9 +338,9 @@ static const char *health_bool(bool b)
 
 void mk_health_json(struct mk_buf *out, const struct mk_health *h)
 {
-    mk_buf_printf(out, "{\"healthy\":%s,\"available\":%s,\"retired\":%s,",
-                  health_bool(h->why[0] == '\0'), health_bool(h->majority && !h->edited),
-                  health_bool(h->retired));
+    mk_buf_printf(
+        out, "{\"healthy\":%s,\"available\":%s,\"retired\":%s,", health_bool(h->why[0] == '\0'),
+        health_bool(h->majority && !h->edited && !h->writes_blocked), health_bool(h->retired));
     mk_buf_printf(out, "\"epoch\":%" PRIu64 ",\"commit\":%" PRIu64 ",\"members\":[", h->epoch,
                   h->commit);
     for (const struct mk_health_member *m = h->members; m < h->members + h->n; m++)

@@ -2,6 +2,7 @@
  * (status_network.c), and each component as it runs here. */
 #include "collections/certificate.h"
 #include "collections/surface.h"
+#include "group/clocks.h"
 #include "group/conflicts.h"
 #include "node/caps.h"
 #include "node/node.h"
@@ -300,6 +301,9 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "why", json_string(st.why));
     if (mk_group_warning(h->group, warning))
         json_object_set_new(o, "warning", json_string(warning));
+    if (mk_group_writes_blocked(h->group, warning))
+        json_object_set_new(o, "writes_blocked", json_string(warning));
+    mk_json_u64(o, "clock_ms", mk_time_own_ms(h->group));
     if (unpinned != NULL)
         json_object_set_new(o, "unpinned", json_string(unpinned));
     if (mk_group_conflicts(h->group) > 0)
