@@ -263,8 +263,13 @@ static void archive_load_cursor(const struct society_local *l, const char *part,
     struct mk_arena a = {0};
 
     for (const char **p = society_archive_list(l->folder, part, ".jsonl", &a);
-         p != NULL && *p != NULL; p++)
-        ret->written = mk_max(ret->written, strtoull(strrchr(*p, '/') + 1, NULL, 10));
+         p != NULL && *p != NULL; p++) {
+        struct mk_str name = mk_str_of(strrchr(*p, '/') + 1);
+        uint64_t last;
+
+        if (mk_str_u64(&last, mk_str_cut(&name, '.'), UINT64_MAX) == 0)
+            ret->written = mk_max(ret->written, last);
+    }
     ret->measured = ret->written;
     ret->loaded = true;
     mk_arena_done(&a);
