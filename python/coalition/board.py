@@ -33,9 +33,10 @@ _COMMAND = type_of('BoardCommand(Post=0{nonce:u64,body:bytes,%s},Mark=1{task:id,
                    'attachments:*id})' % ((_CITES,) * 6))
 _CAUSES = {'GiveBack': 'GivenBack', 'Fail': 'Failed', 'Cancel': 'Cancelled', 'Redo': 'Redo', 'Accept': 'Accepted'}
 _QUERY = type_of('BoardQuery(Next=0{peer:peer},Show=1{task:id},Terms=2,Outcome=3{task:id},'
-                 'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6)')
+                 'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6,HeadsV2=8)')
 _TEXTS = type_of('BoardTexts{body:bytes,result:bytes}')
 _HEADS = type_of('BoardHeads{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64}')
+_HEADS_V2 = type_of('BoardHeadsV2{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64,history:u64}')
 _OUTCOME = type_of('?BoardOutcome{seq:u64,cause:(GivenBack=0,Failed=1,Lapsed=2,Expired=3,Cancelled=4,Redo=5,Accepted=6),'
                    'by:peer,reason:str}')
 _ENTRY = type_of('BoardEntry{id:id,seq:u64,author:peer,state:(Open=0,Held=1{by:peer,until_ms:u64},'
@@ -86,6 +87,10 @@ class Board:
         heads = ask(self.bond, _QUERY.encode('Heads'), _HEADS, self.timeout)
         if heads['revision'] == 0:
             raise fail(REFUSED, 'the board has cards once every member of its committee is upgraded')
+        if name == 'history':
+            if heads['revision'] < 2:
+                raise fail(REFUSED, 'the board has histories once every member of its committee is upgraded')
+            heads = ask(self.bond, _QUERY.encode('HeadsV2'), _HEADS_V2, self.timeout)
         if name not in self._copies:
             self._copies[name] = self.bond.open(name, self.timeout)
         self._copies[name].wait(heads[name], self.timeout)
@@ -138,6 +143,16 @@ class Board:
         said = ask(self.bond, _QUERY.encode({'Texts': {'task': card['id']}}), _TEXTS, self.timeout)
         return (said['body'] if hash_of(said['body']) == card['text'] else None,
                 said['result'] if card['result'] and hash_of(said['result']) == card['result']['hash'] else None)
+
+    @checked
+    def history(self, task: str) -> list[dict[str, Any]]:
+        """The task's reasons and rejected results, whole and oldest first. Each has `cause` (None for a result),
+        `by`, `text`, `cites` and `attachments`."""
+        task, copy = self._id(task), self._copy('history')
+        notes: list[dict[str, Any]] = []
+        while (note := copy.get({'task': task, 'index': len(notes)})) is not None:
+            notes.append(note)
+        return notes
 
     @checked
     def post(self, body: bytes, *, cites: Sequence[Any] = (), nonce: Optional[int] = None, after: Sequence[str] = (),
