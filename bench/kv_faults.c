@@ -39,7 +39,7 @@ __attribute__((constructor)) static void faults_init(void)
 static void faults_delay(void)
 {
     if (fault == FAULT_SLOW)
-        nanosleep(&(struct timespec){.tv_nsec = 100 * MK_MS}, NULL);
+        nanosleep(&(struct timespec){.tv_nsec = 100 * MK_MS}, NULL); /* tidy: ok, the fault */
 }
 
 int faults_fsync(int fd)
