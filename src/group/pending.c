@@ -13,6 +13,7 @@
  * A Write is one item here, however many commands it has. It WAITS also while the log would turn it
  * away (signed.c), and is answered only from this member's own log. */
 #include "base/planted.h"
+#include "group/barriers.h"
 #include "group/signed.h"
 #include "group/leader_checks.h"
 #include "state/sessions.h"
@@ -454,6 +455,7 @@ bool mk_pending_is_write(const struct mk_group *g, const struct mk_logged *e)
     if (!mk_state_tolerates_liars(g->st))
         return e->tag == mk_logged_Execute && e->u.execute.command.n <= MK_COMMAND_MAX;
     return e->tag == mk_logged_Write && e->u.write.commands.n > 0 &&
+           (!e->u.write.barrier || mk_barriers_are_valid(g, &e->u.write)) &&
            mk_encoded_len(&mk_signed_write_type, &e->u.write) <= WRITE_MAX;
 }
 
