@@ -2,6 +2,7 @@
  *
  * A member's word on how far the surfaces have come only says how long to wait. One that says too
  * little gives an older certified state, and one that says too much costs half a timeout. */
+#include "door/member.h"
 #include "door/names.h"
 #include "door/tasks.h"
 
@@ -249,6 +250,8 @@ static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
     *v = (struct door_board){c, door_board_traces(c->door), .quiet = quiet};
     if (v->traces == NULL)
         return !quiet && door_fail(c, "not_found", "the coalition has no board");
+    if (!door_member_has_renewed(c)) /* a refused query would look like a board of revision 0 */
+        return false;
     backlog = view_surface(v, BOARD_BACKLOG);
     tasks = view_surface(v, BOARD_TASKS);
     if (v->traces->component->bond == NULL && door_follow(c->door, backlog) == NULL)
