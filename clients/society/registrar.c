@@ -153,6 +153,20 @@ static void registrar_admit(struct deciding *d, const struct society_record *x,
         d->answer.proposals = d->s->proposals;
 }
 
+/* Repeats a removal that a restore has undone, so that `society members` shows it. The list keeps
+ * the key out even if this fails. */
+static void registrar_refuse_barred(struct deciding *d)
+{
+    struct society_records *r = &d->s->records;
+    struct society_record *x =
+        society_records_lock(r, NULL) == 0 ? society_records_of(r, d->applicant, d->now_s) : NULL;
+    const bool ended =
+        x != NULL && !x->host && society_records_end(r, x, membership_standing_Removed, NULL) == 0;
+
+    registrar_refuse(d, ended ? x : NULL);
+    society_records_unlock(r);
+}
+
 static void registrar_renew(struct deciding *d, const struct membership_renew *has)
 {
     const struct membership_charter *c = d->s->renewer.m.charter;
@@ -165,7 +179,7 @@ static void registrar_renew(struct deciding *d, const struct membership_renew *h
         return;
     }
     if (registrar_is_barred(d)) {
-        registrar_refuse(d, NULL);
+        registrar_refuse_barred(d);
         return;
     }
     if (x->host)

@@ -79,7 +79,8 @@ def older_record(team):
     assert is_out(team, 'ivy')
     team.does('agent', 'join', 'ivy.invite', '--yes', status=1)
     with team.door('ivy') as ivy:
-        assert 'new invitation' in json.dumps(ivy.fails('refused', 'tasks'))
+        assert 'was removed' in json.dumps(ivy.fails('refused', 'tasks'))
+    assert team.states()['ivy'] == 'removed'
 
 
 def damaged_list(team):
@@ -159,6 +160,17 @@ def fortnight(team):
     reads(team, 'bob')
 
 
+def first_list(team):
+    """so does the first list of tasks, which would otherwise take the board for one without reviews"""
+    with team.door('bob') as bob:
+        task = bob.tool('post_task', text='Review this', review=True)['task']
+        bob.tool('take_task', task=task)
+        bob.tool('finish_task', task=task, result='Done')
+    with clock_ahead(team, 14 * DAY), team.door('bob') as bob:
+        assert bob.tool('tasks')['counts'] == {'review': 1}
+    reads(team, 'bob')
+
+
 def ended_too_early(team):
     """a membership that a fast clock ended is back once the clock is right"""
     team.join('lee', '--days', 5)
@@ -202,4 +214,4 @@ def other_hosts(team):
 
 if __name__ == '__main__':
     play_in_team(lost_ledger, older_record, damaged_list, damaged_record, by_operator, unconfirmed, another_user, fast_clock,
-                 fortnight, ended_too_early, full_list, other_hosts)
+                 fortnight, first_list, ended_too_early, full_list, other_hosts)
