@@ -1,6 +1,7 @@
 /* Clients beside a follower that is cut off or hangs; reading one's own writes; readers' barriers.
  */
 #include "group/barriers.h"
+#include "group/leader_checks.h"
 #include "group/signed.h"
 #include "reader/client_int.h"
 #include "reader/newest.h"
@@ -223,6 +224,10 @@ static void test_the_leader_checks_a_forwarded_barrier(void **state)
         struct mk_forward_write f = {.write = {.commands = {&command, 1}, .barrier = true}};
 
         mk_write_sign(&f.write, &b.r->key, &b.c->deployment);
+        /* An Overdue message is the other way by which a follower's write reaches the log. */
+        assert_int_equal(
+            mk_pending_is_write(leader, &(struct mk_logged){mk_logged_Write, .u.write = f.write}),
+            valid);
         mk_signed_forwarded_in(mk_member_of_peer(leader, &b.c->peers[b.follower]), &f);
         world_run(b.c->w, 1000);
         assert_int_equal(receipts(&b), before + valid);
