@@ -43,6 +43,8 @@ const char *backup_below(const char *path, const char *prefix);
 bool backup_is_log(const char *path);
 /** Does this folder hold the logs of a node or an agent? */
 bool backup_is_store(const char *folder);
+/** Does it hold any part of them, which a restore must not mix with older ones? */
+bool backup_has_log(const char *folder);
 /** The filter for scandir(). */
 int backup_is_listed(const struct dirent *entry);
 /** Appends the paths of all regular files below folder/part, relative to folder, to the array. part

@@ -45,6 +45,16 @@ bool backup_is_store(const char *folder)
     return found;
 }
 
+bool backup_has_log(const char *folder)
+{
+    struct mk_arena a = {0};
+    const bool found =
+        path_exists(backup_join(&a, folder, "log")) || path_exists(backup_join(&a, folder, "snap"));
+
+    mk_arena_done(&a);
+    return found;
+}
+
 int backup_is_listed(const struct dirent *entry)
 {
     const char *name = entry->d_name;

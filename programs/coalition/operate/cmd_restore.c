@@ -246,7 +246,12 @@ static int restore_check_place(struct restore *r)
     if (r->node.store.some != r->store.some ||
         !mk_peer_eq(&r->node.store.key.peer, &r->store.key.peer))
         return complain(STATUS_CHECK, "%s: its store_key is not the backup's", r->node.path);
-    return restore_check_no_log(r, r->node.dir);
+    if (backup_has_log(r->node.dir))
+        return complain(STATUS_CHECK,
+                        "%s has a log, which may be newer than the backup; to give it up, stop the "
+                        "node and move `log` and `snap` out of that folder",
+                        r->node.dir);
+    return 0;
 }
 
 static int restore_choose(struct restore *r)
@@ -284,11 +289,19 @@ static void restore_print_log(const struct restore *r, const json_t *log)
                json_is_null(json_object_get(log, "component")) ? "NAME" : name);
 }
 
+static bool restore_is_society(struct restore *r)
+{
+    return path_exists(backup_join(&r->arena, r->folder, BACKUP_MEMBERSHIP));
+}
+
 static void restore_report(struct restore *r)
 {
     json_t *logs = json_array();
 
-    if (!r->words.json)
+    if (!r->words.json && restore_is_society(r))
+        printf("restored %u files, kept %u; start it with `coalition society run %s`\n", r->written,
+               r->kept, r->folder);
+    else if (!r->words.json)
         printf("restored %u files, kept %u; start %s without --found\n", r->written, r->kept,
                r->node.path);
     for (size_t i = 0; i < r->logs.n; i++) {
@@ -319,10 +332,9 @@ static void restore_advise_society(struct restore *r)
         went_back |= r->lost[i];
     if (path_exists(backup_join(&r->arena, r->folder, "members")))
         complain(STATUS_DONE,
-                 "the members are those of %s: check `coalition society members %s`, and repeat "
+                 "the members may be those of %s: check `coalition society members %s`, and repeat "
                  "each later removal before you start the host",
                  text_at(r->manifest, "time"), r->folder);
-    complain(STATUS_DONE, "start the host with `coalition society run %s`", r->folder);
     if (went_back)
         complain(STATUS_DONE, "tell the agents' owners: each accepts the older data with "
                               "`coalition agent resync HOME`");
@@ -363,7 +375,7 @@ static int restore_run(struct restore *r)
         return status;
     restore_report(r);
     restore_advise_keys(r);
-    if (!r->words.json && path_exists(backup_join(&r->arena, folder, BACKUP_MEMBERSHIP)))
+    if (!r->words.json && restore_is_society(r))
         restore_advise_society(r);
     return 0;
 }

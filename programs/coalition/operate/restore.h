@@ -36,8 +36,6 @@ int restore_tree(struct restore *r);
 int restore_store_part(struct restore *r, const char *prefix, bool logs, const char *dir);
 /** Marks r->logs and the components of r->node as restored, in dir. */
 int restore_mark(struct restore *r, const char *dir);
-/** Fails if dir has a log already. */
-int restore_check_no_log(struct restore *r, const char *dir);
 /** These name the files that the user must put in place. */
 void restore_advise_outside(struct restore *r);
 void restore_advise_keys(struct restore *r);

@@ -32,7 +32,11 @@ static int directory_check_store(struct restore *r, const char *prefix, const ch
 
     if (backup_check_logs(copy, &r->store, &r->logs, &r->arena, &fault) != 0)
         return complain(STATUS_CHECK, "%s: %s", copy, fault.text);
-    return r->check ? 0 : restore_check_no_log(r, dir);
+    if (r->check || !backup_has_log(dir))
+        return 0;
+    return complain(STATUS_CHECK,
+                    "%s has a log, which may be newer than the backup; restore into a new folder",
+                    dir);
 }
 
 static int directory_check_file(struct restore *r, const char *name, const char *wanted)

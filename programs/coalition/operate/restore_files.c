@@ -189,17 +189,6 @@ int restore_mark(struct restore *r, const char *dir)
     return complain_of(rv, &fault);
 }
 
-int restore_check_no_log(struct restore *r, const char *dir)
-{
-    if (path_exists(backup_join(&r->arena, dir, "log")) ||
-        path_exists(backup_join(&r->arena, dir, "snap")))
-        return complain(STATUS_CHECK,
-                        "%s has a log, which may be newer than the backup; to give it up, stop the "
-                        "node and move `log` and `snap` out of that folder",
-                        dir);
-    return 0;
-}
-
 /* A manifest is not signed, so it must not choose where files are written. The operator does. */
 void restore_advise_outside(struct restore *r)
 {

@@ -132,6 +132,8 @@ int roster_change_verify(const json_t *component, const struct mk_roster *next)
 
 int roster_change_cancelled(int rv, const struct mk_fault *why)
 {
+    if (rv == 0)
+        return complain(STATUS_DONE, "the change is cancelled");
     if (rv != MK_EREFUSED || strstr(why->text, SAME_ROSTER) == NULL)
         return complain_of(rv, why);
     return complain(STATUS_CHECK,
