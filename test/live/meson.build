@@ -21,7 +21,6 @@ endforeach
 # Real processes, sockets, TLS and kill -9: live_NAME.py, with the program and these others. Each has a
 # network of its own (harness/apart.py), so they run side by side.
 live_tests = {
-  'changes': [],
   'damage': [],
   'disks': [kv_node, history_clients, fault_disk, clock_shift, kv_load],
   'distance': [wire],
@@ -41,6 +40,7 @@ live_tests = {
   'removal': [],
   'replicas': [],
   'retire': [ages[0]],
+  'roster_changes': [],
   'rosters': [],
   'soak': [ledger_node, ledger_clients],
   'tdx': [],

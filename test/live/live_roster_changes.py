@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What `committee` refuses, warns of and cancels in a roster change. Speaks TAP.
 
-  live_changes.py PROGRAM
+  live_roster_changes.py PROGRAM
 """
 import sys
 
