@@ -316,6 +316,10 @@ const char *liveness_run(struct cluster *c, const struct plan *plan)
     struct phase x = {.c = c, .plan = plan};
     const char *missing;
 
+    /* An idle spare notices an earlier disk fault only when it next writes. */
+    for (unsigned i = 0; i < c->n; i++)
+        if (cluster_group(c, i) != NULL && mk_store_status(cluster_process(c, i)->store) != 0)
+            world_crash(c->w, i);
     heal_all(c);
     if (!world_run_until(c->w, is_whole, c, ms))
         return "every member signs before the last phase";
