@@ -359,6 +359,8 @@ void fuzz_make_builder_api(struct fuzz_random *r, struct mk_buf *out)
 
     if (!builder_prepare())
         return;
+    builder_put_request(out, POST, VALIDATORS_PATH, /* without the validator's signature */
+                        json_pack("[o]", builder_make_registration(r, fixed.keys[PROPOSER])));
     list = json_pack("[o]", builder_make_registration(r, fixed.keys[PROPOSER]));
     json_array_append_new(
         list, builder_make_registration(r, second < VALIDATORS ? fixed.keys[second] : infinity));

@@ -4,6 +4,7 @@
   live_gateway.py FORGER
 """
 import json
+import os
 import sys
 import tempfile
 from pathlib import Path
@@ -68,6 +69,18 @@ def similar_folder(up):
         carol.fails('argument', 'attach', once='relative', path='../dist-private/file')
 
 
+def wrong_files(up):
+    """a named pipe is no attachment, and a text is no ticket"""
+    home = new_agent('erin')
+    (home / 'outbox').mkdir(exist_ok=True)
+    os.mkfifo(home / 'outbox/pipe')
+    (home / 'text').write_text('text')
+    status, _, error = run('mcp', up.file, '--home', str(home), '--ticket', str(home / 'text'))
+    assert status != 0 and 'not a ticket of' in error, error
+    with Door(up.file, '--home', str(home)) as erin:
+        assert 'no readable file' in str(erin.call('attach', {'once': 'pipe', 'path': 'pipe'}))
+
+
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
     with Running(scratch, f'{ROOT}/examples/team/coalition.toml') as running:
-        sys.exit(1 if play([forged_mail, altered_answer, similar_folder], running) else 0)
+        sys.exit(1 if play([forged_mail, altered_answer, similar_folder, wrong_files], running) else 0)

@@ -2,6 +2,7 @@
 #include "signers.h"
 
 #include "cluster.h"
+#include "group/group_int.h"
 #include "group/seals.h"
 
 static struct mk_fault fault;
@@ -69,12 +70,49 @@ static void test_a_removal_keeps_a_quorum_of_the_next_roster(void **state)
     cluster_free(c);
 }
 
+/* Member 0 receives a head from member `from`, with the signature of member `by`. */
+static void members_send_head(struct cluster *c, const struct mk_head *head, unsigned from,
+                              unsigned by)
+{
+    struct mk_group *g = cluster_group(c, 0);
+    struct mk_head_signature s = {*head};
+
+    mk_head_sign(&c->keys[by], head, &s.signature);
+    for (unsigned i = 0; i < g->members.n; i++) {
+        if (mk_peer_eq(&g->members.v[i]->peer, &c->peers[from]))
+            mk_heads_received(g, g->members.v[i], &(struct mk_head_signatures){&s, 1});
+    }
+}
+
+/* A signature is stored unverified while its head is ahead of the member's own. */
+static void test_evidence_of_a_conflict_has_only_valid_signatures(void **state)
+{
+    struct cluster *c = members_start(0);
+    struct mk_group *g = cluster_group(c, 0);
+    const struct mk_surface *map = &mk_group_surfaces(g)->v[CLUSTER_MAP];
+    const struct mk_head fork = {c->deployment, 1, map->id, map->index + 1, .commit = {{1}}};
+    const struct mk_certificate *theirs, *ours;
+    struct mk_peers guilty;
+
+    (void)state;
+    members_send_head(c, &fork, 1, 2);
+    assert_int_equal(cluster_set(c, "next", "value", 3000), 0);
+    assert_true(cluster_until_equal(c, 5000));
+    members_send_head(c, &fork, 2, 2);
+    assert_true(mk_group_conflict(g, &theirs, &ours, &guilty));
+    assert_int_equal(theirs->signatures.n, 1);
+    assert_true(mk_peer_eq(&theirs->signatures.v[0].peer, &c->peers[2]));
+    c->rogues = 0x6;
+    cluster_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_snapshot_cannot_undo_what_the_member_has_sealed),
         cmocka_unit_test(test_a_snapshot_needs_seals_on_its_index_and_state),
         cmocka_unit_test(test_a_removal_keeps_a_quorum_of_the_next_roster),
+        cmocka_unit_test(test_evidence_of_a_conflict_has_only_valid_signatures),
     };
 
     return cmocka_run_group_tests(tests, signers_set_up, signers_tear_down);

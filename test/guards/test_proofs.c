@@ -4,6 +4,7 @@
 #include "collections/certificate.h"
 #include "collections/surface.h"
 #include "node/evidence.h"
+#include "reader/chain.h"
 #include "reader/client_int.h"
 #include "reader/proof.h"
 #include "state/writes.h"
@@ -181,6 +182,43 @@ static void test_two_members_cannot_tolerate_a_byzantine_one(void **state)
     assert_refused(mk_trust_check_certificate(&trust, &c, &two, &fault), fault, "has 2 members");
 }
 
+/* The certified head covers the change, and has the root of a map with only k = v. */
+static int proofs_follow(struct mk_chain *chain, struct mk_bytes change)
+{
+    struct mk_trie map = {0};
+    struct mk_head head = {0};
+    bool fresh;
+
+    assert_int_equal(mk_chain_push(chain, change, false, NULL), 0);
+    mk_trie_set(&map, MK_BYTES("k", 1), MK_BYTES("v", 1));
+    head.index = mk_chain_last(chain);
+    head.commit = chain->v[head.index - 1].hash;
+    head.state = mk_trie_root(&map);
+    mk_trie_done(&map);
+    return mk_chain_certify(chain, &head, &fresh, &fault);
+}
+
+static void test_a_follower_refuses_a_certified_change_that_does_not_apply(void **state)
+{
+    const struct mk_map_op insert = {mk_map_op_Insert,
+                                     .u.insert = {MK_BYTES("k", 1), MK_BYTES("v", 1)}};
+    const struct mk_map_op absent = {mk_map_op_Remove, .u.remove = {MK_BYTES("x", 1)}};
+    const struct mk_bytes wrong[] = {MK_BYTES("?", 1),
+                                     mk_encode_in(&signers_arena, &mk_map_op_type, &absent)};
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(wrong); i++) {
+        struct mk_chain chain;
+
+        mk_chain_init(&chain, MK_SURFACE_MAP, &stable_id);
+        mk_chain_begin(&chain, 0, &MK_ZERO_ID);
+        assert_int_equal(
+            proofs_follow(&chain, mk_encode_in(&signers_arena, &mk_map_op_type, &insert)), 0);
+        assert_refused(proofs_follow(&chain, wrong[i]), fault, "change 2 is malformed");
+        mk_chain_done(&chain);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -191,6 +229,7 @@ int main(void)
         cmocka_unit_test(test_a_former_roster_certifies_nothing_new),
         cmocka_unit_test(test_an_epoch_ends_with_one_head_for_each_surface),
         cmocka_unit_test(test_two_members_cannot_tolerate_a_byzantine_one),
+        cmocka_unit_test(test_a_follower_refuses_a_certified_change_that_does_not_apply),
     };
 
     return cmocka_run_group_tests(tests, signers_set_up, signers_tear_down);

@@ -1,9 +1,11 @@
 /* test_tickets.c - tickets, tokens and revocation lists that must not count. */
 #include "signers.h"
 
+#include "issuance/ledger.h"
 #include "issuance/wire.h"
 #include "node/network.h"
 #include "tickets/jws.h"
+#include "world.h"
 
 #include <mosaik/base64.h>
 #include <mosaik/issuers.h>
@@ -86,6 +88,61 @@ static void test_a_signature_with_trailing_bytes_is_refused(void **state)
     mk_jws_done(&jws);
 }
 
+static void test_a_network_holds_only_well_formed_tickets(void **state)
+{
+    static const uint8_t zeros[MK_TICKET_MAX + 1];
+    const struct mk_bytes cut = {zeros, 1}, large = {zeros, sizeof zeros};
+    struct mk_network_options o = {.key = &signers_keys[0], .tickets = &cut, .n_tickets = 1};
+    struct world *w = world_new(1);
+    struct mk_network *n;
+
+    (void)state;
+    assert_refused(mk_network_open(world_node(w, 0), &n, &o, &fault), fault, "ticket is malformed");
+    o.n_tickets = 0;
+    assert_int_equal(mk_network_open(world_node(w, 0), &n, &o, &fault), 0);
+    assert_refused(mk_network_renew(n, &large, 1, &fault), fault, "ticket 0 has more than");
+    mk_network_close(n);
+    world_free(w);
+}
+
+static void test_a_request_needs_a_scope_and_a_life(void **state)
+{
+    const char *surfaces =
+        mk_arena_printf(&signers_arena, "%0*d", (int)MK_TICKET_SURFACES_MAX + 1, 0);
+    const struct mk_ticket_request wrong[] = {
+        {.life_s = 1},
+        {.surfaces = surfaces, .life_s = 1},
+        {.read = true},
+        {.read = true, .life_s = MK_TICKET_DAYS_MAX * UINT64_C(86400) + 1}};
+    const struct mk_network_options o = {.key = &signers_keys[0]};
+    struct world *w = world_new(1);
+    struct mk_buf out = {0};
+    struct mk_network *n;
+
+    (void)state;
+    assert_int_equal(mk_network_open(world_node(w, 0), &n, &o, &fault), 0);
+    for (size_t i = 0; i < MK_COUNT(wrong); i++)
+        assert_refused(mk_issuer_request_wait(n, &out, &wrong[i], 1, &fault), fault,
+                       "needs a scope");
+    mk_network_close(n);
+    world_free(w);
+}
+
+static void test_a_full_ledger_refuses_a_new_bearer(void **state)
+{
+    static struct mk_ledger ledger;
+    const struct mk_issued ticket = {.jti = {{1}}, .sub = signers_peers[0], .exp = 2};
+    struct mk_ledger_shard *shard = &ledger.shards[mk_ledger_shard_of(&ticket.sub)];
+
+    (void)state;
+    shard->n = MK_ISSUED_MAX / MK_LEDGER_SHARDS;
+    shard->v = mk_alloc(shard->n * sizeof *shard->v);
+    for (size_t i = 0; i < shard->n; i++)
+        shard->v[i] = (struct mk_issued){.exp = ticket.exp};
+    assert_refused(mk_ledger_add(&ledger, NULL, &ticket, 1, 1, &fault), fault, "records are full");
+    mk_free(shard->v);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -93,6 +150,9 @@ int main(void)
         cmocka_unit_test(test_a_ticket_that_no_gate_would_read_is_not_built),
         cmocka_unit_test(test_an_algorithm_name_must_fit_its_buffer),
         cmocka_unit_test(test_a_signature_with_trailing_bytes_is_refused),
+        cmocka_unit_test(test_a_network_holds_only_well_formed_tickets),
+        cmocka_unit_test(test_a_request_needs_a_scope_and_a_life),
+        cmocka_unit_test(test_a_full_ledger_refuses_a_new_bearer),
     };
 
     return cmocka_run_group_tests(tests, signers_set_up, signers_tear_down);

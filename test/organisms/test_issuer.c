@@ -178,6 +178,8 @@ static void test_each_rule_refuses_by_name(void **state)
     REFUSED_WITH(c.exp -= LIFE_S / 2, "another ticket");
     ask(ANN, (struct mk_issuer_request){mk_issuer_request_Records}, 1000);
     expect("operator");
+    ask(ANN, (struct mk_issuer_request){mk_issuer_request_Apply}, 1000);
+    expect("no applications");
 }
 
 static void test_a_false_signature_is_no_consent(void **state)
@@ -236,6 +238,19 @@ static void revoke_ticket(const struct mk_b16 *jti)
     mk_buf_done(&list);
     mk_buf_done(&whole);
     world_run(t.w, 5000);
+}
+
+static void test_a_list_too_long_to_distribute_is_not_signed(void **state)
+{
+    static struct mk_b16 jtis[MK_REVOCATIONS_BYTES_MAX / sizeof(struct mk_b16)];
+    const struct mk_issuer_extend x = {.version = now_ms(), .added = {jtis, MK_COUNT(jtis)}};
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(jtis); i++)
+        jtis[i] = (struct mk_b16){{(uint8_t)(i >> 8), (uint8_t)i}};
+    ask(OPERATOR, (struct mk_issuer_request){mk_issuer_request_Extend, .u.extend = x}, 10000);
+    expect("list is full");
+    revoke_ticket(&jtis[1]);
 }
 
 static bool is_revoked(void *jti)
@@ -518,6 +533,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_list_from_a_fast_clock_can_be_extended, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_signers_that_lost_their_list_start_no_new_one, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_a_list_too_long_to_distribute_is_not_signed, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_a_year, set_up, tear_down),
     };

@@ -240,6 +240,10 @@ static void test_operators(void **state)
     command.u.set_operator = s;
     execute(b, &b->other.peer, &atlas_command_type, &command);
     assert_refused(b, "not by the operator before");
+    command.u.set_operator.member = b->members[1].stable_id;
+    atlas_set_operator_sign(&command.u.set_operator, &b->roster.deployment, &b->other);
+    execute(b, &b->other.peer, &atlas_command_type, &command);
+    assert_refused(b, "this member has no operator");
     s.version = 2;
     atlas_set_operator_sign(&s, &b->roster.deployment, &b->operator_);
     command.u.set_operator = s;

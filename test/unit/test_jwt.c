@@ -340,6 +340,9 @@ static void test_times(void **state)
     assert_int_equal(judged(p, "{}", NULL), MK_EREFUSED);
 }
 
+#define FIVE "\"a\",\"b\",\"c\",\"d\",\"e\","
+#define FIFTEEN FIVE FIVE FIVE
+
 static void test_names(void **state)
 {
     struct mk_str issuers[] = {MK_STR("a"), MK_STR("b")}, auds[] = {MK_STR("x"), MK_STR("y")};
@@ -354,6 +357,8 @@ static void test_names(void **state)
     assert_int_equal(judged(p, "{\"aud\":\"y\"}", NULL), 0);
     assert_int_equal(judged(p, "{\"aud\":[\"q\",\"x\"]}", NULL), 0);
     assert_int_equal(judged(p, "{\"aud\":[\"q\"]}", NULL), MK_EREFUSED);
+    assert_int_equal(judged(p, "{\"aud\":[" FIFTEEN "\"x\"]}", NULL), 0);
+    assert_int_equal(judged(p, "{\"aud\":[" FIFTEEN "\"x\",\"y\"]}", NULL), MK_EREFUSED);
     assert_int_equal(judged(p, "{\"aud\":7}", NULL), MK_EREFUSED);
     assert_int_equal(judged(p, "{}", NULL), MK_EREFUSED);
     p = (struct mk_jwt_policy){.non_expiring = true, .peer = &peer};

@@ -222,15 +222,32 @@ static X509 *make_cert(EVP_PKEY *subject, EVP_PKEY *signer, const EVP_MD *md)
 }
 
 enum odd_tls {
-    ODD_NOTHING, /* as ours: must work */
-    ODD_NO_CERT, /* TLS 1.3, no certificate */
-    ODD_P256,    /* another kind of key */
-    ODD_FORGED,  /* our key in a certificate that another key has signed */
+    ODD_NOTHING,   /* as ours: must work */
+    ODD_NO_CERT,   /* TLS 1.3, no certificate */
+    ODD_P256,      /* another kind of key */
+    ODD_FORGED,    /* our key in a certificate that another key has signed */
+    ODD_ALGORITHM, /* a valid signature, labelled as Ed448 */
+    ODD_PADDED,    /* a valid signature and one more byte */
     ODD_NO_ALPN,
     ODD_OTHER_ALPN,
     ODD_TLS12,
     ODD_CASES
 };
+
+static void odd_alter_signature(X509 *x, enum odd_tls odd)
+{
+    uint8_t padded[sizeof(struct mk_signature) + 1] = {0};
+    const ASN1_BIT_STRING *signature;
+    const X509_ALGOR *algorithm;
+
+    X509_get0_signature(&signature, &algorithm, x);
+    if (odd == ODD_ALGORITHM)
+        X509_ALGOR_set0((X509_ALGOR *)algorithm, OBJ_nid2obj(NID_ED448), V_ASN1_UNDEF, NULL);
+    if (odd == ODD_PADDED) {
+        memcpy(padded, ASN1_STRING_get0_data(signature), sizeof padded - 1);
+        ASN1_STRING_set((ASN1_BIT_STRING *)signature, padded, sizeof padded);
+    }
+}
 
 static SSL_CTX *odd_context(enum odd_tls odd)
 {
@@ -244,6 +261,7 @@ static SSL_CTX *odd_context(enum odd_tls odd)
         x = make_cert(other, other, EVP_sha256());
     else
         x = make_cert(ed, odd == ODD_FORGED ? other : ed, NULL);
+    odd_alter_signature(x, odd);
     if (odd != ODD_NO_CERT) {
         assert_int_equal(SSL_CTX_use_certificate(ctx, x), 1);
         assert_int_equal(SSL_CTX_use_PrivateKey(ctx, odd == ODD_P256 ? other : ed), 1);
@@ -349,7 +367,7 @@ static void test_tls_of_another_kind(void **state)
             assert_int_equal(s.handshakes_refused, 1);
             assert_int_equal(s.refused_by[MK_CLOSE_BAD_HANDSHAKE], 1);
         }
-        if (odd == ODD_FORGED)
+        if (odd == ODD_FORGED || odd == ODD_ALGORITHM || odd == ODD_PADDED)
             assert_non_null(strstr(s.last_refusal, "not signed by its own ed25519 key"));
         if (odd == ODD_P256)
             assert_non_null(strstr(s.last_refusal, "BAD_HANDSHAKE: "));

@@ -98,6 +98,19 @@ def verified(top: str) -> None:
     refused(1, 'kernel is not what', 'image', 'measure', out)
 
 
+def paths(top: str) -> None:
+    """a name that is not UTF-8, a path that is too long and a missing source are refused"""
+    source = Path(top, 'etc')
+    build = 'image', 'build', prepare(Path(top)), '-o', Path(top, 'out')
+    for name in os.fsdecode(b'\xff'), '/'.join(['x' * 200] * 6):
+        (source / name).mkdir(parents=True)
+        ran = subprocess.run([program.PROGRAM, *build], capture_output=True)
+        assert ran.returncode == 2 and b'/etc/mine/' in ran.stderr and not Path(top, 'out').exists(), ran
+        shutil.rmtree(source / Path(name).parts[0])
+    shutil.rmtree(source)
+    refused(2, 'etc: No such file', *build)
+
+
 def mr_td(two_pass: bool) -> str:
     """Of image_bed's firmware, written out by the TDX module's specification."""
     def record(name: bytes, address: int) -> bytes:
@@ -194,4 +207,4 @@ def cached(top: str) -> None:
 
 
 if __name__ == '__main__':
-    main(same, verified, measured, mistakes, secure_boot, cached)
+    main(same, verified, paths, measured, mistakes, secure_boot, cached)

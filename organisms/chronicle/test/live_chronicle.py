@@ -98,6 +98,8 @@ def proves(up):
             log.prove(SIZE)
         assert log.verify(archives=['kept'], proofs=[write('.', 'proof', proof)])['verdict'] == 'ok'
     assert facts('chronicle', 'check', up.file, 'proof')['seq'] == 100
+    altered = write('.', 'altered', proof.replace('index 99', 'index 98'))
+    refused(2, 'does not put', 'chronicle', 'verify', up.file, '--proof', altered)
     status, out, _ = run('chronicle', 'verify', up.file, '--from', 'kept', '--proof', 'proof')
     assert status == 1 and out.startswith('behind: entries 4,'), out
 

@@ -5,6 +5,7 @@
 #include "node/node.h"
 
 #include <mosaik/clock.h>
+#include <mosaik/proof.h>
 
 #define SCENE_FILE                                                                                 \
     "schema_version = 1\ninstance_name = \"c\"\n[[organism]]\nrole = \"%s\"\nstable_id = \"%s\"\n" \
@@ -169,6 +170,38 @@ static void scene_rate(uint8_t party, uint16_t score_bps)
     world_run(w, 100);
 }
 
+static struct mk_bytes scene_proof;
+
+static void scene_proven(struct mk_proving *p, int status, struct mk_bytes proof,
+                         const struct mk_fault *fault)
+{
+    (void)p, (void)fault;
+    assert_int_equal(status, 0);
+    scene_proof = MK_BYTES(mk_arena_copy(&bed_arena, proof.p, proof.n), proof.n);
+}
+
+/* Sends the proof of a provider's score as it is, and then with one bit of a signature changed. */
+static void scene_forge_score(uint8_t party)
+{
+    struct compute_command command = {compute_command_Score};
+    struct mk_proving proving = {.cb = scene_proven};
+    struct mk_proof decoded;
+    uint8_t *signature;
+
+    mk_collection_prove(other->bond, &proving, &mk_scores_spec, MK_ID_BYTES(&bed_key(party)->peer),
+                        0, 1000);
+    world_run(w, 2000);
+    command.u.score.proof = scene_proof;
+    SEND(&command);
+    assert_int_equal(mk_proof_decode(&decoded, scene_proof, &bed_arena, NULL), 0);
+    signature = memmem(scene_proof.p, scene_proof.n, &decoded.certificate.signatures.v[0].signature,
+                       sizeof(struct mk_signature));
+    assert_non_null(signature);
+    *signature ^= 1;
+    assert_int_equal(sim_committee_send(c, &compute_command_type, &command), MK_EREFUSED);
+    assert_non_null(strstr(c->fault.text, "signature"));
+}
+
 void test_scores_decide_at_clearing(void **state)
 {
     struct coa_service reputation = collections_service;
@@ -192,6 +225,7 @@ void test_scores_decide_at_clearing(void **state)
     assert_int_equal(scene_winner(3600, NULL), 3);
     scene_rate(1, 4000);
     assert_int_equal(scene_winner(3600, NULL), 1);
+    scene_forge_score(1);
     sim_committee_strike(other, SIM_KILL_ALL); /* known providers go on; a new one must wait */
     SEND(bed_card(4, 9, 1, scene_now()));
     assert_int_equal(scene_winner(3600, NULL), 1);

@@ -131,6 +131,22 @@ CASE(a_successor_without_a_price_cancels_the_old_quotes)
     BED_UNTIL(bed_on_offer() == SIZE);
 }
 
+CASE(an_order_for_other_content_promotes_nobody)
+{
+    const char *path = "/bot/" SEARCHER_PROMOTION_FILE;
+    struct mk_deployment order;
+    struct mk_env *disk;
+
+    bed_promote();
+    disk = bed_bot()->base.loop;
+    assert_int_equal(searcher_record_read(disk, &order, path, &bed.arena, NULL), 0);
+    order.content_hash.b[0] ^= 1;
+    assert_int_equal(searcher_record_write(disk, &order, &bed.plan.operator_, path, NULL), 0);
+    bed_restart();
+    BED_UNTIL(strstr(bed_bot()->trouble.text, "is not for the content") != NULL);
+    assert_null(bed_bot()->successor);
+}
+
 /* --- machines --------------------------------------------------------------------------------- */
 
 static unsigned logins;
@@ -264,6 +280,7 @@ int main(int argc, char **argv)
         SCENE(fills_never_raise_the_offer),
         SCENE(a_gift_does_not_double_the_offer),
         SCENE(a_successor_without_a_price_cancels_the_old_quotes),
+        SCENE(an_order_for_other_content_promotes_nobody),
         SCENE(a_grant_beyond_the_budget_is_not_claimed),
         SCENE(a_machine_that_hangs_is_entered_again),
         cmocka_unit_test_teardown(a_refund_is_found_after_a_long_outage, bed_close),
