@@ -84,6 +84,7 @@ def blocked(o):
     """with another member down, status fails and names that clock, until it is set"""
     o.stop('c')
     set_clock(o, 'ab', SUSPENDED, 20 * YEAR + HOUR)
+    assert status(o).status != 0
     until(lambda: (ran := status(o)).status == 1 and f'set the clock of member {o.peer["d"][:16]}' in ran.err, 'status to fail')
     set_clock(o, 'd', WALL, 20 * YEAR + HOUR)
     until(lambda: status(o).status == 0, 'status to pass')

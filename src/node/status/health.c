@@ -5,6 +5,8 @@
  * hear it too. A driver that keeps data beside the log says whether it has all of it. */
 #include <mosaik/health.h>
 
+#include "state/writes.h"
+
 #include <inttypes.h>
 #include <internal/json.h>
 #include <stdarg.h>
@@ -210,9 +212,45 @@ static void health_check_clock(struct mk_health *h, const struct health_member *
                    ms < other_ms ? "behind" : "ahead of");
 }
 
+/* An idle committee has not logged its clocks lately, so no member reports the lag yet. Machine
+ * time cannot pass the slowest clock that a majority of the roster needs. Returns that clock's
+ * member if most of those who answered are too far ahead of it to take a write; otherwise NULL. */
+static const struct health_member *health_blocking_clock(const struct mk_health *h,
+                                                         const struct health_member *members)
+{
+    for (const struct health_member *m = members; m < members + h->n; m++) {
+        const uint64_t ms = health_number(m->component, "clock_ms");
+        const uint64_t limit_ms =
+            mk_max(ms, health_number(m->component, "time_ms")) + MK_WRITE_LIFE_MS;
+        unsigned answered = 0, faster = 0, ahead = 0;
+
+        for (const struct health_member *o = members; o < members + h->n; o++) {
+            const uint64_t theirs = health_number(o->component, "clock_ms");
+
+            if (o->component != NULL && theirs == 0) /* an older build does not say */
+                return NULL;
+            answered += theirs != 0;
+            faster += theirs > ms;
+            ahead += theirs > limit_ms;
+        }
+        if (ms != 0 && 2 * faster <= h->n && 2 * ahead > answered)
+            return m;
+    }
+    return NULL;
+}
+
 static void health_check_writes(struct mk_health *h, const struct health_member *members,
                                 const struct mk_reference *r)
 {
+    const struct health_member *slow =
+        r->trust.rule != MK_TRUST_ALL && h->majority ? health_blocking_clock(h, members) : NULL;
+
+    h->writes_blocked = slow != NULL;
+    if (slow != NULL)
+        health_say(
+            h,
+            "writes are blocked: set the clock of member %.16s, and start any member that is down",
+            slow->address.p);
     for (unsigned i = 0; i < h->n && h->majority && !h->writes_blocked; i++) {
         const char *cause = health_text(members[i].component, "writes_blocked");
 
