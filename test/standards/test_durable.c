@@ -38,7 +38,7 @@ static void assert_synced(const char *order)
 static void test_content_then_name(void **state)
 {
     const struct mk_bytes text = MK_BYTES("text", 4);
-    char folder[] = "durable-XXXXXX";
+    char folder[] = "/tmp/durable-XXXXXX"; /* in a checkout, the rule for git would be synced too */
 
     (void)state;
     assert_true(mkdtemp(folder) != NULL && chdir(folder) == 0);
