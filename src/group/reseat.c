@@ -11,7 +11,7 @@
  *   a seated learner with nearly all of the log -> voter
  *   a voter without a seat, linked --------------> removed, once all seats vote
  *   that is the leader's own --------------------> it hands over to a seat that votes, before
- *             all else: a joiner knows the new roster alone; the next leader removes it
+ *             all but a promotion: a joiner knows the new roster alone; the next leader removes it
  *
  * So a lost disk costs no majority that was there before, and a peer that leaves goes last.
  * The new id is a voter in its own eyes only by the entry that makes it one, and it has
@@ -532,7 +532,9 @@ static bool reseat_step(struct mk_group *g)
     bool waits;
 
     if (id != 0) {
-        mk_consensus_transfer(g->drive.raft, id, mk_drive_now_ms(g));
+        /* The only seat that votes so far may be too slow ever to take the lead. */
+        if (!reseat_advance(g, &waits))
+            mk_consensus_transfer(g->drive.raft, id, mk_drive_now_ms(g));
         return true;
     }
     waits =

@@ -114,6 +114,18 @@ static void test_a_wiped_member_rejoins_while_another_is_dead(void **state)
     bed_close(&b);
 }
 
+static void test_the_only_member_that_stays_is_too_slow_to_lead(void **state)
+{
+    struct bed b = bed_open(state, 3);
+
+    world_disk_speed(b.c->w, b.first, 600000000, 600000001);
+    assert_int_equal(cluster_propose(b.c, 1u << b.first | 3u << b.n), 0);
+    world_run(b.c->w, 30000);
+    assert_true(mk_group_settled(leader_of(&b)));
+    assert_int_equal(mk_group_roster(leader_of(&b))->epoch, 2);
+    bed_close(&b);
+}
+
 /* Asks to replace a member with a spare whose disk hangs. */
 static void begin_stuck_change(const struct bed *b)
 {
@@ -198,6 +210,7 @@ int main(void)
         BOTH(test_replace_one_while_another_is_dead),
         BOTH(test_two_dead_of_five_are_replaced_in_turn),
         BOTH(test_a_wiped_member_rejoins_while_another_is_dead),
+        BOTH(test_the_only_member_that_stays_is_too_slow_to_lead),
         BOTH(test_another_change_supersedes_a_stuck_one),
         BOTH(test_only_who_may_change_the_roster_cancels),
         BOTH(test_a_change_is_dropped_when_its_new_member_stays_away),
