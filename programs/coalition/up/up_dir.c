@@ -171,6 +171,13 @@ static int dir_lock(struct up *u)
     return complain(STATUS_CHECK, "%s: %s", u->dir, strerror(errno));
 }
 
+/* A refused `up` leaves no file behind, and the next one finds the directory new again. */
+static void dir_remove_if_unused(struct up *u)
+{
+    if (unlink(up_below(u, ".gitignore")) == 0 && rmdir(u->dir) != 0)
+        mk_gitignore_new_directory(u->dir);
+}
+
 int up_open_directory(struct up *u)
 {
     struct mk_buf b = {0};
@@ -199,8 +206,9 @@ int up_open_directory(struct up *u)
         rv = up_choose_operators(u);
     if (rv == 0)
         rv = dir_find_emulator(u);
-    if (rv != 0)
-        return rv;
-    rv = u->fresh ? up_lay_out(u) : dir_take_over(u);
+    if (rv == 0)
+        rv = u->fresh ? up_lay_out(u) : dir_take_over(u);
+    if (rv != 0 && is_new)
+        dir_remove_if_unused(u);
     return rv != 0 ? rv : up_issue_tickets(u);
 }
