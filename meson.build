@@ -101,6 +101,6 @@ import('pkgconfig').generate(name: 'coalition', filebase: 'coalition',
   extra_cflags: ['-Wno-missing-field-initializers'],
   subdirs: ['.', 'coalition/organisms'],
   requires: ['raft >= 0.22.1', 'libuv', 'openssl >= 3.0', 'libsodium', 'libsecp256k1', 'jansson', 'libutf8proc',
-             'expat'],
+             'expat', 'yaml-0.1', 'libcmark-gfm'],
   libraries: ['-L${libdir}', '-lcoalition_organisms', '-lmosaik', '-lstdc++', '-lpthread'] + llhttp_libs
              + (get_option('b_coverage') ? ['--coverage'] : []))

@@ -21,6 +21,7 @@ expat_dep = dependency('expat')
 organisms_lib = static_library('coalition_organisms', organisms_src,
   include_directories: [include_directories('../include'), organisms_inc],
   dependencies: [jansson_dep, expat_dep.partial_dependency(compile_args: true, includes: true),
+                 dependency('yaml-0.1'), dependency('libcmark-gfm'),
                  dependency('libutf8proc').partial_dependency(link_args: true)], install: true)
 organisms_dep = declare_dependency(link_with: organisms_lib, include_directories: organisms_inc,
   dependencies: [mosaik_dep, expat_dep])

@@ -51,7 +51,8 @@ def serves(folder):
         assert output(folder, 'coalition', 'get', up.dir, 'greeting') == 'hello\n'
         maps = Path(f'/proc/{up.pid(next(iter(up.members)))}/maps').read_text()
         loads_its_own(maps, 'lib/coalition')
-        assert not re.search(r' /(usr/)?lib\S*/lib(raft|uv|ssl|crypto|sodium|secp|jansson|expat|utf8|llhttp)', maps), maps
+        carried = 'raft|uv|ssl|crypto|sodium|secp|jansson|expat|utf8|llhttp|yaml|cmark'
+        assert not re.search(rf' /(usr/)?lib\S*/lib({carried})', maps), maps
         output(folder, 'coalition', 'agent', 'new', 'scout', '-o', 'scout')
         hello = {'jsonrpc': '2.0', 'id': 1, 'method': 'initialize', 'params': {
             'protocolVersion': '2025-06-18', 'capabilities': {}, 'clientInfo': {'name': 'test', 'version': '1'}}}

@@ -10,7 +10,7 @@ from .project import ROOT, compile_product
 
 TOOLS = ('meson', 'ninja', 'pkg-config', 'cc', 'c++', 'strip')
 MODULES = ('raft >= 0.22.1', 'libuv', 'openssl >= 3.0', 'libsodium', 'libsecp256k1 >= 0.2.0', 'jansson', 'expat',
-           'libutf8proc')
+           'libutf8proc', 'yaml-0.1', 'libcmark-gfm')
 ADVICE = ('coalition cannot be compiled here. On Debian 12 or 13, `make setup` in a clone installs what it needs '
           '(it asks for root once); docs/development/dependencies.md has the list for other systems. '
           'The wheel of `make wheel` needs none of it.')

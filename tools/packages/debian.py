@@ -9,7 +9,8 @@ from . import libraries
 from .project import LICENSE, ROOT, SUMMARY, VERSION, files_below, run
 
 DEVELOPMENT = ('libraft-dev (>= 0.22.1), libuv1-dev, libssl-dev, libsodium-dev, libsecp256k1-dev, '
-               'libjansson-dev, libutf8proc-dev, libexpat1-dev, g++, pkg-config')
+               'libjansson-dev, libutf8proc-dev, libexpat1-dev, libyaml-dev, libcmark-gfm-dev, '
+               'libcmark-gfm-extensions-dev, g++, pkg-config')
 
 
 def split(stage: Path, runtime: Path, development: Path) -> None:

@@ -22,7 +22,7 @@ PACKAGES = [
     'gcc_impl_linux-64=12.4.0=h26ba24d_2', 'gxx_impl_linux-64=12.4.0=h3ff227c_2',
     'expat=2.8.5=hd2095e1_0', 'jansson=2.15.0=h280c20c_0', 'libsecp256k1=0.7.1=hb03c661_0',
     'libsodium=1.0.22=hebe6cf0_3', 'libutf8proc=2.11.3=hfe17d71_0', 'libuv=1.52.1=h280c20c_1',
-    'openssl=3.5.9=h781a0a9_0',
+    'openssl=3.5.9=h781a0a9_0', 'yaml=0.2.5=h280c20c_3', 'cmark-gfm=0.29.0.gfm.8=hcb278e6_0',
 ]
 RAFT = '0.22.1'
 RAFT_SHA256 = '7e45b6f24f3671c9bfd5b146814493f87cb2e560712bd469c1f5969a4b94291a'
