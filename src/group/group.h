@@ -13,7 +13,7 @@
 #define GROUP_GROUP_H
 
 #include "net/path.h"
-#include "group/wire.h"
+#include "group/transport/wire.h"
 #include "state/sessions.h"
 #include "store/store.h"
 #include "tickets/wallet.h"

@@ -1,15 +1,22 @@
-mosaik_src += files('conflicts.c', 'prepare.c', 'testimony.c')
-mosaik_src += files('admission.c', 'apply.c', 'beat.c', 'candidacy.c', 'course.c', 'drive.c',
-                    'epoch.c', 'exec.c', 'found.c', 'group.c', 'handover.c', 'heads.c', 'hub.c', 'level.c',
-                    'life.c', 'lineage.c', 'marks.c', 'members.c', 'mend.c', 'operate.c',
-                    'outbox.c', 'overdue.c', 'peers.c', 'pending.c', 'placement.c', 'query.c', 'quiet.c',
-                    'recover.c', 'replica.c', 'reseat.c', 'revise.c',
-                    'rollback.c', 'serve.c', 'serve_reader.c',
-                    'snap_fetch.c', 'snap_give.c', 'snap_take.c', 'status.c', 'time.c', 'trace.c',
-                    'stored.c', 'turn.c', 'warning.c', 'wire.c', 'written.c')
-mosaik_src += files('rejoin.c', 'seals.c', 'sightings.c', 'snap_check.c', 'snap_judge.c', 'snap_load.c',
-                    'trusted.c', 'withheld.c')
-mosaik_src += files('admit.c', 'barriers.c', 'batch.c', 'neglect.c', 'proving.c', 'signed.c')
-mosaik_src += files('ballot.c', 'removal.c', 'removal_agree.c', 'removal_ask.c', 'removal_log.c',
-                    'removal_restart.c', 'removal_talk.c')
-mosaik_src += files('censorship.c', 'intake.c', 'reports.c', 'slow_disk.c')
+mosaik_src += files('byzantine/intake.c', 'byzantine/seals.c', 'byzantine/sightings.c',
+  'byzantine/withheld.c')
+mosaik_src += files('certificates/conflicts.c', 'certificates/heads.c', 'certificates/marks.c',
+  'certificates/overdue.c', 'certificates/testimony.c')
+mosaik_src += files('leader/censorship.c', 'leader/neglect.c', 'leader/reports.c', 'leader/slow_disk.c')
+mosaik_src += files('member/group.c', 'member/level.c', 'member/life.c', 'member/revise.c', 'member/status.c',
+  'member/stored.c', 'member/time.c', 'member/trace.c', 'member/trusted.c', 'member/turn.c',
+  'member/warning.c', 'member/written.c')
+mosaik_src += files('readers/replica.c', 'readers/serve.c', 'readers/serve_reader.c')
+mosaik_src += files('recovery/mend.c', 'recovery/recover.c', 'recovery/rejoin.c', 'recovery/rollback.c')
+mosaik_src += files('removal/ballot.c', 'removal/removal.c', 'removal/removal_agree.c',
+  'removal/removal_ask.c', 'removal/removal_log.c', 'removal/removal_restart.c', 'removal/removal_talk.c')
+mosaik_src += files('replication/apply.c', 'replication/batch.c', 'replication/candidacy.c',
+  'replication/drive.c', 'replication/placement.c', 'replication/quiet.c')
+mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c', 'requests/pending.c',
+  'requests/proving.c', 'requests/query.c', 'requests/signed.c')
+mosaik_src += files('roster/course.c', 'roster/epoch.c', 'roster/found.c', 'roster/handover.c',
+  'roster/lineage.c', 'roster/members.c', 'roster/operate.c', 'roster/prepare.c', 'roster/reseat.c')
+mosaik_src += files('snapshots/snap_check.c', 'snapshots/snap_fetch.c', 'snapshots/snap_give.c',
+  'snapshots/snap_judge.c', 'snapshots/snap_load.c', 'snapshots/snap_take.c')
+mosaik_src += files('transport/admission.c', 'transport/beat.c', 'transport/hub.c', 'transport/outbox.c',
+  'transport/peers.c', 'transport/wire.c')

@@ -6,8 +6,8 @@
 #include "collections/seal.h"
 #include "consensus/consensus.h"
 #include "group/group.h"
-#include "group/hub.h"
-#include "group/serve.h"
+#include "group/transport/hub.h"
+#include "group/readers/serve.h"
 #include "state/table.h"
 
 #define MK_MEMBERS_MAX (2 * MK_ROSTER_MAX + 1) /* slots: a roster, the one before, ourselves */

@@ -1,8 +1,8 @@
 /* Clients beside a follower that is cut off or hangs; reading one's own writes; readers' barriers.
  */
-#include "group/barriers.h"
-#include "group/leader_checks.h"
-#include "group/signed.h"
+#include "group/requests/barriers.h"
+#include "group/leader/leader_checks.h"
+#include "group/requests/signed.h"
 #include "reader/client_int.h"
 #include "reader/newest.h"
 #include "readers.h"

@@ -3,7 +3,7 @@
 #include "base/planted.h"
 #include "base/protocol.h"
 #include "consensus/wire.h"
-#include "group/removal_int.h"
+#include "group/removal/removal_int.h"
 #include "readers.h"
 
 #include <setjmp.h>

@@ -1,8 +1,8 @@
 /* Signed commands and certified answers (spec/trust.md), with one member of four that lies. A lie
  * is told twice: with the rule that stops it, and with that rule left out. */
 #include "base/planted.h"
-#include "group/exec.h"
-#include "group/signed.h"
+#include "group/requests/exec.h"
+#include "group/requests/signed.h"
 #include "readers.h"
 
 #include <setjmp.h>

@@ -7,7 +7,7 @@
 #include "unit.h"
 
 #include "reader/client.h"
-#include "group/serve.h"
+#include "group/readers/serve.h"
 #include "world.h"
 
 #include <stdio.h>

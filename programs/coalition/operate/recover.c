@@ -1,4 +1,5 @@
-/* recover.c - see recover.h. The survivor checks the conditions again (src/group/recover.c). */
+/* recover.c - see recover.h. The survivor checks the conditions again
+ * (src/group/recovery/recover.c). */
 #include "recover.h"
 
 #include <stdio.h>

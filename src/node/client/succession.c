@@ -7,7 +7,7 @@
  *
  * Three scouts go round three sets of peers, so that dead or false entries in discovery cannot
  * keep the bond from the peers that it is linked to already. */
-#include "group/wire.h"
+#include "group/transport/wire.h"
 #include "node/network.h"
 
 #define PAUSE_MIN_MS 100u /* between rounds; it doubles */

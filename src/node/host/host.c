@@ -5,8 +5,8 @@
  * under one session and a rising number. A command whose outcome is not known (the
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
-#include "group/handover.h"
-#include "group/conflicts.h"
+#include "group/roster/handover.h"
+#include "group/certificates/conflicts.h"
 #include "node/host/countdown.h"
 #include "node/page.h"
 

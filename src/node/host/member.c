@@ -1,6 +1,6 @@
 /* member.c - see mosaik/member.h, mosaik/ask.h and mosaik/redeploy.h. */
-#include "group/handover.h"
-#include "group/ask.h"
+#include "group/roster/handover.h"
+#include "group/requests/ask.h"
 #include "node/node.h"
 
 #include <mosaik/redeploy.h>

@@ -2,10 +2,10 @@
  *
  * Entries are committed or will be replaced; whatever is stored is applied in order. */
 #include "node/proof/inquiry.h"
-#include "group/conflicts.h"
+#include "group/certificates/conflicts.h"
 #include "state/image.h"
 #include "store/snap_source.h"
-#include "group/written.h"
+#include "group/member/written.h"
 #include "base/assert.h"
 #include "consensus/consensus.h"
 #include "env/env.h"

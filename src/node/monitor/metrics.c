@@ -5,9 +5,9 @@
  * number is which metric. So a metric's samples come together, as the format wants them, and a name
  * appears once. Everything is read where it lies: a scrape costs what `coalition status` costs. */
 #include "collections/certificate.h"
-#include "group/clocks.h"
-#include "group/conflicts.h"
-#include "group/serve.h"
+#include "group/member/clocks.h"
+#include "group/certificates/conflicts.h"
+#include "group/readers/serve.h"
 #include "node/caps.h"
 #include "node/node.h"
 #include "node/series.h"

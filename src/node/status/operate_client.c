@@ -1,7 +1,7 @@
 /* operate_client.c - asking a committee for another roster or leader, or to retire. */
 #include "collections/signatures.h"
-#include "group/ballot.h"
-#include "group/conflicts.h"
+#include "group/removal/ballot.h"
+#include "group/certificates/conflicts.h"
 #include "state/state.h"
 #include "node/network.h"
 #include <mosaik/conflict.h>

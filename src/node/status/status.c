@@ -2,8 +2,8 @@
  * (status_network.c), and each component as it runs here. */
 #include "collections/certificate.h"
 #include "collections/surface.h"
-#include "group/clocks.h"
-#include "group/conflicts.h"
+#include "group/member/clocks.h"
+#include "group/certificates/conflicts.h"
 #include "node/caps.h"
 #include "node/node.h"
 #include "node/status.h"

@@ -1,0 +1,65 @@
+/* withheld.c - heads that wait for a sealed point (spec/trust.md, "Seals").
+ *
+ * A head is computed at its mark, as ever, but heads.c gets it only when the log is sealed up to
+ * that mark and the seals are durable. Where too many wait, the older half keeps only the last head
+ * of each surface, which certifies the commits of those before it. */
+#include "group/byzantine/seals.h"
+
+#define WITHHELD_MAX 4096u
+
+struct withheld {
+    uint64_t index; /* of its mark */
+    unsigned surface;
+    struct mk_head head;
+};
+
+static struct withheld *withheld_all(const struct mk_group *g, size_t *ret_n)
+{
+    *ret_n = g->withheld.heads.n / sizeof(struct withheld);
+    return (struct withheld *)(void *)g->withheld.heads.p;
+}
+
+static void withheld_thin_out(struct mk_group *g)
+{
+    size_t n, kept = WITHHELD_MAX / 2;
+    struct withheld *v = withheld_all(g, &n);
+    uint64_t seen = 0;
+
+    for (size_t i = WITHHELD_MAX / 2; i > 0; i--) {
+        if ((seen >> v[i - 1].surface & 1) != 0)
+            continue;
+        seen |= 1ull << v[i - 1].surface;
+        v[--kept] = v[i - 1];
+    }
+    mk_buf_drop_front(&g->withheld.heads, kept * sizeof *v);
+}
+
+void mk_withheld_add(struct mk_group *g, unsigned surface, const struct mk_head *h)
+{
+    struct withheld w = {mk_state_index(g->st), surface, *h};
+
+    if (g->withheld.heads.n == WITHHELD_MAX * sizeof w)
+        withheld_thin_out(g);
+    mk_buf_put(&g->withheld.heads, &w, sizeof w);
+}
+
+void mk_withheld_turn(struct mk_group *g)
+{
+    const struct withheld *v;
+    size_t n, i = 0;
+
+    if (!mk_state_tolerates_liars(g->st) || mk_state_draft(g->st) != NULL)
+        return;
+    if (mk_seals_cover(g, mk_state_index(g->st)))
+        mk_heads_settle(g);
+    v = withheld_all(g, &n);
+    for (; i < n && mk_seals_cover(g, v[i].index); i++)
+        mk_heads_release(g, v[i].surface, &v[i].head, v[i].index);
+    if (i > 0)
+        mk_buf_drop_front(&g->withheld.heads, i * sizeof *v);
+}
+
+void mk_withheld_clear(struct mk_group *g)
+{
+    mk_buf_done(&g->withheld.heads);
+}

@@ -1,0 +1,677 @@
+/* Heads, signatures, certificates (spec/committees.md, "Heads and certificates").
+ *
+ *   marked entry applied --> head of each surface due --> (next turn) signed, sent to all
+ *   signatures of others, kept unverified --> enough for a majority of one of our own
+ *   heads? --> verify as many as are needed --> certificate
+ *
+ * A signature costs 18 us to make and 49 us to verify, so: one per batch and surface, off the
+ * latency path; verified only when somebody waits for a certificate (a reader, a client's step two,
+ * the status) and only up to the majority. After a restart old marks are passed over: of the
+ * entries that were in the log already only the newest head is signed. What we sign follows from
+ * the committed log, so signing it twice is harmless.
+ *
+ * Of each member the newest few signatures per surface are kept: bounded, whatever it sends. Only
+ * heads that we computed ourselves become certificates here.
+ *
+ * A signature over another commit or state at an index that we know is verified at
+ * once. Its signer is dropped, and the members look for evidence (conflicts.c). Once a majority
+ * signed the other one, two certificates exist: under the default trust this member stops. */
+#include "base/planted.h"
+#include "collections/signatures.h"
+#include "group/certificates/conflicts.h"
+#include "group/group_int.h"
+#include "group/byzantine/seals.h"
+#include "group/readers/serve.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define SIGN_LATE_NS (2 * MK_MS) /* a leader that is otherwise idle puts signing off so long */
+#define BUSY_NS \
+    (2500u * 1000u) /* less than the 3 ms after which an idle leader tells of a commit */
+
+static struct mk_kept_signature *heads_kept_of(struct mk_group *g, unsigned surface,
+                                               unsigned member, unsigned i)
+{
+    return &g->heads.surfaces[surface].kept[member * MK_SIGNATURES_KEPT + i];
+}
+
+/* Its signature counts for heads of the present epoch. */
+static bool heads_counts(const struct mk_group *g, unsigned member)
+{
+    return g->members.v[member]->used && g->members.v[member]->in_roster;
+}
+
+/* Is a newer than b? */
+static bool head_newer(const struct mk_head *a, const struct mk_head *b)
+{
+    if (a->epoch != b->epoch)
+        return a->epoch > b->epoch;
+    return a->index != b->index ? a->index > b->index : a->time_ms > b->time_ms;
+}
+
+static struct mk_kept_signature *heads_kept_find(struct mk_group *g, unsigned surface,
+                                                 unsigned member, const struct mk_head *h)
+{
+    for (unsigned i = 0; i < MK_SIGNATURES_KEPT; i++) {
+        struct mk_kept_signature *k = heads_kept_of(g, surface, member, i);
+
+        if (k->have && mk_head_eq(&k->head, h))
+            return k;
+    }
+    return NULL;
+}
+
+static void heads_keep(struct mk_group *g, unsigned surface, unsigned member,
+                       const struct mk_head *h, const struct mk_signature *s, bool verified)
+{
+    unsigned *n = &g->heads.surfaces[surface].kept_n[member];
+
+    if (heads_kept_find(g, surface, member, h) != NULL)
+        return;
+    *heads_kept_of(g, surface, member, *n % MK_SIGNATURES_KEPT) =
+        (struct mk_kept_signature){true, verified, *h, *s};
+    ++*n;
+}
+
+/* --- conflicts ---------------------------------------------------------------------------- */
+
+static void heads_put_signers(struct mk_group *g, unsigned surface, const struct mk_head *h,
+                              struct mk_certificate *ret)
+{
+    struct mk_peer_signature v[MK_ROSTER_MAX];
+    size_t n = 0;
+
+    for (unsigned m = 0; m < g->members.n; m++) {
+        struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
+
+        if (k == NULL || !heads_counts(g, m))
+            continue;
+        if (!k->verified && mk_head_verify(h, &g->members.v[m]->peer, &k->signature) != 0)
+            continue;
+        k->verified = true;
+        mk_signatures_insert(v, &n, &g->members.v[m]->peer, &k->signature);
+    }
+    ret->head = *h;
+    ret->signatures.v = mk_arena_copy(&g->heads.conflict_mem, v, n * sizeof *v);
+    ret->signatures.n = n;
+}
+
+static void heads_conflict(struct mk_group *g, unsigned surface, unsigned member,
+                           struct mk_kept_signature *theirs, const struct mk_head *ours)
+{
+    if (mk_head_verify(&theirs->head, &g->members.v[member]->peer, &theirs->signature) != 0) {
+        theirs->have = false;
+        return;
+    }
+    theirs->verified = true;
+    g->heads.conflicted = true;
+    mk_arena_done(&g->heads.conflict_mem);
+    heads_put_signers(g, surface, &theirs->head, &g->heads.conflict[0]);
+    heads_put_signers(g, surface, ours, &g->heads.conflict[1]);
+    mk_signed_both(&g->heads.conflict[0], &g->heads.conflict[1], &g->heads.guilty,
+                   &g->heads.conflict_mem);
+    if (g->heads.guilty.n > 0)
+        mk_conflicts_submit(g, &g->heads.conflict[0], &g->heads.conflict[1]);
+    mk_conflicts_suspect(g);
+    if (g->heads.conflict[0].signatures.n >= mk_group_quorum(g)) {
+        if (!mk_trusted_doubts(g)) /* else the owners need it, to choose a side */
+            mk_conflicts_stop(g, "a majority signed another history than this member has");
+        return;
+    }
+    snprintf(g->members.v[member]->detail, MK_REASON_MAX,
+             "signed another commit or state at index %llu", (unsigned long long)ours->index);
+    g->members.v[member]->lied = true;
+    mk_group_wake(g);
+}
+
+/* Compares what a member signed with what we computed or committed at that index. */
+static void heads_check_conflict(struct mk_group *g, unsigned surface, unsigned member,
+                                 struct mk_kept_signature *k)
+{
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
+    const struct mk_surface *s = mk_state_surface(g->st, surface);
+    struct mk_commit c;
+
+    for (unsigned i = 0; i < MK_SIGNATURES_KEPT && i < known->n_own; i++) {
+        const struct mk_head *o = &known->own[i];
+
+        if (o->index == k->head.index && o->epoch == k->head.epoch &&
+            (!mk_id_eq(&o->commit, &k->head.commit) || !mk_id_eq(&o->state, &k->head.state))) {
+            heads_conflict(g, surface, member, k, o);
+            return;
+        }
+    }
+    if (k->head.index == 0 || k->head.index > s->index || k->head.epoch != g->reseat.roster.epoch ||
+        mk_surface_commit_at(s, k->head.index, &c) != 0 || mk_id_eq(&c.hash, &k->head.commit))
+        return;
+    heads_conflict(g, surface, member, k,
+                   &(struct mk_head){g->deployment, g->reseat.roster.epoch, s->id, c.index, c.hash,
+                                     MK_ZERO_ID, mk_state_time_ms(g->st)});
+}
+
+/* --- certificates --------------------------------------------------------------------------- */
+
+/* Verifies what is needed; how many good signatures there are, at most the majority. */
+static unsigned heads_verify_some(struct mk_group *g, unsigned surface, const struct mk_head *h)
+{
+    unsigned good = 0, majority = (unsigned)mk_group_quorum(g);
+
+    for (unsigned m = 0; m < g->members.n; m++) {
+        struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
+
+        good += k != NULL && k->verified && heads_counts(g, m);
+    }
+    for (unsigned m = 0; m < g->members.n && good < majority; m++) {
+        struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
+
+        if (k == NULL || k->verified || !heads_counts(g, m))
+            continue;
+        k->verified = mk_head_verify(h, &g->members.v[m]->peer, &k->signature) == 0;
+        k->have = k->verified;
+        good += k->verified;
+    }
+    return good;
+}
+
+static unsigned heads_count(struct mk_group *g, unsigned surface, const struct mk_head *h)
+{
+    unsigned n = 0;
+
+    for (unsigned m = 0; m < g->members.n; m++)
+        n += heads_counts(g, m) && heads_kept_find(g, surface, m, h) != NULL;
+    return n;
+}
+
+static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_head *h)
+{
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
+    size_t n = 0;
+
+    for (unsigned m = 0; m < g->members.n; m++) {
+        struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
+
+        if (k != NULL && k->verified && heads_counts(g, m))
+            mk_signatures_insert(known->signatures, &n, &g->members.v[m]->peer, &k->signature);
+    }
+    known->certificate = (struct mk_certificate){*h, {known->signatures, n}};
+    known->has_certificate = true;
+    g->heads.n_certificates++;
+    if (h->time_ms > g->heads.certified_ms)
+        g->heads.certified_ms = h->time_ms;
+    mk_serve_certified(g->serve, surface, &known->certificate);
+    mk_proving_certified(g, surface);
+    mk_group_changed(g);
+}
+
+void mk_heads_assemble(struct mk_group *g, unsigned surface)
+{
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
+    unsigned majority = (unsigned)mk_group_quorum(g);
+    unsigned kept = known->n_own < MK_SIGNATURES_KEPT ? known->n_own : MK_SIGNATURES_KEPT;
+
+    if (mk_state_draft(g->st) != NULL)
+        return; /* nobody could verify it: the chain does not reach this epoch yet */
+    for (unsigned i = 1; i <= kept; i++) { /* the newest first */
+        struct mk_head h = known->own[(known->n_own - i) % MK_SIGNATURES_KEPT];
+
+        if (known->has_certificate && !head_newer(&h, &known->certificate.head))
+            return;
+        if (heads_count(g, surface, &h) >= majority &&
+            heads_verify_some(g, surface, &h) >= majority) {
+            heads_certify(g, surface, &h);
+            return;
+        }
+    }
+}
+
+bool mk_heads_newest(struct mk_group *g, unsigned surface, struct mk_certificate *ret,
+                     struct mk_arena *arena)
+{
+    const struct mk_surface_heads *known = &g->heads.surfaces[surface];
+    size_t quorum = mk_group_quorum(g);
+
+    for (unsigned i = 1; i <= MK_SIGNATURES_KEPT && i <= known->n_own; i++) {
+        const struct mk_head *h = &known->own[(known->n_own - i) % MK_SIGNATURES_KEPT];
+        struct mk_peer_signature v[MK_ROSTER_MAX];
+        size_t n = 0;
+
+        if (known->has_certificate && h->index <= known->certificate.head.index)
+            break;
+        for (unsigned m = 0; m < g->members.n; m++) {
+            const struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
+
+            if (k != NULL && heads_counts(g, m))
+                mk_signatures_insert(v, &n, &g->members.v[m]->peer, &k->signature);
+        }
+        if (n >= quorum) {
+            *ret = (struct mk_certificate){*h, {mk_arena_copy(arena, v, n * sizeof *v), n}};
+            return true;
+        }
+    }
+    *ret = known->certificate;
+    return known->has_certificate;
+}
+
+void mk_heads_interest(struct mk_group *g, unsigned surface, int more)
+{
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
+
+    known->interest += (unsigned)more;
+    mk_marks_interest(g, more);
+    if (more > 0) {
+        known->ask = true;
+        mk_heads_hurry(g);
+    }
+    mk_group_wake(g);
+}
+
+/* --- signing ---------------------------------------------------------------------------------- */
+
+static void heads_add_signature(struct mk_head_signature *v, size_t *n, const struct mk_head *h,
+                                const struct mk_signature *s)
+{
+    v[*n].head = *h;
+    v[*n].signature = *s;
+    ++*n;
+}
+
+/* A leader has its own signature where clients ask for certificates, and speaks to all within
+ * NUDGE_NS. A follower that writes entries will soon answer for some more. But once the whole log
+ * is committed no other message is to come, so a member that waits gets the signature now. */
+static bool heads_may_wait(struct mk_group *g, const struct mk_member *to)
+{
+    if (to->waits && mk_consensus_last(g->drive.raft) == g->drive.commit)
+        return false;
+    return mk_group_leads(g) || to != mk_member_leader(g) || !mk_list_empty(&g->drive.persists) ||
+           mk_now(g->env) < g->drive.persisted_ns + BUSY_NS;
+}
+
+static void heads_send_signatures(struct mk_group *g, struct mk_member *to,
+                                  const struct mk_head_signature *v, size_t n)
+{
+    struct mk_member_message msg = {.tag = mk_member_message_Signatures, .u.signatures = {v, n}};
+
+    if (n == 0)
+        return;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
+
+        if (i == g->members.self || (to != NULL && m != to))
+            continue;
+        if (to == NULL && heads_may_wait(g, m))
+            mk_member_send_late(m, &msg);
+        else
+            mk_member_send(m, &msg);
+    }
+}
+
+static size_t heads_sign_surface(struct mk_group *g, unsigned surface, struct mk_head_signature *v)
+{
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
+    size_t n = 0;
+
+    if (known->n_own - known->signed_n > MK_SIGNATURES_KEPT)
+        known->signed_n = known->n_own - MK_SIGNATURES_KEPT;
+    for (; known->signed_n < known->n_own; known->signed_n++) {
+        const struct mk_head *h = &known->own[known->signed_n % MK_SIGNATURES_KEPT];
+        struct mk_signature s;
+
+        mk_head_sign(g->key, h, &s);
+        g->heads.n_signed++;
+        heads_keep(g, surface, g->members.self, h, &s, true);
+        heads_add_signature(v, &n, h, &s);
+        if (MK_PLANTED(SIGNED_TWICE) && g->members.self == 0 && h->index % 16 == 0 && n == 1) {
+            struct mk_head other = *h;
+
+            other.commit.b[0] ^= 1;
+            mk_head_sign(g->key, &other, &s);
+            heads_add_signature(v, &n, &other, &s);
+        }
+    }
+    return n;
+}
+
+/* Another slice of the log that it started with is about to be applied. */
+static bool heads_is_replaying(struct mk_group *g)
+{
+    uint64_t next = mk_state_index(g->st) + 1;
+
+    return next <= mk_min(g->heads.caught_up, g->drive.commit) &&
+           mk_consensus_entry(g->drive.raft, next) != NULL;
+}
+
+static void heads_sign_due(struct mk_timer *t)
+{
+    struct mk_group *g = mk_container_of(t, struct mk_group, heads.sign_timer);
+    struct mk_head_signature v[MK_SIGNATURES_KEPT + 1];
+
+    if (g->life.state == MK_GROUP_FAILED || g->seals.paused)
+        return;
+    if (heads_is_replaying(g)) { /* a certificate of this state would show new readers the past */
+        mk_timer_start(g->env, t, mk_now(g->env));
+        return;
+    }
+    mk_heads_settle(g);
+    if (g->life.state == MK_GROUP_FAILED)
+        return; /* a majority signed another one */
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
+        size_t n = heads_sign_surface(g, i, v);
+
+        heads_send_signatures(g, NULL, v, n);
+        if (n > 0 && g->heads.surfaces[i].interest > 0)
+            mk_heads_assemble(g, i);
+    }
+}
+
+/* It was promoted only when it had all that was committed, and so all that it may have signed. */
+static bool heads_was_promoted(const struct mk_group *g)
+{
+    return g->drive.raft != NULL && heads_counts(g, g->members.self) &&
+           (g->life.state == MK_GROUP_FOLLOWING || g->life.state == MK_GROUP_LEADING) &&
+           mk_state_seat(g->st, mk_net_self(g->net)) == g->found.raft_id &&
+           mk_state_index(g->st) >= mk_consensus_changed_at(g->drive.raft);
+}
+
+/* A member that came with an empty disk does not know what it signed before: it signs
+ * nothing up to the highest index that a majority reports. Once promoted it is one of that
+ * majority, which it may be needed for. */
+static void heads_try_end_wait(struct mk_group *g)
+{
+    unsigned reports = 0, others = (unsigned)g->reseat.roster.peers.n, need;
+    uint64_t highest = 0;
+
+    if (!g->found.sign_wait)
+        return;
+    if (mk_trusted_doubts(g))
+        return; /* rejoin.c decides */
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i == g->members.self || !heads_counts(g, i) || !m->reported)
+            continue;
+        reports++;
+        if (m->highest_signed > highest)
+            highest = m->highest_signed;
+    }
+    need = (unsigned)mk_group_quorum(g) - heads_was_promoted(g);
+    if (heads_counts(g, g->members.self))
+        others--;
+    if (reports >= mk_min(need, others) && mk_state_index(g->st) > highest)
+        mk_found_joined(g);
+}
+
+static bool heads_may_sign(const struct mk_group *g)
+{
+    return !g->found.sign_wait && heads_counts(g, g->members.self);
+}
+
+void mk_heads_turn(struct mk_group *g)
+{
+    /* Also without a head to sign: an idle committee that took the trust with most of its members
+     * still waiting could never seal again. */
+    if (g->heads.marked == 0)
+        heads_try_end_wait(g);
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
+        if (!g->heads.surfaces[i].ask)
+            continue;
+        g->heads.surfaces[i].ask = false;
+        mk_heads_assemble(g, i);
+        if (g->heads.surfaces[i].has_certificate) /* for a reader who came after it */
+            mk_serve_certified(g->serve, i, &g->heads.surfaces[i].certificate);
+    }
+}
+
+/* old: those before it are not signed any more. */
+static void heads_add_own(struct mk_group *g, unsigned surface, const struct mk_head *h, bool old)
+{
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
+
+    if (old)
+        known->signed_n = known->n_own;
+    known->own[known->n_own++ % MK_SIGNATURES_KEPT] = *h;
+    for (unsigned m = 0; m < g->members.n; m++)
+        for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
+            if (heads_kept_of(g, surface, m, k)->have &&
+                heads_kept_of(g, surface, m, k)->head.index == h->index)
+                heads_check_conflict(g, surface, m, heads_kept_of(g, surface, m, k));
+}
+
+void mk_heads_release(struct mk_group *g, unsigned surface, const struct mk_head *h, uint64_t index)
+{
+    heads_add_own(g, surface, h, index <= g->heads.caught_up);
+    mk_timer_start(g->env, &g->heads.sign_timer, mk_now(g->env));
+}
+
+/* The heads of the last mark: computed before the state moves on, but not before those
+ * who wait for the entries of its batch are answered. */
+void mk_heads_settle(struct mk_group *g)
+{
+    uint64_t surfaces = g->heads.marked;
+    bool old;
+
+    if (surfaces == 0)
+        return;
+    g->heads.marked = 0;
+    if (mk_state_index(g->st) > g->heads.caught_up)
+        heads_try_end_wait(g);
+    old = mk_state_index(g->st) <= g->heads.caught_up || !heads_may_sign(g);
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
+        struct mk_head h;
+
+        if ((surfaces >> i & 1) == 0)
+            continue;
+        mk_state_head(g->st, i, &h);
+        if (MK_PLANTED(FORGED_HEAD) && h.index % 8 == 0)
+            h.state.b[0] ^= 1;
+        mk_serve_marked(g->serve, i);
+        if (mk_state_tolerates_liars(g->st))
+            mk_withheld_add(g, i, &h);
+        else if (!g->found.sign_wait || !mk_trusted_doubts(g))
+            heads_add_own(g, i, &h, old);
+    }
+    if (!old)
+        g->heads.highest_signed = mk_state_index(g->st);
+}
+
+/* A leader that has answered waits for its clients' next commands, and signs while those are on
+ * their way to the disks; unless somebody waits for a certificate. */
+static bool heads_may_sign_late(struct mk_group *g, uint64_t surfaces)
+{
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
+        if ((surfaces >> i & 1) != 0 && g->heads.surfaces[i].interest > 0)
+            return false;
+    return mk_group_leads(g);
+}
+
+void mk_heads_marked(struct mk_group *g, uint64_t surfaces)
+{
+    MK_ASSERT(g->heads.marked == 0);
+    g->heads.marked = surfaces;
+    g->heads.sign_timer.cb = heads_sign_due;
+    if (!g->heads.sign_timer.armed)
+        mk_timer_start(g->env, &g->heads.sign_timer,
+                       mk_now(g->env) + (heads_may_sign_late(g, surfaces) ? SIGN_LATE_NS : 0));
+}
+
+void mk_heads_hurry(struct mk_group *g)
+{
+    if (g->heads.sign_timer.armed)
+        mk_timer_start(g->env, &g->heads.sign_timer, mk_now(g->env));
+}
+
+void mk_heads_greet(struct mk_group *g, struct mk_member *m)
+{
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
+        struct mk_surface_heads *known = &g->heads.surfaces[i];
+        struct mk_head_signature v[1];
+        struct mk_kept_signature *k;
+        size_t n = 0;
+
+        if (known->signed_n == 0)
+            continue;
+        k = heads_kept_find(g, i, g->members.self,
+                            &known->own[(known->signed_n - 1) % MK_SIGNATURES_KEPT]);
+        if (k == NULL)
+            continue;
+        heads_add_signature(v, &n, &k->head, &k->signature);
+        heads_send_signatures(g, m, v, n);
+    }
+}
+
+/* Heads of before the snapshot are of no use: what is signed next comes after it. They may be of
+ * an epoch before the snapshot's, whose signatures the present roster must not count. */
+void mk_heads_replaced(struct mk_group *g)
+{
+    g->heads.marked = 0;
+    mk_heads_epoch(g);
+    mk_heads_start_after(g, mk_state_index(g->st));
+}
+
+void mk_heads_start_after(struct mk_group *g, uint64_t index)
+{
+    g->heads.caught_up = index;
+    mk_overdue_forget(g);
+}
+
+/* What was signed of the new epoch by members that applied its beginning before us stays. */
+void mk_heads_epoch(struct mk_group *g)
+{
+    mk_withheld_clear(g);
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
+        struct mk_surface_heads *known = &g->heads.surfaces[i];
+
+        known->n_own = known->signed_n = 0;
+        for (unsigned m = 0; m < g->members.n; m++)
+            for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
+                if (heads_kept_of(g, i, m, k)->head.epoch < g->reseat.roster.epoch)
+                    heads_kept_of(g, i, m, k)->have = false;
+    }
+}
+
+void mk_heads_ask_all(struct mk_group *g)
+{
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
+        g->heads.surfaces[i].ask = g->heads.surfaces[i].ask || g->heads.surfaces[i].interest > 0;
+    mk_group_wake(g);
+}
+
+void mk_heads_slot_free(struct mk_group *g, unsigned member)
+{
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
+        for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
+            heads_kept_of(g, i, member, k)->have = false;
+}
+
+/* --- receiving ------------------------------------------------------------------------------- */
+
+int mk_heads_surface(const struct mk_group *g, const struct mk_id *id)
+{
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
+        if (mk_id_eq(&mk_state_surface(g->st, i)->id, id))
+            return (int)i;
+    return -1;
+}
+
+static int heads_surface_of(struct mk_group *g, const struct mk_head *h)
+{
+    if (!mk_id_eq(&h->deployment, &g->deployment) || h->epoch < g->reseat.roster.epoch ||
+        h->epoch > g->reseat.roster.epoch + 1)
+        return -1;
+    return mk_heads_surface(g, &h->surface);
+}
+
+void mk_heads_received(struct mk_group *g, struct mk_member *m,
+                       const struct mk_head_signatures *signatures)
+{
+    for (size_t i = 0; i < signatures->n; i++) {
+        const struct mk_head_signature *s = &signatures->v[i];
+        int surface = heads_surface_of(g, &s->head);
+        struct mk_kept_signature *k;
+
+        if (surface < 0)
+            continue;
+        heads_keep(g, (unsigned)surface, m->i, &s->head, &s->signature, false);
+        k = heads_kept_find(g, (unsigned)surface, m->i, &s->head);
+        if (k != NULL && !k->verified && s->head.epoch == g->reseat.roster.epoch)
+            heads_check_conflict(g, (unsigned)surface, m->i, k);
+        if (g->heads.surfaces[surface].interest > 0) {
+            g->heads.surfaces[surface].ask = true;
+            mk_group_wake(g);
+        }
+    }
+}
+
+/* --- open, close ----------------------------------------------------------------------------- */
+
+/* With room for the receipts, since a running committee may take the trust. */
+static unsigned heads_n_kept(const struct mk_group *g)
+{
+    return mk_state_surfaces(g->st)->n + 1;
+}
+
+void mk_heads_open(struct mk_group *g)
+{
+    unsigned n = heads_n_kept(g);
+
+    g->heads.surfaces = mk_alloc(n * sizeof *g->heads.surfaces);
+    for (unsigned i = 0; i < n; i++) {
+        g->heads.surfaces[i].kept =
+            mk_alloc((size_t)g->members.n * MK_SIGNATURES_KEPT * sizeof *g->heads.surfaces[i].kept);
+        g->heads.surfaces[i].kept_n = mk_alloc(g->members.n * sizeof *g->heads.surfaces[i].kept_n);
+    }
+}
+
+void mk_heads_members(struct mk_group *g, unsigned before)
+{
+    size_t old = (size_t)before * MK_SIGNATURES_KEPT, n = (size_t)g->members.n * MK_SIGNATURES_KEPT;
+
+    for (unsigned i = 0; g->heads.surfaces != NULL && i < heads_n_kept(g); i++) {
+        struct mk_surface_heads *s = &g->heads.surfaces[i];
+
+        s->kept = mk_realloc(s->kept, n * sizeof *s->kept);
+        s->kept_n = mk_realloc(s->kept_n, g->members.n * sizeof *s->kept_n);
+        memset(s->kept + old, 0, (n - old) * sizeof *s->kept);
+        memset(s->kept_n + before, 0, (g->members.n - before) * sizeof *s->kept_n);
+    }
+}
+
+void mk_heads_close(struct mk_group *g)
+{
+    mk_timer_stop(&g->heads.sign_timer);
+    for (unsigned i = 0; g->heads.surfaces != NULL && i < heads_n_kept(g); i++) {
+        mk_free(g->heads.surfaces[i].kept);
+        mk_free(g->heads.surfaces[i].kept_n);
+    }
+    mk_free(g->heads.surfaces);
+    mk_arena_done(&g->heads.conflict_mem);
+}
+
+int mk_group_certificate(const struct mk_group *g, const struct mk_id *surface,
+                         const struct mk_certificate **ret)
+{
+    struct mk_group *mine = (struct mk_group *)g; /* assembling is only a cache being filled */
+    const struct mk_surfaces *s = mk_state_surfaces(mine->st);
+
+    for (unsigned i = 0; i < s->n; i++) {
+        if (!mk_id_eq(&s->v[i].id, surface))
+            continue;
+        mk_heads_assemble(mine, i);
+        if (!g->heads.surfaces[i].has_certificate)
+            return MK_ENOTFOUND;
+        *ret = &g->heads.surfaces[i].certificate;
+        return 0;
+    }
+    return MK_ENOTFOUND;
+}
+
+bool mk_group_conflict(const struct mk_group *g, const struct mk_certificate **a,
+                       const struct mk_certificate **b, struct mk_peers *ret_guilty)
+{
+    if (!g->heads.conflicted)
+        return false;
+    *a = &g->heads.conflict[0];
+    *b = &g->heads.conflict[1];
+    *ret_guilty = g->heads.guilty;
+    return true;
+}

@@ -1,0 +1,420 @@
+/* What a group says about itself: numbers, members, and in words what it waits for. */
+#include "group/group_int.h"
+#include "group/roster/prepare.h"
+#include "group/removal/removal.h"
+#include "group/byzantine/seals.h"
+#include "group/readers/serve.h"
+
+#include <stdio.h>
+#include <string.h>
+
+const char *mk_group_state_name(enum mk_group_state s)
+{
+    switch (s) {
+    case MK_GROUP_BLANK:
+        return "blank";
+    case MK_GROUP_DAMAGED:
+        return "damaged";
+    case MK_GROUP_LOST_DISK:
+        return "lost disk";
+    case MK_GROUP_OUTSIDE:
+        return "outside";
+    case MK_GROUP_JOINING:
+        return "joining";
+    case MK_GROUP_FOLLOWING:
+        return "following";
+    case MK_GROUP_LEADING:
+        return "leading";
+    case MK_GROUP_FAILED:
+        return "failed";
+    }
+    return "unknown";
+}
+
+static bool status_has_lost_disk(const struct mk_group *g, const struct mk_member *m)
+{
+    return g->drive.raft != NULL && mk_reseat_lost_disk(g, m);
+}
+
+static bool status_hears(const struct mk_member *m)
+{
+    return m->up && !mk_link_is_silent(m->conv->link);
+}
+
+/* Blank: whom the founder still waits for, or that there is no Founding yet. */
+static void status_why_blank(const struct mk_group *g, char *out, size_t n)
+{
+    char peer[17];
+    size_t at;
+
+    if (g->reseat.ahead.epoch > g->reseat.roster.epoch) {
+        snprintf(out, n, "waits for the founding from any member of the roster of epoch %llu",
+                 (unsigned long long)g->reseat.ahead.epoch);
+        return;
+    }
+    if (!g->options.found || g->members.self != 0) {
+        mk_hex(peer, &g->reseat.roster.peers.v[0], 8);
+        snprintf(out, n, "waits for the founding from %s (the founder) or any member", peer);
+        return;
+    }
+    at = (size_t)snprintf(out, n, "waits for all members to link before founding:");
+    for (unsigned i = 0; i < g->members.n && at + 32 < n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i == g->members.self || (m->up && !m->founded))
+            continue;
+        mk_hex(peer, &m->peer, 8);
+        at += (size_t)snprintf(out + at, n - at, " %s%s", peer,
+                               m->refused   ? " (refused)"
+                               : m->founded ? " (not blank)"
+                                            : "");
+    }
+}
+
+/* Up, with nothing to vote with. */
+static bool status_is_blank(const struct mk_group *g, const struct mk_member *m)
+{
+    return g->drive.raft != NULL && m->i != g->members.self && m->used && m->up && m->raft_id == 0;
+}
+
+static void status_why_no_majority(const struct mk_group *g, char *out, size_t n,
+                                   unsigned reachable)
+{
+    unsigned refused = 0, lost = 0, blank = 0, clause = UINT32_MAX;
+    const char *detail = "", *other = NULL;
+
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i != g->members.self && m->used && m->estranged != 0)
+            other = m->detail;
+        lost += i != g->members.self && m->up && status_has_lost_disk(g, m);
+        blank += status_is_blank(g, m);
+        if (i == g->members.self || !m->refused)
+            continue;
+        refused++;
+        clause = m->clause;
+        detail = m->detail;
+    }
+    if (refused > 0 && clause != UINT32_MAX)
+        snprintf(out, n, MK_PHRASE_NO_MAJORITY ": %u member%s refused by clause %u", refused,
+                 refused == 1 ? "" : "s", clause);
+    else if (refused > 0)
+        snprintf(out, n, MK_PHRASE_NO_MAJORITY ": refused by %u member%s (%.120s)", refused,
+                 refused == 1 ? "" : "s", detail);
+    else if (other != NULL)
+        snprintf(out, n, MK_PHRASE_NO_MAJORITY ": %.200s", other);
+    else if (lost > 0)
+        snprintf(out, n, MK_PHRASE_NO_MAJORITY ": %u member%s lost the disk", lost,
+                 lost == 1 ? "" : "s");
+    else if (blank > 0)
+        snprintf(out, n, MK_PHRASE_NO_MAJORITY ": %u member%s damaged or without a log", blank,
+                 blank == 1 ? " is" : "s are");
+    else
+        snprintf(out, n, MK_PHRASE_NO_MAJORITY ": %u of %u members linked", reachable,
+                 (unsigned)g->reseat.roster.peers.n);
+}
+
+/* A member that was added later is outside of the rosters at the start of the log. Until it has
+ * applied its own, it must not be shown as `outside`, which tells operators that it may be wiped.
+ */
+static bool status_is_before_own_roster(const struct mk_group *g)
+{
+    uint64_t term;
+
+    if (g->life.state != MK_GROUP_OUTSIDE)
+        return false;
+    if (mk_reseat_epoch(g) > g->reseat.roster.epoch)
+        return mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net));
+    return g->drive.leader == 0 && mk_group_has_log(g, &term) &&
+           mk_state_index(g->st) < mk_consensus_commit(g->drive.raft);
+}
+
+/* Such a member, with neither a log nor a leader that would send one. */
+static bool status_is_wiped_newcomer(const struct mk_group *g)
+{
+    uint64_t term;
+
+    return status_is_before_own_roster(g) && g->drive.leader == 0 && !mk_group_has_log(g, &term);
+}
+
+static void status_why_not(const struct mk_group *g, char out[256])
+{
+    unsigned reachable = 1;
+
+    out[0] = 0;
+    if (g->life.state == MK_GROUP_FAILED) {
+        snprintf(out, 256, "failed: %s", g->life.failure);
+        return;
+    }
+    if (g->life.state == MK_GROUP_DAMAGED) {
+        snprintf(out, 256, "damaged: %s; it waits for a majority of the others", g->mend.damage);
+        return;
+    }
+    if (g->life.state == MK_GROUP_LOST_DISK) {
+        snprintf(out, 256,
+                 "this member has lost its disk: the group has another Raft id for it; it waits "
+                 "for replacement");
+        return;
+    }
+    if (g->life.state == MK_GROUP_OUTSIDE &&
+        mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net))) {
+        snprintf(out, 256, "this member is on the roster of epoch %llu, and waits for a leader",
+                 (unsigned long long)mk_reseat_epoch(g));
+        return;
+    }
+    if (g->life.state == MK_GROUP_OUTSIDE && !status_is_before_own_roster(g)) {
+        snprintf(out, 256, "this member is not on the roster of epoch %llu; it has no vote",
+                 (unsigned long long)mk_reseat_epoch(g));
+        return;
+    }
+    if (g->life.state == MK_GROUP_JOINING && g->found.sign_wait &&
+        mk_state_tolerates_liars(g->st)) {
+        snprintf(out, 256,
+                 "this member is catching up; it signs nothing until a quorum of the others have "
+                 "sealed its seat");
+        return;
+    }
+    if (g->life.state == MK_GROUP_JOINING || g->life.state == MK_GROUP_OUTSIDE) {
+        snprintf(out, 256, "this member is catching up; it has no vote yet");
+        return;
+    }
+    if (g->life.state == MK_GROUP_BLANK) {
+        status_why_blank(g, out, 256);
+        return;
+    }
+    for (unsigned i = 0; i < g->members.n; i++)
+        reachable += g->members.v[i]->in_roster && i != g->members.self &&
+                     status_hears(g->members.v[i]) && !status_has_lost_disk(g, g->members.v[i]) &&
+                     !status_is_blank(g, g->members.v[i]);
+    if (reachable < mk_roster_majority(&g->reseat.roster))
+        status_why_no_majority(g, out, 256, reachable);
+    else if (g->drive.leader == 0)
+        snprintf(out, 256, "an election is under way%s",
+                 reachable < g->reseat.roster.peers.n
+                     ? ", or the leader is not linked to this member"
+                     : "");
+    else if (mk_seals_stalled(g))
+        snprintf(out, 256,
+                 "no quorum seals the log, so writes wait: start the members that are down, or "
+                 "remove the one that is at fault");
+}
+
+/* What stands still may stand still for that. */
+void mk_group_why(const struct mk_group *g, char out[256])
+{
+    size_t n;
+
+    status_why_not(g, out);
+    n = strlen(out);
+    if (n > 0 && g->lineage.disowned[0] != 0 && g->life.state != MK_GROUP_FAILED)
+        snprintf(out + n, 256 - n, "; %s", g->lineage.disowned);
+}
+
+static unsigned status_count_refused(const struct mk_group *g)
+{
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < g->members.n; i++)
+        n += i != g->members.self && g->members.v[i]->refused;
+    return n;
+}
+
+void mk_group_glance(const struct mk_group *g, struct mk_group_status *ret)
+{
+    struct mk_member *leader = mk_member_leader((struct mk_group *)g);
+
+    memset(ret, 0, sizeof *ret);
+    ret->state = status_is_before_own_roster(g) ? MK_GROUP_JOINING : g->life.state;
+    ret->epoch = g->reseat.roster.epoch;
+    ret->generation = mk_removal_generation(g);
+    ret->removable =
+        g->life.state == MK_GROUP_FAILED && g->removal != NULL && !mk_life_has_given_up(g);
+    ret->applied = mk_state_index(g->st);
+    ret->time_ms = mk_state_time_ms(g->st);
+    ret->forgot = g->drive.n_forgot;
+    ret->damages = g->mend.n_damages;
+    ret->mended = g->mend.n_mended;
+    if (g->mend.damage[0] != 0)
+        snprintf(ret->damage, sizeof ret->damage, "%s", g->mend.damage);
+    ret->leased = g->query.n_leased;
+    if (g->life.state == MK_GROUP_FAILED)
+        snprintf(ret->why, sizeof ret->why, "failed: %s", g->life.failure);
+    if (g->drive.raft != NULL) {
+        ret->term = mk_consensus_term(g->drive.raft);
+        ret->timeout_ms = mk_consensus_timeout_ms(g->drive.raft);
+        ret->failed_terms = mk_consensus_failed_terms(g->drive.raft);
+        ret->vote = mk_consensus_vote(g->drive.raft);
+        ret->commit = mk_consensus_commit(g->drive.raft);
+        ret->last = mk_consensus_last(g->drive.raft);
+        ret->snapshot = mk_consensus_snapshot(g->drive.raft);
+    }
+    ret->quiet = g->quiet.resting;
+    ret->has_leader = g->drive.raft != NULL && g->drive.leader != 0;
+    if (leader != NULL)
+        ret->leader = leader->peer;
+    else if (ret->has_leader)
+        ret->leader = *mk_net_self(g->net);
+}
+
+void mk_group_status(const struct mk_group *g, struct mk_group_status *ret)
+{
+    mk_group_glance(g, ret);
+    /* Not in the glance, which is logged: a healthy newcomer can look like this for a moment. */
+    if (status_is_wiped_newcomer(g))
+        ret->state = MK_GROUP_LOST_DISK;
+    for (unsigned i = 0; i < g->members.n; i++)
+        ret->links += i != g->members.self && status_hears(g->members.v[i]);
+    ret->refused = status_count_refused(g);
+    for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
+        mk_heads_assemble((struct mk_group *)g, i);
+    ret->certified_ms = g->heads.certified_ms;
+    ret->certificates = g->heads.n_certificates;
+    ret->signatures = g->heads.n_signed;
+    ret->executed = g->apply.n_executed;
+    ret->answered = g->pending.n_answered;
+    for (unsigned i = 0; i < mk_state_surfaces(g->st)->n; i++)
+        ret->commits += mk_state_surfaces(g->st)->v[i].index;
+    ret->readers = mk_serve_readers(g->serve);
+    ret->clients = g->exec.n_clients;
+    mk_group_why(g, ret->why);
+}
+
+void mk_group_serve_stats(const struct mk_group *g, struct mk_serve_stats *ret)
+{
+    mk_serve_stats(g->serve, ret);
+}
+
+static const struct mk_member *status_member_at(const struct mk_group *g, unsigned i)
+{
+    for (unsigned k = 0; k < g->members.n; k++)
+        if (g->members.v[k]->used && i-- == 0)
+            return g->members.v[k];
+    return NULL;
+}
+
+uint16_t mk_group_newest(const struct mk_group *g, unsigned i)
+{
+    const struct mk_member *m = status_member_at(g, i);
+
+    if (m == NULL)
+        return 0;
+    return m->i == g->members.self ? mk_net_protocols(g->net).newest : m->newest;
+}
+
+bool mk_group_estranged(const struct mk_group *g, unsigned i, char ret[MK_REASON_MAX])
+{
+    const struct mk_member *m = status_member_at(g, i);
+
+    if (m == NULL || m->estranged == 0)
+        return false;
+    snprintf(ret, MK_REASON_MAX, "%s", m->detail);
+    return true;
+}
+
+unsigned mk_group_has_estranged(const struct mk_group *g)
+{
+    unsigned close = 0;
+
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->used && g->members.v[i]->estranged != 0)
+            close = g->members.v[i]->estranged;
+    return close;
+}
+
+const char *mk_group_place(const struct mk_group *g, unsigned i)
+{
+    const struct mk_member *m = status_member_at(g, i);
+    const struct mk_server *s = NULL;
+
+    if (m == NULL || g->drive.raft == NULL)
+        return "none";
+    s = mk_configuration_find(mk_consensus_configuration(g->drive.raft),
+                              m->i == g->members.self ? g->found.raft_id : m->raft_id);
+    if (s == NULL)
+        s = mk_configuration_find(mk_consensus_configuration(g->drive.raft),
+                                  mk_state_seat(g->st, &m->peer));
+    if (s == NULL)
+        return m->in_roster || mk_prepare_names(g, &m->peer) ? "joining" : "none";
+    if (!m->in_roster && s->role == MK_SERVER_VOTER)
+        return "leaving";
+    return s->role == MK_SERVER_VOTER ? "voter" : "learner";
+}
+
+bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_peer,
+                     bool *ret_linked, uint64_t *ret_match, char ret_detail[MK_REASON_MAX])
+{
+    const struct mk_member *m = status_member_at(g, i);
+
+    if (m == NULL)
+        return false;
+    *ret_peer = m->peer;
+    *ret_linked = m->i == g->members.self || status_hears(m);
+    *ret_match = 0;
+    if (g->drive.raft != NULL && g->drive.role == MK_ROLE_LEADER)
+        *ret_match = m->i == g->members.self ? mk_consensus_stored(g->drive.raft)
+                                             : mk_consensus_match(g->drive.raft, m->raft_id);
+    snprintf(ret_detail, MK_REASON_MAX, "%s",
+             m->up && !status_hears(m)             ? "it does not answer pings"
+             : m->up && status_has_lost_disk(g, m) ? "lost its disk"
+                                                   : m->detail);
+    return true;
+}
+
+bool mk_group_path(const struct mk_group *g, unsigned i, struct mk_group_path *ret)
+{
+    const struct mk_member *m = status_member_at(g, i);
+    uint32_t rtt_us;
+
+    if (m == NULL || m->i == g->members.self || !status_hears(m))
+        return false;
+    rtt_us = mk_link_rtt_us(m->conv->link);
+    *ret = (struct mk_group_path){rtt_us > 0 ? rtt_us : 1000 * mk_link_rtt(m->conv->link).srtt_ms,
+                                  mk_link_path(m->conv->link), mk_link_spare_relay(m->conv->link)};
+    return true;
+}
+
+bool mk_group_link_news(struct mk_group *g, struct mk_group_link *ret)
+{
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
+
+        if (m->up == m->told_up)
+            continue;
+        m->told_up = m->up;
+        *ret = (struct mk_group_link){m->peer, m->up, m->used ? m->detail : "it left the roster"};
+        return true;
+    }
+    return false;
+}
+
+const struct mk_surfaces *mk_group_surfaces(const struct mk_group *g)
+{
+    return mk_state_surfaces(g->st);
+}
+
+struct mk_id mk_group_state_hash(struct mk_group *g)
+{
+    return mk_state_hash(g->st);
+}
+
+void mk_group_snap_stats(const struct mk_group *g, struct mk_group_snap_stats *ret)
+{
+    *ret = (struct mk_group_snap_stats){
+        .taken = g->snap_take.n_taken,
+        .installed = g->snap_fetch.n_installed,
+        .given_bytes = g->snap_give.bytes,
+        .fetched_bytes = g->snap_fetch.bytes,
+        .kept_bytes = g->snap_fetch.kept_bytes,
+    };
+}
+
+const struct mk_gate *mk_group_gate(const struct mk_group *g)
+{
+    return &g->gate;
+}
+
+const struct mk_founding *mk_group_plan(const struct mk_group *g)
+{
+    return &g->plan;
+}

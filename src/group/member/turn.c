@@ -1,0 +1,186 @@
+/* turn.c - the order in which a member does its work.
+ *
+ * Whatever happens to a group (a message, a timer, a durable write, a driver's command)
+ * changes its part and asks for a turn; the turn comes once, at the end of the loop's
+ * turn, and does everything in one order: links, founding, time, what is to be proposed,
+ * what consensus says, what was committed, certificates, reads, and then watchers are notified. So
+ * a hundred commands of one loop turn become one proposal, one write, one message to each
+ * follower. */
+#include "group/group_int.h"
+#include "group/leader/leader_checks.h"
+#include "group/removal/removal.h"
+#include "group/byzantine/seals.h"
+
+void mk_group_wake(struct mk_group *g)
+{
+    mk_later(g->env, &g->turn.task);
+}
+
+void mk_group_changed(struct mk_group *g)
+{
+    g->turn.changed = true;
+    mk_group_wake(g);
+}
+
+static void turn_stop(struct mk_group *g)
+{
+    if (g->turn.stopped)
+        return;
+    g->turn.stopped = true;
+    for (unsigned i = 0; i < g->members.n; i++)
+        mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, g->life.failure);
+    mk_lineage_close(g);
+    mk_pending_fail(g);
+    mk_query_close(g);
+    mk_exec_close(g);
+}
+
+static void turn_tell(struct mk_group *g)
+{
+    if (!g->turn.changed)
+        return;
+    g->turn.changed = false;
+    mk_list_each_of (struct mk_group_watch, w, &g->turn.watches, node)
+        w->changed(w);
+}
+
+static uint64_t turn_founded_deadline(const struct mk_group *g)
+{
+    uint64_t ms = mk_candidacy_deadline(g), at = ms == UINT64_MAX ? UINT64_MAX : ms * MK_MS;
+
+    if (g->candidacy.waits)
+        at = UINT64_MAX; /* until it is its turn */
+    if (g->drive.nudge_ns != 0)
+        at = mk_min(at, g->drive.nudge_ns);
+    at = mk_min(at, mk_apply_deadline(g));
+    at = mk_min(at, mk_quiet_deadline(g));
+    at = mk_min(at, mk_marks_deadline(g));
+    at = mk_min(at, mk_reseat_deadline(g));
+    at = mk_min(at, mk_level_deadline(g));
+    at = mk_min(at, mk_placement_deadline(g));
+    at = mk_min(at, mk_revise_time_deadline(g));
+    at = mk_min(at, mk_censorship_deadline(g));
+    at = mk_min(at, mk_snap_give_deadline(g));
+    at = mk_min(at, mk_snap_check_deadline(g));
+    at = mk_min(at, mk_rejoin_deadline(g));
+    return mk_min(at, mk_snap_deadline(g));
+}
+
+static void turn_rearm(struct mk_group *g)
+{
+    uint64_t at = mk_min(mk_peers_deadline(g), mk_exec_deadline(g));
+
+    at = mk_min(at, mk_min(mk_pending_deadline(g), mk_query_deadline(g)));
+    at = mk_min(at, mk_mend_deadline(g));
+    at = mk_min(at, mk_lineage_deadline(g));
+    if (g->drive.raft != NULL)
+        at = mk_min(at, turn_founded_deadline(g));
+    if (at == g->turn.timer_ns && g->turn.timer.armed)
+        return;
+    g->turn.timer_ns = at;
+    if (at == UINT64_MAX)
+        mk_timer_stop(&g->turn.timer);
+    else
+        mk_timer_start(g->env, &g->turn.timer, at);
+}
+
+static void turn_run_founded(struct mk_group *g)
+{
+    bool commands_wait = mk_state_founding(g->st) == NULL; /* see batch_gather() */
+
+    mk_snap_stalled(g);
+    mk_snap_give_old(g);
+    if (!mk_revise_holds_time(g))
+        mk_time_turn(g);
+    mk_marks_turn(g);
+    mk_batch_turn(g);
+    mk_drive_turn(g);
+    if (g->life.state == MK_GROUP_FAILED)
+        return;
+    mk_apply_turn(g);
+    if (g->snap_take.again || g->snap_take.behind)
+        mk_snap_turn(g);
+    mk_operate_turn(g);
+    mk_slow_disk_turn(g);
+    mk_censorship_turn(g);
+    mk_placement_turn(g);
+    mk_course_turn(g);
+    mk_reseat_turn(g);
+    mk_level_turn(g);
+    if (commands_wait && mk_state_founding(g->st) != NULL)
+        mk_group_wake(g);
+    mk_removal_turn(g);
+    mk_seals_turn(g);
+    mk_rejoin_turn(g);
+    mk_withheld_turn(g);
+    mk_snap_check_turn(g);
+    mk_epoch_turn(g);
+    mk_heads_turn(g);
+    mk_quiet_turn(g);
+}
+
+static void turn_run(struct mk_task *t)
+{
+    struct mk_group *g = mk_container_of(t, struct mk_group, turn.task);
+
+    if (g->life.state != MK_GROUP_FAILED) {
+        mk_exec_turn(g);
+        mk_lineage_turn(g);
+        mk_peers_turn(g);
+        mk_found_turn(g);
+        mk_mend_turn(g);
+        if (g->drive.raft != NULL)
+            turn_run_founded(g);
+        else
+            mk_removal_turn(g);
+        mk_query_turn(g);
+        mk_pending_old(g);
+    }
+    if (g->life.state == MK_GROUP_FAILED) {
+        mk_candidacy_close(g);
+        mk_quiet_close(g);
+        turn_stop(g);
+        mk_timer_stop(&g->turn.timer);
+    } else {
+        turn_rearm(g);
+    }
+    if (g->trace.active != NULL)
+        mk_trace_turn(g);
+    turn_tell(g);
+}
+
+static void turn_timer_cb(struct mk_timer *t)
+{
+    struct mk_group *g = mk_container_of(t, struct mk_group, turn.timer);
+
+    mk_apply_resume(g);
+    mk_group_wake(g);
+}
+
+void mk_turn_init(struct mk_group *g)
+{
+    g->turn.task.cb = turn_run;
+    g->turn.timer.cb = turn_timer_cb;
+    mk_list_init(&g->turn.watches);
+}
+
+void mk_turn_close(struct mk_group *g)
+{
+    mk_timer_stop(&g->turn.timer);
+    mk_later_cancel(&g->turn.task);
+    mk_list_each(at, &g->turn.watches)
+    {
+        mk_list_del(at);
+    }
+}
+
+void mk_group_watch(struct mk_group *g, struct mk_group_watch *w)
+{
+    mk_list_add_tail(&g->turn.watches, &w->node);
+}
+
+void mk_group_unwatch(struct mk_group_watch *w)
+{
+    if (w->node.next != NULL)
+        mk_list_del(&w->node);
+}

@@ -1,0 +1,199 @@
+/* warning.c - what an operator must put right although the member goes on working: a key that two
+ * processes use (net/instances.c), clocks that disagree, elections that lead nowhere, and a member
+ * that is not believed. */
+#include "group/member/clocks.h"
+#include "group/group_int.h"
+#include "group/leader/leader_checks.h"
+#include "group/byzantine/seals.h"
+#include "state/retirement.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#define COPY_SHOWN_NS (30 * MK_S) /* a copy that still runs dials again well within this */
+#define REPEAT_NS (600 * MK_S)
+#define MS_PER_S 1000u
+#define FAILED_TERMS_TOLD 3u
+
+enum warning_kind {
+    WARNING_NONE,
+    WARNING_KEY,
+    WARNING_DISK,
+    WARNING_DOUBT,
+    WARNING_STEP,
+    WARNING_AHEAD,
+    WARNING_TERMS
+};
+
+void mk_warning_copied_key(struct mk_member *m, const char *detail)
+{
+    struct mk_group *g = m->g;
+    bool news = mk_now(g->env) >= g->warning.key_until_ns;
+
+    g->warning.key_until_ns = mk_now(g->env) + COPY_SHOWN_NS;
+    snprintf(g->warning.key, sizeof g->warning.key, "%s", detail);
+    if (news) /* the process that keeps its link learns of the copy this way, and greets again */
+        mk_member_drop(m, MK_CLOSE_KEY_IN_USE, detail);
+    mk_group_changed(g);
+}
+
+void mk_warning_doubt(struct mk_group *g, const struct mk_member *m, const char *fmt, ...)
+{
+    char *out = g->warning.doubt;
+    int n = m != NULL ? snprintf(out, MK_REASON_MAX, "member %.16s ", MK_HEX(&m->peer))
+                      : snprintf(out, MK_REASON_MAX, "a member ");
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(out + n, MK_REASON_MAX - (size_t)n, fmt, ap);
+    va_end(ap);
+    g->warning.doubt_until_ns = mk_now(g->env) + REPEAT_NS;
+    mk_group_changed(g);
+}
+
+static bool warning_step(const struct mk_group *g, uint64_t wall, char out[MK_REASON_MAX])
+{
+    struct mk_slewed copy = g->time.clock; /* reading changes it */
+    uint64_t ours = mk_slewed_now_ms(&copy, g->env), gap = ours > wall ? ours - wall : wall - ours;
+
+    /* Ours is of the turn's beginning, and the process may have been stopped since. */
+    if (gap <= MK_FUTURE_MS + (mk_clock(g->env) - mk_now(g->env)) / MK_MS)
+        return false;
+    snprintf(out, MK_REASON_MAX,
+             "this host's clock was set %s by %" PRIu64 " s, and the member has not followed yet; "
+             "if the clock is right now and `status` keeps showing this, restart the node",
+             ours > wall ? "back" : "forward", gap / MS_PER_S);
+    return true;
+}
+
+/* A reading in the past may only be old, so just those in the future prove a wrong clock. */
+static bool warning_ahead(const struct mk_group *g, uint64_t wall, char out[MK_REASON_MAX])
+{
+    const struct mk_peers *peers = &g->reseat.roster.peers;
+    uint64_t ms = mk_state_time_ms(g->st);
+
+    if (ms > wall + MK_FUTURE_MS) {
+        snprintf(out, MK_REASON_MAX,
+                 "the committee's time is %" PRIu64
+                 " s ahead of this host's clock: check the clocks of all "
+                 "members; if this one is right, readers that set a maximum age fail until "
+                 "the gap has closed",
+                 (ms - wall) / MS_PER_S);
+        return true;
+    }
+    for (size_t i = 0; i < peers->n; i++) {
+        ms = mk_state_last_ms(g->st, &peers->v[i]);
+        if (ms <= wall + MK_FUTURE_MS)
+            continue;
+        snprintf(out, MK_REASON_MAX,
+                 "member %.16s has proposed a time %" PRIu64 " s ahead of this host's clock: "
+                 "if its clock is still wrong, set it and restart that node",
+                 MK_HEX(&peers->v[i]), (ms - wall) / MS_PER_S);
+        return true;
+    }
+    return false;
+}
+
+static bool warning_terms(const struct mk_group *g, char out[MK_REASON_MAX])
+{
+    unsigned terms = g->drive.raft != NULL ? mk_consensus_failed_terms(g->drive.raft) : 0;
+    struct mk_group_path path;
+    uint32_t rtt_us = 0;
+
+    if (terms < FAILED_TERMS_TOLD)
+        return false;
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (mk_group_path(g, i, &path) && path.rtt_us > rtt_us)
+            rtt_us = path.rtt_us;
+    snprintf(out, MK_REASON_MAX,
+             "%u terms in a row ended without a commit; the longest round trip is %u ms and the "
+             "election timeout %u ms: check the members' links and disks",
+             terms, rtt_us / 1000, mk_consensus_timeout_ms(g->drive.raft));
+    return true;
+}
+
+static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REASON_MAX])
+{
+    uint64_t wall = mk_wall_ms(g->env);
+
+    if (mk_now(g->env) < g->warning.key_until_ns) {
+        snprintf(out, MK_REASON_MAX, "%s", g->warning.key);
+        return WARNING_KEY;
+    }
+    if (mk_slow_disk_warning(g, out))
+        return WARNING_DISK;
+    if (mk_now(g->env) < g->warning.doubt_until_ns) {
+        snprintf(out, MK_REASON_MAX, "%s", g->warning.doubt);
+        return WARNING_DOUBT;
+    }
+    if (warning_terms(g, out))
+        return WARNING_TERMS;
+    if (warning_step(g, wall, out))
+        return WARNING_STEP;
+    return warning_ahead(g, wall, out) ? WARNING_AHEAD : WARNING_NONE;
+}
+
+/* Of the members that are linked, the one whose logged reading is lowest. */
+static const struct mk_peer *warning_slowest(const struct mk_group *g, unsigned *ret_linked)
+{
+    const struct mk_peer *slowest = mk_net_self(g->net);
+
+    *ret_linked = 1;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i == g->members.self || !m->in_roster || !m->up)
+            continue;
+        ++*ret_linked;
+        if (mk_state_last_ms(g->st, &m->peer) < mk_state_last_ms(g->st, slowest))
+            slowest = &m->peer;
+    }
+    return slowest;
+}
+
+bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
+{
+    const unsigned quorum =
+        (unsigned)mk_trust_quorum(mk_state_trust(g->st), mk_state_roster(g->st));
+    unsigned linked;
+    const struct mk_peer *slowest = warning_slowest(g, &linked);
+
+    if (!mk_state_tolerates_liars(g->st) || mk_state_retired(g->st) || g->drive.leader == 0)
+        return false;
+    if (mk_group_leads(g) && linked < quorum)
+        snprintf(ret, MK_REASON_MAX, "%u members are linked and the quorum is %u: start the others",
+                 linked, quorum);
+    else if (mk_group_leads(g) && mk_seals_stalled(g))
+        snprintf(ret, MK_REASON_MAX, "no quorum seals the log");
+    else if (mk_time_blocks_writes(g))
+        snprintf(ret, MK_REASON_MAX,
+                 "the committee's time is %" PRIu64 " s behind: set the clock of member %.16s, and "
+                 "start any member that is down",
+                 mk_sub_sat(mk_time_own_ms(g), mk_state_time_ms(g->st)) / MS_PER_S,
+                 MK_HEX(slowest));
+    else
+        return false;
+    return true;
+}
+
+bool mk_group_warning(const struct mk_group *g, char ret[MK_REASON_MAX])
+{
+    return warning_find(g, ret) != WARNING_NONE;
+}
+
+const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
+{
+    enum warning_kind kind = warning_find(g, ret);
+
+    if (kind == WARNING_NONE ||
+        (kind == g->warning.told && mk_now(g->env) < g->warning.told_ns + REPEAT_NS))
+        return NULL;
+    g->warning.told = kind;
+    g->warning.told_ns = mk_now(g->env);
+    return kind == WARNING_KEY     ? "key"
+           : kind == WARNING_DISK  ? "disk"
+           : kind == WARNING_DOUBT ? "member"
+           : kind == WARNING_TERMS ? "elections"
+                                   : "clock";
+}

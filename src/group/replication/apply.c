@@ -1,0 +1,194 @@
+/* Committed entries become state, answers, heads: in order, each once.
+ *
+ * Answers are sent in the turn that applied; heads and signatures come in the next one, so
+ * that only clients that asked for them wait for a trie's hashes and an ed25519 signature. A member
+ * that is far behind applies in slices, so that its links live meanwhile.
+ *
+ * Where consensus had something to write or to say in this turn, applying waits for the
+ * next one: the disk and the other members then work while we do.
+ *
+ * Among many busy groups, each finds its sessions and its state gone from the cache. So a follower
+ * for which nobody waits lets some batches gather while more are under way, and applies them
+ * together. */
+#include "base/planted.h"
+#include "collections/versions.h"
+#include "group/group_int.h"
+#include "group/leader/leader_checks.h"
+#include "group/roster/handover.h"
+#include "group/transport/hub_int.h"
+#include "group/byzantine/seals.h"
+#include "group/readers/serve.h"
+#include "group/requests/signed.h"
+
+#define APPLY_SLICE 2048u           /* entries of one turn */
+#define APPLY_SLICE_NS (25 * MK_MS) /* a machine that verifies signatures reaches this first */
+#define APPLY_CLOCK_EVERY 32u       /* entries */
+#define APPLY_SLICE_KEYS 16384u     /* whose versions are hashed in one turn */
+#define APPLY_WAITS 3u              /* turns that applying waits for consensus */
+#define GATHER_NS (20 * MK_MS)
+#define GATHER_ENTRIES 64u
+#define GATHER_FROM_GROUPS 8u /* awake in this process */
+
+static void apply_command(struct mk_group *g, uint64_t index, const struct mk_applied *a)
+{
+    g->apply.n_executed++;
+    if (a->n_cited > 0 && a->changed != 0 && g->options.cited != NULL)
+        g->options.cited(g->options.cited_arg, a);
+    if (g->trace.active != NULL)
+        mk_trace_command(g, index, a);
+}
+
+static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entry *e)
+{
+    struct mk_applied a;
+
+    mk_heads_settle(g);
+    mk_snap_applied(g, e->blob->n);
+    mk_neglect_applied(g, e->blob->n);
+    mk_censorship_applied(g, e->blob);
+    mk_intake_applied(g, index);
+    if (e->type != MK_ENTRY_COMMAND) {
+        mk_state_skip(g->st, index);
+        if (e->type == MK_ENTRY_CHANGE) {
+            mk_members_roster(g); /* a peer that left has no id in the configuration any more */
+            mk_reseat_say(g);
+        }
+        return;
+    }
+    mk_state_apply(g->st, index, MK_BYTES(e->blob->p, e->blob->n), &a);
+    if (a.beyond != NULL) {
+        mk_group_fail(g, MK_ENOTSUP, a.beyond);
+        return;
+    }
+    /* The Check of a snapshot has no nonce, and must not hide that of an operator. */
+    if (a.check && (a.nonce != 0 || !mk_state_tolerates_liars(g->st)))
+        mk_level_checked(g, index, a.nonce);
+    if (a.membership)
+        mk_reseat_applied(g);
+    if ((a.epoch || a.certified_change) && index > g->heads.caught_up)
+        mk_course_epoch(g, a.epoch ? MK_COURSE_PROPOSED : MK_COURSE_CERTIFIED,
+                        g->reseat.roster.epoch);
+    if (a.epoch)
+        mk_heads_epoch(g);
+    if (a.certified_change) {
+        mk_heads_ask_all(g);
+        mk_members_roster(g);
+        mk_reseat_certified(g);
+    }
+    if (a.kind == mk_logged_Genesis && !a.refused)
+        mk_found_compare(g);
+    if (a.kind == mk_logged_Handover)
+        mk_group_note_operator(g);
+    if (mk_state_tolerates_liars(g->st))
+        mk_seals_applied(g, &a, e->blob->n);
+    if (a.heads != 0)
+        mk_heads_marked(g, a.heads);
+    if (a.kind == mk_logged_Execute && a.outcome.n > 0) {
+        apply_command(g, index, &a);
+        mk_pending_answer(g, &a.sender, a.session, a.number, a.outcome);
+    }
+    for (unsigned i = 0; i < a.n_commands; i++)
+        apply_command(g, index, &a.commands[i]);
+    if (a.n_commands > 0)
+        mk_pending_written(g, &a);
+    if ((a.advanced || a.kind == mk_logged_Admit) && mk_state_tolerates_liars(g->st))
+        mk_pending_release(g);
+    if (a.kind == mk_logged_Advance)
+        mk_time_applied(g);
+}
+
+/* A planted bug: of two commands that are both committed, the second is applied first. */
+static uint64_t apply_reordered(struct mk_group *g, uint64_t index)
+{
+    const struct mk_entry *e = mk_consensus_entry(g->drive.raft, index);
+    const struct mk_entry *f = mk_consensus_entry(g->drive.raft, index ^ 1);
+
+    if (g->members.self != 0 || (index | 1) > g->drive.commit || e == NULL || f == NULL ||
+        e->type != MK_ENTRY_COMMAND || f->type != MK_ENTRY_COMMAND)
+        return index;
+    return index ^ 1;
+}
+
+/* Applying wakes the group, whose task would run the next slice before any socket is read. */
+static bool apply_must_yield(struct mk_group *g, uint64_t applied)
+{
+    bool batches = mk_state_tolerates_liars(g->st); /* an entry may hold many commands */
+
+    return applied == APPLY_SLICE || ((batches || applied % APPLY_CLOCK_EVERY == 0) &&
+                                      mk_clock(g->env) >= mk_now(g->env) + APPLY_SLICE_NS);
+}
+
+/* The state hash at these entries covers the version of every key. They wait until that part is
+ * ready, so that heartbeats go on meanwhile. */
+static bool apply_is_prepared(struct mk_group *g, const struct mk_entry *e)
+{
+    if (!mk_state_tolerates_liars(g->st) || e->type != MK_ENTRY_COMMAND || e->blob->n < 2 ||
+        (e->blob->p[1] != mk_logged_Check && e->blob->p[1] != mk_logged_Propose))
+        return true;
+    return mk_versions_prepare(mk_state_surfaces(g->st), APPLY_SLICE_KEYS);
+}
+
+static bool apply_gathers(const struct mk_group *g)
+{
+    if (!g->options.gathers || g->hub.joined == NULL ||
+        g->hub.joined->n_awake < GATHER_FROM_GROUPS || g->drive.role != MK_ROLE_FOLLOWER)
+        return false;
+    if (g->pending.table.n > 0 || g->query.n > 0 || mk_marks_awaited(g) ||
+        mk_state_tolerates_liars(g->st))
+        return false;
+    return mk_consensus_last(g->drive.raft) > g->drive.commit &&
+           g->drive.commit - mk_state_index(g->st) < GATHER_ENTRIES &&
+           mk_now(g->env) < g->apply.moved_ns + GATHER_NS;
+}
+
+uint64_t mk_apply_deadline(const struct mk_group *g)
+{
+    uint64_t next = mk_state_index(g->st) + 1;
+
+    if (next > g->drive.commit || mk_consensus_entry(g->drive.raft, next) == NULL)
+        return UINT64_MAX;
+    return apply_gathers(g) ? g->apply.moved_ns + GATHER_NS : mk_now(g->env);
+}
+
+void mk_apply_turn(struct mk_group *g)
+{
+    uint64_t index = mk_state_index(g->st), from = index, began;
+
+    if (index < g->drive.commit && apply_gathers(g))
+        return;
+    if (g->drive.busy && index < g->drive.commit && g->apply.waited < APPLY_WAITS) {
+        g->apply.waited++;
+        return; /* mk_apply_deadline() asks for a turn at once */
+    }
+    g->apply.waited = 0;
+    if (index >= g->drive.commit)
+        return;
+    began = mk_clock(g->env);
+    while (index < g->drive.commit && !g->apply.yielded && g->life.state != MK_GROUP_FAILED) {
+        const struct mk_entry *e = mk_consensus_entry(
+            g->drive.raft, MK_PLANTED(REORDERED_APPLY) ? apply_reordered(g, index + 1) : index + 1);
+
+        if (e == NULL)
+            break; /* a snapshot that covers it is being fetched */
+        g->apply.yielded = !apply_is_prepared(g, e);
+        if (g->apply.yielded)
+            break;
+        apply_entry(g, ++index, e);
+        if (g->options.applied != NULL)
+            g->options.applied(g->options.applied_arg, index);
+        g->apply.yielded = index < g->drive.commit && apply_must_yield(g, index - from);
+    }
+    if (index == from)
+        return;
+    g->apply.moved_ns = mk_now(g->env);
+    mk_snap_spent(g, mk_clock(g->env) - began);
+    mk_overdue_applied(g);
+    mk_query_applied(g);
+    mk_snap_turn(g);
+    mk_group_changed(g);
+}
+
+void mk_apply_resume(struct mk_group *g)
+{
+    g->apply.yielded = false;
+}

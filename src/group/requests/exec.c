@@ -1,0 +1,483 @@
+/* Clients: the protocol "exec".
+ *
+ *   hello --gate--> open; non-writers may still query (unless readers are gated too)
+ *   Execute --> pending --> step one (committed) --> step two (certified; proving.c)
+ *   Query --> query.c
+ *
+ * A client holds at most MK_EXECUTING_MAX requests here, its answers are bounded by the
+ * outbox; above either it gets an error or is closed as too slow. */
+#include "group/requests/exec.h"
+#include "group/transport/admission.h"
+#include "group/requests/barriers.h"
+#include "state/writes.h"
+#include "tickets/copy.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* Late requests that are all told why they wait; of the rest, one of each client. */
+#define SAY_MAX 64u
+#define TRIPS 4u /* between members: to the leader and back, a commit, and as much to spare */
+
+/* --- admission ------------------------------------------------------------------------- */
+
+static void exec_keep_tickets(struct mk_exec_conv *x, const struct mk_wire_tickets *t)
+{
+    mk_arena_done(&x->mem);
+    x->tickets = mk_tickets_copy(t->v, t->n, &x->mem);
+    x->n_tickets = t->n;
+}
+
+/* 0, or the close code. */
+static unsigned exec_judge(struct mk_exec_conv *x, char detail[MK_REASON_MAX])
+{
+    struct mk_group *g = x->g;
+    struct mk_bearer b = {*mk_link_peer(x->conv->link), x->tickets, x->n_tickets};
+    struct mk_verdict write, read;
+
+    mk_gate_judge(&g->gate, &write, &b, MK_SCOPE_WRITE, mk_wall_ms(g->env));
+    mk_gate_judge(&g->gate, &read, &b, MK_SCOPE_READ, mk_wall_ms(g->env));
+    x->may_write = write.admitted;
+    x->may_read = read.admitted;
+    x->expires_ms = write.admitted ? write.expires_ms : write.again_ms;
+    if (read.admitted && read.expires_ms < x->expires_ms)
+        x->expires_ms = read.expires_ms;
+    if (!read.admitted && read.again_ms < x->expires_ms)
+        x->expires_ms = read.again_ms;
+    x->denied = write.admitted ? read : write;
+    if (!write.pending && !read.pending && (write.admitted || read.admitted))
+        return 0;
+    mk_admission_note(g, &write);
+    mk_admission_note(g, &read);
+    snprintf(detail, MK_REASON_MAX, "%s", x->denied.reason);
+    return write.pending || read.pending ? MK_CLOSE_NOT_READY : MK_CLOSE_REFUSED;
+}
+
+static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes);
+static void exec_on_writable(struct mk_conv *c);
+static void exec_on_closed(struct mk_conv *c, unsigned close, const char *detail);
+
+static const struct mk_conv_cbs conv_cbs = {
+    .message = exec_on_message,
+    .writable = exec_on_writable,
+    .closed = exec_on_closed,
+};
+
+static void exec_free(struct mk_exec_conv *x)
+{
+    struct mk_group *g = x->g;
+
+    mk_waiters_forget(g, &x->waiters);
+    mk_query_forget(g, x, NULL);
+    mk_list_del(&x->node);
+    mk_list_del(&x->dead);
+    g->exec.n_clients--;
+    mk_outbox_done(&x->out);
+    mk_arena_done(&x->mem);
+    mk_free(x);
+}
+
+unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_exec_hello *h,
+                        char detail[MK_REASON_MAX])
+{
+    struct mk_exec_conv *x;
+    unsigned close;
+
+    if (!mk_id_eq(&h->stable_id, &g->stable_id)) {
+        snprintf(detail, MK_REASON_MAX, "this deployment belongs to another component");
+        return MK_CLOSE_OTHER_DEPLOYMENT;
+    }
+    if (g->life.state == MK_GROUP_FAILED) {
+        snprintf(detail, MK_REASON_MAX, "%s", g->life.failure);
+        return MK_CLOSE_NOT_READY;
+    }
+    x = mk_alloc(sizeof *x);
+    x->g = g;
+    x->conv = x->out.conv = c;
+    x->epoch = h->epoch;
+    mk_list_init(&x->waiters);
+    mk_list_init(&x->dead);
+    mk_list_add_tail(&g->exec.clients, &x->node);
+    g->exec.n_clients++;
+    exec_keep_tickets(x, &h->tickets);
+    close = exec_judge(x, detail);
+    if (close != 0) {
+        exec_free(x);
+        return close;
+    }
+    c->cbs = &conv_cbs;
+    c->owner = x;
+    if (x->expires_ms < g->exec.expires_ms)
+        g->exec.expires_ms = x->expires_ms;
+    mk_group_wake(g);
+    return 0;
+}
+
+/* The conversation ends now; its memory is freed in the turn, since the caller may still be holding
+ * on to it. */
+static void exec_drop(struct mk_exec_conv *x, unsigned close, const char *detail)
+{
+    struct mk_conv *c = x->conv;
+
+    if (c == NULL)
+        return;
+    x->conv = NULL;
+    mk_outbox_done(&x->out);
+    mk_conv_close(c, close, detail);
+    mk_list_add_tail(&x->g->exec.dead_clients, &x->dead);
+    mk_group_wake(x->g);
+}
+
+void mk_exec_rejudge(struct mk_group *g, const struct mk_peer *peer)
+{
+    mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
+        if (x->conv == NULL || (peer != NULL && !mk_peer_eq(mk_link_peer(x->conv->link), peer)))
+            continue;
+        x->expires_ms = 0;
+        g->exec.expires_ms = 0;
+    }
+}
+
+void mk_exec_retake(struct mk_group *g, const struct mk_peer *peer,
+                    const struct mk_wire_tickets *tickets)
+{
+    mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
+        if (x->conv != NULL && mk_peer_eq(mk_link_peer(x->conv->link), peer))
+            exec_keep_tickets(x, tickets);
+    }
+    mk_exec_rejudge(g, peer);
+}
+
+void mk_exec_turn(struct mk_group *g)
+{
+    char detail[MK_REASON_MAX] = "";
+    struct mk_list *at;
+    uint64_t now;
+
+    while ((at = mk_list_pop(&g->exec.dead_clients)) != NULL)
+        exec_free(mk_container_of(at, struct mk_exec_conv, dead));
+    mk_proving_say(g);
+    if (g->exec.expires_ms == UINT64_MAX)
+        return;
+    now = mk_wall_ms(g->env);
+    if (now < g->exec.expires_ms)
+        return;
+    g->exec.expires_ms = UINT64_MAX;
+    mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
+        if (x->conv != NULL && x->expires_ms <= now && exec_judge(x, detail) != 0)
+            exec_drop(x, MK_CLOSE_EXPIRED, detail);
+        else if (x->expires_ms < g->exec.expires_ms)
+            g->exec.expires_ms = x->expires_ms;
+    }
+}
+
+uint64_t mk_exec_deadline(const struct mk_group *g)
+{
+    uint64_t say = mk_proving_deadline(g), wall;
+
+    if (g->exec.expires_ms == UINT64_MAX)
+        return say;
+    wall = mk_wall_ms(g->env);
+    return mk_min(say, mk_now(g->env) +
+                           (g->exec.expires_ms > wall ? g->exec.expires_ms - wall : 0) * MK_MS);
+}
+
+void mk_exec_init(struct mk_group *g)
+{
+    mk_list_init(&g->exec.clients);
+    mk_list_init(&g->exec.dead_clients);
+    g->exec.expires_ms = UINT64_MAX;
+}
+
+void mk_exec_close(struct mk_group *g)
+{
+    mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
+        exec_drop(x, MK_CLOSE_SHUTDOWN, "the member is shutting down");
+        exec_free(x);
+    }
+}
+
+/* --- requests ------------------------------------------------------------------------------- */
+
+void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err, const char *text)
+{
+    struct mk_buf b = {0};
+
+    mk_outcome_plain(&b, err, text);
+    mk_exec_plain(x, id, step, mk_buf_bytes(&b));
+    mk_buf_done(&b);
+}
+
+static void exec_plain_error(struct mk_exec_conv *x, uint64_t id, int err, const char *text)
+{
+    mk_exec_error(x, id, 1, err, text);
+}
+
+static const char *exec_not_taken(int err)
+{
+    return err == MK_EFULL ? "this member has too many commands in flight; try again later"
+                           : mk_strerror(err);
+}
+
+static struct mk_waiter *exec_waiter_new(struct mk_exec_conv *x, uint64_t id, bool certified)
+{
+    struct mk_waiter *w = mk_waiter_new(MK_WAITER_CLIENT, id, certified);
+
+    w->client = x;
+    if (certified) /* before its batch is proposed, so that the batch is marked */
+        mk_marks_interest(x->g, 1);
+    mk_list_add_tail(&x->waiters, &w->owner);
+    x->n_waiting++;
+    return w;
+}
+
+void mk_exec_waiter_done(struct mk_waiter *w)
+{
+    w->client->n_waiting--;
+    mk_waiter_free(w);
+}
+
+static void exec_deny(struct mk_exec_conv *x, uint64_t id)
+{
+    mk_admission_note(x->g, &x->denied);
+    exec_plain_error(x, id, MK_EREFUSED, x->denied.reason);
+}
+
+void mk_exec_send_chain(struct mk_exec_conv *x, uint64_t id)
+{
+    const struct mk_group *g = x->g;
+
+    if (x->epoch < g->plan.roster.epoch)
+        x->epoch = g->plan.roster.epoch;
+    while (x->epoch < g->reseat.roster.epoch) {
+        const struct mk_roster_change *c = mk_state_change(g->st, x->epoch + 1);
+        struct mk_buf pc = {0}, outcome = {0};
+
+        if (c == NULL)
+            return;
+        mk_encode(&pc, &mk_roster_change_type, c);
+        mk_outcome_put(&outcome, 0, "", MK_BYTES(NULL, 0), 0, mk_buf_bytes(&pc));
+        mk_exec_plain(x, id, 3, mk_buf_bytes(&outcome));
+        mk_buf_done(&pc);
+        mk_buf_done(&outcome);
+        x->epoch++;
+    }
+}
+
+/* A writer that began before the committee took the trust learns it from the chain, and signs. */
+static void exec_refuse_unsigned(struct mk_exec_conv *x, uint64_t id)
+{
+    mk_exec_send_chain(x, id);
+    exec_plain_error(x, id,
+                     x->epoch < mk_state_trust(x->g->st)->since ? MK_ENOTLEADER : MK_EREFUSED,
+                     MK_WRITE_UNSIGNED);
+}
+
+static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command *c)
+{
+    const struct mk_peer *sender = mk_link_peer(x->conv->link);
+    struct mk_bytes first;
+    struct mk_waiter *w;
+    int rv;
+
+    if (!x->may_write) {
+        exec_deny(x, c->id);
+        return;
+    }
+    if (mk_state_tolerates_liars(x->g->st) &&
+        mk_state_look(x->g->st, sender, c->session, c->number, &first) != MK_SESSION_REPEATED) {
+        exec_refuse_unsigned(x, c->id);
+        return;
+    }
+    if (x->n_waiting >= MK_EXECUTING_MAX) {
+        exec_plain_error(x, c->id, MK_EFULL, "too many commands of this client in flight");
+        return;
+    }
+    w = exec_waiter_new(x, c->id, c->certified);
+    rv = mk_pending_add(x->g, sender, c->session, c->number, c->command, w);
+    if (rv == 0)
+        return;
+    mk_exec_waiter_done(w);
+    exec_plain_error(x, c->id, rv, exec_not_taken(rv));
+}
+
+static int exec_write_check(struct mk_exec_conv *x, const struct mk_exec_write *w,
+                            struct mk_fault *reterr)
+{
+    struct mk_group *g = x->g;
+
+    if (!(w->write.barrier ? x->may_read : x->may_write)) {
+        mk_admission_note(g, &x->denied);
+        return mk_fault(reterr, MK_EREFUSED, "%s", x->denied.reason);
+    }
+    if (x->n_waiting + w->ids.n > MK_EXECUTING_MAX)
+        return mk_fault(reterr, MK_EFULL, "too many commands of this client in flight");
+    if (mk_state_tolerates_liars(g->st))
+        return w->write.barrier ? mk_barriers_admit(x, &g->exec.barriers_ns, &w->write, reterr) : 0;
+    if (g->drive.leader == 0 || mk_state_index(g->st) < mk_consensus_last(g->drive.raft))
+        return mk_fault(reterr, MK_ENOTLEADER, "this member is behind, or " MK_WRITE_UNTRUSTED);
+    return mk_fault(reterr, MK_EREFUSED, MK_WRITE_UNTRUSTED);
+}
+
+static int exec_write_add(struct mk_exec_conv *x, const struct mk_exec_write *w,
+                          struct mk_fault *reterr)
+{
+    struct mk_waiter *waiters[MK_WRITE_COMMANDS_MAX];
+    int rv;
+
+    for (size_t i = 0; i < w->ids.n; i++) {
+        waiters[i] = exec_waiter_new(x, w->ids.v[i], w->certified);
+        waiters[i]->nth = (unsigned)i;
+    }
+    rv = mk_pending_add_signed(x->g, &w->write, waiters, w->ids.n);
+    if (rv == 0)
+        return 0;
+    for (size_t i = 0; i < w->ids.n; i++)
+        mk_exec_waiter_done(waiters[i]);
+    return mk_fault(reterr, rv, "%s", exec_not_taken(rv));
+}
+
+static void exec_write_in(struct mk_exec_conv *x, const struct mk_exec_write *w)
+{
+    struct mk_fault why;
+    int rv;
+
+    if (w->ids.n != w->write.commands.n ||
+        !mk_peer_eq(&w->write.sender, mk_link_peer(x->conv->link))) {
+        exec_drop(x, MK_CLOSE_MALFORMED, "commands of another sender, or without their ids");
+        return;
+    }
+    rv = exec_write_check(x, w, &why);
+    if (rv == 0)
+        rv = exec_write_add(x, w, &why);
+    for (size_t i = 0; i < w->ids.n && rv != 0; i++)
+        mk_exec_error(x, w->ids.v[i], MK_EXEC_STEP_TURNED_AWAY, rv, why.text);
+}
+
+static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
+{
+    if (!x->may_read)
+        exec_deny(x, q->id);
+    else if (x->n_waiting >= MK_EXECUTING_MAX)
+        exec_plain_error(x, q->id, MK_EFULL, "too many requests of this client in flight");
+    else
+        mk_query_start(x->g, x, NULL, q->id, mk_read_of(q->read), q->query);
+}
+
+static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes)
+{
+    struct mk_exec_conv *x = c->owner;
+    struct mk_arena arena = {0};
+    struct mk_exec_request r;
+    struct mk_fault f = {{0}};
+    size_t n = bytes.n;
+
+    if (x->conv != c)
+        return;
+    if (mk_decode(&r, &mk_exec_request_type, bytes, &arena, &f) != 0)
+        exec_drop(x, MK_CLOSE_MALFORMED, f.text);
+    else if (r.tag == mk_exec_request_Execute)
+        exec_execute_in(x, &r.u.execute);
+    else if (r.tag == mk_exec_request_Write)
+        exec_write_in(x, &r.u.write);
+    else if (r.tag == mk_exec_request_Time)
+        mk_proving_time(x, &r.u.time);
+    else
+        exec_query_in(x, &r.u.query);
+    mk_arena_done(&arena);
+    if (x->conv == c)
+        mk_conv_consumed(c, n);
+}
+
+static void exec_on_writable(struct mk_conv *c)
+{
+    struct mk_exec_conv *x = c->owner;
+
+    mk_outbox_flush(&x->out);
+}
+
+static void exec_on_closed(struct mk_conv *c, unsigned close, const char *detail)
+{
+    struct mk_exec_conv *x = c->owner;
+
+    (void)close;
+    (void)detail;
+    if (x->conv == c)
+        exec_free(x);
+}
+
+/* --- answers --------------------------------------------------------------------------------- */
+
+void mk_exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
+                         struct mk_bytes outcome, struct mk_bytes proofs)
+{
+    static const uint8_t none = 0; /* pc of no proofs */
+    uint8_t head[16];
+    struct mk_buf h = {.p = head, .cap = sizeof head};
+    struct mk_bytes parts[3];
+
+    mk_put_varint(&h, id);
+    mk_buf_put_u8(&h, (uint8_t)step);
+    parts[0] = mk_buf_bytes(&h);
+    parts[1] = outcome;
+    parts[2] = proofs.n > 0 ? proofs : MK_BYTES(&none, 1);
+    if (!mk_outbox_put(&x->out, parts, 3))
+        exec_drop(x, MK_CLOSE_SLOW, "the client does not read its answers");
+}
+
+void mk_exec_plain(struct mk_exec_conv *x, uint64_t id, unsigned step, struct mk_bytes outcome)
+{
+    mk_exec_send_answer(x, id, step, outcome, MK_BYTES(NULL, 0));
+}
+
+bool mk_exec_in_time(const struct mk_group *g, uint64_t since_ns)
+{
+    return mk_now(g->env) < since_ns + mk_members_patience_ns(g, 0, TRIPS);
+}
+
+void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *why, bool in_time)
+{
+    static const uint8_t flag = MK_EXEC_IN_TIME;
+    struct mk_buf b = {0};
+
+    /* Over a long path every request waits, so one word stands for all of a client's. */
+    if (x->conv == NULL || ((in_time || nth >= SAY_MAX) && x->said_ns == mk_now(x->g->env)))
+        return;
+    x->said_ns = mk_now(x->g->env);
+    in_time = in_time && mk_link_speaks(x->conv->link, MK_PROTOCOL_PROGRESS);
+    mk_outcome_put(&b, 0, why, MK_BYTES(NULL, 0), 0, MK_BYTES(&flag, in_time ? 1 : 0));
+    mk_exec_plain(x, id, 0, mk_buf_bytes(&b));
+    mk_buf_done(&b);
+}
+
+void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader)
+{
+    struct mk_outcome o = {.answer = MK_BYTES(leader->b, sizeof leader->b)};
+    struct mk_buf b = {0};
+
+    if (mk_peer_eq(&x->hinted, leader))
+        return;
+    x->hinted = *leader;
+    mk_encode(&b, &mk_outcome_type, &o);
+    mk_exec_plain(x, 0, MK_EXEC_STEP_LEADER, mk_buf_bytes(&b));
+    mk_buf_done(&b);
+}
+
+void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes outcome)
+{
+    bool turned_away = w->is_signed && w->receipt == 0;
+    struct mk_arena arena = {0};
+    struct mk_outcome o;
+
+    mk_exec_plain(w->client, w->id, turned_away ? MK_EXEC_STEP_TURNED_AWAY : 1, outcome);
+    if (turned_away || !w->certified || g->proving.n >= MK_PROVING_MAX) {
+        mk_exec_waiter_done(w);
+        return;
+    }
+    MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
+    if (w->is_signed || (o.status == 0 && o.commits.n > 0))
+        mk_proving_start(g, w, &o, outcome);
+    else
+        mk_exec_waiter_done(w);
+    mk_arena_done(&arena);
+}

@@ -1,0 +1,661 @@
+/* Commands on their way, keyed by (sender, session, number): a repeated request joins those already
+ * waiting.
+ *
+ *   add --session knows it--> answer at once
+ *      \--we lead-----------> QUEUED --batch.c--> PROPOSED --applied--> answers
+ *      \--leader linked-----> FORWARDED ---its answer, or applied here---> answers
+ *      \--neither-----------> WAITS, told why every 100 ms
+ *
+ * When leadership or a link changes nobody knows what became of the proposed and the
+ * forwarded ones. They are simply sent again: the session makes a second commit impossible. Those
+ * that only other members asked for are dropped instead: those members send them to the new leader.
+ *
+ * A Write is one item here, however many commands it has. It WAITS also while the log would turn it
+ * away (signed.c), and is answered only from this member's own log. */
+#include "base/planted.h"
+#include "group/requests/barriers.h"
+#include "group/requests/signed.h"
+#include "group/leader/leader_checks.h"
+#include "state/sessions.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define TRANSFER_MAX_NS \
+    (120 * MK_S) /* for which transfers excuse a wait: they may be of other groups */
+#define TRANSFER_GAP_NS (500 * MK_MS)
+#define OVERDUE_ID UINT64_MAX /* of the waiter for an overdue write; no request has it */
+#define REROUTE_NS (100 * MK_MS)
+#define WRITE_MAX (MK_COMMAND_MAX + 4096u) /* bytes of a Write: its commands, and their numbers */
+
+/* --- waiters ------------------------------------------------------------------------- */
+
+struct mk_waiter *mk_waiter_new(enum mk_waiter_kind kind, uint64_t id, bool certified)
+{
+    struct mk_waiter *w = mk_alloc(sizeof *w);
+
+    mk_list_init(&w->node);
+    mk_list_init(&w->owner);
+    w->kind = kind;
+    w->id = id;
+    w->certified = certified;
+    return w;
+}
+
+void mk_waiter_free(struct mk_waiter *w)
+{
+    if (w->certified)
+        mk_marks_interest(w->client->g, -1);
+    mk_list_del(&w->node);
+    mk_list_del(&w->owner);
+    mk_buf_done(&w->outcome);
+    mk_free(w);
+}
+
+static void pending_answer_submit(struct mk_waiter *w, struct mk_bytes outcome)
+{
+    struct mk_arena arena = {0};
+    struct mk_submit *s = w->submit;
+    bool turned_away = w->is_signed && w->receipt == 0;
+    struct mk_outcome o;
+    int status;
+
+    mk_waiter_free(w);
+    s->impl = NULL;
+    MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
+    status = -(int)o.status;
+    if (status == MK_ETIMEDOUT && mk_str_is(o.rule, MK_WRITE_ENDED))
+        s->last.end_ms = 0;
+    if (turned_away && status == MK_EREFUSED)
+        status = MK_ETIMEDOUT; /* it may yet be applied */
+    /* Sending the command again in this session would only repeat these answers. */
+    if (status == 0 || status == MK_EREFUSED || status == MK_ESTALE || status == MK_ERETIRED ||
+        (status == MK_EUNKNOWN && mk_str_is(o.rule, MK_SESSION_NEVER_APPLIED)))
+        s->cb(s, status, &o);
+    else
+        s->cb(s, status, NULL);
+    mk_arena_done(&arena);
+}
+
+static void pending_answer_member(struct mk_waiter *w, struct mk_bytes outcome)
+{
+    uint8_t head[16];
+    struct mk_buf h = {.p = head, .cap = sizeof head};
+    struct mk_member *m = w->member;
+    struct mk_bytes parts[2];
+
+    mk_put_varint(&h, mk_member_message_Forwarded);
+    mk_put_varint(&h, w->id);
+    parts[0] = mk_buf_bytes(&h);
+    parts[1] = outcome;
+    mk_waiter_free(w);
+    mk_member_put(m, parts, 2);
+}
+
+void mk_waiter_answer(struct mk_group *g, struct mk_waiter *w, struct mk_bytes outcome)
+{
+    g->pending.n_answered++;
+    switch (w->kind) {
+    case MK_WAITER_CLIENT:
+        mk_exec_answered(g, w, outcome);
+        break;
+    case MK_WAITER_SUBMIT:
+        pending_answer_submit(w, outcome);
+        break;
+    case MK_WAITER_MEMBER:
+        pending_answer_member(w, outcome);
+        break;
+    }
+}
+
+/* --- the table ------------------------------------------------------------------------------ */
+
+static struct mk_pending *pending_find(const struct mk_group *g, const struct mk_peer *sender,
+                                       uint64_t session, uint64_t number, bool is_signed)
+{
+    uint64_t hash = mk_table_hash(&g->pending.table, sender, session, number);
+
+    for (struct mk_table_node *n = mk_table_first(&g->pending.table, hash); n;
+         n = mk_table_next(n)) {
+        struct mk_pending *p = mk_container_of(n, struct mk_pending, node);
+
+        if (p->session == session && p->number == number && p->is_signed == is_signed &&
+            mk_peer_eq(&p->sender, sender))
+            return p;
+    }
+    return NULL;
+}
+
+static void pending_free(struct mk_group *g, struct mk_pending *p)
+{
+    struct mk_list *at;
+
+    while ((at = mk_list_pop(&p->waiters)) != NULL)
+        mk_waiter_free(mk_container_of(at, struct mk_waiter, node));
+    g->pending.bytes -= p->entry->n;
+    mk_table_del(&g->pending.table, &p->node);
+    mk_list_del(&p->order);
+    mk_list_del(&p->queue);
+    mk_blob_unref(p->entry);
+    mk_free(p);
+}
+
+/* A waiter's answer may call into the group again (a driver that submits its next command), so p
+ * leaves the table first. */
+static void pending_take_waiters(struct mk_group *g, struct mk_pending *p, struct mk_list *ret)
+{
+    struct mk_list *at;
+
+    mk_list_init(ret);
+    while ((at = mk_list_pop(&p->waiters)) != NULL)
+        mk_list_add_tail(ret, at);
+    pending_free(g, p);
+}
+
+/* All waiters get the outcome; p is gone. */
+static void pending_answer(struct mk_group *g, struct mk_pending *p, struct mk_bytes outcome)
+{
+    struct mk_list waiters, *at;
+
+    pending_take_waiters(g, p, &waiters);
+    while ((at = mk_list_pop(&waiters)) != NULL) {
+        struct mk_waiter *w = mk_container_of(at, struct mk_waiter, node);
+
+        w->pending = NULL;
+        mk_waiter_answer(g, w, outcome);
+    }
+}
+
+static void pending_give_up(struct mk_group *g, struct mk_pending *p, int err, const char *why)
+{
+    struct mk_buf b = {0};
+
+    mk_outcome_plain(&b, err, why);
+    pending_answer(g, p, mk_buf_bytes(&b));
+    mk_buf_done(&b);
+}
+
+void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_t session,
+                       uint64_t number, struct mk_bytes outcome)
+{
+    struct mk_pending *p;
+
+    if (g->pending.table.n == 0)
+        return;
+    p = pending_find(g, sender, session, number, /* is_signed= */ false);
+    if (p != NULL)
+        pending_answer(g, p, outcome);
+}
+
+void mk_pending_written(struct mk_group *g, const struct mk_applied *a)
+{
+    struct mk_pending *p =
+        pending_find(g, &a->sender, a->session, a->number, /* is_signed= */ true);
+    struct mk_list waiters, *at;
+
+    if (p == NULL)
+        return;
+    pending_take_waiters(g, p, &waiters);
+    while ((at = mk_list_pop(&waiters)) != NULL) {
+        struct mk_waiter *w = mk_container_of(at, struct mk_waiter, node);
+
+        w->pending = NULL;
+        w->receipt = a->commands[w->nth].receipt;
+        if (w->kind == MK_WAITER_MEMBER)
+            mk_waiter_free(w);
+        else
+            mk_waiter_answer(g, w, a->commands[w->nth].outcome);
+    }
+}
+
+/* --- finding its way ------------------------------------------------------------------------- */
+
+/* The node before which p goes. What the first leader's driver sends at once begins the history,
+ * such as a Chronicle's first entry, although clients may have waited longer for the Founding. */
+static struct mk_list *pending_place(struct mk_group *g, const struct mk_pending *p)
+{
+    const struct mk_peer *self = mk_net_self(g->net);
+
+    if (mk_state_founding(g->st) == NULL && mk_peer_eq(&p->sender, self)) {
+        mk_list_each_of (struct mk_pending, other, &g->pending.queue, queue) {
+            if (!mk_peer_eq(&other->sender, self))
+                return &other->queue;
+        }
+    }
+    return &g->pending.queue;
+}
+
+static void pending_enqueue(struct mk_group *g, struct mk_pending *p)
+{
+    struct mk_blob *fresh;
+
+    if (p->entry->refs > 1) { /* an earlier proposal shares it, with its mark */
+        fresh = mk_blob_new(p->entry->p, p->entry->n);
+        mk_blob_unref(p->entry);
+        p->entry = fresh;
+    }
+    p->entry->p[0] = 0;
+    p->where = MK_PENDING_QUEUED;
+    mk_list_del(&p->queue);
+    mk_list_add_tail(pending_place(g, p), &p->queue);
+}
+
+/* Both messages end with what follows the entry's frame byte and tag. */
+static void pending_forward(struct mk_group *g, struct mk_pending *p, struct mk_member *leader)
+{
+    uint8_t head[16];
+    struct mk_buf h = {.p = head, .cap = sizeof head};
+    struct mk_bytes parts[2] = {[1] = MK_BYTES(p->entry->p + 2, p->entry->n - 2)};
+
+    p->forward_id = mk_members_forward_id(g);
+    mk_put_varint(&h, p->is_signed ? mk_member_message_Write : mk_member_message_Forward);
+    mk_put_varint(&h, p->forward_id);
+    mk_neglect_sent(g, &p->sent);
+    if (!p->is_signed)
+        mk_buf_put_u8(&h, 0); /* no query */
+    parts[0] = mk_buf_bytes(&h);
+    mk_member_put(leader, parts, 2);
+    p->where = MK_PENDING_FORWARDED;
+    mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
+        if (w->kind == MK_WAITER_CLIENT)
+            mk_exec_hint(w->client, &leader->peer);
+    }
+}
+
+static bool pending_wanted_here(const struct mk_pending *p)
+{
+    mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
+        if (w->kind != MK_WAITER_MEMBER)
+            return true;
+    }
+    return false;
+}
+
+/* true: it stays here, or was turned away. */
+static bool pending_hold(struct mk_group *g, struct mk_pending *p)
+{
+    struct mk_fault why;
+    int rv = mk_list_empty(&p->waiters) ? mk_fault(&why, MK_ECANCELED, "nobody waits for it")
+                                        : mk_signed_ready(g, p, &why);
+
+    if (rv < 0)
+        pending_give_up(g, p, rv, why.text);
+    return rv != 0;
+}
+
+static void pending_route(struct mk_group *g, struct mk_pending *p)
+{
+    struct mk_member *leader = mk_member_leader(g);
+
+    mk_list_del(&p->queue);
+    p->where = MK_PENDING_WAITS;
+    if (p->is_signed && pending_hold(g, p))
+        return;
+    if (mk_group_leads(g)) {
+        pending_enqueue(g, p);
+        mk_group_wake(g);
+    } else if (!pending_wanted_here(p))
+        pending_give_up(g, p, MK_ENOTLEADER, "not the leader");
+    else if (leader != NULL && leader->up)
+        pending_forward(g, p, leader);
+}
+
+bool mk_pending_reroute(struct mk_group *g)
+{
+    if (!g->pending.reroute)
+        return false;
+    g->pending.reroute = false;
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order)
+        pending_route(g, p);
+    return true;
+}
+
+void mk_pending_release(struct mk_group *g)
+{
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
+        if (p->is_signed && p->where == MK_PENDING_WAITS)
+            pending_route(g, p);
+    }
+}
+
+/* --- adding ---------------------------------------------------------------------------------- */
+
+static struct mk_blob *pending_encode_entry(const struct mk_execute *x)
+{
+    uint8_t head[64];
+    struct mk_buf h = {.p = head, .cap = sizeof head};
+    struct mk_blob *b;
+
+    mk_buf_put_u8(&h, 0);
+    mk_put_varint(&h, mk_logged_Execute);
+    mk_buf_put(&h, x->sender.b, sizeof x->sender.b);
+    mk_put_varint(&h, x->session);
+    mk_put_varint(&h, x->number);
+    mk_put_varint(&h, x->command.n);
+    b = mk_blob_take(h.n + x->command.n);
+    memcpy(b->p, h.p, h.n);
+    if (x->command.n > 0)
+        memcpy(b->p + h.n, x->command.p, x->command.n);
+    return b;
+}
+
+/* Takes entry. */
+static struct mk_pending *pending_new(struct mk_group *g, const struct mk_execute *x,
+                                      struct mk_blob *entry)
+{
+    struct mk_pending *p = mk_alloc(sizeof *p);
+
+    p->sender = x->sender;
+    p->session = x->session;
+    p->number = x->number;
+    p->entry = entry;
+    p->since_ns = mk_now(g->env);
+    mk_list_init(&p->waiters);
+    mk_list_init(&p->queue);
+    mk_list_init(&p->order);
+    mk_list_add_tail(&g->pending.all, &p->order);
+    mk_table_add(&g->pending.table, &p->node,
+                 mk_table_hash(&g->pending.table, &x->sender, x->session, x->number));
+    g->pending.bytes += p->entry->n;
+    return p;
+}
+
+/* Answers what needs no log entry: a known answer, or one that is not kept any more. A
+ * follower may not know the newest answers: it says unknown only where the number
+ * proves it. */
+static bool pending_answered_at_once(struct mk_group *g, const struct mk_execute *x,
+                                     struct mk_waiter *w)
+{
+    struct mk_bytes outcome;
+
+    if (mk_state_look(g->st, &x->sender, x->session, x->number, &outcome) != MK_SESSION_REPEATED)
+        return false;
+    mk_waiter_answer(g, w, outcome);
+    return true;
+}
+
+/* Each member may have one overdue write taken into a full queue. */
+static size_t pending_room(const struct mk_waiter *w)
+{
+    bool overdue = w != NULL && w->kind == MK_WAITER_MEMBER && w->id == OVERDUE_ID;
+
+    return MK_PROPOSED_MAX + (overdue ? (size_t)w->member->g->members.n * WRITE_MAX : 0);
+}
+
+int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t session,
+                   uint64_t number, struct mk_bytes command, struct mk_waiter *w)
+{
+    struct mk_execute x = {*sender, session, number, command};
+    struct mk_pending *p = pending_find(g, sender, session, number, /* is_signed= */ false);
+    bool fresh = p == NULL;
+
+    if (command.n > MK_COMMAND_MAX)
+        return MK_ELIMIT;
+    if (fresh && g->pending.bytes + command.n > pending_room(w) && !MK_PLANTED(UNBOUNDED_QUEUE))
+        return MK_EFULL;
+    if (fresh && w->kind != MK_WAITER_SUBMIT && pending_answered_at_once(g, &x, w))
+        return 0;
+    if (fresh)
+        p = pending_new(g, &x, pending_encode_entry(&x));
+    w->pending = p;
+    mk_list_add_tail(&p->waiters, &w->node);
+    if (fresh)
+        pending_route(g, p);
+    return 0;
+}
+
+static struct mk_pending *pending_new_signed(struct mk_group *g, const struct mk_execute *name,
+                                             const struct mk_signed_write *write, size_t bytes)
+{
+    struct mk_blob *entry = mk_blob_take(2 + bytes);
+    struct mk_pending *p;
+    struct mk_buf pc = {0};
+
+    mk_buf_reserve(&pc, entry->n);
+    mk_buf_put_u8(&pc, 0);
+    mk_encode(&pc, &mk_logged_type, &(struct mk_logged){mk_logged_Write, .u.write = *write});
+    memcpy(entry->p, pc.p, entry->n);
+    mk_buf_done(&pc);
+    p = pending_new(g, name, entry);
+    p->is_signed = true;
+    for (size_t i = 0; i < write->commands.n && !write->barrier; i++)
+        p->end_ms = mk_max(p->end_ms, write->commands.v[i].end_ms);
+    return p;
+}
+
+int mk_pending_add_signed(struct mk_group *g, const struct mk_signed_write *write,
+                          struct mk_waiter **waiters, size_t n)
+{
+    size_t bytes = mk_encoded_len(&mk_signed_write_type, write);
+    struct mk_execute name = {.sender = write->sender};
+    struct mk_pending *p;
+    bool fresh;
+
+    if (bytes > WRITE_MAX)
+        return MK_ELIMIT;
+    mk_write_name(write, &name.session, &name.number);
+    p = pending_find(g, &name.sender, name.session, name.number, /* is_signed= */ true);
+    fresh = p == NULL;
+    if (fresh && g->pending.bytes + bytes > pending_room(n > 0 ? waiters[0] : NULL))
+        return MK_EFULL;
+    if (fresh)
+        p = pending_new_signed(g, &name, write, bytes);
+    for (size_t i = 0; i < n; i++) {
+        waiters[i]->pending = p;
+        waiters[i]->is_signed = true;
+        mk_list_add_tail(&p->waiters, &waiters[i]->node);
+    }
+    if (fresh)
+        pending_route(g, p);
+    return 0;
+}
+
+bool mk_pending_is_write(const struct mk_group *g, const struct mk_logged *e)
+{
+    if (!mk_state_tolerates_liars(g->st))
+        return e->tag == mk_logged_Execute && e->u.execute.command.n <= MK_COMMAND_MAX;
+    return e->tag == mk_logged_Write && e->u.write.commands.n > 0 &&
+           (!e->u.write.barrier || mk_barriers_are_valid(g, &e->u.write)) &&
+           mk_encoded_len(&mk_signed_write_type, &e->u.write) <= WRITE_MAX;
+}
+
+void mk_pending_expedite(struct mk_member *from, const struct mk_logged *e)
+{
+    struct mk_group *g = from->g;
+    struct mk_waiter *w = mk_waiter_new(MK_WAITER_MEMBER, OVERDUE_ID, false);
+    bool is_signed = e->tag == mk_logged_Write;
+    struct mk_execute x =
+        is_signed ? (struct mk_execute){.sender = e->u.write.sender} : e->u.execute;
+    struct mk_pending *p;
+
+    if (is_signed)
+        mk_write_name(&e->u.write, &x.session, &x.number);
+    w->member = from;
+    mk_list_add_tail(&from->waiters, &w->owner);
+    if ((is_signed ? mk_pending_add_signed(g, &e->u.write, &w, 1)
+                   : mk_pending_add(g, &x.sender, x.session, x.number, x.command, w)) != 0)
+        mk_waiter_free(w);
+    p = pending_find(g, &x.sender, x.session, x.number, is_signed);
+    if (p == NULL || p->where != MK_PENDING_QUEUED)
+        return;
+    mk_list_del(&p->queue);
+    mk_list_add_tail(g->pending.queue.next, &p->queue);
+}
+
+void mk_pending_forwarded(struct mk_group *g, struct mk_member *m, uint64_t id,
+                          const struct mk_outcome *outcome)
+{
+    struct mk_buf b = {0};
+
+    if (m != mk_member_leader(g) && outcome->status != (uint32_t)-MK_ENOTLEADER)
+        return;
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
+        if (p->where != MK_PENDING_FORWARDED || p->forward_id != id)
+            continue;
+        if (outcome->status == (uint32_t)-MK_ENOTLEADER) {
+            p->where = MK_PENDING_WAITS;
+            break;
+        }
+        if (p->is_signed || mk_state_tolerates_liars(g->st))
+            break; /* the leader's word is not taken */
+        mk_encode(&b, &mk_outcome_type, outcome);
+        pending_answer(g, p, mk_buf_bytes(&b));
+        break;
+    }
+    mk_buf_done(&b);
+}
+
+void mk_waiters_forget(struct mk_group *g, struct mk_list *owner)
+{
+    struct mk_list *at;
+
+    while ((at = mk_list_pop(owner)) != NULL) {
+        struct mk_waiter *w = mk_container_of(at, struct mk_waiter, owner);
+
+        if (w->pending == NULL && !mk_list_empty(&w->node))
+            mk_proving_stop(g, w);
+        mk_waiter_free(w);
+    }
+}
+
+/* --- for batch.c ------------------------------------------------------------------------------ */
+
+unsigned mk_pending_take(struct mk_group *g, struct mk_blob **ret, unsigned room)
+{
+    struct mk_list *at;
+    unsigned n = 0;
+
+    while (n < room && (at = mk_list_pop(&g->pending.queue)) != NULL) {
+        struct mk_pending *p = mk_container_of(at, struct mk_pending, queue);
+
+        p->where = MK_PENDING_PROPOSED;
+        ret[n++] = mk_blob_ref(p->entry);
+    }
+    return n;
+}
+
+void mk_pending_put_back(struct mk_group *g)
+{
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
+        if (p->where == MK_PENDING_QUEUED ||
+            (p->where == MK_PENDING_PROPOSED && p->entry->refs == 1))
+            pending_enqueue(g, p);
+    }
+}
+
+/* --- time ------------------------------------------------------------------------------------ */
+
+/* Far members, or large commands that still advance on a slow line, explain its wait. */
+static bool pending_in_time(const struct mk_group *g, const struct mk_pending *p)
+{
+    if (mk_exec_in_time(g, p->since_ns))
+        return true;
+    return p->where != MK_PENDING_WAITS && g->pending.bytes >= MK_EXEC_LARGE &&
+           mk_now(g->env) < p->since_ns + TRANSFER_MAX_NS &&
+           mk_exec_in_time(g, mk_members_transfer_ns(g) + TRANSFER_GAP_NS);
+}
+
+static void pending_say_why(struct mk_group *g, struct mk_pending *p, unsigned nth, const char *why)
+{
+    struct mk_fault held;
+
+    if (p->is_signed && p->where == MK_PENDING_WAITS && g->drive.leader != 0 &&
+        !mk_list_empty(&p->waiters) && mk_signed_ready(g, p, &held) == MK_SIGNED_HOLD)
+        why = held.text;
+    mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
+        if (w->kind == MK_WAITER_CLIENT)
+            mk_exec_say(w->client, w->id, nth, why, pending_in_time(g, p));
+    }
+}
+
+/* Called when the oldest has waited long: it is given up, told why, or sent again. */
+void mk_pending_old(struct mk_group *g)
+{
+    uint64_t now = mk_now(g->env);
+    unsigned said = 0;
+    char why[256];
+
+    if (now < mk_pending_deadline(g))
+        return;
+    mk_group_why(g, why);
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
+        if (p->where == MK_PENDING_FORWARDED && now >= p->sent.due_ns && !pending_in_time(g, p))
+            mk_censorship_overdue(g, p->entry);
+        if (now >= p->since_ns + MK_PENDING_LIFE_MS * MK_MS && !pending_in_time(g, p))
+            pending_give_up(g, p, MK_ETIMEDOUT, why);
+        else if (p->where == MK_PENDING_WAITS ||
+                 (p->is_signed && p->where == MK_PENDING_FORWARDED && !pending_in_time(g, p) &&
+                  mk_neglect_due(g, &p->sent, "a command")))
+            pending_route(g, p);
+    }
+    mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
+        if (now < p->since_ns + MK_SAY_NS)
+            break;
+        pending_say_why(g, p, said++, why);
+    }
+    g->pending.old_ns = now + REROUTE_NS;
+}
+
+uint64_t mk_pending_deadline(const struct mk_group *g)
+{
+    const struct mk_pending *p;
+    uint64_t at;
+
+    if (mk_list_empty(&g->pending.all))
+        return UINT64_MAX;
+    p = mk_container_of(g->pending.all.next, struct mk_pending, order);
+    at = p->since_ns + REROUTE_NS;
+    return at > g->pending.old_ns ? at : g->pending.old_ns;
+}
+
+static void pending_give_all_up(struct mk_group *g, int err, const char *why)
+{
+    while (!mk_list_empty(&g->pending.all))
+        pending_give_up(g, mk_container_of(g->pending.all.next, struct mk_pending, order), err,
+                        why);
+}
+
+void mk_pending_fail(struct mk_group *g)
+{
+    pending_give_all_up(g, MK_ETIMEDOUT, g->life.failure);
+}
+
+void mk_pending_routes_changed(struct mk_group *g)
+{
+    g->pending.reroute = true;
+}
+
+void mk_pending_init(struct mk_group *g)
+{
+    mk_list_init(&g->pending.all);
+    mk_list_init(&g->pending.queue);
+    mk_entropy(g->env, &g->pending.table.seed, sizeof g->pending.table.seed);
+}
+
+void mk_pending_close(struct mk_group *g)
+{
+    pending_give_all_up(g, MK_ECANCELED, "the member is shutting down");
+    mk_table_done(&g->pending.table);
+}
+
+/* --- for drivers ----------------------------------------------------------------------------- */
+
+int mk_group_submit(struct mk_group *g, struct mk_submit *s, uint64_t session, uint64_t number,
+                    struct mk_bytes command)
+{
+    struct mk_waiter *w;
+    int rv;
+
+    if (g->life.state == MK_GROUP_FAILED)
+        return MK_EIO;
+    w = mk_waiter_new(MK_WAITER_SUBMIT, 0, false);
+    w->submit = s;
+    rv = mk_state_tolerates_liars(g->st)
+             ? mk_signed_submit(g, w, session, number, command)
+             : mk_pending_add(g, mk_net_self(g->net), session, number, command, w);
+    if (rv != 0)
+        mk_waiter_free(w);
+    else
+        s->impl = w;
+    return rv;
+}

@@ -1,0 +1,255 @@
+/* Step two of a client's command (exec.c): the proof that it is certified.
+ *
+ * It waits until the certificate of each surface that the command committed to
+ * covers its commits; the proof is that certificate and the payload hashes between. A
+ * refusal, and a command without a commit, has nothing to prove and ends with step one.
+ *
+ * A signed command always has its receipt to prove. One proof covers all receipts up to the
+ * certificate, so the answers that follow it need none of their own. A receipt also vouches for the
+ * command's commits, so a surface's certificate is sent once, and without the hashes between. */
+#include "group/member/clocks.h"
+#include "group/requests/exec.h"
+#include "state/retirement.h"
+
+#define TIME_NEAR_MS 60000u     /* well within the life of a signed command */
+#define PROOFS_MAX (900u << 10) /* bytes of the proofs of one answer */
+
+static unsigned proving_receipts(const struct mk_group *g)
+{
+    return mk_state_surfaces(g->st)->n;
+}
+
+/* 0: nothing is certified. */
+static uint64_t proving_receipts_certified(const struct mk_group *g)
+{
+    const struct mk_surface_heads *heads = &g->heads.surfaces[proving_receipts(g)];
+
+    return heads->has_certificate ? heads->certificate.head.index : 0;
+}
+
+/* The surfaces that a proving waiter waits for, as bits. */
+static uint64_t proving_surfaces_of(struct mk_group *g, const struct mk_waiter *w,
+                                    const struct mk_outcome *o)
+{
+    uint64_t bits = w->is_signed ? 1ull << proving_receipts(g) : 0;
+
+    for (size_t i = 0; i < o->commits.n; i++) {
+        int n = mk_heads_surface(g, &o->commits.v[i].surface);
+
+        if (n >= 0)
+            bits |= 1ull << n;
+    }
+    return bits;
+}
+
+static void proving_interest(struct mk_group *g, uint64_t bits, int more)
+{
+    for (unsigned i = 0; i < MK_SURFACES_MAX; i++)
+        if ((bits >> i & 1) != 0)
+            mk_heads_interest(g, i, more);
+}
+
+static bool proving_covered(const struct mk_group *g, const struct mk_waiter *w,
+                            const struct mk_outcome *o)
+{
+    if (w->is_signed && proving_receipts_certified(g) < w->receipt)
+        return false;
+    for (size_t i = 0; i < o->commits.n; i++) {
+        int n = mk_heads_surface(g, &o->commits.v[i].surface);
+
+        if (n < 0 || !g->heads.surfaces[n].has_certificate ||
+            g->heads.surfaces[n].certificate.head.index < o->commits.v[i].index)
+            return false;
+    }
+    return true;
+}
+
+static void proving_put_proof(struct mk_group *g, const struct mk_commit_ref *ref,
+                              struct mk_buf *out)
+{
+    int n = mk_heads_surface(g, &ref->surface);
+    const struct mk_surface *s = mk_state_surface(g->st, (unsigned)n);
+    const struct mk_certificate *c = &g->heads.surfaces[n].certificate;
+
+    mk_encode(out, &mk_commit_ref_type, ref);
+    mk_encode(out, &mk_certificate_type, c);
+    mk_put_varint(out, c->head.index - ref->index);
+    for (uint64_t i = ref->index + 1; i <= c->head.index; i++) {
+        struct mk_commit commit;
+        struct mk_id payload = {{0}}, digest = {{0}};
+
+        if (mk_surface_commit_at(s, i, &commit) == 0) {
+            payload = mk_hash(commit.payload);
+            digest = commit.digest;
+        }
+        mk_buf_put(out, digest.b, sizeof digest.b);
+        mk_buf_put(out, payload.b, sizeof payload.b);
+    }
+}
+
+static void proving_send_proof(struct mk_group *g, const struct mk_waiter *w,
+                               const struct mk_commit_ref *ref)
+{
+    struct mk_buf outcome = {0}, proof = {0};
+
+    mk_outcome_plain(&outcome, 0, "");
+    mk_put_varint(&proof, 1);
+    proving_put_proof(g, ref, &proof);
+    mk_exec_send_answer(w->client, w->id, MK_EXEC_STEP_PROOF, mk_buf_bytes(&outcome),
+                        mk_buf_bytes(&proof));
+    mk_buf_done(&outcome);
+    mk_buf_done(&proof);
+}
+
+/* The proof of the commit before the receipt has it as its first link. false: it is not retained.
+ */
+static bool proving_send_receipts(struct mk_group *g, const struct mk_waiter *w)
+{
+    const struct mk_surface *s = mk_state_surface(g->st, proving_receipts(g));
+    struct mk_commit_ref before = {.surface = s->id, .index = w->receipt - 1};
+    struct mk_exec_conv *x = w->client;
+
+    if (w->receipt > x->proven_after && w->receipt <= x->proven_to)
+        return true;
+    if (mk_surface_hash_at(s, before.index, &before.commit) != 0 ||
+        proving_receipts_certified(g) - before.index > MK_WIRE_BATCH_MAX)
+        return false;
+    proving_send_proof(g, w, &before);
+    x->proven_after = before.index;
+    x->proven_to = proving_receipts_certified(g);
+    return true;
+}
+
+static void proving_answer_signed(struct mk_group *g, const struct mk_waiter *w,
+                                  const struct mk_outcome *o)
+{
+    if (!proving_send_receipts(g, w)) {
+        mk_exec_error(w->client, w->id, MK_EXEC_STEP_TURNED_AWAY, MK_ETIMEDOUT,
+                      "its receipt is not retained any more");
+        return;
+    }
+    for (size_t i = 0; i < o->commits.n; i++) {
+        int n = mk_heads_surface(g, &o->commits.v[i].surface);
+        const struct mk_head *h = &g->heads.surfaces[n].certificate.head;
+
+        if (o->commits.v[i].index < w->client->unshown[n])
+            continue;
+        proving_send_proof(g, w, &(struct mk_commit_ref){h->surface, h->index, h->commit});
+        w->client->unshown[n] = h->index + 1;
+    }
+    mk_exec_plain(w->client, w->id, 2, mk_buf_bytes(&w->outcome));
+}
+
+static void proving_answer_certified(struct mk_group *g, struct mk_waiter *w,
+                                     const struct mk_outcome *o)
+{
+    struct mk_buf proofs = {0};
+
+    mk_exec_send_chain(w->client, w->id);
+    if (w->is_signed) {
+        proving_answer_signed(g, w, o);
+        return;
+    }
+    mk_put_varint(&proofs, o->commits.n);
+    for (size_t i = 0; i < o->commits.n; i++)
+        proving_put_proof(g, &o->commits.v[i], &proofs);
+    if (proofs.n > PROOFS_MAX)
+        mk_buf_clear(&proofs);
+    mk_exec_send_answer(w->client, w->id, 2, mk_buf_bytes(&w->outcome), mk_buf_bytes(&proofs));
+    mk_buf_done(&proofs);
+}
+
+void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
+{
+    struct mk_group *g = x->g;
+    const uint64_t least_ms = mk_sub_sat(mk_time_continued_ms(g), TIME_NEAR_MS);
+
+    if (mk_state_tolerates_liars(g->st) && !mk_state_retired(g->st) &&
+        request->wall_ms < least_ms) {
+        const struct mk_surface_heads *heads = &g->heads.surfaces[proving_receipts(g)];
+        const struct mk_head *h = &heads->certificate.head;
+
+        mk_heads_assemble(g, proving_receipts(g));
+        if (!heads->has_certificate || h->time_ms < least_ms) {
+            mk_time_want(g);
+            mk_exec_error(
+                x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT,
+                "the committee's time is ahead of this host's clock, and not certified yet");
+            return;
+        }
+        mk_exec_send_chain(x, request->id);
+        proving_send_proof(g, &(struct mk_waiter){.client = x, .id = request->id},
+                           &(struct mk_commit_ref){h->surface, h->index, h->commit});
+        x->proven_after = x->proven_to = 0; /* a client keeps only the last proof's receipts */
+    }
+    mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, 0, "");
+}
+
+void mk_proving_stop(struct mk_group *g, struct mk_waiter *w)
+{
+    proving_interest(g, w->surfaces, -1);
+    w->surfaces = 0;
+    g->proving.n--;
+}
+
+static void proving_try(struct mk_group *g, struct mk_waiter *w)
+{
+    struct mk_arena arena = {0};
+    struct mk_outcome o;
+
+    MK_ASSERT(mk_decode(&o, &mk_outcome_type, mk_buf_bytes(&w->outcome), &arena, NULL) == 0);
+    if (proving_covered(g, w, &o)) {
+        proving_answer_certified(g, w, &o);
+        mk_proving_stop(g, w);
+        mk_exec_waiter_done(w);
+    }
+    mk_arena_done(&arena);
+}
+
+void mk_proving_certified(struct mk_group *g, unsigned surface)
+{
+    mk_list_each_of (struct mk_waiter, w, &g->proving.waiters, node) {
+        if ((w->surfaces >> surface & 1) != 0)
+            proving_try(g, w);
+    }
+}
+
+void mk_proving_start(struct mk_group *g, struct mk_waiter *w, const struct mk_outcome *o,
+                      struct mk_bytes outcome)
+{
+    mk_buf_put(&w->outcome, outcome.p, outcome.n);
+    w->surfaces = proving_surfaces_of(g, w, o);
+    mk_list_add_tail(&g->proving.waiters, &w->node);
+    w->proving_ns = mk_now(g->env);
+    if (g->proving.n++ == 0)
+        g->proving.say_ns = w->proving_ns + MK_SAY_NS;
+    proving_interest(g, w->surfaces, 1);
+    if (proving_covered(g, w, o))
+        proving_try(g, w);
+    else
+        mk_group_wake(g);
+}
+
+/* Only while the paths explain it: after that, silence sends the client to the next member. */
+void mk_proving_say(struct mk_group *g)
+{
+    uint64_t now = mk_now(g->env);
+
+    if (g->proving.n == 0 || now < g->proving.say_ns)
+        return;
+    g->proving.say_ns = now + MK_SAY_NS;
+    mk_list_each_of (struct mk_waiter, w, &g->proving.waiters, node) {
+        if (mk_exec_in_time(g, w->proving_ns))
+            mk_exec_say(w->client, w->id, 0, "committed; waiting for signatures", true);
+    }
+}
+
+uint64_t mk_proving_deadline(const struct mk_group *g)
+{
+    return g->proving.n > 0 ? g->proving.say_ns : UINT64_MAX;
+}
+
+void mk_proving_init(struct mk_group *g)
+{
+    mk_list_init(&g->proving.waiters);
+}

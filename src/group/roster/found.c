@@ -1,0 +1,428 @@
+/* Founding (spec/committees.md, "Founding", "Lost disks").
+ *
+ *   blank --(founder, --found, all linked and blank)--> draws up the Founding, stores it
+ *   blank --(shown a Founding with its present id)----> stores it
+ *   blank --(shown one with another id for it, or none)--> it keeps the Founding and starts
+ *            with an empty log; it waits until it is given a seat (reseat.c)
+ *
+ * Storing: index 1 the configuration of the Raft ids, index 2 the Founding, both of
+ * term 1, and the Founding as a fact, so that it can be given to a member that asks when the log's
+ * beginning has gone into a snapshot. Consensus starts when that is durable; only then does the
+ * founder send it. A blank member's hello counts as such a request.
+ *
+ * Where a minority may lie, a liar could show a member that lost its disk a Founding with its fresh
+ * id, and it would sign at once. So that one waits until a quorum of the others have no other.
+ *
+ * Failure modes: the founder dies before it stored: nothing happened. It dies after
+ * some have it: they found the group with a majority of it, and give it to the rest.
+ * A member draws another id between its hello and the Founding: it has lost its disk. */
+#include "base/planted.h"
+#include "group/group_int.h"
+#include "group/byzantine/seals.h"
+#include "group/member/written.h"
+
+#include <mosaik/wallet.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#define FACT_RAFT_ID "raft-id"
+#define FACT_JOINED "joined" /* u8 1: with an empty disk, and nothing was signed since */
+
+static bool found_read_raft_id(struct mk_group *g)
+{
+    struct mk_bytes v;
+    struct mk_reader r;
+
+    if (mk_store_get(g->disk, &v, FACT_RAFT_ID) != 0)
+        return false;
+    r = (struct mk_reader){v.p, v.n, false};
+    g->found.raft_id = mk_read_u64le(&r);
+    return !r.failed && g->found.raft_id != 0;
+}
+
+/* Only now may it be named to anyone: a member that named an id and then forgot it
+ * would have lost its disk. */
+static void found_raft_id_stored(struct mk_store_wait *w, int status)
+{
+    struct mk_group *g = mk_container_of(w, struct mk_group, found.wait);
+
+    if (status != 0)
+        mk_group_fail(g, status, "the Raft id could not be stored");
+    g->found.named = true;
+    mk_group_wake(g);
+}
+
+static void found_draw_raft_id(struct mk_group *g)
+{
+    struct mk_buf b = {0};
+    uint64_t lsn = 0;
+
+    while (g->found.raft_id == 0)
+        mk_entropy(g->env, &g->found.raft_id, sizeof g->found.raft_id);
+    mk_buf_put_u64le(&b, g->found.raft_id);
+    mk_store_put(g->disk, &lsn, FACT_RAFT_ID, mk_buf_bytes(&b));
+    mk_buf_done(&b);
+    g->found.wait.cb = found_raft_id_stored;
+    mk_store_wait(g->store, &g->found.wait, lsn);
+}
+
+/* Copies the Founding's bytes into the group and decodes them there. */
+static int found_keep_founding(struct mk_group *g, struct mk_bytes pc)
+{
+    const void *copy = mk_arena_copy(&g->found.mem, pc.p, pc.n);
+
+    return mk_decode(&g->found.founding, &mk_founding_type, MK_BYTES(copy, pc.n), &g->found.mem,
+                     NULL);
+}
+
+void mk_found_open(struct mk_group *g)
+{
+    struct mk_bytes pc;
+
+    g->found.named = found_read_raft_id(g);
+    if (!g->found.named)
+        found_draw_raft_id(g);
+    if (mk_store_get(g->disk, &pc, FACT_FOUNDING) == 0 && found_keep_founding(g, pc) == 0)
+        g->found.known = true;
+    g->found.sign_wait = mk_store_get(g->disk, &pc, FACT_JOINED) == 0 && pc.n == 1 && pc.p[0] == 1;
+}
+
+void mk_found_withdraw(struct mk_group *g)
+{
+    g->found.named = false;
+}
+
+void mk_found_forget(struct mk_group *g)
+{
+    g->found.named = g->found.known = false;
+    g->found.raft_id = 0;
+    g->found.offer = MK_ZERO_ID;
+}
+
+void mk_found_anew(struct mk_group *g)
+{
+    mk_found_forget(g);
+    g->found.raft_id = g->mend.next_id;
+    found_draw_raft_id(g);
+}
+
+void mk_found_close(struct mk_group *g)
+{
+    mk_store_wait_cancel(&g->found.wait);
+    mk_arena_done(&g->found.mem);
+}
+
+/* --- storing ------------------------------------------------------------------------------ */
+
+static void found_entry_configuration(const struct mk_founding *f, struct mk_buf *out)
+{
+    struct mk_configuration c = {.n = (unsigned)f->raft_ids.n};
+
+    for (unsigned i = 0; i < c.n; i++)
+        c.servers[i] = (struct mk_server){f->raft_ids.v[i], MK_SERVER_VOTER};
+    MK_ASSERT(mk_configuration_check(&c) == 0);
+    mk_configuration_encode(&c, out);
+}
+
+static void found_entry_genesis(const struct mk_founding *f, struct mk_buf *out)
+{
+    struct mk_logged e = {.tag = mk_logged_Genesis, .u.genesis = *f};
+
+    mk_buf_put_u8(out, 0);
+    mk_encode(out, &mk_logged_type, &e);
+}
+
+/* The log as it was just stored: configuration and genesis, both of term 1. */
+static int found_start_founded(struct mk_group *g, struct mk_fault *reterr)
+{
+    struct mk_consensus_start start = {.term = 1, .first_index = 1, .n_entries = 2};
+    struct mk_buf one = {0}, two = {0};
+    struct mk_entry entries[2];
+    int rv;
+
+    found_entry_configuration(&g->found.founding, &one);
+    found_entry_genesis(&g->found.founding, &two);
+    entries[0] = (struct mk_entry){1, MK_ENTRY_CHANGE, mk_blob_new(one.p, one.n)};
+    entries[1] = (struct mk_entry){1, MK_ENTRY_COMMAND, mk_blob_new(two.p, two.n)};
+    start.entries = entries;
+    rv = mk_drive_open(g, &start, reterr);
+    mk_blob_unref(entries[0].blob);
+    mk_blob_unref(entries[1].blob);
+    mk_buf_done(&one);
+    mk_buf_done(&two);
+    return rv;
+}
+
+/* Updates the peers that still know us as blank. */
+static void found_tell_founded(struct mk_group *g)
+{
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_bytes shown[MK_TICKETS_MAX];
+        struct mk_member_message hello = {
+            .tag = mk_member_message_Hello,
+            .u.hello = {.deployment = g->deployment,
+                        .machine = g->machine_id,
+                        .raft_id = g->found.raft_id,
+                        .founded = true,
+                        .epoch = mk_reseat_epoch(g),
+                        .tickets = {shown, mk_tickets_choose(shown, g->wallet->v, g->wallet->n,
+                                                             &g->stable_id)}},
+        };
+
+        mk_member_send(g->members.v[i], &hello);
+    }
+    mk_group_changed(g);
+    mk_group_wake(g);
+}
+
+static void found_founding_stored(struct mk_store_wait *w, int status)
+{
+    struct mk_group *g = mk_container_of(w, struct mk_group, found.wait);
+    struct mk_fault f = {{0}};
+
+    if (status != 0 || found_start_founded(g, &f) != 0) {
+        mk_group_fail(g, status, f.text[0] != 0 ? f.text : "the founding could not be stored");
+        return;
+    }
+    found_tell_founded(g);
+}
+
+static void found_store_founding(struct mk_group *g, const struct mk_founding *f)
+{
+    struct mk_buf pc = {0}, one = {0}, two = {0};
+    uint64_t lsn = 0;
+
+    mk_encode(&pc, &mk_founding_type, f);
+    MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
+    g->found.known = true;
+    found_entry_configuration(&g->found.founding, &one);
+    found_entry_genesis(&g->found.founding, &two);
+    mk_store_append(g->disk, NULL,
+                    &(struct mk_store_entry){1, 1, MK_ENTRY_CHANGE, mk_buf_bytes(&one)});
+    mk_store_append(g->disk, NULL,
+                    &(struct mk_store_entry){2, 1, MK_ENTRY_COMMAND, mk_buf_bytes(&two)});
+    mk_store_set_term(g->disk, NULL, 1, 0);
+    mk_written_put(g->disk, mk_state_machine(g->st)->ops);
+    mk_trusted_store(g);
+    mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
+    g->found.wait.cb = found_founding_stored;
+    mk_store_wait(g->store, &g->found.wait, lsn);
+    mk_buf_done(&pc);
+    mk_buf_done(&one);
+    mk_buf_done(&two);
+}
+
+/* --- the founder ----------------------------------------------------------------------------- */
+
+/* Distinct, and none is 0. */
+static bool found_distinct(const uint64_t *v, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (v[i] == 0)
+            return false;
+        for (size_t j = 0; j < i; j++)
+            if (v[i] == v[j])
+                return false;
+    }
+    return true;
+}
+
+/* The first peer of the roster, started with --found, linked to all, all blank. */
+static bool found_is_possible(const struct mk_group *g)
+{
+    if (!g->options.found || !g->found.named || g->found.known || g->members.self != 0 ||
+        g->life.state != MK_GROUP_BLANK)
+        return false;
+    if (g->reseat.ahead.epoch > g->reseat.roster.epoch) /* it was founded long ago */
+        return false;
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (i != g->members.self &&
+            (!g->members.v[i]->up || g->members.v[i]->founded || g->members.v[i]->raft_id == 0))
+            return false;
+    return true;
+}
+
+static void found_committee(struct mk_group *g)
+{
+    struct mk_founding f = g->plan;
+    uint64_t ids[MK_ROSTER_MAX];
+
+    for (unsigned i = 0; i < g->members.n; i++)
+        ids[i] = i == g->members.self ? g->found.raft_id : g->members.v[i]->raft_id;
+    if (!found_distinct(ids, g->members.n))
+        return;
+    f.raft_ids = (struct mk_raft_ids){ids, g->members.n};
+    found_store_founding(g, &f);
+}
+
+static void found_give(struct mk_group *g, struct mk_member *m)
+{
+    struct mk_member_message msg = {.tag = mk_member_message_Founding,
+                                    .u.founding = g->found.founding};
+
+    m->given = mk_member_send(m, &msg);
+}
+
+/* Does it list our present id? Where later rosters are proven the group was founded long ago, and
+ * nothing that we are told begins a log of our own: it comes from the others. */
+static bool found_is_seated(const struct mk_group *g, const struct mk_founding *f)
+{
+    if (g->reseat.ahead.epoch > g->reseat.roster.epoch)
+        return false;
+    for (size_t i = 0; i < f->roster.peers.n; i++)
+        if (mk_peer_eq(&f->roster.peers.v[i], mk_net_self(g->net)))
+            return f->raft_ids.v[i] == g->found.raft_id;
+    return false;
+}
+
+/* Has a quorum of the others shown the same, or is still blank with the id that it lists? */
+static bool found_offer_is_backed(struct mk_group *g)
+{
+    const struct mk_founding *f = &g->found.founding;
+    size_t n = 0;
+
+    if (g->found.known || mk_id_is_zero(&g->found.offer) || !found_is_seated(g, f))
+        return false;
+    for (size_t i = 0; i < f->roster.peers.n; i++) {
+        const struct mk_member *m = mk_member_of_peer(g, &f->roster.peers.v[i]);
+
+        n += m != NULL && (mk_id_eq(&m->offer, &g->found.offer) ||
+                           (m->up && !m->founded && m->raft_id == f->raft_ids.v[i]));
+    }
+    return n >= mk_trust_quorum(mk_seals_trust(g), &f->roster);
+}
+
+void mk_found_turn(struct mk_group *g)
+{
+    if (found_is_possible(g))
+        found_committee(g);
+    if (found_offer_is_backed(g))
+        found_store_founding(g, &g->found.founding);
+    if (g->drive.raft == NULL)
+        return;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
+
+        if (i != g->members.self && m->up && !m->founded && !m->given)
+            found_give(g, m);
+    }
+}
+
+/* --- the others ------------------------------------------------------------------------------ */
+
+/* Everything but the raft_ids must equal our own files. */
+static bool found_as_planned(const struct mk_group *g, const struct mk_founding *f)
+{
+    struct mk_founding bare = *f;
+    struct mk_buf ours = {0}, theirs = {0};
+    bool same;
+
+    bare.raft_ids = (struct mk_raft_ids){0};
+    mk_encode(&ours, &mk_founding_type, &g->plan);
+    mk_encode(&theirs, &mk_founding_type, &bare);
+    same = mk_bytes_eq(mk_buf_bytes(&ours), mk_buf_bytes(&theirs));
+    mk_buf_done(&ours);
+    mk_buf_done(&theirs);
+    return same && f->raft_ids.n == f->roster.peers.n &&
+           found_distinct(f->raft_ids.v, f->raft_ids.n);
+}
+
+static void found_join_stored(struct mk_store_wait *w, int status)
+{
+    struct mk_group *g = mk_container_of(w, struct mk_group, found.wait);
+    struct mk_consensus_start blank = {0};
+    struct mk_fault f = {{0}};
+
+    if (status != 0 || mk_drive_open(g, &blank, &f) != 0) {
+        mk_group_fail(g, status, f.text[0] != 0 ? f.text : "the founding could not be stored");
+        return;
+    }
+    found_tell_founded(g);
+}
+
+/* Nothing is ours in this log: it comes from the others, from its beginning. */
+static void found_join(struct mk_group *g, const struct mk_founding *f)
+{
+    struct mk_buf pc = {0};
+    uint8_t yes = 1;
+    uint64_t lsn = 0;
+
+    mk_encode(&pc, &mk_founding_type, f);
+    MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
+    g->found.known = g->found.sign_wait = true;
+    mk_life_move(g,
+                 g->members.v[g->members.self]->in_roster ? MK_GROUP_LOST_DISK : MK_GROUP_OUTSIDE);
+    mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&yes, 1));
+    mk_written_put(g->disk, mk_state_machine(g->st)->ops);
+    mk_trusted_store(g);
+    mk_rejoin_announce(g);
+    mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
+    g->found.wait.cb = found_join_stored;
+    mk_store_wait(g->store, &g->found.wait, lsn);
+    mk_buf_done(&pc);
+    mk_group_changed(g);
+}
+
+void mk_found_joined(struct mk_group *g)
+{
+    uint8_t no = 0;
+
+    g->found.sign_wait = false;
+    mk_store_put(g->disk, NULL, FACT_JOINED, MK_BYTES(&no, 1));
+    mk_rejoin_announce(g);
+    mk_group_changed(g);
+}
+
+bool mk_found_is_stored(const struct mk_group *g, struct mk_bytes founding)
+{
+    struct mk_bytes stored;
+
+    return MK_PLANTED(OTHER_FOUNDING) ||
+           (mk_store_get(g->disk, &stored, FACT_FOUNDING) == 0 && mk_bytes_eq(stored, founding));
+}
+
+void mk_found_compare(struct mk_group *g)
+{
+    struct mk_buf pc = {0};
+
+    if (mk_state_founding(g->st) == NULL)
+        return;
+    mk_encode(&pc, &mk_founding_type, mk_state_founding(g->st));
+    if (!mk_found_is_stored(g, mk_buf_bytes(&pc)))
+        mk_group_fail(g, MK_ECONFLICT,
+                      "its log has another Founding than it was shown: a member has lied; start "
+                      "it with an empty directory");
+    mk_buf_done(&pc);
+}
+
+static void found_keep_offer(struct mk_group *g, struct mk_member *m, const struct mk_founding *f)
+{
+    struct mk_buf pc = {0};
+
+    mk_encode(&pc, &mk_founding_type, f);
+    mk_arena_done(&g->found.mem);
+    MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
+    g->found.offer = m->offer = mk_hash(mk_buf_bytes(&pc));
+    mk_buf_done(&pc);
+    mk_group_wake(g);
+}
+
+void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_founding *f)
+{
+    if (g->found.known || g->life.state == MK_GROUP_DAMAGED)
+        return;
+    m->founded = true;
+    if (!found_as_planned(g, f)) {
+        snprintf(m->detail, sizeof m->detail,
+                 "offered a founding that does not match this node's files (roster or operators "
+                 "differ)");
+        return;
+    }
+    if (!found_is_seated(g, f))
+        found_join(g, f);
+    else if (mk_trusted_doubts(g))
+        found_keep_offer(g, m, f);
+    else
+        found_store_founding(g, f);
+}

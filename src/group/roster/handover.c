@@ -1,0 +1,67 @@
+/* handover.c - see handover.h. */
+#include "group/roster/handover.h"
+
+#include "group/group_int.h"
+
+#include <string.h>
+
+#define FACT_OPERATOR "operator" /* u8: hand-overs so far, and the peer that the last one names */
+#define FACT_BYTES (1 + sizeof(struct mk_peer))
+
+int mk_group_hand_over(struct mk_group *g, const struct mk_handover *h, struct mk_fault *reterr)
+{
+    struct mk_member_message msg = {.tag = mk_member_message_Handover, .u.handover = *h};
+    struct mk_member *leader = mk_member_leader(g);
+    int rv = mk_state_founding(g->st) != NULL
+                 ? mk_handover_check(g->st, h, reterr)
+                 : mk_fault(reterr, MK_ENOTLEADER, "this member has not applied the founding yet");
+
+    if (rv != 0)
+        return rv;
+    if (mk_group_leads(g))
+        mk_level_propose(g, &(struct mk_logged){.tag = mk_logged_Handover, .u.handover = *h});
+    else if (leader == NULL || !mk_member_send(leader, &msg))
+        return mk_fault(reterr, MK_ENOTLEADER, "no leader is known here now");
+    return 0;
+}
+
+struct mk_handovers mk_group_handovers(const struct mk_group *g)
+{
+    return mk_state_handovers(g->st);
+}
+
+/* How many hand-overs the stored operator follows; 0 leaves *ret as it is. */
+static unsigned handover_stored(const struct mk_group *g, struct mk_opt_peer *ret)
+{
+    struct mk_bytes fact;
+
+    if (mk_store_get(g->disk, &fact, FACT_OPERATOR) != 0 || fact.n != FACT_BYTES)
+        return 0;
+    ret->some = true;
+    memcpy(ret->v.b, fact.p + 1, sizeof ret->v.b);
+    return fact.p[0];
+}
+
+struct mk_opt_peer mk_group_operator(const struct mk_group *g)
+{
+    struct mk_opt_peer known = {0};
+
+    if (g->found.known)
+        known = g->found.founding.default_operator;
+    handover_stored(g, &known);
+    return known;
+}
+
+void mk_group_note_operator(struct mk_group *g)
+{
+    const size_t n = mk_state_handovers(g->st).n;
+    struct mk_opt_peer peer;
+    uint8_t fact[FACT_BYTES] = {(uint8_t)n};
+    uint64_t lsn = 0;
+
+    if (n <= handover_stored(g, &peer))
+        return;
+    peer = mk_state_operator(g->st);
+    memcpy(fact + 1, peer.v.b, sizeof peer.v.b);
+    mk_store_put(g->disk, &lsn, FACT_OPERATOR, MK_BYTES(fact, sizeof fact));
+}

@@ -1,0 +1,426 @@
+/* Taking snapshots: the log's beginning, replaced by the state it led to.
+ *
+ *   describe -> freeze -> slices (read and hashed on a thread, written and synced on
+ *   another) -> the reference is made durable -> consensus drops the entries
+ *
+ * The writer of the group is not stopped: what is frozen is a fork of each trie and a few
+ * numbers (image.h), and commits go on copying what they change. In memory there are two
+ * blocks of the file at a time, never the whole.
+ *
+ * One is due when enough entries were applied since the last; with a large state, when they
+ * also are an eighth of its bytes, so that writing snapshots costs no more than some eight
+ * times what writing the log does. While one is being given to a member the next waits (four
+ * times as long at most): what it is given must lead to entries that are still there.
+ * Entries that are large or slow to apply make one due sooner, which bounds memory and restarts.
+ * The log is also in memory, so a slow writer, for which snapshots cost little, gets a lower bound.
+ * So does a machine that shares its blocks: it keeps what the log holds, which would double it.
+ *
+ * Some entries below it are kept for followers that are a little behind; few, where they hold
+ * the oldest part of the log that all groups of this process share, and none in a group at rest
+ * (mk_store_on_behind()).
+ *
+ * Where a minority may lie, snap_check.c says when the state is frozen and written.
+ *
+ * A disk that has no room for a snapshot stops this member: its log would grow for ever. */
+#include "group/group_int.h"
+#include "group/byzantine/seals.h"
+#include "state/image.h"
+
+#include <string.h>
+
+#define SLICE (1u << 20)       /* bytes read of an image at a time */
+#define PENDING_MAX (6u << 20) /* bytes on their way to the disk above which reading waits */
+#define SMALL (16u << 20)      /* bytes of a state up to which entries alone count */
+#define ENTRIES_FACTOR 8u      /* so many times the entries are enough, whatever their bytes */
+#define GIVING_FACTOR 4u
+#define REPLAY_NS (10 * MK_S)   /* of applying, which a restart would repeat */
+#define REPLAY_NS_PER_BYTE 100u /* of the state: a large one takes long to load as well */
+#define LOG_BYTES (256u << 20)
+#define SLOW_LOG_BYTES (16u << 20) /* in place of LOG_BYTES, once the log is SLOW_LOG_NS old */
+#define SLOW_LOG_NS (600 * MK_S)
+#define BEHIND_TRAILING 256u /* entries that one keeps which writes, and holds the log */
+#define PHASES 4u /* members take their first at different times: one busy disk at a time */
+
+struct mk_snapping {
+    struct mk_group *g; /* NULL: nobody waits for it any more */
+    struct mk_snapshot_meta meta;
+    unsigned trailing;             /* entries below it that are kept */
+    struct mk_sealed_copy sealed;  /* where a minority may lie */
+    struct mk_image *image;        /* until it was read */
+    struct mk_snap_writer *writer; /* until the file is whole */
+    struct mk_work work;
+    bool working, finishing;
+    /* work's own while it works */
+    struct mk_buf slice; /* from a chunk's beginning on */
+    bool more;
+    struct mk_buf hashes; /* of the slice's chunks */
+    struct mk_store_wait wait;
+    bool waiting;
+};
+
+static void take_end(struct mk_snapping *s)
+{
+    if (s->g != NULL)
+        s->g->snap_take.running = NULL;
+    mk_image_free(s->image);
+    mk_buf_done(&s->slice);
+    mk_buf_done(&s->hashes);
+    mk_free(s);
+}
+
+static void take_referenced(struct mk_store_wait *w, int status)
+{
+    struct mk_snapping *s = mk_container_of(w, struct mk_snapping, wait);
+    struct mk_group *g = s->g;
+
+    s->waiting = false;
+    if (status != 0) {
+        mk_group_fail(g, status, "the disk failed");
+    } else if (mk_consensus_compact(g->drive.raft, &s->meta, s->trailing, mk_drive_now_ms(g)) ==
+               0) {
+        g->snap_take.n_taken++;
+        mk_group_wake(g);
+    }
+    take_end(s);
+}
+
+void mk_snap_name(struct mk_snapshot_meta *meta, const struct mk_snap_info *info)
+{
+    for (unsigned i = 0; i < 8; i++)
+        meta->handle[i] = (uint8_t)(info->size >> (8 * i));
+    memcpy(meta->handle + 8, info->hash.b, sizeof info->hash.b);
+    meta->handle_n = MK_SNAP_HANDLE;
+}
+
+static int take_reference(struct mk_snapping *s, const struct mk_snap_info *info, uint64_t *ret_lsn)
+{
+    struct mk_group *g = s->g;
+    struct mk_buf description = {0};
+    uint64_t keep;
+    int rv;
+
+    mk_snap_name(&s->meta, info);
+    mk_snapshot_meta_encode(&s->meta, &description);
+    keep = s->meta.index > s->trailing ? s->meta.index - s->trailing + 1 : 1;
+    if (keep < mk_consensus_first(g->drive.raft))
+        keep = mk_consensus_first(g->drive.raft);
+    rv = mk_store_set_snapshot(g->disk, ret_lsn, s->meta.index, mk_buf_bytes(&description), keep,
+                               false);
+    mk_buf_done(&description);
+    if (rv == 0 && s->sealed.point.index != 0) {
+        struct mk_sealed sealed = mk_sealed_of(&s->sealed);
+
+        *ret_lsn = mk_seals_put(g, FACT_SNAPSHOT_SEALS, &mk_sealed_type, &sealed);
+    }
+    return rv;
+}
+
+static void take_written(void *arg, int status, const struct mk_snap_info *info)
+{
+    struct mk_snapping *s = arg;
+    struct mk_group *g = s->g;
+    uint64_t lsn = 0;
+
+    s->writer = NULL;
+    if (g != NULL && status != 0)
+        mk_group_fail(g, status, "a snapshot could not be written");
+    /* A snapshot that was installed meanwhile is newer; one that was taken again for its file alone
+     * is the same. */
+    if (g == NULL || status != 0 || mk_consensus_installing(g->drive.raft) ||
+        mk_consensus_snapshot(g->drive.raft) + (s->trailing != 0) > s->meta.index) {
+        take_end(s);
+        return;
+    }
+    status = take_reference(s, info, &lsn);
+    if (status != 0) {
+        mk_group_fail(g, status, "a snapshot could not be referenced");
+        take_end(s);
+        return;
+    }
+    g->snap_take.bytes = info->size;
+    s->waiting = true;
+    s->wait.cb = take_referenced;
+    mk_store_wait(g->store, &s->wait, lsn);
+}
+
+/* --- slices ------------------------------------------------------------------------------- */
+
+static void take_slice_run(struct mk_work *w)
+{
+    struct mk_snapping *s = mk_container_of(w, struct mk_snapping, work);
+    size_t at = 0;
+
+    s->more = mk_image_read(s->image, &s->slice, SLICE);
+    mk_buf_clear(&s->hashes);
+    while (s->slice.n - at >= MK_SNAP_CHUNK || (!s->more && at < s->slice.n)) {
+        size_t n = mk_min(s->slice.n - at, MK_SNAP_CHUNK);
+        struct mk_id hash = mk_hash(MK_BYTES(s->slice.p + at, n));
+
+        mk_buf_put(&s->hashes, &hash, sizeof hash);
+        at += n;
+    }
+}
+
+static void take_slice_next(struct mk_snapping *s)
+{
+    if (s->working || s->finishing || mk_snap_pending(s->writer) > PENDING_MAX)
+        return;
+    s->working = true;
+    mk_work_start(s->g->env, &s->work);
+}
+
+static void take_slice_done(struct mk_work *w)
+{
+    struct mk_snapping *s = mk_container_of(w, struct mk_snapping, work);
+    const struct mk_id *hashes = (const struct mk_id *)s->hashes.p;
+    size_t at = 0;
+
+    s->working = false;
+    for (size_t i = 0; i < s->hashes.n / sizeof *hashes; i++) {
+        size_t n = mk_min(s->slice.n - at, MK_SNAP_CHUNK);
+
+        mk_snap_put(s->writer, MK_BYTES(s->slice.p + at, n), &hashes[i]);
+        at += n;
+    }
+    mk_buf_drop_front(&s->slice, at);
+    if (s->more && mk_snap_status(s->writer) == 0) {
+        take_slice_next(s);
+        return;
+    }
+    mk_image_free(s->image);
+    s->image = NULL;
+    s->finishing = true;
+    mk_snap_finish(s->writer, NULL, take_written, s);
+}
+
+static void take_drained(void *arg)
+{
+    take_slice_next(arg);
+}
+
+/* --- when --------------------------------------------------------------------------------- */
+
+static bool take_is_shared(const struct mk_group *g)
+{
+    return mk_state_machine(g->st)->ops->share != NULL;
+}
+
+static uint64_t take_log_max(const struct mk_group *g)
+{
+    if (take_is_shared(g))
+        return SLOW_LOG_BYTES + g->snap_take.bytes / 8;
+    return mk_now(g->env) - g->snap_take.log_began_ns >= SLOW_LOG_NS ? SLOW_LOG_BYTES : LOG_BYTES;
+}
+
+bool mk_snap_is_busy(const struct mk_group *g)
+{
+    return g->snap_take.running != NULL || g->snap_fetch.running != NULL ||
+           g->snap_fetch.installing != NULL;
+}
+
+bool mk_snap_is_due(const struct mk_group *g)
+{
+    uint64_t factor = mk_snap_gives(g) ? GIVING_FACTOR : 1;
+    uint64_t since = mk_state_index(g->st) - g->snap_take.index;
+    uint64_t state_bytes = g->snap_take.bytes, log_bytes = g->snap_take.log_bytes;
+    uint64_t entries = factor * g->options.snapshot_entries;
+    uint64_t log_max = take_log_max(g) + (take_is_shared(g) ? 0 : state_bytes);
+    bool costly = log_bytes >= factor * log_max ||
+                  g->snap_take.apply_ns >= factor * (REPLAY_NS + REPLAY_NS_PER_BYTE * state_bytes);
+
+    if (g->snap_take.again || g->snap_take.behind || costly)
+        return true;
+    if (g->snap_take.index == 0)
+        entries += entries * (g->members.self % PHASES) / PHASES;
+    if (state_bytes > SMALL && log_bytes < factor * (state_bytes / 8))
+        entries *= ENTRIES_FACTOR;
+    return since >= entries;
+}
+
+void mk_snap_applied(struct mk_group *g, size_t bytes)
+{
+    if (g->snap_take.log_bytes == 0)
+        g->snap_take.log_began_ns = mk_now(g->env);
+    g->snap_take.log_bytes += bytes;
+}
+
+void mk_snap_spent(struct mk_group *g, uint64_t ns)
+{
+    g->snap_take.apply_ns += ns;
+}
+
+void mk_snap_loaded(struct mk_group *g, uint64_t index, uint64_t bytes)
+{
+    g->snap_take.index = index;
+    g->snap_take.bytes = bytes;
+    g->snap_take.log_bytes = g->snap_take.apply_ns = 0;
+}
+
+void mk_snap_vacate(struct mk_group *g)
+{
+    g->snap_take.vacates = true;
+}
+
+void mk_snap_again(struct mk_group *g)
+{
+    g->snap_take.again = true;
+    mk_group_wake(g);
+}
+
+void mk_group_snapshot(struct mk_group *g)
+{
+    mk_snap_again(g);
+}
+
+/* One at rest does it at once. One that writes does it when there is no other way, and not if it
+ * takes its own often enough. */
+bool mk_snap_behind(void *group, bool pressed)
+{
+    struct mk_group *g = group;
+    bool takes_own;
+
+    if (g->drive.raft == NULL)
+        return false;
+    takes_own = (!mk_trusted_doubts(g) || mk_snap_check_can_seal(g)) &&
+                mk_consensus_last(g->drive.raft) - mk_consensus_first(g->drive.raft) >
+                    2 * (uint64_t)g->options.trailing;
+    if (!g->quiet.resting && (!pressed || g->snap_take.running != NULL || takes_own))
+        return false;
+    g->snap_take.behind = true;
+    mk_group_wake(g);
+    return true;
+}
+
+/* Entries that stay below the snapshot which is taken now. */
+static unsigned take_trailing(const struct mk_group *g)
+{
+    uint64_t since = mk_state_index(g->st) - g->snap_take.index;
+    uint64_t bytes = take_log_max(g) / 4;
+    uint64_t most =
+        g->snap_take.behind ? BEHIND_TRAILING : bytes / (g->snap_take.log_bytes / (since + 1) + 1);
+
+    if (g->snap_take.vacates || (g->snap_take.behind && g->quiet.resting))
+        return 0;
+    return most < g->options.trailing ? (unsigned)most : g->options.trailing;
+}
+
+/* There is one at this very index: only the entries below it go. */
+static void take_drop_entries(struct mk_group *g, uint64_t index)
+{
+    struct mk_store_state st;
+    struct mk_buf description = {0};
+    int rv;
+
+    mk_store_state(g->disk, &st);
+    if (st.snapshot_index != index)
+        return; /* being installed: it voids the log itself */
+    mk_buf_put(&description, st.snapshot.p, st.snapshot.n);
+    rv = mk_store_set_snapshot(g->disk, NULL, index, mk_buf_bytes(&description), index + 1, false);
+    mk_buf_done(&description);
+    if (rv != 0)
+        mk_group_fail(g, rv, "a snapshot could not be referenced");
+}
+
+/* One turn's records are one frame, so a crash leaves the old entries or all of the new ones. */
+static void take_copy_entries(struct mk_group *g)
+{
+    struct mk_store_state st;
+    int rv = 0;
+
+    mk_store_state(g->disk, &st);
+    if (st.first_index < mk_consensus_first(g->drive.raft) ||
+        st.last_index != mk_consensus_last(g->drive.raft))
+        return;
+    mk_store_rewriting(g->disk);
+    for (uint64_t i = st.first_index; i <= st.last_index && rv == 0; i++) {
+        const struct mk_entry *e = mk_consensus_entry(g->drive.raft, i);
+
+        rv = mk_store_append(g->disk, NULL,
+                             &(struct mk_store_entry){i, e->term, (uint8_t)e->type,
+                                                      MK_BYTES(e->blob->p, e->blob->n)});
+    }
+    if (rv != 0)
+        mk_group_fail(g, rv, "the log could not be written");
+}
+
+void mk_snap_unpin(struct mk_group *g, bool can_take)
+{
+    uint64_t index = mk_state_index(g->st);
+    bool has_one = mk_consensus_snapshot(g->drive.raft) == index;
+
+    if (can_take && !has_one) {
+        g->snap_take.vacates |= g->quiet.resting; /* a Check would wake it first */
+        return;
+    }
+    g->snap_take.behind = false;
+    if (has_one)
+        take_drop_entries(g, index);
+    if (!can_take)
+        take_copy_entries(g);
+}
+
+unsigned mk_snap_begin(struct mk_group *g)
+{
+    unsigned trailing = take_trailing(g);
+
+    g->snap_take.index = mk_state_index(g->st);
+    g->snap_take.again = g->snap_take.vacates = g->snap_take.behind = false;
+    g->snap_take.log_bytes = g->snap_take.apply_ns = 0;
+    return trailing;
+}
+
+void mk_snap_turn(struct mk_group *g)
+{
+    uint64_t index = mk_state_index(g->st);
+    struct mk_snapshot_meta meta;
+
+    if (mk_state_tolerates_liars(g->st) || mk_snap_is_busy(g) || !mk_snap_is_due(g))
+        return;
+    if (g->snap_take.behind && mk_consensus_snapshot(g->drive.raft) == index)
+        mk_snap_unpin(g, /* can_take= */ true);
+    else if (mk_consensus_describe(g->drive.raft, &meta, index) == 0)
+        mk_snap_write(g, mk_state_freeze(g->st), index, mk_snap_begin(g), NULL);
+}
+
+void mk_snap_write(struct mk_group *g, struct mk_image *image, uint64_t index, unsigned trailing,
+                   const struct mk_sealed_copy *sealed)
+{
+    struct mk_snapping *s = mk_alloc(sizeof *s);
+    int rv = mk_consensus_describe(g->drive.raft, &s->meta, index);
+
+    s->image = image;
+    if (rv == 0 && (rv = mk_snap_create(g->disk, &s->writer, index)) != 0)
+        mk_group_fail(g, rv, "a snapshot could not be written");
+    if (rv != 0) {
+        take_end(s);
+        return;
+    }
+    if (sealed != NULL)
+        s->sealed = *sealed;
+    s->trailing = trailing;
+    s->g = g;
+    g->snap_take.running = s;
+    s->work = (struct mk_work){.run = take_slice_run, .done = take_slice_done};
+    mk_snap_watch(s->writer, take_drained, s);
+    take_slice_next(s);
+}
+
+void mk_snap_take_stop(struct mk_group *g)
+{
+    struct mk_snapping *s = g->snap_take.running;
+
+    mk_snap_check_stop(g);
+    if (s == NULL)
+        return;
+    g->snap_take.running = NULL;
+    if (s->working)
+        mk_work_cancel(&s->work);
+    if (s->waiting)
+        mk_store_wait_cancel(&s->wait);
+    s->g = NULL;
+    if (s->finishing && s->writer != NULL && !mk_env_is_dead(g->env))
+        return; /* take_written() comes */
+    if (s->writer != NULL)
+        mk_snap_cancel(s->writer);
+    take_end(s);
+}

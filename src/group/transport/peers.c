@@ -1,0 +1,707 @@
+/* Conversations "group" between members.
+ *
+ * Happy path: a link to a roster peer comes up; the lesser peer opens the conversation
+ * with its hello; the greater judges it and answers with its own; the lesser judges
+ * that; both are up. Each side judges for itself (the gate, scope committee), again
+ * when the admission expires.
+ *
+ * A hello can come again later: a member that was blank says so when it is founded.
+ *
+ * Failure modes: a refusal (by a clause, another deployment, another machine) is kept
+ * with its text for the status, and tried again every 2 s at most while the link lives. A
+ * member whose messages pile up is dropped and greeted again: consensus repeats what was lost, and
+ * commands are routed again. */
+#include "group/certificates/conflicts.h"
+#include "group/leader/leader_checks.h"
+#include "group/requests/ask.h"
+#include "group/transport/beat.h"
+#include "group/group_int.h"
+#include "group/roster/handover.h"
+#include "group/byzantine/seals.h"
+#include "group/requests/signed.h"
+#include "group/member/written.h"
+#include "net/bulk.h"
+#include "state/retirement.h"
+#include "tickets/copy.h"
+
+#include <mosaik/wallet.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#define LATE_NS (2 * MK_MS)  /* what may wait for another message waits so long at most */
+#define LATE_MAX (64u << 10) /* and is no more than that */
+
+/* --- judging ----------------------------------------------------------------------- */
+
+static void peers_keep_tickets(struct mk_member *m, const struct mk_wire_tickets *t)
+{
+    mk_arena_done(&m->tickets_mem);
+    m->tickets = mk_tickets_copy(t->v, t->n, &m->tickets_mem);
+    m->n_tickets = t->n;
+}
+
+/* 0, or the close code that refuses it. */
+static unsigned peers_judge(struct mk_member *m)
+{
+    struct mk_group *g = m->g;
+    struct mk_bearer b = {.peer = m->peer, .tickets = m->tickets, .n_tickets = m->n_tickets};
+    struct mk_verdict v;
+
+    m->rejudge = false;
+    mk_group_judge(g, &v, &b, MK_SCOPE_COMMITTEE);
+    m->expires_ms = v.expires_ms;
+    m->refused = !v.admitted && !v.pending;
+    if (v.admitted)
+        return 0;
+    m->clause = v.clause;
+    snprintf(m->detail, sizeof m->detail, "%s", v.reason);
+    return v.pending ? MK_CLOSE_NOT_READY : MK_CLOSE_REFUSED;
+}
+
+/* 0, or the close code that refuses it. */
+static unsigned peers_check_hello(struct mk_member *m, const struct mk_trust_hello *whole,
+                                  uint16_t newest, char detail[MK_REASON_MAX])
+{
+    const struct mk_member_hello *h = &whole->hello;
+    struct mk_group *g = m->g;
+    const struct mk_machine_ops *own = mk_state_machine(g->st)->ops;
+    char ours[MK_MACHINE_TEXT], theirs[MK_MACHINE_TEXT];
+    unsigned close;
+
+    if (!mk_id_eq(&h->machine, &g->machine_id)) {
+        snprintf(detail, MK_REASON_MAX, "node %.16s runs machine %s, node %.16s %s",
+                 MK_HEX(mk_net_self(g->net)),
+                 mk_machine_text(ours, mk_str_of(own->name), own->version, &g->machine_id),
+                 MK_HEX(&m->peer),
+                 mk_machine_text(theirs, h->machine_name, h->machine_version, &h->machine));
+        close = MK_CLOSE_OTHER_VERSION;
+    } else {
+        close = mk_level_judge(m, h->level, newest, detail);
+    }
+    if (close == 0)
+        close = mk_trusted_judge(m, &whole->trust, detail);
+    if (close != 0) {
+        mk_member_estranged(m, close, detail);
+        return close;
+    }
+    peers_keep_tickets(m, &h->tickets);
+    close = peers_judge(m);
+    if (close != 0)
+        snprintf(detail, MK_REASON_MAX, "%s", m->detail);
+    return close;
+}
+
+/* --- up and down ---------------------------------------------------------------------- */
+
+static void peers_take_hello(struct mk_member *m, const struct mk_member_hello *h)
+{
+    struct mk_group *g = m->g;
+
+    if (m->raft_id != h->raft_id) { /* another disk than before */
+        if (m->raft_id != 0 && g->drive.raft != NULL)
+            mk_consensus_link(g->drive.raft, m->raft_id, false, mk_drive_now_ms(g));
+        m->applied = 0;
+    }
+    m->newest = mk_link_protocols(m->conv->link).newest;
+    m->founded = h->founded;
+    m->epoch = h->epoch;
+    m->raft_id = h->raft_id;
+    m->highest_signed = h->highest_signed;
+    m->reported = true;
+}
+
+static void peers_member_up(struct mk_member *m)
+{
+    struct mk_group *g = m->g;
+
+    m->up = true;
+    m->turned_away = false;
+    m->given = false;
+    m->retry_ms = 0;
+    m->estranged = 0;
+    m->detail[0] = 0;
+    mk_link_monitor(m->conv->link);
+    mk_conv_widen(m->conv, MK_CONSENSUS_WINDOW_MAX + MK_CONSENSUS_WINDOW_MAX / 4);
+    if (g->hub.joined != NULL)
+        mk_beats_meet(g->hub.joined, &m->peer);
+    mk_drive_link(g, m, true);
+    mk_revise_greet(g, m);
+    mk_conflicts_greet(m);
+    mk_heads_greet(g, m);
+    mk_reseat_greet(g, m);
+    mk_epoch_greet(g, m);
+    mk_seals_greet(g, m);
+    mk_rejoin_greet(m);
+    mk_pending_routes_changed(g);
+    mk_group_changed(g);
+    mk_group_wake(g);
+}
+
+/* 50 ms, doubling: a member that only starts is there soon, one that refuses is not asked
+ * all the time. */
+static void peers_retry_later(struct mk_member *m)
+{
+    m->retry_ms = m->retry_ms == 0 ? 50 : m->retry_ms * 2;
+    if (m->retry_ms > MK_REFUSED_RETRY_MS)
+        m->retry_ms = MK_REFUSED_RETRY_MS;
+    m->retry_ns = mk_now(m->g->env) + m->retry_ms * MK_MS;
+}
+
+static void peers_member_down(struct mk_member *m)
+{
+    struct mk_group *g = m->g;
+    bool was_up = m->up;
+
+    m->up = false;
+    m->conv = NULL;
+    mk_outbox_done(&m->out);
+    mk_buf_done(&m->late);
+    m->late_ns = 0;
+    peers_retry_later(m);
+    if (was_up) {
+        mk_reseat_look(g);
+        mk_drive_link(g, m, false);
+        mk_snap_link_lost(g, m);
+        mk_snap_give_close(m);
+        mk_query_forget(g, NULL, m);
+        mk_waiters_forget(g, &m->waiters);
+        mk_pending_routes_changed(g);
+        mk_group_changed(g);
+    }
+    mk_group_wake(g);
+}
+
+void mk_member_drop(struct mk_member *m, unsigned close, const char *detail)
+{
+    struct mk_conv *c = m->conv;
+
+    if (c == NULL)
+        return;
+    if (detail != m->detail)
+        snprintf(m->detail, sizeof m->detail, "%.255s", detail);
+    peers_member_down(m);
+    mk_conv_close(c, close, detail);
+}
+
+void mk_member_estranged(struct mk_member *m, unsigned close, const char *detail)
+{
+    snprintf(m->detail, sizeof m->detail, "%s: %.200s", mk_close_text(close), detail);
+    m->estranged = close;
+    mk_group_changed(m->g);
+}
+
+/* --- messages ------------------------------------------------------------------------- */
+
+bool mk_peers_hello_of(const struct mk_member_message *msg, struct mk_trust_hello *ret)
+{
+    if (msg->tag == mk_member_message_TrustHello)
+        *ret = msg->u.trust_hello;
+    else if (msg->tag == mk_member_message_Hello)
+        *ret = (struct mk_trust_hello){.hello = msg->u.hello};
+    else
+        return false;
+    return true;
+}
+
+static void peers_greet_again(struct mk_member *m, const struct mk_trust_hello *whole)
+{
+    const struct mk_member_hello *h = &whole->hello;
+    char detail[MK_REASON_MAX] = "";
+    unsigned close;
+
+    if (m->up) { /* news of a member that is up: it was founded since */
+        peers_take_hello(m, h);
+        mk_reseat_look(m->g);
+        mk_drive_link(m->g, m, true);
+        mk_group_wake(m->g);
+        return;
+    }
+    close = peers_check_hello(m, whole, mk_link_protocols(m->conv->link).newest, detail);
+    if (close != 0) {
+        mk_member_drop(m, close, detail);
+        return;
+    }
+    peers_take_hello(m, h);
+    peers_member_up(m);
+}
+
+static void peers_forwarded_in(struct mk_member *m, const struct mk_forward *f)
+{
+    struct mk_group *g = m->g;
+    struct mk_waiter *w;
+
+    if (f->query != 0) {
+        mk_query_start(g, NULL, m, f->id,
+                       f->query == MK_FORWARD_ASK ? MK_READ_WEAK : mk_read_of(f->query),
+                       f->execute.command);
+        return;
+    }
+    w = mk_waiter_new(MK_WAITER_MEMBER, f->id, false);
+    w->member = m;
+    mk_list_add_tail(&m->waiters, &w->owner);
+    if (mk_pending_add(g, &f->execute.sender, f->execute.session, f->execute.number,
+                       f->execute.command, w) != 0)
+        mk_waiter_free(w); /* the sender tries again: its own clock tells it to */
+}
+
+static void peers_answer_in(struct mk_member *m, const struct mk_forwarded *f)
+{
+    mk_pending_forwarded(m->g, m, f->id, &f->outcome);
+    mk_query_forwarded(m->g, f->id, &f->outcome);
+    mk_mend_answered(m->g, f->id, &f->outcome);
+}
+
+static void peers_dispatch(struct mk_member *m, const struct mk_member_message *msg)
+{
+    struct mk_group *g = m->g;
+
+    switch ((enum mk_member_message_tag)msg->tag) {
+    case mk_member_message_Hello:
+        peers_greet_again(m, &(struct mk_trust_hello){.hello = msg->u.hello});
+        break;
+    case mk_member_message_TrustHello:
+        peers_greet_again(m, &msg->u.trust_hello);
+        break;
+    case mk_member_message_Seals:
+        mk_seals_received(g, m, &msg->u.seals);
+        break;
+    case mk_member_message_Sealed:
+        mk_seals_offered(g, m, &msg->u.sealed);
+        break;
+    case mk_member_message_AskSeat:
+        if (msg->u.ask_seat == g->found.raft_id)
+            mk_rejoin_sign_seat(g, m);
+        break;
+    case mk_member_message_SeatSignature:
+        mk_reseat_signed(g, m, &msg->u.seat_signature);
+        break;
+    case mk_member_message_AskHeld:
+        mk_rejoin_asked(m, &msg->u.ask_held);
+        break;
+    case mk_member_message_Held:
+        mk_rejoin_answered(m, &msg->u.held);
+        break;
+    case mk_member_message_SignWait:
+        m->sign_wait = msg->u.sign_wait;
+        break;
+    case mk_member_message_Founding:
+        mk_found_received(g, m, &msg->u.founding);
+        break;
+    case mk_member_message_Raft:
+        mk_drive_received(g, m, msg->u.raft);
+        break;
+    case mk_member_message_Testimony:
+        mk_conflicts_received(m, &msg->u.testimony);
+        break;
+    case mk_member_message_Signatures:
+        mk_heads_received(g, m, &msg->u.signatures);
+        break;
+    case mk_member_message_SnapOffer:
+        break; /* the handle of a snapshot travels in its raft message */
+    case mk_member_message_SnapWant:
+        mk_snap_wanted(g, m, &msg->u.snap_want);
+        break;
+    case mk_member_message_SnapChunk:
+        mk_snap_chunk_received(g, m, &msg->u.snap_chunk);
+        break;
+    case mk_member_message_Forward:
+        peers_forwarded_in(m, &msg->u.forward);
+        break;
+    case mk_member_message_Write:
+        mk_signed_forwarded_in(m, &msg->u.write);
+        break;
+    case mk_member_message_Judge:
+        mk_admit_judge_in(m, &msg->u.judge);
+        break;
+    case mk_member_message_Judged:
+        mk_admit_judged_in(m, &msg->u.judged);
+        break;
+    case mk_member_message_Admit:
+        mk_admit_received(g, &msg->u.admit);
+        break;
+    case mk_member_message_Forwarded:
+        peers_answer_in(m, &msg->u.forwarded);
+        break;
+    case mk_member_message_Advance:
+        mk_time_received(g, m, &msg->u.advance);
+        break;
+    case mk_member_message_Applied:
+        mk_reseat_received(g, m, msg->u.applied.index);
+        break;
+    case mk_member_message_Vouch:
+        mk_epoch_received(g, m, &msg->u.vouch);
+        break;
+    case mk_member_message_Changed:
+        mk_reseat_learn(g, &msg->u.changed, NULL); /* or known already, or not the next one */
+        break;
+    case mk_member_message_Propose:
+        mk_group_propose(g, &msg->u.propose, NULL); /* the requester watches the result */
+        break;
+    case mk_member_message_Check:
+        if (mk_group_leads(g))
+            mk_group_check(g, msg->u.check.nonce, NULL); /* the requester watches the result */
+        break;
+    case mk_member_message_Retire:
+        if (mk_group_leads(g))
+            mk_group_retire(g, &msg->u.retire, NULL); /* the requester watches the result */
+        break;
+    case mk_member_message_Handover:
+        if (mk_group_leads(g))
+            mk_group_hand_over(g, &msg->u.handover, NULL); /* the requester watches the result */
+        break;
+    case mk_member_message_Revisions:
+        mk_revise_received(g, m, &msg->u.revisions);
+        break;
+    case mk_member_message_Placement:
+        mk_placement_received(g, m, &msg->u.placement);
+        break;
+    case mk_member_message_DiskReport:
+        mk_reports_received(m, &msg->u.disk_report);
+        break;
+    case mk_member_message_Overdue:
+        mk_censorship_overdue_received(m, msg->u.overdue);
+        break;
+    case mk_member_message_Complaint:
+        mk_censorship_complaint_received(m, &msg->u.complaint);
+        break;
+    case mk_member_message_Transfer:
+        if (mk_group_leads(g) && !mk_censorship_bars(m))
+            mk_group_transfer(g, msg->u.transfer.some ? &msg->u.transfer.v : NULL);
+        break;
+    }
+}
+
+static void peers_on_message(struct mk_conv *c, struct mk_bytes bytes)
+{
+    struct mk_member *m = c->owner;
+    struct mk_arena arena = {0};
+    struct mk_member_message msg;
+    struct mk_fault f = {{0}};
+    size_t n = bytes.n;
+
+    if (mk_decode(&msg, &mk_member_message_type, bytes, &arena, &f) != 0)
+        mk_member_drop(m, MK_CLOSE_MALFORMED, f.text);
+    else if (!m->up && msg.tag != mk_member_message_Hello &&
+             msg.tag != mk_member_message_TrustHello)
+        mk_member_drop(m, MK_CLOSE_MALFORMED, "a message before the hello");
+    else
+        peers_dispatch(m, &msg);
+    mk_arena_done(&arena);
+    if (m->conv == c)
+        mk_conv_consumed(c, n);
+}
+
+static void peers_on_writable(struct mk_conv *c)
+{
+    struct mk_member *m = c->owner;
+
+    mk_outbox_flush(&m->out);
+}
+
+static void peers_on_closed(struct mk_conv *c, unsigned close, const char *detail)
+{
+    struct mk_member *m = c->owner;
+
+    if (m->conv != c)
+        return;
+    m->refused = close == MK_CLOSE_REFUSED || close == MK_CLOSE_EXPIRED;
+    m->turned_away = close == MK_CLOSE_REFUSED;
+    if (m->refused)
+        m->clause = UINT32_MAX; /* theirs to name: it is in the text */
+    snprintf(m->detail, sizeof m->detail, "%.*s", (int)sizeof m->detail - 1,
+             mk_close_explain(close, detail).text);
+    if (close == MK_CLOSE_OTHER_VERSION && detail != NULL)
+        mk_member_estranged(m, close, detail);
+    if (close == MK_CLOSE_FORGOT && detail != NULL)
+        mk_mend_forgot(m, detail);
+    peers_member_down(m);
+    if (close == MK_CLOSE_KEY_IN_USE && detail != NULL)
+        mk_warning_copied_key(m, detail);
+}
+
+static const struct mk_conv_cbs conv_cbs = {
+    .message = peers_on_message,
+    .writable = peers_on_writable,
+    .closed = peers_on_closed,
+};
+
+/* Its Raft id is durable, or it has none to say. */
+static bool peers_speaks(const struct mk_group *g)
+{
+    return g->found.named || g->life.state == MK_GROUP_DAMAGED;
+}
+
+static void peers_fill_hello(struct mk_group *g, const struct mk_link *l,
+                             struct mk_member_message *ret, struct mk_bytes shown[MK_TICKETS_MAX])
+{
+    ret->tag = mk_member_message_Hello;
+    ret->u.hello = (struct mk_member_hello){
+        .deployment = g->deployment,
+        .machine = g->machine_id,
+        .machine_name = mk_str_of(mk_state_machine(g->st)->ops->name),
+        .machine_version = mk_state_machine(g->st)->ops->version,
+        .level = mk_state_level(g->st),
+        .raft_id = g->found.raft_id,
+        .founded = g->drive.raft != NULL,
+        .epoch = mk_reseat_epoch(g),
+        .highest_signed = g->heads.highest_signed > g->heads.caught_up ? g->heads.highest_signed
+                                                                       : g->heads.caught_up,
+        .tickets = {shown, mk_tickets_choose(shown, g->wallet->v, g->wallet->n, &g->stable_id)},
+    };
+    /* An earlier build is refused for its protocol, which it must be able to read. */
+    if (mk_trusted_doubts(g) && mk_link_protocols(l).newest >= MK_PROTOCOL_TRUST) {
+        struct mk_trust_hello whole = {ret->u.hello, *mk_seals_trust(g)};
+
+        ret->tag = mk_member_message_TrustHello;
+        ret->u.trust_hello = whole;
+    }
+}
+
+static void peers_send_hello(struct mk_member *m)
+{
+    struct mk_bytes shown[MK_TICKETS_MAX];
+    struct mk_member_message msg;
+
+    peers_fill_hello(m->g, m->conv->link, &msg, shown);
+    mk_member_send(m, &msg);
+}
+
+unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_trust_hello *h,
+                         char detail[MK_REASON_MAX])
+{
+    struct mk_member *m = mk_member_of_peer(g, mk_link_peer(c->link));
+    unsigned close;
+
+    if (m == NULL) {
+        snprintf(detail, MK_REASON_MAX, "not a peer of the roster of epoch %llu",
+                 (unsigned long long)mk_reseat_epoch(g));
+        return MK_CLOSE_REFUSED;
+    }
+    if (g->life.state == MK_GROUP_FAILED || !peers_speaks(g)) {
+        snprintf(detail, MK_REASON_MAX, "this member %s",
+                 g->found.named ? "has failed" : "only starts");
+        return MK_CLOSE_NOT_READY;
+    }
+    close = peers_check_hello(m, h, mk_link_protocols(c->link).newest, detail);
+    if (close != 0)
+        return close;
+    mk_member_drop(m, MK_CLOSE_DUPLICATE, "greeted anew");
+    m->conv = m->out.conv = c;
+    c->cbs = &conv_cbs;
+    c->owner = m;
+    m->up = true; /* so that the hello goes out first */
+    peers_send_hello(m);
+    peers_take_hello(m, &h->hello);
+    peers_member_up(m);
+    return 0;
+}
+
+static void peers_member_open(struct mk_member *m, struct mk_link *l)
+{
+    struct mk_group *g = m->g;
+    struct mk_member_message msg;
+    struct mk_bytes shown[MK_TICKETS_MAX];
+
+    peers_fill_hello(g, l, &msg, shown);
+    peers_retry_later(m);
+    if (mk_conv_open_datum(l, &m->conv, "group", &mk_member_message_type, &msg, &conv_cbs, m) != 0)
+        m->conv = NULL;
+    m->out.conv = m->conv;
+}
+
+/* --- sending --------------------------------------------------------------------------- */
+
+static void peers_put_now(struct mk_member *m, const struct mk_bytes *parts, size_t n)
+{
+    if (mk_outbox_put(&m->out, parts, n))
+        return;
+    m->slow = true;
+    mk_group_wake(m->g);
+}
+
+static void peers_put_late(struct mk_member *m)
+{
+    struct mk_reader r = {m->late.p, m->late.n, false};
+
+    while (r.n > 0) {
+        uint32_t n = mk_read_u32le(&r);
+        struct mk_bytes whole = mk_read_bytes(&r, n);
+
+        peers_put_now(m, &whole, 1);
+    }
+    mk_buf_clear(&m->late);
+    m->late_ns = 0;
+}
+
+void mk_member_put(struct mk_member *m, const struct mk_bytes *parts, size_t n)
+{
+    if (!m->up)
+        return;
+    peers_put_now(m, parts, n);
+    peers_put_late(m);
+}
+
+void mk_member_send_late(struct mk_member *m, const struct mk_member_message *msg)
+{
+    struct mk_buf b = {0};
+
+    if (!m->up)
+        return;
+    mk_encode(&b, &mk_member_message_type, msg);
+    mk_buf_put_u32le(&m->late, (uint32_t)b.n);
+    mk_buf_put(&m->late, b.p, b.n);
+    mk_buf_done(&b);
+    if (m->late_ns == 0)
+        m->late_ns = mk_now(m->g->env) + LATE_NS;
+    if (m->late.n > LATE_MAX)
+        peers_put_late(m);
+    else
+        mk_group_wake(m->g); /* for its deadline */
+}
+
+bool mk_member_send(struct mk_member *m, const struct mk_member_message *msg)
+{
+    struct mk_buf b = {0};
+    struct mk_bytes whole;
+
+    if (!m->up)
+        return false;
+    mk_encode(&b, &mk_member_message_type, msg);
+    whole = mk_buf_bytes(&b);
+    mk_member_put(m, &whole, 1);
+    mk_buf_done(&b);
+    return true;
+}
+
+void mk_member_send_all(struct mk_group *g, const struct mk_member_message *msg)
+{
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (i != g->members.self)
+            mk_member_send(g->members.v[i], msg);
+}
+
+/* --- the turn ------------------------------------------------------------------------------- */
+
+static bool peers_has_expired(const struct mk_member *m)
+{
+    return m->expires_ms != UINT64_MAX && m->expires_ms <= mk_wall_ms(m->g->env);
+}
+
+static void peers_member_turn(struct mk_group *g, struct mk_member *m)
+{
+    struct mk_link *l;
+
+    if (m->slow) {
+        m->slow = false;
+        mk_member_drop(m, MK_CLOSE_SLOW, "it does not read its messages");
+        return;
+    }
+    if (m->lied) {
+        m->lied = false;
+        mk_member_drop(m, MK_CLOSE_CONFLICT, m->detail);
+        return;
+    }
+    if (m->late_ns != 0 && m->late_ns <= mk_now(g->env))
+        peers_put_late(m);
+    if (m->up && (m->rejudge || peers_has_expired(m)) && peers_judge(m) != 0) {
+        mk_member_drop(m, MK_CLOSE_EXPIRED, m->detail);
+        return;
+    }
+    mk_lineage_offer(m);
+    if (m->conv != NULL || !m->used || !peers_speaks(g) ||
+        mk_peer_cmp(mk_net_self(g->net), &m->peer) > 0)
+        return;
+    if (m->retry_ns > mk_now(g->env) || g->life.state == MK_GROUP_FAILED)
+        return;
+    l = mk_net_link(g->net, &m->peer);
+    if (l != NULL && mk_gate_prepare(&g->gate, &m->peer, MK_SCOPE_COMMITTEE))
+        peers_member_open(m, l);
+    else if (l != NULL)
+        m->retry_ns = mk_now(g->env) + MK_S; /* its quote is not judged; the witness tells when */
+}
+
+void mk_peers_turn(struct mk_group *g)
+{
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (i != g->members.self)
+            peers_member_turn(g, g->members.v[i]);
+}
+
+void mk_peers_rejudge(struct mk_group *g)
+{
+    for (unsigned i = 0; i < g->members.n; i++)
+        g->members.v[i]->rejudge = true;
+}
+
+void mk_peers_retake(struct mk_group *g, const struct mk_peer *peer,
+                     const struct mk_wire_tickets *tickets)
+{
+    struct mk_member *m = mk_member_of_peer(g, peer);
+
+    if (m == NULL)
+        return;
+    peers_keep_tickets(m, tickets);
+    m->rejudge = true;
+}
+
+void mk_peers_link_changed(struct mk_group *g, const struct mk_peer *peer)
+{
+    struct mk_member *m = mk_member_of_peer(g, peer);
+
+    if (m == NULL)
+        return;
+    m->retry_ns = 0;
+    mk_lineage_link(m);
+    mk_group_wake(g);
+}
+
+static uint64_t peers_left_ms(const struct mk_group *g, uint64_t expires_ms)
+{
+    uint64_t wall = mk_wall_ms(g->env);
+
+    return expires_ms > wall ? expires_ms - wall : 0;
+}
+
+uint64_t mk_peers_deadline(const struct mk_group *g)
+{
+    uint64_t at = UINT64_MAX;
+
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+        uint64_t t = UINT64_MAX;
+
+        if (i == g->members.self || !m->used)
+            continue;
+        if (m->up && m->expires_ms != UINT64_MAX)
+            t = mk_now(g->env) + peers_left_ms(g, m->expires_ms) * MK_MS;
+        else if (m->conv == NULL && mk_net_link(g->net, &m->peer) != NULL &&
+                 mk_peer_cmp(mk_net_self(g->net), &m->peer) < 0 && peers_speaks(g))
+            t = m->retry_ns;
+        at = t < at ? t : at;
+        t = mk_lineage_due(m);
+        at = t < at ? t : at;
+        if (m->late_ns != 0 && m->late_ns < at)
+            at = m->late_ns;
+    }
+    return at;
+}
+
+void mk_peers_close(struct mk_group *g)
+{
+    mk_censorship_close(g);
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_member *m = g->members.v[i];
+        struct mk_conv *c = m->conv;
+
+        m->up = false;
+        m->conv = NULL;
+        if (c != NULL)
+            mk_conv_close(c, MK_CLOSE_SHUTDOWN, "");
+        mk_outbox_done(&m->out);
+        mk_buf_done(&m->late);
+        mk_snap_give_close(m);
+        mk_snap_give_stop(m);
+        mk_arena_done(&m->tickets_mem);
+    }
+}
