@@ -1,6 +1,6 @@
 /* service.c - the table by which everything else knows the signer. */
-#include "signer/commands.h"
-#include "signer/driver.h"
+#include "signer/commands/commands.h"
+#include "signer/driver/driver.h"
 
 #define SERVICE_DAY_MS 86400000ull
 

@@ -1,5 +1,5 @@
 /* types.c - the definitions of all tables of this folder's headers. */
-#include "signer/driver.h"
+#include "signer/driver/driver.h"
 
 #define TYPES_LIST_MAX 16u
 

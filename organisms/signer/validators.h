@@ -6,7 +6,7 @@
 #ifndef ORGANISMS_SIGNER_VALIDATORS_H
 #define ORGANISMS_SIGNER_VALIDATORS_H
 
-#include "signer/eth2.h"
+#include "signer/ethereum/eth2.h"
 #include "signer/signer.h"
 
 #define SIGNER_VALIDATORS_MAX 32768u /* keys of a table */

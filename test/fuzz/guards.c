@@ -6,7 +6,7 @@
 #include "targets.h"
 
 #include "node/node.h"
-#include "signer/driver.h"
+#include "signer/driver/driver.h"
 #include "world.h"
 
 #include <mosaik/files.h>

@@ -2,8 +2,8 @@
  * interchange files, keystores, share files, sealed files and records of a signed batch. */
 #include "node/network.h"
 #include "randomness/drand.h"
-#include "signer/eth2.h"
-#include "signer/image_keys.h"
+#include "signer/ethereum/eth2.h"
+#include "signer/images/image_keys.h"
 #include "signer/wire.h"
 #include "targets.h"
 #include "threshold/share_file.h"

@@ -1,7 +1,7 @@
 /* key_forger.c - linked into the program with --wrap, it replaces the key in a signer's answer, as
  * a Byzantine member could. FORGE=key keeps the committee's signatures; FORGE=holders signs anew.
  */
-#include "signer/commands.h"
+#include "signer/commands/commands.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #include "workload.h"
 
 #include "node/node.h"
-#include "signer/machine.h"
+#include "signer/machine/machine.h"
 #include "web/text.h"
 
 #include <string.h>

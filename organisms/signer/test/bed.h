@@ -11,7 +11,7 @@
 #include "world.h"
 
 #include "signer/client.h"
-#include "signer/driver.h"
+#include "signer/driver/driver.h"
 
 #define BED_PATIENCE_MS 60000u
 #define BED_COPY MK_ROSTER_MAX /* the node for a copy of a member */

@@ -3,7 +3,7 @@
 #include "bed.h"
 
 #include "emulator/pki.h"
-#include "signer/image_keys.h"
+#include "signer/images/image_keys.h"
 
 #include <mosaik/call.h>
 #include <mosaik/text.h>

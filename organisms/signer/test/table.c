@@ -2,7 +2,7 @@
 #include "bed.h"
 
 #include "node/node.h"
-#include "signer/pool_int.h"
+#include "signer/client/pool_int.h"
 
 #define VALIDATOR                                                               \
     "scheme = 1\nthreshold = 3\ntype_tag = \"eth2-validator.v1\"\nchain = \"01" \

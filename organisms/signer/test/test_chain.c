@@ -2,7 +2,7 @@
  * the guard is freed, no two signed duties can be slashed. */
 #include "unit.h"
 
-#include "signer/eth2.h"
+#include "signer/ethereum/eth2.h"
 
 #define CHAIN_SEEDS 400u
 #define CHAIN_STEPS 200u

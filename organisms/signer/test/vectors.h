@@ -4,7 +4,7 @@
 
 #include "judge.h"
 
-#include "signer/machine.h"
+#include "signer/machine/machine.h"
 
 /** The twin and the signer of a case of `ceremonies`; `which` is "keyless" or "signer". */
 const struct signer_key *vectors_key(struct judge *j, json_t *ceremony, const char *which);

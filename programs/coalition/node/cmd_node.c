@@ -8,7 +8,7 @@
 #include "program.h"
 #include "releases.h"
 
-#include "signer/image_node.h"
+#include "signer/images/image_node.h"
 #include "society/society.h"
 
 #include <mosaik/gitignore.h>

@@ -3,7 +3,7 @@
 
 #include "credentials/credentials.h"
 #include "program.h"
-#include "signer/image_node.h"
+#include "signer/images/image_node.h"
 
 #include <mosaik/encryption.h>
 #include <mosaik/files.h>
