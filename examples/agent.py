@@ -4,7 +4,7 @@
   PYTHONPATH=python examples/agent.py demo-run/local.toml --expect FINGERPRINT
 
 It is an integrator: a fresh identity for each run, bound into nothing, and the five steps
-that each agent goes through. `coalition up` (README, "A coalition") gives it something to
+that each agent goes through. `coalition up` (first-coalition.md) gives it something to
 bind; `coalition freeze examples/superchain.toml` prints the fingerprint.
 """
 from __future__ import annotations

@@ -24,7 +24,8 @@ endforeach
 install_subdir('../rust/coalition', install_dir: get_option('datadir') / 'coalition/rust',
   exclude_directories: ['target', 'tests'])
 install_subdir('../docs', install_dir: get_option('datadir') / 'doc/coalition')
-install_data('../README.md', '../CHANGELOG.md', '../ARCHITECTURE.md', '../CONTRIBUTING.md', '../LICENSE',
+install_data('../README.md', '../CHANGELOG.md', '../ARCHITECTURE.md', '../CONTRIBUTING.md', '../SECURITY.md',
+             '../LICENSE',
   install_dir: get_option('datadir') / 'doc/coalition')
 foreach folder : ['bench', 'harness', 'harness/cloud', 'programs/run']
   install_data('..' / folder / 'README.md', install_dir: get_option('datadir') / 'doc/coalition' / folder)

@@ -166,7 +166,7 @@ def links(folder):
             if not target.exists() or share not in target.parents:
                 dead.append(f'{page.relative_to(share)}: {link}')
     assert count > 500 and not dead, (count, dead)
-    for page, text in (('README.md', '[agent.py](../../coalition/examples/agent.py)'),
+    for page, text in (('docs/tutorials/first-coalition.md', '[agent.py](../../../../coalition/examples/agent.py)'),
                        ('docs/reference/caps.md', '`mosaik/cap.h`'),
                        ('docs/tutorials/contributors.md', 'correlate (`organisms/correlate/machine.c` in the source)')):
         assert text in (share / 'doc/coalition' / page).read_text(encoding='utf-8'), (page, text)
