@@ -313,8 +313,13 @@ def python_has_no_import_cycle():
     return None if 'agent' in uses['collections'] else 'the imports were not found'
 
 
+def anchors_of(path):
+    with open(path, encoding='utf-8') as f:
+        return {re.sub(r'[^\w\- ]', '', heading.lower()).replace(' ', '-') for heading in re.findall(r'(?m)^#+ (.*)', f.read())}
+
+
 def pages_point_somewhere():
-    """Links of README and docs/ lead to files, and what the glossary names is declared."""
+    """Links of README and docs/ lead to files and headings, and what the glossary names is declared."""
     lost, text = [], ''
     for folder, _, files in (found for top in ('include', 'lib', 'organisms', 'clients')
                              for found in os.walk(os.path.join(ROOT, top))):
@@ -326,9 +331,10 @@ def pages_point_somewhere():
                  os.path.join(ROOT, 'demos/README.md'), os.path.join(ROOT, 'harness/README.md')]:
         with open(path, encoding='utf-8') as f:
             page = f.read()
-        for link in re.findall(r'\]\(([^)#:]+)\)', page):
-            if not os.path.exists(os.path.join(os.path.dirname(path), link)):
-                lost.append(f'{os.path.basename(path)}: {link}')
+        for link, anchor in re.findall(r'\]\(([^)#:]*)(?:#([^)]+))?\)', page):
+            target = os.path.join(os.path.dirname(path), link) if link else path
+            if not os.path.exists(target) or (anchor and anchor not in anchors_of(target)):
+                lost.append(f'{os.path.basename(path)}: {link} {anchor}')
         for name in re.findall(r'`(?:struct |enum )?((?:mk|coa)_\w+)(?:\(\))?`', page) if path.endswith('glossary.md') else ():
             if not re.search(rf'\b{name}\b', text):
                 lost.append(f'glossary: {name}')
