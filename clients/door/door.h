@@ -5,7 +5,7 @@
 #ifndef DOOR_DOOR_H
 #define DOOR_DOOR_H
 
-#include "door/catalog.h"
+#include "door/data/catalog.h"
 
 #define DOOR_TIMEOUT_MS 4000u /* some clients give up after 5 s, and would never see the error */
 

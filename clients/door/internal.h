@@ -10,12 +10,12 @@
 #include "agent/life.h"
 #include "credentials/credentials.h"
 #include "door/door.h"
-#include "door/folder.h"
-#include "door/journal.h"
-#include "door/mandate.h"
-#include "door/member.h"
-#include "door/schema.h"
-#include "door/upkeep.h"
+#include "door/data/folder.h"
+#include "door/directory/journal.h"
+#include "door/directory/mandate.h"
+#include "door/calls/member.h"
+#include "door/data/schema.h"
+#include "door/daemon/upkeep.h"
 #include "voice/voice.h"
 
 #include <mosaik/world.h>

@@ -1,19 +1,25 @@
-organisms_src += files('a2a.c', 'acts.c', 'answer.c', 'ask.c', 'bid.c', 'call.c', 'card.c', 'catalog.c', 'door.c',
-  'folder.c', 'home.c', 'http.c', 'items.c', 'journal.c', 'mandate.c', 'mcp.c', 'mcp_resources.c', 'mcp_tools.c',
-  'proxy.c', 'purse.c', 'read.c', 'rpc.c', 'schema.c', 'service.c', 'speak.c', 'stdio.c', 'surfaces.c', 'tasks.c',
-  'text.c')
-organisms_src += files('channel.c', 'daemon.c', 'invoke.c', 'link.c', 'once.c', 'outline.c', 'relay.c', 'sessions.c',
-  'setup.c', 'share.c', 'tickets.c', 'upkeep.c')
+organisms_src += files('data/answer.c', 'data/arguments.c', 'data/catalog.c', 'data/folder.c', 'data/items.c',
+  'data/legend.c', 'data/rules.c', 'data/schema.c', 'data/text.c')
+organisms_src += files('directory/cursors.c', 'directory/deeds.c', 'directory/home.c', 'directory/hosting.c',
+  'directory/journal.c', 'directory/mandate.c', 'directory/proxy.c', 'directory/purse.c')
+organisms_src += files('calls/acts.c', 'calls/call.c', 'calls/member.c', 'calls/names.c', 'calls/once.c',
+  'calls/rollback.c', 'calls/surfaces.c', 'calls/tickets.c')
+organisms_src += files('tools/a2a_tasks.c', 'tools/artifact.c', 'tools/ask.c', 'tools/bid.c', 'tools/hold.c',
+  'tools/life.c', 'tools/mail.c', 'tools/outbox.c', 'tools/overview.c', 'tools/page_data.c', 'tools/read.c',
+  'tools/rent.c', 'tools/speak.c', 'tools/team.c', 'tools/transfer.c', 'tools/wait.c', 'tools/workspace.c',
+  'tools/write.c')
+organisms_src += files('tools/tasks/first.c', 'tools/tasks/history.c', 'tools/tasks/show.c', 'tools/tasks/tasks.c',
+  'tools/tasks/view.c')
+organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/download.c', 'protocols/http.c',
+  'protocols/mcp.c', 'protocols/mcp_resources.c', 'protocols/mcp_tools.c', 'protocols/reply.c', 'protocols/rpc.c',
+  'protocols/stdio.c')
+organisms_src += files('daemon/channel.c', 'daemon/lifecycle.c', 'daemon/link.c', 'daemon/sessions.c',
+  'daemon/setup.c', 'daemon/share.c', 'daemon/upkeep.c')
+organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
+  'commands/relay.c', 'commands/service.c', 'commands/trial.c')
 organisms_heavy += {'door_share': files('test/live_share.py')}
-organisms_src += files('deeds.c', 'hosting.c', 'life.c', 'rent.c', 'rules.c', 'trial.c')
-organisms_src += files('member.c', 'names.c', 'overview.c', 'team.c')
-organisms_src += files('a2a_tasks.c', 'arguments.c', 'download.c', 'legend.c', 'reply.c')
-organisms_src += files('artifact.c', 'hold.c', 'mail.c', 'outbox.c', 'sharing.c', 'transfer.c', 'wait.c', 'write.c')
-organisms_src += files('tasks_first.c', 'tasks_history.c', 'tasks_show.c', 'tasks_view.c')
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])
-organisms_src += files('cursors.c', 'rollback.c')
-organisms_src += files('page.c', 'page_data.c')
 # The owners' page shares two files with the operators'.
 organisms_src += custom_target(output: 'door_page_files.c',
   input: files('page/index.html', 'page/style.css', 'page/main.js', 'page/parts.js', 'page/backlog.js', 'page/task.js',

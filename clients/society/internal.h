@@ -3,7 +3,7 @@
 #ifndef SOCIETY_INTERNAL_H
 #define SOCIETY_INTERNAL_H
 
-#include "door/folder.h"
+#include "door/data/folder.h"
 #include "invitation.h"
 #include "keep.h"
 #include "records.h"

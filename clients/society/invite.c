@@ -1,6 +1,6 @@
 /* invite.c - `society invite` and `society add-host`. They only write files, so the host need not
  * be running. */
-#include "door/mandate.h"
+#include "door/directory/mandate.h"
 #include "internal.h"
 
 #include <string.h>

@@ -4,8 +4,8 @@
  * the same key again. So a join that broke off anywhere can be repeated. */
 #include "credentials/credentials.h"
 #include "door/door.h"
-#include "door/mandate.h"
-#include "door/proxy.h"
+#include "door/directory/mandate.h"
+#include "door/directory/proxy.h"
 #include "internal.h"
 
 #include <mosaik/gitignore.h>

@@ -1,6 +1,6 @@
 /* node.c - see society.h. */
 #include "credentials/credentials.h"
-#include "door/names.h"
+#include "door/calls/names.h"
 #include "internal.h"
 #include "trouble.h"
 

@@ -2,7 +2,7 @@
 #include "ffi/ffi.h"
 
 #include "door/door.h"
-#include "door/rules.h"
+#include "door/data/rules.h"
 
 #include <mosaik/world.h>
 

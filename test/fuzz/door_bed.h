@@ -4,7 +4,7 @@
 
 #include "targets.h"
 
-#include "door/rpc.h"
+#include "door/protocols/rpc.h"
 
 /** A guest's, so no tool writes a file. It knows no address, so it dials nobody. */
 struct door *fuzz_the_door(void);

@@ -1,9 +1,9 @@
 /* vectors.c - the sections door, card, mandate and purse of agents.json. */
 #include "judge.h"
 
-#include "door/card.h"
-#include "door/purse.h"
-#include "door/rpc.h"
+#include "door/protocols/card.h"
+#include "door/directory/purse.h"
+#include "door/protocols/rpc.h"
 
 #include <string.h>
 

@@ -1,0 +1,380 @@
+/* acts.c - what all acts share: the mandate, consent, and `once`; and the purse's file.
+ *
+ * An act has a record in HOME/acts.jsonl, which is durable before anything is sent and is written
+ * again with the outcome. A call that finds an outcome repeats it. One that finds a record without
+ * an outcome resumes it: its tool first looks in the certified stream for what the earlier call
+ * sent, and sends only commands that the machine takes at most once. Such a record counts against
+ * the mandate, since it may have been committed. */
+#include "door/internal.h"
+#include "door/directory/purse.h"
+
+#include <mosaik/crypto.h>
+#include <mosaik/files.h>
+
+#include <inttypes.h>
+
+#define MICRO 1000000u
+#define LINES_PER_ACT 4u   /* that an act usually stays below */
+#define SPARE_LINES 10000u /* that no longer matter, before a journal is rotated */
+#define SWEPT_PER_ACT 8u   /* records */
+
+json_t *door_mandate(struct door *d, struct mk_fault *reterr)
+{
+    const char *path = d->home.mandate_path;
+    struct mk_buf text = {0};
+    json_t *mandate = NULL;
+
+    if (path == NULL)
+        mk_fault(reterr, MK_EREFUSED, "an agent without a HOME only reads");
+    else if (mk_files_read(d->loop, &text, path, 0, COA_FILE_MAX, reterr) == 0)
+        mandate = door_mandate_read(path, mk_buf_bytes(&text), reterr);
+    mk_buf_done(&text);
+    return mandate;
+}
+
+/* --- records ---------------------------------------------------------------------------------- */
+
+static bool acts_expired(const json_t *record, uint64_t now_ms)
+{
+    return web_get_number(record, "at") + DOOR_DAY_MS <= now_ms &&
+           web_get_number(record, "due") == 0;
+}
+
+static void acts_keep(void *arg, json_t *record)
+{
+    struct door *d = arg;
+    char key[MK_ID_HEX];
+
+    door_once_key(key, web_get_text(record, "tool"), record);
+    if (acts_expired(record, mk_wall_ms(d->loop)))
+        json_object_del(d->home.acts, key);
+    else
+        json_object_set(d->home.acts, key, record);
+}
+
+static struct door_deed acts_deed(const json_t *record)
+{
+    return (struct door_deed){web_get_text(record, web_has(record, "as") ? "as" : "tool"),
+                              web_get_number(record, "at"), web_get_number(record, "microusd")};
+}
+
+/* An act counts against the mandate unless it is known to have failed. */
+static void acts_count(struct door *d, const json_t *record)
+{
+    const struct door_deed deed = acts_deed(record);
+
+    if (json_object_get(json_object_get(record, "outcome"), "error") == NULL)
+        door_deeds_add(&d->home.deeds, &deed);
+}
+
+/* The more records there are, the rarer this walks them, so each act pays for a few. */
+static void acts_sweep(struct door *d)
+{
+    struct door_home *h = &d->home;
+    const uint64_t now_ms = mk_wall_ms(d->loop);
+    const char *key;
+    json_t *record;
+    void *next;
+
+    if (++h->acts_unswept * SWEPT_PER_ACT < json_object_size(h->acts))
+        return;
+    h->acts_unswept = 0;
+    json_object_foreach_safe(h->acts, next, key, record)
+    {
+        if (acts_expired(record, now_ms))
+            json_object_del(h->acts, key);
+    }
+}
+
+/* After a failure the journal is as it was, and the next act tries again. */
+static void acts_rotate(struct door *d)
+{
+    struct door_home *h = &d->home;
+
+    if (h->acts_file.lines > SPARE_LINES + LINES_PER_ACT * json_object_size(h->acts))
+        door_journal_rotate(&h->acts_file, h->acts);
+}
+
+static bool acts_is_running(struct door *d, const json_t *record, bool duty)
+{
+    mk_list_each_of (const struct door_call, c, &d->calls, node) {
+        if (c->record == record && c->is_duty == duty)
+            return true;
+    }
+    return false;
+}
+
+static void acts_start_duty(struct door *d, json_t *record)
+{
+    const struct door_tool *tool = door_tool_named(web_get_text(record, "tool"));
+    struct door_call *c;
+
+    if (web_get_number(record, "due") == 0 || tool == NULL || tool->duty == NULL ||
+        acts_is_running(d, record, true))
+        return;
+    c = door_call_new(d, tool);
+    c->is_duty = true;
+    c->limit_ms = UINT64_MAX;
+    c->record = json_incref(record);
+}
+
+/* --- one act ---------------------------------------------------------------------------------- */
+
+/* What the mandate counts it as: "say", or "write memory:notes". */
+static const char *acts_kind(struct door_call *c)
+{
+    if (c->tool->scope == NULL)
+        return c->tool->name;
+    return mk_arena_printf(&c->arena, "%s %s", c->tool->name, c->tool->scope(c->arguments));
+}
+
+static bool acts_judge(struct door_call *c, struct door_verdict *ret)
+{
+    struct door_deed deed = {acts_kind(c), mk_wall_ms(c->door->loop), c->microusd};
+    struct mk_fault fault;
+    json_t *mandate = door_mandate(c->door, &fault);
+    uint64_t retry_s;
+
+    if (mandate == NULL)
+        return door_fail(c, "mandate", "%s", fault.text);
+    *ret = door_mandate_judge(mandate, &c->door->home.deeds, &deed);
+    json_decref(mandate);
+    if (ret->refused == NULL)
+        return true;
+    if (ret->retry_ms == 0)
+        return door_fail(c, "mandate", "mandate: %s in mandate.toml forbids this %s", ret->refused,
+                         deed.tool);
+    retry_s = (ret->retry_ms + 999) / 1000;
+    door_fail(c, "mandate", "mandate: rate in mandate.toml allows the next %s in %" PRIu64 " s",
+              deed.tool, retry_s);
+    web_set_number(json_object_get(c->result, "error"), "retry_s", retry_s);
+    return false;
+}
+
+static bool acts_repeat(struct door_call *c, json_t *record)
+{
+    if (!door_once_is_same(record, c->arguments))
+        return door_fail(c, "argument", "once: this word was used with other arguments");
+    if (web_has(record, "outcome")) {
+        c->repeated = json_incref(record);
+        door_once_repeat(c);
+        return false;
+    }
+    if (acts_is_running(c->door, record, false))
+        return !door_before(c, c->limit_ms) &&
+               door_fail(c, "unknown", "the first call is still under way");
+    c->record = json_incref(record);
+    c->resumed = true;
+    return true;
+}
+
+bool door_act_admit(struct door_call *c)
+{
+    struct door_verdict verdict;
+    char key[MK_ID_HEX];
+    json_t *record;
+
+    if (c->record != NULL)
+        return true;
+    if (c->repeated != NULL) {
+        door_once_repeat(c);
+        return false;
+    }
+    if (c->door->home.component != NULL && c->tool->target(c->door) == NULL)
+        return door_fail(c, "not_found", "%s: neither the coalition nor agent.toml has its stream",
+                         c->tool->name);
+    record = json_object_get(c->door->home.acts, door_once_key(key, c->tool->name, c->arguments));
+    if (record != NULL && !acts_expired(record, mk_wall_ms(c->door->loop)))
+        return acts_repeat(c, record);
+    if (!c->admitted) /* while it waits nothing is sent, and door_act_begin() judges it again */
+        c->admitted = acts_judge(c, &verdict);
+    return c->admitted;
+}
+
+static bool acts_ask(struct door_call *c, const struct door_found *about)
+{
+    json_t *ref = about != NULL
+                      ? door_ref(about->surface->name, about->ref.index, &about->pointer.commit)
+                      : NULL;
+    uint64_t cost = c->microusd;
+    struct mk_buf text = {0};
+
+    mk_buf_printf(&text, "%s wants to %s%s%s", c->door->home.component->name, c->tool->name,
+                  ref != NULL ? " on " : "", web_str(ref).p);
+    if (cost > 0)
+        mk_buf_printf(&text, ", for up to %" PRIu64 " micro-dollars ($%" PRIu64 ".%06" PRIu64 ")",
+                      cost, cost / MICRO, cost % MICRO);
+    mk_buf_put_str(&text, ". Allow this once?");
+    door_put_arguments(&text, c->arguments);
+    c->question = web_json_string(&text);
+    json_decref(ref);
+    return door_fail(c, "consent", "%s: no person has allowed it", c->tool->name);
+}
+
+static bool acts_open_record(struct door_call *c, const struct door_found *about)
+{
+    struct door_verdict verdict = {0};
+
+    if (!acts_judge(c, &verdict))
+        return false;
+    if (verdict.confirm && !c->request->confirmed)
+        return acts_ask(c, about);
+    c->record = json_pack("{s:I,s:s,s:O,s:o,s:I,s:s*}", "at", (json_int_t)mk_wall_ms(c->door->loop),
+                          "tool", c->tool->name, "once", json_object_get(c->arguments, "once"),
+                          "arguments", door_once_digest(c->arguments, NULL), "microusd",
+                          (json_int_t)c->microusd, "trace", c->request->trace);
+    if (c->tool->scope != NULL)
+        json_object_set_new(c->record, "as", json_string(acts_kind(c)));
+    if (!c->as_0_2 || web_has(c->arguments, "caller"))
+        json_object_set_new(c->record, "caller", json_string(web_get_text(c->arguments, "caller")));
+    acts_sweep(c->door);
+    acts_keep(c->door, c->record);
+    acts_count(c->door, c->record);
+    return true;
+}
+
+bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *about)
+{
+    bool allowed = c->record != NULL || acts_open_record(c, about);
+    struct mk_fault fault;
+
+    if (allowed)
+        json_object_update(c->record, note);
+    json_decref(note);
+    if (allowed && door_journal_append(&c->door->home.acts_file, c->record, &fault) != 0)
+        return door_fail(c, "refused", "%s", fault.text);
+    return allowed;
+}
+
+struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint64_t number)
+{
+    struct mk_str once = web_get_str(with_once, "once");
+    struct mk_str caller = web_get_str(with_once, "caller");
+    struct mk_bytes parts[] = {{d->key.secret, sizeof d->key.secret},
+                               mk_str_bytes(once),
+                               MK_BYTES(&number, sizeof number),
+                               mk_str_bytes(caller)};
+
+    return mk_tagged("door-act", parts, MK_COUNT(parts) - (caller.n == 0));
+}
+
+/* A refusal of a resumed act proves nothing: it may be refused because it was committed before. */
+static bool acts_is_settled(const struct door_call *c, const json_t *error)
+{
+    bool refused = c->status == MK_EREFUSED || c->status == MK_ESTALE || c->status == MK_ERETIRED;
+
+    return error == NULL ||
+           (!c->resumed && !c->sending && refused && !web_is(error, "code", "unknown") &&
+            !web_is(error, "code", "unreachable"));
+}
+
+static void acts_note_speech(struct door *d, const json_t *record)
+{
+    const struct door_tool *tool = door_tool_named(web_get_text(record, "tool"));
+    const struct door_surface *s = tool != NULL && tool->target != NULL ? tool->target(d) : NULL;
+
+    if (s != NULL && s->component == d->home.component)
+        d->home.spoke_ms = mk_max(d->home.spoke_ms, web_get_number(record, "at"));
+}
+
+void door_act_end(struct door_call *c)
+{
+    json_t *record = c->record, *error = json_object_get(c->result, "error");
+    bool settled = c->is_duty || acts_is_settled(c, error);
+    const struct door_deed deed = acts_deed(record);
+    struct door *d = c->door;
+
+    c->record = NULL;
+    if (settled && !c->is_duty && error != NULL)
+        door_deeds_remove(&d->home.deeds, &deed);
+    if (settled && !c->is_duty)
+        json_object_set(record, "outcome", c->result);
+    if (settled && (c->is_duty || error != NULL))
+        json_object_del(record, "due");
+    if (c->is_duty && error != NULL)
+        json_object_set(record, "duty_failed", error);
+    if (settled) {
+        /* If this line is lost, the next call resumes the act and finds the same outcome. */
+        door_journal_append(&d->home.acts_file, record, NULL);
+        acts_rotate(d);
+    } else {
+        json_object_set_new(error, "code", json_string("unknown"));
+        json_object_set(error, "next",
+                        json_object_get(json_object_get(d->schema, "errors"), "unknown"));
+        if (c->word_given)
+            json_object_set(error, "once", json_object_get(record, "once"));
+    }
+    acts_note_speech(d, record);
+    acts_start_duty(d, record);
+    json_decref(record);
+    door_wake(d);
+}
+
+/* --- the purse -------------------------------------------------------------------------------- */
+
+/* A line is a step, or the whole purse as it was when the journal began again. */
+static void acts_replay_purse(void *purse, json_t *line)
+{
+    if (!web_has(line, "do"))
+        json_object_update(purse, json_object_get(line, "purse"));
+    else if (door_purse_check(purse, line, NULL) == 0)
+        door_purse_apply(purse, line);
+}
+
+static void acts_rotate_purse(struct door_home *h)
+{
+    json_t *kept;
+
+    if (h->purse_file.lines <= SPARE_LINES)
+        return;
+    kept = json_pack("{s:{s:O}}", "line", "purse", h->purse);
+    door_journal_rotate(&h->purse_file, kept);
+    json_decref(kept);
+}
+
+/* The arguments are a step of purse.h, or empty. The answer is what is free in each part. */
+static void acts_purse(struct door_call *c)
+{
+    struct door_home *h = &c->door->home;
+    struct mk_fault fault;
+    int rv = MK_EEXISTS;
+
+    if (h->purse == NULL)
+        rv = mk_fault(&fault, MK_EREFUSED, "an agent without a HOME has no purse");
+    else if (json_object_size(c->arguments) > 0)
+        rv = door_purse_check(h->purse, c->arguments, &fault);
+    if (rv == 0)
+        rv = door_journal_append(&h->purse_file, c->arguments, &fault);
+    if (rv == 0) {
+        door_purse_apply(h->purse, c->arguments);
+        acts_rotate_purse(h);
+    }
+    if (rv == 0 || rv == MK_EEXISTS)
+        c->result = json_copy(json_object_get(h->purse, "free"));
+    else
+        door_fail(c, rv == MK_EINVALID ? "argument" : "refused", "%s", fault.text);
+}
+
+const struct door_tool door_purse = {"purse", acts_purse};
+
+int door_acts_open(struct door *d, struct mk_fault *reterr)
+{
+    struct door_home *h = &d->home;
+    const char *acts = door_home_file(d, "acts.jsonl");
+    const char *purse = door_home_file(d, "purse.jsonl"), *key;
+    json_t *record;
+    int rv;
+
+    h->acts = json_object();
+    h->purse = door_purse_new();
+    rv = door_journal_open(&h->acts_file, d->loop, acts, acts_keep, d, reterr);
+    json_object_foreach(h->acts, key, record)
+    {
+        acts_count(d, record);
+        acts_note_speech(d, record);
+        acts_start_duty(d, record);
+    }
+    if (rv != 0)
+        return rv;
+    return door_journal_open(&h->purse_file, d->loop, purse, acts_replay_purse, h->purse, reterr);
+}

@@ -1,0 +1,380 @@
+/* call.c - the life of one call: its steps, its deadline, its one command in flight (internal.h).
+ */
+#include "door/commands/page.h"
+#include "door/tools/workspace.h"
+
+#include <mosaik/consistency.h>
+
+#include <string.h>
+
+#define EVERY_MIN_MS 50u
+#define TICK_MS 1000u /* between two steps at most, and between two notices of progress */
+
+static const struct door_tool *const tools[] = {
+    &door_overview, &door_read,      &door_verify,    &door_say,         &door_forecast,
+    &door_label,    &door_post_task, &door_take_task, &door_finish_task, &door_review_task,
+    &door_bid,      &door_ask,       &door_tasks,     &door_a2a_task,    &door_a2a_tasks,
+    &door_purse,    &door_write,     &door_hold,      &door_wait,        &door_attach,
+    &door_fetch,    &door_detach,    &door_page_view, &door_page_task};
+
+const struct door_tool *door_tool_named(const char *name)
+{
+    for (size_t i = 0; i < MK_COUNT(tools); i++) {
+        if (strcmp(tools[i]->name, name) == 0)
+            return tools[i];
+    }
+    return NULL;
+}
+
+static json_t *call_schema(const struct door *d, const char *name)
+{
+    return json_object_get(json_object_get(d->schema, "tools"), name);
+}
+
+bool door_offers(struct door *d, const char *name)
+{
+    const struct door_tool *tool = door_tool_named(name);
+    json_t *mandate;
+    bool offered;
+
+    if (tool == NULL || call_schema(d, name) == NULL)
+        return false;
+    if (tool->target == NULL)
+        return tool->offered == NULL || tool->offered(d);
+    mandate = door_mandate(d, NULL);
+    offered = door_mandate_offers(mandate, name) && tool->target(d) != NULL;
+    if (offered && tool->in_scope != NULL) {
+        const struct door_surface *s = d->catalog.surfaces;
+
+        while (s != NULL && !tool->in_scope(json_object_get(mandate, "may"), s))
+            s = s->next;
+        offered = s != NULL;
+    }
+    json_decref(mandate);
+    return offered;
+}
+
+bool door_fail(struct door_call *c, const char *code, const char *fmt, ...)
+{
+    char what[MK_FAULT_MAX];
+    va_list args;
+
+    va_start(args, fmt);
+    vsnprintf(what, sizeof what, fmt, args);
+    va_end(args);
+    json_decref(c->result);
+    c->result = door_schema_error(c->door->schema, code, what);
+    return false;
+}
+
+void door_advise(struct door_call *c, const char *next)
+{
+    json_object_set_new(json_object_get(c->result, "error"), "next", json_string(next));
+}
+
+bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
+                  const struct mk_fault *fault)
+{
+    const char *code = err == MK_EREFUSED || err == MK_ECONFLICT ? "refused"
+                       : err == MK_ESTALE                        ? "stale"
+                       : err == MK_ERETIRED                      ? "retired"
+                       : err == MK_ENOTFOUND                     ? "not_found"
+                                                                 : "unreachable";
+    json_t *said;
+
+    if (by->hosted != NULL)
+        return door_fail(c, code, "%s", fault->text);
+    if (door_is_acl_refusal(err, fault)) {
+        struct door_component *k = door_component_of(&c->door->catalog, &by->reference.stable_id);
+        bool writes = fault == &c->fault && !c->queried;
+
+        *(writes ? &k->refuses_writes : &k->refuses_reads) = true;
+        door_member_note_refusal(c);
+        door_fail(c, code, "%s", door_ticket_advice(c->door, k, writes, &c->arena));
+    } else {
+        door_fail(c, code, "%s: %s; its reason is under `untrusted`", by->name, code);
+    }
+    said = json_string(fault->text);
+    json_object_set_new(json_object_get(c->result, "error"), "untrusted",
+                        door_shown(said, MK_FAULT_MAX, ""));
+    json_decref(said);
+    return strcmp(code, "unreachable") == 0 && door_member_explain_outage(c);
+}
+
+bool door_before(struct door_call *c, uint64_t ms)
+{
+    if (c->elapsed_ms < ms && ms < c->again_ms)
+        c->again_ms = ms;
+    return c->elapsed_ms < ms;
+}
+
+bool door_every(struct door_call *c, uint64_t ms)
+{
+    if (door_before(c, c->every_ms))
+        return false;
+    c->every_ms = c->elapsed_ms + mk_max(ms, EVERY_MIN_MS);
+    return true;
+}
+
+static void call_sent(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                      const struct mk_fault *fault)
+{
+    struct door_call *c = mk_container_of(x, struct door_call, exec);
+
+    c->sending = false;
+    c->sent |= !c->querying;
+    c->queried = c->querying;
+    c->querying = false;
+    if (status == 0 && !c->queried)
+        c->sent_to->refuses_writes = false;
+    c->status =
+        mk_fault(&c->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    /* A command to a hosted component does not pass through the bond that reads it. */
+    if (outcome != NULL && !c->queried && c->sent_to->hosted != NULL && c->sent_to->bond != NULL) {
+        for (size_t i = 0; i < outcome->commits.n; i++)
+            mk_bond_expect(c->sent_to->bond, &outcome->commits.v[i].surface,
+                           outcome->commits.v[i].index);
+    }
+    mk_buf_clear(&c->answer);
+    if (outcome != NULL)
+        mk_buf_put(&c->answer, outcome->answer.p, outcome->answer.n);
+    mk_later(c->door->loop, &c->task);
+}
+
+/* Tools wait for the certified item in their archive, so the commit is enough here. */
+void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_bytes command)
+{
+    struct door *d = c->door;
+    int rv = MK_ECLOSED;
+
+    c->sending = true;
+    c->sent = false;
+    c->sent_to = to;
+    if (to->hosted == NULL)
+        rv = mk_execute(to->bond, &c->exec, command, MK_STEP_RELIABLE, d->timeout_ms);
+    else if (to->hosted->host != NULL)
+        rv = mk_host_execute(to->hosted->host, &c->exec, command);
+    if (rv != 0)
+        call_sent(&c->exec, rv, NULL, NULL);
+}
+
+void door_send(struct door_call *c, struct door_component *to, const struct mk_type *type,
+               const void *command)
+{
+    door_send_bytes(c, to, mk_encode_in(&c->arena, type, command));
+}
+
+void door_query(struct door_call *c, struct door_component *to, const struct mk_type *type,
+                const void *query)
+{
+    int rv = mk_query(to->bond, &c->exec, mk_encode_in(&c->arena, type, query), MK_READ_LINEAR,
+                      c->door->timeout_ms);
+
+    c->sending = c->querying = true;
+    if (rv != 0)
+        call_sent(&c->exec, rv, NULL, NULL);
+}
+
+bool door_was_sent(struct door_call *c, const struct door_component *to)
+{
+    if (c->sent && c->status != 0)
+        door_fail_by(c, to, c->status, &c->fault);
+    else if (c->sent)
+        c->result = json_object();
+    return c->sent;
+}
+
+json_t *door_extra(const struct door_call *c, const char *key)
+{
+    return json_object_get(json_object_get(c->arguments, "extra"), key);
+}
+
+void door_call_free(struct door_call *c)
+{
+    if (c->request != NULL)
+        c->request->call = NULL;
+    mk_list_del(&c->node);
+    mk_later_cancel(&c->task);
+    mk_timer_stop(&c->timer);
+    json_decref(c->arguments);
+    json_decref(c->result);
+    json_decref(c->proof);
+    json_decref(c->legend);
+    json_decref(c->scratch);
+    json_decref(c->record);
+    json_decref(c->question);
+    json_decref(c->repeated);
+    mk_buf_done(&c->answer);
+    door_transfer_free(c->transfer);
+    mk_free(c);
+}
+
+static void call_count(const struct door_call *c)
+{
+    json_t *error = json_object_get(c->result, "error");
+    struct door *d = c->door;
+    char labels[MK_NAME_MAX];
+
+    snprintf(labels, sizeof labels, "tool=\"%s\",code=\"%s\"", c->tool != NULL ? c->tool->name : "",
+             error != NULL ? web_get_text(error, "code") : "ok");
+    web_set_number(d->counts, labels, web_get_number(d->counts, labels) + 1);
+    d->answered++;
+    d->busy_ms += c->elapsed_ms;
+}
+
+/* A call whose command is in flight is answered now and freed when that has ended. */
+static void call_end(struct door_call *c)
+{
+    struct door_request *r = c->request;
+
+    if (c->record != NULL)
+        door_act_end(c);
+    if (r != NULL) {
+        c->request = NULL;
+        r->call = NULL;
+        call_count(c);
+        r->done(r, &(struct door_answer){c->result, c->proof, json_string_value(c->question),
+                                         c->legend});
+    }
+    if (!c->sending)
+        door_call_free(c);
+}
+
+static void call_step(struct door_call *c)
+{
+    const uint32_t usual_ms = c->door->timeout_ms;
+
+    c->door->timeout_ms = c->timeout_ms;
+    if (c->is_duty)
+        c->tool->duty(c);
+    else if (c->tool->target == NULL || door_act_admit(c))
+        c->tool->step(c);
+    c->door->timeout_ms = usual_ms;
+    mk_arena_done(&c->arena);
+}
+
+static void call_run(struct mk_task *t)
+{
+    struct door_call *c = mk_container_of(t, struct door_call, task);
+    uint64_t now = mk_now(c->door->loop);
+
+    if (c->began_ns == 0)
+        c->began_ns = now;
+    c->elapsed_ms = (now - c->began_ns) / MK_MS;
+    c->again_ms = c->elapsed_ms + TICK_MS;
+    if (c->result == NULL && !c->sending)
+        call_step(c);
+    if (c->result == NULL && !door_before(c, c->limit_ms))
+        door_fail(c, "unreachable", "no certified answer within %u ms", c->timeout_ms);
+    if (c->result != NULL && door_member_may_answer(c)) {
+        call_end(c);
+        return;
+    }
+    mk_timer_start(c->door->loop, &c->timer, c->began_ns + c->again_ms * MK_MS);
+    if (c->request != NULL && c->request->waiting != NULL && c->elapsed_ms >= c->told_ms) {
+        c->told_ms = c->elapsed_ms + TICK_MS;
+        c->request->waiting(c->request);
+    }
+}
+
+static void call_tick(struct mk_timer *t)
+{
+    struct door_call *c = mk_container_of(t, struct door_call, timer);
+
+    mk_later(c->door->loop, &c->task);
+}
+
+void door_wake(void *arg)
+{
+    struct door *d = arg;
+
+    mk_list_each_of (struct door_call, call, &d->calls, node)
+        mk_later(d->loop, &call->task);
+}
+
+struct door_call *door_call_new(struct door *d, const struct door_tool *tool)
+{
+    struct door_call *c = mk_alloc(sizeof *c);
+
+    *c = (struct door_call){.door = d,
+                            .tool = tool,
+                            .scratch = json_object(),
+                            .timeout_ms = d->timeout_ms,
+                            .limit_ms = d->timeout_ms,
+                            .task.cb = call_run,
+                            .timer.cb = call_tick,
+                            .exec.cb = call_sent};
+    mk_list_add_tail(&d->calls, &c->node);
+    mk_later(d->loop, &c->task);
+    return c;
+}
+
+static const struct door_tool *call_tool_for(const struct door *d, const struct door_request *r,
+                                             const char *name)
+{
+    for (const struct door_tool *t = door_life_tools; t->name != NULL; t++) {
+        if (r->raw && d->home.component != NULL && strcmp(t->name, name) == 0)
+            return t;
+    }
+    return door_tool_named(name);
+}
+
+static json_t *call_check(json_t *schema, json_t *arguments, bool raw, struct mk_fault *reterr)
+{
+    json_t *extra = raw ? json_object_get(arguments, "extra") : NULL;
+    json_t *offered = json_copy(arguments), *checked;
+
+    if (schema == NULL)
+        return offered;
+    if (extra != NULL)
+        json_object_del(offered, "extra");
+    checked = door_schema_check(schema, offered, raw, reterr);
+    if (checked != NULL && extra != NULL)
+        json_object_set(checked, "extra", extra);
+    json_decref(offered);
+    return checked;
+}
+
+/* In 0.2.0 an empty `result` finishes a task. Since 0.3.0 it counts as left out. */
+static void call_keep_empty_result(struct door_call *c, const json_t *given)
+{
+    json_t *result = json_object_get(given, "result");
+
+    if (c->arguments != NULL && !web_has(c->arguments, "outcome") && json_is_string(result))
+        json_object_set(c->arguments, "result", result);
+}
+
+void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments)
+{
+    struct door_call *c = door_call_new(d, call_tool_for(d, r, tool));
+    struct mk_fault fault = {"arguments: an object"};
+
+    c->request = r;
+    c->raw = r->raw;
+    c->as_0_2 = d->compatibility == DOOR_AS_0_2 ||
+                (d->compatibility == DOOR_AS_0_2_INFERRED && !r->from_shell);
+    r->call = c;
+    if (r->timeout_ms != NULL)
+        c->limit_ms = c->timeout_ms = *r->timeout_ms;
+    c->arguments = call_check(call_schema(d, tool), arguments, r->raw, &fault);
+    if (c->as_0_2 && c->tool == &door_finish_task)
+        call_keep_empty_result(c, arguments);
+    if (c->tool == NULL)
+        door_fail(c, "not_found", "this build has no such tool");
+    else if (c->arguments == NULL)
+        door_fail(c, "argument", "%s", fault.text);
+    else if (c->tool->target != NULL)
+        door_once_scope(c);
+}
+
+void door_cancel(struct door_request *r)
+{
+    struct door_call *c = r->call;
+
+    if (c == NULL)
+        return;
+    r->call = NULL;
+    c->request = NULL;
+    door_fail(c, "unknown", "it was cancelled");
+    mk_later(c->door->loop, &c->task);
+}

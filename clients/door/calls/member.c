@@ -1,0 +1,221 @@
+/* member.c - see member.h. */
+#include "door/calls/member.h"
+#include "door/internal.h"
+#include "door/directory/proxy.h"
+#include "membership/membership.h"
+
+#include <string.h>
+
+#define ASK_MS 60000u
+#define SKEW_S 30u /* by which verifiers accept a ticket early */
+#define REASON_CHARACTERS 200u
+#define EXPIRED "the tickets have run out, and the founder's host does not renew them"
+
+struct door_member {
+    struct membership_renewer renewer;
+    struct door *door;
+};
+
+static void member_asked_cb(struct membership_renewer *r)
+{
+    struct door *d = mk_container_of(r, struct door_member, renewer)->door;
+    struct mk_arena a = {0};
+    char why[MK_FAULT_MAX];
+
+    door_upkeep_trouble(d, mk_files_join(&a, d->home.path, MK_STR(MEMBERSHIP_STATE)),
+                        r->m.state.status.standing != membership_standing_Member
+                            ? membership_explain(&r->m, why)
+                        : r->call.status != 0 ? "the tickets could not be renewed; it tries again"
+                                              : NULL);
+    mk_arena_done(&a);
+    membership_charter_introduce(r->m.charter, d->net, r->m.state.nearby, NULL);
+    door_tickets_renew(d, NULL);
+    door_wake(d);
+}
+
+int door_member_open(struct door *d, struct mk_fault *reterr)
+{
+    struct membership m = {0};
+    const int rv = membership_read(&m, d->loop, d->home.path, reterr);
+
+    if (rv != 0)
+        return rv == MK_ENOTFOUND ? 0 : rv;
+    if (!mk_id_eq(&m.charter->ids.coalition_id, &d->catalog.fingerprint)) {
+        membership_done(&m); /* the door serves another coalition */
+        return 0;
+    }
+    d->member = mk_alloc(sizeof *d->member);
+    *d->member = (struct door_member){{m, d->net, ASK_MS, .asked = member_asked_cb}, d};
+    membership_renewer_poll(&d->member->renewer, 0);
+    return 0;
+}
+
+const struct membership *door_membership(const struct door *d)
+{
+    return d->member != NULL ? &d->member->renewer.m : NULL;
+}
+
+void door_member_close(struct door *d)
+{
+    if (d->member != NULL)
+        membership_renewer_done(&d->member->renewer);
+    mk_free(d->member);
+}
+
+static void member_chore_step(struct door_call *c)
+{
+    if (c->door->member != NULL)
+        membership_renewer_poll(&c->door->member->renewer, 0);
+}
+
+const struct door_tool door_member_chore = {"renew_tickets", member_chore_step};
+
+/* Has the issuer been asked since this call first wanted to know? If it is silent, the call goes on
+ * in time to say so. */
+static bool member_has_asked(struct door_call *c, const char *key)
+{
+    struct membership_renewer *r = &c->door->member->renewer;
+    const char *until = mk_arena_printf(&c->arena, "%s_until", key);
+
+    if (!web_has(c->scratch, key)) {
+        web_set_number(c->scratch, key, mk_wall_ms(c->door->loop));
+        web_set_number(c->scratch, until,
+                       mk_min(c->elapsed_ms + c->door->timeout_ms * 3ull / 4, c->limit_ms));
+    }
+    membership_renewer_poll(r, web_get_number(c->scratch, key));
+    return r->answered_ms >= web_get_number(c->scratch, key) ||
+           !door_before(c, web_get_number(c->scratch, until));
+}
+
+static bool member_fail(struct door_call *c)
+{
+    const struct membership *m = &c->door->member->renewer.m;
+    const struct mk_str reason = m->state.status.reason;
+    char why[MK_FAULT_MAX];
+    json_t *error, *said;
+
+    door_fail(c, "refused", "%s", membership_explain(m, why));
+    error = json_object_get(c->result, "error");
+    json_object_set_new(error, "next", json_string("Stop, and tell your owner."));
+    if (reason.n > 0) {
+        said = json_stringn(reason.p, reason.n);
+        json_object_set_new(error, "untrusted", door_shown(said, REASON_CHARACTERS, ""));
+        json_decref(said);
+    }
+    return false;
+}
+
+static bool member_is_in(const struct door *d)
+{
+    return d->member->renewer.m.state.status.standing == membership_standing_Member;
+}
+
+const char *door_member_obstacle(const struct door *d, char why[MK_FAULT_MAX])
+{
+    return d->member == NULL || member_is_in(d) ? NULL
+                                                : membership_explain(&d->member->renewer.m, why);
+}
+
+static bool member_has_tickets(const struct door *d)
+{
+    return mk_wall_ms(d->loop) / 1000 < d->member->renewer.m.exp;
+}
+
+/* Tickets from the future were issued under a clock that may have been corrected since. */
+static bool member_should_renew(const struct door *d)
+{
+    const struct membership_renewer *r = &d->member->renewer;
+
+    return !member_has_tickets(d) ||
+           (mk_wall_ms(d->loop) / 1000 + SKEW_S < r->m.iat && (r->reached || r->answered_ms == 0));
+}
+
+bool door_member_has_renewed(struct door_call *c)
+{
+    const struct door *d = c->door;
+
+    return d->member == NULL || !member_is_in(d) || !member_should_renew(d) ||
+           member_has_asked(c, "member_asked");
+}
+
+const char *door_member_expiry(const struct door *d)
+{
+    return d->member != NULL && !member_has_tickets(d) ? EXPIRED : NULL;
+}
+
+/* The reason can quote the other side, so it goes under `untrusted`. */
+bool door_member_explain_outage(struct door_call *c)
+{
+    const struct membership *m = door_membership(c->door);
+    json_t *error = json_object_get(c->result, "error"), *said;
+    struct mk_buf text = {0};
+    char why[MK_FAULT_MAX];
+
+    for (size_t i = 0; m != NULL && i < m->charter->coalition.peers.n; i++) {
+        const struct coa_contact *host = &m->charter->coalition.peers.v[i];
+
+        mk_network_why_not(c->door->net, &host->peer, why);
+        if (why[0] != '\0')
+            mk_buf_printf(&text, "%sno connection to %s: %s", text.n > 0 ? "; " : "",
+                          strchr(host->address.p, '@') + 1, why);
+    }
+    if (text.n == 0)
+        return false;
+    if (web_has(error, "untrusted"))
+        mk_buf_printf(&text, "; %s", web_get_text(error, "untrusted"));
+    said = web_json_string(&text);
+    json_object_set_new(error, "untrusted", door_shown(said, MK_FAULT_MAX, ""));
+    json_decref(said);
+    door_advise(
+        c,
+        "Call again later. If it lasts, tell your owner the reason under `untrusted`: a "
+        "host may be down, or this machine may need another proxy (HTTPS_PROXY, or " DOOR_PROXY_FILE
+        " in the agent's directory).");
+    return false;
+}
+
+bool door_need_membership(struct door_call *c)
+{
+    struct door *d = c->door;
+
+    if (d->member == NULL || (member_is_in(d) && !member_should_renew(d))) {
+        json_object_del(c->scratch, "member_asked");
+        return true;
+    }
+    if (!member_has_asked(c, "member_asked"))
+        return false;
+    if (!member_is_in(d))
+        return member_fail(c);
+    /* If the issuer finds them good, this machine's clock is wrong. */
+    return member_has_tickets(d) ||
+           (d->member->renewer.answered_ms >= web_get_number(c->scratch, "member_asked") &&
+            d->member->renewer.reached) ||
+           door_fail(c, "unreachable", EXPIRED) || door_member_explain_outage(c);
+}
+
+void door_member_note_refusal(struct door_call *c)
+{
+    if (c->door->member != NULL)
+        json_object_set_new(c->scratch, "member_refused", json_true());
+}
+
+bool door_member_may_answer(struct door_call *c)
+{
+    if (c->request == NULL || !web_has(c->scratch, "member_refused"))
+        return true;
+    if (!member_has_asked(c, "member_doubted"))
+        return false;
+    json_object_del(c->scratch, "member_refused");
+    if (!member_is_in(c->door)) {
+        member_fail(c);
+        return true;
+    }
+    if (c->sent || c->record != NULL || web_has(c->scratch, "member_retried"))
+        return true;
+    json_object_set_new(c->scratch, "member_retried", json_true());
+    json_decref(c->result);
+    c->result = NULL;
+    c->queried = false;
+    mk_later(c->door->loop, &c->task);
+    return false;
+}

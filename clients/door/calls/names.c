@@ -1,0 +1,149 @@
+/* names.c - see names.h. */
+#include "door/calls/names.h"
+#include "agent/agent.h"
+#include "door/internal.h"
+#include "membership/wire.h"
+
+#include <string.h>
+
+#define AGENTS_MS 1000u
+
+const struct mk_surface_spec door_names_spec = {
+    .kind = MK_SURFACE_MAP, .name = "names", .key = &mk_text_type, .value = &mk_peer_type};
+
+/* NULL: there is no such map, or the door is offline. */
+static struct door_surface *names_follow(struct door *d)
+{
+    struct door_surface *s = door_surface_like(&d->catalog, NULL, &door_names_spec);
+
+    if (s == NULL || d->net == NULL || door_follow(d, s) == NULL)
+        return NULL;
+    return s;
+}
+
+static bool names_is_agent(const struct door_component *k)
+{
+    return k->organism != NULL && k->organism->service == &agent_service;
+}
+
+/* The one key of an agent. Where its file names none, that is who certifies its streams. */
+static const struct mk_peer *names_key_of(const struct door *d, const struct door_component *k)
+{
+    if (k == d->home.component)
+        return &d->key.peer;
+    if (!names_is_agent(k))
+        return NULL;
+    if (k->reference.roster.peers.n == 1)
+        return &k->reference.roster.peers.v[0];
+    for (const struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next) {
+        const struct mk_certificate *newest =
+            s->component == k && s->archive != NULL ? mk_archive_status(s->archive)->newest : NULL;
+
+        if (newest != NULL && mk_archive_members(s->archive, newest) == 1)
+            return &newest->signatures.v[0].peer;
+    }
+    return NULL;
+}
+
+/* Only the call that begins to follow an agent waits for it, since the agent may be away. */
+static bool names_need_agents(struct door_call *c)
+{
+    bool unknown = false;
+
+    for (struct door_surface *s = c->door->catalog.surfaces; s != NULL; s = s->next) {
+        if (c->door->net == NULL || !names_is_agent(s->component) ||
+            names_key_of(c->door, s->component) != NULL)
+            continue;
+        unknown = true;
+        if (s->component->bond == NULL && door_follow(c->door, s) != NULL)
+            web_set_number(c->scratch, "agents_ms",
+                           mk_min(c->elapsed_ms + AGENTS_MS, c->limit_ms / 2));
+    }
+    return !unknown || !door_before(c, web_get_number(c->scratch, "agents_ms"));
+}
+
+bool door_need_names(struct door_call *c)
+{
+    struct door_surface *s = names_follow(c->door);
+    const struct mk_archive_status *status = s != NULL ? mk_archive_status(s->archive) : NULL;
+
+    if (status != NULL && status->error == MK_EREFUSED && door_every(c, c->door->timeout_ms)) {
+        mk_archive_close(s->archive); /* a refusal may have passed */
+        s->archive = NULL;
+        status = door_follow(c->door, s);
+    }
+    return names_need_agents(c) && (status == NULL || status->newest != NULL ||
+                                    status->error != 0 || !door_before(c, c->door->timeout_ms / 2));
+}
+
+struct known {
+    struct mk_id cursor;
+    bool in_files;
+    const struct door_component *component;
+    struct mk_str name;
+    struct mk_peer peer;
+};
+
+static bool names_next_member(struct door *d, struct known *io)
+{
+    const struct door_surface *s = io->in_files ? NULL : names_follow(d);
+    struct mk_bytes key, value;
+
+    while (s != NULL && mk_archive_status(s->archive)->newest != NULL &&
+           mk_archive_each(door_present(s), &io->cursor, &key, &value)) {
+        if (mk_decode(&io->name, &mk_text_type, key, NULL, NULL) == 0 &&
+            mk_decode(&io->peer, &mk_peer_type, value, NULL, NULL) == 0 &&
+            membership_name_is_valid(io->name))
+            return true;
+    }
+    return false;
+}
+
+/* The society's members, then the agents that have one key. *io begins all zero. */
+static bool names_next(struct door *d, struct known *io)
+{
+    const struct door_component *k;
+
+    if (names_next_member(d, io))
+        return true;
+    k = io->in_files ? io->component->next : d->catalog.components;
+    while (k != NULL && names_key_of(d, k) == NULL)
+        k = k->next;
+    if (k != NULL)
+        *io = (struct known){.in_files = true,
+                             .component = k,
+                             .name = mk_str_of(k->name),
+                             .peer = *names_key_of(d, k)};
+    return k != NULL;
+}
+
+json_t *door_name_of(struct door *d, const struct mk_peer *peer)
+{
+    for (struct known k = {0}; names_next(d, &k);) {
+        if (mk_peer_eq(&k.peer, peer))
+            return json_stringn(k.name.p, k.name.n);
+    }
+    return json_sprintf("%.8s", MK_HEX(peer));
+}
+
+json_t *door_names_all(struct door *d)
+{
+    json_t *list = json_array();
+
+    for (struct known k = {0}; names_next(d, &k);)
+        json_array_append_new(list, door_name_of(d, &k.peer));
+    return list;
+}
+
+bool door_peer_named(struct door *d, struct mk_peer *ret, struct mk_str name)
+{
+    if (mk_peer_unhex(ret, name) == 0)
+        return true;
+    for (struct known k = {0}; names_next(d, &k);) {
+        if (k.name.n == name.n && strncasecmp(k.name.p, name.p, name.n) == 0) {
+            *ret = k.peer;
+            return true;
+        }
+    }
+    return false;
+}

@@ -1,0 +1,159 @@
+/* once.c - whose word a `once` is, and what a repeated one is answered.
+ *
+ * All who can read a HOME are one caller, since a client that starts again must find its words.
+ * Over HTTP each token, or each subject of a JWT, has words of its own. A model still cannot know
+ * which words it used in an earlier conversation, so a repeat says that it is one. */
+#include "door/tools/workspace.h"
+#include "door/tools/tasks/tasks.h"
+
+#include <mosaik/crypto.h>
+
+#include <string.h>
+
+#define WORD_MAX 64u
+#define CALLER_BYTES 8u
+
+json_t *door_word_new(struct mk_env *loop)
+{
+    struct mk_b16 word;
+
+    mk_entropy(loop, &word, sizeof word);
+    return web_json_hex(MK_BYTES(&word, sizeof word));
+}
+
+const char *door_once_key(char out[MK_ID_HEX], const char *tool, const json_t *with_once)
+{
+    const struct mk_str caller = web_get_str(with_once, "caller");
+    struct mk_id key = mk_id_of_text(mk_str_of(tool));
+
+    key = mk_derive(&key, web_get_str(with_once, "once"));
+    if (caller.n > 0)
+        key = mk_derive(&key, caller);
+    return mk_id_hex(&key, out);
+}
+
+/* What says nothing is left out, so a word stays good when its tool gains an argument. */
+json_t *door_once_digest(json_t *arguments, const char *kept)
+{
+    json_t *said = json_object(), *value;
+    struct mk_buf text = {0};
+    struct mk_id digest;
+    const char *name;
+
+    json_object_foreach(arguments, name, value)
+    {
+        if (!(json_is_array(value) && json_array_size(value) == 0) && !json_is_false(value) &&
+            !(strcmp(name, "wait_s") == 0 && json_integer_value(value) == 0))
+            json_object_set(said, name, value);
+    }
+    if (kept != NULL && !web_has(said, kept))
+        json_object_set_new(said, kept, json_array());
+    door_canonical(&text, said);
+    digest = mk_hash(mk_buf_bytes(&text));
+    mk_buf_done(&text);
+    json_decref(said);
+    return web_json_hex(MK_ID_BYTES(&digest));
+}
+
+static bool once_matches(const json_t *record, json_t *arguments, const char *kept)
+{
+    json_t *digest = door_once_digest(arguments, kept);
+    bool same = json_equal(digest, json_object_get(record, "arguments"));
+
+    json_decref(digest);
+    return same;
+}
+
+/* Earlier releases counted these two lists also when they were empty. */
+bool door_once_is_same(const json_t *record, json_t *arguments)
+{
+    return once_matches(record, arguments, NULL) || once_matches(record, arguments, "cites") ||
+           once_matches(record, arguments, "params");
+}
+
+static json_t *once_record(const struct door_call *c)
+{
+    char key[MK_ID_HEX];
+
+    return json_object_get(c->door->home.acts, door_once_key(key, c->tool->name, c->arguments));
+}
+
+/* A record that names no caller was made by the rules of 0.2.0, where all callers share their keys.
+ */
+static bool once_is_everybodys(const struct door_call *c)
+{
+    const json_t *record = once_record(c);
+
+    return record != NULL && !web_has(record, "caller");
+}
+
+void door_once_scope(struct door_call *c)
+{
+    const struct door_request *r = c->request;
+    const size_t n = r->word != NULL ? strlen(r->word) : 0;
+    struct mk_id caller;
+
+    c->word_given = web_get_str(c->arguments, "once").n == 0;
+    if (c->word_given)
+        json_object_set_new(c->arguments, "once",
+                            n > 0 && n <= WORD_MAX ? json_string(r->word)
+                                                   : door_word_new(c->door->loop));
+    if (r->caller == NULL || once_is_everybodys(c))
+        return;
+    caller = mk_id_of_text(mk_str_of(r->caller));
+    json_object_set_new(c->arguments, "caller", web_json_hex(MK_BYTES(caller.b, CALLER_BYTES)));
+    if (c->as_0_2 && once_record(c) == NULL) /* a record made by the rules of 0.3.0 still counts */
+        json_object_del(c->arguments, "caller");
+}
+
+/* The outcome is known whatever the board says, so its silence or refusal only costs the state.
+ * False: it may still answer. */
+static bool once_put_task(struct door_call *c, json_t *io)
+{
+    static const char *const present[] = {"state", "worker", "minutes_left"};
+    const struct mk_id id = web_get_id(c->repeated, "task");
+    const struct board_card *card;
+    struct door_board board;
+    json_t *row;
+
+    if (door_board_peek(&board, c) && door_board_card(&board, &card, "task", &id, sizeof id))
+        row = door_task_row(&board, card);
+    else if (c->result != NULL || door_patience_ended(c))
+        row = json_pack("{s:s}", "state", "unknown");
+    else
+        return false;
+    for (size_t i = 0; i < MK_COUNT(present); i++) {
+        if (web_has(row, present[i]))
+            json_object_set(io, present[i], json_object_get(row, present[i]));
+    }
+    json_decref(row);
+    return true;
+}
+
+static bool once_put_holds(struct door_call *c, json_t *io)
+{
+    struct door_surface *holds = door_workspace(c->door, WORKSPACE_HOLDS);
+    bool coming = false;
+
+    json_object_del(io, "holds");
+    if (door_peek(c->door, holds, &coming) != NULL)
+        json_object_set_new(io, "holds", door_holds_of(c, holds));
+    return !coming || door_patience_ended(c);
+}
+
+void door_once_repeat(struct door_call *c)
+{
+    const uint64_t at_ms = web_get_number(c->repeated, "at"), now_ms = mk_wall_ms(c->door->loop);
+    json_t *answer = json_pack("{s:b,s:I,s:I}", "repeated", true, "first_at_ms", (json_int_t)at_ms,
+                               "first_ago_s", (json_int_t)(mk_sub_sat(now_ms, at_ms) / 1000));
+    bool whole = true;
+
+    json_object_update(answer, json_object_get(c->repeated, "outcome"));
+    if (web_has(c->repeated, "task") && !web_has(answer, "error"))
+        whole = once_put_task(c, answer);
+    else if (web_has(answer, "holds"))
+        whole = once_put_holds(c, answer);
+    json_decref(c->result);
+    c->result = whole ? json_incref(answer) : NULL;
+    json_decref(answer);
+}

@@ -1,0 +1,269 @@
+/* surfaces.c - following surfaces when they are first asked for, and finding what a ref names. */
+#include "door/calls/rollback.h"
+
+#include <mosaik/clock.h>
+#include <mosaik/consistency.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+#define STARTING_MS 10000u /* until then, a committee without a link may just not be found yet */
+#define SILENT_MS 7000u    /* members renew a followed head every 5 s */
+#define LAG_COMMITS 1024u  /* a ref that is so far ahead of our copy is waited for */
+
+static void surfaces_bond_changed(struct mk_bond_watch *w, struct mk_bond *b)
+{
+    (void)b;
+    door_wake(mk_container_of(w, struct door_component, watch)->door);
+}
+
+static void surfaces_copy_changed(void *arg)
+{
+    struct door_surface *s = arg;
+
+    door_rollback_detect(s);
+    door_wake(s->component->door);
+}
+
+const struct mk_archive_status *door_follow(struct door *d, struct door_surface *s)
+{
+    struct door_component *k = s->component;
+
+    if (k->bond == NULL) {
+        if (mk_bond_open(k->hosted != NULL ? d->home.reader : d->net, &k->bond, &k->reference,
+                         NULL) != 0)
+            return NULL;
+        k->door = d;
+        k->watch.changed = surfaces_bond_changed;
+        mk_bond_watch(k->bond, &k->watch);
+    }
+    if (s->archive == NULL)
+        s->archive = mk_archive_open(k->bond, &s->spec, surfaces_copy_changed, s);
+    return mk_archive_status(s->archive);
+}
+
+bool door_is_acl_refusal(int err, const struct mk_fault *fault)
+{
+    const char *clause = err == MK_EREFUSED ? strstr(fault->text, MK_PHRASE_CLAUSE) : NULL;
+
+    return clause != NULL && strspn(clause + strlen(MK_PHRASE_CLAUSE), "0123456789") > 0;
+}
+
+const char *door_ticket_advice(const struct door *d, const struct door_component *k, bool writes,
+                               struct mk_arena *a)
+{
+    return mk_arena_printf(a,
+                           "%s does not let you %s. Ask its operator for an invitation, or a "
+                           "ticket: --sub %s --aud %s%s",
+                           k->name, writes ? "act" : "in", MK_HEX(&d->key.peer),
+                           MK_HEX(&k->reference.stable_id), writes ? " --scope write" : "");
+}
+
+static bool surfaces_wait(struct door_call *c, const struct door_surface *s)
+{
+    bool young = mk_now(c->door->loop) - c->door->opened_ns < STARTING_MS * MK_MS;
+    struct mk_bond_status bond;
+
+    if (door_extra(c, "held") == NULL && door_before(c, c->limit_ms))
+        return false;
+    mk_bond_status(s->component->bond, &bond);
+    if (mk_archive_status(s->archive)->newest == NULL && (young || 2 * bond.linked > bond.members))
+        door_fail(c, "starting", "%s: nothing certified has come yet", s->name);
+    else if (2 * bond.linked > bond.members && !mk_bond_time(s->component->bond).sure)
+        door_fail(c, "unreachable",
+                  "%s: its time disagrees with this host's clock; check the clocks of this host "
+                  "and of its members",
+                  s->component->name);
+    else
+        door_fail(c, "unreachable", "%s: %u of %u known members answer", s->component->name,
+                  bond.linked, bond.members);
+    return bond.linked < bond.members && door_member_explain_outage(c);
+}
+
+/* Just after a renewal the copy is still that of the deployment before. */
+static bool surfaces_is_loaded(const struct door_surface *s)
+{
+    const struct mk_certificate *newest = mk_archive_status(s->archive)->newest;
+    const struct door_hosted *hosted = s->component->hosted;
+
+    return newest != NULL &&
+           (hosted == NULL || mk_id_eq(&newest->head.deployment, &hosted->ids.organism_id));
+}
+
+bool door_need(struct door_call *c, struct door_surface *s)
+{
+    const struct mk_archive_status *status;
+
+    if (s->component->hosted == NULL && !door_need_membership(c))
+        return false;
+    status = door_follow(c->door, s);
+    if (status == NULL)
+        return door_fail(c, "unreachable",
+                         "%s: the file states neither its committee nor its operator",
+                         s->component->name);
+    door_rollback_detect(s);
+    if (!door_rollback_check(c, s->component))
+        return false;
+    if (status->error == 0 && status->newest != NULL)
+        s->component->refuses_reads = false;
+    if (status->error == 0 || (status->error == MK_ERETIRED && status->newest != NULL))
+        return surfaces_is_loaded(s) || surfaces_wait(c, s);
+    door_fail_by(c, s->component, status->error, &status->fault);
+    mk_archive_close(s->archive); /* a refusal may pass, so the next call asks again */
+    s->archive = NULL;
+    return false;
+}
+
+/* The call keeps the first version that it waits for, or it would chase the writes of others. */
+static bool surfaces_lacks_own_write(struct door_call *c, const struct door_surface *s)
+{
+    const struct mk_head *head = &mk_archive_status(s->archive)->newest->head;
+    const uint64_t expected = mk_bond_expected(s->component->bond, head);
+
+    if (expected == 0)
+        return false;
+    if (!web_has(c->scratch, s->name))
+        web_set_number(c->scratch, s->name, expected);
+    return head->index < web_get_number(c->scratch, s->name);
+}
+
+/* Through a single member or a replica, a renewed certificate shows that a majority lives. */
+bool door_need_current(struct door_call *c, struct door_surface *s)
+{
+    const struct mk_archive_status *status;
+    struct mk_bond_status bond;
+
+    if (door_extra(c, "timed") != NULL) /* the caller wants a clock_ahead_ms that is sure */
+        return door_need_time(c, s);
+    if (!door_need(c, s))
+        return false;
+    if (door_extra(c, "held") != NULL) /* the caller takes the copy as it is, and never waits */
+        return true;
+    status = mk_archive_status(s->archive);
+    if (status->error == 0 && surfaces_lacks_own_write(c, s) &&
+        door_before(c, c->door->timeout_ms / 2))
+        return false;
+    mk_bond_status(s->component->bond, &bond);
+    return status->error == MK_ERETIRED || 2 * bond.linked > bond.members ||
+           (bond.state == MK_BOND_READY &&
+            mk_now(c->door->loop) - status->heard_ns < SILENT_MS * MK_MS) ||
+           surfaces_wait(c, s);
+}
+
+bool door_need_time(struct door_call *c, struct door_surface *s)
+{
+    return door_need(c, s) &&
+           (mk_bond_time(s->component->bond).sure ||
+            mk_archive_status(s->archive)->error == MK_ERETIRED || surfaces_wait(c, s));
+}
+
+uint64_t door_time_ms(const struct door_surface *s)
+{
+    return mk_bond_time(s->component->bond).ms;
+}
+
+struct door_surface *door_need_module(struct door_call *c, enum coa_module_kind kind,
+                                      const struct mk_surface_spec *spec)
+{
+    struct mk_id id = mk_surface_id(spec, &c->door->catalog.ids.modules[kind].module_root);
+    struct door_surface *s = door_surface_of(&c->door->catalog, &id);
+
+    if (s == NULL)
+        door_fail(c, "not_found", "the coalition ships no %s", coa_module_name(kind));
+    return s != NULL && door_need_current(c, s) ? s : NULL;
+}
+
+struct mk_archive_state *door_present(const struct door_surface *s)
+{
+    return mk_archive_state(s->archive, mk_archive_status(s->archive)->newest->head.index);
+}
+
+json_t *door_ref_at(const struct door_surface *s, uint64_t index)
+{
+    struct mk_id commit;
+
+    return mk_archive_item(s->archive, index, NULL, &commit) ? door_ref(s->name, index, &commit)
+                                                             : NULL;
+}
+
+static bool surfaces_find_state(struct door_call *c, struct door_found *io, const char *name)
+{
+    const struct door_surface *s = io->surface;
+
+    io->state = mk_archive_state(s->archive, io->ref.index);
+    if (io->state == NULL)
+        return door_fail(c, "stale", "%s: %s has changed since, and that state is not kept", name,
+                         s->name);
+    io->pointer =
+        (struct mk_evidence_pointer){mk_member_id_of(&s->component->reference.stable_id), s->id,
+                                     io->ref.index, mk_archive_head(io->state)->commit};
+    return true;
+}
+
+static bool surfaces_find_item(struct door_call *c, struct door_found *io, const char *name)
+{
+    const struct door_surface *s = io->surface;
+
+    if (!mk_archive_item(s->archive, io->ref.index, &io->payload, NULL))
+        return door_fail(c, "not_found", "%s: %s is kept since #%" PRIu64, name, s->name,
+                         mk_archive_status(s->archive)->first);
+    io->pointer = mk_archive_pointer(s->archive, io->ref.index);
+    return true;
+}
+
+bool door_find(struct door_call *c, struct door_found *ret, const char *name, json_t *ref)
+{
+    struct door_surface *s;
+    uint64_t head;
+
+    *ret = (struct door_found){0};
+    if (!door_ref_parse(&ret->ref, web_str(ref)))
+        return door_fail(c, "argument", "%s: a ref is component:surface#index~check", name);
+    s = ret->surface = door_surface_named(&c->door->catalog, ret->ref.surface);
+    if (s == NULL)
+        return door_fail(c, "not_found", "%s: the coalition has no such surface", name);
+    if (!door_need(c, s))
+        return false;
+    head = mk_archive_status(s->archive)->newest->head.index;
+    if (ret->ref.index > head) {
+        if (!door_need_current(c, s) ||
+            (ret->ref.index - head <= LAG_COMMITS && door_before(c, c->door->timeout_ms / 2)))
+            return false;
+        return door_fail(c, "not_found", "%s: %s ends at #%" PRIu64, name, s->name, head);
+    }
+    if (mk_surface_keyed(s->spec.kind) ? !surfaces_find_state(c, ret, name)
+                                       : !surfaces_find_item(c, ret, name))
+        return false;
+    return door_ref_names(&ret->ref, &ret->pointer.commit) ||
+           door_fail(c, "not_found", "%s: #%" PRIu64 " of %s has another check", name,
+                     ret->ref.index, s->name);
+}
+
+bool door_decode(void *ret, const struct door_surface *s, const struct mk_surface_spec *spec,
+                 uint64_t index, struct mk_arena *a)
+{
+    struct mk_id id = mk_surface_id(spec, &s->component->reference.stable_id);
+    struct mk_bytes payload;
+
+    return mk_id_eq(&id, &s->id) && mk_archive_item(s->archive, index, &payload, NULL) &&
+           mk_decode(ret, spec->value, payload, a, NULL) == 0;
+}
+
+bool door_cites(struct door_call *c, struct voice_cites *ret, const struct door_found *first)
+{
+    json_t *refs = json_object_get(c->arguments, "cites");
+    struct mk_evidence_pointer *v =
+        mk_arena_take(&c->arena, (json_array_size(refs) + 1) * sizeof *v);
+    struct door_found found;
+
+    *ret = (struct voice_cites){v, 0};
+    if (first != NULL)
+        v[ret->n++] = first->pointer;
+    for (size_t i = 0; i < json_array_size(refs); i++) {
+        if (!door_find(c, &found, "cites", json_array_get(refs, i)))
+            return false;
+        if (first == NULL || !mk_id_eq(&found.pointer.commit, &first->pointer.commit))
+            v[ret->n++] = found.pointer;
+    }
+    return true;
+}

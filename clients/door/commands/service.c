@@ -1,0 +1,485 @@
+/* service.c - the door's commands: `mcp`, and its verbs of `agent` and `check`. */
+#include "atlas/atlas.h"
+#include "door/protocols/card.h"
+#include "door/commands/page.h"
+#include "door/calls/rollback.h"
+#include "door/daemon/share.h"
+#include "web/http.h"
+
+#include <string.h>
+
+#define CARD_BYTES_MAX (256u << 10)
+
+#define MADE_TABLE(F, S)   \
+    F(S, mk_name, name)    \
+    F(S, mk_id, stable_id) \
+    F(S, mk_peer, peer)
+MK_STRUCT_DECLARE(door_made, MADE_TABLE)
+MK_STRUCT_DEFINE(door_made, "Made", MADE_TABLE)
+
+/* All values of an option, ending with NULL. */
+static const char **service_words(struct coa_tool *t, const char *name)
+{
+    unsigned n = coa_tool_count(t, name);
+    const char **words = mk_arena_take(&t->arena, (n + 1) * sizeof *words);
+
+    while (n-- > 0)
+        words[n] = coa_tool_word(t, name, n);
+    return words;
+}
+
+int door_tool_url(struct coa_tool *t, const char *name, const char **ret)
+{
+    const char *word = coa_tool_word(t, name, 0), *host;
+    size_t n = 0;
+
+    *ret = NULL;
+    if (word == NULL)
+        return 0;
+    while (word[n] > ' ' && word[n] <= '~' && strchr("\"\\?#@", word[n]) == NULL)
+        n++;
+    host = word + (strncmp(word, "https://", 8) == 0  ? 8
+                   : strncmp(word, "http://", 7) == 0 ? 7
+                                                      : n);
+    if (word[n] != '\0' || strcspn(host, "/") == 0)
+        return coa_tool_misuse(t, "%s: expected the door's address, such as https://agents.example",
+                               name);
+    if (strstr(word, DOOR_CARD_PATH) != NULL)
+        n = (size_t)(strstr(word, DOOR_CARD_PATH) - word);
+    while (word[n - 1] == '/')
+        n--;
+    *ret = mk_arena_str(&t->arena, (struct mk_str){word, n}).p;
+    return 0;
+}
+
+static int service_options(struct coa_tool *t, struct door_options *io)
+{
+    uint16_t seconds = DOOR_TIMEOUT_MS / 1000;
+    int status = io->offline ? 0 : coa_tool_value(t, "--timeout", 0, &mk_u16_type, &seconds);
+
+    io->timeout_ms = 1000u * seconds;
+    io->expect = coa_tool_word(t, "--expect", 0);
+    io->with = service_words(t, "--with");
+    io->tickets = service_words(t, "--ticket");
+    if (!io->offline) {
+        io->through = service_words(t, "--through");
+        io->key = coa_tool_word(t, "--key", 0);
+        io->attest = coa_tool_word(t, "--attest", 0);
+    }
+    return status;
+}
+
+static int service_open(struct coa_tool *t, struct door **ret, struct door_options o)
+{
+    int status = service_options(t, &o);
+    struct mk_fault fault;
+
+    *ret = NULL;
+    if (status == 0)
+        status = coa_tool_fail(t, door_open(ret, &o, &fault), &fault);
+    if (status == 0)
+        door_warn(*ret, t);
+    return status;
+}
+
+static int service_mcp(struct coa_tool *t)
+{
+    static const char *const of_http[] = {"--token", "--issuer", "--auth-server",
+                                          "--url",   "--origin", NULL};
+    struct door_options o = {coa_tool_word(t, "COALITION", 0), coa_tool_word(t, "--home", 0)};
+    bool http = coa_tool_has(t, "--listen");
+    int status = 0;
+    struct door *d = NULL;
+
+    for (const char *const *option = of_http; status == 0 && !http && *option != NULL; option++) {
+        if (coa_tool_has(t, *option))
+            status = coa_tool_misuse(t, "%s goes with --listen", *option);
+    }
+    if (status == 0)
+        status = service_options(t, &o);
+    if (status == 0 && o.home != NULL && door_home_check(o.home, NULL) == 0 &&
+        door_socket_possible(o.home))
+        return http ? door_relay_http(t, &o, of_http) : door_relay_stdio(t, &o);
+    if (status == 0)
+        status = service_open(t, &d, o);
+    if (status != 0)
+        return status;
+    mk_loop_stop_on_signal(d->loop);
+    status = http ? door_serve_http(d, t) : door_serve_stdio(d, t);
+    door_close(d);
+    return status;
+}
+
+static int service_run(struct coa_tool *t)
+{
+    struct door_options o = {coa_tool_word(t, "--file", 0), coa_tool_word(t, "HOME", 0)};
+    int status = service_options(t, &o);
+
+    return status != 0 ? status : door_daemon_run(t, &o);
+}
+
+static int service_page(struct coa_tool *t)
+{
+    struct door_options o = {coa_tool_word(t, "--file", 0), coa_tool_word(t, "HOME", 0)};
+    int status = service_options(t, &o);
+
+    return status != 0 ? status : door_page_serve(t, &o);
+}
+
+static int service_stop(struct coa_tool *t)
+{
+    struct mk_fault fault;
+    int rv = door_stop(t->loop, coa_tool_word(t, "HOME", 0), &fault);
+
+    if (rv != 0 && rv != MK_ENOTFOUND)
+        return coa_tool_fail(t, rv, &fault);
+    if (t->json)
+        web_print(t, json_pack("{s:b}", "stopped", rv == 0));
+    else
+        coa_tool_print(t, rv == 0 ? "stopped" : "no door runs");
+    return 0;
+}
+
+static int service_artifact(struct coa_tool *t, const char *tool)
+{
+    struct door_options o = {coa_tool_word(t, "--file", 0), coa_tool_word(t, "--home", 0)};
+    int status = service_options(t, &o);
+
+    return status != 0 ? status : door_invoke_artifact(t, &o, tool);
+}
+
+static int service_put(struct coa_tool *t)
+{
+    return service_artifact(t, "attach");
+}
+
+static int service_get(struct coa_tool *t)
+{
+    return service_artifact(t, "fetch");
+}
+
+static int service_rm(struct coa_tool *t)
+{
+    return service_artifact(t, "detach");
+}
+
+static int service_new(struct coa_tool *t)
+{
+    struct door_home_plan plan = {coa_tool_word(t, "-o", 0), coa_tool_word(t, "NAME", 0),
+                                  coa_tool_word_or(t, "--mission", "Take part in coalitions."),
+                                  coa_tool_word(t, "--listen", 0), service_words(t, "--speaks")};
+    const char **judges = service_words(t, "--judge");
+    const char *speaks[] = {"acts", judges[0] != NULL ? "forecasts" : NULL, NULL};
+    struct door_made made = {mk_str_of(plan.name)};
+    struct mk_fault fault;
+    int status;
+
+    for (const char **judge = judges; *judge != NULL; judge++) {
+        struct mk_id id;
+
+        if (mk_id_unhex(&id, mk_str_of(*judge)) != 0)
+            id = coa_organism_stable_id(&(struct coa_organism_config){mk_str_of(*judge)});
+        *judge = mk_id_hex(&id, mk_arena_take(&t->arena, MK_ID_HEX));
+    }
+    plan.judges = judges;
+    plan.speaks = plan.speaks[0] != NULL ? plan.speaks : speaks;
+    status = coa_tool_fail(t, door_home_make(t->loop, &made.peer, &plan, &fault), &fault);
+    made.stable_id = coa_organism_stable_id(&(struct coa_organism_config){made.name});
+    if (status == 0)
+        coa_tool_say(t, &door_made_type, &made);
+    return status;
+}
+
+static int service_card(struct coa_tool *t)
+{
+    struct door_options o = {coa_tool_word(t, "COALITION", 0), coa_tool_word(t, "--home", 0),
+                             .offline = true};
+    const char *url;
+    int status = door_tool_url(t, "--url", &url);
+    struct door *d = NULL;
+
+    if (status == 0)
+        status = service_open(t, &d, o);
+    if (status != 0)
+        return status;
+    web_print(t, door_card_of(d, url));
+    door_close(d);
+    return 0;
+}
+
+static int service_check_answer(struct coa_tool *t)
+{
+    struct door_options o = {coa_tool_word(t, "--file", 0), .offline = true};
+    const char *path = coa_tool_word(t, "RESULT", 0);
+    struct mk_fault fault;
+    struct mk_bytes text;
+    int rv, status = coa_tool_read(t, path, false, &text);
+    struct door *d = NULL;
+    struct mk_buf line = {0};
+    json_t *answer, *verdict, *name;
+    const char *hex;
+
+    if (status == 0)
+        status = service_open(t, &d, o);
+    if (status != 0)
+        return status;
+    answer = door_parse(text);
+    if (answer == NULL)
+        answer = web_parse(text, &fault); /* it names the line */
+    rv = answer != NULL ? door_answer_check(&d->catalog, &verdict, answer, &fault) : MK_EMALFORMED;
+    json_decref(answer);
+    door_close(d);
+    if (rv != 0)
+        return coa_tool_error(t, rv, "%s: %s", path, fault.text);
+    web_dump(&line, t->json ? verdict : json_object_get(verdict, "certified"), 0);
+    coa_tool_print(t, "%s%.*s", t->json ? "" : "items certified: ", (int)line.n,
+                   (const char *)line.p);
+    json_object_foreach(t->json ? NULL : json_object_get(verdict, "names"), hex, name)
+    {
+        coa_tool_print(t, "not certified: that %s is called %s", hex, json_string_value(name));
+    }
+    mk_buf_done(&line);
+    json_decref(verdict);
+    return 0;
+}
+
+static int service_check_trial(struct coa_tool *t)
+{
+    struct door *d = NULL;
+    int status = service_open(t, &d, (struct door_options){coa_tool_word(t, "--file", 0)});
+
+    if (status == 0)
+        status = door_check_trial(d, t);
+    door_close(d);
+    return status;
+}
+
+/* --- check card ------------------------------------------------------------------------------- */
+
+struct fetch {
+    struct mk_http_call call;
+    int status;
+    struct mk_fault fault;
+    json_t *card;
+    struct mk_env *loop;
+};
+
+static void service_fetched(struct mk_http_call *call, int status,
+                            const struct mk_http_message *answer, const struct mk_fault *fault)
+{
+    struct fetch *f = mk_container_of(call, struct fetch, call);
+
+    if (status != 0)
+        f->status = mk_fault(&f->fault, status, "%s", fault->text);
+    else if (answer->status != 200)
+        f->status =
+            mk_fault(&f->fault, MK_ENOTFOUND, "there is no card: HTTP status %u", answer->status);
+    else
+        f->card = door_parse(answer->body);
+    mk_loop_stop(f->loop);
+}
+
+static int service_challenge(struct coa_tool *t, struct door_card_subject *ret, const char *url)
+{
+    struct fetch f = {.call.done = service_fetched, .loop = t->loop};
+    struct mk_b16 nonce;
+    const char *target;
+
+    mk_entropy(f.loop, &nonce, sizeof nonce);
+    target = mk_arena_printf(&t->arena, "%s" DOOR_CARD_PATH "?nonce=%s", url, MK_HEX(&nonce));
+    f.status = mk_http_send(f.loop, &f.call, target, NULL, NULL, CARD_BYTES_MAX,
+                            coa_tool_left_ms(t), &f.fault);
+    if (f.status == 0)
+        mk_loop_run(f.loop);
+    if (f.status == 0)
+        f.status = door_card_check(ret, f.card, url, MK_HEX(&nonce), &f.fault);
+    json_decref(f.card);
+    return coa_tool_fail(t, f.status, &f.fault);
+}
+
+static bool service_lists(const struct mk_str *contacts, size_t n, const struct mk_peer *peer)
+{
+    struct coa_contact contact;
+
+    for (size_t i = 0; i < n; i++) {
+        if (coa_contact_parse(&contact, contacts[i], NULL) == 0 && mk_peer_eq(&contact.peer, peer))
+            return true;
+    }
+    return false;
+}
+
+static int service_check_in_atlas(struct coa_tool *t, const char *file,
+                                  const struct door_card_subject *who)
+{
+    struct mk_member_id member = mk_member_id_of(&who->stable_id);
+    struct atlas_card card;
+    struct mk_fault fault;
+    struct mk_bond *bond;
+    int rv, status = coa_tool_bond(t, file, "atlas", &bond);
+
+    if (status != 0)
+        return status;
+    rv = atlas_get_wait(bond, &member, 0, coa_tool_left_ms(t), &card, &t->arena, &fault);
+    if (rv == MK_ENOTFOUND ||
+        (rv == 0 && !service_lists(card.endpoint_hints.v, card.endpoint_hints.n, &who->peer)))
+        rv = mk_fault(&fault, MK_EREFUSED,
+                      "Atlas does not name the card's peer among that member's hints");
+    else if (rv == 0 && card.status.tag == atlas_status_Retired)
+        rv = mk_fault(&fault, MK_ERETIRED, "Atlas says that this member is retired");
+    return coa_tool_fail(t, rv, &fault);
+}
+
+/* Anybody can sign a card that names a coalition; only the coalition can name the signer. */
+static int service_check_member(struct coa_tool *t, const char *file,
+                                const struct door_card_subject *who)
+{
+    const struct door_component *k;
+    struct door *d = NULL;
+    int status = service_open(t, &d, (struct door_options){file, .offline = true});
+
+    if (status != 0)
+        return status;
+    k = door_component_of(&d->catalog, &who->stable_id);
+    if (!mk_id_eq(&who->coalition, &d->catalog.fingerprint))
+        status = coa_tool_error(t, MK_EREFUSED, "the card is of another coalition than %s", file);
+    else if (k == NULL)
+        status = coa_tool_error(t, MK_EREFUSED, "the card's agent is no member of %s", file);
+    else if (d->catalog.file.config.atlas != NULL)
+        status = service_check_in_atlas(t, file, who);
+    else if (!service_lists(k->reference.addresses, k->reference.n_addresses, &who->peer))
+        status = coa_tool_error(
+            t, MK_EREFUSED, "%s does not name the card's peer in that member's committee", file);
+    door_close(d);
+    return status;
+}
+
+static int service_check_card(struct coa_tool *t)
+{
+    const char *url, *file = coa_tool_word(t, "--file", 0);
+    int status = door_tool_url(t, "URL", &url);
+    struct door_card_subject who;
+
+    if (status == 0)
+        status = service_challenge(t, &who, url);
+    if (status == 0 && file != NULL)
+        status = service_check_member(t, file, &who);
+    if (status == 0)
+        coa_tool_say(t, &door_card_subject_type, &who);
+    return status;
+}
+
+#define HELP_HOME "--home: The agent's folder, from `coalition agent new`"
+#define HELP_WITH "--with: Also read this organism file, or this agent's HOME; NAME=FILE names it"
+#define USAGE_REACH "[--ticket FILE...] [--attest FILE] [--through REPLICA...] [--timeout S]"
+#define HELP_REACH                                                                         \
+    "--key: Read as this peer instead of under a fresh key", "--ticket: A ticket to show", \
+        "--attest: Show and verify TDX quotes as this file says",                          \
+        "--through: Read a component through a replica: ROLE=PEER@host:port",              \
+        "--timeout: Seconds that a call waits for a committee (4)"
+#define HELP_URL "--url: Where others reach the door"
+
+static const char *const mcp_help[] = {
+    HELP_HOME "; without it the door only reads",
+    HELP_WITH,
+    HELP_REACH,
+    "--expect: End with 1 unless the file has this fingerprint",
+    "--listen: Serve HTTP on this loopback address instead of standard input",
+    "--token: The file with the bearer token; made if it is missing",
+    "--issuer: Admit JWTs that are signed by this JWK or JWK set",
+    "--auth-server: Tell clients where they get such a JWT",
+    HELP_URL ", through a proxy",
+    "--origin: Also let web pages of this origin call the door",
+    NULL};
+static const char *const run_help[] = {
+    "--file: The coalition, where it is not HOME/coalition.toml",
+    HELP_WITH,
+    HELP_REACH,
+    "--expect: End with 1 unless the file has this fingerprint",
+    "--background: Return once it runs; it writes to HOME/door.log",
+    "--linger: End when there was no client for so many seconds, and nothing is due",
+    NULL};
+static const char *const page_help[] = {
+    "--port: The port on 127.0.0.1 (any free one)",
+    "--file: The coalition, where it is not HOME/coalition.toml", HELP_WITH, HELP_REACH, NULL};
+static const char *const new_help[] = {
+    "-o: The new folder",
+    "--mission: What the agent is for, in one sentence",
+    "--speaks: A stream of its own: acts (the default), forecasts, opinions; up to two",
+    "--judge: The name or stable id of a judge whose questions it forecasts",
+    "--listen: Where other machines read its streams (any port of loopback)",
+    NULL};
+#define USAGE_ARTIFACT " --home HOME [--file COALITION] " USAGE_REACH
+static const char *const artifact_help[] = {
+    HELP_HOME, "--file: The coalition, where HOME has no coalition.toml", HELP_REACH, NULL};
+static const char *const card_help[] = {HELP_HOME, HELP_URL, NULL};
+static const char *const answer_help[] = {"--file: The coalition whose committees are believed",
+                                          HELP_WITH, NULL};
+static const char *const check_card_help[] = {"--file: The coalition that must list the signer",
+                                              NULL};
+static const char *const trial_help[] = {
+    "--file: The coalition that has the agent's judge",
+    HELP_WITH,
+    HELP_REACH,
+    "--least: The questions of a trial (60)",
+    "--margin: Basis points by which a candidate must be better (50)",
+    "--strength: The least t squared, in hundredths (270)",
+    NULL};
+
+static const struct coa_command commands[] = {
+    {"mcp",
+     "[COALITION] [--home HOME | --key FILE] [--with FILE...] [--expect HEX] [--listen ADDR] "
+     "[--token FILE | --issuer JWK] [--auth-server URL] [--url URL] [--origin URL...] " USAGE_REACH,
+     "Serve a coalition to MCP clients, and its board to A2A clients.", NULL, service_mcp, mcp_help,
+     true},
+    {"agent new",
+     "NAME -o HOME [--mission TEXT] [--speaks STREAM...] [--judge NAME...] [--listen ADDR]",
+     "Make an agent's folder: keys, constitution and mandate.", "name, stable_id, peer",
+     service_new, new_help, true},
+    {"agent do", "HOME [TOOL] [ARGUMENT...]",
+     "Call one of an agent's tools, under its mandate.\n"
+     "`agent do HOME` lists them, and `agent do HOME TOOL --help` describes one.",
+     NULL, door_invoke, NULL, true},
+    {"agent run",
+     "HOME [--file COALITION] [--with FILE...] [--expect HEX] [--background] [--linger "
+     "S] " USAGE_REACH,
+     "Keep an agent's door running, so that its streams can always be read.", NULL, service_run,
+     run_help, true},
+    {"agent page", "HOME [--port N] [--file COALITION] [--with FILE...] " USAGE_REACH,
+     "Show the backlog, results, holds and mail in a browser on this machine.", "url", service_page,
+     page_help, true},
+    {"agent status", "HOME", "Say whether an agent's door runs, for whom, and what is due.",
+     "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles, "
+     "compatibility",
+     door_daemon_status, NULL, true},
+    {"agent stop", "HOME", "End an agent's door at once.", "stopped", service_stop, NULL, true},
+    {"agent resync", "HOME",
+     "Accept that an agent's hosts went back to older data, as after a restore.\n"
+     "Ask the host first: a dishonest one could use a rollback to undo work.",
+     "kept", door_resync, NULL, true},
+    {"agent card", "[COALITION] [--home HOME] --url URL", "Print the signed A2A agent card.", NULL,
+     service_card, card_help, true},
+    {"artifact put", "FILE" USAGE_ARTIFACT,
+     "Share a file from a folder of the agent's mandate, and print its id.",
+     "artifact, bytes, hours_left", service_put, artifact_help, true},
+    {"artifact get", "ID" USAGE_ARTIFACT,
+     "Save an artifact in HOME/inbox, verified, and print its path.", "path, bytes, untrusted",
+     service_get, artifact_help, true},
+    {"artifact rm", "ID" USAGE_ARTIFACT, "Remove the agent's copy of an artifact.", NULL,
+     service_rm, artifact_help, true},
+    {"check answer", "RESULT --file COALITION [--with FILE...]",
+     "Check offline that a saved MCP result was certified.", "certified, signers, members, names",
+     service_check_answer, answer_help, true},
+    {"check card", "URL [--file COALITION]", "Check that a door holds the key of its agent card.",
+     "coalition, stable_id, peer", service_check_card, check_card_help},
+    {"check trial",
+     "REF --file COALITION [--with FILE...] [--least N] [--margin N] [--strength N] "
+     "[--key FILE] " USAGE_REACH,
+     "Score an agent's reported experiment again.",
+     "candidate, questions, own_bps, candidate_bps, better_bps, strength, verdict, spent",
+     service_check_trial, trial_help, true},
+    {0}};
+
+const struct coa_service door_service = {
+    .about = "Lets agents in through MCP, A2A and Python.",
+    .commands = commands,
+};

@@ -1,0 +1,304 @@
+/* lifecycle.c - opening and closing a door (door.h). */
+#include "door/daemon/share.h"
+#include "door/tools/tasks/tasks.h"
+#include "door/directory/proxy.h"
+
+#include <mosaik/files.h>
+
+#include <string.h>
+
+static int door_expect(const struct door *d, const struct door_options *o, struct mk_fault *reterr)
+{
+    struct mk_id expected;
+
+    if (mk_id_unhex(&expected, mk_str_of(o->expect)) != 0)
+        return mk_fault(reterr, MK_EINVALID, "the expected fingerprint is not 64 hex digits");
+    if (!mk_id_eq(&expected, &d->catalog.fingerprint))
+        return mk_fault(reterr, MK_EIDENTITY, "%s has the fingerprint %s, not the expected one",
+                        o->file, MK_HEX(&d->catalog.fingerprint));
+    return 0;
+}
+
+void door_log(struct door *d, const char *fmt, ...)
+{
+    char line[2 * MK_FAULT_MAX];
+    va_list args;
+
+    va_start(args, fmt);
+    vsnprintf(line, sizeof line, fmt, args);
+    va_end(args);
+    if (d->log != NULL)
+        d->log(d->log_arg, line);
+}
+
+json_t *door_offered(struct door *d)
+{
+    json_t *names = json_array(), *tool;
+    const char *name;
+
+    json_object_foreach(json_object_get(d->schema, "tools"), name, tool)
+    {
+        if (door_offers(d, name))
+            json_array_append_new(names, json_string(name));
+    }
+    return names;
+}
+
+static int door_add_replica(struct door *d, const char *text, struct mk_fault *reterr)
+{
+    struct mk_str role = {text, strcspn(text, "=")}, *all;
+    struct door_component *k = door_component_named(&d->catalog, role);
+    struct coa_contact contact;
+    struct mk_reference *r;
+
+    if (k == NULL || text[role.n] == '\0' ||
+        coa_contact_parse(&contact, mk_str_of(text + role.n + 1), NULL) != 0)
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s: a replica is ROLE=PEER@host:port, with a role of the coalition", text);
+    r = &k->reference;
+    all = mk_arena_take(&d->catalog.arena, (r->n_through + 1) * sizeof *all);
+    for (size_t i = 0; i < r->n_through; i++)
+        all[i] = r->through[i];
+    all[r->n_through++] = mk_arena_str(&d->catalog.arena, contact.address);
+    r->through = all;
+    return 0;
+}
+
+/* Gossip tells where the components are that a file knows only by their operators. */
+static void door_hint(struct door *d)
+{
+    const struct coa_contacts *peers = &d->catalog.file.peers;
+
+    for (size_t i = 0; i < peers->n; i++)
+        mk_network_hint(d->net, peers->v[i].address, NULL);
+    for (struct door_component *k = d->catalog.components; peers->n == 0 && k != NULL;
+         k = k->next) {
+        for (size_t i = 0; k != d->home.component && i < k->reference.n_addresses; i++)
+            mk_network_hint(d->net, k->reference.addresses[i], NULL);
+    }
+}
+
+int door_add(struct door *d, const char *with, struct mk_fault *reterr)
+{
+    int rv = door_catalog_add(&d->catalog, NULL, with, reterr);
+
+    if (rv == 0)
+        door_hint(d);
+    return rv;
+}
+
+static int door_connect(struct door *d, const struct door_options *o, struct mk_fault *reterr)
+{
+    struct mk_network_options net = {.key = &d->key};
+    int rv = o->home != NULL ? door_proxy_recall(d->loop, o->home, reterr) : 0;
+
+    for (const char *const *path = o->tickets; rv == 0 && path != NULL && *path != NULL; path++)
+        rv = door_tickets_name(d, *path, reterr);
+    if (rv == 0)
+        rv = door_tickets_read(d, &net, reterr);
+    if (rv == 0 && o->attest != NULL) {
+        rv = credentials_attest_read(&d->attest, d->loop, o->attest, /* of_node= */ false, reterr);
+        net.witness = &d->attest.options;
+    }
+    if (rv == 0)
+        rv = o->home != NULL ? door_home_start(d, &net, reterr)
+                             : mk_network_open(d->loop, &d->net, &net, reterr);
+    if (rv == 0 && o->home != NULL)
+        rv = door_acts_open(d, reterr);
+    if (rv != 0)
+        return rv;
+    door_hint(d);
+    door_bid_extend(d);
+    door_broker_open(d, net.n_tickets > 0 || net.witness != NULL);
+    return coa_know_issuers(&d->catalog.file, &d->catalog.ids, mk_network_issuers(d->net), reterr);
+}
+
+static int door_open_loop(struct door *d, const struct door_options *o, struct mk_fault *reterr)
+{
+    struct mk_arena *arena = &d->catalog.arena;
+    const char *state = mk_files_join(arena, o->home, MK_STR("state"));
+
+    if (o->home != NULL && door_home_check(o->home, reterr) != 0)
+        return MK_EINVALID;
+    if (o->home != NULL && !o->offline && door_folder_check_user(o->home, reterr) != 0)
+        return MK_EREFUSED;
+    return mk_loop_open(&d->loop, o->home != NULL && !o->offline ? state : NULL, reterr);
+}
+
+static int door_find_file(struct door *d, struct door_options *io, struct mk_fault *reterr)
+{
+    if (io->file != NULL)
+        return 0;
+    if (io->home == NULL)
+        return mk_fault(reterr, MK_EINVALID, "name a coalition's file, or an agent's HOME");
+    io->file = mk_files_join(&d->catalog.arena, io->home, MK_STR(DOOR_HOME_FILE));
+    if (!door_path_exists(io->file))
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s has no coalition.toml, which `coalition agent join` writes; name the "
+                        "coalition's file",
+                        io->home);
+    return 0;
+}
+
+static void door_unrequire_once(json_t *tool)
+{
+    json_t *input = json_object_get(tool, "inputSchema");
+    json_t *required = json_object_get(input, "required");
+
+    for (size_t i = json_array_size(required); i-- > 0;) {
+        if (mk_str_is(web_str(json_array_get(required, i)), "once"))
+            json_array_remove(required, i);
+    }
+    if (json_array_size(required) == 0)
+        json_object_del(input, "required");
+}
+
+/* `tools` are those of the first release, which its vectors pin. */
+json_t *door_schema_open(void)
+{
+    json_t *schema = door_schema_load(), *tools = json_object_get(schema, "tools"), *tool;
+    const char *name;
+
+    json_object_update(tools, json_object_get(schema, "later_tools"));
+    json_object_foreach(tools, name, tool)
+    {
+        door_unrequire_once(tool);
+    }
+    door_unrequire_once(json_object_get(schema, "numbered_bid"));
+    return schema;
+}
+
+static void door_digest(struct door *d, struct mk_bytes part)
+{
+    d->files = mk_derive(&d->files, mk_bytes_str(part));
+}
+
+static void door_digest_component(struct door *d, const struct door_component *k)
+{
+    const struct mk_reference *r = &k->reference;
+
+    door_digest(d, MK_ID_BYTES(&r->deployment));
+    door_digest(d, MK_BYTES(&r->operator_.v, sizeof r->operator_.v));
+    for (size_t i = 0; i < r->n_addresses; i++)
+        door_digest(d, mk_str_bytes(r->addresses[i]));
+}
+
+static void door_digest_coalition(struct door *d)
+{
+    d->files = d->catalog.fingerprint;
+    for (size_t i = 0; i < d->catalog.file.peers.n; i++)
+        door_digest(d, mk_str_bytes(d->catalog.file.peers.v[i].address));
+    for (const struct door_component *k = d->catalog.components; k != NULL; k = k->next)
+        door_digest_component(d, k);
+}
+
+static void door_digest_home(struct door *d)
+{
+    struct mk_bytes text = {0};
+
+    door_read_file(d, &text, door_home_file(d, "agent.toml"), NULL);
+    door_digest(d, text);
+    door_digest(d, MK_BYTES(&d->key.peer, sizeof d->key.peer));
+}
+
+int door_open(struct door **ret, const struct door_options *given, struct mk_fault *reterr)
+{
+    struct door_options options = *given, *o = &options;
+    struct door *d = mk_alloc(sizeof *d);
+    int rv = door_open_loop(d, o, reterr);
+
+    mk_list_init(&d->calls);
+    d->schema = door_schema_open();
+    d->catalog.folder = o->folder;
+    d->counts = json_object();
+    d->timeout_ms = o->timeout_ms;
+    d->upkeep = (struct door_upkeep){
+        .named_tickets = json_object(), .added = json_object(), .troubles = json_object()};
+    if (rv == 0)
+        rv = door_find_file(d, o, reterr);
+    if (rv == 0)
+        rv = door_catalog_open(&d->catalog, d->loop, o->file, reterr);
+    if (rv == 0)
+        door_digest_coalition(d);
+    if (rv == 0 && o->expect != NULL)
+        rv = door_expect(d, o, reterr);
+    for (const char *const *path = o->with; rv == 0 && path != NULL && *path != NULL; path++)
+        rv = door_catalog_add(&d->catalog, NULL, *path, reterr);
+    for (const char *const *text = o->through; rv == 0 && text != NULL && *text != NULL; text++)
+        rv = door_add_replica(d, *text, reterr);
+    if (rv == 0 && o->home != NULL)
+        rv = door_home_read(d, o->home, reterr);
+    else if (rv == 0 && o->key != NULL)
+        rv = credentials_key_read(d->loop, &d->key, o->key, reterr);
+    else if (rv == 0)
+        credentials_key_draw(d->loop, &d->key);
+    if (rv == 0 && !o->offline)
+        rv = door_connect(d, o, reterr);
+    if (rv == 0 && !o->offline && o->home != NULL)
+        rv = door_member_open(d, reterr);
+    if (rv != 0) {
+        door_close(d);
+        return rv;
+    }
+    d->opened_ns = mk_now(d->loop);
+    d->file = door_path_absolute(&d->catalog.arena, o->file);
+    if (o->home != NULL)
+        door_digest_home(d);
+    if (o->home != NULL && !o->offline) {
+        door_share_open(d, o);
+        door_upkeep_start(d);
+    }
+    *ret = d;
+    return 0;
+}
+
+void door_warn(const struct door *d, struct coa_tool *t)
+{
+    const struct coa_warnings all[] = {d->catalog.file.warnings, d->attest.warnings};
+
+    for (size_t i = 0; i < MK_COUNT(all); i++) {
+        for (size_t k = 0; k < all[i].n; k++)
+            coa_tool_note(t, "warning: %s", all[i].v[k].p);
+    }
+}
+
+void door_close(struct door *d)
+{
+    if (d == NULL)
+        return;
+    door_share_close(d);
+    door_broker_close(d);
+    door_member_close(d);
+    door_upkeep_done(&d->upkeep);
+    for (struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next)
+        mk_archive_close(s->archive);
+    mk_network_close(d->home.reader);
+    if (d->home.node != NULL)
+        mk_node_close(d->home.node);
+    else
+        mk_network_close(d->net);
+    mk_list_each_of (struct door_call, call, &d->calls, node)
+        door_call_free(call);
+    if (d->loop != NULL)
+        mk_loop_turn(d->loop, 0); /* sends the farewells */
+    mk_loop_free(d->loop);
+    door_board_close(d);
+    credentials_attest_done(&d->attest);
+    door_journal_close(&d->home.acts_file);
+    door_journal_close(&d->home.purse_file);
+    json_decref(d->home.acts);
+    door_deeds_done(&d->home.deeds);
+    json_decref(d->home.purse);
+    json_decref(d->home.history);
+    json_decref(d->schema);
+    json_decref(d->counts);
+    door_catalog_done(&d->catalog);
+    mk_key_done(&d->key);
+    mk_key_done(&d->home.reader_key);
+    mk_free(d);
+}
+
+struct mk_env *door_loop(const struct door *d)
+{
+    return d->loop;
+}

@@ -1,0 +1,120 @@
+/* journal.c - see journal.h. The seam reads and replaces a user's files but cannot append to them,
+ * so lines are written to a descriptor. */
+#include "door/directory/journal.h"
+
+#include <mosaik/files.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+static int journal_fail(struct door_journal *j, struct mk_fault *reterr)
+{
+    j->failed = true;
+    return mk_fault(reterr, MK_EIO, "%s: %s", j->path, strerror(errno));
+}
+
+static int journal_reopen(struct door_journal *j, struct mk_fault *reterr)
+{
+    door_journal_close(j);
+    j->fd = open(j->path, O_WRONLY | O_APPEND | O_CLOEXEC); /* tidy: ok, a user's file */
+    return j->fd >= 0 ? 0 : journal_fail(j, reterr);
+}
+
+static int journal_replay(struct door_journal *j, void (*each)(void *arg, json_t *line), void *arg,
+                          struct mk_fault *reterr)
+{
+    FILE *file = fopen(j->path, "re"); /* tidy: ok, a user's file */
+    char *text = NULL;
+    size_t room = 0;
+    ssize_t n = 0;
+    int rv = 0;
+
+    if (file == NULL)
+        return journal_fail(j, reterr);
+    while (rv == 0 && (n = getline(&text, &room, file)) > 0 && text[n - 1] == '\n') {
+        struct mk_str line = mk_str_trim((struct mk_str){text, (size_t)n - 1});
+        json_t *value = door_parse(mk_str_bytes(line));
+
+        j->lines++;
+        if (json_is_object(value))
+            each(arg, value);
+        else if (line.n > 0)
+            rv = mk_fault(reterr, MK_ECORRUPT, "%s:%zu: this line is damaged; restore or delete it",
+                          j->path, j->lines);
+        json_decref(value);
+    }
+    /* A crash can leave a last line without its end. Nothing rests on it, so it is removed. */
+    if (rv == 0 && (!feof(file) || (n > 0 && ftruncate(j->fd, ftello(file) - n) != 0)))
+        rv = journal_fail(j, reterr);
+    free(text); /* tidy: ok, getline() allocated it */
+    fclose(file);
+    return rv;
+}
+
+int door_journal_open(struct door_journal *j, struct mk_env *loop, const char *path,
+                      void (*each)(void *arg, json_t *line), void *arg, struct mk_fault *reterr)
+{
+    struct mk_buf nothing = {0};
+    int rv = mk_files_read(loop, &nothing, path, 0, 0, reterr);
+
+    *j = (struct door_journal){loop, path, .fd = -1};
+    mk_buf_done(&nothing);
+    if (rv == MK_ENOTFOUND || rv == 0)
+        rv = mk_files_write(loop, path, MK_FILES_SECRET, MK_BYTES("", 0), reterr);
+    else if (rv == MK_ELIMIT) /* it is a regular file, and not empty */
+        rv = 0;
+    if (rv == 0)
+        rv = journal_reopen(j, reterr);
+    return rv == 0 ? journal_replay(j, each, arg, reterr) : rv;
+}
+
+int door_journal_append(struct door_journal *j, const json_t *line, struct mk_fault *reterr)
+{
+    struct mk_buf text = {0};
+    int rv = 0;
+
+    if (j->failed)
+        return mk_fault(reterr, MK_EIO, "%s: a write failed; the agent must be restarted", j->path);
+    web_dump(&text, line, 0);
+    mk_buf_put_u8(&text, '\n');
+    j->lines++;
+    errno = ENOSPC; /* a short write sets none */
+    if (write(j->fd, text.p, text.n) != (ssize_t)text.n || fdatasync(j->fd) != 0)
+        rv = journal_fail(j, reterr);
+    mk_buf_done(&text);
+    return rv;
+}
+
+void door_journal_rotate(struct door_journal *j, json_t *kept)
+{
+    struct mk_buf text = {0}, old = {0};
+    const char *key;
+    json_t *line;
+
+    if (j->failed)
+        return;
+    json_object_foreach(kept, key, line)
+    {
+        web_dump(&text, line, 0);
+        mk_buf_put_u8(&text, '\n');
+    }
+    mk_buf_printf(&old, "%s.1", j->path);
+    mk_files_remove(j->loop, mk_buf_text(&old), 0);
+    if (link(j->path, mk_buf_text(&old)) == 0 &&
+        mk_files_write(j->loop, j->path, MK_FILES_SECRET, mk_buf_bytes(&text), NULL) == 0)
+        j->lines = json_object_size(kept);
+    journal_reopen(j, NULL); /* even a write that failed may have replaced the file */
+    mk_buf_done(&text);
+    mk_buf_done(&old);
+}
+
+void door_journal_close(struct door_journal *j)
+{
+    if (j->path != NULL && j->fd >= 0)
+        close(j->fd);
+    j->fd = -1;
+}

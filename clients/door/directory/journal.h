@@ -1,0 +1,30 @@
+/* journal.h - an append-only file of JSON lines. */
+#ifndef DOOR_JOURNAL_H
+#define DOOR_JOURNAL_H
+
+#include "door/data/text.h"
+
+#include <mosaik/files.h>
+
+/** All zero is closed. */
+struct door_journal {
+    struct mk_env *loop;
+    const char *path;
+    int fd; /* open for appending, or -1 */
+    size_t lines;
+    bool failed; /* after a failed write the file's end is unknown, so nothing more is written */
+};
+
+/** Opens or makes the file (path is borrowed) and calls each() with every line, which is lent. A
+ * last line that a crash tore is cut off. Fails as mk_files_read(), or with MK_ECORRUPT: another
+ * line is no JSON object. */
+int door_journal_open(struct door_journal *j, struct mk_env *loop, const char *path,
+                      void (*each)(void *arg, json_t *line), void *arg, struct mk_fault *reterr);
+/** The line is durable when this returns 0. MK_EIO. */
+int door_journal_append(struct door_journal *j, const json_t *line, struct mk_fault *reterr);
+/** Keeps the file as PATH.1, in place of an earlier one, and begins it again with the values of the
+ * object `kept`. At any moment PATH is either the old file or the whole new one. */
+void door_journal_rotate(struct door_journal *j, json_t *kept);
+void door_journal_close(struct door_journal *j);
+
+#endif

@@ -1,0 +1,37 @@
+/* mandate.h - what an agent may do, as whoever runs it wrote into HOME/mandate.toml. Pure. */
+#ifndef DOOR_MANDATE_H
+#define DOOR_MANDATE_H
+
+#include "door/directory/deeds.h"
+#include "door/data/text.h"
+
+#define DOOR_MEMORY "memory:notes" /* where `write` goes unless it names a surface */
+#define DOOR_OUTBOX "outbox"       /* folders of HOME */
+#define DOOR_INBOX "inbox"
+
+/** {until, may: {tool: "confirm 5/h", write: {surface: rate}}, folders, per_act, per_day,
+ * confirm_over, compatibility?} of a file's text; given. NULL: reterr has the place and the rule.
+ */
+json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_fault *reterr);
+bool door_mandate_offers(const json_t *mandate, const char *tool);
+
+/** Which release the gateway follows where they disagree (docs/reference/compatibility.md). */
+enum door_compatibility {
+    DOOR_AS_0_3,
+    DOOR_AS_0_2_INFERRED, /* its clients may be of either release, so what 0.3.0 added stays */
+    DOOR_AS_0_2,          /* the mandate asks for it */
+};
+enum door_compatibility door_mandate_compatibility(const json_t *mandate, bool in_society);
+
+struct door_verdict {
+    const char *refused; /* "may", "until", "rate", "per_act", "per_day"; NULL: allowed */
+    uint64_t retry_ms;   /* of "rate" */
+    bool confirm;        /* a person must allow it */
+};
+/** A deed of `write` is named "write SURFACE". One of `say` is bound by the rate of `mail` too. */
+struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds *past,
+                                       const struct door_deed *deed);
+/** What may still be spent, counting the 24 hours up to now. */
+uint64_t door_mandate_left(const json_t *mandate, struct door_deeds *past, uint64_t now_ms);
+
+#endif

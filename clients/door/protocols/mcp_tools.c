@@ -1,0 +1,264 @@
+/* mcp_tools.c - MCP's tools, and asking a person for consent (elicitation).
+ *
+ * A modern client gets `input_required` and repeats its call with the answer. The door keeps
+ * nothing meanwhile: `requestState` is a MAC over the caller, the call and a deadline. A legacy
+ * client is sent a request of its own while its call stays open. */
+#include "door/protocols/rpc.h"
+
+#include <mosaik/base64.h>
+#include <mosaik/crypto.h>
+
+#include <string.h>
+
+#define CONSENT_MS 600000u
+#define LIST_TTL_MS 60000
+#define TRACEPARENT_BYTES 55u
+
+/* --- consent ---------------------------------------------------------------------------------- */
+
+json_t *door_consent_state(const struct mk_id *key, const char *caller, const json_t *params,
+                           uint64_t expires_ms)
+{
+    json_t *call = json_pack("{s:O*,s:O*}", "name", json_object_get(params, "name"), "arguments",
+                             json_object_get(params, "arguments"));
+    struct mk_buf state = {0}, text = {0};
+    struct mk_id mac;
+    json_t *encoded;
+
+    mk_buf_put_u64le(&state, expires_ms);
+    door_canonical(&text, call);
+    mac = mk_tagged("door-consent",
+                    (struct mk_bytes[]){MK_ID_BYTES(key), MK_BYTES(caller, strlen(caller)),
+                                        mk_buf_bytes(&state), mk_buf_bytes(&text)},
+                    4);
+    mk_buf_put(&state, mac.b, sizeof mac.b);
+    encoded = door_base64url(mk_buf_bytes(&state));
+    mk_buf_done(&state);
+    mk_buf_done(&text);
+    json_decref(call);
+    return encoded;
+}
+
+bool door_consent_holds(const struct mk_id *key, const char *caller, const json_t *params,
+                        uint64_t now_ms)
+{
+    struct mk_str shown = web_get_str(params, "requestState");
+    struct mk_buf state = {0};
+    uint64_t expires_ms;
+    json_t *expected;
+    bool same;
+
+    mk_base64url_get(&state, shown);
+    expires_ms = mk_read_u64le(&(struct mk_reader){state.p, state.n});
+    expected = door_consent_state(key, caller, params, expires_ms);
+    same = shown.n == json_string_length(expected) &&
+           mk_secret_eq(shown.p, json_string_value(expected), shown.n);
+    json_decref(expected);
+    mk_buf_done(&state);
+    return same && now_ms < expires_ms;
+}
+
+/* Derived from the agent's key, so that an open question survives a restart. */
+static struct mk_id tools_consent_key(const struct door *d)
+{
+    return mk_tagged("door-consent-key", &MK_BYTES(d->key.secret, sizeof d->key.secret), 1);
+}
+
+bool door_mcp_can_elicit(const json_t *capabilities)
+{
+    json_t *modes = json_object_get(capabilities, "elicitation");
+
+    return json_is_object(modes) &&
+           (json_object_size(modes) == 0 || json_object_get(modes, "form") != NULL);
+}
+
+static json_t *tools_elicitation(const char *question)
+{
+    json_t *form = json_pack("{s:s,s:{s:{s:s,s:s}},s:[s]}", "type", "object", "properties", "allow",
+                             "type", "boolean", "title", "Allow", "required", "allow");
+
+    return json_pack("{s:s,s:{s:s,s:s,s:o}}", "method", "elicitation/create", "params", "mode",
+                     "form", "message", question, "requestedSchema", form);
+}
+
+static void tools_ask_modern(struct door_exchange *x, const char *question)
+{
+    struct mk_id key = tools_consent_key(x->client->door);
+
+    if (!door_mcp_can_elicit(json_object_get(x->meta, MCP_META "clientCapabilities")))
+        door_rpc_fail(x, MCP_MISSING_CAPABILITY,
+                      "A person must allow this act, and the client cannot ask one",
+                      json_pack("{s:{s:{s:{}}}}", "requiredCapabilities", "elicitation", "form"));
+    else
+        door_mcp_reply(
+            x,
+            json_pack("{s:s,s:{s:o},s:o}", "resultType", "input_required", "inputRequests",
+                      "consent", tools_elicitation(question), "requestState",
+                      door_consent_state(&key, x->client->caller, x->params,
+                                         mk_wall_ms(x->client->door->loop) + CONSENT_MS)),
+            -1);
+}
+
+static void tools_unanswered(struct mk_timer *t)
+{
+    door_mcp_decide(mk_container_of(t, struct door_exchange, timer), NULL);
+}
+
+static void tools_ask_legacy(struct door_exchange *x, const char *question)
+{
+    struct mk_env *loop = x->client->door->loop;
+    json_t *request;
+
+    if (!door_rpc_admit(x, RPC_WAIT))
+        return;
+    request = tools_elicitation(question);
+    x->question = ++x->client->questions;
+    web_set_number(request, "id", x->question);
+    door_rpc_send(x->client, request);
+    x->timer.cb = tools_unanswered;
+    mk_timer_start(loop, &x->timer, mk_now(loop) + CONSENT_MS * MK_MS);
+}
+
+/* --- calls ------------------------------------------------------------------------------------ */
+
+static void tools_reply(struct door_exchange *x, const struct door_answer *a)
+{
+    json_t *value = a->value;
+    json_t *result = json_pack("{s:[{s:s,s:o}],s:O}", "content", "type", "text", "text",
+                               door_mcp_text(value), "structuredContent", value);
+
+    if (json_object_get(value, "error") != NULL)
+        json_object_set_new(result, "isError", json_true());
+    if (a->proof != NULL)
+        json_object_set_new(result, "_meta", door_mcp_proof(a));
+    door_mcp_reply(x, result, -1);
+}
+
+static void tools_done(struct door_request *r, const struct door_answer *a)
+{
+    struct door_exchange *x = DOOR_EXCHANGE_OF(r);
+
+    if (a->question != NULL && x->modern)
+        tools_ask_modern(x, a->question);
+    else if (a->question != NULL && x->client->can_elicit)
+        tools_ask_legacy(x, a->question);
+    else
+        tools_reply(x, a);
+}
+
+static void tools_waiting(struct door_request *r)
+{
+    struct door_exchange *x = DOOR_EXCHANGE_OF(r);
+    json_t *token = json_object_get(x->meta, "progressToken");
+    char message[MK_NAME_MAX] = "waiting";
+
+    if (r->total > 0)
+        snprintf(message, sizeof message, "%llu of %llu bytes", (unsigned long long)r->progress,
+                 (unsigned long long)r->total);
+    if (token != NULL)
+        door_rpc_send(x->client,
+                      json_pack("{s:s,s:{s:O,s:i,s:s}}", "method", "notifications/progress",
+                                "params", "progressToken", token, "progress", (int)++x->progress,
+                                "message", message));
+}
+
+/* The tool's name without its prefix; "" where that is missing. */
+static const char *tools_name(const struct door_exchange *x)
+{
+    struct mk_str name = web_get_str(x->params, "name");
+
+    return mk_str_skip(&name, DOOR_TOOL_PREFIX) ? name.p : "";
+}
+
+static void tools_start(struct door_exchange *x, bool confirmed)
+{
+    const char *trace = web_get_text(x->meta, "traceparent");
+
+    x->request = (struct door_request){.done = tools_done,
+                                       .waiting = tools_waiting,
+                                       .confirmed = confirmed,
+                                       .caller = x->client->http ? x->client->caller : NULL,
+                                       .word = web_get_text(x->meta, DOOR_WORD_KEY),
+                                       .timeout_ms = x->client->timeout_ms,
+                                       .trace = strlen(trace) == TRACEPARENT_BYTES ? trace : NULL};
+    door_call(x->client->door, &x->request, tools_name(x), json_object_get(x->params, "arguments"));
+    /* Its first step comes later, so a call that is turned away here has done nothing. */
+    door_rpc_admit(x,
+                   web_get_number(x->request.call->arguments, "wait_s") > 0 ? RPC_WAIT : RPC_SHORT);
+}
+
+void door_mcp_decide(struct door_exchange *x, const json_t *elicited)
+{
+    json_t *error;
+
+    x->question = 0;
+    mk_timer_stop(&x->timer);
+    if (web_is(elicited, "action", "accept") &&
+        json_is_true(json_object_get(json_object_get(elicited, "content"), "allow"))) {
+        tools_start(x, true);
+        return;
+    }
+    error = door_schema_error(x->client->door->schema, "consent", "the person did not allow it");
+    tools_reply(x, &(struct door_answer){error});
+    json_decref(error);
+}
+
+static bool tools_offered(const struct door_client *client, const char *name)
+{
+    return door_offers(client->door, name) &&
+           (!client->read_only || door_tool_named(name)->target == NULL);
+}
+
+void door_mcp_call_tool(struct door_exchange *x)
+{
+    json_t *elicited = json_object_get(json_object_get(x->params, "inputResponses"), "consent");
+    bool resumes = x->modern && json_object_get(x->params, "requestState") != NULL;
+    struct mk_id key = tools_consent_key(x->client->door);
+
+    if (!door_offers(x->client->door, tools_name(x)))
+        door_rpc_fail(x, RPC_PARAMS, "Unknown tool: tools/list has those that the mandate offers",
+                      NULL);
+    else if (!tools_offered(x->client, tools_name(x)))
+        door_rpc_refuse(x, 403, RPC_PARAMS, "This tool needs a token of the scope write", NULL);
+    else if (resumes && !door_consent_holds(&key, x->client->caller, x->params,
+                                            mk_wall_ms(x->client->door->loop)))
+        door_rpc_fail(x, RPC_PARAMS,
+                      "requestState: it has expired, or is of another call or caller", NULL);
+    else if (resumes && elicited != NULL)
+        door_mcp_decide(x, elicited);
+    else
+        tools_start(x, false);
+}
+
+/* Hosts written for 0.2.0 read each tool's title and all its annotations. Others are spared their
+ * tokens. Only an explicit setting hides the arguments that 0.3.0 added. */
+static json_t *tools_listed(const struct door *d, const char *name, const json_t *tool)
+{
+    json_t *old = door_schema_of_0_2(d->schema, name), *listed;
+
+    if (d->compatibility == DOOR_AS_0_2 && old != NULL)
+        return json_incref(old);
+    listed = door_schema_listed(d->schema, name);
+    if (d->compatibility == DOOR_AS_0_3 && d->home.component != NULL)
+        return listed;
+    json_object_set_new(listed, "title",
+                        json_string(old != NULL ? web_get_text(old, "title") : name));
+    json_object_update_missing(json_object_get(listed, "annotations"),
+                               json_object_get(tool, "annotations"));
+    if (d->compatibility == DOOR_AS_0_2) /* this form has no anyOf */
+        json_object_set(listed, "inputSchema", json_object_get(tool, "inputSchema"));
+    return listed;
+}
+
+void door_mcp_list_tools(struct door_exchange *x)
+{
+    json_t *offered = json_array(), *tool;
+    const char *name;
+
+    json_object_foreach(json_object_get(x->client->door->schema, "tools"), name, tool)
+    {
+        if (tools_offered(x->client, name))
+            json_array_append_new(offered, tools_listed(x->client->door, name, tool));
+    }
+    door_mcp_reply(x, json_pack("{s:o}", "tools", offered), LIST_TTL_MS);
+}

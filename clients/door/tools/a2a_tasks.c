@@ -1,0 +1,269 @@
+/* a2a_tasks.c - the board's tasks as A2A shows them, one or a list (internal.h).
+ *
+ * A task's id is its id on the board. Its context is its first tag, or else that id. */
+#include "door/protocols/rpc.h"
+#include "door/tools/workspace.h"
+#include "door/tools/tasks/tasks.h"
+#include "sources/json.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <time.h>
+
+#define PAGE_USUAL 50u
+#define PAGE_MAX 100u
+
+static const char *const states[BOARD_STAGES] = {
+    "TASK_STATE_SUBMITTED", "TASK_STATE_SUBMITTED", "TASK_STATE_WORKING", "TASK_STATE_WORKING",
+    "TASK_STATE_COMPLETED", "TASK_STATE_FAILED",    "TASK_STATE_CANCELED"};
+static const char *const unused_states[] = {"TASK_STATE_INPUT_REQUIRED", "TASK_STATE_REJECTED",
+                                            "TASK_STATE_AUTH_REQUIRED"};
+
+/* --- one task --------------------------------------------------------------------------------- */
+
+static struct mk_str a2a_context(const struct board_card *card, char id[MK_ID_HEX])
+{
+    return card->tags.n > 0 ? card->tags.v[0] : mk_str_of(mk_id_hex(&card->id, id));
+}
+
+static json_t *a2a_timestamp(uint64_t ms)
+{
+    const time_t seconds = (time_t)(ms / 1000);
+    char text[MK_NAME_MAX];
+    struct tm utc;
+
+    strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &utc));
+    return json_sprintf("%s.%03uZ", text, (unsigned)(ms % 1000));
+}
+
+static void a2a_put_message(json_t *task, const struct board_card *card, struct mk_str text)
+{
+    json_object_set_new(json_object_get(task, "status"), "message",
+                        json_pack("{s:o,s:O,s:O,s:s,s:[{s:s%}]}", "messageId",
+                                  json_sprintf("%s.%" PRIu64, MK_HEX(&card->id), card->seq),
+                                  "taskId", json_object_get(task, "id"), "contextId",
+                                  json_object_get(task, "contextId"), "role", "ROLE_AGENT", "parts",
+                                  "text", text.p, text.n));
+}
+
+static json_t *a2a_task(const struct door_board *v, const struct board_card *card)
+{
+    char id[MK_ID_HEX];
+    const struct mk_str context = a2a_context(card, id);
+    json_t *task =
+        json_pack("{s:s,s:s%,s:{s:s,s:o}}", "id", MK_HEX(&card->id), "contextId", context.p,
+                  context.n, "status", "state", states[board_stage_at(card, v->copy.now_ms)],
+                  "timestamp", a2a_timestamp(card->at_ms));
+
+    if (card->stage.tag > board_stage_Done && card->last.some && card->last.v.reason.n > 0)
+        a2a_put_message(task, card, card->last.v.reason);
+    return task;
+}
+
+/* The parts of a done task's result; given. NULL: the call has failed or waits. */
+static json_t *a2a_parts(const struct door_board *v, const struct board_card *card)
+{
+    const struct board_attachments files = card->result.v.attachments;
+    struct door_task_texts texts;
+    json_t *parts, *body;
+
+    if (!door_task_texts(v, &texts, card))
+        return NULL;
+    parts = json_array();
+    if (texts.result.some && (texts.result.v.n > 0 || files.n == 0)) {
+        body = door_body(texts.result.v);
+        json_array_append_new(parts,
+                              json_pack("{s:o}", json_is_string(body) ? "text" : "data", body));
+    }
+    for (size_t i = 0; i < files.n; i++)
+        json_array_append_new(parts, json_pack("{s:o,s:s,s:{s:s+}}", "url",
+                                               json_sprintf("%s" DOOR_ARTIFACTS_PATH "%s",
+                                                            web_get_text(v->call->arguments, "url"),
+                                                            MK_HEX(&files.v[i])),
+                                               "mediaType", DOOR_FILE_TYPE, "metadata", "artifact",
+                                               DOOR_ARTIFACT_PREFIX, MK_HEX(&files.v[i])));
+    return parts;
+}
+
+/* The call keeps each result, since a list may have to ask the board for several in turn. */
+static bool a2a_put_result(const struct door_board *v, json_t *task, const struct board_card *card)
+{
+    json_t *parts = json_object_get(v->call->scratch, MK_HEX(&card->id));
+
+    if (card->stage.tag != board_stage_Done)
+        return true;
+    if (parts == NULL) {
+        parts = a2a_parts(v, card);
+        json_object_set_new(v->call->scratch, MK_HEX(&card->id), parts);
+    }
+    if (json_array_size(parts) > 0)
+        json_object_set_new(task, "artifacts",
+                            json_pack("[{s:s,s:O,s:{s:o*}}]", "artifactId", "result", "parts",
+                                      parts, "metadata", "ref",
+                                      door_ref_at(v->traces, card->result.v.seq)));
+    else if (parts != NULL)
+        a2a_put_message(task, card, MK_STR("Newer results have displaced this one."));
+    return parts != NULL;
+}
+
+static void a2a_get(struct door_call *c)
+{
+    const struct board_card *card;
+    struct door_board v;
+    struct mk_id id;
+    unsigned bytes;
+    json_t *task;
+
+    if (!board_name_parse(&id, &bytes, web_get_str(c->arguments, "id"))) {
+        door_fail(c, "not_found", "The board has no such task");
+        return;
+    }
+    if (!door_board_view(&v, c) || !door_board_card(&v, &card, "id", &id, bytes))
+        return;
+    if (json_is_true(json_object_get(c->arguments, "wait")) && card->stage.tag < board_stage_Done) {
+        json_object_del(c->scratch, "board_missed");
+        c->limit_ms = UINT64_MAX;
+        return;
+    }
+    task = a2a_task(&v, card);
+    if (a2a_put_result(&v, task, card))
+        c->result = json_incref(task);
+    json_decref(task);
+}
+
+/* --- lists ------------------------------------------------------------------------------------ */
+
+struct listing {
+    unsigned stages;
+    struct mk_str context;
+    uint64_t since_ms, size;
+    struct board_card before; /* the last of the page before: at_ms and posted */
+    struct mk_buf cards;      /* pointers to those that follow it */
+    size_t total;
+};
+
+static int a2a_newest_first(const void *x, const void *y)
+{
+    const struct board_card *a = *(const struct board_card *const *)x;
+    const struct board_card *b = *(const struct board_card *const *)y;
+
+    return a->at_ms != b->at_ms ? (a->at_ms < b->at_ms) - (a->at_ms > b->at_ms)
+                                : (a->posted < b->posted) - (a->posted > b->posted);
+}
+
+static bool a2a_read_status(unsigned *ret, const json_t *params)
+{
+    bool known = !web_has(params, "status") || web_is(params, "status", "TASK_STATE_UNSPECIFIED");
+
+    *ret = known ? BOARD_ANY_STAGE : 0;
+    for (unsigned i = 0; i < BOARD_STAGES; i++)
+        *ret |= web_is(params, "status", states[i]) ? 1u << i : 0;
+    for (size_t i = 0; i < MK_COUNT(unused_states); i++)
+        known |= web_is(params, "status", unused_states[i]);
+    return known || *ret != 0;
+}
+
+static bool a2a_read_listing(struct listing *ret, struct door_call *c, const json_t *params)
+{
+    struct mk_str token = web_get_str(params, "pageToken");
+
+    *ret = (struct listing){.context = web_get_str(params, "contextId"),
+                            .size = PAGE_USUAL,
+                            .before = {.at_ms = UINT64_MAX}};
+    if (!a2a_read_status(&ret->stages, params))
+        return door_fail(c, "argument", "status: a TaskState, such as TASK_STATE_WORKING");
+    if (web_has(params, "pageSize") &&
+        (!web_get_u64(&ret->size, params, "pageSize") || ret->size < 1 || ret->size > PAGE_MAX))
+        return door_fail(c, "argument", "pageSize: 1 to %u", PAGE_MAX);
+    if (web_has(params, "statusTimestampAfter") &&
+        sources_json_rfc3339(&ret->since_ms, json_object_get(params, "statusTimestampAfter")) !=
+            NULL)
+        return door_fail(c, "argument",
+                         "statusTimestampAfter: a time such as 2027-01-31T12:00:00Z");
+    if (token.n > 0 && (mk_str_u64(&ret->before.at_ms, mk_str_cut(&token, '.'), UINT64_MAX) != 0 ||
+                        mk_str_u64(&ret->before.posted, token, UINT64_MAX) != 0))
+        return door_fail(c, "argument", "pageToken: nextPageToken of the last answer");
+    return true;
+}
+
+static void a2a_gather(struct listing *l, const struct door_board *v, const struct board_card *card)
+{
+    const struct board_card *before = &l->before;
+    char id[MK_ID_HEX];
+
+    if ((l->stages & 1u << board_stage_at(card, v->copy.now_ms)) == 0 ||
+        card->at_ms < l->since_ms ||
+        (l->context.n > 0 && !mk_str_eq(l->context, a2a_context(card, id))))
+        return;
+    l->total++;
+    if (a2a_newest_first(&before, &card) < 0)
+        mk_buf_put(&l->cards, &card, sizeof(const struct board_card *));
+}
+
+/* Done tasks come newest first. Where the board has counted them, only a page of them is read. */
+static bool a2a_gather_all(struct listing *l, struct door_board *v)
+{
+    const bool counted = l->context.n == 0 && l->since_ms == 0;
+    const struct board_card *done = NULL;
+    uint64_t oldest_ms = l->since_ms;
+    struct board_page all;
+    size_t backlog;
+    int rv = 0;
+
+    if (counted && !door_board_list(v, &all, &(struct board_filter){l->stages, .limit = 1}))
+        return false;
+    for (size_t i = 0; i < v->copy.n; i++)
+        a2a_gather(l, v, &v->copy.cards[i]);
+    backlog = l->cards.n;
+    while ((l->stages & BOARD_STAGE(Done)) != 0 &&
+           (rv = board_copy_older(&v->copy, &done, NULL)) == 0 && done != NULL &&
+           done->at_ms >= oldest_ms) {
+        a2a_gather(l, v, done);
+        if (counted && l->cards.n - backlog > l->size * sizeof(const struct board_card *))
+            oldest_ms = done->at_ms;
+    }
+    l->total = counted ? all.total : l->total;
+    return rv == 0;
+}
+
+/* The answer; given. NULL: the call has failed or waits. */
+static json_t *a2a_page(struct listing *l, const struct door_board *v, bool with_results)
+{
+    const struct board_card **cards = (const struct board_card **)(void *)l->cards.p;
+    const size_t n = l->cards.n / sizeof(const struct board_card *);
+    json_t *tasks = json_array();
+
+    if (n > 0)
+        qsort((void *)cards, n, sizeof(const struct board_card *), a2a_newest_first);
+    for (size_t i = 0; i < n && i < l->size; i++) {
+        json_t *task = a2a_task(v, cards[i]);
+
+        json_array_append_new(tasks, task);
+        if (with_results && !a2a_put_result(v, task, cards[i])) {
+            json_decref(tasks);
+            return NULL;
+        }
+    }
+    return json_pack("{s:o,s:o,s:I,s:I}", "tasks", tasks, "nextPageToken",
+                     n > l->size ? json_sprintf("%" PRIu64 ".%" PRIu64, cards[l->size - 1]->at_ms,
+                                                cards[l->size - 1]->posted)
+                                 : json_string(""),
+                     "pageSize", (json_int_t)l->size, "totalSize", (json_int_t)l->total);
+}
+
+static void a2a_list(struct door_call *c)
+{
+    json_t *params = json_object_get(c->arguments, "params"), *page = NULL;
+    struct door_board v = {c};
+    struct listing l;
+
+    if (a2a_read_listing(&l, c, params) &&
+        (door_board_traces(c->door) == NULL || (door_board_view(&v, c) && a2a_gather_all(&l, &v))))
+        page = a2a_page(&l, &v, json_is_true(json_object_get(params, "includeArtifacts")));
+    if (page != NULL)
+        c->result = page;
+    mk_buf_done(&l.cards);
+}
+
+const struct door_tool door_a2a_task = {"a2a_task", a2a_get};
+const struct door_tool door_a2a_tasks = {"a2a_tasks", a2a_list};

@@ -1,0 +1,372 @@
+/* artifact.c - attach, fetch and detach, and the argument `attachments`.
+ *
+ * Only the small map `artifacts` is followed. A fetch appends to a hidden file in HOME/inbox, which
+ * gets its name once the hash is right. The owner chose the artifact's name, so the file takes only
+ * the extension from it. */
+#include "door/tools/transfer.h"
+
+#include <mosaik/files.h>
+#include <mosaik/values.h>
+
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#define NAME_DIGITS 20
+#define EXTENSION_MAX 8u
+
+enum { STAGE_NEW, STAGE_BEGUN, STAGE_ASKED, STAGE_MOVING, STAGE_FINISHED };
+
+static struct door_surface *artifact_target(const struct door *d)
+{
+    return door_workspace(d, WORKSPACE_ARTIFACTS);
+}
+
+static bool artifact_parse(struct door_call *c, struct mk_id *ret, const char *argument,
+                           const json_t *text)
+{
+    struct mk_str digits = mk_str_trim(web_str(text));
+
+    mk_str_skip(&digits, DOOR_ARTIFACT_PREFIX);
+    return mk_id_unhex(ret, digits) == 0 ||
+           door_fail(c, "argument",
+                     "%s: \"" DOOR_ARTIFACT_PREFIX "\" and 64 hex digits, as attach gives it",
+                     argument);
+}
+
+static json_t *artifact_shown(const struct mk_id *id)
+{
+    return json_sprintf(DOOR_ARTIFACT_PREFIX "%s", MK_HEX(id));
+}
+
+json_t *door_attachments_shown(struct mk_ids ids)
+{
+    json_t *list = ids.n > 0 ? json_array() : NULL;
+
+    for (size_t i = 0; i < ids.n; i++)
+        json_array_append_new(list, artifact_shown(&ids.v[i]));
+    return list;
+}
+
+bool door_artifact_kept(const struct door_surface *s, struct workspace_copy *io,
+                        struct workspace_artifact *ret)
+{
+    struct workspace_artifact artifact;
+    struct workspace_copy copy;
+    struct mk_bytes key, value;
+    struct mk_id cursor = {0};
+
+    *ret = (struct workspace_artifact){0};
+    while (mk_archive_each(door_present(s), &cursor, &key, &value)) {
+        if (mk_decode(&copy, &workspace_copy_type, key, NULL, NULL) == 0 &&
+            mk_id_eq(&copy.artifact, &io->artifact) &&
+            mk_decode(&artifact, &workspace_artifact_type, value, NULL, NULL) == 0 &&
+            artifact.whole && artifact.until_ms > ret->until_ms) {
+            *io = copy;
+            *ret = artifact;
+        }
+    }
+    return ret->whole;
+}
+
+/* It may have been attached a moment ago, so its absence is believed only after a while. */
+static bool artifact_find(struct door_call *c, struct workspace_copy *io,
+                          struct workspace_artifact *ret, const char *argument)
+{
+    struct door_surface *s = artifact_target(c->door);
+
+    if (!door_need_current(c, s))
+        return false;
+    if (!door_artifact_kept(s, io, ret) && door_patience_ended(c))
+        door_fail(c, "not_found", "%s: %.8s… was not attached, or has expired or been archived",
+                  argument, MK_HEX(&io->artifact));
+    return ret->whole;
+}
+
+bool door_attachments(struct door_call *c, struct mk_ids *ret)
+{
+    json_t *given = json_object_get(c->arguments, "attachments");
+    struct mk_id *v = mk_arena_take(&c->arena, (json_array_size(given) + 1) * sizeof *v);
+    const bool checks = c->record == NULL && artifact_target(c->door) != NULL;
+    struct workspace_artifact artifact;
+
+    *ret = (struct mk_ids){v, json_array_size(given)};
+    for (size_t i = 0; i < ret->n; i++) {
+        if (!artifact_parse(c, &v[i], "attachments", json_array_get(given, i)) ||
+            (checks && !artifact_find(c, &(struct workspace_copy){v[i]}, &artifact, "attachments")))
+            return false;
+    }
+    return true;
+}
+
+/* --- attach ----------------------------------------------------------------------------------- */
+
+static void artifact_send(struct door_call *c, unsigned stage, struct workspace_command command)
+{
+    web_set_number(c->scratch, "stage", stage);
+    door_send(c, artifact_target(c->door)->component, &workspace_command_type, &command);
+}
+
+static struct mk_str artifact_fit_name(struct mk_str name)
+{
+    while (name.n > WORKSPACE_NAME_MAX || !mk_utf8_valid(name.p, name.n)) {
+        name.p++;
+        name.n--;
+    }
+    return name;
+}
+
+static void artifact_begin(struct door_call *c, struct door_surface *s)
+{
+    struct door_transfer *t = c->transfer;
+    struct mk_str name = {0};
+
+    if (t == NULL) {
+        t = door_transfer_new(c, s->component);
+        if (!door_outbox_read(c, &t->data, &name, web_get_str(c->arguments, "path")))
+            return;
+        t->up = true;
+        t->bytes = (uint32_t)t->data.n;
+        t->copy = (struct workspace_copy){mk_hash(mk_buf_bytes(&t->data)), c->door->key.peer};
+        name = artifact_fit_name(name);
+        json_object_set_new(c->scratch, "name", json_stringn(name.p, name.n));
+    }
+    if (door_need_time(c, s) &&
+        door_act_begin(c,
+                       json_pack("{s:o,s:O}", "artifact", artifact_shown(&t->copy.artifact), "name",
+                                 json_object_get(c->scratch, "name")),
+                       NULL))
+        artifact_send(c, STAGE_BEGUN,
+                      (struct workspace_command){workspace_command_Begin,
+                                                 .u.begin = {t->copy.artifact, t->bytes,
+                                                             web_get_str(c->scratch, "name")}});
+}
+
+static void artifact_attached(struct door_call *c, const struct door_surface *s)
+{
+    const struct door_transfer *t = c->transfer;
+    struct mk_bytes key = mk_encode_in(&c->arena, &workspace_copy_type, &t->copy), value;
+    struct workspace_artifact kept;
+
+    if (mk_archive_get(door_present(s), key, &value) != 0 ||
+        mk_decode(&kept, &workspace_artifact_type, value, NULL, NULL) != 0 || !kept.whole) {
+        door_act_settle(c);
+        door_fail(c, "stale",
+                  "the upload was removed, or had a wrong chunk from before; attach again");
+        return;
+    }
+    c->result = json_pack("{s:o,s:I,s:I}", "artifact", artifact_shown(&t->copy.artifact), "bytes",
+                          (json_int_t)t->bytes, "hours_left",
+                          (json_int_t)((door_minutes_until(s, kept.until_ms) + 30) / 60));
+}
+
+static void artifact_attach(struct door_call *c)
+{
+    const uint64_t stage = web_get_number(c->scratch, "stage");
+    struct door_surface *s = artifact_target(c->door);
+    struct door_transfer *t = c->transfer;
+    uint64_t version;
+
+    if (stage == STAGE_NEW) {
+        artifact_begin(c, s);
+    } else if (c->status != 0) {
+        door_fail_by(c, s->component, c->status, &c->fault);
+    } else if (stage == STAGE_BEGUN) {
+        web_set_number(c->scratch, "stage", STAGE_ASKED);
+        door_query(c, s->component, &workspace_query_type,
+                   &(struct workspace_query){workspace_query_Stored, .u.stored = t->copy});
+    } else if (stage == STAGE_FINISHED) {
+        if (door_workspace_shows(c, s, &version))
+            artifact_attached(c, s);
+    } else {
+        if (stage == STAGE_ASKED)
+            mk_buf_put(&t->stored, c->answer.p, c->answer.n);
+        web_set_number(c->scratch, "stage", STAGE_MOVING);
+        if (door_transfer_step(t))
+            artifact_send(c, STAGE_FINISHED,
+                          (struct workspace_command){workspace_command_Finish,
+                                                     .u.finish = {t->copy.artifact}});
+    }
+}
+
+/* --- fetch ------------------------------------------------------------------------------------ */
+
+/* With its dot; empty unless it is a few letters and digits. */
+static struct mk_str artifact_extension(struct mk_str name)
+{
+    size_t n = 0;
+
+    while (n < name.n && n < EXTENSION_MAX && isascii(name.p[name.n - 1 - n]) &&
+           isalnum((uint8_t)name.p[name.n - 1 - n]))
+        n++;
+    if (n == 0 || n == name.n || name.p[name.n - 1 - n] != '.')
+        return MK_STR("");
+    n++;
+    if (name.n >= n + 4 && memcmp(name.p + name.n - n - 4, ".tar", 4) == 0)
+        n += 4;
+    return (struct mk_str){name.p + name.n - n, n};
+}
+
+static bool artifact_fail_file(struct door_call *c)
+{
+    const int error = errno;
+
+    door_act_settle(c);
+    return door_fail(c, "refused", "HOME/" DOOR_INBOX ": %s", strerror(error));
+}
+
+static bool artifact_name_files(struct door_call *c, const struct mk_id *id, struct mk_str name)
+{
+    const char *path = mk_files_join(&c->arena, c->door->home.path, MK_STR(DOOR_INBOX));
+    const struct mk_str extension = artifact_extension(name);
+    char inbox[PATH_MAX];
+    json_t *given;
+
+    door_folder_make(path, NULL);
+    if (realpath(path, inbox) == NULL)
+        return artifact_fail_file(c);
+    given = json_stringn(name.p, name.n);
+    json_object_set_new(c->scratch, "name", door_shown(given, WORKSPACE_NAME_MAX, ""));
+    json_decref(given);
+    json_object_set_new(c->scratch, "part", json_sprintf("%s/.%s.part", inbox, MK_HEX(id)));
+    json_object_set_new(
+        c->scratch, "path",
+        json_sprintf("%s/%.*s%.*s", inbox, NAME_DIGITS, MK_HEX(id), (int)extension.n, extension.p));
+    return true;
+}
+
+static bool artifact_is_whole(const struct door_transfer *t)
+{
+    const struct mk_id hash = mk_hash(mk_buf_bytes(&t->data));
+
+    return mk_id_eq(&hash, &t->copy.artifact);
+}
+
+static void artifact_fetched(struct door_call *c)
+{
+    c->result =
+        json_pack("{s:O*,s:I,s:O}", "path", json_object_get(c->scratch, "path"), "bytes",
+                  (json_int_t)c->transfer->bytes, "untrusted", json_object_get(c->scratch, "name"));
+}
+
+/* Two calls would write one file, so the second waits and then finds it. */
+static bool artifact_has_turn(struct door_call *c, const struct mk_id *id)
+{
+    mk_list_each_of (const struct door_call, other, &c->door->calls, node) {
+        if (other->tool == c->tool && other->transfer != NULL && other->result == NULL &&
+            mk_id_eq(&other->transfer->copy.artifact, id)) {
+            c->limit_ms = c->elapsed_ms + c->door->timeout_ms;
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool artifact_resume(struct door_call *c)
+{
+    struct workspace_artifact artifact;
+    struct workspace_copy copy;
+    struct door_transfer *t;
+
+    if (!artifact_parse(c, &copy.artifact, "artifact", json_object_get(c->arguments, "artifact")) ||
+        !artifact_has_turn(c, &copy.artifact) || !artifact_find(c, &copy, &artifact, "artifact") ||
+        !door_act_begin(c, json_pack("{s:o}", "artifact", artifact_shown(&copy.artifact)), NULL) ||
+        !artifact_name_files(c, &copy.artifact, artifact.name))
+        return false;
+    t = door_transfer_new(c, artifact_target(c->door)->component);
+    t->copy = copy;
+    t->bytes = (uint32_t)mk_min(artifact.bytes, WORKSPACE_ARTIFACT_MAX);
+    if (mk_files_read(c->door->loop, &t->data, web_get_text(c->scratch, "path"), 0, t->bytes,
+                      NULL) == 0 &&
+        artifact_is_whole(t)) {
+        artifact_fetched(c);
+        return false;
+    }
+    mk_buf_clear(&t->data);
+    if (mk_files_read(c->door->loop, &t->data, web_get_text(c->scratch, "part"), 0, t->bytes,
+                      NULL) != 0)
+        mk_buf_clear(&t->data);
+    t->asked = t->done = (uint32_t)(t->data.n / WORKSPACE_CHUNK);
+    t->data.n = (size_t)t->done * WORKSPACE_CHUNK;
+    mk_buf_reserve(&t->data, t->bytes - t->data.n);
+    return true;
+}
+
+/* Writes what has come from `at` on. The last write also ends the file there and makes it durable.
+ */
+static bool artifact_save(struct door_call *c, size_t at, bool last)
+{
+    const struct mk_buf *data = &c->transfer->data;
+    const char *part = web_get_text(c->scratch, "part");
+    const int flags = O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+    const int fd = open(part, flags, 0600); /* tidy: ok, a user's file */
+    bool saved = fd >= 0;
+
+    while (saved && at < data->n) {
+        const ssize_t n = pwrite(fd, data->p + at, data->n - at, (off_t)at);
+
+        saved = n > 0;
+        at += saved ? (size_t)n : 0;
+    }
+    saved = saved && (!last || (ftruncate(fd, (off_t)at) == 0 && fdatasync(fd) == 0));
+    if (!saved)
+        artifact_fail_file(c);
+    if (fd >= 0)
+        close(fd);
+    return saved;
+}
+
+static void artifact_fetch(struct door_call *c)
+{
+    const char *part;
+    size_t had;
+    bool all;
+
+    if (c->transfer == NULL && !artifact_resume(c))
+        return;
+    part = web_get_text(c->scratch, "part");
+    had = c->transfer->data.n;
+    all = door_transfer_step(c->transfer);
+    if ((!all && had == c->transfer->data.n) || !artifact_save(c, had, all) || !all)
+        return;
+    if (!artifact_is_whole(c->transfer)) {
+        unlink(part);
+        door_act_settle(c);
+        door_fail(c, "stale",
+                  "artifact: the bytes had another hash and were discarded; fetch again");
+    } else if (rename(part, web_get_text(c->scratch, "path")) != 0) {
+        artifact_fail_file(c);
+    } else {
+        artifact_fetched(c);
+    }
+}
+
+/* --- detach ----------------------------------------------------------------------------------- */
+
+/* It only undoes what the agent attached, so whoever may attach may do it, as often as they like.
+ */
+static void artifact_detach(struct door_call *c)
+{
+    struct workspace_command drop = {workspace_command_Drop};
+    struct door_surface *s = artifact_target(c->door);
+    uint64_t version;
+
+    if (c->sent && door_workspace_shows(c, s, &version))
+        c->result = json_object();
+    else if (!c->sent && !door_offers(c->door, "attach"))
+        door_fail(c, "mandate", "mandate: it needs `attach` in mandate.toml, and a workspace");
+    else if (!c->sent &&
+             artifact_parse(c, &drop.u.drop.artifact, "artifact",
+                            json_object_get(c->arguments, "artifact")) &&
+             door_need_current(c, s))
+        artifact_send(c, STAGE_FINISHED, drop);
+}
+
+const struct door_tool door_attach = {"attach", artifact_attach, artifact_target};
+const struct door_tool door_fetch = {"fetch", artifact_fetch, artifact_target};
+const struct door_tool door_detach = {"detach", artifact_detach};

@@ -1,0 +1,139 @@
+/* mail.c - letters: an act of `say`, signed again for the workspace, which keeps it.
+ *
+ * The letter follows from the act and its record alone, so a resumed call posts the same bytes, and
+ * the workspace takes them once. The reader checks signature and repetition itself, so not even a
+ * whole committee can put words into an author's mouth. */
+#include "door/calls/names.h"
+#include "door/tools/workspace.h"
+
+#include <mosaik/values.h>
+
+#include <ctype.h>
+#include <string.h>
+
+#define SHOWN_MAX 4000u /* characters: all that `say` takes */
+
+struct door_surface *door_mail(struct door *d)
+{
+    json_t *mandate = door_mandate(d, NULL);
+    bool offered = door_mandate_offers(mandate, "mail");
+
+    json_decref(mandate);
+    return offered ? door_workspace(d, WORKSPACE_MAIL) : NULL;
+}
+
+static const struct mk_id *mail_deployment(const struct door_surface *mail)
+{
+    return &mk_archive_status(mail->archive)->newest->head.deployment;
+}
+
+static void mail_send(struct door_call *c, struct door_surface *mail,
+                      const struct door_surface *acts, uint64_t index)
+{
+    struct workspace_command command = {workspace_command_Post};
+    struct workspace_letter *letter = &command.u.post;
+    const json_t *noted = json_object_get(c->record, "letter");
+    struct mk_ids attachments;
+
+    if (!door_attachments(c, &attachments) ||
+        !door_decode(&letter->act, acts, &voice_surfaces[VOICE_ACTS], index, &c->arena))
+        return;
+    letter->author = c->door->key.peer;
+    letter->to.some = mk_peer_unhex(&letter->to.v, web_get_str(noted, "to")) == 0;
+    letter->sent_ms = web_get_number(noted, "sent_ms");
+    letter->attachments = (struct workspace_attachments){attachments.v, attachments.n};
+    mk_sign_value(&workspace_letter_type, letter, WORKSPACE_LETTER_TAG, mail_deployment(mail),
+                  &c->door->key);
+    json_object_set_new(c->scratch, "posted", json_true());
+    door_send(c, mail->component, &workspace_command_type, &command);
+}
+
+void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64_t index)
+{
+    struct door_surface *mail = door_workspace(c->door, WORKSPACE_MAIL);
+    uint64_t at;
+
+    if (mail == NULL) {
+        door_fail(c, "not_found", "the coalition has no mail any more");
+    } else if (!web_has(c->scratch, "posted")) {
+        if (door_need(c, mail))
+            mail_send(c, mail, acts, index);
+    } else if (door_workspace_shows(c, mail, &at)) {
+        c->result = json_pack("{s:o*,s:o*}", "ref", door_ref_at(acts, index), "mail",
+                              door_ref_at(mail, at));
+    } else if (c->status == MK_EREFUSED) {
+        json_object_set_new(json_object_get(c->result, "error"), "what",
+                            json_string("the act is on your own stream, but the mail refused it; "
+                                        "its reason is under `untrusted`"));
+    }
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static bool mail_concerns(const struct door *d, const struct workspace_letter *letter)
+{
+    const struct mk_member_id own = mk_member_id_of(&d->home.component->reference.stable_id);
+
+    if (letter->to.some)
+        return mk_peer_eq(&letter->to.v, &d->key.peer);
+    if (letter->act.to.some)
+        return memcmp(&letter->act.to.v, &own, sizeof own) == 0;
+    return !mk_peer_eq(&letter->author, &d->key.peer);
+}
+
+static bool mail_is_repeated(const struct door_surface *mail, uint64_t index)
+{
+    struct mk_bytes letter, earlier;
+
+    mk_archive_item(mail->archive, index, &letter, NULL);
+    while (mk_archive_item(mail->archive, --index, &earlier, NULL)) {
+        if (mk_bytes_eq(letter, earlier))
+            return true;
+    }
+    return false;
+}
+
+bool door_mail_is_genuine(const struct door_surface *mail, uint64_t index,
+                          const struct workspace_letter *letter)
+{
+    return mk_verify_value(&workspace_letter_type, letter, WORKSPACE_LETTER_TAG,
+                           mail_deployment(mail), &letter->author) == 0 &&
+           !mail_is_repeated(mail, index);
+}
+
+/* NULL for a plain `say`. */
+static json_t *mail_kind(struct door_call *c, uint32_t tag)
+{
+    const struct mk_field *f = voice_kind_type.fields;
+    char *name;
+
+    while (f->tag != tag)
+        f++;
+    name = mk_arena_copy(&c->arena, f->name, strlen(f->name) + 1);
+    name[0] = (char)tolower(name[0]);
+    return tag != voice_kind_Say ? json_string(name) : NULL;
+}
+
+json_t *door_mail_row(struct door_call *c, const struct door_surface *mail, uint64_t index)
+{
+    struct workspace_letter letter;
+    json_t *ref, *text, *row;
+
+    if (!door_decode(&letter, mail, &workspace_surfaces[WORKSPACE_MAIL], index, &c->arena) ||
+        !mail_concerns(c->door, &letter) || !door_mail_is_genuine(mail, index, &letter))
+        return NULL;
+    ref = door_ref_at(mail, index);
+    text = door_body(letter.act.body);
+    row = json_pack(
+        "{s:s,s:o,s:s,s:o*,s:I,s:O,s:o*,s:o}", "news", "mail", "from",
+        door_name_of(c->door, &letter.author), "to",
+        letter.to.some || letter.act.to.some ? "you" : "all", "kind",
+        mail_kind(c, letter.act.kind.tag), "age_s",
+        (json_int_t)(mk_sub_sat(door_time_ms(mail), letter.sent_ms) / 1000), "ref", ref,
+        "attachments",
+        door_attachments_shown((struct mk_ids){letter.attachments.v, letter.attachments.n}),
+        "untrusted", c->raw ? json_incref(text) : door_shown(text, SHOWN_MAX, web_str(ref).p));
+    json_decref(text);
+    json_decref(ref);
+    return row;
+}

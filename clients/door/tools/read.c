@@ -1,0 +1,388 @@
+/* read.c - the tools `read` and `verify`. They answer from the archives. */
+#include "door/calls/names.h"
+#include "door/tools/tasks/tasks.h"
+
+#include <mosaik/clock.h>
+
+#define LIMIT_MAX 50u  /* as in tools.json */
+#define CITED_MS 1000u /* that a page waits for a surface which it cites */
+
+/* --- read ------------------------------------------------------------------------------------- */
+
+/* The ref of a stream's item, by its clock, which ascends; or NULL. Most clocks are the index. */
+static json_t *read_find_cited(const struct door_surface *s, const struct mk_evidence_pointer *p)
+{
+    uint64_t low = mk_archive_status(s->archive)->first, high = mk_archive_status(s->archive)->last;
+    struct mk_id commit;
+
+    if (mk_archive_item(s->archive, p->clock, NULL, &commit) && mk_id_eq(&commit, &p->commit))
+        return door_ref_at(s, p->clock);
+    while (low < high) {
+        uint64_t middle = low + (high - low) / 2;
+
+        if (mk_archive_pointer(s->archive, middle).clock < p->clock)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return mk_archive_item(s->archive, low, NULL, &commit) && mk_id_eq(&commit, &p->commit)
+               ? door_ref_at(s, low)
+               : NULL;
+}
+
+static bool read_is_coming(const struct mk_archive_status *held,
+                           const struct mk_evidence_pointer *p)
+{
+    return held != NULL && held->error == 0 &&
+           (held->newest == NULL || p->clock >= held->newest->head.index);
+}
+
+struct naming {
+    struct door_legend legend;
+    struct door_call *call;
+    struct door_board board; /* once a trace has needed it */
+    bool has_peers, has_board;
+    bool coming; /* a cited item is still on its way */
+};
+
+/* A stranger keeps its whole id. */
+static json_t *read_name(struct naming *n, const char *hex)
+{
+    const struct door_component *k = door_legend_member(&n->call->door->catalog, hex);
+    struct mk_peer peer, named;
+    json_t *name;
+
+    if (mk_peer_unhex(&peer, mk_str_of(hex)) != 0)
+        return k != NULL ? json_string(k->name) : NULL;
+    n->has_peers = true;
+    name = door_name_of(n->call->door, &peer);
+    if (door_peer_named(n->call->door, &named, web_str(name)) && mk_peer_eq(&named, &peer))
+        return name;
+    json_decref(name);
+    return NULL;
+}
+
+/* Only the card knows how long a short id is. A door without `tasks` has no use for one. */
+static json_t *read_task(struct naming *n, struct mk_str hex)
+{
+    const struct board_card *card;
+    struct mk_id id;
+    int rv;
+
+    if (!door_tasks.offered(n->call->door) || mk_id_unhex(&id, hex) != 0)
+        return NULL;
+    n->has_board = n->has_board || door_board_peek(&n->board, n->call);
+    rv = n->has_board ? board_copy_find(&n->board.copy, &card, &id, sizeof id) : MK_ESTALE;
+    n->coming |= rv == MK_ESTALE;
+    return rv == 0 ? door_task_name(card) : NULL;
+}
+
+static json_t *read_word(struct door_legend *l, const char *hex,
+                         const struct mk_evidence_pointer *p)
+{
+    struct naming *n = mk_container_of(l, struct naming, legend);
+    struct door_surface *s =
+        p != NULL ? door_surface_of(&n->call->door->catalog, &p->surface) : NULL;
+    const struct mk_archive_status *held;
+    struct mk_str task = mk_str_of(hex);
+    json_t *ref;
+
+    if (mk_str_skip(&task, DOOR_LEGEND_TASK))
+        return read_task(n, task);
+    if (n->call->as_0_2) /* ids and pointers stay */
+        return NULL;
+    if (s == NULL)
+        return p == NULL ? read_name(n, hex) : NULL;
+    if (mk_surface_keyed(s->spec.kind))
+        return p->clock < DOOR_INDEX_END ? door_ref(s->name, p->clock, &p->commit) : NULL;
+    held = door_follow(n->call->door, s);
+    ref = held != NULL ? read_find_cited(s, p) : NULL;
+    n->coming |= ref == NULL && read_is_coming(held, p);
+    return ref;
+}
+
+/* Puts names and refs into the items, and sets the call's legend. False: it must wait. */
+static bool read_put_names(struct door_call *c, json_t *io_items)
+{
+    struct naming n = {{read_word, json_object()}, c};
+
+    door_legend_apply(&n.legend, io_items);
+    json_decref(c->legend);
+    c->legend = n.legend.used;
+    if (n.coming && !web_has(c->scratch, "cited_ms"))
+        web_set_number(c->scratch, "cited_ms", mk_min(c->elapsed_ms + CITED_MS, c->limit_ms));
+    return (!n.coming || !door_before(c, web_get_number(c->scratch, "cited_ms"))) &&
+           (!n.has_peers || door_need_names(c));
+}
+
+/* Answers with as many of the items (taken) as fit, and with their proof. Returns how many; 0 also
+ * where the call must wait. */
+static size_t read_answer(struct door_call *c, const struct door_surface *s,
+                          struct mk_answer_proof *p, json_t *items)
+{
+    const struct door_layout layout = {c->tool == &door_verify,
+                                       web_get_number(c->arguments, "offset")};
+    size_t n = json_array_size(items);
+
+    if (c->raw) {
+        c->result =
+            json_pack("{s:o,s:O?,s:b,s:s%,s:o}", "items", items, "next",
+                      json_object_get(json_array_get(items, n - 1), "ref"), "more", false, "layout",
+                      s->layout.p, s->layout.n, "deployment",
+                      web_json_hex(MK_ID_BYTES(&mk_answer_certificate(p)->head.deployment)));
+        return n;
+    }
+    if (read_put_names(c, items))
+        c->result = door_page_in(items, n, &layout);
+    json_decref(items);
+    if (c->result == NULL)
+        return 0;
+    n = json_array_size(json_object_get(c->result, "items"));
+    if (p->tag == mk_answer_proof_Items)
+        p->u.items.payloads.n = n - 1;
+    else if (p->u.entries.entries.n > n)
+        p->u.entries.entries.n = n;
+    c->proof = door_base64url(mk_encode_in(&c->arena, &mk_answer_proof_type, p));
+    return n;
+}
+
+static uint64_t read_wait_ms(const struct door_call *c)
+{
+    return 1000 * web_get_number(c->arguments, "wait_s");
+}
+
+/* There is no news. After wait_s the answer is an empty page, whose `next` is the head. */
+static void read_nothing(struct door_call *c, struct door_surface *s)
+{
+    const struct mk_archive_status *status = mk_archive_status(s->archive);
+    const struct mk_head *head = &status->newest->head;
+    struct mk_answer_proof proof;
+
+    if (status->error != 0) {
+        door_fail_by(c, s->component, status->error, &status->fault);
+    } else if (!door_before(c, read_wait_ms(c)) && door_need_current(c, s)) {
+        mk_archive_prove_entries(s->archive, door_present(s), &proof, NULL, 0, &c->arena);
+        read_answer(c, s, &proof, json_array());
+        json_object_set_new(c->result, "next", door_ref(s->name, head->index, &head->commit));
+    }
+}
+
+static void read_stream(struct door_call *c, struct door_surface *s, const struct door_ref *after)
+{
+    const struct mk_archive_status *held = mk_archive_status(s->archive);
+    uint64_t limit = web_get_number(c->arguments, "limit"), first = held->first, last = held->last;
+    struct mk_answer_proof proof;
+    struct door_found found;
+
+    if (after != NULL && after->index > 0) { /* index 0 stands before the oldest item */
+        if (!door_find(c, &found, "after", json_object_get(c->arguments, "after")))
+            return;
+        first = after->index + 1;
+    }
+    if (first > last) {
+        read_nothing(c, s);
+        return;
+    }
+    if (last - first >= limit && after != NULL)
+        last = first + limit - 1;
+    else if (last - first >= limit)
+        first = last - limit + 1;
+    mk_archive_prove_items(s->archive, &proof, first, last, &c->arena);
+    first += read_answer(c, s, &proof, door_items(s, &proof, c->raw));
+    json_object_set_new(c->result, "more", json_boolean(first <= held->last));
+}
+
+/* A ref that is no key as it stands means the hash of its commit, under which `label` files an
+ * input. Finding a ref of s itself could displace the state that is being read. */
+static bool read_key(struct door_call *c, struct mk_bytes *ret, const struct door_surface *s)
+{
+    json_t *key = json_object_get(c->arguments, "key");
+    struct door_found f;
+
+    if (door_key_parse(ret, s, web_str(key), &c->arena))
+        return true;
+    if (door_ref_parse(&f.ref, web_str(key)) && !mk_str_is(f.ref.surface, s->name)) {
+        if (!door_find(c, &f, "key", key))
+            return false;
+        if (door_key_parse(ret, s, mk_str_of(MK_HEX(&f.pointer.commit)), &c->arena))
+            return true;
+    }
+    return door_fail(c, "argument", "key: give it as an item of %s shows it", s->name);
+}
+
+/* Proves the entry that the argument `key` names. An absent one is waited for during wait_s. */
+static bool read_prove_key(struct door_call *c, struct mk_answer_proof *ret,
+                           const struct door_surface *s, struct mk_archive_state *state)
+{
+    struct mk_bytes key;
+
+    if (!mk_surface_keyed(s->spec.kind))
+        return door_fail(c, "argument", "key: a stream has none");
+    if (!read_key(c, &key, s))
+        return false;
+    mk_archive_prove_entries(s->archive, state, ret, &key, 1, &c->arena);
+    if (!ret->u.entries.entries.v[0].value.some && !door_before(c, read_wait_ms(c)))
+        return door_fail(c, "not_found", "key: %s has no such entry", s->name);
+    return ret->u.entries.entries.v[0].value.some;
+}
+
+/* Later pages come from the state of the first one while that is held, else from the present. */
+static void read_entries(struct door_call *c, struct door_surface *s, const struct door_ref *after)
+{
+    struct mk_id cursor = after != NULL ? after->cursor : MK_ZERO_ID;
+    struct mk_archive_state *state =
+        after == NULL || mk_id_is_zero(&cursor) ? NULL : mk_archive_state(s->archive, after->index);
+    size_t limit = web_get_number(c->arguments, "limit"), n = 0, shown;
+    struct mk_str prefix = web_get_str(c->arguments, "prefix");
+    struct mk_bytes keys[LIMIT_MAX + 1], value;
+    struct mk_answer_proof proof;
+
+    state = state != NULL ? state : door_present(s);
+    while (n <= limit && mk_archive_each(state, &cursor, &keys[n], &value))
+        n += prefix.n == 0 || door_key_begins(s, keys[n], prefix);
+    if (n == 0) {
+        read_nothing(c, s);
+        return;
+    }
+    mk_archive_prove_entries(s->archive, state, &proof, keys, n < limit ? n : limit, &c->arena);
+    shown = read_answer(c, s, &proof, door_items(s, &proof, c->raw));
+    if (shown > 0 && shown < n) {
+        cursor = mk_hash(keys[shown - 1]);
+        json_object_set_new(
+            c->result, "next",
+            json_sprintf("%s@%s", web_get_text(c->result, "next"), MK_HEX(&cursor)));
+        json_object_set_new(c->result, "more", json_true());
+    }
+}
+
+static void read_surface(struct door_call *c, struct door_surface *s, const struct door_ref *after)
+{
+    const struct mk_head *head = &mk_archive_status(s->archive)->newest->head;
+    struct mk_id followed = web_get_id(json_object_get(c->arguments, "extra"), "deployment");
+    const struct door_ref oldest = {0};
+    struct mk_answer_proof proof;
+
+    if (!mk_id_is_zero(&followed) && !mk_id_eq(&followed, &head->deployment))
+        after = &oldest; /* a follower goes over to the next deployment */
+    if (after != NULL && after->index == head->index && mk_id_is_zero(&after->cursor) &&
+        door_ref_names(after, &head->commit)) {
+        read_nothing(c, s);
+    } else if (json_object_get(c->arguments, "key") != NULL) {
+        if (read_prove_key(c, &proof, s, door_present(s)))
+            read_answer(c, s, &proof, door_items(s, &proof, c->raw));
+    } else if (mk_surface_keyed(s->spec.kind)) {
+        read_entries(c, s, after);
+    } else {
+        read_stream(c, s, after);
+    }
+}
+
+static void read_step(struct door_call *c)
+{
+    struct door_surface *s =
+        door_surface_named(&c->door->catalog, web_get_str(c->arguments, "surface"));
+    json_t *text = json_object_get(c->arguments, "after");
+    struct door_ref after;
+
+    c->limit_ms = mk_max(c->limit_ms, read_wait_ms(c));
+    if (s == NULL)
+        door_fail(c, "not_found", "surface: the coalition has none of that name");
+    else if (web_has(c->arguments, "prefix") && !mk_surface_keyed(s->spec.kind))
+        door_fail(c, "argument", "prefix: a stream has no keys");
+    else if (text != NULL &&
+             (!door_ref_parse(&after, web_str(text)) || !mk_str_is(after.surface, s->name)))
+        door_fail(c, "argument", "after: a ref of %s", s->name);
+    else if (text != NULL ? door_need(c, s)
+                          : door_need_current(c, s) && door_board_has_caught_up(c, s))
+        read_surface(c, s, text != NULL ? &after : NULL);
+    if (c->raw && json_object_get(c->result, "items") != NULL && s != NULL)
+        json_object_set_new(c->result, "clock_ahead_ms",
+                            json_integer(mk_bond_time(s->component->bond).ahead_ms));
+}
+
+/* --- verify ----------------------------------------------------------------------------------- */
+
+/* The ref of a cited commit; NULL: it is not held. */
+static json_t *read_resolve(const struct door_surface *s, const struct mk_evidence_pointer *p)
+{
+    json_t *ref = read_find_cited(s, p);
+    struct mk_archive_state *state;
+    struct mk_id commit;
+
+    if (ref != NULL)
+        return ref;
+    for (uint64_t i = mk_archive_status(s->archive)->last;
+         mk_archive_item(s->archive, i, NULL, &commit); i--) {
+        if (mk_id_eq(&commit, &p->commit))
+            return door_ref_at(s, i);
+    }
+    state = mk_archive_state(s->archive, p->clock);
+    return state != NULL && mk_id_eq(&mk_archive_head(state)->commit, &p->commit)
+               ? door_ref(s->name, p->clock, &p->commit)
+               : NULL;
+}
+
+/* NULL while a cited surface is still on its way. */
+static json_t *read_cites(struct door_call *c, const struct door_pointers *pointers)
+{
+    json_t *refs = json_array();
+    bool coming = false;
+
+    for (const struct mk_evidence_pointer *p = pointers->v; p < pointers->v + pointers->n; p++) {
+        struct door_surface *s = door_surface_of(&c->door->catalog, &p->surface);
+        const struct mk_archive_status *held = s != NULL ? door_follow(c->door, s) : NULL;
+        json_t *ref = held != NULL ? read_resolve(s, p) : NULL;
+
+        if (ref != NULL)
+            json_array_append_new(refs, ref);
+        else
+            coming |= read_is_coming(held, p);
+    }
+    if (!coming || !door_before(c, c->limit_ms))
+        return refs;
+    json_decref(refs);
+    return NULL;
+}
+
+static bool read_prove_found(struct door_call *c, struct mk_answer_proof *ret,
+                             const struct door_found *f)
+{
+    if (json_object_get(c->arguments, "key") != NULL)
+        return read_prove_key(c, ret, f->surface, f->state);
+    if (f->state != NULL)
+        mk_archive_prove_entries(f->surface->archive, f->state, ret, NULL, 0, &c->arena);
+    else
+        mk_archive_prove_items(f->surface->archive, ret, f->ref.index, f->ref.index, &c->arena);
+    return true;
+}
+
+static void read_verify(struct door_call *c)
+{
+    uint64_t at_ms;
+    struct mk_answer_proof proof;
+    struct door_pointers pointers;
+    struct door_found f;
+    json_t *items, *cites;
+
+    if (!door_find(c, &f, "ref", json_object_get(c->arguments, "ref")) ||
+        !read_prove_found(c, &proof, &f))
+        return;
+    door_pointers_of(&pointers, f.surface, &proof);
+    cites = read_cites(c, &pointers);
+    /* Resolving may have displaced the state that the proof was lent from. */
+    if (cites == NULL || !door_find(c, &f, "ref", json_object_get(c->arguments, "ref")) ||
+        !read_prove_found(c, &proof, &f)) {
+        json_decref(cites);
+        return;
+    }
+    at_ms = mk_answer_certificate(&proof)->head.time_ms;
+    items =
+        door_items_certified(f.surface, &proof, c->raw,
+                             mk_archive_members(f.surface->archive, mk_answer_certificate(&proof)));
+    web_set_number(json_array_get(items, 0), "age_ms", mk_sub_sat(door_time_ms(f.surface), at_ms));
+    door_put_cites(json_array_get(items, 0), cites, &pointers);
+    read_answer(c, f.surface, &proof, items);
+}
+
+const struct door_tool door_read = {"read", read_step};
+const struct door_tool door_verify = {"verify", read_verify};

@@ -1,0 +1,369 @@
+/* speak.c - say, forecast and label: words on the agent's own streams.
+ *
+ * The record holds the hash of the word without its `seq`, and where the stream stood. The machine
+ * takes only the next `seq`, and a word is sent with that number only after all earlier items were
+ * searched for it. So it appears at most once, however often it is sent.
+ *
+ * `say` then posts the act as a letter (mail.c). Where it cannot, only this door serves the act, so
+ * one that is addressed to somebody keeps the door running for a while. */
+#include "agent/agent.h"
+#include "door/calls/names.h"
+#include "door/tools/workspace.h"
+
+#include <mosaik/refusal.h>
+
+#include <string.h>
+#include <strings.h>
+
+#define UNMAILED_MS 3600000u
+#define ROSTER_LEAD 256u /* words by which the majority of a roster may be ahead of this member */
+
+static struct door_surface *speak_stream(const struct door *d, enum voice_stream stream)
+{
+    return door_surface_like(&d->catalog, d->home.component, &voice_surfaces[stream]);
+}
+
+static struct door_surface *speak_target(const struct door_call *c)
+{
+    struct door_surface *own = c->tool->target(c->door);
+    const struct door_component *shadow = c->door->home.shadow;
+
+    if (!json_is_true(door_extra(c, "shadow")))
+        return own;
+    return shadow != NULL ? door_surface_like(&c->door->catalog, shadow, &own->spec) : NULL;
+}
+
+static struct mk_id speak_digest(struct mk_bytes word)
+{
+    struct mk_reader r = {word.p, word.n};
+
+    mk_read_varint(&r);
+    return mk_hash(MK_BYTES(r.p, r.n));
+}
+
+static void speak_conclude(struct door_call *c, const struct door_surface *s, uint64_t index)
+{
+    if (!web_has(c->record, "letter")) {
+        c->result = json_pack("{s:o,s:s*}", "ref", door_ref_at(s, index), "note",
+                              web_has(c->record, "due")
+                                  ? "Not mailed: it is read from your own stream, while your door "
+                                    "runs. That is for another hour at least."
+                                  : NULL);
+        return;
+    }
+    if (!web_has(c->scratch, "said")) {
+        web_set_number(c->scratch, "said", index);
+        json_object_del(c->scratch, "seq"); /* the next word's turn */
+        c->limit_ms = c->elapsed_ms + c->door->timeout_ms;
+        door_wake(c->door);
+    }
+    door_mail_post(c, s, index);
+}
+
+static bool speak_was_said(struct door_call *c, const struct door_surface *s)
+{
+    struct mk_id wanted = web_get_id(c->record, "word");
+    struct mk_bytes word;
+
+    for (uint64_t i = mk_archive_status(s->archive)->last;
+         i > web_get_number(c->record, "from") && mk_archive_item(s->archive, i, &word, NULL);
+         i--) {
+        struct mk_id digest = speak_digest(word);
+
+        if (mk_id_eq(&digest, &wanted)) {
+            speak_conclude(c, s, i);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A member has one vote in a stream, so its words take turns. */
+static bool speak_has_turn(const struct door_call *c)
+{
+    mk_list_each_of (const struct door_call, other, &c->door->calls, node) {
+        if (other != c && other->tool == c->tool && other->result == NULL &&
+            web_get_number(other->scratch, "seq") != 0)
+            return false;
+    }
+    return true;
+}
+
+/* A word that waits for its turn gets its whole timeout again whenever the stream moves. */
+static void speak_extend_deadline(struct door_call *c, uint64_t next)
+{
+    if (web_get_number(c->scratch, "seq") != 0 || web_get_number(c->scratch, "next") == next)
+        return;
+    web_set_number(c->scratch, "next", next);
+    c->limit_ms = c->elapsed_ms + c->door->timeout_ms;
+}
+
+/* The `seq` with which the word is to be sent now; 0: it was said, or failed, or must wait. */
+static uint64_t speak_next(struct door_call *c)
+{
+    struct door_surface *s = speak_target(c);
+    uint64_t next;
+
+    if (s == NULL)
+        return door_fail(c, "not_found", "the agent has no shadow");
+    if (!door_need(c, s) || (c->record != NULL && speak_was_said(c, s)))
+        return 0;
+    if (c->sent && c->status != 0 && c->status != MK_ESTALE) {
+        door_fail_by(c, s->component, c->status, &c->fault);
+        if (c->tool == &door_say && mk_fault_is(&c->fault, "cites"))
+            door_advise(c, "Leave out `kind` to send a plain message. This kind answers an earlier "
+                           "message, and needs its ref in `cites`.");
+        return 0;
+    }
+    next = mk_archive_status(s->archive)->last + 1;
+    speak_extend_deadline(c, next);
+    return speak_has_turn(c) && next > web_get_number(c->scratch, "seq") ? next : 0;
+}
+
+static void speak_send(struct door_call *c, enum voice_stream stream, const void *word,
+                       const struct door_found *about)
+{
+    struct door_surface *s = speak_target(c);
+    const struct mk_archive_status *held = mk_archive_status(s->archive);
+    const struct agent_content *content = s->component->organism->content;
+    uint64_t lead = mk_archive_members(s->archive, held->newest) > 1 ? ROSTER_LEAD : 0;
+    uint64_t from = mk_sub_sat(held->last, lead);
+    struct agent_speak speak = {0};
+    struct mk_id digest;
+    json_t *note;
+
+    while (voice_stream_of(content->speaks.v[speak.surface]) != stream)
+        speak.surface++;
+    speak.payload = mk_encode_in(&c->arena, voice_surfaces[stream].value, word);
+    digest = speak_digest(speak.payload);
+    note = json_pack("{s:o,s:I}", "word", web_json_hex(MK_ID_BYTES(&digest)), "from",
+                     (json_int_t)from);
+    json_object_update(note, json_object_get(c->scratch, "note"));
+    if (door_act_begin(c, note, about) && !speak_was_said(c, s)) {
+        web_set_number(c->scratch, "seq", held->last + 1);
+        agent_speak_sign(&speak, &held->newest->head.deployment, &c->door->key);
+        door_send(c, s->component, &agent_speak_type, &speak);
+    }
+}
+
+/* --- say -------------------------------------------------------------------------------------- */
+
+/* An act names a member by its stable id. One that is known only by its key goes by that. */
+static bool speak_addressee(struct door_call *c, struct voice_opt_member *ret,
+                            struct mk_opt_peer *ret_peer)
+{
+    struct mk_str to = mk_str_trim(web_get_str(c->arguments, "to"));
+    const struct door_component *k = door_component_named(&c->door->catalog, to);
+    struct door_surface *names = door_surface_like(&c->door->catalog, NULL, &door_names_spec);
+
+    *ret_peer = (struct mk_opt_peer){0};
+    if (to.n == 0)
+        return true;
+    if (!door_need_names(c))
+        return false;
+    ret_peer->some = door_peer_named(c->door, &ret_peer->v, to);
+    ret->some = true;
+    if (k != NULL)
+        ret->v = mk_member_id_of(&k->reference.stable_id);
+    else if (ret_peer->some)
+        memcpy(ret->v.b, ret_peer->v.b, sizeof ret->v.b);
+    else if (mk_unhex(ret->v.b, sizeof ret->v.b, to.p, to.n) != 0)
+        ret->some = false;
+    if (ret->some || strcasecmp(web_get_text(c->arguments, "to"), "all") == 0)
+        return true;
+    if (names == NULL)
+        return door_fail(c, "argument", "to: an agent's name, or a member id of 40 hex digits");
+    /* The argument is at fault only if the names could be read, and a member who has just joined
+     * may not be in their copy yet. */
+    return door_need_current(c, names) && door_patience_ended(c) &&
+           door_fail(c, "argument", "to: no member has that name; read names:names");
+}
+
+/* Notes for the record how the act is to reach those who are away. */
+static bool speak_plan_delivery(struct door_call *c, const struct voice_act *act,
+                                const struct mk_opt_peer *to)
+{
+    const bool is_own = !json_is_true(door_extra(c, "shadow"));
+    struct door_surface *mail = is_own ? door_mail(c->door) : NULL;
+    json_t *note = NULL;
+    struct mk_ids attachments;
+
+    if (c->record != NULL)
+        return true;
+    if (!door_attachments(c, &attachments) || (mail != NULL && !door_need_time(c, mail)))
+        return false;
+    if (mail == NULL && attachments.n > 0)
+        return door_fail(c, "argument",
+                         "attachments: they need a workspace, and `mail` in mandate.toml");
+    if (mail != NULL)
+        note = json_pack("{s:{s:I,s:s*}}", "letter", "sent_ms", (json_int_t)door_time_ms(mail),
+                         "to", to->some ? MK_HEX(&to->v) : NULL);
+    else if (is_own && act->to.some)
+        note = json_pack("{s:I}", "due", (json_int_t)(mk_wall_ms(c->door->loop) + UNMAILED_MS));
+    json_object_set_new(c->scratch, "note", note != NULL ? note : json_object());
+    return true;
+}
+
+static void speak_stay(struct door_call *c)
+{
+    if (mk_wall_ms(c->door->loop) >= web_get_number(c->record, "due"))
+        c->result = json_object();
+}
+
+/* The act behind a ref of an agent's stream, or of the mail. */
+static bool speak_cited(struct door_call *c, struct voice_act *ret, const struct door_found *f)
+{
+    struct workspace_letter letter;
+
+    if (!door_decode(&letter, f->surface, &workspace_surfaces[WORKSPACE_MAIL], f->ref.index,
+                     &c->arena))
+        return door_decode(ret, f->surface, &voice_surfaces[VOICE_ACTS], f->ref.index, &c->arena);
+    *ret = letter.act;
+    return true;
+}
+
+/* An act continues the thread of the first act that it cites. Only work counts hops, so that agents
+ * may talk for ever but not hand a job around for ever. */
+static void speak_continue(struct door_call *c, struct voice_act *io)
+{
+    json_t *refs = json_object_get(c->arguments, "cites");
+    struct voice_act cited;
+    struct door_found f;
+
+    io->thread =
+        mk_derive(&c->door->home.component->reference.stable_id, web_get_str(c->arguments, "once"));
+    for (size_t i = json_array_size(refs); i-- > 0;) {
+        if (!door_find(c, &f, "cites", json_array_get(refs, i)) || !speak_cited(c, &cited, &f))
+            continue;
+        io->thread = cited.thread;
+        if (io->kind.tag != voice_kind_Say && cited.hops >= io->hops)
+            io->hops = cited.hops < VOICE_HOPS_MAX ? cited.hops + 1u : VOICE_HOPS_MAX + 1;
+    }
+}
+
+/* A program may state the thread, and give the text in hex. */
+static bool speak_take_extras(struct door_call *c, struct voice_act *io)
+{
+    if (door_extra(c, "thread") != NULL)
+        io->thread = web_get_id(json_object_get(c->arguments, "extra"), "thread");
+    return door_extra(c, "hex") == NULL ||
+           web_unhex(&io->body, mk_bytes_str(io->body), &c->arena) == 0 ||
+           door_fail(c, "argument", "text: hex digits");
+}
+
+static void speak_say(struct door_call *c)
+{
+    struct mk_str text = web_get_str(c->arguments, "text");
+    struct voice_act act = {.seq = speak_next(c), .body = mk_str_bytes(text)};
+    struct mk_opt_peer to;
+
+    if (act.seq == 0 || !speak_addressee(c, &act.to, &to) || !door_cites(c, &act.cites, NULL) ||
+        !speak_plan_delivery(c, &act, &to))
+        return;
+    for (size_t i = 0; i < voice_kind_type.n_fields; i++) {
+        if (strcasecmp(voice_kind_type.fields[i].name, web_get_text(c->arguments, "kind")) == 0)
+            act.kind.tag = voice_kind_type.fields[i].tag;
+    }
+    speak_continue(c, &act);
+    if (speak_take_extras(c, &act))
+        speak_send(c, VOICE_ACTS, &act, NULL);
+}
+
+/* --- forecast, label -------------------------------------------------------------------------- */
+
+/* Three times 33.3 is fine: what rounding leaves, up to a tenth of a percent each, goes to the
+ * likeliest outcome. */
+static bool speak_probabilities(struct door_call *c, uint16_t *ret, unsigned outcomes)
+{
+    json_t *percent = json_object_get(c->arguments, "percent");
+    unsigned sum = 0, likeliest = 0, slack = outcomes * (VOICE_BPS / 1000);
+
+    if (json_array_size(percent) != outcomes)
+        return door_fail(c, "argument", "percent: the question has %u outcomes", outcomes);
+    for (unsigned i = 0; i < outcomes; i++) {
+        ret[i] = (uint16_t)(json_number_value(json_array_get(percent, i)) * VOICE_BPS / 100 + 0.5);
+        likeliest = ret[i] > ret[likeliest] ? i : likeliest;
+        sum += ret[i];
+    }
+    if (sum + slack < VOICE_BPS || sum > VOICE_BPS + slack)
+        return door_fail(c, "argument", "percent: together they must be 100");
+    ret[likeliest] += VOICE_BPS - sum;
+    return true;
+}
+
+static void speak_forecast(struct door_call *c)
+{
+    uint16_t p[VOICE_OUTCOMES_MAX];
+    struct voice_forecast forecast = {.seq = speak_next(c)};
+    struct voice_question q;
+    struct door_found f;
+
+    if (forecast.seq == 0 ||
+        !door_find(c, &f, "question", json_object_get(c->arguments, "question")))
+        return;
+    if (!door_decode(&q, f.surface, &voice_surfaces[VOICE_QUESTIONS], f.ref.index, &c->arena) ||
+        q.event.tag != voice_event_Ask) {
+        door_fail(c, "argument", "question: the ref of an Ask in a stream `questions`");
+    } else if (q.event.u.ask.closes_ms < door_time_ms(f.surface)) {
+        if (door_need_time(c, f.surface))
+            door_fail(c, "stale", "question: it has closed");
+    } else if (speak_probabilities(c, p, q.event.u.ask.outcomes) &&
+               door_cites(c, &forecast.cites, &f)) {
+        forecast.question = q.question;
+        forecast.p = (struct voice_probabilities){p, q.event.u.ask.outcomes};
+        speak_send(c, VOICE_FORECASTS, &forecast, &f);
+    }
+}
+
+/* An input goes by the hash of its commit, which every agent derives alike from the ref. */
+static void speak_label(struct door_call *c)
+{
+    struct voice_opinion opinion = {.seq = speak_next(c),
+                                    .label = (uint32_t)web_get_number(c->arguments, "label")};
+    struct door_found f;
+
+    if (opinion.seq == 0 || !door_find(c, &f, "input", json_object_get(c->arguments, "input")) ||
+        !door_cites(c, &opinion.cites, &f))
+        return;
+    opinion.input = f.pointer.commit;
+    speak_send(c, VOICE_OPINIONS, &opinion, &f);
+}
+
+bool door_is_judge_of(const struct door_component *agent, const struct door_surface *s)
+{
+    const struct agent_content *content = agent->organism->content;
+
+    for (size_t i = 0; i < content->judges.n; i++) {
+        struct mk_id questions =
+            mk_surface_id(&voice_surfaces[VOICE_QUESTIONS], &content->judges.v[i]);
+
+        if (mk_id_eq(&questions, &s->id))
+            return true;
+    }
+    return false;
+}
+
+static bool speak_answers(const struct door *d, const struct door_surface *s)
+{
+    return door_is_judge_of(d->home.component, s);
+}
+
+static struct door_surface *speak_acts(const struct door *d)
+{
+    return speak_stream(d, VOICE_ACTS);
+}
+
+static struct door_surface *speak_forecasts(const struct door *d)
+{
+    return speak_stream(d, VOICE_FORECASTS);
+}
+
+static struct door_surface *speak_opinions(const struct door *d)
+{
+    return speak_stream(d, VOICE_OPINIONS);
+}
+
+const struct door_tool door_say = {"say", speak_say, speak_acts, speak_stay};
+const struct door_tool door_forecast = {"forecast", speak_forecast, speak_forecasts,
+                                        .acts_on = speak_answers};
+const struct door_tool door_label = {"label", speak_label, speak_opinions};

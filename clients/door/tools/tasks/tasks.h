@@ -1,0 +1,99 @@
+/* tasks.h - the coalition's first board, as the door's tools see it. All of it is certified.
+ *
+ *   view.c   the copies, and which task a name means
+ *   first.c  cards for a board at revision 0, which publishes none
+ *   show.c   rows, the tool `tasks`, news
+ *   history.c  the notes and mail that are shown with a task
+ *   tasks.c        the acts
+ *
+ * A call first asks a member how far the surfaces have come, and waits for the copies to get there.
+ * So it sees what others did before it began. None of this uses the call's own door_query(). As
+ * everywhere in the door, false means that the call has failed or must wait. */
+#ifndef DOOR_TASKS_H
+#define DOOR_TASKS_H
+
+#include "board/listing.h"
+#include "door/internal.h"
+
+/** The board as one step sees it. */
+struct door_board {
+    struct door_call *call;
+    struct door_surface *traces;
+    const struct board_content *terms;
+    bool revised;           /* false: it works by revision 0, without plans and timed claims */
+    bool has_history;       /* it works by revision 2 */
+    uint64_t seq;           /* the copies have all that happened up to this trace */
+    struct board_copy copy; /* lent for the step; it points to this view */
+    bool quiet;             /* of door_board_peek() */
+    const struct mk_archive_state *states[BOARD_ALL_SURFACES]; /* that the step has read */
+};
+
+/** The stream `traces` of the board; NULL: the coalition has none. */
+struct door_surface *door_board_traces(const struct door *d);
+bool door_board_view(struct door_board *ret, struct door_call *c);
+/** The same, but it never fails the call: for tools that have more to tell than the board. */
+bool door_board_peek(struct door_board *ret, struct door_call *c);
+
+/** Does the loaded copy of a surface have all that this door knew of the board when the call began,
+ * such as its own acts? It asks nobody, and is true of other components' surfaces. */
+bool door_board_has_caught_up(struct door_call *c, const struct door_surface *s);
+
+/** Tasks by state, with true counts. */
+bool door_board_list(struct door_board *v, struct board_page *ret, const struct board_filter *f);
+/** The task of a short id, a whole id or a ref. `argument` is its name, for messages. */
+bool door_board_find(struct door_board *v, const struct board_card **ret, const char *argument,
+                     json_t *text);
+
+/** The same by what board_name_parse() gives. */
+bool door_board_card(struct door_board *v, const struct board_card **ret, const char *argument,
+                     const struct mk_id *id, unsigned bytes);
+
+/** Its short id, given; and one of board_stage_names. */
+json_t *door_task_name(const struct board_card *card);
+const char *door_task_state(const struct door_board *v, const struct board_card *card);
+/** {task, state, by, worker?, waits_for?, stuck?, minutes_left?, last?, attempts_left?,
+ * untrusted: {title, tags?}}; given. */
+json_t *door_task_row(const struct door_board *v, const struct board_card *card);
+/** The rows of what the agent holds or has handed in for review; given. */
+json_t *door_tasks_held(const struct door_board *v);
+/** Appends the rows of what concerns the agent and came after the trace *io_seq, oldest first, and
+ * moves *io_seq past them. Each has `news`: "ready", "submitted" (a result to review), "done",
+ * "returned" (an attempt came to nothing), "failed", "stuck", "accepted", "redo", "cancelled" or
+ * "lost". A task is told once, as it is now. Start at 0 for all that is kept, or at v->seq. It
+ * stops soon after `limit` rows. False: wait. */
+bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, size_t limit);
+
+/* --- among the files above -------------------------------------------------------------------- */
+
+/** Follows one of board_surfaces_v2, until the copy is current. NULL: it has failed or waits. */
+struct door_surface *door_board_need(const struct door_board *v, unsigned surface);
+/** The next view of this call sees all that has happened by now. */
+void door_board_ask_again(struct door_call *c);
+/** The cards of all tasks, done ones too; lent from a. */
+struct board_card *door_board_first_cards(size_t *ret_n, const struct door_surface *tasks,
+                                          const struct door_surface *traces, struct mk_arena *a);
+/** A trace that is held; lent for the step. */
+bool door_board_trace(const struct door_board *v, struct board_trace *ret, uint64_t seq);
+/** Frees what the door keeps of the board, after its network has closed. */
+void door_board_close(struct door *d);
+
+/** A task's text and result, as far as they are kept. */
+struct door_task_texts {
+    struct mk_opt_blob body, result;
+    bool uncertified; /* the body is one member's word, since revision 0 publishes no hash of it */
+};
+/** From the traces, else by door_query() and checked against the card. */
+bool door_task_texts(const struct door_board *v, struct door_task_texts *ret,
+                     const struct board_card *card);
+/** What a worker needs beside the text; given. NULL: the call has failed or waits. */
+json_t *door_task_details(const struct door_board *v, const struct board_card *card);
+/** The same with its history. */
+json_t *door_task_briefing(const struct door_board *v, const struct board_card *card);
+/** Adds `history` and `messages`, where there are any. */
+bool door_task_put_history(const struct door_board *v, json_t *io, const struct board_card *card);
+/** Others' bytes: escaped for a model, exact for a program; given. */
+json_t *door_task_words(const struct door_board *v, struct mk_bytes words);
+/** By the tags of board_cause. */
+extern const char *const door_task_causes[];
+
+#endif

@@ -1,0 +1,385 @@
+/* view.c - the door's copies of the board, and which task a name means (tasks.h).
+ *
+ * A member's word on how far the surfaces have come only says how long to wait. One that says too
+ * little gives an older certified state, and one that says too much costs half a timeout. */
+#include "door/calls/member.h"
+#include "door/calls/names.h"
+#include "door/tools/tasks/tasks.h"
+
+#define RETRY_MS 1000u /* after a query that nobody answered */
+
+/* What the door keeps of the board. Calls that begin together share one query. */
+struct door_board_state {
+    struct door *door;
+    struct mk_exec exec;
+    uint64_t asked, answered; /* numbers of queries */
+    uint64_t asked_ns;
+    int status; /* of the last that was answered */
+    struct mk_fault fault;
+    struct board_heads_v2 heads;
+    bool asked_v2;   /* only once the board is known to work by revision 2 */
+    bool overstated; /* a read has waited for these heads in vain */
+
+    struct mk_id of[2]; /* the commits from which the cards were made */
+    struct board_card *cards;
+    size_t n_cards;
+    struct mk_arena arena;
+};
+
+struct door_surface *door_board_traces(const struct door *d)
+{
+    struct door_surface *s = door_surface_like(&d->catalog, NULL, &board_surfaces[BOARD_TRACES]);
+
+    return s != NULL && s->component->organism->service == &board_service ? s : NULL;
+}
+
+static struct door_surface *view_surface(const struct door_board *v, unsigned surface)
+{
+    return door_surface_like(&v->call->door->catalog, v->traces->component,
+                             &board_surfaces_v2[surface]);
+}
+
+static const struct mk_certificate *view_newest(const struct door_surface *s)
+{
+    return s->archive != NULL ? mk_archive_status(s->archive)->newest : NULL;
+}
+
+static void view_unfollow(struct door_surface *s)
+{
+    mk_archive_close(s->archive);
+    s->archive = NULL;
+}
+
+/* --- how far the surfaces have come ----------------------------------------------------------- */
+
+static void view_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                          const struct mk_fault *fault)
+{
+    struct door_board_state *s = mk_container_of(x, struct door_board_state, exec);
+
+    s->answered = s->asked;
+    s->overstated = false;
+    s->status =
+        mk_fault(&s->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    s->heads.history = 0;
+    if (status != 0 || mk_decode(&s->heads, s->asked_v2 ? &board_heads_v2_type : &board_heads_type,
+                                 outcome->answer, NULL, NULL) != 0)
+        s->heads = (struct board_heads_v2){0};
+    door_wake(s->door);
+}
+
+/* A member of the first release refuses the query. Other refusals show again in the copies. */
+static bool view_was_heard(int status)
+{
+    return status == 0 || status == MK_EMALFORMED || status == MK_EREFUSED || status == MK_ERETIRED;
+}
+
+static void view_ask(const struct door_board *v, struct door_board_state *s)
+{
+    struct door_call *c = v->call;
+    struct mk_bytes query = mk_encode_in(
+        &c->arena, &board_query_type,
+        &(struct board_query){s->heads.revision >= 2 ? board_query_HeadsV2 : board_query_Heads});
+    int rv;
+
+    if (v->quiet && !view_was_heard(s->status) &&
+        mk_now(c->door->loop) - s->asked_ns < RETRY_MS * MK_MS)
+        return;
+    s->asked++;
+    s->asked_v2 = s->heads.revision >= 2;
+    s->asked_ns = mk_now(c->door->loop);
+    rv = mk_query(v->traces->component->bond, &s->exec, query, MK_READ_LINEAR, c->door->timeout_ms);
+    if (rv != 0)
+        view_answered(&s->exec, rv, NULL, NULL);
+}
+
+void door_board_ask_again(struct door_call *c)
+{
+    json_object_del(c->scratch, "board_query");
+    json_object_del(c->scratch, "board_heads");
+    mk_later(c->door->loop, &c->task);
+}
+
+/* The answer to a query that was sent after the call began, by the surfaces' names. */
+static json_t *view_heads(const struct door_board *v, struct door_board_state *s)
+{
+    struct door_call *c = v->call;
+    json_t *heads = json_object_get(c->scratch, "board_heads");
+
+    if (heads != NULL)
+        return heads;
+    if (!web_has(c->scratch, "board_query"))
+        web_set_number(c->scratch, "board_query", s->asked + 1);
+    if (s->answered < web_get_number(c->scratch, "board_query")) {
+        if (s->answered == s->asked)
+            view_ask(v, s);
+        return NULL;
+    }
+    if (!view_was_heard(s->status)) {
+        json_object_del(c->scratch, "board_query");
+        if (!v->quiet)
+            door_fail_by(c, v->traces->component, s->status, &s->fault);
+        return NULL;
+    }
+    heads = web_json_of(&board_heads_v2_type, &s->heads);
+    web_set_number(heads, "patience_ms", c->elapsed_ms + c->door->timeout_ms / 2);
+    json_object_set_new(c->scratch, "board_heads", heads);
+    return heads;
+}
+
+static bool view_has(const struct door_board *v, struct door_surface *s)
+{
+    const struct mk_archive_status *status;
+
+    if (!v->quiet)
+        return door_need(v->call, s);
+    status = door_follow(v->call->door, s);
+    if (status != NULL && status->error != 0 && status->error != MK_ERETIRED &&
+        door_every(v->call, RETRY_MS))
+        view_unfollow(s); /* a refusal may pass */
+    return view_newest(s) != NULL;
+}
+
+struct door_surface *door_board_need(const struct door_board *v, unsigned surface)
+{
+    json_t *heads = json_object_get(v->call->scratch, "board_heads");
+    struct door_surface *s = view_surface(v, surface);
+
+    if (!view_has(v, s) || (view_newest(s)->head.index < web_get_number(heads, s->spec.name) &&
+                            door_before(v->call, web_get_number(heads, "patience_ms"))))
+        return NULL;
+    return s;
+}
+
+bool door_board_has_caught_up(struct door_call *c, const struct door_surface *s)
+{
+    struct door_board_state *state = c->door->board;
+    const struct door_surface *traces = door_board_traces(c->door);
+    json_t *heads;
+    bool behind;
+
+    if (state == NULL || state->overstated || door_extra(c, "held") != NULL || traces == NULL ||
+        s->component != traces->component)
+        return true;
+    /* The call keeps its first number, or it would chase the heads that other calls hear. */
+    if (!web_has(c->scratch, "board_index")) {
+        heads = web_json_of(&board_heads_v2_type, &state->heads);
+        web_set_number(c->scratch, "board_index", web_get_number(heads, s->spec.name));
+        json_decref(heads);
+    }
+    behind = view_newest(s)->head.index < web_get_number(c->scratch, "board_index");
+    if (behind && door_before(c, c->door->timeout_ms / 2))
+        return false;
+    state->overstated = behind;
+    return true;
+}
+
+/* --- the copies ------------------------------------------------------------------------------- */
+
+static struct board_card *view_read_backlog(size_t *ret_n, const struct door_surface *backlog,
+                                            struct mk_arena *a)
+{
+    const struct mk_archive_state *state = door_present(backlog);
+    struct mk_id cursor = MK_ZERO_ID;
+    struct mk_bytes key, value;
+    struct mk_buf all = {0};
+    struct board_card card, *cards;
+
+    while (mk_archive_each(state, &cursor, &key, &value))
+        if (mk_decode(&card, &board_card_type, mk_arena_bytes(a, value), a, NULL) == 0)
+            mk_buf_put(&all, &card, sizeof card);
+    *ret_n = all.n / sizeof card;
+    cards = mk_arena_copy(a, all.p, all.n);
+    mk_buf_done(&all);
+    return cards;
+}
+
+/* The cards are made again only when their sources have changed. */
+static bool view_cards(struct door_board *v, struct door_board_state *s)
+{
+    struct door_surface *map = door_board_need(v, v->revised ? BOARD_BACKLOG : BOARD_TASKS);
+    struct door_surface *also = v->revised ? map : door_board_need(v, BOARD_TRACES);
+
+    if (map == NULL || also == NULL)
+        return false;
+    if (!mk_id_eq(&s->of[0], &view_newest(map)->head.commit) ||
+        !mk_id_eq(&s->of[1], &view_newest(also)->head.commit)) {
+        s->of[0] = view_newest(map)->head.commit;
+        s->of[1] = view_newest(also)->head.commit;
+        mk_arena_done(&s->arena);
+        s->cards = v->revised ? view_read_backlog(&s->n_cards, map, &s->arena)
+                              : door_board_first_cards(&s->n_cards, map, also, &s->arena);
+        board_sort_cards(s->cards, s->n_cards);
+    }
+    v->copy.cards = s->cards;
+    v->copy.n = s->n_cards;
+    return true;
+}
+
+/* The map `finished` may be large, so it is followed only once somebody needs it. */
+static int view_get(void *arg, unsigned surface, struct mk_bytes key, struct mk_bytes *ret)
+{
+    struct door_board *v = arg;
+
+    if (!v->revised)
+        return MK_ENOTFOUND;
+    if (v->states[surface] == NULL) {
+        const struct door_surface *s = door_board_need(v, surface);
+
+        if (s == NULL)
+            return MK_ESTALE;
+        v->states[surface] = door_present(s);
+    }
+    return mk_archive_get(v->states[surface], key, ret);
+}
+
+static struct door_board_state *view_state(struct door *d)
+{
+    if (d->board == NULL) {
+        d->board = mk_alloc(sizeof *d->board);
+        *d->board = (struct door_board_state){.door = d, .exec.cb = view_answered};
+    }
+    return d->board;
+}
+
+static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
+{
+    struct door_surface *backlog, *tasks;
+    json_t *heads;
+
+    *v = (struct door_board){c, door_board_traces(c->door), .quiet = quiet};
+    if (v->traces == NULL)
+        return !quiet && door_fail(c, "not_found", "the coalition has no board");
+    if (!door_member_has_renewed(c)) /* a refused query would look like a board of revision 0 */
+        return false;
+    backlog = view_surface(v, BOARD_BACKLOG);
+    tasks = view_surface(v, BOARD_TASKS);
+    if (v->traces->component->bond == NULL && door_follow(c->door, backlog) == NULL)
+        return view_has(v, backlog);
+    heads = view_heads(v, view_state(c->door));
+    if (heads == NULL || !door_need_names(c))
+        return false;
+    v->terms = v->traces->component->organism->content;
+    v->revised = web_get_number(heads, "revision") > 0 || view_newest(backlog) != NULL;
+    v->has_history = web_get_number(heads, "revision") >= 2;
+    if (!v->revised && backlog->archive != NULL && mk_archive_status(backlog->archive)->error != 0)
+        view_unfollow(backlog); /* or the refusal of a released member would outlast its upgrade */
+    v->copy = (struct board_copy){
+        .now_ms = door_time_ms(v->traces), .get = view_get, .arg = v, .arena = &c->arena};
+    /* Whoever takes the copy of `tasks` as it is finds there what an act has done. */
+    if (!view_cards(v, c->door->board) ||
+        (tasks->archive != NULL && door_board_need(v, BOARD_TASKS) == NULL))
+        return false;
+    v->seq = v->revised ? web_get_number(heads, "traces") : view_newest(v->traces)->head.index;
+    return true;
+}
+
+bool door_board_view(struct door_board *ret, struct door_call *c)
+{
+    return view_open(ret, c, /* quiet= */ false);
+}
+
+bool door_board_peek(struct door_board *ret, struct door_call *c)
+{
+    return view_open(ret, c, /* quiet= */ true);
+}
+
+void door_board_close(struct door *d)
+{
+    if (d->board != NULL)
+        mk_arena_done(&d->board->arena);
+    mk_free(d->board);
+}
+
+bool door_board_list(struct door_board *v, struct board_page *ret, const struct board_filter *f)
+{
+    int rv = board_copy_list(&v->copy, ret, f);
+
+    return rv == MK_EINVALID ? door_fail(v->call, "argument", "after: `next` of the last answer")
+                             : rv == 0;
+}
+
+bool door_board_trace(const struct door_board *v, struct board_trace *ret, uint64_t seq)
+{
+    struct mk_bytes item;
+
+    return mk_archive_item(v->traces->archive, seq, &item, NULL) &&
+           mk_decode(ret, &board_trace_type, item, &v->call->arena, NULL) == 0;
+}
+
+/* --- names ------------------------------------------------------------------------------------ */
+
+bool door_board_card(struct door_board *v, const struct board_card **ret, const char *argument,
+                     const struct mk_id *id, unsigned bytes)
+{
+    struct door_call *c = v->call;
+    int rv = board_copy_find(&v->copy, ret, id, bytes);
+
+    if (rv != MK_ENOTFOUND)
+        return rv == 0;
+    if (web_has(c->scratch, "board_missed"))
+        return door_fail(c, "not_found", "%s: the board has no task %s; coalition_tasks lists them",
+                         argument, board_name(id, bytes).text);
+    /* It may have left the copy of one map and not yet reached that of the other. */
+    json_object_set_new(c->scratch, "board_missed", json_true());
+    door_board_ask_again(c);
+    return false;
+}
+
+static bool view_began_at(const struct board_card *card, uint64_t seq)
+{
+    return card->posted == seq || card->claimed == seq ||
+           (card->result.some && card->result.v.seq == seq);
+}
+
+/* A ref outlives its trace: this door's journal may know it, and a card knows its traces. */
+static bool view_find_former(struct door_board *v, const struct board_card **ret,
+                             const char *argument, json_t *ref, uint64_t seq)
+{
+    const char *key;
+    json_t *record;
+    int rv;
+
+    json_object_foreach(v->call->door->home.acts, key, record)
+    {
+        const struct mk_id id = web_get_id(record, "task");
+
+        if (json_equal(ref, json_object_get(json_object_get(record, "outcome"), "ref")))
+            return door_board_card(v, ret, argument, &id, sizeof id);
+    }
+    for (size_t i = 0; i < v->copy.n; i++) {
+        *ret = &v->copy.cards[i];
+        if (view_began_at(*ret, seq))
+            return true;
+    }
+    *ret = NULL;
+    do
+        rv = board_copy_older(&v->copy, ret, NULL);
+    while (*ret != NULL && !view_began_at(*ret, seq));
+    return *ret != NULL ||
+           (rv == 0 &&
+            door_fail(v->call, "not_found",
+                      "%s: that trace is kept no more; name the task by its id", argument));
+}
+
+bool door_board_find(struct door_board *v, const struct board_card **ret, const char *argument,
+                     json_t *text)
+{
+    struct board_trace trace;
+    struct door_found found;
+    struct door_ref ref;
+    struct mk_id id;
+    unsigned bytes;
+
+    if (board_name_parse(&id, &bytes, mk_str_trim(web_str(text))))
+        return door_board_card(v, ret, argument, &id, bytes);
+    if (!door_ref_parse(&ref, web_str(text)) || !mk_str_is(ref.surface, v->traces->name))
+        return door_fail(v->call, "argument", "%s: a task such as t-49673f4e, or a ref of %s",
+                         argument, v->traces->name);
+    if (door_board_need(v, BOARD_TRACES) == NULL)
+        return false;
+    if (ref.index > 0 && ref.index < mk_archive_status(v->traces->archive)->first)
+        return view_find_former(v, ret, argument, text, ref.index);
+    return door_find(v->call, &found, argument, text) && door_board_trace(v, &trace, ref.index) &&
+           door_board_card(v, ret, argument, &trace.task, sizeof trace.task);
+}

@@ -1,0 +1,104 @@
+/* transfer.c - see transfer.h. */
+#include "door/tools/transfer.h"
+
+#include <mosaik/values.h>
+
+#define STALL_TIMEOUTS 6u /* a window on a slow line takes longer than a call */
+
+struct door_transfer *door_transfer_new(struct door_call *c, struct door_component *workspace)
+{
+    c->transfer = mk_alloc(sizeof *c->transfer);
+    c->transfer->call = c;
+    c->transfer->workspace = workspace;
+    return c->transfer;
+}
+
+void door_transfer_free(struct door_transfer *t)
+{
+    if (t == NULL)
+        return;
+    for (struct door_chunk *k = t->window; k < t->window + DOOR_TRANSFER_WINDOW; k++) {
+        if (k->flying)
+            mk_exec_abandon(&k->exec);
+        mk_buf_done(&k->data);
+    }
+    mk_buf_done(&t->data);
+    mk_buf_done(&t->stored);
+    mk_free(t);
+}
+
+static void transfer_arrived(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                             const struct mk_fault *fault)
+{
+    struct door_chunk *k = mk_container_of(x, struct door_chunk, exec);
+    struct door_call *c = k->of->call;
+
+    k->flying = false;
+    k->status =
+        mk_fault(&k->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    if (outcome != NULL && !k->of->up)
+        mk_buf_put(&k->data, outcome->answer.p, outcome->answer.n);
+    mk_later(c->door->loop, &c->task);
+}
+
+static int transfer_send(struct door_transfer *t, struct mk_exec *x, uint32_t index)
+{
+    const uint32_t timeout_ms = STALL_TIMEOUTS * t->call->door->timeout_ms;
+    const struct workspace_query query = {workspace_query_Chunk, .u.chunk = {t->copy, index}};
+    struct workspace_command put = {workspace_command_Put, .u.put = {t->copy.artifact, index}};
+
+    if (!t->up)
+        return mk_query(t->workspace->bond, x,
+                        mk_encode_in(&t->call->arena, &workspace_query_type, &query),
+                        MK_READ_LINEAR, timeout_ms);
+    put.u.put.data = MK_BYTES(t->data.p + (size_t)index * WORKSPACE_CHUNK,
+                              workspace_chunk_bytes(t->bytes, index));
+    /* Finish checks them all, so no chunk waits for a certificate. */
+    return mk_execute_value(t->workspace->bond, x, &workspace_command_type, &put, MK_STEP_COMMITTED,
+                            timeout_ms);
+}
+
+static void transfer_ask(struct door_transfer *t, uint32_t index)
+{
+    struct door_chunk *k = &t->window[index % DOOR_TRANSFER_WINDOW];
+    int rv;
+
+    mk_buf_clear(&k->data);
+    k->of = t;
+    k->exec.cb = transfer_arrived;
+    k->status = 0;
+    if (index < t->stored.n && t->stored.p[index] != 0)
+        return;
+    k->flying = true;
+    rv = transfer_send(t, &k->exec, index);
+    if (rv != 0)
+        transfer_arrived(&k->exec, rv, NULL, NULL);
+}
+
+bool door_transfer_step(struct door_transfer *t)
+{
+    const uint32_t n = workspace_chunks(t->bytes), before = t->asked;
+    struct door_call *c = t->call;
+
+    for (; t->done < n; t->done++) {
+        const struct door_chunk *k = &t->window[t->done % DOOR_TRANSFER_WINDOW];
+
+        while (t->asked < n && t->asked < t->done + DOOR_TRANSFER_WINDOW)
+            transfer_ask(t, t->asked++);
+        if (k->flying)
+            break;
+        c->status = k->status;
+        if (k->status != 0)
+            return door_fail_by(c, t->workspace, k->status, &k->fault);
+        if (!t->up && k->data.n != workspace_chunk_bytes(t->bytes, t->done))
+            return door_fail(c, "unreachable", "a member sent a chunk of the wrong size");
+        mk_buf_put(&t->data, k->data.p, k->data.n);
+    }
+    if (t->asked > before)
+        c->limit_ms = c->elapsed_ms + (uint64_t)STALL_TIMEOUTS * c->door->timeout_ms;
+    if (c->request != NULL) {
+        c->request->progress = mk_min((uint64_t)t->done * WORKSPACE_CHUNK, t->bytes);
+        c->request->total = t->bytes;
+    }
+    return t->done == n;
+}

@@ -1,0 +1,215 @@
+/* wait.c - the tool `wait`, and what the agent holds for `overview`.
+ *
+ * A cursor is an index in each of three streams. HOME/wait.json keeps it by deployment and stream,
+ * and is written in the step that answers. So of two calls that wait, one gets each item. A source
+ * that is down keeps its index, and holds up neither the others nor the answer. */
+#include "door/directory/cursors.h"
+#include "door/calls/names.h"
+#include "door/calls/rollback.h"
+#include "door/tools/workspace.h"
+#include "door/tools/tasks/tasks.h"
+
+#include <inttypes.h>
+
+#define ROWS_MAX 20u
+#define PAGE_BYTES (DOOR_PAGE_BYTES / 2) /* it is full after the row that passes this */
+
+enum { SOURCE_MAIL, SOURCE_LAPSES, SOURCE_BOARD, SOURCES };
+
+struct source {
+    struct door_surface *surface;
+    const struct mk_archive_status *status; /* NULL: its copy is not here */
+    uint64_t stored, from, at;
+};
+
+/* --- the cursor ------------------------------------------------------------------------------- */
+
+static bool wait_place(struct door_call *c, struct source *sources, const json_t *stored)
+{
+    struct mk_str after = web_get_str(c->arguments, "after");
+    const bool given = after.n > 0;
+
+    for (struct source *s = sources; s < sources + SOURCES; s++) {
+        struct mk_str part = after.p != NULL ? mk_str_cut(&after, '.') : MK_STR("");
+
+        s->from = s->stored = s->status != NULL ? door_cursor_get(stored, s->surface) : 0;
+        if (given && !mk_str_is(part, "-") && mk_str_u64(&s->from, part, INT64_MAX) != 0)
+            return door_fail(c, "argument", "after: `next` of an earlier wait, or leave it out");
+        if (s->status != NULL && s->from > s->status->last) /* an `after` from before a rollback */
+            s->from = mk_min(s->from, s->stored);
+        s->at = s->from;
+    }
+    return true;
+}
+
+/* A source that was not reached is "-": the next call takes its index from the file. */
+static json_t *wait_next(const struct source *sources)
+{
+    struct mk_buf text = {0};
+
+    for (const struct source *s = sources; s < sources + SOURCES; s++) {
+        mk_buf_put_str(&text, s > sources ? "." : "");
+        if (s->status != NULL || s->at > 0)
+            mk_buf_printf(&text, "%" PRIu64, s->at);
+        else
+            mk_buf_put_str(&text, "-");
+    }
+    return web_json_string(&text);
+}
+
+/* The file neither goes back nor skips what an `after` passed over. */
+static bool wait_store(struct door_call *c, const struct source *sources, json_t *stored)
+{
+    struct mk_fault fault;
+    bool moved = false;
+
+    for (const struct source *s = sources; s < sources + SOURCES; s++) {
+        if (s->status != NULL && s->from <= s->stored && s->stored < s->at) {
+            door_cursor_set(stored, s->surface, s->at);
+            moved = true;
+        }
+    }
+    return !moved || door_cursors_save(c->door->loop, c->door->home.path, stored, &fault) == 0 ||
+           door_fail(c, "refused", "%s", fault.text);
+}
+
+/* --- news ------------------------------------------------------------------------------------- */
+
+static json_t *wait_lapse_row(struct door_call *c, const struct door_surface *s, uint64_t index)
+{
+    struct workspace_lapse lapse;
+
+    if (!door_decode(&lapse, s, &workspace_surfaces[WORKSPACE_LAPSES], index, &c->arena) ||
+        !mk_peer_eq(&lapse.hold.holder, &c->door->key.peer))
+        return NULL;
+    return json_pack("{s:s,s:s%,s:I,s:o}", "news", "hold_lost", "name", lapse.name.p, lapse.name.n,
+                     "fence", (json_int_t)lapse.hold.fence, "ref", door_ref_at(s, index));
+}
+
+static bool wait_is_full(const json_t *rows)
+{
+    return json_array_size(rows) >= ROWS_MAX || door_size(rows) >= PAGE_BYTES;
+}
+
+static void wait_read(struct door_call *c, struct source *s, json_t *rows,
+                      json_t *(*row_of)(struct door_call *, const struct door_surface *, uint64_t))
+{
+    bool full = wait_is_full(rows);
+
+    if (s->status == NULL || s->status->first > s->status->last || full)
+        return;
+    if (s->at > 0 && s->at + 1 < s->status->first)
+        json_array_append_new(
+            rows, json_pack("{s:s,s:s}", "news", "missed", "surface", s->surface->name));
+    for (s->at = mk_max(s->at, s->status->first - 1); s->at < s->status->last && !full;) {
+        json_t *row = row_of(c, s->surface, ++s->at);
+
+        if (row != NULL) {
+            json_array_append_new(rows, row);
+            full = wait_is_full(rows);
+        }
+    }
+}
+
+/* False: the board has not answered yet. */
+static bool wait_read_board(struct door_call *c, struct source *s, json_t *rows)
+{
+    json_t *news = json_array();
+    struct door_board board;
+    uint64_t at = s->at;
+    bool told = s->status == NULL || wait_is_full(rows) ||
+                (door_board_peek(&board, c) &&
+                 door_board_news(&board, news, &at, ROWS_MAX - json_array_size(rows)));
+
+    if (told) {
+        json_array_extend(rows, news);
+        s->at = at;
+    }
+    json_decref(news);
+    return told;
+}
+
+/* Silence is news only if the sources are known to be current. */
+static bool wait_has_ended(struct door_call *c, const struct source *sources, uint64_t wait_ms)
+{
+    if (door_before(c, wait_ms))
+        return false;
+    for (const struct source *s = sources; s < sources + SOURCES; s++) {
+        if (s->surface != NULL && !door_need_current(c, s->surface))
+            return false;
+    }
+    return true;
+}
+
+static void wait_answer(struct door_call *c, struct source *sources, json_t *stored, bool coming)
+{
+    const uint64_t wait_ms = 1000 * web_get_number(c->arguments, "wait_s");
+    json_t *rows = json_array();
+
+    c->limit_ms = mk_max(c->limit_ms, wait_ms);
+    wait_read(c, &sources[SOURCE_LAPSES], rows, wait_lapse_row);
+    wait_read(c, &sources[SOURCE_MAIL], rows, door_mail_row);
+    coming |= !wait_read_board(c, &sources[SOURCE_BOARD], rows);
+    if (c->result == NULL && (!coming || door_patience_ended(c)) &&
+        (json_array_size(rows) > 0 || wait_has_ended(c, sources, wait_ms)) &&
+        wait_store(c, sources, stored))
+        c->result = json_pack("{s:O,s:o,s:b}", "items", rows, "next", wait_next(sources), "more",
+                              wait_is_full(rows));
+    json_decref(rows);
+}
+
+static bool wait_is_offered(const struct door *d)
+{
+    return d->home.component != NULL &&
+           (door_workspace(d, WORKSPACE_MAIL) != NULL || door_board_traces(d) != NULL);
+}
+
+static void wait_step(struct door_call *c)
+{
+    struct door *d = c->door;
+    struct source sources[SOURCES] = {[SOURCE_MAIL] = {door_workspace(d, WORKSPACE_MAIL)},
+                                      [SOURCE_LAPSES] = {door_workspace(d, WORKSPACE_LAPSES)},
+                                      [SOURCE_BOARD] = {door_board_traces(d)}};
+    bool coming = !door_need_names(c);
+    json_t *stored;
+
+    if (!wait_is_offered(d)) {
+        door_fail(c, "not_found", "wait: it needs a HOME, and a board or a workspace");
+        return;
+    }
+    for (struct source *s = sources; s < sources + SOURCES; s++) {
+        if (s->surface != NULL && !door_rollback_check(c, s->surface->component))
+            return;
+        s->status = door_peek(d, s->surface, &coming);
+    }
+    stored = door_cursors_load(d->loop, d->home.path);
+    if (wait_place(c, sources, stored))
+        wait_answer(c, sources, stored, coming);
+    json_decref(stored);
+}
+
+const struct door_tool door_wait = {"wait", wait_step, .offered = wait_is_offered};
+
+/* --- overview --------------------------------------------------------------------------------- */
+
+/* A list that is missing is not known; an empty one is. */
+bool door_put_held(struct door_call *c, json_t *you)
+{
+    struct door *d = c->door;
+    struct door_surface *holds = door_workspace(d, WORKSPACE_HOLDS);
+    json_t *may = json_object_get(you, "may");
+    struct door_board board;
+    bool coming = false;
+
+    if (web_has(may, "hold") && door_peek(d, holds, &coming) != NULL)
+        json_object_set_new(you, "holds", door_holds_of(c, holds));
+    if (web_has(may, "take_task") && door_peek(d, door_board_traces(d), &coming) != NULL) {
+        if (door_board_peek(&board, c))
+            json_object_set_new(you, "tasks", door_tasks_held(&board));
+        else
+            coming = true;
+    }
+    if (web_has(may, "attach"))
+        json_object_set_new(you, "attach_from", door_outbox_folders(d));
+    return !coming || door_patience_ended(c);
+}

@@ -1,0 +1,49 @@
+/* workspace.c - what the tools of workspace.h have in common. */
+#include "door/tools/workspace.h"
+
+#include <mosaik/values.h>
+
+#define PATIENCE_MS 2000u
+
+struct door_surface *door_workspace(const struct door *d, unsigned surface)
+{
+    return door_surface_like(&d->catalog, NULL, &workspace_surfaces[surface]);
+}
+
+const struct mk_archive_status *door_peek(struct door *d, struct door_surface *s, bool *io_coming)
+{
+    const struct mk_archive_status *status =
+        s != NULL && s->component->rollback == NULL ? door_follow(d, s) : NULL;
+
+    if (status == NULL || status->newest != NULL)
+        return status;
+    *io_coming |= status->error == 0;
+    return NULL;
+}
+
+bool door_workspace_shows(struct door_call *c, struct door_surface *s, uint64_t *ret_index)
+{
+    if (!c->sent)
+        return false;
+    if (c->status != 0)
+        return door_fail_by(c, s->component, c->status, &c->fault);
+    if (mk_decode(ret_index, &mk_u64_type, mk_buf_bytes(&c->answer), NULL, NULL) != 0)
+        return door_fail(c, "unreachable", "%s: a member's answer is malformed", s->name);
+    return door_need(c, s) && mk_archive_status(s->archive)->newest->head.index >= *ret_index;
+}
+
+void door_act_settle(struct door_call *c)
+{
+    c->status = MK_EREFUSED;
+    c->resumed = false;
+}
+
+bool door_patience_ended(struct door_call *c)
+{
+    return !door_before(c, mk_min(PATIENCE_MS, c->door->timeout_ms / 2));
+}
+
+uint64_t door_minutes_until(const struct door_surface *s, uint64_t until_ms)
+{
+    return (mk_sub_sat(until_ms, door_time_ms(s)) + DOOR_MINUTE_MS / 2) / DOOR_MINUTE_MS;
+}

@@ -1,0 +1,88 @@
+/* workspace.h - the tools by which agents share what is not a task.
+ *
+ *   write.c     an entry of a map of collections
+ *   hold.c      holds in the coalition's first workspace
+ *   mail.c      its letters, which `say` posts
+ *   wait.c      all that concerns the agent, from where its HOME stopped
+ *   artifact.c  attach and fetch, on transfer.c; outbox.c says which files may leave
+ *
+ * As everywhere in the door, false and NULL mean that the call has failed or must wait. */
+#ifndef DOOR_SHARING_H
+#define DOOR_SHARING_H
+
+#include "door/internal.h"
+#include "workspace/workspace.h"
+
+#define DOOR_ARTIFACT_PREFIX "blake3:"
+#define DOOR_MINUTE_MS 60000u
+
+extern const struct door_tool door_write, door_hold, door_wait, door_attach, door_fetch,
+    door_detach;
+
+/* --- workspace.c --------------------------------------------------------------------------------
+ */
+
+/** One of workspace_surfaces; NULL: the coalition has no workspace. */
+struct door_surface *door_workspace(const struct door *d, unsigned surface);
+/** Follows a surface, which may be NULL, and never fails the call. NULL: its copy is not here.
+ * *io_coming is then set, unless it is known that it will not come. */
+const struct mk_archive_status *door_peek(struct door *d, struct door_surface *s, bool *io_coming);
+/** After door_send() to the workspace: has it been taken, and does the copy of s show it? */
+bool door_workspace_shows(struct door_call *c, struct door_surface *s, uint64_t *ret_index);
+/** The error that the step sets next is final, although the act has begun: nothing came of it. */
+void door_act_settle(struct door_call *c);
+/** Has the call waited long enough for a source that it can do without? */
+bool door_patience_ended(struct door_call *c);
+/** Whole minutes from the time of that surface's committee until then, rounded. */
+uint64_t door_minutes_until(const struct door_surface *s, uint64_t until_ms);
+
+/* --- hold.c, outbox.c, team.c, wait.c --------------------------------------------------------- */
+
+struct door_held {
+    struct mk_id cursor;
+    struct mk_str name;
+    struct workspace_hold hold;
+    bool is_own;
+};
+/** Steps through the copy of `holds`, which may have some that have run out. *io begins all zero.
+ */
+bool door_holds_next(const struct door_call *c, const struct door_surface *s, struct door_held *io);
+/** [{name, minutes_left, fence}] of the agent, from the copy of `holds`; given. */
+json_t *door_holds_of(struct door_call *c, const struct door_surface *holds);
+/** Adds to `you` of an overview the agent's holds and tasks, and the folders of `attach`. */
+bool door_put_held(struct door_call *c, json_t *you);
+/** `team` of an overview; given. *ret stays as it is for a guest, and outside a society. */
+bool door_team(struct door_call *c, json_t **ret);
+
+/** The folders that the mandate lets `attach` read, resolved; given. */
+json_t *door_outbox_folders(struct door *d);
+/** Reads a file if the mandate lets it leave. *ret_name, its last segment, is lent for the step. */
+bool door_outbox_read(struct door_call *c, struct mk_buf *out, struct mk_str *ret_name,
+                      struct mk_str path);
+
+/* --- mail.c ----------------------------------------------------------------------------------- */
+
+/** The stream to which `say` also posts; NULL: there is none, or the mandate lacks `mail`. */
+struct door_surface *door_mail(struct door *d);
+/** The step of `say` once its act is item `index` of `acts`. It posts the letter that the record
+ * describes: {sent_ms, to?}. */
+void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64_t index);
+/** Did its author sign the letter, and is item `index` of `mail` its first copy? */
+bool door_mail_is_genuine(const struct door_surface *mail, uint64_t index,
+                          const struct workspace_letter *letter);
+/** The row of `wait` for an item of `mail`; given. NULL: it is not for this agent, or is forged or
+ * repeated. */
+json_t *door_mail_row(struct door_call *c, const struct door_surface *mail, uint64_t index);
+
+/* --- artifact.c ------------------------------------------------------------------------------- */
+
+/** Of the whole copies of io->artifact in `artifacts`, the one that is kept longest. */
+bool door_artifact_kept(const struct door_surface *s, struct workspace_copy *io,
+                        struct workspace_artifact *ret);
+/** The ids of the argument `attachments`, lent for the step. Where the coalition has a workspace,
+ * each must be whole in it. */
+bool door_attachments(struct door_call *c, struct mk_ids *ret);
+/** ["blake3:…"]; given. NULL if there are none. */
+json_t *door_attachments_shown(struct mk_ids ids);
+
+#endif
