@@ -2,13 +2,14 @@ organisms_src += files('data/answer.c', 'data/arguments.c', 'data/catalog.c', 'd
   'data/legend.c', 'data/rules.c', 'data/schema.c', 'data/text.c')
 organisms_src += files('directory/cursors.c', 'directory/deeds.c', 'directory/home.c', 'directory/hosting.c',
   'directory/journal.c', 'directory/mandate.c', 'directory/proxy.c', 'directory/purse.c')
-organisms_src += files('calls/acts.c', 'calls/call.c', 'calls/member.c', 'calls/names.c', 'calls/once.c',
-  'calls/rollback.c', 'calls/surfaces.c', 'calls/tickets.c')
-organisms_src += files('tools/a2a_tasks.c', 'tools/artifact.c', 'tools/ask.c', 'tools/bid.c', 'tools/hold.c',
-  'tools/life.c', 'tools/mail.c', 'tools/outbox.c', 'tools/overview.c', 'tools/page_data.c', 'tools/read.c',
-  'tools/rent.c', 'tools/speak.c', 'tools/team.c', 'tools/transfer.c', 'tools/wait.c', 'tools/workspace.c',
-  'tools/write.c')
-organisms_src += files('tools/tasks/first.c', 'tools/tasks/history.c', 'tools/tasks/show.c', 'tools/tasks/tasks.c',
+organisms_src += files('calls/acts.c', 'calls/call.c', 'calls/log.c', 'calls/member.c', 'calls/names.c',
+  'calls/once.c', 'calls/rollback.c', 'calls/surfaces.c', 'calls/tickets.c')
+organisms_src += files('tools/a2a_tasks.c', 'tools/artifact.c', 'tools/ask.c', 'tools/bid.c', 'tools/budget.c',
+  'tools/hold.c', 'tools/life.c', 'tools/mail.c', 'tools/outbox.c', 'tools/overview.c', 'tools/page_data.c',
+  'tools/read.c', 'tools/rent.c', 'tools/speak.c', 'tools/table.c', 'tools/team.c', 'tools/transfer.c',
+  'tools/wait.c', 'tools/workspace.c', 'tools/write.c')
+organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/tasks/first.c',
+  'tools/tasks/history.c', 'tools/tasks/post.c', 'tools/tasks/review.c', 'tools/tasks/show.c', 'tools/tasks/take.c',
   'tools/tasks/view.c')
 organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/download.c', 'protocols/http.c',
   'protocols/mcp.c', 'protocols/mcp_resources.c', 'protocols/mcp_tools.c', 'protocols/reply.c', 'protocols/rpc.c',
@@ -16,7 +17,7 @@ organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/downloa
 organisms_src += files('daemon/channel.c', 'daemon/lifecycle.c', 'daemon/link.c', 'daemon/sessions.c',
   'daemon/setup.c', 'daemon/share.c', 'daemon/upkeep.c')
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
-  'commands/relay.c', 'commands/service.c', 'commands/trial.c')
+  'commands/relay.c', 'commands/resync.c', 'commands/service.c', 'commands/trial.c')
 organisms_heavy += {'door_share': files('test/live_share.py')}
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])

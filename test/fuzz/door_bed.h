@@ -4,6 +4,7 @@
 
 #include "targets.h"
 
+#include "door/door.h"
 #include "door/protocols/rpc.h"
 
 /** A guest's, so no tool writes a file. It knows no address, so it dials nobody. */

@@ -1,12 +1,13 @@
-/* acts.c - what all acts share: the mandate, consent, and `once`; and the purse's file.
+/* acts.c - what all acts share: the mandate, consent, and `once`.
  *
  * An act has a record in HOME/acts.jsonl, which is durable before anything is sent and is written
  * again with the outcome. A call that finds an outcome repeats it. One that finds a record without
  * an outcome resumes it: its tool first looks in the certified stream for what the earlier call
  * sent, and sends only commands that the machine takes at most once. Such a record counts against
  * the mandate, since it may have been committed. */
-#include "door/internal.h"
-#include "door/directory/purse.h"
+#include "door/calls/acts.h"
+#include "door/calls/call.h"
+#include "door/directory/home.h"
 
 #include <mosaik/crypto.h>
 #include <mosaik/files.h>
@@ -14,23 +15,8 @@
 #include <inttypes.h>
 
 #define MICRO 1000000u
-#define LINES_PER_ACT 4u   /* that an act usually stays below */
-#define SPARE_LINES 10000u /* that no longer matter, before a journal is rotated */
-#define SWEPT_PER_ACT 8u   /* records */
-
-json_t *door_mandate(struct door *d, struct mk_fault *reterr)
-{
-    const char *path = d->home.mandate_path;
-    struct mk_buf text = {0};
-    json_t *mandate = NULL;
-
-    if (path == NULL)
-        mk_fault(reterr, MK_EREFUSED, "an agent without a HOME only reads");
-    else if (mk_files_read(d->loop, &text, path, 0, COA_FILE_MAX, reterr) == 0)
-        mandate = door_mandate_read(path, mk_buf_bytes(&text), reterr);
-    mk_buf_done(&text);
-    return mandate;
-}
+#define LINES_PER_ACT 4u /* that an act usually stays below */
+#define SWEPT_PER_ACT 8u /* records */
 
 /* --- records ---------------------------------------------------------------------------------- */
 
@@ -91,7 +77,7 @@ static void acts_rotate(struct door *d)
 {
     struct door_home *h = &d->home;
 
-    if (h->acts_file.lines > SPARE_LINES + LINES_PER_ACT * json_object_size(h->acts))
+    if (h->acts_file.lines > DOOR_JOURNAL_SPARE_LINES + LINES_PER_ACT * json_object_size(h->acts))
         door_journal_rotate(&h->acts_file, h->acts);
 }
 
@@ -106,7 +92,7 @@ static bool acts_is_running(struct door *d, const json_t *record, bool duty)
 
 static void acts_start_duty(struct door *d, json_t *record)
 {
-    const struct door_tool *tool = door_tool_named(web_get_text(record, "tool"));
+    const struct door_tool *tool = door_tool_named(d, web_get_text(record, "tool"));
     struct door_call *c;
 
     if (web_get_number(record, "due") == 0 || tool == NULL || tool->duty == NULL ||
@@ -270,7 +256,7 @@ static bool acts_is_settled(const struct door_call *c, const json_t *error)
 
 static void acts_note_speech(struct door *d, const json_t *record)
 {
-    const struct door_tool *tool = door_tool_named(web_get_text(record, "tool"));
+    const struct door_tool *tool = door_tool_named(d, web_get_text(record, "tool"));
     const struct door_surface *s = tool != NULL && tool->target != NULL ? tool->target(d) : NULL;
 
     if (s != NULL && s->component == d->home.component)
@@ -310,63 +296,17 @@ void door_act_end(struct door_call *c)
     door_wake(d);
 }
 
-/* --- the purse -------------------------------------------------------------------------------- */
-
-/* A line is a step, or the whole purse as it was when the journal began again. */
-static void acts_replay_purse(void *purse, json_t *line)
-{
-    if (!web_has(line, "do"))
-        json_object_update(purse, json_object_get(line, "purse"));
-    else if (door_purse_check(purse, line, NULL) == 0)
-        door_purse_apply(purse, line);
-}
-
-static void acts_rotate_purse(struct door_home *h)
-{
-    json_t *kept;
-
-    if (h->purse_file.lines <= SPARE_LINES)
-        return;
-    kept = json_pack("{s:{s:O}}", "line", "purse", h->purse);
-    door_journal_rotate(&h->purse_file, kept);
-    json_decref(kept);
-}
-
-/* The arguments are a step of purse.h, or empty. The answer is what is free in each part. */
-static void acts_purse(struct door_call *c)
-{
-    struct door_home *h = &c->door->home;
-    struct mk_fault fault;
-    int rv = MK_EEXISTS;
-
-    if (h->purse == NULL)
-        rv = mk_fault(&fault, MK_EREFUSED, "an agent without a HOME has no purse");
-    else if (json_object_size(c->arguments) > 0)
-        rv = door_purse_check(h->purse, c->arguments, &fault);
-    if (rv == 0)
-        rv = door_journal_append(&h->purse_file, c->arguments, &fault);
-    if (rv == 0) {
-        door_purse_apply(h->purse, c->arguments);
-        acts_rotate_purse(h);
-    }
-    if (rv == 0 || rv == MK_EEXISTS)
-        c->result = json_copy(json_object_get(h->purse, "free"));
-    else
-        door_fail(c, rv == MK_EINVALID ? "argument" : "refused", "%s", fault.text);
-}
-
-const struct door_tool door_purse = {"purse", acts_purse};
+/* --- opening ---------------------------------------------------------------------------------- */
 
 int door_acts_open(struct door *d, struct mk_fault *reterr)
 {
     struct door_home *h = &d->home;
     const char *acts = door_home_file(d, "acts.jsonl");
-    const char *purse = door_home_file(d, "purse.jsonl"), *key;
+    const char *key;
     json_t *record;
     int rv;
 
     h->acts = json_object();
-    h->purse = door_purse_new();
     rv = door_journal_open(&h->acts_file, d->loop, acts, acts_keep, d, reterr);
     json_object_foreach(h->acts, key, record)
     {
@@ -374,7 +314,5 @@ int door_acts_open(struct door *d, struct mk_fault *reterr)
         acts_note_speech(d, record);
         acts_start_duty(d, record);
     }
-    if (rv != 0)
-        return rv;
-    return door_journal_open(&h->purse_file, d->loop, purse, acts_replay_purse, h->purse, reterr);
+    return rv;
 }

@@ -1,27 +1,28 @@
-/* call.c - the life of one call: its steps, its deadline, its one command in flight (internal.h).
- */
-#include "door/commands/page.h"
-#include "door/tools/workspace.h"
+/* call.c - the life of one call: its steps, its deadline, its one command in flight. */
+#include "door/calls/call.h"
+#include "door/calls/acts.h"
+#include "door/calls/member.h"
+#include "door/directory/home.h"
 
 #include <mosaik/consistency.h>
 
 #include <string.h>
+#include <unistd.h>
 
 #define EVERY_MIN_MS 50u
 #define TICK_MS 1000u /* between two steps at most, and between two notices of progress */
 
-static const struct door_tool *const tools[] = {
-    &door_overview, &door_read,      &door_verify,    &door_say,         &door_forecast,
-    &door_label,    &door_post_task, &door_take_task, &door_finish_task, &door_review_task,
-    &door_bid,      &door_ask,       &door_tasks,     &door_a2a_task,    &door_a2a_tasks,
-    &door_purse,    &door_write,     &door_hold,      &door_wait,        &door_attach,
-    &door_fetch,    &door_detach,    &door_page_view, &door_page_task};
+struct door_state {
+    struct door_state *next;
+    const struct door_state_type *type;
+    void *value;
+};
 
-const struct door_tool *door_tool_named(const char *name)
+const struct door_tool *door_tool_named(const struct door *d, const char *name)
 {
-    for (size_t i = 0; i < MK_COUNT(tools); i++) {
-        if (strcmp(tools[i]->name, name) == 0)
-            return tools[i];
+    for (const struct door_tool *const *t = d->tools; *t != NULL; t++) {
+        if (strcmp((*t)->name, name) == 0)
+            return *t;
     }
     return NULL;
 }
@@ -33,7 +34,7 @@ static json_t *call_schema(const struct door *d, const char *name)
 
 bool door_offers(struct door *d, const char *name)
 {
-    const struct door_tool *tool = door_tool_named(name);
+    const struct door_tool *tool = door_tool_named(d, name);
     json_t *mandate;
     bool offered;
 
@@ -52,6 +53,24 @@ bool door_offers(struct door *d, const char *name)
     }
     json_decref(mandate);
     return offered;
+}
+
+json_t *door_offered(struct door *d)
+{
+    json_t *names = json_array(), *tool;
+    const char *name;
+
+    json_object_foreach(json_object_get(d->schema, "tools"), name, tool)
+    {
+        if (door_offers(d, name))
+            json_array_append_new(names, json_string(name));
+    }
+    return names;
+}
+
+json_t *door_client_of(const struct door_request *r)
+{
+    return r->raw ? json_integer(r->pid != NULL ? *r->pid : getpid()) : json_string("mcp");
 }
 
 bool door_fail(struct door_call *c, const char *code, const char *fmt, ...)
@@ -189,6 +208,33 @@ json_t *door_extra(const struct door_call *c, const char *key)
     return json_object_get(json_object_get(c->arguments, "extra"), key);
 }
 
+void *door_call_state(struct door_call *c, const struct door_state_type *type)
+{
+    struct door_state *s = c->states;
+
+    while (s != NULL && s->type != type)
+        s = s->next;
+    if (s == NULL) {
+        s = mk_alloc(sizeof *s);
+        *s = (struct door_state){c->states, type, mk_alloc(type->size)};
+        c->states = s;
+    }
+    return s->value;
+}
+
+static void call_free_states(struct door_call *c)
+{
+    while (c->states != NULL) {
+        struct door_state *s = c->states;
+
+        c->states = s->next;
+        if (s->type->done != NULL)
+            s->type->done(s->value);
+        mk_free(s->value);
+        mk_free(s);
+    }
+}
+
 void door_call_free(struct door_call *c)
 {
     if (c->request != NULL)
@@ -200,12 +246,11 @@ void door_call_free(struct door_call *c)
     json_decref(c->result);
     json_decref(c->proof);
     json_decref(c->legend);
-    json_decref(c->scratch);
     json_decref(c->record);
     json_decref(c->question);
     json_decref(c->repeated);
     mk_buf_done(&c->answer);
-    door_transfer_free(c->transfer);
+    call_free_states(c);
     mk_free(c);
 }
 
@@ -298,7 +343,6 @@ struct door_call *door_call_new(struct door *d, const struct door_tool *tool)
 
     *c = (struct door_call){.door = d,
                             .tool = tool,
-                            .scratch = json_object(),
                             .timeout_ms = d->timeout_ms,
                             .limit_ms = d->timeout_ms,
                             .task.cb = call_run,
@@ -312,11 +356,11 @@ struct door_call *door_call_new(struct door *d, const struct door_tool *tool)
 static const struct door_tool *call_tool_for(const struct door *d, const struct door_request *r,
                                              const char *name)
 {
-    for (const struct door_tool *t = door_life_tools; t->name != NULL; t++) {
+    for (const struct door_tool *t = d->program_tools; t->name != NULL; t++) {
         if (r->raw && d->home.component != NULL && strcmp(t->name, name) == 0)
             return t;
     }
-    return door_tool_named(name);
+    return door_tool_named(d, name);
 }
 
 static json_t *call_check(json_t *schema, json_t *arguments, bool raw, struct mk_fault *reterr)
@@ -335,15 +379,6 @@ static json_t *call_check(json_t *schema, json_t *arguments, bool raw, struct mk
     return checked;
 }
 
-/* In 0.2.0 an empty `result` finishes a task. Since 0.3.0 it counts as left out. */
-static void call_keep_empty_result(struct door_call *c, const json_t *given)
-{
-    json_t *result = json_object_get(given, "result");
-
-    if (c->arguments != NULL && !web_has(c->arguments, "outcome") && json_is_string(result))
-        json_object_set(c->arguments, "result", result);
-}
-
 void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments)
 {
     struct door_call *c = door_call_new(d, call_tool_for(d, r, tool));
@@ -357,8 +392,8 @@ void door_call(struct door *d, struct door_request *r, const char *tool, json_t 
     if (r->timeout_ms != NULL)
         c->limit_ms = c->timeout_ms = *r->timeout_ms;
     c->arguments = call_check(call_schema(d, tool), arguments, r->raw, &fault);
-    if (c->as_0_2 && c->tool == &door_finish_task)
-        call_keep_empty_result(c, arguments);
+    if (c->tool != NULL && c->tool->prepare != NULL && c->arguments != NULL)
+        c->tool->prepare(c, arguments);
     if (c->tool == NULL)
         door_fail(c, "not_found", "this build has no such tool");
     else if (c->arguments == NULL)

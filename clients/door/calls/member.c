@@ -1,6 +1,8 @@
 /* member.c - see member.h. */
 #include "door/calls/member.h"
-#include "door/internal.h"
+#include "door/calls/call.h"
+#include "door/calls/log.h"
+#include "door/calls/tickets.h"
 #include "door/directory/proxy.h"
 #include "membership/membership.h"
 
@@ -10,6 +12,19 @@
 #define SKEW_S 30u /* by which verifiers accept a ticket early */
 #define REASON_CHARACTERS 200u
 #define EXPIRED "the tickets have run out, and the founder's host does not renew them"
+
+/* A call's wait for the issuer. */
+struct member_inquiry {
+    uint64_t since_ms; /* wall time; 0: it has not begun */
+    uint64_t until_ms; /* the age of the call at which it gives up */
+};
+
+struct member_state {
+    struct member_inquiry renewal, refusal;
+    bool refused; /* by an ACL, and the issuer has yet to say why */
+    bool retried;
+};
+DOOR_CALL_STATE(member_state, NULL)
 
 struct door_member {
     struct membership_renewer renewer;
@@ -22,11 +37,11 @@ static void member_asked_cb(struct membership_renewer *r)
     struct mk_arena a = {0};
     char why[MK_FAULT_MAX];
 
-    door_upkeep_trouble(d, mk_files_join(&a, d->home.path, MK_STR(MEMBERSHIP_STATE)),
-                        r->m.state.status.standing != membership_standing_Member
-                            ? membership_explain(&r->m, why)
-                        : r->call.status != 0 ? "the tickets could not be renewed; it tries again"
-                                              : NULL);
+    door_log_trouble(d, mk_files_join(&a, d->home.path, MK_STR(MEMBERSHIP_STATE)),
+                     r->m.state.status.standing != membership_standing_Member
+                         ? membership_explain(&r->m, why)
+                     : r->call.status != 0 ? "the tickets could not be renewed; it tries again"
+                                           : NULL);
     mk_arena_done(&a);
     membership_charter_introduce(r->m.charter, d->net, r->m.state.nearby, NULL);
     door_tickets_renew(d, NULL);
@@ -72,19 +87,16 @@ const struct door_tool door_member_chore = {"renew_tickets", member_chore_step};
 
 /* Has the issuer been asked since this call first wanted to know? If it is silent, the call goes on
  * in time to say so. */
-static bool member_has_asked(struct door_call *c, const char *key)
+static bool member_has_asked(struct door_call *c, struct member_inquiry *q)
 {
     struct membership_renewer *r = &c->door->member->renewer;
-    const char *until = mk_arena_printf(&c->arena, "%s_until", key);
 
-    if (!web_has(c->scratch, key)) {
-        web_set_number(c->scratch, key, mk_wall_ms(c->door->loop));
-        web_set_number(c->scratch, until,
-                       mk_min(c->elapsed_ms + c->door->timeout_ms * 3ull / 4, c->limit_ms));
+    if (q->since_ms == 0) {
+        q->since_ms = mk_wall_ms(c->door->loop);
+        q->until_ms = mk_min(c->elapsed_ms + c->door->timeout_ms * 3ull / 4, c->limit_ms);
     }
-    membership_renewer_poll(r, web_get_number(c->scratch, key));
-    return r->answered_ms >= web_get_number(c->scratch, key) ||
-           !door_before(c, web_get_number(c->scratch, until));
+    membership_renewer_poll(r, q->since_ms);
+    return r->answered_ms >= q->since_ms || !door_before(c, q->until_ms);
 }
 
 static bool member_fail(struct door_call *c)
@@ -135,7 +147,7 @@ bool door_member_has_renewed(struct door_call *c)
     const struct door *d = c->door;
 
     return d->member == NULL || !member_is_in(d) || !member_should_renew(d) ||
-           member_has_asked(c, "member_asked");
+           member_has_asked(c, &member_state(c)->renewal);
 }
 
 const char *door_member_expiry(const struct door *d)
@@ -179,16 +191,16 @@ bool door_need_membership(struct door_call *c)
     struct door *d = c->door;
 
     if (d->member == NULL || (member_is_in(d) && !member_should_renew(d))) {
-        json_object_del(c->scratch, "member_asked");
+        member_state(c)->renewal.since_ms = 0;
         return true;
     }
-    if (!member_has_asked(c, "member_asked"))
+    if (!member_has_asked(c, &member_state(c)->renewal))
         return false;
     if (!member_is_in(d))
         return member_fail(c);
     /* If the issuer finds them good, this machine's clock is wrong. */
     return member_has_tickets(d) ||
-           (d->member->renewer.answered_ms >= web_get_number(c->scratch, "member_asked") &&
+           (d->member->renewer.answered_ms >= member_state(c)->renewal.since_ms &&
             d->member->renewer.reached) ||
            door_fail(c, "unreachable", EXPIRED) || door_member_explain_outage(c);
 }
@@ -196,23 +208,23 @@ bool door_need_membership(struct door_call *c)
 void door_member_note_refusal(struct door_call *c)
 {
     if (c->door->member != NULL)
-        json_object_set_new(c->scratch, "member_refused", json_true());
+        member_state(c)->refused = true;
 }
 
 bool door_member_may_answer(struct door_call *c)
 {
-    if (c->request == NULL || !web_has(c->scratch, "member_refused"))
+    if (c->request == NULL || !member_state(c)->refused)
         return true;
-    if (!member_has_asked(c, "member_doubted"))
+    if (!member_has_asked(c, &member_state(c)->refusal))
         return false;
-    json_object_del(c->scratch, "member_refused");
+    member_state(c)->refused = false;
     if (!member_is_in(c->door)) {
         member_fail(c);
         return true;
     }
-    if (c->sent || c->record != NULL || web_has(c->scratch, "member_retried"))
+    if (c->sent || c->record != NULL || member_state(c)->retried)
         return true;
-    json_object_set_new(c->scratch, "member_retried", json_true());
+    member_state(c)->retried = true;
     json_decref(c->result);
     c->result = NULL;
     c->queried = false;

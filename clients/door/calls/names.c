@@ -1,12 +1,18 @@
 /* names.c - see names.h. */
 #include "door/calls/names.h"
 #include "agent/agent.h"
-#include "door/internal.h"
+#include "door/calls/call.h"
+#include "door/calls/surfaces.h"
 #include "membership/wire.h"
 
 #include <string.h>
 
 #define AGENTS_MS 1000u
+
+struct names_state {
+    uint64_t until_ms; /* the age up to which the call waits for agents' keys */
+};
+DOOR_CALL_STATE(names_state, NULL)
 
 const struct mk_surface_spec door_names_spec = {
     .kind = MK_SURFACE_MAP, .name = "names", .key = &mk_text_type, .value = &mk_peer_type};
@@ -56,10 +62,9 @@ static bool names_need_agents(struct door_call *c)
             continue;
         unknown = true;
         if (s->component->bond == NULL && door_follow(c->door, s) != NULL)
-            web_set_number(c->scratch, "agents_ms",
-                           mk_min(c->elapsed_ms + AGENTS_MS, c->limit_ms / 2));
+            names_state(c)->until_ms = mk_min(c->elapsed_ms + AGENTS_MS, c->limit_ms / 2);
     }
-    return !unknown || !door_before(c, web_get_number(c->scratch, "agents_ms"));
+    return !unknown || !door_before(c, names_state(c)->until_ms);
 }
 
 bool door_need_names(struct door_call *c)

@@ -3,8 +3,7 @@
  * All who can read a HOME are one caller, since a client that starts again must find its words.
  * Over HTTP each token, or each subject of a JWT, has words of its own. A model still cannot know
  * which words it used in an earlier conversation, so a repeat says that it is one. */
-#include "door/tools/workspace.h"
-#include "door/tools/tasks/tasks.h"
+#include "door/calls/acts.h"
 
 #include <mosaik/crypto.h>
 
@@ -106,41 +105,6 @@ void door_once_scope(struct door_call *c)
         json_object_del(c->arguments, "caller");
 }
 
-/* The outcome is known whatever the board says, so its silence or refusal only costs the state.
- * False: it may still answer. */
-static bool once_put_task(struct door_call *c, json_t *io)
-{
-    static const char *const present[] = {"state", "worker", "minutes_left"};
-    const struct mk_id id = web_get_id(c->repeated, "task");
-    const struct board_card *card;
-    struct door_board board;
-    json_t *row;
-
-    if (door_board_peek(&board, c) && door_board_card(&board, &card, "task", &id, sizeof id))
-        row = door_task_row(&board, card);
-    else if (c->result != NULL || door_patience_ended(c))
-        row = json_pack("{s:s}", "state", "unknown");
-    else
-        return false;
-    for (size_t i = 0; i < MK_COUNT(present); i++) {
-        if (web_has(row, present[i]))
-            json_object_set(io, present[i], json_object_get(row, present[i]));
-    }
-    json_decref(row);
-    return true;
-}
-
-static bool once_put_holds(struct door_call *c, json_t *io)
-{
-    struct door_surface *holds = door_workspace(c->door, WORKSPACE_HOLDS);
-    bool coming = false;
-
-    json_object_del(io, "holds");
-    if (door_peek(c->door, holds, &coming) != NULL)
-        json_object_set_new(io, "holds", door_holds_of(c, holds));
-    return !coming || door_patience_ended(c);
-}
-
 void door_once_repeat(struct door_call *c)
 {
     const uint64_t at_ms = web_get_number(c->repeated, "at"), now_ms = mk_wall_ms(c->door->loop);
@@ -149,10 +113,8 @@ void door_once_repeat(struct door_call *c)
     bool whole = true;
 
     json_object_update(answer, json_object_get(c->repeated, "outcome"));
-    if (web_has(c->repeated, "task") && !web_has(answer, "error"))
-        whole = once_put_task(c, answer);
-    else if (web_has(answer, "holds"))
-        whole = once_put_holds(c, answer);
+    if (c->tool->refresh != NULL && !web_has(answer, "error"))
+        whole = c->tool->refresh(c, answer);
     json_decref(c->result);
     c->result = whole ? json_incref(answer) : NULL;
     json_decref(answer);

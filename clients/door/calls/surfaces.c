@@ -1,4 +1,6 @@
 /* surfaces.c - following surfaces when they are first asked for, and finding what a ref names. */
+#include "door/calls/surfaces.h"
+#include "door/calls/member.h"
 #include "door/calls/rollback.h"
 
 #include <mosaik/clock.h>
@@ -114,17 +116,42 @@ bool door_need(struct door_call *c, struct door_surface *s)
     return false;
 }
 
+struct awaited {
+    const struct door_surface *surface;
+    uint64_t index;
+};
+
+struct surfaces_state {
+    struct mk_buf awaited; /* an array of struct awaited */
+};
+
+static void surfaces_state_done(void *arg)
+{
+    struct surfaces_state *s = arg;
+
+    mk_buf_done(&s->awaited);
+}
+
+DOOR_CALL_STATE(surfaces_state, surfaces_state_done)
+
 /* The call keeps the first version that it waits for, or it would chase the writes of others. */
 static bool surfaces_lacks_own_write(struct door_call *c, const struct door_surface *s)
 {
     const struct mk_head *head = &mk_archive_status(s->archive)->newest->head;
     const uint64_t expected = mk_bond_expected(s->component->bond, head);
+    const struct awaited *awaited;
+    struct mk_buf *all;
 
     if (expected == 0)
         return false;
-    if (!web_has(c->scratch, s->name))
-        web_set_number(c->scratch, s->name, expected);
-    return head->index < web_get_number(c->scratch, s->name);
+    all = &surfaces_state(c)->awaited;
+    awaited = (const void *)all->p;
+    for (size_t i = 0; i < all->n / sizeof *awaited; i++) {
+        if (awaited[i].surface == s)
+            return head->index < awaited[i].index;
+    }
+    mk_buf_put(all, &(struct awaited){s, expected}, sizeof *awaited);
+    return head->index < expected;
 }
 
 /* Through a single member or a replica, a renewed certificate shows that a majority lives. */

@@ -1,5 +1,8 @@
 /* tickets.c - the tickets that a door shows: those of HOME/tickets, and those that it was given. */
-#include "door/internal.h"
+#include "door/calls/tickets.h"
+#include "door/calls/call.h"
+#include "door/calls/log.h"
+#include "door/directory/home.h"
 
 #include <mosaik/ticket.h>
 
@@ -62,11 +65,11 @@ static int tickets_gather(struct door *d, struct wallet *ret, bool strict, struc
         path = json_string_value(json_array_get(paths, i));
         if (tickets_load(d, &ticket, path, a, &fault) == 0) {
             rv = tickets_put(ret, ticket, reterr);
-            door_upkeep_trouble(d, path, NULL);
+            door_log_trouble(d, path, NULL);
         } else if (strict) {
             rv = mk_fault(reterr, MK_EINVALID, "%s", fault.text);
         } else {
-            door_upkeep_trouble(d, path, fault.text);
+            door_log_trouble(d, path, fault.text);
         }
     }
     json_object_foreach(d->upkeep.named_tickets, path, last)

@@ -2,7 +2,10 @@
  *
  * In the background the door has a session of its own and keeps no descriptor of whoever started
  * it. So a client may kill its process group, or wait for its pipes to close. */
+#include "door/calls/log.h"
+#include "door/commands/commands.h"
 #include "door/daemon/share.h"
+#include "door/directory/home.h"
 
 #include <mosaik/loop.h>
 #include <mosaik/version.h>

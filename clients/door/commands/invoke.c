@@ -3,6 +3,8 @@
  * Options and help come from the tool's schema. The door judges the arguments, as it does a
  * model's.
  */
+#include "door/calls/acts.h"
+#include "door/commands/commands.h"
 #include "door/daemon/share.h"
 
 #include <stdio.h>

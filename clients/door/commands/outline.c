@@ -1,7 +1,8 @@
-/* outline.c - an answer as people read it (share.h).
+/* outline.c - an answer as people read it (commands.h).
  *
  * Each line of a longer text stands behind a bar, so that others' words cannot pass for a member.
  */
+#include "door/commands/commands.h"
 #include "door/daemon/share.h"
 
 #include <string.h>

@@ -1,10 +1,10 @@
-/* page.c - `coalition agent page`: the server of the owners' page (page.h).
+/* page.c - `coalition agent page`: the server of the owners' page.
  *
  * Every path begins with a secret of this run, since other users of the machine reach loopback too.
  * A POST names one of a few tools that change nothing in the society, and has its arguments. */
-#include "door/commands/page.h"
-#include "door/protocols/reply.h"
+#include "door/commands/commands.h"
 #include "door/daemon/share.h"
+#include "door/protocols/reply.h"
 
 #include <mosaik/http_guard.h>
 #include <mosaik/loop.h>

@@ -1,9 +1,10 @@
 /* service.c - the door's commands: `mcp`, and its verbs of `agent` and `check`. */
 #include "atlas/atlas.h"
-#include "door/protocols/card.h"
-#include "door/commands/page.h"
 #include "door/calls/rollback.h"
+#include "door/commands/commands.h"
 #include "door/daemon/share.h"
+#include "door/directory/home.h"
+#include "door/protocols/card.h"
 #include "web/http.h"
 
 #include <string.h>
@@ -26,30 +27,6 @@ static const char **service_words(struct coa_tool *t, const char *name)
     while (n-- > 0)
         words[n] = coa_tool_word(t, name, n);
     return words;
-}
-
-int door_tool_url(struct coa_tool *t, const char *name, const char **ret)
-{
-    const char *word = coa_tool_word(t, name, 0), *host;
-    size_t n = 0;
-
-    *ret = NULL;
-    if (word == NULL)
-        return 0;
-    while (word[n] > ' ' && word[n] <= '~' && strchr("\"\\?#@", word[n]) == NULL)
-        n++;
-    host = word + (strncmp(word, "https://", 8) == 0  ? 8
-                   : strncmp(word, "http://", 7) == 0 ? 7
-                                                      : n);
-    if (word[n] != '\0' || strcspn(host, "/") == 0)
-        return coa_tool_misuse(t, "%s: expected the door's address, such as https://agents.example",
-                               name);
-    if (strstr(word, DOOR_CARD_PATH) != NULL)
-        n = (size_t)(strstr(word, DOOR_CARD_PATH) - word);
-    while (word[n - 1] == '/')
-        n--;
-    *ret = mk_arena_str(&t->arena, (struct mk_str){word, n}).p;
-    return 0;
 }
 
 static int service_options(struct coa_tool *t, struct door_options *io)

@@ -4,7 +4,10 @@
  * An adopted trial ends the deployment that reported it. The first act of each renewed deployment
  * names the one before, so the report is searched along that chain. Earlier deployments and shadows
  * are believed if the key that certifies the present one has certified them. */
-#include "door/internal.h"
+#include "door/calls/call.h"
+#include "door/calls/surfaces.h"
+#include "door/commands/commands.h"
+#include "door/tools/table.h"
 #include "reputation/reputation.h"
 
 #include <string.h>

@@ -1,7 +1,12 @@
-/* lifecycle.c - opening and closing a door (door.h). */
+/* lifecycle.c - opening and closing a gateway (lifecycle.h). */
+#include "door/calls/member.h"
+#include "door/calls/tickets.h"
 #include "door/daemon/share.h"
-#include "door/tools/tasks/tasks.h"
+#include "door/daemon/upkeep.h"
+#include "door/directory/home.h"
 #include "door/directory/proxy.h"
+#include "door/tools/table.h"
+#include "door/tools/tasks/tasks.h"
 
 #include <mosaik/files.h>
 
@@ -17,31 +22,6 @@ static int door_expect(const struct door *d, const struct door_options *o, struc
         return mk_fault(reterr, MK_EIDENTITY, "%s has the fingerprint %s, not the expected one",
                         o->file, MK_HEX(&d->catalog.fingerprint));
     return 0;
-}
-
-void door_log(struct door *d, const char *fmt, ...)
-{
-    char line[2 * MK_FAULT_MAX];
-    va_list args;
-
-    va_start(args, fmt);
-    vsnprintf(line, sizeof line, fmt, args);
-    va_end(args);
-    if (d->log != NULL)
-        d->log(d->log_arg, line);
-}
-
-json_t *door_offered(struct door *d)
-{
-    json_t *names = json_array(), *tool;
-    const char *name;
-
-    json_object_foreach(json_object_get(d->schema, "tools"), name, tool)
-    {
-        if (door_offers(d, name))
-            json_array_append_new(names, json_string(name));
-    }
-    return names;
 }
 
 static int door_add_replica(struct door *d, const char *text, struct mk_fault *reterr)
@@ -105,6 +85,8 @@ static int door_connect(struct door *d, const struct door_options *o, struct mk_
                              : mk_network_open(d->loop, &d->net, &net, reterr);
     if (rv == 0 && o->home != NULL)
         rv = door_acts_open(d, reterr);
+    if (rv == 0 && o->home != NULL)
+        rv = door_budget_open(d, reterr);
     if (rv != 0)
         return rv;
     door_hint(d);
@@ -138,34 +120,6 @@ static int door_find_file(struct door *d, struct door_options *io, struct mk_fau
                         "coalition's file",
                         io->home);
     return 0;
-}
-
-static void door_unrequire_once(json_t *tool)
-{
-    json_t *input = json_object_get(tool, "inputSchema");
-    json_t *required = json_object_get(input, "required");
-
-    for (size_t i = json_array_size(required); i-- > 0;) {
-        if (mk_str_is(web_str(json_array_get(required, i)), "once"))
-            json_array_remove(required, i);
-    }
-    if (json_array_size(required) == 0)
-        json_object_del(input, "required");
-}
-
-/* `tools` are those of the first release, which its vectors pin. */
-json_t *door_schema_open(void)
-{
-    json_t *schema = door_schema_load(), *tools = json_object_get(schema, "tools"), *tool;
-    const char *name;
-
-    json_object_update(tools, json_object_get(schema, "later_tools"));
-    json_object_foreach(tools, name, tool)
-    {
-        door_unrequire_once(tool);
-    }
-    door_unrequire_once(json_object_get(schema, "numbered_bid"));
-    return schema;
 }
 
 static void door_digest(struct door *d, struct mk_bytes part)
@@ -208,6 +162,9 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
     int rv = door_open_loop(d, o, reterr);
 
     mk_list_init(&d->calls);
+    d->tools = door_tools;
+    d->program_tools = door_life_tools;
+    d->is_connected = door_share_is_connected;
     d->schema = door_schema_open();
     d->catalog.folder = o->folder;
     d->counts = json_object();

@@ -18,6 +18,7 @@
  * `stop` and the `protocol` of a hello keep their form, so that any release can replace any door.
  */
 #include "door/daemon/share.h"
+#include "door/daemon/upkeep.h"
 
 #include <mosaik/files.h>
 #include <mosaik/version.h>

@@ -1,5 +1,9 @@
 /* share.c - the listener in HOME, and what becomes of a client whose setup differs (share.h). */
 #include "door/daemon/share.h"
+#include "door/calls/log.h"
+#include "door/calls/tickets.h"
+#include "door/daemon/upkeep.h"
+#include "door/directory/home.h"
 
 #include <mosaik/files.h>
 #include <mosaik/loop.h>
@@ -105,11 +109,6 @@ json_t *door_share_clients(const struct door_share *s)
                 all, json_pack("{s:s,s:i}", "kind", session->kind, "pid", session->pid));
     }
     return all;
-}
-
-json_t *door_share_client_of(const struct door_request *r)
-{
-    return r->raw ? json_integer(r->pid != NULL ? *r->pid : getpid()) : json_string("mcp");
 }
 
 bool door_share_is_connected(const struct door_share *s, const json_t *client)

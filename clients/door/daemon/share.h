@@ -12,6 +12,7 @@
 #define DOOR_SHARE_H
 
 #include "door/daemon/channel.h"
+#include "door/daemon/lifecycle.h"
 #include "door/protocols/rpc.h"
 
 #include <sys/stat.h>
@@ -20,10 +21,6 @@
 #define DOOR_LINGER_S 10u
 /** How long a client waits for a door to start, greet or end. */
 #define DOOR_PATIENCE_MS 20000u
-
-#define DOOR_INVOKE_HELP                                                                      \
-    "The value - is standard input. Each tool also takes --json, --timeout S, --with FILE,\n" \
-    "--ticket FILE, and --file COALITION where HOME has no coalition.toml."
 
 /* A *setup* is struct door_options as JSON, with absolute paths: {folder, home, file?, expect?,
  * attest?, with, tickets, through, timeout_ms}. Its texts are in hex, since a path need not be
@@ -82,10 +79,6 @@ bool door_share_is_home(const struct door_share *s);
 /** Those who have greeted, and what is due: lists as `agent status` shows them; given. */
 json_t *door_share_clients(const struct door_share *s);
 json_t *door_share_duties(const struct door_share *s);
-/** Identifies the client of a request, for the key `client` of a record; given. A duty with that
- * key serves only that client, and does not keep the door running. MCP clients all count as one, so
- * that a restarted one continues. */
-json_t *door_share_client_of(const struct door_request *r);
 bool door_share_is_connected(const struct door_share *s, const json_t *client);
 /** Adds a client's setup to the door's. *ret_note is a warning or NULL. MK_ECLOSED: the door gives
  * way, and has begun to end. Any other error refuses the client. */
@@ -127,18 +120,5 @@ void door_link_close(struct door_link *l);
 /** Runs `agent run --background` of a program, or of this one for NULL. Returns its exit status,
  * which is 0 also if another door was faster; or -1 with errno. */
 int door_link_spawn(const char *program, const json_t *setup);
-
-/* --- commands: each returns an exit status ---------------------------------------------------- */
-
-int door_relay_stdio(struct coa_tool *t, const struct door_options *o);
-/** options are those that door_http_open() reads; they end with NULL. */
-int door_relay_http(struct coa_tool *t, const struct door_options *o, const char *const *options);
-int door_daemon_run(struct coa_tool *t, const struct door_options *o);
-int door_daemon_status(struct coa_tool *t);
-int door_invoke(struct coa_tool *t);
-/** Calls attach with FILE, or fetch or detach with ID, and prints the id or the path alone. */
-int door_invoke_artifact(struct coa_tool *t, const struct door_options *o, const char *tool);
-/** A value for people: one line for each member, nested ones indented. With --json, as it is. */
-void door_outline(struct coa_tool *t, json_t *value);
 
 #endif

@@ -1,6 +1,11 @@
 /* upkeep.c - see upkeep.h. It compares contents instead of waiting for the kernel's word, which
  * network mounts do not give. */
+#include "door/daemon/upkeep.h"
+#include "door/calls/log.h"
+#include "door/calls/member.h"
+#include "door/calls/tickets.h"
 #include "door/daemon/share.h"
+#include "door/directory/home.h"
 
 #include <mosaik/files.h>
 
@@ -10,18 +15,6 @@
  * door with a HOME is open. Once it has a result it is begun again at the next second, so it paces
  * itself with door_before() and door_every(). No chore keeps a door from ending. */
 static const struct door_tool *const chores[] = {&door_member_chore, NULL};
-
-void door_upkeep_trouble(struct door *d, const char *path, const char *why)
-{
-    json_t *troubles = d->upkeep.troubles;
-
-    if (why == NULL) {
-        json_object_del(troubles, path);
-    } else if (!web_is(troubles, path, why)) {
-        json_object_set_new_nocheck(troubles, path, json_string_nocheck(why));
-        door_log(d, "%s", why);
-    }
-}
 
 static void upkeep_forget_gone(struct door *d)
 {
@@ -59,7 +52,7 @@ static void upkeep_add(struct door *d, const char *path, struct mk_arena *a)
         return;
     json_object_set_new_nocheck(d->upkeep.added, path, json_string(MK_HEX(&hash)));
     rv = door_add(d, mk_arena_printf(a, "%.*s=%s", (int)(end - name), name, path), &fault);
-    door_upkeep_trouble(d, path, rv != 0 ? fault.text : NULL);
+    door_log_trouble(d, path, rv != 0 ? fault.text : NULL);
 }
 
 static void upkeep_list_tools(struct door *d)
@@ -76,7 +69,7 @@ static void upkeep_list_tools(struct door *d)
     if (surfaces == u->surfaces && mk_id_eq(&mandate, &u->offered))
         return;
     read = door_mandate(d, &fault);
-    door_upkeep_trouble(d, d->home.mandate_path, read == NULL ? fault.text : NULL);
+    door_log_trouble(d, d->home.mandate_path, read == NULL ? fault.text : NULL);
     if (read != NULL)
         d->compatibility = door_mandate_compatibility(read, d->member != NULL);
     json_decref(read);
@@ -102,8 +95,8 @@ void door_upkeep_look(struct door *d)
     struct mk_fault fault;
     int rv = door_tickets_renew(d, &fault);
 
-    door_upkeep_trouble(d, mk_files_join(&arena, d->home.path, MK_STR("tickets")),
-                        rv != 0 ? fault.text : NULL);
+    door_log_trouble(d, mk_files_join(&arena, d->home.path, MK_STR("tickets")),
+                     rv != 0 ? fault.text : NULL);
     for (size_t i = 0; i < json_array_size(others); i++)
         upkeep_add(d, json_string_value(json_array_get(others, i)), &arena);
     upkeep_list_tools(d);

@@ -148,3 +148,31 @@ bool door_schema_requires(const json_t *input, const char *name)
     }
     return false;
 }
+
+static void schema_unrequire_once(json_t *tool)
+{
+    json_t *input = json_object_get(tool, "inputSchema");
+    json_t *required = json_object_get(input, "required");
+
+    for (size_t i = json_array_size(required); i-- > 0;) {
+        if (mk_str_is(web_str(json_array_get(required, i)), "once"))
+            json_array_remove(required, i);
+    }
+    if (json_array_size(required) == 0)
+        json_object_del(input, "required");
+}
+
+/* `tools` are those of the first release, which its vectors pin. */
+json_t *door_schema_open(void)
+{
+    json_t *schema = door_schema_load(), *tools = json_object_get(schema, "tools"), *tool;
+    const char *name;
+
+    json_object_update(tools, json_object_get(schema, "later_tools"));
+    json_object_foreach(tools, name, tool)
+    {
+        schema_unrequire_once(tool);
+    }
+    schema_unrequire_once(json_object_get(schema, "numbered_bid"));
+    return schema;
+}

@@ -23,4 +23,7 @@ json_t *door_schema_check(json_t *tool, json_t *arguments, bool exact, struct mk
 /** {error: {code, what, next}}. */
 json_t *door_schema_error(const json_t *schema, const char *code, const char *what);
 
+/** tools.json as a door offers it; given. */
+json_t *door_schema_open(void);
+
 #endif

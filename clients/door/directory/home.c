@@ -2,9 +2,9 @@
  *
  * Without a committee in agent.toml the agent is a committee of one on any port of loopback. Others
  * find it by gossip, through the Deployment that its operator key signs here. */
+#include "door/directory/home.h"
 #include "agent/agent.h"
 #include "compute/client.h"
-#include "door/internal.h"
 #include "toml_out.h"
 
 #include <mosaik/gitignore.h>
@@ -305,4 +305,18 @@ int door_home_start(struct door *d, const struct mk_network_options *o, struct m
     snprintf(contact, sizeof contact, "%s@" LOOPBACK ":%u", mk_peer_hex(&d->key.peer, hex),
              mk_node_port(h->node));
     return mk_network_hint(h->reader, mk_str_of(contact), reterr);
+}
+
+json_t *door_mandate(struct door *d, struct mk_fault *reterr)
+{
+    const char *path = d->home.mandate_path;
+    struct mk_buf text = {0};
+    json_t *mandate = NULL;
+
+    if (path == NULL)
+        mk_fault(reterr, MK_EREFUSED, "an agent without a HOME only reads");
+    else if (mk_files_read(d->loop, &text, path, 0, COA_FILE_MAX, reterr) == 0)
+        mandate = door_mandate_read(path, mk_buf_bytes(&text), reterr);
+    mk_buf_done(&text);
+    return mandate;
 }

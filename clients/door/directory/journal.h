@@ -4,6 +4,8 @@
 
 #include "door/data/text.h"
 
+#define DOOR_JOURNAL_SPARE_LINES 10000u /* that no longer matter, before a journal is rotated */
+
 #include <mosaik/files.h>
 
 /** All zero is closed. */

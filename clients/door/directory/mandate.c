@@ -1,5 +1,6 @@
 /* mandate.c - see mandate.h. */
 #include "door/directory/mandate.h"
+#include "door/directory/home.h"
 
 #include <coalition/amount.h>
 

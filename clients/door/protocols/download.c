@@ -4,6 +4,7 @@
  * as the client takes it. */
 #include "door/protocols/reply.h"
 #include "door/protocols/rpc.h"
+#include "door/tools/table.h"
 #include "door/tools/workspace.h"
 
 #include <fcntl.h>

@@ -6,6 +6,7 @@
 #include "door/protocols/card.h"
 #include "door/protocols/reply.h"
 #include "door/protocols/rpc.h"
+#include "door/tools/workspace.h"
 #include "web/http.h"
 
 #include <mosaik/http_guard.h>
@@ -577,4 +578,28 @@ int door_serve_http(struct door *d, struct coa_tool *t)
         mk_loop_run(d->loop);
     door_http_close(h);
     return status;
+}
+
+int door_tool_url(struct coa_tool *t, const char *name, const char **ret)
+{
+    const char *word = coa_tool_word(t, name, 0), *host;
+    size_t n = 0;
+
+    *ret = NULL;
+    if (word == NULL)
+        return 0;
+    while (word[n] > ' ' && word[n] <= '~' && strchr("\"\\?#@", word[n]) == NULL)
+        n++;
+    host = word + (strncmp(word, "https://", 8) == 0  ? 8
+                   : strncmp(word, "http://", 7) == 0 ? 7
+                                                      : n);
+    if (word[n] != '\0' || strcspn(host, "/") == 0)
+        return coa_tool_misuse(t, "%s: expected the door's address, such as https://agents.example",
+                               name);
+    if (strstr(word, DOOR_CARD_PATH) != NULL)
+        n = (size_t)(strstr(word, DOOR_CARD_PATH) - word);
+    while (word[n - 1] == '/')
+        n--;
+    *ret = mk_arena_str(&t->arena, (struct mk_str){word, n}).p;
+    return 0;
 }

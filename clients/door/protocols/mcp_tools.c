@@ -206,7 +206,7 @@ void door_mcp_decide(struct door_exchange *x, const json_t *elicited)
 static bool tools_offered(const struct door_client *client, const char *name)
 {
     return door_offers(client->door, name) &&
-           (!client->read_only || door_tool_named(name)->target == NULL);
+           (!client->read_only || door_tool_named(client->door, name)->target == NULL);
 }
 
 void door_mcp_call_tool(struct door_exchange *x)

@@ -3,7 +3,7 @@
 #ifndef DOOR_REPLY_H
 #define DOOR_REPLY_H
 
-#include "door/internal.h"
+#include "door/calls/call.h"
 
 #include <mosaik/http.h>
 

@@ -3,7 +3,7 @@
 #ifndef DOOR_RPC_H
 #define DOOR_RPC_H
 
-#include "door/internal.h"
+#include "door/calls/call.h"
 
 #include <mosaik/http.h>
 #include <mosaik/jwt.h>
@@ -104,8 +104,6 @@ void door_rpc_send(struct door_client *client, json_t *members);
 
 /* --- the protocols ---------------------------------------------------------------------------- */
 
-#define DOOR_ARTIFACTS_PATH "/artifacts/" /* and a hash in hex: the URL of a file part */
-#define DOOR_FILE_TYPE "application/octet-stream"
 #define MCP_META "io.modelcontextprotocol/"
 #define MCP_TOOLS_CHANGED "notifications/tools/list_changed"
 #define MCP_RESOURCES_CHANGED "notifications/resources/list_changed"

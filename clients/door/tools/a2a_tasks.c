@@ -1,9 +1,9 @@
-/* a2a_tasks.c - the board's tasks as A2A shows them, one or a list (internal.h).
+/* a2a_tasks.c - the board's tasks as A2A shows them, one or a list.
  *
  * A task's id is its id on the board. Its context is its first tag, or else that id. */
-#include "door/protocols/rpc.h"
-#include "door/tools/workspace.h"
+#include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
+#include "door/tools/workspace.h"
 #include "sources/json.h"
 
 #include <inttypes.h>
@@ -85,16 +85,32 @@ static json_t *a2a_parts(const struct door_board *v, const struct board_card *ca
     return parts;
 }
 
+struct a2a_state {
+    json_t *parts; /* of results, by the task's id */
+};
+
+static void a2a_state_done(void *arg)
+{
+    struct a2a_state *s = arg;
+
+    json_decref(s->parts);
+}
+
+DOOR_CALL_STATE(a2a_state, a2a_state_done)
+
 /* The call keeps each result, since a list may have to ask the board for several in turn. */
 static bool a2a_put_result(const struct door_board *v, json_t *task, const struct board_card *card)
 {
-    json_t *parts = json_object_get(v->call->scratch, MK_HEX(&card->id));
+    struct a2a_state *s = a2a_state(v->call);
+    json_t *parts = json_object_get(s->parts, MK_HEX(&card->id));
 
     if (card->stage.tag != board_stage_Done)
         return true;
     if (parts == NULL) {
         parts = a2a_parts(v, card);
-        json_object_set_new(v->call->scratch, MK_HEX(&card->id), parts);
+        if (s->parts == NULL)
+            s->parts = json_object();
+        json_object_set_new(s->parts, MK_HEX(&card->id), parts);
     }
     if (json_array_size(parts) > 0)
         json_object_set_new(task, "artifacts",
@@ -121,7 +137,7 @@ static void a2a_get(struct door_call *c)
     if (!door_board_view(&v, c) || !door_board_card(&v, &card, "id", &id, bytes))
         return;
     if (json_is_true(json_object_get(c->arguments, "wait")) && card->stage.tag < board_stage_Done) {
-        json_object_del(c->scratch, "board_missed");
+        door_board_forget_miss(c);
         c->limit_ms = UINT64_MAX;
         return;
     }
@@ -265,5 +281,6 @@ static void a2a_list(struct door_call *c)
     mk_buf_done(&l.cards);
 }
 
+/** A2A's Task of {id, wait, url}, with `wait` once it has ended; ListTasks of {params, url}. */
 const struct door_tool door_a2a_task = {"a2a_task", a2a_get};
 const struct door_tool door_a2a_tasks = {"a2a_tasks", a2a_list};

@@ -3,6 +3,7 @@
  * Only the small map `artifacts` is followed. A fetch appends to a hidden file in HOME/inbox, which
  * gets its name once the hash is right. The owner chose the artifact's name, so the file takes only
  * the extension from it. */
+#include "door/tools/table.h"
 #include "door/tools/transfer.h"
 
 #include <mosaik/files.h>
@@ -20,7 +21,26 @@
 #define NAME_DIGITS 20
 #define EXTENSION_MAX 8u
 
-enum { STAGE_NEW, STAGE_BEGUN, STAGE_ASKED, STAGE_MOVING, STAGE_FINISHED };
+enum stage { STAGE_NEW, STAGE_BEGUN, STAGE_ASKED, STAGE_MOVING, STAGE_FINISHED };
+
+struct artifact_state {
+    enum stage stage;
+    struct door_transfer *transfer; /* NULL until it begins */
+    json_t *name;
+    json_t *part, *path; /* of a fetch: the partial file, and the final one */
+};
+
+static void artifact_state_done(void *arg)
+{
+    struct artifact_state *s = arg;
+
+    door_transfer_free(s->transfer);
+    json_decref(s->name);
+    json_decref(s->part);
+    json_decref(s->path);
+}
+
+DOOR_CALL_STATE(artifact_state, artifact_state_done)
 
 static struct door_surface *artifact_target(const struct door *d)
 {
@@ -106,9 +126,9 @@ bool door_attachments(struct door_call *c, struct mk_ids *ret)
 
 /* --- attach ----------------------------------------------------------------------------------- */
 
-static void artifact_send(struct door_call *c, unsigned stage, struct workspace_command command)
+static void artifact_send(struct door_call *c, enum stage stage, struct workspace_command command)
 {
-    web_set_number(c->scratch, "stage", stage);
+    artifact_state(c)->stage = stage;
     door_send(c, artifact_target(c->door)->component, &workspace_command_type, &command);
 }
 
@@ -123,33 +143,33 @@ static struct mk_str artifact_fit_name(struct mk_str name)
 
 static void artifact_begin(struct door_call *c, struct door_surface *s)
 {
-    struct door_transfer *t = c->transfer;
+    struct door_transfer *t = artifact_state(c)->transfer;
     struct mk_str name = {0};
 
     if (t == NULL) {
-        t = door_transfer_new(c, s->component);
+        t = artifact_state(c)->transfer = door_transfer_new(c, s->component);
         if (!door_outbox_read(c, &t->data, &name, web_get_str(c->arguments, "path")))
             return;
         t->up = true;
         t->bytes = (uint32_t)t->data.n;
         t->copy = (struct workspace_copy){mk_hash(mk_buf_bytes(&t->data)), c->door->key.peer};
         name = artifact_fit_name(name);
-        json_object_set_new(c->scratch, "name", json_stringn(name.p, name.n));
+        artifact_state(c)->name = json_stringn(name.p, name.n);
     }
     if (door_need_time(c, s) &&
         door_act_begin(c,
                        json_pack("{s:o,s:O}", "artifact", artifact_shown(&t->copy.artifact), "name",
-                                 json_object_get(c->scratch, "name")),
+                                 artifact_state(c)->name),
                        NULL))
         artifact_send(c, STAGE_BEGUN,
                       (struct workspace_command){workspace_command_Begin,
                                                  .u.begin = {t->copy.artifact, t->bytes,
-                                                             web_get_str(c->scratch, "name")}});
+                                                             web_str(artifact_state(c)->name)}});
 }
 
 static void artifact_attached(struct door_call *c, const struct door_surface *s)
 {
-    const struct door_transfer *t = c->transfer;
+    const struct door_transfer *t = artifact_state(c)->transfer;
     struct mk_bytes key = mk_encode_in(&c->arena, &workspace_copy_type, &t->copy), value;
     struct workspace_artifact kept;
 
@@ -167,9 +187,9 @@ static void artifact_attached(struct door_call *c, const struct door_surface *s)
 
 static void artifact_attach(struct door_call *c)
 {
-    const uint64_t stage = web_get_number(c->scratch, "stage");
+    const enum stage stage = artifact_state(c)->stage;
     struct door_surface *s = artifact_target(c->door);
-    struct door_transfer *t = c->transfer;
+    struct door_transfer *t = artifact_state(c)->transfer;
     uint64_t version;
 
     if (stage == STAGE_NEW) {
@@ -177,7 +197,7 @@ static void artifact_attach(struct door_call *c)
     } else if (c->status != 0) {
         door_fail_by(c, s->component, c->status, &c->fault);
     } else if (stage == STAGE_BEGUN) {
-        web_set_number(c->scratch, "stage", STAGE_ASKED);
+        artifact_state(c)->stage = STAGE_ASKED;
         door_query(c, s->component, &workspace_query_type,
                    &(struct workspace_query){workspace_query_Stored, .u.stored = t->copy});
     } else if (stage == STAGE_FINISHED) {
@@ -186,7 +206,7 @@ static void artifact_attach(struct door_call *c)
     } else {
         if (stage == STAGE_ASKED)
             mk_buf_put(&t->stored, c->answer.p, c->answer.n);
-        web_set_number(c->scratch, "stage", STAGE_MOVING);
+        artifact_state(c)->stage = STAGE_MOVING;
         if (door_transfer_step(t))
             artifact_send(c, STAGE_FINISHED,
                           (struct workspace_command){workspace_command_Finish,
@@ -231,12 +251,11 @@ static bool artifact_name_files(struct door_call *c, const struct mk_id *id, str
     if (realpath(path, inbox) == NULL)
         return artifact_fail_file(c);
     given = json_stringn(name.p, name.n);
-    json_object_set_new(c->scratch, "name", door_shown(given, WORKSPACE_NAME_MAX, ""));
+    artifact_state(c)->name = door_shown(given, WORKSPACE_NAME_MAX, "");
     json_decref(given);
-    json_object_set_new(c->scratch, "part", json_sprintf("%s/.%s.part", inbox, MK_HEX(id)));
-    json_object_set_new(
-        c->scratch, "path",
-        json_sprintf("%s/%.*s%.*s", inbox, NAME_DIGITS, MK_HEX(id), (int)extension.n, extension.p));
+    artifact_state(c)->part = json_sprintf("%s/.%s.part", inbox, MK_HEX(id));
+    artifact_state(c)->path =
+        json_sprintf("%s/%.*s%.*s", inbox, NAME_DIGITS, MK_HEX(id), (int)extension.n, extension.p);
     return true;
 }
 
@@ -249,17 +268,18 @@ static bool artifact_is_whole(const struct door_transfer *t)
 
 static void artifact_fetched(struct door_call *c)
 {
-    c->result =
-        json_pack("{s:O*,s:I,s:O}", "path", json_object_get(c->scratch, "path"), "bytes",
-                  (json_int_t)c->transfer->bytes, "untrusted", json_object_get(c->scratch, "name"));
+    c->result = json_pack("{s:O*,s:I,s:O}", "path", artifact_state(c)->path, "bytes",
+                          (json_int_t)artifact_state(c)->transfer->bytes, "untrusted",
+                          artifact_state(c)->name);
 }
 
 /* Two calls would write one file, so the second waits and then finds it. */
 static bool artifact_has_turn(struct door_call *c, const struct mk_id *id)
 {
-    mk_list_each_of (const struct door_call, other, &c->door->calls, node) {
-        if (other->tool == c->tool && other->transfer != NULL && other->result == NULL &&
-            mk_id_eq(&other->transfer->copy.artifact, id)) {
+    mk_list_each_of (struct door_call, other, &c->door->calls, node) {
+        if (other->tool == c->tool && artifact_state(other)->transfer != NULL &&
+            other->result == NULL &&
+            mk_id_eq(&artifact_state(other)->transfer->copy.artifact, id)) {
             c->limit_ms = c->elapsed_ms + c->door->timeout_ms;
             return false;
         }
@@ -278,17 +298,17 @@ static bool artifact_resume(struct door_call *c)
         !door_act_begin(c, json_pack("{s:o}", "artifact", artifact_shown(&copy.artifact)), NULL) ||
         !artifact_name_files(c, &copy.artifact, artifact.name))
         return false;
-    t = door_transfer_new(c, artifact_target(c->door)->component);
+    t = artifact_state(c)->transfer = door_transfer_new(c, artifact_target(c->door)->component);
     t->copy = copy;
     t->bytes = (uint32_t)mk_min(artifact.bytes, WORKSPACE_ARTIFACT_MAX);
-    if (mk_files_read(c->door->loop, &t->data, web_get_text(c->scratch, "path"), 0, t->bytes,
+    if (mk_files_read(c->door->loop, &t->data, web_str(artifact_state(c)->path).p, 0, t->bytes,
                       NULL) == 0 &&
         artifact_is_whole(t)) {
         artifact_fetched(c);
         return false;
     }
     mk_buf_clear(&t->data);
-    if (mk_files_read(c->door->loop, &t->data, web_get_text(c->scratch, "part"), 0, t->bytes,
+    if (mk_files_read(c->door->loop, &t->data, web_str(artifact_state(c)->part).p, 0, t->bytes,
                       NULL) != 0)
         mk_buf_clear(&t->data);
     t->asked = t->done = (uint32_t)(t->data.n / WORKSPACE_CHUNK);
@@ -301,8 +321,8 @@ static bool artifact_resume(struct door_call *c)
  */
 static bool artifact_save(struct door_call *c, size_t at, bool last)
 {
-    const struct mk_buf *data = &c->transfer->data;
-    const char *part = web_get_text(c->scratch, "part");
+    const struct mk_buf *data = &artifact_state(c)->transfer->data;
+    const char *part = web_str(artifact_state(c)->part).p;
     const int flags = O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
     const int fd = open(part, flags, 0600); /* tidy: ok, a user's file */
     bool saved = fd >= 0;
@@ -327,19 +347,19 @@ static void artifact_fetch(struct door_call *c)
     size_t had;
     bool all;
 
-    if (c->transfer == NULL && !artifact_resume(c))
+    if (artifact_state(c)->transfer == NULL && !artifact_resume(c))
         return;
-    part = web_get_text(c->scratch, "part");
-    had = c->transfer->data.n;
-    all = door_transfer_step(c->transfer);
-    if ((!all && had == c->transfer->data.n) || !artifact_save(c, had, all) || !all)
+    part = web_str(artifact_state(c)->part).p;
+    had = artifact_state(c)->transfer->data.n;
+    all = door_transfer_step(artifact_state(c)->transfer);
+    if ((!all && had == artifact_state(c)->transfer->data.n) || !artifact_save(c, had, all) || !all)
         return;
-    if (!artifact_is_whole(c->transfer)) {
+    if (!artifact_is_whole(artifact_state(c)->transfer)) {
         unlink(part);
         door_act_settle(c);
         door_fail(c, "stale",
                   "artifact: the bytes had another hash and were discarded; fetch again");
-    } else if (rename(part, web_get_text(c->scratch, "path")) != 0) {
+    } else if (rename(part, web_str(artifact_state(c)->path).p) != 0) {
         artifact_fail_file(c);
     } else {
         artifact_fetched(c);

@@ -7,8 +7,11 @@
 #include "broker/client.h"
 #include "broker/model.h"
 #include "broker/wallet.h"
-#include "door/internal.h"
 #include "credentials/core_files.h"
+#include "door/calls/acts.h"
+#include "door/calls/call.h"
+#include "door/directory/home.h"
+#include "door/tools/table.h"
 
 struct question {
     struct mk_list node;

@@ -3,6 +3,7 @@
  * A hold states its end, so it needs no renewal and outlives the door. The record keeps that end,
  * which makes a resumed call the same command. */
 #include "door/calls/names.h"
+#include "door/tools/table.h"
 #include "door/tools/workspace.h"
 
 #include <mosaik/values.h>
@@ -11,6 +12,11 @@
 
 #define AGAIN_MS 500u /* after a conflict that the copy does not show */
 #define HOLD_ANEW "You do not hold them. Call again with a new `once`, or with none."
+
+struct hold_state {
+    uint64_t again_ms; /* the age of the call at which it may send again */
+};
+DOOR_CALL_STATE(hold_state, NULL)
 
 bool door_holds_next(const struct door_call *c, const struct door_surface *s, struct door_held *io)
 {
@@ -173,10 +179,21 @@ static void hold_step(struct door_call *c)
     if (taken && !waits && c->sent) {
         if (named)
             hold_refuse(c, s, &conflict, names.v[which]);
-    } else if (!c->sent || !door_before(c, web_get_number(c->scratch, "again_ms"))) {
-        web_set_number(c->scratch, "again_ms", c->elapsed_ms + AGAIN_MS);
+    } else if (!c->sent || !door_before(c, hold_state(c)->again_ms)) {
+        hold_state(c)->again_ms = c->elapsed_ms + AGAIN_MS;
         hold_send(c, s, names, ms);
     }
 }
 
-const struct door_tool door_hold = {"hold", hold_step, hold_target};
+static bool hold_refresh(struct door_call *c, json_t *io)
+{
+    struct door_surface *holds = door_workspace(c->door, WORKSPACE_HOLDS);
+    bool coming = false;
+
+    json_object_del(io, "holds");
+    if (door_peek(c->door, holds, &coming) != NULL)
+        json_object_set_new(io, "holds", door_holds_of(c, holds));
+    return !coming || door_patience_ended(c);
+}
+
+const struct door_tool door_hold = {"hold", hold_step, hold_target, .refresh = hold_refresh};

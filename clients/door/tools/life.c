@@ -3,7 +3,10 @@
 #include "agent/move.h"
 #include "atlas/atlas.h"
 #include "chronicle/chronicle.h"
-#include "door/internal.h"
+#include "door/calls/acts.h"
+#include "door/calls/call.h"
+#include "door/directory/home.h"
+#include "door/tools/table.h"
 
 #include <coalition/retirement.h>
 #include <mosaik/redeploy.h>

@@ -4,6 +4,7 @@
  * the workspace takes them once. The reader checks signature and repetition itself, so not even a
  * whole committee can put words into an author's mouth. */
 #include "door/calls/names.h"
+#include "door/directory/home.h"
 #include "door/tools/workspace.h"
 
 #include <mosaik/values.h>
@@ -12,6 +13,11 @@
 #include <string.h>
 
 #define SHOWN_MAX 4000u /* characters: all that `say` takes */
+
+struct mail_state {
+    bool posted;
+};
+DOOR_CALL_STATE(mail_state, NULL)
 
 struct door_surface *door_mail(struct door *d)
 {
@@ -44,7 +50,7 @@ static void mail_send(struct door_call *c, struct door_surface *mail,
     letter->attachments = (struct workspace_attachments){attachments.v, attachments.n};
     mk_sign_value(&workspace_letter_type, letter, WORKSPACE_LETTER_TAG, mail_deployment(mail),
                   &c->door->key);
-    json_object_set_new(c->scratch, "posted", json_true());
+    mail_state(c)->posted = true;
     door_send(c, mail->component, &workspace_command_type, &command);
 }
 
@@ -55,7 +61,7 @@ void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64
 
     if (mail == NULL) {
         door_fail(c, "not_found", "the coalition has no mail any more");
-    } else if (!web_has(c->scratch, "posted")) {
+    } else if (!mail_state(c)->posted) {
         if (door_need(c, mail))
             mail_send(c, mail, acts, index);
     } else if (door_workspace_shows(c, mail, &at)) {

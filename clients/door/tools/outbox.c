@@ -3,6 +3,7 @@
  * A path is judged after all links are resolved, and again by the descriptor that was opened, so
  * changing a link in between gains nothing. What lies outside the folders gets one answer whether
  * it exists or not. */
+#include "door/directory/home.h"
 #include "door/tools/workspace.h"
 
 #include <mosaik/files.h>

@@ -1,8 +1,10 @@
 /* overview.c - the tool `overview`: the agent, its team, and the surfaces. */
 #include "door/calls/member.h"
 #include "door/calls/names.h"
-#include "door/tools/workspace.h"
+#include "door/directory/home.h"
+#include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
+#include "door/tools/workspace.h"
 
 #include <string.h>
 
@@ -116,7 +118,7 @@ static json_t *overview_describe(struct door_call *c, const struct door_surface 
         why_not = door_ticket_advice(d, s->component, true, &c->arena);
     json_object_foreach(may, tool, rate)
     {
-        if (why_not == NULL && overview_applies(d, door_tool_named(tool), s, may))
+        if (why_not == NULL && overview_applies(d, door_tool_named(d, tool), s, may))
             json_array_append_new(can, json_string(tool));
     }
     return json_pack("{s:s,s:s,s:s%,s:o,s:s*,s:s*}", "surface", s->name, "kind",

@@ -1,9 +1,10 @@
-/* page_data.c - what the owners' page shows (page.h). Every list that is cut comes with its total.
+/* page_data.c - what the owners' page shows. Every list that is cut comes with its total.
  */
+#include "door/calls/member.h"
 #include "door/calls/names.h"
-#include "door/commands/page.h"
-#include "door/tools/workspace.h"
+#include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
+#include "door/tools/workspace.h"
 #include "membership/membership.h"
 
 #include <mosaik/values.h>
@@ -413,5 +414,8 @@ static void data_task(struct door_call *c)
     c->result = task;
 }
 
+/** Of {state?, tag?, after?, mail?}: counts, a page of tasks, members, holds, and the letters up to
+ * the index `mail`. Without a state it gives the first few tasks of each. */
 const struct door_tool door_page_view = {"page_view", data_view};
+/** Of {task}: its texts, files and dependencies, and the call that proves its result. */
 const struct door_tool door_page_task = {"page_task", data_task};

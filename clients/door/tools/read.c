@@ -1,11 +1,18 @@
 /* read.c - the tools `read` and `verify`. They answer from the archives. */
 #include "door/calls/names.h"
+#include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
 
 #include <mosaik/clock.h>
 
 #define LIMIT_MAX 50u  /* as in tools.json */
 #define CITED_MS 1000u /* that a page waits for a surface which it cites */
+
+struct read_state {
+    bool waits; /* for a cited surface */
+    uint64_t until_ms;
+};
+DOOR_CALL_STATE(read_state, NULL)
 
 /* --- read ------------------------------------------------------------------------------------- */
 
@@ -109,9 +116,9 @@ static bool read_put_names(struct door_call *c, json_t *io_items)
     door_legend_apply(&n.legend, io_items);
     json_decref(c->legend);
     c->legend = n.legend.used;
-    if (n.coming && !web_has(c->scratch, "cited_ms"))
-        web_set_number(c->scratch, "cited_ms", mk_min(c->elapsed_ms + CITED_MS, c->limit_ms));
-    return (!n.coming || !door_before(c, web_get_number(c->scratch, "cited_ms"))) &&
+    if (n.coming && !read_state(c)->waits)
+        *read_state(c) = (struct read_state){true, mk_min(c->elapsed_ms + CITED_MS, c->limit_ms)};
+    return (!n.coming || !door_before(c, read_state(c)->until_ms)) &&
            (!n.has_peers || door_need_names(c));
 }
 

@@ -1,10 +1,17 @@
 /* rent.c - what the workload of [life] would cost at the coalition's Compute, and asking for it. */
 #include "compute/client.h"
-#include "door/internal.h"
+#include "door/calls/call.h"
+#include "door/calls/surfaces.h"
+#include "door/tools/table.h"
 
 #include <mosaik/files.h>
 #include <mosaik/refusal.h>
 #include <mosaik/text.h>
+
+struct rent_state {
+    bool plain; /* the request is sent without its needs */
+};
+DOOR_CALL_STATE(rent_state, NULL)
 
 static uint32_t rent_seconds(const struct door *d)
 {
@@ -101,9 +108,9 @@ void door_quote(struct door_call *c)
 }
 
 /* A module at revision 0 takes no needs, and may know this request without them. */
-static bool rent_refuses_needs(const struct door_call *c)
+static bool rent_refuses_needs(struct door_call *c)
 {
-    return c->sent && c->status == MK_EREFUSED && json_object_get(c->scratch, "plain") == NULL &&
+    return c->sent && c->status == MK_EREFUSED && !rent_state(c)->plain &&
            (mk_fault_is(&c->fault, MK_RULE_COMMAND) || mk_fault_is(&c->fault, "nonce"));
 }
 
@@ -131,14 +138,14 @@ void door_rent(struct door_call *c)
     struct mk_key renter;
 
     if (rent_refuses_needs(c)) {
-        json_object_set_new(c->scratch, "plain", json_true());
+        rent_state(c)->plain = true;
         c->sent = false;
     }
     if (s == NULL || door_was_sent(c, s->component) || !rent_needs(c, &needs) ||
         !rent_key(c, &renter))
         return;
     command.u.submit = rent_request(c, &s->component->reference.deployment, &renter);
-    if (json_object_get(c->scratch, "plain") == NULL) {
+    if (!rent_state(c)->plain) {
         command = (struct compute_command){compute_command_SubmitNeeds,
                                            .u.submit_needs = {command.u.submit, needs}};
         compute_command_sign(&command, &s->component->reference.deployment, &renter);

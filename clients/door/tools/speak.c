@@ -8,6 +8,7 @@
  * one that is addressed to somebody keeps the door running for a while. */
 #include "agent/agent.h"
 #include "door/calls/names.h"
+#include "door/tools/table.h"
 #include "door/tools/workspace.h"
 
 #include <mosaik/refusal.h>
@@ -17,6 +18,22 @@
 
 #define UNMAILED_MS 3600000u
 #define ROSTER_LEAD 256u /* words by which the majority of a roster may be ahead of this member */
+
+struct speak_state {
+    uint64_t seq;  /* with which it was sent, while it has the turn; else 0 */
+    uint64_t next; /* the stream's next index when the deadline was last extended */
+    bool said;     /* it is on the agent's stream, and only the mail remains */
+    json_t *note;  /* further members for its record; or NULL */
+};
+
+static void speak_state_done(void *arg)
+{
+    struct speak_state *s = arg;
+
+    json_decref(s->note);
+}
+
+DOOR_CALL_STATE(speak_state, speak_state_done)
 
 static struct door_surface *speak_stream(const struct door *d, enum voice_stream stream)
 {
@@ -51,9 +68,9 @@ static void speak_conclude(struct door_call *c, const struct door_surface *s, ui
                                   : NULL);
         return;
     }
-    if (!web_has(c->scratch, "said")) {
-        web_set_number(c->scratch, "said", index);
-        json_object_del(c->scratch, "seq"); /* the next word's turn */
+    if (!speak_state(c)->said) {
+        speak_state(c)->said = true;
+        speak_state(c)->seq = 0; /* the next word's turn */
         c->limit_ms = c->elapsed_ms + c->door->timeout_ms;
         door_wake(c->door);
     }
@@ -81,9 +98,9 @@ static bool speak_was_said(struct door_call *c, const struct door_surface *s)
 /* A member has one vote in a stream, so its words take turns. */
 static bool speak_has_turn(const struct door_call *c)
 {
-    mk_list_each_of (const struct door_call, other, &c->door->calls, node) {
+    mk_list_each_of (struct door_call, other, &c->door->calls, node) {
         if (other != c && other->tool == c->tool && other->result == NULL &&
-            web_get_number(other->scratch, "seq") != 0)
+            speak_state(other)->seq != 0)
             return false;
     }
     return true;
@@ -92,9 +109,9 @@ static bool speak_has_turn(const struct door_call *c)
 /* A word that waits for its turn gets its whole timeout again whenever the stream moves. */
 static void speak_extend_deadline(struct door_call *c, uint64_t next)
 {
-    if (web_get_number(c->scratch, "seq") != 0 || web_get_number(c->scratch, "next") == next)
+    if (speak_state(c)->seq != 0 || speak_state(c)->next == next)
         return;
-    web_set_number(c->scratch, "next", next);
+    speak_state(c)->next = next;
     c->limit_ms = c->elapsed_ms + c->door->timeout_ms;
 }
 
@@ -117,7 +134,7 @@ static uint64_t speak_next(struct door_call *c)
     }
     next = mk_archive_status(s->archive)->last + 1;
     speak_extend_deadline(c, next);
-    return speak_has_turn(c) && next > web_get_number(c->scratch, "seq") ? next : 0;
+    return speak_has_turn(c) && next > speak_state(c)->seq ? next : 0;
 }
 
 static void speak_send(struct door_call *c, enum voice_stream stream, const void *word,
@@ -138,9 +155,9 @@ static void speak_send(struct door_call *c, enum voice_stream stream, const void
     digest = speak_digest(speak.payload);
     note = json_pack("{s:o,s:I}", "word", web_json_hex(MK_ID_BYTES(&digest)), "from",
                      (json_int_t)from);
-    json_object_update(note, json_object_get(c->scratch, "note"));
+    json_object_update(note, speak_state(c)->note);
     if (door_act_begin(c, note, about) && !speak_was_said(c, s)) {
-        web_set_number(c->scratch, "seq", held->last + 1);
+        speak_state(c)->seq = held->last + 1;
         agent_speak_sign(&speak, &held->newest->head.deployment, &c->door->key);
         door_send(c, s->component, &agent_speak_type, &speak);
     }
@@ -200,7 +217,8 @@ static bool speak_plan_delivery(struct door_call *c, const struct voice_act *act
                          "to", to->some ? MK_HEX(&to->v) : NULL);
     else if (is_own && act->to.some)
         note = json_pack("{s:I}", "due", (json_int_t)(mk_wall_ms(c->door->loop) + UNMAILED_MS));
-    json_object_set_new(c->scratch, "note", note != NULL ? note : json_object());
+    json_decref(speak_state(c)->note);
+    speak_state(c)->note = note;
     return true;
 }
 

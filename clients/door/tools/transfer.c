@@ -7,10 +7,11 @@
 
 struct door_transfer *door_transfer_new(struct door_call *c, struct door_component *workspace)
 {
-    c->transfer = mk_alloc(sizeof *c->transfer);
-    c->transfer->call = c;
-    c->transfer->workspace = workspace;
-    return c->transfer;
+    struct door_transfer *t = mk_alloc(sizeof *t);
+
+    t->call = c;
+    t->workspace = workspace;
+    return t;
 }
 
 void door_transfer_free(struct door_transfer *t)

@@ -28,8 +28,10 @@ struct door_transfer {
     } window[DOOR_TRANSFER_WINDOW];
 };
 
-/** An empty one, as c->transfer. */
+/** An empty one; given. Free it when the call ends. */
 struct door_transfer *door_transfer_new(struct door_call *c, struct door_component *workspace);
+/** NULL is fine. */
+void door_transfer_free(struct door_transfer *t);
 /** Takes what has arrived and sends for more, and tells the progress. True: all have arrived. */
 bool door_transfer_step(struct door_transfer *t);
 

@@ -3,11 +3,12 @@
  * A cursor is an index in each of three streams. HOME/wait.json keeps it by deployment and stream,
  * and is written in the step that answers. So of two calls that wait, one gets each item. A source
  * that is down keeps its index, and holds up neither the others nor the answer. */
-#include "door/directory/cursors.h"
 #include "door/calls/names.h"
 #include "door/calls/rollback.h"
-#include "door/tools/workspace.h"
+#include "door/directory/cursors.h"
+#include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
+#include "door/tools/workspace.h"
 
 #include <inttypes.h>
 

@@ -7,17 +7,16 @@
  *   artifact.c  attach and fetch, on transfer.c; outbox.c says which files may leave
  *
  * As everywhere in the door, false and NULL mean that the call has failed or must wait. */
-#ifndef DOOR_SHARING_H
-#define DOOR_SHARING_H
+#ifndef DOOR_WORKSPACE_H
+#define DOOR_WORKSPACE_H
 
-#include "door/internal.h"
+#include "door/calls/acts.h"
 #include "workspace/workspace.h"
 
 #define DOOR_ARTIFACT_PREFIX "blake3:"
+#define DOOR_ARTIFACTS_PATH "/artifacts/" /* and a hash in hex: the URL of a file part */
+#define DOOR_FILE_TYPE "application/octet-stream"
 #define DOOR_MINUTE_MS 60000u
-
-extern const struct door_tool door_write, door_hold, door_wait, door_attach, door_fetch,
-    door_detach;
 
 /* --- workspace.c --------------------------------------------------------------------------------
  */

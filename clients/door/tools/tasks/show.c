@@ -1,7 +1,8 @@
 /* show.c - how tasks are shown: rows, the tool `tasks`, news, and A2A's status (tasks.h). */
 #include "door/calls/names.h"
-#include "door/tools/workspace.h"
+#include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
+#include "door/tools/workspace.h"
 
 #include <stdlib.h>
 
@@ -214,6 +215,11 @@ static struct board_texts show_answered(const struct door_board *v)
     return texts;
 }
 
+struct texts_state {
+    uint64_t seq; /* of the card whose texts were last queried */
+};
+DOOR_CALL_STATE(texts_state, NULL)
+
 bool door_task_texts(const struct door_board *v, struct door_task_texts *ret,
                      const struct board_card *card)
 {
@@ -231,8 +237,8 @@ bool door_task_texts(const struct door_board *v, struct door_task_texts *ret,
         show_offer_trace(v, &ret->result, result, card->result.v.seq);
     if (ret->body.some && ret->result.some == card->result.some)
         return true;
-    if (!c->queried || web_get_number(c->scratch, "texts_at") != card->seq) {
-        web_set_number(c->scratch, "texts_at", card->seq);
+    if (!c->queried || texts_state(c)->seq != card->seq) {
+        texts_state(c)->seq = card->seq;
         door_query(c, v->traces->component, &board_query_type,
                    &(struct board_query){v->revised ? board_query_Texts : board_query_Show,
                                          .u.show = {card->id}});

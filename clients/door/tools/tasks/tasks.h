@@ -1,10 +1,10 @@
 /* tasks.h - the coalition's first board, as the door's tools see it. All of it is certified.
  *
- *   view.c   the copies, and which task a name means
- *   first.c  cards for a board at revision 0, which publishes none
- *   show.c   rows, the tool `tasks`, news
+ *   view.c     the copies, and which task a name means
+ *   first.c    cards for a board at revision 0, which publishes none
+ *   show.c     rows, the tool `tasks`, news
  *   history.c  the notes and mail that are shown with a task
- *   tasks.c        the acts
+ *   action.c   what post.c, take.c, finish.c and review.c share
  *
  * A call first asks a member how far the surfaces have come, and waits for the copies to get there.
  * So it sees what others did before it began. None of this uses the call's own door_query(). As
@@ -13,7 +13,7 @@
 #define DOOR_TASKS_H
 
 #include "board/listing.h"
-#include "door/internal.h"
+#include "door/calls/acts.h"
 
 /** The board as one step sees it. */
 struct door_board {
@@ -47,6 +47,9 @@ bool door_board_find(struct door_board *v, const struct board_card **ret, const 
 /** The same by what board_name_parse() gives. */
 bool door_board_card(struct door_board *v, const struct board_card **ret, const char *argument,
                      const struct mk_id *id, unsigned bytes);
+/** A call asks the board again only once for a task that it cannot find. This allows it once more.
+ */
+void door_board_forget_miss(struct door_call *c);
 
 /** Its short id, given; and one of board_stage_names. */
 json_t *door_task_name(const struct board_card *card);

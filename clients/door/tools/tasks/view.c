@@ -6,6 +6,8 @@
 #include "door/calls/names.h"
 #include "door/tools/tasks/tasks.h"
 
+#include <string.h>
+
 #define RETRY_MS 1000u /* after a query that nobody answered */
 
 /* What the door keeps of the board. Calls that begin together share one query. */
@@ -25,6 +27,18 @@ struct door_board_state {
     size_t n_cards;
     struct mk_arena arena;
 };
+
+/* What one call keeps of the board. */
+struct view_call {
+    uint64_t query; /* the number of the query that it waits for; 0: none */
+    bool has_heads;
+    struct board_heads_v2 heads; /* the answer to that query */
+    uint64_t patience_ms; /* the age up to which the call waits for the copies to get there */
+    bool has_index;
+    uint64_t index; /* that door_board_has_caught_up() waits for */
+    bool missed;    /* a task was not found, and the board was asked again */
+};
+DOOR_CALL_STATE(view_call, NULL)
 
 struct door_surface *door_board_traces(const struct door *d)
 {
@@ -51,6 +65,16 @@ static void view_unfollow(struct door_surface *s)
 }
 
 /* --- how far the surfaces have come ----------------------------------------------------------- */
+
+static uint64_t view_head_of(const struct board_heads_v2 *heads, const struct door_surface *s)
+{
+#define HEAD(S, type, field)               \
+    if (strcmp(s->spec.name, #field) == 0) \
+        return heads->field;
+    BOARD_HEADS_V2_TABLE(HEAD, board_heads_v2)
+#undef HEAD
+    return 0;
+}
 
 static void view_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                           const struct mk_fault *fault)
@@ -95,36 +119,37 @@ static void view_ask(const struct door_board *v, struct door_board_state *s)
 
 void door_board_ask_again(struct door_call *c)
 {
-    json_object_del(c->scratch, "board_query");
-    json_object_del(c->scratch, "board_heads");
+    view_call(c)->query = 0;
+    view_call(c)->has_heads = false;
     mk_later(c->door->loop, &c->task);
 }
 
-/* The answer to a query that was sent after the call began, by the surfaces' names. */
-static json_t *view_heads(const struct door_board *v, struct door_board_state *s)
+/* The answer to a query that was sent after the call began. */
+static const struct board_heads_v2 *view_heads(const struct door_board *v,
+                                               struct door_board_state *s)
 {
     struct door_call *c = v->call;
-    json_t *heads = json_object_get(c->scratch, "board_heads");
+    struct view_call *own = view_call(c);
 
-    if (heads != NULL)
-        return heads;
-    if (!web_has(c->scratch, "board_query"))
-        web_set_number(c->scratch, "board_query", s->asked + 1);
-    if (s->answered < web_get_number(c->scratch, "board_query")) {
+    if (own->has_heads)
+        return &own->heads;
+    if (own->query == 0)
+        own->query = s->asked + 1;
+    if (s->answered < own->query) {
         if (s->answered == s->asked)
             view_ask(v, s);
         return NULL;
     }
     if (!view_was_heard(s->status)) {
-        json_object_del(c->scratch, "board_query");
+        own->query = 0;
         if (!v->quiet)
             door_fail_by(c, v->traces->component, s->status, &s->fault);
         return NULL;
     }
-    heads = web_json_of(&board_heads_v2_type, &s->heads);
-    web_set_number(heads, "patience_ms", c->elapsed_ms + c->door->timeout_ms / 2);
-    json_object_set_new(c->scratch, "board_heads", heads);
-    return heads;
+    own->heads = s->heads;
+    own->patience_ms = c->elapsed_ms + c->door->timeout_ms / 2;
+    own->has_heads = true;
+    return &own->heads;
 }
 
 static bool view_has(const struct door_board *v, struct door_surface *s)
@@ -142,11 +167,12 @@ static bool view_has(const struct door_board *v, struct door_surface *s)
 
 struct door_surface *door_board_need(const struct door_board *v, unsigned surface)
 {
-    json_t *heads = json_object_get(v->call->scratch, "board_heads");
+    const struct view_call *own = view_call(v->call);
     struct door_surface *s = view_surface(v, surface);
 
-    if (!view_has(v, s) || (view_newest(s)->head.index < web_get_number(heads, s->spec.name) &&
-                            door_before(v->call, web_get_number(heads, "patience_ms"))))
+    if (!view_has(v, s) ||
+        (own->has_heads && view_newest(s)->head.index < view_head_of(&own->heads, s) &&
+         door_before(v->call, own->patience_ms)))
         return NULL;
     return s;
 }
@@ -155,19 +181,16 @@ bool door_board_has_caught_up(struct door_call *c, const struct door_surface *s)
 {
     struct door_board_state *state = c->door->board;
     const struct door_surface *traces = door_board_traces(c->door);
-    json_t *heads;
     bool behind;
 
     if (state == NULL || state->overstated || door_extra(c, "held") != NULL || traces == NULL ||
         s->component != traces->component)
         return true;
     /* The call keeps its first number, or it would chase the heads that other calls hear. */
-    if (!web_has(c->scratch, "board_index")) {
-        heads = web_json_of(&board_heads_v2_type, &state->heads);
-        web_set_number(c->scratch, "board_index", web_get_number(heads, s->spec.name));
-        json_decref(heads);
-    }
-    behind = view_newest(s)->head.index < web_get_number(c->scratch, "board_index");
+    if (!view_call(c)->has_index)
+        view_call(c)->index = view_head_of(&state->heads, s);
+    view_call(c)->has_index = true;
+    behind = view_newest(s)->head.index < view_call(c)->index;
     if (behind && door_before(c, c->door->timeout_ms / 2))
         return false;
     state->overstated = behind;
@@ -245,7 +268,7 @@ static struct door_board_state *view_state(struct door *d)
 static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
 {
     struct door_surface *backlog, *tasks;
-    json_t *heads;
+    const struct board_heads_v2 *heads;
 
     *v = (struct door_board){c, door_board_traces(c->door), .quiet = quiet};
     if (v->traces == NULL)
@@ -260,8 +283,8 @@ static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
     if (heads == NULL || !door_need_names(c))
         return false;
     v->terms = v->traces->component->organism->content;
-    v->revised = web_get_number(heads, "revision") > 0 || view_newest(backlog) != NULL;
-    v->has_history = web_get_number(heads, "revision") >= 2;
+    v->revised = heads->revision > 0 || view_newest(backlog) != NULL;
+    v->has_history = heads->revision >= 2;
     if (!v->revised && backlog->archive != NULL && mk_archive_status(backlog->archive)->error != 0)
         view_unfollow(backlog); /* or the refusal of a released member would outlast its upgrade */
     v->copy = (struct board_copy){
@@ -270,7 +293,7 @@ static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
     if (!view_cards(v, c->door->board) ||
         (tasks->archive != NULL && door_board_need(v, BOARD_TASKS) == NULL))
         return false;
-    v->seq = v->revised ? web_get_number(heads, "traces") : view_newest(v->traces)->head.index;
+    v->seq = v->revised ? heads->traces : view_newest(v->traces)->head.index;
     return true;
 }
 
@@ -317,13 +340,18 @@ bool door_board_card(struct door_board *v, const struct board_card **ret, const 
 
     if (rv != MK_ENOTFOUND)
         return rv == 0;
-    if (web_has(c->scratch, "board_missed"))
+    if (view_call(c)->missed)
         return door_fail(c, "not_found", "%s: the board has no task %s; coalition_tasks lists them",
                          argument, board_name(id, bytes).text);
     /* It may have left the copy of one map and not yet reached that of the other. */
-    json_object_set_new(c->scratch, "board_missed", json_true());
+    view_call(c)->missed = true;
     door_board_ask_again(c);
     return false;
+}
+
+void door_board_forget_miss(struct door_call *c)
+{
+    view_call(c)->missed = false;
 }
 
 static bool view_began_at(const struct board_card *card, uint64_t seq)

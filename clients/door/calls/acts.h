@@ -1,0 +1,34 @@
+/* acts.h - actions: the mandate, consent, the journal and idempotency keys. */
+#ifndef DOOR_CALLS_ACTS_H
+#define DOOR_CALLS_ACTS_H
+
+#include "door/calls/surfaces.h"
+
+int door_acts_open(struct door *d, struct mk_fault *reterr);
+/** Around the step of a tool that acts. */
+bool door_act_admit(struct door_call *c);
+void door_act_end(struct door_call *c);
+/** Call it before anything is sent. It applies the mandate, and makes the act's record durable with
+ * the members of note (taken), from which a later call can tell what became of it. about is a ref
+ * for the person who is asked, or NULL. */
+bool door_act_begin(struct door_call *c, json_t *note, const struct door_found *about);
+/** For nonces and salts: unguessable, yet the same whenever that `once` and number come again. */
+struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint64_t number);
+
+/* --- `once` (once.c) -------------------------------------------------------------------------- */
+
+/** A word that was never used; given. */
+json_t *door_word_new(struct mk_env *loop);
+/** Gives the arguments of an act a `once` if they have none, and its `caller` unless that is the
+ * HOME's owner. */
+void door_once_scope(struct door_call *c);
+/** The key in home.acts of an act's arguments, or of its record. */
+const char *door_once_key(char out[MK_ID_HEX], const char *tool, const json_t *with_once);
+/** What a record keeps of its arguments; given. `kept` names one that counts even if it is empty.
+ */
+json_t *door_once_digest(json_t *arguments, const char *kept);
+bool door_once_is_same(const json_t *record, json_t *arguments);
+/** Ends a call with the outcome of c->repeated, and with what has become of that since. */
+void door_once_repeat(struct door_call *c);
+
+#endif

@@ -1,0 +1,115 @@
+/* call.h - what a tool is, and how a call of it runs.
+ *
+ * A tool is one function, its step. The door runs the step when the call begins and again whenever
+ * anything changed, until it has set a result. So a step looks at the present state each time, and
+ * keeps little, in a DOOR_CALL_STATE(). Helpers that return false or NULL have either ended the
+ * call with an error or found that it must wait; the step returns in both cases. */
+#ifndef DOOR_CALLS_CALL_H
+#define DOOR_CALLS_CALL_H
+
+#include "door/calls/request.h"
+#include "door/directory/gateway.h"
+
+struct door_tool {
+    const char *name;
+    void (*step)(struct door_call *c);
+    /* Of a tool that acts, else NULL: the surface that it needs, or NULL where there is none. */
+    struct door_surface *(*target)(const struct door *d);
+    /* A step that runs after the act, also across restarts, while its record has `due`. */
+    void (*duty)(struct door_call *c);
+    /* Does it act on items of this surface? May be NULL. */
+    bool (*acts_on)(const struct door *d, const struct door_surface *s);
+    /* Where the mandate has a rate for each surface: the one that a call names, and whether the
+     * mandate's `may` names s. Else NULL. */
+    const char *(*scope)(const json_t *arguments);
+    bool (*in_scope)(const json_t *may, const struct door_surface *s);
+    /* Of a tool that only reads: is it of use here? NULL: always. */
+    bool (*offered)(const struct door *d);
+    /* Adjusts c->arguments once they are checked, from what the caller gave. May be NULL. */
+    void (*prepare)(struct door_call *c, const json_t *given);
+    /* Updates the answer to a repeat of the successful action c->repeated. False: wait. May be
+     * NULL. */
+    bool (*refresh)(struct door_call *c, json_t *io_answer);
+};
+
+struct door_call {
+    struct mk_list node;
+    struct door *door;
+    const struct door_tool *tool;
+    struct door_request *request; /* NULL: a duty, or nobody waits any more */
+    json_t *arguments, *result, *proof, *legend;
+    struct door_state *states; /* of door_call_state() */
+    struct mk_arena arena;     /* emptied after each step */
+    bool is_duty, raw;
+    bool as_0_2; /* it behaves as in 0.2.0 where the releases disagree */
+
+    uint64_t began_ns, elapsed_ms, told_ms, every_ms;
+    uint32_t timeout_ms;
+    uint64_t limit_ms; /* of elapsed_ms; a step may raise it */
+    uint64_t again_ms; /* the step runs by then at the latest */
+    struct mk_task task;
+    struct mk_timer timer;
+
+    /* An act. */
+    bool word_given;   /* its `once` is not the caller's */
+    json_t *repeated;  /* the record whose outcome it repeats */
+    bool admitted;     /* the mandate allowed it when it came */
+    uint64_t microusd; /* the most that it can cost; its step sets that */
+    json_t *record;    /* in the journal, once it has begun */
+    bool resumed;      /* an earlier call began it, and may have been committed */
+    json_t *question;  /* for a person */
+    struct mk_exec exec;
+    struct door_component *sent_to;
+    bool sending, sent;     /* no step runs while sending */
+    bool querying, queried; /* the last that was sent is a query; and its answer has come */
+    int status;             /* of what was sent */
+    struct mk_fault fault;
+    struct mk_buf answer;
+};
+
+/** A kind of state that a tool, or a helper of tools, keeps between the steps of a call. */
+struct door_state_type {
+    size_t size;
+    void (*done)(void *state); /* frees its members; may be NULL */
+};
+/** The call's state of that type. It is zero at first, stays in place, and is freed with the call.
+ */
+void *door_call_state(struct door_call *c, const struct door_state_type *type);
+/** Defines `struct name *name(struct door_call *c)`, a typed door_call_state() for one file. */
+#define DOOR_CALL_STATE(name, done)                                             \
+    static struct name *name(struct door_call *c)                               \
+    {                                                                           \
+        static const struct door_state_type type = {sizeof(struct name), done}; \
+        return door_call_state(c, &type);                                       \
+    }
+
+const struct door_tool *door_tool_named(const struct door *d, const char *name);
+struct door_call *door_call_new(struct door *d, const struct door_tool *tool);
+void door_call_free(struct door_call *c);
+/** Runs every step again at the end of this turn. arg is the door. */
+void door_wake(void *arg);
+/** Ends the call with an error and returns false. The text must hold no words of others. */
+bool door_fail(struct door_call *c, const char *code, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/** After door_fail(): says what to do, where the sentence of the error's code would mislead. */
+void door_advise(struct door_call *c, const char *next);
+/** door_fail() for an error of the library. What another committee said goes under `untrusted`. */
+bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
+                  const struct mk_fault *fault);
+/** Is the call younger than ms? Then its step runs again when it is that old. */
+bool door_before(struct door_call *c, uint64_t ms);
+/** True at once, and then each time that ms have passed. */
+bool door_every(struct door_call *c, uint64_t ms);
+/** Sends a command to a component that is followed. The step runs again once c->sent is set. */
+void door_send(struct door_call *c, struct door_component *to, const struct mk_type *type,
+               const void *command);
+void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_bytes command);
+/** The same for a query of another committee. The step runs again once c->queried is set. */
+void door_query(struct door_call *c, struct door_component *to, const struct mk_type *type,
+                const void *query);
+/** Has door_send() ended? Then so has the call, with {} or the error. */
+bool door_was_sent(struct door_call *c, const struct door_component *to);
+/** A member of `extra`: arguments for programs, which tools.json does not offer to models. */
+json_t *door_extra(const struct door_call *c, const char *key);
+
+#endif

@@ -1,0 +1,45 @@
+/* request.h - how a protocol or a program calls a tool. */
+#ifndef DOOR_CALLS_REQUEST_H
+#define DOOR_CALLS_REQUEST_H
+
+#include "door/data/catalog.h"
+
+/** Lent for the callback. */
+struct door_answer {
+    json_t *value;        /* what the tool gives, or {error} */
+    json_t *proof;        /* base64url of pc(AnswerProof); or NULL */
+    const char *question; /* with the error `consent`: if a person agrees, call again `confirmed` */
+    json_t *legend;       /* of the page that `proof` proves (catalog.h); or NULL */
+};
+
+/** Memory of the caller, in place until done() or door_cancel(). */
+struct door_request {
+    void (*done)(struct door_request *r, const struct door_answer *a); /* from the loop */
+    void (*waiting)(struct door_request *r); /* about once a second; may be NULL */
+    bool raw;                                /* for programs: see door_items() */
+    bool confirmed;
+    const char *trace;          /* a W3C traceparent for the journal; may be NULL */
+    uint64_t progress, total;   /* bytes of an artifact, for waiting(); else 0 */
+    const char *caller;         /* whose `once` it is; NULL: the HOME's owner's */
+    const char *word;           /* the `once` of an act that has none; NULL or "": a new one */
+    const uint32_t *timeout_ms; /* NULL: the door's */
+    bool from_shell;            /* `agent do`, which ends with its call */
+    const int *pid;             /* of the process that makes a raw call; NULL: this one */
+    struct door_call *call;     /* private; NULL while none is in flight */
+};
+/** Calls a tool by its name without the prefix. arguments are copied and may be NULL. */
+void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments);
+/** An act that was sent may still be committed. Safe when no call is in flight. */
+void door_cancel(struct door_request *r);
+
+/** Does the coalition have this tool's organism, and does the mandate offer it? */
+bool door_offers(struct door *d, const char *tool);
+/** The names of the tools that door_offers(); given. */
+json_t *door_offered(struct door *d);
+
+/** Identifies the client of a request, for the key `client` of a record; given. A duty with that
+ * key serves only that client, and does not keep the door running. MCP clients all count as one, so
+ * that a restarted one continues. */
+json_t *door_client_of(const struct door_request *r);
+
+#endif

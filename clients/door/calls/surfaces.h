@@ -1,0 +1,49 @@
+/* surfaces.h - verified copies of surfaces, and finding what a ref names. */
+#ifndef DOOR_CALLS_SURFACES_H
+#define DOOR_CALLS_SURFACES_H
+
+#include "door/calls/call.h"
+#include "voice/voice.h"
+
+/** Begins to follow a surface, unless the door does. NULL: its component cannot be bound. */
+const struct mk_archive_status *door_follow(struct door *d, struct door_surface *s);
+/** Did an ACL refuse, rather than a machine's rule? */
+bool door_is_acl_refusal(int err, const struct mk_fault *fault);
+/** What to ask for after such a refusal; lent from a. */
+const char *door_ticket_advice(const struct door *d, const struct door_component *k, bool writes,
+                               struct mk_arena *a);
+/** Its verified copy is here. */
+bool door_need(struct door_call *c, struct door_surface *s);
+/** And its committee answers, so the copy is current. */
+bool door_need_current(struct door_call *c, struct door_surface *s);
+
+/** And the time of its committee is sure (mosaik/clock.h). */
+bool door_need_time(struct door_call *c, struct door_surface *s);
+/** That time, of a surface that is followed. */
+uint64_t door_time_ms(const struct door_surface *s);
+
+/** A module's surface, once its copy is current. */
+struct door_surface *door_need_module(struct door_call *c, enum coa_module_kind kind,
+                                      const struct mk_surface_spec *spec);
+
+struct mk_archive_state *door_present(const struct door_surface *s);
+
+/** What a ref names; lent for this step. */
+struct door_found {
+    struct door_ref ref;
+    struct door_surface *surface;
+    struct mk_evidence_pointer pointer;
+    struct mk_bytes payload;        /* of a stream */
+    struct mk_archive_state *state; /* of a collection */
+};
+/** name is the argument's, for messages. */
+bool door_find(struct door_call *c, struct door_found *ret, const char *name, json_t *ref);
+/** Decodes a stream's item, if it is held and the stream is declared as spec is. */
+bool door_decode(void *ret, const struct door_surface *s, const struct mk_surface_spec *spec,
+                 uint64_t index, struct mk_arena *a);
+/** The pointers of `first` (may be NULL) and of the argument `cites`. */
+bool door_cites(struct door_call *c, struct voice_cites *ret, const struct door_found *first);
+/** The ref of a stream's item that is held; given. */
+json_t *door_ref_at(const struct door_surface *s, uint64_t index);
+
+#endif

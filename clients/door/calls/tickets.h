@@ -1,0 +1,14 @@
+/* tickets.h - the tickets that the gateway presents. */
+#ifndef DOOR_CALLS_TICKETS_H
+#define DOOR_CALLS_TICKETS_H
+
+#include "door/directory/gateway.h"
+
+/** Adds a file to those whose tickets are shown. MK_EINVALID: it holds none. */
+int door_tickets_name(struct door *d, const char *path, struct mk_fault *reterr);
+/** Sets the tickets of a network that is to be opened: those named, and HOME/tickets. */
+int door_tickets_read(struct door *d, struct mk_network_options *io, struct mk_fault *reterr);
+/** Shows them anew if they changed. A file without a ticket is left out, as a trouble. */
+int door_tickets_renew(struct door *d, struct mk_fault *reterr);
+
+#endif

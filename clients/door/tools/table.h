@@ -1,0 +1,61 @@
+/* table.h - all tools. MCP and `agent do` offer those that tools.json describes. */
+#ifndef DOOR_TOOLS_TABLE_H
+#define DOOR_TOOLS_TABLE_H
+
+#include "door/calls/call.h"
+
+/** X(name) stands for `const struct door_tool door_name`. */
+#define DOOR_TOOLS(X) \
+    X(a2a_task)       \
+    X(a2a_tasks)      \
+    X(ask)            \
+    X(attach)         \
+    X(bid)            \
+    X(detach)         \
+    X(fetch)          \
+    X(finish_task)    \
+    X(forecast)       \
+    X(hold)           \
+    X(label)          \
+    X(overview)       \
+    X(page_task)      \
+    X(page_view)      \
+    X(post_task)      \
+    X(purse)          \
+    X(read)           \
+    X(review_task)    \
+    X(say)            \
+    X(take_task)      \
+    X(tasks)          \
+    X(verify)         \
+    X(wait)           \
+    X(write)
+
+#define DOOR_TOOL_DECLARE(name) extern const struct door_tool door_##name;
+DOOR_TOOLS(DOOR_TOOL_DECLARE)
+
+/** For door.tools and door.program_tools. */
+extern const struct door_tool *const door_tools[];
+extern const struct door_tool door_life_tools[];
+
+/** Of {nonce, deadline}: {request, unit_ms, prices by provider}; and sending that request. */
+void door_quote(struct door_call *c);
+void door_rent(struct door_call *c);
+/** Is it the stream `questions` of one of that agent's judges? */
+bool door_is_judge_of(const struct door_component *agent, const struct door_surface *s);
+
+/* --- the market (bid.c) ----------------------------------------------------------------------- */
+
+/** Gives `bid` its further arguments, if the coalition has a market of numbered items. */
+void door_bid_extend(struct door *d);
+
+/* --- the broker (ask.c) ----------------------------------------------------------------------- */
+
+void door_broker_open(struct door *d, bool has_credentials);
+void door_broker_close(struct door *d);
+
+/* --- the purse (budget.c) --------------------------------------------------------------------- */
+
+int door_budget_open(struct door *d, struct mk_fault *reterr);
+
+#endif

@@ -1,0 +1,217 @@
+/* action.c - see action.h. */
+#include "door/tools/tasks/action.h"
+#include "door/tools/workspace.h"
+
+bool door_tasks_view(struct door_board *ret, struct door_call *c)
+{
+    return door_board_view(ret, c) && door_board_need(ret, BOARD_TRACES) != NULL;
+}
+
+const struct mk_head *door_tasks_head(const struct door_board *v)
+{
+    return &mk_archive_status(v->traces->archive)->newest->head;
+}
+
+bool door_tasks_traced(const struct door_board *v, struct board_trace *ret, unsigned events)
+{
+    const struct door_call *c = v->call;
+    const struct mk_id id = web_get_id(c->record, "task");
+
+    for (uint64_t i = mk_archive_status(v->traces->archive)->last;
+         c->record != NULL && i > web_get_number(c->record, "from") && door_board_trace(v, ret, i);
+         i--) {
+        if ((events & 1u << ret->event.tag) != 0 && mk_id_eq(&ret->task, &id) &&
+            mk_peer_eq(&ret->author, &c->door->key.peer))
+            return true;
+    }
+    return false;
+}
+
+bool door_tasks_recorded(struct door_board *v, const struct board_card **ret, uint64_t seq)
+{
+    const struct mk_id id = web_get_id(v->call->record, "task");
+
+    return door_board_card(v, ret, "task", &id, sizeof id) && (*ret)->seq >= seq;
+}
+
+bool door_tasks_answered(const struct door_board *v, struct board_entry *ret)
+{
+    const struct door_call *c = v->call;
+
+    return c->sent && !c->queried && c->status == 0 &&
+           mk_decode(ret, &board_entry_type, mk_buf_bytes(&c->answer), NULL, NULL) == 0 &&
+           ret->task.seq <= door_tasks_head(v)->index;
+}
+
+bool door_tasks_unsent(const struct door_board *v)
+{
+    struct door_call *c = v->call;
+
+    if (c->sent && c->status != 0 && !(c->resumed && door_before(c, c->limit_ms))) {
+        door_fail_by(c, v->traces->component, c->status, &c->fault);
+        if (c->status == MK_ESTALE)
+            door_advise(c, "Somebody else has taken or changed the task meanwhile. Go on with "
+                           "another; coalition_tasks shows its state.");
+    }
+    return !c->sent;
+}
+
+const struct door_found *door_tasks_posting(const struct door_board *v,
+                                            const struct board_card *card)
+{
+    struct door_found *found = mk_arena_take(&v->call->arena, sizeof *found);
+
+    *found = (struct door_found){.ref.index = card->posted, .surface = v->traces};
+    if (!mk_archive_item(v->traces->archive, card->posted, &found->payload, NULL))
+        return NULL;
+    found->pointer = mk_archive_pointer(v->traces->archive, card->posted);
+    return found;
+}
+
+void door_tasks_send(const struct door_board *v, const struct mk_id *id,
+                     const struct board_command *command, const struct board_card *card)
+{
+    struct door_call *c = v->call;
+    json_t *note = json_pack("{s:o,s:o*,s:I}", "task", web_json_hex(MK_ID_BYTES(id)), "name",
+                             card != NULL ? door_task_name(card) : NULL, "from",
+                             (json_int_t)door_tasks_head(v)->index);
+
+    if (c->resumed)
+        json_object_del(note, "from");
+    if (!door_act_begin(c, note, card != NULL ? door_tasks_posting(v, card) : NULL))
+        return;
+    door_send(c, v->traces->component, &board_command_type, command);
+    door_board_ask_again(c);
+}
+
+void door_tasks_refuse(const struct door_board *v, const struct board_card *card, const char *what)
+{
+    static const char *const next[BOARD_STAGES] = {
+        "Nobody holds it. Take it with coalition_take_task first.",
+        "It becomes ready when the tasks of its `waits_for` are done. Take another meanwhile.",
+        "Another agent has it. Leave it; coalition_take_task without `task` finds a free one.",
+        "Its result waits for its author's review. Go on with another task.",
+        "coalition_tasks shows its result.",
+        "Its author can open it again with the verdict redo.",
+        "Stop working on it."};
+    struct door_call *c = v->call;
+
+    door_fail(c, "stale", "task: %s; its state is %s", what, door_task_state(v, card));
+    door_advise(c, board_stage_at(card, v->copy.now_ms) == board_stage_Held &&
+                           board_is_worker(card, &c->door->key.peer)
+                       ? "You hold it. End that with coalition_finish_task."
+                       : next[board_stage_at(card, v->copy.now_ms)]);
+}
+
+void door_tasks_succeed(const struct door_board *v, const char *state, uint64_t seq)
+{
+    v->call->result = json_pack("{s:O*,s:s,s:o*}", "task", json_object_get(v->call->record, "name"),
+                                "state", state, "ref", door_ref_at(v->traces, seq));
+}
+
+/* The card of a done task is not looked at, so that a worker need not follow `finished`. */
+void door_tasks_finished(struct door_board *v, const struct board_trace *trace)
+{
+    const struct board_card *card;
+
+    if (trace->event.tag == board_event_Done && v->revised)
+        door_tasks_succeed(v, board_stage_names[board_stage_Done], trace->seq);
+    else if (door_tasks_recorded(v, &card, trace->seq))
+        door_tasks_succeed(v, door_task_state(v, card), trace->seq);
+}
+
+/* The outcome is known whatever the board says, so its silence or refusal only costs the state.
+ * False: it may still answer. */
+bool door_tasks_refresh(struct door_call *c, json_t *io)
+{
+    static const char *const present[] = {"state", "worker", "minutes_left"};
+    const struct mk_id id = web_get_id(c->repeated, "task");
+    const struct board_card *card;
+    struct door_board board;
+    json_t *row;
+
+    if (!web_has(c->repeated, "task"))
+        return true;
+    if (door_board_peek(&board, c) && door_board_card(&board, &card, "task", &id, sizeof id))
+        row = door_task_row(&board, card);
+    else if (c->result != NULL || door_patience_ended(c))
+        row = json_pack("{s:s}", "state", "unknown");
+    else
+        return false;
+    for (size_t i = 0; i < MK_COUNT(present); i++) {
+        if (web_has(row, present[i]))
+            json_object_set(io, present[i], json_object_get(row, present[i]));
+    }
+    json_decref(row);
+    return true;
+}
+
+bool door_tasks_holds(const struct door_board *v, const struct board_card *card)
+{
+    return card->stage.tag == board_stage_Held && board_is_worker(card, &v->call->door->key.peer);
+}
+
+bool door_tasks_bytes(struct door_call *c, struct mk_bytes *ret, const char *name, unsigned most)
+{
+    *ret = mk_str_bytes(web_get_str(c->arguments, name));
+    return ret->n <= most || door_fail(c, "argument", "%s: at most %u bytes of UTF-8", name, most);
+}
+
+bool door_tasks_tags(struct door_call *c, struct board_tags *ret)
+{
+    json_t *list = json_object_get(c->arguments, "tags");
+    struct mk_str *tags = mk_arena_take(&c->arena, BOARD_TAGS_MAX * sizeof *tags);
+
+    *ret = (struct board_tags){tags, mk_min(json_array_size(list), BOARD_TAGS_MAX)};
+    for (size_t i = 0; i < ret->n; i++)
+        tags[i] = web_str(json_array_get(list, i));
+    return mk_validate(&board_tags_type, ret, NULL) == 0 ||
+           door_fail(c, "argument", "tags: each has at most %u bytes of UTF-8", BOARD_TAG_MAX);
+}
+
+bool door_tasks_attachments(struct door_call *c, struct board_attachments *ret)
+{
+    struct mk_ids ids;
+
+    if (!door_attachments(c, &ids))
+        return false;
+    *ret = (struct board_attachments){ids.v, ids.n};
+    return true;
+}
+
+bool door_tasks_after(struct door_board *v, struct board_after *ret)
+{
+    json_t *list = json_object_get(v->call->arguments, "after");
+    struct mk_id *ids = mk_arena_take(&v->call->arena, BOARD_AFTER_MAX * sizeof *ids);
+    const struct board_card *card;
+
+    *ret = (struct board_after){ids, mk_min(json_array_size(list), BOARD_AFTER_MAX)};
+    for (size_t i = 0; i < ret->n; i++) {
+        if (!door_board_find(v, &card, "after", json_array_get(list, i)))
+            return false;
+        ids[i] = card->id;
+    }
+    return true;
+}
+
+bool door_tasks_named(struct door_board *v, const struct board_card **ret)
+{
+    return door_board_find(v, ret, "task", json_object_get(v->call->arguments, "task"));
+}
+
+bool door_tasks_need_revision(const struct door_board *v, const char *what)
+{
+    return v->revised ||
+           door_fail(v->call, "refused",
+                     "%s: the board offers that once every member of its committee is upgraded",
+                     what);
+}
+
+bool door_tasks_need_history(const struct door_board *v, const char *what)
+{
+    return v->has_history ||
+           door_fail(v->call, "refused",
+                     "%s: the board can store that once every member of its committee is upgraded; "
+                     "until then, send it with coalition_say",
+                     what);
+}

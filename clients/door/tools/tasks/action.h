@@ -1,0 +1,48 @@
+/* action.h - what the tools that change a task share.
+ *
+ * An act's record names its task and where the stream `traces` stood. The act is done when the
+ * agent's own trace appears after that. Sending it again is safe: a post has a nonce, a claim of
+ * one's own task only extends it, and results and verdicts need the present fence. */
+#ifndef DOOR_TOOLS_TASKS_ACTION_H
+#define DOOR_TOOLS_TASKS_ACTION_H
+
+#include "door/tools/tasks/tasks.h"
+
+#define DOOR_EVENT(name) (1u << board_event_##name) /* in a set of events */
+
+bool door_tasks_view(struct door_board *ret, struct door_call *c);
+const struct mk_head *door_tasks_head(const struct door_board *v);
+/** Has the act left a trace of one of these events? */
+bool door_tasks_traced(const struct door_board *v, struct board_trace *ret, unsigned events);
+/** The card of the act's task, once it has caught up with that trace. */
+bool door_tasks_recorded(struct door_board *v, const struct board_card **ret, uint64_t seq);
+/** The board's answer, once the act's command has been taken and its traces are here. */
+bool door_tasks_answered(const struct door_board *v, struct board_entry *ret);
+/** false where the command is out: it then fails the call, or its trace is still to come. */
+bool door_tasks_unsent(const struct door_board *v);
+/** The task's first trace, to cite it and to show it to a person; NULL: it is held no more. */
+const struct door_found *door_tasks_posting(const struct door_board *v,
+                                            const struct board_card *card);
+/** Journals the action and sends its command. card is NULL for a post. */
+void door_tasks_send(const struct door_board *v, const struct mk_id *id,
+                     const struct board_command *command, const struct board_card *card);
+/** Fails the call because of the task's state, and says what can be done in that state. */
+void door_tasks_refuse(const struct door_board *v, const struct board_card *card, const char *what);
+void door_tasks_succeed(const struct door_board *v, const char *state, uint64_t seq);
+/** Ends the call with the state that this trace left. */
+void door_tasks_finished(struct door_board *v, const struct board_trace *trace);
+/** door_tool.refresh: adds the task's present state. */
+bool door_tasks_refresh(struct door_call *c, json_t *io);
+bool door_tasks_holds(const struct door_board *v, const struct board_card *card);
+
+/* --- arguments -------------------------------------------------------------------------------- */
+
+bool door_tasks_bytes(struct door_call *c, struct mk_bytes *ret, const char *name, unsigned most);
+bool door_tasks_tags(struct door_call *c, struct board_tags *ret);
+bool door_tasks_attachments(struct door_call *c, struct board_attachments *ret);
+bool door_tasks_after(struct door_board *v, struct board_after *ret);
+bool door_tasks_named(struct door_board *v, const struct board_card **ret);
+bool door_tasks_need_revision(const struct door_board *v, const char *what);
+bool door_tasks_need_history(const struct door_board *v, const char *what);
+
+#endif

@@ -1,0 +1,312 @@
+/* take.c - the tool `take_task`, and renewing its claim. */
+#include "door/calls/names.h"
+#include "door/tools/table.h"
+#include "door/tools/tasks/action.h"
+
+#include <mosaik/refusal.h>
+
+#define RENEWALS_PER_LEASE 3u
+#define RETRY_MS 1000u /* until a waiting call tries again the tasks that it has lost */
+
+struct take_state {
+    struct mk_buf lost; /* the ids of the tasks that other agents claimed first */
+};
+
+static void take_state_done(void *arg)
+{
+    struct take_state *s = arg;
+
+    mk_buf_done(&s->lost);
+}
+
+DOOR_CALL_STATE(take_state, take_state_done)
+
+static uint64_t tasks_wait_ms(const struct door_call *c)
+{
+    return COA_SECOND_MS * web_get_number(c->arguments, "wait_s");
+}
+
+static uint64_t tasks_claim_ms(const struct door_call *c)
+{
+    return COA_MINUTE_MS * web_get_number(c->arguments, "minutes");
+}
+
+/* As in 0.2.0: the claim lasts one lease, and is renewed while its client is connected. */
+static bool tasks_is_tied(const struct door_call *c)
+{
+    return c->as_0_2 && !c->request->from_shell;
+}
+
+/* Does taking one's own task ask for more time? In 0.2.0 it is refused, so that only one of an
+ * agent's workers gets the task. */
+static bool tasks_may_extend(const struct door_call *c)
+{
+    return !c->as_0_2 || door_extra(c, "extend") != NULL;
+}
+
+/* May a claim of this call be on its way, or be committed? Not after it was lost. */
+static bool tasks_is_claiming(const struct door_call *c)
+{
+    return c->tool == &door_take_task && c->record != NULL && !c->is_duty &&
+           (c->sending || c->sent || c->queried || c->resumed);
+}
+
+/* The tasks that this call has lost to other agents, and those that the agent's other calls are
+ * claiming. The board would grant such a claim twice, since to it the second asks for more time. */
+static struct mk_ids tasks_to_skip(struct door_call *c)
+{
+    const struct mk_buf *lost = &take_state(c)->lost;
+    struct mk_buf ids = {0};
+    struct mk_id id;
+    size_t n;
+
+    mk_buf_put(&ids, lost->p, lost->n);
+    mk_list_each_of (const struct door_call, other, &c->door->calls, node) {
+        if (other != c && tasks_is_claiming(other)) {
+            id = web_get_id(other->record, "task");
+            mk_buf_put(&ids, &id, sizeof id);
+        }
+    }
+    n = ids.n / sizeof id;
+    return (struct mk_ids){(const void *)mk_arena_keep(&c->arena, &ids).p, n};
+}
+
+static bool tasks_is_skipped(struct door_call *c, const struct board_card *card)
+{
+    const struct mk_ids skipped = tasks_to_skip(c);
+
+    for (size_t i = 0; i < skipped.n; i++) {
+        if (mk_id_eq(&skipped.v[i], &card->id))
+            return true;
+    }
+    return false;
+}
+
+/* `untrusted` has the reason in the form in which the board refuses a claim. */
+static void tasks_refuse_claim(const struct door_board *v, const struct board_card *card)
+{
+    json_t *reason = NULL;
+
+    if (card->stage.tag == board_stage_Held)
+        reason =
+            json_sprintf("held: %s has this task until %llu, with fence %u",
+                         MK_HEX(&card->worker.v), (unsigned long long)card->until_ms, card->fence);
+    else if (card->stage.tag == board_stage_Done)
+        reason = json_sprintf("done: %s has finished this task", MK_HEX(&card->worker.v));
+    else if (card->stage.tag == board_stage_Failed)
+        reason = json_string("parked: this task has failed; its author may release it");
+    door_tasks_refuse(v, card, "it cannot be taken");
+    json_object_set_new(json_object_get(v->call->result, "error"), "untrusted", reason);
+}
+
+static void tasks_none_is_ready(struct door_board *v)
+{
+    struct door_call *c = v->call;
+    size_t n[BOARD_STAGES] = {0};
+
+    for (size_t i = 0; i < v->copy.n; i++)
+        n[board_stage_at(&v->copy.cards[i], v->copy.now_ms)]++;
+    door_fail(c, "not_found", "task: none is open%s; %zu are blocked, %zu held, %zu in review",
+              web_has(c->arguments, "tags") ? " with one of these tags" : "",
+              n[board_stage_Blocked], n[board_stage_Held], n[board_stage_Submitted]);
+    door_advise(c, "With wait_s this call waits for one.");
+}
+
+static bool tasks_choose(struct door_board *v, const struct board_card **ret)
+{
+    struct door_call *c = v->call;
+    struct board_pick pick = {c->door->key.peer};
+
+    if (!door_tasks_tags(c, &pick.tags))
+        return false;
+    *ret = board_copy_pick(&v->copy, &pick, tasks_to_skip(c), take_state(c)->lost.n > 0,
+                           v->terms->half_life);
+    if (*ret != NULL)
+        return true;
+    if (!door_before(c, tasks_wait_ms(c)))
+        tasks_none_is_ready(v);
+    else if (door_every(c, RETRY_MS))
+        mk_buf_clear(&take_state(c)->lost);
+    return false;
+}
+
+/* Did the claim fail because of the task's state? The board's rules begin with that state. */
+static bool tasks_claim_lost(struct door_call *c)
+{
+    static const char *const states[] = {"held", "done", "parked", "open", "task"};
+    struct board_entry answer;
+
+    if (c->status == 0 &&
+        mk_decode(&answer, &board_entry_type, mk_buf_bytes(&c->answer), NULL, NULL) == 0)
+        return answer.task.state.tag == board_state_Parked;
+    for (size_t i = 0; c->status == MK_EREFUSED && i < MK_COUNT(states); i++) {
+        if (mk_fault_is(&c->fault, states[i]))
+            return true;
+    }
+    return false;
+}
+
+/* A text, also of bytes that are no UTF-8, and for a model within one page. */
+static json_t *tasks_text(const struct door_board *v, struct mk_bytes body, json_t *name)
+{
+    json_t *exact, *shown = NULL;
+
+    if (v->call->raw)
+        return door_body(body);
+    exact = mk_utf8_valid(body.p, body.n) ? door_body(body) : web_json_hex(body);
+    for (size_t most = DOOR_PAGE_BYTES;
+         shown == NULL || json_string_length(shown) > DOOR_PAGE_BYTES; most /= 2) {
+        json_decref(shown);
+        shown = door_shown(exact, most, json_string_value(name));
+    }
+    json_decref(exact);
+    return shown;
+}
+
+/* Makes this act the only one that renews the claim, if the claim needs renewals. */
+static void tasks_plan_renewals(const struct door_board *v, const struct board_card *card)
+{
+    struct door_call *c = v->call;
+    uint64_t due = mk_wall_ms(c->door->loop) + tasks_claim_ms(c);
+
+    mk_list_each_of (struct door_call, other, &c->door->calls, node) {
+        if (other->is_duty && other->tool == c->tool && other->result == NULL &&
+            web_is(other->record, "task", MK_HEX(&card->id)) &&
+            web_get_number(other->record, "fence") == card->fence) {
+            due = mk_max(due, web_get_number(other->record, "due"));
+            other->result = json_object();
+        }
+    }
+    if (tasks_is_tied(c)) {
+        json_object_set_new(c->record, "client", door_client_of(c->request));
+        if (c->raw)
+            json_object_set_new(c->result, "compatibility", json_string("0.2"));
+    }
+    if (tasks_is_tied(c) || !v->revised) {
+        web_set_number(c->record, "due", due);
+        web_set_number(c->record, "fence", card->fence);
+    }
+}
+
+static void tasks_taken(struct door_board *v, const struct board_card *card)
+{
+    struct door_call *c = v->call;
+    struct door_task_texts texts;
+    json_t *details, *ref;
+
+    if (!door_task_texts(v, &texts, card) || (details = door_task_briefing(v, card)) == NULL)
+        return;
+    ref = json_object_get(details, "ref");
+    c->result = json_pack("{s:o,s:o,s:O,s:o*}", "task", door_task_name(card), "by",
+                          door_name_of(c->door, &card->author), "minutes",
+                          json_object_get(c->arguments, "minutes"), "uncertified",
+                          texts.uncertified ? json_true() : NULL);
+    json_object_update(c->result, details);
+    json_object_set_new(
+        c->result, "untrusted",
+        tasks_text(v, texts.body.v, ref != NULL ? ref : json_object_get(c->result, "task")));
+    json_decref(details);
+    tasks_plan_renewals(v, card);
+}
+
+static void tasks_claim(struct door_board *v, const struct board_card *card)
+{
+    struct board_command command = {board_command_Take,
+                                    .u.take = {card->id, tasks_claim_ms(v->call)}};
+    const bool leased = !v->revised || tasks_is_tied(v->call);
+
+    if (leased && door_tasks_holds(v, card) && tasks_may_extend(v->call))
+        command = (struct board_command){board_command_Renew, .u.renew = {card->id, card->fence}};
+    else if (leased)
+        command = (struct board_command){board_command_Claim, .u.claim = {card->id}};
+    door_tasks_send(v, &card->id, &command, card);
+}
+
+/* More time leaves no trace, so there the card tells. */
+static bool tasks_has_claimed(struct door_board *v)
+{
+    struct door_call *c = v->call;
+    const struct board_card *card;
+    struct board_entry answer;
+    struct board_trace trace;
+
+    if (door_tasks_traced(v, &trace, DOOR_EVENT(Claimed))) {
+        if (door_tasks_recorded(v, &card, trace.seq))
+            tasks_taken(v, card);
+        return true;
+    }
+    if (!c->queried &&
+        (!door_tasks_answered(v, &answer) || answer.task.state.tag != board_state_Held))
+        return false;
+    if (door_tasks_recorded(v, &card, 0) && board_is_worker(card, &c->door->key.peer))
+        tasks_taken(v, card);
+    return true;
+}
+
+static void tasks_take(struct door_call *c)
+{
+    const bool named = web_has(c->arguments, "task");
+    const struct board_card *card;
+    struct door_board v;
+
+    c->limit_ms = tasks_wait_ms(c) + c->door->timeout_ms;
+    if (!door_tasks_view(&v, c) || (tasks_is_claiming(c) && tasks_has_claimed(&v)))
+        return;
+    if (c->sent && !c->resumed && tasks_claim_lost(c)) {
+        const struct mk_id id = web_get_id(c->record, "task");
+
+        c->status = MK_ESTALE;
+        c->sent = named; /* otherwise the next best one is tried */
+        mk_buf_put(&take_state(c)->lost, &id, sizeof id);
+    }
+    if (!door_tasks_unsent(&v) || !(c->resumed ? door_tasks_recorded(&v, &card, 0)
+                                    : named    ? door_tasks_named(&v, &card)
+                                               : tasks_choose(&v, &card)))
+        return;
+    if (!c->resumed && !tasks_may_extend(c) &&
+        (tasks_is_skipped(c, card) ||
+         (door_tasks_holds(&v, card) && board_stage_at(card, v.copy.now_ms) == board_stage_Held)))
+        door_fail(c, "stale", "task: you hold it already");
+    else if (c->resumed || door_tasks_holds(&v, card) ||
+             board_stage_at(card, v.copy.now_ms) == board_stage_Open)
+        tasks_claim(&v, card);
+    else if (card->stage.tag >= board_stage_Done || !door_before(c, tasks_wait_ms(c)))
+        tasks_refuse_claim(&v, card);
+}
+
+/* Renews a claim of one lease until `due`. A claim that is tied to a client is then given back. Any
+ * other is left to run out, since a late result counts until somebody else claims. */
+static void tasks_hold(struct door_call *c)
+{
+    const struct board_fenced held = {web_get_id(c->record, "task"),
+                                      (uint32_t)web_get_number(c->record, "fence")};
+    const struct door_board v = {c, door_board_traces(c->door)};
+    const struct door_surface *tasks = v.traces != NULL ? door_board_need(&v, BOARD_TASKS) : NULL;
+    const json_t *client = json_object_get(c->record, "client");
+    const bool wanted = client == NULL || c->door->is_connected(c->door->share, client);
+    const bool over = mk_wall_ms(c->door->loop) >= web_get_number(c->record, "due");
+    const struct board *terms;
+    struct board_task task = {0};
+    struct mk_bytes value;
+
+    if (c->result == NULL &&
+        (v.traces == NULL || (over && (client == NULL || c->status == MK_EREFUSED)) ||
+         mk_fault_is(&c->fault, "done") || mk_fault_is(&c->fault, "task")))
+        c->result = json_object();
+    if (tasks == NULL || c->result != NULL)
+        return;
+    terms = v.traces->component->organism->content;
+    /* The copy may not show the claim yet. */
+    if (mk_archive_get(door_present(tasks), MK_ID_BYTES(&held.task), &value) == 0 &&
+        mk_decode(&task, &board_task_type, value, NULL, NULL) == 0 &&
+        (task.fence > held.fence ||
+         (task.fence == held.fence && task.state.tag != board_state_Held)))
+        c->result = json_object();
+    else if ((over || wanted) && door_every(c, terms->lease / RENEWALS_PER_LEASE))
+        door_send(c, v.traces->component, &board_command_type,
+                  &(struct board_command){over ? board_command_Release : board_command_Renew,
+                                          .u.renew = held});
+}
+
+const struct door_tool door_take_task = {"take_task", tasks_take, door_board_traces, tasks_hold,
+                                         .refresh = door_tasks_refresh};
