@@ -58,7 +58,7 @@ static bool tasks_explain_verdict(const struct door_board *v, struct board_comma
 static void tasks_review(struct door_call *c)
 {
     const struct board_card *card;
-    struct board_command command;
+    struct board_command command = {0};
     struct board_entry answer;
     struct board_trace trace;
     struct door_board v;
