@@ -52,7 +52,7 @@ static int artifacts_keep(struct workspace_machine *w, struct mk_apply *a,
     if (io->whole && w->retention.retains)
         io->until_ms += SOCIETY_CENTURY_MS;
     else
-        workspace_is_due(w, a, io->until_ms);
+        workspace_wake_at(w, a, io->until_ms);
     return mk_apply_set(a, WORKSPACE_ARTIFACTS, copy, io);
 }
 
@@ -188,7 +188,9 @@ void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a,
         const struct workspace_copy *copy = e->key;
         const bool expires = !artifact->whole || society_timers_run(&w->retention);
 
-        if ((expires && workspace_is_due(w, a, artifact->until_ms)) ||
+        if (expires)
+            workspace_wake_at(w, a, artifact->until_ms);
+        if ((expires && artifact->until_ms <= mk_apply_time_ms(a)) ||
             (evicted != NULL && mk_peer_eq(evicted, &copy->owner)))
             artifacts_remove(w, a, copy, artifact->bytes);
     }

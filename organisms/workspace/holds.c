@@ -59,7 +59,7 @@ int workspace_take(struct workspace_machine *w, struct mk_apply *a, const struct
         const struct workspace_hold hold = {*mk_apply_sender(a), c->until_ms,
                                             was != NULL ? was->fence : fence};
 
-        workspace_is_due(w, a, hold.until_ms);
+        workspace_wake_at(w, a, hold.until_ms);
         rv = mk_apply_set(a, WORKSPACE_HOLDS, &names[i], &hold);
     }
     return rv;
@@ -93,7 +93,8 @@ void workspace_expire_holds(struct workspace_machine *w, struct mk_apply *a,
         const struct workspace_lapse lapse = {*(const struct mk_str *)e->key,
                                               *(const struct workspace_hold *)e->value};
 
-        if (workspace_is_due(w, a, lapse.hold.until_ms) ||
+        workspace_wake_at(w, a, lapse.hold.until_ms);
+        if (lapse.hold.until_ms <= mk_apply_time_ms(a) ||
             (evicted != NULL && mk_peer_eq(evicted, &lapse.hold.holder))) {
             mk_apply_set(a, WORKSPACE_HOLDS, e->key, NULL);
             mk_apply_append(a, WORKSPACE_LAPSES, &lapse);

@@ -23,11 +23,10 @@ struct workspace_entries workspace_entries_of(struct mk_apply *a, unsigned surfa
     return all;
 }
 
-bool workspace_is_due(struct workspace_machine *w, const struct mk_apply *a, uint64_t ms)
+void workspace_wake_at(struct workspace_machine *w, const struct mk_apply *a, uint64_t ms)
 {
     if (ms > mk_apply_time_ms(a))
         w->totals.due_ms = mk_min(w->totals.due_ms, ms);
-    return ms <= mk_apply_time_ms(a);
 }
 
 static int machine_answer(struct mk_apply *a, unsigned surface, int rv)

@@ -60,7 +60,7 @@ int workspace_post(struct workspace_machine *w, struct mk_apply *a,
         author = coa_table_ensure(&w->authors, &(struct workspace_author){row.author});
         author->cost += row.cost;
         w->totals.mail_bytes += row.cost;
-        workspace_is_due(w, a, row.until_ms);
+        workspace_wake_at(w, a, row.until_ms);
         mk_stream_append(a, WORKSPACE_MAIL, item);
     }
     mk_apply_answer(a, &mk_u64_type, &posted->index);
@@ -71,7 +71,7 @@ void workspace_expire_mail(struct workspace_machine *w, struct mk_apply *a)
 {
     const struct workspace_posted *row;
 
-    while ((row = coa_table_oldest(&w->posted)) != NULL && workspace_is_due(w, a, row->until_ms)) {
+    while ((row = coa_table_oldest(&w->posted)) != NULL && row->until_ms <= mk_apply_time_ms(a)) {
         struct workspace_author *author = coa_table_find(&w->authors, &row->author);
 
         w->totals.mail_bytes = mk_sub_sat(w->totals.mail_bytes, row->cost);
@@ -81,4 +81,6 @@ void workspace_expire_mail(struct workspace_machine *w, struct mk_apply *a)
             coa_table_remove(&w->authors, &row->author);
         coa_table_remove(&w->posted, &row->digest);
     }
+    if (row != NULL)
+        workspace_wake_at(w, a, row->until_ms);
 }

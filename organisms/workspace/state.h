@@ -47,8 +47,8 @@ struct workspace_entries {
     size_t n;
 };
 struct workspace_entries workspace_entries_of(struct mk_apply *a, unsigned surface);
-/** Has this time come? Else the machine is woken then. */
-bool workspace_is_due(struct workspace_machine *w, const struct mk_apply *a, uint64_t ms);
+/** Schedules an expiry pass for that time, if it is in the future. */
+void workspace_wake_at(struct workspace_machine *w, const struct mk_apply *a, uint64_t ms);
 
 struct mk_cap workspace_holds_cap(const struct mk_surfaces *s);
 int workspace_take(struct workspace_machine *w, struct mk_apply *a, const struct workspace_take *c);
