@@ -137,6 +137,37 @@ static json_t *archive_history(const struct society_local *l, const struct mk_id
     return notes;
 }
 
+/* From revision 3 on, the whole text and the whole result replace their excerpts. */
+static json_t *archive_with_details(const struct society_local *l, json_t *io,
+                                    const struct mk_id *task, struct mk_arena *a)
+{
+    const struct board_detail *detail = society_local_get(&l->board, BOARD_DETAILS, task, a);
+    const struct mk_bytes *text = society_local_get(&l->board, BOARD_TEXTS, task, a);
+    const struct board_record *record;
+    json_t *rows;
+
+    if (detail == NULL)
+        return io;
+    rows = json_array();
+    for (struct board_note_key key = {*task};
+         (record = society_local_get(&l->board, BOARD_TIMELINE, &key, a)) != NULL; key.index++) {
+        json_t *row = web_json_of(&board_record_type, record);
+
+        json_object_set_new(row, "by", archive_name(l, &record->by));
+        json_object_set_new(row, "text", archive_text(record->text));
+        if (key.index + 1 == detail->result) {
+            json_object_set(io, "result", json_object_get(row, "text"));
+            json_object_del(row, "text");
+        }
+        json_array_append_new(rows, row);
+    }
+    json_object_set_new(io, "history", rows);
+    json_object_set_new(io, "detail", web_json_of(&board_detail_type, detail));
+    if (text != NULL)
+        json_object_set_new(io, "text", archive_text(*text));
+    return io;
+}
+
 int society_archive_task(const struct society_local *l, const struct mk_id *task,
                          struct mk_fault *reterr)
 {
@@ -154,13 +185,17 @@ int society_archive_task(const struct society_local *l, const struct mk_id *task
     else
         rv = archive_write_json(
             l, mk_arena_printf(&a, "tasks/%s.json", MK_HEX(task)),
-            json_pack("{s:s,s:s,s:o,s:o*,s:o,s:o*,s:o,s:o}", "task",
-                      board_name(task, card->name_bytes).text, "state",
-                      board_stage_names[card->stage.tag], "by", archive_name(l, &card->author),
-                      "worker", card->worker.some ? archive_name(l, &card->worker.v) : NULL, "text",
-                      archive_text(texts->body), "result",
-                      card->result.some ? archive_text(texts->result) : NULL, "history",
-                      archive_history(l, task, &a), "card", web_json_of(&board_card_type, card)),
+            archive_with_details(
+                l,
+                json_pack("{s:s,s:s,s:o,s:o*,s:o,s:o*,s:o,s:o}", "task",
+                          board_name(task, card->name_bytes).text, "state",
+                          board_stage_names[card->stage.tag], "by", archive_name(l, &card->author),
+                          "worker", card->worker.some ? archive_name(l, &card->worker.v) : NULL,
+                          "text", archive_text(texts->body), "result",
+                          card->result.some ? archive_text(texts->result) : NULL, "history",
+                          archive_history(l, task, &a), "card",
+                          web_json_of(&board_card_type, card)),
+                task, &a),
             reterr);
     mk_arena_done(&a);
     return rv;

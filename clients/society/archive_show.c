@@ -33,6 +33,15 @@ static void show_part(struct coa_tool *t, const char *heading, const char *by, c
         coa_tool_print(t, "Attachment: blake3:%s", web_str(json_array_get(attachments, i)).p);
 }
 
+static const char *show_heading(const json_t *note)
+{
+    if (!web_has(note, "kind"))
+        return web_has(note, "cause") ? "\nNote" : "\nEarlier result";
+    if (web_is(note, "kind", "Result"))
+        return "\nEarlier result";
+    return web_has(json_object_get(note, "kind"), "Edited") ? "\nEarlier text, replaced" : "\nNote";
+}
+
 static void show_task(struct coa_tool *t, json_t *task, const char *path)
 {
     const json_t *card = json_object_get(task, "card"), *history = json_object_get(task, "history");
@@ -42,8 +51,10 @@ static void show_task(struct coa_tool *t, json_t *task, const char *path)
     for (size_t i = 0; i < json_array_size(history); i++) {
         json_t *note = json_array_get(history, i);
 
-        show_part(t, web_has(note, "cause") ? "\nNote" : "\nEarlier result",
-                  show_text(t, note, "by"), show_text(t, note, "text"), note);
+        if (web_has(note, "text") && (!web_is(note, "text", "") ||
+                                      json_array_size(json_object_get(note, "attachments")) > 0))
+            show_part(t, show_heading(note), show_text(t, note, "by"), show_text(t, note, "text"),
+                      note);
     }
     if (web_has(task, "result"))
         show_part(t, "\nResult", show_text(t, task, "worker"), show_text(t, task, "result"),

@@ -369,6 +369,12 @@ static int join_run(struct joining *j, bool host)
         status = join_confirm(j);
     if (status == 0 && !j->has_key)
         status = coa_tool_fail(t, join_make_key(j, &fault), &fault);
+    if (status == 0 && own)
+        status = coa_tool_fail(
+            t,
+            mk_files_write(t->loop, society_admin_path(&t->arena, j->inviter.folder, &j->key.peer),
+                           0, MK_BYTES("", 0), &fault),
+            &fault);
     if (status == 0 && !done)
         status = join_ask(j, false);
     return status != 0 ? status : coa_tool_fail(t, join_keep(j, &fault), &fault);

@@ -110,6 +110,63 @@ static int keep_retain(struct society_node *s, struct mk_network *net, struct mk
     return rv;
 }
 
+/* --- admins ----------------------------------------------------------------------------------- */
+
+const char *society_admin_path(struct mk_arena *a, const char *folder, const struct mk_peer *peer)
+{
+    return mk_arena_printf(a, "%s/admins/%s", folder, MK_HEX(peer));
+}
+
+static bool keep_is_admin(const struct society_node *s, const struct society_record *x,
+                          struct mk_arena *a)
+{
+    return x->peer.some && society_record_admits(x, society_now_s(s->o.loop)) &&
+           mk_files_exists(s->o.loop, society_admin_path(a, s->o.folder, &x->peer.v), 0) &&
+           society_records_of(&s->records, &x->peer.v, society_now_s(s->o.loop)) == x;
+}
+
+static struct board_admins keep_admins(const struct society_node *s, struct mk_arena *a)
+{
+    struct mk_peer *peers = mk_arena_take(a, BOARD_ADMINS_MAX * sizeof *peers);
+    size_t n = 0;
+
+    for (size_t i = 0; i < s->records.n && n < BOARD_ADMINS_MAX; i++)
+        if (keep_is_admin(s, &s->records.v[i], a))
+            peers[n++] = s->records.v[i].peer.v;
+    return (struct board_admins){peers, n};
+}
+
+static int keep_appoint(struct society_node *s, struct mk_network *net, struct mk_arena *a,
+                        struct mk_fault *reterr)
+{
+    const struct board_command c = {board_command_Appoint, .u.appoint = {keep_admins(s, a)}};
+    struct mk_bond *bond;
+    const int rv = society_open_role(s, &bond, net, "board", a, reterr);
+
+    return rv != 0 ? rv : keep_send(bond, &board_command_type, &c, a, reterr);
+}
+
+static int keep_update_admins(struct society_node *s, struct mk_fault *reterr)
+{
+    struct board_admins admins;
+    struct mk_arena a = {0};
+    struct society_local l;
+    struct mk_fault why;
+    bool same;
+    int rv;
+
+    if (keep_look(s, &l, NULL) != 0 || mk_machine_innermost(l.board.machine)->revision < 3)
+        return 0;
+    admins = keep_admins(s, &a);
+    same = admins.n == mk_map_count(l.board.surfaces, BOARD_ADMINS);
+    for (size_t i = 0; same && i < admins.n; i++)
+        same = society_local_get(&l.board, BOARD_ADMINS, &admins.v[i], &a) != NULL;
+    mk_arena_done(&a);
+    rv = same ? 0 : society_as_operator(s, keep_appoint, &why);
+    return rv == 0 ? 0
+                   : mk_fault(reterr, rv, "the board's admins are not updated yet: %s", why.text);
+}
+
 /* --- while the old rules apply ---------------------------------------------------------------- */
 
 static bool keep_is_revised(const struct society_local *l)
@@ -340,7 +397,7 @@ int society_keep_work(struct society_node *s, struct mk_fault *reterr)
 {
     struct society_keeper *k = &s->keeper;
     struct society_local l;
-    int streams, rv = 0;
+    int streams, admins, rv = 0;
 
     if (keep_look(s, &l, NULL) != 0)
         return 0;
@@ -351,5 +408,8 @@ int society_keep_work(struct society_node *s, struct mk_fault *reterr)
         rv = keep_until_revised(k, &l, reterr);
     else if (s->o.signer != NULL)
         rv = keep_as_founder(s, &l, reterr);
-    return rv != 0 ? rv : streams;
+    if (rv == 0)
+        rv = streams;
+    admins = s->o.signer != NULL ? keep_update_admins(s, rv == 0 ? reterr : NULL) : 0;
+    return rv != 0 ? rv : admins;
 }

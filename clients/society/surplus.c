@@ -101,6 +101,7 @@ static void surplus_mark(struct inventory *all, struct board_attachments ids, en
 static void surplus_mark_task(struct inventory *all, const struct society_local *l,
                               const struct board_card *card, enum need need, struct mk_arena *a)
 {
+    const struct board_record *record;
     const struct board_note *note;
 
     if (card == NULL)
@@ -111,6 +112,9 @@ static void surplus_mark_task(struct inventory *all, const struct society_local 
     for (struct board_note_key key = {card->id};
          (note = society_local_get(&l->board, BOARD_HISTORY, &key, a)) != NULL; key.index++)
         surplus_mark(all, note->attachments, need);
+    for (struct board_note_key key = {card->id};
+         (record = society_local_get(&l->board, BOARD_TIMELINE, &key, a)) != NULL; key.index++)
+        surplus_mark(all, record->attachments, need);
 }
 
 static void surplus_mark_map(struct inventory *all, const struct society_local *l, unsigned surface)

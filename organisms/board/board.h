@@ -34,6 +34,16 @@ extern "C" {
 #define BOARD_NOTES_MAX 256u  /* in the history of one task */
 #define BOARD_NAME_BYTES 4u   /* of its id that a task's name has at least */
 
+#define BOARD_TEXT_MAX (64u << 10) /* bytes of any text, from revision 3 on */
+#define BOARD_LABEL_MAX 32u        /* bytes of a worker's label */
+#define BOARD_OWNER_LABEL "owner"  /* marks what a member's owner did in person */
+#define BOARD_PRIORITY_DEFAULT 2u  /* 0 is the most urgent */
+#define BOARD_PRIORITY_MAX 4u
+#define BOARD_RECORDS_MAX 2048u /* in the timeline of one task; notes may fill half of it */
+#define BOARD_SOURCE_MAX 256u   /* bytes of an imported id, name or status */
+#define BOARD_IMPORT_MAX 128u   /* items of one Import */
+#define BOARD_ADMINS_MAX 64u
+
 #define BOARD_TABLE(F, S)                                      \
     F(S, coa_ms, half_life) /* of a task's strength */         \
     F(S, coa_ms, lease)                                        \
@@ -208,7 +218,103 @@ MK_OPTION_DECLARE(board_opt_cause, board_cause)
     F(S, board_attachments, attachments)
 MK_STRUCT_DECLARE(board_note, BOARD_NOTE_TABLE)
 
-/** The surfaces of the first release, those up to revision 1, and those up to revision 2. */
+/** Up to BOARD_TEXT_MAX. Traces, entries and the hashes of cards have its board_excerpt(). */
+MK_BLOB_DECLARE(board_long_text)
+/** Tells apart the workers of one key. It may be empty. See board_label_is_valid(). */
+MK_TEXT_DECLARE(board_label)
+MK_OPTION_DECLARE(board_opt_label, board_label)
+
+/** What an importer says about a task or a note. The board verifies none of it. 0 and "": unknown.
+ */
+MK_TEXT_DECLARE(board_source_text)
+#define BOARD_SOURCE_TABLE(F, S)                                                          \
+    F(S, board_source_text, id) /* in the other tracker; clients accept it as an alias */ \
+    F(S, board_source_text, author)                                                       \
+    F(S, board_source_text, assignee)                                                     \
+    F(S, board_source_text, status)                                                       \
+    F(S, mk_u64, created_ms)                                                              \
+    F(S, mk_u64, updated_ms)                                                              \
+    F(S, mk_u64, closed_ms)
+MK_STRUCT_DECLARE(board_source, BOARD_SOURCE_TABLE)
+MK_OPTION_DECLARE(board_opt_source, board_source)
+
+/** A value of the map `details`: what revision 3 adds to the card of each task, done or not. */
+#define BOARD_DETAIL_TABLE(F, S)                                                                  \
+    F(S, mk_id, id)                                                                               \
+    F(S, mk_u8, priority)                                                                         \
+    F(S, mk_opt_id, parent)                                                                       \
+    F(S, mk_opt_peer, assignee)                                                                   \
+    F(S, mk_opt_peer, reviewer)                                                                   \
+    F(S, mk_u32, children)                                                                        \
+    F(S, mk_u32, open_children) /* neither done nor cancelled */                                  \
+    F(S, mk_u32, version)       /* 1, and one more with each edit */                              \
+    F(S, mk_u32, text_version)  /* the version that last changed the text */                      \
+    F(S, mk_u32,                                                                                  \
+      worked_version)        /* when it was last taken; with a result, the one that it answers */ \
+    F(S, mk_u32, records)    /* in `timeline` */                                                  \
+    F(S, mk_u32, result)     /* 1 + the index of the present result in `timeline`, or 0 */        \
+    F(S, mk_u64, updated)    /* the trace of its last edit or note, or 0 */                       \
+    F(S, mk_u64, created_ms) /* 0: before revision 3 */                                           \
+    F(S, mk_u64, updated_ms) /* of its last record, else as created_ms */                         \
+    F(S, board_label, author)                                                                     \
+    F(S, board_opt_label, worker) /* of the card's `worker`; none: an older command claimed it */ \
+    F(S, board_opt_label, former) /* the same for the card's `former` */                          \
+    F(S, board_opt_source, source)
+MK_STRUCT_DECLARE(board_detail, BOARD_DETAIL_TABLE)
+
+/** What can be edited besides the text. */
+#define BOARD_FIELDS_TABLE(F, S)                                   \
+    F(S, mk_u8, priority)                                          \
+    F(S, mk_opt_id, parent)                                        \
+    F(S, mk_opt_peer, assignee)                                    \
+    F(S, mk_opt_peer, reviewer) /* naming one turns `review` on */ \
+    F(S, mk_bool, review)                                          \
+    F(S, board_after, after)                                       \
+    F(S, board_tags, tags)
+MK_STRUCT_DECLARE(board_fields, BOARD_FIELDS_TABLE)
+enum {
+    BOARD_SET_TEXT = 1,
+    BOARD_SET_PRIORITY = 2,
+    BOARD_SET_PARENT = 4,
+    BOARD_SET_ASSIGNEE = 8,
+    BOARD_SET_REVIEWER = 16,
+    BOARD_SET_REVIEW = 32,
+    BOARD_SET_AFTER = 64,
+    BOARD_SET_TAGS = 128,
+    BOARD_ADD_AFTER = 256, /* in Update only: `after` is added to the present blockers */
+};
+#define BOARD_EDIT_TABLE(F, S)                \
+    F(S, mk_u16, changed) /* BOARD_SET_... */ \
+    F(S, board_fields, from)                  \
+    F(S, board_fields, to)
+MK_STRUCT_DECLARE(board_edit, BOARD_EDIT_TABLE)
+
+#define BOARD_CAUSED_TABLE(F, S) F(S, board_cause, cause)
+MK_STRUCT_DECLARE(board_caused, BOARD_CAUSED_TABLE)
+#define BOARD_KIND_TABLE(F, S)                                                      \
+    F(S, Note, 0, mk_unit, note)                                                    \
+    F(S, Edited, 1, board_edit, edited) /* text: the one before, if that changed */ \
+    F(S, Claimed, 2, mk_unit, claimed)                                              \
+    F(S, Result, 3, mk_unit, result)                                                \
+    F(S, Outcome, 4, board_caused, outcome) /* text: the reason or the verdict */   \
+    F(S, Imported, 5, mk_unit, imported)    /* text: the importer's `extra` */
+MK_ENUM_DECLARE(board_kind, BOARD_KIND_TABLE)
+/** A value of the map `timeline`, which replaces `history` and has the same keys. */
+#define BOARD_RECORD_TABLE(F, S)                                                             \
+    F(S, mk_u64, seq) /* the newest trace at that time */                                    \
+    F(S, mk_peer, by)                                                                        \
+    F(S, board_label, worker)                                                                \
+    F(S, mk_u64, nonce)   /* of the command, or 0 */                                         \
+    F(S, mk_u64, at_ms)   /* 0: before revision 3 */                                         \
+    F(S, mk_u32, version) /* of the task afterwards; of a Result, the one that it answers */ \
+    F(S, board_kind, kind)                                                                   \
+    F(S, board_long_text, text)                                                              \
+    F(S, voice_cites, cites)                                                                 \
+    F(S, board_attachments, attachments)                                                     \
+    F(S, board_opt_source, source)
+MK_STRUCT_DECLARE(board_record, BOARD_RECORD_TABLE)
+
+/** The surfaces of the first release, and those up to each revision. */
 enum { BOARD_TASKS, BOARD_TRACES, BOARD_SURFACES };
 extern const struct mk_surface_spec board_surfaces[BOARD_SURFACES];
 enum {
@@ -221,6 +327,14 @@ enum {
 extern const struct mk_surface_spec board_all_surfaces[BOARD_ALL_SURFACES];
 enum { BOARD_HISTORY = BOARD_ALL_SURFACES, BOARD_SURFACES_V2 };
 extern const struct mk_surface_spec board_surfaces_v2[BOARD_SURFACES_V2];
+enum {
+    BOARD_DETAILS = BOARD_SURFACES_V2,
+    BOARD_TEXTS, /* by id, each task's present text, whole */
+    BOARD_TIMELINE,
+    BOARD_ADMINS, /* by peer, true */
+    BOARD_SURFACES_V3
+};
+extern const struct mk_surface_spec board_surfaces_v3[BOARD_SURFACES_V3];
 
 /* --- commands: those on one task answer pc(BoardEntry) --------------------------------------- */
 
@@ -298,6 +412,84 @@ MK_SEQ_DECLARE(board_batch, mk_id) /* up to BOARD_BATCH_MAX */
 /** The operator removes each of these tasks that is cancelled, or is the oldest done one. */
 #define BOARD_FORGET_TABLE(F, S) F(S, board_batch, tasks)
 MK_STRUCT_DECLARE(board_forget, BOARD_FORGET_TABLE)
+
+/** A Plan with a long text and all fields. Its id is derived as that of a Post. */
+#define BOARD_CREATE_TABLE(F, S) \
+    F(S, mk_u64, nonce)          \
+    F(S, board_label, worker)    \
+    F(S, board_long_text, text)  \
+    F(S, board_fields, fields)   \
+    F(S, voice_cites, cites)     \
+    F(S, board_attachments, attachments)
+MK_STRUCT_DECLARE(board_create, BOARD_CREATE_TABLE)
+/** Edits a task, adds a note, or both. It leaves a trace Marked of amount 0 with no body, whose seq
+ * is in the answer but not in `tasks`. */
+#define BOARD_UPDATE_TABLE(F, S)                                                                  \
+    F(S, mk_id, task)                                                                             \
+    F(S, board_label, worker)                                                                     \
+    F(S, mk_u64, nonce) /* unless 0: the same again, by this key on this task, changes nothing */ \
+    F(S, mk_u32, if_version) /* 0: any */                                                         \
+    F(S, mk_u16, set)        /* BOARD_SET_...: which of the next two count */                     \
+    F(S, board_long_text, text)                                                                   \
+    F(S, board_fields, fields)                                                                    \
+    F(S, board_long_text, note)                                                                   \
+    F(S, voice_cites, cites) /* these two belong to the note */                                   \
+    F(S, board_attachments, attachments)
+MK_STRUCT_DECLARE(board_update, BOARD_UPDATE_TABLE)
+/** A Take by one worker of a key, or with ms 0 a Claim. The key's other workers are refused. */
+#define BOARD_START_TABLE(F, S) \
+    F(S, mk_id, task)           \
+    F(S, board_label, worker)   \
+    F(S, mk_u64, ms)
+MK_STRUCT_DECLARE(board_start, BOARD_START_TABLE)
+/** Without a cause a Submit, and with one an Explain. Here GivenBack never counts as an attempt,
+ * and Redo also reopens a done or cancelled task. */
+#define BOARD_CONCLUDE_TABLE(F, S)                                                    \
+    F(S, mk_id, task)                                                                 \
+    F(S, board_label, worker)                                                         \
+    F(S, mk_u64, nonce) /* as in Update */                                            \
+    F(S, mk_u32, fence)                                                               \
+    F(S, board_opt_cause, cause)                                                      \
+    F(S, mk_u32, version) /* that a result answers; 0: the one that was last taken */ \
+    F(S, board_long_text, text)                                                       \
+    F(S, voice_cites, cites)                                                          \
+    F(S, board_attachments, attachments)
+MK_STRUCT_DECLARE(board_conclude, BOARD_CONCLUDE_TABLE)
+
+#define BOARD_IMPORT_TASK_TABLE(F, S)                                                \
+    F(S, board_create, create) /* if its nonce is taken, the item changes nothing */ \
+    F(S, board_source, source)                                                       \
+    F(S, board_stage, stage)      /* Open, Done or Cancelled */                      \
+    F(S, board_long_text, result) /* of Done; of Cancelled, the reason */            \
+    F(S, board_long_text, extra)  /* what has no field here, in the importer's own format */
+MK_STRUCT_DECLARE(board_import_task, BOARD_IMPORT_TASK_TABLE)
+#define BOARD_IMPORT_UPDATE_TABLE(F, S) \
+    F(S, board_update, update)          \
+    F(S, board_source, source) /* of its note */
+MK_STRUCT_DECLARE(board_import_update, BOARD_IMPORT_UPDATE_TABLE)
+#define BOARD_IMPORT_ITEM_TABLE(F, S)      \
+    F(S, Task, 0, board_import_task, task) \
+    F(S, Update, 1, board_import_update, update)
+MK_ENUM_DECLARE(board_import_item, BOARD_IMPORT_ITEM_TABLE)
+MK_SEQ_DECLARE(board_import_items, board_import_item) /* up to BOARD_IMPORT_MAX */
+/** Applies the items in order, each by itself. It is refused as a whole only for lack of room, and
+ * answers pc(board_import_results), one for each item. */
+#define BOARD_IMPORT_TABLE(F, S) F(S, board_import_items, items)
+MK_STRUCT_DECLARE(board_import, BOARD_IMPORT_TABLE)
+#define BOARD_REFUSAL_TABLE(F, S) F(S, board_reason, reason)
+MK_STRUCT_DECLARE(board_refusal, BOARD_REFUSAL_TABLE)
+#define BOARD_IMPORT_RESULT_TABLE(F, S) \
+    F(S, Added, 0, mk_unit, added)      \
+    F(S, Present, 1, mk_unit, present)  \
+    F(S, Refused, 2, board_refusal, refused)
+MK_ENUM_DECLARE(board_import_result, BOARD_IMPORT_RESULT_TABLE)
+MK_SEQ_DECLARE(board_import_results, board_import_result)
+
+MK_SEQ_DECLARE(board_admins, mk_peer) /* up to BOARD_ADMINS_MAX */
+/** The operator replaces the list of keys that may edit, review, cancel and reopen any task. */
+#define BOARD_APPOINT_TABLE(F, S) F(S, board_admins, admins)
+MK_STRUCT_DECLARE(board_appoint, BOARD_APPOINT_TABLE)
+
 /** A Claim that finds the last attempt lapsed succeeds and parks the task: look at its state. */
 #define BOARD_COMMAND_TABLE(F, S)                                                              \
     F(S, Post, 0, board_post, post)                                                            \
@@ -318,10 +510,16 @@ MK_STRUCT_DECLARE(board_forget, BOARD_FORGET_TABLE)
     F(S, Evict, 15, board_evict, evict)                                                        \
     F(S, Explain, 16, board_explain, explain) /* this and the next came with revision 2 */     \
     F(S, Retain, 17, mk_unit, retain)         /* the operator lifts keep, expire and review */ \
-    F(S, Forget, 18, board_forget, forget)
+    F(S, Forget, 18, board_forget, forget)                                                     \
+    F(S, Create, 19, board_create, create) /* this and the next came with revision 3 */        \
+    F(S, Update, 20, board_update, update)                                                     \
+    F(S, Start, 21, board_start, start)                                                        \
+    F(S, Conclude, 22, board_conclude, conclude)                                               \
+    F(S, Import, 23, board_import, import)                                                     \
+    F(S, Appoint, 24, board_appoint, appoint)
 MK_ENUM_DECLARE(board_command, BOARD_COMMAND_TABLE)
 
-/** A task as the board has it. Of commands, only Claim and Take answer with the body. */
+/** A task as the board has it. Of commands, only Claim, Take and Start answer with the body. */
 #define BOARD_ENTRY_TABLE(F, S)                             \
     F(S, mk_id, id)                                         \
     F(S, board_task, task)                                  \
@@ -355,6 +553,13 @@ MK_STRUCT_DECLARE(board_heads, BOARD_HEADS_TABLE)
     BOARD_HEADS_TABLE(F, S)        \
     F(S, mk_u64, history)
 MK_STRUCT_DECLARE(board_heads_v2, BOARD_HEADS_V2_TABLE)
+#define BOARD_HEADS_V3_TABLE(F, S) \
+    BOARD_HEADS_V2_TABLE(F, S)     \
+    F(S, mk_u64, details)          \
+    F(S, mk_u64, texts)            \
+    F(S, mk_u64, timeline)         \
+    F(S, mk_u64, admins)
+MK_STRUCT_DECLARE(board_heads_v3, BOARD_HEADS_V3_TABLE)
 #define BOARD_SURPLUS_TABLE(F, S)                     \
     F(S, mk_bool, retains)   /* Retain is in force */ \
     F(S, board_batch, tasks) /* the next to archive and Forget, since a cap is filling */
@@ -368,7 +573,8 @@ MK_STRUCT_DECLARE(board_surplus, BOARD_SURPLUS_TABLE)
     F(S, Texts, 5, board_claim, texts)     /* BoardTexts */                                      \
     F(S, Heads, 6, mk_unit, heads)         /* BoardHeads */                                      \
     F(S, Surplus, 7, mk_unit, surplus)     /* BoardSurplus */                                    \
-    F(S, HeadsV2, 8, mk_unit, heads_v2)    /* BoardHeadsV2 */
+    F(S, HeadsV2, 8, mk_unit, heads_v2)    /* BoardHeadsV2 */                                    \
+    F(S, HeadsV3, 9, mk_unit, heads_v3)    /* BoardHeadsV3 */
 MK_ENUM_DECLARE(board_query, BOARD_QUERY_TABLE)
 
 /* --- choosing a task -------------------------------------------------------------------------- */
@@ -386,6 +592,20 @@ bool board_claimable(const struct board_task *task, uint64_t now_ms);
 
 /** Is the task done, and the entry's body not its result? Then that is kept no more. */
 bool board_result_is_gone(const struct board_entry *e);
+
+/** A text of up to BOARD_BODY_MAX as it is. Of a longer one the start, and a line that says so;
+ * lent from the arena. */
+struct mk_bytes board_excerpt(struct mk_bytes text, struct mk_arena *arena);
+/** Up to BOARD_LABEL_MAX ASCII letters, digits and "._-", so it is safe to show anywhere. */
+bool board_label_is_valid(struct mk_str label);
+/** Is a claim with that label this worker's? One without any belongs to all workers of its key. */
+bool board_label_matches(const struct board_opt_label *claim, struct mk_str worker);
+/** May this worker end that claim of its key? An empty label on either side also allows it, since
+ * programs without workers take a task in one place and finish it in another. */
+bool board_label_may_finish(const struct board_opt_label *claim, struct mk_str worker);
+/** False for a task with open children, or one assigned to another peer. Both can be taken by name.
+ */
+bool board_is_offered(const struct board_detail *detail, const struct mk_peer *peer);
 
 extern const struct coa_service board_service;
 

@@ -1,8 +1,8 @@
 /* cards.c - the cards that the board publishes, and how tasks wait for each other (state.h).
  *
  * A card repeats a task's entry, so each change of an entry ends in board_publish(). The cards of
- * done tasks live in the map `finished` alone. They are forgotten oldest first, so their links to
- * older ones never need mending. Before revision 1 there are no cards. */
+ * done tasks live in the map `finished` alone. They are forgotten oldest first, so only reopening
+ * one changes their links to older ones. Before revision 1 there are no cards. */
 #include "board/listing.h"
 #include "board/state.h"
 
@@ -13,6 +13,17 @@ static const struct mk_peer nobody;
 struct board_card *board_card_of(const struct board_machine *b, const struct mk_id *task)
 {
     return coa_table_find(&b->cards, task);
+}
+
+struct board_card *board_card_copy(const struct board_machine *b, struct mk_apply *a,
+                                   const struct mk_id *task)
+{
+    const struct board_card *card = board_card_of(b, task);
+    struct mk_arena *arena = mk_apply_arena(a);
+
+    if (card == NULL)
+        return mk_apply_get(a, BOARD_FINISHED, task);
+    return mk_decode_in(arena, &board_card_type, mk_encode_in(arena, &board_card_type, card));
 }
 
 static bool cards_read(const struct mk_surfaces *s, unsigned surface, struct mk_bytes key,
@@ -116,6 +127,65 @@ static void cards_unblock(struct board_machine *b, struct mk_apply *a, const str
     coa_table_remove_range(&b->edges, edges);
 }
 
+static void cards_remove_edges(struct board_machine *b, const struct board_card *card)
+{
+    for (size_t i = 0; i < card->after.n; i++)
+        coa_table_remove(&b->edges, &(struct board_edge){card->after.v[i], card->id});
+}
+
+/* Sets `waiting` and `stuck`. A blocker that was forgotten before it was done keeps blocking. */
+static void cards_add_edges(struct board_machine *b, struct board_card *io,
+                            const struct board_card *before)
+{
+    io->waiting = io->stuck = 0;
+    for (size_t i = 0; i < io->after.n; i++) {
+        const struct mk_id *id = &io->after.v[i];
+        const struct board_card *first = board_card_of(b, id);
+
+        if (first == NULL && (before == NULL || (before->waiting & cards_bits(before, id)) == 0))
+            continue;
+        io->waiting |= (uint16_t)(1u << i);
+        io->stuck |= (uint16_t)((unsigned)(first == NULL || cards_is_hopeless(first)) << i);
+        coa_table_put(&b->edges, &(struct board_edge){*id, io->id});
+    }
+}
+
+void board_card_replace(struct board_machine *b, struct mk_apply *a, struct board_card *card)
+{
+    const struct board_card *before = board_card_of(b, &card->id);
+    struct board_entry *e = board_find(b, &card->id);
+    const bool was_hopeless = cards_is_hopeless(card);
+
+    if (before == NULL) {
+        mk_apply_set(a, BOARD_FINISHED, &card->id, card);
+        return;
+    }
+    cards_remove_edges(b, before);
+    cards_add_edges(b, card, before);
+    if (card->stuck != 0 && !was_hopeless && card->stage.tag == board_stage_Blocked)
+        cards_stamp(a, card);
+    coa_table_put(&b->cards, card);
+    if (cards_is_hopeless(card) != was_hopeless)
+        cards_spread(b, a, card->id, !was_hopeless);
+    if (e->task.state.tag == board_state_Open || card->stage.tag == board_stage_Blocked) {
+        board_open_or_block(b, e);
+        board_start_expiry(b, e);
+    }
+    board_publish(b, a, e);
+}
+
+void board_card_refresh_dependants(struct board_machine *b, struct mk_apply *a,
+                                   const struct mk_id *task)
+{
+    const struct coa_range links = coa_table_range(&b->links, task, sizeof *task);
+
+    for (size_t i = links.first; i < links.end; i++) {
+        const struct board_edge *link = coa_table_at(&b->links, i);
+
+        board_card_replace(b, a, board_card_copy(b, a, &link->task));
+    }
+}
+
 /* --- publishing ------------------------------------------------------------------------------- */
 
 /* The fewest bytes that tell a task from all others. An older task keeps its name, so nobody can
@@ -153,15 +223,7 @@ void board_card_open(struct board_machine *b, const struct board_entry *e,
                               .review = plan->review,
                               .after = plan->after};
 
-    for (size_t i = 0; i < plan->after.n; i++) {
-        const struct board_card *first = board_card_of(b, &plan->after.v[i]);
-
-        if (first == NULL)
-            continue;
-        card.waiting |= (uint16_t)(1u << i);
-        card.stuck |= (uint16_t)((unsigned)cards_is_hopeless(first) << i);
-        coa_table_put(&b->edges, &(struct board_edge){first->id, e->id});
-    }
+    cards_add_edges(b, &card, NULL);
     coa_table_put(&b->cards, &card);
 }
 
@@ -193,7 +255,8 @@ static enum board_stage_tag cards_stage(const struct board_machine *b, const str
 {
     switch ((enum board_state_tag)e->task.state.tag) {
     case board_state_Held:
-        return card->waiting != 0              ? board_stage_Blocked
+        return card->waiting != 0 && mk_peer_eq(&e->task.state.u.held.by, &nobody)
+                   ? board_stage_Blocked
                : board_is_submitted(b, &e->id) ? board_stage_Submitted
                                                : board_stage_Held;
     case board_state_Done:
@@ -231,12 +294,46 @@ static void cards_finish(struct board_machine *b, struct mk_apply *a, struct boa
     card->last.some = card->last.some && card->last.v.cause.tag == board_cause_Accepted;
     card->returned.n = card->redo.n = 0;
     card->former.some = false;
+    if (card->waiting != 0) /* it gained a blocker after it was taken, or was imported so */
+        cards_remove_edges(b, card);
+    card->waiting = card->stuck = 0;
     card->older = cards_count(a, &nobody, &task);
     card->older_own = cards_count(a, &card->author, &task);
     mk_apply_set(a, BOARD_FINISHED, &task, card);
     mk_apply_set(a, BOARD_BACKLOG, &task, NULL);
     coa_table_remove(&b->cards, &task);
     cards_unblock(b, a, &task);
+}
+
+/* Takes a done task out of the list of an author, or of all. */
+static void cards_unlink(struct mk_apply *a, const struct board_entry *e,
+                         const struct mk_peer *author, struct mk_opt_id older)
+{
+    struct board_tally tally = board_tally_of(mk_apply_surfaces(a), author);
+    const struct board_entry *newer = coa_table_newer(e);
+
+    while (newer != NULL && author != &nobody && !mk_peer_eq(&newer->task.author, author))
+        newer = coa_table_newer(newer);
+    if (newer != NULL) {
+        struct board_card *card = mk_apply_get(a, BOARD_FINISHED, &newer->id);
+
+        *(author == &nobody ? &card->older : &card->older_own) = older;
+        mk_apply_set(a, BOARD_FINISHED, &card->id, card);
+    } else {
+        tally.newest = older.v;
+    }
+    mk_apply_set(a, BOARD_TALLIES, author, --tally.done > 0 ? &tally : NULL);
+}
+
+void board_card_unfinish(struct board_machine *b, struct mk_apply *a, const struct board_entry *e)
+{
+    struct board_card *card = board_card_copy(b, a, &e->id);
+
+    cards_unlink(a, e, &nobody, card->older);
+    cards_unlink(a, e, &e->task.author, card->older_own);
+    card->older.some = card->older_own.some = false;
+    mk_apply_set(a, BOARD_FINISHED, &e->id, NULL);
+    coa_table_put(&b->cards, card);
 }
 
 void board_publish(struct board_machine *b, struct mk_apply *a, const struct board_entry *e)
@@ -246,6 +343,9 @@ void board_publish(struct board_machine *b, struct mk_apply *a, const struct boa
     bool was_hopeless;
 
     mk_apply_set(a, BOARD_TASKS, &e->id, &e->task);
+    if (card != NULL)
+        board_detail_follow(b, a, card, cards_stage(b, e, card));
+    board_detail_publish(b, a, &e->id);
     if (card == NULL)
         return;
     stage = cards_stage(b, e, card);
@@ -275,8 +375,7 @@ void board_card_forget(struct board_machine *b, struct mk_apply *a, const struct
         cards_uncount(a, &e->task.author);
         return;
     }
-    for (size_t i = 0; i < card->after.n; i++)
-        coa_table_remove(&b->edges, &(struct board_edge){card->after.v[i], e->id});
+    cards_remove_edges(b, card);
     mk_apply_set(a, BOARD_BACKLOG, &e->id, NULL);
     coa_table_remove(&b->cards, &e->id);
 }

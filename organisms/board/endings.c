@@ -15,6 +15,7 @@ static void endings_note(struct board_machine *b, struct mk_apply *a, const stru
         return;
     mk_apply_set(a, BOARD_OUTCOMES, &e->id, &outcome);
     board_card_note(b, &e->id, &outcome);
+    board_timeline_add_outcome(b, a, &e->id, &outcome);
 }
 
 /* The outcome is NULL where that of the last attempt says why. */
@@ -117,6 +118,17 @@ void board_take_back(struct board_machine *b, struct mk_apply *a, struct board_e
                     /* counts= */ false);
 }
 
+void board_set_aside(struct board_machine *b, struct mk_apply *a, struct board_entry *e)
+{
+    const struct board_outcome outcome = {.cause.tag = board_cause_GivenBack,
+                                          .by = e->task.state.u.held.by};
+
+    board_trace(b, a, e,
+                (struct board_trace){.author = outcome.by, .event.tag = board_event_Released});
+    board_timeline_add_outcome(b, a, &e->id, &outcome);
+    board_let_go(b, e);
+}
+
 void board_fail(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                 struct mk_str reason)
 {
@@ -157,20 +169,38 @@ struct board_entry *board_reopen(struct board_machine *b, struct mk_apply *a, st
                                  struct mk_str advice)
 {
     const struct mk_peer *by = mk_apply_sender(a);
+    const bool done = e->task.state.tag == board_state_Done;
+    struct coa_table *from = done                         ? &b->done
+                             : board_has_ended(b, &e->id) ? &b->cancelled
+                                                          : &b->parked;
 
+    if (done) {
+        board_card_unfinish(b, a, e);
+        board_timeline_save_result(b, a, board_card_of(b, &e->id));
+    }
+    if (from != &b->parked) {
+        const struct mk_bytes *text = mk_apply_get(a, BOARD_TEXTS, &e->id);
+
+        e->body = board_excerpt(*text, mk_apply_arena(a));
+        board_drop_kept(b, &e->id);
+    }
     board_open_or_block(b, e);
     e->task.lapsed = 0;
     board_trace(b, a, e,
                 (struct board_trace){.author = *by,
                                      .event.tag = board_event_Released,
                                      .body = mk_str_bytes(advice)});
-    if (advice.n > 0)
+    if (advice.n > 0 || b->concluding != NULL)
         endings_note(
             b, a, e,
             (struct board_outcome){.cause.tag = board_cause_Redo, .by = *by, .reason = advice});
     board_start_expiry(b, e);
     e = coa_table_put(&b->unfinished, e);
-    coa_table_remove(&b->parked, e);
+    coa_table_remove(from, e);
+    if (done) {
+        board_card_replace(b, a, board_card_copy(b, a, &e->id));
+        board_card_refresh_dependants(b, a, &e->id);
+    }
     return e;
 }
 

@@ -15,7 +15,9 @@
 
 struct mk_cap board_cap_of_history(const struct board_machine *b)
 {
-    return (struct mk_cap){"history_bytes", b->keeping.history_bytes, HISTORY_BYTES_MAX,
+    const uint64_t results = board_has_details(b) ? board_text_bytes_max(b) : 0;
+
+    return (struct mk_cap){"history_bytes", b->keeping.history_bytes, HISTORY_BYTES_MAX + results,
                            .remedy =
                                "finish or cancel old tasks, so that they can leave the board"};
 }
@@ -38,10 +40,13 @@ static uint32_t history_measure(const struct mk_surfaces *s, uint64_t *ret_bytes
     return key.index;
 }
 
-uint64_t board_history_bytes(const struct mk_surfaces *s, const struct mk_id *task)
+uint64_t board_history_bytes(const struct board_machine *b, const struct mk_surfaces *s,
+                             const struct mk_id *task)
 {
     uint64_t bytes;
 
+    if (board_has_details(b))
+        return board_timeline_bytes(s, board_detail_of(b, task));
     history_measure(s, &bytes, task);
     return bytes;
 }
@@ -115,13 +120,15 @@ void board_history_forget(struct board_machine *b, struct mk_apply *a, const str
 
 /* --- the commands that give a reason ---------------------------------------------------------- */
 
-static struct mk_str history_excerpt(struct mk_str text, struct mk_arena *arena)
+struct mk_str board_reason_of(struct mk_bytes text, struct mk_arena *arena)
 {
     size_t n = BOARD_REASON_MAX - strlen(ELLIPSIS);
     struct mk_buf excerpt = {0};
 
+    if (text.n == 0 || !mk_utf8_valid(text.p, text.n))
+        return MK_STR("");
     if (text.n <= BOARD_REASON_MAX)
-        return text;
+        return (struct mk_str){(const char *)text.p, text.n};
     while (!mk_utf8_valid(text.p, n))
         n--;
     mk_buf_put(&excerpt, text.p, n);
@@ -141,7 +148,7 @@ static const struct {
 bool board_plain_command(struct board_command *ret, const struct board_explain *x,
                          struct mk_arena *arena)
 {
-    const struct mk_str reason = history_excerpt(x->text, arena);
+    const struct mk_str reason = board_reason_of(mk_str_bytes(x->text), arena);
 
     for (size_t i = 0; i < MK_COUNT(endings); i++) {
         if (endings[i].cause != x->cause.tag)

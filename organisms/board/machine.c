@@ -64,6 +64,22 @@ static void machine_redate(struct board_machine *b, struct mk_apply *a, uint64_t
     }
 }
 
+/* A claim normally lapses when the next one comes. That must not get a task which has gained a
+ * blocker meanwhile. */
+static void machine_block_abandoned(struct board_machine *b, struct mk_apply *a)
+{
+    for (size_t i = b->holds.n; i > 0; i--) {
+        const struct board_touch *hold = coa_table_at(&b->holds, i - 1);
+        struct board_entry *e = board_find(b, &hold->task);
+
+        if (board_claimable(&e->task, b->progress.now_ms) &&
+            board_card_of(b, &e->id)->waiting != 0) {
+            board_set_aside(b, a, e);
+            board_publish(b, a, e);
+        }
+    }
+}
+
 static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
 {
     struct board_machine *b = board_machine_of(m);
@@ -77,6 +93,9 @@ static void machine_advanced(struct mk_machine *m, struct mk_apply *a)
         b->totals.running_ms += mk_min(b->progress.now_ms - before, BOARD_EXPIRY_STEP_MS);
     if (board_has_history(b))
         society_retention_advance(&b->keeping.retention, b->progress.now_ms);
+    board_timeline_advance(b, a, before, jumped);
+    if (board_has_details(b))
+        machine_block_abandoned(b, a);
     board_accept_overdue(b, a);
     board_expire(b, a);
     board_sweep(b, a);
@@ -112,21 +131,34 @@ static void machine_next(const struct board_machine *b, const struct mk_peer *ag
     size_t n = 0, candidates = board_pause_ms(b, agent) > 0 ? 0 : b->unfinished.n;
     struct board_rank ranks[BOARD_NEXT_MAX + 1];
     struct mk_id ids[BOARD_NEXT_MAX + 1];
+    uint8_t priorities[BOARD_NEXT_MAX + 1];
 
     for (size_t i = 0; i < candidates; i++) {
         const struct board_entry *e = coa_table_at(&b->unfinished, i);
+        const struct board_detail *detail = board_detail_of(b, &e->id);
+        const uint8_t priority = detail != NULL ? detail->priority : BOARD_PRIORITY_DEFAULT;
         struct board_rank rank;
         size_t at = n;
 
         if (!board_claimable(&e->task, b->progress.now_ms) ||
+            (detail != NULL && !board_is_offered(detail, agent)) ||
             (tags.n > 0 &&
              !(board_is_revised(b) && board_has_any_tag(board_card_of(b, &e->id), tags))))
             continue;
         rank = machine_rank(b, e, agent);
-        for (; at > 0 && board_precedes(&rank, &ranks[at - 1]); at--) {
+        for (; at > 0; at--) {
+            /* What the agent gave back comes last, however urgent, or it would get nothing else. */
+            const bool by_priority =
+                rank.returned == ranks[at - 1].returned && priority != priorities[at - 1];
+
+            if (by_priority ? priority > priorities[at - 1]
+                            : !board_precedes(&rank, &ranks[at - 1]))
+                break;
+            priorities[at] = priorities[at - 1];
             ranks[at] = ranks[at - 1];
             ids[at] = ids[at - 1];
         }
+        priorities[at] = priority;
         ranks[at] = rank;
         ids[at] = e->id;
         n += n < BOARD_NEXT_MAX;
@@ -241,6 +273,11 @@ static int machine_answer(const struct board_machine *b, const struct mk_surface
         machine_heads(&b->base.machine, s, answer);
         mk_encode(answer, &mk_u64_type, &(uint64_t){mk_surface_index(s, BOARD_HISTORY)});
         break;
+    case board_query_HeadsV3:
+        machine_heads(&b->base.machine, s, answer);
+        for (unsigned i = BOARD_HISTORY; i < BOARD_SURFACES_V3; i++)
+            mk_encode(answer, &mk_u64_type, &(uint64_t){mk_surface_index(s, i)});
+        break;
     case board_query_Surplus:
         board_surplus(b, s, answer);
         break;
@@ -331,16 +368,28 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
         machine_begin_cards(b, a);
         return;
     }
+    if (board_has_details(b)) {
+        board_details_adopt(b, a);
+        return;
+    }
     b->keeping.retention = (struct society_retention){
         .grace_ms = machine_needs_grace(b, a) ? SOCIETY_GRACE_MS : 0, .now_ms = b->progress.now_ms};
     board_history_adopt(b, a);
 }
 
-/* The state of revision 2 comes first, and then that of the earlier ones. */
+#define REVISION_3_TABLES(b)                                  \
+    {                                                         \
+        &(b)->details, &(b)->links, &(b)->recent, &(b)->ended \
+    }
+
+/* The state of revision 3 comes first, then that of 2, and then that of the earlier ones. */
 static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
 {
     const struct board_machine *b = board_machine_of(m);
+    const struct coa_table *tables[] = REVISION_3_TABLES(b);
 
+    for (size_t i = 0; board_has_details(b) && i < MK_COUNT(tables); i++)
+        coa_table_save(tables[i], out);
     if (board_has_history(b)) {
         mk_put_varint(out, mk_encoded_len(&board_keeping_type, &b->keeping));
         mk_encode(out, &board_keeping_type, &b->keeping);
@@ -352,28 +401,44 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
 {
     struct board_machine *b = board_machine_of(m);
     struct mk_reader in = {snapshot.p, snapshot.n};
+    struct coa_table *tables[] = REVISION_3_TABLES(b);
 
+    for (size_t i = 0; i < MK_COUNT(tables); i++) {
+        coa_table_clear(tables[i]);
+        if (board_has_details(b))
+            coa_table_load(tables[i], &in);
+    }
     b->keeping = (struct board_keeping){0};
-    if (board_has_history(b) && mk_decode(&b->keeping, &board_keeping_type,
-                                          mk_read_bytes(&in, mk_read_varint(&in)), NULL, NULL) != 0)
+    if (in.failed || (board_has_history(b) &&
+                      mk_decode(&b->keeping, &board_keeping_type,
+                                mk_read_bytes(&in, mk_read_varint(&in)), NULL, NULL) != 0))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of board is damaged");
     return society_machine_restore(m, MK_BYTES(in.p, in.n), reterr);
+}
+
+static void machine_free(struct mk_machine *m)
+{
+    struct coa_table *tables[] = REVISION_3_TABLES(board_machine_of(m));
+
+    for (size_t i = 0; i < MK_COUNT(tables); i++)
+        coa_table_clear(tables[i]);
+    society_machine_free(m);
 }
 
 int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
     static const struct mk_machine_ops ops = {.name = "board",
                                               .version = 1,
-                                              .surfaces = board_surfaces_v2,
-                                              .n_surfaces = BOARD_SURFACES_V2,
+                                              .surfaces = board_surfaces_v3,
+                                              .n_surfaces = BOARD_SURFACES_V3,
                                               .snapshot = machine_snapshot,
                                               .restore = machine_restore,
-                                              .free = society_machine_free,
+                                              .free = machine_free,
                                               .apply = board_apply,
                                               .query = machine_query,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
-                                              .revision = 2,
+                                              .revision = 3,
                                               .revised = machine_revised,
                                               .caps = board_caps};
     struct board_machine *b = mk_alloc(sizeof *b);
@@ -399,6 +464,9 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
     society_machine_table(&b->base, &b->cards, &board_card_type, sizeof(struct mk_id));
     society_machine_table(&b->base, &b->edges, &board_edge_type, COA_KEY_SIZE(board_edge, task));
     society_machine_table(&b->base, &b->submissions, &board_submit_type, sizeof(struct mk_id));
+    b->details = (struct coa_table){&board_detail_type, sizeof(struct mk_id)};
+    b->links = (struct coa_table){&board_edge_type, COA_KEY_SIZE(board_edge, task)};
+    b->recent = b->ended = (struct coa_table){&mk_id_type, sizeof(struct mk_id)};
     *ret = &b->base.machine;
     return 0;
 }

@@ -9,9 +9,8 @@ bool board_is_submitted(const struct board_machine *b, const struct mk_id *task)
     return coa_table_find(&b->submissions, task) != NULL;
 }
 
-/* Ends a task with the result of its holder. It frees e. */
-static void results_finish(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
-                           const struct board_submit *s)
+void board_finish(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                  const struct board_submit *s)
 {
     const struct mk_peer worker = e->task.state.u.held.by;
     const struct mk_id hash = mk_hash(s->result);
@@ -39,8 +38,9 @@ void board_hand_in(struct board_machine *b, struct mk_apply *a, struct board_ent
     const struct board_card *card = board_card_of(b, &e->id);
     struct board_held *held = &e->task.state.u.held;
 
+    board_timeline_add_result(b, a, s);
     if (card == NULL || !card->review) {
-        results_finish(b, a, e, s);
+        board_finish(b, a, e, s);
         return;
     }
     board_trace(b, a, e,
@@ -59,11 +59,12 @@ void board_hand_in(struct board_machine *b, struct mk_apply *a, struct board_ent
 void board_accept(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                   struct mk_str words)
 {
-    board_card_note(
-        b, &e->id,
-        &(struct board_outcome){
-            society_next_seq(a, BOARD_TRACES), {board_cause_Accepted}, *mk_apply_sender(a), words});
-    results_finish(b, a, e, coa_table_find(&b->submissions, &e->id));
+    const struct board_outcome outcome = {
+        society_next_seq(a, BOARD_TRACES), {board_cause_Accepted}, *mk_apply_sender(a), words};
+
+    board_card_note(b, &e->id, &outcome);
+    board_timeline_add_outcome(b, a, &e->id, &outcome);
+    board_finish(b, a, e, coa_table_find(&b->submissions, &e->id));
 }
 
 /* All wait equally long, so the oldest is due first. */
@@ -97,6 +98,6 @@ void board_accept_overdue(struct board_machine *b, struct mk_apply *a)
     while (b->submissions.n > 0 && board_review_due(b) <= b->progress.now_ms) {
         const struct board_submit *oldest = coa_table_oldest(&b->submissions);
 
-        results_finish(b, a, board_find(b, &oldest->task), oldest);
+        board_finish(b, a, board_find(b, &oldest->task), oldest);
     }
 }

@@ -100,7 +100,7 @@ static struct mk_cap retain_history_cap(const struct board_machine *b, const str
     for (size_t i = 0; i < MK_COUNT(tables) && retain_is_over(&all); i++)
         for (const struct board_entry *e = coa_table_oldest(tables[i]); e != NULL;
              e = coa_table_newer(e))
-            staying += board_history_bytes(s, &e->id);
+            staying += board_history_bytes(b, s, &e->id);
     if (society_needs_archiving(staying, all.allowed))
         all.used = 0;
     return all;
@@ -138,7 +138,7 @@ void board_surplus(const struct board_machine *b, const struct mk_surfaces *s,
         }
         caps.v[CAP_RESULTS].used -= retain_bytes_of(&b->results, &e->id);
         caps.v[CAP_BODIES].used -= retain_bytes_of(&b->bodies, &e->id);
-        history.used = mk_sub_sat(history.used, board_history_bytes(s, &e->id));
+        history.used = mk_sub_sat(history.used, board_history_bytes(b, s, &e->id));
         ids[surplus.tasks.n++] = e->id;
     }
     mk_encode(answer, &board_surplus_type, &surplus);

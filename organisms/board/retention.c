@@ -5,9 +5,15 @@
  * one key four fifths of a cap, so the board holds a quarter more, for all the others. */
 struct mk_cap board_cap_of_tasks(const struct board_machine *b)
 {
+    /* `open` is part of the deployment's id, and its default is too small for a backlog. */
+    const struct board_content *usual = board_service.content.defaults;
+    const bool backlog =
+        board_has_details(b) && b->keeping.retention.retains && b->terms.open == usual->open;
+    const uint32_t open = backlog ? BOARD_OPEN_MAX : b->terms.open;
+
     return (struct mk_cap){"unfinished_tasks",
                            b->unfinished.n,
-                           b->terms.open + (board_is_revised(b) ? b->terms.open / 4 : 0),
+                           open + (board_is_revised(b) ? open / 4 : 0),
                            .remedy = "finish tasks, or cancel them with `board cancel`",
                            .holders = coa_table_holders,
                            .of = &b->authors};
@@ -73,6 +79,12 @@ static void retention_drop(struct coa_table *t, uint64_t *io_bytes, const struct
     coa_table_remove(t, kept);
 }
 
+void board_drop_kept(struct board_machine *b, const struct mk_id *task)
+{
+    retention_drop(&b->results, &b->totals.result_bytes, coa_table_find(&b->results, task));
+    retention_drop(&b->bodies, &b->totals.body_bytes, coa_table_find(&b->bodies, task));
+}
+
 static bool retention_is_over(const struct board_machine *b, uint64_t at_ms, uint64_t life_ms)
 {
     return mk_add_sat(at_ms, life_ms) <= b->progress.now_ms;
@@ -82,12 +94,13 @@ void board_forget_task(struct board_machine *b, struct mk_apply *a, struct coa_t
                        const struct board_entry *e)
 {
     mk_apply_set(a, BOARD_TASKS, &e->id, NULL);
+    if (board_has_details(b))
+        board_detail_forget(b, a, &e->id);
     if (board_is_revised(b)) {
         mk_apply_set(a, BOARD_OUTCOMES, &e->id, NULL);
         board_card_forget(b, a, e);
     }
-    retention_drop(&b->results, &b->totals.result_bytes, coa_table_find(&b->results, &e->id));
-    retention_drop(&b->bodies, &b->totals.body_bytes, coa_table_find(&b->bodies, &e->id));
+    board_drop_kept(b, &e->id);
     coa_table_remove(&b->origins, &e->id);
     if (board_has_history(b))
         board_history_forget(b, a, &e->id);
@@ -120,8 +133,13 @@ static void retention_sweep_tasks(struct board_machine *b, struct mk_apply *a)
     retention_forget_tasks(b, a, &b->done, board_done_max(b));
     while (b->totals.result_bytes > board_text_bytes_max(b))
         retention_drop(&b->results, &b->totals.result_bytes, coa_table_oldest(&b->results));
-    while (b->totals.body_bytes > board_text_bytes_max(b))
-        retention_drop(&b->bodies, &b->totals.body_bytes, coa_table_oldest(&b->bodies));
+    while (b->totals.body_bytes > board_text_bytes_max(b)) {
+        const struct board_kept *oldest = coa_table_oldest(&b->bodies);
+
+        board_text_set(b, a, &oldest->task, NULL);
+        retention_drop(&b->bodies, &b->totals.body_bytes, oldest);
+    }
+    board_timeline_trim(b, a);
 }
 
 void board_sweep(struct board_machine *b, struct mk_apply *a)

@@ -9,6 +9,9 @@
 #define REPEAT_BYTES (4u << 20)
 #define REPEAT_TRACES 16384u
 
+#define WORKERS_AT_LIMIT 16u /* a key holds at most so many times `claims` */
+#define NO_LABEL ((struct board_opt_label){0})
+
 struct board_entry *board_find(const struct board_machine *b, const struct mk_id *id)
 {
     const struct coa_table *tables[] = {&b->unfinished, &b->done, &b->parked, &b->cancelled};
@@ -53,7 +56,7 @@ static void rules_trace(struct board_machine *b, struct mk_apply *a, struct boar
     board_trace(b, a, e, trace);
 }
 
-static void rules_stamp(const struct board_machine *b, struct board_task *task)
+void board_stamp(const struct board_machine *b, struct board_task *task)
 {
     task->strength = board_strength(task, b->progress.now_ms, b->terms.half_life);
     task->at_ms = b->progress.now_ms;
@@ -65,7 +68,7 @@ void board_let_go(struct board_machine *b, struct board_entry *e)
         return;
     coa_table_remove(&b->holds, &(struct board_touch){e->task.state.u.held.by, e->id});
     coa_table_remove(&b->submissions, &e->id);
-    e->task.state.tag = board_state_Open;
+    board_open_or_block(b, e);
 }
 
 void board_start_expiry(struct board_machine *b, const struct board_entry *e)
@@ -82,7 +85,7 @@ void board_put_away(struct board_machine *b, struct mk_apply *a, struct board_en
         coa_table_find(&b->unfinished, e) != NULL ? &b->unfinished : &b->parked;
     const struct board_entry *moved;
 
-    rules_stamp(b, &e->task);
+    board_stamp(b, &e->task);
     coa_table_remove(&b->authors, &(struct board_touch){e->task.author, e->id});
     moved = coa_table_put(to, e);
     coa_table_remove(from, moved);
@@ -130,8 +133,8 @@ static int rules_refuse_state(const struct board_machine *b, struct mk_apply *a,
     return mk_refuse(a, "open: nobody holds this task; claim it first");
 }
 
-static bool rules_is_holder(const struct board_machine *b, const struct mk_apply *a,
-                            const struct board_entry *e)
+bool board_is_holder(const struct board_machine *b, const struct mk_apply *a,
+                     const struct board_entry *e)
 {
     return e->task.state.tag == board_state_Held &&
            mk_peer_eq(&e->task.state.u.held.by, mk_apply_sender(a)) &&
@@ -141,7 +144,7 @@ static bool rules_is_holder(const struct board_machine *b, const struct mk_apply
 static int rules_check_holder(const struct board_machine *b, struct mk_apply *a,
                               const struct board_entry *e, uint32_t fence)
 {
-    bool holds = rules_is_holder(b, a, e);
+    bool holds = board_is_holder(b, a, e);
 
     if (holds && e->task.fence != fence && board_is_revised(b))
         return mk_refuse(a, "held: the fence is wrong: this key has the task with fence %u, not %u",
@@ -149,13 +152,41 @@ static int rules_check_holder(const struct board_machine *b, struct mk_apply *a,
     return holds && e->task.fence == fence ? 0 : rules_refuse_state(b, a, e);
 }
 
-static int rules_check_claims(const struct board_machine *b, struct mk_apply *a)
+/* An operator who keeps the time limits runs a job queue, where labels must not multiply `claims`.
+ */
+static int rules_check_claims(const struct board_machine *b, struct mk_apply *a,
+                              struct board_opt_label worker)
 {
-    struct coa_range own = coa_table_range(&b->holds, mk_apply_sender(a), sizeof(struct mk_peer));
+    const struct coa_range own =
+        coa_table_range(&b->holds, mk_apply_sender(a), sizeof(struct mk_peer));
+    const bool by_worker = worker.some && b->keeping.retention.retains;
+    size_t of_key = 0, of_worker = 0;
 
-    if (own.end - own.first < b->terms.claims || board_running(b, own) < b->terms.claims)
+    if (own.end - own.first < b->terms.claims)
         return 0;
-    return mk_refuse(a, "claims: a peer may hold %u tasks; finish or release one", b->terms.claims);
+    for (size_t i = own.first; i < own.end; i++) {
+        const struct board_touch *hold = coa_table_at(&b->holds, i);
+
+        if (board_claimable(&board_find(b, &hold->task)->task, b->progress.now_ms))
+            continue;
+        of_key++;
+        of_worker +=
+            !by_worker || board_label_matches(&board_detail_of(b, &hold->task)->worker, worker.v);
+    }
+    if (of_worker >= b->terms.claims)
+        return mk_refuse(a, "claims: a peer may hold %u tasks; finish or release one",
+                         b->terms.claims);
+    if (of_key >= (size_t)WORKERS_AT_LIMIT * b->terms.claims)
+        return mk_refuse(
+            a, "claims: the workers of one key may hold %zu tasks together; finish or release one",
+            of_key);
+    return 0;
+}
+
+static int rules_refuse_other_worker(struct mk_apply *a, struct mk_str label)
+{
+    return mk_refuse(a, "held: another worker of this key has this task: \"%.*s\"", (int)label.n,
+                     label.n > 0 ? label.p : "");
 }
 
 static int rules_check_pause(const struct board_machine *b, struct mk_apply *a)
@@ -168,18 +199,20 @@ static int rules_check_pause(const struct board_machine *b, struct mk_apply *a)
                      (unsigned long long)(ms / COA_SECOND_MS + 1));
 }
 
-/* May the sender add a row to a table of board_touch that counts towards this cap? */
-static int rules_check_share(struct mk_apply *a, struct mk_cap cap, const struct coa_table *t)
+/* May the sender add rows to a table of board_touch that counts towards this cap? */
+static int rules_check_share(struct mk_apply *a, struct mk_cap cap, const struct coa_table *t,
+                             size_t more)
 {
     struct coa_range own = coa_table_range(t, mk_apply_sender(a), sizeof(struct mk_peer));
 
-    return mk_cap_admit(a, &cap, mk_apply_sender(a), own.end - own.first, 1);
+    cap.used += more - 1; /* as for the last of them */
+    return mk_cap_admit(a, &cap, mk_apply_sender(a), own.end - own.first + more - 1, 1);
 }
 
-static int rules_check_room(const struct board_machine *b, struct mk_apply *a)
+int board_check_room(const struct board_machine *b, struct mk_apply *a, size_t more)
 {
     if (board_is_revised(b))
-        return rules_check_share(a, board_cap_of_tasks(b), &b->authors);
+        return rules_check_share(a, board_cap_of_tasks(b), &b->authors, more);
     if (b->unfinished.n < b->terms.open)
         return 0;
     return mk_refuse(a, "full: %u tasks are unfinished; try again when one is done", b->terms.open);
@@ -188,7 +221,7 @@ static int rules_check_room(const struct board_machine *b, struct mk_apply *a)
 static int rules_check_marks(const struct board_machine *b, struct mk_apply *a)
 {
     if (board_is_revised(b))
-        return rules_check_share(a, board_cap_of_marks(b), &b->marks);
+        return rules_check_share(a, board_cap_of_marks(b), &b->marks, 1);
     if (b->marks.n < SOCIETY_KEYS_MAX)
         return 0;
     return mk_refuse(a, "full: the board takes %u marks in a half_life", SOCIETY_KEYS_MAX);
@@ -202,60 +235,6 @@ static int rules_check_may_cancel(struct mk_apply *a, const struct mk_peer *auth
 }
 
 /* --- commands --------------------------------------------------------------------------------- */
-
-static struct mk_id rules_digest(struct mk_apply *a, const struct board_plan *plan)
-{
-    return mk_hash(mk_encode_in(mk_apply_arena(a), &board_plan_type, plan));
-}
-
-static int rules_post(struct board_machine *b, struct mk_apply *a, const struct mk_id *id,
-                      const struct board_plan *plan)
-{
-    const struct board_entry posted = {
-        *id, {.author = *mk_apply_sender(a), .at_ms = b->progress.now_ms}, .body = plan->body};
-    struct board_entry *e;
-
-    for (size_t i = 0; i < plan->after.n; i++)
-        if (board_find(b, &plan->after.v[i]) == NULL)
-            return mk_refuse(a, "after: this board has no task %s", MK_HEX(&plan->after.v[i]));
-    if (rules_check_room(b, a) != 0 || board_check_retained_room(b, a) != 0)
-        return MK_EREFUSED;
-    if (board_is_revised(b))
-        coa_table_put(&b->origins,
-                      &(struct board_origin){*id, rules_digest(a, plan), b->totals.traced});
-    e = coa_table_put(&b->unfinished, &posted);
-    rules_trace(b, a, e,
-                (struct board_trace){
-                    .event.tag = board_event_Posted, .body = plan->body, .cites = plan->cites});
-    e->posted = e->task.seq;
-    if (board_is_revised(b))
-        board_card_open(b, e, plan);
-    board_open_or_block(b, e);
-    board_start_expiry(b, e);
-    return 0;
-}
-
-/* Of a task from before revision 1 only the body is known, and only until it has ended for good. */
-static bool rules_is_retry(const struct board_machine *b, struct mk_apply *a,
-                           const struct board_entry *e, const struct board_plan *post)
-{
-    const struct board_origin *origin = coa_table_find(&b->origins, &e->id);
-    struct mk_id digest = rules_digest(a, post);
-
-    if (origin != NULL)
-        return mk_id_eq(&origin->digest, &digest);
-    return e->task.state.tag == board_state_Done || coa_table_find(&b->cancelled, e) != NULL ||
-           mk_bytes_eq(e->body, post->body);
-}
-
-static int rules_post_again(const struct board_machine *b, struct mk_apply *a,
-                            const struct board_entry *e, const struct board_plan *post)
-{
-    if (!board_is_revised(b) || rules_is_retry(b, a, e, post))
-        return 0;
-    return mk_refuse(a, "nonce: this key has used %llu for another task; choose a new one",
-                     (unsigned long long)post->nonce);
-}
 
 static int rules_mark(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                       const struct board_mark *mark)
@@ -273,7 +252,7 @@ static int rules_mark(struct board_machine *b, struct mk_apply *a, struct board_
     if (rules_check_marks(b, a) != 0)
         return MK_EREFUSED;
     coa_table_put(&b->marks, &touch);
-    rules_stamp(b, &e->task);
+    board_stamp(b, &e->task);
     e->task.strength = mk_add_sat(e->task.strength, mark->amount);
     rules_trace(b, a, e,
                 (struct board_trace){.event = {board_event_Marked, .u.marked = {mark->amount}},
@@ -288,17 +267,19 @@ static struct mk_bytes rules_body_to_repeat(const struct board_machine *b,
     bool far = origin == NULL || b->totals.traced - origin->traced > REPEAT_BYTES ||
                society_next_seq(a, BOARD_TRACES) - e->posted > REPEAT_TRACES;
 
+    if (board_has_details(b) && board_detail_of(b, &e->id)->text_version > 1)
+        return e->body; /* Posted has another text */
     return board_is_revised(b) && far ? e->body : MK_BYTES(NULL, 0);
 }
 
 static int rules_claim(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
-                       uint64_t ms)
+                       uint64_t ms, struct board_opt_label worker)
 {
     const struct board_held held = {*mk_apply_sender(a), mk_add_sat(b->progress.now_ms, ms)};
 
     if (!board_claimable(&e->task, b->progress.now_ms))
         return rules_refuse_state(b, a, e);
-    if (rules_check_claims(b, a) != 0 || rules_check_pause(b, a) != 0)
+    if (rules_check_claims(b, a, worker) != 0 || rules_check_pause(b, a) != 0)
         return MK_EREFUSED;
     if (e->task.state.tag == board_state_Held && board_lapse(b, a, e))
         return 0;
@@ -311,38 +292,61 @@ static int rules_claim(struct board_machine *b, struct mk_apply *a, struct board
                                      .body = rules_body_to_repeat(b, e, a)});
     if (board_is_revised(b))
         board_card_of(b, &e->id)->claimed = e->task.seq;
+    if (board_has_details(b))
+        board_detail_take(b, e, worker);
+    board_timeline_add_claim(b, a, &e->id);
     return 0;
 }
 
 static int rules_renew(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                        uint32_t fence, uint64_t ms)
 {
+    const struct board_detail *detail = board_detail_of(b, &e->id);
     uint64_t *until_ms = &e->task.state.u.held.until_ms;
 
     /* An ended lease has stopped counting against `claims`, so it needs room to come back. */
     if (rules_check_holder(b, a, e, fence) != 0 ||
-        (board_claimable(&e->task, b->progress.now_ms) && rules_check_claims(b, a) != 0))
+        (board_claimable(&e->task, b->progress.now_ms) &&
+         rules_check_claims(b, a, detail != NULL ? detail->worker : NO_LABEL) != 0))
         return MK_EREFUSED;
     *until_ms = mk_max(board_is_revised(b) ? *until_ms : 0, mk_add_sat(b->progress.now_ms, ms));
     return 0;
 }
 
 static int rules_take(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
-                      uint64_t ms)
+                      uint64_t ms, struct board_opt_label worker)
 {
     const uint64_t longest = mk_max(b->terms.longest_claim, b->terms.lease);
 
     if (ms < COA_SECOND_MS || ms > longest)
         return mk_refuse(a, "duration: a claim lasts 1 to %llu s; take the task again for more",
                          (unsigned long long)(longest / COA_SECOND_MS));
-    return rules_is_holder(b, a, e) ? rules_renew(b, a, e, e->task.fence, ms)
-                                    : rules_claim(b, a, e, ms);
+    if (!board_is_holder(b, a, e) ||
+        (worker.some && !board_label_matches(&board_detail_of(b, &e->id)->worker, worker.v)))
+        return rules_claim(b, a, e, ms, worker);
+    if (rules_renew(b, a, e, e->task.fence, ms) != 0)
+        return MK_EREFUSED;
+    if (worker.some)
+        board_detail_take(b, e, worker);
+    return 0;
+}
+
+static int rules_start(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                       const struct board_start *start)
+{
+    const struct board_opt_label worker = {true, start->worker};
+    struct mk_fault why;
+
+    if (board_check_label(start->worker, &why) != 0)
+        return mk_refuse(a, "%s", why.text);
+    return start->ms == 0 ? rules_claim(b, a, e, b->terms.lease, worker)
+                          : rules_take(b, a, e, start->ms, worker);
 }
 
 static int rules_reopen(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                         struct mk_str advice)
 {
-    if (rules_check_room(b, a) != 0)
+    if (board_check_room(b, a, 1) != 0)
         return MK_EREFUSED;
     board_reopen(b, a, e, board_has_history(b) ? advice : MK_STR(""));
     return 0;
@@ -355,7 +359,7 @@ static int rules_release(struct board_machine *b, struct mk_apply *a, struct boa
         return rules_reopen(b, a, e, reason);
     if (rules_check_holder(b, a, e, fence) != 0)
         return MK_EREFUSED;
-    board_give_back(b, a, e, reason);
+    (b->concluding != NULL ? board_take_back : board_give_back)(b, a, e, reason);
     return 0;
 }
 
@@ -377,19 +381,19 @@ static int rules_submit(struct board_machine *b, struct mk_apply *a, struct boar
     return 0;
 }
 
-/* Where silence accepts nothing, somebody must be able to answer for an author who has left. */
-static bool rules_may_review(const struct board_machine *b, const struct mk_apply *a,
-                             const struct board_entry *e)
+static int rules_refuse_verdict(const struct board_machine *b, struct mk_apply *a)
 {
-    return mk_peer_eq(&e->task.author, mk_apply_sender(a)) ||
-           (b->keeping.retention.retains && mk_apply_is_operator(a, mk_apply_sender(a)));
+    if (!board_has_details(b))
+        return mk_refuse(a, "author: only a task's author may review it");
+    return mk_refuse(a, "author: only a task's author, its reviewer and admins may review, cancel "
+                        "or reopen it; a reviewer not while working on it");
 }
 
 static int rules_review(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                         const struct board_fail *verdict, bool accept)
 {
-    if (!rules_may_review(b, a, e))
-        return mk_refuse(a, "author: only a task's author may review it");
+    if (!board_may_manage(b, a, e))
+        return rules_refuse_verdict(b, a);
     if (!board_is_submitted(b, &e->id) || e->task.fence != verdict->fence)
         return mk_refuse(a, "review: no result with fence %u waits for a review", verdict->fence);
     (accept ? board_accept : board_redo)(b, a, e, verdict->reason);
@@ -399,8 +403,9 @@ static int rules_review(struct board_machine *b, struct mk_apply *a, struct boar
 static int rules_cancel(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                         struct mk_str reason)
 {
-    if (rules_check_may_cancel(a, &e->task.author) != 0)
-        return MK_EREFUSED;
+    if (!board_may_manage(b, a, e) && !mk_apply_is_operator(a, mk_apply_sender(a)))
+        return board_has_details(b) ? rules_refuse_verdict(b, a)
+                                    : rules_check_may_cancel(a, &e->task.author);
     if (e->task.state.tag == board_state_Done)
         return rules_refuse_state(b, a, e);
     if (coa_table_find(&b->cancelled, e) == NULL)
@@ -439,6 +444,7 @@ static int rules_evict(struct board_machine *b, struct mk_apply *a, const struct
         board_take_back(b, a, e, evict->reason);
         board_publish(b, a, e);
     }
+    n += board_unassign(b, a, &evict->worker, BOARD_BATCH_MAX - n);
     mk_apply_answer(a, &mk_u32_type, &n);
     return 0;
 }
@@ -454,9 +460,11 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_Mark:
         return rules_mark(b, a, e, &c->u.mark);
     case board_command_Claim:
-        return rules_claim(b, a, e, b->terms.lease);
+        return rules_claim(b, a, e, b->terms.lease, NO_LABEL);
     case board_command_Take:
-        return rules_take(b, a, e, c->u.take.ms);
+        return rules_take(b, a, e, c->u.take.ms, NO_LABEL);
+    case board_command_Start:
+        return rules_start(b, a, e, &c->u.start);
     case board_command_Renew:
         return rules_renew(b, a, e, c->u.renew.fence, b->terms.lease);
     case board_command_Release:
@@ -483,15 +491,87 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_Explain:
     case board_command_Retain:
     case board_command_Forget:
+    case board_command_Create:
+    case board_command_Update:
+    case board_command_Conclude:
+    case board_command_Import:
+    case board_command_Appoint:
         break; /* the callers have handled these */
     }
     return 0;
 }
 
+/* Opens a failed, cancelled or done task. */
+static int rules_open_again(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                            struct mk_str advice)
+{
+    if (!board_may_manage(b, a, e))
+        return rules_refuse_verdict(b, a);
+    if (mk_apply_get(a, BOARD_TEXTS, &e->id) == NULL)
+        return mk_refuse(a, "text: the board no longer has this task's text; post it again");
+    return rules_reopen(b, a, e, advice);
+}
+
+/* Applies the older command that a Conclude stands for. */
+static int rules_conclude_as(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                             const struct board_command *plain)
+{
+    const struct board_conclude *c = b->concluding;
+    const bool done = e->task.state.tag == board_state_Done;
+    const bool repeats = board_has_ended(b, &e->id) &&
+                         plain->tag == (done ? board_command_Accept : board_command_Cancel);
+
+    if (plain->tag == board_command_Redo && (done || e->task.state.tag == board_state_Parked))
+        return rules_open_again(b, a, e, plain->u.redo.reason);
+    if (!repeats || !board_may_manage(b, a, e))
+        return rules_dispatch(b, a, e, plain);
+    if (c->text.n > 0 || c->attachments.n > 0)
+        board_timeline_add_outcome(b, a, &e->id,
+                                   &(struct board_outcome){0, c->cause.v, *mk_apply_sender(a)});
+    return 0;
+}
+
+static int rules_conclude(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                          const struct board_conclude *c)
+{
+    const struct board_detail *detail = board_detail_of(b, &e->id);
+    const bool by_worker = !c->cause.some || c->cause.v.tag <= board_cause_Failed;
+    const bool fits_trace = c->cause.some ? c->text.n <= BOARD_REASON_MAX &&
+                                                c->attachments.n == 0 && !board_has_ended(b, &e->id)
+                                          : c->text.n <= BOARD_BODY_MAX;
+    struct mk_arena *arena = mk_apply_arena(a);
+    struct board_command plain = {
+        board_command_Submit,
+        .u.submit = {c->task, c->fence, board_excerpt(c->text, arena), c->cites, c->attachments}};
+    struct mk_fault why;
+    int rv;
+
+    if (board_timeline_has_nonce(a, detail, c->nonce))
+        return 0;
+    if (c->cause.some &&
+        !board_plain_command(
+            &plain,
+            &(struct board_explain){c->task, c->fence, c->cause.v, board_reason_of(c->text, arena)},
+            arena))
+        return mk_refuse(a, "cause: no command has that cause");
+    if (board_check_label(c->worker, &why) != 0 ||
+        (!fits_trace && board_timeline_check_room(b, detail->records, BOARD_FOR_WORK, &why) != 0))
+        return mk_refuse(a, "%s", why.text);
+    if (c->version > detail->version)
+        return mk_refuse(a, "version: the task is only at version %u", detail->version);
+    if (by_worker && board_is_holder(b, a, e) &&
+        !board_label_may_finish(&detail->worker, c->worker))
+        return rules_refuse_other_worker(a, detail->worker.v);
+    b->concluding = c;
+    rv = rules_conclude_as(b, a, e, &plain);
+    b->concluding = NULL;
+    return rv;
+}
+
 static int rules_explain(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                          const struct board_explain *x)
 {
-    const bool reviewer = e != NULL && rules_may_review(b, a, e);
+    const bool reviewer = e != NULL && board_may_manage(b, a, e);
     struct board_command plain;
 
     if (!board_plain_command(&plain, x, mk_apply_arena(a)))
@@ -500,6 +580,12 @@ static int rules_explain(struct board_machine *b, struct mk_apply *a, struct boa
         return mk_refuse(
             a, "full: the history has no room; give at most %u bytes of text, and no attachments",
             BOARD_REASON_MAX);
+    if (e != NULL && board_has_details(b))
+        return rules_conclude(
+            b, a, e,
+            &(struct board_conclude){x->task, .fence = x->fence, .cause = {true, x->cause},
+                                     .text = mk_str_bytes(x->text), .cites = x->cites,
+                                     .attachments = x->attachments});
     if (reviewer && plain.tag == board_command_Redo && coa_table_find(&b->parked, e) != NULL)
         return rules_reopen(b, a, e, plain.u.redo.reason);
     if (reviewer && plain.tag == board_command_Accept && e->task.state.tag == board_state_Done)
@@ -515,7 +601,9 @@ static int rules_change(struct board_machine *b, struct mk_apply *a, const struc
     struct board_note note;
     const bool noted = board_note_of(&note, c) && board_history_has_room(b, a, id);
     const int rv = c->tag == board_command_Explain ? rules_explain(b, a, e, &c->u.explain)
-                                                   : rules_dispatch(b, a, e, c);
+                   : c->tag == board_command_Conclude && e != NULL
+                       ? rules_conclude(b, a, e, &c->u.conclude)
+                       : rules_dispatch(b, a, e, c);
 
     if (rv == 0 && noted) {
         note.seq = board_find(b, id)->task.seq;
@@ -525,32 +613,34 @@ static int rules_change(struct board_machine *b, struct mk_apply *a, const struc
     return rv;
 }
 
-static int rules_plan(struct board_machine *b, struct mk_apply *a, struct mk_id *ret_id,
-                      const struct board_command *c)
-{
-    const struct board_post *post = &c->u.post;
-    const struct board_plan plan = c->tag == board_command_Plan
-                                       ? c->u.plan
-                                       : (struct board_plan){post->nonce, post->body, post->cites};
-    const struct board_entry *e;
-
-    *ret_id = society_posted_id("task|", mk_apply_deployment(a), mk_apply_sender(a), plan.nonce);
-    e = board_find(b, ret_id);
-    return e == NULL ? rules_post(b, a, ret_id, &plan) : rules_post_again(b, a, e, &plan);
-}
-
 static int rules_on_task(struct board_machine *b, struct mk_apply *a, const struct board_command *c)
 {
-    const bool posts = c->tag == board_command_Post || c->tag == board_command_Plan;
+    const bool posts = c->tag == board_command_Post || c->tag == board_command_Plan ||
+                       c->tag == board_command_Create;
     struct mk_id id = posts ? MK_ZERO_ID : c->u.claim.task; /* all others begin with it */
     struct board_entry answer;
 
-    if ((posts ? rules_plan(b, a, &id, c) : rules_change(b, a, &id, c)) != 0)
+    if ((posts ? board_add_task(b, a, &id, c) : rules_change(b, a, &id, c)) != 0)
         return MK_EREFUSED;
     answer = *board_find(b, &id);
-    if (c->tag != board_command_Claim && c->tag != board_command_Take)
+    if (c->tag != board_command_Claim && c->tag != board_command_Take &&
+        c->tag != board_command_Start)
         answer.body.n = 0;
     board_publish(b, a, &answer);
+    mk_apply_answer(a, &board_entry_type, &answer);
+    return 0;
+}
+
+static int rules_update(struct board_machine *b, struct mk_apply *a, const struct board_update *u)
+{
+    struct board_entry answer;
+    struct mk_fault why;
+
+    if (board_update(b, a, u, (struct board_opt_source){0}, &why) == MK_EREFUSED)
+        return mk_refuse(a, "%s", why.text);
+    answer = *board_find(b, &u->task);
+    answer.body.n = 0;
+    answer.task.seq = mk_max(answer.task.seq, board_detail_of(b, &u->task)->updated);
     mk_apply_answer(a, &board_entry_type, &answer);
     return 0;
 }
@@ -565,13 +655,19 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
         return board_retain(b, a);
     if (c->tag == board_command_Forget)
         return board_forget(b, a, c->u.forget.tasks);
+    if (c->tag == board_command_Update)
+        return rules_update(b, a, &c->u.update);
+    if (c->tag == board_command_Import)
+        return board_import(b, a, c->u.import.items);
+    if (c->tag == board_command_Appoint)
+        return board_appoint(a, c->u.appoint.admins);
     return rules_on_task(b, a, c);
 }
 
 int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     static const uint32_t last_by_revision[] = {board_command_Done, board_command_Evict,
-                                                board_command_Forget};
+                                                board_command_Forget, board_command_Appoint};
     struct board_machine *b = board_machine_of(m);
     const struct board_command *c =
         mk_apply_command_until(a, &board_command_type, last_by_revision[m->revision], command);

@@ -1,12 +1,17 @@
 /* state.h - the board's replicated state, shared by its files.
  *
  *   rules.c      the commands
+ *   posts.c      those that add tasks
+ *   edits.c      edits and notes
  *   endings.c    how an attempt or a task ends without a result
  *   results.c    how one ends with a result, and its review
  *   cards.c      the cards, and how tasks wait for each other
  *   retention.c  the caps, and what is forgotten when
  *   retain.c     the same once the operator has lifted the time limits
- *   history.c    each task's reasons and rejected results
+ *   details.c    what a task has besides its card, and who may change it
+ *   links.c      blockers and parents as a graph without cycles
+ *   timeline.c   each task's history
+ *   history.c    what revision 2 kept of that
  *   machine.c    time, queries, snapshots
  *
  * What is marked "revision 1" stays empty until that is in force (docs/reference/revisions.md). */
@@ -95,6 +100,16 @@ struct board_machine {
     struct coa_table submissions;     /* of board_submit: results that wait for their review */
 
     struct board_keeping keeping; /* revision 2 */
+
+    /* Revision 3. */
+    struct coa_table details; /* as the map */
+    struct coa_table links;   /* of board_edge: every `after`, whether or not it is done */
+    struct coa_table recent;  /* of mk_id: tasks dated within the last BOARD_STEP_MS */
+    struct coa_table ended; /* of mk_id: done and cancelled tasks that still have their timeline */
+
+    /* Not state. The rules work on excerpts; while they apply a Conclude, the timeline finds the
+     * whole of it here. */
+    const struct board_conclude *concluding;
 };
 
 static inline struct board_machine *board_machine_of(const struct mk_machine *m)
@@ -110,6 +125,17 @@ static inline bool board_is_revised(const struct board_machine *b)
 static inline bool board_has_history(const struct board_machine *b)
 {
     return b->base.machine.revision >= 2;
+}
+
+static inline bool board_has_details(const struct board_machine *b)
+{
+    return b->base.machine.revision >= 3;
+}
+
+/** Is the task done or cancelled? */
+static inline bool board_has_ended(const struct board_machine *b, const struct mk_id *task)
+{
+    return coa_table_find(&b->done, task) != NULL || coa_table_find(&b->cancelled, task) != NULL;
 }
 
 /** Do `keep`, `expire` and `review` apply now? */
@@ -131,7 +157,14 @@ size_t board_running(const struct board_machine *b, struct coa_range holds);
 /** Publishes a trace of a task; the caller gives its author, event, body and cites. */
 void board_trace(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                  struct board_trace trace);
-/** Makes a task open, if it is held, blocked or submitted. */
+/** Dates a task now. */
+void board_stamp(const struct board_machine *b, struct board_task *task);
+/** Does the sender's key hold the task? */
+bool board_is_holder(const struct board_machine *b, const struct mk_apply *a,
+                     const struct board_entry *e);
+/** Refuses the command unless the sender may have so many more unfinished tasks. */
+int board_check_room(const struct board_machine *b, struct mk_apply *a, size_t more);
+/** Ends a task's claim or submission. It is then open, or blocked. */
 void board_let_go(struct board_machine *b, struct board_entry *e);
 /** Starts an unfinished task's time until it expires, or starts it again. */
 void board_start_expiry(struct board_machine *b, const struct board_entry *e);
@@ -148,13 +181,15 @@ void board_give_back(struct board_machine *b, struct mk_apply *a, struct board_e
 /** Gives a task back for its holder. It counts as no attempt, so e stays. */
 void board_take_back(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                      struct mk_str reason);
+/** Gives back a task for which its holder has found a blocker. That is held against nobody. */
+void board_set_aside(struct board_machine *b, struct mk_apply *a, struct board_entry *e);
 void board_fail(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                 struct mk_str reason);
 void board_cancel(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                   struct mk_str reason);
 void board_redo(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                 struct mk_str reason);
-/** Opens a parked task again, and returns its new entry. */
+/** Opens a parked, cancelled or done task again, and returns its new entry. */
 struct board_entry *board_reopen(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                                  struct mk_str advice);
 /** Parks the tasks that nobody has claimed for `expire`. */
@@ -167,6 +202,9 @@ bool board_is_submitted(const struct board_machine *b, const struct mk_id *task)
 /** The holder's result: it ends the task, or waits for a review. */
 void board_hand_in(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                    const struct board_submit *s);
+/** Ends a task with the result of its holder. */
+void board_finish(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                  const struct board_submit *s);
 void board_accept(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                   struct mk_str words);
 /** When silence next accepts a result, or UINT64_MAX; and doing that. */
@@ -178,6 +216,16 @@ void board_postpone_reviews(struct board_machine *b, struct mk_apply *a, uint64_
 /* cards.c */
 /** NULL: the task is done, or revision 1 is not in force. */
 struct board_card *board_card_of(const struct board_machine *b, const struct mk_id *task);
+/** A copy of any task's card in the command's arena. NULL: there is no such task. */
+struct board_card *board_card_copy(const struct board_machine *b, struct mk_apply *a,
+                                   const struct mk_id *task);
+/** Stores an edited copy, works out what the task now waits for, and publishes it. */
+void board_card_replace(struct board_machine *b, struct mk_apply *a, struct board_card *card);
+/** Moves the card of a task that is still in `done` back into the backlog. */
+void board_card_unfinish(struct board_machine *b, struct mk_apply *a, const struct board_entry *e);
+/** Makes the tasks that name this one in `after` wait for it again. */
+void board_card_refresh_dependants(struct board_machine *b, struct mk_apply *a,
+                                   const struct mk_id *task);
 struct board_tally board_tally_of(const struct mk_surfaces *s, const struct mk_peer *author);
 /** These three change a card, which board_publish() then shows. e is in its table already. */
 void board_card_open(struct board_machine *b, const struct board_entry *e,
@@ -202,6 +250,8 @@ void board_caps(const struct mk_machine *m, const struct mk_surfaces *s, struct 
 /** Puts bytes into `results` or `bodies`, and counts them. */
 void board_keep(struct coa_table *t, uint64_t *io_bytes, const struct mk_id *task,
                 struct mk_bytes bytes);
+/** Removes a task from `results` and `bodies`. */
+void board_drop_kept(struct board_machine *b, const struct mk_id *task);
 /** Removes an ended task of that table, with all that is kept of it. It frees e. */
 void board_forget_task(struct board_machine *b, struct mk_apply *a, struct coa_table *t,
                        const struct board_entry *e);
@@ -222,7 +272,8 @@ void board_surplus(const struct board_machine *b, const struct mk_surfaces *s,
 
 /* history.c */
 struct mk_cap board_cap_of_history(const struct board_machine *b);
-uint64_t board_history_bytes(const struct mk_surfaces *s, const struct mk_id *task);
+uint64_t board_history_bytes(const struct board_machine *b, const struct mk_surfaces *s,
+                             const struct mk_id *task);
 /** May one more command add its notes? False before revision 2. */
 bool board_history_has_room(const struct board_machine *b, const struct mk_apply *a,
                             const struct mk_id *task);
@@ -235,12 +286,102 @@ void board_history_save_result(struct board_machine *b, struct mk_apply *a,
 /** Begins each history with the reason that the task's card has. */
 void board_history_adopt(struct board_machine *b, struct mk_apply *a);
 void board_history_forget(struct board_machine *b, struct mk_apply *a, const struct mk_id *task);
+/** The start of a text that fits a reason; empty if that is not UTF-8. */
+struct mk_str board_reason_of(struct mk_bytes text, struct mk_arena *arena);
 /** The command that an Explain stands for, with the start of its text. False: its cause has none.
  */
 bool board_plain_command(struct board_command *ret, const struct board_explain *x,
                          struct mk_arena *arena);
 /** What a command adds to the history, without `seq` and `by`. False: it gives no reason. */
 bool board_note_of(struct board_note *ret, const struct board_command *c);
+
+/* posts.c */
+/** The commands Post, Plan and Create. The caller publishes the task. */
+int board_add_task(struct board_machine *b, struct mk_apply *a, struct mk_id *ret_id,
+                   const struct board_command *command);
+int board_import(struct board_machine *b, struct mk_apply *a, struct board_import_items items);
+
+/* edits.c; what has a reterr does not refuse the command, since an Import goes on after an error */
+int board_check_label(struct mk_str worker, struct mk_fault *reterr);
+int board_check_fields(const struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
+                       const struct board_edit *edit, bool imported, struct mk_fault *reterr);
+/** Publishes the trace of an edit or a note. */
+void board_trace_update(struct board_machine *b, struct mk_apply *a, const struct mk_id *task);
+/** Returns 0, MK_EREFUSED, or MK_EEXISTS if there is nothing to do. It may replace the entry. */
+int board_update(struct board_machine *b, struct mk_apply *a, const struct board_update *u,
+                 struct board_opt_source source, struct mk_fault *reterr);
+/** Removes a peer as assignee and reviewer of up to `limit` tasks, and returns their number. */
+uint32_t board_unassign(struct board_machine *b, struct mk_apply *a, const struct mk_peer *peer,
+                        uint32_t limit);
+
+/* details.c */
+/** NULL: there is no such task, or revision 3 is not in force. */
+struct board_detail *board_detail_of(const struct board_machine *b, const struct mk_id *task);
+/** May the sender edit, review, cancel and reopen the task? */
+bool board_may_manage(const struct board_machine *b, const struct mk_apply *a,
+                      const struct board_entry *e);
+int board_appoint(struct mk_apply *a, struct board_admins admins);
+/** A task's whole text, or nothing; lent until the next change. Setting NULL removes it. */
+struct mk_bytes board_text_of(const struct mk_surfaces *s, const struct mk_id *task);
+void board_text_set(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
+                    const struct mk_bytes *text);
+/** These four change a detail, which board_publish() then shows. The task has its card already. */
+void board_detail_open(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
+                       const struct board_create *c, struct board_opt_source source);
+void board_detail_set_parent(struct board_machine *b, struct mk_apply *a,
+                             struct board_detail *detail, struct mk_opt_id parent);
+void board_detail_take(struct board_machine *b, const struct board_entry *e,
+                       struct board_opt_label worker);
+/** The card is about to enter that stage. */
+void board_detail_follow(struct board_machine *b, struct mk_apply *a, const struct board_card *card,
+                         enum board_stage_tag stage);
+void board_detail_publish(const struct board_machine *b, struct mk_apply *a,
+                          const struct mk_id *task);
+void board_detail_forget(struct board_machine *b, struct mk_apply *a, const struct mk_id *task);
+/** Gives each task its detail, text and timeline, when revision 3 begins. */
+void board_details_adopt(struct board_machine *b, struct mk_apply *a);
+
+/* links.c */
+bool board_after_has(struct board_after after, const struct mk_id *task);
+void board_links_replace(struct board_machine *b, const struct mk_id *task, struct board_after from,
+                         struct board_after to);
+/** Do the edit's new blockers and parent exist, and close no cycle? The task may be a new one. */
+int board_links_check(const struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
+                      const struct board_edit *edit, bool imported, struct mk_fault *reterr);
+
+/* timeline.c */
+/** What the task counts towards the cap `history_bytes`. */
+uint64_t board_timeline_bytes(const struct mk_surfaces *s, const struct board_detail *detail);
+/** Has the sender used that nonce on the task? False for 0. */
+bool board_timeline_has_nonce(const struct mk_apply *a, const struct board_detail *detail,
+                              uint64_t nonce);
+enum board_need { BOARD_FOR_NOTES, BOARD_FOR_WORK };
+/** May one more command add to a task that has so many records? */
+int board_timeline_check_room(const struct board_machine *b, uint32_t records, enum board_need need,
+                              struct mk_fault *reterr);
+/** Appends a record, after setting its seq, time and version. The caller has checked the room. */
+void board_timeline_add(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
+                        struct board_record record);
+/** These three do nothing without room, or before revision 3. A result comes before its trace. */
+void board_timeline_add_claim(struct board_machine *b, struct mk_apply *a,
+                              const struct mk_id *task);
+void board_timeline_add_result(struct board_machine *b, struct mk_apply *a,
+                               const struct board_submit *s);
+void board_timeline_add_outcome(struct board_machine *b, struct mk_apply *a,
+                                const struct mk_id *task, const struct board_outcome *outcome);
+/** Appends the task's present result, unless the timeline has it. */
+void board_timeline_save_result(struct board_machine *b, struct mk_apply *a,
+                                const struct board_card *card);
+/** Begins a timeline with the task's entries in `history`. */
+void board_timeline_adopt(struct board_machine *b, struct mk_apply *a,
+                          const struct board_card *card);
+/** Machine time has moved. If it jumped, what was dated while it stood still is dated now. */
+void board_timeline_advance(struct board_machine *b, struct mk_apply *a, uint64_t before,
+                            bool jumped);
+void board_timeline_forget(struct board_machine *b, struct mk_apply *a,
+                           struct board_detail *detail);
+/** Makes room on a board without an archive: drops the timelines of the tasks that ended first. */
+void board_timeline_trim(struct board_machine *b, struct mk_apply *a);
 
 /* machine.c */
 int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr);

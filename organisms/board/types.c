@@ -3,6 +3,10 @@
 
 #include "society/numbers.h"
 
+#include <mosaik/text.h>
+
+#include <string.h>
+
 MK_BLOB_DEFINE(board_body, BOARD_BODY_MAX)
 MK_STRUCT_DEFINE(board, "Board", BOARD_TABLE)
 MK_STRUCT_DEFINE(board_content, "Board", BOARD_CONTENT_TABLE)
@@ -48,6 +52,32 @@ MK_STRUCT_DEFINE(board_explain, "BoardExplain", BOARD_EXPLAIN_TABLE)
 MK_SEQ_DEFINE(board_batch, mk_id, BOARD_BATCH_MAX, 0)
 MK_STRUCT_DEFINE(board_forget, "BoardForget", BOARD_FORGET_TABLE)
 MK_STRUCT_DEFINE(board_surplus, "BoardSurplus", BOARD_SURPLUS_TABLE)
+MK_BLOB_DEFINE(board_long_text, BOARD_TEXT_MAX)
+MK_TEXT_DEFINE(board_label, BOARD_LABEL_MAX, 0)
+MK_OPTION_DEFINE(board_opt_label, board_label)
+MK_TEXT_DEFINE(board_source_text, BOARD_SOURCE_MAX, 0)
+MK_STRUCT_DEFINE(board_source, "BoardSource", BOARD_SOURCE_TABLE)
+MK_OPTION_DEFINE(board_opt_source, board_source)
+MK_STRUCT_DEFINE(board_detail, "BoardDetail", BOARD_DETAIL_TABLE)
+MK_STRUCT_DEFINE(board_fields, "BoardFields", BOARD_FIELDS_TABLE)
+MK_STRUCT_DEFINE(board_edit, "BoardEdit", BOARD_EDIT_TABLE)
+MK_STRUCT_DEFINE(board_caused, "BoardCaused", BOARD_CAUSED_TABLE)
+MK_ENUM_DEFINE(board_kind, "BoardKind", BOARD_KIND_TABLE)
+MK_STRUCT_DEFINE(board_record, "BoardRecord", BOARD_RECORD_TABLE)
+MK_STRUCT_DEFINE(board_create, "BoardCreate", BOARD_CREATE_TABLE)
+MK_STRUCT_DEFINE(board_update, "BoardUpdate", BOARD_UPDATE_TABLE)
+MK_STRUCT_DEFINE(board_start, "BoardStart", BOARD_START_TABLE)
+MK_STRUCT_DEFINE(board_conclude, "BoardConclude", BOARD_CONCLUDE_TABLE)
+MK_STRUCT_DEFINE(board_import_task, "BoardImportTask", BOARD_IMPORT_TASK_TABLE)
+MK_STRUCT_DEFINE(board_import_update, "BoardImportUpdate", BOARD_IMPORT_UPDATE_TABLE)
+MK_ENUM_DEFINE(board_import_item, "BoardImportItem", BOARD_IMPORT_ITEM_TABLE)
+MK_SEQ_DEFINE(board_import_items, board_import_item, BOARD_IMPORT_MAX, 0)
+MK_STRUCT_DEFINE(board_import, "BoardImport", BOARD_IMPORT_TABLE)
+MK_STRUCT_DEFINE(board_refusal, "BoardRefusal", BOARD_REFUSAL_TABLE)
+MK_ENUM_DEFINE(board_import_result, "BoardImportResult", BOARD_IMPORT_RESULT_TABLE)
+MK_SEQ_DEFINE(board_import_results, board_import_result, BOARD_IMPORT_MAX, 0)
+MK_SEQ_DEFINE(board_admins, mk_peer, BOARD_ADMINS_MAX, 0)
+MK_STRUCT_DEFINE(board_appoint, "BoardAppoint", BOARD_APPOINT_TABLE)
 MK_ENUM_DEFINE(board_command, "BoardCommand", BOARD_COMMAND_TABLE)
 MK_STRUCT_DEFINE(board_entry, "BoardEntry", BOARD_ENTRY_TABLE)
 MK_STRUCT_DEFINE(board_next, "BoardNext", BOARD_NEXT_TABLE)
@@ -55,6 +85,7 @@ MK_STRUCT_DEFINE(board_pick, "BoardPick", BOARD_PICK_TABLE)
 MK_STRUCT_DEFINE(board_texts, "BoardTexts", BOARD_TEXTS_TABLE)
 MK_STRUCT_DEFINE(board_heads, "BoardHeads", BOARD_HEADS_TABLE)
 MK_STRUCT_DEFINE(board_heads_v2, "BoardHeadsV2", BOARD_HEADS_V2_TABLE)
+MK_STRUCT_DEFINE(board_heads_v3, "BoardHeadsV3", BOARD_HEADS_V3_TABLE)
 MK_ENUM_DEFINE(board_query, "BoardQuery", BOARD_QUERY_TABLE)
 
 #define FIRST_SURFACES                                                                        \
@@ -79,6 +110,15 @@ const struct mk_surface_spec board_surfaces_v2[BOARD_SURFACES_V2] = {
     FIRST_SURFACES,
     REVISION_1_MAPS,
     {MK_SURFACE_MAP, "history", &board_note_key_type, &board_note_type, .since = 2},
+};
+const struct mk_surface_spec board_surfaces_v3[BOARD_SURFACES_V3] = {
+    FIRST_SURFACES,
+    REVISION_1_MAPS,
+    {MK_SURFACE_MAP, "history", &board_note_key_type, &board_note_type, .since = 2},
+    {MK_SURFACE_MAP, "details", &mk_id_type, &board_detail_type, .since = 3},
+    {MK_SURFACE_MAP, "texts", &mk_id_type, &board_long_text_type, .since = 3},
+    {MK_SURFACE_MAP, "timeline", &board_note_key_type, &board_record_type, .since = 3},
+    {MK_SURFACE_MAP, "admins", &mk_peer_type, &mk_bool_type, .since = 3},
 };
 
 uint64_t board_strength(const struct board_task *task, uint64_t now_ms, uint64_t half_life)
@@ -109,4 +149,47 @@ bool board_result_is_gone(const struct board_entry *e)
     struct mk_id hash = mk_hash(e->body);
 
     return e->task.state.tag == board_state_Done && !mk_id_eq(&hash, &e->task.state.u.done.result);
+}
+
+struct mk_bytes board_excerpt(struct mk_bytes text, struct mk_arena *arena)
+{
+    static const char mark[] =
+        "\n[The text is cut here. A newer coalition gateway shows all of it.]";
+    size_t n = BOARD_BODY_MAX - strlen(mark);
+    struct mk_buf excerpt = {0};
+
+    if (text.n <= BOARD_BODY_MAX)
+        return text;
+    for (unsigned i = 0; i < 3 && (text.p[n] & 0xc0) == 0x80; i++)
+        n--;
+    mk_buf_put(&excerpt, text.p, n);
+    mk_buf_put_str(&excerpt, mark);
+    return mk_str_bytes(mk_arena_keep(arena, &excerpt));
+}
+
+bool board_label_is_valid(struct mk_str label)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+
+    for (size_t i = 0; i < label.n; i++)
+        if (memchr(allowed, label.p[i], sizeof allowed - 1) == NULL)
+            return false;
+    return label.n <= BOARD_LABEL_MAX;
+}
+
+bool board_label_matches(const struct board_opt_label *claim, struct mk_str worker)
+{
+    return !claim->some || mk_str_eq(claim->v, worker);
+}
+
+bool board_label_may_finish(const struct board_opt_label *claim, struct mk_str worker)
+{
+    return board_label_matches(claim, worker) || claim->v.n == 0 || worker.n == 0;
+}
+
+bool board_is_offered(const struct board_detail *detail, const struct mk_peer *peer)
+{
+    return detail->open_children == 0 &&
+           (!detail->assignee.some || mk_peer_eq(&detail->assignee.v, peer));
 }

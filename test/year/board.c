@@ -91,14 +91,14 @@ static int board_cancel_largest(struct run *r, const struct mk_key *author)
     return run_send(r, author, &cancel);
 }
 
-static int board_explain_largest(struct run *r, const struct mk_key *author)
+static int board_note_largest(struct run *r, const struct mk_key *author)
 {
-    struct board_explain x = {.cause.tag = board_cause_Cancelled};
+    struct board_update u = {0};
 
     run_must(r, board_post(r, author));
-    x.task = ((const struct board_entry *)run_answer(r, &board_entry_type))->id;
-    x.text = mk_str_of(mk_arena_printf(&r->scratch, "%*s", (int)BOARD_BODY_MAX, "why"));
-    return run_send(r, author, &(struct board_command){board_command_Explain, .u.explain = x});
+    u.task = ((const struct board_entry *)run_answer(r, &board_entry_type))->id;
+    u.note = MK_BYTES(mk_arena_take(&r->scratch, BOARD_TEXT_MAX), BOARD_TEXT_MAX);
+    return run_send(r, author, &(struct board_command){board_command_Update, .u.update = u});
 }
 
 static int board_fail(struct run *r, const struct mk_key *author)
@@ -135,7 +135,7 @@ static const struct fill fills[] = {
     {"parked_tasks", board_fail, "attempts = 1\nopen = 40", "attempts = 1\nopen = 16384"},
     {"result_bytes", board_finish_largest, "results_mib = 1"},
     {"body_bytes", board_cancel_largest, "results_mib = 1", "open = 16384"},
-    {"history_bytes", board_explain_largest, .large = "open = 16384", .slow = true},
+    {"history_bytes", board_note_largest, .large = "open = 16384\nresults_mib = 1", .slow = true},
     {"done_tasks", .slow = true},
     {0},
 };

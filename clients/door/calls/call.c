@@ -386,6 +386,7 @@ void door_call(struct door *d, struct door_request *r, const char *tool, json_t 
 
     c->request = r;
     c->raw = r->raw;
+    memcpy(c->worker, r->worker, sizeof c->worker);
     c->as_0_2 = d->compatibility == DOOR_AS_0_2 ||
                 (d->compatibility == DOOR_AS_0_2_INFERRED && !r->from_shell);
     r->call = c;

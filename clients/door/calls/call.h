@@ -40,6 +40,7 @@ struct door_call {
     json_t *arguments, *result, *proof, *legend;
     struct door_state *states; /* of door_call_state() */
     struct mk_arena arena;     /* emptied after each step */
+    char worker[DOOR_WORKER_BYTES];
     bool is_duty, raw;
     bool as_0_2; /* it behaves as in 0.2.0 where the releases disagree */
 
@@ -66,6 +67,12 @@ struct door_call {
     struct mk_fault fault;
     struct mk_buf answer;
 };
+
+/** The label of the worker for which the call runs; "" if it has none. */
+static inline const char *door_worker(const struct door_call *c)
+{
+    return c->worker;
+}
 
 /** A kind of state that a tool, or a helper of tools, keeps between the steps of a call. */
 struct door_state_type {

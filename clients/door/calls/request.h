@@ -4,6 +4,8 @@
 
 #include "door/data/catalog.h"
 
+#define DOOR_WORKER_BYTES 33u /* of a label, with its terminator */
+
 /** Lent for the callback. */
 struct door_answer {
     json_t *value;        /* what the tool gives, or {error} */
@@ -18,14 +20,15 @@ struct door_request {
     void (*waiting)(struct door_request *r); /* about once a second; may be NULL */
     bool raw;                                /* for programs: see door_items() */
     bool confirmed;
-    const char *trace;          /* a W3C traceparent for the journal; may be NULL */
-    uint64_t progress, total;   /* bytes of an artifact, for waiting(); else 0 */
-    const char *caller;         /* whose `once` it is; NULL: the HOME's owner's */
-    const char *word;           /* the `once` of an act that has none; NULL or "": a new one */
-    const uint32_t *timeout_ms; /* NULL: the door's */
-    bool from_shell;            /* `agent do`, which ends with its call */
-    const int *pid;             /* of the process that makes a raw call; NULL: this one */
-    struct door_call *call;     /* private; NULL while none is in flight */
+    const char *trace;              /* a W3C traceparent for the journal; may be NULL */
+    uint64_t progress, total;       /* bytes of an artifact, for waiting(); else 0 */
+    const char *caller;             /* whose `once` it is; NULL: the HOME's owner's */
+    const char *word;               /* the `once` of an act that has none; NULL or "": a new one */
+    const uint32_t *timeout_ms;     /* NULL: the door's */
+    bool from_shell;                /* `agent do`, which ends with its call */
+    const int *pid;                 /* of the process that makes a raw call; NULL: this one */
+    char worker[DOOR_WORKER_BYTES]; /* the label of the agent's worker that calls; may be empty */
+    struct door_call *call;         /* private; NULL while none is in flight */
 };
 /** Calls a tool by its name without the prefix. arguments are copied and may be NULL. */
 void door_call(struct door *d, struct door_request *r, const char *tool, json_t *arguments);

@@ -1,0 +1,352 @@
+/* test_edits.c - revision 3: edits, timelines, reopening, workers, permissions and imports. */
+#include "unit.h"
+
+#include "bed.h"
+#include "board/listing.h"
+#include "board/state.h"
+#include "board_workload.h"
+
+#include <mosaik/text.h>
+
+const char bed_content[] = "schema_version = 1\nkind = 'organism'\nname = 'b'\n[content]\n"
+                           "type = 'board'\nclaims = 1";
+
+#define TEXT(s) MK_BYTES(s, sizeof(s) - 1)
+#define CAUSE(name) .cause = {true, {board_cause_##name}}
+
+static char long_text[BOARD_TEXT_MAX];
+
+static const void *get(unsigned surface, const void *key)
+{
+    const struct mk_surface_spec *spec = &board_surfaces_v3[surface];
+    struct mk_bytes value;
+
+    assert_int_equal(
+        mk_map_get(twins_surfaces(t), surface, mk_encode_in(&t->arena, spec->key, key), &value), 0);
+    return mk_decode_in(&t->arena, spec->value, mk_arena_bytes(&t->arena, value));
+}
+
+static const struct board_card *card(struct mk_id task)
+{
+    const struct board_task *state = get(BOARD_TASKS, &task);
+
+    return get(state->state.tag == board_state_Done ? BOARD_FINISHED : BOARD_BACKLOG, &task);
+}
+#define assert_stage(task, name) assert_int_equal(card(task)->stage.tag, board_stage_##name)
+
+static const struct board_detail *detail(struct mk_id task)
+{
+    return get(BOARD_DETAILS, &task);
+}
+
+static const struct board_record *record(struct mk_id task, uint32_t index)
+{
+    return get(BOARD_TIMELINE, &(struct board_note_key){task, index});
+}
+
+static struct mk_id create(struct board_fields fields)
+{
+    static uint64_t nonce;
+
+    expect("", author, Create, create, ++nonce, .text = TEXT("work"), .fields = fields);
+    return last.id;
+}
+#define post(...) create((struct board_fields){__VA_ARGS__})
+
+static void finish(struct mk_id task)
+{
+    expect("", ann, Claim, claim, task);
+    expect("", ann, Done, done, task, last.task.fence, TEXT("result"));
+}
+
+static int command(const struct mk_key *by, struct board_command c)
+{
+    return twins_send(t, by, &board_command_type, &c);
+}
+
+static struct mk_ids suggested(const struct mk_key *to)
+{
+    const struct board_query query = {board_query_Next, .u.next = {to->peer}};
+    struct mk_buf out = {0};
+
+    assert_int_equal(twins_query(t, mk_encode_in(&t->arena, &board_query_type, &query), &out), 0);
+    return *(struct mk_ids *)mk_decode_in(&t->arena, &mk_ids_type,
+                                          mk_str_bytes(mk_arena_keep(&t->arena, &out)));
+}
+
+static void test_an_edit_keeps_the_old_text_and_a_result_names_its_version(void **state)
+{
+    const struct mk_id task = post(0);
+
+    (void)state;
+    expect("", ann, Claim, claim, task);
+    for (unsigned attempt = 0; attempt < 2; attempt++)
+        expect("", author, Update, update, task, MK_STR(BOARD_OWNER_LABEL), 7, 1, BOARD_SET_TEXT,
+               TEXT("other"), .note = TEXT("why"));
+    expect("version", author, Update, update, task, .if_version = 1, BOARD_SET_TEXT);
+    expect("priority", author, Update, update, task, .set = BOARD_SET_PRIORITY, .fields = {5});
+    assert_true(detail(task)->version == 2 && detail(task)->records == 3);
+    assert_true(mk_str_is(card(task)->title, "other") &&
+                mk_bytes_eq(record(task, 1)->text, TEXT("work")));
+    assert_true(mk_str_is(record(task, 2)->worker, BOARD_OWNER_LABEL));
+    expect("version", ann, Conclude, conclude, task, .fence = 1, .version = 3);
+    expect("", ann, Conclude, conclude, task, .fence = 1);
+    assert_int_equal(record(task, detail(task)->result - 1)->version, 1);
+    expect("done", author, Update, update, task, .set = BOARD_SET_TEXT);
+    expect("", bob, Update, update, task, .nonce = 7, .note = TEXT("late"));
+    assert_int_equal(detail(task)->records, 5);
+    assert_int_equal(((const struct board_task *)get(BOARD_TASKS, &task))->seq,
+                     card(task)->result.v.seq);
+}
+
+static void test_long_texts_are_whole_and_released_readers_get_their_start(void **state)
+{
+    const struct mk_bytes whole = MK_BYTES(long_text, sizeof long_text);
+    struct mk_id task;
+
+    (void)state;
+    expect("", author, Create, create, 0, .text = whole);
+    task = last.id;
+    expect("nonce", author, Create, create, 0, .text = MK_BYTES(long_text, sizeof long_text - 2));
+    expect("", ann, Claim, claim, task);
+    assert_true(mk_utf8_valid(last.body.p, last.body.n) && last.body.p[last.body.n - 1] == ']');
+    expect("", ann, Conclude, conclude, task, .fence = 1, .text = whole);
+    expect("", author, Conclude, conclude, task, CAUSE(Redo), .text = whole);
+    assert_true(mk_bytes_eq(board_text_of(twins_surfaces(t), &task), whole));
+    assert_true(mk_bytes_eq(record(task, 1)->text, whole) &&
+                mk_bytes_eq(record(task, 2)->text, whole));
+}
+
+static void test_a_worker_may_only_add_blockers_which_costs_no_attempt(void **state)
+{
+    const struct mk_id task = post(0), first = post(0);
+
+    (void)state;
+    expect("", ann, Claim, claim, task);
+    for (uint16_t bit = 1; bit <= BOARD_SET_TAGS; bit = (uint16_t)(bit * 2))
+        expect("author", bit == BOARD_SET_AFTER ? bob : ann, Update, update, task, .set = bit,
+               .fields = {1, {true, first}, {true}, {true}, true, {&first, 1}, {&MK_STR("x"), 1}});
+    expect("", ann, Update, update, task, .set = BOARD_ADD_AFTER, .fields.after = {&first, 1});
+    assert_stage(task, Blocked);
+    finish(first);
+    for (uint32_t fence = 2; fence < 8; fence++) {
+        expect("", ann, Claim, claim, task);
+        expect("author", ann, Update, update, task, .set = BOARD_SET_AFTER);
+        expect("", ann, Conclude, conclude, task, .fence = fence, CAUSE(GivenBack));
+    }
+    assert_int_equal(card(task)->lapsed, 0);
+}
+
+static void test_reviewers_and_admins_decide_but_no_reviewer_on_its_own_work(void **state)
+{
+    const struct mk_id own = post(.reviewer = {true, ann->peer}),
+                       other = post(.reviewer = {true, bob->peer});
+    const struct board_command appoint = {board_command_Appoint, .u.appoint = {{&bob->peer, 1}}};
+
+    (void)state;
+    finish(own);
+    finish(other);
+    expect("author", ann, Accept, accept, own, 1);
+    expect("", bob, Accept, accept, other, 1);
+    expect("author", ann, Conclude, conclude, other, CAUSE(Redo));
+    expect("author", bob, Cancel, cancel, own);
+    assert_int_equal(command(bob, appoint), MK_EREFUSED);
+    assert_int_equal(command(&t->operator_, appoint), 0);
+    expect("", bob, Redo, redo, own, 1);
+    expect("", bob, Cancel, cancel, own);
+    assert_int_equal(command(&t->operator_, (struct board_command){board_command_Appoint}), 0);
+    expect("author", bob, Conclude, conclude, own, CAUSE(Redo));
+}
+
+static void test_cycles_are_refused_with_their_path(void **state)
+{
+    const struct mk_id x = post(0), y = post(.after = {&x, 1}), z = post(.after = {&y, 1});
+
+    (void)state;
+    finish(x);
+    expect("cycle", author, Update, update, x, .set = BOARD_ADD_AFTER, .fields.after = {&z, 1});
+    assert_true(mk_str_is(
+        t->outcome.rule,
+        mk_arena_printf(&t->arena, "cycle: each would wait for the next: %s -> %s -> %s -> %s",
+                        board_name(&x, 4).text, board_name(&z, 4).text, board_name(&y, 4).text,
+                        board_name(&x, 4).text)));
+    expect("cycle", author, Update, update, y, .set = BOARD_SET_PARENT, .fields.parent = {true, y});
+    expect("cycle", author, Update, update, z, .set = BOARD_SET_PARENT, .fields.parent = {true, y});
+    expect("", author, Update, update, y, .set = BOARD_SET_PARENT, .fields.parent = {true, z});
+    expect("parent", author, Update, update, y, .set = BOARD_SET_PARENT, .fields.parent = {true});
+}
+
+static void test_reopening_blocks_dependants_once_nobody_works_on_them(void **state)
+{
+    const struct mk_id first = post(0), idle = post(.after = {&first, 1}),
+                       taken = post(.after = {&first, 1});
+
+    (void)state;
+    finish(first);
+    expect("", bob, Take, take, taken, 2000);
+    expect("", author, Conclude, conclude, first, CAUSE(Redo));
+    assert_stage(idle, Blocked);
+    assert_stage(taken, Held);
+    seconds(3);
+    assert_stage(taken, Blocked);
+    expect("", author, Cancel, cancel, first);
+    expect("", author, Update, update, idle, .set = BOARD_SET_AFTER);
+    assert_stage(idle, Open);
+    assert_int_equal(card(taken)->stuck, 1);
+    expect("", author, Conclude, conclude, first, CAUSE(Redo));
+    finish(first);
+    assert_stage(taken, Open);
+}
+
+static void test_suggestions_follow_priority_parent_and_assignee(void **state)
+{
+    const struct mk_id epic = post(0), child = post(4, .parent = {true, epic}),
+                       bobs = post(1, .assignee = {true, bob->peer});
+
+    (void)state;
+    assert_true(suggested(ann).n == 1 && suggested(bob).n == 2 &&
+                mk_id_eq(suggested(bob).v, &bobs));
+    finish(child);
+    expect("", &t->operator_, Evict, evict, bob->peer);
+    assert_true(suggested(ann).n == 2 && mk_id_eq(suggested(ann).v, &epic));
+}
+
+static void test_workers_of_one_key_have_their_own_claims(void **state)
+{
+    const struct mk_id x = post(0), y = post(0), z = post(0);
+
+    (void)state;
+    expect("", ann, Claim, claim, x);
+    expect("worker", ann, Start, start, x, MK_STR("a b"), HOUR_MS);
+    expect("", ann, Start, start, x, MK_STR("one"), HOUR_MS);
+    expect("held", ann, Start, start, x, MK_STR("two"), HOUR_MS);
+    expect("held", ann, Conclude, conclude, x, MK_STR("two"), .fence = 1);
+    expect("claims", ann, Start, start, y, MK_STR("two"), HOUR_MS);
+    assert_int_equal(command(&t->operator_, (struct board_command){board_command_Retain}), 0);
+    expect("", ann, Start, start, y, MK_STR("two"), HOUR_MS);
+    expect("claims", ann, Start, start, z, MK_STR("two"), HOUR_MS);
+    for (unsigned i = 2; i <= 16; i++)
+        expect(i < 16 ? "" : "claims", ann, Start, start, post(0),
+               mk_str_of(mk_arena_printf(&t->arena, "%u", i)));
+    expect("", author, Cancel, cancel, x);
+    assert_true(mk_str_is(detail(x)->former.v, "one"));
+}
+
+static void test_a_note_after_an_idle_night_is_dated_in_the_morning(void **state)
+{
+    const struct mk_id task = post(0);
+
+    (void)state;
+    expect("", bob, Update, update, task, .note = TEXT("evening"));
+    seconds(2);
+    expect("", bob, Update, update, task, .note = TEXT("morning"));
+    twins_advance(t, 12 * (uint64_t)HOUR_MS);
+    assert_true(record(task, 1)->at_ms - record(task, 0)->at_ms >= 12 * (uint64_t)HOUR_MS);
+    assert_int_equal(detail(task)->created_ms, record(task, 0)->at_ms);
+}
+
+static const struct board_import_result *import(const struct board_import_item *items, size_t n)
+{
+    assert_int_equal(
+        command(author, (struct board_command){board_command_Import, .u.import = {{items, n}}}), 0);
+    return ((struct board_import_results *)mk_decode_in(&t->arena, &board_import_results_type,
+                                                        t->outcome.answer))
+        ->v;
+}
+
+static void test_an_import_goes_on_after_a_bad_item_and_repeats_nothing(void **state)
+{
+    const struct mk_id task = post(0);
+    const struct board_import_item items[] = {
+        {.u.task.create = {1000, .fields.priority = 9}},
+        {.u.task = {{1001, .fields = {.parent = {true, task}, .after = {&task, 1}}},
+                    .stage.tag = board_stage_Done}},
+        {board_import_item_Update,
+         .u.update = {{task, .nonce = 1, .note = TEXT("old")}, {.created_ms = 5}}}};
+
+    (void)state;
+    for (uint32_t tag = board_import_result_Added; tag <= board_import_result_Present; tag++) {
+        const struct board_import_result *r = import(items, MK_COUNT(items));
+
+        assert_true(r[0].tag == board_import_result_Refused && r[1].tag == tag && r[2].tag == tag);
+    }
+    assert_true(detail(task)->children == 1 && detail(task)->open_children == 0);
+    assert_true(detail(task)->records == 1 && record(task, 0)->source.v.created_ms == 5);
+}
+
+static void test_notes_cannot_crowd_out_a_result(void **state)
+{
+    const struct mk_id task = post(0);
+    struct board_import_item items[BOARD_IMPORT_MAX];
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(items); i++)
+        items[i] = (struct board_import_item){board_import_item_Update,
+                                              .u.update.update = {task, .note = TEXT("x")}};
+    while (detail(task)->records < BOARD_RECORDS_MAX / 2)
+        import(items, MK_COUNT(items));
+    expect("full", bob, Update, update, task, .note = TEXT("x"));
+    finish(task);
+    expect("", author, Conclude, conclude, task, CAUSE(Redo));
+    assert_true(mk_bytes_eq(record(task, detail(task)->records - 2)->text, TEXT("result")));
+}
+
+static void test_a_task_that_was_done_before_the_upgrade_reopens_with_its_result(void **state)
+{
+    struct mk_id task;
+
+    (void)state;
+    expect("", author, Post, post, 1, TEXT("old"));
+    task = last.id;
+    finish(task);
+    assert_int_equal(command(author, (struct board_command){board_command_Create}), MK_EREFUSED);
+    twins_revise(t);
+    expect("", author, Conclude, conclude, task, CAUSE(Redo));
+    expect("", bob, Claim, claim, task);
+    assert_true(mk_bytes_eq(last.body, TEXT("old")) &&
+                mk_bytes_eq(record(task, 0)->text, TEXT("result")));
+}
+
+static void test_invariants_hold_under_seeded_work(void **state)
+{
+    unsigned accepted[BOARD_COMMANDS] = {0};
+
+    (void)state;
+    for (uint8_t seed = 0; seed < 12; seed++) {
+        struct mk_id choices[96] = {{{seed}}};
+
+        for (size_t i = 0; i < MK_COUNT(choices); i++)
+            choices[i] = mk_hash(MK_ID_BYTES(&choices[i > 0 ? i - 1 : 0]));
+        print_message("# seed %u\n", seed);
+        board_run_workload(MK_BYTES(choices, sizeof choices), accepted);
+    }
+    for (unsigned tag = board_command_Retain; tag < BOARD_COMMANDS; tag++)
+        assert_true(accepted[tag] >= 10);
+}
+
+#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(test_an_edit_keeps_the_old_text_and_a_result_names_its_version),
+        CASE(test_long_texts_are_whole_and_released_readers_get_their_start),
+        CASE(test_a_worker_may_only_add_blockers_which_costs_no_attempt),
+        CASE(test_reviewers_and_admins_decide_but_no_reviewer_on_its_own_work),
+        CASE(test_cycles_are_refused_with_their_path),
+        CASE(test_reopening_blocks_dependants_once_nobody_works_on_them),
+        CASE(test_suggestions_follow_priority_parent_and_assignee),
+        CASE(test_workers_of_one_key_have_their_own_claims),
+        CASE(test_a_note_after_an_idle_night_is_dated_in_the_morning),
+        CASE(test_an_import_goes_on_after_a_bad_item_and_repeats_nothing),
+        CASE(test_notes_cannot_crowd_out_a_result),
+        cmocka_unit_test_setup_teardown(
+            test_a_task_that_was_done_before_the_upgrade_reopens_with_its_result, setup_unrevised,
+            teardown),
+        cmocka_unit_test(test_invariants_hold_under_seeded_work),
+    };
+
+    for (size_t i = 0; i < sizeof long_text; i++)
+        long_text[i] = "é"[i % 2];
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
