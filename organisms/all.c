@@ -37,6 +37,7 @@
     ADD(reputation)    \
     ADD(roll)          \
     ADD(searcher)      \
+    ADD(setup)         \
     ADD(shards)        \
     ADD(signer)        \
     ADD(society)       \

@@ -44,10 +44,6 @@ bool society_is_founder(struct coa_tool *t, const char *folder);
 int society_name(struct coa_tool *t, struct mk_str *ret, const char *word);
 /** --timeout. */
 int society_timeout(struct coa_tool *t, uint32_t *ret_ms);
-/** A word as a shell takes it; lent from a. */
-const char *society_quote(struct mk_arena *a, const char *word);
-/** The absolute path of this program; lent from a. */
-const char *society_program(struct mk_arena *a);
 
 /* --- a host's folder (found.c) ---------------------------------------------------------------- */
 

@@ -30,4 +30,9 @@ void society_node_work(struct society_node *s, struct mk_buf *news);
 /** Close it after the signer, and before the node. */
 void society_node_close(struct society_node *s);
 
+/** A word as a shell takes it; lent from a. */
+const char *society_quote(struct mk_arena *a, const char *word);
+/** The absolute path of this program; lent from a. */
+const char *society_program(struct mk_arena *a);
+
 #endif

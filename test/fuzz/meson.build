@@ -7,6 +7,7 @@ fuzz_src = files(
   'chain.c',
   'chronicle.c',
   'curves.c',
+  'client_settings.c',
   'cloud.c',
   'completion.c',
   'conversations.c',

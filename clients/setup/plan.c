@@ -1,0 +1,244 @@
+/* plan.c - see the header. */
+#include "setup/plan.h"
+
+#include <mosaik/files.h>
+
+#include <errno.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#define FILE_MAX (64u << 20) /* some clients keep their history beside their settings */
+
+const char *setup_resolve(struct mk_arena *a, const char *path)
+{
+    char *resolved = mk_arena_take(a, PATH_MAX);
+    const char *parent = dirname(mk_arena_printf(a, "%s", path));
+
+    if (realpath(path, resolved) != NULL)
+        return resolved;
+    if (errno != ENOENT || strcmp(parent, path) == 0)
+        return path;
+    return mk_files_join(a, setup_resolve(a, parent),
+                         mk_str_of(basename(mk_arena_printf(a, "%s", path))));
+}
+
+void setup_fail(struct setup_plan *p, int err, const char *fmt, ...)
+{
+    struct mk_fault fault;
+    va_list args;
+
+    va_start(args, fmt);
+    vsnprintf(fault.text, sizeof fault.text, fmt, args);
+    va_end(args);
+    if (p->status == 0)
+        p->status = coa_tool_fail(p->tool, err, &fault);
+}
+
+static bool plan_read(struct setup_plan *p, struct mk_buf *out, const char *path)
+{
+    struct mk_fault fault;
+    const int rv = mk_files_read(p->tool->loop, out, path, 0, FILE_MAX, &fault);
+
+    if (rv != 0 && rv != MK_ENOTFOUND)
+        setup_fail(p, rv, "%s", fault.text);
+    return rv == 0;
+}
+
+static void plan_parse(struct setup_plan *p, struct setup_file *f)
+{
+    uint64_t line;
+
+    json_decref(f->settings);
+    f->settings = f->format->parse(mk_buf_str(&f->after), &line);
+    if (f->settings == NULL)
+        setup_fail(p, MK_EMALFORMED,
+                   "%s:%" PRIu64 ": not valid %s settings in UTF-8; nothing was changed. Correct "
+                   "the file and try again",
+                   f->path, line, f->format->name);
+}
+
+static bool plan_is_link(const char *path)
+{
+    struct stat st;
+
+    return lstat(path, &st) == 0 && S_ISLNK(st.st_mode);
+}
+
+struct setup_file *setup_open(struct setup_plan *p, const char *path,
+                              const struct setup_format *format)
+{
+    const char *target = realpath(path, mk_arena_take(&p->tool->arena, PATH_MAX));
+    struct setup_file *f = &p->files[p->n_files++];
+
+    *f = (struct setup_file){path, target != NULL ? target : path, .mode = 0600, .format = format};
+    if (target == NULL && plan_is_link(path))
+        setup_fail(p, MK_EINVALID, "%s is a broken symbolic link; repair or remove it", path);
+    f->exists = p->status == 0 && plan_read(p, &f->before, f->target);
+    mk_buf_put(&f->after, f->before.p, f->before.n);
+    if (format != NULL)
+        plan_parse(p, f);
+    return f;
+}
+
+void setup_set(struct setup_plan *p, struct setup_file *f, const char *const *path, json_t *value)
+{
+    struct mk_buf change = {0}, old = {0};
+
+    for (size_t i = 0; path[i] != NULL; i++)
+        mk_buf_printf(&change, "%s%s", i > 0 ? "." : "", path[i]);
+    mk_buf_put(&old, f->after.p, f->after.n);
+    if (p->status == 0 && !setup_edit(f->format, &f->after, path, value))
+        setup_fail(p, MK_EINVALID,
+                   "%s: cannot edit %s without altering other settings; nothing was changed. %s",
+                   f->path, mk_buf_text(&change),
+                   f->format == &setup_toml
+                       ? "Give each server a [table] of its own and try again"
+                       : "Look there for a repeated key or a value of the wrong type");
+    if (!mk_bytes_eq(mk_buf_bytes(&old), mk_buf_bytes(&f->after))) {
+        if (value != NULL) {
+            mk_buf_put_str(&change, " = ");
+            mk_json_dump(&change, value, JSON_ENCODE_ANY);
+        }
+        mk_buf_printf(&f->summary, "  %c %s\n", value != NULL ? '+' : '-', mk_buf_text(&change));
+        plan_parse(p, f);
+    }
+    mk_buf_done(&change);
+    mk_buf_done(&old);
+    json_decref(value);
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+static bool plan_deletes(struct setup_file *f)
+{
+    return strspn(mk_buf_text(&f->after), "{} \t\r\n") == f->after.n && !plan_is_link(f->path);
+}
+
+/* The client may have saved its settings while the user was reading the plan. */
+static void plan_check(struct setup_plan *p, const struct setup_file *f)
+{
+    struct mk_buf now = {0};
+
+    plan_read(p, &now, f->target);
+    if (!mk_bytes_eq(mk_buf_bytes(&now), mk_buf_bytes(&f->before)))
+        setup_fail(p, MK_ECONFLICT, "%s was modified meanwhile; nothing was changed. Try again",
+                   f->path);
+    if (f->exists && f->move_to == NULL && access(f->target, W_OK) != 0)
+        setup_fail(p, MK_EIO, "%s: %s; nothing was changed. Make the change above by hand", f->path,
+                   strerror(errno));
+    mk_buf_done(&now);
+}
+
+static void plan_make_parents(struct setup_plan *p, const char *path)
+{
+    for (const char *end = strchr(path + 1, '/'); end != NULL; end = strchr(end + 1, '/'))
+        mkdir(mk_arena_printf(&p->tool->arena, "%.*s", (int)(end - path), path), 0755);
+}
+
+static void plan_store(struct setup_plan *p, const struct setup_file *f, const char *path)
+{
+    struct mk_fault fault;
+    struct stat old;
+    const bool existed = stat(path, &old) == 0;
+
+    plan_make_parents(p, path);
+    if (mk_files_store(path, 0, existed ? old.st_mode & 0777 : f->mode, mk_buf_bytes(&f->after),
+                       &fault) != 0)
+        setup_fail(p, MK_EIO, "%s", fault.text);
+    else if (existed &&
+             (chmod(path, old.st_mode & 0777) != 0 || chown(path, old.st_uid, old.st_gid) != 0))
+        coa_tool_note(p->tool, "warning: %s: cannot keep its mode or owner: %s", path,
+                      strerror(errno));
+}
+
+static void plan_write(struct setup_plan *p, struct setup_file *f)
+{
+    int rv = 0;
+
+    if (f->move_from != NULL) {
+        rv = rename(f->move_from, f->path);
+    } else if (plan_deletes(f)) {
+        rv = unlink(f->path);
+    } else if (f->move_to == NULL) {
+        plan_store(p, f, f->target);
+    } else if ((rv = rename(f->path, f->move_to)) == 0) {
+        plan_store(p, f, f->path);
+        if (p->status != 0)
+            rv = rename(f->move_to, f->path);
+    }
+    if (rv != 0)
+        setup_fail(p, MK_EIO, "%s: %s", f->path, strerror(errno));
+}
+
+static bool plan_show(struct setup_plan *p)
+{
+    bool changes = false;
+
+    for (struct setup_file *f = p->files; f < p->files + p->n_files; f++) {
+        if (f->summary.n == 0)
+            continue;
+        changes = true;
+        coa_tool_print(p->tool, "%s %s%s%s\n%s",
+                       !f->exists        ? "Create"
+                       : plan_deletes(f) ? "Delete"
+                                         : "Change",
+                       f->path, plan_is_link(f->path) ? " -> " : "",
+                       plan_is_link(f->path) ? f->target : "", mk_buf_text(&f->summary));
+    }
+    if (!changes)
+        coa_tool_print(p->tool, "Nothing to change: %s is %s set up in %s.", p->agent,
+                       p->undo ? "not" : "already", p->files[0].path);
+    else if (!p->undo)
+        coa_tool_print(p->tool, "%s", mk_buf_text(&p->notes));
+    return changes;
+}
+
+static void plan_confirm(struct setup_plan *p)
+{
+    char line[16];
+
+    if (coa_tool_has(p->tool, "--yes"))
+        return;
+    fflush(stdout);
+    if (!isatty(STDIN_FILENO)) {
+        setup_fail(p, MK_EINVALID, "nothing was changed; to apply this, repeat it with --yes");
+        return;
+    }
+    fputs("Apply these changes? [y/N] ", stderr);
+    fflush(stderr);
+    if (fgets(line, sizeof line, stdin) == NULL || (line[0] != 'y' && line[0] != 'Y'))
+        setup_fail(p, MK_EREFUSED, "nothing was changed");
+}
+
+int setup_finish(struct setup_plan *p)
+{
+    struct setup_file *const end = p->files + p->n_files;
+
+    if (p->status == 0 && plan_show(p) && !coa_tool_has(p->tool, "--dry-run")) {
+        plan_confirm(p);
+        for (struct setup_file *f = p->files; f < end; f++) {
+            if (p->status == 0 && f->summary.n > 0)
+                plan_check(p, f);
+        }
+        for (struct setup_file *f = p->files; f < end; f++) {
+            if (p->status == 0 && f->summary.n > 0)
+                plan_write(p, f);
+        }
+        if (p->status == 0)
+            coa_tool_print(p->tool, "Done.%s", p->undo ? "" : " Add --undo to remove it again.");
+    }
+    for (struct setup_file *f = p->files; f < end; f++) {
+        mk_buf_done(&f->before);
+        mk_buf_done(&f->after);
+        mk_buf_done(&f->summary);
+        json_decref(f->settings);
+    }
+    mk_buf_done(&p->notes);
+    return p->status;
+}

@@ -1,0 +1,54 @@
+/* plan.h - the changes that `agent setup` collects, shows, and then makes.
+ *
+ * The first error is reported and kept in `status`; later steps then do nothing. The user is shown
+ * only text that this program wrote, never the content of a file. */
+#ifndef SETUP_PLAN_H
+#define SETUP_PLAN_H
+
+#include "setup/edit.h"
+
+#define SETUP_FILES_MAX 3u
+
+struct setup_file {
+    const char *path;
+    const char *target; /* path without symbolic links */
+    bool exists;
+    unsigned mode; /* if it is created */
+    struct mk_buf before, after;
+    struct mk_buf summary; /* one line for each change; empty: the file is left alone */
+    const char *move_to;   /* the present file is renamed first; or NULL */
+    const char *move_from; /* that file takes its place; or NULL */
+    const struct setup_format *format;
+    json_t *settings; /* `after`, parsed; replaced by each change */
+};
+
+struct setup_plan {
+    struct coa_tool *tool;
+    const char *program, *agent; /* absolute paths */
+    bool undo;
+    int status; /* of the command */
+    struct setup_file files[SETUP_FILES_MAX];
+    size_t n_files;
+    struct mk_buf notes; /* what the changes permit, and what is left to do */
+};
+
+/** The absolute path, without symbolic links as far as it exists; lent from a. */
+const char *setup_resolve(struct mk_arena *a, const char *path);
+void setup_fail(struct setup_plan *p, int err, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/** Adds a file, which need not exist; lent from p. format NULL: the caller edits `after`. A file
+ * that ends up empty is deleted. */
+struct setup_file *setup_open(struct setup_plan *p, const char *path,
+                              const struct setup_format *format);
+/** setup_edit() of a value that is taken. */
+void setup_set(struct setup_plan *p, struct setup_file *f, const char *const *path, json_t *value);
+/** Shows the plan, asks, writes, and frees it. Returns the exit status. */
+int setup_finish(struct setup_plan *p);
+
+/** Plans the settings of a coding agent (clients.c), or the pre-commit hook (git.c). */
+void setup_plan_client(struct setup_plan *p, const char *name);
+void setup_plan_git(struct setup_plan *p);
+/** The root of the git worktree, or else the working directory; lent from t. */
+const char *setup_project_root(struct coa_tool *t);
+
+#endif

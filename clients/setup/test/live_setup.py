@@ -1,0 +1,209 @@
+"""`agent setup` on settings as users keep them. No coding agent is run here: see interop_coding_agents.py."""
+import json
+import os
+import pty
+import shlex
+import subprocess
+import tomllib
+
+from owner import Owner
+from program import PROGRAM, run
+from tap import PATIENCE
+from team_bed import play_in_team
+
+ODD = 'bob\'s "agent" \\ `é` #1'
+SECRET = 'sk-do-not-print'
+CLIENTS = {'codex': ('home/.codex/config.toml', 'mcp_servers'), 'gemini': ('home/.gemini/settings.json', 'mcpServers'),
+           'opencode': ('home/.config/opencode/opencode.json', 'mcp'), 'claude': ('home/.claude.json', 'mcpServers'),
+           'cursor': ('project/.cursor/mcp.json', 'mcpServers'), 'vscode': ('project/.vscode/mcp.json', 'servers')}
+JSONC = '''// my settings
+{
+\t"mcpServers": {
+\t\t"other": {"url": "https://example.org/*", "env": {"KEY": "SECRET"}} // keep, please
+\t},
+\t/* "hooks": {}, */
+\t"hooks": {"AfterAgent": [{"hooks": [{"type": "command", "command": "notify SECRET"}]}]},
+\t"odd": [1.10, 123456789012345678901234567890, "\\ud83d"],
+}
+'''.replace('SECRET', SECRET)
+TOML = f'''# my settings
+note = """
+[mcp_servers.coalition]
+"""
+
+[mcp_servers.other]   # keep
+env = {{ KEY = '{SECRET}' }}
+'''
+
+
+def load(path):
+    return (tomllib if path.suffix == '.toml' else json).loads(path.read_text('utf-8-sig'))
+
+
+def servers(owner, client):
+    name, key = CLIENTS[client]
+    return load(owner.root / name)[key]
+
+
+def command_of(entry):
+    return [entry['command'], *entry['args']] if 'args' in entry else entry['command']
+
+
+def join_points_to_setup(team):
+    """`agent join` ends with the entry"""
+    ran = run('agent', 'join', team.invite('alice'), '--yes', '--timeout', PATIENCE, cwd=team.folder)
+    team.does('agent', 'join', team.invite('bob'), '--yes', '--timeout', PATIENCE, '-o', ODD)
+    for agent in ('alice', ODD):
+        team.stack.callback(run, 'agent', 'stop', team.folder / agent)
+    assert 'mcpServers' in json.loads(ran.out.splitlines()[-1]), ran
+
+
+def every_client(team):
+    """each client gets a working entry for each of two agents, once, and undoing one keeps the other"""
+    for client in CLIENTS:
+        owner = Owner(team)
+        empty = owner.files()
+        assert '--yes' in owner.agent('setup', 'alice', client, status=2)
+        assert 'Approval: ' in owner.agent('setup', 'alice', client, '--dry-run') and owner.files() == empty
+        owner.setup(client)
+        one = owner.files()
+        assert 'Nothing to change' in owner.setup(client, agent='./alice/') and owner.files() == one
+        owner.setup(client, agent=ODD)
+        words = command_of(servers(owner, client)['coalition-2'])
+        assert words[-3:] == ['mcp', '--home', str(team.folder / ODD)], words
+        hello = {'jsonrpc': '2.0', 'id': 1, 'method': 'initialize', 'params': {'protocolVersion': '2025-11-25', 'capabilities': {}}}
+        answer = subprocess.check_output([word.replace('${workspaceFolder}', str(owner.project)) for word in words], cwd=owner.root,
+                                         env=owner.env, input=json.dumps(hello) + '\n', text=True, timeout=PATIENCE)
+        assert 'serverInfo' in answer, answer
+        owner.setup(client, '--undo', agent=ODD)
+        assert owner.files() == one, client
+        owner.setup(client, '--undo')
+        assert owner.files() == empty and 'Nothing to change' in owner.setup(client, '--undo'), client
+
+
+def other_settings_stay(team):
+    """comments, layout, BOM, CRLF, symbolic links and modes stay, and no other entry is printed"""
+    for client, text in (('gemini', JSONC), ('codex', TOML), ('gemini', f'{{"mcpServers":{{"a":{{"key":"{SECRET}"}}}}}}')):
+        for saved in (text, '\ufeff' + text.replace('\n', '\r\n')):
+            owner = Owner(team)
+            real, link = owner.write('dotfiles/settings', saved, 0o660), owner.root / CLIENTS[client][0]
+            link.parent.mkdir()
+            link.symlink_to(real)
+            before, said = owner.files(), owner.setup(client)
+            changed = real.read_bytes().decode()
+            rest = iter(changed)
+            assert '"--home"' in changed and all(character in rest for character in saved), changed
+            assert changed.count('\r\n') == (changed.count('\n') if '\r' in saved else 0), changed
+            assert SECRET not in said + owner.setup(client, '--undo')
+            assert owner.files() == before, real.read_bytes()
+
+
+def pasted_entry_is_adopted(team):
+    """an entry that the user wrote keeps its name and additions, and gets the program's present path"""
+    entry = {'command': '/gone/coalition', 'args': ['mcp', '--home', f'{team.folder}/./alice', '--timeout', '9'], 'env': {'A': SECRET}}
+    owner, program = Owner(team), os.path.realpath(PROGRAM)
+    owner.write(CLIENTS['gemini'][0], json.dumps({'mcpServers': {'mine': entry}}, indent=4))
+    toml = owner.write(CLIENTS['codex'][0], f'[mcp_servers."mine"]\ncommand = "/gone" # why\nargs = {entry["args"]}\n\n'
+                                            f'[mcp_servers.mine.env]\nA = "{SECRET}"\n\n# next\n[tui]\n')
+    for client, approval in (('gemini', {'trust': True}), ('codex', {'default_tools_approval_mode': 'approve'})):
+        said = owner.setup(client)
+        assert servers(owner, client) == {'mine': {**entry, 'command': program, **approval}} and '# why' in toml.read_text()
+        assert SECRET not in said + owner.setup(client, '--undo')
+    assert toml.read_text() == '\n# next\n[tui]\n'
+
+
+def approval_and_hook_are_optional(team):
+    """the plan says what approval permits, and --ask and --no-hook withdraw it and the hook"""
+    owner = Owner(team)
+    path = owner.write('home/.claude/settings.json', '{"permissions": {"allow": ["Read"]}}')
+    said = owner.setup('claude', '--name', 'work', agent=ODD)
+    assert 'without asking you' in said and f'{ODD}/mandate.toml' in said, said
+    assert load(path)['permissions']['allow'] == ['Read', 'mcp__work']
+    assert shlex.split(load(path)['hooks']['Stop'][0]['hooks'][0]['command'])[1:4] == ['agent', 'watch', str(team.folder / ODD)]
+    assert 'another server' in owner.setup('claude', '--name', 'work', status=2)
+    owner.setup('claude', '--ask', '--no-hook', agent=ODD)
+    assert load(path) == {'permissions': {'allow': ['Read']}}
+    for client in ('codex', 'gemini'):
+        owner.setup(client)
+        owner.setup(client, '--ask')
+        assert set(servers(owner, client)['coalition']) == {'command', 'args'}
+    owner.setup('opencode', '--ask')
+    assert load(owner.root / CLIENTS['opencode'][0])['permission'] == {'coalition_*': 'ask'}
+
+
+def other_places(team):
+    """--project writes at the worktree's root, and the clients' own variables are honoured"""
+    owner = Owner(team)
+    below = owner.write('project/src/a.c', '').parent
+    jsonc = owner.write('xdg/opencode/opencode.jsonc', '{}')
+    before = set(owner.files())
+    owner.env |= {'CODEX_HOME': f'{owner.root}/c', 'GEMINI_CLI_HOME': f'{owner.root}/g', 'XDG_CONFIG_HOME': f'{owner.root}/xdg',
+                  'CLAUDE_CONFIG_DIR': f'{owner.root}/a'}
+    for client in ('codex', 'gemini', 'opencode', 'claude'):
+        owner.setup(client, '--no-hook')
+        owner.setup(client, '--no-hook', '--project', cwd=below)
+    assert 'mcp' in load(jsonc) and set(owner.files()) - before == {
+        'c/config.toml', 'g/.gemini/settings.json', 'a/.claude.json', 'a/settings.json', 'project/.codex/config.toml',
+        'project/.gemini/settings.json', 'project/opencode.json', 'project/.mcp.json', 'project/.claude/settings.local.json'}
+
+
+def bad_input(team):
+    """a file that cannot be edited safely is named but not quoted, and no file changes"""
+    for client, name, text, expected in (
+            ('gemini', '.gemini/settings.json', f'{{\n"key" "{SECRET}"}}', 'settings.json:2:'),
+            ('gemini', '.gemini/settings.json', '{"mcpServers": []}', 'cannot edit mcpServers.coalition'),
+            ('gemini', '.gemini/settings.json', '{"hooks": {"AfterAgent": {}}}', 'must be a list'),
+            ('codex', '.codex/config.toml', f'\n\nkey = {SECRET}', 'config.toml:3:'),
+            ('codex', '.codex/config.toml', 'mcp_servers = {a = {command = "a"}}', '[table]'),
+            ('codex', '.codex/hooks.json', '{} /* open', 'hooks.json:1:')):
+        owner = Owner(team)
+        owner.write('home/' + name, text)
+        before, said = owner.files(), owner.setup(client, status=2)
+        assert expected in said and SECRET not in said and owner.files() == before, said
+    assert 'expected codex' in owner.setup('emacs', status=2)
+    assert 'agent join' in owner.setup('codex', agent='nobody', status=2)
+    assert 'no repository' in owner.setup('git', cwd=owner.home, status=2)
+    team.does('agent', 'join', team.invite('carol'), '--yes', '--timeout', PATIENCE, '-o', '$USER')
+    assert 'as a variable' in owner.setup('gemini', agent='$USER', status=2)
+    owner.setup('vscode', agent='$USER')
+    (team.folder / '$USER').rename(team.folder / 'moved')
+    assert 'Delete ' in owner.setup('vscode', '--undo', agent='$USER')
+
+
+def terminal(team):
+    """on a terminal it asks, and does not overwrite what was saved while it waited"""
+    for answer, saved, status in ((b'\n', '{}', 1), (b'y\n', '{"a": 1}', 1), (b'y\n', '{}', 0)):
+        owner, (keyboard, tty) = Owner(team), pty.openpty()
+        path = owner.write(CLIENTS['gemini'][0], '{}')
+        with subprocess.Popen([PROGRAM, 'agent', 'setup', team.folder / 'alice', 'gemini'], env=owner.env, cwd=owner.project,
+                              stdin=tty, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
+            asked = process.stderr.read(5)
+            path.write_text(saved)
+            os.write(keyboard, answer)
+            assert process.wait(PATIENCE) == status and asked == b'Apply'
+        assert (path.read_text() == saved) == (status != 0)
+        os.close(keyboard)
+        os.close(tty)
+
+
+def existing_hooks_stay(team):
+    """a hook in any language still runs and can refuse, a disabled one stays so, and --undo restores each"""
+    shell = '#!/usr/bin/env sh\necho "mine $(basename "$0")."; exit 1\n'
+    for text, mode, expected in ((shell, 0o750, 'mine pre-commit.'), (shell, 0o644, ''),
+                                 ('#!/usr/bin/env python3\nraise SystemExit("mine")\n', 0o755, 'mine')):
+        owner = Owner(team)
+        owner.write('project/.git/hooks/pre-commit', text, mode)
+        before = owner.files()
+        owner.setup('git')
+        one = owner.files()
+        assert 'Nothing to change' in owner.setup('git')
+        assert expected in owner.commit(status=1 if expected else 0)
+        owner.setup('git', agent=ODD)
+        owner.setup('git', '--undo', agent=ODD)
+        assert owner.files() == one != before
+        owner.setup('git', '--undo')
+        assert owner.files() == before
+
+
+play_in_team(join_points_to_setup, every_client, other_settings_stay, pasted_entry_is_adopted, approval_and_hook_are_optional,
+             other_places, bad_input, terminal, existing_hooks_stay)
