@@ -52,7 +52,7 @@ def keyboard(scene, do):
     assert do('requestsInAMinute') == 0
     stops = [do('key', 'Tab') for _ in range(3 + do('count', '.plot'))]
     names = [stop['name'] for stop in stops]
-    assert names[:3] == ['sign-out', 'range', 'Commits a second'] and names[-1] == 'component', names
+    assert names[:3] == ['sign-out', 'range', 'Commits per second'] and names[-1] == 'component', names
     assert all(stop['outline'] == 'solid' for stop in stops), stops
     do('press', 'Resume')
     for _ in range(3):
@@ -73,8 +73,8 @@ def phone(scene, do):
     assert 70 < do('tapChart') < 80
     do('tap', 'Components')
     spoken = do('spoken')
-    for part in ('status:', 'region "Spanned members"', 'table "Components"', 'columnheader "Term"', 'rowheader "atlas"',
-                 'cell "3 of 3"', 'slider "Commits a second"'):
+    for part in ('status:', 'region "Observed components"', 'table "Components"', 'columnheader "Term"', 'rowheader "atlas"',
+                 'cell "3 of 3"', 'slider "Commits per second"'):
         assert part in spoken, (part, spoken)
 
 
@@ -92,7 +92,7 @@ def trouble(scene, do):
     scene['west'].stop()
     do('sees', '#health li', scene.ids['west'][:8] + ' is unreachable')
     scene['b'].stop()
-    do('sees', '#health li', 'atlas misses 1 member')
+    do('sees', '#health li', 'atlas cannot reach 1 member')
     scene['c'].stop()
     do('sees', '#health li', 'atlas has no majority')
     do('sees', '[role=status]', 'Not ready')

@@ -10,12 +10,12 @@ const KEY_STEPS = {ArrowLeft: -1, ArrowDown: -1, ArrowRight: 1, ArrowUp: 1, Page
 
 // A chart shows the series whose names begin with its key.
 const CHARTS = [
-  {key: 'commits', title: 'Commits a second', format: number},
-  {key: 'lag_ms', title: 'Lag behind spanned members', format: duration},
-  {key: 'age_ms', title: 'Age of spanned certificates', format: duration},
+  {key: 'commits', title: 'Commits per second', format: number},
+  {key: 'lag_ms', title: 'Lag behind observed components', format: duration},
+  {key: 'age_ms', title: 'Age of observed certificates', format: duration},
   {key: 'term', title: 'Term', format: number},
-  {key: 'refusals', title: 'Refusals a second', format: number},
-  {key: 'bytes', title: 'Traffic a second', format: bytes, ofNode: true},
+  {key: 'refusals', title: 'Refusals per second', format: number},
+  {key: 'bytes', title: 'Traffic per second', format: bytes, ofNode: true},
   {key: 'sync_ns', title: 'Disk sync time', format: (ns) => duration(ns / 1e6), ofNode: true},
   {key: 'behind', title: 'Follower lag in entries', format: number},
 ];

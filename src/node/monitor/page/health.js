@@ -11,9 +11,9 @@ const critical = (text, advice) => ({level: 'critical', text, advice});
 const warning = (text, advice) => ({level: 'warning', text, advice});
 
 const STATES = {
-  'blank': warning('is not founded', 'A new committee needs all its members running, with --found.'),
-  'damaged': critical('has a damaged log', 'It waits for a majority of the others to refill it.'),
-  'lost disk': warning('has lost its data', 'It gets its seat back while a majority of the others runs.'),
+  'blank': warning('is not initialized', 'A new committee needs all its members running, with --found.'),
+  'damaged': critical('has a damaged log', 'It waits for a majority of the others to restore it.'),
+  'lost disk': warning('has lost its data', 'It rejoins automatically while a majority of the other members is running.'),
   'outside': warning('is not on the roster', 'Add this node with “coalition committee --add”, or stop it.'),
   'joining': warning('is catching up', 'It votes when it has the whole log.'),
   'failed': critical('has stopped', 'The node’s log names the cause.'),
@@ -24,7 +24,7 @@ function availability(c) {
   if (c.state in STATES) return STATES[c.state];
   if (2 * c.linked <= c.members) return critical('has no majority', 'Start or reconnect the other members.');
   if (!c.has_leader) return critical('has no leader', ASK_STATUS);
-  return c.linked < c.members && warning(`misses ${plural(c.members - c.linked, 'member')}`, 'Stop no further member.');
+  return c.linked < c.members && warning(`cannot reach ${plural(c.members - c.linked, 'member')}`, 'Do not stop another member.');
 }
 
 export function capProblems(cap) {
@@ -60,7 +60,7 @@ export const hasLeft = (member) => member.state === 'retired' || member.state ==
 export function spannedProblems(m) {
   if (hasLeft(m)) return [];
   return [
-    m.state === 'forked' && critical('certified two histories', 'It is believed no more. Tell its operator.'),
+    m.state === 'forked' && critical('certified two histories', 'It is no longer trusted. Tell its operator.'),
     m.bond && m.bond.state !== 'ready' && warning('is unreachable', 'Ask its operator whether it runs.'),
     m.lag_ms > SPAN_LAG_MS && warning('is observed late', 'Check the observing committee’s majority and load.'),
   ].filter(Boolean);

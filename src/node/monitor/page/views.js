@@ -23,8 +23,8 @@ export function health({node, recent}) {
     'Commits/s': total((c) => commitRate(recent, c)),
     'Clients': total((c) => c.clients),
     'Readers': total((c) => c.readers),
-    'Links': number(node.links),
-    'Running for': duration(node.up_ms),
+    'Connections': number(node.links),
+    'Uptime': duration(node.up_ms),
   };
   return [
     h('ul', {}, nodeProblems(node).map((p) => h('li', {}, badge(p.level, `${p.text}.`), ` ${p.advice}`))),
@@ -48,27 +48,27 @@ export function components({node, recent}) {
       'Election timeout': (c) => c.election_timeout_ms ? duration(c.election_timeout_ms) : NONE,
       'Term': (c) => number(c.term),
       'Epoch': (c) => number(c.epoch),
-      'To forge': (c) => number(c.trust?.to_forge),
-      'To fork': (c) => number(c.trust?.to_fork),
+      'Members to forge': (c) => number(c.trust?.to_forge),
+      'Members to fork': (c) => number(c.trust?.to_fork),
       'Protocol': (c) => number(c.protocol),
       'Commits': (c) => number(c.commits),
       'Commits/s': (c) => number(commitRate(recent, c)),
       'Clients': (c) => number(c.clients),
       'Readers': (c) => number(c.readers),
     }, 'This node runs no component.'),
-    node.not_shown > 0 && hint(`${number(node.not_shown)} more components and bonds are only in /metrics.`),
+    node.not_shown > 0 && hint(`${number(node.not_shown)} more components and connections are only in /metrics.`),
   ];
 }
 
 export function caps({node}) {
   const rows = node.components.flatMap((c) => (c.caps ?? []).map((cap) => ({...cap, id: c.id})));
-  return table('Caps', rows, {
+  return table('Limits', rows, {
     'Component': (cap) => nameOf(node, cap.id),
-    'Cap': (cap) => h('code', {}, cap.name),
+    'Limit': (cap) => h('code', {}, cap.name),
     'State': (cap) => badge(levelOf(capProblems(cap)), cap.verdict),
     'Used': (cap) => `${number(cap.used)} of ${number(cap.allowed)}`,
-    'At the limit': (cap) => cap.rolls ? 'the oldest go' : 'writers are refused',
-  }, 'No component here has a cap.');
+    'At the limit': (cap) => cap.rolls ? 'the oldest are deleted' : 'writers are refused',
+  }, 'No component here has a limit.');
 }
 
 function spannedState(m) {
@@ -83,11 +83,11 @@ function timeLeft(ticket, now) {
 }
 
 export function spanned({node}) {
-  return table('Spanned members', spannedMembers(node), {
-    'Member': (m) => nameOf(node, m.id),
+  return table('Observed components', spannedMembers(node), {
+    'Component': (m) => nameOf(node, m.id),
     'Observed by': (m) => m.by ? nameOf(node, m.by) : 'this node',
     'State': spannedState,
-    'Linked': (m) => linked(m.bond),
+    'Connected': (m) => linked(m.bond),
     'Lag': (m) => m.by ? `${plural(m.lag_commits, 'commit')}, ${duration(m.lag_ms)}` : NONE,
     'Certificate age': (m) => m.bond?.certified_ms ? duration(node.unix_ms - m.bond.certified_ms) : NONE,
     'Ticket': (m) => {
@@ -101,11 +101,11 @@ export function tickets({node}) {
   const now = node.unix_ms;
   const share = (t) => ((t.expires_ms - now) / (t.expires_ms - t.issued_ms)).toFixed(2);
   return [
-    table('Ticket horizons', [...node.tickets].sort((a, b) => a.expires_ms - b.expires_ms), {
+    table('Ticket expiry', [...node.tickets].sort((a, b) => a.expires_ms - b.expires_ms), {
       'Ticket for': (t) => nameOf(node, t.audience),
-      'Time left': (t) => [timeLeft(t, now), h('meter', {value: share(t), 'aria-label': 'Share of its life that is left'})],
+      'Time left': (t) => [timeLeft(t, now), h('meter', {value: share(t), 'aria-label': 'Remaining share of its lifetime'})],
       'Expires (UTC)': (t) => utcDate(t.expires_ms),
-    }, 'This node holds no issuer’s ticket.'),
+    }, 'This node has no tickets from an issuer.'),
     ...node.components.filter((c) => c.admission_ends_ms).map((c) =>
       hint(`The next admission of a peer to ${nameOf(node, c.id)} ends in ${duration(c.admission_ends_ms - now)}.`)),
   ];
@@ -113,7 +113,7 @@ export function tickets({node}) {
 
 export function refusals({node}) {
   const rows = node.components.flatMap((c) => (c.refusals ?? []).map((r) => ({...r, id: c.id})));
-  return table('Refusals by clause', rows, {
+  return table('Refusals by ACL clause', rows, {
     'Component': (r) => nameOf(node, r.id),
     'Rule': (r) => h('code', {}, r.rule),
     'Clause': (r) => number(r.clause),
