@@ -21,6 +21,7 @@ organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outli
 organisms_heavy += {'door_share': files('test/live_share.py')}
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])
+organisms_src += files('calls/approvals.c', 'tools/approve.c', 'commands/approvals.c', 'commands/markdown.c')
 # The owners' page shares two files with the operators'.
 organisms_src += custom_target(output: 'door_page_files.c',
   input: files('page/index.html', 'page/style.css', 'page/main.js', 'page/parts.js', 'page/backlog.js', 'page/task.js',

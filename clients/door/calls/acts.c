@@ -6,6 +6,7 @@
  * sent, and sends only commands that the machine takes at most once. Such a record counts against
  * the mandate, since it may have been committed. */
 #include "door/calls/acts.h"
+#include "door/calls/approvals.h"
 #include "door/calls/call.h"
 #include "door/directory/home.h"
 
@@ -204,7 +205,9 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
     if (!acts_judge(c, &verdict))
         return false;
     if (verdict.confirm && !c->request->confirmed)
-        return acts_ask(c, about);
+        return c->request->unattended ? door_approval_request(c) : acts_ask(c, about);
+    if (!door_approval_supersede(c))
+        return false;
     c->record = json_pack("{s:I,s:s,s:O,s:o,s:I,s:s*}", "at", (json_int_t)mk_wall_ms(c->door->loop),
                           "tool", c->tool->name, "once", json_object_get(c->arguments, "once"),
                           "arguments", door_once_digest(c->arguments, NULL), "microusd",

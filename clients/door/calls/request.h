@@ -4,7 +4,8 @@
 
 #include "door/data/catalog.h"
 
-#define DOOR_WORKER_BYTES 33u /* of a label, with its terminator */
+#define DOOR_WORKER_BYTES 33u     /* of a label, with its terminator */
+#define DOOR_OWNER_WORKER "owner" /* the label of calls from the owner's page */
 
 /** Lent for the callback. */
 struct door_answer {
@@ -20,7 +21,8 @@ struct door_request {
     void (*waiting)(struct door_request *r); /* about once a second; may be NULL */
     bool raw;                                /* for programs: see door_items() */
     bool confirmed;
-    const char *trace;              /* a W3C traceparent for the journal; may be NULL */
+    bool unattended;   /* nobody can confirm: an action that needs it is kept for the owner */
+    const char *trace; /* a W3C traceparent for the journal; may be NULL */
     uint64_t progress, total;       /* bytes of an artifact, for waiting(); else 0 */
     const char *caller;             /* whose `once` it is; NULL: the HOME's owner's */
     const char *word;               /* the `once` of an act that has none; NULL or "": a new one */

@@ -321,6 +321,7 @@ static int invoke_call(const struct invocation *v)
     int status;
 
     json_object_set_new(hello, "kind", json_string("command"));
+    json_object_set_new(call, "unattended", json_boolean(!isatty(STDIN_FILENO)));
     status = invoke_ask(&link, t, hello, call);
     answer = json_object_get(link.reply, "answer");
     if (web_has(answer, "question") && invoke_confirm(t, web_get_text(answer, "question"))) {

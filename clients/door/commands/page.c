@@ -1,8 +1,10 @@
 /* page.c - `coalition agent page`: the server of the owners' page.
  *
  * Every path begins with a secret of this run, since other users of the machine reach loopback too.
- * A POST names one of a few tools that change nothing in the society, and has its arguments. */
+ * A POST names a tool and has its arguments. Tools that change anything need --write and the page's
+ * own Origin, and run as the worker `owner`, already confirmed. */
 #include "door/commands/commands.h"
+#include "door/commands/markdown.h"
 #include "door/daemon/share.h"
 #include "door/protocols/reply.h"
 
@@ -11,7 +13,7 @@
 
 #include <string.h>
 
-#define ARGUMENTS_MAX 4096u
+#define ARGUMENTS_MAX RPC_MESSAGE_MAX
 #define POLICY                                                                          \
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; "         \
     "connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; " \
@@ -21,14 +23,26 @@ extern const char *const door_page_files[][2]; /* {path, text}, by tools/embed *
 
 static const struct route {
     const char *tool;
-    bool raw;
-} routes[] = {{"page_view", true}, {"page_task", true}, {"verify"}, {"read"}, {"fetch"}};
+    bool raw, writes;
+} routes[] = {{"page_view", true},
+              {"page_task", true},
+              {"approvals", true},
+              {"verify"},
+              {"read"},
+              {"fetch"},
+              {"post_task", .writes = true},
+              {"update_task", .writes = true},
+              {"review_task", .writes = true},
+              {"say", .writes = true},
+              {"approve", true, true},
+              {"decline", true, true},
+              {"page_read", true, true}};
 
 struct page {
     struct mk_http_server http;
     struct mk_env *loop;
     struct door_link link;
-    bool joined;
+    bool joined, writable;
     struct mk_id secret; /* its hash */
     struct mk_list visits, downloads;
     json_int_t calls;
@@ -71,21 +85,31 @@ static void page_answered(struct door_link *l, json_t *answer)
 
 static void page_refuse_for_now(struct door_reply *r)
 {
-    door_reply_refuse(r, 503, "The agent's door is starting again");
+    door_reply_refuse(r, 503, "The agent's gateway is restarting");
 }
 
 /* It may take *io_reply, and leaves it zero then. */
 static void page_call(struct page *p, struct door_reply *io_reply, struct mk_str name,
-                      struct mk_bytes body)
+                      const struct mk_http_message *m)
 {
     const struct route *r = routes;
-    json_t *arguments = web_parse(body, NULL);
+    const bool by_owner = p->writable && mk_http_value(m, "Origin").p != NULL;
+    json_t *arguments = web_parse(m->body, NULL);
     struct visit *v;
 
     while (r < routes + MK_COUNT(routes) && !mk_str_is(name, r->tool))
         r++;
-    if (r == routes + MK_COUNT(routes)) {
-        door_reply_refuse(io_reply, 404, "The page only reads, and has no such call");
+    if (mk_str_is(name, "access")) {
+        door_reply_json(io_reply, 200, json_pack("{s:b}", "write", p->writable));
+    } else if (mk_str_is(name, "markdown")) {
+        door_reply_json(io_reply, 200,
+                        json_pack("{s:o?}", "tree", door_markdown(web_get_str(arguments, "text"))));
+    } else if (r == routes + MK_COUNT(routes)) {
+        door_reply_refuse(io_reply, 404, "The page has no such call");
+    } else if (r->writes && !p->writable) {
+        door_reply_refuse(io_reply, 404, "This page is read-only; start it with --write");
+    } else if (r->writes && !by_owner) {
+        door_reply_refuse(io_reply, 403, "A change must come from the page itself");
     } else if (!json_is_object(arguments)) {
         door_reply_refuse(io_reply, 400, "Send the arguments as a JSON object");
     } else if (!p->joined || !door_link_is_up(&p->link)) {
@@ -97,8 +121,9 @@ static void page_call(struct page *p, struct door_reply *io_reply, struct mk_str
         *io_reply = (struct door_reply){0};
         mk_list_add_tail(&p->visits, &v->node);
         door_channel_send(&p->link.channel, "call",
-                          json_pack("{s:I,s:s,s:O,s:b}", "id", v->id, "tool", r->tool, "arguments",
-                                    arguments, "raw", r->raw));
+                          json_pack("{s:I,s:s,s:O,s:b,s:b,s:b}", "id", v->id, "tool", r->tool,
+                                    "arguments", arguments, "raw", r->raw, "confirmed", by_owner,
+                                    "by_owner", by_owner));
     }
     json_decref(arguments);
 }
@@ -149,7 +174,7 @@ static void page_asked(struct mk_http_server *http, struct mk_http_asked *a,
     else if (!has_folder || !mk_id_eq(&shown, &p->secret))
         door_reply_refuse(&r, 403, "Open the whole address that `coalition agent page` printed");
     else if (mk_str_is(m->method, "POST"))
-        page_call(p, &r, name, m->body);
+        page_call(p, &r, name, m);
     else if (mk_str_is(m->method, "GET") || mk_str_is(m->method, "HEAD"))
         page_send_file(&r, name.n > 0 ? name : MK_STR("index.html"));
     else
@@ -189,8 +214,8 @@ static int page_listen(struct page *p, struct coa_tool *t, uint16_t port)
     else
         coa_tool_print(t,
                        "Open this address in a browser. It works until Ctrl-C, for anybody on "
-                       "this machine who has it:\n\n  %s",
-                       url);
+                       "this machine who has it%s:\n\n  %s",
+                       p->writable ? ", and lets them act as you" : "", url);
     return 0;
 }
 
@@ -201,6 +226,7 @@ int door_page_serve(struct coa_tool *t, const struct door_options *o)
     uint16_t port = 0;
     int status = coa_tool_value(t, "--port", 0, &mk_u16_type, &port);
 
+    p.writable = coa_tool_count(t, "--write") > 0;
     mk_list_init(&p.visits);
     mk_list_init(&p.downloads);
     json_object_set_new(hello, "kind", json_string("page"));

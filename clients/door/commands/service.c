@@ -1,6 +1,7 @@
 /* service.c - the door's commands: `mcp`, and its verbs of `agent` and `check`. */
 #include "atlas/atlas.h"
 #include "door/calls/rollback.h"
+#include "door/commands/approvals.h"
 #include "door/commands/commands.h"
 #include "door/daemon/share.h"
 #include "door/directory/home.h"
@@ -376,8 +377,12 @@ static const char *const run_help[] = {
     "--linger: End when there was no client for so many seconds, and nothing is due",
     NULL};
 static const char *const page_help[] = {
+    "--write: Let the page post, edit, review and approve as the owner (default: read-only)",
     "--port: The port on 127.0.0.1 (any free one)",
-    "--file: The coalition, where it is not HOME/coalition.toml", HELP_WITH, HELP_REACH, NULL};
+    "--file: The coalition, where it is not HOME/coalition.toml",
+    HELP_WITH,
+    HELP_REACH,
+    NULL};
 static const char *const new_help[] = {
     "-o: The new folder",
     "--mission: What the agent is for, in one sentence",
@@ -421,9 +426,18 @@ static const struct coa_command commands[] = {
      "S] " USAGE_REACH,
      "Keep an agent's door running, so that its streams can always be read.", NULL, service_run,
      run_help, true},
-    {"agent page", "HOME [--port N] [--file COALITION] [--with FILE...] " USAGE_REACH,
+    {"agent page", "HOME [--write] [--port N] [--file COALITION] [--with FILE...] " USAGE_REACH,
      "Show the backlog, results, holds and mail in a browser on this machine.", "url", service_page,
      page_help, true},
+    {"agent approvals", "HOME [--all] [--file COALITION]",
+     "List the actions that wait for the owner's approval.", "items", door_command_approvals,
+     door_approvals_help, true},
+    {"agent approve", "HOME ID [--file COALITION]",
+     "Approve a waiting action, and run it once.\n"
+     "It shows the action and asks first, so it needs a terminal.",
+     "approval, state, by, tool", door_command_approve, door_approvals_help + 1, true},
+    {"agent decline", "HOME ID [--file COALITION]", "Decline a waiting action.",
+     "approval, state, by, tool", door_command_decline, door_approvals_help + 1, true},
     {"agent status", "HOME", "Say whether an agent's door runs, for whom, and what is due.",
      "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles, "
      "compatibility",

@@ -1,4 +1,5 @@
 /* lifecycle.c - opening and closing a gateway (lifecycle.h). */
+#include "door/calls/approvals.h"
 #include "door/calls/member.h"
 #include "door/calls/tickets.h"
 #include "door/daemon/share.h"
@@ -239,6 +240,7 @@ void door_close(struct door *d)
     if (d->loop != NULL)
         mk_loop_turn(d->loop, 0); /* sends the farewells */
     mk_loop_free(d->loop);
+    door_approvals_close(d);
     door_board_close(d);
     credentials_attest_done(&d->attest);
     door_journal_close(&d->home.acts_file);

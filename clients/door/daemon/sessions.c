@@ -10,7 +10,8 @@
  *     {mcp: a message, or null for rubbish}  {mcp: a message}, also unasked
  *     {end: {}}, for the end of MCP's input  {bye: "done"}, once all calls are answered
  *     {call: {id, tool, arguments, word,     {answer: {id, value, question?, meta?: its proof}}
- *             raw?, confirmed?}}
+ *             raw?, confirmed?,
+ *             unattended?, by_owner?}}
  *     {cancel: id}
  *     {listen: {"--listen": [text], ...}}    {listening: {lines, port}}; it lasts as the connection
  *
@@ -201,6 +202,9 @@ static void sessions_call(struct door_session *s, json_t *asked)
                               .timeout_ms = &s->timeout_ms,
                               .pid = &s->pid};
     c->request.from_shell = !c->request.raw;
+    c->request.unattended = json_is_true(json_object_get(asked, "unattended"));
+    if (json_is_true(json_object_get(asked, "by_owner")))
+        memcpy(c->request.worker, DOOR_OWNER_WORKER, sizeof DOOR_OWNER_WORKER);
     mk_list_add_tail(&s->calls, &c->node);
     door_call(s->share->door, &c->request, web_get_text(asked, "tool"),
               json_object_get(asked, "arguments"));

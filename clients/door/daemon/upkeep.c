@@ -1,6 +1,7 @@
 /* upkeep.c - see upkeep.h. It compares contents instead of waiting for the kernel's word, which
  * network mounts do not give. */
 #include "door/daemon/upkeep.h"
+#include "door/calls/approvals.h"
 #include "door/calls/log.h"
 #include "door/calls/member.h"
 #include "door/calls/tickets.h"
@@ -119,6 +120,7 @@ static void upkeep_tick(struct mk_timer *t)
     struct door *d = mk_container_of(t, struct door, upkeep.timer);
 
     door_upkeep_look(d);
+    door_approvals_tick(d);
     for (const struct door_tool *const *chore = chores; *chore != NULL; chore++)
         upkeep_begin_chore(d, *chore);
     mk_timer_start(d->loop, t, mk_now(d->loop) + MK_S);

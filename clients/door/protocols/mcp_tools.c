@@ -2,7 +2,8 @@
  *
  * A modern client gets `input_required` and repeats its call with the answer. The door keeps
  * nothing meanwhile: `requestState` is a MAC over the caller, the call and a deadline. A legacy
- * client is sent a request of its own while its call stays open. */
+ * client is sent a request of its own while its call stays open. Where no person can be asked, or
+ * none answers, the action is kept for the owner (calls/approvals.h). */
 #include "door/protocols/rpc.h"
 
 #include <mosaik/base64.h>
@@ -81,22 +82,36 @@ static json_t *tools_elicitation(const char *question)
                      "form", "message", question, "requestedSchema", form);
 }
 
+static bool tools_can_ask(const struct door_exchange *x)
+{
+    return x->modern ? door_mcp_can_elicit(json_object_get(x->meta, MCP_META "clientCapabilities"))
+                     : x->client->can_elicit;
+}
+
+/* The protocol prescribes this error for a modern client that cannot ask. */
+static void tools_refuse_modern(struct door_exchange *x, const json_t *error)
+{
+    struct mk_buf message = {0};
+
+    mk_buf_printf(&message,
+                  "A person must allow this action, and the client cannot ask one. %s. %s",
+                  web_get_text(error, "what"), web_get_text(error, "next"));
+    door_rpc_fail(x, MCP_MISSING_CAPABILITY, mk_buf_text(&message),
+                  json_pack("{s:{s:{s:{}}},s:O*}", "requiredCapabilities", "elicitation", "form",
+                            "approval", json_object_get(error, "approval")));
+    mk_buf_done(&message);
+}
+
 static void tools_ask_modern(struct door_exchange *x, const char *question)
 {
     struct mk_id key = tools_consent_key(x->client->door);
 
-    if (!door_mcp_can_elicit(json_object_get(x->meta, MCP_META "clientCapabilities")))
-        door_rpc_fail(x, MCP_MISSING_CAPABILITY,
-                      "A person must allow this act, and the client cannot ask one",
-                      json_pack("{s:{s:{s:{}}}}", "requiredCapabilities", "elicitation", "form"));
-    else
-        door_mcp_reply(
-            x,
-            json_pack("{s:s,s:{s:o},s:o}", "resultType", "input_required", "inputRequests",
-                      "consent", tools_elicitation(question), "requestState",
-                      door_consent_state(&key, x->client->caller, x->params,
-                                         mk_wall_ms(x->client->door->loop) + CONSENT_MS)),
-            -1);
+    door_mcp_reply(x,
+                   json_pack("{s:s,s:{s:o},s:o}", "resultType", "input_required", "inputRequests",
+                             "consent", tools_elicitation(question), "requestState",
+                             door_consent_state(&key, x->client->caller, x->params,
+                                                mk_wall_ms(x->client->door->loop) + CONSENT_MS)),
+                   -1);
 }
 
 static void tools_unanswered(struct mk_timer *t)
@@ -137,8 +152,12 @@ static void tools_reply(struct door_exchange *x, const struct door_answer *a)
 static void tools_done(struct door_request *r, const struct door_answer *a)
 {
     struct door_exchange *x = DOOR_EXCHANGE_OF(r);
+    const json_t *error = json_object_get(a->value, "error");
 
-    if (a->question != NULL && x->modern)
+    if (x->modern && web_is(error, "code", "consent") && !tools_can_ask(x) &&
+        !web_has(x->params, "requestState"))
+        tools_refuse_modern(x, error);
+    else if (a->question != NULL && x->modern)
         tools_ask_modern(x, a->question);
     else if (a->question != NULL && x->client->can_elicit)
         tools_ask_legacy(x, a->question);
@@ -170,13 +189,16 @@ static const char *tools_name(const struct door_exchange *x)
     return mk_str_skip(&name, DOOR_TOOL_PREFIX) ? name.p : "";
 }
 
-static void tools_start(struct door_exchange *x, bool confirmed)
+enum consent { CONSENT_NOT_ASKED, CONSENT_GIVEN, CONSENT_UNAVAILABLE };
+
+static void tools_start(struct door_exchange *x, enum consent consent)
 {
     const char *trace = web_get_text(x->meta, "traceparent");
 
     x->request = (struct door_request){.done = tools_done,
                                        .waiting = tools_waiting,
-                                       .confirmed = confirmed,
+                                       .confirmed = consent == CONSENT_GIVEN,
+                                       .unattended = consent == CONSENT_UNAVAILABLE,
                                        .caller = x->client->http ? x->client->caller : NULL,
                                        .word = web_get_text(x->meta, DOOR_WORD_KEY),
                                        .timeout_ms = x->client->timeout_ms,
@@ -195,7 +217,11 @@ void door_mcp_decide(struct door_exchange *x, const json_t *elicited)
     mk_timer_stop(&x->timer);
     if (web_is(elicited, "action", "accept") &&
         json_is_true(json_object_get(json_object_get(elicited, "content"), "allow"))) {
-        tools_start(x, true);
+        tools_start(x, CONSENT_GIVEN);
+        return;
+    }
+    if (!web_is(elicited, "action", "accept") && !web_is(elicited, "action", "decline")) {
+        tools_start(x, CONSENT_UNAVAILABLE);
         return;
     }
     error = door_schema_error(x->client->door->schema, "consent", "the person did not allow it");
@@ -227,7 +253,7 @@ void door_mcp_call_tool(struct door_exchange *x)
     else if (resumes && elicited != NULL)
         door_mcp_decide(x, elicited);
     else
-        tools_start(x, false);
+        tools_start(x, tools_can_ask(x) ? CONSENT_NOT_ASKED : CONSENT_UNAVAILABLE);
 }
 
 /* Hosts written for 0.2.0 read each tool's title and all its annotations. Others are spared their

@@ -8,9 +8,12 @@
 #define DOOR_TOOLS(X) \
     X(a2a_task)       \
     X(a2a_tasks)      \
+    X(approvals)      \
+    X(approve)        \
     X(ask)            \
     X(attach)         \
     X(bid)            \
+    X(decline)        \
     X(detach)         \
     X(fetch)          \
     X(finish_task)    \

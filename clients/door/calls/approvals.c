@@ -1,0 +1,432 @@
+/* approvals.c - see approvals.h. */
+#include "door/calls/approvals.h"
+#include "door/calls/acts.h"
+#include "door/directory/home.h"
+
+#include <mosaik/crypto.h>
+#include <mosaik/files.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#define OPEN_MAX 32u
+#define OPEN_BYTES_MAX (512u << 10)
+#define KEPT_MAX 128u
+#define FILE_BYTES_MAX (32u << 20)
+#define WAITING_MS (UINT64_C(7) * DOOR_DAY_MS)
+#define RUNNING_MS (DOOR_DAY_MS - 3600000u) /* the journal forgets an idempotency key after a day \
+                                             */
+#define RETRY_MAX_MS 300000u
+
+struct door_approvals {
+    const char *path;
+    json_t *records;       /* by id, as the file has them; NULL: it cannot be read */
+    struct mk_fault fault; /* of the last read or write that failed */
+    struct mk_list runs;
+};
+
+/* An approved action that has no stored outcome yet. */
+struct approval_run {
+    struct mk_list node;
+    struct door *door;
+    struct door_request request;
+    json_t *record;
+    uint64_t retry_ns, pause_ms;
+};
+
+/* --- the file --------------------------------------------------------------------------------- */
+
+static void approvals_read(struct door_approvals *a, struct mk_env *loop)
+{
+    struct mk_buf text = {0};
+    const int rv = mk_files_read(loop, &text, a->path, 0, FILE_BYTES_MAX, &a->fault);
+
+    a->records = rv == MK_ENOTFOUND ? json_object()
+                 : rv == 0          ? door_parse(mk_buf_bytes(&text))
+                                    : NULL;
+    if (rv == 0 && !json_is_object(a->records)) {
+        json_decref(a->records);
+        a->records = NULL;
+        mk_fault(&a->fault, MK_ECORRUPT, "%s is damaged; restore or delete it", a->path);
+    }
+    mk_buf_done(&text);
+}
+
+static struct door_approvals *approvals_of(struct door *d)
+{
+    if (d->approvals == NULL) {
+        d->approvals = mk_alloc(sizeof *d->approvals);
+        *d->approvals = (struct door_approvals){
+            .path = d->home.component != NULL ? door_home_file(d, "approvals.json") : NULL,
+            .fault = {"approvals need an agent directory"}};
+        mk_list_init(&d->approvals->runs);
+    }
+    if (d->approvals->records == NULL && d->approvals->path != NULL)
+        approvals_read(d->approvals, d->loop);
+    return d->approvals;
+}
+
+static bool approvals_save(struct door *d)
+{
+    struct door_approvals *a = d->approvals;
+    struct mk_buf text = {0};
+    int rv;
+
+    web_dump(&text, a->records, 0);
+    rv = mk_files_write(d->loop, a->path, MK_FILES_SECRET, mk_buf_bytes(&text), &a->fault);
+    mk_buf_done(&text);
+    return rv == 0;
+}
+
+static bool approvals_fail(struct door_call *c)
+{
+    return door_fail(c, "refused", "%s", c->door->approvals->fault.text);
+}
+
+static bool approvals_is_open(const json_t *record)
+{
+    return web_is(record, "state", "waiting") || web_is(record, "state", "approved");
+}
+
+/* False: the change could not be stored, and the record is as it was. */
+static bool approvals_set_state(struct door *d, json_t *record, const char *state, json_t *result)
+{
+    json_t *before = json_copy(record);
+    bool saved;
+
+    json_object_set_new(record, "state", json_string(state));
+    web_set_number(record, "decided_ms", mk_wall_ms(d->loop));
+    if (result != NULL) {
+        result = json_copy(result);
+        json_object_del(result, "news"); /* that count is out of date on delivery */
+        json_object_set_new(record, "result", result);
+    }
+    if (!approvals_is_open(record))
+        json_object_del(record, "arguments");
+    saved = approvals_save(d);
+    if (saved) {
+        door_wake(d);
+    } else {
+        json_object_clear(record);
+        json_object_update(record, before);
+    }
+    json_decref(before);
+    return saved;
+}
+
+/* --- running ---------------------------------------------------------------------------------- */
+
+static void approvals_free_run(struct approval_run *run)
+{
+    mk_list_del(&run->node);
+    json_decref(run->record);
+    mk_free(run);
+}
+
+static void approvals_answered(struct door_request *r, const struct door_answer *answer)
+{
+    struct approval_run *run = mk_container_of(r, struct approval_run, request);
+    const json_t *error = json_object_get(answer->value, "error");
+
+    if (!web_is(error, "code", "unknown") && !web_is(error, "code", "unreachable") &&
+        !web_is(error, "code", "starting") && !web_has(error, "retry_s"))
+        approvals_set_state(run->door, run->record, error != NULL ? "failed" : "done",
+                            answer->value);
+    run->pause_ms = mk_min(2 * run->pause_ms + 500, RETRY_MAX_MS);
+    run->retry_ns = mk_now(run->door->loop) + run->pause_ms * MK_MS;
+}
+
+static struct approval_run *approvals_run_of(struct door *d, json_t *record)
+{
+    struct approval_run *fresh;
+
+    mk_list_each_of (struct approval_run, run, &d->approvals->runs, node) {
+        if (run->record == record)
+            return run;
+    }
+    fresh = mk_alloc(sizeof *fresh);
+    *fresh = (struct approval_run){.door = d, .record = json_incref(record)};
+    mk_list_add_tail(&d->approvals->runs, &fresh->node);
+    return fresh;
+}
+
+/* The stored arguments are already checked and scoped, so they do not pass door_call() again. */
+static void approvals_run(struct door *d, json_t *record)
+{
+    const struct door_tool *tool = door_tool_named(d, web_get_text(record, "tool"));
+    struct approval_run *run = approvals_run_of(d, record);
+    struct door_call *c;
+
+    if (run->request.call != NULL || mk_now(d->loop) < run->retry_ns)
+        return;
+    if (tool == NULL || mk_wall_ms(d->loop) >= web_get_number(record, "decided_ms") + RUNNING_MS) {
+        approvals_set_state(d, record, "unknown", NULL);
+        return;
+    }
+    c = door_call_new(d, tool);
+    run->request =
+        (struct door_request){.done = approvals_answered,
+                              .confirmed = true,
+                              .from_shell = json_is_true(json_object_get(record, "from_shell")),
+                              .call = c};
+    (void)snprintf(run->request.worker, sizeof run->request.worker, "%s",
+                   web_get_text(record, "worker"));
+    memcpy(c->worker, run->request.worker, sizeof c->worker);
+    c->request = &run->request;
+    c->arguments = json_deep_copy(json_object_get(record, "arguments"));
+    c->as_0_2 = json_is_true(json_object_get(record, "as_0_2"));
+}
+
+void door_approvals_tick(struct door *d)
+{
+    struct door_approvals *a = approvals_of(d);
+    const char *id;
+    json_t *record;
+
+    json_object_foreach(a->records, id, record)
+    {
+        if (web_is(record, "state", "approved"))
+            approvals_run(d, record);
+        else if (web_is(record, "state", "waiting") &&
+                 mk_wall_ms(d->loop) >= web_get_number(record, "asked_ms") + WAITING_MS)
+            approvals_set_state(d, record, "expired", NULL);
+    }
+    mk_list_each_of (struct approval_run, run, &a->runs, node) {
+        if (!approvals_is_open(run->record))
+            approvals_free_run(run);
+    }
+}
+
+void door_approvals_close(struct door *d)
+{
+    if (d->approvals == NULL)
+        return;
+    mk_list_each_of (struct approval_run, run, &d->approvals->runs, node)
+        approvals_free_run(run);
+    json_decref(d->approvals->records);
+    mk_free(d->approvals);
+    d->approvals = NULL;
+}
+
+/* --- requests --------------------------------------------------------------------------------- */
+
+/* The id of an open request for the call's action. A model that asks again often has a new
+ * idempotency key, so that is ignored. */
+static const char *approvals_find_same(struct door_call *c)
+{
+    json_t *records = approvals_of(c->door)->records, *wanted = json_copy(c->arguments), *record;
+    const char *id;
+
+    json_object_foreach(records, id, record)
+    {
+        const json_t *arguments = json_object_get(record, "arguments");
+
+        if (arguments == NULL || !web_is(record, "tool", c->tool->name) ||
+            !web_is(record, "worker", door_worker(c)))
+            continue;
+        json_object_set(wanted, "once", json_object_get(arguments, "once"));
+        if (json_equal(wanted, arguments))
+            break;
+    }
+    json_decref(wanted);
+    return id;
+}
+
+/* As the owner sees them: whole, with invisible characters escaped. */
+static json_t *approvals_shown(json_t *arguments)
+{
+    json_t *shown = json_object(), *value;
+    const char *name;
+
+    json_object_foreach(arguments, name, value)
+    {
+        if (strcmp(name, "once") != 0 && strcmp(name, "caller") != 0 && strcmp(name, "worker") != 0)
+            json_object_set_new(shown, name, door_shown(value, OPEN_BYTES_MAX, "not shown"));
+    }
+    return shown;
+}
+
+static size_t approvals_size(json_t *arguments)
+{
+    json_t *shown = approvals_shown(arguments);
+    const size_t bytes = door_size(shown);
+
+    json_decref(shown);
+    return bytes;
+}
+
+static bool approvals_make_room(json_t *records, json_t *arguments)
+{
+    size_t open = 0, bytes = approvals_size(arguments);
+    const char *id;
+    json_t *record;
+    void *next;
+
+    json_object_foreach_safe(records, next, id, record)
+    {
+        if (approvals_is_open(record)) {
+            open++;
+            bytes += approvals_size(json_object_get(record, "arguments"));
+        } else if (json_object_size(records) >= KEPT_MAX) {
+            json_object_del(records, id);
+        }
+    }
+    return open < OPEN_MAX && bytes <= OPEN_BYTES_MAX;
+}
+
+/* The new request's id, lent for the step. NULL: it could not be stored. */
+static const char *approvals_add(struct door_call *c, json_t *records)
+{
+    const char *id;
+    uint32_t number;
+
+    do {
+        mk_entropy(c->door->loop, &number, sizeof number);
+        id = mk_arena_printf(&c->arena, "a-%08x", number);
+    } while (web_has(records, id));
+    json_object_set_new(records, id,
+                        json_pack("{s:s,s:s,s:O,s:s,s:I,s:I,s:b,s:b}", "state", "waiting", "tool",
+                                  c->tool->name, "arguments", c->arguments, "worker",
+                                  door_worker(c), "asked_ms", (json_int_t)mk_wall_ms(c->door->loop),
+                                  "microusd", (json_int_t)c->microusd, "as_0_2", c->as_0_2,
+                                  "from_shell", c->request->from_shell));
+    if (approvals_save(c->door))
+        return id;
+    json_object_del(records, id);
+    return NULL;
+}
+
+bool door_approval_request(struct door_call *c)
+{
+    const char *id = approvals_find_same(c);
+    const struct door_approvals *a = c->door->approvals;
+
+    if (id == NULL && !approvals_make_room(a->records, c->arguments))
+        return door_fail(c, "consent",
+                         "%s: no person has allowed it, and no more can wait for the owner "
+                         "(the limit is %u requests or %u KiB)",
+                         c->tool->name, OPEN_MAX, OPEN_BYTES_MAX >> 10);
+    if (id == NULL && a->records != NULL)
+        id = approvals_add(c, a->records);
+    if (id == NULL)
+        return door_fail(c, "consent", "%s: no person has allowed it, and it cannot be kept: %s",
+                         c->tool->name, a->fault.text);
+    door_fail(c, "consent",
+              "%s: no person has allowed it yet; it waits for the owner as %s (`coalition agent "
+              "approvals`)",
+              c->tool->name, id);
+    door_advise(
+        c, "Do not repeat it. It runs if your owner approves, and `wait` reports the outcome.");
+    json_object_set_new(json_object_get(c->result, "error"), "approval", json_string(id));
+    return false;
+}
+
+bool door_approval_supersede(struct door_call *c)
+{
+    const char *id = approvals_find_same(c);
+    json_t *record = json_object_get(c->door->approvals->records, id);
+
+    return !web_is(record, "state", "waiting") ||
+           approvals_set_state(c->door, record, "superseded", NULL) || approvals_fail(c);
+}
+
+/* --- the owner -------------------------------------------------------------------------------- */
+
+/* It has the result only of a failure, so that the list stays small. */
+static json_t *approvals_item(const struct door *d, const char *id, const json_t *record)
+{
+    const char *worker = web_get_text(record, "worker");
+    json_t *arguments = json_object_get(record, "arguments");
+
+    return json_pack("{s:s,s:s,s:s++,s:s,s:O*,s:O*,s:O*,s:o*,s:O*}", "approval", id, "state",
+                     web_get_text(record, "state"), "by", d->home.component->name,
+                     *worker ? "/" : "", worker, "tool", web_get_text(record, "tool"), "microusd",
+                     web_get_number(record, "microusd") > 0 ? json_object_get(record, "microusd")
+                                                            : NULL,
+                     "asked_ms", json_object_get(record, "asked_ms"), "decided_ms",
+                     json_object_get(record, "decided_ms"), "arguments",
+                     arguments != NULL ? approvals_shown(arguments) : NULL, "failure",
+                     json_object_get(json_object_get(record, "result"), "error"));
+}
+
+void door_approvals_list(struct door_call *c)
+{
+    json_t *records = approvals_of(c->door)->records, *record;
+    const char *id;
+
+    if (records == NULL) {
+        approvals_fail(c);
+        return;
+    }
+    c->result = json_pack("{s:[]}", "items");
+    json_object_foreach(records, id, record)
+    {
+        json_array_append_new(json_object_get(c->result, "items"),
+                              approvals_item(c->door, id, record));
+    }
+}
+
+static bool approvals_was_approved(const json_t *record)
+{
+    return web_is(record, "state", "approved") || web_is(record, "state", "unknown") ||
+           web_has(record, "result");
+}
+
+/* The same decision again is answered as the first was, so a client may retry. */
+void door_approval_decide(struct door_call *c, bool approve)
+{
+    const char *id = web_get_text(c->arguments, "approval");
+    struct door *d = c->door;
+    json_t *record;
+
+    door_approvals_tick(d); /* it may have expired while the machine was asleep */
+    record = json_object_get(d->approvals->records, id);
+    if (d->approvals->records == NULL ||
+        (web_is(record, "state", "waiting") &&
+         !approvals_set_state(d, record, approve ? "approved" : "declined", NULL)))
+        approvals_fail(c);
+    else if (record == NULL)
+        door_fail(c, "not_found", "no request has that id; `coalition agent approvals` lists them");
+    else if (approve ? !approvals_was_approved(record) : !web_is(record, "state", "declined"))
+        door_fail(c, "stale", "that request no longer waits; its state is: %s",
+                  web_get_text(record, "state"));
+    else if (!approvals_is_open(record) || !door_before(c, c->limit_ms))
+        c->result = approvals_item(d, id, record);
+}
+
+/* --- news ------------------------------------------------------------------------------------- */
+
+size_t door_approvals_news(struct door_call *c, json_t *io_rows, size_t limit)
+{
+    json_t *records = approvals_of(c->door)->records, *record;
+    const char *id;
+    size_t n = 0;
+
+    json_object_foreach(records, id, record)
+    {
+        if (n == limit || approvals_is_open(record) || web_is(record, "state", "superseded") ||
+            web_has(record, "delivered") || !web_is(record, "worker", door_worker(c)))
+            continue;
+        json_array_append_new(
+            io_rows, json_pack("{s:s,s:s,s:s,s:s,s:O*}", "news", "approval", "approval", id, "tool",
+                               web_get_text(record, "tool"), "state", web_get_text(record, "state"),
+                               "result", json_object_get(record, "result")));
+        n++;
+    }
+    return n;
+}
+
+/* If this is not stored, the outcomes are reported again after a restart. */
+void door_approvals_delivered(struct door *d, const json_t *rows)
+{
+    bool changed = false;
+
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const char *id = web_get_text(json_array_get(rows, i), "approval");
+
+        changed |= json_object_set_new(json_object_get(approvals_of(d)->records, id), "delivered",
+                                       json_true()) == 0;
+    }
+    if (changed)
+        approvals_save(d);
+}
