@@ -320,8 +320,8 @@ int society_run(struct coa_tool *t)
         return status;
     if (!door_path_exists(file))
         return coa_tool_error(t, MK_EINVALID,
-                              "%s has no node.toml, so it is no host's folder; an agent needs only "
-                              "its MCP client",
+                              "%s has no node.toml, so it is not a host's directory; an agent "
+                              "needs only its MCP client, or `coalition agent do`",
                               dir);
     if (society_is_running(t, dir))
         return coa_tool_error(t, MK_EINUSE,

@@ -205,7 +205,7 @@ static int invite_extend(struct coa_tool *t, const struct society_invitation *x,
         member->until_s = x->until_s;
         rv = society_records_save(&records, member, &fault);
     } else if (rv == 0) {
-        rv = mk_fault(&fault, MK_ENOTFOUND, "%s is no member; leave out --extend to invite it",
+        rv = mk_fault(&fault, MK_ENOTFOUND, "%s is not a member; leave out --extend to invite it",
                       x->name.p);
     }
     society_records_done(&records);
@@ -220,7 +220,8 @@ static int invite_run(struct coa_tool *t, struct society_invitation *x, const st
     if (!society_is_founder(t, m->folder))
         return x->host ? society_agree(t, m, x->name, true)
                        : coa_tool_error(t, MK_EREFUSED,
-                                        "only the founder invites, in the folder of `society new`");
+                                        "only the founder invites; name the directory that "
+                                        "`coalition society new` created");
     if (!coa_tool_has(t, "--extend"))
         path = coa_tool_word_or(t, "-o", mk_arena_printf(&t->arena, "%s.invite", x->name.p));
     status = path != NULL ? society_offer(t, x, m, path) : invite_extend(t, x, m);

@@ -159,17 +159,17 @@ int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str 
     int rv;
 
     if (!door_path_exists(mk_files_join(&t->arena, m->folder, MK_STR("node.toml"))))
-        return coa_tool_error(t, MK_EREFUSED, "%s is an agent's folder; ask the founder",
-                              m->folder);
+        return coa_tool_error(
+            t, MK_EREFUSED,
+            "%s is an agent directory; ask the founder, or name your host's directory", m->folder);
     while (h < hosts->v + hosts->n &&
            !(h->name.n == name.n && strncasecmp(h->name.p, name.p, name.n) == 0))
         h++;
     if (h == hosts->v + hosts->n)
         return coa_tool_error(t, MK_ENOTFOUND, "this host knows no host %s; %s", name.p,
-                              seat
-                                  ? "the founder offers the seat first, that owner accepts it, and "
-                                    "your own host must be running to hear of it"
-                                  : "only the founder removes agents");
+                              seat ? "the founder invites the host first, its owner accepts, and "
+                                     "your own host must be running to hear of it"
+                                   : "only the founder removes agents");
     mk_files_remove(t->loop, society_consent_path(&t->arena, m->folder, &h->peer, !seat), 0);
     rv = mk_files_write(t->loop, society_consent_path(&t->arena, m->folder, &h->peer, seat), 0,
                         mk_str_bytes(h->name), &fault);
@@ -201,7 +201,7 @@ static int members_check_seat(struct coa_tool *t, const struct membership *m,
                               "the founder's host issues the tickets, so it cannot be removed");
     if (membership_charter_tolerates_liars(m->charter) && others < MK_TRUST_MEMBERS_MIN)
         return coa_tool_error(t, MK_EREFUSED,
-                              "trust = \"majority\" needs %u hosts; seat another one first, by "
+                              "trust = \"majority\" needs %u hosts; add another one first, with "
                               "`coalition society add-host`",
                               MK_TRUST_MEMBERS_MIN);
     return 0;
@@ -293,9 +293,9 @@ int society_remove(struct coa_tool *t)
     else if (status == 0 && coa_tool_has(t, "--host"))
         status = society_agree(t, &m, name, false);
     else if (status == 0)
-        status = coa_tool_error(t, MK_EREFUSED,
-                                "only the founder removes agents; to agree that a host loses its "
-                                "seat, add --host");
+        status = coa_tool_error(
+            t, MK_EREFUSED,
+            "only the founder removes agents; to agree to the removal of a host, add --host");
     membership_done(&m);
     return status;
 }

@@ -413,7 +413,7 @@ static int seats_change(struct society_node *s, const struct committee *v, size_
         for (size_t k = i > 0 ? ends[i - 1] : 0; k < ends[i] && rv != 0; k++) {
             rv = seats_propose(s, &v[i], &all[k], a, &why);
             if (rv != 0 && rv != MK_EFULL)
-                failed = mk_fault(reterr, rv, "a change of seats must wait: %s", why.text);
+                failed = mk_fault(reterr, rv, "a change of hosts must wait: %s", why.text);
         }
     }
     return failed;

@@ -19,7 +19,8 @@ int society_read(struct coa_tool *t, struct membership *ret, const char *folder)
 
     if (rv == MK_ENOTFOUND)
         return coa_tool_error(t, MK_EINVALID,
-                              "%s has no " MEMBERSHIP_STATE "; name the folder that `society new`, "
+                              "%s has no " MEMBERSHIP_STATE
+                              "; name the directory that `society new`, "
                               "`society host` or `agent join` made",
                               folder);
     return coa_tool_fail(t, rv, &fault);

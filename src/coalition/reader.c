@@ -580,6 +580,9 @@ int coa_contact_parse(struct coa_contact *ret, struct mk_str text, struct mk_fau
         return mk_fault(reterr, MK_EMALFORMED, "the peer is all zero");
     if (text.n > MK_ADDRESS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "a contact has at most %u bytes", MK_ADDRESS_MAX);
+    if (memchr(text.p, '/', text.n) != NULL)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "the host is not a URL, so leave out http:// and any path; %s", form);
     colon = memrchr(text.p + 65, ':', text.n - 65);
     if (colon == NULL)
         return mk_fault(reterr, MK_EMALFORMED, "the port is missing; %s", form);

@@ -131,8 +131,10 @@ static int daemon_ask(struct door_link *l, struct mk_env *loop, const char *home
         return mk_fault(reterr, MK_EREFUSED, "%s: %s", home,
                         web_get_text(json_object_get(l->reply, "refused"), "what"));
     if (l->reply == NULL && door_link_is_up(l))
-        return mk_fault(reterr, MK_ETIMEDOUT, "%s: its door, process %d, does not answer", home,
-                        l->pid);
+        return mk_fault(
+            reterr, MK_ETIMEDOUT,
+            "%s: its gateway, process %d, does not answer; end that process and try again", home,
+            l->pid);
     return 0;
 }
 
@@ -145,7 +147,8 @@ static int daemon_end(struct mk_env *loop, const char *home, const char *how,
     if (rv == 0)
         rv = daemon_ask(&link, loop, home, how, reterr);
     if (rv == 0 && !door_link_leave(&link))
-        rv = mk_fault(reterr, MK_ETIMEDOUT, "%s: its door is still ending", home);
+        rv = mk_fault(reterr, MK_ETIMEDOUT,
+                      "%s: its gateway is still stopping; try again in a moment", home);
     door_link_close(&link);
     return rv;
 }
@@ -195,7 +198,7 @@ static void daemon_look(struct mk_timer *t)
     struct door_share *share = m->door->share;
 
     if (share->fd >= 0 && !door_share_is_home(share))
-        door_share_end(share, "stopped", "its HOME or its socket is gone");
+        door_share_end(share, "stopped", "its directory or its socket is gone");
     else if (share->owner == DOOR_OWNER_CLIENTS && daemon_is_idle(m))
         door_share_end(share, "idle", "no client is left, and nothing is due");
     mk_timer_start(m->door->loop, t, mk_now(m->door->loop) + LOOK_MS * MK_MS);
@@ -262,8 +265,8 @@ int door_daemon_run(struct coa_tool *t, const struct door_options *given)
                    : coa_tool_fail(t, rv, &fault);
     door_warn(m.door, t);
     if (m.door->share->fd < 0 && background)
-        status = coa_tool_error(t, MK_EIO, "%s cannot hold a socket, so its door cannot be shared",
-                                o.home);
+        status = coa_tool_error(t, MK_EIO,
+                                "%s cannot hold a socket, so its gateway cannot be shared", o.home);
     else
         daemon_serve(&m, ready);
     door_close(m.door);

@@ -95,7 +95,7 @@ static int trial_find_act(struct audit *a, struct voice_act *ret, struct door_co
             break;
         trial_pin(a, k, ret->thread);
     }
-    return mk_fault(&a->fault, MK_ENOTFOUND, "no deployment of %s has this act", k->name);
+    return mk_fault(&a->fault, MK_ENOTFOUND, "no deployment of %s has this action", k->name);
 }
 
 /* Adds the index of the deciding item for each question, up to the cited item: a voice's last
@@ -119,7 +119,7 @@ static int trial_index(struct audit *a, json_t *io, const struct door_surface *s
         if (mk_id_eq(&commit, &cited->commit))
             return 0;
     }
-    return mk_fault(&a->fault, MK_ENOTFOUND, "%s does not hold what the report cites", s->name);
+    return mk_fault(&a->fault, MK_ENOTFOUND, "%s does not contain what the report cites", s->name);
 }
 
 enum { JUDGE, OWN, CANDIDATE, CITED }; /* in the order of a report's citations */
@@ -212,7 +212,7 @@ static int trial_audit(struct audit *a, struct agent_trial *ret, struct door_com
     if (act.body.n < tag || memcmp(act.body.p, AGENT_TRIAL_TAG, tag) != 0 || act.cites.n < CITED ||
         mk_decode(ret, &agent_trial_type, MK_BYTES(act.body.p + tag, act.body.n - tag), NULL,
                   NULL) != 0)
-        return mk_fault(&a->fault, MK_EREFUSED, "this act is no report of a trial");
+        return mk_fault(&a->fault, MK_EREFUSED, "this action is not the report of a trial");
     rv = trial_recount(a, &tally, agent, &act, bar->least);
     return rv == 0 ? trial_compare(a, ret, agent_tally_judge(&tally, bar)) : rv;
 }

@@ -113,7 +113,9 @@ static int door_find_file(struct door *d, struct door_options *io, struct mk_fau
     if (io->file != NULL)
         return 0;
     if (io->home == NULL)
-        return mk_fault(reterr, MK_EINVALID, "name a coalition's file, or an agent's HOME");
+        return mk_fault(reterr, MK_EINVALID,
+                        "name an agent directory or a coalition file; `coalition mcp` also reads "
+                        "COALITION_AGENT");
     io->file = mk_files_join(&d->catalog.arena, io->home, MK_STR(DOOR_HOME_FILE));
     if (!door_path_exists(io->file))
         return mk_fault(reterr, MK_EINVALID,

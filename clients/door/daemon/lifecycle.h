@@ -5,7 +5,7 @@
 #include "door/data/catalog.h"
 
 #define DOOR_UNSHARED \
-    "this agent runs already, in a process that does not share its door; end that first"
+    "this agent runs already, in a process that does not share its gateway; end that first"
 #define DOOR_TIMEOUT_MS 4000u /* some clients give up after 5 s, and would never see the error */
 
 struct door_options {

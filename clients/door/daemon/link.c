@@ -214,11 +214,13 @@ static int link_greet(struct door_link *l, struct coa_tool *t, const char *home,
     if (json_is_true(json_object_get(welcome, "secrets"))) /* questions to a broker pass here */
         broker_forbid_core_files();
     if (web_has(welcome, "note"))
-        coa_tool_note(t, "%s: using the door that runs, though %s; `coalition agent stop` ends it",
+        coa_tool_note(t, "%s: using the running gateway, though %s; `coalition agent stop` ends it",
                       home, web_get_text(welcome, "note"));
     if (l->reply == NULL && door_link_is_up(l))
-        return coa_tool_error(t, MK_ETIMEDOUT, "%s: its door, process %d, does not answer", home,
-                              l->pid);
+        return coa_tool_error(
+            t, MK_ETIMEDOUT,
+            "%s: its gateway, process %d, does not answer; end that process and try again", home,
+            l->pid);
     return welcome != NULL || web_has(l->reply, "refused") ? door_link_refusal(l, t) : -1;
 }
 
@@ -234,7 +236,7 @@ int door_link_join(struct door_link *l, struct coa_tool *t, json_t *hello)
         }
         status = door_link_spawn(NULL, hello);
         if (status < 0)
-            status = coa_tool_error(t, MK_EIO, "cannot start the door: %s", strerror(errno));
+            status = coa_tool_error(t, MK_EIO, "cannot start the gateway: %s", strerror(errno));
         if (status == 0)
             status = link_greet(l, t, home, hello);
         pause_ms = pause_ms < PAUSE_MAX_MS / 2 ? 2 * pause_ms : PAUSE_MAX_MS;

@@ -82,7 +82,7 @@ static void sessions_end_door(struct door_session *s, bool may, const char *fare
     struct mk_fault fault;
 
     if (!may) {
-        mk_fault(&fault, MK_EINUSE, "this agent's door runs %s; end its process, %d",
+        mk_fault(&fault, MK_EINUSE, "this agent's gateway runs %s; end its process, %d",
                  s->share->owner == DOOR_OWNER_PROGRAM ? "as part of a program" : "already",
                  (int)getpid());
         sessions_refuse(s, MK_EINUSE, fault.text);
@@ -299,7 +299,7 @@ static void sessions_message(struct door_channel *channel, json_t *message)
     if (message == NULL && s->kind != NULL) /* its wrapping has nested a message too deeply */
         sessions_mcp(s, NULL);
     else
-        sessions_refuse(s, MK_EMALFORMED, "the door knows no such message");
+        sessions_refuse(s, MK_EMALFORMED, "the gateway knows no such message");
 }
 
 static void sessions_end(struct door_channel *channel)

@@ -277,10 +277,11 @@ static int share_judge(struct door_share *s, const char **ret_note, const json_t
     }
     *ret_note = drawback;
     if (conflict != NULL)
-        return mk_fault(reterr, MK_EINUSE,
-                        "this agent's door is in use (`coalition agent status` shows by whom), and "
-                        "%s",
-                        conflict);
+        return mk_fault(
+            reterr, MK_EINUSE,
+            "this agent's gateway is in use (`coalition agent status` shows by whom), and "
+            "%s",
+            conflict);
     return share_add_tickets(s, o, reterr);
 }
 
@@ -288,7 +289,7 @@ static int share_admit_stranger(struct door_share *s, struct mk_fault *reterr)
 {
     if (s->owner != DOOR_OWNER_CLIENTS || !share_is_empty(door_share_clients(s)))
         return mk_fault(reterr, MK_EINUSE,
-                        "this agent's door is in use, and of the release " MK_RELEASE
+                        "this agent's gateway is in use, and of the release " MK_RELEASE
                         "; end its clients, or use that release");
     door_share_end(s, "replaced", "a client is of another release");
     return MK_ECLOSED;

@@ -174,7 +174,7 @@ int door_catalog_add(struct door_catalog *c, struct door_component **ret, const 
     c->extras = extra;
     if (coa_file_component(&only, &extra->file, NULL, &c->arena, NULL) != 0 ||
         only.organism == NULL)
-        return mk_fault(reterr, MK_EINVALID, "%s: expected an organism file or an agent's HOME",
+        return mk_fault(reterr, MK_EINVALID, "%s: expected an organism file or an agent directory",
                         path);
     rv = catalog_admit(c, &only.reference, name, path, reterr);
     if (rv != 0)

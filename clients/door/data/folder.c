@@ -62,7 +62,7 @@ int door_folder_make(const char *path, struct mk_fault *reterr)
 
     json_decref(inside);
     if (n > 0)
-        return mk_fault(reterr, MK_EEXISTS, "%s: it is not empty; name a new folder", path);
+        return mk_fault(reterr, MK_EEXISTS, "%s: it is not empty; name a new directory", path);
     if (mkdir(path, 0700) != 0 && errno != EEXIST)
         return mk_fault(reterr, MK_EINVALID, "%s: %s", path, strerror(errno));
     folder_sync_parent(path);

@@ -164,11 +164,11 @@ int door_home_check(const char *path, struct mk_fault *reterr)
     mk_arena_done(&arena);
     if (whole)
         return 0;
-    return mk_fault(reterr, MK_EINVALID, "%s is no agent's HOME; %s", path,
+    return mk_fault(reterr, MK_EINVALID, "%s is not an agent directory; %s", path,
                     path[0] == '~'
                         ? "its ~ was not expanded, so give the full path"
-                        : "check the path, or make one by `coalition agent join INVITATION` "
-                          "or `coalition agent new NAME -o HOME`");
+                        : "check the path, or create one with `coalition agent join INVITATION` "
+                          "or `coalition agent new NAME -o DIR`");
 }
 
 const char *door_home_file(struct door *d, const char *name)

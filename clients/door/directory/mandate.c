@@ -146,7 +146,8 @@ static int mandate_check(const void *value, struct mk_fault *reterr)
     }
     for (size_t i = 0; i < m->folders.n; i++) {
         if (m->folders.v[i].n == 0 || m->folders.v[i].p[0] == '~')
-            rv = mk_fault(reterr, MK_EMALFORMED, "folders: each is a full path, or one from HOME");
+            rv = mk_fault(reterr, MK_EMALFORMED,
+                          "folders: each is a full path, or relative to the agent directory");
     }
     if (m->compatibility.n > 0 && !mk_str_is(m->compatibility, "0.2") &&
         !mk_str_is(m->compatibility, "0.3"))

@@ -517,8 +517,9 @@ static int http_configure(struct server *s, struct coa_tool *t, const char *list
     if (status != 0)
         return status;
     if (!mk_http_is_loopback(mk_str_of(listen)))
-        return coa_tool_misuse(t, "--listen: the door listens on loopback only, as 127.0.0.1:7790; "
-                                  "put a TLS proxy before it and name that by --url");
+        return coa_tool_misuse(t,
+                               "--listen: the gateway listens on loopback only, as 127.0.0.1:7790; "
+                               "put a TLS proxy before it and name that by --url");
     if (issuer != NULL)
         return http_read_issuer(s, t, issuer);
     if (token == NULL || s->auth_server != NULL)
@@ -594,8 +595,8 @@ int door_tool_url(struct coa_tool *t, const char *name, const char **ret)
                    : strncmp(word, "http://", 7) == 0 ? 7
                                                       : n);
     if (word[n] != '\0' || strcspn(host, "/") == 0)
-        return coa_tool_misuse(t, "%s: expected the door's address, such as https://agents.example",
-                               name);
+        return coa_tool_misuse(
+            t, "%s: expected the gateway's address, such as https://agents.example", name);
     if (strstr(word, DOOR_CARD_PATH) != NULL)
         n = (size_t)(strstr(word, DOOR_CARD_PATH) - word);
     while (word[n - 1] == '/')

@@ -46,7 +46,7 @@ def third(team):
         post(bob, 'after')
     seated(team, 'carol', 'dave', folder='carol-host')
     assert '2 of the 3 hosts' in team.does('society', 'members', 'team')
-    assert 'seat another one' in team.does('society', 'remove', 'team', 'dave', '--host', status=1)
+    assert 'add another one' in team.does('society', 'remove', 'team', 'dave', '--host', status=1)
     team.join('late')
     assert team.does('committee', 'late/coalition.toml', '--wait').count('a minority may lie') == 4
 
