@@ -4,6 +4,7 @@ organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'surplus.c')
 organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py')}
 organisms_heavy += {'society_story': files('test/live_story.py')}
 organisms_heavy += {'society_removal': files('test/live_removal.py')}
+organisms_heavy += {'doctor': files('test/live_doctor.py')}
 organisms_live += {'society_proxy': files('test/live_proxy.py')}
 organisms_tests += {'membership': files('test/test_membership.c')}
 organisms_heavy += {'society_restore': files('test/live_restore.py')}

@@ -13,14 +13,15 @@
 struct agent {
     struct coa_coalition_file file;
     struct coa_coalition_ids ids;
-    bool of_up;           /* the file is one that `coalition up` wrote */
-    const char *shortcut; /* the file that led to the directory of `up`; NULL: none did */
+    bool of_up;                 /* the file is one that `coalition up` wrote */
+    const char *shortcut;       /* the file that led to the directory of `up`; NULL: none did */
+    const char *society_advice; /* what to do if a society's hosts are silent; else NULL */
     struct mk_env *loop;
     bool borrows_loop;
     struct mk_network *net;
     struct mk_key key;
     bool has_key;
-    const struct mk_str *through; /* borrowed from the reach: replicas */
+    const struct mk_str *through; /* replicas */
     size_t n_through;
     struct credentials_attest attest; /* empty without --attest */
     bool attests;
@@ -31,6 +32,8 @@ struct agent {
 /** The coalition of a file, as whom and with what r says (NULL: a fresh key, no ticket). A status,
  * after a complaint. */
 int agent_open(struct agent *a, const char *path, const struct reach *r);
+/** The same for a command that only reads, to which an agent directory lends its key. */
+int agent_open_to_read(struct agent *a, const char *path, const struct reach *r);
 /** Runs the loop for that long, so that members are not asked all the time. */
 void agent_pause(struct agent *a, uint32_t ms);
 void agent_close(struct agent *a);

@@ -28,6 +28,7 @@ static const struct command commands[] = {
     {"host", "prepare this machine: its key and its node file", cmd_host},
     {"page", "print a link that signs in to a node's page", cmd_page},
     {"status", "print the status of committees and nodes", cmd_status},
+    {"doctor", "find out why a directory does not work, and what to do", cmd_doctor},
     {"committee", "show a committee's health; change its leader or roster", cmd_committee},
     {"conflicts", "fetch the evidence of two histories, or set it aside", cmd_conflicts},
     {"handover", "pass a component to another operator's key", cmd_handover},

@@ -53,6 +53,7 @@ int cmd_node(int argc, char **argv);
 int cmd_host(int argc, char **argv);
 int cmd_page(int argc, char **argv);
 int cmd_status(int argc, char **argv);
+int cmd_doctor(int argc, char **argv);
 int cmd_committee(int argc, char **argv);
 int cmd_conflicts(int argc, char **argv);
 int cmd_handover(int argc, char **argv);
@@ -90,8 +91,6 @@ int complain_of(int err, const struct mk_fault *f);
 int read_file(const char *path, struct mk_buf *ret, struct mk_fault *reterr);
 /** path/name if path is a folder with such a file, else path itself. */
 const char *file_in_folder(const char *path, const char *name);
-/** The file that a directory of `up` or a published folder stands for, else path itself. */
-const char *file_of_folder(const char *path);
 /** As read_file(), for a file that the user named: whatever is wrong with it is MK_EINVALID (status
  * 2). */
 int read_named(const char *path, struct mk_buf *ret, struct mk_fault *reterr);

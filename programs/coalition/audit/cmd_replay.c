@@ -12,6 +12,7 @@
 #include "replay_audit.h"
 #include "replay_chain.h"
 #include "restless.h"
+#include "target.h"
 
 #include <mosaik/loop.h>
 #include <mosaik/replay.h>
@@ -215,6 +216,8 @@ static int replay_all(struct replaying *all, const char *dir, struct mk_fault *f
 
     if (replay_has_config(dir))
         return replay_member(all, dir, fault);
+    if (target_kind_of(dir) == TARGET_BACKUP)
+        return target_mismatch(dir, "a node's directory", fault);
     n = scandir(dir, &names, NULL, alphasort);
     if (n < 0)
         return mk_fault(fault, MK_EINVALID, "%s: %s", dir, strerror(errno));
@@ -230,6 +233,8 @@ static int replay_all(struct replaying *all, const char *dir, struct mk_fault *f
         free(names[i]);
     }
     free(names);
+    if (rv == 0 && members == 0 && target_kind_of(dir) != TARGET_UNKNOWN)
+        rv = target_mismatch(dir, "a node's directory", fault);
     if (rv == 0 && members == 0)
         rv = mk_fault(fault, MK_ENOTFOUND,
                       "%s: no " CONFIG " in it, nor in a directory below: give a member's "

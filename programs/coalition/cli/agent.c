@@ -1,7 +1,10 @@
 /* agent.c - see agent.h. */
 #include "agent.h"
+#include "door/directory/proxy.h"
+#include "membership/membership.h"
 #include "names.h"
 #include "supervise.h"
+#include "target.h"
 
 #include <coalition/members.h>
 #include <coalition/service.h>
@@ -112,12 +115,31 @@ static int agent_locate(struct agent *a, const char *path)
 
 static bool agent_is_of_up(const char *path)
 {
-    return strcmp(basename(file_of_folder(path)), "local.toml") == 0;
+    return strcmp(basename(target_file(path)), "local.toml") == 0;
 }
 
-int agent_open(struct agent *a, const char *path, const struct reach *r)
+/* A member's directory knows routes that the coalition file lacks: the proxy through which it
+ * joined, and a local address of the founder. Without them the file's addresses are still tried. */
+static void agent_learn_society(struct agent *a, const char *directory)
 {
-    static const struct reach nobody = {0};
+    struct membership m = {0};
+
+    if (membership_read(&m, a->loop, directory, NULL) != 0)
+        return;
+    door_proxy_recall(a->loop, directory, NULL);
+    if (m.state.nearby.n > 0)
+        mk_network_hint(a->net, m.state.nearby, NULL);
+    a->society_advice = target_fill(
+        target_kind_of(directory) == TARGET_SOCIETY
+            ? "start the host with `coalition society run @`, or run `coalition doctor @`"
+            : "check that `coalition society run` is running on the host, or run `coalition doctor "
+              "@`",
+        directory);
+    membership_done(&m);
+}
+
+static int agent_open_as(struct agent *a, const char *path, const struct reach *r)
+{
     struct mk_fault fault = {{0}};
     const struct mk_bytes *shown = NULL;
     int rv;
@@ -137,9 +159,8 @@ int agent_open(struct agent *a, const char *path, const struct reach *r)
                         path);
     coa_coalition_derive(&a->file.config, &a->ids, NULL);
     names_learn(&a->file);
-    r = r != NULL ? r : &nobody;
     a->fetch_ms = r->timeout_ms;
-    a->through = r->through;
+    a->through = mk_arena_copy(&a->arena, r->through, sizeof r->through);
     a->n_through = r->n_through;
     rv = load_tickets(r, &shown, &a->arena, &fault);
     if (rv == 0 && r->key != NULL) {
@@ -159,7 +180,25 @@ int agent_open(struct agent *a, const char *path, const struct reach *r)
         rv = agent_open_network(a, shown, r->n_tickets, &fault);
     if (rv == 0)
         rv = coa_know_issuers(&a->file, &a->ids, mk_network_issuers(a->net), &fault);
+    if (rv == 0)
+        agent_learn_society(a, target_directory(path));
     return complain_of(rv, &fault);
+}
+
+int agent_open(struct agent *a, const char *path, const struct reach *r)
+{
+    struct reach lent = r != NULL ? *r : (struct reach){0};
+
+    target_lend_credentials(&lent, path, /* reads= */ false);
+    return agent_open_as(a, path, &lent);
+}
+
+int agent_open_to_read(struct agent *a, const char *path, const struct reach *r)
+{
+    struct reach lent = *r;
+
+    target_lend_credentials(&lent, path, /* reads= */ true);
+    return agent_open_as(a, path, &lent);
 }
 
 void agent_close(struct agent *a)
@@ -283,6 +322,8 @@ const char *agent_silence_advice(struct agent *a)
     struct mk_status_answer *v = mk_arena_take(&a->arena, (n + 1) * sizeof *v);
     bool answered = false;
 
+    if (a->society_advice != NULL)
+        return a->society_advice;
     for (size_t i = 0; i < n; i++)
         v[i].address = a->file.peers.v[i].address;
     if (n > 0)
@@ -376,6 +417,8 @@ int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *
                         fault.text,
                         a->file.publish.change_channel.p != NULL ? a->file.publish.change_channel.p
                                                                  : "its operator");
+    if (a->society_advice != NULL && status_of(rv) == STATUS_TIMEOUT)
+        return complain(STATUS_TIMEOUT, "%s; %s", fault.text, a->society_advice);
     if (a->shortcut != NULL && status_of(rv) == STATUS_TIMEOUT)
         return complain(STATUS_TIMEOUT, "%s; is `coalition up %s` running?", fault.text,
                         a->shortcut);

@@ -1,5 +1,6 @@
 /* node_address.c - see node_address.h. */
 #include "node_address.h"
+#include "target.h"
 
 #include <mosaik/node.h>
 #include <mosaik/text.h>
@@ -86,7 +87,7 @@ int node_address(struct agent *a, const char *file, const char *word, struct mk_
     }
     config = node_config_at(arena, word);
     if (config == NULL && a != NULL)
-        config = node_config_at(arena, mk_files_beside(arena, file, mk_str_of(word)));
+        config = node_config_at(arena, mk_files_beside(arena, target_file(file), mk_str_of(word)));
     if (config != NULL) {
         rv = address_of_file(arena, config, ret, &fault);
         return complain_of(rv, &fault);

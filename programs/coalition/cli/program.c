@@ -1,8 +1,8 @@
 /* program.c - the helpers of program.h. */
 #include "program.h"
+#include "target.h"
 
 #include <coalition/bind.h>
-#include <coalition/report.h>
 #include <coalition/service.h>
 #include <mosaik/key.h>
 #include <mosaik/text.h>
@@ -68,9 +68,30 @@ static const char *program_advice(const char *complaint)
     if (strstr(complaint, ": not a ticket") != NULL)
         return "; a ticket file is binary: write it with -o, or convert hex with `xxd -r -p`";
     return strstr(complaint, MK_PHRASE_NO_TICKET) != NULL
-               ? "; give a command --ticket FILE with its holder's --key, and a node `tickets` "
-                 "(see `coalition tickets --help`)"
+               ? "; in a society, name an agent directory to read, and use `coalition agent do` to "
+                 "write; elsewhere give a command --ticket FILE with its holder's --key, and a "
+                 "node `tickets` (see `coalition tickets --help`)"
                : "";
+}
+
+/* The library says that too few members are left for this client, and programs match that text. A
+ * person would conclude from it that the committee is broken. */
+static void program_reword_refusal(char *text)
+{
+    static const char start[] = MK_PHRASE_NO_MAJORITY ": ", end[] = " members refused; ";
+    static const char plain[] = "access denied: member ";
+    char *at = strstr(text, start);
+    const char *rest;
+
+    if (at == NULL)
+        return;
+    rest = at + strlen(start);
+    rest += strspn(rest, "0123456789");
+    if (strncmp(rest, end, strlen(end)) != 0)
+        return;
+    rest += strlen(end);
+    memcpy(at, plain, sizeof plain - 1);
+    memmove(at + sizeof plain - 1, rest, strlen(rest) + 1);
 }
 
 int complain(enum status status, const char *fmt, ...)
@@ -81,6 +102,7 @@ int complain(enum status status, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
+    program_reword_refusal(text);
     program_flush_quietly();
     if (complaint_printer != NULL)
         complaint_printer(status != STATUS_DONE ? "error" : "file", text);
@@ -205,6 +227,8 @@ int read_file(const char *path, struct mk_buf *ret, struct mk_fault *reterr)
     if (fd < 0 || fstat(fd, &st) != 0)
         rv = mk_fault(reterr, errno == ENOENT ? MK_ENOTFOUND : MK_EIO, "%s: %s", path,
                       strerror(errno));
+    else if (S_ISDIR(st.st_mode))
+        rv = target_mismatch(path, "a file", reterr);
     else
         rv = program_read_all(fd, path, S_ISREG(st.st_mode), ret, reterr);
     if (fd < 0)
@@ -236,11 +260,6 @@ const char *file_in_folder(const char *path, const char *name)
     const char *inside = mk_arena_printf(&arena, "%s/%s", path, name);
 
     return path[0] != '\0' && access(inside, F_OK) == 0 ? inside : path;
-}
-
-const char *file_of_folder(const char *path)
-{
-    return file_in_folder(file_in_folder(path, "local.toml"), COA_HANDSHAKE_ENTRY);
 }
 
 int load_kept(struct mk_arena *arena, const char *path, struct mk_bytes *ret,
@@ -327,30 +346,14 @@ int load_coalition(struct coa_coalition_file *ret, const char *path)
     return program_loaded(rv, &fault, &ret->warnings);
 }
 
-static bool program_lacks_local_file(const char *directory)
-{
-    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool lacks;
-
-    if (fd < 0)
-        return false;
-    lacks = faccessat(fd, "local.toml", F_OK, 0) != 0 && errno == ENOENT &&
-            faccessat(fd, COA_HANDSHAKE_ENTRY, F_OK, 0) != 0;
-    close(fd);
-    return lacks;
-}
-
 int load_bindable(struct coa_coalition_file *ret, const char *path)
 {
     struct mk_fault fault = {{0}};
 
     *ret = (struct coa_coalition_file){0};
-    if (program_lacks_local_file(path)) {
-        const char *meant = file_in_folder(file_in_folder(path, "coalition.toml"), "lattice.toml");
-
-        return complain(STATUS_USAGE, "%s: this directory has no local.toml; name %s", path,
-                        meant != path ? meant : "a file, or wait until `coalition up` is ready");
-    }
+    if (target_need_file(path) != 0)
+        return STATUS_USAGE;
+    path = target_file(path);
     return program_loaded(coa_file_open(ret, path, disk_loader(), &fault), &fault, &ret->warnings);
 }
 
@@ -381,7 +384,8 @@ int load_lattice(struct coa_lattice_file *ret, const char *path)
 int load_node(struct coa_node_file *ret, const char *path, struct mk_fault *reterr)
 {
     struct mk_buf b = {0};
-    int rv = read_file(path, &b, reterr);
+    int rv = target_kind_of(path) == TARGET_FILE ? read_file(path, &b, reterr)
+                                                 : target_mismatch(path, "a node file", reterr);
 
     if (rv == 0)
         rv = coa_node_file_parse(ret, path, mk_buf_bytes(&b), reterr);

@@ -4,7 +4,9 @@
  * every command that its first words leave possible, and is then checked against the one that it
  * names. */
 #include "service_commands.h"
+#include "confirm.h"
 #include "program.h"
+#include "target_words.h"
 #include "tilde.h"
 
 #include <mosaik/text.h>
@@ -176,6 +178,8 @@ static struct cli_option option_of(const struct parser *p, const struct coa_comm
         if (o.letter == 'k' && item->depth == 0)
             o.help = "Connect with this key";
     }
+    if (strcmp(item->name, "--yes") == 0)
+        o.help = CONFIRM_HELP;
     for (const char *const *line = c->options; line != NULL && *line != NULL; line++) {
         if (strncmp(*line, item->name, n) == 0 && strncmp(*line + n, ": ", 2) == 0)
             o.help = *line + n + 2;
@@ -188,7 +192,8 @@ static int parser_usage(struct parser *p, const struct coa_command *c)
     struct mk_fault fault = {{0}};
 
     p->call.usage = (struct usage){.arena = &p->arena};
-    if (usage_parse(&p->call.usage, c->usage, &fault) == 0)
+    if (usage_parse(&p->call.usage, c->usage, &fault) == 0 &&
+        (!confirm_applies(c->name) || usage_parse(&p->call.usage, "[--yes]", &fault) == 0))
         return 0;
     return complain(STATUS_CHECK, "the usage text of `%s` is wrong: %s", c->name, fault.text);
 }
@@ -309,15 +314,6 @@ static void parser_take_all(struct parser *p, unsigned n_name)
     p->n_words = kept;
 }
 
-/** A node's folder stands for its file, as in the program's own commands. */
-static void parser_find_node(struct usage *u, const char *name)
-{
-    int at = usage_find(u, name);
-
-    if (at >= 0 && u->v[at].n_given > 0)
-        u->v[at].given[0] = file_in_folder(u->v[at].given[0], "node.toml");
-}
-
 static void parser_end(struct parser *p)
 {
     struct service_call *call = &p->call;
@@ -331,10 +327,8 @@ static void parser_end(struct parser *p)
     call->reach.trace &= usage_find(&call->usage, "--trace") >= 0;
     if (parser_is_lenient(p) && p->n_words == n + 2 && usage_find(&call->usage, "MEMBER") < 0)
         p->n_words--;
-    if (usage_match(&call->usage, p->words + n, p->n_words - n, &fault) != 0)
+    if (target_match(&call->usage, p->words + n, p->n_words - n, &fault) != 0)
         wrong_usage("%s: %s %s", fault.text, call->command->name, call->command->usage);
-    parser_find_node(&call->usage, "NODE");
-    parser_find_node(&call->usage, "--node");
 }
 
 static struct syntax parser_syntax(struct parser *p)
@@ -381,7 +375,7 @@ static bool parser_pass_through(struct parser *p, unsigned n_name, int argc, cha
         return false;
     p->call.command = c;
     return parser_usage(p, c) == 0 &&
-           usage_match(&p->call.usage, (const char **)argv + n_name, n, NULL) == 0;
+           target_match(&p->call.usage, (const char **)argv + n_name, n, NULL) == 0;
 }
 
 int service_commands_run(int argc, char **argv)

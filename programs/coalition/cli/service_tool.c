@@ -1,5 +1,7 @@
 /* service_tool.c - the real world behind a service's command (coalition/tool.h). */
 #include "service_commands.h"
+#include "confirm.h"
+#include "target_words.h"
 #include "trace.h"
 
 #include <mosaik/url.h>
@@ -219,6 +221,7 @@ static bool tool_is_url(const struct usage_item *item, const char *given)
 static int tool_start(struct tool *tool)
 {
     const struct usage *u = &tool->call->usage;
+    int status;
 
     for (const struct usage_item *item = u->v; item < u->v + u->n; item++) {
         for (unsigned i = 0; i < item->n_given; i++) {
@@ -229,7 +232,10 @@ static int tool_start(struct tool *tool)
                 return coa_tool_misuse(&tool->base, "%s: %s", item->name, why);
         }
     }
-    return tool->call->command->run(&tool->base);
+    status = target_resolve(tool->call);
+    if (status == 0)
+        status = confirm_command(tool->call->command->name, u);
+    return status != 0 ? status : tool->call->command->run(&tool->base);
 }
 
 int service_tool_run(struct service_call *call)

@@ -364,7 +364,7 @@ int cmd_bind(int argc, char **argv)
     for (unsigned i = 0; rv == 0 && i < in.words.n; i++) {
         struct agent a;
 
-        rv = agent_open(&a, in.words.v[i], &in.reach);
+        rv = agent_open_to_read(&a, in.words.v[i], &in.reach);
         if (rv == 0) {
             all = bind_worse_of(all, bind_file(&a, in.words.v[i], &in, coalitions));
             json_object_set_new(o, "peer", json_string(MK_HEX(mk_network_peer(a.net))));

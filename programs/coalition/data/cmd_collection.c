@@ -403,7 +403,8 @@ static int collection_main(int argc, char **argv)
 
     collection_parse(&in, argc, argv);
     in.deadline = deadline_in(in.reach.timeout_ms);
-    rv = agent_open(&a, in.words.v[1], &in.reach);
+    rv = collection_verb_is(&in, "write") ? agent_open(&a, in.words.v[1], &in.reach)
+                                          : agent_open_to_read(&a, in.words.v[1], &in.reach);
     if (rv == 0)
         rv = agent_find(&a, in.words.v[2], &c);
     if (rv == 0 && collection_verb_is(&in, "write"))

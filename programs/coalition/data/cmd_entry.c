@@ -4,6 +4,7 @@
  * a key. Values are printed the way `put` takes them, which lets a script use them as they are. */
 #include "agent.h"
 #include "collection.h"
+#include "target.h"
 #include "terminal.h"
 #include "names.h"
 
@@ -651,5 +652,6 @@ int cmd_get(int argc, char **argv)
     };
 
     parse_command(&c.words, &syntax, argc, argv);
+    target_lend_credentials(&c.reach, c.words.v[0], /* reads= */ true);
     return entry_main(&c, entry_get);
 }

@@ -158,7 +158,7 @@ int cmd_map(int argc, char **argv)
 
     map_parse(&in, argc, argv);
     deadline = deadline_in(in.reach.timeout_ms);
-    rv = agent_open(&a, in.words.v[1], &in.reach);
+    rv = agent_open_to_read(&a, in.words.v[1], &in.reach);
     if (rv == 0)
         rv = agent_find(&a, in.words.v[2], &c);
     if (rv == 0)

@@ -168,7 +168,7 @@ static int stream_tail_committee(const struct input *in)
     struct mk_feed *feed = NULL;
     struct agent a;
     uint64_t n = 0;
-    int rv = agent_open(&a, in->words.v[1], &in->reach);
+    int rv = agent_open_to_read(&a, in->words.v[1], &in->reach);
 
     if (rv == 0)
         rv = stream_tail_bond(in, &a, &c, &bond);

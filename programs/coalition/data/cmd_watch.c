@@ -428,7 +428,7 @@ int cmd_watch(int argc, char **argv)
     int status;
 
     watch_parse(&w, argc, argv);
-    status = agent_open(&w.agent, w.words.v[0], &w.reach);
+    status = agent_open_to_read(&w.agent, w.words.v[0], &w.reach);
     if (status == 0) {
         watch_open(&w);
         status = watch_run(&w);

@@ -3,6 +3,7 @@
  *
  * The text is parsed before it is written, so the service's own rules say what is still missing. */
 #include "program.h"
+#include "target.h"
 #include "toml_out.h"
 
 #include <coalition/bind.h>
@@ -135,7 +136,7 @@ static const char *compose_path(struct composing *c, const char *path)
 static int compose_list(struct composing *c, const struct member *m)
 {
     const struct coa_organism_ref *o = m->file.config.organisms.v;
-    const char *path = compose_path(c, file_of_folder(m->path));
+    const char *path = compose_path(c, target_file(m->path));
     const struct coa_notes *own;
 
     if (m->part != NULL || (m->file.lattice == NULL && m->file.alone == NULL))

@@ -6,6 +6,7 @@
  * one here. Two records of one version with different bytes convict their operator: an OUT
  * that holds this component's record of the same or a later version is not overwritten. */
 #include "signing.h"
+#include "target.h"
 
 #include <mosaik/deployment.h>
 
@@ -55,7 +56,7 @@ static void deploy_parse(struct input *in, int argc, char **argv)
     struct words w;
 
     parse_command(&w, &syntax, argc, argv);
-    in->file = w.v[0];
+    in->file = target_file(w.v[0]);
     in->json = w.json;
     if (!signing_given(&in->signing))
         wrong_usage("--key is missing");

@@ -1,5 +1,6 @@
 /* cmd_freeze.c - `coalition freeze`: every id that follows from a coalition file. */
 #include "program.h"
+#include "target.h"
 
 #include <coalition/bind.h>
 #include <coalition/report.h>
@@ -260,7 +261,7 @@ int cmd_freeze(int argc, char **argv)
     int status;
 
     freeze_parse(&in, argc, argv);
-    in.words.v[0] = file_of_folder(in.words.v[0]);
+    in.words.v[0] = target_file(in.words.v[0]);
     status = load_coalition(&f, in.words.v[0]);
     if (status != 0)
         return status;

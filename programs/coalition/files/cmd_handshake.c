@@ -1,5 +1,6 @@
 /* cmd_handshake.c - `coalition handshake`: what an operator publishes, as a page and as JSON. */
 #include "program.h"
+#include "target.h"
 
 #include <coalition/report.h>
 
@@ -116,7 +117,9 @@ int cmd_handshake(int argc, char **argv)
     int status;
 
     handshake_parse(&in, argc, argv);
-    path = file_of_folder(in.words.v[0]);
+    path = target_file(in.words.v[0]);
+    if (target_need_file(path) != 0)
+        return STATUS_USAGE;
     if (coa_handshake_make(&h, path, disk_loader(), &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     print_warnings(&h.warnings);

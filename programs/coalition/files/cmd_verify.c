@@ -5,6 +5,7 @@
  * cover. Members: each operator's own handshake against what the coalition says of
  * its member. Nothing here proves who wrote what; it finds copies that drifted. */
 #include "program.h"
+#include "target.h"
 #include "verify_keys.h"
 
 #include <stdio.h>
@@ -247,7 +248,7 @@ int cmd_verify(int argc, char **argv)
     int status;
 
     verify_parse(&in, argc, argv);
-    status = load_coalition(&f, file_of_folder(in.file));
+    status = load_coalition(&f, target_file(in.file));
     if (status != 0) {
         json_decref(c.differences);
         return status;

@@ -10,6 +10,7 @@
 
 #include "signer/images/image_node.h"
 #include "society/society.h"
+#include "target.h"
 
 #include <mosaik/gitignore.h>
 #include <mosaik/handover.h>
@@ -522,7 +523,7 @@ static void node_parse(struct running *r, int argc, char **argv)
 
     parse_command(&w, &syntax, argc, argv);
     r->config = file_in_folder(w.v[0], "node.toml");
-    if (file_in_folder(r->config, ".") != r->config)
+    if (target_kind_of(r->config) == TARGET_UNKNOWN)
         wrong_usage("%s has no node.toml; `coalition host configure` writes one", r->config);
     r->log_json = strcmp(format, "json") == 0;
     if (!r->log_json && strcmp(format, "text") != 0)

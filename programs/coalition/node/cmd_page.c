@@ -2,6 +2,7 @@
  * key, so the node need not run and never has to print a secret. */
 #include "host.h"
 #include "node_address.h"
+#include "target.h"
 
 #include <mosaik/url.h>
 #include <mosaik/page.h>
@@ -48,6 +49,19 @@ static void page_print(struct mk_arena *arena, const struct mk_key *key, const c
         puts(link != NULL ? link : token);
 }
 
+/* Scripts rely on the bare token, and `coalition node --http` may serve a page all the same. */
+static void page_explain_token(const char *node, const char *config)
+{
+    complain(
+        STATUS_DONE,
+        "%s serves no page, so this is only a token; add `http = \"127.0.0.1:8080\"` at the top of "
+        "%s and restart the node, or give its address with --url%s",
+        node, config,
+        target_kind_of(node) == TARGET_SOCIETY
+            ? ". To see the society's tasks, run `coalition agent page` with an agent directory"
+            : "");
+}
+
 int cmd_page(int argc, char **argv)
 {
     uint64_t hours = HOURS_DEFAULT;
@@ -86,6 +100,8 @@ int cmd_page(int argc, char **argv)
     else
         rv = node_load(&arena, config, &file, &key, &fault);
     if (rv == 0) {
+        if (url == NULL && file.http.p == NULL && !w.json)
+            page_explain_token(node, config);
         page_print(&arena, &key, url != NULL ? url : page_url(&arena, file.http.p), hours, w.json);
         mk_key_done(&key);
     }

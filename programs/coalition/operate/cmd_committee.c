@@ -12,6 +12,7 @@
 #include "agent.h"
 #include "check_states.h"
 #include "committee_print.h"
+#include "confirm.h"
 #include "health.h"
 #include "node_address.h"
 #include "owners.h"
@@ -90,8 +91,8 @@ static void committee_check_input(const struct input *in)
             "--force takes one --key, your own member's, and no --signature, --message or --trust");
     if (in->cancel && (in->n_add + in->n_remove > 0 || in->takes != MK_TRUST_ALL || in->force))
         wrong_usage("give --cancel alone; another change replaces an unfinished one by itself");
-    if ((in->yes || in->order != NULL) && !in->force)
-        wrong_usage("--yes and --order go with --force");
+    if (((in->yes && in->n_remove == 0) || in->order != NULL) && !in->force)
+        wrong_usage("--yes and --order go with --force; --yes also with --remove");
     if (!roster && !in->recover && (s->message || s->by.n_made > 0))
         wrong_usage("--signature and --message go with --add, --remove, --trust or --recover");
     if ((in->transfer || in->check || roster) && !signing_given(s))
@@ -128,7 +129,7 @@ static void committee_parse(struct input *in, int argc, char **argv)
          .given = &in->force},
         {"order", 0, "HASH", "With --force: confirm this order and no other, without asking",
          .text = &in->order},
-        {"yes", 0, NULL, "With --force: confirm any order without asking", .given = &in->yes},
+        {"yes", 0, NULL, "With --remove: do not ask for confirmation", .given = &in->yes},
         {"transfer", 'l', "PEER", "Hand leadership to another member, or to PEER",
          .given = &in->transfer, .text = &in->to, .is_value = committee_is_peer},
         {"check", 'x', NULL,
@@ -681,6 +682,8 @@ int cmd_committee(int argc, char **argv)
 
     committee_parse(&in, argc, argv);
     status = signing_load(&in.signing);
+    if (status == 0 && in.n_remove > 0 && !in.force && !in.signing.message)
+        status = confirm(in.yes, "This removes %u of the members of %s.", in.n_remove, in.file);
     if (status == 0) {
         status = agent_open(&a, in.file, NULL);
         if (status == 0)

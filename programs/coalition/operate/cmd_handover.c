@@ -5,6 +5,7 @@
  * component to nobody. The statement goes to the committee, which spreads only what it has taken:
  * a second one by mistake is refused, and makes no conflict. */
 #include "agent.h"
+#include "confirm.h"
 #include "signing.h"
 
 #include "rotation/rotation.h"
@@ -17,6 +18,7 @@ struct input {
     struct words words; /* FILE, COMPONENT */
     struct reach reach;
     struct signing signing;
+    bool yes;
     const char *to, *out;
 };
 
@@ -31,6 +33,7 @@ static void handover_parse(struct input *in, int argc, char **argv)
         OPTION_MESSAGE(&in->signing),
         {"output", 'o', "OUT", "Send nothing: write the statement, for a node's `deployment`",
          .text = &in->out},
+        OPTION_YES(&in->yes),
         OPTION_TIMEOUT(&in->reach, "the commit"),
         {0},
     };
@@ -122,6 +125,10 @@ static int handover_run(const struct input *in, struct agent *a)
         return signing_print(&in->signing, &message, in->words.json);
     }
     status = handover_sign(&in->signing, &h.statement);
+    if (status == 0 && in->out == NULL)
+        status = confirm(in->yes,
+                         "This gives %s to the operator %.16s, and your key loses control of it.",
+                         in->words.v[1], MK_HEX(&h.successor.operator));
     if (status == 0)
         status = handover_deliver(in, a, &c.reference, &h);
     if (status == 0 && in->words.json)

@@ -6,6 +6,7 @@
  *
  * The log appears last, so an interrupted restore can be run again. */
 #include "restore.h"
+#include "target.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -72,8 +73,13 @@ static int restore_read_manifest(struct restore *r)
 {
     const char *path = restore_source(r, BACKUP_MANIFEST);
     struct mk_fault fault = {{0}};
+    const enum target_kind kind = target_kind_of(r->words.v[0]);
     struct mk_bytes text;
 
+    if (kind != TARGET_FILE && kind != TARGET_UNKNOWN && !path_exists(path))
+        return complain(STATUS_USAGE, "%s is %s, and no backup; %s", r->words.v[0],
+                        target_kind_text(kind),
+                        target_fill("make one with `coalition backup @ -o BACKUP`", r->words.v[0]));
     if (access(path, R_OK) != 0)
         return complain(STATUS_USAGE, "%s: %s; this is no backup, or an unfinished one", path,
                         strerror(errno));
@@ -189,7 +195,6 @@ static int restore_check(struct restore *r)
     if (rv != 0 && !json_is_true(json_object_get(r->manifest, "loaded")))
         complain(STATUS_DONE, "warning: the logs are intact, but were not loaded here: %s",
                  fault.text);
-    backup_print(r->words.v[0], r->manifest, r->words.json);
     return STATUS_DONE;
 }
 
@@ -298,10 +303,7 @@ static void restore_report(struct restore *r)
 {
     json_t *logs = json_array();
 
-    if (!r->words.json && restore_is_society(r))
-        printf("restored %u files, kept %u; start it with `coalition society run %s`\n", r->written,
-               r->kept, r->folder);
-    else if (!r->words.json)
+    if (!r->words.json)
         printf("restored %u files, kept %u; start %s without --found\n", r->written, r->kept,
                r->node.path);
     for (size_t i = 0; i < r->logs.n; i++) {
@@ -337,7 +339,8 @@ static void restore_advise_society(struct restore *r)
                  text_at(r->manifest, "time"), r->folder);
     if (went_back)
         complain(STATUS_DONE, "tell the agents' owners: each accepts the older data with "
-                              "`coalition agent resync HOME`");
+                              "`coalition agent resync DIR`");
+    complain(STATUS_DONE, "%s", target_fill("start it with `coalition society run @`", r->folder));
 }
 
 /* A backup lists only files, so it lacks this folder while that is empty. */
@@ -359,10 +362,13 @@ static int restore_run(struct restore *r)
         status = backup_node_open(&r->node,
                                   backup_join(&r->arena, folder, text_at(r->manifest, "node")));
     restore_advise_outside(r);
-    if (status == 0)
-        status = restore_check_place(r);
+    if (status != 0) /* the files stay, so that the user can add what they lack */
+        return status;
+    status = restore_check_place(r);
     if (status == 0)
         status = restore_choose(r);
+    if (status == STATUS_CHECK)
+        restore_undo(r);
     if (status == 0 && r->node.file.releases.p != NULL)
         status = restore_releases_folder(r);
     if (status == 0)
@@ -380,27 +386,49 @@ static int restore_run(struct restore *r)
     return 0;
 }
 
+static int restore_or_check(struct restore *r)
+{
+    int status = restore_verify(r);
+
+    if (status == 0) /* without --check the files can still be added afterwards */
+        status = restore_check_society(r, r->check ? STATUS_CHECK : STATUS_DONE);
+    if (status != 0)
+        return status;
+    if (backup_is_of_directory(r->manifest))
+        return restore_directory(r);
+    return r->check ? restore_check(r) : restore_run(r);
+}
+
+static void restore_done(struct restore *r)
+{
+    mk_loop_free(r->loop);
+    mk_key_done(&r->store.key);
+    backup_node_close(&r->node);
+    json_decref(r->manifest);
+    json_decref(r->created);
+    mk_arena_done(&r->arena);
+}
+
+int restore_inspect(json_t **ret_manifest, const char *backup)
+{
+    struct restore r = {.words = {&backup, 1}, .check = true, .folder = backup};
+    const int status = restore_or_check(&r);
+
+    if (status == 0)
+        *ret_manifest = json_incref(r.manifest);
+    restore_done(&r);
+    return status;
+}
+
 int cmd_restore(int argc, char **argv)
 {
     struct restore r = {0};
     int status;
 
     restore_parse(&r, argc, argv);
-    status = restore_verify(&r);
+    status = restore_or_check(&r);
     if (status == 0 && r.check)
-        status = restore_check_society(&r, STATUS_CHECK);
-    else if (status == 0) /* the files can still be added afterwards */
-        restore_check_society(&r, STATUS_DONE);
-    if (status == 0 && backup_is_of_directory(r.manifest))
-        status = restore_directory(&r);
-    else if (status == 0 && r.check)
-        status = restore_check(&r);
-    else if (status == 0)
-        status = restore_run(&r);
-    mk_loop_free(r.loop);
-    mk_key_done(&r.store.key);
-    backup_node_close(&r.node);
-    json_decref(r.manifest);
-    mk_arena_done(&r.arena);
+        backup_print(r.words.v[0], r.manifest, r.words.json);
+    restore_done(&r);
     return status;
 }

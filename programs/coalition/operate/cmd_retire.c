@@ -5,9 +5,11 @@
  * So the same command gives the same bytes on the machine that signs and on the one that sends, and
  * running it twice changes nothing. */
 #include "agent.h"
+#include "confirm.h"
 #include "signing.h"
 
 #include "rotation/rotation.h"
+#include "target.h"
 
 #include <coalition/retirement.h>
 #include <mosaik/roster.h>
@@ -22,6 +24,7 @@ struct input {
     struct words words; /* FILE, COMPONENT */
     struct reach reach;
     struct signing signing;
+    bool yes;
     const char *reason, *to;
     struct mk_retirement_marker marker;
 };
@@ -100,6 +103,7 @@ static void retire_parse(struct input *in, int argc, char **argv)
         OPTION_SIGNATURE(&in->signing),
         OPTION_MESSAGE(&in->signing),
         OPTIONS_CREDENTIALS(&in->reach),
+        OPTION_YES(&in->yes),
         OPTION_TIMEOUT(&in->reach, "the commit"),
         {0},
     };
@@ -254,8 +258,11 @@ static int retire_run(struct input *in, struct agent *a)
     if (next->deployment.some && mk_id_eq(&next->deployment.v, &c.reference.deployment))
         return complain(STATUS_USAGE,
                         "--to: %s is the deployment that retires; name its replacement", in->to);
-    if (!in->signing.message)
-        return retire_commit(in, a, &c.reference);
+    if (!in->signing.message) {
+        status =
+            confirm(in->yes, "This permanently retires %s of %s.", in->words.v[1], in->words.v[0]);
+        return status != 0 ? status : retire_commit(in, a, &c.reference);
+    }
     mk_retire_message(&message, &c.reference.deployment, &in->marker);
     return signing_print(&in->signing, &message, in->words.json);
 }
@@ -267,6 +274,7 @@ int cmd_retire(int argc, char **argv)
     int status;
 
     retire_parse(&in, argc, argv);
+    in.words.v[0] = target_openable(in.words.v[0]);
     status = signing_load(&in.signing);
     if (status == 0) {
         status = agent_open(&a, in.words.v[0], NULL);

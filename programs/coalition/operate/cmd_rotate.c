@@ -1,8 +1,10 @@
 /* cmd_rotate.c - `coalition rotate`: the command line of clients/rotation. */
 #include "agent.h"
+#include "confirm.h"
 #include "signing.h"
 
 #include "rotation/rotation.h"
+#include "target.h"
 
 #include <coalition/service.h>
 #include <mosaik/text.h>
@@ -25,6 +27,7 @@ struct input {
     struct words words;
     struct reach reach;
     struct signing operators, signers;
+    bool yes;
     struct rotation_options o;
     const char *deliver;
     const char *reissue[ROTATE_REPEATS_MAX + 1], *retire[ROTATE_REPEATS_MAX + 1];
@@ -107,6 +110,7 @@ static void rotate_parse(struct input *in, int argc, char **argv)
         {"supersede", 0, NULL, "Abandon an earlier rotation that has sealed the Chronicle",
          .given = &o->supersede},
         OPTIONS_CREDENTIALS(&in->reach),
+        OPTION_YES(&in->yes),
         {"timeout", 't', "S", "Seconds for each wait (default: 60)", .ms = &o->timeout_ms},
         {0},
     };
@@ -207,11 +211,20 @@ int cmd_rotate(int argc, char **argv)
     int status;
 
     rotate_parse(&in, argc, argv);
+    in.o.before = target_openable(in.o.before);
     status = signing_load(&in.operators);
     if (status == 0)
         status = signing_load(&in.signers);
     if (status == 0)
         status = agent_open(&a, in.o.before, &in.reach);
+    if (status == 0 && in.o.after != NULL) {
+        status = target_need_file(in.o.after);
+        in.o.after = target_openable(in.o.after);
+    }
+    if (status == 0 && !in.o.dry_run && in.o.until >= ROTATION_SEAL)
+        status = confirm(
+            in.yes, "A rotation permanently ends deployments of %s; --dry-run lists its steps.",
+            in.o.before);
     if (status == 0 && !in.o.dry_run)
         status = rotate_lock(in.o.folder);
     if (status == 0)

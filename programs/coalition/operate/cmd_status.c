@@ -4,6 +4,7 @@
 #include "owners.h"
 #include "status_conflict.h"
 #include "status_print.h"
+#include "target.h"
 
 #include <mosaik/node.h>
 
@@ -45,6 +46,13 @@ static void status_parse(struct input *in, int argc, char **argv)
     parse_command(&w, &syntax, argc, argv);
     in->file = w.v[0];
     in->json = w.json;
+    if (in->file == NULL && in->node == NULL)
+        in->file = target_default_agent();
+    if (in->file != NULL && in->node == NULL &&
+        target_kind_of(target_file(in->file)) == TARGET_NODE) {
+        in->node = in->file; /* no single file describes what it runs */
+        in->file = NULL;
+    }
     if (in->file == NULL && in->node == NULL)
         wrong_usage("expected a coalition file or --node");
 }

@@ -6,7 +6,9 @@
  * component would judge it before it is handed out. `show` reads any ticket; with the
  * issuer's coalition file it also says whether the ticket holds. */
 #include "issuer.h"
+#include "confirm.h"
 #include "issuer_remote.h"
+#include "target.h"
 
 #include <mosaik/files.h>
 #include <mosaik/text.h>
@@ -26,6 +28,7 @@ struct input {
     const char *verb, *file; /* issue: the coalition file; show: the ticket */
     const char *keys[MK_ROSTER_MAX];
     unsigned n_keys;
+    bool yes;
     const char *sub, *aud, *scope, *out;
     const char *issuer;        /* show: the coalition file to judge by */
     struct mk_opt_peer bearer; /* --sub */
@@ -110,6 +113,7 @@ static void tickets_parse(struct input *in, int argc, char **argv)
          .text = in->reach.tickets, .count = &in->reach.n_tickets, .max = MK_TICKETS_MAX},
         {"attest", 0, "FILE", "request: settings for presenting a TDX quote",
          .text = &in->reach.attest},
+        {"yes", 0, NULL, "revoke: do not ask for confirmation on a terminal", .given = &in->yes},
         OPTION_TIMEOUT(&in->revoke, "the signers, or for a node to receive the revocation"),
         {"issuer", 'i', "FILE", "show: verify the ticket against this coalition file's issuer",
          .text = &in->issuer},
@@ -346,7 +350,9 @@ static int tickets_run(const struct input *in)
     else if (tickets_is(in, "request"))
         status = tickets_request(in, &i);
     else if (tickets_is(in, "revoke"))
-        status = tickets_revoke(in, &i);
+        status = confirm(in->yes, "A revoked ticket of %s can never be used again.", in->file) == 0
+                     ? tickets_revoke(in, &i)
+                     : STATUS_CHECK;
     else
         status =
             remote_list(in->file, &in->reach, in->bearer.some ? &in->bearer.v : NULL, in->json);
@@ -463,6 +469,7 @@ int cmd_tickets(int argc, char **argv)
     tickets_parse(&in, argc, argv);
     if (tickets_is(&in, "show"))
         return tickets_show(&in);
+    in.file = target_openable(in.file);
     in.bearer.some = in.sub != NULL;
     if (in.bearer.some && mk_peer_unhex(&in.bearer.v, mk_str_of(in.sub)) != 0)
         return complain(STATUS_USAGE,

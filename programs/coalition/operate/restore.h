@@ -17,10 +17,15 @@ struct restore {
     struct mk_stored_logs logs;
     bool *lost; /* by log: it comes from the backup */
     struct backup_node node;
+    json_t *created; /* the outermost paths that did not exist before, as keys */
     uint64_t bytes;
     unsigned written, kept;
     struct mk_arena arena;
 };
+
+/** Verifies an unencrypted backup as `restore --check` does, and prints only complaints.
+ * *ret_manifest is given. */
+int restore_inspect(json_t **ret_manifest, const char *backup);
 
 /* --- restore_files.c -------------------------------------------------------------------------- */
 
@@ -30,6 +35,8 @@ const char *restore_source(struct restore *r, const char *name);
 int restore_move(const char *from, const char *to);
 /** Creates r->folder, unless it exists, and keeps what will be restored out of git. */
 int restore_make_folder(struct restore *r);
+/** Removes what restore_make_folder() and restore_tree() have created. */
+void restore_undo(struct restore *r);
 /** Writes all below BACKUP/files into r->folder, with empty folders and execute permissions. */
 int restore_tree(struct restore *r);
 /** Writes the logs and snapshots of the store at `prefix` in the backup into dir, or all else. */

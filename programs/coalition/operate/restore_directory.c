@@ -94,8 +94,6 @@ int restore_directory(struct restore *r)
     const char *time = text_at(r->manifest, "time");
     int status = directory_each_store(r, directory_check_store);
 
-    if (status == 0 && r->check)
-        backup_print(r->words.v[0], r->manifest, r->words.json);
     if (status != 0 || r->check)
         return status;
     status = directory_check_target(r);

@@ -64,15 +64,15 @@ static int restore_make_ignored(struct restore *r, const char *folder)
 }
 
 /** Has git ignore the outermost part of the path that does not exist yet. */
-static int restore_ignore(struct restore *r, const char *name, json_t *ignored)
+static int restore_ignore(struct restore *r, const char *name)
 {
     const char *path = r->folder;
 
     for (struct mk_str rest = mk_str_of(name); rest.p != NULL && path_exists(path);)
         path = mk_files_join(&r->arena, path, mk_str_cut(&rest, '/'));
-    if (path_exists(path) || json_object_get(ignored, path) != NULL)
+    if (path_exists(path) || json_object_get(r->created, path) != NULL)
         return 0;
-    json_object_set_new_nocheck(ignored, path, json_true());
+    json_object_set_new_nocheck(r->created, path, json_true());
     return mk_gitignore_path(path)
                ? 0
                : complain(STATUS_CHECK, "%s cannot be kept out of git; restore into a new folder",
@@ -81,7 +81,7 @@ static int restore_ignore(struct restore *r, const char *name, json_t *ignored)
 
 static int restore_ignore_new_files(struct restore *r)
 {
-    json_t *ignored = json_object(), *hash;
+    json_t *hash;
     const char *path;
     int status = 0;
 
@@ -90,16 +90,31 @@ static int restore_ignore_new_files(struct restore *r)
         const char *name = backup_below(path, BACKUP_FILES);
 
         if (status == 0 && name != NULL)
-            status = restore_ignore(r, name, ignored);
+            status = restore_ignore(r, name);
     }
-    json_decref(ignored);
     return status;
 }
 
 int restore_make_folder(struct restore *r)
 {
-    return path_exists(r->folder) ? restore_ignore_new_files(r)
-                                  : restore_make_ignored(r, r->folder);
+    r->created = json_object();
+    if (path_exists(r->folder))
+        return restore_ignore_new_files(r);
+    json_object_set_new_nocheck(r->created, r->folder, json_true());
+    return restore_make_ignored(r, r->folder);
+}
+
+void restore_undo(struct restore *r)
+{
+    const char *path;
+    json_t *unused;
+
+    json_object_foreach(r->created, path, unused)
+    {
+        /* A path such as new/../old did not exist, but now names what was there before. */
+        if (strstr(path + strspn(path, "./"), "..") == NULL && unlink(path) != 0)
+            backup_discard(path);
+    }
 }
 
 /** The path in r->folder of an item of one of the manifest's lists; NULL after the last. */

@@ -8,6 +8,7 @@
 #include "atlas/atlas.h"
 #include "health.h"
 #include "json_values.h"
+#include "target.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -306,6 +307,17 @@ static int up_choose_dir(struct up *u)
     return 0;
 }
 
+/* The files of a society or a node describe committees that already run elsewhere. */
+static int up_load(struct up *u)
+{
+    const enum target_kind kind = target_kind_of(u->in.file);
+
+    if (kind != TARGET_PROJECT && target_openable(u->in.file) != u->in.file)
+        return target_refuse(u->in.file, "a coalition file");
+    u->in.file = target_openable(u->in.file);
+    return load_bindable(&u->file, u->in.file);
+}
+
 int cmd_up(int argc, char **argv)
 {
     struct sigaction sa = {.sa_handler = up_on_signal};
@@ -319,7 +331,7 @@ int cmd_up(int argc, char **argv)
     up_parse(&u->in, argc, argv);
     sigaction(SIGINT, &sa, NULL);
     sigaction(SIGTERM, &sa, NULL);
-    rv = load_bindable(&u->file, u->in.file);
+    rv = up_load(u);
     if (rv == 0) {
         coa_coalition_derive(&u->file.config, &u->ids, NULL);
         rv = up_choose_dir(u);

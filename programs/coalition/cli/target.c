@@ -1,0 +1,271 @@
+/* target.c - see target.h. */
+#include "target.h"
+#include "society/society.h"
+
+#include <coalition/report.h>
+#include <mosaik/text.h>
+
+#include <dirent.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static struct mk_arena target_arena; /* for the few paths that a command line names */
+
+static const struct {
+    const char *name, *text, *advice;
+} target_kinds[] = {
+    [TARGET_FILE] = {"file", "a file", "see `coalition doctor @`"},
+    [TARGET_UNKNOWN] = {"unknown", "a directory", "check the path"},
+    [TARGET_FORBIDDEN] = {"forbidden", "a directory that you may not open",
+                          "run the command as its owner"},
+    [TARGET_BACKUP] = {"backup", "a backup",
+                       "use `coalition restore @ DIR`, or verify it with `coalition doctor @`"},
+    [TARGET_AGENT] = {"agent", "an agent directory",
+                      "use `coalition agent do @` or `coalition agent page @`"},
+    [TARGET_SOCIETY] = {"society", "a society's directory",
+                        "use `coalition society run @`, or add an agent with `coalition agent join "
+                        "@ --name NAME`"},
+    [TARGET_UP] = {"up", "a directory of `coalition up`",
+                   "use `coalition status @`, or name one of the nodes' directories in it"},
+    [TARGET_NODE] = {"node", "a node's directory",
+                     "use `coalition node @` or `coalition status --node @`"},
+    [TARGET_NEW_HOST] = {"new_host", "a host's directory that has no node.toml yet",
+                         "run `coalition host configure FILE --dir @`"},
+    [TARGET_ROTATION] = {"rotation", "a rotation's directory",
+                         "resume it with `coalition rotate OLD NEW -o @`"},
+    [TARGET_HANDSHAKE] = {"handshake", "a published handshake",
+                          "use `coalition bind @` or `coalition status @`"},
+    [TARGET_PROJECT] = {"project", "a directory of configuration files",
+                        "start it with `coalition up @`"},
+    [TARGET_DATA] = {"data", "the stored data of a node or an agent",
+                     "name its owner's directory, as in `coalition doctor @/..`"},
+    [TARGET_EMULATOR] = {"emulator", "a TDX emulator",
+                         "use it as in `coalition bind FILE --attest @/attest.toml`"},
+    [TARGET_IMAGE] = {"image", "a guest image", "see `coalition image --help`"},
+};
+
+/* The first row whose files all exist decides. */
+static const struct {
+    enum target_kind kind;
+    const char *file, *also;
+} target_marks[] = {
+    {TARGET_BACKUP, "manifest.json", "files"},
+    {TARGET_AGENT, "agent.toml", "mandate.toml"},
+    {TARGET_AGENT, "agent.toml", "peer.key"},
+    {TARGET_AGENT, "mandate.toml", "peer.key"},
+    {TARGET_SOCIETY, "membership.json"},
+    {TARGET_SOCIETY, "members", "names.organism.toml"},
+    {TARGET_UP, "local.toml"},
+    {TARGET_NODE, "node.toml"},
+    {TARGET_ROTATION, "journal.json"},
+    {TARGET_HANDSHAKE, COA_HANDSHAKE_ENTRY},
+    {TARGET_PROJECT, "coalition.toml"},
+    {TARGET_PROJECT, "lattice.toml"},
+    {TARGET_PROJECT, "ledger.toml"},
+    {TARGET_NEW_HOST, "node.key"},
+    {TARGET_DATA, "log", "snap"},
+    {TARGET_EMULATOR, "emulator.key"},
+    {TARGET_IMAGE, "manifest.json", "published.json"},
+};
+
+/* --- recognizing ------------------------------------------------------------------------------ */
+
+static bool target_is_directory(const char *path)
+{
+    struct stat st;
+
+    return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+bool target_has(const char *directory, const char *name)
+{
+    return file_in_folder(directory, name) != directory;
+}
+
+enum target_kind target_kind_of(const char *path)
+{
+    if (!target_is_directory(path))
+        return TARGET_FILE;
+    if (access(path, X_OK) != 0)
+        return TARGET_FORBIDDEN;
+    for (size_t i = 0; i < MK_COUNT(target_marks); i++) {
+        if (target_has(path, target_marks[i].file) &&
+            (target_marks[i].also == NULL || target_has(path, target_marks[i].also)))
+            return target_marks[i].kind;
+    }
+    return TARGET_UNKNOWN;
+}
+
+const char *target_kind_name(enum target_kind kind)
+{
+    return target_kinds[kind].name;
+}
+
+const char *target_kind_text(enum target_kind kind)
+{
+    return target_kinds[kind].text;
+}
+
+const char *target_directory(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+
+    if (target_is_directory(path))
+        return path;
+    if (slash == NULL)
+        return ".";
+    return mk_arena_printf(&target_arena, "%.*s", slash == path ? 1 : (int)(slash - path), path);
+}
+
+const char *target_default_agent(void)
+{
+    const char *path = getenv(TARGET_AGENT_VARIABLE), *home = getenv("HOME");
+
+    if (path == NULL || path[0] == '\0')
+        return NULL;
+    /* An MCP client's configuration sets variables without a shell. */
+    if (strncmp(path, "~/", 2) == 0 && home != NULL)
+        return mk_arena_printf(&target_arena, "%s%s", home, path + 1);
+    return path;
+}
+
+/* --- resolving -------------------------------------------------------------------------------- */
+
+/** The one file that describes everything that the node runs; else path. */
+static const char *target_file_of_node(const char *path)
+{
+    const char *config = file_in_folder(path, "node.toml"), *found = path;
+    struct coa_node_file node = {0};
+
+    if (load_node(&node, config, NULL) != 0)
+        return path;
+    for (size_t i = 0; i < node.n_components; i++) {
+        const struct coa_node_component *c = &node.components[i];
+        const char *file =
+            mk_files_beside(&target_arena, config, c->coalition.p != NULL ? c->coalition : c->file);
+
+        if (i > 0 && strcmp(file, found) != 0) {
+            found = path;
+            break;
+        }
+        found = file;
+    }
+    coa_node_file_done(&node);
+    return found;
+}
+
+const char *target_file(const char *path)
+{
+    static const char *const names[] = {"local.toml", COA_HANDSHAKE_ENTRY, "coalition.toml",
+                                        "lattice.toml", "ledger.toml"};
+
+    if (!target_is_directory(path))
+        return path;
+    for (size_t i = 0; i < MK_COUNT(names); i++) {
+        if (target_has(path, names[i]))
+            return file_in_folder(path, names[i]);
+    }
+    return target_kind_of(path) == TARGET_NODE ? target_file_of_node(path) : path;
+}
+
+const char *target_openable(const char *path)
+{
+    return target_has(path, "local.toml") || target_has(path, COA_HANDSHAKE_ENTRY)
+               ? path
+               : target_file(path);
+}
+
+/* --- explaining ------------------------------------------------------------------------------- */
+
+const char *target_fill(const char *text, const char *path)
+{
+    struct mk_buf out = {0};
+
+    for (const char *p = text; *p != '\0'; p++) {
+        if (*p == '@' && (p == text || p[-1] == ' '))
+            mk_buf_put_str(&out, society_quote(&target_arena, path));
+        else
+            mk_buf_put_u8(&out, (uint8_t)*p);
+    }
+    return mk_arena_keep(&target_arena, &out).p;
+}
+
+static const char *target_explain(const char *path, const char *needed)
+{
+    const enum target_kind kind = target_kind_of(path);
+
+    return mk_arena_printf(&target_arena, "%s is %s, but this command needs %s; %s", path,
+                           target_kinds[kind].text, needed,
+                           target_fill(target_kinds[kind].advice, path));
+}
+
+int target_mismatch(const char *path, const char *needed, struct mk_fault *reterr)
+{
+    return mk_fault(reterr, MK_EINVALID, "%s", target_explain(path, needed));
+}
+
+int target_refuse(const char *path, const char *needed)
+{
+    return complain(STATUS_USAGE, "%s", target_explain(path, needed));
+}
+
+int target_need_file(const char *path)
+{
+    const enum target_kind kind = target_kind_of(path);
+
+    if (kind == TARGET_FILE || target_file(path) != path)
+        return 0;
+    if (kind == TARGET_UNKNOWN)
+        return complain(STATUS_USAGE,
+                        "%s: this directory has no local.toml or coalition.toml; name a file, or "
+                        "wait until `coalition up` is ready",
+                        path);
+    if (kind == TARGET_AGENT)
+        return complain(STATUS_USAGE, "%s",
+                        target_fill("@ is an agent directory without a society; name a coalition "
+                                    "file, or run `coalition agent join INVITATION -o @`",
+                                    path));
+    return target_refuse(path, "a coalition file");
+}
+
+/* --- credentials ------------------------------------------------------------------------------ */
+
+static bool target_is_same_file(const char *a, const char *b)
+{
+    struct stat x, y;
+
+    return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino;
+}
+
+static void target_lend_tickets(struct reach *r, const char *path)
+{
+    const char *folder = mk_files_join(&target_arena, path, MK_STR("tickets"));
+    DIR *dir = opendir(folder);
+    const struct dirent *entry;
+
+    if (dir == NULL)
+        return;
+    while (r->n_tickets < MK_TICKETS_MAX && (entry = readdir(dir)) != NULL) {
+        const char *dot = strrchr(entry->d_name, '.');
+
+        if (dot != NULL && strcmp(dot, ".ticket") == 0)
+            r->tickets[r->n_tickets++] =
+                mk_files_join(&target_arena, folder, mk_str_of(entry->d_name));
+    }
+    closedir(dir);
+}
+
+void target_lend_credentials(struct reach *r, const char *path, bool reads)
+{
+    const char *key;
+
+    if (target_kind_of(path) != TARGET_AGENT)
+        return;
+    key = mk_files_join(&target_arena, path, MK_STR("peer.key"));
+    if (reads && r->key == NULL)
+        r->key = key;
+    if (r->key != NULL && r->n_tickets == 0 && target_is_same_file(r->key, key))
+        target_lend_tickets(r, path);
+}

@@ -1,0 +1,76 @@
+/* doctor.h - what the files of `coalition doctor` share.
+ *
+ * Each check adds findings and never stops the others, because the command is needed most when
+ * several things are wrong. No check writes to the directory, or starts a node or a gateway. */
+#ifndef PROGRAMS_DOCTOR_H
+#define PROGRAMS_DOCTOR_H
+
+#include "membership/membership.h"
+#include "target.h"
+
+#include <mosaik/text.h>
+#include <mosaik/world.h>
+
+enum doctor_check {
+    DOCTOR_FILES,
+    DOCTOR_PERMISSIONS,
+    DOCTOR_DISK,
+    DOCTOR_PROCESS,
+    DOCTOR_PROXY,
+    DOCTOR_REACHABILITY,
+    DOCTOR_COMMITTEES,
+    DOCTOR_CLOCK,
+    DOCTOR_TICKETS,
+    DOCTOR_VERSIONS,
+    DOCTOR_CAPS,
+    DOCTOR_CHECKS
+};
+enum doctor_verdict { DOCTOR_OK, DOCTOR_SKIPPED, DOCTOR_WARNING, DOCTOR_PROBLEM };
+
+#define DOCTOR_SKEW_S 30 /* a host refuses a ticket that begins further in its future */
+
+struct doctor {
+    const char *path;
+    enum target_kind kind;
+    uint32_t timeout_ms;
+    struct mk_env *loop;
+
+    const char *config; /* the node file, if there is one that loads */
+    struct coa_node_file node;
+    const char *own_address;      /* of that node, with its peer id; NULL: unknown */
+    struct membership membership; /* its charter is NULL outside of a society */
+    bool running;                 /* the directory's node or gateway */
+    bool proxied;
+    bool founder_answers;
+
+    json_t *findings[DOCTOR_CHECKS];
+    struct mk_arena arena;
+};
+
+/** Adds a finding, unless the same one is there. In `next`, which may be NULL, @ is the path. */
+void doctor_note(struct doctor *d, enum doctor_check check, enum doctor_verdict verdict,
+                 const char *next, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+/** Has this check found nothing so far? */
+bool doctor_is_clear(const struct doctor *d, enum doctor_check check);
+/** The path of a file in the directory. */
+const char *doctor_path(struct doctor *d, const char *name);
+
+/* The checks, in the order in which they must run. */
+void doctor_check_files(struct doctor *d);   /* files.c */
+void doctor_check_agent(struct doctor *d);   /* member.c */
+void doctor_check_network(struct doctor *d); /* network.c */
+void doctor_check_tickets(struct doctor *d); /* member.c */
+
+/* --- probe.c ---------------------------------------------------------------------------------- */
+
+enum doctor_probe {
+    PROBE_OPEN,
+    PROBE_REFUSED,
+    PROBE_SILENT,
+    PROBE_NO_ROUTE,
+    PROBE_NO_NAME,
+};
+/** Opens a direct TCP connection to "host:port", and closes it at once. */
+enum doctor_probe doctor_probe(const char *address, uint32_t timeout_ms);
+
+#endif

@@ -1,0 +1,325 @@
+/* network.c - the checks that ask the hosts. They use the survey and the health verdict behind
+ * `coalition status`, under a fresh key, so that a running node or gateway keeps its links. */
+#include "agent.h"
+#include "doctor.h"
+#include "door/directory/proxy.h"
+#include "health.h"
+#include "operate/status_conflict.h"
+
+#include <mosaik/http_guard.h>
+#include <mosaik/reach.h>
+#include <mosaik/version.h>
+
+#include <string.h>
+
+#define PROBE_MS 2000u
+
+struct round {
+    json_t *nodes;               /* health_node() by peer id */
+    uint64_t began_ms, ended_ms; /* every answer was made between these */
+};
+
+/* --- the proxy -------------------------------------------------------------------------------- */
+
+/* No finding quotes the URL, which may contain a password. */
+static void network_check_proxy(struct doctor *d)
+{
+    const char *no_proxy, *url = mk_proxy_variables(&no_proxy),
+                          *source = "HTTPS_PROXY or ALL_PROXY";
+    const bool stored = target_has(d->path, DOOR_PROXY_FILE);
+    struct mk_fault fault = {{0}};
+    int rv = 0;
+
+    d->proxied = url != NULL || stored || d->node.proxy.p != NULL;
+    if (d->node.proxy.p != NULL) {
+        source = d->config;
+        d->proxied = !mk_str_is(d->node.proxy, "none");
+        rv = mk_loop_set_proxy(d->loop, d->node.proxy.p, &fault);
+    } else if (url != NULL) {
+        rv = mk_loop_set_proxy(d->loop, url, &fault); /* only to validate it */
+        mk_loop_default_proxy(d->loop, source, url, no_proxy);
+    } else if (stored) {
+        source = doctor_path(d, DOOR_PROXY_FILE);
+        rv = door_proxy_recall(d->loop, d->path, &fault);
+    }
+    if (rv != 0)
+        doctor_note(d, DOCTOR_PROXY, DOCTOR_PROBLEM, "correct that setting, or remove it",
+                    "the proxy in %s cannot be used: %s", source, fault.text);
+    else if (d->proxied)
+        doctor_note(d, DOCTOR_PROXY, DOCTOR_OK, NULL, "a proxy is set in %s%s", source,
+                    d->kind == TARGET_AGENT && !stored ? ", which an MCP client may not pass on"
+                                                       : "");
+    else
+        doctor_note(d, DOCTOR_PROXY, DOCTOR_OK, NULL, "no proxy is set");
+}
+
+/* --- one node --------------------------------------------------------------------------------- */
+
+/** "host:port", or the peer id where no address is known. */
+static const char *network_place(const json_t *node)
+{
+    const char *address = text_at(node, "address"), *at = strchr(address, '@');
+
+    return at != NULL ? at + 1 : address;
+}
+
+static bool network_is_peer(const json_t *node, const char *address)
+{
+    return address != NULL && strncmp(text_at(node, "address"), address, MK_ID_HEX - 1) == 0;
+}
+
+/* Where a proxy is set, a direct connection may be forbidden, and would prove nothing. */
+static bool network_may_probe(const struct doctor *d, const char *place)
+{
+    return strchr(place, ':') != NULL && (!d->proxied || mk_http_is_loopback(mk_str_of(place)));
+}
+
+static const char *network_start_advice(const struct doctor *d, const json_t *node)
+{
+    if (network_is_peer(node, d->own_address))
+        return d->running ? "compare `listen` and `advertise` in the node file"
+                          : "start this node, as shown above";
+    if (d->membership.charter != NULL)
+        return "start `coalition society run DIR` on that machine, or ask its owner to";
+    if (d->kind == TARGET_UP)
+        return "start the nodes with `coalition up FILE --dir @`";
+    return d->kind == TARGET_PROJECT
+               ? "start the nodes with `coalition up @`"
+               : "start `coalition node` on that machine, or ask its owner to";
+}
+
+static void network_explain_silence(struct doctor *d, const json_t *node)
+{
+    const char *place = network_place(node), *why = text_at(node, "error");
+    const char *next = network_start_advice(d, node);
+
+    if (!network_may_probe(d, place)) {
+        doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM,
+                    d->proxied ? "check that the node runs, and that the proxy allows its port"
+                               : next,
+                    "%s does not answer: %s", place, why);
+        return;
+    }
+    switch (doctor_probe(place, (uint32_t)mk_min(d->timeout_ms, PROBE_MS))) {
+    case PROBE_OPEN:
+        why = mk_arena_printf(&d->arena, "the port is open, but the expected node is silent (%s)",
+                              why);
+        next = "check whether the node is suspended, or another program or society has its port";
+        break;
+    case PROBE_REFUSED:
+        why = "nothing listens on that port";
+        break;
+    case PROBE_SILENT:
+        why = "the connection timed out";
+        next = "check that the machine is awake, and that its firewall or router admits this port";
+        break;
+    case PROBE_NO_ROUTE:
+        why = "there is no route to that address";
+        next =
+            "check that both machines are online; if your network needs a proxy, set HTTPS_PROXY";
+        break;
+    case PROBE_NO_NAME:
+        why = "its name cannot be resolved";
+        next = "check the name, and this machine's DNS or VPN";
+        break;
+    }
+    doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM, next, "%s does not answer: %s", place, why);
+}
+
+/* A founder reaches its host by a local address, which says nothing of the one that guests dial. */
+static void network_report_answer(struct doctor *d, const json_t *node)
+{
+    const char *place = network_place(node);
+
+    if (network_may_probe(d, place) && doctor_probe(place, PROBE_MS) != PROBE_OPEN)
+        doctor_note(
+            d, DOCTOR_REACHABILITY, DOCTOR_WARNING,
+            "if others cannot connect, check that address, the firewall and port forwarding",
+            "the node at %s answers only by another route", place);
+    else
+        doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_OK, NULL, "%s answers", place);
+    if (d->membership.charter != NULL)
+        d->founder_answers |= network_is_peer(node, d->membership.charter->founder.address.p);
+}
+
+static void network_check_clock(struct doctor *d, const struct round *r, const json_t *node)
+{
+    const long long theirs = number_of(node, "unix_ms");
+    long long behind_s, ahead_s;
+
+    if (theirs <= 0)
+        return;
+    behind_s = (theirs - (long long)r->ended_ms) / 1000;
+    ahead_s = ((long long)r->began_ms - theirs) / 1000;
+    if (behind_s > DOCTOR_SKEW_S || ahead_s > DOCTOR_SKEW_S)
+        doctor_note(d, DOCTOR_CLOCK, DOCTOR_PROBLEM,
+                    "turn on time synchronization on both, as with `timedatectl set-ntp true`",
+                    "this machine's clock is %lld s %s that of %s",
+                    behind_s > 0 ? behind_s : ahead_s, behind_s > 0 ? "behind" : "ahead of",
+                    network_place(node));
+}
+
+static void network_check_build(struct doctor *d, const json_t *node)
+{
+    const char *theirs = text_at(node, "build");
+    char ours[MK_BUILD_ID_TEXT];
+
+    if (theirs[0] != '\0' && strcmp(theirs, mk_build_id(ours)) != 0)
+        doctor_note(d, DOCTOR_VERSIONS, DOCTOR_WARNING,
+                    "if a feature is missing, upgrade the older side and restart it",
+                    "%s runs another build (%s, protocol %lld) than this program (%s)",
+                    network_place(node), theirs, number_of(node, "newest_protocol"), ours);
+}
+
+/* --- one committee ---------------------------------------------------------------------------- */
+
+static void network_check_component(struct doctor *d, const json_t *component)
+{
+    const char *name = text_at(component, "component");
+    const json_t *x;
+    size_t i;
+
+    json_array_foreach(json_object_get(component, "caps"), i, x)
+    {
+        const long long used = number_of(x, "used"), allowed = number_of(x, "allowed");
+
+        if (strcmp(text_at(x, "verdict"), "ok") != 0)
+            doctor_note(d, DOCTOR_CAPS,
+                        used >= allowed && !flag_at(x, "rolls") ? DOCTOR_PROBLEM : DOCTOR_WARNING,
+                        text_at(x, "remedy"), "%s uses %lld of %lld %s", name, used, allowed,
+                        text_at(x, "name"));
+    }
+    json_array_foreach(json_object_get(component, "revisions"), i, x)
+    {
+        if (number_of(x, "in_force") < number_of(x, "known"))
+            doctor_note(d, DOCTOR_VERSIONS, DOCTOR_WARNING, "upgrade and start every member",
+                        "%s still runs revision %lld instead of %lld", name,
+                        number_of(x, "in_force"), number_of(x, "known"));
+    }
+}
+
+static void network_check_committee(struct doctor *d, const struct health *h,
+                                    const struct mk_reference *r)
+{
+    const struct mk_health *v = &h->verdict;
+    const char *name = mk_arena_str(&d->arena, r->label).p;
+    json_t *conflict = status_conflict_of(h, &r->trust);
+
+    if (conflict != NULL)
+        doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
+                    "fetch the evidence with `coalition conflicts @ --key FILE`",
+                    "%s has signed two histories", name);
+    if (v->retired)
+        doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING, "ask its operator for the present file",
+                    "%s is retired", name);
+    else if (h->n > 0 && v->why[0] != '\0')
+        doctor_note(d, DOCTOR_COMMITTEES,
+                    v->majority && !v->edited && !v->writes_blocked ? DOCTOR_WARNING
+                                                                    : DOCTOR_PROBLEM,
+                    "see `coalition status @`", "%s: %s", name, v->why);
+    if (h->best != NULL && !v->retired)
+        network_check_component(d, h->best->component);
+    json_decref(conflict);
+}
+
+/* --- asking ----------------------------------------------------------------------------------- */
+
+static void network_survey(struct doctor *d, struct round *r, struct agent *a)
+{
+    struct mk_survey *survey = mk_survey_new(a->net);
+    struct component *v;
+    size_t n;
+
+    agent_fetch_all(a, d->timeout_ms);
+    n = agent_components(a, &v);
+    for (size_t i = 0; i < n; i++)
+        mk_survey_add(survey, &v[i].reference);
+    mk_survey_ask(survey, d->timeout_ms);
+    for (size_t i = 0; i < n; i++) {
+        const struct mk_reference *reference = &v[i].reference;
+        struct health h;
+
+        health_read(&h, survey, i, reference,
+                    !reference->has_version0 || reference->operator_.some);
+        for (unsigned k = 0; k < h.n; k++)
+            json_object_setn(r->nodes, h.members[k].address.p, MK_ID_HEX - 1, h.members[k].node);
+        network_check_committee(d, &h, reference);
+        health_done(&h);
+    }
+    mk_survey_free(survey);
+}
+
+static void network_ask_file(struct doctor *d, struct round *r, const char *file)
+{
+    struct agent a;
+
+    if (agent_open(&a, file, &(struct reach){.loop = d->loop}) == 0)
+        network_survey(d, r, &a);
+    agent_close(&a);
+}
+
+static void network_ask_files_of_node(struct doctor *d, struct round *r)
+{
+    json_t *asked = json_object();
+
+    for (size_t i = 0; i < d->node.n_components; i++) {
+        const char *file = mk_files_beside(&d->arena, d->config, d->node.components[i].file);
+
+        if (json_object_get(asked, file) == NULL)
+            network_ask_file(d, r, file);
+        json_object_set_new_nocheck(asked, file, json_true());
+    }
+    json_decref(asked);
+}
+
+static void network_conclude(struct doctor *d, bool answered)
+{
+    static const struct {
+        enum doctor_check check;
+        const char *good;
+    } checks[] = {{DOCTOR_COMMITTEES, "every committee is healthy"},
+                  {DOCTOR_CLOCK, "it agrees with the hosts' clocks"},
+                  {DOCTOR_VERSIONS, "the hosts run this build of release " MK_RELEASE},
+                  {DOCTOR_CAPS, "nothing is near its limit"}};
+
+    if (!answered) /* they would only repeat the findings on reachability */
+        json_array_clear(d->findings[DOCTOR_COMMITTEES]);
+    for (size_t i = 0; i < MK_COUNT(checks); i++) {
+        if (doctor_is_clear(d, checks[i].check))
+            doctor_note(d, checks[i].check, answered ? DOCTOR_OK : DOCTOR_SKIPPED, NULL, "%s",
+                        answered ? checks[i].good : "no host answered");
+    }
+    if (doctor_is_clear(d, DOCTOR_REACHABILITY))
+        doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_SKIPPED, NULL, "no host's address is known");
+}
+
+void doctor_check_network(struct doctor *d)
+{
+    const char *file = target_file(d->path), *peer;
+    struct round r = {.began_ms = mk_wall_ms(d->loop)};
+    bool answered = false;
+    json_t *node;
+
+    if (d->config == NULL && target_kind_of(file) != TARGET_FILE)
+        return;
+    network_check_proxy(d);
+    r.nodes = json_object();
+    if (d->config != NULL && file == d->path)
+        network_ask_files_of_node(d, &r);
+    else
+        network_ask_file(d, &r, file);
+    r.ended_ms = mk_wall_ms(d->loop);
+    json_object_foreach(r.nodes, peer, node)
+    {
+        if (json_object_get(node, "error") != NULL) {
+            network_explain_silence(d, node);
+            continue;
+        }
+        answered = true;
+        network_report_answer(d, node);
+        network_check_clock(d, &r, node);
+        network_check_build(d, node);
+    }
+    network_conclude(d, answered);
+    json_decref(r.nodes);
+}
