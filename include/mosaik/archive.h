@@ -113,6 +113,13 @@ const struct mk_head *mk_archive_head(const struct mk_archive_state *s);
 int mk_archive_get(const struct mk_archive_state *s, struct mk_bytes key, struct mk_bytes *ret);
 bool mk_archive_each(const struct mk_archive_state *s, struct mk_id *cursor,
                      struct mk_bytes *ret_key, struct mk_bytes *ret_value);
+/** Calls changed() for each entry that differs between two states; p is NULL on the side that lacks
+ * it. The cost follows the number of changes, unless a snapshot came in between. With `from` NULL
+ * it visits all entries, faster than mk_archive_each(). */
+void mk_archive_diff(const struct mk_archive_state *from, const struct mk_archive_state *to,
+                     void (*changed)(void *arg, struct mk_bytes key, struct mk_bytes was,
+                                     struct mk_bytes is),
+                     void *arg);
 /** Proves the presence or absence of n keys. */
 void mk_archive_prove_entries(const struct mk_archive *a, struct mk_archive_state *s,
                               struct mk_answer_proof *ret, const struct mk_bytes *keys, size_t n,

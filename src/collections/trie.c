@@ -443,6 +443,48 @@ bool mk_trie_walk_next(struct mk_trie_walk *w, struct mk_bytes *ret_key, struct 
     return true;
 }
 
+/* Replaces the branch on top of the stack by its children. */
+static void trie_walk_split(struct mk_trie_walk *w)
+{
+    const struct branch *b = as_branch(w->stack[w->n - 1]);
+
+    w->stack[w->n - 1] = b->child[1];
+    w->stack[w->n++] = b->child[0];
+}
+
+void mk_trie_diff(const struct mk_trie *from, const struct mk_trie *to,
+                  void (*changed)(void *arg, struct mk_bytes key, struct mk_bytes was,
+                                  struct mk_bytes is),
+                  void *arg)
+{
+    const struct mk_bytes absent = {0};
+    struct mk_trie_walk old, fresh;
+    struct mk_bytes key, value;
+
+    mk_trie_walk_begin(&old, from);
+    mk_trie_walk_begin(&fresh, to);
+    while (old.n > 0 && fresh.n > 0) {
+        const struct mk_trie_node *x = old.stack[old.n - 1], *y = fresh.stack[fresh.n - 1];
+        int order;
+
+        if (x != y && (!is_leaf(x) || !is_leaf(y))) {
+            trie_walk_split(x->bit <= y->bit ? &old : &fresh);
+            continue;
+        }
+        order = x == y ? 0 : mk_id_cmp(&as_leaf(x)->path, &as_leaf(y)->path);
+        old.n -= order <= 0;
+        fresh.n -= order >= 0;
+        if (order != 0 || (x != y && !mk_bytes_eq(leaf_value(as_leaf(x)), leaf_value(as_leaf(y)))))
+            changed(arg, trie_leaf_key(as_leaf(order < 0 ? x : y)),
+                    order <= 0 ? leaf_value(as_leaf(x)) : absent,
+                    order >= 0 ? leaf_value(as_leaf(y)) : absent);
+    }
+    while (mk_trie_walk_next(&old, &key, &value))
+        changed(arg, key, value, absent);
+    while (mk_trie_walk_next(&fresh, &key, &value))
+        changed(arg, key, absent, value);
+}
+
 /* --- proofs ----------------------------------------------------------------------- */
 
 struct siblings {

@@ -105,6 +105,13 @@ void mk_trie_walk_begin(struct mk_trie_walk *w, const struct mk_trie *t);
 bool mk_trie_walk_next(struct mk_trie_walk *w, struct mk_bytes *ret_key,
                        struct mk_bytes *ret_value);
 
+/** Calls changed() for each key whose value differs; p is NULL on the side that lacks the key. It
+ * skips what two forks share, so the cost follows the number of changes. */
+void mk_trie_diff(const struct mk_trie *from, const struct mk_trie *to,
+                  void (*changed)(void *arg, struct mk_bytes key, struct mk_bytes was,
+                                  struct mk_bytes is),
+                  void *arg);
+
 /** Proof of presence or absence; siblings from the root down, lent from arena. */
 void mk_trie_prove(struct mk_trie *t, struct mk_map_proof *ret, struct mk_bytes key,
                    struct mk_arena *arena);

@@ -517,6 +517,41 @@ static void test_items_of_a_reader(void **state)
     mk_chain_done(&chain);
 }
 
+static void apply_change(void *arg, struct mk_bytes key, struct mk_bytes was, struct mk_bytes is)
+{
+    struct mk_bytes had = {0};
+
+    assert_int_equal(mk_trie_get(arg, key, &had) == 0, was.p != NULL);
+    assert_true(mk_bytes_eq(had, was));
+    assert_true(is.p != NULL ? mk_trie_set(arg, key, is) : mk_trie_remove(arg, key));
+}
+
+/* Applying a diff to a copy of the old map gives the new one, whether or not they share nodes. */
+static void test_diff(void **state)
+{
+    struct mk_trie t = {0}, copy = {0};
+    struct mk_id random = MK_ZERO_ID;
+
+    (void)state;
+    for (unsigned round = 0; round < 300; round++) {
+        struct mk_trie before = {0};
+
+        mk_trie_fork(&before, round % 5 == 0 ? &copy : &t);
+        for (unsigned i = 0; i < round % 17; i++) {
+            random = mk_hash(MK_ID_BYTES(&random));
+            if (random.b[1] % 3 == 0)
+                mk_trie_remove(&t, MK_BYTES(random.b, 1));
+            else
+                mk_trie_set(&t, MK_BYTES(random.b, 1), MK_BYTES("ab", random.b[2] % 3u));
+        }
+        mk_trie_diff(&before, &t, apply_change, &copy);
+        assert_root(&copy, mk_trie_root(&t));
+        mk_trie_done(&before);
+    }
+    mk_trie_done(&t);
+    mk_trie_done(&copy);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -526,6 +561,7 @@ int main(void)
         cmocka_unit_test(test_append),
         cmocka_unit_test(test_items_of_a_reader),
         cmocka_unit_test(test_get),
+        cmocka_unit_test(test_diff),
         cmocka_unit_test(test_history_independent),
         cmocka_unit_test(test_proofs),
         cmocka_unit_test(test_proof_too_deep),

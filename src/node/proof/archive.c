@@ -358,6 +358,14 @@ bool mk_archive_each(const struct mk_archive_state *s, struct mk_id *cursor,
     return mk_trie_next(&s->map, cursor, ret_key, ret_value);
 }
 
+void mk_archive_diff(const struct mk_archive_state *from, const struct mk_archive_state *to,
+                     void (*changed)(void *arg, struct mk_bytes key, struct mk_bytes was,
+                                     struct mk_bytes is),
+                     void *arg)
+{
+    mk_trie_diff(from != NULL ? &from->map : &(struct mk_trie){0}, &to->map, changed, arg);
+}
+
 void mk_archive_prove_entries(const struct mk_archive *a, struct mk_archive_state *s,
                               struct mk_answer_proof *ret, const struct mk_bytes *keys, size_t n,
                               struct mk_arena *arena)
