@@ -1,11 +1,15 @@
 /* listing.c - see listing.h. */
 #include "board/listing.h"
 
+#include "board/words.h"
+
 #include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+
+#define PRIORITIES (BOARD_PRIORITY_MAX + 1)
 
 const char *const board_stage_names[BOARD_STAGES] = {"ready", "blocked", "held",     "review",
                                                      "done",  "failed",  "cancelled"};
@@ -76,7 +80,7 @@ bool board_has_any_tag(const struct board_card *card, struct board_tags tags)
 {
     for (size_t i = 0; i < tags.n; i++)
         for (size_t k = 0; k < card->tags.n; k++)
-            if (mk_str_eq(tags.v[i], card->tags.v[k]))
+            if (board_words_equal(tags.v[i], card->tags.v[k]))
                 return true;
     return tags.n == 0;
 }
@@ -84,6 +88,25 @@ bool board_has_any_tag(const struct board_card *card, struct board_tags tags)
 bool board_is_worker(const struct board_card *card, const struct mk_peer *peer)
 {
     return card->worker.some && mk_peer_eq(&card->worker.v, peer);
+}
+
+const struct mk_peer *board_reviewer_of(const struct board_card *card,
+                                        const struct board_detail *detail)
+{
+    return detail->reviewer.some ? &detail->reviewer.v : &card->author;
+}
+
+struct board_brief board_brief_of(const struct board_card *card, const struct board_detail *detail)
+{
+    struct board_brief brief = {card->posted, card->until_ms, card->seq, (uint8_t)card->stage.tag,
+                                BOARD_PRIORITY_DEFAULT};
+
+    if (detail != NULL) {
+        brief.changed = mk_max(card->seq, detail->updated);
+        brief.priority = (uint8_t)mk_min(detail->priority, BOARD_PRIORITY_MAX);
+        brief.restricted = detail->assignee.some || detail->open_children > 0;
+    }
+    return brief;
 }
 
 struct board_name board_name(const struct mk_id *id, unsigned bytes)
@@ -165,7 +188,42 @@ static int listing_get(const struct board_copy *c, void *ret, unsigned surface, 
     struct mk_bytes value;
     int rv = c->get != NULL ? c->get(c->arg, surface, key, &value) : MK_ENOTFOUND;
 
-    return rv != 0 ? rv : mk_decode(ret, board_all_surfaces[surface].value, value, c->arena, NULL);
+    return rv != 0 ? rv : mk_decode(ret, board_surfaces_v3[surface].value, value, c->arena, NULL);
+}
+
+struct board_detail board_copy_detail(const struct board_copy *c, const struct mk_id *id)
+{
+    struct board_detail detail;
+
+    if (c->briefs == NULL || listing_get(c, &detail, BOARD_DETAILS, MK_ID_BYTES(id)) != 0)
+        detail = (struct board_detail){*id, BOARD_PRIORITY_DEFAULT};
+    return detail;
+}
+
+/* With the stage of board_stage_at(). */
+static inline struct board_brief listing_brief(const struct board_copy *c, size_t i)
+{
+    struct board_brief brief =
+        c->briefs != NULL ? c->briefs[i] : board_brief_of(&c->cards[i], NULL);
+
+    if (brief.stage == board_stage_Held && brief.until_ms <= c->now_ms)
+        brief.stage = board_stage_Open;
+    return brief;
+}
+
+static const struct board_card *listing_in_backlog(const struct board_copy *c,
+                                                   const struct mk_id *id)
+{
+    struct board_card card;
+
+    if (c->briefs != NULL)
+        return listing_get(c, &card, BOARD_BACKLOG, MK_ID_BYTES(id)) == 0
+                   ? mk_arena_copy(c->arena, &card, sizeof card)
+                   : NULL;
+    for (size_t i = 0; i < c->n; i++)
+        if (mk_id_eq(&c->cards[i].id, id))
+            return &c->cards[i];
+    return NULL;
 }
 
 static int listing_tally(const struct board_copy *c, struct board_tally *ret,
@@ -221,7 +279,7 @@ static bool listing_consider(const struct board_card **io, const struct board_ca
         return false;
     if (*io == NULL || (*io)->name_bytes < card->name_bytes)
         *io = card;
-    return card->name_bytes == bytes || bytes == sizeof *id;
+    return card->name_bytes == bytes;
 }
 
 int board_copy_find(const struct board_copy *c, const struct board_card **ret,
@@ -230,12 +288,14 @@ int board_copy_find(const struct board_copy *c, const struct board_card **ret,
     const struct board_card *done = NULL;
     int rv;
 
+    if (bytes == sizeof *id) {
+        *ret = listing_in_backlog(c, id);
+        return *ret != NULL ? 0 : listing_done(c, ret, id);
+    }
     *ret = NULL;
     for (size_t i = 0; i < c->n; i++)
         if (listing_consider(ret, &c->cards[i], id, bytes))
             return 0;
-    if (bytes == sizeof *id)
-        return listing_done(c, ret, id);
     do
         rv = board_copy_older(c, &done, NULL);
     while (done != NULL && !listing_consider(ret, done, id, bytes));
@@ -244,10 +304,9 @@ int board_copy_find(const struct board_copy *c, const struct board_card **ret,
 
 struct board_name board_copy_name(const struct board_copy *c, const struct mk_id *id)
 {
-    for (size_t i = 0; i < c->n; i++)
-        if (mk_id_eq(&c->cards[i].id, id))
-            return board_name(id, c->cards[i].name_bytes);
-    return board_name(id, BOARD_NAME_BYTES);
+    const struct board_card *card = listing_in_backlog(c, id);
+
+    return board_name(id, card != NULL ? card->name_bytes : BOARD_NAME_BYTES);
 }
 
 /* --- choosing --------------------------------------------------------------------------------- */
@@ -260,29 +319,45 @@ bool board_precedes(const struct board_rank *x, const struct board_rank *y)
 }
 
 struct choice {
-    bool reviews; /* the peer would judge its own result */
-    bool tried;   /* by anybody, in vain */
+    unsigned tier; /* its priority, or more if the peer should leave it to others */
+    bool reviews;  /* the peer would review its own result */
+    bool assigned;
+    bool tried; /* by anybody, in vain */
     struct board_rank rank;
 };
 
-static struct choice listing_choice(const struct board_card *card, const struct mk_peer *peer,
+static struct choice listing_choice(const struct board_card *card,
+                                    const struct board_detail *detail, const struct mk_peer *peer,
                                     uint64_t now_ms, uint64_t half_life)
 {
     const struct board_task task = {.strength = card->strength, .at_ms = card->at_ms};
+    const bool reviews = card->review && mk_peer_eq(board_reviewer_of(card, detail), peer);
     bool returned = board_is_worker(card, peer); /* it has let the lease end */
+    unsigned tier = detail->priority;
 
     for (size_t i = 0; i < card->returned.n; i++)
         returned |= mk_peer_eq(&card->returned.v[i], peer);
+    /* By priority alone, a peer would get the urgent task that it cannot do again and again. */
+    if (returned)
+        tier = PRIORITIES;
+    if (reviews && tier >= BOARD_PRIORITY_DEFAULT)
+        tier += PRIORITIES;
     return (struct choice){
-        card->review && mk_peer_eq(&card->author, peer),
+        tier,
+        reviews,
+        detail->assignee.some && !returned,
         card->returned.n > 0 || card->stage.tag == board_stage_Held,
         {returned ? 1 + card->seq : 0, board_order(&card->id, &task, peer, now_ms, half_life)}};
 }
 
 static bool listing_prefers(const struct choice *x, const struct choice *y)
 {
+    if (x->tier != y->tier)
+        return x->tier < y->tier;
     if (x->reviews != y->reviews)
         return y->reviews;
+    if (x->assigned != y->assigned)
+        return x->assigned;
     return x->tried != y->tried ? y->tried : board_precedes(&x->rank, &y->rank);
 }
 
@@ -302,11 +377,19 @@ const struct board_card *board_copy_pick(const struct board_copy *c, const struc
 
     for (size_t i = 0; i < c->n; i++) {
         const struct board_card *card = &c->cards[i];
+        const struct board_brief brief = listing_brief(c, i);
+        struct board_detail detail;
 
-        if (board_stage_at(card, c->now_ms) != board_stage_Open ||
+        if (brief.stage != board_stage_Open ||
+            (best != NULL && brief.priority > best_choice.tier) ||
             !board_has_any_tag(card, pick->tags) || listing_has(except, &card->id))
             continue;
-        choice = listing_choice(card, &pick->peer, c->now_ms, half_life);
+        detail = brief.restricted || card->review
+                     ? board_copy_detail(c, &card->id)
+                     : (struct board_detail){.priority = brief.priority};
+        if (!board_is_offered(&detail, &pick->peer) || (brief.restricted && detail.version == 0))
+            continue;
+        choice = listing_choice(card, &detail, &pick->peer, c->now_ms, half_life);
         if (!spread) /* of equals the first stays, which is the oldest */
             memset(choice.rank.order.distance, 0, sizeof choice.rank.order.distance);
         if (best == NULL || listing_prefers(&choice, &best_choice)) {
@@ -335,24 +418,90 @@ bool board_filter_by_word(struct board_filter *io, struct mk_str word, const str
     return io->stages != 0;
 }
 
-static bool listing_passes(const struct board_filter *f, const struct board_card *card)
+bool board_filter_passes(const struct board_copy *c, const struct board_filter *f,
+                         const struct board_card *card)
 {
-    return (f->author == NULL || mk_peer_eq(f->author, &card->author)) &&
-           (f->worker == NULL || board_is_worker(card, f->worker)) &&
-           board_has_any_tag(card, (struct board_tags){&f->tag, f->tag.n > 0});
+    const bool labelled = f->worker != NULL && f->label != NULL;
+    struct board_detail detail;
+
+    if ((f->author != NULL && !mk_peer_eq(f->author, &card->author)) ||
+        (f->worker != NULL && !board_is_worker(card, f->worker)) ||
+        !board_has_any_tag(card, (struct board_tags){&f->tag, f->tag.n > 0}))
+        return false;
+    if (f->parent == NULL && f->assignee == NULL && !labelled)
+        return true;
+    detail = board_copy_detail(c, &card->id);
+    return (f->parent == NULL || (detail.parent.some && mk_id_eq(&detail.parent.v, f->parent))) &&
+           (f->assignee == NULL ||
+            (detail.assignee.some && mk_peer_eq(&detail.assignee.v, f->assignee))) &&
+           (!labelled || board_label_matches(&detail.worker, mk_str_of(f->label)));
 }
 
-/* False: the page is full, and this card begins the next. That is named by where it was posted if
- * it is in the backlog, and else by its id. */
+/* Does `tallies` count the done tasks that it lets through? */
+static bool listing_is_tallied(const struct board_filter *f)
+{
+    return f->tag.n == 0 && f->worker == NULL && f->parent == NULL && f->assignee == NULL;
+}
+
+/* A place in the backlog. As text it is "POSTED", or "POSTED.PRIORITY" unless that is the default.
+ */
+struct place {
+    uint64_t priority, posted;
+};
+
+static bool listing_parse_place(struct place *ret, struct mk_str text)
+{
+    ret->priority = BOARD_PRIORITY_DEFAULT;
+    return mk_str_u64(&ret->posted, mk_str_cut(&text, '.'), UINT64_MAX) == 0 &&
+           (text.n == 0 || mk_str_u64(&ret->priority, text, BOARD_PRIORITY_MAX) == 0);
+}
+
+static const char *listing_place_text(const struct board_copy *c, uint64_t posted,
+                                      unsigned priority)
+{
+    return priority == BOARD_PRIORITY_DEFAULT
+               ? mk_arena_printf(c->arena, "%" PRIu64, posted)
+               : mk_arena_printf(c->arena, "%" PRIu64 ".%u", posted, priority);
+}
+
+/* One pass counts the backlog, and keeps a page and one more of each priority. */
+static void listing_add_backlog(const struct board_copy *c, struct board_page *io,
+                                const struct board_filter *f, struct place from)
+{
+    const bool passes_all = listing_is_tallied(f) && f->author == NULL;
+    const size_t room = mk_min(f->limit, c->n) + 1;
+    size_t *kept = mk_arena_take(c->arena, PRIORITIES * room * sizeof *kept), n[PRIORITIES] = {0};
+
+    for (size_t i = 0; i < c->n; i++) {
+        const struct board_brief b = listing_brief(c, i);
+
+        if (!passes_all && !board_filter_passes(c, f, &c->cards[i]))
+            continue;
+        io->counts[b.stage]++;
+        if (n[b.priority] < room && (f->stages & 1u << b.stage) != 0 &&
+            (b.priority == from.priority ? b.posted >= from.posted : b.priority > from.priority))
+            kept[b.priority * room + n[b.priority]++] = i;
+    }
+    for (unsigned priority = 0; priority < PRIORITIES; priority++) {
+        for (size_t i = 0; i < n[priority] && io->next == NULL; i++) {
+            const struct board_card *card = &c->cards[kept[priority * room + i]];
+
+            if (io->n < f->limit)
+                io->cards[io->n++] = card;
+            else
+                io->next = listing_place_text(c, card->posted, priority);
+        }
+    }
+}
+
+/* False: the page is full, and this done task begins the next. */
 static bool listing_add(const struct board_copy *c, struct board_page *io,
-                        const struct board_filter *f, const struct board_card *card,
-                        bool in_backlog)
+                        const struct board_filter *f, const struct board_card *card)
 {
     if (io->n < f->limit)
         io->cards[io->n++] = card;
-    else if (io->next == NULL)
-        io->next = in_backlog ? mk_arena_printf(c->arena, "%" PRIu64, card->posted)
-                              : mk_arena_hex(c->arena, card->id.b, sizeof card->id.b);
+    else
+        io->next = mk_arena_hex(c->arena, card->id.b, sizeof card->id.b);
     return io->next == NULL;
 }
 
@@ -362,13 +511,13 @@ static int listing_count_done(const struct board_copy *c, size_t *io, const stru
     struct board_tally tally;
     int rv;
 
-    if (f->tag.n == 0) {
+    if (listing_is_tallied(f)) {
         rv = listing_tally(c, &tally, f->author);
         *io += rv == 0 ? tally.done : 0;
         return rv;
     }
     while ((rv = board_copy_older(c, &card, f->author)) == 0 && card != NULL)
-        *io += listing_passes(f, card);
+        *io += board_filter_passes(c, f, card);
     return rv;
 }
 
@@ -379,7 +528,7 @@ static int listing_add_done(const struct board_copy *c, struct board_page *io,
     const struct board_card *card = NULL;
     int rv = from != NULL ? listing_done(c, &card, from) : board_copy_older(c, &card, f->author);
 
-    while (card != NULL && (!listing_passes(f, card) || listing_add(c, io, f, card, false)))
+    while (card != NULL && (!board_filter_passes(c, f, card) || listing_add(c, io, f, card)))
         rv = board_copy_older(c, &card, f->author);
     return rv == MK_ENOTFOUND ? 0 : rv;
 }
@@ -390,23 +539,14 @@ int board_copy_list(const struct board_copy *c, struct board_page *ret,
     const bool wants_done = (f->stages & BOARD_STAGE(Done)) != 0 && f->worker == NULL;
     struct mk_id from_done;
     const bool among_done = f->after.n > 0 && mk_id_unhex(&from_done, f->after) == 0;
-    uint64_t from = among_done ? UINT64_MAX : 0;
+    struct place from = {among_done ? PRIORITIES : 0};
     int rv = 0;
 
-    if (f->after.n > 0 && !among_done && mk_str_u64(&from, f->after, UINT64_MAX) != 0)
+    if (f->after.n > 0 && !among_done && !listing_parse_place(&from, f->after))
         return MK_EINVALID;
     *ret = (struct board_page){mk_arena_take(c->arena, f->limit * sizeof(struct board_card *))};
-    ret->counts_done = wants_done || (f->tag.n == 0 && f->worker == NULL);
-    for (size_t i = 0; i < c->n; i++) {
-        const struct board_card *card = &c->cards[i];
-        const enum board_stage_tag stage = board_stage_at(card, c->now_ms);
-
-        if (!listing_passes(f, card))
-            continue;
-        ret->counts[stage]++;
-        if ((f->stages & 1u << stage) != 0 && card->posted >= from)
-            listing_add(c, ret, f, card, true);
-    }
+    ret->counts_done = wants_done || listing_is_tallied(f);
+    listing_add_backlog(c, ret, f, from);
     if (ret->counts_done)
         rv = listing_count_done(c, &ret->counts[board_stage_Done], f);
     if (rv == 0 && wants_done && ret->next == NULL)

@@ -24,7 +24,7 @@ void board_card_return(struct board_card *io, const struct mk_peer *by,
                        struct mk_peer room[BOARD_RETURNED_MAX]);
 /** A body's first line, which ends in "…" if it was cut; lent from room. Empty if not UTF-8. */
 struct mk_str board_title_of(struct mk_bytes body, char room[BOARD_TITLE_MAX]);
-/** Does the task have one of these tags, or is there none to ask for? */
+/** Does the task have one of these tags in any case, or is there none to ask for? */
 bool board_has_any_tag(const struct board_card *card, struct board_tags tags);
 bool board_is_worker(const struct board_card *card, const struct mk_peer *peer);
 
@@ -44,6 +44,16 @@ struct board_rank {
 };
 bool board_precedes(const struct board_rank *x, const struct board_rank *y);
 
+/** What a pass over the whole backlog reads of each task. A card is twenty times as large. */
+struct board_brief {
+    uint64_t posted, until_ms;
+    uint64_t changed; /* the trace of its last change, edit or note */
+    uint8_t stage, priority;
+    bool restricted; /* its detail says to whom it is offered */
+};
+/** detail is NULL where the board has none. */
+struct board_brief board_brief_of(const struct board_card *card, const struct board_detail *detail);
+
 /** A reader's certified copies. */
 struct board_copy {
     const struct board_card *cards; /* of `backlog`, in the order of board_sort_cards() */
@@ -54,7 +64,14 @@ struct board_copy {
     int (*get)(void *arg, unsigned surface, struct mk_bytes key, struct mk_bytes *ret);
     void *arg;
     struct mk_arena *arena; /* lends all results */
+    /* One for each card, or NULL. With them `get` also reads BOARD_BACKLOG and BOARD_DETAILS. */
+    const struct board_brief *briefs;
 };
+/** A task's detail. Where the copy has none, it has the defaults and version 0. */
+struct board_detail board_copy_detail(const struct board_copy *c, const struct mk_id *id);
+/** The named reviewer, or else the author. */
+const struct mk_peer *board_reviewer_of(const struct board_card *card,
+                                        const struct board_detail *detail);
 /** For a board at revision 0: what an entry of `tasks` tells, and then the names of all such cards,
  * which this orders by id. A card counts as posted at its last trace. */
 bool board_card_of_task(struct board_card *ret, struct mk_bytes key, struct mk_bytes value);
@@ -72,11 +89,12 @@ struct board_name board_copy_name(const struct board_copy *c, const struct mk_id
  * is NULL again at the end. */
 int board_copy_older(const struct board_copy *c, const struct board_card **io,
                      const struct mk_peer *author);
-/** What that peer should take of the ready tasks with one of the tags, or NULL. First come those
- * that nobody has tried, then those that others tried, those that it tried, and those that it would
- * review itself. Among equals it is the most strongly marked, and then the oldest. It passes over
- * the tasks of `except`. With `spread`, for a peer that has lost a claim to another, the nearest
- * stands for the oldest, so that a crowd spreads out. */
+/** What that peer should take of the ready tasks with one of the tags that board_is_offered() to
+ * it, or NULL. Priority decides, but then come the tasks that the peer has tried, and last those
+ * that it would review itself unless they are urgent. Among equals it prefers what is assigned to
+ * the peer, what nobody has tried, the most strongly marked, and the oldest. It passes over the
+ * tasks of `except`. With `spread`, for a peer that has lost a claim to another, the nearest stands
+ * for the oldest, so that a crowd spreads out. */
 const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_pick *pick,
                                          struct mk_ids except, bool spread, uint64_t half_life);
 
@@ -86,13 +104,20 @@ struct board_filter {
     struct mk_str tag;                     /* empty: any */
     struct mk_str after;                   /* `next` of the page before, or empty */
     size_t limit;                          /* at least 1 */
+    const struct mk_id *parent;            /* NULL: any, as for the next two */
+    const struct mk_peer *assignee;
+    const char *label;   /* of `worker` */
+    struct mk_str query; /* for door_board_list(); the functions here ignore it */
 };
+/** Does the filter let the task through, but for its stages? */
+bool board_filter_passes(const struct board_copy *c, const struct board_filter *f,
+                         const struct board_card *card);
 /** Sets the stages, author and worker for a word: a stage's name, "open" (unfinished), "all", and
  * "mine" or "posted", which need `me`. False: it is none of them. */
 bool board_filter_by_word(struct board_filter *io, struct mk_str word, const struct mk_peer *me);
 
 struct board_page {
-    const struct board_card **cards; /* the backlog oldest first, then done tasks newest first */
+    const struct board_card **cards; /* by priority and age, then done tasks newest first */
     size_t n;
     size_t total;                /* on all pages */
     size_t counts[BOARD_STAGES]; /* of what the filter lets through but for its stages */
