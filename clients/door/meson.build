@@ -8,6 +8,8 @@ organisms_src += files('tools/a2a_tasks.c', 'tools/artifact.c', 'tools/ask.c', '
   'tools/hold.c', 'tools/life.c', 'tools/mail.c', 'tools/outbox.c', 'tools/overview.c', 'tools/page_data.c',
   'tools/read.c', 'tools/rent.c', 'tools/speak.c', 'tools/table.c', 'tools/team.c', 'tools/transfer.c',
   'tools/wait.c', 'tools/workspace.c', 'tools/write.c')
+organisms_src += files('tools/tasks/cards.c', 'tools/tasks/news.c', 'tools/tasks/pages.c', 'tools/tasks/search.c',
+  'tools/tasks/texts.c', 'tools/tasks/update.c', 'commands/task_lines.c')
 organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/tasks/first.c',
   'tools/tasks/history.c', 'tools/tasks/post.c', 'tools/tasks/review.c', 'tools/tasks/show.c', 'tools/tasks/take.c',
   'tools/tasks/view.c')
@@ -32,7 +34,7 @@ organisms_live += {'door_mcp': files('test/live_mcp.py'), 'door_http': files('te
                    'door_aio': files('test/live_aio.py')}
 organisms_live += {'door_protocol': files('test/live_protocol.py'), 'door_a2a': files('test/live_a2a.py')}
 organisms_live += {'door_sharing': files('test/live_sharing.py')}
-organisms_live += {'door_tasks': files('test/live_tasks.py')}
+organisms_live += {'door_tasks': files('test/live_tasks.py'), 'door_task_edits': files('test/live_task_edits.py')}
 organisms_live += {'door_compatibility': files('test/live_compatibility.py')}
 organisms_heavy += {'door_reach': files('test/live_reach.py')}
 organisms_heavy += {'door_frameworks': files('test/live_frameworks.py'), 'door_tokens': files('test/live_tokens.py')}

@@ -17,8 +17,8 @@ class News:
     """Something that concerns the agent. `kind` is "mail", "hold_lost", "missed", or what became of a task."""
     kind: str
     ref: Optional[str] = None
-    sender: Optional[str] = None  # of mail
-    text: Optional[str] = None  # of mail; written by others
+    sender: Optional[str] = None  # of a message, a note or an edit
+    text: Optional[str] = None  # of a message or a note; written by others
     attachments: Sequence[str] = ()
     task: Optional[str] = None
     name: Optional[str] = None  # of a hold
@@ -27,6 +27,7 @@ class News:
 
 def _news(row: dict[str, Any]) -> News:
     words = row.get('untrusted')
+    words = words.get('note') if isinstance(words, dict) else words
     return News(row['news'], row.get('ref'), row.get('from'), words if isinstance(words, str) else None,
                 row.get('attachments', ()), row.get('task'), row.get('name'), row)
 

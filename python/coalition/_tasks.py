@@ -8,12 +8,34 @@ from typing import Any, AsyncIterator, Mapping, Optional, Sequence
 
 from ._library import MosaikError, NotFound
 
+_PRIORITY = 2  # the default; 0 is the most urgent
 _WAIT_S = 50  # the most that one call allows
 
 
 def _text(words: Any) -> Any:
     """Bytes that are no UTF-8 come as hex."""
     return bytes.fromhex(words['hex']).decode(errors='replace') if isinstance(words, dict) else words
+
+
+@dataclass(frozen=True)
+class HistoryEntry:
+    """Something that happened to a task. Its text was written by others."""
+    cause: str  # note, edited, claimed, result, redo, accepted, given_back, failed, lapsed, expired or cancelled
+    by: str
+    at: Optional[str]  # such as 2027-01-31T12:00:00Z
+    text: str
+    attachments: Sequence[str] = ()
+    row: Mapping[str, Any] = field(default_factory=dict, repr=False)  # an edit has `changed` and `was`
+
+
+def _history(task: dict[str, Any]) -> Sequence[HistoryEntry]:
+    return tuple(HistoryEntry(row['cause'], row['by'], row.get('at'), _text(row.get('untrusted', '')), row.get('attachments', ()), row)
+                 for row in task.get('history', ()))
+
+
+def _given(**arguments: Any) -> dict[str, Any]:
+    """A gateway of an earlier release refuses an argument that it does not know, even if it is None."""
+    return {name: value for name, value in arguments.items() if value is not None}
 
 
 @dataclass(frozen=True)
@@ -33,6 +55,12 @@ class TaskInfo:
     attachments: Sequence[str] = ()
     result_attachments: Sequence[str] = ()
     row: Mapping[str, Any] = field(default_factory=dict, repr=False)  # all that the tool gave
+    priority: int = _PRIORITY
+    parent: Optional[str] = None
+    assignee: Optional[str] = None
+    reviewer: Optional[str] = None
+    version: Optional[int] = None  # only show_task() fills in this and the history
+    history: Sequence[HistoryEntry] = ()  # oldest first
 
 
 def _info(row: dict[str, Any]) -> TaskInfo:
@@ -40,7 +68,8 @@ def _info(row: dict[str, Any]) -> TaskInfo:
     return TaskInfo(row['task'], row['state'], row['by'], row.get('worker'), words.get('title'), words.get('tags', ()),
                     row.get('after', row.get('waits_for', ())), row.get('stuck', ()),
                     _text(words.get('text')), _text(words.get('result')),
-                    row.get('attachments', ()), row.get('result_attachments', ()), row)
+                    row.get('attachments', ()), row.get('result_attachments', ()), row, row.get('priority', _PRIORITY),
+                    row.get('parent'), row.get('assignee'), row.get('reviewer'), row.get('version'), _history(row))
 
 
 class Tasks:
@@ -56,41 +85,62 @@ class Tasks:
     async def _trace(self, tool: str, once: Optional[str], **arguments: Any) -> str:
         return str((await self._on_board(tool, once, **arguments))['ref'])
 
-    async def tasks(self, state: str = 'open', *, tag: Optional[str] = None) -> list[TaskInfo]:
-        """All tasks in a state of TaskInfo, or those that are open (unfinished), mine, posted, or all."""
-        page = await self._call('tasks', state=state, tag=tag)
+    async def _list(self, **arguments: Any) -> list[TaskInfo]:
+        page = await self._call('tasks', **_given(**arguments))
         rows = page['items']
         while page['more']:
-            page = await self._call('tasks', state=state, tag=tag, after=page['next'])
+            page = await self._call('tasks', **_given(**arguments), after=page['next'])
             rows += page['items']
         return [_info(row) for row in rows]
+
+    async def tasks(self, state: str = 'open', *, tag: Optional[str] = None, parent: Optional[str] = None,
+                    assignee: Optional[str] = None, query: Optional[str] = None) -> list[TaskInfo]:
+        """All tasks in a state of TaskInfo, or those that are open (unfinished), mine, posted, or all."""
+        return await self._list(state=state, tag=tag, parent=parent, assignee=assignee, query=query)
+
+    async def search_tasks(self, query: str) -> list[TaskInfo]:
+        """The tasks in any state that contain all of these words, best match first."""
+        return await self._list(query=query)
 
     async def task_counts(self) -> dict[str, int]:
         """How many tasks the board has in each state that has any."""
         return dict((await self._call('tasks'))['counts'])
 
     async def show_task(self, task: str) -> TaskInfo:
-        """The whole task, and its result."""
+        """The whole task, with its result and history."""
         return _info(await self._call('tasks', task=task))
 
     async def post_task(self, text: str, *, cites: Sequence[str] = (), once: Optional[str] = None,
                         after: Sequence[str] = (), tags: Sequence[str] = (), review: bool = False,
-                        attachments: Sequence[str] = ()) -> str:
+                        attachments: Sequence[str] = (), priority: Optional[int] = None, parent: Optional[str] = None,
+                        assignee: Optional[str] = None, reviewer: Optional[str] = None) -> str:
         """Puts a task on the board. It is ready once those of `after` are done. With `review`, its result
         waits for accept_task() or redo_task(). Its result is a trace that cites this ref."""
         return await self._trace('post_task', once, text=text, cites=cites, after=after, tags=tags, review=review,
-                                 attachments=attachments)
+                                 attachments=attachments,
+                                 **_given(priority=priority, parent=parent, assignee=assignee, reviewer=reviewer))
+
+    async def update_task(self, task: str, *, note: Optional[str] = None, text: Optional[str] = None,
+                          priority: Optional[int] = None, parent: Optional[str] = None, assignee: Optional[str] = None,
+                          reviewer: Optional[str] = None, after: Optional[Sequence[str]] = None,
+                          tags: Optional[Sequence[str]] = None, if_version: Optional[int] = None,
+                          once: Optional[str] = None) -> int:
+        """Adds a note or edits the task, and returns its version. None leaves a field as it is; '' or [] clears it.
+        Stale: its version is not `if_version`."""
+        answer = await self._on_board('update_task', once, task=task, note=note, text=text, priority=priority, parent=parent,
+                                      assignee=assignee, reviewer=reviewer, after=after, tags=tags, if_version=if_version)
+        return int(answer['version'])
 
     async def accept_task(self, ref: str, text: str = '', *, once: Optional[str] = None) -> str:
-        """Accepts the result of a task that this agent posted. The mandate must allow `review_task`."""
+        """Accepts the result of a task that this agent posted or reviews. The mandate must allow `review_task`."""
         return await self._trace('review_task', once, task=ref, verdict='accept', text=text)
 
     async def redo_task(self, ref: str, reason: str = '', *, once: Optional[str] = None) -> str:
-        """Opens it again instead, or a task that has failed."""
+        """Sends the result back, or reopens a task that is done, failed or cancelled."""
         return await self._trace('review_task', once, task=ref, verdict='redo', text=reason)
 
     async def cancel_task(self, ref: str, reason: str = '', *, once: Optional[str] = None) -> str:
-        """Ends a task that this agent posted, for good."""
+        """Cancels a task that this agent posted or reviews."""
         return await self._trace('review_task', once, task=ref, verdict='cancel', text=reason)
 
     async def _take(self, ref: Optional[str], minutes: int, tags: Sequence[str]) -> dict[str, Any]:
@@ -109,7 +159,8 @@ class Tasks:
         With the behaviour of 0.2.0 (docs/reference/compatibility.md) it is given back in both cases."""
         taken = await self._take(ref, minutes, tags)
         task = Task(self, taken['ref'], _text(taken['untrusted']), id=taken['task'], after=taken.get('after', ()),
-                    attachments=taken.get('attachments', ()), redo=taken.get('redo', {}).get('untrusted'))
+                    attachments=taken.get('attachments', ()), redo=taken.get('redo', {}).get('untrusted'),
+                    history=_history(taken))
         try:
             yield task
         except Exception as e:
@@ -134,6 +185,7 @@ class Task:
     after: Sequence[str] = ()
     attachments: Sequence[str] = ()
     redo: Optional[str] = None  # why its author sent the last result back
+    history: Sequence[HistoryEntry] = ()
 
     async def _finish(self, once: Optional[str], **arguments: Any) -> str:
         ref = await self.agent._trace('finish_task', once, task=self.id or self.ref, **arguments)
@@ -141,8 +193,13 @@ class Task:
         return str(ref)
 
     async def extend(self, minutes: int = 10) -> None:
-        """Keeps the task for at least so long from now. Stale: it has gone to another."""
-        await self.agent._on_board('take_task', None, task=self.id or self.ref, minutes=minutes, extra={'extend': True})
+        """Keeps the task for at least so long from now, and refreshes `text`. Stale: it has gone to another."""
+        taken = await self.agent._on_board('take_task', None, task=self.id or self.ref, minutes=minutes, extra={'extend': True})
+        self.text, self.history = _text(taken['untrusted']), _history(taken)
+
+    async def note(self, text: str, *, once: Optional[str] = None) -> None:
+        """Adds a note to the task's history."""
+        await self.agent.update_task(self.id or self.ref, note=text, once=once)
 
     async def done(self, result: str, *, cites: Sequence[str] = (), once: Optional[str] = None,
                    attachments: Sequence[str] = ()) -> str:

@@ -19,11 +19,11 @@ from ._client import _WAIT_S, OLDEST, Client, Purse, _Cursor, _first
 from ._door import Forbidden, Setup
 from ._policy import Item, Policy, Successor, _items
 from ._sharing import News, Sharing
-from ._tasks import Task, TaskInfo, Tasks
+from ._tasks import HistoryEntry, Task, TaskInfo, Tasks
 from .agent import Path
 
 __all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'News', 'Policy', 'Purse', 'Successor', 'Task',
-           'TaskInfo', 'live']
+           'TaskInfo', 'HistoryEntry', 'live']
 
 
 @dataclass(frozen=True)

@@ -214,6 +214,8 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
                           (json_int_t)c->microusd, "trace", c->request->trace);
     if (c->tool->scope != NULL)
         json_object_set_new(c->record, "as", json_string(acts_kind(c)));
+    if (verdict.counts_as != NULL)
+        json_object_set_new(c->record, "as", json_string(verdict.counts_as));
     if (!c->as_0_2 || web_has(c->arguments, "caller"))
         json_object_set_new(c->record, "caller", json_string(web_get_text(c->arguments, "caller")));
     acts_sweep(c->door);

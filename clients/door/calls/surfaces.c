@@ -276,9 +276,9 @@ bool door_decode(void *ret, const struct door_surface *s, const struct mk_surfac
            mk_decode(ret, spec->value, payload, a, NULL) == 0;
 }
 
-bool door_cites(struct door_call *c, struct voice_cites *ret, const struct door_found *first)
+bool door_cites(struct door_call *c, struct voice_cites *ret, const struct door_found *first,
+                const json_t *refs)
 {
-    json_t *refs = json_object_get(c->arguments, "cites");
     struct mk_evidence_pointer *v =
         mk_arena_take(&c->arena, (json_array_size(refs) + 1) * sizeof *v);
     struct door_found found;

@@ -4,8 +4,9 @@
 
 #include "door/daemon/lifecycle.h"
 
-#define DOOR_INVOKE_HELP                                                                      \
-    "The value - is standard input. Each tool also takes --json, --timeout S, --with FILE,\n" \
+#define DOOR_INVOKE_HELP                                                                       \
+    "The value - is standard input, and --text-file PATH reads --text from a file (also for\n" \
+    "--note and --result). Each tool also takes --json, --timeout S, --with FILE,\n"           \
     "--ticket FILE, and --file COALITION where HOME has no coalition.toml."
 
 int door_relay_stdio(struct coa_tool *t, const struct door_options *o);

@@ -5,10 +5,12 @@
  */
 #include "door/calls/acts.h"
 #include "door/commands/commands.h"
+#include "door/commands/task_lines.h"
 #include "door/daemon/share.h"
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #define TRIES_MAX 3u /* doors that may end under one call */
@@ -147,6 +149,32 @@ static int invoke_take(struct invocation *v, const char *name, const char *word)
     return 0;
 }
 
+/* For the option NAME_file: NAME, if the tool has such a text; else NULL. */
+static const char *invoke_text_in_file(const struct invocation *v, const char *option)
+{
+    const size_t n = mk_sub_sat(strlen(option), strlen("_file"));
+    const char *name = mk_arena_str(&v->tool->arena, (struct mk_str){option, n}).p;
+
+    return strcmp(option + n, "_file") == 0 &&
+                   invoke_is(json_object_get(invoke_input(v, "properties"), name), "string")
+               ? name
+               : NULL;
+}
+
+static int invoke_take_file(struct invocation *v, const char *name, const char *path)
+{
+    struct mk_bytes text;
+    const int status = coa_tool_read(v->tool, path, false, &text);
+
+    if (status != 0)
+        return status;
+    text = mk_without_bom(text);
+    if (text.n == 0 || !mk_utf8_valid(text.p, text.n))
+        return coa_tool_misuse(v->tool, "%s: it is %s", path, text.n == 0 ? "empty" : "not UTF-8");
+    json_object_set_new(v->arguments, name, json_stringn((const char *)text.p, text.n));
+    return 0;
+}
+
 static void invoke_append(const char **list, const char *word)
 {
     while (*list != NULL)
@@ -166,6 +194,8 @@ static int invoke_option(struct invocation *v, const char *name, const char *wor
         return coa_tool_misuse(v->tool, "--%s needs a value", name);
     if (rule != NULL)
         return invoke_take(v, name, word);
+    if (invoke_text_in_file(v, name) != NULL)
+        return invoke_take_file(v, invoke_text_in_file(v, name), word);
     if (strcmp(name, "file") == 0)
         v->options.file = word;
     else if (strcmp(name, "with") == 0)
@@ -269,6 +299,16 @@ static bool invoke_confirm(struct coa_tool *t, const char *question)
     return fgets(line, sizeof line, stdin) != NULL && (line[0] == 'y' || line[0] == 'Y');
 }
 
+static void invoke_print_tasks(struct coa_tool *t, const json_t *page)
+{
+    struct winsize window = {0};
+    struct mk_buf lines = {0};
+
+    ioctl(STDOUT_FILENO, TIOCGWINSZ, &window);
+    door_task_lines(&lines, page, window.ws_col > 0 ? window.ws_col : UINT16_MAX);
+    coa_tool_print_buf(t, &lines);
+}
+
 static int invoke_report(const struct invocation *v, json_t *value)
 {
     struct coa_tool *t = v->tool;
@@ -282,6 +322,9 @@ static int invoke_report(const struct invocation *v, json_t *value)
 
     if (v->only != NULL && web_has(value, v->only) && !t->json)
         coa_tool_print(t, "%s", web_get_text(value, v->only));
+    else if (strcmp(v->name, "tasks") == 0 && web_has(value, "items") && !t->json &&
+             isatty(STDOUT_FILENO))
+        invoke_print_tasks(t, value);
     else if (error == NULL || t->json || web_has(error, "untrusted") || web_has(error, "once"))
         door_outline(t, value);
     return error == NULL ? 0 : coa_tool_error(t, err, "%s: %s", code, web_get_text(error, "what"));

@@ -47,12 +47,14 @@ static void schema_expand(json_t *file, const char *section, const char *shared)
 static json_t *schema_listed_rule(const json_t *rule, bool required)
 {
     json_t *listed = json_deep_copy(rule), *description;
-    bool has_blank = web_has(rule, "default") || web_is(rule, "type", "array") ||
+    bool has_blank = web_has(rule, "default") ||
+                     (web_is(rule, "type", "array") && !web_has(rule, "clearable")) ||
                      web_is(rule, "type", "boolean") ||
                      (web_is(rule, "type", "string") && !web_has(rule, "enum"));
 
     if (web_has(listed, "minLength")) /* of `once`, whose length a model need not mind */
         json_object_del(listed, "maxLength");
+    json_object_del(listed, "clearable"); /* ours: [] is a value */
     json_object_del(listed, "minLength");
     json_object_del(listed, "minItems");
     json_object_del(listed, "maxItems");
@@ -169,6 +171,7 @@ json_t *door_schema_open(void)
     const char *name;
 
     json_object_update(tools, json_object_get(schema, "later_tools"));
+    json_object_update_recursive(schema, json_object_get(schema, "later_texts"));
     json_object_foreach(tools, name, tool)
     {
         schema_unrequire_once(tool);

@@ -26,6 +26,7 @@ MK_SEQ_DEFINE(door_folders, mk_text, SCOPES_MAX, 0)
     F(S, mk_text, take_task)    \
     F(S, mk_text, finish_task)  \
     F(S, mk_text, review_task)  \
+    F(S, mk_text, update_task)  \
     F(S, mk_text, mail)         \
     F(S, mk_text, hold)         \
     F(S, mk_text, write)        \
@@ -201,6 +202,15 @@ static struct rate mandate_rate_of(const json_t *mandate, const char *tool)
     return mandate_rate(web_get_str(may, tool));
 }
 
+/* Mandates of 0.3.0 cannot name update_task. An agent that may cancel a task and post it again
+ * gains little by editing it, provided that edits use up the same rate. */
+static bool mandate_updates_as_posts(const json_t *mandate, const char *tool)
+{
+    return strcmp(tool, "update_task") == 0 && !web_has(json_object_get(mandate, "may"), tool) &&
+           mandate_rate_of(mandate, "post_task").count > 0 &&
+           mandate_rate_of(mandate, "review_task").count > 0;
+}
+
 bool door_mandate_offers(const json_t *mandate, const char *tool)
 {
     json_t *rates = json_object_get(json_object_get(mandate, "may"), tool), *rate;
@@ -211,7 +221,7 @@ bool door_mandate_offers(const json_t *mandate, const char *tool)
     {
         offered |= mandate_rate(web_str(rate)).count > 0;
     }
-    return offered;
+    return offered || mandate_updates_as_posts(mandate, tool);
 }
 
 uint64_t door_mandate_left(const json_t *mandate, struct door_deeds *past, uint64_t now_ms)
@@ -230,8 +240,8 @@ static uint64_t mandate_wait_ms(struct rate rate, const struct door_deeds *past,
                : 0;
 }
 
-struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds *past,
-                                       const struct door_deed *deed)
+static struct door_verdict mandate_judge(const json_t *mandate, struct door_deeds *past,
+                                         const struct door_deed *deed)
 {
     struct rate rate = mandate_rate_of(mandate, deed->tool);
     struct rate mail =
@@ -251,4 +261,18 @@ struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds 
     return (struct door_verdict){.confirm =
                                      rate.confirm || mail.confirm ||
                                      deed->microusd > web_get_number(mandate, "confirm_over")};
+}
+
+struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds *past,
+                                       const struct door_deed *deed)
+{
+    const struct door_deed post = {"post_task", deed->at_ms, deed->microusd};
+    struct door_verdict verdict;
+
+    if (!mandate_updates_as_posts(mandate, deed->tool))
+        return mandate_judge(mandate, past, deed);
+    verdict = mandate_judge(mandate, past, &post);
+    verdict.confirm |= mandate_rate_of(mandate, "review_task").confirm;
+    verdict.counts_as = post.tool;
+    return verdict;
 }

@@ -24,9 +24,10 @@ enum door_compatibility {
 enum door_compatibility door_mandate_compatibility(const json_t *mandate, bool in_society);
 
 struct door_verdict {
-    const char *refused; /* "may", "until", "rate", "per_act", "per_day"; NULL: allowed */
-    uint64_t retry_ms;   /* of "rate" */
-    bool confirm;        /* a person must allow it */
+    const char *refused;   /* "may", "until", "rate", "per_act", "per_day"; NULL: allowed */
+    uint64_t retry_ms;     /* of "rate" */
+    bool confirm;          /* a person must allow it */
+    const char *counts_as; /* the tool whose rate it uses up, if that is not its own; else NULL */
 };
 /** A deed of `write` is named "write SURFACE". One of `say` is bound by the rate of `mail` too. */
 struct door_verdict door_mandate_judge(const json_t *mandate, struct door_deeds *past,

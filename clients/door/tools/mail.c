@@ -5,6 +5,7 @@
  * whole committee can put words into an author's mouth. */
 #include "door/calls/names.h"
 #include "door/directory/home.h"
+#include "door/tools/tasks/tasks.h"
 #include "door/tools/workspace.h"
 
 #include <mosaik/values.h>
@@ -139,6 +140,7 @@ json_t *door_mail_row(struct door_call *c, const struct door_surface *mail, uint
         "attachments",
         door_attachments_shown((struct mk_ids){letter.attachments.v, letter.attachments.n}),
         "untrusted", c->raw ? json_incref(text) : door_shown(text, SHOWN_MAX, web_str(ref).p));
+    json_object_set_new(row, "tasks", door_tasks_cited(c, letter.act.cites));
     json_decref(text);
     json_decref(ref);
     return row;

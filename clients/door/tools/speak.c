@@ -9,6 +9,7 @@
 #include "agent/agent.h"
 #include "door/calls/names.h"
 #include "door/tools/table.h"
+#include "door/tools/tasks/tasks.h"
 #include "door/tools/workspace.h"
 
 #include <mosaik/refusal.h>
@@ -275,8 +276,8 @@ static void speak_say(struct door_call *c)
     struct voice_act act = {.seq = speak_next(c), .body = mk_str_bytes(text)};
     struct mk_opt_peer to;
 
-    if (act.seq == 0 || !speak_addressee(c, &act.to, &to) || !door_cites(c, &act.cites, NULL) ||
-        !speak_plan_delivery(c, &act, &to))
+    if (act.seq == 0 || !speak_addressee(c, &act.to, &to) ||
+        !door_cites_with_tasks(c, &act.cites, NULL) || !speak_plan_delivery(c, &act, &to))
         return;
     for (size_t i = 0; i < voice_kind_type.n_fields; i++) {
         if (strcasecmp(voice_kind_type.fields[i].name, web_get_text(c->arguments, "kind")) == 0)
@@ -326,7 +327,7 @@ static void speak_forecast(struct door_call *c)
         if (door_need_time(c, f.surface))
             door_fail(c, "stale", "question: it has closed");
     } else if (speak_probabilities(c, p, q.event.u.ask.outcomes) &&
-               door_cites(c, &forecast.cites, &f)) {
+               door_cites_with_tasks(c, &forecast.cites, &f)) {
         forecast.question = q.question;
         forecast.p = (struct voice_probabilities){p, q.event.u.ask.outcomes};
         speak_send(c, VOICE_FORECASTS, &forecast, &f);
@@ -341,7 +342,7 @@ static void speak_label(struct door_call *c)
     struct door_found f;
 
     if (opinion.seq == 0 || !door_find(c, &f, "input", json_object_get(c->arguments, "input")) ||
-        !door_cites(c, &opinion.cites, &f))
+        !door_cites_with_tasks(c, &opinion.cites, &f))
         return;
     opinion.input = f.pointer.commit;
     speak_send(c, VOICE_OPINIONS, &opinion, &f);

@@ -30,6 +30,7 @@
     X(say)            \
     X(take_task)      \
     X(tasks)          \
+    X(update_task)    \
     X(verify)         \
     X(wait)           \
     X(write)

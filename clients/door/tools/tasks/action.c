@@ -12,6 +12,18 @@ const struct mk_head *door_tasks_head(const struct door_board *v)
     return &mk_archive_status(v->traces->archive)->newest->head;
 }
 
+/* An edit or a note leaves the same trace as an empty result for review. */
+static bool action_is_update(const struct door_board *v, const struct board_trace *t)
+{
+    const struct board_card *card;
+
+    if (t->event.tag != board_event_Marked || t->body.n > 0 ||
+        board_copy_detail(&v->copy, &t->task).updated < t->seq)
+        return false;
+    return board_copy_find(&v->copy, &card, &t->task, sizeof t->task) != 0 || !card->result.some ||
+           card->result.v.seq != t->seq;
+}
+
 bool door_tasks_traced(const struct door_board *v, struct board_trace *ret, unsigned events)
 {
     const struct door_call *c = v->call;
@@ -21,7 +33,7 @@ bool door_tasks_traced(const struct door_board *v, struct board_trace *ret, unsi
          c->record != NULL && i > web_get_number(c->record, "from") && door_board_trace(v, ret, i);
          i--) {
         if ((events & 1u << ret->event.tag) != 0 && mk_id_eq(&ret->task, &id) &&
-            mk_peer_eq(&ret->author, &c->door->key.peer))
+            mk_peer_eq(&ret->author, &c->door->key.peer) && !action_is_update(v, ret))
             return true;
     }
     return false;
@@ -68,6 +80,17 @@ const struct door_found *door_tasks_posting(const struct door_board *v,
     return found;
 }
 
+/* `from` tells this action from one that had the same `once` on an earlier day. */
+uint64_t door_tasks_nonce(const struct door_board *v)
+{
+    const struct door_call *c = v->call;
+    const struct mk_id secret = door_act_secret(
+        c->door, c->arguments,
+        c->record != NULL ? web_get_number(c->record, "from") : door_tasks_head(v)->index);
+
+    return mk_read_u64le(&(struct mk_reader){secret.b, sizeof secret.b});
+}
+
 void door_tasks_send(const struct door_board *v, const struct mk_id *id,
                      const struct board_command *command, const struct board_card *card)
 {
@@ -90,7 +113,7 @@ void door_tasks_refuse(const struct door_board *v, const struct board_card *card
         "Nobody holds it. Take it with coalition_take_task first.",
         "It becomes ready when the tasks of its `waits_for` are done. Take another meanwhile.",
         "Another agent has it. Leave it; coalition_take_task without `task` finds a free one.",
-        "Its result waits for its author's review. Go on with another task.",
+        "Its result waits for a review. Go on with another task.",
         "coalition_tasks shows its result.",
         "Its author can open it again with the verdict redo.",
         "Stop working on it."};
@@ -98,9 +121,12 @@ void door_tasks_refuse(const struct door_board *v, const struct board_card *card
 
     door_fail(c, "stale", "task: %s; its state is %s", what, door_task_state(v, card));
     door_advise(c, board_stage_at(card, v->copy.now_ms) == board_stage_Held &&
-                           board_is_worker(card, &c->door->key.peer)
+                           door_task_is_mine(v, card)
                        ? "You hold it. End that with coalition_finish_task."
                        : next[board_stage_at(card, v->copy.now_ms)]);
+    if (card->stage.tag == board_stage_Blocked && card->stuck != 0)
+        door_advise(c, "A task that it waits for has failed or was cancelled. Its author can "
+                       "reopen that, or change `after` with coalition_update_task.");
 }
 
 void door_tasks_succeed(const struct door_board *v, const char *state, uint64_t seq)
@@ -148,7 +174,7 @@ bool door_tasks_refresh(struct door_call *c, json_t *io)
 
 bool door_tasks_holds(const struct door_board *v, const struct board_card *card)
 {
-    return card->stage.tag == board_stage_Held && board_is_worker(card, &v->call->door->key.peer);
+    return card->stage.tag == board_stage_Held && door_task_is_mine(v, card);
 }
 
 bool door_tasks_bytes(struct door_call *c, struct mk_bytes *ret, const char *name, unsigned most)
@@ -179,7 +205,7 @@ bool door_tasks_attachments(struct door_call *c, struct board_attachments *ret)
     return true;
 }
 
-bool door_tasks_after(struct door_board *v, struct board_after *ret)
+static bool action_after(struct door_board *v, struct board_after *ret)
 {
     json_t *list = json_object_get(v->call->arguments, "after");
     struct mk_id *ids = mk_arena_take(&v->call->arena, BOARD_AFTER_MAX * sizeof *ids);
@@ -194,6 +220,30 @@ bool door_tasks_after(struct door_board *v, struct board_after *ret)
     return true;
 }
 
+bool door_tasks_fields(struct door_board *v, struct board_fields *ret, uint16_t *ret_set)
+{
+    static const struct {
+        const char *name;
+        uint16_t bit;
+    } fields[] = {{"priority", BOARD_SET_PRIORITY}, {"parent", BOARD_SET_PARENT},
+                  {"assignee", BOARD_SET_ASSIGNEE}, {"reviewer", BOARD_SET_REVIEWER},
+                  {"after", BOARD_SET_AFTER},       {"tags", BOARD_SET_TAGS}};
+    const json_t *arguments = v->call->arguments;
+
+    *ret = (struct board_fields){BOARD_PRIORITY_DEFAULT,
+                                 .review = json_is_true(json_object_get(arguments, "review"))};
+    *ret_set = 0;
+    for (size_t i = 0; i < MK_COUNT(fields); i++)
+        if (web_has(arguments, fields[i].name))
+            *ret_set |= fields[i].bit;
+    if (web_has(arguments, "priority"))
+        ret->priority = (uint8_t)web_get_number(arguments, "priority");
+    return door_tasks_tags(v->call, &ret->tags) && action_after(v, &ret->after) &&
+           door_board_task_argument(v, &ret->parent, "parent") &&
+           door_board_member_argument(v, &ret->assignee, "assignee") &&
+           door_board_member_argument(v, &ret->reviewer, "reviewer");
+}
+
 bool door_tasks_named(struct door_board *v, const struct board_card **ret)
 {
     return door_board_find(v, ret, "task", json_object_get(v->call->arguments, "task"));
@@ -204,14 +254,5 @@ bool door_tasks_need_revision(const struct door_board *v, const char *what)
     return v->revised ||
            door_fail(v->call, "refused",
                      "%s: the board offers that once every member of its committee is upgraded",
-                     what);
-}
-
-bool door_tasks_need_history(const struct door_board *v, const char *what)
-{
-    return v->has_history ||
-           door_fail(v->call, "refused",
-                     "%s: the board can store that once every member of its committee is upgraded; "
-                     "until then, send it with coalition_say",
                      what);
 }

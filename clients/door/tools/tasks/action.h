@@ -23,6 +23,8 @@ bool door_tasks_unsent(const struct door_board *v);
 /** The task's first trace, to cite it and to show it to a person; NULL: it is held no more. */
 const struct door_found *door_tasks_posting(const struct door_board *v,
                                             const struct board_card *card);
+/** The same each time that the action is sent. */
+uint64_t door_tasks_nonce(const struct door_board *v);
 /** Journals the action and sends its command. card is NULL for a post. */
 void door_tasks_send(const struct door_board *v, const struct mk_id *id,
                      const struct board_command *command, const struct board_card *card);
@@ -40,9 +42,9 @@ bool door_tasks_holds(const struct door_board *v, const struct board_card *card)
 bool door_tasks_bytes(struct door_call *c, struct mk_bytes *ret, const char *name, unsigned most);
 bool door_tasks_tags(struct door_call *c, struct board_tags *ret);
 bool door_tasks_attachments(struct door_call *c, struct board_attachments *ret);
-bool door_tasks_after(struct door_board *v, struct board_after *ret);
+/** *ret_set has the BOARD_SET_... of those that the call names. */
+bool door_tasks_fields(struct door_board *v, struct board_fields *ret, uint16_t *ret_set);
 bool door_tasks_named(struct door_board *v, const struct board_card **ret);
 bool door_tasks_need_revision(const struct door_board *v, const char *what);
-bool door_tasks_need_history(const struct door_board *v, const char *what);
 
 #endif

@@ -25,6 +25,21 @@ static struct board_command tasks_ending(const struct door_board *v, const struc
     const bool cites = json_array_size(json_object_get(arguments, "cites")) > 0;
     const struct mk_str reason = web_get_str(arguments, "result");
 
+    /* Programs of 0.2.0 give a task back on any exception. GiveBack counts that, and so ends the
+     * loop. */
+    if (v->has_details &&
+        (!v->call->as_0_2 || tasks_hands_in(arguments) || tasks_explains(v->call, s) || cites))
+        return (struct board_command){
+            board_command_Conclude,
+            .u.conclude = {
+                s->task,
+                door_task_label(v),
+                door_tasks_nonce(v),
+                s->fence,
+                {!tasks_hands_in(arguments), {failed ? board_cause_Failed : board_cause_GivenBack}},
+                .text = s->result,
+                .cites = s->cites,
+                .attachments = s->attachments}};
     if (tasks_hands_in(arguments) && v->revised)
         return (struct board_command){board_command_Submit, .u.submit = *s};
     if (tasks_hands_in(arguments))
@@ -32,17 +47,28 @@ static struct board_command tasks_ending(const struct door_board *v, const struc
                                       .u.done = {s->task, s->fence, s->result, s->cites}};
     if (!v->revised)
         return (struct board_command){board_command_Release, .u.release = {s->task, s->fence}};
-    if (tasks_explains(v->call, s) || (cites && v->has_history))
-        return (struct board_command){
-            board_command_Explain,
-            .u.explain = {s->task,
-                          s->fence,
-                          {failed ? board_cause_Failed : board_cause_GivenBack},
-                          reason,
-                          s->cites,
-                          s->attachments}};
     return (struct board_command){failed ? board_command_Fail : board_command_GiveBack,
                                   .u.fail = {s->task, s->fence, reason}};
+}
+
+static bool finish_is_allowed(const struct door_board *v, const struct board_card *card)
+{
+    const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
+
+    return card->stage.tag == board_stage_Held && board_is_worker(card, &v->call->door->key.peer) &&
+           board_label_may_finish(&detail.worker, door_task_label(v));
+}
+
+static void finish_warn_if_outdated(const struct door_board *v, const struct mk_id *task)
+{
+    const struct board_detail detail = board_copy_detail(&v->copy, task);
+
+    if (tasks_hands_in(v->call->arguments) &&
+        detail.text_version > mk_max(detail.worked_version, 1))
+        json_object_update_new(v->call->result,
+                               json_pack("{s:b,s:s}", "result_outdated", true, "note",
+                                         "The task's text changed after you took it. Read it, and "
+                                         "add a note if your result does not cover it."));
 }
 
 static void tasks_finish(struct door_call *c)
@@ -60,6 +86,7 @@ static void tasks_finish(struct door_call *c)
                               ? DOOR_EVENT(Done) | DOOR_EVENT(Marked)
                               : DOOR_EVENT(Released) | DOOR_EVENT(Lapsed))) {
         door_tasks_finished(&v, &trace);
+        finish_warn_if_outdated(&v, &trace.task);
         if (!v.revised && trace.body.n < web_get_str(c->arguments, "result").n)
             json_object_set_new(
                 c->result, "note",
@@ -68,15 +95,16 @@ static void tasks_finish(struct door_call *c)
         return;
     }
     if (!door_tasks_unsent(&v) || !door_tasks_named(&v, &card) ||
-        !door_tasks_bytes(c, &s.result, "result", BOARD_BODY_MAX) ||
+        !door_tasks_bytes(c, &s.result, "result", BOARD_TEXT_MAX) ||
+        (s.result.n > BOARD_BODY_MAX && !door_board_need_details(&v, "a result over 16 KiB")) ||
         !door_tasks_attachments(c, &s.attachments) ||
         (s.attachments.n > 0 && !door_tasks_need_revision(&v, "attachments")) ||
         (tasks_explains(c, &s) &&
-         !door_tasks_need_history(&v, s.attachments.n > 0 ? "attachments"
+         !door_board_need_details(&v, s.attachments.n > 0 ? "attachments"
                                                           : "a reason over 1024 bytes")) ||
-        !door_cites(c, &s.cites, door_tasks_posting(&v, card)))
+        !door_cites_with_tasks(c, &s.cites, door_tasks_posting(&v, card)))
         return;
-    if (!door_tasks_holds(&v, card)) {
+    if (!finish_is_allowed(&v, card)) {
         door_tasks_refuse(&v, card, "you do not hold it");
         return;
     }

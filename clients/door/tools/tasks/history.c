@@ -1,99 +1,132 @@
-/* history.c - what was said about a task: its history on the board, and mail that cites it.
- *
- * Each list shows the newest entries that fit a page, whole, and counts those that it leaves out.
- */
+/* history.c - what happened to a task: its timeline, and the messages that cite it. */
 #include "door/calls/names.h"
 #include "door/tools/workspace.h"
-#include "door/tools/tasks/tasks.h"
+#include "door/tools/tasks/pages.h"
 
 #include <mosaik/values.h>
 
-static json_t *history_row(const struct door_board *v, const struct mk_peer *by,
-                           struct mk_bytes text, struct mk_ids attachments)
+/* In the order of BOARD_SET_... */
+static const char *const field_names[] = {"text",     "priority", "parent", "assignee",
+                                          "reviewer", "review",   "after",  "tags"};
+
+/* --- the timeline ----------------------------------------------------------------------------- */
+
+const struct board_record *door_task_record(const struct door_board *v, const struct mk_id *task,
+                                            uint64_t index)
 {
-    return json_pack("{s:o,s:o*,s:o}", "by", door_name_of(v->call->door, by), "attachments",
-                     door_attachments_shown(attachments), "untrusted", door_task_words(v, text));
-}
-
-/* It takes the rows, which are oldest first. A program gets them all. */
-static void history_put(const struct door_board *v, json_t *io, const char *key, json_t *rows)
-{
-    size_t first = json_array_size(rows), bytes = 0;
-
-    while (first > 0 && (v->call->raw || bytes < DOOR_PAGE_BYTES / 2))
-        bytes += door_size(json_array_get(rows, --first));
-    if (first > 0)
-        web_set_number(io, mk_arena_printf(&v->call->arena, "%s_omitted", key), first);
-    while (first > 0)
-        json_array_remove(rows, --first);
-    if (json_array_size(rows) > 0)
-        json_object_set(io, key, rows);
-    json_decref(rows);
-}
-
-/* --- the board's notes ------------------------------------------------------------------------ */
-
-static const struct board_note *history_note(const struct door_board *v,
-                                             const struct mk_archive_state *notes,
-                                             const struct board_note_key *key)
-{
+    const struct board_note_key key = {*task, (uint32_t)index};
     struct mk_arena *a = &v->call->arena;
     struct mk_bytes value;
 
-    if (mk_archive_get(notes, mk_encode_in(a, &board_note_key_type, key), &value) != 0)
+    if (v->copy.get(v->copy.arg, BOARD_TIMELINE, mk_encode_in(a, &board_note_key_type, &key),
+                    &value) != 0)
         return NULL;
-    return mk_decode_in(a, &board_note_type, value);
+    return mk_decode_in(a, &board_record_type, value);
 }
 
-/* Does the task's `last` or `redo` show all of it? */
-static bool history_is_on_card(const struct door_board *v, const struct board_card *card,
-                               const struct board_note *note)
+json_t *door_task_actor(const struct door_board *v, const struct board_record *r)
 {
-    return card->last.some && card->last.v.seq == note->seq && note->attachments.n == 0 &&
-           board_stage_at(card, v->copy.now_ms) == card->stage.tag &&
-           mk_bytes_eq(note->text, mk_str_bytes(card->last.v.reason));
+    json_t *name = door_name_of(v->call->door, &r->by), *labelled;
+
+    if (r->worker.n == 0 || !board_label_is_valid(r->worker))
+        return name;
+    labelled = json_sprintf("%s/%.*s", web_str(name).p, (int)r->worker.n, r->worker.p);
+    json_decref(name);
+    return labelled;
 }
 
-static bool history_put_notes(const struct door_board *v, json_t *io, const struct board_card *card)
+json_t *door_task_changed(unsigned fields)
 {
-    const struct door_surface *s = door_board_need(v, BOARD_HISTORY);
-    const struct mk_archive_state *notes;
-    const struct board_note *note;
-    json_t *rows;
+    json_t *names = json_array();
 
-    if (s == NULL)
-        return false;
-    notes = door_present(s);
-    rows = json_array();
-    for (struct board_note_key key = {card->id}; (note = history_note(v, notes, &key)) != NULL;
-         key.index++) {
-        json_t *row;
+    for (size_t i = 0; i < MK_COUNT(field_names); i++)
+        if ((fields & 1u << i) != 0)
+            json_array_append_new(names, json_string(field_names[i]));
+    return names;
+}
 
-        if (history_is_on_card(v, card, note))
-            continue;
-        row = json_pack("{s:s}", "cause",
-                        note->cause.some ? door_task_causes[note->cause.v.tag] : "result");
-        json_object_update_new(
-            row, history_row(v, &note->by, note->text,
-                             (struct mk_ids){note->attachments.v, note->attachments.n}));
-        json_array_append_new(rows, row);
+/* The values that an edit replaced. The old text goes there too, so nobody takes it for the task.
+ */
+static void history_put_edit(const struct door_board *v, struct door_task_entry *io,
+                             const struct board_edit *edit)
+{
+    const struct board_fields *f = &edit->from;
+    json_t *after = json_array(), *was, *words = json_object();
+
+    for (size_t i = 0; i < f->after.n; i++)
+        json_array_append_new(after, door_task_name_of(v, &f->after.v[i]));
+    was = json_pack("{s:i,s:o?,s:o?,s:o?,s:b,s:o}", "priority", f->priority, "parent",
+                    f->parent.some ? door_task_name_of(v, &f->parent.v) : NULL, "assignee",
+                    door_task_member(v, &f->assignee), "reviewer",
+                    door_task_member(v, &f->reviewer), "review", f->review, "after", after);
+    for (size_t i = 0; i < MK_COUNT(field_names); i++)
+        if ((edit->changed & 1u << i) == 0)
+            json_object_del(was, field_names[i]);
+    if ((edit->changed & BOARD_SET_TAGS) != 0)
+        json_object_set_new(words, "tags",
+                            f->tags.n > 0 ? door_task_tags(v, f->tags) : json_array());
+    if (io->text.n > 0 || json_object_size(words) > 0)
+        json_object_set(was, "untrusted", words);
+    json_decref(words);
+    json_object_set_new(io->row, "changed", door_task_changed(edit->changed));
+    json_object_set_new(io->row, "was", was);
+    io->holder = json_object_get(was, "untrusted");
+    io->key = "text";
+}
+
+/* NULL: it is not shown. A model is spared the claims. */
+static const char *history_cause(const struct door_board *v, const struct board_record *r)
+{
+    switch ((enum board_kind_tag)r->kind.tag) {
+    case board_kind_Note:
+        return "note";
+    case board_kind_Edited:
+        return "edited";
+    case board_kind_Claimed:
+        return v->call->raw ? "claimed" : NULL;
+    case board_kind_Result:
+        return "result";
+    case board_kind_Outcome:
+        return door_task_causes[r->kind.u.outcome.cause.tag];
+    case board_kind_Imported:
+        break;
     }
-    history_put(v, io, "history", rows);
-    return true;
+    return NULL;
 }
 
-/* --- mail ------------------------------------------------------------------------------------- */
+static struct door_task_entry history_entry(const struct door_board *v,
+                                            const struct board_card *card, uint64_t i)
+{
+    const struct board_record *r = door_task_record(v, &card->id, i);
+    struct door_task_entry e = {.key = "untrusted"};
+
+    /* The present result is shown beside the text. */
+    if (r == NULL || history_cause(v, r) == NULL ||
+        board_copy_detail(&v->copy, &card->id).result == i + 1)
+        return e;
+    e.text = r->text;
+    e.row = e.holder =
+        json_pack("{s:s,s:o,s:o*,s:o*,s:o*}", "cause", history_cause(v, r), "by",
+                  door_task_actor(v, r), "at", door_task_date(r->at_ms), "attachments",
+                  door_attachments_shown((struct mk_ids){r->attachments.v, r->attachments.n}),
+                  "source", door_task_source(v, &r->source));
+    if (r->kind.tag == board_kind_Edited || r->kind.tag == board_kind_Result)
+        web_set_number(e.row, "version", r->version);
+    if (r->kind.tag == board_kind_Edited)
+        history_put_edit(v, &e, &r->kind.u.edited);
+    return e;
+}
+
+/* --- messages --------------------------------------------------------------------------------- */
 
 static bool history_is_cited(const struct door_board *v, const struct board_card *card,
                              struct voice_cites cites)
 {
-    const struct mk_id *traces = &mk_archive_status(v->traces->archive)->newest->head.surface;
-
     for (size_t i = 0; i < cites.n; i++) {
         const uint64_t seq = cites.v[i].clock;
         struct board_trace trace;
 
-        if (mk_id_eq(&cites.v[i].surface, traces) &&
+        if (mk_id_eq(&cites.v[i].surface, &v->traces->id) &&
             (seq == card->posted || (seq > card->posted && door_board_trace(v, &trace, seq) &&
                                      mk_id_eq(&trace.task, &card->id))))
             return true;
@@ -101,48 +134,43 @@ static bool history_is_cited(const struct door_board *v, const struct board_card
     return false;
 }
 
-/* A workspace that is down holds up no task for long. */
-static bool history_put_mail(const struct door_board *v, json_t *io, const struct board_card *card)
+static struct door_task_entry history_message(const struct door_board *v,
+                                              const struct board_card *card, uint64_t i)
 {
-    struct door_surface *mail = door_workspace(v->call->door, WORKSPACE_MAIL);
-    bool coming = false;
-    const struct mk_archive_status *status = door_peek(v->call->door, mail, &coming);
-    json_t *rows;
+    const struct door_surface *mail = door_workspace(v->call->door, WORKSPACE_MAIL);
+    struct door_task_entry e = {.key = "untrusted"};
+    struct workspace_letter letter;
+    struct mk_arena a = {0};
 
-    if (status == NULL)
-        return !coming || door_patience_ended(v->call);
-    rows = json_array();
-    for (uint64_t i = status->first; i <= status->last; i++) {
-        struct workspace_letter letter;
-        struct mk_arena a = {0};
-
-        if (door_decode(&letter, mail, &workspace_surfaces[WORKSPACE_MAIL], i, &a) &&
-            history_is_cited(v, card, letter.act.cites) && door_mail_is_genuine(mail, i, &letter))
-            json_array_append_new(
-                rows, history_row(v, &letter.author, letter.act.body,
-                                  (struct mk_ids){letter.attachments.v, letter.attachments.n}));
-        mk_arena_done(&a);
+    if (door_decode(&letter, mail, &workspace_surfaces[WORKSPACE_MAIL], i, &a) &&
+        history_is_cited(v, card, letter.act.cites) && door_mail_is_genuine(mail, i, &letter)) {
+        e.text = mk_arena_bytes(&v->call->arena, letter.act.body);
+        e.row = e.holder = json_pack(
+            "{s:o,s:o*,s:o*}", "by", door_name_of(v->call->door, &letter.author), "at",
+            door_task_date(letter.sent_ms), "attachments",
+            door_attachments_shown((struct mk_ids){letter.attachments.v, letter.attachments.n}));
     }
-    history_put(v, io, "messages", rows);
-    return true;
+    mk_arena_done(&a);
+    return e;
 }
 
-bool door_task_put_history(const struct door_board *v, json_t *io, const struct board_card *card)
+bool door_task_lists(const struct door_board *v, struct door_task_list ret[DOOR_TASK_LISTS],
+                     const struct board_card *card)
 {
-    /* A first attempt has no notes, so most workers never follow that map. */
-    const bool may_have_notes =
-        card->fence > 1 || card->last.some || card->stage.tag == board_stage_Done;
+    struct door *d = v->call->door;
+    const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
+    /* Most workers then never follow the timeline. */
+    const bool only_claimed = !v->call->raw && detail.records == 1 && detail.created_ms > 0 &&
+                              card->stage.tag == board_stage_Held;
+    const uint32_t records = only_claimed ? 0 : detail.records;
+    bool coming = false;
+    const struct mk_archive_status *mail = door_peek(d, door_workspace(d, WORKSPACE_MAIL), &coming);
 
-    return (!v->has_history || !may_have_notes || history_put_notes(v, io, card)) &&
-           history_put_mail(v, io, card);
-}
-
-json_t *door_task_briefing(const struct door_board *v, const struct board_card *card)
-{
-    json_t *details = door_task_details(v, card);
-
-    if (details != NULL && door_task_put_history(v, details, card))
-        return details;
-    json_decref(details);
-    return NULL;
+    ret[DOOR_TASK_HISTORY] = (struct door_task_list){"history", 0, records, history_entry};
+    ret[DOOR_TASK_MESSAGES] =
+        (struct door_task_list){"messages", mail != NULL ? mail->first : 0,
+                                mail != NULL ? mail->last + 1 : 0, history_message};
+    /* A workspace that is down holds up no task for long. */
+    return (records == 0 || door_task_record(v, &card->id, records - 1) != NULL) &&
+           (mail != NULL || !coming || door_patience_ended(v->call));
 }

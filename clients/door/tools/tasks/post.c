@@ -3,27 +3,59 @@
 #include "door/tools/tasks/action.h"
 #include "society/numbers.h"
 
+/* Does the call name another task or a member? */
+static bool post_has_links(const json_t *arguments)
+{
+    return json_array_size(json_object_get(arguments, "after")) > 0 ||
+           web_has(arguments, "parent") || web_has(arguments, "assignee") ||
+           web_has(arguments, "reviewer");
+}
+
+/* What a board needs revision 3 for, or NULL. */
+static const char *post_new_feature(const struct board_create *p)
+{
+    if (p->text.n > BOARD_BODY_MAX)
+        return "a text over 16 KiB";
+    if (p->fields.priority != BOARD_PRIORITY_DEFAULT || p->fields.parent.some ||
+        p->fields.assignee.some || p->fields.reviewer.some)
+        return "priority, parent, assignee, reviewer";
+    return NULL;
+}
+
+static bool post_is_plain(const struct board_create *p)
+{
+    return post_new_feature(p) == NULL && !p->fields.review && p->fields.tags.n == 0 &&
+           p->fields.after.n == 0 && p->attachments.n == 0;
+}
+
 /* A plain post needs nothing of the board but its traces, and is one that revision 0 knows. */
 static bool tasks_plan(struct door_board *v, struct board_command *ret)
 {
     struct door_call *c = v->call;
-    struct board_plan plan = {.review = json_is_true(json_object_get(c->arguments, "review"))};
+    struct board_create p = {door_tasks_nonce(v), door_task_label(v)};
+    const struct board_fields *f = &p.fields;
 
-    if (!door_tasks_bytes(c, &plan.body, "text", BOARD_BODY_MAX) ||
-        !door_tasks_tags(c, &plan.tags) || !door_tasks_attachments(c, &plan.attachments) ||
-        !door_cites(c, &plan.cites, NULL))
+    v->has_details = door_board_had_details(c->door);
+    if (!door_tasks_bytes(c, &p.text, "text", BOARD_TEXT_MAX) ||
+        !door_tasks_attachments(c, &p.attachments) || !door_cites_with_tasks(c, &p.cites, NULL) ||
+        (post_has_links(c->arguments) && !door_tasks_view(v, c)) ||
+        !door_tasks_fields(v, &p.fields, &(uint16_t){0}))
         return false;
-    if (!plan.review && plan.tags.n == 0 && plan.attachments.n == 0 &&
-        json_array_size(json_object_get(c->arguments, "after")) == 0) {
-        *ret = (struct board_command){board_command_Post, .u.post = {0, plan.body, plan.cites}};
+    if (!v->has_details && (!post_is_plain(&p) || mk_str_is(p.worker, BOARD_OWNER_LABEL)) &&
+        !door_tasks_view(v, c))
+        return false;
+    if (v->has_details || post_new_feature(&p) != NULL) {
+        *ret = (struct board_command){board_command_Create, .u.create = p};
+        return door_board_need_details(v, post_new_feature(&p));
+    }
+    if (post_is_plain(&p)) {
+        *ret = (struct board_command){board_command_Post, .u.post = {p.nonce, p.text, p.cites}};
         return true;
     }
-    if (!door_tasks_view(v, c) ||
-        !door_tasks_need_revision(v, "after, tags, review, attachments") ||
-        !door_tasks_after(v, &plan.after))
-        return false;
-    *ret = (struct board_command){board_command_Plan, .u.plan = plan};
-    return true;
+    *ret =
+        (struct board_command){board_command_Plan, .u.plan = {p.nonce, p.text, p.cites, f->after,
+                                                              f->tags, f->review, p.attachments}};
+    return door_tasks_need_revision(v, "after, tags, review, attachments");
 }
 
 static void tasks_posted(struct door_call *c)
@@ -42,7 +74,6 @@ static void tasks_post(struct door_call *c)
     struct board_command command;
     struct board_entry answer;
     struct board_trace trace;
-    uint64_t nonce;
     struct mk_id id;
 
     if (!door_need(c, v.traces))
@@ -53,13 +84,8 @@ static void tasks_post(struct door_call *c)
     }
     if (!door_tasks_unsent(&v) || !tasks_plan(&v, &command))
         return;
-    /* `from` tells this post from one that had the same `once` on an earlier day. */
-    id = door_act_secret(c->door, c->arguments,
-                         c->record != NULL ? web_get_number(c->record, "from")
-                                           : door_tasks_head(&v)->index);
-    nonce = mk_read_u64le(&(struct mk_reader){id.b, sizeof id.b});
-    *(command.tag == board_command_Plan ? &command.u.plan.nonce : &command.u.post.nonce) = nonce;
-    id = society_posted_id("task|", &door_tasks_head(&v)->deployment, &c->door->key.peer, nonce);
+    id = society_posted_id("task|", &door_tasks_head(&v)->deployment, &c->door->key.peer,
+                           door_tasks_nonce(&v));
     door_tasks_send(&v, &id, &command, NULL);
 }
 

@@ -12,46 +12,64 @@ static bool tasks_verdict_explains(const struct board_card *card, struct mk_str 
            (text.n > 0 && card->stage.tag >= board_stage_Done && !repeats);
 }
 
+static bool review_check_state(const struct door_board *v, const struct board_card *card,
+                               enum board_cause_tag cause)
+{
+    if (cause == board_cause_Cancelled || card->stage.tag == board_stage_Submitted ||
+        card->stage.tag == board_stage_Done ||
+        (cause == board_cause_Redo && card->stage.tag > board_stage_Done))
+        return true;
+    door_tasks_refuse(v, card, "no result waits for a review");
+    return false;
+}
+
+/* The commands of a board before revision 3. */
+static bool review_earlier_verdict(const struct door_board *v, struct board_command *ret,
+                                   const struct board_card *card, enum board_cause_tag cause)
+{
+    const struct board_fail verdict = {card->id, card->fence,
+                                       web_get_str(v->call->arguments, "text")};
+    const bool redo = cause == board_cause_Redo, failed = card->stage.tag == board_stage_Failed;
+
+    if (cause == board_cause_Cancelled) {
+        *ret = (struct board_command){board_command_Cancel, .u.cancel = {card->id, verdict.reason}};
+        if (verdict.reason.n <= BOARD_REASON_MAX && card->stage.tag != board_stage_Cancelled)
+            return door_tasks_need_revision(v, "cancel");
+    } else if (redo && failed) {
+        *ret = (struct board_command){board_command_Release, .u.release = {card->id}};
+    } else {
+        *ret = (struct board_command){redo ? board_command_Redo : board_command_Accept,
+                                      .u.accept = verdict};
+    }
+    if (redo && !failed && card->stage.tag >= board_stage_Done)
+        return door_board_need_details(v, "reopening");
+    return !tasks_verdict_explains(card, verdict.reason) ||
+           door_board_need_details(v, "a text over 1024 bytes, or for a task that has ended");
+}
+
+/* From revision 3 on, the board decides who may review. */
 static bool tasks_verdict(const struct door_board *v, struct board_command *ret,
                           const struct board_card *card)
 {
     struct door_call *c = v->call;
-    const bool redo = web_is(c->arguments, "verdict", "redo");
-    struct board_fail verdict = {card->id, card->fence, web_get_str(c->arguments, "text")};
+    const enum board_cause_tag cause =
+        web_is(c->arguments, "verdict", "cancel") ? board_cause_Cancelled
+        : web_is(c->arguments, "verdict", "redo") ? board_cause_Redo
+                                                  : board_cause_Accepted;
 
-    if (web_is(c->arguments, "verdict", "cancel")) {
-        *ret = (struct board_command){board_command_Cancel, .u.cancel = {card->id, verdict.reason}};
-        return door_tasks_need_revision(v, "cancel");
-    }
-    if (!mk_peer_eq(&card->author, &c->door->key.peer))
+    if (!v->has_details && cause != board_cause_Cancelled &&
+        !mk_peer_eq(&card->author, &c->door->key.peer))
         return door_fail(c, "refused", "task: only its author may review it");
-    if (redo && card->stage.tag == board_stage_Failed) {
-        *ret = (struct board_command){board_command_Release, .u.release = {card->id}};
-        return true;
-    }
-    *ret = (struct board_command){redo ? board_command_Redo : board_command_Accept,
-                                  .u.accept = verdict};
-    if (card->stage.tag != board_stage_Submitted && (redo || card->stage.tag != board_stage_Done))
-        door_tasks_refuse(v, card, "no result waits for a review");
-    return c->result == NULL;
-}
-
-static bool tasks_explain_verdict(const struct door_board *v, struct board_command *io,
-                                  const struct board_card *card)
-{
-    const struct mk_str text = web_get_str(v->call->arguments, "text");
-    const bool cancels = io->tag == board_command_Cancel;
-    const struct board_cause cause = {cancels                           ? board_cause_Cancelled
-                                      : io->tag == board_command_Accept ? board_cause_Accepted
-                                                                        : board_cause_Redo};
-
-    if (!tasks_verdict_explains(card, text) ||
-        (cancels && text.n <= BOARD_REASON_MAX && card->stage.tag != board_stage_Cancelled))
-        return true;
-    *io = (struct board_command){board_command_Explain,
-                                 .u.explain = {card->id, card->fence, cause, text}};
-    return door_tasks_bytes(v->call, &(struct mk_bytes){0}, "text", BOARD_BODY_MAX) &&
-           door_tasks_need_history(v, "text");
+    /* Anybody else learns first whether they may, as the board checks that before the state. */
+    if (mk_peer_eq(&card->author, &c->door->key.peer) && !review_check_state(v, card, cause))
+        return false;
+    if (!v->has_details)
+        return review_earlier_verdict(v, ret, card, cause);
+    *ret = (struct board_command){
+        board_command_Conclude,
+        .u.conclude = {
+            card->id, door_task_label(v), door_tasks_nonce(v), card->fence, {true, {cause}}}};
+    return door_tasks_bytes(c, &ret->u.conclude.text, "text", BOARD_TEXT_MAX);
 }
 
 /* Accepting leaves the worker's trace, and cancelling twice leaves none. So the state tells. */
@@ -69,7 +87,8 @@ static void tasks_review(struct door_call *c)
         web_is(c->arguments, "verdict", "redo")) {
         door_tasks_finished(&v, &trace);
     } else if (door_tasks_answered(&v, &answer)) {
-        if (door_tasks_recorded(&v, &card, 0) && card->stage.tag >= board_stage_Done)
+        if (door_tasks_recorded(&v, &card, 0) &&
+            (card->stage.tag >= board_stage_Done || card->seq > web_get_number(c->record, "from")))
             door_tasks_succeed(&v, door_task_state(&v, card), answer.task.seq);
     } else if (door_tasks_unsent(&v) && door_tasks_named(&v, &card)) {
         if (card->stage.tag == board_stage_Done && web_is(c->arguments, "verdict", "accept") &&
@@ -78,7 +97,7 @@ static void tasks_review(struct door_call *c)
             c->result =
                 json_pack("{s:o,s:s,s:o*}", "task", door_task_name(card), "state",
                           door_task_state(&v, card), "ref", door_ref_at(v.traces, card->seq));
-        else if (tasks_verdict(&v, &command, card) && tasks_explain_verdict(&v, &command, card))
+        else if (tasks_verdict(&v, &command, card))
             door_tasks_send(&v, &card->id, &command, card);
     }
 }

@@ -1,13 +1,13 @@
-/* show.c - how tasks are shown: rows, the tool `tasks`, news, and A2A's status (tasks.h). */
+/* show.c - how tasks are shown: rows, and the tool `tasks` (tasks.h). */
 #include "door/calls/names.h"
 #include "door/tools/table.h"
-#include "door/tools/tasks/tasks.h"
+#include "door/tools/tasks/pages.h"
 #include "door/tools/workspace.h"
 
-#include <stdlib.h>
-
 #define PAGE_ROWS 25u
-#define ROW_REASON 80u /* characters */
+#define SEARCH_ROWS 10u
+#define PROGRAM_SEARCH_ROWS 100u /* a program reads all pages, and each repeats the search */
+#define ROW_REASON 80u           /* characters */
 
 /* --- rows ------------------------------------------------------------------------------------- */
 
@@ -32,6 +32,57 @@ json_t *door_task_words(const struct door_board *v, struct mk_bytes words)
     return shown;
 }
 
+json_t *door_task_name_of(const struct door_board *v, const struct mk_id *task)
+{
+    return json_string(board_copy_name(&v->copy, task).text);
+}
+
+json_t *door_task_member(const struct door_board *v, const struct mk_opt_peer *peer)
+{
+    return peer->some ? door_name_of(v->call->door, &peer->v) : NULL;
+}
+
+json_t *door_task_date(uint64_t ms)
+{
+    char text[MK_DATE_TEXT];
+
+    return ms > 0 ? json_string(mk_date_text(ms / COA_SECOND_MS, text)) : NULL;
+}
+
+static json_t *show_if_any(const struct door_board *v, struct mk_str text)
+{
+    return text.n > 0 ? door_task_words(v, mk_str_bytes(text)) : NULL;
+}
+
+json_t *door_task_source(const struct door_board *v, const struct board_opt_source *source)
+{
+    const struct board_source *s = &source->v;
+
+    if (!source->some)
+        return NULL;
+    return json_pack("{s:o}", "untrusted",
+                     json_pack("{s:o*,s:o*,s:o*,s:o*,s:o*,s:o*}", "id", show_if_any(v, s->id),
+                               "author", show_if_any(v, s->author), "assignee",
+                               show_if_any(v, s->assignee), "status", show_if_any(v, s->status),
+                               "created", door_task_date(s->created_ms), "closed",
+                               door_task_date(s->closed_ms)));
+}
+
+struct mk_str door_task_label(const struct door_board *v)
+{
+    return mk_str_of(door_worker(v->call));
+}
+
+bool door_task_is_mine(const struct door_board *v, const struct board_card *card)
+{
+    struct board_detail detail;
+
+    if (!board_is_worker(card, &v->call->door->key.peer))
+        return false;
+    detail = board_copy_detail(&v->copy, &card->id);
+    return board_label_matches(&detail.worker, door_task_label(v));
+}
+
 /* The names of those of `after` whose bits are set; NULL if there is none. */
 static json_t *show_after(const struct door_board *v, const struct board_card *card, unsigned bits)
 {
@@ -39,25 +90,23 @@ static json_t *show_after(const struct door_board *v, const struct board_card *c
 
     for (size_t i = 0; i < card->after.n; i++)
         if ((bits & 1u << i) != 0)
-            json_array_append_new(names,
-                                  json_string(board_copy_name(&v->copy, &card->after.v[i]).text));
+            json_array_append_new(names, door_task_name_of(v, &card->after.v[i]));
     return names;
 }
 
-static json_t *show_tags(const struct door_board *v, const struct board_card *card)
+json_t *door_task_tags(const struct door_board *v, struct board_tags tags)
 {
-    json_t *tags = card->tags.n > 0 ? json_array() : NULL;
+    json_t *shown = tags.n > 0 ? json_array() : NULL;
 
-    for (size_t i = 0; i < card->tags.n; i++)
-        json_array_append_new(tags, door_task_words(v, mk_str_bytes(card->tags.v[i])));
-    return tags;
+    for (size_t i = 0; i < tags.n; i++)
+        json_array_append_new(shown, door_task_words(v, mk_str_bytes(tags.v[i])));
+    return shown;
 }
 
-/* For a model it is cut after `most` characters, and then points to the task. */
-static json_t *show_reason(const struct door_board *v, const struct board_card *card,
-                           struct mk_str reason, size_t most)
+json_t *door_task_excerpt(const struct door_board *v, const struct board_card *card,
+                          struct mk_bytes words, size_t most)
 {
-    json_t *exact = reason.n > 0 ? door_body(mk_str_bytes(reason)) : NULL, *shown;
+    json_t *exact = words.n > 0 ? door_body(words) : NULL, *shown;
 
     if (exact == NULL || v->call->raw)
         return exact;
@@ -73,7 +122,7 @@ static bool show_has_lapsed(const struct door_board *v, const struct board_card 
            board_stage_at(card, v->copy.now_ms) == board_stage_Open;
 }
 
-static bool show_was_returned(const struct board_card *card)
+bool door_task_was_returned(const struct board_card *card)
 {
     return card->last.some && card->last.v.cause.tag <= board_cause_Lapsed;
 }
@@ -92,7 +141,7 @@ static json_t *show_last(const struct door_board *v, const struct board_card *ca
         return NULL;
     return json_pack("{s:s,s:o,s:o*}", "cause", door_task_causes[last->cause.tag], "by",
                      door_name_of(v->call->door, &last->by), "untrusted",
-                     show_reason(v, card, last->reason, most));
+                     door_task_excerpt(v, card, mk_str_bytes(last->reason), most));
 }
 
 /* What keeps a task that was tried from looking like a new one. */
@@ -100,7 +149,8 @@ static void show_put_setback(const struct door_board *v, json_t *row, const stru
 {
     const bool lapsed = show_has_lapsed(v, card), failed = card->stage.tag == board_stage_Failed;
 
-    if (!lapsed && !failed && !(show_was_returned(card) && card->stage.tag <= board_stage_Held))
+    if (!lapsed && !failed &&
+        !(door_task_was_returned(card) && card->stage.tag <= board_stage_Held))
         return;
     json_object_set_new(row, "last", show_last(v, card, ROW_REASON));
     if (!failed)
@@ -108,10 +158,38 @@ static void show_put_setback(const struct door_board *v, json_t *row, const stru
                        mk_sub_sat(v->terms->attempts, (uint64_t)card->lapsed + lapsed));
 }
 
+static json_t *show_priority(const struct board_detail *d)
+{
+    return d->priority != BOARD_PRIORITY_DEFAULT ? json_integer(d->priority) : NULL;
+}
+
+static void show_put_fields(const struct door_board *v, json_t *io, const struct board_detail *d)
+{
+    json_object_update_new(io,
+                           json_pack("{s:o*,s:o*,s:o*,s:o*,s:o*,s:o*}", "by_owner",
+                                     mk_str_is(d->author, BOARD_OWNER_LABEL) ? json_true() : NULL,
+                                     "priority", show_priority(d), "parent",
+                                     d->parent.some ? door_task_name_of(v, &d->parent.v) : NULL,
+                                     "assignee", door_task_member(v, &d->assignee), "reviewer",
+                                     door_task_member(v, &d->reviewer), "open_children",
+                                     d->open_children > 0 ? json_integer(d->open_children) : NULL));
+}
+
+/* A search shows less of each task, since most of its hits are not the one that was sought. */
+static json_t *show_hit(const struct door_board *v, const struct board_card *card)
+{
+    const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
+
+    return json_pack("{s:o,s:s,s:o*,s:{s:o}}", "task", door_task_name(card), "state",
+                     door_task_state(v, card), "priority", show_priority(&detail), "untrusted",
+                     "title", door_task_words(v, mk_str_bytes(card->title)));
+}
+
 json_t *door_task_row(const struct door_board *v, const struct board_card *card)
 {
     struct door *d = v->call->door;
     const enum board_stage_tag stage = board_stage_at(card, v->copy.now_ms);
+    const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
     const bool worked = card->worker.some && stage != board_stage_Open;
     json_t *row =
         json_pack("{s:o,s:s,s:o,s:o*,s:o*,s:o*}", "task", door_task_name(card), "state",
@@ -123,11 +201,14 @@ json_t *door_task_row(const struct door_board *v, const struct board_card *card)
         web_set_number(row, "minutes_left",
                        (mk_sub_sat(card->until_ms, v->copy.now_ms) + COA_MINUTE_MS / 2) /
                            COA_MINUTE_MS);
+    if (worked && detail.worker.some && board_label_is_valid(detail.worker.v))
+        json_object_set_new(row, "worker_label", show_if_any(v, detail.worker.v));
+    show_put_fields(v, row, &detail);
     show_put_setback(v, row, card);
     json_object_set_new(row, "untrusted",
                         json_pack("{s:o,s:o*}", "title",
                                   door_task_words(v, mk_str_bytes(card->title)), "tags",
-                                  show_tags(v, card)));
+                                  door_task_tags(v, card->tags)));
     return row;
 }
 
@@ -138,7 +219,7 @@ json_t *door_tasks_held(const struct door_board *v)
     for (size_t i = 0; i < v->copy.n; i++) {
         const struct board_card *card = &v->copy.cards[i];
 
-        if (board_is_worker(card, &v->call->door->key.peer) && card->stage.tag != board_stage_Done)
+        if (door_task_is_mine(v, card) && card->stage.tag != board_stage_Done)
             json_array_append_new(rows, door_task_row(v, card));
     }
     return rows;
@@ -158,9 +239,27 @@ static json_t *show_ref(const struct door_board *v, const struct board_card *car
     return ref != NULL ? ref : door_ref_at(v->traces, card->claimed);
 }
 
+static void show_put_versions(const struct door_board *v, json_t *io, const struct board_card *card)
+{
+    const struct board_detail d = board_copy_detail(&v->copy, &card->id);
+
+    if (d.version == 0)
+        return;
+    show_put_fields(v, io, &d);
+    json_object_update_new(io, json_pack("{s:I,s:o*,s:o*,s:o*}", "version", (json_int_t)d.version,
+                                         "created", door_task_date(d.created_ms), "updated",
+                                         door_task_date(d.updated_ms), "source",
+                                         door_task_source(v, &d.source)));
+    if (!card->result.some || d.worked_version == 0)
+        return;
+    web_set_number(io, "result_version", d.worked_version);
+    if (d.text_version > d.worked_version)
+        json_object_set_new(io, "result_outdated", json_true());
+}
+
 json_t *door_task_details(const struct door_board *v, const struct board_card *card)
 {
-    json_t *after = card->after.n > 0 ? json_array() : NULL;
+    json_t *after = card->after.n > 0 ? json_array() : NULL, *details;
 
     for (size_t i = 0; i < card->after.n; i++) {
         const struct mk_id *id = &card->after.v[i];
@@ -174,95 +273,25 @@ json_t *door_task_details(const struct door_board *v, const struct board_card *c
             after,
             json_string(board_name(id, first != NULL ? first->name_bytes : BOARD_NAME_BYTES).text));
     }
-    return json_pack("{s:o*,s:o*,s:o*,s:o*,s:o*,s:o*}", "ref", show_ref(v, card), "after", after,
-                     "attachments", show_attachments(card->attachments), "review",
-                     card->review ? json_true() : NULL, "redo",
-                     card->redo.n > 0 ? json_pack("{s:o}", "untrusted",
-                                                  show_reason(v, card, card->redo, SIZE_MAX))
-                                      : NULL,
-                     "last", show_last(v, card, SIZE_MAX));
+    details = json_pack(
+        "{s:o*,s:o*,s:o*,s:o*,s:o*,s:o*}", "ref", show_ref(v, card), "after", after, "attachments",
+        show_attachments(card->attachments), "review", card->review ? json_true() : NULL, "redo",
+        card->redo.n > 0 ? json_pack("{s:o}", "untrusted",
+                                     door_task_excerpt(v, card, mk_str_bytes(card->redo), SIZE_MAX))
+                         : NULL,
+        "last", show_last(v, card, SIZE_MAX));
+    show_put_versions(v, details, card);
+    return details;
 }
 
-static void show_offer(struct mk_opt_blob *io, const struct mk_id *hash, struct mk_bytes bytes)
+/* What the first page of a task has besides its texts; given. NULL: the call has failed or waits.
+ */
+static json_t *show_header(struct door_board *v, const struct board_card *card,
+                           struct door_task_texts texts)
 {
-    const struct mk_id has = mk_hash(bytes);
+    json_t *task, *words, *details = door_task_details(v, card);
 
-    if (!io->some && mk_id_eq(&has, hash))
-        *io = (struct mk_opt_blob){true, bytes};
-}
-
-static void show_offer_trace(const struct door_board *v, struct mk_opt_blob *io,
-                             const struct mk_id *hash, uint64_t seq)
-{
-    struct board_trace trace;
-
-    if (door_board_trace(v, &trace, seq))
-        show_offer(io, hash, trace.body);
-}
-
-/* At revision 0 a member has only the one or the other, in an entry. */
-static struct board_texts show_answered(const struct door_board *v)
-{
-    struct door_call *c = v->call;
-    const struct mk_bytes answer = mk_buf_bytes(&c->answer);
-    struct board_texts texts = {0};
-    struct board_entry e;
-
-    if (v->revised && mk_decode(&texts, &board_texts_type, answer, NULL, NULL) != 0)
-        return (struct board_texts){0};
-    if (!v->revised && mk_decode(&e, &board_entry_type, answer, NULL, NULL) == 0)
-        *(e.task.state.tag == board_state_Done ? &texts.result : &texts.body) = e.body;
-    return texts;
-}
-
-struct texts_state {
-    uint64_t seq; /* of the card whose texts were last queried */
-};
-DOOR_CALL_STATE(texts_state, NULL)
-
-bool door_task_texts(const struct door_board *v, struct door_task_texts *ret,
-                     const struct board_card *card)
-{
-    const struct mk_id *result = &card->result.v.hash;
-    struct door_call *c = v->call;
-    struct board_texts said;
-
-    *ret = (struct door_task_texts){0};
-    if (door_board_need(v, BOARD_TRACES) == NULL ||
-        mk_archive_status(v->traces->archive)->last < card->seq)
-        return false;
-    show_offer_trace(v, &ret->body, &card->text, card->posted);
-    show_offer_trace(v, &ret->body, &card->text, card->claimed);
-    if (card->result.some)
-        show_offer_trace(v, &ret->result, result, card->result.v.seq);
-    if (ret->body.some && ret->result.some == card->result.some)
-        return true;
-    if (!c->queried || texts_state(c)->seq != card->seq) {
-        texts_state(c)->seq = card->seq;
-        door_query(c, v->traces->component, &board_query_type,
-                   &(struct board_query){v->revised ? board_query_Texts : board_query_Show,
-                                         .u.show = {card->id}});
-        return false;
-    }
-    if (c->status != 0)
-        return door_fail_by(c, v->traces->component, c->status, &c->fault);
-    said = show_answered(v);
-    show_offer(&ret->body, &card->text, said.body);
-    if (card->result.some)
-        show_offer(&ret->result, result, said.result);
-    ret->uncertified = !v->revised && !ret->body.some && said.body.n > 0;
-    if (ret->uncertified)
-        ret->body = (struct mk_opt_blob){true, said.body};
-    return true;
-}
-
-/* The whole task, and its result; given. NULL: the call has failed or waits. */
-static json_t *show_whole(struct door_board *v, const struct board_card *card)
-{
-    struct door_task_texts texts;
-    json_t *task, *words, *details;
-
-    if (!door_task_texts(v, &texts, card) || (details = door_task_briefing(v, card)) == NULL)
+    if (details == NULL)
         return NULL;
     task = door_task_row(v, card);
     words = json_incref(json_object_get(task, "untrusted"));
@@ -275,12 +304,8 @@ static json_t *show_whole(struct door_board *v, const struct board_card *card)
                             "result_attachments", show_attachments(card->result.v.attachments)));
     if (texts.uncertified)
         json_object_set_new(task, "uncertified", json_true());
-    if (texts.body.some) {
+    if (texts.body.some)
         json_object_del(words, "title");
-        json_object_set_new(words, "text", door_task_words(v, texts.body.v));
-    }
-    if (texts.result.some)
-        json_object_set_new(words, "result", door_task_words(v, texts.result.v));
     if (!texts.body.some || texts.result.some != card->result.some)
         json_object_set_new(task, "note",
                             json_sprintf("The board did not supply its %s, which it keeps only "
@@ -292,18 +317,58 @@ static json_t *show_whole(struct door_board *v, const struct board_card *card)
 
 /* --- the tool `tasks` ------------------------------------------------------------------------- */
 
+static void show_one(struct door_board *v, const struct board_card *card)
+{
+    const struct mk_str after = web_get_str(v->call->arguments, "after");
+    struct door_task_texts texts;
+    json_t *page = door_task_texts(v, &texts, card) ? door_task_page(v, card, &texts, after) : NULL;
+    json_t *task;
+
+    if (page == NULL)
+        return;
+    task = door_task_is_cursor(after) ? json_pack("{s:o}", "task", door_task_name(card))
+                                      : show_header(v, card, texts);
+    if (json_object_update_recursive(task, page) == 0)
+        v->call->result = task;
+    json_decref(page);
+}
+
+/* The filter borrows from the call. */
+static bool show_read_filter(struct door_board *v, struct board_filter *ret)
+{
+    struct door_call *c = v->call;
+    const struct mk_str state = web_get_str(c->arguments, "state");
+    const struct mk_str query = mk_str_trim(web_get_str(c->arguments, "query"));
+    struct mk_opt_peer *assignee = mk_arena_take(&c->arena, sizeof *assignee);
+    struct mk_opt_id *parent = mk_arena_take(&c->arena, sizeof *parent);
+
+    if (!door_board_task_argument(v, parent, "parent") ||
+        !door_board_member_argument(v, assignee, "assignee") ||
+        ((parent->some || assignee->some) && !door_board_need_details(v, "parent, assignee")))
+        return false;
+    *ret = (struct board_filter){.tag = web_get_str(c->arguments, "tag"),
+                                 .after = web_get_str(c->arguments, "after"),
+                                 .limit = query.n == 0 ? PAGE_ROWS
+                                          : c->raw     ? PROGRAM_SEARCH_ROWS
+                                                       : SEARCH_ROWS,
+                                 .parent = parent->some ? &parent->v : NULL,
+                                 .assignee = assignee->some ? &assignee->v : NULL,
+                                 .label = door_worker(c),
+                                 .query = query};
+    board_filter_by_word(
+        ret, state.n > 0 ? state : mk_str_of(query.n > 0 || parent->some ? "all" : "open"),
+        &c->door->key.peer);
+    return true;
+}
+
 static void show_list(struct door_board *v)
 {
     struct door_call *c = v->call;
-    const struct mk_str word = web_get_str(c->arguments, "state");
-    struct board_filter f = {.tag = web_get_str(c->arguments, "tag"),
-                             .after = web_get_str(c->arguments, "after"),
-                             .limit = PAGE_ROWS};
+    struct board_filter f;
     struct board_page page;
     json_t *counts, *rows;
 
-    board_filter_by_word(&f, word.n > 0 ? word : MK_STR("open"), &c->door->key.peer);
-    if (!door_board_list(v, &page, &f))
+    if (!show_read_filter(v, &f) || !door_board_list(v, &page, &f))
         return;
     counts = json_object();
     rows = json_array();
@@ -311,7 +376,8 @@ static void show_list(struct door_board *v)
         if (page.counts[i] > 0 && (i != board_stage_Done || page.counts_done))
             web_set_number(counts, board_stage_names[i], page.counts[i]);
     for (size_t i = 0; i < page.n; i++)
-        json_array_append_new(rows, door_task_row(v, page.cards[i]));
+        json_array_append_new(rows, f.query.n > 0 && !c->raw ? show_hit(v, page.cards[i])
+                                                             : door_task_row(v, page.cards[i]));
     c->result =
         json_pack("{s:o,s:I,s:o,s:s*,s:b}", "counts", counts, "total", (json_int_t)page.total,
                   "items", rows, "next", page.next, "more", page.next != NULL);
@@ -319,7 +385,7 @@ static void show_list(struct door_board *v)
 
 static void show_tasks(struct door_call *c)
 {
-    json_t *name = json_object_get(c->arguments, "task"), *whole;
+    json_t *name = json_object_get(c->arguments, "task");
     const struct board_card *card;
     struct door_board v;
 
@@ -327,129 +393,8 @@ static void show_tasks(struct door_call *c)
         return;
     if (name == NULL)
         show_list(&v);
-    else if (door_board_find(&v, &card, "task", name) && (whole = show_whole(&v, card)) != NULL)
-        c->result = whole;
-}
-
-/* --- news ------------------------------------------------------------------------------------- */
-
-static bool show_last_is(const struct board_card *card, enum board_cause_tag cause)
-{
-    return card->last.some && card->last.v.cause.tag == cause;
-}
-
-/* What the card's changes since the trace `after` mean to that peer, or NULL. Nobody is told of an
- * act of their own. */
-static const char *show_news_for(const struct board_card *card, const struct mk_peer *me,
-                                 uint64_t after)
-{
-    const bool author = mk_peer_eq(&card->author, me), worker = board_is_worker(card, me);
-    const bool ended_by_me = card->last.some && mk_peer_eq(&card->last.v.by, me);
-    const bool lost = ended_by_me && show_last_is(card, board_cause_Lapsed);
-    const bool was_mine = card->former.some && mk_peer_eq(&card->former.v, me);
-    const bool returned =
-        author && !ended_by_me && show_was_returned(card) && card->last.v.seq > after;
-
-    switch ((enum board_stage_tag)card->stage.tag) {
-    case board_stage_Open:
-        if (show_last_is(card, board_cause_Redo) && was_mine)
-            return "redo";
-        if (returned)
-            return "returned";
-        return ended_by_me || (author && card->seq == card->posted) ? NULL : "ready";
-    case board_stage_Blocked:
-        return author && card->stuck != 0 ? "stuck" : NULL;
-    case board_stage_Held:
-        return worker                                             ? NULL
-               : lost                                             ? "lost"
-               : returned                                         ? "returned"
-               : show_last_is(card, board_cause_Redo) && was_mine ? "redo"
-                                                                  : NULL;
-    case board_stage_Submitted:
-        return author ? "submitted" : NULL;
-    case board_stage_Done:
-        if (worker)
-            return card->review ? "accepted" : NULL;
-        return author && !ended_by_me ? "done" : NULL;
-    case board_stage_Failed:
-        return author ? "failed" : lost ? "lost" : NULL;
-    case board_stage_Cancelled:
-        break;
-    }
-    return (author || was_mine) && !ended_by_me ? "cancelled" : NULL;
-}
-
-struct news {
-    struct door_board *view;
-    uint64_t after, newest; /* of all cards up to the view's seq */
-    bool later;             /* there is news beyond that */
-    struct mk_buf cards;    /* copies */
-};
-
-static void show_gather(struct news *n, const struct board_card *card)
-{
-    const bool told = card->seq > n->after &&
-                      show_news_for(card, &n->view->call->door->key.peer, n->after) != NULL;
-
-    if (card->seq > n->view->seq) {
-        n->later |= told;
-        return;
-    }
-    n->newest = mk_max(n->newest, card->seq);
-    if (told)
-        mk_buf_put(&n->cards, card, sizeof *card);
-}
-
-static int show_by_seq(const void *x, const void *y)
-{
-    const struct board_card *a = x, *b = y;
-
-    return a->seq != b->seq ? (a->seq > b->seq) - (a->seq < b->seq)
-                            : (a->posted > b->posted) - (a->posted < b->posted);
-}
-
-/* Cards of one seq go together, since the cursor cannot point between them. */
-static void show_tell(struct news *n, json_t *rows, size_t limit)
-{
-    struct board_card *cards = (struct board_card *)(void *)n->cards.p;
-    const size_t count = n->cards.n / sizeof *cards;
-
-    if (count > 0)
-        qsort(cards, count, sizeof *cards, show_by_seq);
-    for (size_t i = 0; i < count; i++) {
-        json_t *row;
-
-        if (i > 0 && i >= limit && cards[i].seq != cards[i - 1].seq) {
-            n->newest = cards[i - 1].seq;
-            return;
-        }
-        row = json_pack("{s:s}", "news",
-                        show_news_for(&cards[i], &n->view->call->door->key.peer, n->after));
-        json_object_update_new(row, door_task_row(n->view, &cards[i]));
-        json_array_append_new(rows, row);
-    }
-}
-
-bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, size_t limit)
-{
-    struct news n = {v, *io_seq, *io_seq};
-    const struct board_card *done = NULL;
-    int rv;
-
-    for (size_t i = 0; i < v->copy.n; i++)
-        show_gather(&n, &v->copy.cards[i]);
-    while ((rv = board_copy_older(&v->copy, &done, NULL)) == 0 && done != NULL &&
-           done->seq > n.after)
-        show_gather(&n, done);
-    if (rv == 0) {
-        show_tell(&n, io_rows, limit);
-        *io_seq = n.newest;
-    }
-    /* Something else may have happened before it, and be on its way in another map. */
-    if (n.later && n.cards.n == 0)
-        door_board_ask_again(v->call);
-    mk_buf_done(&n.cards);
-    return rv == 0;
+    else if (door_board_find(&v, &card, "task", name))
+        show_one(&v, card);
 }
 
 static bool show_offered(const struct door *d)

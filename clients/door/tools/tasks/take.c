@@ -2,6 +2,7 @@
 #include "door/calls/names.h"
 #include "door/tools/table.h"
 #include "door/tools/tasks/action.h"
+#include "door/tools/tasks/pages.h"
 
 #include <mosaik/refusal.h>
 
@@ -102,13 +103,20 @@ static void tasks_refuse_claim(const struct door_board *v, const struct board_ca
 static void tasks_none_is_ready(struct door_board *v)
 {
     struct door_call *c = v->call;
-    size_t n[BOARD_STAGES] = {0};
+    size_t n[BOARD_STAGES] = {0}, withheld = 0;
 
-    for (size_t i = 0; i < v->copy.n; i++)
-        n[board_stage_at(&v->copy.cards[i], v->copy.now_ms)]++;
-    door_fail(c, "not_found", "task: none is open%s; %zu are blocked, %zu held, %zu in review",
+    for (size_t i = 0; i < v->copy.n; i++) {
+        const enum board_stage_tag stage = board_stage_at(&v->copy.cards[i], v->copy.now_ms);
+
+        n[stage]++;
+        withheld += stage == board_stage_Open && v->has_details && v->copy.briefs[i].restricted;
+    }
+    door_fail(c, "not_found", "task: none is open%s; %zu are blocked, %zu held, %zu in review%s",
               web_has(c->arguments, "tags") ? " with one of these tags" : "",
-              n[board_stage_Blocked], n[board_stage_Held], n[board_stage_Submitted]);
+              n[board_stage_Blocked], n[board_stage_Held], n[board_stage_Submitted],
+              withheld > 0
+                  ? mk_arena_printf(&c->arena, ", %zu assigned or with open subtasks", withheld)
+                  : "");
     door_advise(c, "With wait_s this call waits for one.");
 }
 
@@ -188,24 +196,39 @@ static void tasks_plan_renewals(const struct door_board *v, const struct board_c
     }
 }
 
+/* The part of the text that the first page has. The task's ref leads only to its first text. */
+static json_t *tasks_first_text(const struct door_board *v, const struct board_card *card,
+                                const json_t *answer, struct mk_bytes body)
+{
+    json_t *piece = json_object_get(json_object_get(answer, "untrusted"), "text");
+    const bool by_ref =
+        web_has(answer, "ref") && board_copy_detail(&v->copy, &card->id).text_version <= 1;
+
+    if (body.n <= BOARD_BODY_MAX || v->call->raw)
+        return tasks_text(v, body, json_object_get(answer, by_ref ? "ref" : "task"));
+    return json_incref(json_is_string(piece) ? piece : json_object_get(piece, "hex"));
+}
+
 static void tasks_taken(struct door_board *v, const struct board_card *card)
 {
     struct door_call *c = v->call;
     struct door_task_texts texts;
-    json_t *details, *ref;
+    json_t *page =
+        door_task_texts(v, &texts, card) ? door_task_page(v, card, &texts, MK_STR("")) : NULL;
+    json_t *details = page != NULL ? door_task_details(v, card) : NULL;
 
-    if (!door_task_texts(v, &texts, card) || (details = door_task_briefing(v, card)) == NULL)
+    if (details == NULL) {
+        json_decref(page);
         return;
-    ref = json_object_get(details, "ref");
+    }
     c->result = json_pack("{s:o,s:o,s:O,s:o*}", "task", door_task_name(card), "by",
                           door_name_of(c->door, &card->author), "minutes",
                           json_object_get(c->arguments, "minutes"), "uncertified",
                           texts.uncertified ? json_true() : NULL);
-    json_object_update(c->result, details);
-    json_object_set_new(
-        c->result, "untrusted",
-        tasks_text(v, texts.body.v, ref != NULL ? ref : json_object_get(c->result, "task")));
-    json_decref(details);
+    json_object_del(details, "updated"); /* by this claim */
+    json_object_update_new(c->result, details);
+    json_object_update_new(c->result, page);
+    json_object_set_new(c->result, "untrusted", tasks_first_text(v, card, c->result, texts.body.v));
     tasks_plan_renewals(v, card);
 }
 
@@ -219,6 +242,10 @@ static void tasks_claim(struct door_board *v, const struct board_card *card)
         command = (struct board_command){board_command_Renew, .u.renew = {card->id, card->fence}};
     else if (leased)
         command = (struct board_command){board_command_Claim, .u.claim = {card->id}};
+    else if (v->has_details)
+        command =
+            (struct board_command){board_command_Start, .u.start = {card->id, door_task_label(v),
+                                                                    tasks_claim_ms(v->call)}};
     door_tasks_send(v, &card->id, &command, card);
 }
 
@@ -231,14 +258,19 @@ static bool tasks_has_claimed(struct door_board *v)
     struct board_trace trace;
 
     if (door_tasks_traced(v, &trace, DOOR_EVENT(Claimed))) {
-        if (door_tasks_recorded(v, &card, trace.seq))
-            tasks_taken(v, card);
+        if (!door_tasks_recorded(v, &card, trace.seq))
+            return true;
+        /* The trace names only the key, so it may be that of another worker. */
+        if ((board_is_worker(card, &c->door->key.peer) && !door_task_is_mine(v, card)) ||
+            (!c->resumed && !c->queried && c->status == MK_EREFUSED))
+            return false;
+        tasks_taken(v, card);
         return true;
     }
     if (!c->queried &&
         (!door_tasks_answered(v, &answer) || answer.task.state.tag != board_state_Held))
         return false;
-    if (door_tasks_recorded(v, &card, 0) && board_is_worker(card, &c->door->key.peer))
+    if (door_tasks_recorded(v, &card, 0) && door_task_is_mine(v, card))
         tasks_taken(v, card);
     return true;
 }

@@ -2,9 +2,14 @@
  *
  *   view.c     the copies, and which task a name means
  *   first.c    cards for a board at revision 0, which publishes none
- *   show.c     rows, the tool `tasks`, news
- *   history.c  the notes and mail that are shown with a task
- *   action.c   what post.c, take.c, finish.c and review.c share
+ *   cards.c    the decoded backlog
+ *   show.c     rows, and the tool `tasks`
+ *   texts.c    a task's text and result
+ *   history.c  its timeline, and the messages that cite it
+ *   pages.c    both in pages
+ *   search.c   `query`
+ *   news.c     what `wait` reports
+ *   action.c   what post.c, update.c, take.c, finish.c and review.c share
  *
  * A call first asks a member how far the surfaces have come, and waits for the copies to get there.
  * So it sees what others did before it began. None of this uses the call's own door_query(). As
@@ -21,11 +26,12 @@ struct door_board {
     struct door_surface *traces;
     const struct board_content *terms;
     bool revised;           /* false: it works by revision 0, without plans and timed claims */
-    bool has_history;       /* it works by revision 2 */
+    bool has_details;       /* it works by revision 3 */
     uint64_t seq;           /* the copies have all that happened up to this trace */
     struct board_copy copy; /* lent for the step; it points to this view */
     bool quiet;             /* of door_board_peek() */
-    const struct mk_archive_state *states[BOARD_ALL_SURFACES]; /* that the step has read */
+    bool skips_ready;       /* door_board_news() then leaves out "ready" */
+    const struct mk_archive_state *states[BOARD_SURFACES_V3]; /* that the step has read */
 };
 
 /** The stream `traces` of the board; NULL: the coalition has none. */
@@ -40,7 +46,8 @@ bool door_board_has_caught_up(struct door_call *c, const struct door_surface *s)
 
 /** Tasks by state, with true counts. */
 bool door_board_list(struct door_board *v, struct board_page *ret, const struct board_filter *f);
-/** The task of a short id, a whole id or a ref. `argument` is its name, for messages. */
+/** The task of a short id, a whole id, an imported id or a ref. `argument` is its name, for
+ * messages. */
 bool door_board_find(struct door_board *v, const struct board_card **ret, const char *argument,
                      json_t *text);
 
@@ -61,15 +68,31 @@ json_t *door_task_row(const struct door_board *v, const struct board_card *card)
 json_t *door_tasks_held(const struct door_board *v);
 /** Appends the rows of what concerns the agent and came after the trace *io_seq, oldest first, and
  * moves *io_seq past them. Each has `news`: "ready", "submitted" (a result to review), "done",
- * "returned" (an attempt came to nothing), "failed", "stuck", "accepted", "redo", "cancelled" or
- * "lost". A task is told once, as it is now. Start at 0 for all that is kept, or at v->seq. It
+ * "returned" (an attempt came to nothing), "failed", "stuck", "accepted", "redo", "cancelled",
+ * "lost", "assigned", "changed" or "note". Start at 0 for all that is kept, or at v->seq. It
  * stops soon after `limit` rows. False: wait. */
 bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, size_t limit);
 
+/** door_cites(), which also takes task ids. */
+bool door_cites_with_tasks(struct door_call *c, struct voice_cites *ret,
+                           const struct door_found *first);
+/** The names of the tasks whose held traces these cite, or NULL; given. It never waits. */
+json_t *door_tasks_cited(struct door_call *c, struct voice_cites cites);
+
 /* --- among the files above -------------------------------------------------------------------- */
 
-/** Follows one of board_surfaces_v2, until the copy is current. NULL: it has failed or waits. */
+/** Follows one of board_surfaces_v3, until the copy is current. NULL: it has failed or waits. */
 struct door_surface *door_board_need(const struct door_board *v, unsigned surface);
+/** Was the board at revision 3 when it last answered? */
+bool door_board_had_details(const struct door *d);
+/** Fails the call unless v->has_details. */
+bool door_board_need_details(const struct door_board *v, const char *what);
+/** door_board_list() of a filter with a query. */
+bool door_board_search(struct door_board *v, struct board_page *ret, const struct board_filter *f);
+/** The member or task that an argument names; none for "", "none" or no argument. */
+bool door_board_member_argument(const struct door_board *v, struct mk_opt_peer *ret,
+                                const char *name);
+bool door_board_task_argument(struct door_board *v, struct mk_opt_id *ret, const char *name);
 /** The next view of this call sees all that has happened by now. */
 void door_board_ask_again(struct door_call *c);
 /** The cards of all tasks, done ones too; lent from a. */
@@ -85,17 +108,36 @@ struct door_task_texts {
     struct mk_opt_blob body, result;
     bool uncertified; /* the body is one member's word, since revision 0 publishes no hash of it */
 };
-/** From the traces, else by door_query() and checked against the card. */
+/** From the traces, else by door_query() and checked against the card. Long ones come from the
+ * maps. */
 bool door_task_texts(const struct door_board *v, struct door_task_texts *ret,
                      const struct board_card *card);
 /** What a worker needs beside the text; given. NULL: the call has failed or waits. */
 json_t *door_task_details(const struct door_board *v, const struct board_card *card);
-/** The same with its history. */
-json_t *door_task_briefing(const struct door_board *v, const struct board_card *card);
 /** Adds `history` and `messages`, where there are any. */
 bool door_task_put_history(const struct door_board *v, json_t *io, const struct board_card *card);
 /** Others' bytes: escaped for a model, exact for a program; given. */
 json_t *door_task_words(const struct door_board *v, struct mk_bytes words);
+/** The same, but for a model cut after `most` characters. NULL if there are none. */
+json_t *door_task_excerpt(const struct door_board *v, const struct board_card *card,
+                          struct mk_bytes words, size_t most);
+/** Parts of answers; given. Each is NULL where there is nothing to show. */
+json_t *door_task_name_of(const struct door_board *v, const struct mk_id *task);
+json_t *door_task_member(const struct door_board *v, const struct mk_opt_peer *peer);
+json_t *door_task_tags(const struct door_board *v, struct board_tags tags);
+json_t *door_task_date(uint64_t ms);
+json_t *door_task_source(const struct door_board *v, const struct board_opt_source *source);
+/** "bob" or "bob/LABEL"; and the names of a set of BOARD_SET_...; given. */
+json_t *door_task_actor(const struct door_board *v, const struct board_record *r);
+json_t *door_task_changed(unsigned fields);
+/** An entry of the timeline; lent for the step. NULL: the copy does not have it yet. */
+const struct board_record *door_task_record(const struct door_board *v, const struct mk_id *task,
+                                            uint64_t index);
+/** The label of the calling worker; and whether that is the card's worker. */
+struct mk_str door_task_label(const struct door_board *v);
+bool door_task_is_mine(const struct door_board *v, const struct board_card *card);
+/** Did its last attempt end without a result? */
+bool door_task_was_returned(const struct board_card *card);
 /** By the tags of board_cause. */
 extern const char *const door_task_causes[];
 

@@ -2,8 +2,10 @@
  *
  * A member's word on how far the surfaces have come only says how long to wait. One that says too
  * little gives an older certified state, and one that says too much costs half a timeout. */
+#include "board/words.h"
 #include "door/calls/member.h"
 #include "door/calls/names.h"
+#include "door/tools/tasks/cards.h"
 #include "door/tools/tasks/tasks.h"
 
 #include <string.h>
@@ -18,10 +20,13 @@ struct door_board_state {
     uint64_t asked_ns;
     int status; /* of the last that was answered */
     struct mk_fault fault;
-    struct board_heads_v2 heads;
-    bool asked_v2;   /* only once the board is known to work by revision 2 */
+    struct board_heads_v3 heads;
+    bool asked_v3;   /* only once the board is known to work by revision 3 */
     bool overstated; /* a read has waited for these heads in vain */
 
+    struct door_cards backlog;
+
+    /* At revision 0. */
     struct mk_id of[2]; /* the commits from which the cards were made */
     struct board_card *cards;
     size_t n_cards;
@@ -32,7 +37,7 @@ struct door_board_state {
 struct view_call {
     uint64_t query; /* the number of the query that it waits for; 0: none */
     bool has_heads;
-    struct board_heads_v2 heads; /* the answer to that query */
+    struct board_heads_v3 heads; /* the answer to that query */
     uint64_t patience_ms; /* the age up to which the call waits for the copies to get there */
     bool has_index;
     uint64_t index; /* that door_board_has_caught_up() waits for */
@@ -50,7 +55,7 @@ struct door_surface *door_board_traces(const struct door *d)
 static struct door_surface *view_surface(const struct door_board *v, unsigned surface)
 {
     return door_surface_like(&v->call->door->catalog, v->traces->component,
-                             &board_surfaces_v2[surface]);
+                             &board_surfaces_v3[surface]);
 }
 
 static const struct mk_certificate *view_newest(const struct door_surface *s)
@@ -66,12 +71,12 @@ static void view_unfollow(struct door_surface *s)
 
 /* --- how far the surfaces have come ----------------------------------------------------------- */
 
-static uint64_t view_head_of(const struct board_heads_v2 *heads, const struct door_surface *s)
+static uint64_t view_head_of(const struct board_heads_v3 *heads, const struct door_surface *s)
 {
 #define HEAD(S, type, field)               \
     if (strcmp(s->spec.name, #field) == 0) \
         return heads->field;
-    BOARD_HEADS_V2_TABLE(HEAD, board_heads_v2)
+    BOARD_HEADS_V3_TABLE(HEAD, board_heads_v3)
 #undef HEAD
     return 0;
 }
@@ -85,10 +90,13 @@ static void view_answered(struct mk_exec *x, int status, const struct mk_outcome
     s->overstated = false;
     s->status =
         mk_fault(&s->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
-    s->heads.history = 0;
-    if (status != 0 || mk_decode(&s->heads, s->asked_v2 ? &board_heads_v2_type : &board_heads_type,
+    s->heads = (struct board_heads_v3){0};
+    if (status != 0 || mk_decode(&s->heads, s->asked_v3 ? &board_heads_v3_type : &board_heads_type,
                                  outcome->answer, NULL, NULL) != 0)
-        s->heads = (struct board_heads_v2){0};
+        s->heads = (struct board_heads_v3){0};
+    /* The older query says nothing of the newer maps, so its number is asked once more. */
+    if (!s->asked_v3 && s->heads.revision >= 3)
+        s->answered = --s->asked;
     door_wake(s->door);
 }
 
@@ -103,14 +111,14 @@ static void view_ask(const struct door_board *v, struct door_board_state *s)
     struct door_call *c = v->call;
     struct mk_bytes query = mk_encode_in(
         &c->arena, &board_query_type,
-        &(struct board_query){s->heads.revision >= 2 ? board_query_HeadsV2 : board_query_Heads});
+        &(struct board_query){s->heads.revision >= 3 ? board_query_HeadsV3 : board_query_Heads});
     int rv;
 
     if (v->quiet && !view_was_heard(s->status) &&
         mk_now(c->door->loop) - s->asked_ns < RETRY_MS * MK_MS)
         return;
     s->asked++;
-    s->asked_v2 = s->heads.revision >= 2;
+    s->asked_v3 = s->heads.revision >= 3;
     s->asked_ns = mk_now(c->door->loop);
     rv = mk_query(v->traces->component->bond, &s->exec, query, MK_READ_LINEAR, c->door->timeout_ms);
     if (rv != 0)
@@ -125,7 +133,7 @@ void door_board_ask_again(struct door_call *c)
 }
 
 /* The answer to a query that was sent after the call began. */
-static const struct board_heads_v2 *view_heads(const struct door_board *v,
+static const struct board_heads_v3 *view_heads(const struct door_board *v,
                                                struct door_board_state *s)
 {
     struct door_call *c = v->call;
@@ -199,29 +207,25 @@ bool door_board_has_caught_up(struct door_call *c, const struct door_surface *s)
 
 /* --- the copies ------------------------------------------------------------------------------- */
 
-static struct board_card *view_read_backlog(size_t *ret_n, const struct door_surface *backlog,
-                                            struct mk_arena *a)
+static bool view_backlog(struct door_board *v, struct door_board_state *s)
 {
-    const struct mk_archive_state *state = door_present(backlog);
-    struct mk_id cursor = MK_ZERO_ID;
-    struct mk_bytes key, value;
-    struct mk_buf all = {0};
-    struct board_card card, *cards;
+    const struct door_surface *backlog = door_board_need(v, BOARD_BACKLOG);
+    const struct door_surface *details = v->has_details ? door_board_need(v, BOARD_DETAILS) : NULL;
 
-    while (mk_archive_each(state, &cursor, &key, &value))
-        if (mk_decode(&card, &board_card_type, mk_arena_bytes(a, value), a, NULL) == 0)
-            mk_buf_put(&all, &card, sizeof card);
-    *ret_n = all.n / sizeof card;
-    cards = mk_arena_copy(a, all.p, all.n);
-    mk_buf_done(&all);
-    return cards;
+    if (backlog == NULL || (v->has_details && details == NULL))
+        return false;
+    door_cards_follow(&s->backlog, backlog->archive, details != NULL ? details->archive : NULL);
+    v->copy.cards = s->backlog.cards;
+    v->copy.briefs = s->backlog.briefs;
+    v->copy.n = s->backlog.n;
+    return true;
 }
 
 /* The cards are made again only when their sources have changed. */
-static bool view_cards(struct door_board *v, struct door_board_state *s)
+static bool view_first_cards(struct door_board *v, struct door_board_state *s)
 {
-    struct door_surface *map = door_board_need(v, v->revised ? BOARD_BACKLOG : BOARD_TASKS);
-    struct door_surface *also = v->revised ? map : door_board_need(v, BOARD_TRACES);
+    struct door_surface *map = door_board_need(v, BOARD_TASKS);
+    struct door_surface *also = door_board_need(v, BOARD_TRACES);
 
     if (map == NULL || also == NULL)
         return false;
@@ -230,8 +234,7 @@ static bool view_cards(struct door_board *v, struct door_board_state *s)
         s->of[0] = view_newest(map)->head.commit;
         s->of[1] = view_newest(also)->head.commit;
         mk_arena_done(&s->arena);
-        s->cards = v->revised ? view_read_backlog(&s->n_cards, map, &s->arena)
-                              : door_board_first_cards(&s->n_cards, map, also, &s->arena);
+        s->cards = door_board_first_cards(&s->n_cards, map, also, &s->arena);
         board_sort_cards(s->cards, s->n_cards);
     }
     v->copy.cards = s->cards;
@@ -244,7 +247,7 @@ static int view_get(void *arg, unsigned surface, struct mk_bytes key, struct mk_
 {
     struct door_board *v = arg;
 
-    if (!v->revised)
+    if (!v->revised || (surface >= BOARD_DETAILS && !v->has_details))
         return MK_ENOTFOUND;
     if (v->states[surface] == NULL) {
         const struct door_surface *s = door_board_need(v, surface);
@@ -268,7 +271,7 @@ static struct door_board_state *view_state(struct door *d)
 static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
 {
     struct door_surface *backlog, *tasks;
-    const struct board_heads_v2 *heads;
+    const struct board_heads_v3 *heads;
 
     *v = (struct door_board){c, door_board_traces(c->door), .quiet = quiet};
     if (v->traces == NULL)
@@ -284,13 +287,13 @@ static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
         return false;
     v->terms = v->traces->component->organism->content;
     v->revised = heads->revision > 0 || view_newest(backlog) != NULL;
-    v->has_history = heads->revision >= 2;
+    v->has_details = heads->revision >= 3;
     if (!v->revised && backlog->archive != NULL && mk_archive_status(backlog->archive)->error != 0)
         view_unfollow(backlog); /* or the refusal of a released member would outlast its upgrade */
     v->copy = (struct board_copy){
         .now_ms = door_time_ms(v->traces), .get = view_get, .arg = v, .arena = &c->arena};
     /* Whoever takes the copy of `tasks` as it is finds there what an act has done. */
-    if (!view_cards(v, c->door->board) ||
+    if (!(v->revised ? view_backlog(v, c->door->board) : view_first_cards(v, c->door->board)) ||
         (tasks->archive != NULL && door_board_need(v, BOARD_TASKS) == NULL))
         return false;
     v->seq = v->revised ? heads->traces : view_newest(v->traces)->head.index;
@@ -309,15 +312,38 @@ bool door_board_peek(struct door_board *ret, struct door_call *c)
 
 void door_board_close(struct door *d)
 {
-    if (d->board != NULL)
-        mk_arena_done(&d->board->arena);
+    if (d->board == NULL)
+        return;
+    door_cards_done(&d->board->backlog);
+    mk_arena_done(&d->board->arena);
     mk_free(d->board);
+}
+
+bool door_board_had_details(const struct door *d)
+{
+    return d->board != NULL && d->board->heads.revision >= 3;
+}
+
+bool door_board_need_details(const struct door_board *v, const char *what)
+{
+    if (v->has_details)
+        return true;
+    door_fail(v->call, "refused",
+              "%s: the board offers that once all of its hosts are upgraded from 0.3.0 or earlier",
+              what);
+    door_advise(
+        v->call,
+        "Continue without it, and tell your owner. coalition_say can carry a note meanwhile.");
+    return false;
 }
 
 bool door_board_list(struct door_board *v, struct board_page *ret, const struct board_filter *f)
 {
-    int rv = board_copy_list(&v->copy, ret, f);
+    int rv;
 
+    if (f->query.n > 0)
+        return door_board_search(v, ret, f);
+    rv = board_copy_list(&v->copy, ret, f);
     return rv == MK_EINVALID ? door_fail(v->call, "argument", "after: `next` of the last answer")
                              : rv == 0;
 }
@@ -390,6 +416,48 @@ static bool view_find_former(struct door_board *v, const struct board_card **ret
                       "%s: that trace is kept no more; name the task by its id", argument));
 }
 
+struct alias {
+    struct mk_str name;
+    struct mk_id task;
+    size_t matches;
+};
+
+static void view_match_alias(void *arg, struct mk_bytes key, struct mk_bytes was,
+                             struct mk_bytes value)
+{
+    struct alias *a = arg;
+    struct board_detail d;
+
+    (void)key;
+    (void)was;
+    if (mk_decode(&d, &board_detail_type, value, NULL, NULL) == 0 && d.source.some &&
+        board_words_equal(d.source.v.id, a->name)) {
+        a->task = d.id;
+        a->matches++;
+    }
+}
+
+/* Any member can import any id, so an ambiguous one names no task. */
+static bool view_find_imported(struct door_board *v, const struct board_card **ret,
+                               const char *argument, struct mk_str name)
+{
+    struct alias a = {name};
+
+    if (v->has_details && name.n > 0)
+        mk_archive_diff(NULL, door_present(view_surface(v, BOARD_DETAILS)), view_match_alias, &a);
+    if (a.matches == 1)
+        return door_board_card(v, ret, argument, &a.task, sizeof a.task);
+    if (a.matches > 1)
+        return door_fail(
+            v->call, "argument",
+            "%s: %zu tasks were imported with that id; search for it, and use a short id", argument,
+            a.matches);
+    return door_fail(
+        v->call, "argument",
+        "%s: that is not a task id; expected a task such as t-49673f4e, or a ref of %s", argument,
+        v->traces->name);
+}
+
 bool door_board_find(struct door_board *v, const struct board_card **ret, const char *argument,
                      json_t *text)
 {
@@ -402,12 +470,99 @@ bool door_board_find(struct door_board *v, const struct board_card **ret, const 
     if (board_name_parse(&id, &bytes, mk_str_trim(web_str(text))))
         return door_board_card(v, ret, argument, &id, bytes);
     if (!door_ref_parse(&ref, web_str(text)) || !mk_str_is(ref.surface, v->traces->name))
-        return door_fail(v->call, "argument", "%s: a task such as t-49673f4e, or a ref of %s",
-                         argument, v->traces->name);
+        return view_find_imported(v, ret, argument, mk_str_trim(web_str(text)));
     if (door_board_need(v, BOARD_TRACES) == NULL)
         return false;
     if (ref.index > 0 && ref.index < mk_archive_status(v->traces->archive)->first)
         return view_find_former(v, ret, argument, text, ref.index);
     return door_find(v->call, &found, argument, text) && door_board_trace(v, &trace, ref.index) &&
            door_board_card(v, ret, argument, &trace.task, sizeof trace.task);
+}
+
+static bool view_is_none(struct mk_str text)
+{
+    return text.n == 0 || board_words_equal(text, MK_STR("none"));
+}
+
+bool door_board_member_argument(const struct door_board *v, struct mk_opt_peer *ret,
+                                const char *name)
+{
+    const struct mk_str text = mk_str_trim(web_get_str(v->call->arguments, name));
+
+    ret->some = text.n > 0 && door_peer_named(v->call->door, &ret->v, text);
+    return ret->some || view_is_none(text) ||
+           door_fail(v->call, "not_found",
+                     "%s: no member has that name; coalition_overview lists them", name);
+}
+
+bool door_board_task_argument(struct door_board *v, struct mk_opt_id *ret, const char *name)
+{
+    json_t *text = json_object_get(v->call->arguments, name);
+    const struct board_card *card = NULL;
+
+    if (!view_is_none(web_str(text)) && !door_board_find(v, &card, name, text))
+        return false;
+    *ret = card != NULL ? (struct mk_opt_id){true, card->id} : (struct mk_opt_id){0};
+    return true;
+}
+
+/* --- citations -------------------------------------------------------------------------------- */
+
+/* A citation points to a trace, so a task stands for one of its own. NULL: failed or waits. */
+static json_t *view_ref_of(struct door_call *c, json_t *name)
+{
+    const struct board_card *card = NULL;
+    struct door_board v;
+    json_t *ref;
+
+    if (!door_board_view(&v, c) || door_board_need(&v, BOARD_TRACES) == NULL ||
+        !door_board_find(&v, &card, "cites", name) || card == NULL)
+        return NULL;
+    ref = door_ref_at(v.traces, card->posted);
+    if (ref == NULL)
+        ref = door_ref_at(v.traces,
+                          mk_max(card->claimed, board_copy_detail(&v.copy, &card->id).updated));
+    if (ref == NULL)
+        door_fail(
+            c, "not_found",
+            "cites: that task has no recent event to cite; add a note with coalition_update_task");
+    return ref;
+}
+
+bool door_cites_with_tasks(struct door_call *c, struct voice_cites *ret,
+                           const struct door_found *first)
+{
+    json_t *refs = json_copy(json_object_get(c->arguments, "cites"));
+    bool found = true;
+
+    for (size_t i = 0; found && i < json_array_size(refs); i++) {
+        json_t *name = json_array_get(refs, i);
+
+        if (door_board_traces(c->door) != NULL &&
+            board_name_parse(&(struct mk_id){{0}}, &(unsigned){0}, web_str(name)))
+            found = json_array_set_new(refs, i, view_ref_of(c, name)) == 0;
+    }
+    found = found && door_cites(c, ret, first, refs);
+    json_decref(refs);
+    return found;
+}
+
+json_t *door_tasks_cited(struct door_call *c, struct voice_cites cites)
+{
+    struct door_board v = {c, door_board_traces(c->door)};
+    struct board_trace trace;
+    json_t *names = NULL;
+
+    if (v.traces == NULL || view_newest(v.traces) == NULL)
+        return NULL;
+    v.copy =
+        (struct board_copy){view_state(c->door)->backlog.cards, view_state(c->door)->backlog.n};
+    for (size_t i = 0; i < cites.n; i++) {
+        if (!mk_id_eq(&cites.v[i].surface, &v.traces->id) ||
+            !door_board_trace(&v, &trace, cites.v[i].clock))
+            continue;
+        names = names != NULL ? names : json_array();
+        json_array_append_new(names, door_task_name_of(&v, &trace.task));
+    }
+    return names;
 }

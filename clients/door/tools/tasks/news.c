@@ -1,0 +1,253 @@
+/* news.c - which changes of the board are news to a worker (tasks.h).
+ *
+ * A change of state is told once, as the task is now. Each edit and each note is told by itself.
+ * Nobody is told of their own action. */
+#include "door/calls/names.h"
+#include "door/tools/tasks/tasks.h"
+
+#include <stdlib.h>
+
+#define NOTE_SHOWN 1000u /* characters */
+
+struct event {
+    uint64_t seq, order;
+    const char *kind;
+    const struct board_card *card;
+    const struct board_record *record; /* of an edit or a note */
+};
+
+struct news {
+    struct door_board *view;
+    const struct mk_peer *me;
+    struct mk_str label;
+    uint64_t after, newest; /* of all changes up to the view's seq */
+    bool later;             /* there is news beyond that */
+    bool behind;            /* a copy has yet to catch up */
+    struct mk_buf events;
+};
+
+static bool news_last_is(const struct board_card *card, enum board_cause_tag cause)
+{
+    return card->last.some && card->last.v.cause.tag == cause;
+}
+
+static bool news_is_me(const struct news *n, const struct mk_opt_peer *peer)
+{
+    return peer->some && mk_peer_eq(&peer->v, n->me);
+}
+
+/* Among the workers of the author's key. A task that was posted without a label belongs to all. */
+static bool news_is_poster(const struct news *n, const struct board_detail *detail)
+{
+    return detail->author.n == 0 || mk_str_eq(detail->author, n->label);
+}
+
+/* The admins review in place of a member who has left. */
+static bool news_reviews(struct news *n, const struct mk_peer *reviewer)
+{
+    const struct door_board *v = n->view;
+    json_t *name = door_name_of(v->call->door, reviewer);
+    const bool is_member = door_peer_named(v->call->door, &(struct mk_peer){{0}}, web_str(name));
+    int rv = MK_ENOTFOUND;
+
+    json_decref(name);
+    if (!is_member)
+        rv = v->copy.get(v->copy.arg, BOARD_ADMINS, MK_ID_BYTES(n->me), &(struct mk_bytes){0});
+    n->behind |= rv == MK_ESTALE;
+    return rv == 0 || mk_peer_eq(reviewer, n->me);
+}
+
+/* Was the card's `last` this worker's doing? The card names only the key. */
+static bool news_ended_by_me(struct news *n, const struct board_card *card,
+                             const struct board_detail *detail)
+{
+    if (!card->last.some || !mk_peer_eq(&card->last.v.by, n->me))
+        return false;
+    if (door_task_was_returned(card))
+        return board_label_matches(&detail->former, n->label);
+    /* A verdict of its owner, or of another worker of its key, is news to the one that held it. */
+    for (uint32_t i = news_is_me(n, &card->former) ? detail->records : 0; i > 0; i--) {
+        const struct board_record *r = door_task_record(n->view, &card->id, i - 1);
+
+        n->behind |= r == NULL;
+        if (r == NULL || r->kind.tag == board_kind_Outcome)
+            return r == NULL || r->at_ms == 0 || mk_str_eq(r->worker, n->label);
+    }
+    return true;
+}
+
+/* What the card's present state means to this worker, or NULL. */
+static const char *news_of_state(struct news *n, const struct board_card *card,
+                                 const struct board_detail *detail)
+{
+    const bool author = mk_peer_eq(&card->author, n->me);
+    const bool worker =
+        news_is_me(n, &card->worker) && board_label_matches(&detail->worker, n->label);
+    const bool was_mine =
+        news_is_me(n, &card->former) && board_label_matches(&detail->former, n->label);
+    const bool ended_by_me = news_ended_by_me(n, card, detail);
+    const bool lost = ended_by_me && news_last_is(card, board_cause_Lapsed);
+    const bool redo = was_mine && news_last_is(card, board_cause_Redo);
+    const bool returned =
+        author && !ended_by_me && door_task_was_returned(card) && card->last.v.seq > n->after;
+    const bool posted_here = author && card->seq == card->posted && news_is_poster(n, detail);
+
+    switch ((enum board_stage_tag)card->stage.tag) {
+    case board_stage_Open:
+        if (redo || returned)
+            return redo ? "redo" : "returned";
+        if (ended_by_me || posted_here || !board_is_offered(detail, n->me))
+            return NULL;
+        return detail->assignee.some ? "assigned" : n->view->skips_ready ? NULL : "ready";
+    case board_stage_Blocked:
+        return author && card->stuck != 0 ? "stuck" : NULL;
+    case board_stage_Held:
+        return worker ? NULL : lost ? "lost" : returned ? "returned" : redo ? "redo" : NULL;
+    case board_stage_Submitted:
+        return news_reviews(n, board_reviewer_of(card, detail)) ? "submitted" : NULL;
+    case board_stage_Done:
+        if (worker)
+            return card->review ? "accepted" : NULL;
+        return author && !ended_by_me && (card->claimed != 0 || !detail->source.some) ? "done"
+                                                                                      : NULL;
+    case board_stage_Failed:
+        return author ? "failed" : lost ? "lost" : NULL;
+    case board_stage_Cancelled:
+        break;
+    }
+    return (author || was_mine) && !ended_by_me ? "cancelled" : NULL;
+}
+
+static void news_add(struct news *n, const struct event *e)
+{
+    if (e->kind != NULL && e->seq > n->view->seq)
+        n->later = true;
+    else if (e->kind != NULL)
+        mk_buf_put(&n->events, e, sizeof *e);
+}
+
+static const char *news_of_record(const struct news *n, const struct board_record *r)
+{
+    const struct board_edit *edit = &r->kind.u.edited;
+
+    if (r->source.some || (mk_peer_eq(&r->by, n->me) && mk_str_eq(r->worker, n->label)))
+        return NULL;
+    if (r->kind.tag != board_kind_Edited)
+        return r->kind.tag == board_kind_Note ? "note" : NULL;
+    return (edit->changed & BOARD_SET_ASSIGNEE) != 0 && news_is_me(n, &edit->to.assignee)
+               ? "assigned"
+               : "changed";
+}
+
+static void news_gather_records(struct news *n, const struct board_card *card,
+                                const struct board_detail *detail)
+{
+    const bool holds =
+        news_is_me(n, &card->worker) && board_label_matches(&detail->worker, n->label);
+    const bool named = news_is_me(n, &detail->assignee) || news_is_me(n, &detail->reviewer);
+    const bool author = mk_peer_eq(&card->author, n->me);
+    /* The holder was shown all that came before its claim. */
+    const uint64_t since = holds ? mk_max(n->after, card->claimed) : n->after;
+
+    for (uint32_t i = detail->records;
+         (holds || named || author) && detail->updated > since && i > 0; i--) {
+        const struct board_record *r = door_task_record(n->view, &card->id, i - 1);
+
+        n->behind |= r == NULL;
+        if (r == NULL || r->seq <= since)
+            return;
+        /* What one worker of the author's does concerns only the one that posted the task. */
+        if (holds || named || !mk_peer_eq(&r->by, n->me) || news_is_poster(n, detail))
+            news_add(n, &(struct event){r->seq, i, news_of_record(n, r), card, r});
+    }
+}
+
+static void news_gather(struct news *n, const struct board_card *card)
+{
+    const struct board_detail detail = board_copy_detail(&n->view->copy, &card->id);
+
+    /* Thousands of imported tasks would bury all other news. */
+    if (card->seq > n->after && !(detail.source.some && card->seq == card->posted))
+        news_add(n,
+                 &(struct event){card->seq, card->posted, news_of_state(n, card, &detail), card});
+    news_gather_records(n, card, &detail);
+    if (card->seq <= n->view->seq)
+        n->newest = mk_max(n->newest, card->seq);
+    n->newest = mk_max(n->newest, mk_min(detail.updated, n->view->seq));
+}
+
+static int news_by_seq(const void *x, const void *y)
+{
+    const struct event *a = x, *b = y;
+
+    return a->seq != b->seq ? (a->seq > b->seq) - (a->seq < b->seq)
+                            : (a->order > b->order) - (a->order < b->order);
+}
+
+static json_t *news_row(const struct door_board *v, const struct event *e)
+{
+    const struct board_record *r = e->record;
+    json_t *row =
+        json_pack("{s:s,s:o*}", "news", e->kind, "from", r != NULL ? door_task_actor(v, r) : NULL);
+
+    json_object_update_new(row, door_task_row(v, e->card));
+    if (r != NULL && r->kind.tag == board_kind_Note)
+        json_object_set_new(json_object_get(row, "untrusted"), "note",
+                            door_task_excerpt(v, e->card, r->text, NOTE_SHOWN));
+    if (r != NULL && r->kind.tag == board_kind_Edited) {
+        json_object_set_new(row, "changed", door_task_changed(r->kind.u.edited.changed));
+        if ((r->kind.u.edited.changed & BOARD_SET_TEXT) != 0 &&
+            e->card->stage.tag == board_stage_Held && door_task_is_mine(v, e->card))
+            json_object_set_new(
+                row, "advice",
+                json_string("Call coalition_take_task with this task to get its new text."));
+    }
+    return row;
+}
+
+/* Events of one seq go together, since the cursor cannot point between them. */
+static void news_tell(struct news *n, json_t *rows, size_t limit)
+{
+    struct event *events = (struct event *)(void *)n->events.p;
+    const size_t count = n->events.n / sizeof *events;
+    size_t note_bytes = 0;
+
+    if (count > 0)
+        qsort(events, count, sizeof *events, news_by_seq);
+    for (size_t i = 0; i < count; i++) {
+        json_t *row;
+
+        if (i > 0 && (i >= limit || note_bytes >= DOOR_PAGE_BYTES / 2) &&
+            events[i].seq != events[i - 1].seq) {
+            n->newest = events[i - 1].seq;
+            return;
+        }
+        row = news_row(n->view, &events[i]);
+        note_bytes += web_get_str(json_object_get(row, "untrusted"), "note").n;
+        json_array_append_new(rows, row);
+    }
+}
+
+bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, size_t limit)
+{
+    struct news n = {v, &v->call->door->key.peer, door_task_label(v), *io_seq, *io_seq};
+    const struct board_card *done = NULL;
+    int rv;
+
+    for (size_t i = 0; i < v->copy.n; i++)
+        if (v->copy.briefs == NULL || v->copy.briefs[i].changed > n.after)
+            news_gather(&n, &v->copy.cards[i]);
+    while ((rv = board_copy_older(&v->copy, &done, NULL)) == 0 && done != NULL &&
+           done->seq > n.after)
+        news_gather(&n, done);
+    n.behind |= rv != 0;
+    if (!n.behind) {
+        news_tell(&n, io_rows, limit);
+        *io_seq = n.newest;
+    }
+    /* Something else may have happened before it, and be on its way in another map. */
+    if (n.later && n.events.n == 0)
+        door_board_ask_again(v->call);
+    mk_buf_done(&n.events);
+    return !n.behind;
+}

@@ -1,0 +1,123 @@
+/* texts.c - a task's text and result (tasks.h).
+ *
+ * The maps that have all of them are large, so they are followed only for a long one. */
+#include "door/tools/tasks/tasks.h"
+
+#define EXCERPT_MIN 16000u /* bytes; board_excerpt() makes none that is shorter */
+
+static void texts_offer(struct mk_opt_blob *io, const struct mk_id *hash, struct mk_bytes bytes)
+{
+    const struct mk_id has = mk_hash(bytes);
+
+    if (!io->some && mk_id_eq(&has, hash))
+        *io = (struct mk_opt_blob){true, bytes};
+}
+
+static void texts_offer_trace(const struct door_board *v, struct mk_opt_blob *io,
+                              const struct mk_id *hash, uint64_t seq)
+{
+    struct board_trace trace;
+
+    if (door_board_trace(v, &trace, seq))
+        texts_offer(io, hash, trace.body);
+}
+
+/* At revision 0 a member has only the one or the other, in an entry. */
+static struct board_texts texts_answered(const struct door_board *v)
+{
+    struct door_call *c = v->call;
+    const struct mk_bytes answer = mk_buf_bytes(&c->answer);
+    struct board_texts texts = {0};
+    struct board_entry e;
+
+    if (v->revised && mk_decode(&texts, &board_texts_type, answer, NULL, NULL) != 0)
+        return (struct board_texts){0};
+    if (!v->revised && mk_decode(&e, &board_entry_type, answer, NULL, NULL) == 0)
+        *(e.task.state.tag == board_state_Done ? &texts.result : &texts.body) = e.body;
+    return texts;
+}
+
+struct texts_state {
+    uint64_t seq; /* of the card whose texts were last queried */
+};
+DOOR_CALL_STATE(texts_state, NULL)
+
+/* Each as its board_excerpt(). */
+static bool texts_find_short(const struct door_board *v, struct door_task_texts *ret,
+                             const struct board_card *card)
+{
+    const struct mk_id *result = &card->result.v.hash;
+    struct door_call *c = v->call;
+    struct board_texts said;
+
+    *ret = (struct door_task_texts){0};
+    if (door_board_need(v, BOARD_TRACES) == NULL ||
+        mk_archive_status(v->traces->archive)->last < card->seq)
+        return false;
+    texts_offer_trace(v, &ret->body, &card->text, card->posted);
+    texts_offer_trace(v, &ret->body, &card->text, card->claimed);
+    if (card->result.some)
+        texts_offer_trace(v, &ret->result, result, card->result.v.seq);
+    if (ret->body.some && ret->result.some == card->result.some)
+        return true;
+    if (!c->queried || texts_state(c)->seq != card->seq) {
+        texts_state(c)->seq = card->seq;
+        door_query(c, v->traces->component, &board_query_type,
+                   &(struct board_query){v->revised ? board_query_Texts : board_query_Show,
+                                         .u.show = {card->id}});
+        return false;
+    }
+    if (c->status != 0)
+        return door_fail_by(c, v->traces->component, c->status, &c->fault);
+    said = texts_answered(v);
+    texts_offer(&ret->body, &card->text, said.body);
+    if (card->result.some)
+        texts_offer(&ret->result, result, said.result);
+    ret->uncertified = !v->revised && !ret->body.some && said.body.n > 0;
+    if (ret->uncertified)
+        ret->body = (struct mk_opt_blob){true, said.body};
+    return true;
+}
+
+static bool texts_is_whole(const struct mk_opt_blob *text)
+{
+    return text->some && text->v.n < EXCERPT_MIN;
+}
+
+/* False: the copy that it came from is ahead of the card, or behind it. */
+static bool texts_complete(const struct door_board *v, struct mk_opt_blob *io,
+                           const struct mk_id *hash, struct mk_bytes whole)
+{
+    const struct mk_id has = mk_hash(board_excerpt(whole, &v->call->arena));
+
+    *io = (struct mk_opt_blob){true, whole};
+    return mk_id_eq(&has, hash);
+}
+
+bool door_task_texts(const struct door_board *v, struct door_task_texts *ret,
+                     const struct board_card *card)
+{
+    const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
+    const struct board_record *result;
+    struct mk_bytes value, text;
+
+    /* An edit with if_version must not rest on a new version number beside an old text. */
+    if (detail.updated > v->seq && door_before(v->call, v->call->limit_ms / 2)) {
+        door_board_ask_again(v->call);
+        return false;
+    }
+    if (!texts_find_short(v, ret, card))
+        return false;
+    if (!texts_is_whole(&ret->body)) {
+        const int rv = v->copy.get(v->copy.arg, BOARD_TEXTS, MK_ID_BYTES(&card->id), &value);
+
+        if (rv == MK_ESTALE ||
+            (rv == 0 && mk_decode(&text, &board_long_text_type, value, NULL, NULL) == 0 &&
+             text.n > 0 && !texts_complete(v, &ret->body, &card->text, text)))
+            return false;
+    }
+    if (!card->result.some || detail.result == 0 || texts_is_whole(&ret->result))
+        return true;
+    result = door_task_record(v, &card->id, detail.result - 1);
+    return result != NULL && texts_complete(v, &ret->result, &card->result.v.hash, result->text);
+}

@@ -1,0 +1,109 @@
+/* update.c - the tool `update_task`. The update is done when the timeline has a record of its
+ * nonce. */
+#include "door/tools/table.h"
+#include "door/tools/tasks/action.h"
+
+#include <mosaik/refusal.h>
+
+/* The first record that the action made, which is its edit if it has one; *ret is NULL if none. */
+static bool update_find_record(struct door_board *v, const struct board_record **ret,
+                               const struct board_card *card)
+{
+    const uint64_t nonce = door_tasks_nonce(v);
+
+    *ret = NULL;
+    for (uint32_t i = board_copy_detail(&v->copy, &card->id).records; i > 0; i--) {
+        const struct board_record *r = door_task_record(v, &card->id, i - 1);
+
+        if (r == NULL)
+            return false;
+        if (r->seq <= web_get_number(v->call->record, "from"))
+            break;
+        if (r->nonce == nonce && mk_peer_eq(&r->by, &v->call->door->key.peer))
+            *ret = r;
+    }
+    return true;
+}
+
+/* False: the command has failed, or is still to be sent. */
+static bool update_await(struct door_board *v)
+{
+    struct door_call *c = v->call;
+    const struct board_record *r;
+    const struct board_card *card;
+    struct board_entry answer;
+
+    if (c->record == NULL || (c->sent && c->status == MK_EREFUSED && !c->resumed))
+        return false;
+    if (!door_tasks_recorded(v, &card, 0) || !update_find_record(v, &r, card))
+        return true;
+    /* An edit that changes nothing leaves no record. */
+    if (r == NULL && (web_get_str(c->arguments, "note").n > 0 || !door_tasks_answered(v, &answer)))
+        return false;
+    door_tasks_succeed(v, door_task_state(v, card), r != NULL ? r->seq : card->posted);
+    web_set_number(c->result, "version",
+                   r != NULL ? r->version : board_copy_detail(&v->copy, &card->id).version);
+    json_object_set_new(c->result, "changed",
+                        door_task_changed(r != NULL && r->kind.tag == board_kind_Edited
+                                              ? r->kind.u.edited.changed
+                                              : 0));
+    if (web_get_str(c->arguments, "note").n > 0)
+        json_object_set_new(c->result, "note_added", json_true());
+    return true;
+}
+
+static bool update_read(struct door_board *v, struct board_update *ret,
+                        const struct board_card *card)
+{
+    struct door_call *c = v->call;
+
+    *ret = (struct board_update){card->id, door_task_label(v), door_tasks_nonce(v),
+                                 (uint32_t)web_get_number(c->arguments, "if_version")};
+    if (!door_tasks_bytes(c, &ret->text, "text", BOARD_TEXT_MAX) ||
+        !door_tasks_bytes(c, &ret->note, "note", BOARD_TEXT_MAX) ||
+        !door_tasks_fields(v, &ret->fields, &ret->set))
+        return false;
+    if (web_has(c->arguments, "text"))
+        ret->set |= BOARD_SET_TEXT;
+    /* A holder names what it has found, not the finished blockers that it may not remove. */
+    if (ret->fields.after.n > 0 && door_tasks_holds(v, card) &&
+        !mk_peer_eq(&card->author, &c->door->key.peer))
+        ret->set ^= BOARD_SET_AFTER | BOARD_ADD_AFTER;
+    return ret->set != 0 || ret->note.n > 0 ||
+           door_fail(c, "argument", "update_task: pass a note, or a field to change");
+}
+
+static void update_step(struct door_call *c)
+{
+    struct board_command command = {board_command_Update};
+    const struct board_card *card;
+    struct door_board v;
+
+    if (!door_tasks_view(&v, c) || !door_board_need_details(&v, "update_task") || update_await(&v))
+        return;
+    if (c->sent && c->status == MK_EREFUSED && mk_fault_is(&c->fault, "version"))
+        door_fail(c, "stale", "if_version: the task has another version now");
+    else if (door_tasks_unsent(&v) && door_tasks_named(&v, &card) &&
+             update_read(&v, &command.u.update, card))
+        door_tasks_send(&v, &card->id, &command, card);
+}
+
+/* A model that sends "" for what it leaves out does not mean to clear a list with [] either. */
+static void update_drop_fillers(struct door_call *c, const json_t *given)
+{
+    static const char *const texts[] = {"note", "text", "parent", "assignee", "reviewer"};
+    static const char *const lists[] = {"after", "tags"};
+    bool fills = false;
+
+    for (size_t i = 0; i < MK_COUNT(texts); i++)
+        fills |=
+            json_is_string(json_object_get(given, texts[i])) && !web_has(c->arguments, texts[i]);
+    for (size_t i = 0; fills && i < MK_COUNT(lists); i++)
+        if (json_is_array(json_object_get(given, lists[i])) &&
+            json_array_size(json_object_get(given, lists[i])) == 0)
+            json_object_del(c->arguments, lists[i]);
+}
+
+const struct door_tool door_update_task = {"update_task", update_step, door_board_traces,
+                                           .prepare = update_drop_fillers,
+                                           .refresh = door_tasks_refresh};
