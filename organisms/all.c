@@ -24,6 +24,7 @@
     ADD(fabric)        \
     ADD(feed)          \
     ADD(fleet)         \
+    ADD(import)        \
     ADD(intents)       \
     ADD(lattice)       \
     ADD(ledger)        \

@@ -4,7 +4,7 @@ foreach page : ['status', 'maintenance', 'failures', 'backup', 'retiring']
   runbook += files('../../docs/how-to/' + page + '.md')
 endforeach
 foreach page, programs : {'reference/collections': [coalition_exe], 'reference/transactions': [coalition_exe],
-                          'reference/work': [coalition_exe],
+                          'reference/work': [coalition_exe], 'how-to/import': [coalition_exe],
                           'tutorials/embedding': [coalition_exe, shelf_exe], 'tutorials/agents': [coalition_exe],
                           'tutorials/contributors': [coalition_exe, files('tree/make', 'tree/meson')],
                           'how-to/publishing': [coalition_exe], 'how-to/tickets': [coalition_exe],

@@ -33,6 +33,7 @@ MK_SEQ_DEFINE(door_folders, mk_text, SCOPES_MAX, 0)
     F(S, mk_text, attach)       \
     F(S, mk_text, fetch)        \
     F(S, door_scopes, write_to) \
+    F(S, mk_text, import)       \
     F(S, mk_text, bid)          \
     F(S, mk_text, ask)          \
     F(S, mk_text, renew)        \
@@ -197,6 +198,10 @@ static struct rate mandate_rate_of(const json_t *mandate, const char *tool)
     const json_t *may = json_object_get(mandate, "may");
     struct mk_str rest = mk_str_of(tool);
 
+    /* An import posts any number of tasks, so without a rate of its own it needs a person. */
+    if (strcmp(tool, "import") == 0 && !web_has(may, tool))
+        return (struct rate){true, mandate_rate_of(mandate, "post_task").count > 0 ? COUNT_MAX : 0,
+                             DOOR_DAY_MS};
     if (mk_str_skip(&rest, "write "))
         return mandate_rate(web_get_str(json_object_get(may, "write"), rest.p));
     return mandate_rate(web_get_str(may, tool));

@@ -15,10 +15,13 @@
     X(bid)            \
     X(decline)        \
     X(detach)         \
+    X(export_page)    \
     X(fetch)          \
     X(finish_task)    \
     X(forecast)       \
     X(hold)           \
+    X(import)         \
+    X(import_batch)   \
     X(label)          \
     X(overview)       \
     X(page_task)      \

@@ -1,0 +1,200 @@
+/* bulk.c - see bulk.h. The gateway only passes pages and batches; the command does the rest. */
+#include "door/tools/tasks/bulk.h"
+
+#include "door/calls/names.h"
+#include "door/calls/surfaces.h"
+#include "door/directory/home.h"
+#include "door/tools/table.h"
+#include "door/tools/tasks/tasks.h"
+
+#include <mosaik/base64.h>
+
+#include <string.h>
+
+#define PAGE_BYTES (512u << 10)
+
+MK_STRUCT_DEFINE(door_bulk_task, "BulkTask", DOOR_BULK_TASK_TABLE)
+MK_ENUM_DEFINE(door_bulk_row, "BulkRow", DOOR_BULK_ROW_TABLE)
+MK_SEQ_DEFINE(door_bulk_rows, door_bulk_row, DOOR_BULK_ROWS_MAX, 0)
+
+static json_t *bulk_base64(struct mk_bytes bytes)
+{
+    struct mk_buf text = {0};
+
+    mk_base64_put(&text, bytes);
+    return web_json_string(&text);
+}
+
+/* --- export ----------------------------------------------------------------------------------- */
+
+struct page {
+    struct mk_arena *arena;
+    const struct mk_archive_state *maps[BOARD_SURFACES_V3];
+    struct mk_id cursor;          /* in `details` */
+    struct board_note_key record; /* the next one of the current task */
+    uint32_t records;             /* of that task */
+    struct door_bulk_row *rows;
+    size_t n, bytes;
+    bool ended;
+};
+
+static bool bulk_get(struct page *p, void *ret, unsigned map, const void *key)
+{
+    const struct mk_surface_spec *spec = &board_surfaces_v3[map];
+    struct mk_bytes value;
+
+    if (mk_archive_get(p->maps[map], mk_encode_in(p->arena, spec->key, key), &value) != 0)
+        return false;
+    p->bytes += value.n;
+    return mk_decode(ret, spec->value, value, p->arena, NULL) == 0;
+}
+
+/* False: the copies are of different moments, and the next certificate will settle that. */
+static bool bulk_add_row(struct page *p)
+{
+    struct door_bulk_row *row = &p->rows[p->n];
+    struct door_bulk_task *t = &row->u.task;
+    struct mk_bytes key, value;
+
+    if (p->record.index < p->records) {
+        row->tag = door_bulk_row_Record;
+        if (!bulk_get(p, &row->u.record, BOARD_TIMELINE, &p->record))
+            return false;
+        p->record.index++;
+        p->n++;
+        return true;
+    }
+    p->ended = !mk_archive_each(p->maps[BOARD_DETAILS], &p->cursor, &key, &value);
+    if (p->ended)
+        return true;
+    if (mk_decode(&t->detail, &board_detail_type, value, p->arena, NULL) != 0 ||
+        (!bulk_get(p, &t->card, BOARD_BACKLOG, &t->detail.id) &&
+         !bulk_get(p, &t->card, BOARD_FINISHED, &t->detail.id)))
+        return false;
+    t->text.some = bulk_get(p, &t->text.v, BOARD_TEXTS, &t->detail.id);
+    p->record = (struct board_note_key){t->detail.id};
+    p->records = t->detail.records;
+    p->n++;
+    /* Only a task from before revision 3 can have lost its text. */
+    return t->text.some || t->detail.created_ms == 0;
+}
+
+static json_t *bulk_names(struct door *d)
+{
+    json_t *all = door_names_all(d), *names = json_object(), *name;
+    struct mk_peer peer;
+    size_t i;
+
+    json_array_foreach(all, i, name)
+    {
+        if (door_peer_named(d, &peer, web_str(name)))
+            json_object_set(names, MK_HEX(&peer), name);
+    }
+    json_decref(all);
+    return names;
+}
+
+static bool bulk_need_maps(struct door_call *c, struct page *p)
+{
+    static const unsigned maps[] = {BOARD_BACKLOG, BOARD_FINISHED, BOARD_DETAILS, BOARD_TEXTS,
+                                    BOARD_TIMELINE};
+    struct door_board v;
+
+    if (!door_board_view(&v, c) || !door_need_names(c))
+        return false;
+    if (!v.has_details)
+        return door_fail(c, "refused", "the board is too old for this; upgrade all of its hosts");
+    for (size_t i = 0; i < MK_COUNT(maps); i++) {
+        const struct door_surface *s = door_board_need(&v, maps[i]);
+
+        if (s == NULL)
+            return false;
+        p->maps[maps[i]] = door_present(s);
+    }
+    return true;
+}
+
+static void bulk_export_page(struct door_call *c)
+{
+    const json_t *from = json_object_get(c->arguments, "next");
+    struct page p = {&c->arena, .cursor = web_get_id(from, "cursor"),
+                     .record = {web_get_id(from, "task"), (uint32_t)web_get_number(from, "record")},
+                     .records = (uint32_t)web_get_number(from, "records")};
+
+    if (!bulk_need_maps(c, &p))
+        return;
+    p.rows = mk_arena_take(&c->arena, DOOR_BULK_ROWS_MAX * sizeof *p.rows);
+    while (!p.ended && p.n < DOOR_BULK_ROWS_MAX && p.bytes < PAGE_BYTES) {
+        if (!bulk_add_row(&p))
+            return;
+    }
+    c->result =
+        json_pack("{s:o,s:o,s:o,s:o}", "rows",
+                  bulk_base64(mk_encode_in(&c->arena, &door_bulk_rows_type,
+                                           &(struct door_bulk_rows){p.rows, p.n})),
+                  "deployment", json_id(&mk_archive_head(p.maps[BOARD_DETAILS])->deployment),
+                  "peer", json_id(&c->door->key.peer), "names", bulk_names(c->door));
+    if (!p.ended)
+        json_object_set_new(c->result, "next",
+                            json_pack("{s:o,s:o,s:i,s:i}", "cursor", json_id(&p.cursor), "task",
+                                      json_id(&p.record.task), "record", (int)p.record.index,
+                                      "records", (int)p.records));
+}
+
+const struct door_tool door_export_page = {"export_page", bulk_export_page};
+
+/* --- import ----------------------------------------------------------------------------------- */
+
+static void bulk_import(struct door_call *c)
+{
+    char key[MK_ID_HEX];
+
+    if (door_act_begin(c,
+                       json_pack("{s:s,s:I}", "digest", web_get_text(c->arguments, "digest"),
+                                 "tasks", (json_int_t)web_get_number(c->arguments, "tasks")),
+                       NULL))
+        c->result = json_pack("{s:s}", "import", door_once_key(key, c->tool->name, c->arguments));
+}
+
+const struct door_tool door_import = {"import", bulk_import, door_board_traces};
+
+/* The mandate is read again, so that an owner can stop an import by editing it. */
+static bool bulk_is_allowed(struct door_call *c, struct mk_bytes command)
+{
+    const json_t *record =
+        json_object_get(c->door->home.acts, web_get_text(c->arguments, "import"));
+    const struct mk_str batches = web_get_str(c->arguments, "batches");
+    const struct mk_id digest = mk_hash(mk_str_bytes(batches)), hash = mk_hash(command);
+    const struct door_deed deed = {door_import.name, mk_wall_ms(c->door->loop)};
+    json_t *mandate = door_mandate(c->door, NULL);
+    const bool permitted =
+        door_mandate_judge(mandate, &(struct door_deeds){0}, &deed).refused == NULL;
+    struct board_command decoded;
+
+    json_decref(mandate);
+    if (!permitted || !web_is(record, "tool", door_import.name) ||
+        !web_is(record, "digest", MK_HEX(&digest)) || strstr(batches.p, MK_HEX(&hash)) == NULL)
+        return door_fail(c, "mandate", "this is not part of an import that the mandate allows");
+    return (mk_decode(&decoded, &board_command_type, command, &c->arena, NULL) == 0 &&
+            decoded.tag == board_command_Import) ||
+           door_fail(c, "argument", "command: expected an Import");
+}
+
+static void bulk_import_batch(struct door_call *c)
+{
+    struct door_surface *traces = door_board_traces(c->door);
+    struct mk_buf command = {0};
+
+    if (traces == NULL)
+        door_fail(c, "not_found", "the coalition has no board");
+    else if (door_was_sent(c, traces->component))
+        json_object_set_new(c->result, "results", bulk_base64(mk_buf_bytes(&c->answer)));
+    else if (mk_base64_get(&command, web_get_str(c->arguments, "command")) != 0)
+        door_fail(c, "argument", "command: expected base64");
+    else if (bulk_is_allowed(c, mk_buf_bytes(&command)) &&
+             (traces->component->bond != NULL || door_need(c, traces)))
+        door_send_bytes(c, traces->component, mk_buf_bytes(&command));
+    mk_buf_done(&command);
+}
+
+const struct door_tool door_import_batch = {"import_batch", bulk_import_batch};

@@ -1,0 +1,392 @@
+/* plan.c - turns each record into a task and its notes (plan.h). snapshot.h describes the origin.
+ */
+#include "import/plan.h"
+
+#include "import/texts.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#define BATCH_BYTES_MAX (240u << 10)
+#define NOTES_MAX (BOARD_RECORDS_MAX / 2)
+#define COMMENTS_MAX 768u /* so that the task has room for new notes */
+#define ORIGIN_MAX (BOARD_TEXT_MAX / 2)
+
+/* One record, while it is being mapped. */
+struct mapping {
+    struct import_plan *plan;
+    const struct import_node *node;
+    json_t *origin, *rest;
+    struct mk_buf notes; /* of struct board_import_item */
+};
+
+static void plan_count(const struct mapping *m, const char *what)
+{
+    if (m->node->present == NULL)
+        backlog_count(m->plan->backlog, what, m->node->name);
+}
+
+static struct mk_str plan_source_text(const json_t *record, const char *key)
+{
+    return import_clip(web_get_str(record, key), BOARD_SOURCE_MAX);
+}
+
+/* --- texts and notes -------------------------------------------------------------------------- */
+
+/* Adds a text's parts from that number on, except for those that the board has. */
+static void plan_parts(struct mapping *m, const char *key, size_t part, struct mk_str text,
+                       const json_t *comment)
+{
+    struct mk_arena *a = &m->plan->arena;
+
+    if (text.n > (part == 0 ? BOARD_TEXT_MAX : 0))
+        plan_count(m, "texts over 64 KiB, continued in notes");
+    for (; text.n > 0; part++) {
+        const char *id = mk_arena_printf(a, "%s.%zu", key, part);
+        const struct board_import_item item = {
+            board_import_item_Update,
+            .u.update = {{.task = m->node->id,
+                          .nonce = import_nonce("note", id),
+                          .note = import_next_part(&text, BOARD_TEXT_MAX, a)},
+                         {mk_str_of(id), plan_source_text(comment, "author"),
+                          .created_ms = import_date_ms(comment, "created_at")}}};
+
+        if (import_task_part(m->node->present, key, part) == NULL)
+            mk_buf_put(&m->notes, &item, sizeof item);
+    }
+}
+
+/* Returns the start of a text, which has a field on the board. */
+static struct mk_bytes plan_text(struct mapping *m, const char *name, struct mk_str text,
+                                 size_t max)
+{
+    const char *key = import_key(text, &m->plan->arena);
+    const struct mk_bytes start = import_next_part(&text, max, &m->plan->arena);
+
+    json_object_set_new(m->origin, name, json_string(key));
+    if (m->node->present == NULL || web_is(m->node->present->origin, name, key))
+        plan_parts(m, key, 1, text, NULL);
+    return start;
+}
+
+/* A comment is known by its content, so a later import finds the new ones wherever they are. */
+static void plan_comments(struct mapping *m)
+{
+    const json_t *comments = json_object_get(m->node->record, "comments");
+    json_t *keys = json_array(), *seen = json_object();
+
+    for (size_t i = 0; i < json_array_size(comments); i++) {
+        const json_t *c = json_array_get(comments, i);
+        const char *key;
+
+        if (i >= COMMENTS_MAX) {
+            plan_count(m, "comments beyond 768 of one task");
+            continue;
+        }
+        if (web_get_str(c, "text").n == 0) {
+            json_array_append_new(keys, json_null());
+            continue;
+        }
+        key = import_key_of(json_pack("[O,O,O]", json_object_get(c, "author"),
+                                      json_object_get(c, "created_at"), json_object_get(c, "text")),
+                            &m->plan->arena);
+        while (web_has(seen, key))
+            key = import_key(mk_str_of(key), &m->plan->arena);
+        json_object_set_new(seen, key, json_true());
+        json_array_append_new(keys, json_string(key));
+        json_object_del(json_array_get(json_object_get(m->rest, "comments"), i), "text");
+        plan_parts(m, key, 0, web_get_str(c, "text"), c);
+    }
+    json_object_set_new(m->origin, "comments", keys);
+    json_decref(seen);
+}
+
+static void plan_notes(struct mapping *m)
+{
+    json_t *notes = json_object_get(m->node->record, "notes");
+
+    if (web_str(notes).n > 0) {
+        const char *key = import_key_of(json_pack("[O]", notes), &m->plan->arena);
+
+        json_object_set_new(m->origin, "notes", json_string(key));
+        json_object_del(m->rest, "notes");
+        plan_parts(m, key, 0, web_str(notes), NULL);
+    }
+    plan_comments(m);
+}
+
+/* --- fields ----------------------------------------------------------------------------------- */
+
+static bool plan_tag(struct mk_str *tags, size_t *io_n, struct mk_str tag)
+{
+    for (size_t i = 0; i < *io_n; i++) {
+        if (mk_str_eq(tags[i], tag))
+            return true;
+    }
+    if (*io_n == BOARD_TAGS_MAX || tag.n == 0 || tag.n > BOARD_TAG_MAX)
+        return false;
+    tags[(*io_n)++] = tag;
+    return true;
+}
+
+static struct board_tags plan_tags(struct mapping *m)
+{
+    const json_t *record = m->node->record, *labels = json_object_get(record, "labels");
+    struct mk_str *tags = mk_arena_take(&m->plan->arena, BOARD_TAGS_MAX * sizeof *tags);
+    json_t *list = json_array();
+    size_t n = 0;
+
+    if (backlog_status_of(record) == BACKLOG_DEFERRED)
+        plan_tag(tags, &n, MK_STR("deferred"));
+    for (size_t i = 0; i < json_array_size(labels); i++) {
+        if (!plan_tag(tags, &n, web_str(json_array_get(labels, i))))
+            plan_count(m, "labels beyond 8 of one task, or over 64 bytes");
+    }
+    if (!web_is(record, "issue_type", "task"))
+        plan_tag(tags, &n, web_get_str(record, "issue_type"));
+    for (size_t i = 0; i < n; i++)
+        json_array_append_new(list, json_text(tags[i]));
+    json_object_set_new(m->origin, "tags", list);
+    return (struct board_tags){tags, n};
+}
+
+static struct mk_opt_peer plan_member(const struct mapping *m, struct mk_str name)
+{
+    struct mk_opt_peer member = {0};
+    const char *hex;
+    json_t *known;
+
+    if (name.n == 0 || m->node->stage != board_stage_Open)
+        return member;
+    mk_str_skip(&name, "@");
+    json_object_foreach(m->plan->board->names, hex, known)
+    {
+        if (strcasecmp(web_str(known).p, name.p) == 0)
+            member.some = mk_peer_unhex(&member.v, mk_str_of(hex)) == 0;
+    }
+    if (!member.some)
+        plan_count(m, "assignees and reviewers of open tasks who are not members");
+    return member;
+}
+
+static void plan_links(struct mapping *m, struct board_fields *io)
+{
+    const struct import_node *n = m->node;
+    struct mk_id *after = mk_arena_take(&m->plan->arena, n->n_after * sizeof *after);
+
+    for (size_t i = 0; i < n->n_links; i++)
+        backlog_append(m->origin, "links",
+                       n->links[i].to != NULL ? json_id(&n->links[i].to->id) : json_null());
+    for (size_t i = 0; i < n->n_after; i++) {
+        if (i >= n->n_own)
+            backlog_append(m->origin, "inherited", json_id(&n->after[i]->id));
+        if (n->after[i]->rank > n->rank)
+            backlog_append(m->origin, "late", json_id(&n->after[i]->id));
+        else
+            after[io->after.n++] = n->after[i]->id;
+    }
+    io->after.v = after;
+    if (n->parent != NULL)
+        io->parent = (struct mk_opt_id){true, n->parent->id};
+}
+
+static struct board_fields plan_fields(struct mapping *m)
+{
+    const json_t *record = m->node->record, *exported = json_object_get(record, "coalition");
+    const enum backlog_status status = backlog_status_of(record);
+    struct board_fields f = {.priority = (uint8_t)web_get_number(record, "priority"),
+                             .review = json_is_true(json_object_get(exported, "review"))};
+
+    if (status == BACKLOG_DEFERRED) {
+        f.priority = BOARD_PRIORITY_MAX;
+        plan_count(m, "deferred tasks and drafts, imported as open with priority 4");
+    } else if (status == BACKLOG_STARTED) {
+        plan_count(m, "tasks in progress or in review, imported as open");
+    } else if (status == BACKLOG_UNKNOWN) {
+        plan_count(m, mk_arena_printf(
+                          &m->plan->arena,
+                          "tasks with the status \"%s\", imported as open (see --done)",
+                          mk_arena_str(&m->plan->arena, plan_source_text(record, "status")).p));
+    }
+    if (web_has(exported, "history") || web_has(exported, "attachments"))
+        plan_count(m, "tasks with history or attachments on another board");
+    f.assignee = plan_member(m, web_get_str(record, "assignee"));
+    f.reviewer = plan_member(m, web_get_str(exported, "reviewer"));
+    f.tags = plan_tags(m);
+    plan_links(m, &f);
+    web_set_number(m->origin, "stage", m->node->stage);
+    web_set_number(m->origin, "priority", f.priority);
+    if (f.assignee.some)
+        json_object_set_new(m->origin, "assignee", json_id(&f.assignee.v));
+    return f;
+}
+
+/* --- one record ------------------------------------------------------------------------------- */
+
+/* Of what a later import cannot add. */
+static const char *plan_digest(const json_t *record, struct mk_str text, struct mk_arena *a)
+{
+    return import_key_of(
+        json_pack("[s,i,O,O,O,O]", import_key(text, a), (int)backlog_status_of(record),
+                  json_object_get(record, "priority"), json_object_get(record, "labels"),
+                  json_object_get(record, "assignee"), json_object_get(record, "dependencies")),
+        a);
+}
+
+/* False: the origin is too long. */
+static bool plan_task(struct mapping *m, struct board_import_task *ret)
+{
+    const struct import_node *n = m->node;
+    struct mk_arena *a = &m->plan->arena;
+    const struct mk_str text = import_text_of(n->record, a);
+    const struct mk_str result = web_get_str(n->record, "close_reason");
+    struct mk_buf extra = {0}, rest = {0};
+    struct mk_bytes start;
+
+    *ret = (struct board_import_task){
+        .create = {.nonce = n->nonce, .fields = plan_fields(m)},
+        .source = {mk_str_of(n->name), plan_source_text(n->record, "created_by"),
+                   plan_source_text(n->record, "assignee"), plan_source_text(n->record, "status"),
+                   n->created_ms, import_date_ms(n->record, "updated_at"),
+                   import_date_ms(n->record, "closed_at")},
+        .stage = {n->stage}};
+    json_object_update_new(m->origin,
+                           json_pack("{s:s,s:s,s:s,s:o}", "source", m->plan->source, "title",
+                                     import_key(web_get_str(n->record, "title"), a), "digest",
+                                     plan_digest(n->record, text, a), "lengths",
+                                     import_text_remove(m->rest)));
+    ret->create.text = plan_text(m, "text", text, BOARD_TEXT_MAX);
+    if (result.n > 0 && (n->stage == board_stage_Done || n->stage == board_stage_Cancelled)) {
+        ret->result = plan_text(m, "result", result, BOARD_TEXT_MAX);
+        json_object_del(m->rest, "close_reason");
+    } else if (result.n > 0) {
+        plan_count(m, "closing summaries of tasks that are open");
+    }
+    plan_notes(m);
+    web_dump(&rest, m->rest, JSON_SORT_KEYS);
+    start = plan_text(m, "rest", mk_arena_keep(a, &rest), BOARD_TEXT_MAX - ORIGIN_MAX);
+    web_dump(&extra, m->origin, 0);
+    mk_buf_put_u8(&extra, '\n');
+    mk_buf_put(&extra, start.p, start.n);
+    ret->extra = mk_arena_keep_bytes(a, &extra);
+    return ret->extra.n <= BOARD_TEXT_MAX;
+}
+
+/* The blockers that could not be posted before the task, unless an earlier import added them. */
+static void plan_late_links(struct import_plan *p, struct mk_buf *out, const struct import_node *n,
+                            const json_t *origin)
+{
+    const json_t *late = json_object_get(origin, "late");
+    const size_t count = mk_min(json_array_size(late), BOARD_AFTER_MAX);
+    struct mk_id *after = mk_arena_take(&p->arena, count * sizeof *after);
+    struct board_update u = {.task = n->id,
+                             .nonce = import_nonce("links", ""),
+                             .set = BOARD_ADD_AFTER,
+                             .fields.after.v = after};
+
+    if (n->present != NULL && !mk_peer_eq(&n->present->card.author, &p->board->me))
+        return;
+    for (size_t i = 0; n->present != NULL && i < n->present->n_records; i++) {
+        if (n->present->records[i].nonce == u.nonce)
+            return;
+    }
+    for (size_t i = 0; i < count; i++)
+        u.fields.after.n +=
+            mk_id_unhex(&after[u.fields.after.n], web_str(json_array_get(late, i))) == 0;
+    p->links += u.fields.after.n;
+    if (u.fields.after.n > 0)
+        mk_buf_put(out, &(struct board_import_item){board_import_item_Update, .u.update = {u}},
+                   sizeof(struct board_import_item));
+}
+
+static int plan_record(struct import_plan *p, struct mk_buf *late, const struct import_node *n,
+                       struct mk_fault *reterr)
+{
+    struct mapping m = {p, n, json_object(), json_deep_copy(n->record)};
+    struct board_import_item item = {board_import_item_Task};
+    int rv = 0;
+
+    if (!plan_task(&m, &item.u.task) || m.notes.n / sizeof item > NOTES_MAX)
+        rv = mk_fault(reterr, MK_ELIMIT, "%s is too large for one task; split it", n->name);
+    if (n->present == NULL) {
+        mk_buf_put(&p->items, &item, sizeof item);
+        p->tasks++;
+        p->links +=
+            item.u.task.create.fields.after.n - (n->n_after - n->n_own) + (n->parent != NULL);
+    } else if (!web_is(n->present->origin, "digest", web_get_text(m.origin, "digest"))) {
+        backlog_count(p->backlog,
+                      "tasks that differ from their earlier import, not updated (see --source)",
+                      n->name);
+    }
+    mk_buf_put(&p->items, m.notes.p, m.notes.n);
+    p->notes += m.notes.n / sizeof item;
+    plan_late_links(p, late, n, n->present != NULL ? n->present->origin : m.origin);
+    mk_buf_done(&m.notes);
+    json_decref(m.origin);
+    json_decref(m.rest);
+    return rv;
+}
+
+/* --- the plan --------------------------------------------------------------------------------- */
+
+/* Among equal priorities a board hands out the oldest task first. */
+static int plan_by_age(const void *a, const void *b)
+{
+    const struct import_node *x = a, *y = b;
+
+    if (x->created_ms != y->created_ms)
+        return x->created_ms < y->created_ms ? -1 : 1;
+    return (x->position > y->position) - (x->position < y->position);
+}
+
+int import_plan_make(struct import_plan *p, struct mk_fault *reterr)
+{
+    struct mk_buf late = {0};
+    const char *name;
+    json_t *record;
+    int rv = 0;
+
+    p->nodes =
+        mk_arena_take(&p->arena, (json_object_size(p->backlog->records) + 1) * sizeof *p->nodes);
+    json_object_foreach(p->backlog->records, name, record)
+    {
+        p->nodes[p->n_nodes] =
+            (struct import_node){record, name, p->n_nodes, import_date_ms(record, "created_at")};
+        p->n_nodes++;
+    }
+    qsort(p->nodes, p->n_nodes, sizeof *p->nodes, plan_by_age);
+    import_match(p);
+    import_order(p);
+    for (const struct import_node *n = p->first; rv == 0 && n != NULL; n = n->next) {
+        p->present += n->present != NULL;
+        if (!n->is_own_export)
+            rv = plan_record(p, &late, n, reterr);
+    }
+    mk_buf_put(&p->items, late.p, late.n);
+    mk_buf_done(&late);
+    return rv;
+}
+
+void import_plan_done(struct import_plan *p)
+{
+    mk_buf_done(&p->items);
+    mk_arena_done(&p->arena);
+}
+
+struct board_import import_plan_batch(const struct import_plan *p, size_t *io_next)
+{
+    const struct board_import_item *all = (const void *)p->items.p;
+    const size_t first = *io_next, end = mk_min(p->items.n / sizeof *all, first + BOARD_IMPORT_MAX);
+    struct mk_arena arena = {0};
+
+    if (first >= end)
+        return (struct board_import){0};
+    for (size_t bytes = 0; *io_next < end; ++*io_next) {
+        bytes += mk_encode_in(&arena, &board_import_item_type, &all[*io_next]).n;
+        if (bytes > BATCH_BYTES_MAX && *io_next > first)
+            break;
+    }
+    mk_arena_done(&arena);
+    return (struct board_import){{all + first, *io_next - first}};
+}

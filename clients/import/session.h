@@ -1,0 +1,31 @@
+/* session.h - a command's connection to its agent's gateway. Functions return an exit status. */
+#ifndef IMPORT_SESSION_H
+#define IMPORT_SESSION_H
+
+#include "door/daemon/share.h"
+#include "import/snapshot.h"
+
+struct import_session {
+    struct coa_tool *tool;
+    json_t *hello;
+    struct door_link link;
+    json_t *value; /* of the last call; lent until the next */
+};
+
+/** Reads HOME, --file and --timeout. The gateway is found or started at the first call. Close the
+ * session even after a failure. */
+int import_session_open(struct import_session *ret, struct coa_tool *t);
+void import_session_close(struct import_session *s);
+/** Calls a tool, with arguments that are taken. A call that gets no answer is repeated, so it must
+ * be idempotent. If the mandate wants a person's consent, `question` is asked on the terminal. */
+int import_session_call(struct import_session *s, const char *tool, json_t *arguments,
+                        const char *question);
+/** Decodes a member of s->value that is a datum in base64; lent from a. */
+int import_session_decode(struct import_session *s, void *ret, const struct mk_type *type,
+                          const char *key, struct mk_arena *a);
+/** Reads the whole board into a snapshot that is all zero. */
+int import_session_read(struct import_session *s, struct import_snapshot *io);
+/** Adds the results that were handed in before the board had a timeline. */
+int import_session_read_old_results(struct import_session *s, struct import_snapshot *io);
+
+#endif

@@ -1,0 +1,57 @@
+/* backlog.h - reads other trackers' files into one form: the issue records of beads.
+ *
+ * A record has a unique `id`, and may have
+ *     title, description, design, acceptance_criteria, notes, close_reason, status    strings
+ *     labels          a list of strings
+ *     dependencies    a list of {depends_on_id, type}
+ *     comments        a list of {text, author?, created_at?}
+ * These types are checked. All other fields of the source stay in the record as they are. */
+#ifndef BACKLOG_BACKLOG_H
+#define BACKLOG_BACKLOG_H
+
+#include "web/json.h"
+
+#define BACKLOG_FILE_MAX (512u << 20)
+
+struct backlog {
+    const char *format; /* "beads", "Backlog.md", "Task Master", "GitHub"; NULL while empty */
+    json_t *records;    /* by id, in the source's order */
+    json_t *unmapped;   /* {what: {count, first}} */
+    json_t *repeats;    /* by id: how many further records had it */
+};
+struct backlog backlog_new(void);
+void backlog_done(struct backlog *b);
+
+/** Adds the records of a file in UTF-8 or UTF-16, whose format is detected. `status` is NULL, or
+ * replaces that of an unfinished Backlog.md task. MK_EMALFORMED: reterr has the name and line. */
+int backlog_read(struct backlog *b, const char *name, struct mk_bytes file, const char *status,
+                 struct mk_fault *reterr);
+/** Call it after the last file, to resolve the other spellings of ids that the format allows. */
+void backlog_finish(struct backlog *b);
+/** Both, for a file, a tracker's or project's folder, or "-" for standard input. It blocks.
+ * Also MK_EINVALID: the path is unreadable, or has no backlog or several. */
+int backlog_load(struct backlog *b, const char *path, struct mk_fault *reterr);
+
+/** Would this value be read as one issue of beads? */
+bool backlog_is_record(json_t *value);
+/** Appends to a list, which is created if it is missing. */
+void backlog_append(json_t *o, const char *key, json_t *taken);
+/** Counts something that has no equivalent on a board. `where` is an id or a file's name. */
+void backlog_count(struct backlog *b, const char *what, const char *where);
+
+enum backlog_status {
+    BACKLOG_OPEN,
+    BACKLOG_STARTED,
+    BACKLOG_DEFERRED,
+    BACKLOG_DONE,
+    BACKLOG_CANCELLED,
+    BACKLOG_UNKNOWN
+};
+/** What a record's status means, in the words of any of the trackers. */
+enum backlog_status backlog_status_of(const json_t *record);
+/** Sets `status` as beads spells it. beads cannot cancel, so that also sets `resolution`. */
+void backlog_set_status(json_t *record, enum backlog_status status);
+/** Marks all records with this status as done, and returns their number. */
+size_t backlog_close_all(struct backlog *b, const char *status);
+
+#endif

@@ -1,0 +1,85 @@
+/* beads.c - an issue of .beads/issues.jsonl, `bd export` or `bd list --json`. */
+#include "backlog/formats.h"
+
+#include <string.h>
+
+/* Files that agents wrote by hand have bare ids, and `bd show` has whole issues. */
+static json_t *beads_dependency(struct backlog_reader *r, json_t *value)
+{
+    json_t *link =
+        json_is_object(value) ? json_copy(value) : json_pack("{s:O}", "depends_on_id", value);
+
+    backlog_rename(link, "id", "depends_on_id");
+    backlog_rename(link, "dependency_type", "type");
+    json_object_del(link, "issue_id");
+    json_object_set_new(link, "depends_on_id",
+                        backlog_id(r, "depends_on_id", json_object_get(link, "depends_on_id")));
+    if (backlog_string(r, link, "type").n == 0)
+        json_object_set_new(link, "type", json_string("blocks"));
+    return link;
+}
+
+/* A merge can leave two versions of one issue. As in beads, the newer one counts. */
+static bool beads_is_outdated(struct backlog *b, const json_t *issue)
+{
+    const char *id = web_get_text(issue, "id");
+    const json_t *twin = json_object_get(b->records, id);
+    const int age = strcmp(web_get_text(twin, "updated_at"), web_get_text(issue, "updated_at"));
+
+    if (age == 0 ||
+        !json_equal(json_object_get(twin, "created_at"), json_object_get(issue, "created_at")))
+        return false;
+    backlog_count(b, "older versions of a record, skipped", id);
+    if (age < 0)
+        json_object_del(b->records, id);
+    return age > 0;
+}
+
+bool backlog_is_record(json_t *value)
+{
+    struct backlog b = backlog_new();
+    bool accepted;
+
+    if (json_is_object(value))
+        backlog_read_beads(&(struct backlog_reader){&b, ""}, value);
+    accepted = json_object_size(b.records) == 1;
+    backlog_done(&b);
+    return accepted;
+}
+
+void backlog_read_beads(struct backlog_reader *r, json_t *issue)
+{
+    const json_t *links = backlog_list(r, issue, "dependencies");
+    bool has_parent = false;
+    json_t *record, *comment;
+    size_t i;
+
+    if ((web_has(issue, "_type") && !web_is(issue, "_type", "issue")) ||
+        (web_has(issue, "_schema") && !web_has(issue, "id"))) {
+        backlog_count(r->backlog, "records that are not issues, skipped",
+                      web_has(issue, "_type") ? web_get_text(issue, "_type") : "_schema");
+        return;
+    }
+    if (beads_is_outdated(r->backlog, issue))
+        return;
+    record = json_deep_copy(issue);
+    json_object_del(record, "dependencies");
+    for (i = 0; i < json_array_size(links); i++) {
+        json_t *link = beads_dependency(r, json_array_get(links, i));
+
+        has_parent |= web_is(link, "type", "parent-child");
+        backlog_append(record, "dependencies", link);
+    }
+    if (web_get_str(issue, "parent").n > 0) {
+        if (!has_parent)
+            backlog_link(record, "parent-child",
+                         backlog_id(r, "parent", json_object_get(issue, "parent")));
+        json_object_del(record, "parent");
+    }
+    json_array_foreach(json_object_get(record, "comments"), i, comment)
+    {
+        backlog_rename(comment, "body", "text");
+        backlog_rename(comment, "content", "text");
+    }
+    backlog_add(r, "beads", record);
+}
