@@ -416,10 +416,15 @@ static void join_print_entry(const struct joining *j)
                            join_file(j, DOOR_PROXY_FILE));
         coa_tool_print(t,
                        "%.*s is a member of %.*s. Its key and its mandate are in %s.\n"
-                       "`coalition agent page %s` shows the society's work in a browser.\n\n"
-                       "Next, add this to your MCP client's configuration:\n",
+                       "`coalition agent page %s` shows the society's work in a browser.\n",
                        SOCIETY_STR(j->m.state.name), SOCIETY_STR(join_society(&j->m)), home,
                        society_quote(&t->arena, j->m.folder));
+        fflush(stdout);
+        coa_tool_note(t,
+                      "for a coding agent, skip the entry below and run `coalition agent setup %s "
+                      "codex` (or claude, gemini, opencode, cursor, vscode)",
+                      society_quote(&t->arena, j->m.folder));
+        coa_tool_print(t, "Next, add this to your MCP client's configuration:\n");
     }
     web_print(t, entry);
 }
