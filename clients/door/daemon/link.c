@@ -57,6 +57,11 @@ int door_link_connect(struct door_link *l, struct mk_env *loop, const char *home
 
     door_link_close(l);
     fd = door_socket_connect(home);
+    if (fd < 0 && (errno == EPERM || errno == EAFNOSUPPORT))
+        return mk_fault(reterr, MK_EIO,
+                        "%s/" DOOR_SOCKET ": %s. A sandbox probably forbids sockets here; use the "
+                        "MCP tools (`coalition agent setup`), or run this outside the sandbox",
+                        home, strerror(errno));
     if (fd < 0)
         return mk_fault(reterr, errno == EACCES ? MK_EIO : MK_ENOTFOUND, "%s/" DOOR_SOCKET ": %s",
                         home, strerror(errno));
@@ -231,7 +236,10 @@ int door_link_join(struct door_link *l, struct coa_tool *t, json_t *hello)
 
     for (uint32_t pause_ms = 5, waited_ms = 0; status < 0; waited_ms += pause_ms) {
         if (waited_ms > DOOR_PATIENCE_MS || t->interrupted) {
-            status = coa_tool_error(t, MK_EINUSE, "%s: " DOOR_UNSHARED, home);
+            status = coa_tool_error(t, MK_EINUSE,
+                                    "%s: " DOOR_UNSHARED
+                                    ". If a sandbox hides its socket, use the MCP tools instead",
+                                    home);
             break;
         }
         status = door_link_spawn(NULL, hello);
