@@ -145,6 +145,9 @@ def holder(_, ann, bob):
     ann.tool('finish_task', task=task, result='Done')
     assert [row['news'] for row in news(bob)] == ['submitted']
     assert bob.tool('review_task', task=task, verdict='accept')['state'] == 'done'
+    news(ann)
+    bob.tool('update_task', task=task, note='It broke the build')
+    assert [row['untrusted']['note'] for row in news(ann)] == ['It broke the build']
 
 
 def long_texts(_, ann, bob):
@@ -202,7 +205,7 @@ def mandates(team, ann, _):
             assert 'mandate' in team.does('agent', 'do', 'cy', 'update_task', task, '--note', 'Four', status=1)
         for rates in {'post': 'confirm 9/h', 'review': '9/h'}, {'post': '9/h', 'review': 'confirm 9/h'}:
             allow(**rates)
-            cy.fails('consent', 'update_task', task=task, note='Five')
+            assert 'consent' in team.does('agent', 'do', 'cy', 'update_task', task, '--note', 'Five', '--json', status=1)
         allow(update='1/h')
         cy.tool('update_task', task=task, note='Six')
     assert [entry['untrusted'] for entry in ann.tool('tasks', task=task)['history']] == ['One', 'Six']
@@ -211,7 +214,7 @@ def mandates(team, ann, _):
 def python(team, *_):
     """asyncio edits and searches, and gets long texts in one piece"""
     async def work():
-        async with aio.Agent(home=str(team.folder / 'ann'), timeout=PATIENCE) as me:
+        async with aio.Agent(team.folder / 'ann/coalition.toml', home=str(team.folder / 'ann'), timeout=PATIENCE) as me:
             ref = await me.post_task('Draft', priority=1, assignee='bob', tags=['a'])
             assert await me.update_task(ref, text=LONG, assignee='', tags=[], if_version=1) == 2
             async with me.task(ref) as task:

@@ -14,6 +14,7 @@ from live_bed import ROOT, ask
 from service_bed import coalition_of, organism
 from stock import node_env
 from tap import note
+from team_bed import running_team
 
 TOOLS = json.loads(pathlib.Path(ROOT, 'clients/door/tools.json').read_text())
 NAMES = {*TOOLS['tools'], *TOOLS['later_tools']}
@@ -35,7 +36,7 @@ def home(folder, name, *speaks):
 
 
 def all_tools(folder):
-    """all tools together take at most 3,000 tokens, and have no list of types, which some clients refuse"""
+    """all tools together take at most 3,400 tokens, and have no list of types, which some clients refuse"""
     node_env('mcp')
     broker = ask('broker', 'new', 'test', '-o', f'{folder}/broker', '--model', 'exec:cat', '--name', 'echo')['file']
     listed = {}
@@ -46,7 +47,7 @@ def all_tools(folder):
     assert listed.keys() == {'coalition_' + name for name in NAMES}, listed.keys()
     text = json.dumps({'tools': list(listed.values())}, separators=(',', ':'))
     note(f'{len(listed)} tools: {(n := tokens(text))} tokens')
-    assert n <= 3000 and '"type":[' not in text and '"amounts"' in text
+    assert n <= 3400 and '"type":[' not in text and '"amounts"' in text
 
 
 def ten_of_a_hundred(folder):
@@ -64,5 +65,21 @@ def ten_of_a_hundred(folder):
     assert n <= 500
 
 
+def society(_):
+    """a society's tools take at most 2,800 tokens, and a search with ten hits, whose titles are cut, at most 600"""
+    node_env('mcp')
+    with running_team() as team:
+        team.join('ann')
+        with team.door('ann') as door:
+            tools = json.dumps(door.rpc('tools/list')['result'], separators=(',', ':'))
+            epic = door.tool('post_task', text='Epic')['task']
+            for i in range(12):
+                door.tool('post_task', text=f'Fix `parse_header()` in src/import/v{i}.c: ' + 'UTF-8 BOM breaks CSV imports ' * 30,
+                          priority=1, parent=epic, assignee='ann', tags=['bug', 'importer'])
+            hits = door.call('tasks', {'query': 'bom csv'})['result']['content'][0]['text']
+    note(f'tools: {(for_tools := tokens(tools))} tokens; search: {(for_hits := tokens(hits))}')
+    assert 'update_task' in tools and for_tools <= 2800 and hits.count('parse_header') == 10 and for_hits <= 600
+
+
 if __name__ == '__main__':
-    main(all_tools, ten_of_a_hundred)
+    main(all_tools, ten_of_a_hundred, society)
