@@ -25,9 +25,11 @@ organisms_heavy += {'door_share': files('test/live_share.py')}
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])
 organisms_src += files('calls/approvals.c', 'tools/approve.c', 'commands/approvals.c', 'commands/markdown.c')
+organisms_src += files('tools/page_mail.c', 'tools/page_task.c')
 # The owners' page shares two files with the operators'.
 organisms_src += custom_target(output: 'door_page_files.c',
   input: files('page/index.html', 'page/style.css', 'page/main.js', 'page/parts.js', 'page/backlog.js', 'page/task.js',
+               'page/api.js', 'page/editor.js', 'page/forms.js', 'page/markdown.js', 'page/needs.js',
                'page/team.js', '../../src/node/monitor/page/dom.js', '../../src/node/monitor/page/icon.svg'),
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_page_files', meson.current_source_dir(), '@INPUT@'])
 organisms_tests += {'door': files('test/test_door.c')}
@@ -39,5 +41,6 @@ organisms_live += {'door_tasks': files('test/live_tasks.py'), 'door_task_edits':
 organisms_live += {'door_compatibility': files('test/live_compatibility.py')}
 organisms_heavy += {'door_reach': files('test/live_reach.py')}
 organisms_heavy += {'door_frameworks': files('test/live_frameworks.py'), 'door_tokens': files('test/live_tokens.py')}
-organisms_heavy += {'door_page': files('../../test/page/test_owners.py')}
+organisms_heavy += {'door_page': files('../../test/page/test_owners.py'),
+                    'door_page_actions': files('../../test/page/test_owner_actions.py')}
 organisms_vectors += files('test/vectors.c')

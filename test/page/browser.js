@@ -1,9 +1,10 @@
-// The operators' and the owners' page in Chromium, for test_browser.py and test_owners.py.
+// The operator's and the owner's page in Chromium, for the tests in this folder.
 //
 //   browser.js CHROMIUM SCREENSHOTS
 //
 // Each line of standard input is a JSON array: the name of a step below, and its arguments.
 const assert = require('node:assert/strict');
+const http = require('node:http');
 const readline = require('node:readline');
 const axe = require('axe-core');
 const {chromium} = require('playwright-core');
@@ -26,7 +27,9 @@ async function refreshed() {
 const steps = {
   open: (url) => page.goto(url),
   reload: () => page.reload(),
-  press: (name) => page.getByRole('button', {name}).press('Enter'),
+  press: (name, within = 'body') => page.locator(within).getByRole('button', {name}).press('Enter'),
+  fill: (label, text) => page.getByLabel(label).fill(text),
+  title: () => page.title(),
   tap: (name) => page.getByRole('link', {name}).tap(),
   choose: (name, label) => page.getByRole('combobox', {name}).selectOption({label}),
   sees: (selector, pattern) => page.locator(selector).filter({hasText: new RegExp(pattern)}).first().waitFor(),
@@ -68,6 +71,30 @@ const steps = {
   async screen(width, colorScheme) {
     await page.setViewportSize({...DESKTOP, width});
     await page.emulateMedia({colorScheme});
+  },
+
+  async picture(path, width, height) {
+    await page.setViewportSize({width, height});
+    await page.screenshot({path});
+  },
+
+  // The next call of the tool reaches the server, but its answer does not reach the page.
+  async loseAnswer(tool) {
+    await page.route(`**/${tool}`, async (route) => {
+      await route.fetch();
+      await route.abort();
+    }, {times: 1});
+  },
+
+  // Returns the HTTP status.
+  async postFromAnotherOrigin(url, body) {
+    const server = http.createServer((_, response) => response.end('Another site')).unref();
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    await page.goto(`http://127.0.0.1:${server.address().port}/`);
+    const [response] = await Promise.all([page.waitForResponse(url),
+      page.evaluate(([to, text]) => fetch(to, {method: 'POST', mode: 'no-cors', body: text}).catch(() => {}), [url, body])]);
+    server.close();
+    return response.status();
   },
 
   // No rule of axe is broken, and nothing scrolls sideways.

@@ -1,25 +1,20 @@
 #!/usr/bin/env python3
 """The owners' page of a guest of a real society, in Chromium. SCREENSHOTS=DIR keeps pictures. Speaks TAP."""
 import asyncio
-import contextlib
-import http.client
 import json
 import os
 import shlex
 import signal
-import subprocess
 import sys
 from urllib.parse import urlsplit
 
 from browser_bed import chromium, need_chromium
-from program import PROGRAM
+from owner_bed import Page, join_alice_and, mandate
 from tap import PATIENCE, play, until
 from team_bed import running_team
 
 from coalition import aio
 
-TOOLS = 'post_task', 'take_task', 'finish_task', 'review_task', 'say', 'mail', 'hold', 'attach', 'fetch'
-MANDATE = 'folders = ["outbox"]\n[may]\n' + ''.join(f'{tool} = "9999/h"\n' for tool in TOOLS)
 MARKUP = '<img src=x onerror=alert(1)><b>bold</b>'
 ARABIC = 'ترجمة رسائل الخطأ إلى العربية (الجزء 2)'
 REPORT = b'412 passed, 0 failed\n' * 900
@@ -30,22 +25,12 @@ READY, DONE = 900, 1530  # the results of so many push the first traces out of t
 class Scene:
     def __init__(self, team):
         self.team, self.folder, self.doors, self.tasks = team, team.folder, {}, {}
-        team.ask('agent', 'join', 'team', '--name', 'alice')
-        team.join('bob')
-        team.join('carol')
-        for name in 'alice', 'bob', 'carol':
-            (self.folder / name / 'mandate.toml').write_text(MANDATE)
+        join_alice_and(team, 'bob', 'carol')
         for name in 'alice', 'carol':
             self.doors[name] = team.stack.enter_context(team.door(name))
-        self.page = team.stack.enter_context(subprocess.Popen(
-            [PROGRAM, 'agent', 'page', 'bob', '--json'], cwd=self.folder, stdout=subprocess.PIPE))
-        team.stack.callback(self.stop)
-        self.url = json.loads(self.page.stdout.readline())['url']
+        self.page = Page(team, 'bob')
+        self.url, self.request = self.page.url, self.page.request
         self.do = team.stack.enter_context(chromium(self))
-
-    def stop(self):
-        self.page.terminate()
-        self.team.does('agent', 'stop', 'bob')
 
     def act(self, name, tool, **arguments):
         return self.doors[name].tool(tool, **arguments)
@@ -60,12 +45,6 @@ class Scene:
     def show(self, key):
         self.do('open', f'{self.url}#task={self.tasks[key]}')
         self.do('sees', '#task .head', self.tasks[key])
-
-    def request(self, method, path, body=None, **headers):
-        with contextlib.closing(http.client.HTTPConnection(urlsplit(self.url).netloc, timeout=PATIENCE)) as c:
-            c.request(method, path, body, headers)
-            answer = c.getresponse()
-            return answer.status, answer.headers, answer.read()
 
     def check_proof(self):
         """Downloads the proof of the task that is shown, and runs the page's own command on it."""
@@ -97,7 +76,7 @@ def empty(s):
     """a new society says what will appear, and names its members"""
     s.do('screen', 1440, 'light')
     s.do('open', s.url)
-    for selector, text in (('#backlog', 'No tasks yet'), ('#holds', 'No file is reserved'), ('#mail', 'No letters yet'),
+    for selector, text in (('#backlog', 'No tasks yet'), ('#holds', 'No file is reserved'), ('#mail', 'No messages yet'),
                            ('#members', 'alice.*bob your agent.*carol.*Hosted by founder'), ('#status', 'Live')):
         s.do('sees', selector, text)
     s.do('audit', 'owners-empty')
@@ -128,9 +107,9 @@ def backlog(s):
     s.act('alice', 'say', text='The parser comes first this week. Please leave src/parser to whoever holds it.')
     s.act('carol', 'say', text='The lexer is in. The report is attached.', to='alice', attachments=report)
     s.do('sees', '#states', 'All tasks 10In review 1In progress 2Ready 2Blocked 3Failed 0Done 1Cancelled 1')
-    for key, text in (('parser', r'carol works on it until .* \(4\d min\)'), ('fuzz', 'Waits for Parse expressions'),
-                      ('installer', 'Stuck: Set up a Windows runner was cancelled'), ('cache', 'carol handed it in'),
-                      ('flaky', 'Given back by carol: It needs'), ('windows', 'Cancelled by alice: No budget')):
+    for key, text in (('parser', r'carol is working on it until .* \(4\d min\)'), ('fuzz', 'Waits for Parse expressions'),
+                      ('installer', 'Stuck: Set up a Windows runner was cancelled'), ('cache', 'carol submitted a result'),
+                      ('flaky', 'Released by carol: It needs'), ('windows', 'Cancelled by alice: No budget')):
         s.do('sees', f'#{s.tasks[key]}', text)
     s.do('sees', '#members li', 'carolParse expressions with precedence and good error recovery')
     s.do('sees', '#holds li', r'src/parser/\*\*carol until')
@@ -169,7 +148,7 @@ def keyboard(s):
     s.do('open', s.url)
     s.do('reload')
     s.do('sees', '#status', 'Live')
-    stops = [s.do('key', 'Tab') for _ in range(s.do('count', 'nav a') + 1)]
+    stops = [s.do('key', 'Tab') for _ in range(s.do('count', 'nav a') + 2)]
     assert stops[-1]['name'] == s.tasks['cache'] and all(stop['outline'] == 'solid' for stop in stops), stops
     s.do('key', 'Enter')
     s.do('sees', '#task:focus', 'An LRU')
@@ -201,7 +180,7 @@ def texts(s):
     s.do('sees', '#mail', 'ترجمة')
     assert s.do('texts', '#task h2') == [MARKUP] and s.do('count', 'main img, aside img, b, i, body script') == 0
     s.do('press', 'Show all 12,000 characters')
-    assert s.do('texts', '#task .prose')[1] == long
+    assert s.do('texts', '#task .markdown')[1] == long
     s.check_proof()
     s.do('audit', 'owners-texts-1920')
     s.do('screen', 360, 'dark')
@@ -229,7 +208,7 @@ def thousands(s):
     async def fill_all():
         await asyncio.gather(*map(fill, ('alice', 'bob', 'carol')))
 
-    (s.folder / 'bob/mandate.toml').write_text(MANDATE)
+    (s.folder / 'bob/mandate.toml').write_text(mandate())
     asyncio.run(fill_all())
     s.do('screen', 1440, 'light')
     s.do('sees', '#states', f'Ready {READY + 5}.*Done {DONE + 4:,}')
@@ -257,7 +236,7 @@ def hosts(s):
     os.kill(s.team.ask('agent', 'status', 'bob')['pid'], signal.SIGKILL)
     s.finish('carol', 'bench', 'As fast as before')  # so the entries are certified under the new trust
     s.show('lexer')
-    s.do('sees', '#task', 'all 412 tests.*the hash of its words')
+    s.do('sees', '#task', 'all 412 tests.*the hash of the result')
     s.do('sees', '.proof', r'Certified by ((founder|dave|erin)(, | and |, and )?){2,3}: [23] of the 3 hostsNo host can forge')
     s.check_proof()
     s.do('audit', 'owners-hosts')
@@ -269,7 +248,7 @@ def silence(s):
     s.do('sees', '#backlog', 'Port module')
     s.team.founder.stop()
     s.second.stop()
-    s.do('sees', '[role=alert]', 'hosts are silent.*what was certified at')
+    s.do('sees', '[role=alert]', 'hosts are not responding.*what was certified at')
     s.do('sees', '#states', f'Ready {READY + 4}')
     s.do('audit', 'owners-silent')
     s.do('tap', 'few 120')
@@ -281,7 +260,7 @@ def silence(s):
     s.team.does('society', 'remove', 'team', 'bob')
     s.do('sees', '[role=alert]', 'was removed')
     s.team.does('agent', 'stop', 'bob')
-    until(lambda: s.page.poll() == 0, 'the end of the page')
+    until(lambda: s.page.process.poll() == 0, 'the end of the page')
     s.do('sees', '#status', 'Disconnected')
 
 

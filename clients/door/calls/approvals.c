@@ -14,8 +14,9 @@
 #define KEPT_MAX 128u
 #define FILE_BYTES_MAX (32u << 20)
 #define WAITING_MS (UINT64_C(7) * DOOR_DAY_MS)
-#define RUNNING_MS (DOOR_DAY_MS - 3600000u) /* the journal forgets an idempotency key after a day \
-                                             */
+#define RUNNING_MS                                                                 \
+    (DOOR_DAY_MS - 3600000u) /* the journal forgets an idempotency key after a day \
+                              */
 #define RETRY_MAX_MS 300000u
 
 struct door_approvals {
@@ -338,9 +339,10 @@ static json_t *approvals_item(const struct door *d, const char *id, const json_t
     const char *worker = web_get_text(record, "worker");
     json_t *arguments = json_object_get(record, "arguments");
 
-    return json_pack("{s:s,s:s,s:s++,s:s,s:O*,s:O*,s:O*,s:o*,s:O*}", "approval", id, "state",
-                     web_get_text(record, "state"), "by", d->home.component->name,
-                     *worker ? "/" : "", worker, "tool", web_get_text(record, "tool"), "microusd",
+    return json_pack("{s:s,s:s,s:o,s:s,s:O*,s:O*,s:O*,s:o*,s:O*}", "approval", id, "state",
+                     web_get_text(record, "state"), "by",
+                     json_sprintf("%s%s%s", d->home.component->name, *worker ? "/" : "", worker),
+                     "tool", web_get_text(record, "tool"), "microusd",
                      web_get_number(record, "microusd") > 0 ? json_object_get(record, "microusd")
                                                             : NULL,
                      "asked_ms", json_object_get(record, "asked_ms"), "decided_ms",

@@ -1,9 +1,12 @@
-// The filters and the list of tasks. Counts are the door's, never those of the rows that are here.
+// The filters and the list of tasks. Counts are the gateway's, never those of the rows that are here.
 import {h} from './dom.js';
-import {STATES, clock, count, dot, link, name, number, place, plural, rest, tags, title, until, words} from './parts.js';
+import {access} from './forms.js';
+import {
+  STATES, clock, count, dot, link, name, number, place, plural, priority, rest, tags, title, until, words,
+} from './parts.js';
 
 const EMPTY = {
-  review: 'No result waits for its author.',
+  review: 'No result awaits review.',
   held: 'Nobody is working on a task.',
   ready: 'No task waits for a worker.',
   blocked: 'No task waits for another.',
@@ -12,12 +15,13 @@ const EMPTY = {
   cancelled: 'No task was cancelled.',
 };
 const CAUSES = {
-  given_back: 'Given back by', failed: 'Failed with', lapsed: 'Time ran out for', cancelled: 'Cancelled by',
+  given_back: 'Released by', failed: 'Failed attempt by', lapsed: 'Claim expired for', cancelled: 'Cancelled by',
   accepted: 'Accepted by',
 };
 const FATES = {failed: 'has failed', cancelled: 'was cancelled', forgotten: 'is no longer kept'};
 
 const sum = (counts) => Object.values(counts).reduce((a, b) => a + b, 0);
+export const isFiltered = ({tag, query, parent} = place()) => Boolean(tag || query || parent);
 const toList = (changes) => ({after: '', task: '', ...changes});
 
 export function filters({counts, tags: frequent}) {
@@ -36,7 +40,7 @@ export function filters({counts, tags: frequent}) {
 }
 
 export function outcome({last}) {
-  const who = last.cause === 'expired' ? ['Expired, since nobody took it'] : [`${CAUSES[last.cause]} `, name(last.by)];
+  const who = last.cause === 'expired' ? ['Expired, since nobody took it'] : [`${CAUSES[last.cause] ?? 'Updated by'} `, name(last.by)];
   return [...who, ...last.untrusted ? [': ', h('bdi', {}, words(last.untrusted))] : []];
 }
 
@@ -54,24 +58,27 @@ const NO_DEADLINE_MS = 50 * 365 * 86400000; // a board without time limits publi
 // Where a task stands, in one sentence.
 export function standing(task, now) {
   switch (task.state) {
-    case 'held': return [name(task.worker), ` works on it ${until(task.until_ms, now)}`];
-    case 'review': return [name(task.worker), ' handed it in; ', name(task.by),
+    case 'held': return [name(task.worker), ` is working on it ${until(task.until_ms, now)}`];
+    case 'review': return [name(task.worker), ' submitted a result; ', name(task.reviewer ?? task.by),
       task.until_ms - now > NO_DEADLINE_MS ? ' has yet to review it' : ` can review it until ${clock(task.until_ms, now)}`];
-    case 'done': return ['Done by ', name(task.worker)];
+    case 'done': return task.worker ? ['Done by ', name(task.worker)] : ['Done'];
     case 'blocked': return obstacle(task);
     default:
       if (task.last) return outcome(task);
-      return task.redo ? ['Sent back by ', name(task.by), ': ', h('bdi', {}, words(task.redo.untrusted))] :
+      return task.redo ? ['Changes requested: ', h('bdi', {}, words(task.redo.untrusted))] :
         ['Posted by ', name(task.by)];
   }
 }
 
-const row = (task, now) => h('li', {'data-key': task.task},
-  link({task: task.task}, {id: task.task, class: 'row', 'aria-current': place().task === task.task},
+export const row = (task, now, id = task.task) => h('li', {'data-key': task.task},
+  link({task: task.task}, {id, class: 'row', 'aria-current': place().task === task.task},
     dot(task.state),
     h('span', {class: 'what'},
-      h('bdi', {class: 'title'}, title(task)), h('span', {class: 'standing'}, standing(task, now))),
-    h('span', {class: 'marks'}, task.files > 0 && h('span', {class: 'hint'}, plural(task.files, 'file')), tags(task)),
+      h('bdi', {class: 'title'}, title(task)), h('span', {class: 'standing'}, standing(task, now),
+        Boolean(task.assignee) && ['ready', 'blocked'].includes(task.state) && [' · assigned to ', name(task.assignee)],
+        Boolean(task.parent) && [' · part of ', h('bdi', {class: 'quoted'}, title(task.parent))])),
+    h('span', {class: 'marks'}, task.files > 0 && h('span', {class: 'hint'}, plural(task.files, 'file')),
+      tags(task), priority(task)),
     h('code', {}, task.task)));
 
 function pager({next}) {
@@ -84,9 +91,9 @@ function pager({next}) {
 
 function group(state, {counts, groups, now_ms: now}) {
   const page = groups[state];
-  const {state: chosen, tag} = place();
-  const nothing = counts[state] > 0 ? 'The tasks of this page have moved on.' :
-    tag ? 'No task in this state has the tag.' : EMPTY[state];
+  const {state: chosen} = place();
+  const nothing = counts[state] > 0 ? 'The tasks on this page have changed state.' :
+    isFiltered() ? 'No task in this state matches.' : EMPTY[state];
   return h('div', {class: 'group', 'data-key': state},
     h('h2', {}, STATES[state], ' ', count(counts[state])),
     page.items.length > 0 ? h('ul', {class: 'card'}, page.items.map((task) => row(task, now))) :
@@ -98,17 +105,24 @@ function group(state, {counts, groups, now_ms: now}) {
 
 const welcome = () => h('div', {class: 'card empty'},
   h('h2', {}, 'No tasks yet'),
-  h('p', {}, 'Ask your agent to post one, or do it from a terminal. It appears here by itself.'),
-  h('code', {class: 'command'}, 'coalition agent do HOME post_task \'Write the tests\''));
+  h('p', {}, `${access.write ? 'Choose “New task”, ask' : 'Ask'} your agent to post one, or use a terminal:`),
+  h('code', {class: 'command'}, 'coalition agent do AGENT_DIR post_task \'Write the tests\''));
 
 export function backlog(view) {
-  const {state, tag} = place();
-  const shown = Object.keys(STATES).filter((key) => view.groups[key] && (key === state || view.counts[key] > 0));
+  const {state, tag, query, parent} = place();
+  const inNeeds = (key) => key === 'review' && !isFiltered() && view.counts.review === view.reviews.items.length;
+  const shown = Object.keys(STATES).filter((key) =>
+    view.groups[key] && (key === state || (view.counts[key] > 0 && !inNeeds(key))));
   return [
-    Boolean(tag) && h('p', {class: 'filter', 'data-key': 'filter'},
-      `${plural(sum(view.counts), 'task')} with the tag `, h('bdi', {class: 'tag'}, tag), ' ',
-      link(toList({tag: ''}), {}, 'Show all tags')),
+    isFiltered() && h('p', {class: 'filter', 'data-key': 'filter', role: 'status'},
+      plural(view.counts[state] ?? sum(view.counts), 'task'),
+      Boolean(query) && [' matching ', h('bdi', {class: 'quoted'}, query)],
+      Boolean(tag) && [' with the tag ', h('bdi', {class: 'tag'}, tag)],
+      Boolean(parent) && [' under ', link({task: parent}, {}, parent)], ' · ',
+      link(toList({tag: '', query: '', parent: ''}), {}, 'Clear filters')),
+    view.matches?.items.length > 0 && h('div', {class: 'group', 'data-key': 'matches'},
+      h('ul', {class: 'card'}, view.matches.items.map((task) => row(task, view.now_ms))), pager(view.matches)),
     ...shown.map((key) => group(key, view)),
-    shown.length === 0 && !tag && welcome(),
+    shown.length === 0 && sum(view.counts) === 0 && !isFiltered() && welcome(),
   ];
 }

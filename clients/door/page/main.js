@@ -1,36 +1,27 @@
-// Asks the door again and again, and keeps the last certified answer on the screen while none comes.
-import {backlog, filters} from './backlog.js';
+// Polls the gateway, and keeps the last certified answer on the screen while none comes.
+import {TIMEOUT_MS, ask, call, explain} from './api.js';
+import {backlog, filters, isFiltered} from './backlog.js';
 import {h, patch} from './dom.js';
+import {newTask} from './editor.js';
+import {access, discard, fillFields, setField, submit} from './forms.js';
+import {parse} from './markdown.js';
+import {needs, needsCount} from './needs.js';
 import {STATES, clock, href, name, notes, place, unfolded, words} from './parts.js';
-import {taskView} from './task.js';
+import {taskTexts, taskView} from './task.js';
 import {team} from './team.js';
 
 const EVERY_MS = 2000;
-const PATIENCE_MS = 30000;
+const HIDDEN_EVERY_MS = 30000; // a background tab still shows the count in its title
+const TYPING_MS = 250;
 const $ = (id) => document.getElementById(id);
+const rowOf = (id) => $(`review-${id}`) ?? $(id);
 
 let view, task, trouble;
+let approvals = [];
 let shown = {}; // the place that is on the screen
-let timer, asking;
+let timer, asking, typing;
 
-const listOf = ({state, tag, after}) => JSON.stringify([state, tag, after]);
-
-// Gives a Response that has what was asked for, or throws the door's error.
-async function call(tool, args, signal) {
-  const response = await fetch(tool, {method: 'POST', body: JSON.stringify(args), signal});
-  if (response.headers.has('Content-Disposition')) return response;
-  const {error, message} = await response.clone().json();
-  if (error || !response.ok) throw error ?? {code: response.status === 403 ? 'address' : 'door', what: message};
-  return response;
-}
-const ask = (...args) => call(...args).then((response) => response.json()).catch((error) => ({error}));
-
-function explain({code, what}) {
-  if (what === undefined) return ['Disconnected', 'The command `coalition agent page` has ended, or does not answer.'];
-  if (code === 'address') return ['Disconnected', `${what}.`];
-  if (code === 'unreachable' || code === 'starting') return ['No answer', 'The society\'s hosts are silent.'];
-  return ['Not available', `${what[0].toUpperCase()}${what.slice(1).replace(/\.?$/, '.')}`];
-}
+const listOf = ({state, tag, query, parent, after}) => JSON.stringify([state, tag, query, parent, after]);
 
 function renderStatus() {
   const [label, sentence] = trouble ? explain(trouble) : ['Live'];
@@ -44,8 +35,12 @@ function renderStatus() {
 
 function render() {
   const focused = document.activeElement;
+  const section = focused.closest('#needs, #task');
   const {top} = focused.getBoundingClientRect();
+  const waiting = needsCount(view, approvals);
+  document.title = `${waiting > 0 ? `(${waiting}) ` : ''}${view ? `${words(view.society.name)} · ` : ''}Coalition`;
   renderStatus();
+  patch($('needs'), place().state || isFiltered() ? [] : needs(view, approvals));
   if (view?.list === listOf(place())) {
     patch($('filters'), filters(view));
     patch($('backlog'), backlog(view));
@@ -53,11 +48,12 @@ function render() {
     patch($('backlog'), h('p', {class: 'empty'}, 'These tasks appear as soon as they can be read.'));
   }
   if (!view) return;
-  document.title = `${words(view.society.name)} · Coalition`;
   patch($('society'), words(view.society.name));
-  patch($('you'), ['Verified on this machine by the door of ', name(view.society.you)]);
+  patch($('you'), ['Verified on this machine by the gateway of ', name(view.society.you)]);
   patch($('team'), team(view));
-  patch($('task'), task ? taskView(task, view.now_ms) : []);
+  patch($('task'), !task ? [] : task === 'new' ? newTask(view.society) : taskView(task, view));
+  fillFields();
+  $('new').hidden = !access.write;
   $('task').hidden = !task;
   $('to-team').hidden = false;
   document.body.classList.toggle('with-task', Boolean(task));
@@ -65,8 +61,10 @@ function render() {
   if (focused.matches('.row') && focused.checkVisibility() && scrollY > 0 && top > 0 && top < innerHeight) {
     scrollBy(0, focused.getBoundingClientRect().top - top);
   }
-  // A task that changed its state has a new row.
-  if (focused !== document.activeElement && focused.id) $(focused.id)?.focus({preventScroll: true});
+  // A task that changed its state has a new row, and a button may be gone once it was pressed.
+  if (focused !== document.activeElement) {
+    (rowOf(focused.id.replace('review-', '')) ?? section)?.focus({preventScroll: true});
+  }
 }
 
 // Only the reader's own steps move the focus or the scroll position.
@@ -76,10 +74,10 @@ function follow(from, to) {
   } else if (from.mail !== to.mail) {
     $('mail').scrollIntoView();
   } else if (from.task && !to.task) {
-    $(from.task)?.focus();
+    rowOf(from.task)?.focus();
   }
   if (to.task && from.task !== to.task) {
-    $('task').focus({preventScroll: true});
+    (to.task === 'new' && $('task').querySelector('textarea') || $('task')).focus({preventScroll: true});
     $('task').scrollTo(0, 0);
     if (!$('backlog').checkVisibility()) scrollTo(0, 0);
   }
@@ -89,18 +87,25 @@ async function refresh() {
   clearTimeout(timer);
   asking?.abort();
   const own = asking = new AbortController();
-  const signal = AbortSignal.any([own.signal, AbortSignal.timeout(PATIENCE_MS)]);
+  const signal = AbortSignal.any([own.signal, AbortSignal.timeout(TIMEOUT_MS)]);
   const at = place();
-  const [newView, newTask] = await Promise.all([
-    ask('page_view', {state: Object.hasOwn(STATES, at.state) ? at.state : '', tag: at.tag,
-      after: at.after?.split(',').pop(), mail: at.mail}, signal),
-    at.task && ask('page_task', {task: at.task}, signal)]);
+  const [newView, selected, pending, newAccess] = await Promise.all([
+    ask('page_view', {state: Object.hasOwn(STATES, at.state) ? at.state : '', tag: at.tag, query: at.query,
+      parent: at.parent, after: at.after?.split(',').pop(), mail: at.mail, read: at.read}, signal),
+    at.task && at.task !== 'new' ? ask('page_task', {task: at.task, history: at.history}, signal) : at.task,
+    ask('approvals', {}, signal), ask('access', {}, signal)]);
+  if (!newView.error) {
+    const messages = [newView.mail, newView.unread].flatMap((list) => list?.items ?? []);
+    await parse([...messages.map((message) => message.text), ...selected?.task ? taskTexts(selected) : []], signal);
+  }
   if (own.signal.aborted) return;
   if (newView.error?.code === 'argument' && at.after) return location.replace(href({after: ''}));
-  timer = setTimeout(() => document.hidden || refresh(), EVERY_MS);
+  timer = setTimeout(refresh, document.hidden ? HIDDEN_EVERY_MS : EVERY_MS);
+  access.write = newAccess.write ?? access.write;
+  approvals = pending.items ?? approvals;
   trouble = newView.error;
   if (!trouble) view = {...newView, heardMs: Date.now(), list: listOf(at)};
-  if (!(trouble && at.task === shown.task)) task = newTask;
+  if (!(selected?.error && at.task === shown.task)) task = selected;
   render();
   if (view) follow(shown, at);
   shown = at;
@@ -113,7 +118,7 @@ async function save(key) {
   try {
     const url = URL.createObjectURL(await (await call(tool, args)).blob());
     h('a', {href: url, download: file}).click();
-    setTimeout(() => URL.revokeObjectURL(url), PATIENCE_MS);
+    setTimeout(() => URL.revokeObjectURL(url), TIMEOUT_MS);
     notes.delete(key);
   } catch (error) {
     notes.set(key, explain(error)[1]);
@@ -121,21 +126,64 @@ async function save(key) {
   render();
 }
 
+function search() {
+  clearTimeout(typing);
+  location.replace(href({query: $('query').value.trim(), after: ''}));
+}
+
+function navigated() {
+  if (document.activeElement !== $('query')) $('query').value = place().query ?? '';
+  refresh();
+}
+
+function replyTo(member) {
+  setField($('message').form.elements.to, member);
+  task = shown.task = undefined; // its panel may cover the messages
+  location.hash = href({task: ''});
+  render();
+  $('message').focus();
+}
+
 document.addEventListener('click', ({target}) => {
-  const {unfold, save: wanted} = target.closest('button')?.dataset ?? {};
+  const {unfold, save: wanted, discard: draft, reply} = target.closest('button')?.dataset ?? {};
   if (wanted) save(wanted);
-  if (unfold) {
-    if (!unfolded.delete(unfold)) unfolded.add(unfold);
-    render();
+  if (reply) replyTo(reply);
+  if (draft) {
+    discard(draft);
+    unfolded.delete(draft);
+  }
+  if (unfold && !unfolded.delete(unfold)) unfolded.add(unfold);
+  if (draft || unfold) render();
+});
+document.addEventListener('input', ({target}) => {
+  if (target !== $('query')) return setField(target, target.value);
+  clearTimeout(typing);
+  typing = setTimeout(search, TYPING_MS);
+});
+document.addEventListener('submit', async (event) => {
+  event.preventDefault();
+  if (event.target === $('toolbar')) return search();
+  await submit(event.target, event.submitter?.value, render);
+  refresh();
+});
+document.addEventListener('keydown', (event) => {
+  const {key, target} = event;
+  const modified = event.ctrlKey || event.metaKey;
+  if (event.isComposing) return;
+  if (key === 'Escape' && place().task) location.hash = href({task: ''});
+  if (key === 'Enter' && modified && target.matches('textarea')) target.form.querySelector('button').click();
+  if (modified || event.altKey || target.matches('input, textarea, select')) return;
+  if (key === 'n' && access.write) $('new').click();
+  if (key === '/') {
+    event.preventDefault();
+    $('query').focus();
   }
 });
-document.addEventListener('keydown', ({key}) => {
-  if (key === 'Escape' && place().task) location.hash = href({task: ''});
-});
+$('new').addEventListener('click', () => location.assign(href({task: 'new'})));
 $('to-team').addEventListener('click', () => {
   $('team').focus({preventScroll: true});
   $('team').scrollIntoView();
 });
 document.addEventListener('visibilitychange', () => document.hidden || refresh());
-addEventListener('hashchange', refresh);
-refresh();
+addEventListener('hashchange', navigated);
+navigated();

@@ -1,15 +1,20 @@
 // What the views share: the place in the address, and how states, names, times and files look.
 import {h, hint} from './dom.js';
+import {markdown} from './markdown.js';
 
 export const STATES = {
   review: 'In review', held: 'In progress', ready: 'Ready', blocked: 'Blocked', failed: 'Failed', done: 'Done',
   cancelled: 'Cancelled',
 };
 
-// The address holds state, tag, after (the cursors of the pages so far), task and mail.
+export const PRIORITIES = ['Critical', 'High', 'Normal', 'Low', 'Someday'];
+export const DEFAULT_PRIORITY = 2;
+
+// The address holds state, tag, query, parent, after (the cursors of the pages so far), task, history, mail and read.
 export const place = () => Object.fromEntries(new URLSearchParams(location.hash.slice(1)));
 export const href = (changes) =>
-  `#${new URLSearchParams(Object.entries({...place(), ...changes}).filter(([, value]) => value))}`;
+  `#${new URLSearchParams(Object.entries({...place(), ...'task' in changes && {history: ''}, ...changes})
+    .filter(([, value]) => value))}`;
 export const link = (changes, attributes, ...children) => h('a', {href: href(changes), ...attributes}, ...children);
 
 // What the reader has unfolded, and what came of downloads; both by the key of the button.
@@ -22,7 +27,11 @@ export const listed = (names) => new Intl.ListFormat('en').format(names);
 
 // Bytes that are no UTF-8 come as hex.
 export const words = (value) => typeof value === 'string' ? value : `Not text. In hex: ${value.hex}`;
-export const name = (text) => h('bdi', {class: 'name'}, text);
+export const memberOf = (worker) => worker.split('/')[0];
+export const name = (text) => h('bdi', {class: 'name'},
+  text === `${memberOf(text)}/owner` ? [memberOf(text), ' ', h('span', {class: 'pill review'}, 'owner')] : text);
+export const priority = ({priority: p = DEFAULT_PRIORITY}) => p !== DEFAULT_PRIORITY &&
+  h('span', {class: `pill p${p}`, title: `${PRIORITIES[p]} priority`}, `P${p}`);
 export const title = (task) => task.title || 'Untitled task';
 export const dot = (state) => h('span', {class: `dot ${state}`, 'aria-hidden': 'true'});
 export const pill = (state) => h('span', {class: `pill ${state}`}, STATES[state] ?? 'No longer kept');
@@ -44,6 +53,7 @@ export function span(ms) {
 
 export function clock(ms, now) {
   const day = new Date(ms).toDateString() === new Date(now).toDateString() ? {} : {month: 'short', day: 'numeric'};
+  if (new Date(ms).getFullYear() !== new Date(now).getFullYear()) day.year = 'numeric';
   return new Date(ms).toLocaleString(undefined, {...day, hour: 'numeric', minute: '2-digit'});
 }
 export const until = (ms, now) => `until ${clock(ms, now)} (${span(ms - now)})`;
@@ -53,16 +63,18 @@ function size(bytes) {
   return bytes < 1024 ** 2 ? `${(bytes / 1024).toFixed(1)} KiB` : `${(bytes / 1024 ** 2).toFixed(1)} MiB`;
 }
 
+export const toggle = (key, closed, open, kind = 'link') =>
+  h('button', {class: kind, 'data-unfold': key, 'aria-expanded': unfolded.has(key)}, unfolded.has(key) ? open : closed);
+
 // A long text shows its beginning until it is unfolded.
 export function prose(key, value, characters, lines) {
   const text = words(value);
-  const beginning = [...text].slice(0, characters).join('').split('\n').slice(0, lines).join('\n');
-  const open = unfolded.has(key);
-  const long = beginning.trimEnd() !== text.trimEnd();
+  const long = text.length > characters || text.split('\n').length > lines;
+  const rendered = !unfolded.has('source') && markdown(text);
   return h('div', {},
-    h('p', {class: 'prose', dir: 'auto'}, open || !long ? text : `${beginning.trimEnd()}…`),
-    long && h('button', {class: 'link', 'data-unfold': key, 'aria-expanded': open},
-      open ? 'Show less' : `Show all ${plural([...text].length, 'character')}`));
+    h('div', {class: `${rendered ? 'markdown' : 'prose'} ${long && !unfolded.has(key) ? 'folded' : ''}`, dir: 'auto'},
+      rendered || text),
+    long && toggle(key, `Show all ${plural([...text].length, 'character')}`, 'Show less'));
 }
 
 // A button that saves what a call gives.

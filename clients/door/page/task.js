@@ -1,21 +1,31 @@
-// One task: its text, its dependencies, and its result with the proof.
+// One task: its text, its links to other tasks, its history, and its result with the proof.
 import {outcome, standing} from './backlog.js';
 import {h, hint} from './dom.js';
-import {download, files, link, listed, name, pill, prose, rest, tags, title, words} from './parts.js';
+import {editKey, editTask, respond} from './editor.js';
+import {access, hasDraft} from './forms.js';
+import {
+  DEFAULT_PRIORITY, PRIORITIES, clock, download, files, link, listed, name, number, pill, place, prose, rest, tags, title,
+  toggle, unfolded, words,
+} from './parts.js';
 
 const CHARACTERS = 1200;
-const LINES = 16;
+const LINES = 24;
+const EVENTS = {
+  note: 'commented', edited: 'edited the task', result: 'submitted a result', redo: 'requested changes',
+  accepted: 'accepted the result', cancelled: 'cancelled the task', given_back: 'released the task',
+  failed: 'reported a failure', lapsed: 'let the claim expire', claimed: 'took the task', imported: 'imported the task',
+};
 
 const part = (heading, ...children) => h('div', {class: 'part', 'data-key': heading}, h('h3', {}, heading), ...children);
 const mentions = (list) => h('ul', {class: 'mentions'}, list.map((task) => h('li', {'data-key': task.task},
   task.state === 'forgotten' ? h('code', {}, task.task) : link({task: task.task}, {}, h('bdi', {}, title(task))),
   pill(task.state))));
 const quoted = (word) => /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll('\'', '\'\\\'\'')}'`;
-const text = (key, value) => value === undefined ? hint('The board no longer keeps these words.') :
-  value === '' ? hint('It has no words.') : prose(key, value, CHARACTERS, LINES);
+const text = (key, value) => value === undefined ? hint('The board no longer keeps this text.') :
+  value === '' ? hint('The text is empty.') : prose(key, value, CHARACTERS, LINES);
 
 function witnesses({signers, members, majority}) {
-  if (members === 1) return [`Certified by ${signers[0]}, the only host`, 'This is that host\'s word alone.'];
+  if (members === 1) return [`Certified by ${signers[0]}, the only host`, 'That host could forge this.'];
   return [`Certified by ${listed(signers)}: ${signers.length} of the ${members} hosts`,
     majority ? 'No host can forge this alone.' : 'When they signed, any one of them could have forged this.'];
 }
@@ -25,45 +35,99 @@ function proof(task) {
   const [who, worth] = witnesses(task.proof);
   return h('div', {class: 'proof'},
     h('p', {}, h('strong', {}, who)),
-    hint(`${worth} It shows who handed in the result, not that the result is right.` +
-      (task.proof.tool === 'read' ? ' The proof has the hash of its words.' : '')),
-    h('p', {}, download('Download the proof', 'primary', file, task.proof.tool, task.proof.arguments)),
-    hint('Check it offline, in the folder where you saved it:'),
+    hint(`${worth} It shows who submitted the result, not that the result is right.` +
+      (task.proof.tool === 'read' ? ' The proof contains only the hash of the result.' : '')),
+    h('p', {}, download('Download the proof', 'secondary', file, task.proof.tool, task.proof.arguments)),
+    hint('Check it offline, in the directory where you saved it:'),
     h('code', {class: 'command'}, `coalition check answer ${file} --file ${quoted(task.proof.file)}`));
 }
 
 // The heading has the first line, unless that was cut.
-function description(task) {
-  const whole = task.text;
-  const [first, ...others] = typeof whole === 'string' ? whole.trim().split('\n') : [];
-  const body = first?.trim() === task.title ? others.join('\n').trim() : whole;
-  return (body !== '' || task.attachments.length > 0) && part('Description',
-    body !== '' && text(`${task.task} text`, body),
-    task.uncertified && hint('This text is one host\'s word, and is not certified.'), files(task.attachments));
+function bodyOf(task) {
+  const [first, ...others] = typeof task.text === 'string' ? task.text.trim().split('\n') : [];
+  return first?.trim() === task.title ? others.join('\n').replace(/^[\r\n]+/, '') : task.text;
 }
 
-export function taskView(task, now) {
+export const taskTexts = (task) => [bodyOf(task), task.result, ...task.history?.items.map((item) => item.text) ?? []];
+
+function description(task) {
+  const body = bodyOf(task);
+  return (body !== '' || task.attachments.length > 0) && part('Description',
+    body !== '' && text(`${task.task} text`, body),
+    task.uncertified && hint('This text comes from one host, and is not certified.'), files(task.attachments));
+}
+
+function facts(task) {
+  const fact = (label, value) => h('div', {}, h('dt', {}, label), h('dd', {}, value));
+  const {priority = DEFAULT_PRIORITY} = task;
+  return h('dl', {'data-key': 'facts'},
+    fact('Priority', `P${priority} ${PRIORITIES[priority]}`),
+    fact('Author', name(task.by)),
+    fact('Assignee', task.assignee ? name(task.assignee) : 'Anyone'),
+    Boolean(task.reviewer) && fact('Reviewer', name(task.reviewer)),
+    Boolean(task.parent) && fact('Parent', link({task: task.parent.task}, {}, h('bdi', {}, title(task.parent)))),
+    Boolean(task.source) && fact('Imported', h('bdi', {}, [task.source.id, task.source.author].filter(Boolean).join(', by '))),
+    tags(task).length > 0 && fact('Tags', h('span', {class: 'marks'}, tags(task))));
+}
+
+const subtasks = ({task, children: {items, total}}) => total > 0 && part('Subtasks', mentions(items),
+  total > items.length &&
+    link({parent: task, task: '', state: '', tag: '', query: '', after: ''}, {}, `Show all ${number(total)} subtasks`));
+
+function change(field, {from, to}) {
+  const show = (value) => field === 'priority' ? `P${value}` : [value ?? []].flat().join(', ') || 'none';
+  return field === 'text' ? 'the text' :
+    `${field === 'after' ? 'dependencies' : field} from ${show(from[field])} to ${show(to[field])}`;
+}
+
+function entry(item, task, now) {
+  const key = `${task.task} entry ${item.index}`;
+  const time = Number(item.source?.created_ms) || item.at_ms;
+  const edited = item.kind === 'edited';
+  const hidden = edited ? !unfolded.has(`${key} old`) : item.kind === 'result' && item.text === task.result;
+  return h('li', {'data-key': item.index},
+    h('p', {class: 'sender'}, h('span', {}, name(item.by), ` ${EVENTS[item.kind] ?? item.kind}`,
+      Boolean(item.source?.author) && [' (imported; by ', h('bdi', {}, item.source.author), ')']),
+    time > 0 && h('span', {class: 'hint'}, clock(time, now))),
+    edited && h('p', {}, `Changed ${listed(item.changed.map((field) => change(field, item)))}.`),
+    edited && Boolean(item.text) && toggle(`${key} old`, 'Show the earlier text', 'Hide the earlier text'),
+    !hidden && [Boolean(item.text) && text(key, item.text), files(item.files)]);
+}
+
+// A board before revision 3 keeps only the last event.
+function history(task, now) {
+  if (!task.history) {
+    return Boolean(task.redo || task.last) && part('History', Boolean(task.last) && h('p', {}, outcome(task)),
+      Boolean(task.redo) && h('p', {class: 'prose', dir: 'auto'}, `Changes requested: ${words(task.redo.untrusted)}`));
+  }
+  const {items, older} = task.history;
+  return items.length > 0 && part('History',
+    Boolean(older) && link({history: older}, {'data-key': 'on'}, 'Older entries'),
+    h('ul', {class: 'history'}, items.map((item) => entry(item, task, now))),
+    Boolean(place().history) && link({history: ''}, {'data-key': 'back'}, 'Newest entries'));
+}
+
+export function taskView(task, {now_ms: now, society}) {
   const head = (...children) => h('div', {class: 'head'}, ...children,
     link({task: ''}, {class: 'close', 'aria-keyshortcuts': 'Escape'}, 'Close'));
   if (task.error) {
     return [head(), h('p', {class: 'empty'}, ['not_found', 'argument'].includes(task.error.code) ?
       'The board has no such task. It may have ended too long ago.' : 'This task cannot be read at the moment.')];
   }
+  const editing = access.write && (unfolded.has(editKey(task)) || hasDraft(editKey(task)));
   return h('article', {'data-key': task.task},
-    head(pill(task.state), h('code', {}, task.task)),
+    head(pill(task.state), h('code', {}, task.task), toggle('source', 'View source', 'View formatted'),
+      access.write && task.may_edit && !editing && toggle(editKey(task), 'Edit', 'Edit', 'link edit')),
     h('h2', {dir: 'auto'}, title(task)),
     h('p', {class: 'standing'}, standing(task, now)),
-    h('p', {class: 'marks hint'}, (task.state !== 'ready' || Boolean(task.last || task.redo)) &&
-      h('span', {}, 'Posted by ', name(task.by)), tags(task)),
+    editing ? editTask(task, society) : facts(task),
     description(task),
-    Boolean(task.redo) && part('Sent back because', h('p', {class: 'prose', dir: 'auto'}, words(task.redo.untrusted))),
-    Boolean(task.last) && ['held', 'review', 'done'].includes(task.state) &&
-      part(task.last.cause === 'accepted' ? 'Review' : 'Earlier', h('p', {}, outcome(task))),
-    Boolean(task.history) && part('History', task.history.map((note, i) => h('div', {'data-key': `note ${i}`},
-      h('p', {class: 'hint'}, name(note.by), `: ${note.cause.replace('_', ' ')}`),
-      text(`${task.task} note ${i}`, note.untrusted)))),
+    subtasks(task),
     task.after.length > 0 && part('Depends on', mentions(task.after)),
     task.dependents.total > 0 && part('Needed by', mentions(task.dependents.items), rest(task.dependents)),
     Boolean(task.proof) && part('Result', text(`${task.task} result`, task.result), files(task.result_attachments),
-      proof(task)));
+      task.outdated && h('p', {class: 'problem'}, 'The task\'s text was edited after this work began.')),
+    history(task, now),
+    respond(task),
+    Boolean(task.proof) && part('Proof of the result', proof(task)));
 }

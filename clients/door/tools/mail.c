@@ -8,6 +8,7 @@
 #include "door/tools/tasks/tasks.h"
 #include "door/tools/workspace.h"
 
+#include <mosaik/crypto.h>
 #include <mosaik/values.h>
 
 #include <ctype.h>
@@ -27,6 +28,18 @@ struct door_surface *door_mail(struct door *d)
 
     json_decref(mandate);
     return offered ? door_workspace(d, WORKSPACE_MAIL) : NULL;
+}
+
+struct mk_id door_mail_owners_thread(const struct mk_peer *author)
+{
+    return mk_tagged("door-owner-thread", &MK_BYTES(author, sizeof *author), 1);
+}
+
+bool door_mail_is_owners(const struct mk_peer *author, const struct voice_act *act)
+{
+    const struct mk_id thread = door_mail_owners_thread(author);
+
+    return mk_id_eq(&act->thread, &thread);
 }
 
 static const struct mk_id *mail_deployment(const struct door_surface *mail)
@@ -141,6 +154,8 @@ json_t *door_mail_row(struct door_call *c, const struct door_surface *mail, uint
         door_attachments_shown((struct mk_ids){letter.attachments.v, letter.attachments.n}),
         "untrusted", c->raw ? json_incref(text) : door_shown(text, SHOWN_MAX, web_str(ref).p));
     json_object_set_new(row, "tasks", door_tasks_cited(c, letter.act.cites));
+    if (door_mail_is_owners(&letter.author, &letter.act))
+        json_object_set_new(row, "by_owner", json_true());
     json_decref(text);
     json_decref(ref);
     return row;

@@ -1,37 +1,48 @@
-/* page_data.c - what the owners' page shows. Every list that is cut comes with its total.
- */
+/* page_data.c - the tool `page_view` of {state?, tag?, query?, parent?, after?, mail?, read?}
+ * (page.h). */
 #include "door/calls/member.h"
 #include "door/calls/names.h"
+#include "door/tools/page.h"
 #include "door/tools/table.h"
-#include "door/tools/tasks/tasks.h"
 #include "door/tools/workspace.h"
-#include "membership/membership.h"
 
 #include <mosaik/values.h>
 
 #define FEW_ROWS 5u
 #define PAGE_ROWS 50u
-#define LIST_MAX 100u
+#define REVIEWS_MAX 10u
 #define TAGS_MAX 24u
-#define LETTERS_MAX 10u
 #define TITLE_BYTES 160u
 
-static json_t *data_list(json_t *items, size_t total)
+json_t *door_page_list(json_t *items, size_t total)
 {
     return json_pack("{s:o,s:I}", "items", items, "total", (json_int_t)total);
 }
 
+json_t *door_page_worker(struct door *d, const struct mk_peer *peer, struct mk_str label)
+{
+    json_t *name = door_name_of(d, peer), *labelled;
+
+    if (label.n == 0 || !board_label_is_valid(label))
+        return name;
+    labelled = json_sprintf("%s/%.*s", web_str(name).p, (int)label.n, label.p);
+    json_decref(name);
+    return labelled;
+}
+
 /* --- tasks ------------------------------------------------------------------------------------ */
 
-/* A card has only the first words, so the line comes from the task's trace while that is held. */
+/* A card has only the first words, so the line comes from the task's trace while that is held and
+ * the text is unedited. */
 static json_t *data_title(const struct door_board *v, const struct board_card *card)
 {
     struct mk_str rest = card->title, line;
     struct board_trace trace;
     size_t n;
 
-    if (v->traces->archive != NULL && door_board_trace(v, &trace, card->posted) &&
-        card->title.n > 0 && mk_utf8_valid(trace.body.p, trace.body.n))
+    if (v->traces->archive != NULL && board_copy_detail(&v->copy, &card->id).text_version <= 1 &&
+        door_board_trace(v, &trace, card->posted) && card->title.n > 0 &&
+        mk_utf8_valid(trace.body.p, trace.body.n))
         rest = mk_str_trim(mk_bytes_str(trace.body));
     line = mk_str_trim(mk_str_cut(&rest, '\n'));
     n = mk_min(line.n, TITLE_BYTES);
@@ -40,7 +51,7 @@ static json_t *data_title(const struct door_board *v, const struct board_card *c
     return json_pack("s%+", n > 0 ? line.p : "", n, n < line.n ? "…" : "");
 }
 
-static json_t *data_mention(const struct door_board *v, const struct board_card *card)
+json_t *door_page_mention(const struct door_board *v, const struct board_card *card)
 {
     return json_pack("{s:o,s:s,s:o*}", "task", door_task_name(card), "state",
                      door_task_state(v, card), "title", data_title(v, card));
@@ -62,7 +73,7 @@ static json_t *data_after(const struct door_board *v, const struct board_card *c
             json_decref(list);
             return NULL;
         }
-        mention = first != NULL ? data_mention(v, first)
+        mention = first != NULL ? door_page_mention(v, first)
                                 : json_pack("{s:s,s:s}", "task", board_copy_name(&v->copy, id).text,
                                             "state", "forgotten");
         json_object_set_new(mention, "stuck", json_boolean((card->stuck & 1u << i) != 0));
@@ -71,9 +82,17 @@ static json_t *data_after(const struct door_board *v, const struct board_card *c
     return list;
 }
 
-/* NULL: it must wait. */
-static json_t *data_row(const struct door_board *v, const struct board_card *card, unsigned after)
+static json_t *data_worker(const struct door_board *v, const struct board_card *card)
 {
+    const struct board_opt_label label = board_copy_detail(&v->copy, &card->id).worker;
+
+    return door_page_worker(v->call->door, &card->worker.v, label.some ? label.v : MK_STR(""));
+}
+
+json_t *door_page_row(const struct door_board *v, const struct board_card *card, unsigned after)
+{
+    const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
+    const struct board_card *parent;
     json_t *firsts = data_after(v, card, after), *row, *details;
 
     if (firsts == NULL || (details = door_task_details(v, card)) == NULL) {
@@ -82,8 +101,15 @@ static json_t *data_row(const struct door_board *v, const struct board_card *car
     }
     row = door_task_row(v, card);
     json_object_update_new(row, details);
-    json_object_update_new(row, data_mention(v, card));
+    json_object_update_new(row, door_page_mention(v, card));
     json_object_set_new(row, "after", firsts);
+    json_object_set_new(row, "by", door_page_worker(v->call->door, &card->author, detail.author));
+    if (web_has(row, "worker"))
+        json_object_set_new(row, "worker", data_worker(v, card));
+    json_object_del(row, "parent");
+    if (detail.parent.some &&
+        board_copy_find(&v->copy, &parent, &detail.parent.v, sizeof detail.parent.v) == 0)
+        json_object_set_new(row, "parent", door_page_mention(v, parent));
     web_set_number(row, "until_ms", card->until_ms);
     web_set_number(row, "files", card->attachments.n + card->result.v.attachments.n);
     return row;
@@ -94,13 +120,28 @@ static json_t *data_group(const struct door_board *v, const struct board_page *p
     json_t *rows = json_array();
 
     for (size_t i = 0; i < page->n; i++) {
-        if (json_array_append_new(rows, data_row(v, page->cards[i], page->cards[i]->waiting)) !=
-            0) {
+        if (json_array_append_new(rows,
+                                  door_page_row(v, page->cards[i], page->cards[i]->waiting)) != 0) {
             json_decref(rows);
             return NULL;
         }
     }
     return json_pack("{s:o,s:s*}", "items", rows, "next", page->next);
+}
+
+/* A search scans every text, so it runs once, and gives one list for all states. */
+static bool data_put_matches(struct door_board *v, json_t *io, struct board_filter f)
+{
+    struct board_page page;
+
+    if (!board_filter_by_word(&f, web_get_str(v->call->arguments, "state"),
+                              &v->call->door->key.peer))
+        f.stages = BOARD_ANY_STAGE;
+    if (!door_board_list(v, &page, &f))
+        return false;
+    for (unsigned stage = 0; stage < BOARD_STAGES; stage++)
+        web_set_number(json_object_get(io, "counts"), board_stage_names[stage], page.counts[stage]);
+    return json_object_set_new(io, "matches", data_group(v, &page)) == 0;
 }
 
 /* Sets `counts` and `groups`, both by state. Done tasks come first, since only their list counts
@@ -110,18 +151,27 @@ static bool data_put_backlog(struct door_board *v, json_t *io)
     const json_t *arguments = v->call->arguments;
     const bool all = web_get_str(arguments, "state").n == 0;
     json_t *counts = json_object(), *groups = json_object();
+    struct board_filter f = {.tag = web_get_str(arguments, "tag"),
+                             .after = web_get_str(arguments, "after"),
+                             .limit = PAGE_ROWS,
+                             .query = web_get_str(arguments, "query")};
+    struct mk_opt_id parent;
 
     json_object_set_new(io, "counts", counts);
     json_object_set_new(io, "groups", groups);
+    if (!door_board_task_argument(v, &parent, "parent"))
+        return false;
+    f.parent = parent.some ? &parent.v : NULL;
+    if (f.query.n > 0)
+        return data_put_matches(v, io, f);
     for (unsigned i = 0; i < BOARD_STAGES; i++) {
         const unsigned stage = (board_stage_Done + i) % BOARD_STAGES;
         const bool chosen = web_is(arguments, "state", board_stage_names[stage]);
-        const struct board_filter f = {1u << stage, .tag = web_get_str(arguments, "tag"),
-                                       .after =
-                                           chosen ? web_get_str(arguments, "after") : MK_STR(""),
-                                       .limit = chosen ? PAGE_ROWS : FEW_ROWS};
         struct board_page page;
 
+        f.stages = 1u << stage;
+        f.after = chosen ? web_get_str(arguments, "after") : MK_STR("");
+        f.limit = chosen ? PAGE_ROWS : FEW_ROWS;
         if (!door_board_list(v, &page, &f) ||
             ((all || chosen) &&
              json_object_set_new(groups, board_stage_names[stage], data_group(v, &page)) != 0))
@@ -129,6 +179,29 @@ static bool data_put_backlog(struct door_board *v, json_t *io)
         web_set_number(counts, board_stage_names[stage], page.total);
     }
     return true;
+}
+
+/* The oldest results that wait for this agent. NULL: the call must wait. */
+static json_t *data_reviews(const struct door_board *v)
+{
+    const struct board_card *cards[REVIEWS_MAX];
+    struct board_page page = {cards};
+    json_t *list;
+
+    for (size_t i = 0; i < v->copy.n; i++) {
+        const struct board_card *card = &v->copy.cards[i];
+        struct board_detail detail;
+
+        if (card->stage.tag != board_stage_Submitted)
+            continue;
+        detail = board_copy_detail(&v->copy, &card->id);
+        if (mk_peer_eq(board_reviewer_of(card, &detail), &v->call->door->key.peer) &&
+            ++page.total <= REVIEWS_MAX)
+            cards[page.n++] = card;
+    }
+    list = data_group(v, &page);
+    web_set_number(list, "total", page.total);
+    return list;
 }
 
 /* The most frequent tags of unfinished tasks. */
@@ -162,7 +235,7 @@ static json_t *data_tags(const struct door_board *v)
         json_object_del(counts, best);
     }
     json_decref(counts);
-    return data_list(list, total);
+    return door_page_list(list, total);
 }
 
 static json_t *data_claims(const struct door_board *v)
@@ -174,28 +247,27 @@ static json_t *data_claims(const struct door_board *v)
         const struct board_card *card = &v->copy.cards[i];
         json_t *claim;
 
-        if (board_stage_at(card, v->copy.now_ms) != board_stage_Held || ++total > LIST_MAX)
+        if (board_stage_at(card, v->copy.now_ms) != board_stage_Held ||
+            ++total > DOOR_PAGE_LIST_MAX)
             continue;
-        claim = data_mention(v, card);
-        json_object_set_new(claim, "worker", door_name_of(v->call->door, &card->worker.v));
+        claim = door_page_mention(v, card);
+        json_object_set_new(claim, "worker", data_worker(v, card));
         web_set_number(claim, "until_ms", card->until_ms);
         json_array_append_new(list, claim);
     }
-    return data_list(list, total);
+    return door_page_list(list, total);
 }
 
 /* --- the workspace ---------------------------------------------------------------------------- */
 
-/* NULL: there is none, or its copy is not here. */
-static struct door_surface *data_peek(struct door_call *c, unsigned surface, bool *io_coming)
+struct door_surface *door_page_peek(struct door_call *c, unsigned surface, bool *io_coming)
 {
     struct door_surface *s = door_workspace(c->door, surface);
 
     return door_peek(c->door, s, io_coming) != NULL ? s : NULL;
 }
 
-/* A file that is kept no more has only its id. */
-static json_t *data_files(const struct door_surface *artifacts, const struct mk_id *ids, size_t n)
+json_t *door_page_files_of(const struct door_surface *artifacts, const struct mk_id *ids, size_t n)
 {
     json_t *list = json_array();
 
@@ -219,45 +291,17 @@ static json_t *data_holds(struct door_call *c, const struct door_surface *s)
     size_t total = 0;
 
     for (struct door_held h = {0}; door_holds_next(c, s, &h);) {
-        if (h.hold.until_ms > door_time_ms(s) && ++total <= LIST_MAX)
+        if (h.hold.until_ms > door_time_ms(s) && ++total <= DOOR_PAGE_LIST_MAX)
             json_array_append_new(list, json_pack("{s:s%,s:o,s:I}", "name", h.name.p, h.name.n,
                                                   "by", door_name_of(c->door, &h.hold.holder),
                                                   "until_ms", (json_int_t)h.hold.until_ms));
     }
-    return data_list(list, total);
+    return door_page_list(list, total);
 }
 
-/* Newest first. `older` is the argument `mail` of the next page. */
-static json_t *data_mail(struct door_call *c, const struct door_surface *s,
-                         const struct door_surface *artifacts)
-{
-    const struct mk_archive_status *held = mk_archive_status(s->archive);
-    const uint64_t from = web_get_number(c->arguments, "mail"), first = mk_max(held->first, 1);
-    uint64_t at = from > 0 ? mk_min(from, held->last) : held->last;
-    json_t *list = json_array(), *mail = data_list(list, mk_sub_sat(held->last + 1, first));
-    struct workspace_letter l;
+/* --- hosts ------------------------------------------------------------------------------------ */
 
-    for (unsigned n = 0; n < LETTERS_MAX && at >= first; n++, at--) {
-        if (door_decode(&l, s, &workspace_surfaces[WORKSPACE_MAIL], at, &c->arena) &&
-            door_mail_is_genuine(s, at, &l))
-            json_array_append_new(
-                list, json_pack("{s:I,s:o,s:o*,s:I,s:o,s:o}", "index", (json_int_t)at, "from",
-                                door_name_of(c->door, &l.author), "to",
-                                l.to.some       ? door_name_of(c->door, &l.to.v)
-                                : l.act.to.some ? json_sprintf("%.8s", MK_HEX(&l.act.to.v))
-                                                : NULL,
-                                "sent_ms", (json_int_t)mk_min(l.sent_ms, door_time_ms(s)), "text",
-                                door_body(l.act.body), "files",
-                                data_files(artifacts, l.attachments.v, l.attachments.n)));
-    }
-    if (at >= first)
-        web_set_number(mail, "older", at);
-    return mail;
-}
-
-/* --- hosts and proofs ------------------------------------------------------------------------- */
-
-static struct membership_hosts data_hosts_of(const struct door *d)
+struct membership_hosts door_page_hosts(const struct door *d)
 {
     const struct membership *m = door_membership(d);
 
@@ -266,7 +310,7 @@ static struct membership_hosts data_hosts_of(const struct door *d)
 
 static json_t *data_hosts(const struct door *d)
 {
-    const struct membership_hosts hosts = data_hosts_of(d);
+    const struct membership_hosts hosts = door_page_hosts(d);
     json_t *list = json_array();
 
     for (size_t i = 0; i < hosts.n; i++) {
@@ -276,54 +320,7 @@ static json_t *data_hosts(const struct door *d)
     return list;
 }
 
-static json_t *data_host_name(struct door *d, const struct mk_peer *peer)
-{
-    const struct membership_hosts hosts = data_hosts_of(d);
-
-    for (size_t i = 0; i < hosts.n; i++) {
-        if (mk_peer_eq(&hosts.v[i].peer, peer))
-            return door_body(mk_str_bytes(hosts.v[i].name));
-    }
-    return door_name_of(d, peer);
-}
-
-/* The trace of a result has its words. Once that is gone, the task's entry has their hash. NULL: it
- * must wait. */
-static json_t *data_proof(const struct door_board *v, const struct board_card *card)
-{
-    const uint64_t seq = card->result.v.seq;
-    const struct door_surface *s = v->traces;
-    const struct mk_certificate *certificate;
-    json_t *ref = door_ref_at(s, seq), *signers, *arguments;
-    struct door *d = v->call->door;
-    struct mk_bond_status bond;
-    struct mk_answer_proof proof;
-
-    if (ref != NULL) {
-        mk_archive_prove_items(s->archive, &proof, seq, seq, &v->call->arena);
-        certificate = mk_answer_certificate(&proof);
-        arguments = json_pack("{s:o}", "ref", ref);
-    } else {
-        s = door_board_need(v, !v->revised                           ? BOARD_TASKS
-                               : card->stage.tag == board_stage_Done ? BOARD_FINISHED
-                                                                     : BOARD_BACKLOG);
-        if (s == NULL)
-            return NULL;
-        certificate = mk_archive_status(s->archive)->newest;
-        arguments = json_pack("{s:s,s:s}", "surface", s->name, "key", MK_HEX(&card->id));
-    }
-    mk_bond_status(s->component->bond, &bond);
-    signers = json_array();
-    for (size_t i = 0; i < certificate->signatures.n; i++)
-        json_array_append_new(signers, data_host_name(d, &certificate->signatures.v[i].peer));
-    return json_pack("{s:s,s:o,s:o,s:i,s:b,s:o}", "tool", s == v->traces ? "verify" : "read",
-                     "arguments", arguments, "signers", signers, "members",
-                     (int)mk_archive_members(s->archive, certificate), "majority",
-                     mk_trust_tolerates_liars(&bond.trust, certificate->head.epoch), "file",
-                     mk_json_string(d->file));
-}
-
-/* --- the tools -------------------------------------------------------------------------------- */
+/* --- the tool --------------------------------------------------------------------------------- */
 
 static json_t *data_society(const struct door_board *v)
 {
@@ -341,9 +338,9 @@ static json_t *data_society(const struct door_board *v)
 static void data_view(struct door_call *c)
 {
     bool coming = false;
-    const struct door_surface *holds = data_peek(c, WORKSPACE_HOLDS, &coming);
-    const struct door_surface *mail = data_peek(c, WORKSPACE_MAIL, &coming);
-    const struct door_surface *artifacts = data_peek(c, WORKSPACE_ARTIFACTS, &coming);
+    const struct door_surface *holds = door_page_peek(c, WORKSPACE_HOLDS, &coming);
+    const struct door_surface *mail = door_page_peek(c, WORKSPACE_MAIL, &coming);
+    const struct door_surface *artifacts = door_page_peek(c, WORKSPACE_ARTIFACTS, &coming);
     struct door_board v;
     json_t *view;
 
@@ -351,71 +348,19 @@ static void data_view(struct door_call *c)
     if (!door_board_view(&v, c) || (coming && !door_patience_ended(c)))
         return;
     view = json_object();
-    if (!data_put_backlog(&v, view)) {
+    if (!data_put_backlog(&v, view) ||
+        json_object_set_new(view, "reviews", data_reviews(&v)) != 0) {
         json_decref(view);
         return;
     }
-    json_object_update_new(
-        view, json_pack("{s:o,s:I,s:o,s:o,s:o*,s:o*}", "society", data_society(&v), "now_ms",
-                        (json_int_t)v.copy.now_ms, "tags", data_tags(&v), "claims", data_claims(&v),
-                        "holds", holds != NULL ? data_holds(c, holds) : NULL, "mail",
-                        mail != NULL ? data_mail(c, mail, artifacts) : NULL));
+    json_object_update_new(view, json_pack("{s:o,s:I,s:o,s:o,s:o*}", "society", data_society(&v),
+                                           "now_ms", (json_int_t)v.copy.now_ms, "tags",
+                                           data_tags(&v), "claims", data_claims(&v), "holds",
+                                           holds != NULL ? data_holds(c, holds) : NULL));
+    if (mail != NULL)
+        door_page_put_mail(c, view, mail, artifacts);
     c->result = view;
 }
 
-static json_t *data_dependents(const struct door_board *v, const struct board_card *first)
-{
-    json_t *list = json_array();
-    size_t total = 0;
-
-    for (size_t i = 0; i < v->copy.n; i++) {
-        const struct board_card *card = &v->copy.cards[i];
-
-        for (size_t k = 0; k < card->after.n; k++) {
-            if (mk_id_eq(&card->after.v[k], &first->id) && ++total <= LIST_MAX)
-                json_array_append_new(list, data_mention(v, card));
-        }
-    }
-    return data_list(list, total);
-}
-
-static void data_task(struct door_call *c)
-{
-    bool coming = false;
-    const struct door_surface *artifacts = data_peek(c, WORKSPACE_ARTIFACTS, &coming);
-    const struct board_attachments *handed;
-    const struct board_card *card;
-    struct door_task_texts texts;
-    json_t *task, *proof = NULL;
-    struct door_board v;
-
-    if (!door_board_view(&v, c) || (coming && !door_patience_ended(c)) ||
-        !door_board_find(&v, &card, "task", json_object_get(c->arguments, "task")) ||
-        !door_task_texts(&v, &texts, card) || (task = data_row(&v, card, UINT16_MAX)) == NULL)
-        return;
-    if (card->result.some && (proof = data_proof(&v, card)) == NULL) {
-        json_decref(task);
-        return;
-    }
-    if (!door_task_put_history(&v, task, card)) {
-        json_decref(proof);
-        json_decref(task);
-        return;
-    }
-    handed = &card->result.v.attachments;
-    json_object_update_new(
-        task, json_pack("{s:o*,s:b,s:o,s:o,s:o*,s:o,s:o*}", "text",
-                        texts.body.some ? door_body(texts.body.v) : NULL, "uncertified",
-                        texts.uncertified, "attachments",
-                        data_files(artifacts, card->attachments.v, card->attachments.n),
-                        "dependents", data_dependents(&v, card), "result",
-                        texts.result.some ? door_body(texts.result.v) : NULL, "result_attachments",
-                        data_files(artifacts, handed->v, handed->n), "proof", proof));
-    c->result = task;
-}
-
-/** Of {state?, tag?, after?, mail?}: counts, a page of tasks, members, holds, and the letters up to
- * the index `mail`. Without a state it gives the first few tasks of each. */
 const struct door_tool door_page_view = {"page_view", data_view};
 /** Of {task}: its texts, files and dependencies, and the call that proves its result. */
-const struct door_tool door_page_task = {"page_task", data_task};

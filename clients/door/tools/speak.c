@@ -254,10 +254,13 @@ static void speak_continue(struct door_call *c, struct voice_act *io)
     for (size_t i = json_array_size(refs); i-- > 0;) {
         if (!door_find(c, &f, "cites", json_array_get(refs, i)) || !speak_cited(c, &cited, &f))
             continue;
-        io->thread = cited.thread;
+        if (!door_mail_is_owners(&c->door->key.peer, &cited))
+            io->thread = cited.thread;
         if (io->kind.tag != voice_kind_Say && cited.hops >= io->hops)
             io->hops = cited.hops < VOICE_HOPS_MAX ? cited.hops + 1u : VOICE_HOPS_MAX + 1;
     }
+    if (strcmp(door_worker(c), DOOR_OWNER_WORKER) == 0)
+        io->thread = door_mail_owners_thread(&c->door->key.peer);
 }
 
 /* A program may state the thread, and give the text in hex. */

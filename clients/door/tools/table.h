@@ -24,6 +24,7 @@
     X(import_batch)   \
     X(label)          \
     X(overview)       \
+    X(page_read)      \
     X(page_task)      \
     X(page_view)      \
     X(post_task)      \

@@ -1,0 +1,72 @@
+// The forms that post, edit, comment on and review a task.
+import {h} from './dom.js';
+import {button, buttons, choice, field, form} from './forms.js';
+import {DEFAULT_PRIORITY, PRIORITIES, href, link, unfolded} from './parts.js';
+
+const NOBODY = 'none'; // clears a field; an empty argument would leave it unchanged
+
+const hasEnded = ({state}) => ['done', 'failed', 'cancelled'].includes(state);
+
+function fields(task, {agents}) {
+  const members = (nobody, current) =>
+    [['', nobody], ...[...new Set([...agents, current ?? []].flat())].sort().map((agent) => [agent, agent])];
+  return [
+    typeof task.text === 'string' && !hasEnded(task) && field('Task (Markdown; the first line is the title)', 'textarea',
+      {name: 'text', rows: 8, required: '', initial: task.text}),
+    h('div', {class: 'fields'},
+      choice('Priority', 'priority', task.priority ?? DEFAULT_PRIORITY, PRIORITIES.map((label, i) => [i, `P${i} ${label}`])),
+      choice('Assignee', 'assignee', task.assignee ?? '', members('Anyone', task.assignee)),
+      choice('Reviewer', 'reviewer', task.reviewer ?? '', members('The author', task.reviewer)),
+      field('Parent task', 'input', {name: 'parent', placeholder: 't-1a2b3c4d', initial: task.parent?.task}),
+      field('Tags, separated by commas', 'input', {name: 'tags', initial: task.untrusted?.tags?.join(', ')})),
+  ];
+}
+
+function toArguments({text, priority, tags, ...names}, cleared) {
+  const list = tags?.split(',').map((tag) => tag.trim()).filter(Boolean);
+  return {
+    text, priority: priority && Number(priority), tags: list,
+    ...Object.fromEntries(Object.entries(names).map(([key, value]) => [key, value.trim() || cleared])),
+  };
+}
+
+export function newTask(society) {
+  const action = (values) => ({tool: 'post_task', args: {...toArguments(values), review: true},
+    done: ({task}) => location.replace(href({task}))});
+  return h('article', {'data-key': 'new'},
+    h('div', {class: 'head'}, h('h2', {}, 'New task'), link({task: ''}, {class: 'close'}, 'Close')),
+    form('new', {action}, fields({text: ''}, society), buttons(button('Post task', 'post', 'primary'))));
+}
+
+export const editKey = (task) => `${task.task} edit`;
+
+// Only changed fields are sent, so only a new text can overwrite somebody else's work unseen.
+export function editTask(task, society) {
+  const key = editKey(task);
+  const action = (values, _, version) => {
+    if (Object.keys(values).length === 0) return {problem: 'You have not changed anything.'};
+    if ('text' in values && version !== task.version) {
+      return {problem: 'The task changed while you were editing. Compare with the description below, then save again.'};
+    }
+    return {tool: 'update_task', done: () => unfolded.delete(key),
+      args: {task: task.task, ...toArguments(values, NOBODY), ...'text' in values && {if_version: version}}};
+  };
+  return form(key, {action, version: task.version}, fields(task, society),
+    buttons(button('Save', 'save', 'primary'), h('button', {type: 'button', class: 'secondary', 'data-discard': key}, 'Discard')));
+}
+
+// One text serves as a comment, or as the reason for a verdict.
+export function respond({task, state, may_review: mayReview}) {
+  const ended = hasEnded({state});
+  const action = ({text = ''}, verdict) => {
+    if (verdict !== 'accept' && !text.trim()) return {problem: `Write a ${verdict === 'note' ? 'comment' : 'reason'} first.`};
+    return verdict === 'note' ? {tool: 'update_task', args: {task, note: text}} :
+      {tool: 'review_task', args: {task, verdict, text}};
+  };
+  return form(`${task} respond`, {action},
+    field(mayReview ? 'Comment or reason' : 'Comment', 'textarea', {name: 'text', rows: 3}),
+    buttons(button('Comment', 'note'),
+      mayReview && !ended && button('Cancel task', 'cancel'),
+      mayReview && ended && button('Reopen', 'redo'),
+      mayReview && state === 'review' && [button('Request changes', 'redo'), button('Accept', 'accept', 'primary')]));
+}
