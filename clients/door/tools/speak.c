@@ -252,7 +252,9 @@ static void speak_continue(struct door_call *c, struct voice_act *io)
     io->thread =
         mk_derive(&c->door->home.component->reference.stable_id, web_get_str(c->arguments, "once"));
     for (size_t i = json_array_size(refs); i-- > 0;) {
-        if (!door_find(c, &f, "cites", json_array_get(refs, i)) || !speak_cited(c, &cited, &f))
+        /* A task id is not a ref, and belongs to no thread. */
+        if (!door_ref_parse(&f.ref, web_str(json_array_get(refs, i))) ||
+            !door_find(c, &f, "cites", json_array_get(refs, i)) || !speak_cited(c, &cited, &f))
             continue;
         if (!door_mail_is_owners(&c->door->key.peer, &cited))
             io->thread = cited.thread;
