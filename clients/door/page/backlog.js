@@ -2,7 +2,7 @@
 import {h} from './dom.js';
 import {access} from './forms.js';
 import {
-  STATES, clock, count, dot, link, name, number, place, plural, priority, rest, tags, title, until, words,
+  STATES, clock, count, dot, link, memberOf, name, number, place, plural, priority, rest, tags, title, until, words,
 } from './parts.js';
 
 const EMPTY = {
@@ -59,7 +59,7 @@ const NO_DEADLINE_MS = 50 * 365 * 86400000; // a board without time limits publi
 export function standing(task, now) {
   switch (task.state) {
     case 'held': return [name(task.worker), ` is working on it ${until(task.until_ms, now)}`];
-    case 'review': return [name(task.worker), ' submitted a result; ', name(task.reviewer ?? task.by),
+    case 'review': return [name(task.worker), ' submitted a result; ', name(task.reviewer ?? memberOf(task.by)),
       task.until_ms - now > NO_DEADLINE_MS ? ' has yet to review it' : ` can review it until ${clock(task.until_ms, now)}`];
     case 'done': return task.worker ? ['Done by ', name(task.worker)] : ['Done'];
     case 'blocked': return obstacle(task);

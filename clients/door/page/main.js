@@ -91,8 +91,8 @@ async function refresh() {
   const at = place();
   const [newView, selected, pending, newAccess] = await Promise.all([
     ask('page_view', {state: Object.hasOwn(STATES, at.state) ? at.state : '', tag: at.tag, query: at.query,
-      parent: at.parent, after: at.after?.split(',').pop(), mail: at.mail, read: at.read}, signal),
-    at.task && at.task !== 'new' ? ask('page_task', {task: at.task, history: at.history}, signal) : at.task,
+      parent: at.parent, after: at.after?.split(',').pop(), mail: Number(at.mail), read: Number(at.read)}, signal),
+    at.task && at.task !== 'new' ? ask('page_task', {task: at.task, history: Number(at.history)}, signal) : at.task,
     ask('approvals', {}, signal), ask('access', {}, signal)]);
   if (!newView.error) {
     const messages = [newView.mail, newView.unread].flatMap((list) => list?.items ?? []);
@@ -144,7 +144,10 @@ function replyTo(member) {
   $('message').focus();
 }
 
-document.addEventListener('click', ({target}) => {
+document.addEventListener('click', (event) => {
+  const {target} = event;
+  // After the first click of a double click, another request's button may be under the pointer.
+  if (event.detail > 1 && target.matches('form button')) event.preventDefault();
   const {unfold, save: wanted, discard: draft, reply} = target.closest('button')?.dataset ?? {};
   if (wanted) save(wanted);
   if (reply) replyTo(reply);
@@ -154,6 +157,7 @@ document.addEventListener('click', ({target}) => {
   }
   if (unfold && !unfolded.delete(unfold)) unfolded.add(unfold);
   if (draft || unfold) render();
+  if (target.matches('.edit')) $('task').querySelector('[data-initial]').focus();
 });
 document.addEventListener('input', ({target}) => {
   if (target !== $('query')) return setField(target, target.value);

@@ -127,7 +127,6 @@ export function taskView(task, {now_ms: now, society}) {
     task.dependents.total > 0 && part('Needed by', mentions(task.dependents.items), rest(task.dependents)),
     Boolean(task.proof) && part('Result', text(`${task.task} result`, task.result), files(task.result_attachments),
       task.outdated && h('p', {class: 'problem'}, 'The task\'s text was edited after this work began.')),
-    history(task, now),
-    respond(task),
+    task.state === 'review' ? [respond(task), history(task, now)] : [history(task, now), respond(task)],
     Boolean(task.proof) && part('Proof of the result', proof(task)));
 }
