@@ -18,10 +18,13 @@ static int holds_spell(struct mk_apply *a, struct mk_str *ret, struct workspace_
     return 0;
 }
 
-static int holds_admit(struct mk_apply *a, const struct mk_str *names, size_t n)
+static int holds_admit(const struct workspace_machine *w, struct mk_apply *a,
+                       const struct mk_str *names, size_t n)
 {
     const struct workspace_entries all = workspace_entries_of(a, WORKSPACE_HOLDS);
     const struct mk_cap cap = workspace_holds_cap(mk_apply_surfaces(a));
+    bool (*overlap)(struct mk_str, struct mk_str) =
+        w->base.machine.revision >= 2 ? workspace_names_conflict : workspace_names_overlap;
     size_t own = 0, more = 0;
 
     for (const struct workspace_entry *e = all.v; e < all.v + all.n; e++) {
@@ -30,7 +33,7 @@ static int holds_admit(struct mk_apply *a, const struct mk_str *names, size_t n)
 
         own += is_own;
         for (size_t i = 0; i < n && !is_own; i++) {
-            if (workspace_names_overlap(names[i], *(const struct mk_str *)e->key)) {
+            if (overlap(names[i], *(const struct mk_str *)e->key)) {
                 mk_refuse(a, "held: another key holds what name %zu means", i + 1);
                 return MK_ESTALE;
             }
@@ -53,7 +56,7 @@ int workspace_take(struct workspace_machine *w, struct mk_apply *a, const struct
     if (rv == 0 && (c->until_ms <= now_ms || c->until_ms - now_ms > WORKSPACE_HOLD_MS))
         rv = mk_refuse(a, "until: a hold ends within the next nine hours of the committee's time");
     if (rv == 0)
-        rv = holds_admit(a, names, c->names.n);
+        rv = holds_admit(w, a, names, c->names.n);
     for (size_t i = 0; i < c->names.n && rv == 0; i++) {
         const struct workspace_hold *was = mk_apply_get(a, WORKSPACE_HOLDS, &names[i]);
         const struct workspace_hold hold = {*mk_apply_sender(a), c->until_ms,

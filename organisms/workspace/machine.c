@@ -117,7 +117,8 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
     const struct workspace_content *usual = workspace_service.content.defaults;
     struct workspace_machine *w = workspace_machine_of(m);
 
-    if (w->terms.keep == usual->keep && mk_map_count(mk_apply_surfaces(a), WORKSPACE_ARTIFACTS) > 0)
+    if (m->revision == 1 && w->terms.keep == usual->keep &&
+        mk_map_count(mk_apply_surfaces(a), WORKSPACE_ARTIFACTS) > 0)
         w->retention =
             (struct society_retention){.grace_ms = SOCIETY_GRACE_MS, .now_ms = mk_apply_time_ms(a)};
 }
@@ -145,7 +146,7 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
                                               .free = society_machine_free,
-                                              .revision = 1,
+                                              .revision = 2,
                                               .revised = machine_revised,
                                               .caps = machine_caps};
     struct workspace_machine *w = mk_alloc(sizeof *w);

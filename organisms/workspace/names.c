@@ -84,8 +84,14 @@ const char *workspace_name_normal(struct mk_str *ret, struct mk_str name, struct
 struct glob {
     char text[WORKSPACE_NAME_MAX];
     struct mk_str v[SEGMENTS_MAX];
+    struct mk_str written[SEGMENTS_MAX];
     size_t n;
 };
+
+static char names_lower(char c)
+{
+    return (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+}
 
 /* Some file systems ignore case. `?` becomes `*`, which covers a character of several bytes, and so
  * does all from a bracket or brace to the last that closes. */
@@ -104,7 +110,7 @@ static struct mk_str names_simplify(char *out, struct mk_str segment)
         if (opens || c == '?')
             c = '*';
         if (c != '*' || n == 0 || out[n - 1] != '*')
-            out[n++] = (char)(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+            out[n++] = names_lower(c);
     }
     return (struct mk_str){out, n};
 }
@@ -133,6 +139,7 @@ static void names_parse(struct glob *ret, struct mk_str name)
     name.n = mk_min(name.n, WORKSPACE_NAME_MAX);
     for (ret->n = 0; name.p != NULL && ret->n < SEGMENTS_MAX - 1; out += segment.n) {
         segment = mk_str_cut(&name, '/');
+        ret->written[ret->n] = segment;
         ret->v[ret->n++] =
             names_has_two_stars(segment) ? (struct mk_str){0} : names_simplify(out, segment);
     }
@@ -162,7 +169,7 @@ static bool names_match(struct mk_str pattern, struct mk_str text)
         if (p < pattern.n && pattern.p[p] == '*') {
             after_star = ++p;
             covered = t;
-        } else if (p < pattern.n && pattern.p[p] == text.p[t]) {
+        } else if (p < pattern.n && pattern.p[p] == names_lower(text.p[t])) {
             p++;
             t++;
         } else if (after_star > 0) {
@@ -182,7 +189,76 @@ static bool names_segments_overlap(struct mk_str x, struct mk_str y)
     return memchr(y.p, '*', y.n) == NULL ? names_match(x, y) : names_ends_agree(x, y);
 }
 
-bool workspace_names_overlap(struct mk_str x, struct mk_str y)
+/* Has the segment no wildcards but plain sets of ASCII characters? */
+static bool names_has_only_sets(struct mk_str s)
+{
+    bool inside = false;
+
+    for (size_t i = 0; i < s.n; i++) {
+        if (strchr("*?{", s.p[i]) != NULL || (inside && (uint8_t)s.p[i] >= 0x80) ||
+            (i > 0 && s.p[i - 1] == '[' && strchr("!^]:=", s.p[i]) != NULL))
+            return false;
+        inside = s.p[i] == '[' || (inside && s.p[i] != ']');
+    }
+    return true;
+}
+
+struct byte_set {
+    uint64_t bits[4];
+};
+
+/* Takes one byte off a segment, or with `sets` a pair of brackets, and returns what it matches. */
+static struct byte_set names_take_element(struct mk_str *io, bool sets)
+{
+    const char *close = sets && io->p[0] == '[' ? memchr(io->p, ']', io->n) : NULL;
+    const size_t end = close != NULL ? (size_t)(close - io->p) : 1, taken = end + (close != NULL);
+    struct byte_set set = {{0}};
+
+    for (size_t i = close != NULL; i < end; i++) {
+        const unsigned first = (uint8_t)io->p[i];
+
+        if (i + 2 < end && io->p[i + 1] == '-')
+            i += 2;
+        for (unsigned c = first; c <= (uint8_t)io->p[i]; c++) {
+            const uint8_t lower = (uint8_t)names_lower((char)c);
+
+            set.bits[lower / 64] |= (uint64_t)1 << lower % 64;
+        }
+    }
+    *io = (struct mk_str){io->p + taken, io->n - taken};
+    return set;
+}
+
+static bool names_readings_agree(struct mk_str x, bool x_sets, struct mk_str y, bool y_sets)
+{
+    while (x.n > 0 && y.n > 0) {
+        const struct byte_set a = names_take_element(&x, x_sets),
+                              b = names_take_element(&y, y_sets);
+        uint64_t common = 0;
+
+        for (size_t i = 0; i < MK_COUNT(a.bits); i++)
+            common |= a.bits[i] & b.bits[i];
+        if (common == 0)
+            return false;
+    }
+    return x.n == y.n;
+}
+
+/* Brackets are a set in a glob, and part of a folder's name in web frameworks. Both readings count.
+ */
+static bool names_brackets_allow(struct mk_str x, struct mk_str y, bool y_sets)
+{
+    return !names_has_only_sets(x) || (y_sets && !names_has_only_sets(y)) ||
+           names_readings_agree(x, false, y, y_sets) || names_readings_agree(x, true, y, y_sets);
+}
+
+static bool names_segments_conflict(struct mk_str x, struct mk_str y)
+{
+    return names_brackets_allow(x, y, /* y_sets= */ false) ||
+           names_brackets_allow(x, y, /* y_sets= */ true);
+}
+
+static bool names_overlap(struct mk_str x, struct mk_str y, bool exact_brackets)
 {
     bool rows[2][SEGMENTS_MAX + 2] = {{true}}; /* [j]: i segments of a can match j of b */
     struct glob a, b;
@@ -197,7 +273,8 @@ bool workspace_names_overlap(struct mk_str x, struct mk_str y)
                 continue;
             if (names_is_deep(&a, i) || names_is_deep(&b, j)) {
                 row[j + 1] = next[j] = true;
-            } else if (i < a.n && j < b.n && names_segments_overlap(a.v[i], b.v[j])) {
+            } else if (i < a.n && j < b.n && names_segments_overlap(a.v[i], b.v[j]) &&
+                       (!exact_brackets || names_segments_conflict(a.written[i], b.written[j]))) {
                 if (i + 1 == a.n || j + 1 == b.n)
                     return true; /* the same, or one is a folder of the other */
                 next[j + 1] = true;
@@ -205,4 +282,37 @@ bool workspace_names_overlap(struct mk_str x, struct mk_str y)
         }
     }
     return rows[a.n % 2][b.n];
+}
+
+bool workspace_names_overlap(struct mk_str x, struct mk_str y)
+{
+    return names_overlap(x, y, /* exact_brackets= */ false);
+}
+
+bool workspace_names_conflict(struct mk_str x, struct mk_str y)
+{
+    return names_overlap(x, y, /* exact_brackets= */ true);
+}
+
+bool workspace_name_covers(struct mk_str name, struct mk_str path)
+{
+    bool reached[SEGMENTS_MAX + 1] = {true}; /* [i]: i segments match the path so far */
+    struct mk_str segment;
+    struct glob g;
+
+    names_parse(&g, name);
+    for (;;) {
+        for (size_t i = 0; i < g.n; i++)
+            reached[i + 1] |= reached[i] && names_is_deep(&g, i);
+        if (reached[g.n] || path.p == NULL)
+            return reached[g.n];
+        segment = mk_str_cut(&path, '/');
+        for (size_t i = g.n; i-- > 0;) {
+            if (!reached[i] || names_is_deep(&g, i))
+                continue;
+            reached[i] = false;
+            reached[i + 1] |= names_match(g.v[i], segment) &&
+                              names_brackets_allow(g.written[i], segment, /* y_sets= */ false);
+        }
+    }
 }

@@ -143,6 +143,11 @@ uint32_t workspace_chunk_bytes(uint32_t bytes, uint32_t index);
 const char *workspace_name_normal(struct mk_str *ret, struct mk_str name, struct mk_arena *a);
 /** Can two names in that spelling mean the same file? In doubt they can. */
 bool workspace_names_overlap(struct mk_str x, struct mk_str y);
+/** The same by the rule of revision 2: "[id]" stands for itself or one of its characters, not for
+ * any. */
+bool workspace_names_conflict(struct mk_str x, struct mk_str y);
+/** Does a name include this file? The path may have any length, and nothing in it is a wildcard. */
+bool workspace_name_covers(struct mk_str name, struct mk_str path);
 
 extern const struct coa_service workspace_service;
 

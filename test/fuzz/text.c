@@ -68,7 +68,11 @@ bool fuzz_held_name(const uint8_t *p, size_t n)
 
     if (accepted) {
         const bool overlap = workspace_names_overlap(mk_str_of(x), mk_str_of(y));
+        const bool conflict = workspace_names_conflict(mk_str_of(x), mk_str_of(y));
 
+        FUZZ_CHECK(conflict == workspace_names_conflict(mk_str_of(y), mk_str_of(x)));
+        FUZZ_CHECK(overlap || !conflict);
+        FUZZ_CHECK(workspace_name_covers(mk_str_of(x), mk_str_of(x)));
         FUZZ_CHECK(overlap == workspace_names_overlap(mk_str_of(y), mk_str_of(x)));
         FUZZ_CHECK(overlap || strpbrk(y, "*?[{") != NULL ||
                    !text_matches(mk_str_of(x), mk_str_of(y), &arena));

@@ -63,9 +63,9 @@ static struct mk_str normal(const char *name)
 
 static bool overlap(const char *x, const char *y)
 {
-    const bool one_way = workspace_names_overlap(normal(x), normal(y));
+    const bool one_way = workspace_names_conflict(normal(x), normal(y));
 
-    assert_int_equal(one_way, workspace_names_overlap(normal(y), normal(x)));
+    assert_int_equal(one_way, workspace_names_conflict(normal(y), normal(x)));
     return one_way;
 }
 
@@ -105,19 +105,42 @@ static void test_globs_overlap_where_a_path_matches_both(void **state)
                                          {"README.md", "readme.MD"},
                                          {"app/[id]/a.ts", "app/[id]/a.ts"},
                                          {"x.{c,h}", "x.h"},
+                                         {"[a-c].c", "[B].c"},
+                                         {"[!a].c", "b.c"},
+                                         {"app/*/a.ts", "app/[id]/a.ts"},
                                          {"?.c", "\xc3\xa4.c"},
                                          {"src/**.c", "src/a/b.c"},
                                          {"a/**/b.c", "a/b.c"}};
     static const char *const no[][2] = {{"src/**", "src2/x.c"},   {"src/a.c", "src/a.h"},
                                         {"**/*.c", "**/*.h"},     {"**/*.c", "docs/a.md"},
                                         {"src/*.c", "src/a/b.c"}, {"src/a*", "src/b*"},
-                                        {"deploy", "database"}};
+                                        {"deploy", "database"},   {"app/[id]/a.ts", "app/new/a.ts"},
+                                        {"[id].ts", "[slug].ts"}, {"app/[[...all]]", "app/new"}};
 
     (void)state;
     for (size_t i = 0; i < MK_COUNT(yes); i++)
         assert_true(overlap(yes[i][0], yes[i][1]));
     for (size_t i = 0; i < MK_COUNT(no); i++)
         assert_false(overlap(no[i][0], no[i][1]));
+}
+
+static void test_a_file_is_neither_a_glob_nor_a_folder(void **state)
+{
+    static const char *const yes[][2] = {{"src", "SRC/a/x.c"},       {"**/*.c", "a.c"},
+                                         {"a/**/b.c", "a/x/y/b.c"},  {"v1.2", "v1.2/x"},
+                                         {"[id]/a.ts", "[id]/a.ts"}, {"[ab].c", "b.c"},
+                                         {"Makefile", "Makefile"}};
+    static const char *const no[][2] = {{"**/*.c", "Makefile"}, {"a.c", "*.c"},
+                                        {"a.c", "[ab].c"},      {"[id]/a.ts", "new/a.ts"},
+                                        {"src/a.c", "src"},     {"*.c", "src/a.c"}};
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(yes); i++)
+        assert_true(workspace_name_covers(normal(yes[i][0]), mk_str_of(yes[i][1])));
+    for (size_t i = 0; i < MK_COUNT(no); i++)
+        assert_false(workspace_name_covers(normal(no[i][0]), mk_str_of(no[i][1])));
+    assert_true(workspace_name_covers(normal("**/*.c"),
+                                      mk_str_of(mk_arena_printf(&arena, "%250s/a.c", "x"))));
 }
 
 static bool matches(const char *glob, const char *path)
@@ -382,6 +405,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         CASE(test_spellings_of_one_name_are_one),
         CASE(test_globs_overlap_where_a_path_matches_both),
+        CASE(test_a_file_is_neither_a_glob_nor_a_folder),
         CASE(test_no_common_path_is_missed),
         CASE(test_holds_are_all_or_none_and_end_only_by_holder_or_time),
         CASE(test_a_letter_is_neither_forged_nor_replayed),
