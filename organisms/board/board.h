@@ -442,6 +442,11 @@ MK_STRUCT_DECLARE(board_update, BOARD_UPDATE_TABLE)
     F(S, board_label, worker)   \
     F(S, mk_u64, ms)
 MK_STRUCT_DECLARE(board_start, BOARD_START_TABLE)
+/** A Renew for so long, or for `longest_claim`. Unlike a Take it never begins a claim. */
+#define BOARD_EXTEND_TABLE(F, S) \
+    BOARD_FENCED_TABLE(F, S)     \
+    F(S, mk_u64, ms)
+MK_STRUCT_DECLARE(board_extend, BOARD_EXTEND_TABLE)
 /** Without a cause a Submit, and with one an Explain. Here GivenBack never counts as an attempt,
  * and Redo also reopens a done or cancelled task. */
 #define BOARD_CONCLUDE_TABLE(F, S)                                                    \
@@ -516,7 +521,8 @@ MK_STRUCT_DECLARE(board_appoint, BOARD_APPOINT_TABLE)
     F(S, Start, 21, board_start, start)                                                        \
     F(S, Conclude, 22, board_conclude, conclude)                                               \
     F(S, Import, 23, board_import, import)                                                     \
-    F(S, Appoint, 24, board_appoint, appoint)
+    F(S, Appoint, 24, board_appoint, appoint)                                                  \
+    F(S, Extend, 25, board_extend, extend)
 MK_ENUM_DECLARE(board_command, BOARD_COMMAND_TABLE)
 
 /** A task as the board has it. Of commands, only Claim, Take and Start answer with the body. */

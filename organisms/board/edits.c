@@ -224,7 +224,7 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
                                                  .attachments = u->attachments,
                                                  .source = source});
     if (edits_is_by_holder(b, a, u) && edits_adds_open_blocker(b, &edit))
-        board_set_aside(b, a, board_find(b, &u->task));
+        board_set_aside(b, a, board_find(b, &u->task), board_cause_GivenBack);
     board_publish(b, a, board_find(b, &u->task));
     return 0;
 }

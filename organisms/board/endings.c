@@ -118,10 +118,10 @@ void board_take_back(struct board_machine *b, struct mk_apply *a, struct board_e
                     /* counts= */ false);
 }
 
-void board_set_aside(struct board_machine *b, struct mk_apply *a, struct board_entry *e)
+void board_set_aside(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                     enum board_cause_tag cause)
 {
-    const struct board_outcome outcome = {.cause.tag = board_cause_GivenBack,
-                                          .by = e->task.state.u.held.by};
+    const struct board_outcome outcome = {.cause.tag = cause, .by = e->task.state.u.held.by};
 
     board_trace(b, a, e,
                 (struct board_trace){.author = outcome.by, .event.tag = board_event_Released});

@@ -1,5 +1,7 @@
 /* history.c - the map `history`: each task's reasons and rejected results, whole (state.h).
  *
+ * Only revision 2 writes it; timeline.c takes over from there.
+ *
  * A card holds only the last reason, and only its first KiB. Explain is refused when the history
  * has no room. The older commands never are: what they say fits a trace, and is then only there. */
 #include "board/state.h"
@@ -61,8 +63,8 @@ static uint32_t history_count(const struct mk_apply *a, const struct mk_id *task
 bool board_history_has_room(const struct board_machine *b, const struct mk_apply *a,
                             const struct mk_id *task)
 {
-    return board_has_history(b) && b->keeping.history_bytes < HISTORY_BYTES_MAX &&
-           history_count(a, task) < BOARD_NOTES_MAX;
+    return board_has_history(b) && !board_has_details(b) &&
+           b->keeping.history_bytes < HISTORY_BYTES_MAX && history_count(a, task) < BOARD_NOTES_MAX;
 }
 
 void board_history_add(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,

@@ -74,7 +74,7 @@ static void machine_block_abandoned(struct board_machine *b, struct mk_apply *a)
 
         if (board_claimable(&e->task, b->progress.now_ms) &&
             board_card_of(b, &e->id)->waiting != 0) {
-            board_set_aside(b, a, e);
+            board_set_aside(b, a, e, board_cause_Lapsed);
             board_publish(b, a, e);
         }
     }

@@ -467,6 +467,9 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
         return rules_start(b, a, e, &c->u.start);
     case board_command_Renew:
         return rules_renew(b, a, e, c->u.renew.fence, b->terms.lease);
+    case board_command_Extend:
+        return rules_renew(b, a, e, c->u.extend.fence,
+                           mk_min(c->u.extend.ms, b->terms.longest_claim));
     case board_command_Release:
         return rules_release(b, a, e, c->u.release.fence, MK_STR(""));
     case board_command_GiveBack:
@@ -576,7 +579,7 @@ static int rules_explain(struct board_machine *b, struct mk_apply *a, struct boa
 
     if (!board_plain_command(&plain, x, mk_apply_arena(a)))
         return mk_refuse(a, "cause: no command has that cause");
-    if (!board_history_has_room(b, a, &x->task))
+    if (!board_has_details(b) && !board_history_has_room(b, a, &x->task))
         return mk_refuse(
             a, "full: the history has no room; give at most %u bytes of text, and no attachments",
             BOARD_REASON_MAX);
@@ -667,7 +670,7 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
 int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     static const uint32_t last_by_revision[] = {board_command_Done, board_command_Evict,
-                                                board_command_Forget, board_command_Appoint};
+                                                board_command_Forget, board_command_Extend};
     struct board_machine *b = board_machine_of(m);
     const struct board_command *c =
         mk_apply_command_until(a, &board_command_type, last_by_revision[m->revision], command);

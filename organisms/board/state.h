@@ -181,8 +181,9 @@ void board_give_back(struct board_machine *b, struct mk_apply *a, struct board_e
 /** Gives a task back for its holder. It counts as no attempt, so e stays. */
 void board_take_back(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                      struct mk_str reason);
-/** Gives back a task for which its holder has found a blocker. That is held against nobody. */
-void board_set_aside(struct board_machine *b, struct mk_apply *a, struct board_entry *e);
+/** Ends the claim on a task that has gained a blocker. That is held against nobody. */
+void board_set_aside(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
+                     enum board_cause_tag cause);
 void board_fail(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                 struct mk_str reason);
 void board_cancel(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
@@ -274,7 +275,7 @@ void board_surplus(const struct board_machine *b, const struct mk_surfaces *s,
 struct mk_cap board_cap_of_history(const struct board_machine *b);
 uint64_t board_history_bytes(const struct board_machine *b, const struct mk_surfaces *s,
                              const struct mk_id *task);
-/** May one more command add its notes? False before revision 2. */
+/** May one more command add its notes? False except at revision 2. */
 bool board_history_has_room(const struct board_machine *b, const struct mk_apply *a,
                             const struct mk_id *task);
 /** Appends a note, unless it is empty or repeats the last one. */
@@ -372,7 +373,7 @@ void board_timeline_add_outcome(struct board_machine *b, struct mk_apply *a,
 /** Appends the task's present result, unless the timeline has it. */
 void board_timeline_save_result(struct board_machine *b, struct mk_apply *a,
                                 const struct board_card *card);
-/** Begins a timeline with the task's entries in `history`. */
+/** Moves the task's entries of `history` into its timeline. */
 void board_timeline_adopt(struct board_machine *b, struct mk_apply *a,
                           const struct board_card *card);
 /** Machine time has moved. If it jumped, what was dated while it stood still is dated now. */

@@ -184,6 +184,7 @@ void board_timeline_adopt(struct board_machine *b, struct mk_apply *a,
                             .text = note->text,
                             .cites = note->cites,
                             .attachments = note->attachments});
+    board_history_forget(b, a, &card->id);
     detail->result = 0; /* those were sent back */
     if (card->stage.tag == board_stage_Submitted)
         board_timeline_save_result(b, a, card);

@@ -33,10 +33,12 @@ _COMMAND = type_of('BoardCommand(Post=0{nonce:u64,body:bytes,%s},Mark=1{task:id,
                    'attachments:*id})' % ((_CITES,) * 6))
 _CAUSES = {'GiveBack': 'GivenBack', 'Fail': 'Failed', 'Cancel': 'Cancelled', 'Redo': 'Redo', 'Accept': 'Accepted'}
 _QUERY = type_of('BoardQuery(Next=0{peer:peer},Show=1{task:id},Terms=2,Outcome=3{task:id},'
-                 'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6,HeadsV2=8)')
+                 'Pick=4{peer:peer,tags:*str},Texts=5{task:id},Heads=6,HeadsV3=9)')
 _TEXTS = type_of('BoardTexts{body:bytes,result:bytes}')
 _HEADS = type_of('BoardHeads{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64}')
-_HEADS_V2 = type_of('BoardHeadsV2{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64,history:u64}')
+_HEADS_V3 = type_of('BoardHeadsV3{revision:u16,tasks:u64,traces:u64,backlog:u64,finished:u64,tallies:u64,history:u64,'
+                    'details:u64,texts:u64,timeline:u64,admins:u64}')
+_CUT = b'\n[The text is cut here. A newer coalition gateway shows all of it.]'
 _OUTCOME = type_of('?BoardOutcome{seq:u64,cause:(GivenBack=0,Failed=1,Lapsed=2,Expired=3,Cancelled=4,Redo=5,Accepted=6),'
                    'by:peer,reason:str}')
 _ENTRY = type_of('BoardEntry{id:id,seq:u64,author:peer,state:(Open=0,Held=1{by:peer,until_ms:u64},'
@@ -87,10 +89,10 @@ class Board:
         heads = ask(self.bond, _QUERY.encode('Heads'), _HEADS, self.timeout)
         if heads['revision'] == 0:
             raise fail(REFUSED, 'the board has cards once every member of its committee is upgraded')
-        if name == 'history':
-            if heads['revision'] < 2:
+        if name not in heads:
+            if heads['revision'] < 3:
                 raise fail(REFUSED, 'the board has histories once every member of its committee is upgraded')
-            heads = ask(self.bond, _QUERY.encode('HeadsV2'), _HEADS_V2, self.timeout)
+            heads = ask(self.bond, _QUERY.encode('HeadsV3'), _HEADS_V3, self.timeout)
         if name not in self._copies:
             self._copies[name] = self.bond.open(name, self.timeout)
         self._copies[name].wait(heads[name], self.timeout)
@@ -141,18 +143,27 @@ class Board:
         None: there is none, or it is kept no more."""
         card = self.card(task)
         said = ask(self.bond, _QUERY.encode({'Texts': {'task': card['id']}}), _TEXTS, self.timeout)
-        return (said['body'] if hash_of(said['body']) == card['text'] else None,
-                said['result'] if card['result'] and hash_of(said['result']) == card['result']['hash'] else None)
+        body = said['body'] if hash_of(said['body']) == card['text'] else None
+        result = said['result'] if card['result'] and hash_of(said['result']) == card['result']['hash'] else None
+        return body and self._whole_body(card['id'], body), result and self._whole_result(card['id'], result)
+
+    def _whole_body(self, task: str, start: bytes) -> bytes:
+        return bytes(self._copy('texts').get(task, start)) if start.endswith(_CUT) else start
+
+    def _whole_result(self, task: str, start: bytes) -> bytes:
+        position = start.endswith(_CUT) and self._copy('details').get(task, {}).get('result')
+        record = position and self._copy('timeline').get({'task': task, 'index': position - 1})
+        return bytes(record['text']) if record else start
 
     @checked
     def history(self, task: str) -> list[dict[str, Any]]:
-        """The task's reasons and rejected results, whole and oldest first. Each has `cause` (None for a result),
-        `by`, `text`, `cites` and `attachments`."""
-        task, copy = self._id(task), self._copy('history')
-        notes: list[dict[str, Any]] = []
-        while (note := copy.get({'task': task, 'index': len(notes)})) is not None:
-            notes.append(note)
-        return notes
+        """The task's notes, edits, claims, results and outcomes, whole and oldest first. Each has `kind`, `by`,
+        `at_ms`, `text` and the other fields of a board_record (board.h)."""
+        task, copy = self._id(task), self._copy('timeline')
+        records: list[dict[str, Any]] = []
+        while (record := copy.get({'task': task, 'index': len(records)})) is not None:
+            records.append(record)
+        return records
 
     @checked
     def post(self, body: bytes, *, cites: Sequence[Any] = (), nonce: Optional[int] = None, after: Sequence[str] = (),
@@ -187,7 +198,7 @@ class Board:
 
     @checked
     def cancel(self, task: str, reason: str = '') -> None:
-        """Ends a task for good. Its author and the operator may."""
+        """Ends a task. Its author, its reviewer, admins and the operator may."""
         self._send('Cancel', task=task, reason=_utf8(reason))
 
     @checked
@@ -231,7 +242,7 @@ class Board:
                 return None
             if entry['state']['Done']['result'] != hash_of(entry['body']):
                 raise fail(_NOT_FOUND, 'the task is done, but newer results have displaced its result')
-            return bytes(entry['body'])
+            return self._whole_result(entry['id'], entry['body'])
         return poll(self.bond, look, timeout, 'the task is not done')
 
     @checked
@@ -272,7 +283,7 @@ class Task:
     def __init__(self, board: Board, entry: dict[str, Any]) -> None:
         self.board, self.held = board, True
         self.id: str = entry['id']
-        self.body: bytes = entry['body']
+        self.body: bytes = board._whole_body(self.id, entry['body'])
         self.author: str = entry['author']
         self.fence: int = entry['fence']
         self._left = threading.Event()

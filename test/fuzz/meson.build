@@ -22,6 +22,7 @@ fuzz_src = files(
   'encryption.c',
   'ethereum.c',
   'blocks.c',
+  'board.c', '../../organisms/board/test/board_workload.c',
   'builder.c',
   'evm.c',
   'exchange.c',

@@ -199,7 +199,8 @@ def python(up, stack):
                 await task.done('final\r\n', attachments=[ARTIFACT])
             assert [(t.state, t.title) for t in await me.tasks()] == [('review', 'write'), ('blocked', 'ship')]
             board.accept(first, 'é' * 2000)
-            assert [note['text'] for note in board.history(first)] == [b'draft', b'again', 'é'.encode() * 2000]
+            assert [note['text'] for note in board.history(first) if note['kind'] != 'Claimed'] == [
+                b'draft', b'again', b'final\r\n', 'é'.encode() * 2000]
             assert (await me.show_task(first)).result == 'final\r\n' and (await me.task_counts())['ready'] == 1
             own = await me.post_task('own', review=True, tags=['sync'])
             board.take(tags=['sync'], seconds=60).done(b'theirs', attachments=[ARTIFACT])

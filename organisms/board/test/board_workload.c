@@ -173,7 +173,7 @@ static void check(struct workload *w)
         bytes += check_history(w, *x);
         blocked += x->card->stage.tag == board_stage_Blocked;
     }
-    MK_ASSERT(bytes <= b->keeping.history_bytes && blocked == b->totals.blocked);
+    MK_ASSERT(bytes == b->keeping.history_bytes && blocked == b->totals.blocked);
     check_done_list(w, NULL);
     for (unsigned i = 0; i < KEYS; i++)
         check_done_list(w, &w->t->members[i].peer);

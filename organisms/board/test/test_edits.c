@@ -228,6 +228,10 @@ static void test_workers_of_one_key_have_their_own_claims(void **state)
     for (unsigned i = 2; i <= 16; i++)
         expect(i < 16 ? "" : "claims", ann, Start, start, post(0),
                mk_str_of(mk_arena_printf(&t->arena, "%u", i)));
+    expect("held", bob, Extend, extend, x, 1, UINT64_MAX);
+    expect("open", ann, Extend, extend, z, 0, UINT64_MAX);
+    expect("", ann, Extend, extend, x, 1, UINT64_MAX);
+    assert_int_equal(card(x)->until_ms - detail(x)->created_ms, 8 * HOUR_MS);
     expect("", author, Cancel, cancel, x);
     assert_true(mk_str_is(detail(x)->former.v, "one"));
 }

@@ -1,6 +1,7 @@
 /* test_retain.c - a board whose time limits are lifted, and the histories of tasks. */
 #include "unit.h"
 
+#include "base/protocol.h"
 #include "bed.h"
 #include "board/state.h"
 #include "state/state.h"
@@ -165,6 +166,19 @@ static void test_a_full_board_refuses_posts_until_the_operator_makes_room(void *
     post(false);
 }
 
+static int setup_revision_2(void **state)
+{
+    const int rv = setup_unrevised(state);
+    struct mk_logged e = {mk_logged_Level, .u.level = {mk_state_level(t->plain)}};
+
+    while (e.u.level.protocol++ < MK_PROTOCOL_NEWEST)
+        twins_apply(t, &e);
+    for (uint16_t revision = 1; revision <= 2; revision++)
+        twins_apply(t,
+                    &(struct mk_logged){mk_logged_Revise, .u.revise = {MK_STR("board"), revision}});
+    return rv;
+}
+
 static void test_reasons_and_rejected_results_stay_whole_with_their_task(void **state)
 {
     const struct mk_id task = finish(post(true), 3000);
@@ -188,6 +202,8 @@ static void test_reasons_and_rejected_results_stay_whole_with_their_task(void **
     for (size_t n = 4; n < BOARD_NOTES_MAX; n++)
         expect("", author, Cancel, cancel, task, n % 2 ? MK_STR("a") : MK_STR("b"));
     expect("full", author, Explain, explain, task, 0, {board_cause_Cancelled}, whole);
+    twins_revise(t);
+    assert_int_equal(mk_map_count(twins_surfaces(t), BOARD_TIMELINE), BOARD_NOTES_MAX);
     days(8);
     assert_int_equal(mk_map_count(twins_surfaces(t), BOARD_HISTORY), 0);
     assert_int_equal(board_machine_of(mk_state_machine(t->plain))->keeping.history_bytes, 0);
@@ -203,7 +219,9 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_an_upgrade_suspends_the_timers_for_an_hour_of_running,
                                         setup_unrevised, teardown),
         CASE(test_a_full_board_refuses_posts_until_the_operator_makes_room),
-        CASE(test_reasons_and_rejected_results_stay_whole_with_their_task),
+        cmocka_unit_test_setup_teardown(
+            test_reasons_and_rejected_results_stay_whole_with_their_task, setup_revision_2,
+            teardown),
     };
 
     for (size_t i = 0; i < sizeof text; i++)
