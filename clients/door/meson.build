@@ -21,6 +21,8 @@ organisms_src += files('daemon/channel.c', 'daemon/lifecycle.c', 'daemon/link.c'
   'daemon/setup.c', 'daemon/share.c', 'daemon/upkeep.c')
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
   'commands/relay.c', 'commands/resync.c', 'commands/service.c', 'commands/trial.c')
+organisms_src += files('directory/workers.c', 'tools/reservations.c', 'tools/tasks/claims.c', 'commands/check_commit.c')
+organisms_heavy += {'door_workers': files('test/live_workers.py')}
 organisms_heavy += {'door_share': files('test/live_share.py')}
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_files', meson.current_source_dir(), '@INPUT@'])

@@ -18,7 +18,7 @@ import sysconfig
 from ctypes import byref, c_char_p
 from typing import Any, Callable, Optional, Sequence, Union
 
-from ._library import OUT, Bytes, MosaikError, Refused, fail, handle, library, text
+from ._library import OUT, Bytes, MosaikError, Refused, check, fail, handle, library, text
 from ._process import on_fork
 from .agent import Path, milliseconds, use_proxy
 
@@ -100,17 +100,20 @@ class Setup:
     attest: Optional[Path]
     timeout: float
     proxy: Optional[str]
+    worker: Optional[str] = None
+    folder: Optional[str] = None  # where the agent was opened
 
     def absolute(self) -> Setup:
         """The same for any working directory."""
         return dataclasses.replace(
             self, file=self.file and _absolute(self.file), home=self.home and _absolute(self.home),
             attest=self.attest and _absolute(self.attest), tickets=list(map(_absolute, self.tickets)),
-            others=list(map(_absolute_other, self.others)))
+            others=list(map(_absolute_other, self.others)), folder=os.getcwd(),
+            worker=os.environ.get('COALITION_WORKER') if self.worker is None else self.worker)
 
     def hello(self) -> dict[str, Any]:
-        return {'protocol': _PROTOCOL, 'kind': 'python', 'folder': _hex(os.getcwd()), 'file': _hex(self.file),
-                'expect': _hex(self.expect), 'attest': _hex(self.attest),
+        return {'protocol': _PROTOCOL, 'kind': 'python', 'folder': _hex(self.folder), 'file': _hex(self.file),
+                'expect': _hex(self.expect), 'attest': _hex(self.attest), 'worker': _hex(self.worker),
                 'with': list(map(_hex, self.others)), 'proxy': self.proxy is not None,
                 'tickets': list(map(_hex, self.tickets)), 'timeout_ms': milliseconds(self.timeout)}
 
@@ -139,6 +142,11 @@ class _Own:
         self._loop = library.door_loop(self._handle)
         self._asyncio.add_reader(library.loop_fd(self._loop), self._turn)
         use_proxy(self._loop, s.proxy, self.close)
+        try:
+            check(library.door_set_worker, self._handle, text(s.worker), _path(s.folder))
+        except BaseException:
+            self.close()
+            raise
         self._schedule()
 
     def abandon(self) -> None:

@@ -92,6 +92,7 @@ _SIGNATURES = {
     'door_close': (None, [_A, _S]),
     'door_rule': (None, [_S, _S, POINTER(Bytes)]),
     'door_loop': (_A, [_A]),
+    'door_set_worker': (c_int, [_A, _S, _S, _S]),
     'door_call': (None, [_A, c_uint64, _S, _S, _S, c_bool]),
     'door_cancel': (None, [_A, c_uint64]),
     'door_turn': (None, [_A, POINTER(Bytes)]),

@@ -41,7 +41,8 @@ class Agent(Client, Sharing, Tasks):
     fingerprint. others: organism files or HOMEs to read as well. timeout: seconds that a call waits
     for a committee. confirm: asks a person a question where the mandate wants that. key_file: the key
     of an agent without a HOME, which its tickets name. attest: a file as for --attest. proxy: as for
-    coalition.Agent.
+    coalition.Agent. worker: whose claims, file reservations and news it uses; by default
+    $COALITION_WORKER, or the git worktree in which it is opened.
 
     Acts return a ref. After TimedOut, repeat the call with the same `once`: it acts at most once.
     """
@@ -51,10 +52,10 @@ class Agent(Client, Sharing, Tasks):
                  tickets: Sequence[Path] = (), others: Sequence[Path] = (), timeout: float = 10,
                  key_file: Optional[Path] = None, attest: Optional[Path] = None,
                  confirm: Optional[Callable[[str], Union[bool, Awaitable[bool]]]] = None,
-                 proxy: Optional[str] = None) -> None:
+                 proxy: Optional[str] = None, worker: Optional[str] = None) -> None:
         if home is not None and key_file is not None:
             raise ValueError('Agent(): a HOME has its own key, so leave key_file out')
-        super().__init__(Setup(file, home, expect, tickets, others, key_file, attest, timeout, proxy), confirm)
+        super().__init__(Setup(file, home, expect, tickets, others, key_file, attest, timeout, proxy, worker), confirm)
         self._home = home
 
     async def verify(self, ref: str, *, key: Any = None) -> Item:

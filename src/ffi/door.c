@@ -13,6 +13,7 @@ struct mkf_door {
     struct door *door;
     struct mk_list calls;
     struct mk_buf answers;
+    char worker[DOOR_WORKER_BYTES];
 };
 
 struct call {
@@ -37,6 +38,15 @@ int mkf_door_open(struct mkf_door **ret, const char *file, const char *home, con
     (*ret)->door = door;
     mk_list_init(&(*ret)->calls);
     return 0;
+}
+
+int mkf_door_set_worker(struct mkf_door *d, const char *name, const char *folder, char *err)
+{
+    const int rv = door_worker_resolve(d->door, d->worker, name, folder, mkf_fault(err));
+
+    if (rv == 0)
+        door_worker_note(d->door, d->worker, 1);
+    return rv;
 }
 
 static void door_forget(struct call *c)
@@ -90,6 +100,7 @@ void mkf_door_call(struct mkf_door *d, uint64_t id, const char *tool, const char
         (struct call){.request = {door_answered, .raw = true, .confirmed = confirmed, .word = word},
                       .owner = d,
                       .id = id};
+    memcpy(c->request.worker, d->worker, sizeof d->worker);
     mk_list_add_tail(&d->calls, &c->node);
     door_call(d->door, &c->request, tool, parsed);
     json_decref(parsed);

@@ -98,6 +98,8 @@ MKF void mkf_door_rule(const char *name, const char *arguments, struct mkf_bytes
 /** program (may be NULL) goes on with the duties that are due. */
 MKF void mkf_door_close(struct mkf_door *d, const char *program);
 MKF struct mk_env *mkf_door_loop(struct mkf_door *d);
+/** Says once which worker makes the calls: name, or for NULL the git worktree around folder. */
+MKF int mkf_door_set_worker(struct mkf_door *d, const char *name, const char *folder, char *err);
 /** Begins a raw call under an id above 0. arguments are JSON. */
 MKF void mkf_door_call(struct mkf_door *d, uint64_t id, const char *tool, const char *arguments,
                        const char *word, bool confirmed);

@@ -101,6 +101,7 @@ static void acts_start_duty(struct door *d, json_t *record)
         return;
     c = door_call_new(d, tool);
     c->is_duty = true;
+    snprintf(c->worker, sizeof c->worker, "%s", web_get_text(record, "worker"));
     c->limit_ms = UINT64_MAX;
     c->record = json_incref(record);
 }
@@ -218,6 +219,7 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
         json_object_set_new(c->record, "as", json_string(verdict.counts_as));
     if (!c->as_0_2 || web_has(c->arguments, "caller"))
         json_object_set_new(c->record, "caller", json_string(web_get_text(c->arguments, "caller")));
+    json_object_set_new(c->record, "worker", json_string(door_worker(c)));
     acts_sweep(c->door);
     acts_keep(c->door, c->record);
     acts_count(c->door, c->record);

@@ -1,6 +1,6 @@
 /* once.c - whose word a `once` is, and what a repeated one is answered.
  *
- * All who can read a HOME are one caller, since a client that starts again must find its words.
+ * All clients of one worker are one caller, since a client that starts again must find its words.
  * Over HTTP each token, or each subject of a JWT, has words of its own. A model still cannot know
  * which words it used in an earlier conversation, so a repeat says that it is one. */
 #include "door/calls/acts.h"
@@ -86,22 +86,43 @@ static bool once_is_everybodys(const struct door_call *c)
     return record != NULL && !web_has(record, "caller");
 }
 
+/* Narrows the scope of the call's key to `name`, within the scope that it has. */
+static void once_narrow(struct door_call *c, struct mk_id name)
+{
+    const struct mk_str outer = web_get_str(c->arguments, "caller");
+
+    if (outer.n > 0)
+        name = mk_derive(&name, outer);
+    json_object_set_new(c->arguments, "caller", web_json_hex(MK_BYTES(name.b, CALLER_BYTES)));
+}
+
+/* A record that names no worker is from before an upgrade, and any worker may have made it. */
+static void once_scope_by_worker(struct door_call *c)
+{
+    const struct mk_bytes label = mk_str_bytes(mk_str_of(door_worker(c)));
+    const json_t *record = once_record(c);
+
+    if (label.n > 0 && (record == NULL ||
+                        (web_has(record, "worker") && !web_is(record, "worker", door_worker(c)))))
+        once_narrow(c, mk_tagged("door-worker", &label, 1));
+}
+
 void door_once_scope(struct door_call *c)
 {
     const struct door_request *r = c->request;
     const size_t n = r->word != NULL ? strlen(r->word) : 0;
-    struct mk_id caller;
 
     c->word_given = web_get_str(c->arguments, "once").n == 0;
     if (c->word_given)
         json_object_set_new(c->arguments, "once",
                             n > 0 && n <= WORD_MAX ? json_string(r->word)
                                                    : door_word_new(c->door->loop));
-    if (r->caller == NULL || once_is_everybodys(c))
+    if (once_is_everybodys(c))
         return;
-    caller = mk_id_of_text(mk_str_of(r->caller));
-    json_object_set_new(c->arguments, "caller", web_json_hex(MK_BYTES(caller.b, CALLER_BYTES)));
-    if (c->as_0_2 && once_record(c) == NULL) /* a record made by the rules of 0.3.0 still counts */
+    if (r->caller != NULL)
+        once_narrow(c, mk_id_of_text(mk_str_of(r->caller)));
+    once_scope_by_worker(c);
+    if (c->as_0_2 && once_record(c) == NULL) /* a record made by later rules still counts */
         json_object_del(c->arguments, "caller");
 }
 

@@ -3,8 +3,8 @@
 #define DOOR_CALLS_REQUEST_H
 
 #include "door/data/catalog.h"
+#include "door/directory/workers.h"
 
-#define DOOR_WORKER_BYTES 33u     /* of a label, with its terminator */
 #define DOOR_OWNER_WORKER "owner" /* the label of calls from the owner's page */
 
 /** Lent for the callback. */

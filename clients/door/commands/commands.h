@@ -7,13 +7,14 @@
 #define DOOR_INVOKE_HELP                                                                       \
     "The value - is standard input, and --text-file PATH reads --text from a file (also for\n" \
     "--note and --result). Each tool also takes --json, --timeout S, --with FILE,\n"           \
-    "--ticket FILE, and --file COALITION where HOME has no coalition.toml."
+    "--ticket FILE, --worker NAME, and --file COALITION where HOME has no coalition.toml."
 
 int door_relay_stdio(struct coa_tool *t, const struct door_options *o);
 /** options are those that door_http_open() reads; they end with NULL. */
 int door_relay_http(struct coa_tool *t, const struct door_options *o, const char *const *options);
 int door_daemon_run(struct coa_tool *t, const struct door_options *o);
 int door_daemon_status(struct coa_tool *t);
+int door_check_commit(struct coa_tool *t, const struct door_options *o);
 int door_invoke(struct coa_tool *t);
 /** Calls attach with FILE, or fetch or detach with ID, and prints the id or the path alone. */
 int door_invoke_artifact(struct coa_tool *t, const struct door_options *o, const char *tool);

@@ -198,6 +198,8 @@ static int invoke_option(struct invocation *v, const char *name, const char *wor
         return invoke_take_file(v, invoke_text_in_file(v, name), word);
     if (strcmp(name, "file") == 0)
         v->options.file = word;
+    else if (strcmp(name, "worker") == 0)
+        v->options.worker = word;
     else if (strcmp(name, "with") == 0)
         invoke_append(v->with, word);
     else if (strcmp(name, "ticket") == 0)

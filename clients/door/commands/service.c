@@ -37,6 +37,7 @@ static int service_options(struct coa_tool *t, struct door_options *io)
 
     io->timeout_ms = 1000u * seconds;
     io->expect = coa_tool_word(t, "--expect", 0);
+    io->worker = coa_tool_word(t, "--worker", 0);
     io->with = service_words(t, "--with");
     io->tickets = service_words(t, "--ticket");
     if (!io->offline) {
@@ -83,6 +84,7 @@ static int service_mcp(struct coa_tool *t)
     if (status != 0)
         return status;
     mk_loop_stop_on_signal(d->loop);
+    door_worker_note(d, "", !http); /* without a socket there is no other worker */
     status = http ? door_serve_http(d, t) : door_serve_stdio(d, t);
     door_close(d);
     return status;
@@ -102,6 +104,14 @@ static int service_page(struct coa_tool *t)
     int status = service_options(t, &o);
 
     return status != 0 ? status : door_page_serve(t, &o);
+}
+
+static int service_check_commit(struct coa_tool *t)
+{
+    struct door_options o = {coa_tool_word(t, "--file", 0), coa_tool_word(t, "HOME", 0)};
+    int status = service_options(t, &o);
+
+    return status != 0 ? status : door_check_commit(t, &o);
 }
 
 static int service_stop(struct coa_tool *t)
@@ -354,6 +364,8 @@ static int service_check_card(struct coa_tool *t)
         "--attest: Show and verify TDX quotes as this file says",                          \
         "--through: Read a component through a replica: ROLE=PEER@host:port",              \
         "--timeout: Seconds that a call waits for a committee (4)"
+#define HELP_WORKER \
+    "--worker: Act as this worker (default: $COALITION_WORKER, or the git worktree's name)"
 #define HELP_URL "--url: Where others reach the door"
 
 static const char *const mcp_help[] = {
@@ -361,6 +373,7 @@ static const char *const mcp_help[] = {
     HELP_WITH,
     HELP_REACH,
     "--expect: End with 1 unless the file has this fingerprint",
+    HELP_WORKER,
     "--listen: Serve HTTP on this loopback address instead of standard input",
     "--token: The file with the bearer token; made if it is missing",
     "--issuer: Admit JWTs that are signed by this JWK or JWK set",
@@ -383,6 +396,9 @@ static const char *const page_help[] = {
     HELP_WITH,
     HELP_REACH,
     NULL};
+static const char *const check_commit_help[] = {
+    HELP_WORKER, "--file: The coalition file (default: HOME/coalition.toml)",
+    "--timeout: How long to wait for the society (default: 4s)", NULL};
 static const char *const new_help[] = {
     "-o: The new folder",
     "--mission: What the agent is for, in one sentence",
@@ -409,7 +425,8 @@ static const char *const trial_help[] = {
 
 static const struct coa_command commands[] = {
     {"mcp",
-     "[COALITION] [--home HOME | --key FILE] [--with FILE...] [--expect HEX] [--listen ADDR] "
+     "[COALITION] [--home HOME | --key FILE] [--with FILE...] [--expect HEX] [--worker NAME] "
+     "[--listen ADDR] "
      "[--token FILE | --issuer JWK] [--auth-server URL] [--url URL] [--origin URL...] " USAGE_REACH,
      "Serve a coalition to MCP clients, and its board to A2A clients.", NULL, service_mcp, mcp_help,
      true},
@@ -438,6 +455,11 @@ static const struct coa_command commands[] = {
      "approval, state, by, tool", door_command_approve, door_approvals_help + 1, true},
     {"agent decline", "HOME ID [--file COALITION]", "Decline a waiting action.",
      "approval, state, by, tool", door_command_decline, door_approvals_help + 1, true},
+    {"agent check-commit", "HOME [--worker NAME] [--file COALITION] [--timeout S]",
+     "Refuse staged files that another worker has reserved.\n"
+     "Git's pre-commit hook runs it. It exits with 1 on a conflict, and only warns if the society "
+     "cannot be reached.",
+     NULL, service_check_commit, check_commit_help, true},
     {"agent status", "HOME", "Say whether an agent's door runs, for whom, and what is due.",
      "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles, "
      "compatibility",

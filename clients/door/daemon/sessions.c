@@ -106,17 +106,30 @@ static void sessions_yield(struct door_session *s, json_t *unused)
                       "`agent run` takes over");
 }
 
+/* Such a client is there for as long as its worker. Listeners, pages and hooks are not. */
+static bool sessions_is_worker(const struct door_session *s)
+{
+    return s->kind != NULL && (strcmp(s->kind, "mcp") == 0 || strcmp(s->kind, "python") == 0);
+}
+
 static void sessions_hello(struct door_session *s, json_t *hello)
 {
     const char *note = NULL;
     struct mk_fault fault;
     int rv = door_share_admit(s->share, &note, hello, &fault);
 
+    if (rv == 0)
+        rv = door_worker_resolve(
+            s->share->door, s->client.worker,
+            door_setup_unpack(json_object_get(hello, "worker"), &s->tool.arena),
+            door_setup_unpack(json_object_get(hello, "folder"), &s->tool.arena), &fault);
     if (rv != 0 && rv != MK_ECLOSED)
         sessions_refuse(s, rv, fault.text);
     if (rv != 0)
         return;
     s->kind = mk_arena_printf(&s->tool.arena, "%.16s", web_get_text(hello, "kind"));
+    if (sessions_is_worker(s))
+        door_worker_note(s->share->door, s->client.worker, 1);
     s->timeout_ms = (uint32_t)web_get_number(hello, "timeout_ms");
     s->client.questions = web_get_number(hello, "questions");
     door_channel_send(
@@ -201,6 +214,9 @@ static void sessions_call(struct door_session *s, json_t *asked)
                               .word = web_get_text(asked, "word"),
                               .timeout_ms = &s->timeout_ms,
                               .pid = &s->pid};
+    memcpy(c->request.worker, s->client.worker, sizeof c->request.worker);
+    if (strcmp(s->kind, "command") == 0)
+        door_worker_note(s->share->door, s->client.worker, 0);
     c->request.from_shell = !c->request.raw;
     c->request.unattended = json_is_true(json_object_get(asked, "unattended"));
     if (json_is_true(json_object_get(asked, "by_owner")))
@@ -265,10 +281,12 @@ static void sessions_listen(struct door_session *s, json_t *words)
         return;
     s->words = json_incref(words);
     s->printed = json_array();
-    if (door_http_open(&s->http, s->share->door, &s->tool, &s->timeout_ms) == 0)
-        door_channel_send(
-            &s->channel, "listening",
-            json_pack("{s:O,s:i}", "lines", s->printed, "port", (int)door_http_port(s->http)));
+    if (door_http_open(&s->http, s->share->door, &s->tool, &s->timeout_ms) != 0)
+        return;
+    door_http_set_worker(s->http, s->client.worker);
+    door_channel_send(
+        &s->channel, "listening",
+        json_pack("{s:O,s:i}", "lines", s->printed, "port", (int)door_http_port(s->http)));
 }
 
 /* --- the connection --------------------------------------------------------------------------- */
@@ -332,6 +350,8 @@ void door_session_close(struct door_session *s)
 {
     if (s->kind != NULL)
         s->share->used_ns = mk_now(s->share->door->loop);
+    if (sessions_is_worker(s))
+        door_worker_note(s->share->door, s->client.worker, -1);
     door_http_close(s->http);
     door_rpc_drop_all(&s->client);
     sessions_cancel(s, NULL);

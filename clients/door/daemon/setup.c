@@ -1,6 +1,7 @@
 /* setup.c - a door's options as a message (share.h). */
 #include "door/daemon/share.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 json_t *door_setup_pack(const char *text)
@@ -50,6 +51,9 @@ json_t *door_setup_of(const struct door_options *o)
         "tickets", setup_pack_all(o->tickets, &a, setup_path), "through",
         setup_pack_all(o->through, &a, NULL), "timeout_ms", (json_int_t)o->timeout_ms);
 
+    json_object_set_new(
+        setup, "worker",
+        door_setup_pack(o->worker != NULL ? o->worker : getenv(DOOR_WORKER_VARIABLE)));
     mk_arena_done(&a);
     return setup;
 }

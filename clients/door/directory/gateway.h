@@ -12,6 +12,7 @@
 #include "door/data/schema.h"
 #include "door/directory/journal.h"
 #include "door/directory/mandate.h"
+#include "door/directory/workers.h"
 
 #include <mosaik/world.h>
 
@@ -66,6 +67,7 @@ struct door {
     struct door_catalog catalog;
     struct door_home home;
     struct door_upkeep upkeep;
+    struct door_workers workers;
     struct door_member *member; /* NULL: it has joined no society */
     struct door_share *share;   /* NULL: a guest, or offline */
     const char *file;           /* the coalition's, as an absolute path */

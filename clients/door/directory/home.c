@@ -139,6 +139,8 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
     }
     if (w.error == 0)
         w.error = door_folder_make(mk_files_join(&arena, plan->path, MK_STR("tickets")), reterr);
+    if (w.error == 0)
+        w.error = door_folder_make(mk_files_join(&arena, plan->path, MK_STR(DOOR_OUTBOX)), reterr);
     coa_disk_save(&w, 0, "agent.deployment");
     coa_disk_save_key(&w, &peer, "peer.key");
     coa_disk_save_key(&w, &operator_, "operator.key");

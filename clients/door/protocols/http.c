@@ -28,7 +28,7 @@
 struct server {
     struct mk_http_server http;
     struct door *door;
-    const char *url, *auth_server;
+    const char *url, *auth_server, *worker;
     struct mk_id token;       /* its hash */
     struct mk_jwt_keys *keys; /* instead of the token */
     struct mk_list visits, downloads;
@@ -367,6 +367,13 @@ static void http_visit(struct server *s, struct door_reply *r, const struct mk_h
     }
 }
 
+static struct mk_str http_worker(const struct server *s, const struct mk_http_message *m)
+{
+    const struct mk_str named = door_query_value(m, "worker");
+
+    return named.n > 0 || s->worker == NULL ? named : mk_str_of(s->worker);
+}
+
 static void http_private(struct server *s, struct door_reply *r, const struct mk_http_message *m,
                          struct mk_str path)
 {
@@ -378,6 +385,7 @@ static void http_private(struct server *s, struct door_reply *r, const struct mk
                               .shared_load = s->load,
                               .cancels = http_cancels};
     unsigned refusal = http_admit(s, &who, m);
+    struct mk_fault fault;
 
     if (refusal != 0) {
         http_challenge(s, r,
@@ -397,6 +405,8 @@ static void http_private(struct server *s, struct door_reply *r, const struct mk
     } else if (!mk_str_is(m->method, "POST")) {
         door_reply_field(r, "Allow", "POST");
         door_reply_refuse(r, 405, "Use POST");
+    } else if (door_worker_named(who.worker, http_worker(s, m), &fault) != 0) {
+        door_reply_refuse(r, 400, fault.text);
     } else {
         http_visit(s, r, m, &who, mk_str_is(path, "/a2a"));
     }
@@ -554,6 +564,11 @@ int door_http_open(struct door_http **ret, struct door *d, struct coa_tool *t,
     coa_tool_print(t, "listening on %s/mcp", local);
     *ret = h;
     return 0;
+}
+
+void door_http_set_worker(struct door_http *h, const char *label)
+{
+    h->server.worker = label;
 }
 
 uint16_t door_http_port(const struct door_http *h)

@@ -203,6 +203,9 @@ static void tools_start(struct door_exchange *x, enum consent consent)
                                        .word = web_get_text(x->meta, DOOR_WORD_KEY),
                                        .timeout_ms = x->client->timeout_ms,
                                        .trace = strlen(trace) == TRACEPARENT_BYTES ? trace : NULL};
+    memcpy(x->request.worker, x->client->worker, sizeof x->request.worker);
+    if (!x->client->read_only)
+        door_worker_note(x->client->door, x->client->worker, 0);
     door_call(x->client->door, &x->request, tools_name(x), json_object_get(x->params, "arguments"));
     /* Its first step comes later, so a call that is turned away here has done nothing. */
     door_rpc_admit(x,

@@ -54,6 +54,7 @@ struct door_client {
     /** Called with the id of a request that it cancels, where that came another way; or NULL. */
     void (*cancels)(struct door_client *client, const json_t *id);
     const uint32_t *timeout_ms; /* NULL: the door's */
+    char worker[DOOR_WORKER_BYTES];
 };
 
 /** A request, from its arrival to its response. */
@@ -158,6 +159,8 @@ struct mk_str door_query_value(const struct mk_http_message *m, const char *name
 struct door_http;
 int door_http_open(struct door_http **ret, struct door *d, struct coa_tool *t,
                    const uint32_t *timeout_ms);
+/** The label (borrowed) of requests that name no worker. */
+void door_http_set_worker(struct door_http *h, const char *label);
 uint16_t door_http_port(const struct door_http *h);
 /** NULL is fine. */
 void door_http_close(struct door_http *h);

@@ -4,7 +4,8 @@
  * which makes a resumed call the same command. */
 #include "door/calls/names.h"
 #include "door/tools/table.h"
-#include "door/tools/workspace.h"
+#include "door/tools/reservations.h"
+#include "door/tools/tasks/claims.h"
 
 #include <mosaik/values.h>
 
@@ -15,6 +16,7 @@
 
 struct hold_state {
     uint64_t again_ms; /* the age of the call at which it may send again */
+    bool partial;      /* its last Release could not name all */
 };
 DOOR_CALL_STATE(hold_state, NULL)
 
@@ -25,7 +27,8 @@ bool door_holds_next(const struct door_call *c, const struct door_surface *s, st
     while (mk_archive_each(door_present(s), &io->cursor, &key, &value)) {
         if (mk_decode(&io->name, &workspace_name_type, key, NULL, NULL) == 0 &&
             mk_decode(&io->hold, &workspace_hold_type, value, NULL, NULL) == 0) {
-            io->is_own = mk_peer_eq(&io->hold.holder, &c->door->key.peer);
+            io->is_own = door_reservation_is_own(c, io->name, &io->hold);
+            io->record = door_reservation_record(c->door, io->name, &io->hold);
             return true;
         }
     }
@@ -62,17 +65,24 @@ static bool hold_names(struct door_call *c, struct workspace_names *ret)
     return true;
 }
 
-/* Of the holds in the way, the one that ends last. */
+/* Of the holds in the way, the one that ends last. One of the agent's other workers comes first,
+ * since the workspace would not refuse that. */
 static bool hold_find_conflict(const struct door_call *c, const struct door_surface *s,
-                               struct workspace_names names, struct door_held *ret,
+                               struct workspace_names names,
+                               bool (*overlap)(struct mk_str, struct mk_str), struct door_held *ret,
                                size_t *ret_which)
 {
     *ret = (struct door_held){0};
     for (struct door_held h = {0}; door_holds_next(c, s, &h);) {
-        for (size_t i = 0; i < names.n && !h.is_own && h.hold.until_ms > ret->hold.until_ms; i++) {
-            if (workspace_names_overlap(names.v[i], h.name)) {
+        const bool precedes = (h.record != NULL) == (ret->record != NULL)
+                                  ? h.hold.until_ms > ret->hold.until_ms
+                                  : h.record != NULL;
+
+        for (size_t i = 0; i < names.n && !h.is_own && precedes; i++) {
+            if (overlap(names.v[i], h.name)) {
                 *ret = h;
                 *ret_which = i;
+                break;
             }
         }
     }
@@ -85,12 +95,14 @@ static void hold_refuse(struct door_call *c, const struct door_surface *s,
     const struct mk_head *head = mk_archive_head(door_present(s));
     const uint64_t minutes = mk_max(1, door_minutes_until(s, by->hold.until_ms));
     json_t *holder = door_name_of(c->door, &by->hold.holder);
+    const char *label = web_get_text(by->record, "worker");
     json_t *name = json_stringn(by->name.p, by->name.n);
 
     door_act_settle(c);
     door_fail(c, "stale",
-              "names: %s holds what overlaps %.*s for %" PRIu64 " min more; you got none",
-              json_string_value(holder), (int)wanted.n, wanted.p, minutes);
+              "names: %s%s%s holds what overlaps %.*s for %" PRIu64 " min more; you got none",
+              json_string_value(holder), label[0] != '\0' ? "/" : "", label, (int)wanted.n,
+              wanted.p, minutes);
     door_advise(c, "Do not edit it yet. A new call with wait_s waits until it is free; or do other "
                    "work, or write to the holder.");
     json_object_update_new(json_object_get(c->result, "error"),
@@ -98,6 +110,8 @@ static void hold_refuse(struct door_call *c, const struct door_surface *s,
                                      (json_int_t)minutes, "until_ms", (json_int_t)by->hold.until_ms,
                                      "ref", door_ref(s->name, head->index, &head->commit),
                                      "untrusted", door_shown(name, WORKSPACE_NAME_MAX, "")));
+    json_object_set(json_object_get(c->result, "error"), "worker_label",
+                    json_object_get(by->record, "worker"));
     json_decref(name);
 }
 
@@ -114,7 +128,7 @@ static void hold_conclude(struct door_call *c, const struct door_surface *s,
 
         if (mk_archive_get(door_present(s), key, &value) != 0 ||
             mk_decode(&hold, &workspace_hold_type, value, NULL, NULL) != 0 ||
-            !mk_peer_eq(&hold.holder, &c->door->key.peer)) {
+            !door_reservation_is_own(c, names.v[i], &hold)) {
             door_act_settle(c);
             door_fail(c, "stale", "names: the hold has ended already");
             door_advise(c, HOLD_ANEW);
@@ -127,22 +141,79 @@ static void hold_conclude(struct door_call *c, const struct door_surface *s,
                   takes ? json_integer((json_int_t)fence) : NULL, "holds", door_holds_of(c, s));
 }
 
-static void hold_send(struct door_call *c, struct door_surface *s, struct workspace_names names,
+static bool hold_names_have(struct workspace_names names, struct mk_str name)
+{
+    for (size_t i = 0; i < names.n; i++) {
+        if (mk_str_eq(names.v[i], name))
+            return true;
+    }
+    return false;
+}
+
+/* The names to release without ending what another worker has. Programs without workers reserve in
+ * one place and release in another, so with an empty label on either side the exact name counts. */
+static struct workspace_names hold_releasable(struct door_call *c, const struct door_surface *s,
+                                              struct workspace_names names)
+{
+    struct mk_str *own = mk_arena_take(&c->arena, WORKSPACE_NAMES_MAX * sizeof *own);
+    const bool all = hold_names_have(names, MK_STR("**"));
+    bool spares = false;
+    size_t n = 0;
+
+    for (struct door_held h = {0}; door_holds_next(c, s, &h);) {
+        const bool unlabelled = door_worker(c)[0] == '\0' || web_is(h.record, "worker", "");
+
+        if (!mk_peer_eq(&h.hold.holder, &c->door->key.peer) ||
+            (!all && !hold_names_have(names, h.name)))
+            continue;
+        if (!h.is_own && (all || !unlabelled))
+            spares = true;
+        else if (n++ < WORKSPACE_NAMES_MAX)
+            own[n - 1] = h.name;
+    }
+    hold_state(c)->partial = spares && n > WORKSPACE_NAMES_MAX;
+    return spares ? (struct workspace_names){own, mk_min(n, WORKSPACE_NAMES_MAX)} : names;
+}
+
+static void hold_release(struct door_call *c, struct door_surface *s, struct workspace_names names)
+{
+    const struct workspace_command command = {workspace_command_Release,
+                                              .u.release = {hold_releasable(c, s, names)}};
+
+    if (!door_act_begin(c, json_object(), NULL))
+        return;
+    if (command.u.release.names.n > 0)
+        door_send(c, s->component, &workspace_command_type, &command);
+    else
+        hold_conclude(c, s, names, /* takes= */ false);
+}
+
+static json_t *hold_note(const struct door_call *c, struct workspace_take take)
+{
+    json_t *names = json_array();
+
+    for (size_t i = 0; i < take.names.n; i++)
+        json_array_append_new(names, json_stringn(take.names.v[i].p, take.names.v[i].n));
+    return json_pack("{s:I,s:o,s:s,s:o*}", "until_ms", (json_int_t)take.until_ms, "names", names,
+                     "worker", door_worker(c), "for_task",
+                     door_worker_has_claim(c) ? json_true() : NULL);
+}
+
+static void hold_take(struct door_call *c, struct door_surface *s, struct workspace_names names,
                       uint64_t ms)
 {
-    struct workspace_command command = {workspace_command_Release, .u.release = {names}};
     /* The minutes count from the try that succeeds, however long the call has waited. */
-    const uint64_t until_ms =
-        c->resumed ? web_get_number(c->record, "until_ms") : door_time_ms(s) + ms;
+    const struct workspace_take take = {names, c->resumed ? web_get_number(c->record, "until_ms")
+                                                          : door_time_ms(s) + ms};
 
-    if (ms > 0)
-        command = (struct workspace_command){workspace_command_Take, .u.take = {names, until_ms}};
-    if (ms > 0 && until_ms <= door_time_ms(s)) {
+    if (take.until_ms <= door_time_ms(s)) {
         door_act_settle(c);
         door_fail(c, "stale", "minutes: they have passed since the first call");
         door_advise(c, HOLD_ANEW);
-    } else if (door_act_begin(c, json_pack("{s:I}", "until_ms", (json_int_t)until_ms), NULL)) {
-        door_send(c, s->component, &workspace_command_type, &command);
+    } else if (door_act_begin(c, hold_note(c, take), NULL)) {
+        door_reservations_note(c->door, c->record);
+        door_send(c, s->component, &workspace_command_type,
+                  &(struct workspace_command){workspace_command_Take, .u.take = take});
     }
 }
 
@@ -169,19 +240,31 @@ static void hold_step(struct door_call *c)
     if (!hold_names(c, &names) || !door_need_time(c, s))
         return;
     if (c->sent && c->status != MK_ESTALE) {
-        if (door_workspace_shows(c, s, &version))
+        if (!door_workspace_shows(c, s, &version))
+            return;
+        if (!hold_state(c)->partial) {
             hold_conclude(c, s, names, ms > 0);
+            return;
+        }
+    }
+    if (door_reservations_are_changing(c, s))
+        return;
+    if (ms == 0) {
+        hold_release(c, s, names);
         return;
     }
-    taken = ms > 0 && hold_find_conflict(c, s, names, &conflict, &which);
-    if (taken && waits && conflict.hold.until_ms > door_time_ms(s))
+    /* A workspace before revision 2 refuses more names. */
+    taken = hold_find_conflict(c, s, names, workspace_names_conflict, &conflict, &which) ||
+            (c->sent && !waits &&
+             hold_find_conflict(c, s, names, workspace_names_overlap, &conflict, &which));
+    if (taken && waits && (conflict.record != NULL || conflict.hold.until_ms > door_time_ms(s)))
         return;
-    if (taken && !waits && c->sent) {
+    if (taken && !waits && (c->sent || conflict.record != NULL)) {
         if (named)
             hold_refuse(c, s, &conflict, names.v[which]);
     } else if (!c->sent || !door_before(c, hold_state(c)->again_ms)) {
         hold_state(c)->again_ms = c->elapsed_ms + AGAIN_MS;
-        hold_send(c, s, names, ms);
+        hold_take(c, s, names, ms);
     }
 }
 

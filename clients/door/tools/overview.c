@@ -28,9 +28,11 @@ static json_t *overview_you(struct door_call *c)
     note = web_has(may, "bid") || web_has(may, "ask")
                ? "left_today_microusd limits only bid and ask."
                : "Your tools cost no money, so left_today_microusd limits nothing.";
-    return json_pack("{s:o,s:s*,s:o,s:I,s:s*}", "peer", web_json_hex(MK_ID_BYTES(&d->key.peer)),
-                     "name", own != NULL ? own->name : NULL, "may", may, "left_today_microusd",
-                     (json_int_t)left, "note", c->raw ? NULL : note);
+    return json_pack("{s:o,s:s*,s:s*,s:o,s:I,s:s*}", "peer",
+                     web_json_hex(MK_ID_BYTES(&d->key.peer)), "name",
+                     own != NULL ? own->name : NULL, "worker_label",
+                     door_worker(c)[0] != '\0' ? door_worker(c) : NULL, "may", may,
+                     "left_today_microusd", (json_int_t)left, "note", c->raw ? NULL : note);
 }
 
 /* What a model would otherwise misread in items of that type, or NULL. */

@@ -30,6 +30,7 @@
     X(post_task)      \
     X(purse)          \
     X(read)           \
+    X(reserved)       \
     X(review_task)    \
     X(say)            \
     X(take_task)      \

@@ -41,7 +41,8 @@ struct door_held {
     struct mk_id cursor;
     struct mk_str name;
     struct workspace_hold hold;
-    bool is_own;
+    bool is_own;          /* of the call's worker */
+    const json_t *record; /* door_reservation_record() */
 };
 /** Steps through the copy of `holds`, which may have some that have run out. *io begins all zero.
  */

@@ -1,6 +1,7 @@
 /* finish.c - the tool `finish_task`. */
 #include "door/tools/table.h"
 #include "door/tools/tasks/action.h"
+#include "door/tools/tasks/claims.h"
 
 static bool tasks_hands_in(const json_t *arguments)
 {
@@ -114,6 +115,20 @@ static void tasks_finish(struct door_call *c)
     door_tasks_send(&v, &card->id, &command, card);
 }
 
+/* Whoever hears that the task is finished should find its files free. */
+static void tasks_finish_and_release(struct door_call *c)
+{
+    struct mk_id task;
+
+    tasks_finish(c);
+    task = web_get_id(c->record, "task");
+    if (c->result != NULL && !web_has(c->result, "error") && door_claim_is_ending(c->door, &task) &&
+        door_before(c, c->timeout_ms / 2)) {
+        json_decref(c->result);
+        c->result = NULL;
+    }
+}
+
 /* In 0.2.0 an empty `result` finishes a task. Since 0.3.0 it counts as left out. */
 static void tasks_keep_empty_result(struct door_call *c, const json_t *given)
 {
@@ -123,6 +138,6 @@ static void tasks_keep_empty_result(struct door_call *c, const json_t *given)
         json_object_set(c->arguments, "result", result);
 }
 
-const struct door_tool door_finish_task = {"finish_task", tasks_finish, door_board_traces,
-                                           .prepare = tasks_keep_empty_result,
+const struct door_tool door_finish_task = {"finish_task", tasks_finish_and_release,
+                                           door_board_traces, .prepare = tasks_keep_empty_result,
                                            .refresh = door_tasks_refresh};

@@ -6,6 +6,7 @@
 #include "door/tools/tasks/tasks.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #define NOTE_SHOWN 1000u /* characters */
 
@@ -162,14 +163,42 @@ static void news_gather_records(struct news *n, const struct board_card *card,
     }
 }
 
+/* The card shows a lost claim only until the next worker has finished or failed. */
+static bool news_has_lost(struct news *n, const struct board_card *card,
+                          const struct board_detail *detail)
+{
+    const bool may = card->fence > 1 || (news_is_me(n, &card->former) && card->after.n > 0);
+
+    for (uint32_t i = may ? detail->records : 0; i > 0; i--) {
+        const struct board_record *r = door_task_record(n->view, &card->id, i - 1);
+
+        n->behind |= r == NULL;
+        if (r == NULL || r->seq <= n->after)
+            break;
+        if (r->kind.tag > board_kind_Edited && mk_peer_eq(&r->by, n->me) &&
+            mk_str_eq(r->worker, n->label))
+            return r->kind.tag == board_kind_Outcome &&
+                   r->kind.u.outcome.cause.tag == board_cause_Lapsed;
+    }
+    return false;
+}
+
+static const char *news_of_card(struct news *n, const struct board_card *card,
+                                const struct board_detail *detail)
+{
+    const char *kind = news_of_state(n, card, detail);
+
+    return (kind == NULL || strcmp(kind, "ready") == 0) && news_has_lost(n, card, detail) ? "lost"
+                                                                                          : kind;
+}
+
 static void news_gather(struct news *n, const struct board_card *card)
 {
     const struct board_detail detail = board_copy_detail(&n->view->copy, &card->id);
 
     /* Thousands of imported tasks would bury all other news. */
     if (card->seq > n->after && !(detail.source.some && card->seq == card->posted))
-        news_add(n,
-                 &(struct event){card->seq, card->posted, news_of_state(n, card, &detail), card});
+        news_add(n, &(struct event){card->seq, card->posted, news_of_card(n, card, &detail), card});
     news_gather_records(n, card, &detail);
     if (card->seq <= n->view->seq)
         n->newest = mk_max(n->newest, card->seq);

@@ -2,10 +2,13 @@
 #include "door/calls/names.h"
 #include "door/tools/table.h"
 #include "door/tools/tasks/action.h"
+#include "door/tools/tasks/claims.h"
 #include "door/tools/tasks/pages.h"
 
 #include <mosaik/refusal.h>
 
+/* Some clients fill in the default of `minutes`, so it counts as asking for no certain time. */
+#define DEFAULT_CLAIM_MS (10 * COA_MINUTE_MS)
 #define RENEWALS_PER_LEASE 3u
 #define RETRY_MS 1000u /* until a waiting call tries again the tasks that it has lost */
 
@@ -181,7 +184,8 @@ static void tasks_plan_renewals(const struct door_board *v, const struct board_c
         if (other->is_duty && other->tool == c->tool && other->result == NULL &&
             web_is(other->record, "task", MK_HEX(&card->id)) &&
             web_get_number(other->record, "fence") == card->fence) {
-            due = mk_max(due, web_get_number(other->record, "due"));
+            if (!door_claim_is_watched(other->record))
+                due = mk_max(due, web_get_number(other->record, "due"));
             other->result = json_object();
         }
     }
@@ -193,6 +197,10 @@ static void tasks_plan_renewals(const struct door_board *v, const struct board_c
     if (tasks_is_tied(c) || !v->revised) {
         web_set_number(c->record, "due", due);
         web_set_number(c->record, "fence", card->fence);
+    } else if (!c->as_0_2) {
+        door_claim_watch(v, card,
+                         v->has_details && tasks_claim_ms(c) == DEFAULT_CLAIM_MS ? DEFAULT_CLAIM_MS
+                                                                                 : 0);
     }
 }
 
@@ -340,5 +348,10 @@ static void tasks_hold(struct door_call *c)
                                           .u.renew = held});
 }
 
-const struct door_tool door_take_task = {"take_task", tasks_take, door_board_traces, tasks_hold,
+static void tasks_duty(struct door_call *c)
+{
+    (door_claim_is_watched(c->record) ? door_claim_duty : tasks_hold)(c);
+}
+
+const struct door_tool door_take_task = {"take_task", tasks_take, door_board_traces, tasks_duty,
                                          .refresh = door_tasks_refresh};

@@ -1,0 +1,155 @@
+/* check_commit.c - `coalition agent check-commit`, for git's pre-commit hook.
+ *
+ * Reservations are advisory, so only a certain conflict stops a commit. Whatever else goes wrong is
+ * a warning. */
+#include "door/commands/commands.h"
+#include "door/daemon/share.h"
+#include "workspace/workspace.h"
+
+#include <mosaik/loop.h>
+#include <mosaik/process.h>
+
+#include <limits.h>
+
+#define STAGED "git -c diff.relative=false diff --cached --name-only --no-renames -z"
+#define SHOWN_MAX 20u
+
+struct listing {
+    struct mk_process process;
+    json_t *paths; /* as keys, which need not be UTF-8 */
+    bool ended, failed;
+};
+
+static void check_commit_path(struct mk_process *p, struct mk_str path, int status)
+{
+    struct listing *l = mk_container_of(p, struct listing, process);
+
+    if (status == 0 && path.n > 0)
+        json_object_setn_new_nocheck(l->paths, path.p, path.n, json_true());
+}
+
+static void check_commit_end(struct mk_process *p, int status)
+{
+    struct listing *l = mk_container_of(p, struct listing, process);
+
+    l->ended = true;
+    l->failed = status != 0;
+}
+
+static bool check_commit_has_ended(void *l)
+{
+    return ((const struct listing *)l)->ended;
+}
+
+/* Given. NULL: git failed. */
+static json_t *check_commit_list(struct coa_tool *t, const char *command)
+{
+    struct listing l = {{check_commit_path, check_commit_end}, json_object()};
+
+    if (mk_process_open(t->loop, &l.process, command, '\0', PATH_MAX, NULL) == 0)
+        mk_loop_run_until(t->loop, check_commit_has_ended, &l, UINT32_MAX);
+    mk_process_close(&l.process);
+    if (l.ended && !l.failed)
+        return l.paths;
+    json_decref(l.paths);
+    return NULL;
+}
+
+/* A file that a merge takes unchanged from the other branch is not this worker's edit. */
+static json_t *check_commit_staged(struct coa_tool *t)
+{
+    json_t *staged = check_commit_list(t, STAGED " 2>/dev/null"), *value;
+    json_t *merged = check_commit_list(t, STAGED " MERGE_HEAD -- 2>/dev/null");
+    const char *path;
+    void *next;
+
+    json_object_foreach_safe(staged, next, path, value)
+    {
+        if (merged != NULL && !web_has(merged, path))
+            json_object_del(staged, path);
+    }
+    json_decref(merged);
+    return staged;
+}
+
+/* The other workers' reservations; given. NULL after a warning. */
+static json_t *check_commit_ask(struct coa_tool *t, const struct door_options *o)
+{
+    json_t *hello = door_setup_of(o), *value, *items;
+    struct door_link link = {0};
+
+    json_object_set_new(hello, "kind", json_string("hook"));
+    if (door_link_join(&link, t, hello) == 0)
+        door_link_ask(&link, "call",
+                      json_pack("{s:s,s:{},s:b}", "tool", "reserved", "arguments", "raw", true),
+                      o->timeout_ms + DOOR_PATIENCE_MS);
+    value = json_object_get(json_object_get(link.reply, "answer"), "value");
+    items = json_incref(json_object_get(value, "items"));
+    if (items == NULL)
+        coa_tool_note(t, "warning: file reservations were not checked: %s",
+                      value != NULL ? web_get_text(json_object_get(value, "error"), "what")
+                                    : "the gateway cannot be reached");
+    door_link_close(&link);
+    json_decref(hello);
+    return items;
+}
+
+static const json_t *check_commit_find(const json_t *reservations, const char *path)
+{
+    for (size_t i = 0; i < json_array_size(reservations); i++) {
+        if (workspace_name_covers(web_get_str(json_array_get(reservations, i), "name"),
+                                  mk_str_of(path)))
+            return json_array_get(reservations, i);
+    }
+    return NULL;
+}
+
+/* The reserved name is another member's text, and a model reads this. So only the path is shown. */
+static int check_commit_report(struct coa_tool *t, json_t *staged, const json_t *reservations)
+{
+    const char *path, *sibling = NULL;
+    size_t conflicts = 0;
+    json_t *value;
+
+    json_object_foreach(staged, path, value)
+    {
+        const json_t *r = check_commit_find(reservations, path);
+        const char *label = web_get_text(r, "worker_label");
+        struct mk_buf quoted = {0};
+
+        if (r == NULL || ++conflicts > SHOWN_MAX)
+            continue;
+        sibling = web_has(r, "worker_label") ? label : sibling;
+        web_put(&quoted, json_text(mk_str_of(path)));
+        coa_tool_note(t, "%s is reserved by %s%s%s for %u more minutes", mk_buf_text(&quoted),
+                      web_get_text(r, "by"), label[0] != '\0' ? "/" : "", label,
+                      (unsigned)web_get_number(r, "minutes_left"));
+        mk_buf_done(&quoted);
+    }
+    if (sibling != NULL)
+        coa_tool_note(
+            t, "if that worker runs in this worktree, commit with " DOOR_WORKER_VARIABLE "='%s'",
+            sibling);
+    if (conflicts == 0)
+        return 0;
+    return coa_tool_error(t, MK_EREFUSED,
+                          "another worker has reserved %zu of the staged files; unstage them with "
+                          "`git restore --staged`, wait, or ask that worker",
+                          conflicts);
+}
+
+int door_check_commit(struct coa_tool *t, const struct door_options *o)
+{
+    json_t *staged = check_commit_staged(t), *reservations;
+    int status;
+
+    if (staged == NULL)
+        return coa_tool_error(
+            t, MK_EINVALID,
+            "git cannot list the staged files; run this in a worktree where `git status` works");
+    reservations = json_object_size(staged) > 0 ? check_commit_ask(t, o) : NULL;
+    status = check_commit_report(t, staged, reservations);
+    json_decref(reservations);
+    json_decref(staged);
+    return status;
+}

@@ -1,0 +1,228 @@
+/* workers.c - see workers.h. */
+#include "door/directory/workers.h"
+
+#include "board/board.h"
+#include "door/directory/gateway.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+
+#define FILE_NAME MK_STR("workers.json")
+#define STEM_MAX 26u /* bytes of a label that leave room for a number */
+#define REUSE_MS \
+    (7 * (uint64_t)COA_DAY_MS) /* by then nothing is left of a deleted worktree's work */
+
+_Static_assert(DOOR_WORKER_BYTES == BOARD_LABEL_MAX + 1, "the board stores the labels");
+
+void door_workers_done(struct door_workers *w)
+{
+    json_decref(w->worktrees);
+    json_decref(w->presence);
+    json_decref(w->reservations);
+}
+
+/* --- finding the worktree --------------------------------------------------------------------- */
+
+struct worktree {
+    const char *name; /* of its root */
+    const char *git;  /* its own git directory, which `git worktree move` leaves in place */
+};
+
+/* NULL: this is not the root of a worktree. A submodule is part of the worktree around it. */
+static const char *workers_git_directory(struct door *d, const char *root, struct mk_arena *a)
+{
+    const char *path = mk_arena_printf(a, "%s/.git", root), *real;
+    struct mk_buf file = {0};
+    struct mk_str link;
+
+    mk_files_read(d->loop, &file, path, 0, PATH_MAX, NULL);
+    link = mk_arena_keep(a, &file);
+    if (mk_str_skip(&link, "gitdir:")) {
+        path = mk_files_beside(a, path, mk_str_trim(link));
+        if (strstr(path, "/modules/") != NULL &&
+            !door_path_exists(mk_arena_printf(a, "%s/commondir", path)))
+            return NULL;
+    } else if (!door_path_exists(mk_arena_printf(a, "%s/HEAD", path))) {
+        return NULL;
+    }
+    real = realpath(path, mk_arena_take(a, PATH_MAX));
+    return real != NULL ? real : path;
+}
+
+static bool workers_find_worktree(struct door *d, struct worktree *ret, const char *folder,
+                                  struct mk_arena *a)
+{
+    char *root = folder != NULL ? realpath(folder, mk_arena_take(a, PATH_MAX)) : NULL;
+
+    for (char *slash; root != NULL && (slash = strrchr(root, '/')) != NULL; *slash = '\0') {
+        *ret = (struct worktree){slash + 1, workers_git_directory(d, root, a)};
+        if (ret->git != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* What a directory keeps when it is renamed; given. Inodes are reused, so it is NULL on a file
+ * system without birth times. */
+static json_t *workers_birth(const char *path)
+{
+    struct statx st;
+
+    if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &st) != 0 ||
+        (st.stx_mask & STATX_BTIME) == 0 || st.stx_btime.tv_sec == 0)
+        return NULL;
+    return json_sprintf("%u:%u:%llu:%lld.%u", st.stx_dev_major, st.stx_dev_minor,
+                        (unsigned long long)st.stx_ino, (long long)st.stx_btime.tv_sec,
+                        st.stx_btime.tv_nsec);
+}
+
+/* --- labels ----------------------------------------------------------------------------------- */
+
+int door_worker_named(char ret[DOOR_WORKER_BYTES], struct mk_str name, struct mk_fault *reterr)
+{
+    if (!board_label_is_valid(name) || (name.n == strlen(BOARD_OWNER_LABEL) &&
+                                        strncasecmp(name.p, BOARD_OWNER_LABEL, name.n) == 0))
+        return mk_fault(reterr, MK_EINVALID,
+                        "worker: a name has up to %u ASCII letters, digits, '.', '_' and '-', and "
+                        "is not \"" BOARD_OWNER_LABEL "\"",
+                        BOARD_LABEL_MAX);
+    (void)snprintf(ret, DOOR_WORKER_BYTES, "%.*s", (int)name.n, name.n > 0 ? name.p : "");
+    return 0;
+}
+
+static bool workers_recall(json_t *all, char ret[DOOR_WORKER_BYTES], const json_t *entry,
+                           const char *key)
+{
+    const char *label;
+    json_t *known;
+
+    json_object_foreach(all, label, known)
+    {
+        if (json_equal(json_object_get(known, key), json_object_get(entry, key)))
+            return door_worker_named(ret, mk_str_of(label), NULL) == 0;
+    }
+    return false;
+}
+
+/* A label is free some time after its worktree was first missed. */
+static void workers_prune(json_t *all, uint64_t now_ms, struct mk_arena *a)
+{
+    struct mk_bytes git;
+    const char *label;
+    json_t *known;
+    void *next;
+
+    json_object_foreach_safe(all, next, label, known)
+    {
+        if (web_unhex(&git, web_get_str(known, "git"), a) == 0 &&
+            door_path_exists(mk_arena_str(a, mk_bytes_str(git)).p))
+            json_object_del(known, "missed_ms");
+        else if (!web_has(known, "missed_ms"))
+            web_set_number(known, "missed_ms", now_ms);
+        else if (web_get_number(known, "missed_ms") + REUSE_MS < now_ms)
+            json_object_del(all, label);
+    }
+}
+
+static void workers_new_label(const json_t *all, char ret[DOOR_WORKER_BYTES], const char *name,
+                              struct mk_arena *a)
+{
+    char kept[STEM_MAX + 1] = "";
+    const char *stem, *label;
+
+    for (size_t n = 0; *name != '\0' && n < STEM_MAX; name++) {
+        if (board_label_is_valid((struct mk_str){name, 1}))
+            kept[n++] = *name;
+        else if (n > 0 && kept[n - 1] != '-')
+            kept[n++] = '-';
+    }
+    label = stem = kept[0] != '\0' ? kept : "worktree";
+    for (unsigned i = 2; web_has(all, label) || door_worker_named(ret, mk_str_of(label), NULL) != 0;
+         i++)
+        label = mk_arena_printf(a, "%s-%u", stem, i);
+}
+
+/* A file that cannot be read or written stops no work: labels then follow the present names. */
+static void workers_label(struct door *d, char ret[DOOR_WORKER_BYTES], struct worktree w,
+                          struct mk_arena *a)
+{
+    const char *path = mk_files_join(a, d->home.path, FILE_NAME);
+    json_t *entry = json_pack("{s:o,s:o*}", "git", web_json_hex(MK_BYTES(w.git, strlen(w.git))),
+                              "birth", workers_birth(w.git));
+    json_t *all = d->workers.worktrees;
+    struct mk_buf text = {0};
+
+    if (all == NULL) {
+        all = d->workers.worktrees = json_object();
+        if (mk_files_read(d->loop, &text, path, 0, COA_FILE_MAX, NULL) == 0)
+            json_object_update_new(all, web_parse(mk_buf_bytes(&text), NULL));
+    }
+    if (!workers_recall(all, ret, entry, "birth") && !workers_recall(all, ret, entry, "git")) {
+        workers_prune(all, mk_wall_ms(d->loop), a);
+        workers_new_label(all, ret, w.name, a);
+    }
+    if (!json_equal(json_object_get(all, ret), entry)) {
+        json_object_set(all, ret, entry);
+        mk_buf_clear(&text);
+        web_dump(&text, all, 0);
+        mk_files_write(d->loop, path, 0, mk_buf_bytes(&text), NULL);
+    }
+    mk_buf_done(&text);
+    json_decref(entry);
+}
+
+int door_worker_resolve(struct door *d, char ret[DOOR_WORKER_BYTES], const char *name,
+                        const char *folder, struct mk_fault *reterr)
+{
+    struct mk_arena arena = {0};
+    struct worktree w;
+
+    if (name != NULL)
+        return door_worker_named(ret, mk_str_of(name), reterr);
+    ret[0] = '\0';
+    if (d->home.component != NULL && workers_find_worktree(d, &w, folder, &arena))
+        workers_label(d, ret, w, &arena);
+    mk_arena_done(&arena);
+    return 0;
+}
+
+/* --- presence --------------------------------------------------------------------------------- */
+
+/* Entries are in the order in which they were last seen, so the first may be the next to go. */
+void door_worker_note(struct door *d, const char *label, int connections)
+{
+    json_t *all = d->workers.presence != NULL ? d->workers.presence : json_object(), *entry;
+    const json_int_t before =
+        (json_int_t)web_get_number(json_object_get(all, label), "connections");
+    const char *other;
+
+    d->workers.presence = all;
+    json_object_del(all, label);
+    json_object_set_new(all, label,
+                        json_pack("{s:I,s:I}", "connections", before + connections, "seen_ms",
+                                  (json_int_t)mk_wall_ms(d->loop)));
+    json_object_foreach(all, other, entry)
+    {
+        if (web_get_number(entry, "connections") > 0)
+            continue;
+        if (door_worker_absence_ms(d, other) > COA_HOUR_MS)
+            json_object_del(all, other);
+        break;
+    }
+}
+
+uint64_t door_worker_absence_ms(const struct door *d, const char *label)
+{
+    const json_t *entry = json_object_get(d->workers.presence, label);
+
+    if (entry == NULL)
+        return UINT64_MAX;
+    return web_get_number(entry, "connections") > 0
+               ? 0
+               : mk_sub_sat(mk_wall_ms(d->loop), web_get_number(entry, "seen_ms"));
+}

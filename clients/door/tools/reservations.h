@@ -1,0 +1,25 @@
+/* reservations.h - which of the agent's workers has which file reservation.
+ *
+ * The workspace knows only the agent's key. The journal has the rest: the record of a `hold` is
+ * durable before its command is sent, has its names and their end, and outlives them. */
+#ifndef DOOR_TOOLS_RESERVATIONS_H
+#define DOOR_TOOLS_RESERVATIONS_H
+
+#include "door/tools/workspace.h"
+
+/** Call it when the record {worker, names, until_ms, for_task?} of a `hold` is new or changed. */
+void door_reservations_note(struct door *d, json_t *record);
+/** That record of a reservation; lent until the next note. NULL: it is another key's, or was made
+ * by an earlier release and so belongs to all workers. */
+const json_t *door_reservation_record(struct door *d, struct mk_str name,
+                                      const struct workspace_hold *hold);
+bool door_reservation_is_own(const struct door_call *c, struct mk_str name,
+                             const struct workspace_hold *hold);
+/** May the call's worker have a reservation that it made during a task? */
+bool door_reservations_any_for_task(const struct door_call *c);
+
+/** Must the call wait before it relies on the copy of `holds`, since that lacks a command which is
+ * under way for another worker, or for the end of a task? */
+bool door_reservations_are_changing(const struct door_call *c, const struct door_surface *holds);
+
+#endif

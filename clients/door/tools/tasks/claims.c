@@ -1,0 +1,141 @@
+/* claims.c - see claims.h. */
+#include "door/tools/tasks/claims.h"
+
+#include "door/tools/reservations.h"
+
+#include <string.h>
+
+#define EXTENSIONS_PER_CLAIM 10u
+#define RETRY_MS 2000u
+
+struct claims_state {
+    bool ended;
+    uint64_t release_ms; /* the age of the duty from which it may send a Release */
+};
+DOOR_CALL_STATE(claims_state, NULL)
+
+void door_claim_watch(const struct door_board *v, const struct board_card *card, uint64_t extend_ms)
+{
+    json_t *record = v->call->record;
+
+    /* With `client`, the duty does not keep an idle gateway running. */
+    json_object_set_new(record, "client", json_string("worker"));
+    web_set_number(record, "due", mk_wall_ms(v->call->door->loop) + v->terms->longest_claim);
+    web_set_number(record, "fence", card->fence);
+    web_set_number(record, "extend_ms", extend_ms);
+}
+
+bool door_claim_is_watched(const json_t *record)
+{
+    return web_has(record, "extend_ms");
+}
+
+static bool claims_is_duty(const struct door_call *c)
+{
+    return c->is_duty && c->result == NULL && door_claim_is_watched(c->record);
+}
+
+bool door_worker_has_claim(const struct door_call *c)
+{
+    mk_list_each_of (struct door_call, other, &c->door->calls, node) {
+        if (other != c && claims_is_duty(other) && !claims_state(other)->ended &&
+            strcmp(door_worker(other), door_worker(c)) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* The journal tells, so a worker that reserves nothing never needs the workspace. */
+static bool claims_may_have_files(const struct door_call *c)
+{
+    return door_reservations_any_for_task(c) && !door_worker_has_claim(c) &&
+           door_workspace(c->door, WORKSPACE_HOLDS) != NULL;
+}
+
+bool door_claim_is_ending(const struct door *d, const struct mk_id *task)
+{
+    mk_list_each_of (const struct door_call, c, &d->calls, node) {
+        if (claims_is_duty(c) && web_is(c->record, "task", MK_HEX(task)) &&
+            claims_may_have_files(c))
+            return true;
+    }
+    return false;
+}
+
+/* True once none is left. */
+static bool claims_release_files(struct door_call *c)
+{
+    struct door_surface *s = door_workspace(c->door, WORKSPACE_HOLDS);
+    struct mk_str names[WORKSPACE_NAMES_MAX];
+    bool coming = false;
+    uint64_t index;
+    size_t n = 0;
+
+    if (door_peek(c->door, s, &coming) == NULL || door_reservations_are_changing(c, s))
+        return false;
+    if (c->sent_to == s->component &&
+        (c->status == 0 ? !door_workspace_shows(c, s, &index)
+                        : door_before(c, claims_state(c)->release_ms)))
+        return false;
+    for (struct door_held h = {0}; n < MK_COUNT(names) && door_holds_next(c, s, &h);) {
+        if (h.is_own && web_has(h.record, "for_task"))
+            names[n++] = h.name;
+    }
+    claims_state(c)->release_ms = c->elapsed_ms + RETRY_MS;
+    if (n > 0)
+        door_send(
+            c, s->component, &workspace_command_type,
+            &(struct workspace_command){workspace_command_Release, .u.release = {{names, n}}});
+    return n == 0;
+}
+
+/* The claim should last extend_ms from when its worker was last there, but not beyond `due`. */
+static void claims_extend(struct door_call *c, const struct door_surface *backlog,
+                          const struct board_card *card)
+{
+    const uint64_t extend_ms = web_get_number(c->record, "extend_ms");
+    const uint64_t ms =
+        mk_min(mk_sub_sat(extend_ms, door_worker_absence_ms(c->door, door_worker(c))),
+               mk_sub_sat(web_get_number(c->record, "due"), mk_wall_ms(c->door->loop)));
+
+    if (ms > mk_sub_sat(card->until_ms, door_time_ms(backlog)) + extend_ms / EXTENSIONS_PER_CLAIM &&
+        door_every(c, RETRY_MS) && door_offers(c->door, c->tool->name))
+        door_send(
+            c, backlog->component, &board_command_type,
+            &(struct board_command){board_command_Extend, .u.extend = {card->id, card->fence, ms}});
+}
+
+/* True: the claim has ended. An outage or a refusal is waited out. */
+static bool claims_follow(struct door_call *c, const struct door_surface *traces)
+{
+    struct door_surface *backlog =
+        door_surface_like(&c->door->catalog, traces->component, &board_all_surfaces[BOARD_BACKLOG]);
+    const struct mk_id task = web_get_id(c->record, "task");
+    const uint64_t fence = web_get_number(c->record, "fence");
+    struct board_card card;
+    struct mk_bytes value;
+    bool coming = false;
+
+    if (door_peek(c->door, backlog, &coming) == NULL)
+        return false;
+    if (mk_archive_get(door_present(backlog), MK_ID_BYTES(&task), &value) != 0 ||
+        mk_decode(&card, &board_card_type, value, &c->arena, NULL) != 0)
+        return true;
+    if (card.fence != fence || card.stage.tag != board_stage_Held)
+        return card.fence >= fence;
+    claims_extend(c, backlog, &card);
+    return false;
+}
+
+void door_claim_duty(struct door_call *c)
+{
+    const struct door_surface *traces = door_board_traces(c->door);
+    const uint64_t overdue_ms =
+        mk_sub_sat(mk_wall_ms(c->door->loop), web_get_number(c->record, "due"));
+    struct claims_state *state = claims_state(c);
+
+    state->ended = state->ended || traces == NULL || overdue_ms > 0 || claims_follow(c, traces);
+    if (state->ended &&
+        (overdue_ms > WORKSPACE_HOLD_MS || !claims_may_have_files(c) || claims_release_files(c)))
+        c->result = json_object();
+}
