@@ -4,6 +4,7 @@
  * replaces that. What beads has no field for goes under `coalition`. */
 #include "import/export.h"
 
+#include "door/tools/workspace.h"
 #include "import/texts.h"
 
 #include <mosaik/base64.h>
@@ -12,9 +13,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define ALIASED_MAX 200u /* bytes of an id, so that its alias is a valid id too */
+
 struct line {
     const struct import_snapshot *board;
-    const json_t *ids; /* by a task's id in hex, its id in the export */
+    const json_t *ids;     /* by a task's id in hex, its id in the export */
+    const json_t *taken;   /* the set of those ids */
+    const json_t *aliases; /* the same ids, by export_alias() */
     const struct import_task *task;
     json_t *record, *own; /* own is its member `coalition` */
     bool *used;           /* by index in the timeline: the record has it already */
@@ -74,7 +79,7 @@ static void export_bytes(struct line *l, json_t *o, const char *key, struct mk_s
 static void export_attachments(json_t *o, const char *key, struct board_attachments list)
 {
     for (size_t i = 0; i < list.n; i++)
-        backlog_append(o, key, json_id(&list.v[i]));
+        backlog_append(o, key, json_sprintf(DOOR_ARTIFACT_PREFIX "%s", MK_HEX(&list.v[i])));
 }
 
 static bool export_lists(const json_t *list, struct mk_str text)
@@ -249,12 +254,35 @@ static void export_labels(struct line *l)
     json_decref(tags);
 }
 
+/* The spelling that beads has for a task of another project; lent from a. */
+static const char *export_alias(const struct import_task *t, struct mk_str id, struct mk_arena *a)
+{
+    const struct mk_str source = web_get_str(t->origin, "source");
+
+    return mk_arena_printf(a, "external:%s:%s", import_key(source, a),
+                           id.n <= ALIASED_MAX ? mk_arena_str(a, id).p : import_key(id, a));
+}
+
+/* A link that the board lacks has its source's id, which here may be that of an unrelated task. */
+static void export_retarget(struct line *l, json_t *link)
+{
+    const struct mk_str id = web_get_str(link, "depends_on_id");
+    const char *alias = export_alias(l->task, id, &l->arena);
+
+    if (web_has(l->aliases, alias))
+        json_object_set(link, "depends_on_id", json_object_get(l->aliases, alias));
+    else if (web_has(l->taken, id.p))
+        json_object_set_new(link, "depends_on_id", json_string(alias));
+}
+
 static void export_link(struct line *l, json_t *taken, const struct mk_id *to)
 {
     json_object_set(taken, "issue_id", json_object_get(l->record, "id"));
     export_default(taken, "created_at", json_incref(json_object_get(l->record, "created_at")));
     if (to != NULL)
         json_object_set_new(taken, "depends_on_id", export_task_id(l, to));
+    else
+        export_retarget(l, taken);
     backlog_append(l->record, "dependencies", taken);
 }
 
@@ -268,7 +296,7 @@ static void export_links(struct line *l)
     json_array_foreach(links, i, link)
     {
         json_t *target = json_array_get(json_object_get(t->origin, "links"), i);
-        const bool is_parent = mk_str_starts(web_get_str(link, "type"), "parent");
+        const bool is_parent = backlog_relation_of(link) == BACKLOG_PARENT;
         struct mk_id id;
 
         if (mk_id_unhex(&id, web_str(target)) != 0) {
@@ -538,18 +566,23 @@ static json_t *export_choose_id(const struct import_task *t, json_t *taken)
 void import_export(struct mk_buf *out, const struct import_snapshot *board)
 {
     struct named *all = mk_alloc((board->n + 1) * sizeof *all);
-    json_t *ids = json_object(), *taken = json_object();
+    json_t *ids = json_object(), *taken = json_object(), *aliases = json_object();
+    struct mk_arena arena = {0};
 
     for (size_t i = 0; i < board->n; i++) {
-        json_t *id = export_choose_id(&board->tasks[i], taken);
+        const struct import_task *t = &board->tasks[i];
+        json_t *id = export_choose_id(t, taken);
 
-        all[i] = (struct named){web_str(id).p, &board->tasks[i]};
-        json_object_set_new(ids, MK_HEX(&board->tasks[i].card.id), id);
+        all[i] = (struct named){web_str(id).p, t};
+        json_object_set(aliases, export_alias(t, t->detail.source.v.id, &arena), id);
+        json_object_set_new(ids, MK_HEX(&t->card.id), id);
     }
     qsort(all, board->n, sizeof *all, export_by_id);
     for (size_t i = 0; i < board->n; i++)
-        export_line(out, (struct line){board, ids, all[i].task});
+        export_line(out, (struct line){board, ids, taken, aliases, all[i].task});
     json_decref(ids);
     json_decref(taken);
+    json_decref(aliases);
+    mk_arena_done(&arena);
     mk_free(all);
 }

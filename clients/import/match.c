@@ -7,6 +7,8 @@
 #include "import/texts.h"
 #include "society/numbers.h"
 
+#include <inttypes.h>
+
 /* By source id, the list of the tasks' indexes. */
 static json_t *match_aliases(const struct import_snapshot *s)
 {
@@ -24,13 +26,14 @@ static json_t *match_aliases(const struct import_snapshot *s)
     return aliases;
 }
 
-static bool match_is_same(struct import_plan *p, const struct import_node *n,
-                          const struct import_task *t)
+/* In how many of title and creation time they differ. If in both, the id was used again. */
+static unsigned match_differences(struct import_plan *p, const struct import_node *n,
+                                  const struct import_task *t)
 {
     const uint64_t created_ms = t->detail.source.v.created_ms;
 
-    return web_is(t->origin, "title", import_key(web_get_str(n->record, "title"), &p->arena)) &&
-           (created_ms == n->created_ms || created_ms == 0 || n->created_ms == 0);
+    return !web_is(t->origin, "title", import_key(web_get_str(n->record, "title"), &p->arena)) +
+           (created_ms != n->created_ms && created_ms != 0 && n->created_ms != 0);
 }
 
 static void match_vote(struct import_plan *p, json_t *votes, const struct import_node *n,
@@ -42,7 +45,8 @@ static void match_vote(struct import_plan *p, json_t *votes, const struct import
         const char *source = web_get_text(t->origin, "source");
         const json_int_t sum = json_integer_value(json_object_get(votes, source));
 
-        json_object_set_new(votes, source, json_integer(sum + (match_is_same(p, n, t) ? 1 : -1)));
+        json_object_set_new(votes, source,
+                            json_integer(sum + (match_differences(p, n, t) == 0 ? 1 : -1)));
     }
 }
 
@@ -58,7 +62,8 @@ static void match_find(struct import_plan *p, const json_t *votes, struct import
         const json_t *sum = json_object_get(votes, web_get_text(t->origin, "source"));
 
         if (sum != NULL && json_integer_value(sum) >= 0 &&
-            (n->present == NULL || (match_is_same(p, n, t) && !match_is_same(p, n, n->present))))
+            match_differences(p, n, t) <
+                (n->present != NULL ? match_differences(p, n, n->present) : 2))
             n->present = t;
     }
 }
@@ -101,7 +106,8 @@ void import_match(struct import_plan *p)
             n->stage = n->present->card.stage.tag;
             continue;
         }
-        n->nonce = import_nonce(p->source, n->name);
+        n->nonce = import_nonce(p->source,
+                                mk_arena_printf(&p->arena, "%s %" PRIu64, n->name, n->created_ms));
         n->id = society_posted_id("task|", &p->board->deployment, &p->board->me, n->nonce);
         n->stage = status == BACKLOG_DONE        ? board_stage_Done
                    : status == BACKLOG_CANCELLED ? board_stage_Cancelled

@@ -45,9 +45,9 @@ static void order_resolve(struct import_plan *p, struct import_node *n, const js
         const char *other = web_get_text(d, "depends_on_id");
         struct import_link *l = &n->links[i];
 
-        l->is_parent = web_is(d, "type", "parent-child") || web_is(d, "type", "parent_child");
+        l->is_parent = backlog_relation_of(d) == BACKLOG_PARENT;
         l->to = &p->nodes[web_get_number(index, other)];
-        if (!l->is_parent && !web_is(d, "type", "blocks") && !web_is(d, "type", "blocked-by"))
+        if (backlog_relation_of(d) == BACKLOG_RELATED)
             order_drop(p, n, l, "links that name neither a blocker nor a parent");
         else if (!web_has(index, other))
             order_drop(p, n, l, "links to tasks that are not in the source");

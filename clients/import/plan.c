@@ -70,7 +70,8 @@ static struct mk_bytes plan_text(struct mapping *m, const char *name, struct mk_
     return start;
 }
 
-/* A comment is known by its content, so a later import finds the new ones wherever they are. */
+/* A comment is known by its author and text, so a later import finds the new ones wherever they
+ * are. Its date is left out, since trackers respell dates. */
 static void plan_comments(struct mapping *m)
 {
     const json_t *comments = json_object_get(m->node->record, "comments");
@@ -88,9 +89,9 @@ static void plan_comments(struct mapping *m)
             json_array_append_new(keys, json_null());
             continue;
         }
-        key = import_key_of(json_pack("[O,O,O]", json_object_get(c, "author"),
-                                      json_object_get(c, "created_at"), json_object_get(c, "text")),
-                            &m->plan->arena);
+        key = import_key_of(
+            json_pack("[O,O]", json_object_get(c, "author"), json_object_get(c, "text")),
+            &m->plan->arena);
         while (web_has(seen, key))
             key = import_key(mk_str_of(key), &m->plan->arena);
         json_object_set_new(seen, key, json_true());

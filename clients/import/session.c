@@ -96,10 +96,8 @@ static int session_report(const struct import_session *s)
         return coa_tool_error(s->tool, MK_EREFUSED,
                               "an older gateway is running; end it with `coalition agent stop %s`",
                               coa_tool_word(s->tool, "HOME", 0));
-    return coa_tool_error(s->tool, session_is_unanswered(s) ? MK_EUNREACHABLE : MK_EREFUSED,
-                          "%s%s%s", web_get_text(error, "what"),
-                          web_has(error, "untrusted") ? ": " : "",
-                          web_get_text(error, "untrusted"));
+    return coa_tool_error(s->tool, session_is_unanswered(s) ? MK_EUNREACHABLE : MK_EREFUSED, "%s",
+                          web_get_text(error, web_has(error, "untrusted") ? "untrusted" : "what"));
 }
 
 int import_session_call(struct import_session *s, const char *tool, json_t *arguments,

@@ -51,6 +51,9 @@ enum backlog_status {
 enum backlog_status backlog_status_of(const json_t *record);
 /** Sets `status` as beads spells it. beads cannot cancel, so that also sets `resolution`. */
 void backlog_set_status(json_t *record, enum backlog_status status);
+/** What the type of a dependency means. */
+enum backlog_relation { BACKLOG_BLOCKER, BACKLOG_PARENT, BACKLOG_RELATED };
+enum backlog_relation backlog_relation_of(const json_t *dependency);
 /** Marks all records with this status as done, and returns their number. */
 size_t backlog_close_all(struct backlog *b, const char *status);
 

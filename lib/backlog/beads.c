@@ -67,7 +67,7 @@ void backlog_read_beads(struct backlog_reader *r, json_t *issue)
     for (i = 0; i < json_array_size(links); i++) {
         json_t *link = beads_dependency(r, json_array_get(links, i));
 
-        has_parent |= web_is(link, "type", "parent-child");
+        has_parent |= backlog_relation_of(link) == BACKLOG_PARENT;
         backlog_append(record, "dependencies", link);
     }
     if (web_get_str(issue, "parent").n > 0) {

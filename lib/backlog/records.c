@@ -89,7 +89,7 @@ void backlog_link(json_t *record, const char *type, json_t *id)
                    json_pack("{s:o,s:s}", "depends_on_id", id, "type", type));
 }
 
-/* --- statuses and priorities ------------------------------------------------------------------ */
+/* --- statuses, relations and priorities ------------------------------------------------------- */
 
 /* The index of the row that has the word, without regard to case and punctuation; else n. */
 static size_t records_look_up(const char *const *rows, size_t n, const char *word)
@@ -123,6 +123,15 @@ enum backlog_status backlog_status_of(const json_t *record)
 
     return status == BACKLOG_DONE && web_is(record, "resolution", "cancelled") ? BACKLOG_CANCELLED
                                                                                : status;
+}
+
+enum backlog_relation backlog_relation_of(const json_t *dependency)
+{
+    static const char *const words[BACKLOG_RELATED] = {[BACKLOG_BLOCKER] =
+                                                           " blocks blockedby dependson ",
+                                                       [BACKLOG_PARENT] = " parentchild parent "};
+
+    return records_look_up(words, BACKLOG_RELATED, web_get_text(dependency, "type"));
 }
 
 void backlog_set_status(json_t *record, enum backlog_status status)

@@ -150,7 +150,7 @@ def the_export_has_what_happened_on_the_board(team, other):
         issue(native, title='Native', status='closed', close_reason='Merged', comments=[{'author': 'bob', 'text': 'Mine'}],
               coalition={'history': [{'event': e} for e in ('note', 'claimed', 'result')]})], export)
     assert 'design' not in export['b-1'] and 'close_reason' not in export['b-3']
-    assert export[native]['coalition']['attachments'][0].startswith(artifact.rpartition('-')[2])
+    assert export[native]['coalition']['attachments'] == [artifact]
     moved = assert_moves(export, other)[native]['coalition']
     assert moved['earlier'][0]['history'] == export[native]['coalition']['history']
     assert do(other, 'tasks', '--task', moved['task'])['untrusted']['text'] == text
@@ -164,12 +164,23 @@ def a_later_import_adds_what_is_new_and_another_source_stays_apart(team, _):
     report = imported(team, [*records, issue('c-4', 'c-2')])
     assert added(report) == (1, 1, 1) and unmapped(report, 'differ') == 1 and report['source'] == first['source']
     assert [c['text'] for c in exported(team)['c-2']['comments']] == ['First', 'Second']
-    stranger = [issue('c-1'), issue('c-2', 'c-1', title='Other'), issue('c-3', title='Project')]
+    stranger = [issue('c-1'), issue('c-2', 'c-1', title='Other'), issue('c-3', 'c-3', 'c-4', title='Project')]
     report = imported(team, stranger)
     by_source_id = {r['coalition']['source_id']: r for r in exported(team, report).values()}
     assert by_source_id['c-2']['dependencies'][0]['depends_on_id'] == by_source_id['c-1']['id'] != 'c-1'
+    itself, dangling = (d['depends_on_id'] for d in by_source_id['c-3']['dependencies'])
+    assert itself == by_source_id['c-3']['id'] and dangling.startswith('external:')
     assert added(report) == (3, 0, 1) and added(imported(team, stranger)) == (0, 0, 0)
     assert [imported(team, stranger, '--source', 'fork')['tasks'] for _ in range(2)] == [3, 0]
+
+
+def dates_may_be_respelled_and_ids_used_again(team, _):
+    def dated(date):
+        return [issue(f'r-{i}', created_at=date, comments=[{'text': 'Once', 'created_at': date}]) for i in range(3)]
+
+    assert added(imported(team, dated('2026-01-02T03:04:05.678Z'))) == (3, 3, 0)
+    records = [issue('r-0', title='Another task', created_at='2026-02-01'), *dated('2026-01-02 08:34:05+05:30')[1:]]
+    assert [added(imported(team, records)) for _ in range(2)] == [(1, 0, 0), (0, 0, 0)]
 
 
 def long_texts_and_tangled_links_lose_nothing(team, other):
@@ -227,7 +238,7 @@ def only_the_owner_can_allow_an_import(team, _):
             'until = 2020-01-01T00:00:00Z\n[may]\nimport = "9/d"':
         with mandate(team, 'bob', text):
             assert 'forbids' in team.does('agent', 'import', 'bob', path, status=1)
-    with mandate(team, 'bob', '[may]\npost_task = "1/h"'):
+    with mandate(team, 'bob', '[may]\npost_task = "2/h"'):  # his note in an earlier case has used one
         assert 'consent' in team.does('agent', 'import', 'bob', path, status=1)
         assert answered_on_a_terminal(team, path, b'n\n') == 1 and 'f-0' not in exported(team)
         assert answered_on_a_terminal(team, path, b'y\n') == 0 and 'f-2' in exported(team)
@@ -319,9 +330,10 @@ def main():
             society.stack.callback(society.does, 'agent', 'stop', name)
         for society in team, other:
             path = society.folder / 'alice/mandate.toml'
-            path.write_text(path.read_text().replace('[may]\n', '[may]\nimport = "99/d"\n'))
+            path.write_text(path.read_text().replace('[may]', '[may]\nimport = "99/d"'))
         return play([a_backlog_becomes_work_and_comes_back_whole, the_export_has_what_happened_on_the_board,
                      a_later_import_adds_what_is_new_and_another_source_stays_apart,
+                     dates_may_be_respelled_and_ids_used_again,
                      a_project_folder_is_checked_before_anything_is_written, only_the_owner_can_allow_an_import,
                      consent_covers_only_the_batches_that_were_announced, long_texts_and_tangled_links_lose_nothing,
                      real_backlogs_survive_also_as_windows_saves_them,
