@@ -42,11 +42,7 @@ int mkf_door_open(struct mkf_door **ret, const char *file, const char *home, con
 
 int mkf_door_set_worker(struct mkf_door *d, const char *name, const char *folder, char *err)
 {
-    const int rv = door_worker_resolve(d->door, d->worker, name, folder, mkf_fault(err));
-
-    if (rv == 0)
-        door_worker_note(d->door, d->worker, 1);
-    return rv;
+    return door_worker_resolve(d->door, d->worker, name, folder, mkf_fault(err));
 }
 
 static void door_forget(struct call *c)

@@ -95,11 +95,31 @@ def old_gateway(s):
     assert [row['news'] for row in s.do('old', 'wait')['items']] == ['accepted'] * 2
 
 
+def work_in_flight(s):
+    """a program in a git checkout keeps its claim, reservation, idempotency key and news position through its upgrade"""
+    date_of(RELEASE)
+    must('git', 'init', '-q', '.')
+    task = s.do('old', 'post_task', 'In flight', '--once', 'key')['task']
+    s.do('old', 'take_task', '--task', task)
+    s.do('old', 'hold', 'a.c')
+    s.do('new', 'say', 'Read', '--to', 'old')
+    until(lambda: 'Read' in str(s.do('old', 'wait')), 'the first message')
+    s.do('new', 'say', 'Unread', '--to', 'old')
+    must(s.programs['old'], 'agent', 'stop', 'old')
+    s.programs['old'] = PROGRAM
+    you = s.do('old', 'overview')['you']
+    assert you['worker_label'] and (you['tasks'][0]['task'], you['holds'][0]['name']) == (task, 'a.c')
+    assert s.do('old', 'post_task', 'In flight', '--once', 'key')['task'] == task
+    assert [row['untrusted'] for row in s.do('old', 'wait')['items']] == ['Unread']
+    assert s.do('old', 'finish_task', task, '--result', 'Done')['state'] == 'done'
+    assert s.do('old', 'hold', '**', '--minutes', '0')['holds'] == []
+
+
 with tempfile.TemporaryDirectory(prefix='coalition-upgrade-') as folder:
     os.chdir(folder)
     society = Society()
     try:
-        failed = play([old_host, old_gateway], society)
+        failed = play([old_host, old_gateway, work_in_flight], society)
     finally:
         for agent, its_program in society.programs.items():
             subprocess.run([its_program, 'agent', 'stop', agent], capture_output=True)

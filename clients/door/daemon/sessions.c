@@ -109,7 +109,7 @@ static void sessions_yield(struct door_session *s, json_t *unused)
 /* Such a client is there for as long as its worker. Listeners, pages and hooks are not. */
 static bool sessions_is_worker(const struct door_session *s)
 {
-    return s->kind != NULL && (strcmp(s->kind, "mcp") == 0 || strcmp(s->kind, "python") == 0);
+    return s->kind != NULL && strcmp(s->kind, "mcp") == 0;
 }
 
 static void sessions_hello(struct door_session *s, json_t *hello)

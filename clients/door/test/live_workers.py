@@ -14,12 +14,23 @@ import sys
 import tempfile
 import time
 
-from door_bed import Door, WebDoor
+from door_bed import Child, Door, WebDoor
 from program import run
+from service_bed import PYTHON_ENV
 from tap import PATIENCE, play, until
 from team_bed import Team
 
 from coalition import aio
+
+TAKER = '''
+import asyncio, sys
+from coalition import aio
+async def main(home, task):
+    async with aio.Agent(home + '/coalition.toml', home=home, worker='pool', timeout=60) as me, me.task(task):
+        print(task, flush=True)
+        await asyncio.to_thread(sys.stdin.read)
+asyncio.run(main(*sys.argv[1:]))
+'''
 
 
 def git(folder, *words):
@@ -151,8 +162,7 @@ def commits(team):
     git(two, 'mv', 'ä b.md', 'other.txt')
     refused = check(two)
     assert refused.status == 1 and '"ä b.md" is reserved by bob/one' in refused.err, refused
-    unchecked = run('agent', 'check-commit', team.folder / 'gone', cwd=two)
-    assert unchecked.status != 1, unchecked
+    assert run('agent', 'check-commit', team.folder / 'gone', cwd=two).status != 1
     assert check(team.folder).status == 2
 
 
@@ -174,6 +184,10 @@ def time_passes(team):
     with client(team, 'bob', 'one', '--worker', 'gone') as gone:
         abandoned = gone.tool('take_task', task=post(team))['task']
         gone.tool('take_task', task=lost, minutes=1)
+    programs = [team.stack.enter_context(Child(sys.executable, '-c', TAKER, team.folder / 'bob', post(team), env=PYTHON_ENV))
+                for _ in range(2)]
+    running, crashed = (program.line().strip() for program in programs)
+    programs[1].kill()
     # The board takes a larger step for an outage, which would not count against claims.
     shift_ns, deadline = 0, time.monotonic() + 10 * PATIENCE
     while left(timed) > 7:
@@ -182,7 +196,8 @@ def time_passes(team):
         with open(os.environ['CLOCK_SHIFT'], 'r+b') as f:
             f.write(struct.pack('5q', 0, 0, 0, 0, shift_ns))
     do(team, '.', 'overview', '--worker', 'shell')
-    until(lambda: left(called) == 10 and left(kept) > left(abandoned), 'extensions')
+    until(lambda: left(called) == 10 and min(left(kept), left(running)) > max(left(abandoned), left(crashed)), 'extensions')
+    programs[0].kill()
     team.two.tool('take_task', task=lost)
     team.two.tool('finish_task', task=lost, result='Done')
     with client(team, 'bob', 'one', '--worker', 'gone') as back:

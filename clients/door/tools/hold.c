@@ -188,6 +188,7 @@ static void hold_release(struct door_call *c, struct door_surface *s, struct wor
         hold_conclude(c, s, names, /* takes= */ false);
 }
 
+/* A program's reservation may guard other work that runs beside its task, so it outlasts that. */
 static json_t *hold_note(const struct door_call *c, struct workspace_take take)
 {
     json_t *names = json_array();
@@ -196,7 +197,7 @@ static json_t *hold_note(const struct door_call *c, struct workspace_take take)
         json_array_append_new(names, json_stringn(take.names.v[i].p, take.names.v[i].n));
     return json_pack("{s:I,s:o,s:s,s:o*}", "until_ms", (json_int_t)take.until_ms, "names", names,
                      "worker", door_worker(c), "for_task",
-                     door_worker_has_claim(c) ? json_true() : NULL);
+                     !c->raw && door_worker_has_claim(c) ? json_true() : NULL);
 }
 
 static void hold_take(struct door_call *c, struct door_surface *s, struct workspace_names names,

@@ -6,10 +6,12 @@
 #include <string.h>
 
 #define EXTENSIONS_PER_CLAIM 10u
+#define SLEEP_MS COA_MINUTE_MS /* between two steps, which normally come every second */
 #define RETRY_MS 2000u
 
 struct claims_state {
     bool ended;
+    uint64_t stepped_ms; /* by the wall clock */
     uint64_t release_ms; /* the age of the duty from which it may send a Release */
 };
 DOOR_CALL_STATE(claims_state, NULL)
@@ -19,7 +21,7 @@ void door_claim_watch(const struct door_board *v, const struct board_card *card,
     json_t *record = v->call->record;
 
     /* With `client`, the duty does not keep an idle gateway running. */
-    json_object_set_new(record, "client", json_string("worker"));
+    json_object_set_new(record, "client", door_client_of(v->call->request));
     web_set_number(record, "due", mk_wall_ms(v->call->door->loop) + v->terms->longest_claim);
     web_set_number(record, "fence", card->fence);
     web_set_number(record, "extend_ms", extend_ms);
@@ -89,13 +91,23 @@ static bool claims_release_files(struct door_call *c)
     return n == 0;
 }
 
+/* A program that starts again knows nothing of its earlier claims, so those go by its process. */
+static uint64_t claims_absence_ms(const struct door_call *c)
+{
+    const json_t *client = json_object_get(c->record, "client");
+
+    if (json_is_integer(client))
+        return c->door->is_connected(c->door->share, client) ? 0 : UINT64_MAX;
+    return door_worker_absence_ms(c->door, door_worker(c));
+}
+
 /* The claim should last extend_ms from when its worker was last there, but not beyond `due`. */
 static void claims_extend(struct door_call *c, const struct door_surface *backlog,
                           const struct board_card *card)
 {
     const uint64_t extend_ms = web_get_number(c->record, "extend_ms");
     const uint64_t ms =
-        mk_min(mk_sub_sat(extend_ms, door_worker_absence_ms(c->door, door_worker(c))),
+        mk_min(mk_sub_sat(extend_ms, claims_absence_ms(c)),
                mk_sub_sat(web_get_number(c->record, "due"), mk_wall_ms(c->door->loop)));
 
     if (ms > mk_sub_sat(card->until_ms, door_time_ms(backlog)) + extend_ms / EXTENSIONS_PER_CLAIM &&
@@ -127,11 +139,21 @@ static bool claims_follow(struct door_call *c, const struct door_surface *traces
     return false;
 }
 
+/* The time that the machine slept does not count, so a claim that survived a night is kept. */
+static uint64_t claims_overdue_ms(struct door_call *c)
+{
+    const uint64_t now_ms = mk_wall_ms(c->door->loop), last_ms = claims_state(c)->stepped_ms;
+
+    if (last_ms != 0 && now_ms > last_ms + SLEEP_MS)
+        web_set_number(c->record, "due", web_get_number(c->record, "due") + now_ms - last_ms);
+    claims_state(c)->stepped_ms = now_ms;
+    return mk_sub_sat(now_ms, web_get_number(c->record, "due"));
+}
+
 void door_claim_duty(struct door_call *c)
 {
     const struct door_surface *traces = door_board_traces(c->door);
-    const uint64_t overdue_ms =
-        mk_sub_sat(mk_wall_ms(c->door->loop), web_get_number(c->record, "due"));
+    const uint64_t overdue_ms = claims_overdue_ms(c);
     struct claims_state *state = claims_state(c);
 
     state->ended = state->ended || traces == NULL || overdue_ms > 0 || claims_follow(c, traces);
