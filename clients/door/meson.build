@@ -22,6 +22,8 @@ organisms_src += files('daemon/channel.c', 'daemon/lifecycle.c', 'daemon/link.c'
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
   'commands/relay.c', 'commands/resync.c', 'commands/service.c', 'commands/trial.c')
 organisms_src += files('directory/workers.c', 'tools/reservations.c', 'tools/tasks/claims.c', 'commands/check_commit.c')
+organisms_src += files('commands/watch.c', 'directory/state.c', 'tools/news.c')
+organisms_heavy += {'door_news': files('test/live_news.py')}
 organisms_heavy += {'door_workers': files('test/live_workers.py')}
 organisms_heavy += {'door_share': files('test/live_share.py')}
 organisms_src += custom_target(output: 'door_files.c', input: 'tools.json',

@@ -267,6 +267,15 @@ static void call_count(const struct door_call *c)
     d->busy_ms += c->elapsed_ms;
 }
 
+/* It comes first, since some clients cut long answers. */
+static void call_put_news(struct door_call *c)
+{
+    json_t *answer = json_pack("{s:i}", "news", (int)c->news);
+
+    json_object_update_new(answer, c->result);
+    c->result = answer;
+}
+
 /* A call whose command is in flight is answered now and freed when that has ended. */
 static void call_end(struct door_call *c)
 {
@@ -278,6 +287,8 @@ static void call_end(struct door_call *c)
         c->request = NULL;
         r->call = NULL;
         call_count(c);
+        if (c->news > 0)
+            call_put_news(c);
         r->done(r, &(struct door_answer){c->result, c->proof, json_string_value(c->question),
                                          c->legend});
     }
@@ -311,7 +322,7 @@ static void call_run(struct mk_task *t)
         call_step(c);
     if (c->result == NULL && !door_before(c, c->limit_ms))
         door_fail(c, "unreachable", "no certified answer within %u ms", c->timeout_ms);
-    if (c->result != NULL && door_member_may_answer(c)) {
+    if (c->door->add_news(c) && c->result != NULL && door_member_may_answer(c)) {
         call_end(c);
         return;
     }

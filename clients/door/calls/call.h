@@ -41,6 +41,7 @@ struct door_call {
     struct door_state *states; /* of door_call_state() */
     struct mk_arena arena;     /* emptied after each step */
     char worker[DOOR_WORKER_BYTES];
+    unsigned news; /* added to the answer, but not to the recorded outcome */
     bool is_duty, raw;
     bool as_0_2; /* it behaves as in 0.2.0 where the releases disagree */
 

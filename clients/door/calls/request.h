@@ -21,6 +21,7 @@ struct door_request {
     void (*waiting)(struct door_request *r); /* about once a second; may be NULL */
     bool raw;                                /* for programs: see door_items() */
     bool confirmed;
+    bool for_model;    /* its answer reaches an MCP client as it is */
     bool unattended;   /* nobody can confirm: an action that needs it is kept for the owner */
     const char *trace; /* a W3C traceparent for the journal; may be NULL */
     uint64_t progress, total;       /* bytes of an artifact, for waiting(); else 0 */

@@ -3,6 +3,7 @@
 #include "door/calls/rollback.h"
 #include "door/commands/approvals.h"
 #include "door/commands/commands.h"
+#include "door/commands/watch.h"
 #include "door/daemon/share.h"
 #include "door/directory/home.h"
 #include "door/protocols/card.h"
@@ -464,6 +465,13 @@ static const struct coa_command commands[] = {
      "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles, "
      "compatibility",
      door_daemon_status, NULL, true},
+    {"agent watch",
+     "HOME [--exec COMMAND | --hook CLIENT] [--server NAME] [--ready] [--timeout S] [--rate N] "
+     "[--worker NAME] [--file COALITION]",
+     "Wait until an agent has news, without consuming it.\n"
+     "Exit status: 0 news, 1 none in time, 2 refused, 3 the hosts do not answer.\n"
+     "COMMAND gets $COALITION_NEWS, $COALITION_MESSAGES and $COALITION_TASKS: counts and ids.",
+     "news, messages, tasks", door_watch, door_watch_help, true},
     {"agent stop", "HOME", "End an agent's door at once.", "stopped", service_stop, NULL, true},
     {"agent resync", "HOME",
      "Accept that an agent's hosts went back to older data, as after a restore.\n"

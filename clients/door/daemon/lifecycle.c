@@ -6,6 +6,7 @@
 #include "door/daemon/upkeep.h"
 #include "door/directory/home.h"
 #include "door/directory/proxy.h"
+#include "door/tools/news.h"
 #include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
 
@@ -167,6 +168,7 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
     mk_list_init(&d->calls);
     d->tools = door_tools;
     d->program_tools = door_life_tools;
+    d->add_news = door_news_add;
     d->is_connected = door_share_is_connected;
     d->schema = door_schema_open();
     d->catalog.folder = o->folder;

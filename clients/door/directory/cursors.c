@@ -1,11 +1,18 @@
 /* cursors.c - see the header. */
 #include "door/directory/cursors.h"
+#include "door/data/folder.h"
+#include "door/directory/state.h"
 
 #include <mosaik/files.h>
+#include <mosaik/world.h>
 
 #include <stdio.h>
 
 #define FILE_NAME MK_STR("wait.json")
+#define FOLDER "cursors"
+#define RECENT MK_STR(FOLDER "/recent.json")
+#define EARLIER MK_STR(FOLDER "/earlier.json")
+#define DAY_MS 86400000u
 #define SUFFIX ".checkpoints"
 
 struct cursor_keys {
@@ -13,41 +20,101 @@ struct cursor_keys {
     char checkpoints[MK_ID_HEX + sizeof SUFFIX];
 };
 
-json_t *door_cursors_load(struct mk_env *loop, const char *home)
+static const char *cursors_path(struct mk_arena *a, const char *home, const char *worker)
 {
-    struct mk_arena arena = {0};
-    struct mk_buf text = {0};
-    json_t *cursors = NULL;
-
-    if (mk_files_read(loop, &text, mk_files_join(&arena, home, FILE_NAME), 0, COA_FILE_MAX, NULL) ==
-        0)
-        cursors = web_parse(mk_buf_bytes(&text), NULL);
-    mk_buf_done(&text);
-    mk_arena_done(&arena);
-    if (json_is_object(cursors))
-        return cursors;
-    json_decref(cursors);
-    return json_object();
+    return *worker == '\0' ? mk_files_join(a, home, FILE_NAME)
+                           : door_state_path(a, home, FOLDER, worker);
 }
 
-int door_cursors_save(struct mk_env *loop, const char *home, const json_t *cursors,
+bool door_cursors_exist(struct mk_env *loop, const char *home, const char *worker)
+{
+    struct mk_arena arena = {0};
+    const bool exist = mk_files_exists(loop, cursors_path(&arena, home, worker), 0);
+
+    mk_arena_done(&arena);
+    return exist;
+}
+
+static bool cursors_are_a_day_old(struct mk_env *loop, const json_t *snapshot)
+{
+    return mk_wall_ms(loop) - web_get_number(snapshot, "saved_ms") >= DAY_MS;
+}
+
+static void cursors_advance_to(json_t *io, json_t *other, struct mk_arena *a)
+{
+    const char *key;
+    json_t *index;
+
+    json_object_foreach(other, key, index)
+    {
+        const char *checkpoints = mk_arena_printf(a, "%s" SUFFIX, key);
+
+        if (web_has(other, checkpoints) && web_get_number(other, key) > web_get_number(io, key)) {
+            json_object_set(io, key, index);
+            json_object_set(io, checkpoints, json_object_get(other, checkpoints));
+        }
+    }
+}
+
+static json_t *cursors_of_new_worker(struct mk_env *loop, const char *home, struct mk_arena *a)
+{
+    json_t *cursors = door_state_load(loop, cursors_path(a, home, ""));
+    json_t *recent = door_state_load(loop, mk_files_join(a, home, RECENT));
+    json_t *earlier = door_state_load(loop, mk_files_join(a, home, EARLIER));
+
+    cursors_advance_to(cursors, cursors_are_a_day_old(loop, recent) ? recent : earlier, a);
+    json_decref(recent);
+    json_decref(earlier);
+    return cursors;
+}
+
+json_t *door_cursors_load(struct mk_env *loop, const char *home, const char *worker)
+{
+    struct mk_arena arena = {0};
+    const char *path = cursors_path(&arena, home, worker);
+    json_t *cursors;
+
+    if (mk_files_exists(loop, path, 0)) {
+        cursors = door_state_load(loop, path);
+    } else {
+        cursors = *worker != '\0' ? cursors_of_new_worker(loop, home, &arena) : json_object();
+        if (mk_files_exists(loop, home, 0)) /* a deleted agent directory must not come back */
+            door_state_save(loop, path, cursors, NULL);
+    }
+    mk_arena_done(&arena);
+    return cursors;
+}
+
+static void cursors_snapshot(struct mk_env *loop, const char *home, json_t *cursors,
+                             struct mk_arena *a)
+{
+    json_t *recent = door_state_load(loop, mk_files_join(a, home, RECENT));
+
+    if (cursors_are_a_day_old(loop, recent)) {
+        door_state_save(loop, mk_files_join(a, home, EARLIER), recent, NULL);
+        cursors_advance_to(recent, cursors, a);
+        web_set_number(recent, "saved_ms", mk_wall_ms(loop));
+        door_state_save(loop, mk_files_join(a, home, RECENT), recent, NULL);
+    }
+    json_decref(recent);
+}
+
+int door_cursors_save(struct mk_env *loop, const char *home, const char *worker, json_t *cursors,
                       struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
-    struct mk_buf text = {0};
     int rv;
 
-    web_dump(&text, cursors, 0);
-    rv = mk_files_write(loop, mk_files_join(&arena, home, FILE_NAME), 0, mk_buf_bytes(&text),
-                        reterr);
-    mk_buf_done(&text);
+    if (*worker != '\0')
+        cursors_snapshot(loop, home, cursors, &arena);
+    rv = door_state_save(loop, cursors_path(&arena, home, worker), cursors, reterr);
     mk_arena_done(&arena);
     return rv;
 }
 
-int door_cursors_invalidate(struct mk_env *loop, const char *home, struct mk_fault *reterr)
+static int cursors_invalidate_file(struct mk_env *loop, const char *path, struct mk_fault *reterr)
 {
-    json_t *cursors = door_cursors_load(loop, home), *value;
+    json_t *cursors = door_state_load(loop, path), *value;
     const char *key;
     void *next;
     int rv;
@@ -57,8 +124,25 @@ int door_cursors_invalidate(struct mk_env *loop, const char *home, struct mk_fau
         if (!json_is_array(value))
             json_object_del(cursors, key);
     }
-    rv = door_cursors_save(loop, home, cursors, reterr);
+    rv = door_state_save(loop, path, cursors, reterr);
     json_decref(cursors);
+    return rv;
+}
+
+int door_cursors_invalidate(struct mk_env *loop, const char *home, struct mk_fault *reterr)
+{
+    struct mk_arena arena = {0};
+    json_t *files = door_folder_list(mk_files_join(&arena, home, MK_STR(FOLDER)));
+    json_t *watches = door_folder_list(mk_files_join(&arena, home, MK_STR(DOOR_WATCH_FOLDER)));
+    int rv = cursors_invalidate_file(loop, cursors_path(&arena, home, ""), reterr);
+
+    for (size_t i = 0; rv == 0 && i < json_array_size(files); i++)
+        rv = cursors_invalidate_file(loop, web_str(json_array_get(files, i)).p, reterr);
+    for (size_t i = 0; i < json_array_size(watches); i++)
+        mk_files_remove(loop, web_str(json_array_get(watches, i)).p, 0);
+    json_decref(files);
+    json_decref(watches);
+    mk_arena_done(&arena);
     return rv;
 }
 

@@ -1,4 +1,8 @@
-/* cursors.h - HOME/wait.json: how far the tool `wait` has delivered each stream.
+/* cursors.h - how far the tool `wait` has delivered each stream to each worker.
+ *
+ * The worker without a label has wait.json, and each other one a file in cursors/. A new worker
+ * starts at wait.json, or where the others were at least a day ago if that is further. So it misses
+ * nothing recent, and is spared a year's mail. Two snapshots in cursors/ serve that.
  *
  *     KEY              the index of the last delivered item
  *     KEY.checkpoints  [{index, commit}], newest first, at doubling distances behind that item
@@ -10,12 +14,17 @@
 
 #include "door/data/catalog.h"
 
-/** Given. It is empty without the file, so that every retained item is news. */
-json_t *door_cursors_load(struct mk_env *loop, const char *home);
+#define DOOR_WATCH_FOLDER "watch" /* what `agent watch` has announced */
+
+/** Given. Creates the file of a new worker. */
+json_t *door_cursors_load(struct mk_env *loop, const char *home, const char *worker);
+/** Were they ever loaded? */
+bool door_cursors_exist(struct mk_env *loop, const char *home, const char *worker);
 /** Fails as mk_files_write(). */
-int door_cursors_save(struct mk_env *loop, const char *home, const json_t *cursors,
+int door_cursors_save(struct mk_env *loop, const char *home, const char *worker, json_t *cursors,
                       struct mk_fault *reterr);
-/** Makes each cursor in the file fall back to its checkpoints. Fails as mk_files_write(). */
+/** Makes all cursors fall back to their checkpoints, and forgets what was announced. Fails as
+ * mk_files_write(). */
 int door_cursors_invalidate(struct mk_env *loop, const char *home, struct mk_fault *reterr);
 
 /** The copy of s must be loaded. */

@@ -16,6 +16,8 @@
 
 #include <mosaik/world.h>
 
+struct door_call;
+
 /** A deployment that runs in this process. */
 struct door_hosted {
     struct door_hosted *next;
@@ -89,6 +91,8 @@ struct door {
     const struct door_tool *program_tools; /* only for raw calls of an agent; ends with a zero */
     /** Is this client, as door_client_of() gave it, still connected? */
     bool (*is_connected)(const struct door_share *s, const json_t *client);
+    /** Runs after each step of a call. False: its result must wait. */
+    bool (*add_news)(struct door_call *c);
 };
 
 #endif

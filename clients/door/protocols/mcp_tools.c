@@ -197,6 +197,7 @@ static void tools_start(struct door_exchange *x, enum consent consent)
 
     x->request = (struct door_request){.done = tools_done,
                                        .waiting = tools_waiting,
+                                       .for_model = true,
                                        .confirmed = consent == CONSENT_GIVEN,
                                        .unattended = consent == CONSENT_UNAVAILABLE,
                                        .caller = x->client->http ? x->client->caller : NULL,

@@ -23,6 +23,7 @@
     X(import)         \
     X(import_batch)   \
     X(label)          \
+    X(news)           \
     X(overview)       \
     X(page_read)      \
     X(page_task)      \

@@ -1,11 +1,14 @@
 /* wait.c - the tool `wait`, and what the agent holds for `overview`.
  *
- * A cursor is an index in each of three streams. HOME/wait.json keeps it by deployment and stream,
- * and is written in the step that answers. So of two calls that wait, one gets each item. A source
- * that is down keeps its index, and holds up neither the others nor the answer. */
+ * A cursor is an index in each of three streams. Each worker has its own (cursors.h), which
+ * is written in the step that answers. So of two of its calls that wait, one gets each item. A
+ * source that is down keeps its index, and holds up neither the others nor the answer. */
+#include "door/calls/approvals.h"
 #include "door/calls/names.h"
 #include "door/calls/rollback.h"
 #include "door/directory/cursors.h"
+#include "door/tools/news.h"
+#include "door/tools/reservations.h"
 #include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
 #include "door/tools/workspace.h"
@@ -14,8 +17,6 @@
 
 #define ROWS_MAX 20u
 #define PAGE_BYTES (DOOR_PAGE_BYTES / 2) /* it is full after the row that passes this */
-
-enum { SOURCE_MAIL, SOURCE_LAPSES, SOURCE_BOARD, SOURCES };
 
 struct source {
     struct door_surface *surface;
@@ -30,7 +31,7 @@ static bool wait_place(struct door_call *c, struct source *sources, const json_t
     struct mk_str after = web_get_str(c->arguments, "after");
     const bool given = after.n > 0;
 
-    for (struct source *s = sources; s < sources + SOURCES; s++) {
+    for (struct source *s = sources; s < sources + DOOR_NEWS_SOURCES; s++) {
         struct mk_str part = after.p != NULL ? mk_str_cut(&after, '.') : MK_STR("");
 
         s->from = s->stored = s->status != NULL ? door_cursor_get(stored, s->surface) : 0;
@@ -48,7 +49,7 @@ static json_t *wait_next(const struct source *sources)
 {
     struct mk_buf text = {0};
 
-    for (const struct source *s = sources; s < sources + SOURCES; s++) {
+    for (const struct source *s = sources; s < sources + DOOR_NEWS_SOURCES; s++) {
         mk_buf_put_str(&text, s > sources ? "." : "");
         if (s->status != NULL || s->at > 0)
             mk_buf_printf(&text, "%" PRIu64, s->at);
@@ -59,19 +60,25 @@ static json_t *wait_next(const struct source *sources)
 }
 
 /* The file neither goes back nor skips what an `after` passed over. */
-static bool wait_store(struct door_call *c, const struct source *sources, json_t *stored)
+static bool wait_store(struct door_call *c, const struct source *sources, json_t *stored,
+                       const json_t *rows)
 {
     struct mk_fault fault;
     bool moved = false;
 
-    for (const struct source *s = sources; s < sources + SOURCES; s++) {
+    for (const struct source *s = sources; s < sources + DOOR_NEWS_SOURCES; s++) {
         if (s->status != NULL && s->from <= s->stored && s->stored < s->at) {
             door_cursor_set(stored, s->surface, s->at);
             moved = true;
         }
     }
-    return !moved || door_cursors_save(c->door->loop, c->door->home.path, stored, &fault) == 0 ||
-           door_fail(c, "refused", "%s", fault.text);
+    if (moved &&
+        door_cursors_save(c->door->loop, c->door->home.path, door_worker(c), stored, &fault) != 0)
+        return door_fail(c, "refused", "%s", fault.text);
+    door_approvals_delivered(c->door, rows);
+    if (moved)
+        door_news_delivered(c, rows);
+    return true;
 }
 
 /* --- news ------------------------------------------------------------------------------------- */
@@ -81,7 +88,7 @@ static json_t *wait_lapse_row(struct door_call *c, const struct door_surface *s,
     struct workspace_lapse lapse;
 
     if (!door_decode(&lapse, s, &workspace_surfaces[WORKSPACE_LAPSES], index, &c->arena) ||
-        !mk_peer_eq(&lapse.hold.holder, &c->door->key.peer))
+        !door_reservation_is_own(c, lapse.name, &lapse.hold))
         return NULL;
     return json_pack("{s:s,s:s%,s:I,s:o}", "news", "hold_lost", "name", lapse.name.p, lapse.name.n,
                      "fence", (json_int_t)lapse.hold.fence, "ref", door_ref_at(s, index));
@@ -93,9 +100,10 @@ static bool wait_is_full(const json_t *rows)
 }
 
 static void wait_read(struct door_call *c, struct source *s, json_t *rows,
+                      bool (*is_full)(const json_t *),
                       json_t *(*row_of)(struct door_call *, const struct door_surface *, uint64_t))
 {
-    bool full = wait_is_full(rows);
+    bool full = is_full(rows);
 
     if (s->status == NULL || s->status->first > s->status->last || full)
         return;
@@ -107,7 +115,7 @@ static void wait_read(struct door_call *c, struct source *s, json_t *rows,
 
         if (row != NULL) {
             json_array_append_new(rows, row);
-            full = wait_is_full(rows);
+            full = is_full(rows);
         }
     }
 }
@@ -135,7 +143,7 @@ static bool wait_has_ended(struct door_call *c, const struct source *sources, ui
 {
     if (door_before(c, wait_ms))
         return false;
-    for (const struct source *s = sources; s < sources + SOURCES; s++) {
+    for (const struct source *s = sources; s < sources + DOOR_NEWS_SOURCES; s++) {
         if (s->surface != NULL && !door_need_current(c, s->surface))
             return false;
     }
@@ -148,12 +156,13 @@ static void wait_answer(struct door_call *c, struct source *sources, json_t *sto
     json_t *rows = json_array();
 
     c->limit_ms = mk_max(c->limit_ms, wait_ms);
-    wait_read(c, &sources[SOURCE_LAPSES], rows, wait_lapse_row);
-    wait_read(c, &sources[SOURCE_MAIL], rows, door_mail_row);
-    coming |= !wait_read_board(c, &sources[SOURCE_BOARD], rows);
+    door_approvals_news(c, rows, ROWS_MAX);
+    wait_read(c, &sources[DOOR_NEWS_LAPSES], rows, wait_is_full, wait_lapse_row);
+    wait_read(c, &sources[DOOR_NEWS_MAIL], rows, wait_is_full, door_mail_row);
+    coming |= !wait_read_board(c, &sources[DOOR_NEWS_BOARD], rows);
     if (c->result == NULL && (!coming || door_patience_ended(c)) &&
         (json_array_size(rows) > 0 || wait_has_ended(c, sources, wait_ms)) &&
-        wait_store(c, sources, stored))
+        wait_store(c, sources, stored, rows))
         c->result = json_pack("{s:O,s:o,s:b}", "items", rows, "next", wait_next(sources), "more",
                               wait_is_full(rows));
     json_decref(rows);
@@ -168,9 +177,7 @@ static bool wait_is_offered(const struct door *d)
 static void wait_step(struct door_call *c)
 {
     struct door *d = c->door;
-    struct source sources[SOURCES] = {[SOURCE_MAIL] = {door_workspace(d, WORKSPACE_MAIL)},
-                                      [SOURCE_LAPSES] = {door_workspace(d, WORKSPACE_LAPSES)},
-                                      [SOURCE_BOARD] = {door_board_traces(d)}};
+    struct source sources[DOOR_NEWS_SOURCES] = {0};
     bool coming = !door_need_names(c);
     json_t *stored;
 
@@ -178,18 +185,67 @@ static void wait_step(struct door_call *c)
         door_fail(c, "not_found", "wait: it needs a HOME, and a board or a workspace");
         return;
     }
-    for (struct source *s = sources; s < sources + SOURCES; s++) {
+    for (struct source *s = sources; s < sources + DOOR_NEWS_SOURCES; s++) {
+        s->surface = door_news_source(d, (unsigned)(s - sources));
         if (s->surface != NULL && !door_rollback_check(c, s->surface->component))
             return;
         s->status = door_peek(d, s->surface, &coming);
     }
-    stored = door_cursors_load(d->loop, d->home.path);
+    stored = door_cursors_load(d->loop, d->home.path, door_worker(c));
     if (wait_place(c, sources, stored))
         wait_answer(c, sources, stored, coming);
     json_decref(stored);
 }
 
 const struct door_tool door_wait = {"wait", wait_step, .offered = wait_is_offered};
+
+/* --- looking without delivering --------------------------------------------------------------- */
+
+struct door_surface *door_news_source(const struct door *d, unsigned source)
+{
+    if (source == DOOR_NEWS_BOARD)
+        return door_board_traces(d);
+    return door_workspace(d, source == DOOR_NEWS_MAIL ? WORKSPACE_MAIL : WORKSPACE_LAPSES);
+}
+
+static bool wait_has_counted_enough(const json_t *rows)
+{
+    return json_array_size(rows) >= DOOR_NEWS_MAX;
+}
+
+static bool wait_peek_board(struct door_call *c, struct source *s, json_t *rows, bool with_ready)
+{
+    struct door_board board;
+
+    if (!door_board_peek(&board, c))
+        return false;
+    board.skips_ready = !with_ready;
+    return door_board_news(&board, rows, &s->at, DOOR_NEWS_MAX);
+}
+
+bool door_news_peek(struct door_call *c, json_t *io_rows, struct door_news_position *io,
+                    bool with_ready)
+{
+    json_t *stored = door_cursors_load(c->door->loop, c->door->home.path, door_worker(c));
+    bool coming = false;
+
+    for (unsigned i = 0; i < DOOR_NEWS_SOURCES; i++) {
+        struct source s = {door_news_source(c->door, i)};
+
+        s.status = door_peek(c->door, s.surface, &coming);
+        if (s.status == NULL)
+            continue;
+        s.at = mk_max(io->at[i], door_cursor_get(stored, s.surface));
+        if (i == DOOR_NEWS_BOARD)
+            coming |= !wait_peek_board(c, &s, io_rows, with_ready);
+        else
+            wait_read(c, &s, io_rows, wait_has_counted_enough,
+                      i == DOOR_NEWS_MAIL ? door_mail_row : wait_lapse_row);
+        io->at[i] = s.at;
+    }
+    json_decref(stored);
+    return !coming;
+}
 
 /* --- overview --------------------------------------------------------------------------------- */
 

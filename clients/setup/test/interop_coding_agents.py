@@ -95,16 +95,31 @@ class Session:
         assert 'a note' in str(self.alice('read', 'memory:notes', '--key', self.client))
         assert directories == [self.worktree], directories
         assert len(requests) == 5 and 'Rename the parser' in requests[1]
+        assert 'Work loop' in requests[0] and shown['worker'] == f'{self.client}/feature', shown
+
+    def hears_of_a_message(self, *options):
+        def script():
+            self.alice('say', 'Mind the lexer', '--to', self.client)
+            self.owner.agent('watch', self.agent, '--timeout', PATIENCE, cwd=self.worktree)
+            yield None
+            yield 'wait', {}
+
+        _, woken, read = self.play(script(), *options)
+        assert 'Unread in your society: news 1' in woken and 'Mind the lexer' not in woken and 'Mind the lexer' in read
 
 
 def codex(team):
-    """Codex finishes a task, and starts the server in its worktree"""
-    Session(team, 'codex', start_codex).finishes_a_task()
+    """Codex finishes a task, starts the server in its worktree, and gets a turn from the hook once that is trusted"""
+    session = Session(team, 'codex', start_codex)
+    session.finishes_a_task()
+    session.hears_of_a_message('--dangerously-bypass-hook-trust')  # Codex's option for automation, in place of /hooks
 
 
 def gemini(team):
-    """Gemini CLI finishes a task, and starts the server in its worktree"""
-    Session(team, 'gemini', start_gemini).finishes_a_task()
+    """Gemini CLI finishes a task, starts the server in its worktree, and gets a turn from the hook"""
+    session = Session(team, 'gemini', start_gemini)
+    session.finishes_a_task()
+    session.hears_of_a_message()
 
 
 def opencode(team):

@@ -50,12 +50,12 @@ def command_of(entry):
 
 
 def join_points_to_setup(team):
-    """`agent join` ends with the entry"""
+    """`agent join` names `agent setup` on standard error, and its output still ends with the entry"""
     ran = run('agent', 'join', team.invite('alice'), '--yes', '--timeout', PATIENCE, cwd=team.folder)
     team.does('agent', 'join', team.invite('bob'), '--yes', '--timeout', PATIENCE, '-o', ODD)
     for agent in ('alice', ODD):
         team.stack.callback(run, 'agent', 'stop', team.folder / agent)
-    assert 'mcpServers' in json.loads(ran.out.splitlines()[-1]), ran
+    assert 'coalition agent setup alice ' in ran.err and 'mcpServers' in json.loads(ran.out.splitlines()[-1]), ran
 
 
 def every_client(team):
@@ -205,5 +205,26 @@ def existing_hooks_stay(team):
         assert owner.files() == before
 
 
+def hook_refuses_reserved_files(team):
+    """the hook refuses a reserved file in every worktree, also through core.hooksPath, and in no other repository"""
+    team.does('agent', 'do', 'alice', 'hold', 'parse.c', '--timeout', PATIENCE)
+    for hooks in (None, '.githooks', '~/hooks'):
+        owner = Owner(team)
+        if hooks:
+            owner.git('config', '--global', 'core.hooksPath', hooks)
+        owner.setup('git', agent=ODD, cwd=owner.write('project/src/free.c', '').parent)
+        owner.git('add', '-A')
+        owner.commit()
+        assert str(team.folder) not in owner.git('show')
+        second = owner.worktree('second')
+        owner.git('clone', '-q', '.', '../clone')
+        for name in ('second', 'clone'):
+            owner.git('add', '-A', cwd=owner.write(f'{name}/parse.c', '').parent)
+        assert 'parse.c' in owner.commit(cwd=second, status=1)
+        owner.commit(cwd=owner.root / 'clone')
+        owner.setup('git', '--undo', agent=ODD, cwd=second)
+        owner.commit(cwd=second)
+
+
 play_in_team(join_points_to_setup, every_client, other_settings_stay, pasted_entry_is_adopted, approval_and_hook_are_optional,
-             other_places, bad_input, terminal, existing_hooks_stay)
+             other_places, bad_input, terminal, existing_hooks_stay, hook_refuses_reserved_files)
