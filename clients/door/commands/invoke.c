@@ -5,8 +5,10 @@
  */
 #include "door/calls/acts.h"
 #include "door/commands/commands.h"
+#include "door/commands/explain.h"
 #include "door/commands/task_lines.h"
 #include "door/daemon/share.h"
+#include "door/directory/home.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -24,6 +26,7 @@ struct invocation {
     const char **with, **tickets;
     const char *only; /* the member of the answer that is printed; NULL: all */
     bool help;
+    bool may_want_help; /* known before the line is parsed; the word might also be a value */
 };
 
 static json_t *invoke_input(const struct invocation *v, const char *member)
@@ -207,13 +210,32 @@ static int invoke_option(struct invocation *v, const char *name, const char *wor
     else if (strcmp(name, "timeout") != 0)
         return coa_tool_error(
             v->tool, MK_EINVALID,
-            "--%s: there is no such option; see `coalition agent do HOME %s --help`", name,
-            v->name != NULL ? v->name : "TOOL");
+            "--%s: there is no such option; see `coalition agent do %s %s --help`", name,
+            v->options.home != NULL ? v->options.home : "DIR", v->name != NULL ? v->name : "TOOL");
     else if (mk_str_u64(&seconds, mk_str_of(word), UINT16_MAX) == 0)
         v->options.timeout_ms = 1000 * (uint32_t)seconds;
     else
         return coa_tool_misuse(v->tool, "--timeout: a number of seconds");
     return 0;
+}
+
+/* Help needs no agent, so that `agent do HOME TOOL --help` works as it is printed. */
+static int invoke_check_home(struct invocation *v)
+{
+    const char *home = v->options.home, *name = invoke_respell(v, mk_str_of(home), '-', '_');
+    struct mk_fault fault;
+
+    if (door_home_check(home, &fault) == 0 || strcmp(home, "HOME") == 0)
+        return 0;
+    if (!web_has(v->tools, name))
+        return v->may_want_help ? 0 : coa_tool_fail(v->tool, MK_EINVALID, &fault);
+    v->name = name;
+    return v->may_want_help
+               ? 0
+               : coa_tool_error(v->tool, MK_EINVALID,
+                                "%s is not an agent directory; name one first, as in `coalition "
+                                "agent do alice %s`, or set COALITION_AGENT",
+                                home, home);
 }
 
 /* HOME, the tool, and then what it requires, in order. */
@@ -223,7 +245,7 @@ static int invoke_word(struct invocation *v, const char *word, const char **io_l
 
     if (v->options.home == NULL) {
         v->options.home = word;
-        return 0;
+        return invoke_check_home(v);
     }
     if (v->name == NULL) {
         struct mk_str name = mk_str_of(word);
@@ -233,7 +255,8 @@ static int invoke_word(struct invocation *v, const char *word, const char **io_l
         return web_has(v->tools, v->name)
                    ? 0
                    : coa_tool_error(v->tool, MK_EINVALID,
-                                    "no tool \"%s\"; `coalition agent do HOME` lists them", word);
+                                    "no tool \"%s\"; `coalition agent do %s` lists them", word,
+                                    v->options.home);
     }
     if (*io_list != NULL)
         return invoke_take(v, *io_list, word);
@@ -245,8 +268,9 @@ static int invoke_word(struct invocation *v, const char *word, const char **io_l
             return invoke_option(v, name, word, io_list);
     }
     return coa_tool_error(v->tool, MK_EINVALID,
-                          "%s: one argument too many; see `coalition agent do HOME %s --help`",
-                          word, v->name);
+                          "%s: one argument too many; put a text with spaces in quotes, or see "
+                          "`coalition agent do %s %s --help`",
+                          word, v->options.home, v->name);
 }
 
 /* A switch needs no value, but may have one. */
@@ -262,6 +286,8 @@ static int invoke_parse(struct invocation *v, const char *const *words)
     bool options = true;
     int status = 0;
 
+    for (const char *const *w = words; *w != NULL; w++)
+        v->may_want_help |= strcmp(*w, "--help") == 0 || strcmp(*w, "-h") == 0;
     for (; status == 0 && *words != NULL; words++) {
         const char *word = *words, *value = strchr(word, '='), *name;
 
@@ -315,12 +341,6 @@ static int invoke_report(const struct invocation *v, json_t *value)
 {
     struct coa_tool *t = v->tool;
     json_t *error = json_object_get(value, "error");
-    const char *code = web_get_text(error, "code");
-    const int err = strcmp(code, "argument") == 0 ? MK_EINVALID
-                    : strcmp(code, "starting") == 0 || strcmp(code, "unreachable") == 0 ||
-                            strcmp(code, "unknown") == 0
-                        ? MK_EUNREACHABLE
-                        : MK_EREFUSED;
 
     if (v->only != NULL && web_has(value, v->only) && !t->json)
         coa_tool_print(t, "%s", web_get_text(value, v->only));
@@ -329,7 +349,7 @@ static int invoke_report(const struct invocation *v, json_t *value)
         invoke_print_tasks(t, value);
     else if (error == NULL || t->json || web_has(error, "untrusted") || web_has(error, "once"))
         door_outline(t, value);
-    return error == NULL ? 0 : coa_tool_error(t, err, "%s: %s", code, web_get_text(error, "what"));
+    return error == NULL ? 0 : door_explain(t, v->options.home, v->arguments, error);
 }
 
 /* Leaves the answer in l->reply. A call is repeated if its door ends, unless that was stopped. */
@@ -350,7 +370,7 @@ static int invoke_ask(struct door_link *l, struct coa_tool *t, json_t *hello, js
     if (status != 0)
         return status;
     return coa_tool_error(t, MK_EUNREACHABLE,
-                          "the door ended during the call; repeat an act with --once %s",
+                          "the gateway stopped during the call; to retry safely, add --once %s",
                           web_has(json_object_get(call, "arguments"), "once")
                               ? web_get_text(json_object_get(call, "arguments"), "once")
                               : web_get_text(call, "word"));

@@ -1,0 +1,101 @@
+/* explain.c - see explain.h. */
+#include "door/commands/explain.h"
+
+#include "door/data/schema.h"
+#include "membership/membership.h"
+
+#include <string.h>
+
+#define NAME_LETTERS "abcdefghijklmnopqrstuvwxyz_"
+#define VALUE_SHOWN_MAX 80u
+
+/** Appends the text, with each MCP tool's name replaced by its shell command. */
+static void explain_put(struct mk_buf *out, const char *text, const char *home)
+{
+    const char *at;
+
+    while ((at = strstr(text, " " DOOR_TOOL_PREFIX)) != NULL) {
+        const char *name = at + strlen(" " DOOR_TOOL_PREFIX);
+        const size_t n = strspn(name, NAME_LETTERS);
+
+        mk_buf_printf(out, "%.*s `coalition agent do %s %.*s`", (int)(at - text), text, home,
+                      (int)n, name);
+        text = name + n;
+    }
+    mk_buf_put_str(out, text);
+}
+
+/** Names the society's hosts to which the gateway has no connection. false: there are none. */
+static bool explain_outage(struct mk_buf *out, struct mk_env *loop, const char *home,
+                           const json_t *error)
+{
+    struct membership m = {0};
+    unsigned down = 0;
+
+    if (membership_read(&m, loop, home, NULL) != 0)
+        return false;
+    for (size_t i = 0; i < m.charter->coalition.peers.n; i++) {
+        const char *place = strchr(m.charter->coalition.peers.v[i].address.p, '@') + 1;
+
+        if (strstr(web_get_text(error, "untrusted"), place) != NULL)
+            mk_buf_printf(out, "%s%s", down++ == 0 ? "no answer from the host at " : " and ",
+                          place);
+    }
+    if (down > 0)
+        mk_buf_put_str(out, "; start `coalition society run` there");
+    membership_done(&m);
+    return down > 0;
+}
+
+/* Such an error begins with the argument's name, which the user may never have typed. */
+static void explain_argument(struct mk_buf *out, const char *what, const json_t *arguments)
+{
+    const size_t n = strspn(what, NAME_LETTERS);
+    const json_t *value = json_object_getn(arguments, what, n);
+
+    if (what[n] == ':' && json_is_string(value) && json_string_length(value) <= VALUE_SHOWN_MAX)
+        mk_buf_printf(out, " (you gave \"%s\")", json_string_value(value));
+}
+
+/* The default advice for each code only tells a model how to behave. */
+static void explain_own_advice(struct mk_buf *out, const json_t *error, const char *home)
+{
+    json_t *schema = door_schema_open();
+    const char *next = web_get_text(error, "next");
+
+    if (next[0] != '\0' &&
+        !web_is(json_object_get(schema, "errors"), web_get_text(error, "code"), next)) {
+        mk_buf_put_str(out, ". ");
+        explain_put(out, next, home);
+    }
+    json_decref(schema);
+}
+
+int door_explain(struct coa_tool *t, const char *home, const json_t *arguments, const json_t *error)
+{
+    const char *what = web_get_text(error, "what");
+    const bool silent = web_is(error, "code", "starting") || web_is(error, "code", "unreachable");
+    struct mk_buf text = {0};
+    int err = MK_EREFUSED;
+
+    if (!silent || !explain_outage(&text, t->loop, home, error))
+        explain_put(&text, what, home);
+    if (silent) {
+        err = MK_EUNREACHABLE;
+        mk_buf_printf(&text, "; `coalition doctor %s` looks for the cause", home);
+    } else if (web_is(error, "code", "unknown")) {
+        err = MK_EUNREACHABLE;
+        mk_buf_printf(&text, "; run `coalition doctor %s`, then repeat the command", home);
+        if (web_has(error, "once"))
+            mk_buf_printf(&text, " with --once %s", web_get_text(error, "once"));
+    } else if (web_is(error, "code", "argument")) {
+        err = MK_EINVALID;
+        explain_argument(&text, what, arguments);
+    } else if (web_is(error, "code", "mandate")) {
+        mk_buf_printf(&text, "; the agent's owner sets this in %s/mandate.toml", home);
+    } else {
+        explain_own_advice(&text, error, home);
+    }
+    return coa_tool_error(t, err, "%s: %s", web_get_text(error, "code"),
+                          mk_arena_keep(&t->arena, &text).p);
+}
