@@ -82,35 +82,41 @@ const char *society_program(struct mk_arena *a)
     return path != NULL ? path : "coalition";
 }
 
-#define HELP_AT "--at: Where others reach this machine: HOST, or HOST:PORT (7700)"
-#define HELP_LISTEN "--listen: Where the node listens (all addresses, at that port)"
-#define HELP_EXPIRES "--expires: How long the invitation can be used (7d)"
-#define HELP_OUT "-o: The invitation's file (NAME.invite)"
-#define HELP_ACCEPT                                                                        \
-    "--yes: Accept without being asked",                                                   \
-        "--expect: End with 1 unless the fingerprint begins with these 16 or more digits", \
+#define HELP_AT                                                                                    \
+    "--at: The name or address at which agents reach this machine, as HOST or HOST:PORT (default " \
+    "port: 7700)"
+#define HELP_LISTEN \
+    "--listen: The address to listen on (default: all addresses, at the port of --at)"
+#define HELP_EXPIRES "--expires: How long the invitation can be used (default: 7d)"
+#define HELP_OUT "-o: The invitation's file (default: NAME.invite)"
+#define HELP_ACCEPT                                                                              \
+    "--yes: Accept without asking for confirmation",                                             \
+        "--expect: Exit with status 1 unless the society's fingerprint begins with these 16 or " \
+        "more digits",                                                                           \
         HELP_TIMEOUT
-#define HELP_TIMEOUT "--timeout: Seconds to wait for the founder's host (10)"
+#define HELP_TIMEOUT "--timeout: How long to wait for the founder's host (default: 10s)"
 
-static const char *const new_help[] = {HELP_AT, HELP_LISTEN, "-o: The new folder (NAME)", NULL};
+static const char *const new_help[] = {HELP_AT, HELP_LISTEN,
+                                       "-o: The new directory (default: NAME)", NULL};
 static const char *const invite_help[] = {
-    "--name: What the other agents call it",
-    "--days: How long the membership lasts; 0: until it is removed (30)",
+    "--name: The new agent's name in the society",
+    "--days: How many days the membership lasts; 0 means no limit (default: 30)",
     HELP_EXPIRES,
-    "--mandate: The mandate to propose (DIR/mandate.toml)",
+    "--mandate: The permissions to propose for the agent (default: DIR/mandate.toml)",
     HELP_OUT,
-    "--extend: Write no invitation, and give the member of that name --days from today",
+    "--extend: Instead of inviting, make this membership end --days from today",
     NULL};
-static const char *const add_host_help[] = {"--name: The other owner", HELP_EXPIRES, HELP_OUT,
+static const char *const add_host_help[] = {"--name: The new host's name", HELP_EXPIRES, HELP_OUT,
                                             NULL};
 static const char *const host_help[] = {
-    HELP_AT, HELP_LISTEN, "-o: The new folder (the society's name)", HELP_ACCEPT, NULL};
-static const char *const remove_help[] = {"--reason: What the agent is told",
+    HELP_AT, HELP_LISTEN, "-o: The new directory (default: the society's name)", HELP_ACCEPT, NULL};
+static const char *const remove_help[] = {"--reason: The reason, which the removed agent sees",
                                           "--host: Remove the host of that name, not the agent",
                                           HELP_TIMEOUT, NULL};
 static const char *const join_help[] = {
-    "-o: The agent's folder (its name); one from `agent new` keeps its key and mandate",
-    "--name: With the society's folder in place of an invitation: the name of your own agent",
+    "-o: The agent directory to create (default: the agent's name); an existing one from `agent "
+    "new` keeps its key and mandate",
+    "--name: Your own agent's name, if you give the society's directory instead of an invitation",
     HELP_ACCEPT, NULL};
 static const char *const archive_help[] = {
     "--task: Show that task with its text, history and result",
@@ -119,26 +125,29 @@ static const char *const leave_help[] = {HELP_TIMEOUT, NULL};
 
 static const struct coa_command commands[] = {
     {"society new", "NAME --at HOST [--listen ADDR] [-o DIR]",
-     "Make a closed society for agents: board, memory, holds, mail.", "society, fingerprint, dir",
+     "Create a society, with this machine as its first host.", "society, fingerprint, dir",
      society_new, new_help, true},
-    {"society run", "DIR", "Run a society's host until SIGINT or SIGTERM.", NULL, society_run, NULL,
+    {"society run", "DIR", "Run a society's host until Ctrl-C or SIGTERM.", NULL, society_run, NULL,
      true},
     {"society invite",
-     "DIR --name NAME [--days N] [--expires TIME] [--mandate FILE] [-o FILE | --extend]",
+     "DIR --name NAME [--days N] [--expires DURATION] [--mandate FILE] [-o FILE | --extend]",
      "Write an invitation that one agent can use.", "name, file, fingerprint, expires_s, until_s",
      society_invite, invite_help, true},
-    {"society members", "DIR", "List members and hosts, and say whose word counts.",
+    {"society members", "DIR", "List the members and hosts, and whom you must trust.",
      "society, fingerprint, trust, members", society_members, NULL, true},
     {"society remove", "DIR NAME [--reason TEXT] [--host] [--timeout S]",
-     "End a membership or withdraw an invitation, at once.", NULL, society_remove, remove_help,
+     "Remove a member or a host, or withdraw an invitation.", NULL, society_remove, remove_help,
      true},
-    {"society add-host", "DIR --name NAME [--expires TIME] [-o FILE]",
-     "Offer another owner a seat; on another host, agree to that.",
+    {"society add-host", "DIR --name NAME [--expires DURATION] [-o FILE]",
+     "Invite another owner to host this society.\n"
+     "On a host other than the founder's, this approves a host that the founder has proposed.",
      "name, file, fingerprint, expires_s, until_s", society_add_host, add_host_help, true},
     {"society host",
      "INVITATION --at HOST [--listen ADDR] [-o DIR] [--yes] [--expect HEX] [--timeout S]",
-     "Accept a seat, and make the folder for `society run`.", "society, fingerprint, name, dir",
-     society_host, host_help, true},
+     "Accept an invitation to host a society.\n"
+     "INVITATION is a file from `society add-host`. Afterwards, start the host with `coalition "
+     "society run DIR`.",
+     "society, fingerprint, name, dir", society_host, host_help, true},
     {"society archive", "DIR [--task ID | --artifacts | --mail]",
      "List the old tasks in a host's archive.",
      "task, state, by, worker, text, result, history, card", society_archive_show, archive_help,
@@ -146,8 +155,10 @@ static const struct coa_command commands[] = {
     {"agent join", "INVITATION [-o HOME] [--name NAME] [--yes] [--expect HEX] [--timeout S]",
      "Join a society, and print the entry for an MCP client.",
      "society, fingerprint, name, home, peer, mcpServers", society_join, join_help, true},
-    {"agent leave", "HOME [--timeout S]", "Leave the society; nobody need agree.", NULL,
-     society_leave, leave_help, true},
+    {"agent leave", "HOME [--timeout S]",
+     "End an agent's membership, and delete its tickets.\n"
+     "This needs nobody's consent. To only stop the agent's gateway, use `coalition agent stop`.",
+     NULL, society_leave, leave_help, true},
     {0}};
 
 const struct coa_service society_service = {

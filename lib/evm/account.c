@@ -66,7 +66,7 @@ static int account_new(struct coa_tool *t)
 }
 
 static const struct coa_command account_commands[] = {
-    {"account new", "FILE", "Make an Ethereum account file and print its address.", "address",
+    {"account new", "FILE", "Create an Ethereum account file and print its address.", "address",
      account_new, .offline = true},
     {"account show", "FILE", "Print the address of an Ethereum account file.", "address",
      account_show, .offline = true},

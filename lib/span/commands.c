@@ -119,7 +119,8 @@ static int command_dismiss(struct coa_tool *t)
 }
 
 static const char *const enrol_options[] = {
-    "--as: The members' role: voice (the default), judge, ranks or market", NULL};
+    "--as: The members' role: `voice` (a participant; the default), `judge`, `ranks` or `market`",
+    NULL};
 
 const struct coa_command span_commands[] = {
     {"enrol", "COALITION ROLE RECORD... [--as AS] --key FILE",

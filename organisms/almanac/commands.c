@@ -84,7 +84,7 @@ const struct coa_command almanac_commands[] = {
      "seq, observed_at", command_tail, tail_help},
     {"almanac get", "COALITION [--tick SEQ | --at MS]",
      "Print when a tick happened, or find the tick of a time.\n"
-     "Without an option it is the newest tick.",
+     "Without an option, this prints the newest tick.",
      "seq, time_ms, min_ms, median_ms, max_ms", command_get, get_help},
     {0},
 };

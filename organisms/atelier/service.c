@@ -40,7 +40,7 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
 
 static const char *const bid_options[] = {
     "--pay: The offer, in wei",
-    "--account: The account file that pays it",
+    "--account: The account file that pays the offer",
     "--rpc: A node of the chain, for the nonce and the fee (default: the one in seats/ beside "
     "FILE)",
     "--tx: A signed transaction of the bundle, in hex",
@@ -51,8 +51,9 @@ static const char *const bid_options[] = {
 static const struct coa_command commands[] = {
     {"lattice bid",
      "FILE --pay WEI --account ACCOUNT [--rpc URL] [--tx TX...] [--depends-on HASH...] [--slot N]",
-     "Bid for the place behind a slot's orders.\nThe bundle has these transactions, then a "
-     "transfer of the offer. A later bid with the same --key replaces it.",
+     "Bid to place a bundle after a slot's orders.\n"
+     "The bundle consists of each --tx, followed by a transfer of the offer. A later bid with the "
+     "same --key replaces it.",
      "slot, bid, payment", atelier_command_bid, bid_options},
     {0},
 };

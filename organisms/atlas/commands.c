@@ -629,23 +629,22 @@ static int command_set_operator(struct coa_tool *t)
     return coa_tool_fail(t, rv, &fault);
 }
 
-static const char *const verify_help[] = {"--max-age: Refuse a certificate older than S seconds",
-                                          NULL};
+static const char *const verify_help[] = {"--max-age: Refuse a certificate older than this", NULL};
 static const char *const watch_help[] = {"--count: Stop after N cards", NULL};
 static const char *const set_operator_help[] = {
     "--member: The member's name, role, stable id or member id",
     "--to: The peer id of the new operator",
-    "--key: The key of the member's present operator",
+    "--key: The key of the member's current operator",
     NULL,
 };
 static const char *const publish_help[] = {
     "--member: The member's name, role, stable id or member id",
-    "--key: Whom we bind as; to publish, the operator's key",
+    "--key: The key to connect with; publishing needs the operator's key",
     "--hint: An endpoint hint; may be repeated",
     "--status: Active, Retiring or Retired",
     "--successor: The successor's stable id, or its name in FILE",
     "--content-hash: The content that the member runs",
-    "--issuer: The root of the issuer whose tickets the member takes",
+    "--issuer: The root of the issuer whose tickets the member accepts",
     "--measurements: Its TDX registers, as {\"mr_td\": \"HEX\", ...}",
     NULL,
 };
@@ -658,7 +657,7 @@ const struct coa_command atlas_commands[] = {
     {"atlas get", "FILE MEMBER [--max-age S]", "Print one card, or prove that it is absent.",
      "the fields of a card", command_get},
     {"atlas publish",
-     "FILE --member ID --key FILE [-H/--hint TEXT...] [--status S] [--successor ID] "
+     "FILE --member ID --key FILE [-H/--hint TEXT...] [--status STATUS] [--successor ID] "
      "[--content-hash ID] [--issuer ID] [--measurements JSON] [--trace]",
      "Publish the next version of a member's card.", "member_id, version", command_publish,
      publish_help},
@@ -666,10 +665,12 @@ const struct coa_command atlas_commands[] = {
      "Print all cards, then each new version as it is certified.", "the fields of a card",
      command_watch, watch_help},
     {"atlas successor", "FILE MEMBER [--max-age S]",
-     "Follow a member's successor hints to the last one.\nA member without a hint is its own.",
+     "Follow a member's successor hints to the last one.\n"
+     "For a member without a hint, this prints the member itself.",
      "stable_id, has_card", command_successor},
     {"atlas set-operator", "FILE --member ID --to PEER --key FILE",
-     "Hand a member's card to another operator.\nOnly the new operator can hand it back.",
+     "Transfer a member's card to another operator.\n"
+     "Only the new operator can transfer it back.",
      "operator, version", command_set_operator, set_operator_help},
     {"atlas verify", "FILE DIRECTORY [--max-age S]",
      "Check a downloaded /atlas.json offline.\nDIRECTORY may be - for standard input.",

@@ -308,19 +308,20 @@ static int command_show(struct coa_tool *t)
 static const char *const options[] = {
     "--body: The task, up to 16 KiB",
     "--result: The result, up to 16 KiB",
-    "--file: Read it from this file; - is standard input",
-    "--nonce: The same post again, with this key and nonce, changes nothing (default: random)",
-    "--reason: Why, up to 1 KiB",
+    "--file: Read the text from this file; - is standard input",
+    "--nonce: An idempotency key: posting again with the same --key and nonce changes nothing "
+    "(default: random)",
+    "--reason: The reason, up to 1 KiB",
     "--author: Cancel all unfinished tasks of this peer",
     "--cites: A JSON list of evidence pointers",
     "--task: The task's id, or its short id",
     "--after: A task that must be done first",
-    "--tag: A word by which workers choose their tasks",
-    "--review: Its result waits for `board accept` or `board redo`",
+    "--tag: A tag by which workers select tasks",
+    "--review: Make the result wait for `board accept` or `board redo`",
     "--attachment: The id of an artifact",
-    "--for: Hold it so long without renewal, such as 30m; one's own task again gets more time",
+    "--for: How long the claim lasts without renewal; claiming your own task again extends it",
     "--amount: What the mark adds to the task's strength",
-    "--fence: The fence that `board claim` printed; the holder must give it",
+    "--fence: The fencing token that `board claim` printed; required from the claim's holder",
     "-o: Also write the body to this file",
     NULL};
 
@@ -328,7 +329,7 @@ static const char *const list_options[] = {
     "--state: open (default), ready, blocked, held, review, done, failed, cancelled, all; with "
     "--key also mine, posted",
     "--tag: Only tasks with this tag", "--limit: Tasks on a page (default: 100)",
-    "--after: Go on where the last page ended", NULL};
+    "--after: Continue where the previous page ended", NULL};
 
 const struct coa_command board_commands[] = {
     {"board post",
@@ -336,35 +337,40 @@ const struct coa_command board_commands[] = {
      "[--review] [--attachment ID...] [--nonce N] [--cites JSON]",
      "Post a task.", RESULT_KEYS, command_post, options},
     {"board mark", "COALITION [ROLE] --task ID --amount N [--cites JSON]",
-     "Draw agents to a task.\nStronger tasks are taken first, and strength fades.", RESULT_KEYS,
-     command_mark, options},
+     "Raise a task's strength, so that agents take it sooner.\n"
+     "Stronger tasks are taken first, and strength decays over time.",
+     RESULT_KEYS, command_mark, options},
     {"board claim",
      "COALITION [ROLE] [--task ID] [--tag TAG...] [--for DURATION] [-o FILE] --key FILE",
-     "Take a task for one lease.\nWithout --task it takes the strongest, and of equal ones the "
-     "nearest to the key.",
+     "Claim a task for a limited time.\n"
+     "Without --task, this claims the strongest task. Ties go to the task whose id is nearest to "
+     "your key.",
      RESULT_KEYS, command_claim, options},
     {"board renew", "COALITION [ROLE] --task ID --fence N --key FILE",
-     "Start the lease of a held task again.", RESULT_KEYS, command_renew, options},
+     "Renew your claim on a task.", RESULT_KEYS, command_renew, options},
     {"board release", "COALITION [ROLE] --task ID [--fence N] [--reason TEXT] --key FILE",
-     "Give a held task back.\nWith its author's key this opens a parked task, and needs no fence.",
+     "Release a claimed task for others to take.\n"
+     "With the author's key, this reopens a parked task and needs no --fence.",
      RESULT_KEYS, command_release, options},
     {"board done",
      "COALITION [ROLE] --task ID --fence N [--result TEXT | --file FILE] "
      "[--attachment ID...] [--cites JSON] --key FILE",
-     "Finish a held task.", RESULT_KEYS, command_done, options},
+     "Finish a claimed task.", RESULT_KEYS, command_done, options},
     {"board fail", "COALITION [ROLE] --task ID --fence N [--reason TEXT] --key FILE",
-     "Give up a held task.\nThat counts as one of its attempts.", RESULT_KEYS ", outcome",
-     command_fail, options},
+     "Report that a claimed task failed.\n"
+     "This uses one of the task's attempts.",
+     RESULT_KEYS ", outcome", command_fail, options},
     {"board accept", "COALITION [ROLE] --task ID [--fence N] [--reason TEXT] --key FILE",
-     "Accept the result of one's own task.", RESULT_KEYS, command_accept, options},
+     "Accept the result of a task that you posted.", RESULT_KEYS, command_accept, options},
     {"board redo", "COALITION [ROLE] --task ID [--fence N] [--reason TEXT] --key FILE",
-     "Send that result back, and open the task again.", RESULT_KEYS, command_redo, options},
+     "Reject a task's result, and reopen the task.", RESULT_KEYS, command_redo, options},
     {"board cancel", "COALITION [ROLE] (--task ID | --author PEER) [--reason TEXT] --key FILE",
-     "End tasks for good.\nIt takes their author's key or the operator's.",
+     "Cancel tasks permanently.\n"
+     "This needs the key of their author or of the operator.",
      RESULT_KEYS ", outcome; with --author: cancelled", command_cancel, options},
     {"board show", "COALITION [ROLE] --task ID [-o FILE]",
-     "Print a task's state and its body, or its result once it has one.", RESULT_KEYS ", outcome",
-     command_show, options},
+     "Print a task's state, and its text or result.", RESULT_KEYS ", outcome", command_show,
+     options},
     {"board list", "COALITION [ROLE] [--state STATE] [--tag TAG] [--limit N] [--after NEXT]",
      "List tasks by state, from the certified maps.", "total, tasks, next", board_browse_list,
      list_options},

@@ -276,23 +276,27 @@ static int commands_retire(struct coa_tool *t)
 const struct coa_command bridge_commands[] = {
     {"bridge new",
      "-o DIR [--name NAME] [--join COALITION] [--shuffle] [--slot DURATION] [--port N]",
-     "Write a bridge's files and keys.\nIts stalls are those of DIR/bridge.settings.toml. Without "
-     "that file, one to fill in is written.",
+     "Write a bridge's files and keys.\n"
+     "The bridge's offers are configured in DIR/bridge.settings.toml. If that file is missing, a "
+     "template is written.",
      "file, stalls", bridge_command_new,
      (const char *const[]){
-         "-o: The folder", "--name: Of the coalition, and before \".bridge\" (market)",
+         "-o: The directory",
+         "--name: The coalition's name; the bridge is NAME.bridge (default: market)",
          "--join: Add the bridge to this coalition file, which changes its id, instead of writing "
          "one",
-         "--shuffle: Add a zipnet, through which requesters write unseen",
-         "--slot: Of that zipnet (2s)", "--port: The first of four ports on loopback (any)", NULL},
+         "--shuffle: Add a zipnet, through which requesters write anonymously",
+         "--slot: The length of that zipnet's slots (default: 2s)",
+         "--port: The first of four ports on loopback (default: any)", NULL},
      .offline = true},
     {"bridge sweep", "NODE",
-     "End a bridge's machines that have no valid grant.\nNODE is its node file. Run this from cron "
-     "on another host, in case the bridge is down.",
+     "Terminate a bridge's machines that have no valid grant.\n"
+     "NODE is its node file. Run this from cron on another host, in case the bridge is down.",
      "backend, machines, ended", commands_sweep},
     {"bridge retire", "NODE [--to REF]",
-     "Stop selling, serve the last grants, and retire a bridge.\nThis cannot be undone. After "
-     "Ctrl-C the bridge goes on draining; run the command again to commit the marker.",
+     "Stop selling, serve the last grants, and retire a bridge.\n"
+     "This cannot be undone. After Ctrl-C the bridge keeps draining; run the command again to "
+     "commit the retirement marker.",
      "deployment", commands_retire,
      (const char *const[]){"--to: The successor's organism file or stable id", NULL}},
     {0},

@@ -176,7 +176,7 @@ static const char *const new_options[] = {
     "installed, else toy.v1)",
     "--name: The name and version of an exec: or openai: model (default: MODEL)",
     "--api-key: A file of mode 0600 with the key of an openai: model",
-    "--file: A file that determines its answers, such as the weights; repeat it for each",
+    "--file: A file that determines the model's answers, such as its weights; may be repeated",
     "--payload: Bytes of a zipnet message; 386 fewer are left for the text (default: 1024)",
     "--slot: How long a round takes (default: 2s)",
     "--window: How long the workers have for a slot's prompts (default: 10s; 2m for openai:)",
@@ -189,16 +189,16 @@ static const char *const options[] = {
     "--price: Dollars for one coupon: the seller's lowest, or the buyer's highest",
     "--for: How long the lot takes bids (default: 30s)",
     "--lot: The lot (default: the open one that closes first)",
-    "--wallet: The folder of coupons; an agent's is HOME/coupons",
+    "--wallet: The directory of coupons; an agent's is HOME/coupons",
     "--cover: Stay for this many more rounds, and ask in a random one (default: 0)",
     "--receipt: Write the receipt for `fabric claim` to this new file; the broker sees who fetches "
     "it",
-    "--requests: Prompts in all (default: 1000)",
+    "--requests: The total number of prompts (default: 1000)",
     "--clients: Clients, each with a fresh key and one prompt at a time (default: 25)",
     "--model: openai:MODEL@URL, or exec:COMMAND run in FILE's folder, gives the expected answers; "
     "toy.v1 needs none",
     "--api-key: A file of mode 0600 with the key of an openai: model",
-    "--no-timing: Judge only the answers, not latency, slots and retries",
+    "--no-timing: Check only the answers, not latency, slots and retries",
     NULL};
 
 const struct coa_command broker_commands[] = {
@@ -206,31 +206,31 @@ const struct coa_command broker_commands[] = {
      "NAME -o DIR [--model MODEL] [--name TEXT] [--api-key FILE] [--file PATH...] [--payload "
      "BYTES] [--slot "
      "DURATION] [--window DURATION] [--take-bps N] [--forget-bps N] [--port N]",
-     "Write the files of a broker with three workers, its market, zipnet and unseal.",
+     "Create a broker with three workers, a market, zipnet and unseal.",
      "file, model, prompt_bytes", broker_command_new, new_options, .offline = true},
     {"broker seat", "KIND -o FILE",
-     "Make the secret of a worker or of the mint, and print its public key.\nKIND is worker or "
-     "mint.",
+     "Create a worker's or the mint's secret, and print its public key.\n"
+     "KIND is worker or mint.",
      "public", broker_command_seat, new_options, .offline = true},
     {"broker sell", "FILE --price DOLLARS [--count N] [--for DURATION] --key FILE",
      "Offer a lot of coupons, with the operator's key.\nConfirm each payment with `coalition "
      "market settle`.",
      "lot", broker_command_sell, options},
     {"broker buy", "FILE --wallet DIR [--price DOLLARS] [--count N] [--lot ID] --key FILE",
-     "Bid for coupons, and collect them once they are paid.\nWith --lot and without --price it "
-     "goes on after an earlier bid. It waits for up to a day.",
+     "Bid for coupons, and collect them once they are paid.\n"
+     "With --lot and without --price, this resumes after an earlier bid. It waits for up to a day.",
      "lot, coupons, microusd", broker_command_buy, options},
     {"broker ask", "FILE [TEXT] --wallet DIR [--cover N] [--receipt FILE]",
-     "Have a text answered for one coupon.\nWithout TEXT it reads standard input, which other "
-     "users of the machine cannot see. It waits for up to two minutes. The status is 1 unless the "
-     "workers agree.",
+     "Send a prompt, and pay for the answer with one coupon.\n"
+     "Without TEXT it reads standard input, which other users of the machine cannot see. It waits "
+     "for up to two minutes. The exit status is 1 unless the workers agree.",
      "text, texts, result", broker_command_ask, options},
     {"broker smoke",
      "FILE [--requests N] [--clients N] [--model MODEL] [--api-key FILE] [--wallet DIR] "
      "[--no-timing]",
-     "Send many prompts, and check each answer and the latency.\nWithout --wallet it sells itself "
-     "free coupons, with --key or else seats/operator-1.key beside FILE. The status is 1 if a "
-     "check fails.",
+     "Send many prompts, and check each answer and the latency.\n"
+     "Without --wallet it sells itself free coupons, with --key or else seats/operator-1.key "
+     "beside FILE. The exit status is 1 if a check fails.",
      "requests, answered, wrong, repeated, slots, sealed_again, p50_ms, p99_ms",
      broker_command_smoke, options},
     {"broker wages", "FILE", "Print what each worker has earned.", "seq, totals, accounts",

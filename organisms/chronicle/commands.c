@@ -538,18 +538,19 @@ static int command_verify(struct coa_tool *t)
 #define COMMAND_ENTRY_KEYS "the fields of an entry, value, authoritative"
 
 static const char *const help[] = {
-    "--from: Read the log from this folder or URL instead of the committee",
+    "--from: Read the log from this directory or URL instead of the committee",
     "--deployment: The operator's record, if FILE states no committee",
-    "--nonce: Unique among the author's entries; default: random",
-    "--lines: Append each line as an entry, in batches under one signature; --nonce is the first's",
+    "--nonce: Unique among the author's entries (default: random)",
+    "--lines: Append each line as an entry, in batches under one signature; --nonce applies to the "
+    "first",
     "--tick: An Almanac tick to note in the entry",
     "--notes: Release notes, or their hash",
-    "--about: A member or module, by role, name or stable id; default: the coalition",
+    "--about: A member or module, by role, name or stable id (default: the coalition)",
     "-o: Replace this file instead of printing the feed",
     "--oldest: Begin with the oldest entry that the stream retains",
-    "--count: Stop after so many entries",
-    "--archive: The folder or URL of an archive to compare with",
-    "--earlier: The folder or URL of a segment that this log continues",
+    "--count: Stop after N entries",
+    "--archive: The directory or URL of an archive to compare with",
+    "--earlier: The directory or URL of a segment that this log continues",
     "--anchors: An anchor file",
     "--proof: A proof that `chronicle prove` gave earlier",
     "--rpc: A node of the anchor contract's chain",
@@ -577,14 +578,14 @@ const struct coa_command chronicle_commands[] = {
     {"chronicle verify",
      "FILE" COMMAND_SOURCE " [--archive SOURCE...] [--anchors FILE...] [--rpc URL] "
      "[--proof FILE...] [--earlier SOURCE...]",
-     "Audit the log against archives and anchors.\nIt names the entry that was forged and the "
-     "evidence, and then ends with 1.",
+     "Audit the log against archives and anchors.\n"
+     "If an entry was forged, this names the entry and the evidence, and exits with status 1.",
      "verdict, size, root, digest, segments, anchors, findings, warnings", command_verify, help},
     {"chronicle prove", "FILE SEQ" COMMAND_SOURCE, "Print the .tlog-proof of an entry.",
      "seq, proof", command_prove, help},
     {"chronicle check", "FILE PROOF [--deployment FILE]",
      "Check a proof offline and print its entry.", COMMAND_ENTRY_KEYS, command_check, help, true},
-    {"chronicle archive", "FILE DIR" COMMAND_SOURCE, "Verify the log and copy it into a folder.",
+    {"chronicle archive", "FILE DIR" COMMAND_SOURCE, "Verify the log and copy it into a directory.",
      "entries", command_archive, help},
     {"chronicle keys", "FILE" COMMAND_SOURCE, "Print the verifier keys of the log's cosigners.",
      "vkey", command_keys, help},

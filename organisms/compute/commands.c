@@ -328,10 +328,10 @@ static int commands_list(struct coa_tool *t)
     "[--region NAME...] [--max-duration DURATION]"
 #define COMMANDS_CARD_HELP                                                             \
     "--cpu: Millicores for all grants together", "--ram: MiB for all grants together", \
-        "--core-hour: Dollars for a core and an hour, such as 0.02 (0)",               \
-        "--gib-hour: Dollars for a GiB and an hour (0)",                               \
-        "--region: A region that the card covers",                                     \
-        "--max-duration: The longest grant that it takes (any)"
+        "--core-hour: Dollars per core-hour, such as 0.02 (default: 0)",               \
+        "--gib-hour: Dollars per GiB-hour (default: 0)",                               \
+        "--region: A region that the offer covers",                                    \
+        "--max-duration: Do not match requests that last longer than this (default: no limit)"
 
 #define COMMANDS_RAIL_HELP "--rail: The rail file, with the chain, the contract and your account"
 
@@ -343,81 +343,88 @@ const struct coa_command compute_commands[] = {
      "shell --grant`. Ctrl-C withdraws the request.",
      "grant, cost_microusd", commands_request, (const char *const[]){COMPUTE_ASK_HELP, NULL}},
     {"compute withdraw", "COALITION [ID...] --key FILE [--all] [--requester PEER]",
-     "Withdraw open requests, as their requester or as the operator.\nA grant stands.",
+     "Withdraw open requests, as their requester or as the operator.\n"
+     "Requests that were already granted are not affected.",
      "withdrawn, expired, granted, unknown", compute_tool_withdraw,
-     (const char *const[]){"--all: All requests of this key",
-                           "--requester: All requests of that key", NULL}},
+     (const char *const[]){"--all: Withdraw all requests of your --key",
+                           "--requester: Withdraw all requests of this peer", NULL}},
     {"compute rail", "--rpc URL --account ACCOUNT --units N [--token ADDRESS]",
      "Deploy a payment rail on an EVM chain, and print its rail file.",
      "url, chain_id, contract, account", compute_tool_rail,
-     (const char *const[]){"--rpc: The URL of a node of the chain",
-                           "--account: The account file that pays the fee",
-                           "--units: The smallest units of its money that make one micro-dollar",
-                           "--token: The ERC-20 that is its money (the chain's own coin)", NULL},
+     (const char *const[]){
+         "--rpc: The URL of a node of the chain", "--account: The account file that pays the fee",
+         "--units: How many of the currency's smallest units make one micro-dollar",
+         "--token: The ERC-20 token to pay with (default: the chain's native coin)", NULL},
      .offline = true},
     {"compute pay", "USD --rail FILE [--wait DURATION]",
-     "Lock dollars for one request, and print the settlement that names them.\nGive that and "
-     "--rail to `compute request` or `compute shell`.",
+     "Lock a payment for one request, and print its settlement id.\n"
+     "Pass that id as --settlement, with --rail, to `compute request` or `compute shell`.",
      "settlement, microusd", compute_tool_pay,
-     (const char *const[]){COMMANDS_RAIL_HELP,
-                           "--wait: How long it stays locked without a grant (1h)", NULL},
+     (const char *const[]){
+         COMMANDS_RAIL_HELP,
+         "--wait: How long the payment stays locked without a grant (default: 1h)", NULL},
      .offline = true},
     {"compute award", "COALITION ID --rail FILE",
-     "Tie a request's payment to its certified grant, so that the provider starts.\nA request with "
-     "--rail does that by itself.",
+     "Assign a payment to its grant, so that the provider starts.\n"
+     "A request with --rail does this automatically.",
      "settlement, microusd", compute_tool_award, (const char *const[]){COMMANDS_RAIL_HELP, NULL}},
     {"compute refund", "[SETTLEMENT] --rail FILE",
-     "Take back what is left of a payment, or of all, after the claim or the deadline.",
+     "Reclaim the unspent part of one payment, or of all.\n"
+     "This is possible after the provider's claim or the deadline.",
      "settlement, microusd", compute_tool_refund, (const char *const[]){COMMANDS_RAIL_HELP, NULL},
      .offline = true},
-    {"compute show", "COALITION ID", "Show what became of a request: its grant, cost and usage.",
+    {"compute show", "COALITION ID", "Show a request's grant, cost and usage.",
      "id, phase (0 to 4: open, expired, granted, ended, closed), millicores, ram_mib, deadline, "
      "provider_key, cost_microusd, valid_from, valid_to, "
      "logged_to, used",
      commands_show},
     {"compute list", "COALITION MAP [--max-age S]",
-     "List the certified providers, requests or grants.\nMAP is one of those three words.",
+     "List the certified providers, requests or grants.\n"
+     "MAP is providers, requests or grants.",
      "the fields of each entry, and a request's id", commands_list},
     {"compute provide",
      COMMANDS_CARD_USAGE
      " [--images STORE...] [--listen IP] [--address HOST] [--port N] [--deny RANGE...] "
      "[--log-every DURATION] [--patience DURATION] [--runner COMMAND] [--dir DIR] [--rail FILE]",
-     "Sell this machine: run granted workloads and sign their usage.\nCtrl-C withdraws the card. "
-     "Workloads run on to their end; the next start logs them.",
+     "Rent out this machine: run workloads and sign their usage.\n"
+     "Ctrl-C withdraws your offer. Running workloads continue until they end, and the next start "
+     "logs their usage.",
      "event, grant, text", compute_tool_provide,
      (const char *const[]){
-         COMMANDS_CARD_HELP, "--images: An absolute folder or a URL with images under their hashes",
-         "--listen: The IPv4 address to listen on (127.0.0.1)",
-         "--address: The host that requesters are told (that of --listen)",
-         "--port: The port for letters; logins take the next 256 (any free ports)",
-         "--deny: What workloads cannot reach (the link-local and private ranges, and Azure's "
-         "platform address)",
-         "--log-every: The window of a usage log (10m)",
-         "--patience: When a grant that nobody claims is closed (10m)",
-         "--runner: The sandbox program (coalition-run)",
+         COMMANDS_CARD_HELP,
+         "--images: An absolute directory or a URL with images under their hashes",
+         "--listen: The IPv4 address to listen on (default: 127.0.0.1)",
+         "--address: The address to advertise to requesters (default: that of --listen)",
+         "--port: The port for access requests; logins use the next 256 (default: any free ports)",
+         "--deny: An address range that workloads cannot reach (default: the link-local and "
+         "private ranges, and Azure's platform address)",
+         "--log-every: The period that each usage log covers (default: 10m)",
+         "--patience: Close a grant that nobody claims within this time (default: 10m)",
+         "--runner: The sandbox program (default: coalition-run)",
          "--dir: The runner's state (" COMPUTE_RUN_DIR ")",
          "--rail: A rail file; only paid grants start, and its account claims them", NULL}},
     {"compute register", COMMANDS_CARD_USAGE " [--tdx] [--scheme TEXT...]",
-     "Post one card, for a provider that runs workloads by other means.", "the fields of the card",
-     compute_tool_register,
+     "Publish an offer for a provider that runs workloads by other means.",
+     "the fields of the card", compute_tool_register,
      (const char *const[]){
-         COMMANDS_CARD_HELP, "--tdx: It can run TDX workloads; this also does `compute attest`",
-         "--scheme: A way in that it offers: a name, then perhaps a space and an address", NULL}},
+         COMMANDS_CARD_HELP, "--tdx: Offer TDX workloads; this also runs `compute attest`",
+         "--scheme: An access scheme: a name, optionally followed by a space and an address",
+         NULL}},
     {"compute attest", "COALITION --key FILE",
-     "Show the module a fresh quote of this machine, so that the card's TDX counts for a day.",
-     NULL, compute_tool_attest},
+     "Submit a fresh quote, which validates a TDX offer for a day.", NULL, compute_tool_attest},
     {"compute collateral", "COALITION --docs FILE...",
-     "Give the module the collateral by which it judges quotes.", "documents",
+     "Upload the collateral with which Compute verifies quotes.", "documents",
      compute_tool_collateral, (const char *const[]){COA_DOCS_HELP, NULL}},
     {"compute trust", "COALITION --key FILE [--root FILE] [--tcb STATUS...]",
-     "As the operator, set the root and the TCB statuses by which the module judges quotes.", NULL,
-     compute_tool_trust,
-     (const char *const[]){"--root: A root certificate, such as an emulator's (Intel's)",
-                           "--tcb: A TCB status that is accepted (those of [attest] without `tcb`)",
-                           NULL}},
-    {"compute deregister", "COALITION --key FILE [--provider ID]",
-     "Withdraw a provider's card; its grants stay valid.", NULL, compute_tool_deregister,
+     "Set the root and the TCB statuses that Compute accepts in quotes.\n"
+     "This needs the operator's key.",
+     NULL, compute_tool_trust,
      (const char *const[]){
-         "--provider: As the operator: another's card, by its id or the first 16 digits", NULL}},
+         "--root: A root certificate, such as an emulator's (default: Intel's)",
+         "--tcb: A TCB status that is accepted (default: those of [attest] without `tcb`)", NULL}},
+    {"compute deregister", "COALITION --key FILE [--provider ID]",
+     "Withdraw a provider's offer; its grants stay valid.", NULL, compute_tool_deregister,
+     (const char *const[]){
+         "--provider: As the operator: another provider's id, or its first 16 digits", NULL}},
     {0},
 };

@@ -166,19 +166,20 @@ static int command_claim(struct coa_tool *t)
 
 static const char *const options[] = {
     COA_DOCS_HELP,
-    "--quote: A binary quote that answers `fabric challenge` (default: ask and quote here)",
+    "--quote: A binary quote that answers `fabric challenge` (default: fetch the challenge and "
+    "quote this machine)",
     "--jwt: A token of one of the fabric's `issuers`",
-    "--receipt: What `broker ask --receipt` wrote, of one of the fabric's `brokers`", NULL};
+    "--receipt: A file from `broker ask --receipt`, issued by one of the fabric's `brokers`", NULL};
 
 const struct coa_command fabric_commands[] = {
     {"fabric collateral", "COALITION [ROLE] --docs FILE...",
-     "Give a fabric the collateral by which it judges quotes.", "documents", command_collateral,
+     "Upload the collateral with which a fabric verifies quotes.", "documents", command_collateral,
      options},
     {"fabric challenge", "COALITION [ROLE] --key FILE",
      "Print the report data that this key's next quote must carry.", "report_data",
      command_challenge, options},
     {"fabric claim", "COALITION [ROLE] [--quote FILE] [--jwt FILE] [--receipt FILE] --key FILE",
-     "Show a quote, a JWT or a broker's receipt, and get a card for this key.",
+     "Present a quote, JWT or receipt, and get a credential for your key.",
      "score_bps, valid_until_ms", command_claim, options},
     {0},
 };

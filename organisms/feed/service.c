@@ -114,8 +114,8 @@ static unsigned service_surfaces(const void *content, struct mk_surface_spec *re
 
 static const struct coa_command commands[] = {
     {"feed read", "ORGANISM [--once] [--settings FILE] [--counts]",
-     "Read a feed's source and print what would be committed.\nIt prints one JSON object a line. "
-     "Nodes run it by themselves.",
+     "Read a feed's source and print what would be committed.\n"
+     "It prints one JSON object per line. Nodes run this command automatically.",
      "Record; Depth; Logs; Pending; source, state, why", feed_read,
      (const char *const[]){"--once: Stop after the first item",
                            "--settings: A node's settings, for `resolve`, `headers` and `archive`",

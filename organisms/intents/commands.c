@@ -301,7 +301,7 @@ static const char *const options[] = {
     "--at-least: Route it only while the router's price is this or more",
     "--at-most: Route it only while the router's price is this or less",
     "--for: How long it may wait to be routed (default: 10m)",
-    "--nonce: Tells equal intents apart (default: random)",
+    "--nonce: Distinguishes otherwise equal intents (default: random)",
     "--order: An intent that is signed already, in hex; - is standard input",
     "--intent: The intent's id",
     "--target: The lattice that would fill it, by name or stable id",
@@ -309,7 +309,7 @@ static const char *const options[] = {
     NULL,
 };
 
-#define TERMS "[--at-least PRICE] [--at-most PRICE] [--for TIME] [--nonce N]"
+#define TERMS "[--at-least PRICE] [--at-most PRICE] [--for DURATION] [--nonce N]"
 
 const struct coa_command intents_commands[] = {
     {"intents sign", "COALITION [ROLE] --account ACCOUNT --leg LEG... " TERMS,
@@ -317,7 +317,7 @@ const struct coa_command intents_commands[] = {
      "lattice send FILE ORDER --raw`.",
      "intent, order", commands_sign, options, true},
     {"intents publish", "COALITION [ROLE] (--account ACCOUNT | --order HEX) [--leg LEG...] " TERMS,
-     "Give an intent with legs to the router.", "intent", commands_publish, options},
+     "Submit an intent with legs to the router.", "intent", commands_publish, options},
     {"intents where", "COALITION [ROLE] --intent ID",
      "Wait until an intent is routed, and print a line for each of its slots.",
      "lattice, member, slot", commands_where, options},
@@ -326,7 +326,8 @@ const struct coa_command intents_commands[] = {
     {"intents quote", "COALITION [ROLE] --intent ID --target LATTICE --amount N --key FILE",
      "Offer to fill an intent that has no legs.", "intent", commands_quote, options},
     {"intents withdraw", "COALITION [ROLE] --intent ID --key FILE",
-     "End an open intent.\nThe key is the one that published it, or the operator's.", "intent",
-     commands_withdraw, options},
+     "Withdraw an open intent.\n"
+     "The key is the one that published it, or the operator's.",
+     "intent", commands_withdraw, options},
     {0},
 };

@@ -29,8 +29,8 @@ static const char *const new_options[] = {
 static const char *const ceremony_options[] = {
     "-o: The file to write",
     "--key: This member's node key",
-    "--threshold: How many seats open a ciphertext (default: a majority)",
-    "--attempt: 1, and one more after each ceremony that failed",
+    "--threshold: How many key shares decrypt a ciphertext (default: a majority)",
+    "--attempt: The attempt's number: start at 1, and increase it after each failed key generation",
     NULL,
 };
 static const char *const send_options[] = {
@@ -42,35 +42,32 @@ static const char *const send_options[] = {
 
 static const struct coa_command commands[] = {
     {"lattice new",
-     "NAME -o DIR (--chain ID | --only ORGANISMS) [--rpc URL] "
-     "[--account ACCOUNT | --settlement ADDRESS] [--proposer ADDRESS] [--builder ADDRESS] "
-     "[--router FILE...] [--ledger FILE] [--endpoint URL | --listen ADDR | --relay RELAY] "
-     "[--beacon "
-     "URL] [--preset NAME] [--slot TIME] [--genesis "
-     "SECONDS] [--payload N] [--port N]",
-     "Make a lattice of one operator: keys, seats and all files.", "file", lattice_command_new,
+     "NAME -o DIR (--chain ID | --only ORGANISMS) [--rpc URL] [--account ACCOUNT | --settlement "
+     "ADDRESS] [--proposer ADDRESS] [--builder ADDRESS] [--router FILE...] [--ledger FILE] "
+     "[--endpoint URL | --listen ADDR | --relay RELAY] [--beacon URL] [--preset NAME] [--slot "
+     "DURATION] [--genesis SECONDS] [--payload N] [--port N]",
+     "Create a lattice with one operator: keys, key shares and files.", "file", lattice_command_new,
      new_options, true},
     {"lattice deal", "FILE ORGANISM --key NODE -o DEAL [--threshold K] [--attempt N]",
-     "Make this member's deal for the key of unseal or offer.\nHand the file to every other "
-     "member. It is not secret.",
+     "Create this member's contribution to the key of unseal or offer.\n"
+     "Send the file to every other member. It is not secret.",
      "ceremony, seat", lattice_command_deal, ceremony_options, true},
     {"lattice join", "FILE ORGANISM DEAL... --key NODE -o SEAT [--threshold K] [--attempt N]",
-     "Make this member's seat from all deals, and print the content's key.", "key",
+     "Combine all deals into this member's key share; print the public key.", "key",
      lattice_command_join, ceremony_options, true},
     {"lattice seat", "ORGANISM NUMBER -o SEAT",
-     "Draw the key of a zipnet server, or of a signer of tally or a ledger, and print its public "
-     "half.\nNUMBER is its "
-     "place in the content's sorted list, from 1.",
-     "public", lattice_command_seat, NULL, true},
-    {"lattice check", "FILE", "Print a lattice's ids, and check that its organisms fit.",
+     "Create a key for a zipnet server, or a signer of tally or a ledger.\n"
+     "This prints the public key. NUMBER is its position in the content's sorted list, from 1.",
+     "public", lattice_command_seat, (const char *const[]){"-o: The file to write", NULL}, true},
+    {"lattice check", "FILE", "Print a lattice's ids, and check that its organisms are consistent.",
      "stable_id, lattice_id, organisms, problems", lattice_command_check, NULL, true},
     {"lattice send", "FILE TX [--refund ADDRESS] [--cover ROUNDS] [--raw] [--timeout S]",
-     "Send a signed transaction, sealed and anonymously.\nTX is hex, or - for standard input. "
-     "Without --timeout it tries for 16 slots.",
+     "Send a signed transaction, encrypted and anonymously.\n"
+     "TX is hex, or - for standard input. Without --timeout it tries for 16 slots.",
      "slot, hash, attempts, crowd", lattice_command_send, send_options},
     {"lattice slot", "FILE [LATTICE] [SLOT]",
-     "Show how far a slot has come; by default the present one.\nLATTICE is its name in a "
-     "coalition file that has several.",
+     "Show the progress of a slot (default: the current one).\n"
+     "LATTICE is its name in a coalition file that has several.",
      "slot, stands_at, organisms", lattice_command_slot},
     {0},
 };

@@ -209,18 +209,19 @@ static const char *const options[] = {
 
 const struct coa_command ledger_commands[] = {
     {"ledger new", "FILE -o DIR [--port N]",
-     "Copy a ledger's file, and give it three members and signers of one operator.\nTheir secrets "
-     "are in DIR/seats.",
+     "Set up a ledger with three members and signers of one operator.\n"
+     "The ledger's file is copied into DIR, and the secrets are written to DIR/seats.",
      "file", ledger_command_new, options, true},
     {"ledger deploy", "FILE LEDGER --rpc URL --account ACCOUNT",
-     "Deploy an escrow for a ledger's signers, and print its address.\nFILE is a lattice's or its "
-     "tally's, and LEDGER the ledger's file.",
+     "Deploy an escrow for a ledger's signers, and print its address.\n"
+     "FILE is the file of a lattice or of its tally, and LEDGER is the ledger's file.",
      "escrow", commands_deploy, options, true},
     {"ledger show", "COALITION [ROLE] --intent ID [--max-age S]",
      "Show which legs of an intent have landed, and their refunds.",
      "seq, origin, complete, landed", commands_show, options},
     {"ledger claim", "COALITION [ROLE] --intent ID --rpc URL --account ACCOUNT",
-     "Have a chain's escrow pay an intent's refund to its user. Anybody may, once.",
+     "Pay an intent's refund to its user from a chain's escrow.\n"
+     "Anybody can do this, once.",
      "slot, hash, user, amount", commands_claim, options},
     {0},
 };

@@ -274,37 +274,40 @@ static const char *const options[] = {
     "--nonce: Posting again with the same key, nonce and terms changes nothing (default: random)",
     "--lot: The lot's id",
     "--poster: Withdraw all lots of this peer id",
-    "--entries: ITEM:DOLLARS, where ITEM is a quantity or an item's number; repeat it for each",
+    "--entries: ITEM:DOLLARS, where ITEM is a quantity or an item's number; may be repeated",
     "--salt: 64 hex digits that hide the bid (default: derived from the key)",
-    "--wait: Wait for the opening, for at most --timeout",
+    "--wait: Wait until bids can be revealed, for at most --timeout",
     "--with: The other party's peer id",
-    "--evidence: What shows the payment: an id, or a text that is hashed",
+    "--evidence: Evidence of the payment: an id, or a text that is hashed",
     NULL};
 
 const struct coa_command market_commands[] = {
     {"market post",
      "COALITION [ROLE] (--for DURATION | --closes TIME) [--units N] [--reserve DOLLARS] "
      "[--reverse] [--about TEXT] [--nonce N] --key FILE",
-     "Post a lot.", "lot", command_post, options},
+     "Open an auction.", "lot", command_post, options},
     {"market withdraw", "COALITION [ROLE] (--lot ID | --poster PEER) --key FILE",
-     "Withdraw a lot, or all lots of one key.\nThe poster may until a lot closes, and the market's "
-     "operator until it is cleared. Its bids are dropped.",
+     "Withdraw a lot, or all lots of one key.\n"
+     "The poster can withdraw a lot until it closes, and the market's operator until it is "
+     "cleared. Its bids are dropped.",
      "withdrawn", command_withdraw, options},
     {"market envelope", "COALITION [ROLE] --lot ID --entries ENTRY... [--salt HEX] --key FILE",
-     "Commit to a sealed bid.\nOnly its hash is sent. Open it with `market bid --wait` and the "
-     "same entries, or the key is benched.",
+     "Commit to a sealed bid.\n"
+     "Only the bid's hash is sent. Reveal the bid with `market bid --wait` and the same entries, "
+     "or your key is temporarily barred from bidding.",
      "lot", command_envelope, options},
     {"market bid", "COALITION [ROLE] --lot ID --entries ENTRY... [--salt HEX] [--wait] --key FILE",
-     "Bid on a lot, or open an envelope.", "lot", command_bid, options},
+     "Bid on a lot, or reveal a sealed bid.", "lot", command_bid, options},
     {"market settle", "COALITION [ROLE] --lot ID --with PEER [--evidence TEXT] --key FILE",
      "Confirm a payment as its payee, or claim it as its payer.", "lot", command_settle, options},
     {"market records", "COALITION [ROLE] [--lot ID]",
-     "Print the bids and awards of cleared lots, one JSON object a line.\nWith --lot it waits for "
-     "that lot. `coalition check clearing` reads the output.",
+     "Print the bids and awards of cleared lots as JSON lines.\n"
+     "With --lot it waits for that lot. `coalition check clearing` reads the output.",
      "lot, clearing, bound, posted, cleared", market_command_records, options},
     {"check clearing", "RECORD...",
-     "Clear lots again and compare the awards.\nEach RECORD is a file from `coalition market "
-     "records`; - is standard input. The status is 1 if an outcome does not follow from its bids.",
+     "Recompute auction results, and compare the awards.\n"
+     "Each RECORD is a file from `coalition market records`; - is standard input. The exit status "
+     "is 1 if an outcome does not follow from its bids.",
      "lot, verdict, reason", market_command_check, .offline = true},
     {0},
 };

@@ -10,7 +10,7 @@
 static const char *const contract_options[] = {HELP_RPC, HELP_ACCOUNT, NULL};
 static const char *const relay_options[] = {
     HELP_RPC, HELP_ACCOUNT, "--contract: The address that `oracle contract` printed",
-    "--once: Submit the newest report, without retries, and end", NULL};
+    "--once: Submit the newest report without retries, and exit", NULL};
 
 static const struct coa_command commands[] = {
     {"oracle contract", "ORGANISM PAIR --rpc URL --account ACCOUNT",
@@ -21,7 +21,8 @@ static const struct coa_command commands[] = {
      chains_command_relay, relay_options},
     {"check light-client", "DIR",
      "Verify stored Ethereum light client data.\n"
-     "DIR holds case.json and the messages. A .json file in its place holds storage proofs.",
+     "DIR contains case.json and the messages. To verify storage proofs, give a .json file "
+     "instead.",
      "verdict, updates, finalized_slot, finalized_root, optimistic_slot, optimistic_root, "
      "block_number, state_root, slots",
      chains_command_check, .offline = true},

@@ -18,8 +18,8 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
 
 static const struct coa_command commands[] = {
     {"oracle read", "ORGANISM [--once] [--settings FILE] [--chain FILE] [--counts]",
-     "Read a price oracle's sources and print their quotes.\nIt prints one JSON object a line. "
-     "Nodes run it by themselves.",
+     "Read a price oracle's sources and print their quotes.\n"
+     "It prints one JSON object per line. Nodes run this command automatically.",
      "round, time_ms, evidence, quotes; close; source, state, why", price_oracle_read,
      (const char *const[]){"--once: Print one round and fail unless every source gave a quote",
                            "--settings: A node's settings, for `resolve` and `headers`",
@@ -33,19 +33,19 @@ static const struct coa_command commands[] = {
     {"oracle serve", "ORGANISM --listen ADDR",
      "Serve verified prices to clients of Pyth's Hermes API.", "url", price_oracle_serve,
      (const char *const[]){"--listen: HOST:PORT; port 0 picks one", NULL}},
-    {"check frames", "FILE --venue V [--scale N] [--age-limit TIME]",
+    {"check frames", "FILE --venue V [--scale N] [--age-limit DURATION]",
      "Show how an exchange's captured messages are read.\nEach line of FILE is {\"recv_ts\": unix "
      "time, \"raw\": message}.",
      "line, verdict, why, symbol, mantissa", price_oracle_check_frames,
      (const char *const[]){"--venue: binance, coinbase, kraken or kraken-v1",
-                           "--scale: Decimals of a price (default 10)",
+                           "--scale: Decimals of a price (default: 10)",
                            "--age-limit: Refuse messages that were older on arrival, such as 5s",
                            NULL},
      true},
     {"check ticks", "FILE",
-     "Compute the ticks that a policy makes of quotes.\nFILE holds JSON objects with `quotes`, and "
-     "optionally `weights`, `policy`, `k`, `floor_bps`, `min_sources`, `fresh_sources` and the "
-     "expected `tick`.",
+     "Compute price ticks from quotes under a policy.\n"
+     "FILE holds JSON objects with `quotes`, and optionally `weights`, `policy`, `k`, `floor_bps`, "
+     "`min_sources`, `fresh_sources` and the expected `tick`.",
      "case, verdict, tick", price_oracle_check_ticks, NULL, true},
     {0},
 };

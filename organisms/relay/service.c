@@ -38,8 +38,9 @@ static const char *const proposer_options[] = {
 };
 static const struct coa_command commands[] = {
     {"lattice proposer", "FILE --rpc URL --account ACCOUNT [--listen ADDR]",
-     "Play the chain's proposer, for trials.\nOnce a slot it has the node mine the lattice's block "
-     "or, without one, what is pending. It runs until Ctrl-C.",
+     "Act as the chain's proposer, for testing.\n"
+     "In each slot, this makes the node mine the lattice's block, or else the pending "
+     "transactions. It runs until Ctrl-C.",
      "slot, number, txs, lattice", relay_command_proposer, proposer_options, true},
     {0},
 };

@@ -71,16 +71,16 @@ static int command_ranks(struct coa_tool *t)
     return 0;
 }
 
-static const char *const staff_options[] = {"--peers: A key of the staff; repeat it for each",
-                                            "--none: Have no staff", NULL};
+static const char *const staff_options[] = {"--peers: A key of the staff; may be repeated",
+                                            "--none: Clear the list", NULL};
 
 const struct coa_command reputation_commands[] = {
     {"reputation ranks", "COALITION [ROLE]", "Print the scores and ranks of the last round.",
      "seq, at_ms, staff, entries", command_ranks},
     {"reputation staff", "COALITION [ROLE] (--peers PEER... | --none) --key FILE",
-     "Name the keys that have a full score without earning it.\nThe committee of an organism that "
-     "this reputation gates needs such cards. The list replaces the one before. The key is that of "
-     "the reputation's operator.",
+     "Set the keys that get a full score without earning it.\n"
+     "If an organism requires this reputation, its own committee must be staff. The list replaces "
+     "the previous one. This needs the key of the reputation's operator.",
      "peers", command_staff, staff_options},
     {0},
 };

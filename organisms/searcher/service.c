@@ -150,7 +150,7 @@ static const char *const options[] = {
     "--maker: Be a market maker between the wrapped coin and this token",
     "--oracle: The file of an oracle, for a maker's quotes and the cost of machines",
     "--pair: The oracle's price of the coin (default: ETH/USDC; a maker must name it)",
-    "--share: The part of a trade's gain that it bids (default: 0.9)",
+    "--share: The fraction of a trade's profit to bid (default: 0.9)",
     "--policy: two-pools, the reference, or exec:COMMAND, which a bot runs in its directory",
     "--loss: Wei that it may lose in 7,200 slots (default: a tenth of a coin)",
     "--mission: One sentence for its constitution",
@@ -162,10 +162,10 @@ static const char *const options[] = {
     "--force: Promote the candidate although no experiment has adopted it",
     "--http: Serve status and metrics on this HOST:PORT",
     "--log: text (default) or json",
-    "--token: Another token than the wrapped coin",
-    "--amount: In the token's least units (default: all)",
-    "--base-fee: Wei for a unit of gas (default: a kept view's own, else 0)",
-    "--dir: Where it keeps its keys and its log; made at the first start",
+    "--token: The token (default: the wrapped coin)",
+    "--amount: The amount, in the token's smallest units (default: all)",
+    "--base-fee: Wei per unit of gas (default: that of the recorded view, or 0)",
+    "--dir: The directory for keys and the log; created at the first start",
     NULL,
 };
 
@@ -174,36 +174,37 @@ static const struct coa_command commands[] = {
      "FILE -o DIR --rpc URL --account ACCOUNT --wrapped ADDRESS [--pool ADDRESS...] [--share PART] "
      "[--policy POLICY] [--maker TOKEN] [--oracle FILE] [--pair PAIR] [--contract ADDRESS] [--loss "
      "WEI] [--mission TEXT] [--successor WHO] [--name NAME] [--listen ADDRESS] [--beside NODE]",
-     "Make a bot for the lattice of FILE: its contract, keys and files.", "node, contract",
+     "Create a bot for a lattice: its contract, keys and files.", "node, contract",
      searcher_command_new, options, true},
     {"searcher run", "NODE [--policy POLICY] [--http ADDRESS] [--log FORMAT]",
      "Run a bot until SIGINT or SIGTERM.\nNODE is its node file or its directory.", NULL,
      searcher_command_run, options, true},
     {"searcher gateway", "NODE --listen ADDRESS [--http ADDRESS] [--log FORMAT]",
-     "Run a bot that bids with the bundles of stock searchers.\nIt serves eth_sendBundle, "
-     "eth_cancelBundle, eth_callBundle and mev_sendBundle to the `signers` of its settings.",
+     "Run a bot that bids with bundles from existing searcher software.\n"
+     "It serves eth_sendBundle, eth_cancelBundle, eth_callBundle and mev_sendBundle to the "
+     "`signers` of its settings.",
      NULL, searcher_command_run, options, true},
     {"searcher show", "FILE",
-     "Print a bot's gain, its budget and what it did last.\nFILE is its directory, coalition file "
-     "or organism file.",
+     "Print a bot's profit, budget and latest actions.\n"
+     "FILE is its directory, coalition file or organism file.",
      "slots, observation, intent, budget, experiment, quote, fill, landed, gain, first_nonce, "
      "unreported",
      searcher_command_show},
     {"searcher withdraw", "NODE [--token ADDRESS] [--amount UNITS]",
-     "Move gains or inventory from a bot's contract to its account.", "amount, tx",
+     "Move profits or inventory from a bot's contract to its account.", "amount, tx",
      searcher_command_withdraw, options, true},
     {"searcher decide", "[--policy POLICY]",
-     "Run a policy as a filter: lines of views in, answers out.", NULL, searcher_command_decide,
-     options, true},
+     "Run a policy on market views from standard input, one per line.", NULL,
+     searcher_command_decide, options, true},
     {"searcher backtest",
      "DIR [--policy POLICY] [--share PART] [--wrapped ADDRESS] [--base-fee WEI]",
-     "Ask a policy about kept views, or about the swaps of past blocks.",
+     "Test a policy on recorded market views or past blocks' swaps.",
      "slot, view, answer; or block, token, pools, best, after_swap, trade, at_end, pay",
      searcher_command_backtest, options, true},
     {"searcher candidate",
      "NODE -o DIR [--share PART] [--policy POLICY] [--operator KEY] [--name NAME] [--listen "
      "ADDRESS]",
-     "Copy a bot as a shadow, to try another strategy without bidding.", "node, contract",
+     "Copy a bot to try another strategy without bidding.", "node, contract",
      searcher_command_candidate, options, true},
     {"searcher promote", "NODE [--operator KEY] [--force]",
      "Make a running bot's adopted candidate its next deployment.", "deployment, version",
@@ -213,11 +214,13 @@ static const struct coa_command commands[] = {
      "stream `quotes`.",
      "data, cost", searcher_command_fill, options, true},
     {"searcher judge", "FILE [--dir DIR] [--name NAME] [--listen ADDRESS]",
-     "Ask and answer, for a reputation, what each slot of a lattice will sell for.",
+     "Publish and resolve forecast questions on a lattice's slot prices.\n"
+     "A reputation uses them to score forecasters.",
      "seq, question, event", searcher_command_judge, options, true},
     {"searcher forecast", "FILE [--dir DIR] [--name NAME] [--listen ADDRESS]",
-     "Forecast the questions of the judge whose judge.toml is FILE.", "seq, question, p, cites",
-     searcher_command_forecast, options, true},
+     "Forecast the questions of `searcher judge`.\n"
+     "FILE is the judge.toml that it wrote.",
+     "seq, question, p, cites", searcher_command_forecast, options, true},
     {"searcher practice", "",
      "Run a local chain with two pools, a lattice and orders, until Ctrl-C.\nIt prints the command "
      "that makes a bot for it, and needs anvil and Python 3.11.",

@@ -202,7 +202,8 @@ const struct coa_command tally_commands[] = {
      "Deploy a settlement contract for tally's signers, and print its address.", "settlement",
      commands_deploy, options, true},
     {"lattice settle", "FILE SLOT --rpc URL --account ACCOUNT",
-     "Have the contract pay a slot's refunds. Anybody may, once.", "slot, hash, payments",
-     commands_settle, options},
+     "Pay a slot's refunds from the settlement contract.\n"
+     "Anybody can do this, once.",
+     "slot, hash, payments", commands_settle, options},
     {0},
 };

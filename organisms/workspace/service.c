@@ -32,10 +32,11 @@ static int service_evict(struct coa_tool *t)
 }
 
 static const char *const evict_help[] = {"--key: The operator's key", NULL};
-static const struct coa_command commands[] = {{"workspace evict", "ORGANISM PEER --key FILE",
-                                               "End a key's holds and remove its artifacts.", NULL,
-                                               service_evict, evict_help},
-                                              {0}};
+static const struct coa_command commands[] = {
+    {"workspace evict", "ORGANISM PEER --key FILE",
+     "Release a key's file reservations, and remove its artifacts.", NULL, service_evict,
+     evict_help},
+    {0}};
 
 static const struct workspace_content defaults = {
     .keep = 7 * COA_DAY_MS, .mail_kib = MAIL_KIB_MAX, .artifacts_mib = 512, .quota_mib = 192};

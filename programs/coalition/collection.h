@@ -19,8 +19,6 @@ struct mk_str datum_word(const struct mk_type *t, struct mk_bytes b, struct mk_a
 /** The write that words mean, words[0] its name. A status, after a complaint. */
 int op_parse(struct mk_op *ret, const struct mk_surface_spec *spec, const char *const *words,
              unsigned n, struct mk_arena *arena);
-/** Lines that tell which there are. */
-extern const char op_help[];
 
 /** What options say of a surface that no file declares, and of a write to it. */
 struct surface_words {

@@ -1,4 +1,4 @@
-# One binary; a command is one file cmd_<name>.c and a line in main.c's table.
+# One binary; help/README.md says how to add a command.
 coalition_src = files('main.c')
 coalition_src += files('audit/check_eventlog.c', 'audit/check_history.c', 'audit/check_jwt.c',
   'audit/check_conflict.c', 'audit/check_proof.c', 'audit/check_tdx.c', 'audit/cmd_check.c', 'audit/cmd_replay.c',
@@ -15,7 +15,7 @@ coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_d
   'files/cmd_handshake.c', 'files/cmd_id.c', 'files/cmd_key.c', 'files/cmd_new.c', 'files/cmd_organism.c',
   'files/cmd_services.c', 'files/cmd_verify.c', 'files/verify_keys.c')
 coalition_src += files('image/boot.c', 'image/boot_child.c', 'image/boot_console.c', 'image/boot_input.c', 'image/check.c')
-coalition_src += files('image/assemble.c', 'image/build.c', 'image/cmd_image.c', 'image/contents.c',
+coalition_src += files('image/assemble.c', 'image/build.c', 'image/contents.c',
   'image/debian.c', 'image/gather.c', 'image/kernel.c', 'image/measure.c', 'image/verify.c')
 coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c', 'node/components.c',
   'node/host_file.c', 'node/host_settings.c', 'node/init.c', 'node/node_log.c', 'node/releases.c')
@@ -33,6 +33,17 @@ coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c')
 coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/emit.c', 'up/supervise.c', 'up/up_advice.c',
   'up/up_dir.c', 'up/up_lattices.c', 'up/up_lay_out.c', 'up/up_members.c', 'up/up_nodes.c',
   'up/up_operators.c', 'up/up_parts.c', 'up/up_seats.c', 'up/up_tickets.c')
+coalition_src += files('cli/arguments.c', 'cli/catalog.c', 'cli/cmd_help.c', 'cli/commands.c', 'cli/help.c',
+  'cli/help_page.c', 'cli/suggest.c')
+foreach symbol, texts : {
+  # In the order of `coalition --help`.
+  'help_files': files('help/agents.txt', 'help/run.txt', 'help/data.txt', 'help/administer.txt', 'help/files.txt',
+                      'help/services.txt', 'help/ethereum.txt', 'help/general.txt'),
+  'completion_files': files('help/completion.bash', 'help/completion.fish', 'help/completion.zsh'),
+}
+  coalition_src += custom_target(output: symbol + '.c', input: texts,
+    command: [python, embed, '@OUTPUT@', symbol, meson.current_source_dir() / 'help', '@INPUT@'])
+endforeach
 # What `coalition new organism` writes.
 starter_templates = []
 foreach name : ['README.md', 'commands.c', 'driver.c', 'example.toml', 'machine.c', 'meson.build',

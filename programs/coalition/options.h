@@ -16,17 +16,18 @@ struct cli_option {
     const char *name;  /* without dashes; NULL: it has only a letter */
     char letter;       /* 0: none */
     const char *value; /* the value's name in the help; NULL: it takes none */
-    const char *help;
+    const char *help; /* begins with "issue, request: " if only those verbs use it */
 
     bool *given;
     const char **text; /* lent from argv; with count, an array of max */
     unsigned *count;   /* the option may be repeated, up to max times */
     uint64_t *number;  /* from min to max */
-    uint32_t *ms;      /* a duration: 10, 10s or 500ms */
+    uint32_t *ms;      /* a duration: 500ms, 5m or a number of seconds; at most an hour */
     /** Any other kind of value. It is called before count is increased. */
     void (*take)(const struct cli_option *o, const char *value);
     void *to; /* for take */
     uint64_t min, max;
+    uint64_t unit_ms; /* number counts these, and may also be written as a duration */
 
     bool required; /* of an option with text */
     bool hidden;   /* from the help */
@@ -46,7 +47,6 @@ struct words {
 
 struct syntax {
     const char *usage;                /* the arguments; one line for each form */
-    const char *about;                /* text after "\v" is printed below the options */
     const struct cli_option *options; /* may be NULL */
     const char *json;                 /* the help of --json; NULL: it has none */
     const char *const *verbs;         /* what the first argument may be; ends with NULL */
@@ -59,19 +59,30 @@ struct syntax {
 /** Fills ret and the options' variables, in the order of argv. argv[0] names the command. --help
  * ends the program with 0. */
 void parse_command(struct words *ret, const struct syntax *s, int argc, char **argv);
+/** The same for a caller with further checks: it also returns under `help --check`. */
+void parse_options(struct words *ret, const struct syntax *s, int argc, char **argv);
 /** What parse_command() does with each option that it meets. */
 void option_store(const struct cli_option *o, const char *value);
 /** Did the command line have --timeout? */
 bool timeout_was_given(void);
 /** Reports a mistake in the command line that was parsed last, and exits with 2. */
 void wrong_usage(const char *fmt, ...) __attribute__((noreturn, format(printf, 1, 2)));
+/** wrong_usage() for a verb that does not exist, with a suggestion or else the expected verbs. */
+void wrong_verb(const char *typed, const char *expected) __attribute__((noreturn));
 /** wrong_usage() unless there are least to most arguments. */
 void expect_words(const struct words *w, unsigned least, unsigned most, const char *usage);
 
 /** The whole text as a decimal number: 0 or MK_EMALFORMED. */
 int parse_u64(uint64_t *ret, const char *text, uint64_t max);
-/** "10" (seconds), "10s" or "500ms"; at most an hour. */
-int parse_timeout(uint32_t *ret_ms, const char *text);
+
+#define SECOND_MS UINT64_C(1000)
+#define HOUR_MS (3600 * SECOND_MS)
+/** A duration as files write it ("500ms", "1h30m"), or a number of unit_ms. With unit_ms 0 the only
+ * such number is 0. Returns 0 or MK_EMALFORMED. */
+int parse_duration(uint64_t *ret_ms, const char *text, uint64_t unit_ms);
+/** The value of --name as a decimal number of unit_ms, or wrong_usage(). Seconds are rounded up;
+ * larger units must be whole. */
+const char *option_in_units(const char *name, const char *value, uint64_t unit_ms);
 
 /* --- options of the commands that connect to a committee ------------------------------------- */
 
@@ -93,9 +104,11 @@ struct reach {
 /** A `take` that appends to an array of struct mk_str. */
 void option_take_str(const struct cli_option *o, const char *value);
 
+#define HELP_FRESH_KEY "Connect with this key (default: a temporary key; to read through an agent directory, the agent's)"
+
 /* clang-format off */
 #define OPTIONS_IDENTITY(r) \
-    {"key", 'k', "FILE", "Connect with this key (default: a fresh one)", .text = &(r)->key}, \
+    {"key", 'k', "FILE", HELP_FRESH_KEY, .text = &(r)->key}, \
     OPTIONS_CREDENTIALS(r)
 #define OPTIONS_CREDENTIALS(r) \
     {"ticket", 0, "FILE", "Present this ticket; may be repeated", \
@@ -105,12 +118,12 @@ void option_take_str(const struct cli_option *o, const char *value);
     {"through", 0, "ADDR", "Read through this replica, <peer hex>@host:port; may be repeated", \
      .take = option_take_str, .to = (r)->through, .count = &(r)->n_through, .max = THROUGH_MAX}
 #define OPTION_AGE(r) \
-    {"max-age", 0, "S", "Refuse a certificate older than S seconds", .ms = &(r)->max_age_ms}
+    {"max-age", 0, "S", "Refuse a certificate older than this", .ms = &(r)->max_age_ms}
 #define OPTION_TRACE(r) \
     {"trace", 0, NULL, "Print when each member logged, synced, committed, applied and certified " \
      "the write", .given = &(r)->trace}
 #define OPTION_TIMEOUT(r, what) \
-    {"timeout", 't', "S", "Seconds to wait for " what " (default: 10)", .ms = &(r)->timeout_ms}
+    {"timeout", 't', "S", "How long to wait for " what " (default: 10s)", .ms = &(r)->timeout_ms}
 /* clang-format on */
 
 #endif

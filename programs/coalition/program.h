@@ -1,10 +1,10 @@
 /* program.h - what the commands of `coalition` share: the table, the exit statuses, how
  * they complain, how they read files.
  *
- * A command is one file cmd_<name>.c with one entry in main.c's table. It parses its
- * options by a table (options.h), prints facts on standard output (one JSON object
- * with --json), and errors on standard error as one line: what, where, which rule,
- * what would be right. */
+ * A command is one file cmd_<name>.c with a row in cli/commands.c and a text in help/. It parses
+ * its options by a table (options.h), prints facts on standard output (one JSON object with
+ * --json), and errors on standard error as one line: what, where, which rule, what would be right.
+ */
 #ifndef PROGRAMS_PROGRAM_H
 #define PROGRAMS_PROGRAM_H
 
@@ -30,11 +30,9 @@ enum status {
 
 struct command {
     const char *name;
-    const char *summary;               /* one line for `coalition --help` */
     int (*run)(int argc, char **argv); /* argv[0] is "coalition <name>"; a status */
 };
 
-/* One a file, in the order of main.c's table. */
 int cmd_id(int argc, char **argv);
 int cmd_derive(int argc, char **argv);
 int cmd_stable_id(int argc, char **argv);
@@ -69,8 +67,9 @@ int cmd_watch(int argc, char **argv);
 int cmd_backup(int argc, char **argv);
 int cmd_restore(int argc, char **argv);
 int cmd_replay(int argc, char **argv);
-int cmd_check(int argc, char **argv);
-int cmd_image(int argc, char **argv);
+int cmd_help(int argc, char **argv);
+int cmd_completion(int argc, char **argv);
+int cmd_version(int argc, char **argv);
 int cmd_emulator(int argc, char **argv);
 int cmd_services(int argc, char **argv);
 int cmd_new(int argc, char **argv);

@@ -1,4 +1,4 @@
-/* service_commands.h - the commands that services add (coalition/tool.h): listing them, and parsing
+/* service_commands.h - the commands that services add (coalition/tool.h): parsing
  * a command line for one. Commands whose names begin with the same word are a family. */
 #ifndef PROGRAMS_SERVICE_COMMANDS_H
 #define PROGRAMS_SERVICE_COMMANDS_H
@@ -11,16 +11,12 @@
 /** A command line that fits its command. */
 struct service_call {
     const struct coa_command *command;
-    const char *family; /* "coalition atlas" */
+    const char *family; /* "coalition atlas get", for messages */
     struct usage usage;
     struct reach reach;
     bool json;
 };
 
-/** Prints a line of help for each command whose name begins with prefix, which is left out. */
-void service_commands_list(const char *prefix, int width);
-/** How many of these words, from the first on, begin the name of some command. */
-unsigned service_commands_match(int argc, char **argv);
 /** Parses and runs one; argv[0] is its family's word. A status. */
 int service_commands_run(int argc, char **argv);
 /** Runs a parsed one (service_tool.c). A status. */

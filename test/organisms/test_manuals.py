@@ -71,7 +71,7 @@ def examples(_):
 
 def commands(_):
     """each command is listed once, and its help has every option of its usage"""
-    listing = run('--help')[1]
+    listing = run('help', '--all')[1]
     for name, usage in {c['name']: c['usage'] for s in SERVICES for c in s['commands']}.items():
         assert len(re.findall(rf'^  {name} +[^ a-z]', listing, re.M)) == 1, name
         status, text, lines = run(*name.split(), '--help')

@@ -3,6 +3,7 @@
 program_tests = {
   'attest': [coalition_exe],
   'care': [coalition_exe],
+  'catalog': [coalition_exe],
   'check': [coalition_exe],
   'handshake': [coalition_exe],
   'mistakes': [coalition_exe],

@@ -125,19 +125,19 @@ def both_names(folder):
 
 def man_pages(folder):
     """each command and service has a man page with its options"""
-    for name in re.findall(r'^  ([a-z-]+) ', must(only('bin/coalition'), '--help'), re.M):
-        only(f'share/man/man1/coalition-{name}.1')
-    for name, option in ('atlas', 'successor'), ('check-tdx', 'collateral'), ('collection-txn', 'else'):
+    for name in re.findall(r'^  (.+?)  ', must(only('bin/coalition'), 'help', '--all'), re.M):
+        only(f'share/man/man1/coalition-{name.replace(" ", "-")}.1')
+    for name, option in ('atlas-publish', 'successor'), ('check-tdx', 'collateral'), ('collection-txn', 'else'):
         with open(only(f'share/man/man1/coalition-{name}.1'), encoding='utf-8') as f:
             assert re.search(rf'^\.B .*-{option}', f.read(), re.M), name
 
 
 def completion(folder):
     """bash completes commands, verbs and options, and leaves files to itself"""
-    script = '. "$0"; COMP_WORDS=(coalition "$@"); COMP_CWORD=$#; _coalition; echo "${COMPREPLY[@]}"'
+    script = '. "$0"; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _coalition; echo "${COMPREPLY[@]}"'
     for typed, wanted in {'atl': 'atlas', 'atlas pu': 'publish', 'atlas list ': '', 'up ': '',
                           'up map.toml --di': '--dir', 'collection lease gr': 'grant'}.items():
-        got = must('bash', '-c', script, only('**/completions/coalition'), *typed.split(' '))
+        got = must('bash', '-c', script, only('**/completions/coalition'), only('bin/coalition'), *typed.split(' '))
         assert got.strip() == wanted, (typed, got)
 
 

@@ -35,7 +35,7 @@ def usage(folder):
             refused(2, hint, command)
         status, out, lines = run(command, '--help')
         assert (status, lines) == (0, []) and out.startswith('Usage: coalition ' + command), command
-    refused(2, 'a check is missing; `coalition check --help`', 'check')
+    refused(2, 'a command is missing; `coalition check --help`', 'check')
     for what in ('tdx', 'eventlog', 'jwt', 'history'):
         refused(2, f'see `coalition check {what} --help`', 'check', what)
     refused(2, '--dir needs a value', 'up', SUPERCHAIN, '--dir')
@@ -130,14 +130,15 @@ def hints(folder):
                            ('stream', 'tail or publish')):
         refused(2, f'no command "foo"; expected {words}; see `coalition {command} --help`',
                 command, 'foo', SUPERCHAIN, 'a', *(['b'] if command != 'atlas' else []))
-    atlas = 'see `coalition atlas --help`'
+    atlas = 'see `coalition atlas get --help`'
     refused(2, atlas, 'atlas', 'get', SUPERCHAIN)
     refused(2, atlas, 'atlas', 'get', SUPERCHAIN, 'ab')
     run('key', 'new', f'{folder}/hints.key')  # the word may be a role, so the file and the key are read
-    refused(2, atlas, 'atlas', 'publish', SUPERCHAIN, '--member', 'ab', '--key', f'{folder}/hints.key')
+    refused(2, 'see `coalition atlas publish --help`', 'atlas', 'publish', SUPERCHAIN, '--member', 'ab',
+            '--key', f'{folder}/hints.key')
     refused(2, 'none: No such file', 'atlas', 'publish', SUPERCHAIN, '--member', 'ab' * 20, '--key', none)
-    refused(2, 'see `coalition map --help`', 'map', 'get', SUPERCHAIN, 'atlas', 'cards')
-    refused(2, '`coalition stream --help`', 'stream', 'publish')
+    refused(2, 'see `coalition map get --help`', 'map', 'get', SUPERCHAIN, 'atlas', 'cards')
+    refused(2, '`coalition stream publish --help`', 'stream', 'publish')
     refused(2, '`coalition deploy --help`', 'deploy', SUPERCHAIN, '--component', 'x', '--key', none,
             '-o', none)
     refused(2, '`coalition stable-id --help`', 'stable-id', 'a|b')

@@ -236,19 +236,24 @@ static const char *const command_options[] = {
     "--file: A file with the body; - is standard input",
     "--signature: The signature, in hex",
     "--floor: The level of attestation that each signer must have, as 2 or tdx-remote",
-    "--deadline: Seconds that a request stays open, up to 600",
-    "--keys: Of a validator's signer, make keys until it holds so many; needs the operator's --key",
-    "--need: Of several signers, wait for so many (default 1)",
-    "--follow: Go on with new items",
-    "--outcome: Only what counted for the signers of the outcome with this seq",
-    "--overlap: How long both generations sign (default 1h)",
+    "--deadline: How long a request stays open, up to 10m",
+    "--keys: For a validator's signer, generate keys until it has N; needs the operator's --key",
+    "--need: With several signers, wait for K signatures (default: 1)",
+    "--follow: Keep printing new items",
+    "--outcome: Show only the quotes of the signers of this outcome",
+    "--overlap: How long both generations sign (default: 1h)",
     "--node: The provider's node file, whose settings have a `card`",
-    "--listen: Where to serve (default 127.0.0.1:9000); whoever reaches it gets signatures",
+    "--listen: Where to serve (default: 127.0.0.1:9000); whoever reaches it gets signatures",
     "--genesis-fork: GENESIS_FORK_VERSION, for registrations on a chain that does not state it",
     "--password-file: A file whose first line is the password",
+    NULL,
+};
+static const char *const command_share_options[] = {
+    "--key: The node's key",
+    "--password-file: A file whose first line is the password",
     "--key-file: The `key_file` of the member's settings",
-    "--new-password-file: Lock it with this password",
-    "--new-key-file: Lock it with this file's bytes",
+    "--new-password-file: Encrypt the share with the password in this file",
+    "--new-key-file: Encrypt the share with this file's bytes",
     NULL,
 };
 
@@ -257,7 +262,7 @@ static const char *const command_guest_options[] = {
     COMMAND_SIGNER_HELP,
     "--signer-key: The `key` that this file must have; state it if the host supplies the file",
     "--name: The name that it was sealed under, if FILE has another or is - for standard input",
-    "--label: Which of the image's keys",
+    "--label: The label that selects one of the image's keys",
     "-o: Write the secret to this new file, which should be in memory",
     "--raw: Write the key's 32 bytes instead of a key file",
     NULL,
@@ -271,10 +276,11 @@ static const char *const command_guest_options[] = {
 
 const struct coa_command signer_commands[] = {
     {"signer create", "ORGANISM [--keys N]",
-     "Wait until the members have generated the key, and write it into the file.\nThe members must "
-     "run the keyless file. With the operator's --key, its twin is retired.",
+     "Wait for key generation, and write the public key into the file.\n"
+     "The members must be running the file without a key. With the operator's --key, that keyless "
+     "deployment is then retired.",
      COMMAND_KEY_FACTS, signer_cmd_create, command_options},
-    {"signer keys", "ORGANISM", "List the public keys of a validator's signer, the file's first.",
+    {"signer keys", "ORGANISM", "List a validator signer's public keys, starting with the file's.",
      "key", signer_cmd_keys},
     {"signer request", "ORGANISM... " COMMAND_BODY " [--floor L] [--deadline S] [--need K]",
      "Ask for a signature, verify it, and print it.", "signature, key, request, level, epoch",
@@ -284,70 +290,75 @@ const struct coa_command signer_commands[] = {
     {"signer reshare", "ORGANISM --key FILE", "Give the members new shares of the same key.",
      COMMAND_KEY_FACTS, signer_cmd_reshare},
     {"signer rotate", "ORGANISM --key FILE [--overlap DURATION]",
-     "Make the next generation's key, then retire this one.", COMMAND_KEY_FACTS, signer_cmd_rotate,
+     "Generate the next key, then retire the current one.", COMMAND_KEY_FACTS, signer_cmd_rotate,
      command_options},
     {"signer carry", "OLD NEW --key FILE...",
-     "Retire a signer for good and move its key to another committee.\nThe old members deal only "
-     "if their settings name NEW as `successor`. Give the key of NEW's operator first, then that "
-     "of OLD's.",
+     "Retire a signer permanently, and move its key to another committee.\n"
+     "The old members transfer their shares only if their settings name NEW as `successor`. Give "
+     "the key of NEW's operator first, then that of OLD's.",
      COMMAND_KEY_FACTS, signer_cmd_carry},
     {"signer import", "ORGANISM KEYSTORE [--password-file FILE]",
-     "Deal an existing key to the members.\nKEYSTORE is an EIP-2335 keystore, 64 hex digits or a "
-     "key file. The first run writes the public key into ORGANISM. Start the members, then run it "
-     "again with the operator's --key. For validators it may be a folder of keystores (*.json) and "
-     "keys (*.hex); run it again to go on or to add more.",
+     "Split an existing key into shares for the members.\n"
+     "KEYSTORE is an EIP-2335 keystore, 64 hex digits or a key file. The first run writes the "
+     "public key into ORGANISM. Start the members, then run it again with the operator's --key. "
+     "For validators it may be a directory of keystores (*.json) and keys (*.hex); run it again to "
+     "resume or to add more.",
      COMMAND_KEY_FACTS, signer_cmd_import, command_options},
     {"signer interchange import", "ORGANISM JSON --key FILE",
-     "Raise the slashing guard to an EIP-3076 file.\nIt prints the highest slot and epochs that it "
-     "imported. Standard error counts the records and keys, and what was skipped.",
+     "Import slashing protection data from an EIP-3076 file.\n"
+     "It prints the highest slot and epochs that it imported. Standard error counts the records "
+     "and keys, and what was skipped.",
      "slot, source, target", signer_cmd_interchange_import},
     {"signer interchange export", "ORGANISM JSON",
-     "Write a retired validator's guard as an EIP-3076 file.", "slot, source, target",
+     "Export a retired validator's slashing protection data (EIP-3076).", "slot, source, target",
      signer_cmd_interchange_export},
     {"signer chain", "ORGANISM [--file FILE] [--fork FORK...]",
      "Show a validator's chain, describe it, or add a fork.\nA change needs the operator's --key.",
      "genesis_s, seconds_per_slot, slots_per_epoch, committees, forks", signer_cmd_chain,
-     (const char *const[]){"--file: A chain file, for a chain that is no public network",
+     (const char *const[]){"--file: A chain file, for a chain that is not a public network",
                            "--fork: NAME:VERSION:EPOCH; it replaces a fork of that name", NULL}},
     {"signer guard free", "ORGANISM JSON --key FILE",
-     "Lower a slashing guard that the far future has locked, where that is safe.\nJSON is an "
-     "EIP-3076 file with all that the key has signed, from the stopped validator client.",
+     "Unlock a key that a far-future request has blocked, if that is safe.\n"
+     "JSON is an EIP-3076 file with all that the key has signed, from the stopped validator "
+     "client.",
      "slot, source, target", signer_cmd_guard_free},
     {"signer http", "ORGANISM... [--listen ADDR] [--floor L] [--deadline S] [--genesis-fork HEX]",
-     "Serve validators as a remote signer, and beacons by drand's API.", "port", signer_cmd_http,
-     command_options},
-    {"signer outcomes", "ORGANISM [--floor L] [--follow]", "List what became of the requests.",
+     "Serve the remote signer API for validators, and drand's for beacons.", "port",
+     signer_cmd_http, command_options},
+    {"signer outcomes", "ORGANISM [--floor L] [--follow]", "List the outcomes of signing requests.",
      "seq, request, result, at_ms", command_outcomes, command_options},
     {"signer events", "ORGANISM [--follow]", "List ceremonies, faults and elections.",
      "Begun, Ended, Fault, Elected", command_events, command_options},
     {"signer quotes", "ORGANISM [--outcome SEQ | --follow]",
-     "List the levels that members vouched for, with the quotes that they judged.",
+     "List attestation levels, with the quotes that members verified.",
      "provider, judge, peer, level, until_ms, next_outcome, report_data, quote", signer_cmd_quotes,
      command_options},
     {"signer providers", "ORGANISM",
      "List who offers to hold a share, with claimed and attested levels.", COMMAND_PROVIDER_FACTS,
      signer_cmd_providers},
     {"signer card", "ORGANISM --node NODE",
-     "Publish a provider's card; a running node does so by itself.",
+     "Publish a provider's offer, as a running node does automatically.",
      "peer, operator, address, schemes, level, quote, capacity, fee_wei, refreshed_ms, until_ms, "
      "successor, signature",
      signer_cmd_card, command_options},
     {"signer elect", "ORGANISM --key FILE", "Propose the next committee from the providers.",
      COMMAND_PROVIDER_FACTS, signer_cmd_elect},
     {"signer share show", "SHARE " COMMAND_LOCK,
-     "Say what a share file holds, without a secret.\n--key is the node's key, which locks the "
-     "file unless the settings say otherwise.",
-     "deployment, scheme, key, epochs, ceremony", signer_cmd_share_show, command_options, true},
+     "Describe a share file without revealing a secret.\n"
+     "The node's key encrypts the file unless the settings say otherwise.",
+     "deployment, scheme, key, epochs, ceremony", signer_cmd_share_show, command_share_options,
+     true},
     {"signer share passwd",
      "SHARE " COMMAND_LOCK " (--new-password-file FILE | --new-key-file FILE)",
-     "Lock a stopped member's share file with another secret.", NULL, signer_cmd_share_passwd,
-     command_options, true},
+     "Encrypt a stopped member's share file with another secret.", NULL, signer_cmd_share_passwd,
+     command_share_options, true},
     {"seal", "FILE --signer SIGNER --to MEASUREMENTS... -o OUT",
-     "Encrypt a credential so that only certain TDX images can open it.\nIt needs no network. FILE "
-     "- is standard input. OUT opens only under its own name, in any folder.",
+     "Encrypt a credential so that only certain TDX images can open it.\n"
+     "It needs no network. FILE - is standard input. OUT opens only under its own name, in any "
+     "directory.",
      NULL, signer_cmd_seal,
      (const char *const[]){COMMAND_SIGNER_HELP,
-                           "--to: An image's folder, or a file of published measurements; each "
+                           "--to: An image's directory, or a file of published measurements; each "
                            "image in it can open OUT",
                            "-o: The sealed file", NULL},
      true},

@@ -34,7 +34,7 @@ static void conflict_parse(struct conflict_input *in, int argc, char **argv)
         {"trust", 0, "FILE",
          "The organism file, coalition file or directory of `up` that states the committee",
          .text = &in->trust, .required = true},
-        {"component", 0, "NAME", "The component (default: the one that the first file is of)",
+        {"component", 0, "NAME", "The component (default: that of the first file)",
          .text = &in->component},
         {"store", 's', "DIR",
          "Also use what the member with DIR/node.toml has stored; may be repeated",
@@ -43,11 +43,6 @@ static void conflict_parse(struct conflict_input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "[A [B...]] --trust FILE",
-        .about = "Judge offline whether a committee signed two histories, and name the keys that "
-                 "signed both.\vEach file is evidence from `coalition conflicts`, a proof from "
-                 "`get --proof`, or one certificate, sealed point or roster change, raw or in hex. "
-                 "Exits with 0 if nothing conflicts, with 1 for a conflict, and with 3 if it takes "
-                 "the commits or entries between two statements.",
         .options = options,
         .json = JSON_ONE,
         .most = WORDS_MAX,

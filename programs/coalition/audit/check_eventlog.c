@@ -22,8 +22,6 @@ static void eventlog_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "LOG --quote QUOTE",
-        .about = "Replay an event log (CCEL, TCG2; SHA-384) and compare the resulting RTMRs with a "
-                 "quote's.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -25,16 +25,12 @@ static void history_parse(struct input *in, int argc, char **argv)
     const struct cli_option options[] = {
         {"model", 'm', "MODEL", "The data type: cas-register, multi-register, mutex, kv or counter",
          .text = &model, .required = true},
-        {"timeout", 't', "S", "Stop the search after S seconds; the verdict is then unknown",
+        {"timeout", 't', "S", "Stop the search after this long; the verdict is then unknown",
          .ms = &in->timeout_ms},
         {0},
     };
     const struct syntax syntax = {
         .usage = "FILE...",
-        .about = "Check that the history in each FILE (- for standard input) is linearizable.\vA "
-                 "history consists of Jepsen log lines or EDN maps. An operation that ended as "
-                 ":info, or did not end, may have taken effect at any later time or never. Exits "
-                 "with 1 if a history is not linearizable, and with 3 if the search timed out.",
         .options = options,
         .json = "Print one JSON object per file",
         .least = 1,

@@ -37,7 +37,7 @@ static void jwt_parse(struct input *in, int argc, char **argv)
          .text = &in->algs},
         {"at", 'a', "UNIX_SECONDS", "Verify as of this time (default: now)", .given = &in->timed,
          .number = &in->at, .max = INT64_MAX / 1000},
-        {"aud", 'u', "S", "The audience that the token must name", .text = &in->audience},
+        {"aud", 'u', "AUDIENCE", "The audience that the token must name", .text = &in->audience},
         {"any-aud", 0, NULL, "Accept any audience", .given = &in->any_audience},
         {"signature-only", 's', NULL, "Verify the signature and ignore the payload",
          .given = &in->signature_only},
@@ -45,10 +45,6 @@ static void jwt_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "TOKEN...",
-        .about = "Verify JSON Web Tokens by the rules that apply to tickets. Each TOKEN is a file, "
-                 "- or the token itself.\vAlgorithms: HS256, HS384, HS512 (a shared secret; not "
-                 "for an ACL), ES256, ES256K, ES384, ES512, EdDSA, RS256, RS384, RS512, PS256, "
-                 "PS384, PS512. A JWK's use, key_ops and alg are enforced.",
         .options = options,
         .json = "Print one JSON object per token",
         .least = 1,

@@ -30,16 +30,14 @@ static void proof_parse(struct proof_input *in, int argc, char **argv)
         {"component", 0, "NAME", "Refuse a proof of another component", .text = &in->component},
         {"surface", 0, "NAME", "Refuse a proof of another surface", .text = &in->surface},
         {"key", 0, "KEY", "Refuse a proof of another key", .text = &in->key},
-        {"max-age", 0, "S", "Refuse a certificate older than S seconds", .number = &age_s, .min = 1,
-         .max = UINT64_MAX / 1000},
+        {"max-age", 0, "S", "Refuse a certificate older than this", .number = &age_s, .min = 1,
+         .max = UINT64_MAX / 1000, .unit_ms = SECOND_MS},
         {"at", 0, "UNIX", "Measure the age at this Unix time (default: now)", .number = &now_s,
          .min = 1, .max = UINT64_MAX / 1000},
         {0},
     };
     const struct syntax syntax = {
         .usage = "PROOF --trust FILE",
-        .about = "Verify the output of `coalition get --proof` offline, and print what it proves. "
-                 "Exits with 0 for a valid proof of presence or absence, and with 1 otherwise.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -35,8 +35,6 @@ static void tdx_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "QUOTE...",
-        .about = "Verify a TDX (version 4, 5) or SGX (version 3) quote, binary or hex, and print "
-                 "its measurements. The platform's TCB status is checked only with --collateral.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -1,6 +1,5 @@
-/* cmd_check.c - `coalition check WHAT ...`: the table of checks, and what they share. */
+/* cmd_check.c - what the commands of `coalition check` share. */
 #include "check.h"
-#include "service_commands.h"
 
 #include <mosaik/text.h>
 #include <ctype.h>
@@ -8,51 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-static const struct command checks[] = {
-    {"tdx", "a TDX or SGX quote", check_tdx},
-    {"eventlog", "an event log against a quote's registers", check_eventlog},
-    {"jwt", "a JSON Web Token under a key", check_jwt},
-    {"proof", "the proof of a look-up, against a trusted file", check_proof},
-    {"conflict", "two signed histories, and who signed both", check_conflict},
-    {"history", "a history of operations, for linearizability", check_history},
-};
-#define N_CHECKS MK_COUNT(checks)
 
-static void check_print_help(void)
-{
-    printf("Usage: coalition check WHAT [ARGUMENT...]\nVerify data offline.\n\nWHAT is one of:\n");
-    for (size_t i = 0; i < N_CHECKS; i++)
-        printf("  %-12s %s\n", checks[i].name, checks[i].summary);
-    printf("\nChecks of services:\n");
-    service_commands_list("check ", 12);
-    printf("\nSee `coalition check WHAT --help`. Exit status: 0 valid, 1 an item is "
-           "refused,\n2 wrong usage or a bad file.\n");
-}
-
-int cmd_check(int argc, char **argv)
-{
-    char name[64];
-
-    if (argc < 2)
-        return complain(STATUS_USAGE,
-                        "coalition check: a check is missing; `coalition check --help` lists them");
-    if (strcmp(argv[1], "--help") == 0 || strcmp(argv[1], "-h") == 0) {
-        check_print_help();
-        return STATUS_DONE;
-    }
-    for (size_t i = 0; i < N_CHECKS; i++) {
-        if (strcmp(argv[1], checks[i].name) != 0)
-            continue;
-        snprintf(name, sizeof name, "coalition check %s", checks[i].name);
-        argv[1] = name;
-        return checks[i].run(argc - 1, argv + 1);
-    }
-    return complain(STATUS_USAGE,
-                    "coalition check: no check \"%s\"; `coalition check --help` lists them",
-                    argv[1]);
-}
-
-/* --- what checks share --------------------------------------------------------------------- */
 
 /* Is it hex as tools print it: in lines or groups, perhaps after a byte order mark and 0x? */
 static bool check_hex_digits(struct mk_buf *digits, struct mk_bytes text)

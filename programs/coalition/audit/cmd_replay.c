@@ -399,21 +399,17 @@ static void replay_parse(struct input *in, int argc, char **argv)
          "repeated",
          .text = in->with, .count = &in->n_with, .max = WITH_MAX},
         {"live", 0, "FILE",
-         "Compare what the running components of this coalition file certify with their logs, and "
-         "ask them where no log is at hand",
+         "Compare the logs with what this coalition's running components certify, and query those "
+         "whose logs are unavailable",
          .text = &in->live},
         {"snapshots", 0, NULL,
-         "Test the machine: replay once more, restoring it from a snapshot at each entry",
+         "Test the state machine: replay again, restoring it from a snapshot at each entry",
          .given = &in->snapshots},
         OPTION_TIMEOUT(&in->reach, "each surface of --live"),
         {0},
     };
     const struct syntax syntax = {
         .usage = "DIR",
-        .about = "Replay the logs of a member, or of all members below DIR, and compare the "
-                 "resulting states. Follow each evidence pointer to the component that it "
-                 "names.\vA truncated log is replayed from its oldest snapshot. Nothing is "
-                 "modified. The last entries of a log may never have been committed.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -1,41 +1,41 @@
-/* options.c - see options.h. glibc's argp splits the line and lays out the help. */
-#include "program.h"
+/* options.c - see options.h.
+ *
+ * A line is scanned twice. The first pass only finds the verb and any request for help, so that help
+ * wins over every mistake and an error can name the verb's own help. The second stores the values. */
+#include "arguments.h"
+#include "help.h"
+#include "suggest.h"
 #include "tilde.h"
 
 #include <mosaik/text.h>
 
-#include <argp.h>
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#define KEY_FIRST 256 /* argp's keys for options without a letter */
-
-struct parsing {
-    const struct syntax *syntax;
-    struct words *words;
-    struct cli_option *options; /* the command's, and --json */
-    struct argp_option *table;  /* the same for argp */
-    size_t n_options;
-    const struct cli_option *repeatable; /* the option just before, if it may be repeated */
-    char **argv;                         /* as it was typed */
-    int argc;
-};
-
-static const char *command_name;
-static struct mk_arena kept; /* until the program ends */
+static const struct catalog_entry *command; /* of the line that was parsed last */
+static struct mk_arena kept;                /* until the program ends */
 
 void wrong_usage(const char *fmt, ...)
 {
+    const char *name = help_full_name(&kept, command != NULL ? command : commands_current());
     char text[800];
     va_list ap;
 
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
-    exit(complain(STATUS_USAGE, "%s: %s; see `%s --help`", command_name, text, command_name));
+    exit(complain(STATUS_USAGE, "%s: %s; see `%s --help`", name, text, name));
+}
+
+void wrong_verb(const char *typed, const char *expected)
+{
+    const char *suggestion = suggest_command(&kept, command, typed);
+
+    if (*suggestion != '\0')
+        wrong_usage("no command \"%s\"%s", typed, suggestion);
+    wrong_usage("no command \"%s\"; expected %s", typed, expected);
 }
 
 /* --- values ---------------------------------------------------------------------------------- */
@@ -45,21 +45,50 @@ int parse_u64(uint64_t *ret, const char *text, uint64_t max)
     return mk_str_u64(ret, mk_str_of(text), max);
 }
 
-int parse_timeout(uint32_t *ret_ms, const char *text)
+int parse_duration(uint64_t *ret_ms, const char *text, uint64_t unit_ms)
 {
-    size_t n = strlen(text);
-    uint64_t v, unit = 1000;
+    uint64_t n = 0;
 
-    if (n > 2 && strcmp(text + n - 2, "ms") == 0) {
-        unit = 1;
-        n -= 2;
-    } else if (n > 1 && text[n - 1] == 's') {
-        n--;
+    if (parse_u64(&n, text, unit_ms != 0 ? UINT64_MAX / unit_ms : 0) == 0) {
+        *ret_ms = n * unit_ms;
+        return 0;
     }
-    if (mk_str_u64(&v, (struct mk_str){text, n}, 3600000 / unit) != 0 || v == 0)
+    /* The reader of files has the syntax; it gets only characters that need no escape. */
+    if (text[strspn(text, "0123456789mshd")] != '\0')
         return MK_EMALFORMED;
-    *ret_ms = (uint32_t)(v * unit);
-    return 0;
+    return coa_read_json(ret_ms, &coa_ms_type, "duration",
+                         mk_str_of(mk_arena_printf(&kept, "\"%s\"", text)), &kept, NULL);
+}
+
+const char *option_in_units(const char *name, const char *value, uint64_t unit_ms)
+{
+    uint64_t ms = 0;
+
+    if (parse_duration(&ms, value, unit_ms) != 0)
+        wrong_usage("--%s is \"%s\"; it must be a number, or a time such as 90s, 10m, 1h or 7d",
+                    name, value);
+    if (unit_ms > SECOND_MS && ms % unit_ms != 0)
+        wrong_usage("--%s is \"%s\"; it must be a whole number of %s", name, value, name);
+    return mk_arena_printf(&kept, "%" PRIu64, ms / unit_ms + (ms % unit_ms != 0));
+}
+
+static void options_store_number(const struct cli_option *o, const char *value)
+{
+    const char *digits = o->unit_ms != 0 ? option_in_units(o->name, value, o->unit_ms) : value;
+
+    if (parse_u64(o->number, digits, o->max) != 0 || *o->number < o->min)
+        wrong_usage("--%s is \"%s\"; it must be a number from %" PRIu64 " to %" PRIu64 "%s", o->name,
+                    value, o->min, o->max, o->unit_ms == SECOND_MS ? " (seconds)" : "");
+}
+
+static void options_store_ms(const struct cli_option *o, const char *value)
+{
+    uint64_t ms = 0;
+
+    if (parse_duration(&ms, value, SECOND_MS) != 0 || ms == 0 || ms > HOUR_MS)
+        wrong_usage("--%s is \"%s\"; it must be a time such as 500ms, 10s or 5m, up to an hour",
+                    o->name, value);
+    *o->ms = (uint32_t)ms;
 }
 
 void option_take_str(const struct cli_option *o, const char *value)
@@ -80,12 +109,10 @@ void option_store(const struct cli_option *o, const char *value)
     value = tilde_expand(o->value, value);
     if (o->count != NULL && *o->count == o->max)
         wrong_usage("--%s may be given at most %u times", o->name, *o->count);
-    if (o->number != NULL && (parse_u64(o->number, value, o->max) != 0 || *o->number < o->min))
-        wrong_usage("--%s is \"%s\"; it must be a number from %" PRIu64 " to %" PRIu64, o->name,
-                    value, o->min, o->max);
-    if (o->ms != NULL && parse_timeout(o->ms, value) != 0)
-        wrong_usage("--%s is \"%s\"; it must be a time such as 10, 10s or 500ms, up to an hour",
-                    o->name, value);
+    if (o->number != NULL)
+        options_store_number(o, value);
+    if (o->ms != NULL)
+        options_store_ms(o, value);
     if (o->given != NULL)
         *o->given = true;
     if (o->text != NULL)
@@ -125,139 +152,145 @@ static void options_check_verb(const char *word, const char *const *verbs)
             return;
     for (const char *const *v = verbs; *v != NULL; v++)
         mk_buf_printf(&list, "%s%s", v == verbs ? "" : v[1] != NULL ? ", " : " or ", *v);
-    wrong_usage("no command \"%s\"; expected %s", word, mk_arena_keep(&kept, &list).p);
+    wrong_verb(word, mk_arena_keep(&kept, &list).p);
 }
 
-static void options_check(const struct parsing *p)
+static void options_check(const struct syntax *s, const struct words *w)
 {
-    const struct syntax *s = p->syntax;
-
-    if (s->verbs != NULL && p->words->n > 0)
-        options_check_verb(p->words->v[0], s->verbs);
-    expect_words(p->words, s->least, s->most, s->usage);
-    for (const struct cli_option *o = p->options; o < p->options + p->n_options; o++)
+    if (s->verbs != NULL && w->n > 0)
+        options_check_verb(w->v[0], s->verbs);
+    expect_words(w, s->least, s->most, s->usage);
+    for (const struct cli_option *o = s->options; option_exists(o); o++)
         if (o->required && *o->text == NULL)
             wrong_usage("--%s is missing", o->name);
 }
 
-/* --- argp ------------------------------------------------------------------------------------ */
+/* --- parsing --------------------------------------------------------------------------------- */
 
-static void options_make_tables(struct parsing *p)
+/** The command's options and --json. Common options get their usual letter where it is free. */
+static const struct cli_option *options_table(const struct syntax *s, struct words *w)
 {
-    const struct cli_option *own = p->syntax->options;
-    const struct cli_option json = {"json", 'j', NULL, p->syntax->json, .given = &p->words->json};
+    static const struct cli_option usual[] = {
+        {"json", 'j'}, {"key", 'k'}, {"timeout", 't'}, {"yes", 'y'}, {"component", 'c'}, {0}};
+    struct cli_option *table;
     size_t n = 0;
 
-    while (own != NULL && (own[n].name != NULL || own[n].letter != 0))
+    while (s->options != NULL && option_exists(&s->options[n]))
         n++;
-    p->n_options = n + (json.help != NULL);
-    p->options = mk_arena_take(&kept, (n + 1) * sizeof *p->options);
-    p->table = mk_arena_take(&kept, (n + 2) * sizeof *p->table);
-    for (size_t i = 0; i < p->n_options; i++) {
-        const struct cli_option *o = i < n ? &own[i] : &json;
-        int key = o->letter != 0 ? o->letter : KEY_FIRST + (int)i;
-        int flags =
-            (o->hidden ? OPTION_HIDDEN : 0) | (o->is_value != NULL ? OPTION_ARG_OPTIONAL : 0);
+    table = mk_arena_take(&kept, (n + 2) * sizeof *table);
+    for (size_t i = 0; i < n; i++)
+        table[i] = s->options[i];
+    if (s->json != NULL)
+        table[n] = (struct cli_option){"json", 0, NULL, s->json, .given = &w->json};
+    for (struct cli_option *o = table; option_exists(o); o++) {
+        const struct cli_option *common = option_find(usual, o->name, 0);
 
-        p->options[i] = *o;
-        p->table[i] = (struct argp_option){o->name, key, o->value, flags, o->help};
+        if (common != NULL && o->letter == 0 && option_find(table, NULL, common->letter) == NULL)
+            o->letter = common->letter;
+    }
+    return table;
+}
+
+/** The entry that argv[0] names. */
+static const struct catalog_entry *options_family(const char *name)
+{
+    const struct catalog_entry *e = commands_current();
+
+    while (e->parent != NULL && strcmp(e->name, name + strlen("coalition ")) != 0)
+        e = e->parent;
+    return e;
+}
+
+/** Sets `command`, and prints its help if the line asks for that. */
+static void options_first_pass(const struct syntax *s, char **argv)
+{
+    struct arguments line = {s->options, argv + 1};
+    bool expects_verb = true, help = false;
+    const char *unknown = NULL;
+
+    command = options_family(argv[0]);
+    for (struct argument a; (a = arguments_next(&line)).kind != ARGUMENT_END;) {
+        help |= a.kind == ARGUMENT_HELP;
+        if (a.kind == ARGUMENT_POSITIONAL && expects_verb) {
+            const struct catalog_entry *verb = commands_verb(command, a.typed);
+
+            expects_verb = verb != NULL;
+            unknown = verb == NULL && command->children != NULL ? a.typed : NULL;
+            if (verb != NULL) {
+                line.next[-1] = mk_arena_printf(&kept, "%s", catalog_name_in(command, verb));
+                command = verb;
+            }
+        }
+    }
+    /* Unlike -h, these count even where an option expects its value. */
+    for (char **word = argv + 1; *word != NULL && strcmp(*word, "--") != 0; word++) {
+        if (strcmp(*word, "--usage") == 0)
+            commands_describe(PURPOSE_USAGE, command);
+        help |= strcmp(*word, "--help") == 0 || strcmp(*word, "-?") == 0;
+    }
+    if (help)
+        commands_describe(PURPOSE_HELP, command);
+    /* In `society restore x --accept-loss` the mistake is the verb, not the option. */
+    if (unknown == argv[1] && unknown != NULL && command->builtin == NULL && command->service == NULL &&
+        *suggest_command(&kept, command, unknown) != '\0')
+        wrong_verb(unknown, "");
+}
+
+static void options_report_mistake(const struct syntax *s, const struct argument *a)
+{
+    const char *name = a->option != NULL && a->option->name != NULL
+                           ? mk_arena_printf(&kept, "--%s", a->option->name)
+                           : a->typed;
+
+    if (a->option != NULL)
+        wrong_usage("%s %s", name,
+                    a->kind == ARGUMENT_MISSING_VALUE ? "needs a value" : "takes no value");
+    wrong_usage("%s: %s%s", name,
+                a->kind == ARGUMENT_AMBIGUOUS ? "this abbreviation is ambiguous"
+                                              : "there is no such option",
+                suggest_option(&kept, s->options, a->typed));
+}
+
+static void options_second_pass(const struct syntax *s, struct words *w, char **argv)
+{
+    struct arguments line = {s->options, argv + 1};
+    const struct cli_option *repeatable = NULL; /* the option just before, if it may be repeated */
+
+    for (struct argument a; w->rest == NULL && (a = arguments_next(&line)).kind != ARGUMENT_END;) {
+        if (a.kind == ARGUMENT_OPTION) {
+            option_store(a.option, a.value);
+            repeatable = a.option->count != NULL && a.value != NULL ? a.option : NULL;
+        } else if (a.kind != ARGUMENT_POSITIONAL) {
+            options_report_mistake(s, &a);
+        } else if (s->is_complete != NULL && s->is_complete(w)) {
+            w->rest = line.next - 1;
+        } else if (repeatable != NULL && w->n >= s->most) {
+            option_store(repeatable, a.typed);
+        } else {
+            repeatable = NULL;
+            w->v[w->n++] = a.typed;
+        }
     }
 }
 
-static const struct cli_option *options_by_key(const struct parsing *p, int key)
+void parse_options(struct words *ret, const struct syntax *s, int argc, char **argv)
 {
-    for (size_t i = 0; i < p->n_options; i++)
-        if (p->table[i].key == key)
-            return &p->options[i];
-    return NULL;
+    const enum purpose purpose = commands_purpose();
+    struct syntax whole = *s;
+
+    *ret = (struct words){.v = mk_arena_take(&kept, ((size_t)argc + WORDS_MAX) * sizeof *ret->v)};
+    whole.options = options_table(s, ret);
+    if (purpose != PURPOSE_RUN && purpose != PURPOSE_CHECK)
+        help_print(purpose, commands_current(), &whole);
+    options_first_pass(&whole, argv);
+    options_second_pass(&whole, ret, argv);
+    options_check(&whole, ret);
+    tilde_expand_words(s->usage, ret->v, ret->n);
 }
 
-/* Explains why getopt refused the last word that it looked at. */
-static void options_refuse(const struct parsing *p, const struct argp_state *state)
-{
-    const char *word = state->argv[state->next > 1 ? state->next - 1 : 1];
-
-    if (word[0] != '-' && state->next < state->argc)
-        word = state->argv[state->next]; /* in the middle of a cluster of letters */
-    if (strncmp(word, "--", 2) != 0)
-        wrong_usage("%s: there is no such option, or its value is missing", word);
-    for (const struct cli_option *o = p->options; o < p->options + p->n_options; o++)
-        if (o->name != NULL &&
-            mk_str_is((struct mk_str){word + 2, strcspn(word + 2, "=")}, o->name))
-            wrong_usage("--%s %s", o->name, o->value != NULL ? "needs a value" : "takes no value");
-    wrong_usage("%s: there is no such option", word);
-}
-
-/* The line as argp is to see it. `-h` is --help and `-o json` is --json, in commands that have no
- * other use for the letter. No option begins with a digit, so -5 and -.5 are arguments, and lose
- * their sign here. Values and arguments are taken from the line as it was typed. */
-static char **options_rewrite(const struct parsing *p)
-{
-    static char help[] = "--help", json[] = "--json";
-    char **v = mk_arena_copy(&kept, p->argv, ((size_t)p->argc + 1) * sizeof *v);
-
-    for (int i = 1; i < p->argc && strcmp(v[i], "--") != 0; i++) {
-        bool last = i + 1 == p->argc;
-
-        if (strcmp(v[i], "-h") == 0 && v[i - 1][0] != '-' &&
-            (options_by_key(p, 'h') == NULL || last))
-            v[i] = help;
-        else if (strcmp(v[i], "-o") == 0 && !last && strcmp(v[i + 1], "json") == 0 &&
-                 options_by_key(p, 'o') == NULL)
-            v[i] = v[i + 1] = json;
-        else if (v[i][0] == '-' && isdigit((unsigned char)v[i][v[i][1] == '.' ? 2 : 1]))
-            v[i]++;
-    }
-    return v;
-}
-
-static error_t options_step(int key, char *arg, struct argp_state *state)
-{
-    struct parsing *p = state->input;
-    const struct cli_option *o = options_by_key(p, key);
-
-    if (key == ARGP_KEY_ERROR)
-        options_refuse(p, state);
-    if (o == NULL && key != ARGP_KEY_ARG)
-        return ARGP_ERR_UNKNOWN;
-    if (arg == state->argv[state->next - 1])
-        arg = p->argv[state->next - 1];
-    if (o != NULL) {
-        if (arg == NULL && o->is_value != NULL && state->next < p->argc &&
-            o->is_value(p->argv[state->next]))
-            arg = p->argv[state->next++];
-        option_store(o, arg);
-        p->repeatable = o->count != NULL && arg != NULL ? o : NULL;
-    } else if (p->syntax->is_complete != NULL && p->syntax->is_complete(p->words)) {
-        p->words->rest = p->argv + state->next - 1;
-        state->next = p->argc;
-    } else if (p->repeatable != NULL && p->words->n >= p->syntax->most) {
-        option_store(p->repeatable, arg);
-    } else {
-        p->repeatable = NULL;
-        p->words->v[p->words->n++] = arg;
-    }
-    return 0;
-}
-
-/* argp reports a mistake in two lines of its own, and prints no help once it is silenced. So the
- * help has a run of its own. */
 void parse_command(struct words *ret, const struct syntax *s, int argc, char **argv)
 {
-    struct parsing p = {.syntax = s, .words = ret, .argv = argv, .argc = argc};
-    struct argp argp = {NULL, options_step, s->usage, s->about};
-    char **v;
-
-    command_name = argv[0];
-    *ret = (struct words){.v = mk_arena_take(&kept, ((size_t)argc + WORDS_MAX) * sizeof *ret->v)};
-    options_make_tables(&p);
-    argp.options = p.table;
-    v = options_rewrite(&p);
-    for (int i = 1; i < argc && strcmp(v[i], "--") != 0; i++)
-        if (strcmp(v[i], "--help") == 0 || strcmp(v[i], "--usage") == 0 || strcmp(v[i], "-?") == 0)
-            argp_parse(&argp, 2, (char *[]){v[0], v[i], NULL}, 0, NULL, &p);
-    if (argp_parse(&argp, argc, v, ARGP_IN_ORDER | ARGP_NO_ERRS | ARGP_NO_HELP, NULL, &p) != 0)
-        wrong_usage("wrong usage");
-    options_check(&p);
-    tilde_expand_words(s->usage, ret->v, ret->n);
+    parse_options(ret, s, argc, argv);
+    if (commands_purpose() == PURPOSE_CHECK)
+        exit(STATUS_DONE);
 }

@@ -4,8 +4,9 @@
  * every command that its first words leave possible, and is then checked against the one that it
  * names. */
 #include "service_commands.h"
+#include "arguments.h"
+#include "commands.h"
 #include "confirm.h"
-#include "program.h"
 #include "target_words.h"
 #include "tilde.h"
 
@@ -108,40 +109,7 @@ static unsigned commands_narrow(const struct coa_command **v, const char *const 
     return best;
 }
 
-unsigned service_commands_match(int argc, char **argv)
-{
-    struct mk_arena a = {0};
-    unsigned n = commands_narrow(commands_all(&a), (const char *const *)argv, (unsigned)argc);
-
-    mk_arena_done(&a);
-    return n;
-}
-
-void service_commands_list(const char *prefix, int width)
-{
-    struct mk_arena a = {0};
-    const struct coa_command **v = commands_all(&a);
-
-    for (unsigned i = 0; v[i] != NULL; i++) {
-        if (mk_str_starts(mk_str_of(v[i]->name), prefix))
-            printf("  %-*s %.*s\n", width, v[i]->name + strlen(prefix),
-                   (int)strcspn(v[i]->about, "\n"), v[i]->about);
-    }
-    mk_arena_done(&a);
-}
-
 /* --- options --------------------------------------------------------------------------------- */
-
-static const struct cli_option *option_find(const struct cli_option *o, const char *name,
-                                            char letter)
-{
-    for (; o->name != NULL || o->letter != 0; o++) {
-        if (name != NULL ? o->name != NULL && strcmp(o->name, name) == 0
-                         : letter != 0 && o->letter == letter)
-            return o;
-    }
-    return NULL;
-}
 
 /* An option is only noted until the words have named the command. */
 static void option_note(const struct cli_option *o, const char *value)
@@ -238,7 +206,7 @@ static int parser_options(struct parser *p)
     }
     for (unsigned i = 0; parser_is_atlas(p) && atlas_options[i].name != NULL; i++)
         option_add(p, atlas_options[i]);
-    json.hidden = !facts; /* argp leaks on an empty table */
+    json.hidden = !facts;
     option_add(p, json);
     return 0;
 }
@@ -266,8 +234,24 @@ static unsigned parser_choose(struct parser *p)
                       commands_name_after(v[i]->name, n));
     text = mk_arena_keep(&p->arena, &verbs).p;
     if (n < p->n_words)
-        wrong_usage("no command \"%s\"; expected %s", p->words[n], text);
+        wrong_verb(p->words[n], text);
     wrong_usage("expected %s", text);
+}
+
+/** These options are read as plain numbers by their commands, so a duration is converted here. */
+static const char *parser_value(const struct usage_item *item, const char *value)
+{
+    static const struct cli_option durations[] = {
+        {"timeout", 0, "S", .unit_ms = SECOND_MS}, {"max-age", 0, "S", .unit_ms = SECOND_MS},
+        {"linger", 0, "S", .unit_ms = SECOND_MS},  {"deadline", 0, "S", .unit_ms = SECOND_MS},
+        {"days", 0, "N", .unit_ms = COA_DAY_MS},   {0}};
+    const struct cli_option *o = option_find(durations, item->name + strspn(item->name, "-"), 0);
+
+    if (value == NULL)
+        return "";
+    if (o != NULL && mk_str_is(mk_str_of(item->value), o->value))
+        return option_in_units(o->name, value, o->unit_ms);
+    return tilde_expand(item->value, value);
 }
 
 /** Returns the option's place in the usage, or -1. */
@@ -281,8 +265,7 @@ static int parser_take(struct parser *p, const struct given *g)
     int at = usage_find(&call->usage, name);
 
     if (at >= 0)
-        usage_give(&call->usage, &call->usage.v[at],
-                   g->value != NULL ? tilde_expand(call->usage.v[at].value, g->value) : "");
+        usage_give(&call->usage, &call->usage.v[at], parser_value(&call->usage.v[at], g->value));
     if (common != NULL && !call->command->offline)
         option_store(common, g->value);
     else if (strcmp(name, "--json") == 0 && call->command->keys != NULL)
@@ -328,34 +311,29 @@ static void parser_end(struct parser *p)
     if (parser_is_lenient(p) && p->n_words == n + 2 && usage_find(&call->usage, "MEMBER") < 0)
         p->n_words--;
     if (target_match(&call->usage, p->words + n, p->n_words - n, &fault) != 0)
-        wrong_usage("%s: %s %s", fault.text, call->command->name, call->command->usage);
+        wrong_usage("%s: expected %s", fault.text,
+                    *call->command->usage != '\0' ? call->command->usage : "no argument");
 }
 
-static struct syntax parser_syntax(struct parser *p)
+/** A line for each command that is still possible. */
+static const char *parser_forms(struct parser *p)
 {
-    struct mk_buf lines = {0}, about = {0};
+    struct mk_buf lines = {0};
 
     for (const struct coa_command **v = p->candidates; *v != NULL; v++) {
-        const struct coa_command *c = *v;
-        const char *verb = commands_name_after(c->name, 1), *next = v[1] != NULL ? "\n" : "";
+        const char *verb = commands_name_after((*v)->name, 1);
 
-        mk_buf_printf(&lines, "%s%s%s%s", verb, *verb != '\0' ? " " : "", c->usage, next);
-        mk_buf_printf(&about, "\n%s: %s", c->name, c->about);
-        if (c->keys != NULL)
-            mk_buf_printf(&about, "\nKeys of --json: %s.", c->keys);
-        mk_buf_put_str(&about, next);
+        mk_buf_printf(&lines, "%s%s%s\n", verb, *verb != '\0' ? " " : "", (*v)->usage);
     }
-    return (struct syntax){.usage = mk_arena_keep(&p->arena, &lines).p,
-                           .about = mk_arena_keep(&p->arena, &about).p,
-                           .options = (void *)p->options.p,
-                           .most = WORDS_ANY};
+    return mk_arena_keep(&p->arena, &lines).p;
 }
 
 static void parser_run(struct parser *p, int argc, char **argv)
 {
-    struct syntax syntax = parser_syntax(p);
+    const struct syntax syntax = {
+        .usage = parser_forms(p), .options = (void *)p->options.p, .most = WORDS_ANY};
 
-    parse_command(&p->parsed, &syntax, argc, argv);
+    parse_options(&p->parsed, &syntax, argc, argv);
     for (unsigned i = 0; i < p->parsed.n; i++)
         p->words[p->n_words++] = p->parsed.v[i];
     parser_end(p);
@@ -397,12 +375,14 @@ int service_commands_run(int argc, char **argv)
     p.words[p.n_words++] = argv[0];
     p.candidates = commands_all(&p.arena);
     n_name = commands_narrow(p.candidates, (const char *const *)argv, (unsigned)argc);
-    p.call.family = argv[0] = mk_arena_printf(&p.arena, "coalition %s", argv[0]);
+    argv[0] = mk_arena_printf(&p.arena, "coalition %s", argv[0]);
     status = parser_options(&p);
     if (status == 0) {
         if (!parser_pass_through(&p, n_name, argc, argv))
             parser_run(&p, argc, argv);
-        status = service_tool_run(&p.call);
+        p.call.family = mk_arena_printf(&p.arena, "coalition %s", p.call.command->name);
+        if (commands_purpose() == PURPOSE_RUN)
+            status = service_tool_run(&p.call);
     }
     mk_buf_done(&p.options);
     mk_arena_done(&p.arena);

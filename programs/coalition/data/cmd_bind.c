@@ -30,15 +30,12 @@ static void bind_parse(struct input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         OPTIONS_IDENTITY(&in->reach),
-        {"write", 'w', NULL, "Also request admission to write", .given = &in->write},
+        {"write", 'w', NULL, "Also request write access", .given = &in->write},
         OPTION_TIMEOUT(&in->reach, "each component"),
         {0},
     };
     const struct syntax syntax = {
         .usage = "FILE...",
-        .about = "Bind every component that the coalition files name, as an integrator would, and "
-                 "print what was admitted.\vExits with 1 if a component could not be bound or "
-                 "--write was refused, and with 3 if all failures were timeouts.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -26,22 +26,14 @@ struct input {
 
 enum { WORD_SHAPE = 3, WORD_NAME, WORD_REST };
 
-/* These have options of their own. */
-static const struct command *collection_subcommand_named(const char *name)
+/* These verbs have parsers of their own, which get the line only if the verb comes first. */
+static bool collection_has_own_parser(const char *verb)
 {
-    static const struct command subcommands[] = {{.name = "txn", .run = cmd_collection_txn},
-                                                 {.name = "lease", .run = cmd_collection_lease},
-                                                 {.name = "lock", .run = cmd_collection_lock}};
-
-    for (size_t i = 0; i < MK_COUNT(subcommands); i++)
-        if (strcmp(subcommands[i].name, name) == 0)
-            return &subcommands[i];
-    return NULL;
+    return strcmp(verb, "txn") == 0 || strcmp(verb, "lease") == 0 || strcmp(verb, "lock") == 0;
 }
 
 static void collection_parse(struct input *in, int argc, char **argv)
 {
-    struct mk_arena arena = {0};
     const struct cli_option options[] = {
         OPTIONS_TYPES(&in->surface),
         OPTION_LEASE(&in->surface.lease),
@@ -64,13 +56,6 @@ static void collection_parse(struct input *in, int argc, char **argv)
                  "WRITE...\ntxn FILE COMPONENT [--if ...] [--then ...] [--else ...]\nlease "
                  "grant|keep-alive|ttl|revoke|list FILE COMPONENT ...\nlock FILE COMPONENT SHAPE "
                  "NAME [KEY] [-- COMMAND...]",
-        .about =
-            mk_arena_printf(&arena,
-                            "Read, follow or write a collection. SHAPE is map, vec, set, cell, "
-                            "once or queue. get prints one verified entry, list prints all, "
-                            "watch prints each new version, and write waits until its change "
-                            "is certified. txn, lease and lock each have their own --help.\v%s",
-                            op_help),
         .options = options,
         .json = "Print JSON: one object, or one per change",
         .verbs =
@@ -79,8 +64,7 @@ static void collection_parse(struct input *in, int argc, char **argv)
     };
 
     parse_command(&in->words, &syntax, argc, argv);
-    mk_arena_done(&arena);
-    if (in->words.n > 0 && collection_subcommand_named(in->words.v[0]) != NULL)
+    if (in->words.n > 0 && collection_has_own_parser(in->words.v[0]))
         wrong_usage("put the options after `%s`", in->words.v[0]);
     expect_words(&in->words, 5, WORDS_MAX,
                  "get, list, watch or write, then FILE COMPONENT SHAPE NAME");
@@ -392,7 +376,7 @@ static int collection_check_words(const struct input *in, const struct mk_surfac
                                                    : "a key");
 }
 
-static int collection_main(int argc, char **argv)
+int cmd_collection(int argc, char **argv)
 {
     struct input in = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     struct mk_surface_spec spec;
@@ -426,16 +410,4 @@ static int collection_main(int argc, char **argv)
         rv = collection_write_one(&a, bond, &spec, &in);
     agent_close(&a);
     return rv;
-}
-
-int cmd_collection(int argc, char **argv)
-{
-    const struct command *sub = argc > 1 ? collection_subcommand_named(argv[1]) : NULL;
-    char name[64];
-
-    if (sub == NULL)
-        return collection_main(argc, argv);
-    snprintf(name, sizeof name, "%s %s", argv[0], sub->name);
-    argv[1] = name;
-    return sub->run(argc - 1, argv + 1);
 }

@@ -577,10 +577,6 @@ static int entry_main(struct entry_call *c, int (*run)(struct entry_call *c))
         {"component", 'c', "NAME", "The component, if several have such a map",  \
          .text = &(c)->component},                                               \
         OPTIONS_IDENTITY(&(c)->reach), OPTION_TIMEOUT(&(c)->reach, "the committee")
-#define ENTRY_HELP                                                                             \
-    "\vFILE is an organism file, a coalition file, or the directory of `coalition up`. Keys "  \
-    "and values have the types that it declares: text and numbers as they are, bytes and ids " \
-    "in hex, anything else as JSON. Write -- before a word that begins with a dash."
 
 int cmd_put(int argc, char **argv)
 {
@@ -592,7 +588,6 @@ int cmd_put(int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "FILE KEY VALUE [KEY VALUE]...",
-        .about = "Set keys of a map in one certified commit." ENTRY_HELP,
         .options = options,
         .json = JSON_ONE,
         .least = 3,
@@ -612,7 +607,6 @@ int cmd_del(int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "FILE KEY...",
-        .about = "Remove keys of a map in one certified commit." ENTRY_HELP,
         .options = options,
         .json = JSON_ONE,
         .least = 2,
@@ -643,8 +637,6 @@ int cmd_get(int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "FILE [KEY]",
-        .about = "Print the verified value of a key, or all keys and values of a map. Exits with 1 "
-                 "if the key is absent." ENTRY_HELP,
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -29,8 +29,6 @@ static void map_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "get FILE COMPONENT MAP KEY\nlist FILE COMPONENT MAP\nwatch FILE COMPONENT MAP",
-        .about = "Read a committee's map. get proves one key, list prints a verified copy, and "
-                 "watch prints changes as they are certified.",
         .options = options,
         .json = "Print JSON: one object, or one per change",
         .verbs = (const char *const[]){"get", "list", "watch", NULL},

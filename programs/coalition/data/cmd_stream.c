@@ -45,9 +45,6 @@ static void stream_parse(struct input *in, int argc, char **argv)
     const struct syntax syntax = {
         .usage = "tail FILE [COMPONENT] SURFACE\ntail --from ADDR --surface NAME\npublish "
                  "--surface NAME",
-        .about = "Follow a stream, or publish the lines of standard input as one.\vA certificate "
-                 "covers each item of a committee's stream. Only its producer vouches for a stream "
-                 "that is read with --from.",
         .options = options,
         .json = "Print one JSON object per item",
         .verbs = (const char *const[]){"tail", "publish", NULL},
@@ -216,7 +213,7 @@ static int stream_open_direct(struct direct *d, const char *listen, struct mk_fa
     if (d->in->surface == NULL || d->in->surface[0] == '\0')
         return mk_fault(fault, MK_EINVALID,
                         "--surface: give the stream's name, or its id in 64 hex digits; see "
-                        "`coalition stream --help`");
+                        "`coalition stream %s --help`", d->in->words.v[0]);
     d->surface = id_of_word("--surface", d->in->surface, &hashed);
     rv = load_tickets(&d->in->reach, &o.tickets, &d->arena, fault);
     if (rv == 0 && d->in->reach.key != NULL) {

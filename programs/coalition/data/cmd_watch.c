@@ -71,10 +71,6 @@ static void watch_parse(struct watch *w, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "FILE",
-        .about = "Report what changes for an integrator that binds through FILE, and what to do "
-                 "about it, until SIGINT or SIGTERM.\vWith --once it exits with 1 if there is "
-                 "something to do, else with 3 if a component is unreachable. To follow data, use "
-                 "`coalition collection watch`.",
         .options = options,
         .json = "Print one JSON object for each event",
         .least = 1,

@@ -37,16 +37,9 @@ struct lease_call {
 
 static uint32_t lease_parse_time(const char *word, uint32_t least_ms)
 {
-    struct mk_arena arena = {0};
     uint64_t ms = 0;
-    char json[64];
-    int rv;
 
-    snprintf(json, sizeof json, "\"%s%s\"", word,
-             word[strspn(word, "0123456789")] == '\0' ? "s" : "");
-    rv = coa_read_json(&ms, &coa_ms_type, "time", mk_str_of(json), &arena, NULL);
-    mk_arena_done(&arena);
-    if (rv != 0 || ms < least_ms || ms > MK_LEASE_TTL_MAX_MS)
+    if (parse_duration(&ms, word, SECOND_MS) != 0 || ms < least_ms || ms > MK_LEASE_TTL_MAX_MS)
         wrong_usage("\"%s\": expected a time from %us to 30d, such as 10, 90s, 5m or 2h", word,
                     least_ms / 1000);
     return (uint32_t)ms;
@@ -75,10 +68,6 @@ static void lease_parse(struct lease_call *c, int argc, char **argv)
     const struct syntax syntax = {
         .usage = "grant FILE COMPONENT TTL\nkeep-alive FILE COMPONENT ID --key FILE\nttl FILE "
                  "COMPONENT ID\nrevoke FILE COMPONENT ID\nlist FILE COMPONENT",
-        .about = "Manage leases. Entries that are written with --lease ID are removed together "
-                 "when the lease expires or is revoked.\vgrant prints the ID. TTL is seconds, or a "
-                 "time such as 5m, from 1s to 30d. keep-alive renews until it is interrupted, and "
-                 "needs the --key that grant had. Exits with 1 if the lease has ended.",
         .options = options,
         .json = JSON_ONE,
         .verbs = (const char *const[]){"grant", "keep-alive", "ttl", "revoke", "list", NULL},
@@ -239,9 +228,9 @@ static void lock_parse(struct lease_call *c, int argc, char **argv)
 {
     const char *ttl = NULL, *patience = NULL;
     const struct cli_option options[] = {
-        {"ttl", 0, "TIME", "How long the lock outlives a holder that dies (default: 10s)",
+        {"ttl", 0, "S", "How long the lock outlives a holder that dies (default: 10s)",
          .text = &ttl},
-        {"wait", 0, "TIME", "How long to wait for another holder; 0 tries once (default: no limit)",
+        {"wait", 0, "S", "How long to wait for another holder; 0 tries once (default: no limit)",
          .text = &patience},
         {"value", 0, "VALUE",
          "What others read while the lock is held (default: the holder's peer id)",
@@ -254,11 +243,6 @@ static void lock_parse(struct lease_call *c, int argc, char **argv)
     const struct syntax syntax = {
         .usage =
             "FILE COMPONENT map NAME KEY [-- COMMAND...]\nFILE COMPONENT cell NAME [-- COMMAND...]",
-        .about =
-            "Take a lock, or win an election: wait until the key is absent, and set it under a "
-            "lease. Hold it while COMMAND runs, or until interrupted.\vCOMMAND gets "
-            "COALITION_LOCK_TOKEN, which increases with each holder, and COALITION_LEASE. Its exit "
-            "status is passed on. If the lock is lost it gets SIGTERM, and SIGKILL a second later.",
         .options = options,
         .json = "Without a command: print one JSON object",
         .least = LOCK_KEY,

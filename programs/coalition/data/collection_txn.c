@@ -35,18 +35,6 @@ struct txn_call {
     struct mk_txn *txn;
 };
 
-static const char txn_help[] =
-    "Compare, then run one of two lists of steps over a component's collections, atomically. "
-    "Prints `then` or `else`, and a line for each step; exits with 0 after `then`, with 1 after "
-    "`else`.\vComparisons (a cell or once has no KEY, that of a set is the element):\n  absent "
-    "KEY, present KEY, value KEY =|!= VALUE\n  version KEY IS N    when the key last changed; 0: "
-    "it is absent\n  lease KEY IS ID     0: it has none\n  version IS N, count IS N    of the "
-    "whole surface\n  IS: = != < <= > >=, or eq ne lt le gt ge\nSteps: get KEY, version KEY (get "
-    "without the value), and the writes of `coalition collection --help`.\n--lease, --type and "
-    "--key-type apply to their own clause; before the first clause they apply to all.\n\n  "
-    "coalition collection txn map.toml demo --if map notes absent owner \\\n      --then map notes "
-    "put owner me --else map notes get owner";
-
 /* The words and options since its start belong to the last clause. */
 static void txn_end_clause(struct txn_call *c)
 {
@@ -101,7 +89,6 @@ static void txn_parse(struct txn_call *c, int argc, char **argv)
     const struct syntax syntax = {
         .usage = "FILE COMPONENT [--if SHAPE NAME COMPARISON]... [--then SHAPE NAME STEP]... "
                  "[--else SHAPE NAME STEP]...",
-        .about = txn_help,
         .options = options,
         .json = JSON_ONE,
         .least = 2,

@@ -31,18 +31,6 @@ static const struct verb verbs[] = {
     {"append", mk_op_Append, "v", NULL},
 };
 
-const char op_help[] =
-    "Writes (VALUE \"-\" of exchange: none; BOUND: a priority, both included, or \"-\"):\n"
-    "  map    put KEY VALUE..., remove KEY..., exchange KEY OLD NEW, clear\n"
-    "  set    add VALUE..., remove VALUE..., clear\n"
-    "  cell   write VALUE, exchange OLD NEW, clear\n"
-    "  once   write VALUE\n"
-    "  vec    push-back VALUE..., push-front VALUE..., insert INDEX VALUE, set INDEX VALUE,\n"
-    "         remove-at INDEX, swap INDEX INDEX, pop-back, pop-front, truncate LENGTH, clear\n"
-    "  queue  enqueue PRIORITY KEY VALUE..., reprioritise KEY PRIORITY, update KEY VALUE,\n"
-    "         exchange KEY OLD NEW, remove KEY..., remove-range BOUND BOUND, clear\n"
-    "  stream append VALUE...\n";
-
 /** What the words gave, in the order in which each kind came. */
 struct taken {
     struct mk_bytes *keys, *values;
@@ -219,12 +207,13 @@ int op_parse(struct mk_op *ret, const struct mk_surface_spec *spec, const char *
 
     if (v == NULL)
         return complain(STATUS_USAGE,
-                        "%s: not a write to a %s; `coalition collection --help` lists them",
+                        "%s: not a write to a %s; `coalition collection write --help` lists them",
                         n > 0 ? words[0] : "nothing", mk_surface_kind_name(spec->kind));
     if (!write_fits(v->takes, n - 1))
-        return complain(STATUS_USAGE,
-                        "%s: it does not take %u arguments; see `coalition collection --help`",
-                        v->name, n - 1);
+        return complain(
+            STATUS_USAGE,
+            "%s: it does not take %u arguments; see `coalition collection write --help`", v->name,
+            n - 1);
     for (unsigned i = 1; i < n; i++) {
         int status = write_take(&t, spec, v->takes[(i - 1) % strlen(v->takes)], words[i], arena);
 

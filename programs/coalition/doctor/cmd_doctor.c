@@ -137,12 +137,6 @@ int cmd_doctor(int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "[DIR]",
-        .about = "Find out why an agent, a society, a node or a backup does not work, and what to "
-                 "do next. This checks files, permissions, disk space, the proxy, reachability, "
-                 "the clock, tickets, versions and caps, also while the hosts are down.\vDIR may "
-                 "also be a coalition file or a node file (default: $" TARGET_AGENT_VARIABLE
-                 ", else the current directory). Nothing in it is changed. Exits with status 1 if "
-                 "there is a problem.\nKeys of --json: path, kind, problems, warnings, findings.",
         .options = options,
         .json = JSON_ONE,
         .most = 1,

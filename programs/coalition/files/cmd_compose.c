@@ -35,10 +35,10 @@ struct member {
 static void compose_parse(struct composing *c, int argc, char **argv)
 {
     const struct cli_option options[] = {
-        {"output", 'o', "FILE", "Write this new file (default: standard output)",
+        {"output", 'o', "FILE", "Write to this new file (default: standard output)",
          .text = &c->output},
         {"set", 's', "KEY=VALUE",
-         "A further line of TOML for [content], or for the top of a coalition file; may be "
+         "An additional line of TOML for [content], or for the top of a coalition file; may be "
          "repeated",
          .text = c->sets, .count = &c->n_sets, .max = COMPOSE_SETS_MAX},
         {"operator", 0, "PEER", "The operator of the new file, and of members that state none",
@@ -47,12 +47,6 @@ static void compose_parse(struct composing *c, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "TYPE NAME [ROLE=]FILE[:PART]...",
-        .about =
-            "Write the file of an organism that observes others, or with TYPE `coalition` of a "
-            "coalition, from its members' files or handshakes.\vROLE is voice (the default), "
-            "judge, ranks, market, fabric or clock; in a coalition it is any name. PART is an "
-            "organism of a lattice, or a component of a coalition. Of a lattice, intents takes "
-            "unseal and ledger takes tally.",
         .options = options,
         .least = 3,
         .most = WORDS_MAX - 1,

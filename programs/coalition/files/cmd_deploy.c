@@ -45,9 +45,6 @@ static void deploy_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "FILE",
-        .about = "Sign a Deployment, which states a component's ids, first roster and "
-                 "addresses.\vFILE is a coalition or organism file that names the committee and "
-                 "the operator. A node whose file lists OUT as `deployment` spreads it.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -58,10 +58,6 @@ int cmd_diff(int argc, char **argv)
 {
     const struct syntax syntax = {
         .usage = "OLD NEW",
-        .about = "Compare two coalition files, or two organism files. Print whether the "
-                 "fingerprint changes, every id "
-                 "that changes, whom to advise, and the steps of the rotation in order. `coalition "
-                 "rotate` carries them out.",
         .json = JSON_ONE,
         .least = 2,
         .most = 2,

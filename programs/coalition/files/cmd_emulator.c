@@ -23,26 +23,22 @@ static void emulator_parse(struct input *in, int argc, char **argv)
     const struct cli_option options[] = {
         {"mr-td", 'm', "HEX", "The MRTD of its quotes (default: that of DIR, or a fixed value)",
          .given = &in->has_mr_td, .take = emulator_take_register, .to = m->mr_td.b},
-        {"mr-config-id", 0, "HEX", "Their MRCONFIGID", .given = &m->mr_config_id.some,
+        {"mr-config-id", 0, "HEX", "The MRCONFIGID of its quotes", .given = &m->mr_config_id.some,
          .take = emulator_take_register, .to = m->mr_config_id.v.b},
-        {"rtmr0", 0, "HEX", "Their RTMR0", .given = &m->rtmr0.some, .take = emulator_take_register,
-         .to = m->rtmr0.v.b},
-        {"rtmr1", 0, "HEX", "Their RTMR1", .given = &m->rtmr1.some, .take = emulator_take_register,
-         .to = m->rtmr1.v.b},
-        {"rtmr2", 0, "HEX", "Their RTMR2", .given = &m->rtmr2.some, .take = emulator_take_register,
-         .to = m->rtmr2.v.b},
-        {"rtmr3", 0, "HEX", "Their RTMR3", .given = &m->rtmr3.some, .take = emulator_take_register,
-         .to = m->rtmr3.v.b},
-        {"valid", 'v', "S", "Seconds for which the collateral is valid (default: 30 days)",
-         .number = &in->seconds, .min = 1, .max = 366 * 86400u},
+        {"rtmr0", 0, "HEX", "The RTMR0 of its quotes", .given = &m->rtmr0.some,
+         .take = emulator_take_register, .to = m->rtmr0.v.b},
+        {"rtmr1", 0, "HEX", "The RTMR1 of its quotes", .given = &m->rtmr1.some,
+         .take = emulator_take_register, .to = m->rtmr1.v.b},
+        {"rtmr2", 0, "HEX", "The RTMR2 of its quotes", .given = &m->rtmr2.some,
+         .take = emulator_take_register, .to = m->rtmr2.v.b},
+        {"rtmr3", 0, "HEX", "The RTMR3 of its quotes", .given = &m->rtmr3.some,
+         .take = emulator_take_register, .to = m->rtmr3.v.b},
+        {"valid", 'v', "S", "How long the collateral is valid (default: 30d)",
+         .number = &in->seconds, .min = 1, .max = 366 * 86400u, .unit_ms = SECOND_MS},
         {0},
     };
     const struct syntax syntax = {
         .usage = "DIR",
-        .about = "Create a TDX emulator in DIR, or renew its collateral.\vIt is for development "
-                 "only: its quotes verify only under its own root, and anybody with "
-                 "DIR/emulator.key can quote anything. Pass DIR/attest.toml to --attest, copy its "
-                 "lines into [attest] of a node file, or run `coalition up --tdx-emulator DIR`.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -28,12 +28,6 @@ static void freeze_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "FILE",
-        .about =
-            "Print every id of a coalition file (TOML, or the output of --hex).\vThe fingerprint "
-            "covers schema_version, instance_name, stable ids, roles, pins, modules and the ticket "
-            "issuer. The anchors digest covers operators and first rosters. Exits with 1 if a "
-            "*.deployment file beside FILE shows that `committee` was edited after it was "
-            "deployed.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -23,17 +23,11 @@ static void handshake_parse(struct input *in, int argc, char **argv)
     const struct cli_option options[] = {
         {"output", 'o', "DIR", "Where to write both files (default: the current directory)",
          .text = &in->dir},
-        {"strict", 's', NULL, "Exit with 1 if any fact is not stated", .given = &in->strict},
+        {"strict", 's', NULL, "Exit with status 1 if any fact is not stated", .given = &in->strict},
         {0},
     };
     const struct syntax syntax = {
         .usage = "FILE",
-        .about =
-            "Write the handshake of a coalition, an organism or a lattice as NAME.html and "
-            "NAME.json. The JSON carries FILE and all that it names, comments included, and stands "
-            "for FILE in every command. So does the folder of -o, by a copy named "
-            "handshake.json.\vA fact that integrators need and the file lacks appears as \"not "
-            "stated\".",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

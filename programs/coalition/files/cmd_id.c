@@ -11,8 +11,6 @@ int cmd_id(int argc, char **argv)
 {
     const struct syntax syntax = {
         .usage = "TEXT...",
-        .about = "Print the id of each text. Exactly 64 hex digits stand for themselves, and "
-                 "anything else is hashed.",
         .json = JSON_ONE,
         .least = 1,
         .most = WORDS_ANY,
@@ -38,8 +36,6 @@ int cmd_derive(int argc, char **argv)
 {
     const struct syntax syntax = {
         .usage = "ID SEGMENT...",
-        .about = "Derive an id along a path. ID is 64 hex digits or a text, which is hashed; "
-                 "segments are taken as they are.",
         .json = JSON_ONE,
         .least = 2,
         .most = WORDS_ANY,
@@ -71,7 +67,6 @@ int cmd_stable_id(int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "NAME",
-        .about = "Print the stable id of a name, and its member id.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

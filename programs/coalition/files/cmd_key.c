@@ -8,8 +8,6 @@ int cmd_key(int argc, char **argv)
 {
     const struct syntax syntax = {
         .usage = "new FILE\nshow FILE",
-        .about = "Create a peer key, or print its peer id. A new file has mode 0600, and an "
-                 "existing file is never overwritten.",
         .json = JSON_ONE,
         .verbs = (const char *const[]){"new", "show", NULL},
         .least = 2,

@@ -51,16 +51,12 @@ static void new_spell(struct starter *s, const char *name)
 static void new_parse(struct starter *s, int argc, char **argv)
 {
     const struct cli_option options[] = {
-        {"output", 'o', "DIR", "The folder that holds all.c (default: organisms)",
+        {"output", 'o', "DIR", "The directory that holds all.c (default: organisms)",
          .text = &s->parent},
         {0},
     };
     const struct syntax syntax = {
         .usage = "organism NAME",
-        .about =
-            "Create a service in the source tree: a folder with a machine, a driver, a command, "
-            "tests and a manual, and a line in all.c. docs/tutorials/contributors.md describes the "
-            "next steps.",
         .options = options,
         .json = JSON_ONE,
         .verbs = (const char *const[]){"organism", NULL},

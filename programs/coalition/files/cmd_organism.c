@@ -55,7 +55,6 @@ int cmd_organism(int argc, char **argv)
 {
     const struct syntax syntax = {
         .usage = "FILE",
-        .about = "Print the ids of an organism file.",
         .json = JSON_ONE,
         .least = 1,
         .most = 1,

@@ -22,8 +22,6 @@ static void services_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "[TYPE]",
-        .about = "List the services of this build, or describe one: the keys of its content and "
-                 "settings with their defaults, its surfaces, commands and metrics.",
         .options = options,
         .json = JSON_ONE,
         .most = 1,

@@ -48,9 +48,6 @@ static void verify_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "FILE HEX",
-        .about = "Compare a coalition file with its published fingerprint HEX, its anchors digest, "
-                 "and the handshakes of its members.\vFILE may be a serialised config, but then "
-                 "its anchors cannot be checked.",
         .options = options,
         .json = JSON_ONE,
         .least = 2,

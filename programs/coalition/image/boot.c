@@ -45,7 +45,8 @@ static void boot_parse(struct boot *b, int argc, char **argv)
     const struct cli_option options[] = {
         {"emulate", 0, NULL, "Run in software, without TDX; it protects nothing",
          .given = &m->emulated},
-        {"emulator", 0, "DIR", "The same, with quotes under the root of this `coalition emulator`",
+        {"emulator", 0, "DIR",
+         "Like --emulate, with quotes under the root of this `coalition emulator`",
          .text = &b->emulator_dir},
         {"input", 'i', "DIR", "Files that the guest finds in " GUEST_INPUT_DIR "; not measured",
          .text = &b->input.folder},
@@ -55,7 +56,8 @@ static void boot_parse(struct boot *b, int argc, char **argv)
          "Forward [[ADDRESS:]HOST_PORT:]GUEST_PORT, from loopback by default; may be repeated",
          .take = boot_take_forward, .to = b->forwards, .count = &b->n_forwards,
          .max = BOOT_FORWARDS_MAX},
-        {"restrict", 0, NULL, "Let the guest connect to nothing, not even to this machine",
+        {"restrict", 0, NULL,
+         "Block the guest's outgoing connections, including those to this machine",
          .given = &m->restricted},
         {"cpus", 0, "N", "Processors of the guest (default: 1)", .number = &cpus, .min = 1,
          .max = BOOT_CPUS_MAX},
@@ -63,19 +65,16 @@ static void boot_parse(struct boot *b, int argc, char **argv)
          "The quote generation service: a path, or vsock:CID:PORT (default: " GUEST_QGS ")",
          .text = &m->qgs},
         {"qemu", 0, "PROGRAM", "Run this instead of " GUEST_QEMU, .text = &m->program},
-        {"timeout", 't', "S", "Seconds for the guest to start (default: 600)", .ms = &b->start_ms},
-        {"grace", 0, "S", "Seconds for it to stop before it is killed (default: 30)",
+        {"timeout", 't', "S", "How long the guest may take to start (default: 10m)",
+         .ms = &b->start_ms},
+        {"grace", 0, "S", "How long the guest may take to stop before it is killed (default: 30s)",
          .ms = &b->stop_ms},
-        {"dry-run", 'n', NULL, "Print QEMU's arguments, one a line, and start nothing",
+        {"dry-run", 'n', NULL, "Print QEMU's arguments, one per line, and start nothing",
          .given = &b->dry_run},
         {0},
     };
     const struct syntax syntax = {
         .usage = "DIR",
-        .about = "Run an image as a TDX guest, and print its output.\vThe exit status is that of "
-                 "the recipe's command, or 125 if that did not start. SIGINT or SIGTERM sends the "
-                 "command SIGTERM, and a second one kills the guest. Unless it is restricted, the "
-                 "guest reaches what this machine does, and its loopback as " GUEST_GATEWAY ".",
         .options = options,
         .least = 1,
         .most = 1,

@@ -42,17 +42,12 @@ int image_build(int argc, char **argv)
 {
     const char *dir = NULL;
     const struct cli_option options[] = {
-        {"out", 'o', "DIR", "Write the image into this folder", .text = &dir, .required = true},
+        {"output", 'o', "DIR", "Write the image into this directory; --out is the same",
+         .text = &dir, .required = true},
         {0},
     };
     const struct syntax syntax = {
         .usage = "RECIPE -o DIR",
-        .about =
-            "Build the image of a TDX guest, and print its registers.\vRECIPE is a TOML file, "
-            "for example with the one line command = [\"coalition\", \"--version\"]. Its other "
-            "keys are programs, files, modules, cmdline, workload, memory_mib, qemu, kernel "
-            "and firmware. The same inputs give the same bytes. The first build downloads a "
-            "kernel with apt, and does not install it.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -126,11 +126,6 @@ int image_check(int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "[MANIFEST]",
-        .about = "In a guest: take a quote, and compare its registers with those computed from the "
-                 "image's manifest.\v`coalition image boot` gives the guest its manifest. On a "
-                 "mismatch the report names the event that differs and what to do, and the exit "
-                 "status is 1. To test a TDX host, build and boot a recipe with the one line\n\n"
-                 "  command = [\"coalition\", \"image\", \"check\"]",
         .options = options,
         .most = 1,
     };

@@ -168,10 +168,6 @@ int image_kernel(int argc, char **argv)
 {
     const struct syntax syntax = {
         .usage = "[PACKAGE]",
-        .about = "Download Debian's newest cloud kernel, or PACKAGE, for the images whose recipe "
-                 "names none.\vIt is unpacked in ~/.cache/coalition/kernels (or below "
-                 "$XDG_CACHE_HOME), and never installed. The first `image build` does this by "
-                 "itself; run it again to get security updates. Another kernel is another rtmr1.",
         .json = JSON_ONE,
         .most = 1,
     };

@@ -212,9 +212,6 @@ int image_measure(int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "DIR\nMANIFEST",
-        .about = "Print the registers that a guest of this image will have, and the clause that "
-                 "admits it.\vWith DIR they are computed from the image's files. With a "
-                 "manifest.json alone, its digests are believed.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -126,10 +126,6 @@ int image_verify(int argc, char **argv)
 {
     const struct syntax syntax = {
         .usage = "RECIPE DIR\nRECIPE MANIFEST",
-        .about = "Build RECIPE again, compare it with an image, and name each input that "
-                 "differs.\vNothing is written but the kernel's cache. If the recipe names no "
-                 "kernel, the Debian package that the manifest names is used. Exit status: 0 the "
-                 "same, 1 different.",
         .json = JSON_ONE,
         .least = 2,
         .most = 2,

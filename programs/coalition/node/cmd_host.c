@@ -166,37 +166,30 @@ static void host_parse(struct input *in, int argc, char **argv)
 {
     struct host_plan *p = &in->plan;
     const struct cli_option options[] = {
-        {"dir", 'd', "DIR", "The node's folder (default: " HOST_DIR ")", .text = &p->dir},
+        {"dir", 'd', "DIR", "The node's directory (default: " HOST_DIR ")", .text = &p->dir},
         {"key", 'k', "FILE", "The node's key (default: node.key in DIR)", .text = &p->key},
-        {"found", 0, NULL, "The committees are new: the next start founds them",
+        {"found", 0, NULL, "configure: the committees are new, and the next start creates them",
          .given = &in->found},
         {"join", 0, "C",
-         "Also run this component, whose first roster lacks the host; may be repeated",
+         "configure: also run this component, whose first roster lacks the host; may be repeated",
          .text = p->joins, .count = &p->n_joins, .max = HOST_LIST_MAX},
         {"role", 0, "ROLE",
-         "Run beside the committee of zipnet, as aggregator or cover (default: as the files say of "
-         "this key)",
+         "configure: run beside zipnet's committee as aggregator or cover (default: the role that "
+         "the files give this key)",
          .text = &p->role},
-        {"source", 0, "NAME=SOURCE", "Where a feed reads: file:PATH or exec:COMMAND",
+        {"source", 0, "NAME=SOURCE", "configure: a feed's input, file:PATH or exec:COMMAND",
          .text = p->sources, .count = &p->n_sources, .max = HOST_LIST_MAX},
-        {"listen", 0, "HOST:PORT", "Listen here (default: all addresses, at the contact's port)",
+        {"listen", 0, "HOST:PORT",
+         "configure: listen here (default: all addresses, at the contact's port)",
          .text = &p->listen},
         {"http", 0, "[HOST:]PORT",
-         "Serve the page and metrics here (default: " HTTP_PORT " on loopback)", .text = &p->http},
-        {"force", 0, NULL, "Replace a node.toml that differs", .given = &in->force},
+         "configure: serve the web page and metrics here (default: " HTTP_PORT " on loopback)",
+         .text = &p->http},
+        {"force", 0, NULL, "configure: replace a node.toml that differs", .given = &in->force},
         {0},
     };
     const struct syntax syntax = {
         .usage = "init HOST[:PORT]\nconfigure FILE...",
-        .about =
-            "Prepare this machine to run a node. `init` creates its key unless it has one, and "
-            "prints its contact for a `committee`; the default port is " HOST_PEER_PORT
-            ". `configure` "
-            "writes node.toml with every component whose committee has that key.\vFILE is a "
-            "coalition, organism or lattice file, and must stay where it is. NAME.deployment or "
-            "STEM.deployment beside it and *.ticket in DIR are used too. So is the first "
-            "STEM.settings.toml of these: in DIR, that of this key in seats/, beside the file "
-            "STEM.toml.",
         .options = options,
         .json = JSON_ONE,
         .verbs = (const char *const[]){"init", "configure", NULL},

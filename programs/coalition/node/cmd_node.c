@@ -493,7 +493,7 @@ static void node_parse(struct running *r, int argc, char **argv)
 {
     const char *format = "text";
     const struct cli_option options[] = {
-        {"found", 'f', NULL, "Found new committees; use it once, on every first member",
+        {"found", 'f', NULL, "Start new committees; use this once, on every initial member",
          .given = &r->found},
         {"join", 'j', NULL, "Run a member that is not in the first roster and will be added later",
          .given = &r->join},
@@ -513,8 +513,6 @@ static void node_parse(struct running *r, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "CONFIG",
-        .about = "Run one node in the foreground until SIGINT or SIGTERM. CONFIG names its key, "
-                 "its listen address and its components.",
         .options = options,
         .least = 1,
         .most = 1,

@@ -67,17 +67,14 @@ int cmd_page(int argc, char **argv)
     uint64_t hours = HOURS_DEFAULT;
     const char *url = NULL, *node, *config;
     const struct cli_option options[] = {
-        {"hours", 0, "N", "How long the token is valid (default: 12)", .number = &hours, .min = 1,
-         .max = HOURS_MAX},
+        {"hours", 0, "N", "How many hours the token is valid (default: 12)", .number = &hours,
+         .min = 1, .max = HOURS_MAX, .unit_ms = HOUR_MS},
         {"url", 'u', "URL", "Where your browser reaches the node (default: the file's `http`)",
          .text = &url},
         {0},
     };
     const struct syntax syntax = {
         .usage = "[NODE]",
-        .about = "Print a link that signs in to a node's page, or only its token if the address is "
-                 "unknown. NODE is a node file or its folder (default: " HOST_DIR "). You must be "
-                 "able to read its key.",
         .options = options,
         .json = JSON_ONE,
         .most = 1,

@@ -11,7 +11,7 @@
 static void backup_parse(struct backup *b, struct words *words, int argc, char **argv)
 {
     const struct cli_option options[] = {
-        {"output", 'o', "BACKUP", "The folder to create", .text = &b->folder, .required = true},
+        {"output", 'o', "BACKUP", "The directory to create", .text = &b->folder, .required = true},
         {"with-key", 0, NULL,
          "Include the keys; whoever reads the backup can then act as their owner",
          .given = &b->with_key},
@@ -19,10 +19,6 @@ static void backup_parse(struct backup *b, struct words *words, int argc, char *
     };
     const struct syntax syntax = {
         .usage = "DIR|NODE -o BACKUP",
-        .about = "Copy a society, an agent, a node or another directory, and verify the copy. One "
-                 "node or agent may keep running; stop `up` first.\vNODE is a node file. Bring the "
-                 "copy back only with `coalition restore`: a log that is copied back by hand can "
-                 "lose acknowledged writes.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -120,46 +120,42 @@ static void committee_parse(struct input *in, int argc, char **argv)
         {"cancel", 0, NULL, "Cancel a roster change whose new members are still catching up",
          .given = &in->cancel},
         {"trust", 0, NULL,
-         "Take trust = \"majority\" for good, by a roster change; prints the lines for the files",
+         "Switch to trust = \"majority\" permanently, and print the lines to add to your files",
          .given = &trust},
-        {"quorum", 0, "Q", "With --trust: two-thirds, so that two thirds sign", .text = &quorum},
+        {"quorum", 0, "Q", "With --trust: `two-thirds` requires two thirds of the members to sign",
+         .text = &quorum},
         {"force", 0, NULL,
-         "Under a trust, change the roster without a leader; a quorum of owners runs this, each "
-         "with their member's --key",
+         "With trust = \"majority\", change the roster without a leader; a quorum of owners must "
+         "run this, each with their member's --key",
          .given = &in->force},
         {"order", 0, "HASH", "With --force: confirm this order and no other, without asking",
          .text = &in->order},
         {"yes", 0, NULL, "With --remove: do not ask for confirmation", .given = &in->yes},
-        {"transfer", 'l', "PEER", "Hand leadership to another member, or to PEER",
+        {"transfer", 'l', "PEER", "Transfer leadership to a suitable member, or to PEER",
          .given = &in->transfer, .text = &in->to, .is_value = committee_is_peer},
-        {"check", 'x', NULL,
-         "Compare all members' state hashes at one entry; exit with 1 if they differ",
+        {"check", 'x', NULL, "Compare all members' state hashes at one log entry",
          .given = &in->check},
         {"recover", 'R', NULL,
          "After a majority lost its data: show the best survivor, and what may be lost",
          .given = &in->recover},
-        {"accept-loss", 'A', NULL, "With --recover and the operator's key: carry the recovery out",
+        {"accept-loss", 'A', NULL, "With --recover and the operator's key: perform the recovery",
          .given = &in->accept_loss},
         {"wait", 'w', NULL, "Wait until every member answers, votes and has caught up",
          .given = &in->wait},
         {"trace", 'T', NULL, "Also print when each member saw each step of the last changes",
          .given = &in->trace},
-        OPTION_SIGNING_KEY(&in->signing,
-                           "The operator's key; a roster change also accepts the keys of a "
-                           "majority, one --key each, and under a trust only those of its quorum"),
+        OPTION_SIGNING_KEY(
+            &in->signing,
+            "The operator's key. A roster change also accepts the keys of a majority, one --key "
+            "each; with trust = \"majority\" it needs those of a quorum"),
         OPTION_SIGNATURE(&in->signing),
         OPTION_MESSAGE(&in->signing),
-        {"timeout", 't', "S", "Seconds to wait (default: 60; with --check: 10)",
+        {"timeout", 't', "S", "How long to wait (default: 60s; with --check: 10s)",
          .given = &in->timeout_given, .ms = &in->timeout_ms},
         {0},
     };
     const struct syntax syntax = {
-        .usage = "FILE",
-        .about =
-            "Show a committee's members and their health, change its roster or leader, or compare "
-            "the members' states. A change waits until it is complete.\vExits with 1 unless every "
-            "member votes, and for a retired committee. A member that lost its disk rejoins by "
-            "itself and needs no command.",
+        .usage = "FILE\nlist FILE",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

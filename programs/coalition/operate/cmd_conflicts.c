@@ -16,6 +16,7 @@ struct conflicts_input {
     const char *key_file;
     struct mk_key key; /* it only signs */
     struct reach reach;
+    json_t *files, *dismissed; /* for --json */
 };
 
 static void conflicts_parse(struct conflicts_input *in, int argc, char **argv)
@@ -23,7 +24,8 @@ static void conflicts_parse(struct conflicts_input *in, int argc, char **argv)
     const struct cli_option options[] = {
         {"output", 'o', "DIR", "Write the evidence into DIR, for `coalition check conflict`",
          .text = &in->out},
-        {"set-aside", 0, NULL, "Then have the members report it no more; they keep the files",
+        {"set-aside", 0, NULL,
+         "Then make the members stop reporting this evidence; they keep the files",
          .given = &in->set_aside},
         {"component", 'c', "NAME", "Only this component", .text = &in->component},
         {"node", 'n', "NODE", "Only this member, named as for `coalition status`",
@@ -35,11 +37,8 @@ static void conflicts_parse(struct conflicts_input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "FILE --key FILE [-o DIR] [--set-aside]",
-        .about =
-            "Fetch the evidence that members hold of two histories, or set it aside.\vUnder "
-            "trust = \"majority\" a member sets its evidence aside only for its own key. Exits "
-            "with 1 if a member refuses, and with 3 if one does not answer.",
         .options = options,
+        .json = JSON_ONE,
         .least = 1,
         .most = 1,
     };
@@ -64,7 +63,9 @@ static int conflicts_fetch(const struct conflicts_input *in, struct agent *a, st
         mk_buf_put_u8(&path, 0);
         if (rv == 0)
             rv = write_file((const char *)path.p, mk_buf_bytes(&file), 0644, fault);
-        if (rv == 0)
+        if (rv == 0 && in->words.json)
+            json_array_append_new(in->files, json_text(mk_str_of((const char *)path.p)));
+        else if (rv == 0)
             puts((const char *)path.p);
         mk_buf_done(&file);
         mk_buf_done(&path);
@@ -94,18 +95,22 @@ static int conflicts_of_member(const struct conflicts_input *in, struct agent *a
                                          in->reach.timeout_ms, &fault);
     if (rv != 0)
         return complain(status_of(rv), "member %.16s: %s", m->address.p, fault.text);
-    if (in->set_aside)
+    if (in->set_aside && in->words.json)
+        json_array_append_new(in->dismissed, json_sprintf("%.64s", m->address.p));
+    else if (in->set_aside)
         printf("member %.16s has set its evidence aside\n", m->address.p);
     return STATUS_DONE;
 }
 
 /* One member's failure does not keep the others' evidence from being fetched. */
-static int conflicts_of_all(const struct conflicts_input *in, struct agent *a,
-                            const struct component *v, size_t n, struct mk_str only)
+static int conflicts_of_all(struct conflicts_input *in, struct agent *a, const struct component *v,
+                            size_t n, struct mk_str only)
 {
     struct mk_survey *survey = mk_survey_new(a->net);
     int worst = STATUS_DONE;
 
+    in->files = json_array();
+    in->dismissed = json_array();
     for (size_t i = 0; i < n; i++)
         mk_survey_add(survey, &v[i].reference);
     mk_survey_ask(survey, in->reach.timeout_ms);
@@ -123,6 +128,10 @@ static int conflicts_of_all(const struct conflicts_input *in, struct agent *a,
         health_done(&h);
     }
     mk_survey_free(survey);
+    if (in->words.json)
+        print_json(json_pack("{s:O, s:O}", "files", in->files, "set_aside", in->dismissed));
+    json_decref(in->files);
+    json_decref(in->dismissed);
     return worst;
 }
 

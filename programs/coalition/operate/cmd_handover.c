@@ -28,7 +28,7 @@ static void handover_parse(struct input *in, int argc, char **argv)
         {"to", 0, "FILE",
          "The new operator's Deployment of this committee, from `coalition deploy`",
          .text = &in->to, .required = true},
-        OPTION_SIGNING_KEY(&in->signing, "The present operator's key"),
+        OPTION_SIGNING_KEY(&in->signing, "The current operator's key"),
         OPTION_SIGNATURE(&in->signing),
         OPTION_MESSAGE(&in->signing),
         {"output", 'o', "OUT", "Send nothing: write the statement, for a node's `deployment`",
@@ -39,10 +39,6 @@ static void handover_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "FILE COMPONENT",
-        .about =
-            "Pass a component to another operator's key. No id changes, and readers follow "
-            "from the key in their file.\vThis cannot be undone: the committee and its readers "
-            "refuse the old key from then on.",
         .options = options,
         .json = JSON_ONE,
         .least = 2,

@@ -21,9 +21,10 @@
 static void restore_parse(struct restore *r, int argc, char **argv)
 {
     const struct cli_option options[] = {
-        {"check", 0, NULL, "Only verify the backup, and print what it holds", .given = &r->check},
+        {"check", 0, NULL, "Only verify the backup, and print what it contains",
+         .given = &r->check},
         {"accept-loss", 0, NULL,
-         "Also bring back each log that no other member has; all writes since the backup are lost",
+         "Also restore each log that no other member has; all writes since the backup are lost",
          .given = &r->accept_loss},
         {"store-key", 0, "FILE",
          "The key of an encrypted backup (default: that of the node file, if FOLDER has it)",
@@ -33,13 +34,6 @@ static void restore_parse(struct restore *r, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "BACKUP [FOLDER]",
-        .about =
-            "Bring a society, an agent, a node or another directory back from a backup, into "
-            "FOLDER (default: the current "
-            "directory).\vAn only host, an agent and the directory of `up` need --accept-loss. Any "
-            "other node rejoins without its logs, and the other members refill them. "
-            "No existing file is replaced. If every member lost its data, restore and start all "
-            "but one, then restore the last with --accept-loss.",
         .options = options,
         .json = JSON_ONE,
         .least = 1,

@@ -91,7 +91,7 @@ static void retire_parse(struct input *in, int argc, char **argv)
         {"reason", 'r', "R", "rotation (with --to), retired, operator-exit or emergency",
          .text = &in->reason},
         {"at", 'a', "T",
-         "When look-ups end: now (default), 2030-01-31T12:00:00Z, seq:N (log entries after the "
+         "When lookups end: now (default), 2030-01-31T12:00:00Z, seq:N (log entries after the "
          "marker) or tick:ALMANAC:N",
          .text = &at},
         {"to", 0, "REF",
@@ -99,7 +99,7 @@ static void retire_parse(struct input *in, int argc, char **argv)
          .text = &in->to},
         OPTION_SIGNING_KEY(&in->signing,
                            "The operator's key, or the keys of a majority of the members, one "
-                           "--key each; under a trust only those of its quorum"),
+                           "--key each; with trust = \"majority\" only those of a quorum"),
         OPTION_SIGNATURE(&in->signing),
         OPTION_MESSAGE(&in->signing),
         OPTIONS_CREDENTIALS(&in->reach),
@@ -109,11 +109,6 @@ static void retire_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "FILE COMPONENT",
-        .about =
-            "End a component's deployment permanently, by committing the retirement marker on each "
-            "of its surfaces.\vThis cannot be undone. Writes are refused and followers end at "
-            "once, regardless of --at. Members serve the marker until their nodes are stopped. "
-            "With the operator's key, the Chronicle and Atlas of FILE record it.",
         .options = options,
         .json = JSON_ONE,
         .least = 2,

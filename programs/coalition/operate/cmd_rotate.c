@@ -38,13 +38,9 @@ struct input {
 
 static void rotate_take_duration(const struct cli_option *o, const char *value)
 {
-    struct mk_arena arena = {0};
-    const char *text = mk_arena_printf(&arena, "\"%s\"", strcmp(value, "0") == 0 ? "0s" : value);
     uint64_t *ms = o->to;
-    int rv = coa_read_json(ms, &coa_ms_type, o->name, mk_str_of(text), &arena, NULL);
 
-    mk_arena_done(&arena);
-    if (rv != 0 || *ms > ROTATE_DURATION_MAX_MS)
+    if (parse_duration(ms, value, 0) != 0 || *ms > ROTATE_DURATION_MAX_MS)
         wrong_usage("--%s is \"%s\"; it must be 0 or like 90s, 30m, 12h or 14d, up to ten years",
                     o->name, value);
 }
@@ -83,22 +79,23 @@ static void rotate_parse(struct input *in, int argc, char **argv)
     struct rotation_options *o = &in->o;
     const struct cli_option options[] = {
         OPTION_SIGNING_KEY(&in->operators,
-                           "An operator's key; may be repeated. It connects with the first"),
-        {"output", 'o', "DIR", "The folder of this rotation: its journal, and what the hosts need",
+                           "An operator's key; may be repeated. The first is used to connect"),
+        {"output", 'o', "DIR",
+         "The directory for this rotation's journal and the files that hosts need",
          .text = &o->folder, .required = true},
         {"dry-run", 'n', NULL, "Print the steps, and change nothing", .given = &o->dry_run},
         {"until", 0, "STEP", "Stop after this step", .take = rotate_take_step, .to = &o->until},
         {"deliver", 0, "COMMAND",
          "A shell command that copies DIR, its $1, into `releases` of the nodes",
          .text = &in->deliver},
-        {"window", 0, "TIME", "How long old and new run side by side (default: 24h)",
+        {"window", 0, "DURATION", "How long old and new run side by side (default: 24h)",
          .given = &in->has_window, .take = rotate_take_duration, .to = &in->window_ms},
-        {"grace", 0, "TIME", "How long a retired deployment answers look-ups (default: 24h)",
+        {"grace", 0, "DURATION", "How long a retired deployment answers lookups (default: 24h)",
          .take = rotate_take_duration, .to = &o->grace_ms},
         {"notes", 0, "TEXT", "Add this to the announcement", .text = &o->notes},
-        {"retire", 0, "MEMBER", "Also end this departing member; may be repeated",
+        {"retire", 0, "MEMBER", "Also retire this departing member; may be repeated",
          .text = in->retire, .count = &in->n_retire, .max = ROTATE_REPEATS_MAX},
-        {"end", 0, NULL, "End OLD without a successor", .given = &in->end},
+        {"end", 0, NULL, "Retire OLD without a successor", .given = &in->end},
         {"coalition", 0, "FILE", "With organism files: announce it in this coalition",
          .text = &o->coalition},
         {"issuer-key", 0, "FILE", "The key of an offline signer of tickets; give a majority",
@@ -111,17 +108,11 @@ static void rotate_parse(struct input *in, int argc, char **argv)
          .given = &o->supersede},
         OPTIONS_CREDENTIALS(&in->reach),
         OPTION_YES(&in->yes),
-        {"timeout", 't', "S", "Seconds for each wait (default: 60)", .ms = &o->timeout_ms},
+        {"timeout", 't', "S", "How long each wait may take (default: 60s)", .ms = &o->timeout_ms},
         {0},
     };
     const struct syntax syntax = {
         .usage = "OLD NEW\nOLD --end",
-        .about =
-            "Take a running coalition or organism from the file OLD to the file NEW: announce it, "
-            "start the new deployments beside the old, publish, drain and retire."
-            "\vRun the same command again to go on after an interruption. It exits with 3 while "
-            "it waits for the hosts, the window or the last clients. It writes `continues` and "
-            "`spent_names` into NEW. The step `retire` cannot be undone.",
         .options = options,
         .json = "Print one JSON object per event",
         .least = 1,

@@ -20,10 +20,7 @@ struct input {
 static void status_parse(struct input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
-        {"node", 'n', "NODE",
-         "Ask only this node: <peer hex>@host:port, a node file or its folder; with FILE, also a "
-         "member's folder beside it or the start of a member's peer id",
-         .text = &in->node},
+        {"node", 'n', "NODE", "Ask only this node", .text = &in->node},
         {"verbose", 'v', NULL, "Also print full ids, and each member's view of the roster",
          .given = &in->verbose},
         OPTION_TIMEOUT(in, "all answers"),
@@ -31,12 +28,6 @@ static void status_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "[FILE]",
-        .about = "Print the status of every present member of FILE's committees, or of one node: "
-                 "roles, terms, indices, certificates, caps, bonds, refusals and lag.\vExits with "
-                 "1 if a "
-                 "committee has no majority or cannot take writes, "
-                 "or a member holds evidence of a conflict, and with 3 "
-                 "if no node answers.",
         .options = options,
         .json = JSON_ONE,
         .most = 1,

@@ -79,10 +79,13 @@ static void tickets_take_jti(const struct cli_option *o, const char *value)
 static void tickets_parse(struct input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
-        {"key", 'k', "FILE", "Your own key; or, repeated, those of members of the issuer's roster",
+        {"key", 'k', "FILE",
+         "issue, request, list, revoke: your own key, or the keys of members of the issuer's "
+         "roster, one --key each",
          .text = in->keys, .count = &in->n_keys, .max = MK_ROSTER_MAX},
         {"sub", 's', "PEER",
-         "The bearer's peer id (request: by default your own; revoke: all its tickets)",
+         "issue, request, list, revoke: the bearer's peer id (request: by default your own; "
+         "revoke: all its tickets)",
          .text = &in->sub},
         {"aud", 'a', "ID",
          "issue, request: a component of FILE by role, name or kind, or any stable id",
@@ -92,12 +95,14 @@ static void tickets_parse(struct input *in, int argc, char **argv)
          "for each surface",
          .text = &in->scope},
         {"days", 'd', "N", "issue, request: the lifetime, 1 to 90 days (default: 30)",
-         .number = &in->days, .min = 1, .max = MK_TICKET_DAYS_MAX},
-        {"seconds", 'e', "N", "issue, request: the lifetime in seconds", .number = &in->life_s,
-         .min = 1, .max = MK_TICKET_DAYS_MAX * DAY_SECONDS},
+         .number = &in->days, .min = 1, .max = MK_TICKET_DAYS_MAX, .unit_ms = 24 * HOUR_MS},
+        {"seconds", 'e', "S", "issue, request: the lifetime, instead of --days",
+         .number = &in->life_s, .min = 1, .max = MK_TICKET_DAYS_MAX * DAY_SECONDS,
+         .unit_ms = SECOND_MS},
         {"from", 'f', "UNIX_SECONDS", "issue: when its lifetime begins (default: now)",
          .number = &in->from, .min = 1, .max = UINT64_C(1) << 40},
-        {"output", 'o', "OUT", "Write the ticket or the list to this file", .text = &in->out},
+        {"output", 'o', "OUT", "issue, request, revoke: write the ticket or the list to this file",
+         .text = &in->out},
         {"jti", 'r', "HEX", "revoke: the ticket's jti, as issue and show print it; may be repeated",
          .take = tickets_take_jti, .to = in->revoke.jti, .count = &in->revoke.n_jti,
          .max = REVOKE_MAX},
@@ -107,7 +112,7 @@ static void tickets_parse(struct input *in, int argc, char **argv)
          "revoke: replace the newest list; tickets that --jti and --list do not name are admitted "
          "again",
          .given = &in->revoke.replace},
-        {"offline", 'n', NULL, "revoke: write the list without spreading it",
+        {"offline", 'n', NULL, "revoke: write the list without distributing it",
          .given = &in->revoke.offline},
         {"ticket", 0, "FILE", "request: present this ticket to the issuer; may be repeated",
          .text = in->reach.tickets, .count = &in->reach.n_tickets, .max = MK_TICKETS_MAX},
@@ -121,10 +126,6 @@ static void tickets_parse(struct input *in, int argc, char **argv)
     };
     const struct syntax syntax = {
         .usage = "request FILE\nissue FILE\nlist FILE\nrevoke FILE\nshow TICKET",
-        .about = "Request a ticket from a running issuer, or issue one with the keys of a majority "
-                 "of its roster. List, revoke or print tickets.\vFILE is the coalition file that "
-                 "ships the issuer and states its committee. list needs the operator's key; revoke "
-                 "needs that key, or those of a majority of the roster.",
         .options = options,
         .json = JSON_ONE,
         .verbs = (const char *const[]){"request", "issue", "list", "revoke", "show", NULL},

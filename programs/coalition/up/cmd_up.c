@@ -269,18 +269,15 @@ static void up_parse(struct up_input *in, int argc, char **argv)
          "For development: members present emulated TDX quotes, which prove nothing; DIR is "
          "created if needed",
          .text = &in->emulator},
-        {"ticket-seconds", 0, "N",
-         "The life of the tickets that it issues and renews (default: 90 days)",
-         .number = &in->ticket_s, .min = 3, .max = TICKET_LIFE_S},
+        {"ticket-seconds", 0, "S",
+         "The lifetime of the tickets that are issued and renewed (default: 90d)",
+         .number = &in->ticket_s, .min = 3, .max = TICKET_LIFE_S, .unit_ms = SECOND_MS},
         {"http", 0, NULL, "Each node serves its metrics and pages on a loopback port",
          .given = &in->http},
         {0},
     };
     const struct syntax syntax = {
         .usage = "FILE",
-        .about = "Run every committee of a coalition or organism file on this machine. Members are "
-                 "separate processes on loopback, with generated keys and operators. Clients bind "
-                 "through DIR/local.toml.",
         .options = options,
         .json = "Print one JSON object per event",
         .least = 1,

@@ -1,0 +1,44 @@
+/* catalog.h - every command of this build, with its group, summary, description and examples.
+ *
+ * The catalog joins the texts in ../help (whose README.md has the format), the table of commands.c
+ * and the services' coa_command rows. Help, suggestions, completion, man pages and the reference are
+ * all made from it. It is built on first use, and everything in it is lent until the program ends. */
+#ifndef PROGRAMS_CATALOG_H
+#define PROGRAMS_CATALOG_H
+
+#include "program.h"
+
+#include <coalition/service.h>
+
+struct catalog_group {
+    const char *id;  /* its file's stem */
+    const char *title;
+    bool names_only; /* in the top-level help */
+};
+
+/** A command, or a family: the words with which several commands begin. It may be both. */
+struct catalog_entry {
+    const char *name; /* "society new"; "" for the root */
+    const char *summary;
+    const char *text;     /* a line for each paragraph; indented lines are preformatted */
+    const char *examples; /* a line for each */
+    const char *synonyms; /* words for which it is suggested, separated by spaces */
+    const struct catalog_group *group;
+    const struct command *builtin;     /* its own, or that of its family; or NULL */
+    const struct coa_command *service; /* or NULL */
+    struct catalog_entry *parent, *children, *sibling;
+};
+
+const struct catalog_entry *catalog_root(void);
+/** Explanations of placeholders such as HOME: entries with a name and a text, linked by sibling. */
+const struct catalog_entry *catalog_placeholders(void);
+/** NULL if the family has no such verb. */
+const struct catalog_entry *catalog_child(const struct catalog_entry *family, struct mk_str verb);
+/** The entry after e among all descendants of family, in the order of the help; NULL at the end.
+ * Start with e = family. */
+const struct catalog_entry *catalog_next(const struct catalog_entry *family,
+                                         const struct catalog_entry *e);
+/** The name of e without that of its ancestor. */
+const char *catalog_name_in(const struct catalog_entry *ancestor, const struct catalog_entry *e);
+
+#endif

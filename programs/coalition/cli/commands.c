@@ -1,0 +1,192 @@
+/* commands.c - see commands.h. */
+#include "commands.h"
+#include "audit/check.h"
+#include "collection.h"
+#include "help.h"
+#include "image/commands.h"
+#include "service_commands.h"
+#include "suggest.h"
+
+#include <mosaik/text.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+const struct command builtin_commands[] = {
+    {"backup", cmd_backup},
+    {"bind", cmd_bind},
+    {"check conflict", check_conflict},
+    {"check eventlog", check_eventlog},
+    {"check history", check_history},
+    {"check jwt", check_jwt},
+    {"check proof", check_proof},
+    {"check tdx", check_tdx},
+    {"collection", cmd_collection},
+    {"collection lease", cmd_collection_lease},
+    {"collection lock", cmd_collection_lock},
+    {"collection txn", cmd_collection_txn},
+    {"committee", cmd_committee},
+    {"completion", cmd_completion},
+    {"compose", cmd_compose},
+    {"conflicts", cmd_conflicts},
+    {"del", cmd_del},
+    {"deploy", cmd_deploy},
+    {"derive", cmd_derive},
+    {"diff", cmd_diff},
+    {"doctor", cmd_doctor},
+    {"emulator", cmd_emulator},
+    {"freeze", cmd_freeze},
+    {"get", cmd_get},
+    {"handover", cmd_handover},
+    {"handshake", cmd_handshake},
+    {"help", cmd_help},
+    {"host", cmd_host},
+    {"id", cmd_id},
+    {"image boot", image_boot},
+    {"image build", image_build},
+    {"image check", image_check},
+    {"image kernel", image_kernel},
+    {"image measure", image_measure},
+    {"image verify", image_verify},
+    {"key", cmd_key},
+    {"map", cmd_map},
+    {"new", cmd_new},
+    {"node", cmd_node},
+    {"organism", cmd_organism},
+    {"page", cmd_page},
+    {"put", cmd_put},
+    {"replay", cmd_replay},
+    {"restore", cmd_restore},
+    {"retire", cmd_retire},
+    {"rotate", cmd_rotate},
+    {"services", cmd_services},
+    {"stable-id", cmd_stable_id},
+    {"status", cmd_status},
+    {"stream", cmd_stream},
+    {"tickets", cmd_tickets},
+    {"up", cmd_up},
+    {"verify", cmd_verify},
+    {"version", cmd_version},
+    {"watch", cmd_watch},
+    {0},
+};
+
+static enum purpose current_purpose;
+static const struct catalog_entry *current;
+static struct mk_arena arena; /* until the program ends */
+
+enum purpose commands_purpose(void)
+{
+    return current_purpose;
+}
+
+const struct catalog_entry *commands_current(void)
+{
+    return current;
+}
+
+const struct catalog_entry *commands_verb(const struct catalog_entry *family, const char *typed)
+{
+    const struct catalog_entry *e = catalog_child(family, mk_str_of(typed));
+
+    return e == NULL && strcmp(typed, "ls") == 0 ? catalog_child(family, MK_STR("list")) : e;
+}
+
+static bool commands_is_only_family(const struct catalog_entry *e)
+{
+    return e->builtin == NULL && e->service == NULL;
+}
+
+/** Sets the current entry from the first words, and returns how many it has used. */
+static int commands_find(bool *ret_help, int argc, char **argv)
+{
+    int n = 0;
+
+    for (current = catalog_root(); n < argc && current->children != NULL; n++) {
+        const struct catalog_entry *e = commands_verb(current, argv[n]);
+
+        if (e != NULL) {
+            argv[n] = mk_arena_printf(&arena, "%s", catalog_name_in(current, e));
+            current = e;
+        } else if (strcmp(argv[n], "--help") == 0 || strcmp(argv[n], "-h") == 0 ||
+                   (strcmp(argv[n], "help") == 0 && commands_is_only_family(current))) {
+            *ret_help = true;
+        } else {
+            break;
+        }
+    }
+    return n;
+}
+
+/** The verbs of services share a parser, which also takes options before the verb. */
+static bool commands_has_service_parser(const struct catalog_entry *family)
+{
+    for (const struct catalog_entry *e = family; e != NULL; e = catalog_next(family, e)) {
+        if (e->builtin != NULL)
+            return false;
+    }
+    return true;
+}
+
+static int commands_unknown(const char *typed)
+{
+    const char *family = help_full_name(&arena, current);
+
+    if (typed == NULL)
+        return complain(STATUS_USAGE, "%s: a command is missing; `%s --help` lists them", family,
+                        family);
+    if (typed[0] == '-')
+        return complain(STATUS_USAGE, "%s: put a command before %s; `%s --help` lists them", family,
+                        typed, family);
+    return complain(STATUS_USAGE, "%s: no command \"%s\"%s; `%s --help` lists them", family, typed,
+                    suggest_command(&arena, current, typed), family);
+}
+
+static int commands_start(int argc, char **argv)
+{
+    const struct command *c = current->builtin;
+
+    if (c == NULL)
+        return service_commands_run(argc, argv);
+    for (const char *p = strchr(c->name, ' '); p != NULL; p = strchr(p + 1, ' ')) {
+        argc--;
+        argv++;
+    }
+    argv[0] = mk_arena_printf(&arena, "coalition %s", c->name);
+    return c->run(argc, argv);
+}
+
+void commands_describe(enum purpose purpose, const struct catalog_entry *e)
+{
+    struct mk_str rest = mk_str_of(e->name);
+    char **argv = mk_arena_take(&arena, (rest.n + 1) * sizeof *argv);
+    int argc = 0;
+
+    if (commands_is_only_family(e))
+        help_print(purpose, e, NULL);
+    while (rest.n > 0) {
+        const struct mk_str word = mk_str_cut(&rest, ' ');
+
+        argv[argc++] = mk_arena_printf(&arena, "%.*s", (int)word.n, word.p);
+    }
+    current = e;
+    current_purpose = purpose;
+    exit(commands_start(argc, argv));
+}
+
+int commands_run(enum purpose purpose, int argc, char **argv)
+{
+    const bool describes = purpose != PURPOSE_RUN && purpose != PURPOSE_CHECK;
+    bool help = false;
+    const int n = commands_find(&help, argc, argv);
+
+    current_purpose = purpose;
+    if (describes || help) {
+        if (n < argc && argv[n][0] != '-' && commands_is_only_family(current))
+            return commands_unknown(argv[n]);
+        commands_describe(describes ? purpose : PURPOSE_HELP, current);
+    }
+    if (current->builtin == NULL && !commands_has_service_parser(current))
+        return commands_unknown(argv[n]);
+    return commands_start(argc, argv);
+}

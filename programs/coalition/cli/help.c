@@ -1,0 +1,209 @@
+/* help.c - lays out help pages for a terminal of 80 columns; see help.h.
+ *
+ * Scripts read this output, so option lines keep their indentation of two spaces, and the width
+ * does not depend on the terminal. Examples are never wrapped, so that they can be copied. */
+#include "help.h"
+#include "arguments.h"
+
+#include <mosaik/text.h>
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#define WIDTH 80
+#define COLUMN_OVERVIEW 14
+#define COLUMN_NAMES 16
+#define COLUMN_OPTIONS 26
+#define USAGE_INDENT 11
+
+/** The length of the first word. A short part in brackets or backquotes counts as one word. */
+static int help_word_length(const char *text)
+{
+    const size_t bracket = text[0] == '[' || text[0] == '`' ? 1 + strcspn(text + 1, "]`") : 0;
+    const size_t n = bracket < WIDTH / 2 ? bracket : 0;
+
+    return (int)(n + strcspn(text + n, " "));
+}
+
+/** Prints text from the column at which the cursor is, and ends the line. */
+static void help_wrap(int column, int indent, const char *text)
+{
+    for (bool first = true; *text != '\0'; first = false) {
+        const int n = help_word_length(text);
+
+        if (!first && column + 1 + n > WIDTH)
+            column = printf("\n%*s", indent, "") - 1;
+        else if (!first)
+            column += printf(" ");
+        column += printf("%.*s", n, text);
+        text += n + strspn(text + n, " ");
+    }
+    putchar('\n');
+}
+
+static void help_row(const char *name, int column, const char *text)
+{
+    const int used = printf("%*s%s", strncmp(name, "--", 2) == 0 ? 6 : 2, "", name);
+
+    if (used + 2 > column)
+        printf("\n%*s", column, "");
+    else
+        printf("%*s", column - used, "");
+    help_wrap(column, column, text);
+}
+
+static void help_rows(const char *title, json_t *rows, int column)
+{
+    if (title != NULL && json_array_size(rows) > 0)
+        printf("\n%s:\n", title);
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+
+        help_row(text_at(row, "name"), column, text_at(row, "summary"));
+    }
+}
+
+/** NULL past the last. */
+static const char *help_line(json_t *page, const char *key, size_t i)
+{
+    return json_string_value(json_array_get(json_object_get(page, key), i));
+}
+
+static void help_usage(json_t *page)
+{
+    const char *line;
+
+    for (size_t i = 0; (line = help_line(page, "usage", i)) != NULL; i++)
+        help_wrap(printf("%s", i == 0 ? "Usage: " : "   or: "), USAGE_INDENT, line);
+}
+
+static void help_text(json_t *page)
+{
+    const char *line;
+
+    for (size_t i = 0; (line = help_line(page, "text", i)) != NULL; i++) {
+        if (line[0] == ' ') {
+            puts(line);
+        } else {
+            putchar('\n');
+            help_wrap(0, 0, line);
+        }
+    }
+}
+
+static void help_examples(json_t *page)
+{
+    const char *line;
+
+    for (size_t i = 0; (line = help_line(page, "examples", i)) != NULL; i++)
+        printf("%s  %s\n", i == 0 ? "\nExamples:\n" : "", line);
+}
+
+static void help_groups(const struct catalog_entry *root)
+{
+    for (const struct catalog_entry *e = root->children; e != NULL;) {
+        const struct catalog_group *group = e->group;
+        struct mk_buf names = {0};
+
+        printf("\n%s:\n", group->title);
+        for (; e != NULL && e->group == group; e = e->sibling) {
+            if (group->names_only)
+                mk_buf_printf(&names, "%s%s", names.n > 0 ? ", " : "", e->name);
+            else
+                help_row(e->name, COLUMN_OVERVIEW, e->summary);
+        }
+        if (group->names_only)
+            help_wrap(printf("  "), 2, mk_buf_text(&names));
+        mk_buf_done(&names);
+    }
+}
+
+static void help_options(json_t *page)
+{
+    printf("\nOptions:\n");
+    help_rows(NULL, json_object_get(page, "options"), COLUMN_OPTIONS);
+    help_row("-h, --help", COLUMN_OPTIONS, "Print this help");
+    help_row("--usage", COLUMN_OPTIONS, "Print only the usage");
+    help_rows("Connection options", json_object_get(page, "connection_options"), COLUMN_OPTIONS);
+    help_rows("Options of related commands", json_object_get(page, "other_options"),
+              COLUMN_OPTIONS);
+}
+
+static void help_whole(const struct catalog_entry *e, json_t *page, bool has_options)
+{
+    struct mk_arena arena = {0};
+
+    help_usage(page);
+    help_wrap(0, 0, mk_arena_printf(&arena, "%s.", e->summary));
+    if (e->parent == NULL)
+        help_groups(e);
+    else
+        help_rows("Commands", json_object_get(page, "commands"), COLUMN_NAMES);
+    help_examples(page);
+    help_text(page);
+    if (has_options)
+        help_options(page);
+    help_rows("Values", json_object_get(page, "placeholders"), COLUMN_OVERVIEW);
+    if (e->parent != NULL && e->children != NULL)
+        printf("\nSee `coalition %s COMMAND --help` for details.\n", e->name);
+    mk_arena_done(&arena);
+}
+
+static void help_option_names(const struct syntax *s)
+{
+    puts("--help");
+    for (size_t i = 0; s != NULL && option_exists(&s->options[i]); i++) {
+        const char *name = option_long_name(&s->options[i]);
+
+        if (name != NULL && !s->options[i].hidden)
+            printf("--%s\n", name);
+    }
+}
+
+/* stdio forgets why a write failed, unless that write is the final flush. */
+static void help_buffer_output(void)
+{
+    static char whole[64u << 10];
+
+    setvbuf(stdout, whole, _IOFBF, sizeof whole);
+}
+
+void help_print(enum purpose purpose, const struct catalog_entry *e, const struct syntax *s)
+{
+    json_t *page = help_page(e, s);
+
+    help_buffer_output();
+    if (purpose == PURPOSE_JSON)
+        print_json(json_incref(page));
+    else if (purpose == PURPOSE_OPTION_NAMES)
+        help_option_names(s);
+    else if (purpose == PURPOSE_USAGE)
+        help_usage(page);
+    else
+        help_whole(e, page, s != NULL);
+    json_decref(page);
+    flush_output();
+    exit(STATUS_DONE);
+}
+
+static int help_compare(const void *a, const void *b)
+{
+    return strcmp(((const struct catalog_entry *)a)->name, ((const struct catalog_entry *)b)->name);
+}
+
+void help_print_all(void)
+{
+    const struct catalog_entry *root = catalog_root(), *sorted;
+    struct mk_buf all = {0};
+
+    help_buffer_output();
+    mk_buf_reserve(&all, sizeof *root);
+    for (const struct catalog_entry *e = root->children; e != NULL; e = catalog_next(root, e))
+        mk_buf_put(&all, e, sizeof *e);
+    qsort(all.p, all.n / sizeof *root, sizeof *root, help_compare);
+    sorted = (const void *)all.p;
+    for (size_t i = 0; i < all.n / sizeof *root; i++)
+        printf("  %-22s  %s\n", sorted[i].name, sorted[i].summary);
+    mk_buf_done(&all);
+}

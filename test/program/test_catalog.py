@@ -1,0 +1,171 @@
+#!/usr/bin/env python3
+"""Walks the command catalog, and tests the spellings that all commands share.
+
+  test_catalog.py PROGRAM
+
+Speaks TAP.
+"""
+import json
+import os
+import re
+import runpy
+import shlex
+import subprocess
+import time
+from pathlib import Path
+
+from frame import PROGRAM, ROOT, facts, main, refused, run
+
+# The walk starts the program a thousand times, and a search for leaks takes longer than the help.
+QUICK = dict(os.environ, ASAN_OPTIONS='detect_leaks=0')
+MANUAL = runpy.run_path(f'{ROOT}/tools/manual')
+
+
+def output(*words, cwd=None):
+    p = subprocess.run([PROGRAM, *words], capture_output=True, text=True, env=QUICK, cwd=cwd, stdin=subprocess.DEVNULL)
+    assert (p.returncode, p.stderr) == (0, ''), (words, p.returncode, p.stderr)
+    return p.stdout
+
+
+def explore(*words):
+    page = json.loads(output('help', '--json', *words))
+    yield page
+    for row in page['commands']:
+        yield from explore(*words, row['name'])
+
+
+TOP, *PAGES = explore()
+COMMANDS = [page for page in PAGES if not page['commands']]
+
+
+def words_of(example):
+    program, *words = shlex.split(example.replace('$PEER', '58' + '66' * 31), comments=True)
+    assert program == 'coalition', example
+    return [word for word in words if word != '&']
+
+
+def own_example(page):
+    name = page['name'].split()
+    own = [words for words in map(words_of, page['examples']) if words[:len(name)] == name]
+    assert own, f'add an example of `{page["name"]}` in programs/coalition/help'
+    return own[0]
+
+
+def overview(_):
+    """the top-level help names every family within 60 lines, and `help --all` every command"""
+    text = output('--help')
+    assert len(text.splitlines()) <= 60 and max(map(len, text.splitlines())) <= 80, text
+    assert {row['name'] for row in TOP['commands']} <= set(re.split(r'[\s,]+', text))
+    listed = re.findall(r'(?m)^  (.+?)  ', output('help', '--all'))
+    assert listed == sorted(page['name'] for page in PAGES)
+    assert {c['name'] for s in facts('services')['services'] for c in s['commands']} <= set(listed)
+
+
+def entries(_):
+    """each command has a group, a short summary and help for each option"""
+    wrong = []
+    for page in PAGES:
+        name, options = page['name'], page['options'] + page['connection_options']
+        assert page['group'] != 'other', f'add `{name}` to a file in programs/coalition/help'
+        assert page['usage'] and page['examples'], f'add an example of `{name}` in programs/coalition/help'
+        if not 0 < len(page['summary']) < 80:
+            wrong.append((name, 'the summary must fit one line'))
+        wrong += [(name, o['name'], 'no help') for o in options if not o['summary']]
+    assert not wrong, wrong
+
+
+def examples(folder):
+    """each example parses, and checking it runs nothing"""
+    for example in {example for page in [TOP, *PAGES] for example in page['examples']}:
+        assert output('help', '--check', *words_of(example), cwd=folder) == '', example
+    assert os.listdir(folder) == []
+    for line, part in {'society new team': '--at HOST is missing', 'key new': 'an argument is missing',
+                       'up a.toml --bogus': 'no such option', 'status -t soon': 'must be a time'}.items():
+        refused(2, part, 'help', '--check', *line.split())
+
+
+def help_anywhere(folder):
+    """-h gives the command's own help before its verb and after its arguments"""
+    for page in COMMANDS:
+        name, words = page['name'].split(), own_example(page)
+        end = words.index('--') if '--' in words else len(words)
+        # After the arguments of `agent do`, -h describes the agent's tool.
+        for at in len(name) - 1, len(name) if name == ['agent', 'do'] else end:
+            # Under --check, a -h that is missed cannot start the command.
+            text = output('help', '--check', '--', *words[:at], '-h', *words[at:], cwd=folder)
+            assert text.startswith(f'Usage: coalition {page["name"]}') and page['examples'][0] in text, (words, at)
+    for line, name in {'status x --json -h': 'status', 'status -jh': 'status', 'status --bogus -h': 'status',
+                       'status --timeout --help': 'status', 'status -?': 'status', '-h key new': 'key new',
+                       'atlas --json list -h': 'atlas list', 'tickets -k a show -h': 'tickets show',
+                       'society help new': 'society new', 'society --json -h': 'society'}.items():
+        assert run(*line.split()) == (0, output('help', *name.split()), []), line
+    assert output('key', 'new', '--usage') == 'Usage: coalition key new FILE\n'
+
+
+def reference(folder):
+    """the generated reference is current"""
+    MANUAL['write_reference']([MANUAL['Page'](**page) for page in [TOP, *PAGES]], Path(folder, 'pages'))
+    made, kept = ({path.name: path.read_text() for path in Path(top).iterdir()}
+                  for top in (f'{folder}/pages', f'{ROOT}/docs/reference/commands'))
+    assert made == kept, f'run tools/manual --reference {PROGRAM}'
+
+
+def suggestions(_):
+    """a mistyped or misplaced word gets a suggestion, and an error names the verb's own help"""
+    for line, part in {
+            'stauts': '`coalition status`?', 'STATUS': '`coalition status`?', 'help socety': '`coalition society`?',
+            'join': '`coalition agent join` or', 'txn': '`coalition collection txn`?',
+            'society nwe team --at x': '`coalition society new`?', 'society start x': '`coalition society run`?',
+            'society restore x --accept-loss': '`coalition restore`?', 'society join x': '`coalition agent join`?',
+            'tickets isue x': '`coalition tickets issue`?', 'check prof': '`coalition check proof`?',
+            'status x --jsno': '`--json`?', 'status x -json': '`--json`?', 'agent new a --ouput=b': '`--output`?',
+            'get x --pr y': 'ambiguous (did you mean', 'x' * 100: 'x"; `coalition --help`',
+            'society new team': 'see `coalition society new --help`', 'key new': 'see `coalition key new --help`',
+            'society new team --at': 'see `coalition society new --help`',
+            'society new A/B --at x': 'see `coalition society new --help`'}.items():
+        refused(2, part, *line.split())
+
+
+def spellings(folder):
+    """values, abbreviations, clusters and aliases mean the same in any order"""
+    wanted = output('stable-id', 'a', '--network', '-h', '--json')
+    assert json.loads(wanted)['hashed'] == '-h'
+    for line in '--net=-h --j a', '-jn-h a', '-jn -h -- a', 'a -o json --n -h':
+        assert output('stable-id', *line.split()) == wanted, line
+    assert output('id', '-5', '-.5', '-') == output('id', '--', '-5', '-.5', '-') != output('id', '5', '.5', '-')
+    assert len(output('id', '--', '--help', '--').split()) == 2
+    assert run('agent', 'new', 'ann', '--output', 'here', cwd=folder)[0] == 0 and Path(folder, 'here/peer.key').exists()
+    for line in ('board ls x', 'board --json ls x', 'collection lease ls x y', 'agent join x -y -t 1m',
+                 'lattice new x -o y --o zipnet', 'image build x --out y', 'conflicts x -k k -o y --json'):
+        output('help', '--check', *line.split())
+
+
+def durations(folder):
+    """each duration takes units, and a plain number keeps its meaning"""
+    timed = {(o['name'].split()[-2], o['summary']): page for page in COMMANDS for o in page['options']
+             if o['name'].endswith(' S') and '--' not in own_example(page)}
+    for (option, _), page in timed.items():
+        output('help', '--check', *own_example(page), option + '=1h')
+        refused(2, 'a time such as', 'help', '--check', *own_example(page), option + '=1y')
+    facts('society', 'new', 'team', '--at', '127.0.0.1', cwd=folder)
+    for days in '2', '2d', '1d24h':
+        before = int(time.time())
+        until = facts('society', 'invite', 'team', '--name', 'a' + days, '--days', days, cwd=folder)['until_s']
+        assert before <= until - 2 * 86400 <= time.time(), days
+    refused(2, 'whole number of days', 'society', 'invite', 'team', '--name', 'b', '--days', '36h', cwd=folder)
+    refused(2, 'from 1 to 90', 'tickets', 'issue', 'x', '--days', '91d')
+    for wrong in '', '0', '61m', '3601', '1x', 'm', '1"', '-1', '9' * 30, '9' * 19 + 'd':
+        refused(2, 'it must be a time', 'status', 'x', '--timeout', wrong)
+
+
+def completion(_):
+    """completion offers verbs and options, and nothing where a file belongs"""
+    def offered(line):
+        return output('help', '--complete', '--', *line.split(' ')).split()
+    assert offered('') == offered('help ') == [row['name'] for row in TOP['commands']]
+    assert offered('key ') == offered('key --json ') == ['new', 'show']
+    assert offered('key new ') == offered('seal file ') == offered('bogus ') == []
+    assert {'--at', '--output', '--help'} <= set(offered('society new team --'))
+
+
+main(overview, entries, examples, help_anywhere, reference, suggestions, spellings, durations, completion)
