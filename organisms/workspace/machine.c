@@ -51,9 +51,10 @@ static int machine_evict(struct workspace_machine *w, struct mk_apply *a, const 
 
 static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
-    const struct workspace_command *c = mk_apply_command_until(
-        a, &workspace_command_type,
-        m->revision >= 1 ? workspace_command_Forget : workspace_command_EndHolds, command);
+    static const uint32_t last[] = {workspace_command_EndHolds, workspace_command_Forget,
+                                    workspace_command_ChangeMembers};
+    const struct workspace_command *c =
+        mk_apply_command_until(a, &workspace_command_type, last[m->revision], command);
     struct workspace_machine *w = workspace_machine_of(m);
 
     if (c == NULL)
@@ -83,6 +84,12 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
         return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_retain(w, a));
     case workspace_command_Forget:
         return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_forget(w, a, &c->u.forget));
+    case workspace_command_ImportMembers:
+        return machine_answer(a, WORKSPACE_MEMBERS,
+                              workspace_import_members(a, &c->u.import_members.records));
+    case workspace_command_ChangeMembers:
+        return machine_answer(a, WORKSPACE_MEMBERS,
+                              workspace_change_members(w, a, &c->u.change_members));
     case workspace_command_Drop:
         break;
     }

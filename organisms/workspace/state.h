@@ -78,6 +78,10 @@ void workspace_expire_artifacts(struct workspace_machine *w, struct mk_apply *a,
 int workspace_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
                     struct mk_buf *answer, struct mk_fault *reterr);
 
+int workspace_import_members(struct mk_apply *a, const struct membership_records *records);
+int workspace_change_members(struct workspace_machine *w, struct mk_apply *a,
+                             const struct workspace_change *c);
+
 int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
                            struct mk_fault *reterr);
 

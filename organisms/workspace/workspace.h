@@ -3,6 +3,7 @@
 #ifndef ORGANISMS_WORKSPACE_H
 #define ORGANISMS_WORKSPACE_H
 
+#include "membership/rules.h"
 #include "voice/voice.h"
 
 #include <coalition/service.h>
@@ -78,6 +79,7 @@ enum {
     WORKSPACE_MAIL,
     WORKSPACE_ARTIFACTS,
     WORKSPACE_CHUNKS,
+    WORKSPACE_MEMBERS,
     WORKSPACE_SURFACES
 };
 extern const struct mk_surface_spec workspace_surfaces[WORKSPACE_SURFACES];
@@ -111,6 +113,15 @@ MK_STRUCT_DECLARE(workspace_whose, WORKSPACE_WHOSE_TABLE)
     F(S, mk_u64, until_ms) /* as the operator saw it */
 MK_STRUCT_DECLARE(workspace_forget, WORKSPACE_FORGET_TABLE)
 
+/** A host submits a member's signed command, with the time of its own clock. */
+#define WORKSPACE_CHANGE_TABLE(F, S)  \
+    F(S, membership_command, command) \
+    F(S, mk_u64, now_s)
+MK_STRUCT_DECLARE(workspace_change, WORKSPACE_CHANGE_TABLE)
+#define WORKSPACE_IMPORT_TABLE(F, S) F(S, membership_records, records)
+MK_STRUCT_DECLARE(workspace_import, WORKSPACE_IMPORT_TABLE)
+#define WORKSPACE_MEMBERS_SINCE 2u /* the revision of these two, and of the map `members` */
+
 /** Each may be repeated. The answer is a u64: the version of `holds` or `artifacts` that shows the
  * outcome, or the letter's index in `mail`. MK_ESTALE: another key holds one of the names. */
 #define WORKSPACE_COMMAND_TABLE(F, S)                                             \
@@ -124,7 +135,9 @@ MK_STRUCT_DECLARE(workspace_forget, WORKSPACE_FORGET_TABLE)
     F(S, Evict, 7, workspace_whose, evict)                                        \
     F(S, EndHolds, 8, workspace_whose, end_holds)                                 \
     F(S, Retain, 9, mk_unit, retain) /* this and the next came with revision 1 */ \
-    F(S, Forget, 10, workspace_forget, forget)
+    F(S, Forget, 10, workspace_forget, forget)                                    \
+    F(S, ImportMembers, 11, workspace_import, import_members)                     \
+    F(S, ChangeMembers, 12, workspace_change, change_members)
 MK_ENUM_DECLARE(workspace_command, WORKSPACE_COMMAND_TABLE)
 
 #define WORKSPACE_QUERY_TABLE(F, S)                                               \

@@ -1,0 +1,112 @@
+/* list.h - a society's members, hosts and invitations, as the workspace's map `members` has them.
+ * Pure. rules.h changes them, and docs/spec/agents.md is the specification. */
+#ifndef MEMBERSHIP_LIST_H
+#define MEMBERSHIP_LIST_H
+
+#include "membership/wire.h"
+
+#include <mosaik/machine.h>
+
+#define MEMBERSHIP_RECORDS_MAX 16384u
+#define MEMBERSHIP_REASON_MAX 200u
+#define MEMBERSHIP_MANDATE_MAX 8192u
+#define MEMBERSHIP_ADDRESS_MAX 512u
+#define MEMBERSHIP_ADDRESSES_MAX 8u
+
+MK_TEXT_DECLARE(membership_reason)
+MK_TEXT_DECLARE(membership_mandate)
+MK_TEXT_DECLARE(membership_address)
+MK_SEQ_DECLARE(membership_addresses, membership_address)
+
+#define MEMBERSHIP_MOTION_TABLE(F, S) \
+    F(S, AddHost, 0)                  \
+    F(S, RemoveHost, 1)               \
+    F(S, AddAdmin, 2)                 \
+    F(S, RemoveAdmin, 3)
+MK_CHOICE_DECLARE(membership_motion, MEMBERSHIP_MOTION_TABLE)
+
+#define MEMBERSHIP_BALLOT_TABLE(F, S) \
+    F(S, mk_peer, host)               \
+    F(S, membership_motion, motion)
+MK_STRUCT_DECLARE(membership_ballot, MEMBERSHIP_BALLOT_TABLE)
+MK_SEQ_DECLARE(membership_ballots, membership_ballot)
+
+/** An invitation, which becomes a membership when a key joins. Times are unix seconds. */
+#define MEMBERSHIP_RECORD_TABLE(F, S)                                                           \
+    F(S, mk_id, id)       /* the hash of the invitation's secret */                             \
+    F(S, mk_id, identity) /* the id of the member's first record; a key change keeps it */      \
+    F(S, mk_name, name)                                                                         \
+    F(S, mk_bool, host)                                                                         \
+    F(S, mk_bool, founder)                                                                      \
+    F(S, mk_bool, admin)                                                                        \
+    F(S, mk_bool, own)                /* an agent of the admin who invited it */                \
+    F(S, mk_id, invited_by)           /* a record's id */                                       \
+    F(S, mk_opt_id, sponsor)          /* the identity with which it ends */                     \
+    F(S, mk_u16, allowance)           /* how many agents it may sponsor at a time */            \
+    F(S, mk_opt_peer, verifier)       /* the invitation's public key; release 0.3.0 had none */ \
+    F(S, mk_id, invitation)           /* the hash of what the invitee was sent */               \
+    F(S, membership_mandate, mandate) /* proposed; dropped once nobody can join by it */        \
+    F(S, mk_u32, uses)                /* that a reusable invitation has left */                 \
+    F(S, mk_u32, lease_s)   /* not 0: a reusable invitation, or a key that joined by one */     \
+    F(S, mk_u64, invited_s) /* unique, so it orders the records */                              \
+    F(S, mk_u64, expires_s) /* of the invitation */                                             \
+    F(S, mk_u64, until_s)   /* of the membership; 0: it has no end */                           \
+    F(S, mk_opt_peer, peer) /* none: it is still an invitation */                               \
+    F(S, mk_u64, joined_s)                                                                      \
+    F(S, mk_u64, serial) /* of its last command that has one */                                 \
+    F(S, membership_address, address)                                                           \
+    F(S, membership_addresses, routes) /* a host's further addresses and relays */              \
+    F(S, mk_bool, approved)            /* the hosts have agreed to this host */                 \
+    F(S, mk_bool, seated) /* false in the map; whoever loads it takes it from the roster */     \
+    F(S, membership_ballots, ballots) /* of undecided motions */                                \
+    F(S, membership_standing, ended)  /* Member: nobody has ended it */                         \
+    F(S, mk_u64, ended_s)                                                                       \
+    F(S, mk_opt_id, ended_by) /* a record's id */                                               \
+    F(S, membership_reason, reason)
+MK_STRUCT_DECLARE(membership_record, MEMBERSHIP_RECORD_TABLE)
+MK_SEQ_DECLARE(membership_records, membership_record)
+
+/** All zero is an empty one. Records are lent until it changes. */
+struct membership_list {
+    struct membership_record *v; /* oldest first */
+    size_t n;
+    struct mk_arena arena;
+};
+/** Replaces the content by a copy of these records. */
+void membership_list_set(struct membership_list *l, const struct membership_record *v, size_t n);
+/** Replaces it by the map's. roster may be NULL: nobody is seated. */
+void membership_list_load(struct membership_list *l, const struct mk_surfaces *s, unsigned surface,
+                          const struct mk_roster *roster);
+void membership_list_done(struct membership_list *l);
+
+/* Each of these returns NULL if there is no such record. */
+
+struct membership_record *membership_list_find(const struct membership_list *l,
+                                               const struct mk_id *id);
+/** The founder's record is imported last, so the list is complete if it has one. */
+struct membership_record *membership_list_founder(const struct membership_list *l);
+/** The latest record of a key. All its earlier ones have ended. */
+struct membership_record *membership_list_of(const struct membership_list *l,
+                                             const struct mk_peer *peer);
+/** The record with the latest key of an identity, or else its invitation. */
+struct membership_record *membership_list_current(const struct membership_list *l,
+                                                  const struct mk_id *identity);
+/** The current record of that name, in any case of letters, among hosts or among agents. */
+struct membership_record *membership_list_named(const struct membership_list *l, struct mk_str name,
+                                                bool host);
+/** The hosts that have joined and are admitted. Lent from l and a. */
+struct membership_hosts membership_list_hosts(const struct membership_list *l, struct mk_arena *a);
+
+/** Member also stands for an invitation that may still be used. */
+membership_standing_d membership_record_standing(const struct membership_record *x, uint64_t now_s);
+/** The standing with its date and reason, and without hosts. x may be NULL. Lent from x. */
+struct membership_status membership_record_status(const struct membership_record *x,
+                                                  uint64_t now_s);
+/** Is its key admitted? A removed host is until it has left the roster, since that change may need
+ * its signature. */
+bool membership_record_admits(const struct membership_record *x, uint64_t now_s);
+/** Has that host voted for the motion? NULL: has any? */
+bool membership_record_has_ballot(const struct membership_record *x, membership_motion_d motion,
+                                  const struct mk_peer *host);
+
+#endif

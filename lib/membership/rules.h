@@ -1,0 +1,110 @@
+/* rules.h - the commands that change a society's member list, and who may send them. Pure.
+ *
+ * Its author signs a command, and any host puts it into the log. Repeating one changes nothing, so
+ * the author sends it to all hosts, and no host gains anything by replaying it. */
+#ifndef MEMBERSHIP_RULES_H
+#define MEMBERSHIP_RULES_H
+
+#include "membership/list.h"
+
+#define MEMBERSHIP_SPONSORED_MAX 256u /* records under one sponsor, including ended ones */
+#define MEMBERSHIP_REUSABLE_NAME_MAX (MEMBERSHIP_NAME_MAX - 7) /* each key adds "-" and 6 digits \
+                                                                */
+
+/** By an admin, or by a member for its own agents. The fields are those of the record. */
+#define MEMBERSHIP_INVITE_TABLE(F, S)                                               \
+    F(S, mk_id, id)                                                                 \
+    F(S, mk_peer, verifier)                                                         \
+    F(S, mk_id, invitation)                                                         \
+    F(S, mk_name, name)                                                             \
+    F(S, mk_bool, host)                                                             \
+    F(S, mk_bool, own)                                                              \
+    F(S, mk_bool, rekey) /* the key that joins replaces that of the agent `name` */ \
+    F(S, mk_u64, expires_s)                                                         \
+    F(S, mk_u64, until_s)                                                           \
+    F(S, mk_u16, allowance)                                                         \
+    F(S, mk_u32, uses) /* counts only with lease_s */                               \
+    F(S, mk_u32, lease_s)                                                           \
+    F(S, membership_mandate, mandate)
+MK_STRUCT_DECLARE(membership_invite, MEMBERSHIP_INVITE_TABLE)
+
+/** By the new key, or by an admin's host to which that key showed the secret. */
+#define MEMBERSHIP_ACCEPT_TABLE(F, S)                 \
+    F(S, mk_id, id)                                   \
+    F(S, mk_id, invitation)                           \
+    F(S, mk_peer, key)                                \
+    F(S, membership_address, address) /* of a host */ \
+    F(S, mk_signature, proof)         /* by the invitation's key */
+MK_STRUCT_DECLARE(membership_accept, MEMBERSHIP_ACCEPT_TABLE)
+
+/** By an admin, the sponsor or the member itself. Hosts and admins are removed by vote. */
+#define MEMBERSHIP_END_TABLE(F, S)                    \
+    F(S, mk_id, id)                                   \
+    F(S, mk_bool, left) /* the member asked for it */ \
+    F(S, membership_reason, reason)
+MK_STRUCT_DECLARE(membership_end, MEMBERSHIP_END_TABLE)
+
+/** By an admin or the sponsor. A key with a lease may also extend itself by that lease. */
+#define MEMBERSHIP_EXTEND_TABLE(F, S) \
+    F(S, mk_id, id)                   \
+    F(S, mk_u64, until_s)             \
+    F(S, mk_u16, allowance)
+MK_STRUCT_DECLARE(membership_extend, MEMBERSHIP_EXTEND_TABLE)
+
+/** By a host, for itself. */
+#define MEMBERSHIP_MOVE_TABLE(F, S)   \
+    F(S, membership_address, address) \
+    F(S, membership_addresses, routes)
+MK_STRUCT_DECLARE(membership_move, MEMBERSHIP_MOVE_TABLE)
+
+/** By a seated host. It also retracts that host's vote for the opposite motion. */
+#define MEMBERSHIP_VOTE_TABLE(F, S) \
+    F(S, mk_id, id)                 \
+    F(S, membership_motion, motion)
+MK_STRUCT_DECLARE(membership_vote, MEMBERSHIP_VOTE_TABLE)
+
+#define MEMBERSHIP_ACTION_TABLE(F, S)          \
+    F(S, Invite, 0, membership_invite, invite) \
+    F(S, Accept, 1, membership_accept, accept) \
+    F(S, End, 2, membership_end, end)          \
+    F(S, Extend, 3, membership_extend, extend) \
+    F(S, Move, 4, membership_move, move)       \
+    F(S, Vote, 5, membership_vote, vote)
+MK_ENUM_DECLARE(membership_action, MEMBERSHIP_ACTION_TABLE)
+
+#define MEMBERSHIP_COMMAND_TABLE(F, S)                                                      \
+    F(S, mk_peer, author)                                                                   \
+    F(S, mk_u64, serial) /* for Extend, Move and Vote: above that of the author's record */ \
+    F(S, membership_action, action)                                                         \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(membership_command, MEMBERSHIP_COMMAND_TABLE)
+
+/** Sets the author and the signature. workspace is the id of the society's workspace. */
+void membership_command_sign(struct membership_command *io, const struct mk_id *workspace,
+                             const struct mk_key *key);
+/** Sets `id` and `verifier` from the invitation's secret. */
+void membership_invite_bind(struct membership_invite *io, const struct mk_b32 *secret);
+/** Sets `id`, and `proof` over the other fields. */
+void membership_accept_sign(struct membership_accept *io, const struct mk_id *workspace,
+                            const struct mk_b32 *secret);
+
+struct membership_context {
+    struct mk_id workspace;
+    uint64_t now_s;
+    uint64_t agreed_s; /* a time that no single host can advance; it may lag */
+};
+
+/** What a command does. Lent from the list, the command and the arena. */
+struct membership_effect {
+    struct membership_records changed; /* none: it has taken effect before */
+    struct mk_opt_id dropped;          /* an obsolete record that makes room */
+    struct membership_status refusal;  /* why an Accept was refused; otherwise all zero */
+};
+/** Changes nothing. MK_EREFUSED with the rule; *ret is written in either case. */
+int membership_decide(const struct membership_list *l, struct membership_effect *ret,
+                      const struct membership_command *c, const struct membership_context *context,
+                      struct mk_arena *a, struct mk_fault *reterr);
+/** For a list that is kept outside the log. */
+void membership_list_apply(struct membership_list *l, const struct membership_effect *e);
+
+#endif

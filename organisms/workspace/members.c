@@ -1,0 +1,65 @@
+/* members.c - the map `members` of a society's workspace. lib/membership/rules.h has the rules. */
+#include "workspace/state.h"
+
+static void members_put(struct mk_apply *a, struct membership_record x)
+{
+    x.seated = false;
+    mk_apply_set(a, WORKSPACE_MEMBERS, &x.id, &x);
+}
+
+int workspace_import_members(struct mk_apply *a, const struct membership_records *records)
+{
+    const struct mk_roster *first = &mk_apply_founding(a)->roster;
+    struct membership_list list = {0};
+    bool complete;
+
+    if (first->peers.n != 1 || !mk_roster_has(first, mk_apply_sender(a)) ||
+        !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
+        return mk_refuse(a, "sender: only the founder's host imports members");
+    membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, NULL);
+    complete =
+        membership_list_founder(&list) != NULL || list.n + records->n > MEMBERSHIP_RECORDS_MAX;
+    membership_list_done(&list);
+    if (complete)
+        return mk_refuse(a, "members: they have been imported");
+    for (size_t i = 0; i < records->n; i++) {
+        if (!membership_name_is_valid(records->v[i].name))
+            return mk_refuse(a, "name: it is not a member's name");
+    }
+    for (size_t i = 0; i < records->n; i++)
+        members_put(a, records->v[i]);
+    return 0;
+}
+
+/* The host states the time, since the machine's stands still while idle and stays ahead after a
+ * fast clock. Where the hosts need not trust each other, none can go back before the machine's. */
+int workspace_change_members(struct workspace_machine *w, struct mk_apply *a,
+                             const struct workspace_change *c)
+{
+    const struct mk_roster *roster = mk_apply_roster(a);
+    const uint64_t machine_s = mk_apply_time_ms(a) / 1000;
+    const struct membership_context context = {
+        *mk_apply_deployment(a),
+        roster->peers.n >= MK_TRUST_MEMBERS_MIN ? mk_max(c->now_s, machine_s) : c->now_s,
+        mk_min(c->now_s, machine_s)};
+    struct membership_list list = {0};
+    struct membership_effect effect;
+    struct mk_fault why;
+    int rv;
+
+    if (!mk_roster_has(roster, mk_apply_sender(a)))
+        return mk_refuse(a, "sender: only a host submits changes of the membership");
+    membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, roster);
+    rv = membership_decide(&list, &effect, &c->command, &context, mk_apply_arena(a), &why);
+    for (size_t i = 0; rv == 0 && i < effect.changed.n; i++) {
+        const struct membership_record *x = &effect.changed.v[i];
+
+        members_put(a, *x);
+        if (x->peer.some && x->ended != membership_standing_Member)
+            workspace_expire_holds(w, a, &x->peer.v);
+    }
+    if (rv == 0 && effect.dropped.some)
+        mk_apply_set(a, WORKSPACE_MEMBERS, &effect.dropped.v, NULL);
+    membership_list_done(&list);
+    return rv == 0 ? 0 : mk_refuse(a, "%s", why.text);
+}
