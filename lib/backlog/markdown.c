@@ -95,6 +95,21 @@ static bool markdown_cut_at_rule(struct mk_str *io, struct mk_str *ret)
     return false;
 }
 
+/* "2026-01-31" and "2026-01-31 23:59", which are in UTC, as RFC 3339. Others keep their key. */
+static void markdown_date(json_t *record, const char *from, const char *to)
+{
+    const struct mk_str date = web_get_str(record, from);
+
+    if (date.n > 16 && date.p[10] == 'T')
+        backlog_rename(record, from, to);
+    if ((date.n != 10 && date.n != 16) || date.p[4] != '-' ||
+        strspn(date.p, "0123456789-: T") != date.n || web_has(record, to))
+        return;
+    json_object_set_new(record, to,
+                        json_sprintf("%.10sT%s:00Z", date.p, date.n == 16 ? date.p + 11 : "00:00"));
+    json_object_del(record, from);
+}
+
 static bool markdown_comment_header(json_t *io, struct mk_str block)
 {
     while (block.n > 0) {
@@ -103,7 +118,7 @@ static bool markdown_comment_header(json_t *io, struct mk_str block)
         if (mk_str_skip(&line, "author:"))
             json_object_set_new(io, "author", json_text(mk_str_trim(line)));
         else if (mk_str_skip(&line, "created:"))
-            json_object_set_new(io, "created_at", json_text(mk_str_trim(line)));
+            json_object_set_new(io, "created", json_text(mk_str_trim(line)));
         else if (line.n > 0 && !mk_str_starts(line, "index:") &&
                  !mk_str_starts(line, "<!-- COMMENT:"))
             return false;
@@ -123,6 +138,7 @@ static void markdown_comments(json_t *record, struct mk_str text)
             markdown_cut_at_rule(&text, &block);
         else
             json_object_clear(comment);
+        markdown_date(comment, "created", "created_at");
         block = markdown_trim(block);
         json_object_set_new(comment, "text", json_text(block));
         if (block.n > 0)
@@ -149,19 +165,6 @@ static void markdown_body(struct backlog_reader *r, json_t *record, struct mk_st
             json_object_set_new(record, sections[i].field, json_text(text));
         mk_buf_done(&parts[i]);
     }
-}
-
-/* "2026-01-31" and "2026-01-31 23:59", which are in UTC, as RFC 3339. Others keep their key. */
-static void markdown_date(json_t *record, const char *from, const char *to)
-{
-    const struct mk_str date = web_get_str(record, from);
-
-    if ((date.n != 10 && date.n != 16) || date.p[4] != '-' ||
-        strspn(date.p, "0123456789-: T") != date.n || web_has(record, to))
-        return;
-    json_object_set_new(record, to,
-                        json_sprintf("%.10sT%s:00Z", date.p, date.n == 16 ? date.p + 11 : "00:00"));
-    json_object_del(record, from);
 }
 
 /* Removes a member, and gives it as a list even if it was a single value. */

@@ -2,6 +2,7 @@
 # itself needs clang: meson setup -Dfuzz=true with CC=clang (tools/run-tests fuzz).
 fuzz_src = files(
   'attest.c',
+  'backlog.c',
   'backup.c', '../../programs/coalition/operate/backup_manifest.c',
   'batch.c',
   'chain.c',

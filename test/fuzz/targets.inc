@@ -1,6 +1,8 @@
 /* The targets that are no datum types; `datum` stands for all of these. */
 X(datum, fuzz_any_datum, fuzz_make_any_datum)
 X(address, fuzz_address, fuzz_make_address)
+X(backlog, fuzz_backlog, fuzz_make_backlog)
+X(backlog_extra, fuzz_backlog_extra, fuzz_make_backlog_extra)
 X(backup, fuzz_backup, fuzz_make_backup)
 X(base64url, fuzz_base64url, fuzz_make_base64url)
 X(batch, fuzz_batch, fuzz_make_batch)

@@ -113,6 +113,15 @@ class Society:
     def hand_in(self, text):
         self.finish(self.post(text, '--review'), f'The result of: {text}', 'review', *self.attach('bob'))
 
+    def check_export(self):
+        records = {r['id']: r for r in map(json.loads, self.laptop.run('agent', 'export', 'alice').splitlines())}
+        assert records.keys() == self.tasks.keys()
+        for task, expected in self.tasks.items():
+            record = records[task]
+            found = {'text': '\n\n'.join(record[key] for key in ('title', 'description') if key in record),
+                     'result': record.get('close_reason'), **record['coalition']}
+            assert {key: found[key] for key in expected} == expected, (record, expected)
+
     def check(self):
         shutil.rmtree('alice/inbox', ignore_errors=True)
         assert self.alice('tasks', '--state', 'all')['total'] == len(self.tasks)
@@ -120,6 +129,8 @@ class Society:
             shown = self.alice('tasks', '--task', task)
             found = {'state': shown['state'], **shown['untrusted']}
             assert {key: found.get(key) for key in expected} == expected, (shown, expected)
+        if program.PROGRAM == NEW:
+            self.check_export()
         for artifact, content in self.files.items():
             assert Path(self.alice('fetch', artifact)['path']).read_bytes() == content
         program.run('agent', 'stop', 'removed')

@@ -116,7 +116,8 @@ static void test_backlog_md(void **state)
         "created_date: &d 2026-01-31 10:00\nupdated_date: *d\n---\n\n## Description\n"
         "<!-- SECTION:DESCRIPTION:BEGIN -->\n  a\n## Comments\n<!-- SECTION:DESCRIPTION:END -->\n"
         "## Implementation Notes\n```\n## Description\n```\n## Risks\nb\n"
-        "## Comments\n<!-- COMMENTS:BEGIN -->\nauthor: bob\n---\nHi\n---\n<!-- COMMENTS:END -->\n");
+        "## Comments\n<!-- COMMENTS:BEGIN -->\nauthor: bob\n"
+        "created: 2026-02-01 09:00\n---\nHi\n---\n<!-- COMMENTS:END -->\n");
     add(&b, "---\nid: WEB-2\ntitle: B\nstatus: Done\ndependencies: [task-01.10, 1.1]\n---");
     backlog_finish(&b);
     expect(&b, "WEB-1.10", "title", "'Grüße @all'");
@@ -125,7 +126,8 @@ static void test_backlog_md(void **state)
     expect(&b, "WEB-1.10", "updated_at", "'2026-01-31T10:00:00Z'");
     expect(&b, "WEB-1.10", "description", "'  a\\n## Comments\\n## Risks\\nb'");
     expect(&b, "WEB-1.10", "notes", "'```\\n## Description\\n```'");
-    expect(&b, "WEB-1.10", "comments", "[{'author':'bob','text':'Hi'}]");
+    expect(&b, "WEB-1.10", "comments",
+           "[{'author':'bob','created_at':'2026-02-01T09:00:00Z','text':'Hi'}]");
     expect(&b, "WEB-2", "dependencies",
            "[" LINK("WEB-1.10", "blocks") "," LINK("1.1", "blocks") "]");
     backlog_done(&b);
