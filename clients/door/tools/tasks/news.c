@@ -205,6 +205,24 @@ static void news_gather(struct news *n, const struct board_card *card)
     n->newest = mk_max(n->newest, mk_min(detail.updated, n->view->seq));
 }
 
+/* A note does not move a done task to the front of its list, so the traces lead to it. */
+static void news_gather_long_done(struct news *n)
+{
+    const struct door_board *v = n->view;
+    const struct mk_archive_status *held = mk_archive_status(v->traces->archive);
+    struct board_trace trace;
+
+    for (uint64_t i = mk_max(n->after + 1, held->first); door_board_trace(v, &trace, i); i++) {
+        const struct board_card *card;
+
+        if (trace.event.tag == board_event_Marked &&
+            board_copy_detail(&v->copy, &trace.task).updated == i &&
+            board_copy_find(&v->copy, &card, &trace.task, sizeof trace.task) == 0 &&
+            card->stage.tag == board_stage_Done && card->seq <= n->after)
+            news_gather(n, card);
+    }
+}
+
 static int news_by_seq(const void *x, const void *y)
 {
     const struct event *a = x, *b = y;
@@ -269,7 +287,9 @@ bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, si
     while ((rv = board_copy_older(&v->copy, &done, NULL)) == 0 && done != NULL &&
            done->seq > n.after)
         news_gather(&n, done);
-    n.behind |= rv != 0;
+    n.behind |= rv != 0 || door_board_need(v, BOARD_TRACES) == NULL;
+    if (!n.behind && v->has_details)
+        news_gather_long_done(&n);
     if (!n.behind) {
         news_tell(&n, io_rows, limit);
         *io_seq = n.newest;

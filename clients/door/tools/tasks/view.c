@@ -515,7 +515,7 @@ static json_t *view_ref_of(struct door_call *c, json_t *name)
     struct door_board v;
     json_t *ref;
 
-    if (!door_board_view(&v, c) || door_board_need(&v, BOARD_TRACES) == NULL ||
+    if (!door_board_view(&v, c) || v.traces == NULL || door_board_need(&v, BOARD_TRACES) == NULL ||
         !door_board_find(&v, &card, "cites", name) || card == NULL)
         return NULL;
     ref = door_ref_at(v.traces, card->posted);
