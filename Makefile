@@ -16,6 +16,7 @@
 #     make practice-market  a chain with pools, a lattice and orders, for a searcher of your own
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
 #     make package  Debian packages, a wheel and a source archive, in dist/ (docs/how-to/install.md)
+#     make screenshot       regenerates docs/images/backlog.png from a real society
 #     make wheel    the wheel alone; with micromamba for glibc 2.17, unless PORTABLE=no
 #
 # As root they install what they need; otherwise through sudo, or they print
@@ -32,7 +33,7 @@ PRODUCT = programs/coalition/coalition programs/run/coalition-run test/wire/wire
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-tdx practice-market test coverage interop nightly soak year day bench check format clean help
+.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-tdx practice-market test coverage interop nightly soak year day bench screenshot check format clean help
 
 all: build
 
@@ -62,6 +63,13 @@ wheel:
 	@tools/setup package
 	@tools/blst try
 	@tools/package --wheel dist -j $(JOBS)
+
+screenshot:
+	@tools/setup test page npm
+	@tools/npm install operations
+	@tools/build $(BUILD) -j $(JOBS) programs/coalition/coalition $(LIBRARY)
+	@PYTHONPATH=$(abspath harness):$(abspath python) MOSAIK_LIBRARY=$(abspath $(BUILD)/$(LIBRARY)) \
+		test/page/screenshot.py $(BUILD)/programs/coalition/coalition docs/images/backlog.png
 
 demo:
 	@tools/setup test

@@ -135,7 +135,7 @@ function countFetches() {
 
 async function main() {
   const browser = await chromium.launch({executablePath, args: ['--disable-gpu', '--disable-quic', '--no-proxy-server',
-    '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1']});
+    '--disable-lcd-text', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1']});
   page = await browser.newPage({viewport: DESKTOP, hasTouch: true});
   page.setDefaultTimeout(1000 * (process.env.PATIENCE ?? 60));
   page.on('pageerror', (error) => errors.push(error.stack));

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The owner acts on the page, in Chromium. SCREENSHOTS=DIR keeps pictures. Speaks TAP."""
+import json
 import sys
 
 from browser_bed import chromium, need_chromium
@@ -145,7 +146,7 @@ def review(s, do):
 
 
 def search(s, do):
-    """search finds words of the description; a parent lists its subtasks, and a long history has pages"""
+    """search finds words of the description; a parent lists its subtasks, and history and messages have pages"""
     do('screen', 1440, 'light')
     do('open', f'{s.page.url}#task={s.epic}')
     do('sees', '#task', 'SubtasksParse dates')
@@ -158,18 +159,52 @@ def search(s, do):
     do('sees', '.history', 'Note 21')
     do('tap', 'Older entries')
     do('sees', '.history', 'Note 0.*Note 1$')
+    for i in range(10):
+        s.bob.tool('say', text=f'Message {i}', to='alice')
+    do('key', 'Escape')
+    do('sees', '#mail', 'Message 9')
+    do('tap', 'Older messages')
+    do('sees', '#mail', 'last week')
+
+
+def large(s, do):
+    """with 10,000 imported tasks it shows true counts and few rows, and finds one of them"""
+    (s.team.folder / 'issues.jsonl').write_text(''.join(json.dumps({
+        'id': f'old-{i}', 'title': f'Port module {i}', 'description': f'Marker m{i}x. ' + 'Some details. ' * 45,
+        'status': 'open' if i % 2 else 'closed', 'priority': i % 5, 'labels': [f'area-{i % 7}'],
+        'comments': [{'author': 'carol', 'text': 'An old remark', 'created_at': '2020-06-01T00:00:00Z'}] * (i == 7777),
+    }) + '\n' for i in range(10000)))
+    s.allow(mandate() + 'import = "9999/h"\n')
+    s.team.does('agent', 'import', 'alice', 'issues.jsonl')
+    do('open', s.page.url)
+    do('sees', '#states', 'All tasks 10,004')
+    assert do('count', '.row') <= 15
+    do('fill', 'Search tasks', 'm7777x')
+    do('tap', 'Port module 7777')
+    do('sees', '#task', 'old-7777.*by carol.*2020.*An old remark')
+    do('fill', 'Search tasks', 'm8888x')
+    do('tap', 'Port module 8888')
+    do('sees', '#task', 'Done.*old-8888')
+    do('fill', 'Search tasks', 'details')
+    do('sees', '.filter', '10,000 tasks')
+    do('tap', 'Next page')
+    do('sees', '#backlog .pager', 'Page 2')
+    assert do('count', '.row') == 50
+    do('audit', 'owner-large')
 
 
 def foreign(s, do):
     """a read-only page has no forms, and another origin cannot write even with the secret"""
     do('open', f'{Page(s.team, "alice").url}#task={s.task}')
     do('sees', '#needs', 'read-only')
+    do('tap', 'Mark all 10 as read')
+    do('sees', '#needs', 'Needs you 0')
     assert do('count', 'textarea, #new:visible') == 0
     assert do('postFromAnotherOrigin', s.page.url + 'post_task', '{"text": "Forged"}') == 403
     assert s.bob.tool('tasks', query='Forged')['total'] == 0
 
 
-CASES = [post, markdown, edit, needs, review, search, foreign]
+CASES = [post, markdown, edit, needs, review, search, large, foreign]
 need_chromium(CASES)
 with running_team() as society, chromium(None) as browser:
     failed = play(CASES, Scene(society), browser, go_on=False)

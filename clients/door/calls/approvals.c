@@ -241,7 +241,7 @@ static json_t *approvals_shown(json_t *arguments)
 
     json_object_foreach(arguments, name, value)
     {
-        if (strcmp(name, "once") != 0 && strcmp(name, "caller") != 0 && strcmp(name, "worker") != 0)
+        if (strcmp(name, "once") != 0 && strcmp(name, "caller") != 0)
             json_object_set_new(shown, name, door_shown(value, OPEN_BYTES_MAX, "not shown"));
     }
     return shown;

@@ -63,7 +63,7 @@ function render() {
   }
   // A task that changed its state has a new row, and a button may be gone once it was pressed.
   if (focused !== document.activeElement) {
-    (rowOf(focused.id.replace('review-', '')) ?? section)?.focus({preventScroll: true});
+    (focused.isConnected ? focused : rowOf(focused.id.replace('review-', '')) ?? section)?.focus({preventScroll: true});
   }
 }
 

@@ -36,7 +36,8 @@ function proof(task) {
   return h('div', {class: 'proof'},
     h('p', {}, h('strong', {}, who)),
     hint(`${worth} It shows who submitted the result, not that the result is right.` +
-      (task.proof.tool === 'read' ? ' The proof contains only the hash of the result.' : '')),
+      (task.proof.tool === 'read' ? ' The proof contains only the hash of the result.' : '') +
+      (task.proof_is_cut ? ' The proof covers only the beginning of this long result.' : '')),
     h('p', {}, download('Download the proof', 'secondary', file, task.proof.tool, task.proof.arguments)),
     hint('Check it offline, in the directory where you saved it:'),
     h('code', {class: 'command'}, `coalition check answer ${file} --file ${quoted(task.proof.file)}`));
@@ -89,7 +90,7 @@ function entry(item, task, now) {
     h('p', {class: 'sender'}, h('span', {}, name(item.by), ` ${EVENTS[item.kind] ?? item.kind}`,
       Boolean(item.source?.author) && [' (imported; by ', h('bdi', {}, item.source.author), ')']),
     time > 0 && h('span', {class: 'hint'}, clock(time, now))),
-    edited && h('p', {}, `Changed ${listed(item.changed.map((field) => change(field, item)))}.`),
+    edited && h('p', {}, `Changed ${item.changed.map((field) => change(field, item)).join('; ')}.`),
     edited && Boolean(item.text) && toggle(`${key} old`, 'Show the earlier text', 'Hide the earlier text'),
     !hidden && [Boolean(item.text) && text(key, item.text), files(item.files)]);
 }
@@ -116,11 +117,13 @@ export function taskView(task, {now_ms: now, society}) {
   }
   const editing = access.write && (unfolded.has(editKey(task)) || hasDraft(editKey(task)));
   return h('article', {'data-key': task.task},
-    head(pill(task.state), h('code', {}, task.task), toggle('source', 'View source', 'View formatted'),
-      access.write && task.may_edit && !editing && toggle(editKey(task), 'Edit', 'Edit', 'link edit')),
+    head(pill(task.state), h('code', {}, task.task)),
     h('h2', {dir: 'auto'}, title(task)),
     h('p', {class: 'standing'}, standing(task, now)),
     editing ? editTask(task, society) : facts(task),
+    h('p', {class: 'pager', 'data-key': 'tools'},
+      access.write && task.may_edit && !editing && toggle(editKey(task), 'Edit', 'Edit', 'secondary edit'),
+      toggle('source', 'View source', 'View formatted')),
     description(task),
     subtasks(task),
     task.after.length > 0 && part('Depends on', mentions(task.after)),

@@ -292,9 +292,11 @@ static json_t *data_holds(struct door_call *c, const struct door_surface *s)
 
     for (struct door_held h = {0}; door_holds_next(c, s, &h);) {
         if (h.hold.until_ms > door_time_ms(s) && ++total <= DOOR_PAGE_LIST_MAX)
-            json_array_append_new(list, json_pack("{s:s%,s:o,s:I}", "name", h.name.p, h.name.n,
-                                                  "by", door_name_of(c->door, &h.hold.holder),
-                                                  "until_ms", (json_int_t)h.hold.until_ms));
+            json_array_append_new(list,
+                                  json_pack("{s:s%,s:o,s:I}", "name", h.name.p, h.name.n, "by",
+                                            door_page_worker(c->door, &h.hold.holder,
+                                                             web_get_str(h.record, "worker")),
+                                            "until_ms", (json_int_t)h.hold.until_ms));
     }
     return door_page_list(list, total);
 }

@@ -206,6 +206,7 @@ static void task_step(struct door_call *c)
                         "dependents", task_dependents(&v, card), "result",
                         texts.result.some ? door_body(texts.result.v) : NULL, "result_attachments",
                         door_page_files_of(artifacts, handed->v, handed->n), "proof", proof));
+    json_object_set_new(task, "proof_is_cut", json_boolean(texts.result.v.n > BOARD_BODY_MAX));
     c->result = task;
 }
 
