@@ -18,6 +18,7 @@ from frame import PROGRAM, ROOT, facts, main, refused, run
 
 # The walk starts the program a thousand times, and a search for leaks takes longer than the help.
 QUICK = dict(os.environ, ASAN_OPTIONS='detect_leaks=0')
+PRIVATE_TERMS = r'(?i)\b(doors?(?!\.log)|letters?|liars?|mend|purse|for good|whose word|go(es)? on|ends? with \d|judged)\b'
 MANUAL = runpy.run_path(f'{ROOT}/tools/manual')
 
 
@@ -62,7 +63,7 @@ def overview(_):
 
 
 def entries(_):
-    """each command has a group, a short summary and help for each option"""
+    """each command has a group, a short summary and help for each option, in standard terms"""
     wrong = []
     for page in PAGES:
         name, options = page['name'], page['options'] + page['connection_options']
@@ -71,6 +72,8 @@ def entries(_):
         if not 0 < len(page['summary']) < 80:
             wrong.append((name, 'the summary must fit one line'))
         wrong += [(name, o['name'], 'no help') for o in options if not o['summary']]
+        prose = ' '.join([page['summary'], *page['text'], *(o['summary'] for o in options)])
+        wrong += [(name, m[0]) for m in re.finditer(PRIVATE_TERMS, prose)]
     assert not wrong, wrong
 
 
@@ -136,6 +139,7 @@ def spellings(folder):
     assert len(output('id', '--', '--help', '--').split()) == 2
     assert run('agent', 'new', 'ann', '--output', 'here', cwd=folder)[0] == 0 and Path(folder, 'here/peer.key').exists()
     for line in ('board ls x', 'board --json ls x', 'collection lease ls x y', 'agent join x -y -t 1m',
+                 'agent page x --w y', 'mcp --w=y',
                  'lattice new x -o y --o zipnet', 'image build x --out y', 'conflicts x -k k -o y --json'):
         output('help', '--check', *line.split())
 

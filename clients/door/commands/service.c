@@ -357,43 +357,45 @@ static int service_check_card(struct coa_tool *t)
     return status;
 }
 
-#define HELP_HOME "--home: The agent's folder, from `coalition agent new`"
-#define HELP_WITH "--with: Also read this organism file, or this agent's HOME; NAME=FILE names it"
+#define HELP_HOME "--home: The agent directory"
+#define HELP_WITH \
+    "--with: Also read this organism file or agent directory; NAME=FILE gives it a name"
 #define USAGE_REACH "[--ticket FILE...] [--attest FILE] [--through REPLICA...] [--timeout S]"
-#define HELP_REACH                                                                         \
-    "--key: Read as this peer instead of under a fresh key", "--ticket: A ticket to show", \
-        "--attest: Show and verify TDX quotes as this file says",                          \
-        "--through: Read a component through a replica: ROLE=PEER@host:port",              \
-        "--timeout: Seconds that a call waits for a committee (4)"
+#define HELP_REACH                                                            \
+    "--key: Read with this key instead of a temporary one",                   \
+        "--ticket: Present this ticket; may be repeated",                     \
+        "--attest: Settings for presenting and verifying TDX quotes",         \
+        "--through: Read a component through a replica: ROLE=PEER@host:port", \
+        "--timeout: How long a call waits for a committee (default: 4s)"
 #define HELP_WORKER \
     "--worker: Act as this worker (default: $COALITION_WORKER, or the git worktree's name)"
-#define HELP_URL "--url: Where others reach the door"
+#define HELP_URL "--url: The URL at which others reach the gateway"
 
 static const char *const mcp_help[] = {
-    HELP_HOME "; without it the door only reads",
+    HELP_HOME "; without an agent, the gateway is read-only",
     HELP_WITH,
     HELP_REACH,
-    "--expect: End with 1 unless the file has this fingerprint",
+    "--expect: Exit with status 1 unless the coalition has this fingerprint",
     HELP_WORKER,
     "--listen: Serve HTTP on this loopback address instead of standard input",
-    "--token: The file with the bearer token; made if it is missing",
+    "--token: The file with the bearer token; created if it is missing",
     "--issuer: Admit JWTs that are signed by this JWK or JWK set",
-    "--auth-server: Tell clients where they get such a JWT",
+    "--auth-server: Tell clients where to get a JWT for --issuer",
     HELP_URL ", through a proxy",
-    "--origin: Also let web pages of this origin call the door",
+    "--origin: Also let web pages of this origin call the gateway",
     NULL};
 static const char *const run_help[] = {
-    "--file: The coalition, where it is not HOME/coalition.toml",
+    "--file: The coalition file (default: HOME/coalition.toml)",
     HELP_WITH,
     HELP_REACH,
-    "--expect: End with 1 unless the file has this fingerprint",
-    "--background: Return once it runs; it writes to HOME/door.log",
-    "--linger: End when there was no client for so many seconds, and nothing is due",
+    "--expect: Exit with status 1 unless the coalition has this fingerprint",
+    "--background: Return once the gateway runs; it logs to HOME/door.log",
+    "--linger: Exit after this long without a client, unless work is pending",
     NULL};
 static const char *const page_help[] = {
     "--write: Let the page post, edit, review and approve as the owner (default: read-only)",
-    "--port: The port on 127.0.0.1 (any free one)",
-    "--file: The coalition, where it is not HOME/coalition.toml",
+    "--port: The port on 127.0.0.1 (default: any free one)",
+    "--file: The coalition file (default: HOME/coalition.toml)",
     HELP_WITH,
     HELP_REACH,
     NULL};
@@ -401,27 +403,28 @@ static const char *const check_commit_help[] = {
     HELP_WORKER, "--file: The coalition file (default: HOME/coalition.toml)",
     "--timeout: How long to wait for the society (default: 4s)", NULL};
 static const char *const new_help[] = {
-    "-o: The new folder",
+    "-o: The new directory",
     "--mission: What the agent is for, in one sentence",
-    "--speaks: A stream of its own: acts (the default), forecasts, opinions; up to two",
-    "--judge: The name or stable id of a judge whose questions it forecasts",
-    "--listen: Where other machines read its streams (any port of loopback)",
+    "--speaks: A stream that the agent publishes: `acts` (its actions; the default), `forecasts` "
+    "or `opinions`; up to two",
+    "--judge: The name or stable id of an organism whose questions the agent forecasts",
+    "--listen: Where other machines read the agent's streams (default: any loopback port)",
     NULL};
 #define USAGE_ARTIFACT " --home HOME [--file COALITION] " USAGE_REACH
 static const char *const artifact_help[] = {
-    HELP_HOME, "--file: The coalition, where HOME has no coalition.toml", HELP_REACH, NULL};
+    HELP_HOME, "--file: The coalition file, if HOME has no coalition.toml", HELP_REACH, NULL};
 static const char *const card_help[] = {HELP_HOME, HELP_URL, NULL};
-static const char *const answer_help[] = {"--file: The coalition whose committees are believed",
+static const char *const answer_help[] = {"--file: The coalition whose committees you trust",
                                           HELP_WITH, NULL};
 static const char *const check_card_help[] = {"--file: The coalition that must list the signer",
                                               NULL};
 static const char *const trial_help[] = {
-    "--file: The coalition that has the agent's judge",
+    "--file: The coalition with the organism that resolves the agent's questions",
     HELP_WITH,
     HELP_REACH,
-    "--least: The questions of a trial (60)",
-    "--margin: Basis points by which a candidate must be better (50)",
-    "--strength: The least t squared, in hundredths (270)",
+    "--least: The number of questions in a trial (default: 60)",
+    "--margin: Basis points by which a candidate must be better (default: 50)",
+    "--strength: The minimum squared t-statistic, in hundredths (default: 270)",
     NULL};
 
 static const struct coa_command commands[] = {
@@ -429,23 +432,25 @@ static const struct coa_command commands[] = {
      "[COALITION] [--home HOME | --key FILE] [--with FILE...] [--expect HEX] [--worker NAME] "
      "[--listen ADDR] "
      "[--token FILE | --issuer JWK] [--auth-server URL] [--url URL] [--origin URL...] " USAGE_REACH,
-     "Serve a coalition to MCP clients, and its board to A2A clients.", NULL, service_mcp, mcp_help,
-     true},
+     "Serve an agent's tools to MCP clients, and tasks to A2A clients.", NULL, service_mcp,
+     mcp_help, true},
     {"agent new",
      "NAME -o HOME [--mission TEXT] [--speaks STREAM...] [--judge NAME...] [--listen ADDR]",
-     "Make an agent's folder: keys, constitution and mandate.", "name, stable_id, peer",
-     service_new, new_help, true},
+     "Create an agent directory without joining a society.\n"
+     "It contains the agent's keys, constitution and mandate.",
+     "name, stable_id, peer", service_new, new_help, true},
     {"agent do", "HOME [TOOL] [ARGUMENT...]",
-     "Call one of an agent's tools, under its mandate.\n"
-     "`agent do HOME` lists them, and `agent do HOME TOOL --help` describes one.",
+     "Call one of an agent's tools, if its mandate allows that.\n"
+     "`agent do HOME` lists the tools, and `agent do HOME TOOL --help` describes one.",
      NULL, door_invoke, NULL, true},
     {"agent run",
      "HOME [--file COALITION] [--with FILE...] [--expect HEX] [--background] [--linger "
      "S] " USAGE_REACH,
-     "Keep an agent's door running, so that its streams can always be read.", NULL, service_run,
-     run_help, true},
+     "Keep an agent's gateway running, even without clients.\n"
+     "Others can then always read the agent's streams.",
+     NULL, service_run, run_help, true},
     {"agent page", "HOME [--write] [--port N] [--file COALITION] [--with FILE...] " USAGE_REACH,
-     "Show the backlog, results, holds and mail in a browser on this machine.", "url", service_page,
+     "Show tasks, file reservations and messages in a local browser.", "url", service_page,
      page_help, true},
     {"agent approvals", "HOME [--all] [--file COALITION]",
      "List the actions that wait for the owner's approval.", "items", door_command_approvals,
@@ -461,7 +466,7 @@ static const struct coa_command commands[] = {
      "Git's pre-commit hook runs it. It exits with 1 on a conflict, and only warns if the society "
      "cannot be reached.",
      NULL, service_check_commit, check_commit_help, true},
-    {"agent status", "HOME", "Say whether an agent's door runs, for whom, and what is due.",
+    {"agent status", "HOME", "Show whether the gateway runs, its clients and pending work.",
      "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles, "
      "compatibility",
      door_daemon_status, NULL, true},
@@ -472,30 +477,32 @@ static const struct coa_command commands[] = {
      "Exit status: 0 news, 1 none in time, 2 refused, 3 the hosts do not answer.\n"
      "COMMAND gets $COALITION_NEWS, $COALITION_MESSAGES and $COALITION_TASKS: counts and ids.",
      "news, messages, tasks", door_watch, door_watch_help, true},
-    {"agent stop", "HOME", "End an agent's door at once.", "stopped", service_stop, NULL, true},
+    {"agent stop", "HOME", "Stop an agent's gateway; the agent stays a member.", "stopped",
+     service_stop, NULL, true},
     {"agent resync", "HOME",
-     "Accept that an agent's hosts went back to older data, as after a restore.\n"
+     "Accept the hosts' older data after they restored a backup.\n"
      "Ask the host first: a dishonest one could use a rollback to undo work.",
      "kept", door_resync, NULL, true},
     {"agent card", "[COALITION] [--home HOME] --url URL", "Print the signed A2A agent card.", NULL,
      service_card, card_help, true},
     {"artifact put", "FILE" USAGE_ARTIFACT,
-     "Share a file from a folder of the agent's mandate, and print its id.",
+     "Share a file, and print its artifact id.\n"
+     "The file must be in a directory that the agent's mandate allows, such as HOME/outbox.",
      "artifact, bytes, hours_left", service_put, artifact_help, true},
     {"artifact get", "ID" USAGE_ARTIFACT,
-     "Save an artifact in HOME/inbox, verified, and print its path.", "path, bytes, untrusted",
+     "Download and verify an artifact into HOME/inbox; print its path.", "path, bytes, untrusted",
      service_get, artifact_help, true},
     {"artifact rm", "ID" USAGE_ARTIFACT, "Remove the agent's copy of an artifact.", NULL,
      service_rm, artifact_help, true},
     {"check answer", "RESULT --file COALITION [--with FILE...]",
      "Check offline that a saved MCP result was certified.", "certified, signers, members, names",
      service_check_answer, answer_help, true},
-    {"check card", "URL [--file COALITION]", "Check that a door holds the key of its agent card.",
+    {"check card", "URL [--file COALITION]", "Check that a gateway has the key of its agent card.",
      "coalition, stable_id, peer", service_check_card, check_card_help},
     {"check trial",
      "REF --file COALITION [--with FILE...] [--least N] [--margin N] [--strength N] "
      "[--key FILE] " USAGE_REACH,
-     "Score an agent's reported experiment again.",
+     "Recompute the score of an agent's reported experiment.",
      "candidate, questions, own_bps, candidate_bps, better_bps, strength, verdict, spent",
      service_check_trial, trial_help, true},
     {0}};

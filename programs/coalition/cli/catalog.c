@@ -10,8 +10,8 @@
 extern const char *const help_files[][2]; /* name and text, embedded by meson.build */
 
 static const struct catalog_group other = {"other", "Other"};
-static struct catalog_entry root = {"", "Coordinate agents without a central authority", "", "", "",
-                                    &other};
+static struct catalog_entry root = {
+    "", "Coordinate agents without a central authority", "", "", "", &other};
 static struct catalog_entry placeholders = {""};
 static struct mk_arena arena;
 
@@ -63,9 +63,14 @@ static struct catalog_entry *catalog_add(struct catalog_entry *e, struct mk_str 
 
 static void catalog_append(const char **io, const char *separator, struct mk_str more)
 {
-    if (more.n > 0)
-        *io = mk_arena_printf(&arena, "%s%s%.*s", *io, **io != '\0' ? separator : "", (int)more.n,
-                              more.p);
+    struct mk_buf text = {0};
+
+    if (more.n == 0)
+        return;
+    mk_buf_put_str(&text, *io);
+    mk_buf_put_str(&text, text.n > 0 ? separator : "");
+    mk_buf_put(&text, more.p, more.n);
+    *io = mk_arena_keep(&arena, &text).p;
 }
 
 /** Adds a line of an entry's body, and returns whether the next line may continue its paragraph. */

@@ -1,7 +1,8 @@
 /* options.c - see options.h.
  *
- * A line is scanned twice. The first pass only finds the verb and any request for help, so that help
- * wins over every mistake and an error can name the verb's own help. The second stores the values. */
+ * A line is scanned twice. The first pass only finds the verb and any request for help, so that
+ * help wins over every mistake and an error can name the verb's own help. The second stores the
+ * values. */
 #include "arguments.h"
 #include "help.h"
 #include "suggest.h"
@@ -77,8 +78,8 @@ static void options_store_number(const struct cli_option *o, const char *value)
     const char *digits = o->unit_ms != 0 ? option_in_units(o->name, value, o->unit_ms) : value;
 
     if (parse_u64(o->number, digits, o->max) != 0 || *o->number < o->min)
-        wrong_usage("--%s is \"%s\"; it must be a number from %" PRIu64 " to %" PRIu64 "%s", o->name,
-                    value, o->min, o->max, o->unit_ms == SECOND_MS ? " (seconds)" : "");
+        wrong_usage("--%s is \"%s\"; it must be a number from %" PRIu64 " to %" PRIu64 "%s",
+                    o->name, value, o->min, o->max, o->unit_ms == SECOND_MS ? " (seconds)" : "");
 }
 
 static void options_store_ms(const struct cli_option *o, const char *value)
@@ -170,8 +171,8 @@ static void options_check(const struct syntax *s, const struct words *w)
 /** The command's options and --json. Common options get their usual letter where it is free. */
 static const struct cli_option *options_table(const struct syntax *s, struct words *w)
 {
-    static const struct cli_option usual[] = {
-        {"json", 'j'}, {"key", 'k'}, {"timeout", 't'}, {"yes", 'y'}, {"component", 'c'}, {0}};
+    static const struct cli_option usual[] = {{"json", 'j'}, {"key", 'k'},       {"timeout", 't'},
+                                              {"yes", 'y'},  {"component", 'c'}, {0}};
     struct cli_option *table;
     size_t n = 0;
 
@@ -199,6 +200,24 @@ static const struct catalog_entry *options_family(const char *name)
     while (e->parent != NULL && strcmp(e->name, name + strlen("coalition ")) != 0)
         e = e->parent;
     return e;
+}
+
+/** Spells out an abbreviation that a release accepted, and that a newer option has made ambiguous.
+ */
+static bool options_expand_released(char **io_word)
+{
+    static const struct {
+        const char *command, *typed, *meant;
+    } released[] = {{"agent page", "--w", "--with"}, {"mcp", "--w", "--with"}};
+    const struct mk_str name = {*io_word, strcspn(*io_word, "=")};
+
+    for (size_t i = 0; i < MK_COUNT(released); i++) {
+        if (strcmp(command->name, released[i].command) == 0 && mk_str_is(name, released[i].typed)) {
+            *io_word = mk_arena_printf(&kept, "%s%s", released[i].meant, name.p + name.n);
+            return true;
+        }
+    }
+    return false;
 }
 
 /** Sets `command`, and prints its help if the line asks for that. */
@@ -231,8 +250,8 @@ static void options_first_pass(const struct syntax *s, char **argv)
     if (help)
         commands_describe(PURPOSE_HELP, command);
     /* In `society restore x --accept-loss` the mistake is the verb, not the option. */
-    if (unknown == argv[1] && unknown != NULL && command->builtin == NULL && command->service == NULL &&
-        *suggest_command(&kept, command, unknown) != '\0')
+    if (unknown == argv[1] && unknown != NULL && command->builtin == NULL &&
+        command->service == NULL && *suggest_command(&kept, command, unknown) != '\0')
         wrong_verb(unknown, "");
 }
 
@@ -260,6 +279,8 @@ static void options_second_pass(const struct syntax *s, struct words *w, char **
         if (a.kind == ARGUMENT_OPTION) {
             option_store(a.option, a.value);
             repeatable = a.option->count != NULL && a.value != NULL ? a.option : NULL;
+        } else if (a.kind == ARGUMENT_AMBIGUOUS && options_expand_released(line.next - 1)) {
+            line.next--;
         } else if (a.kind != ARGUMENT_POSITIONAL) {
             options_report_mistake(s, &a);
         } else if (s->is_complete != NULL && s->is_complete(w)) {
