@@ -229,6 +229,19 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
     return 0;
 }
 
+/* The first admin other than this peer. */
+static struct mk_opt_peer edits_successor(const struct mk_apply *a, const struct mk_peer *peer)
+{
+    struct mk_id cursor = MK_ZERO_ID;
+    struct mk_bytes key, value;
+    struct mk_peer admin;
+
+    while (mk_map_next(mk_apply_surfaces(a), BOARD_ADMINS, &cursor, &key, &value))
+        if (mk_decode(&admin, &mk_peer_type, key, NULL, NULL) == 0 && !mk_peer_eq(&admin, peer))
+            return (struct mk_opt_peer){true, admin};
+    return (struct mk_opt_peer){0};
+}
+
 uint32_t board_unassign(struct board_machine *b, struct mk_apply *a, const struct mk_peer *peer,
                         uint32_t limit)
 {
@@ -236,12 +249,17 @@ uint32_t board_unassign(struct board_machine *b, struct mk_apply *a, const struc
 
     for (size_t i = 0; i < b->details.n && n < limit; i++) {
         const struct board_detail *d = coa_table_at(&b->details, i);
+        const struct board_card *card = board_card_of(b, &d->id);
         struct board_update u = {d->id};
         struct board_edit edit;
 
         if (d->assignee.some && mk_peer_eq(&d->assignee.v, peer))
             u.set |= BOARD_SET_ASSIGNEE;
-        if (d->reviewer.some && mk_peer_eq(&d->reviewer.v, peer))
+        /* Otherwise its result would wait for somebody who has left. */
+        if (card != NULL && card->review && mk_peer_eq(&card->author, peer) &&
+            mk_peer_eq(board_reviewer_of(card, d), peer))
+            u.fields.reviewer = edits_successor(a, peer);
+        if (u.fields.reviewer.some || (d->reviewer.some && mk_peer_eq(&d->reviewer.v, peer)))
             u.set |= BOARD_SET_REVIEWER;
         if (u.set == 0 || board_has_ended(b, &u.task) || edits_plan(b, a, &edit, &u, NULL) != 0)
             continue;

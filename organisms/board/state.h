@@ -311,7 +311,8 @@ void board_trace_update(struct board_machine *b, struct mk_apply *a, const struc
 /** Returns 0, MK_EREFUSED, or MK_EEXISTS if there is nothing to do. It may replace the entry. */
 int board_update(struct board_machine *b, struct mk_apply *a, const struct board_update *u,
                  struct board_opt_source source, struct mk_fault *reterr);
-/** Removes a peer as assignee and reviewer of up to `limit` tasks, and returns their number. */
+/** Removes a peer as assignee and reviewer of up to `limit` tasks, and returns their number. An
+ * admin reviews its own tasks in its place. */
 uint32_t board_unassign(struct board_machine *b, struct mk_apply *a, const struct mk_peer *peer,
                         uint32_t limit);
 

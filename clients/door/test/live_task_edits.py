@@ -248,11 +248,31 @@ def commands(team, ann, _):
     assert f'  - task: {first}\n' in team.does(*do[1:], 'tasks')
 
 
+def inherited(team, _, bob):
+    """an imported task goes by its old id and is not news; the founder's agent hears of results for an author who left"""
+    team.join('dee')
+    (team.folder / 'dee/mandate.toml').write_text('may = { import = "9/h", post_task = "9/h", review_task = "9/h" }')
+    (team.folder / 'issues.jsonl').write_text('{"id": "bd-7", "title": "Inherited", "status": "open"}\n')
+    news(bob)
+    team.does('agent', 'import', 'dee', 'issues.jsonl')
+    assert news(bob) == [] and listed(bob, query='bd-7') == [bob.tool('tasks', task='BD-7')['task']]
+    task = team.ask('agent', 'do', 'dee', 'post_task', 'Orphan', '--review')['task']
+    bob.tool('take_task', task=task)
+    team.does('agent', 'join', 'team', '--name', 'boss')
+    with team.door('boss') as boss:
+        until(lambda: boss.tool('read', surface='board:admins')['items'], 'the appointment')
+        team.does('agent', 'leave', 'dee')
+        until(lambda: boss.tool('tasks', task=task).get('reviewer') == 'boss', 'the new reviewer')
+        bob.tool('finish_task', task=task, result='Done')
+        assert [row['task'] for row in news(boss) if row['news'] == 'submitted'] == [task]
+        boss.tool('review_task', task=task, verdict='accept')
+
+
 with running_team() as society, contextlib.ExitStack() as stack:
     for name in 'ann', 'bob':
         society.join(name)
         mandate = society.folder / name / 'mandate.toml'
         mandate.write_text(mandate.read_text().replace('120/h', '999/h'))
     doors = [stack.enter_context(society.door(name)) for name in ('ann', 'bob')]
-    failed = play([edits, choosing, order, holder, long_texts, search, mandates, python, commands], society, *doors, go_on=True)
+    failed = play([edits, choosing, order, holder, long_texts, search, mandates, python, commands, inherited], society, *doors, go_on=True)
 sys.exit(1 if failed else 0)

@@ -2,7 +2,6 @@
  *
  * A change of state is told once, as the task is now. Each edit and each note is told by itself.
  * Nobody is told of their own action. */
-#include "door/calls/names.h"
 #include "door/tools/tasks/tasks.h"
 
 #include <stdlib.h>
@@ -41,21 +40,6 @@ static bool news_is_me(const struct news *n, const struct mk_opt_peer *peer)
 static bool news_is_poster(const struct news *n, const struct board_detail *detail)
 {
     return detail->author.n == 0 || mk_str_eq(detail->author, n->label);
-}
-
-/* The admins review in place of a member who has left. */
-static bool news_reviews(struct news *n, const struct mk_peer *reviewer)
-{
-    const struct door_board *v = n->view;
-    json_t *name = door_name_of(v->call->door, reviewer);
-    const bool is_member = door_peer_named(v->call->door, &(struct mk_peer){{0}}, web_str(name));
-    int rv = MK_ENOTFOUND;
-
-    json_decref(name);
-    if (!is_member)
-        rv = v->copy.get(v->copy.arg, BOARD_ADMINS, MK_ID_BYTES(n->me), &(struct mk_bytes){0});
-    n->behind |= rv == MK_ESTALE;
-    return rv == 0 || mk_peer_eq(reviewer, n->me);
 }
 
 /* Was the card's `last` this worker's doing? The card names only the key. */
@@ -105,7 +89,7 @@ static const char *news_of_state(struct news *n, const struct board_card *card,
     case board_stage_Held:
         return worker ? NULL : lost ? "lost" : returned ? "returned" : redo ? "redo" : NULL;
     case board_stage_Submitted:
-        return news_reviews(n, board_reviewer_of(card, detail)) ? "submitted" : NULL;
+        return mk_peer_eq(n->me, board_reviewer_of(card, detail)) ? "submitted" : NULL;
     case board_stage_Done:
         if (worker)
             return card->review ? "accepted" : NULL;
