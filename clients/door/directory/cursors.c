@@ -11,7 +11,7 @@
 #define FILE_NAME MK_STR("wait.json")
 #define FOLDER "cursors"
 #define RECENT MK_STR(FOLDER "/recent.json")
-#define EARLIER MK_STR(FOLDER "/earlier.json")
+#define OLDER MK_STR(FOLDER "/older.json")
 #define DAY_MS 86400000u
 #define SUFFIX ".checkpoints"
 
@@ -60,11 +60,11 @@ static json_t *cursors_of_new_worker(struct mk_env *loop, const char *home, stru
 {
     json_t *cursors = door_state_load(loop, cursors_path(a, home, ""));
     json_t *recent = door_state_load(loop, mk_files_join(a, home, RECENT));
-    json_t *earlier = door_state_load(loop, mk_files_join(a, home, EARLIER));
+    json_t *older = door_state_load(loop, mk_files_join(a, home, OLDER));
 
-    cursors_advance_to(cursors, cursors_are_a_day_old(loop, recent) ? recent : earlier, a);
+    cursors_advance_to(cursors, cursors_are_a_day_old(loop, recent) ? recent : older, a);
     json_decref(recent);
-    json_decref(earlier);
+    json_decref(older);
     return cursors;
 }
 
@@ -91,7 +91,7 @@ static void cursors_snapshot(struct mk_env *loop, const char *home, json_t *curs
     json_t *recent = door_state_load(loop, mk_files_join(a, home, RECENT));
 
     if (cursors_are_a_day_old(loop, recent)) {
-        door_state_save(loop, mk_files_join(a, home, EARLIER), recent, NULL);
+        door_state_save(loop, mk_files_join(a, home, OLDER), recent, NULL);
         cursors_advance_to(recent, cursors, a);
         web_set_number(recent, "saved_ms", mk_wall_ms(loop));
         door_state_save(loop, mk_files_join(a, home, RECENT), recent, NULL);

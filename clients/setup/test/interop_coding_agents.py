@@ -95,7 +95,7 @@ class Session:
         assert 'a note' in str(self.alice('read', 'memory:notes', '--key', self.client))
         assert directories == [self.worktree], directories
         assert len(requests) == 5 and 'Rename the parser' in requests[1]
-        assert 'Work loop' in requests[0] and shown['worker'] == f'{self.client}/feature', shown
+        assert 'Work loop' in requests[0] and shown['worker_label'] == 'feature', shown
 
     def hears_of_a_message(self, *options):
         def script():
