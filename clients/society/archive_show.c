@@ -136,7 +136,8 @@ int society_archive_show(struct coa_tool *t)
     if (!door_path_exists(mk_files_join(&t->arena, dir, MK_STR("node.toml"))))
         return coa_tool_error(
             t, MK_EINVALID,
-            "%s has no node.toml; name the folder that `society new` or `society host` made", dir);
+            "%s has no node.toml; name the directory that `society new` or `society host` made",
+            dir);
     if (coa_tool_has(t, "--mail")) {
         l = (struct listing){"mail", ".jsonl", show_message, ""};
     } else if (coa_tool_has(t, "--artifacts")) {

@@ -64,7 +64,7 @@ static int invitation_cut(struct mk_buf *out, struct mk_bytes text, struct mk_fa
     from = strstr(mk_buf_text(out), begin);
     if (from == NULL)
         return mk_fault(reterr, MK_EMALFORMED,
-                        "this is no invitation: it lacks the line BEGIN COALITION INVITATION");
+                        "this is not an invitation: it lacks the line BEGIN COALITION INVITATION");
     from += strlen(begin);
     to = strstr(from, "ENDCOALITIONINVITATION");
     if (to == NULL)
@@ -92,7 +92,7 @@ int society_invitation_read(struct society_invitation *ret, struct mk_bytes text
 {
     struct mk_buf cut = {0}, bytes = {0};
     int rv = text.n > 0 ? invitation_cut(&cut, text, reterr)
-                        : mk_fault(reterr, MK_EMALFORMED, "this is no invitation: it is empty");
+                        : mk_fault(reterr, MK_EMALFORMED, "this is not an invitation: it is empty");
 
     if (rv == 0 && (mk_base64_get(&bytes, mk_buf_str(&cut)) != 0 ||
                     !invitation_is_whole(mk_buf_bytes(&bytes))))

@@ -79,8 +79,8 @@ static int join_read_invitation(struct joining *j, bool host)
     int rv, status;
 
     if (coa_tool_has(t, "--name"))
-        return coa_tool_misuse(t,
-                               "--name goes with the society's folder; an invitation has a name");
+        return coa_tool_misuse(
+            t, "--name goes with the society's directory; an invitation has a name");
     status = coa_tool_read(t, j->path, false, &text);
     if (status != 0)
         return status;
@@ -89,7 +89,7 @@ static int join_read_invitation(struct joining *j, bool host)
         mk_gitignore_path(j->path);
     if (rv == 0 && x->host != host)
         rv = mk_fault(&fault, MK_EINVALID, "it %s; use it with `coalition %s`",
-                      host ? "invites an agent" : "offers a host's seat",
+                      host ? "invites an agent" : "invites a host",
                       host ? "agent join" : "society host");
     if (rv == 0)
         rv = membership_charter_parse(&j->m.charter, &x->files, &fault);
@@ -156,8 +156,9 @@ static int join_check_folder(struct joining *j)
         membership_charter_free(present);
     }
     if (!fits)
-        return coa_tool_error(
-            t, MK_EEXISTS, "%s is in use for something else; name a new folder by -o", j->m.folder);
+        return coa_tool_error(t, MK_EEXISTS,
+                              "%s is in use for something else; name a new directory with -o",
+                              j->m.folder);
     if (!j->has_key)
         return 0;
     return coa_tool_fail(
@@ -202,8 +203,8 @@ static int join_refused(const struct joining *j)
         next = "ask for a new one, by another way";
         break;
     case membership_standing_Twice:
-        what = "cannot go to this folder, which is a member by another one";
-        next = "name a new folder by -o";
+        what = "cannot be used for this directory, which joined with another one";
+        next = "name a new directory with -o";
         break;
     }
     return coa_tool_error(j->t, MK_EREFUSED, "%s: the invitation %s%s%s; %s", j->path, what,
@@ -288,7 +289,7 @@ static int join_confirm(const struct joining *j)
     fflush(stderr);
     if (fgets(line, sizeof line, stdin) != NULL && (line[0] == 'y' || line[0] == 'Y'))
         return 0;
-    return coa_tool_error(j->t, MK_EREFUSED, "nothing was done; the invitation stays good");
+    return coa_tool_error(j->t, MK_EREFUSED, "nothing was done; the invitation is still valid");
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */
@@ -340,8 +341,9 @@ static int join_own(struct joining *j, bool *ret_done)
     *ret_done = status == 0 && j->call.answer.status.standing == membership_standing_Member;
     if (*ret_done && membership_read(&j->m, j->t->loop, j->m.folder, NULL) == 0 &&
         !mk_str_eq(j->m.state.name, j->invitation.name))
-        return coa_tool_error(j->t, MK_EEXISTS, "%s is the member %.*s; name a new folder by -o",
-                              j->m.folder, SOCIETY_STR(j->m.state.name));
+        return coa_tool_error(j->t, MK_EEXISTS,
+                              "%s is the member %.*s; name a new directory with -o", j->m.folder,
+                              SOCIETY_STR(j->m.state.name));
     return status != 0 || *ret_done ? status
                                     : society_offer(j->t, &j->invitation, &j->inviter, NULL);
 }
@@ -472,7 +474,7 @@ int society_leave(struct coa_tool *t)
         status = society_open(t, &j.m, j.path);
     if (status == 0 && !join_has(&j, "agent.toml"))
         status = coa_tool_error(t, MK_EINVALID,
-                                "%s is a host's folder; a host leaves by stopping `society run`",
+                                "%s is a host's directory; a host leaves by stopping `society run`",
                                 j.path);
     if (status == 0)
         status = coa_tool_fail(

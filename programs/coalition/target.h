@@ -40,8 +40,10 @@ const char *target_default_agent(void);
 
 /** The coalition, lattice or organism file that a directory stands for; else path itself. */
 const char *target_file(const char *path);
-/** The same, but a directory that coa_file_open() accepts is returned unchanged. */
+/** The same, but the directory of `up` or of a handshake is returned unchanged. */
 const char *target_openable(const char *path);
+/** The peer key in an agent's or a host's directory; else path itself. */
+const char *target_key(const char *path);
 
 /** The text with each @ that begins a word replaced by the path, quoted for a shell. */
 const char *target_fill(const char *text, const char *path);

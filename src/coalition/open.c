@@ -2,7 +2,8 @@
  *
  * Everything that binds works on a coalition file. So an organism file is presented as a coalition
  * with that one member, a lattice file as one with its six, and the directory of `coalition up` as
- * the local.toml in it. A published folder stands for its handshake. */
+ * the local.toml in it. A published folder stands for its handshake, and any other directory for
+ * its coalition.toml. */
 #include <coalition/bind.h>
 #include <coalition/members.h>
 #include <coalition/report.h>
@@ -96,7 +97,7 @@ static int open_bytes(struct coa_coalition_file *ret, const char *path, struct m
 int coa_file_open(struct coa_coalition_file *ret, const char *path, struct coa_loader *loader,
                   struct mk_fault *reterr)
 {
-    static const char *const entries[] = {"local.toml", COA_HANDSHAKE_ENTRY};
+    static const char *const entries[] = {"local.toml", COA_HANDSHAKE_ENTRY, "coalition.toml"};
     struct mk_buf bytes = {0}, inside = {0};
     struct mk_fault ignored;
     int rv = loader->load(loader, path, &bytes, reterr);

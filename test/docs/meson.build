@@ -20,6 +20,8 @@ if get_option('b_sanitize') == 'none'  # its Python loads the library
        env: ['PYTHONPATH=' + root / 'python', 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'PYTHONDONTWRITEBYTECODE=1'],
        depends: mosaik_ffi, protocol: 'tap', suite: ['program', 'heavy'], timeout: 600)
 endif
+test('troubleshooting', python, args: [files('test_troubleshooting.py'), coalition_exe], env: harness_env,
+     protocol: 'tap', suite: 'program')
 test('demo', python, args: [apart, files('../../demos/basics.py'), '--integrator', integrator_exe],
      env: ['COALITION=' + coalition_exe.full_path()], depends: coalition_exe, suite: 'program', timeout: 300)
 test('page_rotation', python, args: [apart, files('run_page.py', '../../docs/how-to/rotation.md'), coalition_exe],

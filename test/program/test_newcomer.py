@@ -50,7 +50,7 @@ def keys(folder):
     facts('key', 'new', key)
     none = os.path.join(folder, 'none')
     text = write(folder, 'text', 'hello\n')
-    for wrong, part in ((none, 'none: No such file'), (text, 'text: not a key file'), (folder, ': ')):
+    for wrong, part in ((none, 'none: No such file'), (text, 'text: not a key file'), (folder, ' is a directory')):
         refused(2, part, 'key', 'show', wrong)
         refused(2, part, 'deploy', FEED, '--component', 'price-feed.eur', '--key', wrong, '-o', none)
         refused(2, part, 'bind', SUPERCHAIN, '--key', wrong)
@@ -208,13 +208,13 @@ def edited(folder):
 
 
 def folders(folder):
-    """a folder stands for its node.toml or local.toml, and another file in it is suggested"""
+    """a folder stands for its node.toml, coalition.toml or local.toml"""
     write(folder, 'node.toml', 'colour = 1\n')
     for command in (['node'], ['backup', '-o', Path(folder, 'copy')], ['bridge', 'sweep']):
         refused(2, 'node.toml:1:', *command, folder)
     text = run('services', 'almanac', '--example')[1]
     file = write(folder, 'coalition.toml', text)
-    refused(2, f'name {file}', 'bind', folder)
+    assert facts('freeze', folder) == facts('freeze', file)
     write(folder, 'local.toml', text)
     assert facts('verify', folder, facts('freeze', folder)['coalition_id'])['ok']
 

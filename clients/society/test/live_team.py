@@ -85,7 +85,7 @@ def mail(team):
         team.does('agent', 'join', mailed, '--yes')
     at = text.index('\n', len(text) // 2) + 5
     for content, why in ((text[:at] + 'AB'[text[at] == 'A'] + text[at + 1:], 'altered'), (text[:at], 'cut short'),
-                         ('Hello', 'no invitation'), ('', 'no invitation')):
+                         ('Hello', 'not an invitation'), ('', 'not an invitation')):
         mailed.write_text(content)
         assert why in team.does('agent', 'join', mailed, '--yes', '-o', 'nobody', status=2)
     assert not (team.folder / 'nobody').exists()

@@ -54,6 +54,7 @@ def careless(up, stack):
     assert refusal(lambda: flood.post(b'again')).startswith('full: this key has its share')
     status = run('status', up.file, *WAIT)[1]
     assert 'warning: unfinished_tasks 20 of 25, nearly full' in status and f'20 held by {flood.bond.agent.peer}\n' in status
+    assert re.search(r'warning +caps .* 20 of 25 unfinished_tasks\n +next: finish', run('doctor', up.dir, *WAIT)[1])
     until(lambda: 'cap="unfinished_tasks",at_limit="refuses"} 20\n' in get(up, '/metrics'), 'this member to have all 20')
     until(lambda: get(up, '/readyz') == 'ready\nboard: unfinished_tasks is nearly full, 20 of 25\n', 'its warning')
     other.cancel(other.post(b'real work'), 'no need')

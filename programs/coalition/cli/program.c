@@ -76,11 +76,11 @@ static const char *program_advice(const char *complaint)
 
 /* The library says that too few members are left for this client, and programs match that text. A
  * person would conclude from it that the committee is broken. */
-static void program_reword_refusal(char *text)
+static void program_reword_refusal(char *text, size_t size)
 {
     static const char start[] = MK_PHRASE_NO_MAJORITY ": ", end[] = " members refused; ";
-    static const char plain[] = "access denied: member ";
-    char *at = strstr(text, start);
+    struct mk_buf plain = {0};
+    const char *at = strstr(text, start);
     const char *rest;
 
     if (at == NULL)
@@ -89,9 +89,10 @@ static void program_reword_refusal(char *text)
     rest += strspn(rest, "0123456789");
     if (strncmp(rest, end, strlen(end)) != 0)
         return;
-    rest += strlen(end);
-    memcpy(at, plain, sizeof plain - 1);
-    memmove(at + sizeof plain - 1, rest, strlen(rest) + 1);
+    mk_buf_printf(&plain, "%.*saccess denied: member %s", (int)(at - text), text,
+                  rest + strlen(end));
+    snprintf(text, size, "%s", mk_buf_text(&plain));
+    mk_buf_done(&plain);
 }
 
 int complain(enum status status, const char *fmt, ...)
@@ -102,7 +103,7 @@ int complain(enum status status, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
-    program_reword_refusal(text);
+    program_reword_refusal(text, sizeof text);
     program_flush_quietly();
     if (complaint_printer != NULL)
         complaint_printer(status != STATUS_DONE ? "error" : "file", text);
@@ -228,7 +229,7 @@ int read_file(const char *path, struct mk_buf *ret, struct mk_fault *reterr)
         rv = mk_fault(reterr, errno == ENOENT ? MK_ENOTFOUND : MK_EIO, "%s: %s", path,
                       strerror(errno));
     else if (S_ISDIR(st.st_mode))
-        rv = target_mismatch(path, "a file", reterr);
+        rv = target_mismatch(path, "a single file", reterr);
     else
         rv = program_read_all(fd, path, S_ISREG(st.st_mode), ret, reterr);
     if (fd < 0)

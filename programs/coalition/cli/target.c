@@ -177,6 +177,11 @@ const char *target_openable(const char *path)
                : target_file(path);
 }
 
+const char *target_key(const char *path)
+{
+    return file_in_folder(file_in_folder(path, "peer.key"), "node.key");
+}
+
 /* --- explaining ------------------------------------------------------------------------------- */
 
 const char *target_fill(const char *text, const char *path)

@@ -73,13 +73,17 @@ static bool words_lack_home(const struct usage *u, const char **words, unsigned 
 int target_match(struct usage *u, const char **words, unsigned n, struct mk_fault *reterr)
 {
     const char *agent = target_default_agent();
-    struct usage_item *home = words_item(u, "--home");
+    const int home = usage_find(u, "--home");
+    const bool lacks = words_lack_home(u, words, n);
 
     /* `mcp FILE` stays a guest that only reads, whatever the environment says. */
-    if (agent != NULL && home != NULL && home->n_given == 0 &&
-        (home->depth == 0 || (n == 0 && words_given(u, "--key") == NULL)))
-        usage_give(u, home, agent);
-    if (agent != NULL && words_lack_home(u, words, n)) {
+    if (agent != NULL && home >= 0 && u->v[home].n_given == 0 &&
+        (u->v[home].depth == 0 || (n == 0 && words_given(u, "--key") == NULL)))
+        usage_give(u, &u->v[home], agent);
+    if (agent == NULL && lacks && n == 0 && u->v[0].depth == 0)
+        return mk_fault(reterr, MK_EINVALID,
+                        "name an agent directory as HOME, or set " TARGET_AGENT_VARIABLE);
+    if (agent != NULL && lacks) {
         const char **all = mk_arena_take(u->arena, (n + 1) * sizeof *all);
 
         all[0] = agent;

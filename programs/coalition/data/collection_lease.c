@@ -1,6 +1,7 @@
 /* collection_lease.c - `coalition collection lease ...` and `coalition collection lock`. */
 #include "agent.h"
 #include "collection.h"
+#include "target.h"
 
 #include <coalition/service.h>
 #include <mosaik/lease.h>
@@ -198,6 +199,7 @@ int cmd_collection_lease(int argc, char **argv)
 
     lease_parse(&c, argc, argv);
     deadline = deadline_in(c.reach.timeout_ms);
+    target_lend_credentials(&c.reach, c.words.v[1], lease_is(&c, "list") || lease_is(&c, "ttl"));
     status = agent_open(&c.agent, c.words.v[1], &c.reach);
     if (status == 0)
         status = agent_bond_by(&c.agent, c.words.v[2], &deadline, &c.component, &c.bond);

@@ -1,5 +1,6 @@
 /* cmd_key.c - `coalition key new`, `coalition key show`: peer keys in files (keyfile.c). */
 #include "program.h"
+#include "target.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -20,7 +21,7 @@ int cmd_key(int argc, char **argv)
 
     parse_command(&in, &syntax, argc, argv);
     rv = strcmp(in.v[0], "new") == 0 ? make_key(&key, in.v[1], &fault)
-                                     : load_key(&key, in.v[1], &fault);
+                                     : load_key(&key, target_key(in.v[1]), &fault);
     if (rv != 0)
         return complain_of(rv, &fault);
     if (in.json)

@@ -65,7 +65,7 @@ int cmd_organism(int argc, char **argv)
     int status;
 
     parse_command(&in, &syntax, argc, argv);
-    status = load_organism(&f, in.v[0]);
+    status = load_organism(&f, file_in_folder(in.v[0], "agent.toml"));
     if (status != 0)
         return status;
     coa_organism_file_ids(&f, &ids);

@@ -3,6 +3,7 @@
  * Under sudo both become the owner of the node's folder first. So what they write belongs to the
  * unit's user, and a file that this user cannot read is reported now, not when the unit starts. */
 #include "host.h"
+#include "target.h"
 
 #include <mosaik/text.h>
 
@@ -145,7 +146,7 @@ static int host_configure(struct input *in, const struct mk_peer *peer)
     int status;
 
     for (unsigned i = 1; i < in->words.n; i++)
-        in->words.v[i] = host_absolute(in, in->words.v[i]);
+        in->words.v[i] = host_absolute(in, target_file(in->words.v[i]));
     in->plan.files = in->words.v + 1;
     in->plan.n_files = in->words.n - 1;
     status = host_node_file(&in->plan, peer, &text, names);
