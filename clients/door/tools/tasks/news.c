@@ -2,7 +2,6 @@
  *
  * A change of state is told once, as the task is now. Each edit and each note is told by itself.
  * Nobody is told of their own action. */
-#include "door/calls/names.h"
 #include "door/tools/tasks/tasks.h"
 
 #include <stdlib.h>
@@ -41,21 +40,6 @@ static bool news_is_me(const struct news *n, const struct mk_opt_peer *peer)
 static bool news_is_poster(const struct news *n, const struct board_detail *detail)
 {
     return detail->author.n == 0 || mk_str_eq(detail->author, n->label);
-}
-
-/* The admins review in place of a member who has left. */
-static bool news_reviews(struct news *n, const struct mk_peer *reviewer)
-{
-    const struct door_board *v = n->view;
-    json_t *name = door_name_of(v->call->door, reviewer);
-    const bool is_member = door_peer_named(v->call->door, &(struct mk_peer){{0}}, web_str(name));
-    int rv = MK_ENOTFOUND;
-
-    json_decref(name);
-    if (!is_member)
-        rv = v->copy.get(v->copy.arg, BOARD_ADMINS, MK_ID_BYTES(n->me), &(struct mk_bytes){0});
-    n->behind |= rv == MK_ESTALE;
-    return rv == 0 || mk_peer_eq(reviewer, n->me);
 }
 
 /* Was the card's `last` this worker's doing? The card names only the key. */
@@ -105,7 +89,7 @@ static const char *news_of_state(struct news *n, const struct board_card *card,
     case board_stage_Held:
         return worker ? NULL : lost ? "lost" : returned ? "returned" : redo ? "redo" : NULL;
     case board_stage_Submitted:
-        return news_reviews(n, board_reviewer_of(card, detail)) ? "submitted" : NULL;
+        return mk_peer_eq(n->me, board_reviewer_of(card, detail)) ? "submitted" : NULL;
     case board_stage_Done:
         if (worker)
             return card->review ? "accepted" : NULL;
@@ -205,6 +189,24 @@ static void news_gather(struct news *n, const struct board_card *card)
     n->newest = mk_max(n->newest, mk_min(detail.updated, n->view->seq));
 }
 
+/* A note does not move a done task to the front of its list, so the traces lead to it. */
+static void news_gather_long_done(struct news *n)
+{
+    const struct door_board *v = n->view;
+    const struct mk_archive_status *held = mk_archive_status(v->traces->archive);
+    struct board_trace trace;
+
+    for (uint64_t i = mk_max(n->after + 1, held->first); door_board_trace(v, &trace, i); i++) {
+        const struct board_card *card;
+
+        if (trace.event.tag == board_event_Marked &&
+            board_copy_detail(&v->copy, &trace.task).updated == i &&
+            board_copy_find(&v->copy, &card, &trace.task, sizeof trace.task) == 0 &&
+            card->stage.tag == board_stage_Done && card->seq <= n->after)
+            news_gather(n, card);
+    }
+}
+
 static int news_by_seq(const void *x, const void *y)
 {
     const struct event *a = x, *b = y;
@@ -269,7 +271,9 @@ bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, si
     while ((rv = board_copy_older(&v->copy, &done, NULL)) == 0 && done != NULL &&
            done->seq > n.after)
         news_gather(&n, done);
-    n.behind |= rv != 0;
+    n.behind |= rv != 0 || door_board_need(v, BOARD_TRACES) == NULL;
+    if (!n.behind && v->has_details)
+        news_gather_long_done(&n);
     if (!n.behind) {
         news_tell(&n, io_rows, limit);
         *io_seq = n.newest;
