@@ -2,6 +2,7 @@
  */
 #include "membership/rules.h"
 
+#include <mosaik/text.h>
 #include <mosaik/values.h>
 
 #include <string.h>
