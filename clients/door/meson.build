@@ -49,3 +49,5 @@ organisms_heavy += {'door_frameworks': files('test/live_frameworks.py'), 'door_t
 organisms_heavy += {'door_page': files('../../test/page/test_owners.py'),
                     'door_page_actions': files('../../test/page/test_owner_actions.py')}
 organisms_vectors += files('test/vectors.c')
+organisms_live += {'door_approvals': files('../../test/page/test_approvals.py'),
+                   'door_page_server': files('../../test/page/test_owner_server.py')}
