@@ -42,6 +42,7 @@ static json_t *setup_pack_all(const char *const *texts, struct mk_arena *a,
 
 json_t *door_setup_of(const struct door_options *o)
 {
+    const char *worker = getenv(DOOR_WORKER_VARIABLE); /* tidy: ok, a git hook takes no options */
     struct mk_arena a = {0};
     json_t *setup = json_pack(
         "{s:o,s:o*,s:o*,s:o*,s:o*,s:o,s:o,s:o,s:I}", "folder", door_setup_pack(setup_path(&a, ".")),
@@ -51,9 +52,7 @@ json_t *door_setup_of(const struct door_options *o)
         "tickets", setup_pack_all(o->tickets, &a, setup_path), "through",
         setup_pack_all(o->through, &a, NULL), "timeout_ms", (json_int_t)o->timeout_ms);
 
-    json_object_set_new(
-        setup, "worker",
-        door_setup_pack(o->worker != NULL ? o->worker : getenv(DOOR_WORKER_VARIABLE)));
+    json_object_set_new(setup, "worker", door_setup_pack(o->worker != NULL ? o->worker : worker));
     mk_arena_done(&a);
     return setup;
 }

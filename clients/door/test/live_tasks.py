@@ -205,6 +205,10 @@ def python(up, stack):
             own = await me.post_task('own', review=True, tags=['sync'])
             board.take(tags=['sync'], seconds=60).done(b'theirs', attachments=[ARTIFACT])
             await me.accept_task(own)
+            long = 'é' * 20000
+            async with me.task(await me.post_task(long)) as task:
+                await task.done(long)
+            assert board.texts(task.id) == (long.encode(),) * 2 and board.result(task.id) == long.encode()
 
     first = board.post(b'write', tags=['py'], review=True)
     second = board.post(b'ship', after=[first])

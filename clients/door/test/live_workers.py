@@ -118,6 +118,7 @@ def claims(team):
     winner.tool('finish_task', task=second, result='Done')
     loser.tool('hold', names=['during.c'])
     team.ann.tool('review_task', task=third, verdict='cancel')
+    winner.tool('wait', wait_s=0)
     hears(loser, 'cancelled', task=third)
     until(lambda: reserved(winner) + reserved(loser) == ['before.c'], 'the end of the reservation')
 
@@ -188,6 +189,7 @@ def time_passes(team):
                 for _ in range(2)]
     running, crashed = (program.line().strip() for program in programs)
     programs[1].kill()
+    team.one.tool('hold', names=['brief.c'], minutes=1)
     # The board takes a larger step for an outage, which would not count against claims.
     shift_ns, deadline = 0, time.monotonic() + 10 * PATIENCE
     while left(timed) > 7:
@@ -198,6 +200,8 @@ def time_passes(team):
     do(team, '.', 'overview', '--worker', 'shell')
     until(lambda: left(called) == 10 and min(left(kept), left(running)) > max(left(abandoned), left(crashed)), 'extensions')
     programs[0].kill()
+    hears(team.one, 'hold_lost', name='brief.c')
+    assert 'hold_lost' not in str(team.two.tool('wait', wait_s=0))
     team.two.tool('take_task', task=lost)
     team.two.tool('finish_task', task=lost, result='Done')
     with client(team, 'bob', 'one', '--worker', 'gone') as back:

@@ -23,6 +23,7 @@ struct workload {
     struct mk_reader choices;
     struct mk_id ids[TASKS];
     struct task tasks[TASKS];
+    bool was_posted[TASKS];
     struct mk_arena arena; /* of one step */
 };
 
@@ -46,6 +47,7 @@ static void look(struct workload *w)
 
         MK_ASSERT(open == NULL || (done == NULL && open->stage.tag != board_stage_Done));
         w->tasks[i] = (struct task){open != NULL ? open : done, get(w, BOARD_DETAILS, &w->ids[i])};
+        w->was_posted[i] |= w->tasks[i].card != NULL;
     }
 }
 
@@ -290,6 +292,9 @@ static void step(struct workload *w, unsigned io_accepted[BOARD_COMMANDS])
         twins_advance(w->t, choose(w, 8) == 0 ? 8 * (uint64_t)COA_DAY_MS : 1000);
         return;
     }
+    /* Earlier revisions do not block the dependants of a forgotten task that is posted again. */
+    if (card == NULL && w->was_posted[task] && mk_state_machine(w->t->plain)->revision < 3)
+        return;
     c = kind == 1 ? any_of_operator(w) : card == NULL ? any_post(w, task) : any_change(w, card);
     io_accepted[c.tag] +=
         twins_send(w->t, kind == 1 ? &w->t->operator_ : by, &board_command_type, &c) == 0;

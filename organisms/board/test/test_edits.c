@@ -123,8 +123,9 @@ static void test_a_worker_may_only_add_blockers_which_costs_no_attempt(void **st
 
     (void)state;
     expect("", ann, Claim, claim, task);
-    for (uint16_t bit = 1; bit <= BOARD_SET_TAGS; bit = (uint16_t)(bit * 2))
-        expect("author", bit == BOARD_SET_AFTER ? bob : ann, Update, update, task, .set = bit,
+    for (unsigned bit = 1; bit <= BOARD_SET_TAGS; bit *= 2)
+        expect("author", bit == BOARD_SET_AFTER ? bob : ann, Update, update, task,
+               .set = (uint16_t)bit,
                .fields = {1, {true, first}, {true}, {true}, true, {&first, 1}, {&MK_STR("x"), 1}});
     expect("", ann, Update, update, task, .set = BOARD_ADD_AFTER, .fields.after = {&first, 1});
     assert_stage(task, Blocked);
