@@ -10,6 +10,7 @@ fuzz_src = files(
   'curves.c',
   'client_settings.c',
   'cloud.c',
+  'command_line.c', '../../programs/coalition/cli/arguments.c',
   'completion.c',
   'conversations.c',
   'login.c',

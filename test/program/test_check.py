@@ -67,7 +67,7 @@ def wrong(folder):
     refused(2, '--model is missing', 'check', 'history', good)
     refused(2, 'not "queue"', 'check', 'history', good, '--model', 'queue')
     refused(2, 'expected FILE', 'check', 'history', *MODEL)
-    refused(2, 'no check "this"', 'check', 'this')
+    refused(2, 'no command "this"', 'check', 'this')
 
 
 # --- quotes -----------------------------------------------------------------------------
