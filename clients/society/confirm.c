@@ -1,8 +1,8 @@
 /* confirm.c - `society remove` verifies that the removal has taken effect.
  *
- * The evidence is the issuer's signed list, which must bar that very key, and each host's status,
- * which must show that list. A changed record alone proves nothing: the running host may be unable
- * to read it, or may run from another copy of the directory. */
+ * Until the list is in the log, the evidence is the issuer's signed list, which must bar that very
+ * key, and each host's status, which must show that list. A changed record alone proves nothing:
+ * the running host may be unable to read it, or may run from another copy of the directory. */
 #include "internal.h"
 #include "web/json.h"
 
@@ -12,7 +12,7 @@
 struct confirmation {
     struct coa_tool *t;
     const struct membership *m;
-    const struct society_record *removed;
+    const struct membership_record *removed;
     struct mk_network *net;
     uint64_t deadline_ns;
     struct mk_fault fault;
@@ -114,22 +114,36 @@ static int confirm_all(struct confirmation *c, const struct membership_hosts *ho
     return rv;
 }
 
+static int confirm_files(struct confirmation *c, const struct membership_hosts *hosts)
+{
+    struct mk_env *loop = c->t->loop;
+    int rv = mk_network_open(loop, &c->net, &(struct mk_network_options){0}, &c->fault);
+    uint32_t timeout_ms;
+
+    society_timeout(c->t, &timeout_ms);
+    mk_loop_turn(loop, 0); /* brings mk_now() up to date */
+    c->deadline_ns = mk_now(loop) + timeout_ms * MK_MS;
+    if (rv == 0)
+        rv = confirm_all(c, hosts);
+    mk_network_close(c->net);
+    mk_loop_turn(loop, 0);
+    return rv;
+}
+
 int society_confirm_removal(struct coa_tool *t, const struct membership *m,
-                            const struct society_record *x, const struct membership_hosts *hosts,
-                            uint32_t timeout_ms)
+                            const struct membership_record *x, const struct membership_hosts *hosts,
+                            enum society_outcome outcome)
 {
     struct confirmation c = {t, m, x};
     const char *dir = society_quote(&t->arena, m->folder);
-    int rv = mk_network_open(t->loop, &c.net, &(struct mk_network_options){0}, &c.fault);
+    int rv = outcome == SOCIETY_COMMITTED
+                 ? 0
+                 : mk_fault(&c.fault, MK_EUNREACHABLE, "the host is just starting");
     size_t seated = 0;
     bool stopped;
 
-    mk_loop_turn(t->loop, 0); /* brings mk_now() up to date */
-    c.deadline_ns = mk_now(t->loop) + timeout_ms * MK_MS;
-    if (rv == 0)
-        rv = confirm_all(&c, hosts);
-    mk_network_close(c.net);
-    mk_loop_turn(t->loop, 0);
+    if (outcome == SOCIETY_IN_FILES)
+        rv = confirm_files(&c, hosts);
     for (size_t i = 0; i < hosts->n; i++)
         seated += hosts->v[i].seated;
     stopped = rv == MK_EUNREACHABLE && !society_is_running(t, m->folder);

@@ -28,8 +28,7 @@ static const struct role {
      "[[surface]]\nkind = \"map\"\nname = \"names\"\nlayout = \"str>peer\"\n"},
 };
 
-/* What invitations propose. */
-static const char mandate[] =
+const char society_mandate[] =
     "# What this agent may do besides reading. Changes take effect at once.\n"
     "folders = [\"" DOOR_OUTBOX "\"] # where `attach` may read: full paths, or from this folder\n\n"
     "[may] # so many a minute (m), hour (h) or day (d); \"confirm 5/h\" asks you each time\n"
@@ -219,31 +218,30 @@ static int found_write(struct membership *m, const struct founding *f, struct mk
     const uint64_t now_s = society_now_s(m->loop);
     struct coa_disk_writer w = {m->loop, m->folder, reterr,
                                 door_folder_make_secret(m->folder, reterr)};
-    struct society_records records = {m->loop, m->folder};
-    const struct society_record founder = {.name = m->state.name,
-                                           .host = true,
-                                           .secret = m->charter->digest,
-                                           .invitation = m->charter->digest,
-                                           .invited_s = now_s,
-                                           .peer = {true, f->node.peer},
-                                           .joined_s = now_s,
-                                           .address = mk_str_of(f->place.at),
-                                           .seated = true};
+    const struct membership_record founder = {.name = m->state.name,
+                                              .host = true,
+                                              .id = m->charter->digest,
+                                              .identity = m->charter->digest,
+                                              .invitation = m->charter->digest,
+                                              .invited_s = now_s,
+                                              .peer = {true, f->node.peer},
+                                              .joined_s = now_s,
+                                              .address = mk_str_of(f->place.at),
+                                              .seated = true};
 
     coa_disk_save_key(&w, &f->node, "node.key");
     coa_disk_save_key(&w, &f->operator_, "operator.key");
-    mk_buf_put_str(&w.text, mandate);
+    mk_buf_put_str(&w.text, society_mandate);
     coa_disk_save(&w, 0, "mandate.toml");
-    mk_buf_put_str(&w.text, "# Members renew their tickets after a third of this time. While the "
-                            "founder's host is down,\n# other hosts serve them for the rest.\n"
+    mk_buf_put_str(&w.text, "# Members renew their tickets after a third of this time.\n"
+                            "# With three or more hosts, tickets always last 7 days.\n"
                             "ticket_life = \"7d\"\n");
     coa_disk_save(&w, 0, SOCIETY_SETTINGS);
     coa_disk_save(&w, 0, "state/found-once");
     if (w.error == 0)
         w.error = membership_charter_write(m->charter, m->loop, m->folder, reterr);
     if (w.error == 0)
-        w.error = society_records_save(&records, &founder, reterr);
-    society_records_done(&records);
+        w.error = society_records_save(m->loop, m->folder, &founder, reterr);
     return w.error != 0 ? w.error : membership_write_state(m, reterr);
 }
 

@@ -3,11 +3,12 @@
 #ifndef SOCIETY_INTERNAL_H
 #define SOCIETY_INTERNAL_H
 
+#include "change.h"
 #include "door/data/folder.h"
 #include "invitation.h"
 #include "keep.h"
-#include "records.h"
 #include "society.h"
+#include "view.h"
 
 #include <mosaik/text.h>
 #include <mosaik/world.h>
@@ -38,7 +39,7 @@ uint64_t society_now_s(struct mk_env *loop);
 int society_read(struct coa_tool *t, struct membership *ret, const char *folder);
 /** The same for a command that writes there, so it refuses another user's folder. */
 int society_open(struct coa_tool *t, struct membership *ret, const char *folder);
-/** Has the folder the list of members? */
+/** Did `society new` make the folder? */
 bool society_is_founder(struct coa_tool *t, const char *folder);
 /** A word that must be a valid name. */
 int society_name(struct coa_tool *t, struct mk_str *ret, const char *word);
@@ -46,6 +47,9 @@ int society_name(struct coa_tool *t, struct mk_str *ret, const char *word);
 int society_timeout(struct coa_tool *t, uint32_t *ret_ms);
 
 /* --- a host's folder (found.c) ---------------------------------------------------------------- */
+
+/** What invitations propose by default. */
+extern const char society_mandate[];
 
 struct society_place {
     const char *at, *listen; /* "host:port" */
@@ -74,10 +78,10 @@ int society_offer(struct coa_tool *t, struct society_invitation *io, const struc
 
 /* --- removing (confirm.c) --------------------------------------------------------------------- */
 
-/** Has the host act on the ended record x now, verifies the effect, and prints the outcome. */
+/** Verifies the effect of a removal that is not in the log, and prints the outcome. */
 int society_confirm_removal(struct coa_tool *t, const struct membership *m,
-                            const struct society_record *x, const struct membership_hosts *hosts,
-                            uint32_t timeout_ms);
+                            const struct membership_record *x, const struct membership_hosts *hosts,
+                            enum society_outcome outcome);
 
 /* --- consent (members.c, seats.c) ------------------------------------------------------------- */
 
@@ -116,11 +120,13 @@ struct society_node {
     struct mk_arena seats_arena; /* of those, or of the renewer's consents */
     struct mk_id told;           /* the hash of the last proposals that the owner was told of */
 
-    /* The founder's. */
+    struct society_view view;
     struct mk_registrar registrar;
+    struct mk_issuer_signer *applications; /* takes them where the node is no signer */
+
+    /* The founder's. */
     struct society_settings settings;
-    struct society_records records; /* likewise */
-    struct mk_id names;             /* the hash of what was last written to the map */
+    struct mk_id names; /* the hash of what was last written to the map */
     struct society_heard heard[MEMBERSHIP_HOSTS_MAX];
     struct society_gone *gone; /* likewise replaced whenever the loop runs */
     size_t n_gone;
@@ -153,8 +159,6 @@ int society_evict_work(struct society_node *s, struct mk_fault *reterr);
 int society_registrar_decide(struct mk_registrar *r, struct mk_grant *ret,
                              const struct mk_peer *applicant, struct mk_bytes application,
                              struct mk_arena *arena, struct mk_fault *reterr);
-/** Reads the records, and revokes the tickets of those who were removed or have left. */
-int society_registrar_sync(struct society_node *s, struct mk_fault *reterr);
 
 /** The founder's: takes one step towards the rosters that the records ask for. It blocks. */
 int society_seats_work(struct society_node *s, struct mk_fault *reterr);

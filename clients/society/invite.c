@@ -1,5 +1,4 @@
-/* invite.c - `society invite` and `society add-host`. They only write files, so the host need not
- * be running. */
+/* invite.c - `society invite` and `society add-host`. */
 #include "door/directory/mandate.h"
 #include "internal.h"
 
@@ -22,8 +21,10 @@ static int invite_read_mandate(struct coa_tool *t, struct mk_str *ret, const cha
     const char *path =
         coa_tool_word_or(t, "--mandate", mk_files_join(&t->arena, dir, MK_STR("mandate.toml")));
     struct mk_fault fault;
-    struct mk_bytes text;
-    const int status = coa_tool_read(t, path, false, &text);
+    struct mk_bytes text = mk_str_bytes(mk_str_of(society_mandate));
+    const int status = coa_tool_has(t, "--mandate") || door_path_exists(path)
+                           ? coa_tool_read(t, path, false, &text)
+                           : 0;
     json_t *mandate = status == 0 ? door_mandate_read(path, text, &fault) : NULL;
 
     if (mandate == NULL)
@@ -35,13 +36,12 @@ static int invite_read_mandate(struct coa_tool *t, struct mk_str *ret, const cha
 
 /* An earlier record of the name must have ended, or be an unused invitation. Its spelling stays,
  * so that the map `names` has one entry for both. */
-static int invite_check_name(struct coa_tool *t, const struct society_records *r,
+static int invite_check_name(struct coa_tool *t, const struct membership_list *r,
                              const struct membership *m, struct society_invitation *x)
 {
     const struct coa_organism_refs *organisms = &m->charter->coalition.config.organisms;
-    const struct society_record *same = society_records_named(r, x->name, x->host);
+    const struct membership_record *same = membership_list_named(r, x->name, x->host);
     const uint64_t now_s = society_now_s(t->loop);
-    size_t hosts = 0;
 
     if (same != NULL)
         x->name = mk_arena_str(&t->arena, same->name);
@@ -51,7 +51,7 @@ static int invite_check_name(struct coa_tool *t, const struct society_records *r
             return coa_tool_misuse(t, "--name: %s is a part of the society; choose another",
                                    x->name.p);
     }
-    if (same != NULL && society_record_admits(same, now_s))
+    if (same != NULL && membership_record_admits(same, now_s))
         return coa_tool_error(
             t, MK_EEXISTS,
             "%.*s is a %s already; choose another --name, or first run `coalition "
@@ -59,12 +59,6 @@ static int invite_check_name(struct coa_tool *t, const struct society_records *r
             SOCIETY_STR(same->name), x->host ? "host" : "member",
             society_quote(&t->arena, m->folder), x->name.p, x->host ? " --host" : "",
             x->host ? "" : "; --extend gives it more days");
-    for (const struct society_record *y = r->v; y < r->v + r->n; y++)
-        hosts += y->host && y != same &&
-                 (y->seated || society_record_standing(y, now_s) == membership_standing_Member);
-    if (x->host && hosts >= MEMBERSHIP_HOSTS_MAX)
-        return coa_tool_error(t, MK_EREFUSED, "a society has at most %u hosts; remove one first",
-                              MEMBERSHIP_HOSTS_MAX);
     return 0;
 }
 
@@ -90,30 +84,26 @@ static int invite_write(struct coa_tool *t, const struct society_invitation *x,
     return status;
 }
 
-/* Records are ordered by invited_s, so no two get the same. */
-static int invite_record(struct society_records *r, const struct society_invitation *x,
-                         struct mk_fault *reterr)
+static int invite_record(struct coa_tool *t, const struct membership *m,
+                         const struct membership_list *l, const struct society_invitation *x,
+                         bool own)
 {
-    struct society_record *same = society_records_named(r, x->name, x->host);
-    const struct society_record record = {
-        .name = x->name,
-        .host = x->host,
-        .secret = mk_hash(MK_BYTES(x->secret.b, sizeof x->secret.b)),
-        .invitation = society_invitation_digest(x),
-        .invited_s = mk_max(society_now_s(r->loop), r->n > 0 ? r->v[r->n - 1].invited_s + 1 : 0),
-        .expires_s = x->expires_s,
-        .until_s = x->until_s};
-    int rv = 0;
+    struct membership_action action = {membership_action_Invite,
+                                       .u.invite = {.invitation = society_invitation_digest(x),
+                                                    .name = x->name,
+                                                    .host = x->host,
+                                                    .own = own,
+                                                    .expires_s = x->expires_s,
+                                                    .until_s = x->until_s}};
 
-    if (same != NULL && !same->peer.some && same->ended == membership_standing_Member)
-        rv = society_records_end(r, same, membership_standing_Withdrawn, reterr);
-    return rv != 0 ? rv : society_records_save(r, &record, reterr);
+    membership_invite_bind(&action.u.invite, &x->secret);
+    return society_change(t, m, l, &action, NULL);
 }
 
 int society_offer(struct coa_tool *t, struct society_invitation *io, const struct membership *m,
                   const char *path)
 {
-    struct society_records records = {t->loop, m->folder};
+    struct membership_list records = {0};
     uint64_t expires_ms = EXPIRES_MS;
     struct mk_fault fault;
     int status = coa_tool_value(t, "--expires", 0, &coa_ms_type, &expires_ms);
@@ -130,7 +120,7 @@ int society_offer(struct coa_tool *t, struct society_invitation *io, const struc
     if (status == 0)
         status = coa_tool_fail(t, mk_validate(&society_invitation_type, io, &fault), &fault);
     if (status == 0)
-        status = coa_tool_fail(t, society_records_lock(&records, &fault), &fault);
+        status = society_list(t, &records, m);
     if (status == 0)
         status = invite_check_name(t, &records, m, io);
     if (status == 0 && path != NULL && door_path_exists(path))
@@ -139,11 +129,11 @@ int society_offer(struct coa_tool *t, struct society_invitation *io, const struc
     if (status == 0 && path != NULL)
         status = invite_write(t, io, m, path);
     if (status == 0) {
-        status = coa_tool_fail(t, invite_record(&records, io, &fault), &fault);
+        status = invite_record(t, m, &records, io, path == NULL);
         if (status != 0 && path != NULL)
             mk_files_remove(t->loop, path, 0);
     }
-    society_records_done(&records);
+    membership_list_done(&records);
     return status;
 }
 
@@ -193,23 +183,40 @@ static void invite_print(struct coa_tool *t, const struct society_invitation *x,
 static int invite_extend(struct coa_tool *t, const struct society_invitation *x,
                          const struct membership *m)
 {
-    struct society_records records = {t->loop, m->folder};
-    struct society_record *member = NULL;
-    struct mk_fault fault;
-    int rv = society_records_lock(&records, &fault);
+    struct membership_list list = {0};
+    int status = society_list(t, &list, m);
+    const struct membership_record *member = membership_list_named(&list, x->name, false);
 
-    if (rv == 0)
-        member = society_records_named(&records, x->name, false);
-    if (member != NULL && member->peer.some && member->ended == membership_standing_Member &&
-        society_records_of(&records, &member->peer.v, society_now_s(t->loop)) == member) {
-        member->until_s = x->until_s;
-        rv = society_records_save(&records, member, &fault);
-    } else if (rv == 0) {
-        rv = mk_fault(&fault, MK_ENOTFOUND, "%s is not a member; leave out --extend to invite it",
-                      x->name.p);
-    }
-    society_records_done(&records);
-    return coa_tool_fail(t, rv, &fault);
+    if (status == 0 && member != NULL && member->peer.some &&
+        member->ended == membership_standing_Member &&
+        membership_list_of(&list, &member->peer.v) == member)
+        status = society_change(
+            t, m, &list,
+            &(struct membership_action){membership_action_Extend,
+                                        .u.extend = {member->id, x->until_s, member->allowance}},
+            NULL);
+    else if (status == 0)
+        status = coa_tool_error(t, MK_ENOTFOUND,
+                                "%s is not a member; leave out --extend to invite it", x->name.p);
+    membership_list_done(&list);
+    return status;
+}
+
+/* For a host that has joined, `add-host` is a vote. So it is on a host that has no list yet. */
+static bool invite_is_vote(struct coa_tool *t, const struct membership *m, struct mk_str name)
+{
+    struct membership_list list = {0};
+    const struct membership_record *x;
+    struct mk_fault skipped;
+    bool vote;
+
+    if (!society_is_host(t, m->folder) || society_list_stored(t, &list, m, &skipped) != 0)
+        return false;
+    x = membership_list_named(&list, name, true);
+    vote = list.n == 0 || (x != NULL && membership_record_admits(x, 0) &&
+                           !(x->approved && society_is_founder(t, m->folder)));
+    membership_list_done(&list);
+    return vote;
 }
 
 static int invite_run(struct coa_tool *t, struct society_invitation *x, const struct membership *m)
@@ -217,11 +224,8 @@ static int invite_run(struct coa_tool *t, struct society_invitation *x, const st
     const char *path = NULL;
     int status;
 
-    if (!society_is_founder(t, m->folder))
-        return x->host ? society_agree(t, m, x->name, true)
-                       : coa_tool_error(t, MK_EREFUSED,
-                                        "only the founder invites; name the directory that "
-                                        "`coalition society new` created");
+    if (x->host && invite_is_vote(t, m, x->name))
+        return society_agree(t, m, x->name, true);
     if (!coa_tool_has(t, "--extend"))
         path = coa_tool_word_or(t, "-o", mk_arena_printf(&t->arena, "%s.invite", x->name.p));
     status = path != NULL ? society_offer(t, x, m, path) : invite_extend(t, x, m);

@@ -112,6 +112,8 @@ static int join_read_own(struct joining *j)
     if (status != 0)
         return status;
     j->m.state.nearby = j->inviter.state.nearby;
+    if (j->inviter.issuer.roster.epoch > 1)
+        j->m.pin = mk_roster_id(&j->inviter.issuer.roster);
     return coa_tool_fail(
         j->t, membership_charter_parse(&j->m.charter, &j->inviter.charter->files, &fault), &fault);
 }
@@ -152,6 +154,9 @@ static int join_check_folder(struct joining *j)
     if (fits && present != NULL) { /* it may know more hosts, and a higher trust */
         membership_charter_free(j->m.charter);
         j->m.charter = present;
+        if (membership_json_read(t->loop, &j->m.issuer, &membership_issuer_type,
+                                 join_file(j, MEMBERSHIP_ROSTER), &t->arena, NULL) != 0)
+            j->m.issuer = (struct membership_issuer){0};
     } else {
         membership_charter_free(present);
     }
@@ -180,7 +185,7 @@ static int join_refused(const struct joining *j)
         break;
     case membership_standing_Used:
         what = "was used";
-        next = "if that was you, repeat the command with the same -o; if not, ask the founder to "
+        next = "if that was you, repeat the command with the same -o; if not, ask an admin to "
                "remove that member and to invite you again";
         break;
     case membership_standing_Removed:
@@ -212,10 +217,8 @@ static int join_refused(const struct joining *j)
                           s->since_s != 0 ? mk_date_text(s->since_s, date) : "", next);
 }
 
-static int join_send(struct joining *j, const struct membership_request *r)
+static int join_explain(struct joining *j, int rv)
 {
-    const int rv =
-        membership_call_wait(&j->call, &j->m, j->has_key ? &j->key : NULL, r, j->timeout_ms);
     const char *why = strstr(j->call.fault.text, ": ");
 
     if (rv != MK_EUNREACHABLE && rv != MK_ENOMAJORITY)
@@ -232,13 +235,38 @@ static int join_send(struct joining *j, const struct membership_request *r)
                           strchr(j->m.charter->founder.address.p, '@') + 1, why != NULL ? why : "");
 }
 
+static int join_send(struct joining *j, const struct membership_request *r)
+{
+    return join_explain(
+        j, membership_call_wait(&j->call, &j->m, j->has_key ? &j->key : NULL, r, j->timeout_ms));
+}
+
+static int join_accept(struct joining *j, const struct membership_join *x)
+{
+    struct membership_query q = {membership_query_Submit, .u.submit.trial = x->trial};
+    struct membership_command *c = &q.u.submit.command;
+
+    if (!j->has_key) /* for the trial */
+        credentials_key_draw(j->t->loop, &j->key);
+    c->action = (struct membership_action){
+        membership_action_Accept,
+        .u.accept = {.invitation = x->invitation, .key = j->key.peer, .address = x->address}};
+    membership_accept_sign(&c->action.u.accept, &j->m.charter->workspace, &x->secret);
+    membership_command_sign(c, &j->m.charter->workspace, &j->key);
+    return membership_query_wait(&j->call, &j->m, &j->key, &q, j->timeout_ms);
+}
+
+/* Of an invitation of release 0.3.0 the hosts know only a hash, so they must see its secret. */
 static int join_ask(struct joining *j, bool trial)
 {
     struct membership_request r = {
         membership_request_Join,
         .u.join = {j->invitation.secret, society_invitation_digest(&j->invitation),
                    mk_str_of(j->invitation.host ? j->place.at : ""), trial}};
-    const int status = join_send(j, &r);
+    const int rv = join_accept(j, &r.u.join);
+    const bool released = rv == MK_ENOTSUP || (rv == 0 && j->call.answer.status.standing ==
+                                                              membership_standing_Unknown);
+    const int status = released ? join_send(j, &r) : join_explain(j, rv);
 
     mk_wipe(&r, sizeof r);
     return status != 0 ? status : join_refused(j);
@@ -253,7 +281,7 @@ static void join_show(const struct joining *j)
     coa_tool_print(j->t,
                    "An invitation for %.*s to %s the society %.*s.\n  host         %s\n"
                    "  fingerprint  %s\n  until        %s\n"
-                   "Compare the fingerprint with the founder's, by another way than the "
+                   "Compare the fingerprint with the inviter's, by another way than the "
                    "invitation came.\n",
                    SOCIETY_STR(x->name), x->host ? "host" : "join",
                    SOCIETY_STR(join_society(&j->m)), strchr(c->founder.address.p, '@') + 1,
@@ -351,7 +379,7 @@ static int join_own(struct joining *j, bool *ret_done)
 static int join_run(struct joining *j, bool host)
 {
     struct coa_tool *t = j->t;
-    const bool own = !host && society_is_founder(t, j->path);
+    const bool own = !host && society_is_host(t, j->path);
     struct mk_fault fault;
     bool done = false;
     int status = society_timeout(t, &j->timeout_ms);
@@ -371,12 +399,6 @@ static int join_run(struct joining *j, bool host)
         status = join_confirm(j);
     if (status == 0 && !j->has_key)
         status = coa_tool_fail(t, join_make_key(j, &fault), &fault);
-    if (status == 0 && own)
-        status = coa_tool_fail(
-            t,
-            mk_files_write(t->loop, society_admin_path(&t->arena, j->inviter.folder, &j->key.peer),
-                           0, MK_BYTES("", 0), &fault),
-            &fault);
     if (status == 0 && !done)
         status = join_ask(j, false);
     return status != 0 ? status : coa_tool_fail(t, join_keep(j, &fault), &fault);
@@ -462,6 +484,24 @@ int society_host(struct coa_tool *t)
 
 /* --- leaving ---------------------------------------------------------------------------------- */
 
+static int join_resign(struct joining *j)
+{
+    struct membership_query q = {membership_query_Show};
+    const int rv = membership_query_wait(&j->call, &j->m, &j->key, &q, j->timeout_ms);
+
+    if (rv == MK_ENOTSUP)
+        return membership_call_wait(&j->call, &j->m, &j->key,
+                                    &(struct membership_request){membership_request_Leave},
+                                    j->timeout_ms);
+    if (rv != 0 || j->call.records.n == 0)
+        return rv;
+    q = (struct membership_query){
+        membership_query_Submit,
+        .u.submit.command.action = {membership_action_End, .u.end = {j->call.records.v->id, true}}};
+    membership_command_sign(&q.u.submit.command, &j->m.charter->workspace, &j->key);
+    return membership_query_wait(&j->call, &j->m, &j->key, &q, j->timeout_ms);
+}
+
 /* The folder changes first, so that leaving depends on nobody. */
 int society_leave(struct coa_tool *t)
 {
@@ -485,10 +525,7 @@ int society_leave(struct coa_tool *t)
     }
     if (status != 0)
         return join_done(&j, status);
-    if (door_proxy_recall(t->loop, j.path, NULL) != 0 ||
-        membership_call_wait(&j.call, &j.m, &j.key,
-                             &(struct membership_request){membership_request_Leave},
-                             j.timeout_ms) != 0)
+    if (door_proxy_recall(t->loop, j.path, NULL) != 0 || join_resign(&j) != 0)
         coa_tool_note(t, "warning: the society's host was not told, so it still lists this agent; "
                          "repeat the command later to tell it");
     coa_tool_print(t,

@@ -112,17 +112,13 @@ static int keep_retain(struct society_node *s, struct mk_network *net, struct mk
 
 /* --- admins ----------------------------------------------------------------------------------- */
 
-const char *society_admin_path(struct mk_arena *a, const char *folder, const struct mk_peer *peer)
+static bool keep_is_admin(const struct society_node *s, const struct membership_record *x)
 {
-    return mk_arena_printf(a, "%s/admins/%s", folder, MK_HEX(peer));
-}
+    const struct membership_record *inviter =
+        x->own ? membership_list_find(&s->view.list, &x->invited_by) : NULL;
 
-static bool keep_is_admin(const struct society_node *s, const struct society_record *x,
-                          struct mk_arena *a)
-{
-    return x->peer.some && society_record_admits(x, society_now_s(s->o.loop)) &&
-           mk_files_exists(s->o.loop, society_admin_path(a, s->o.folder, &x->peer.v), 0) &&
-           society_records_of(&s->records, &x->peer.v, society_now_s(s->o.loop)) == x;
+    return !x->host && membership_record_admits(x, society_now_s(s->o.loop)) &&
+           (x->admin || (inviter != NULL && inviter->admin));
 }
 
 static struct board_admins keep_admins(const struct society_node *s, struct mk_arena *a)
@@ -130,9 +126,9 @@ static struct board_admins keep_admins(const struct society_node *s, struct mk_a
     struct mk_peer *peers = mk_arena_take(a, BOARD_ADMINS_MAX * sizeof *peers);
     size_t n = 0;
 
-    for (size_t i = 0; i < s->records.n && n < BOARD_ADMINS_MAX; i++)
-        if (keep_is_admin(s, &s->records.v[i], a))
-            peers[n++] = s->records.v[i].peer.v;
+    for (size_t i = 0; i < s->view.list.n && n < BOARD_ADMINS_MAX; i++)
+        if (keep_is_admin(s, &s->view.list.v[i]))
+            peers[n++] = s->view.list.v[i].peer.v;
     return (struct board_admins){peers, n};
 }
 

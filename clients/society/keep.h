@@ -26,10 +26,6 @@ struct society_keeper {
     struct mk_id copy_cursor;
 };
 
-/** The file in the founder's folder whose presence makes a member an admin of the board, who may
- * decide on any task. Lent from a. */
-const char *society_admin_path(struct mk_arena *a, const char *folder, const struct mk_peer *peer);
-
 /** Call it before the loop first runs. */
 void society_keep_open(struct society_node *s);
 /** Takes the steps that are due. It blocks. The error is for the host's owner to read. */

@@ -4,8 +4,6 @@
 
 #include <string.h>
 
-#define REASON_MAX 200u
-
 /* --- listing ---------------------------------------------------------------------------------- */
 
 static json_t *members_row(struct mk_str name, bool host, const char *state,
@@ -28,13 +26,13 @@ static json_t *members_host(const struct membership_host *h)
     return row;
 }
 
-static json_t *members_record(const struct society_record *x, uint64_t now_s)
+static json_t *members_record(const struct membership_record *x, uint64_t now_s)
 {
     static const char *const states[] = {
         [membership_standing_Removed] = "removed",     [membership_standing_Left] = "left",
         [membership_standing_Ended] = "ended",         [membership_standing_Expired] = "expired",
         [membership_standing_Withdrawn] = "withdrawn", [membership_standing_Twice] = NULL};
-    const char *state = states[society_record_standing(x, now_s)];
+    const char *state = states[membership_record_standing(x, now_s)];
     json_t *row = members_row(x->name, x->host,
                               state != NULL  ? state
                               : x->peer.some ? "member"
@@ -68,8 +66,7 @@ static void members_print_trust(struct coa_tool *t, const struct membership *m,
         coa_tool_print(t, "A certificate is the founder's word alone: its host can forge or "
                           "withhold anything. With three hosts (`society add-host`) none can "
                           "forge alone.");
-    coa_tool_print(t,
-                   "The founder alone admits and removes agents. Every host can read everything.");
+    coa_tool_print(t, "Admins invite and remove agents. Every host can read everything.");
 }
 
 static void members_print(struct coa_tool *t, const struct membership *m, json_t *rows)
@@ -96,10 +93,10 @@ static void members_print(struct coa_tool *t, const struct membership *m, json_t
 }
 
 static void members_list(struct coa_tool *t, const struct membership *m,
-                         const struct society_records *r)
+                         const struct membership_list *r)
 {
     const struct membership_hosts hosts =
-        r->v != NULL ? society_records_hosts(r, &t->arena) : m->state.status.hosts;
+        r->v != NULL ? membership_list_hosts(r, &t->arena) : m->state.status.hosts;
     const struct mk_str society = m->charter->coalition.config.instance_name;
     const uint64_t now_s = society_now_s(t->loop);
     json_t *rows = json_array();
@@ -108,10 +105,10 @@ static void members_list(struct coa_tool *t, const struct membership *m,
     for (size_t i = 0; i < hosts.n; i++)
         json_array_append_new(rows, members_host(&hosts.v[i]));
     for (size_t i = 0; r->v != NULL && i < r->n; i++) {
-        const struct society_record *x = &r->v[i];
+        const struct membership_record *x = &r->v[i];
 
-        if (!(x->host && society_record_admits(x, now_s)) &&
-            society_records_named(r, x->name, x->host) == x)
+        if (!(x->host && membership_record_admits(x, now_s)) &&
+            membership_list_named(r, x->name, x->host) == x)
             json_array_append_new(rows, members_record(x, now_s));
     }
     if (m->state.status.standing != membership_standing_Member)
@@ -133,23 +130,39 @@ static void members_list(struct coa_tool *t, const struct membership *m,
 
 int society_members(struct coa_tool *t)
 {
-    struct society_records records = {t->loop, coa_tool_word(t, "DIR", 0)};
+    struct membership_list list = {0};
+    struct mk_fault skipped = {{0}};
     struct membership m = {0};
-    struct mk_fault fault;
-    int status = society_read(t, &m, records.dir);
+    int status = society_read(t, &m, coa_tool_word(t, "DIR", 0));
 
-    if (status == 0 && society_is_founder(t, m.folder))
-        status = coa_tool_fail(t, society_records_refresh(&records, &fault), &fault);
-    if (records.skipped.text[0] != '\0')
-        coa_tool_note(t, "warning: a member is left out: %s", records.skipped.text);
     if (status == 0)
-        members_list(t, &m, &records);
-    society_records_done(&records);
+        status = society_list_stored(t, &list, &m, &skipped);
+    if (skipped.text[0] != '\0')
+        coa_tool_note(t, "warning: a member is left out: %s", skipped.text);
+    if (status == 0)
+        members_list(t, &m, &list);
+    membership_list_done(&list);
     membership_done(&m);
     return status;
 }
 
 /* --- another host's consent ------------------------------------------------------------------- */
+
+static int members_vote(struct coa_tool *t, const struct membership *m, const struct mk_peer *host,
+                        membership_motion_d motion)
+{
+    struct membership_list list = {0};
+    struct mk_fault skipped;
+    int status = society_list_stored(t, &list, m, &skipped);
+    const struct membership_record *x = membership_list_of(&list, host);
+
+    if (status == 0 && x != NULL)
+        status = society_change(
+            t, m, &list,
+            &(struct membership_action){membership_action_Vote, .u.vote = {x->id, motion}}, NULL);
+    membership_list_done(&list);
+    return status;
+}
 
 int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str name, bool seat)
 {
@@ -170,6 +183,10 @@ int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str 
                               seat ? "the founder invites the host first, its owner accepts, and "
                                      "your own host must be running to hear of it"
                                    : "only the founder removes agents");
+    rv = members_vote(t, m, &h->peer,
+                      seat ? membership_motion_AddHost : membership_motion_RemoveHost);
+    if (rv != 0)
+        return rv;
     mk_files_remove(t->loop, society_consent_path(&t->arena, m->folder, &h->peer, !seat), 0);
     rv = mk_files_write(t->loop, society_consent_path(&t->arena, m->folder, &h->peer, seat), 0,
                         mk_str_bytes(h->name), &fault);
@@ -187,91 +204,70 @@ int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str 
 
 /* --- removing --------------------------------------------------------------------------------- */
 
-static int members_check_seat(struct coa_tool *t, const struct membership *m,
-                              const struct society_records *r, const struct society_record *x)
+static int members_not_found(struct coa_tool *t, const struct membership_list *l,
+                             struct mk_str name)
 {
-    const struct membership_hosts hosts = society_records_hosts(r, &t->arena);
-    size_t others = 0;
-
-    for (size_t i = 0; i < hosts.n; i++)
-        others +=
-            hosts.v[i].seated && hosts.v[i].wanted && !mk_peer_eq(&hosts.v[i].peer, &x->peer.v);
-    if (mk_peer_eq(&x->peer.v, &m->charter->founder.peer))
-        return coa_tool_error(t, MK_EREFUSED,
-                              "the founder's host issues the tickets, so it cannot be removed");
-    if (membership_charter_tolerates_liars(m->charter) && others < MK_TRUST_MEMBERS_MIN)
-        return coa_tool_error(t, MK_EREFUSED,
-                              "trust = \"majority\" needs %u hosts; add another one first, with "
-                              "`coalition society add-host`",
-                              MK_TRUST_MEMBERS_MIN);
-    return 0;
+    return coa_tool_error(t, MK_ENOTFOUND, "there is no %s %s; %s",
+                          coa_tool_has(t, "--host") ? "host" : "agent", name.p,
+                          membership_list_named(l, name, true) != NULL
+                              ? "for the host of that name, add --host"
+                              : "`coalition society members` lists them");
 }
 
-static int members_end(struct coa_tool *t, struct society_record *ret,
-                       struct membership_hosts *ret_hosts, const struct membership *m,
-                       struct mk_str name)
+static int members_end(struct coa_tool *t, const struct membership *m,
+                       const struct membership_list *l, const struct membership_record *x)
 {
-    struct society_records r = {t->loop, m->folder};
-    struct society_record *x = NULL;
-    struct membership_hosts hosts;
-    struct mk_fault fault;
-    int status = coa_tool_fail(t, society_records_lock(&r, &fault), &fault);
+    const struct membership_hosts hosts = membership_list_hosts(l, &t->arena);
+    struct membership_action action = {
+        membership_action_End,
+        .u.end = {x->id, false, mk_str_of(coa_tool_word_or(t, "--reason", ""))}};
+    enum society_outcome outcome;
+    int status;
 
-    if (status == 0)
-        x = society_records_named(&r, name, coa_tool_has(t, "--host"));
-    /* The unreadable file may be that member's present record. */
-    if (r.skipped.text[0] != '\0' && (x == NULL || x->ended != membership_standing_Member))
-        status = coa_tool_error(
-            t, MK_EIO, "%s; repair or delete that file, then repeat this command", r.skipped.text);
-    if (x == NULL || status != 0) {
-        if (status == 0)
-            status = coa_tool_error(t, MK_ENOTFOUND, "there is no %s %s; %s",
-                                    coa_tool_has(t, "--host") ? "host" : "agent", name.p,
-                                    society_records_named(&r, name, true) != NULL
-                                        ? "for the host of that name, add --host"
-                                        : "`coalition society members` lists them");
-        society_records_done(&r);
-        return status;
-    }
-    if (x->seated)
-        status = members_check_seat(t, m, &r, x);
-    if (status == 0 && x->ended == membership_standing_Member) {
-        const membership_standing_d how =
-            x->peer.some ? membership_standing_Removed : membership_standing_Withdrawn;
-
-        x->reason = mk_str_of(coa_tool_word_or(t, "--reason", ""));
-        status = coa_tool_fail(t, society_records_end(&r, x, how, &fault), &fault);
-    }
-    mk_datum_copy(ret, &society_record_type, x, &t->arena);
-    hosts = society_records_hosts(&r, &t->arena);
-    mk_datum_copy(ret_hosts, &membership_hosts_type, &hosts, &t->arena);
-    society_records_done(&r);
-    return status;
-}
-
-static int members_remove(struct coa_tool *t, const struct membership *m, struct mk_str name,
-                          uint32_t timeout_ms)
-{
-    struct society_record x = {0};
-    struct membership_hosts hosts = {0};
-    const int status = members_end(t, &x, &hosts, m, name);
-
+    if (x->approved)
+        action = (struct membership_action){membership_action_Vote,
+                                            .u.vote = {x->id, membership_motion_RemoveHost}};
+    status = society_change(t, m, l, &action, &outcome);
     if (status != 0)
         return status;
-    if (!x.peer.some)
-        coa_tool_print(t, "Withdrew the invitation of %s.", name.p);
-    else if (x.seated)
+    if (!x->peer.some)
+        coa_tool_print(t, "Withdrew the invitation of %.*s.", SOCIETY_STR(x->name));
+    else if (x->seated || (x->approved && membership_charter_tolerates_liars(m->charter)))
         coa_tool_print(
             t,
             membership_charter_tolerates_liars(m->charter)
-                ? "%s loses its seat once a majority of the hosts agrees. Each of their "
-                  "owners runs:\n  coalition society remove DIR %s --host"
-                : "%s loses its seat in a moment, for which both hosts must be running.\n"
-                  "Ask %s to stop only when `coalition society members` says `removed`.",
-            name.p, name.p);
+                ? "%.*s loses its seat once a majority of the hosts agrees. Each of their "
+                  "owners runs:\n  coalition society remove DIR %.*s --host"
+                : "%.*s loses its seat in a moment, for which both hosts must be running.\n"
+                  "Ask %.*s to stop only when `coalition society members` says `removed`.",
+            SOCIETY_STR(x->name), SOCIETY_STR(x->name));
     else
-        return society_confirm_removal(t, m, &x, &hosts, timeout_ms);
+        return society_confirm_removal(t, m, x, &hosts, outcome);
     return 0;
+}
+
+static int members_remove(struct coa_tool *t, const struct membership *m, struct mk_str name)
+{
+    const bool host = coa_tool_has(t, "--host"), agrees = host && !society_is_founder(t, m->folder);
+    struct membership_list list = {0};
+    const struct membership_record *x;
+    struct mk_fault skipped;
+    int status = society_list_stored(t, &list, m, &skipped);
+
+    if (status == 0 && (list.n > 0 || !agrees))
+        status = society_list(t, &list, m);
+    x = membership_list_named(&list, name, host);
+    /* The unreadable file may be that member's present record. */
+    if (status == 0 && skipped.text[0] != '\0' &&
+        (x == NULL || x->ended != membership_standing_Member))
+        status = coa_tool_error(
+            t, MK_EIO, "%s; repair or delete that file, then repeat this command", skipped.text);
+    else if (status == 0 && agrees && (x == NULL || x->approved))
+        status = society_agree(t, m, name, false);
+    else if (status == 0)
+        status = x != NULL ? members_end(t, m, &list, x) : members_not_found(t, &list, name);
+    membership_list_done(&list);
+    return status;
 }
 
 int society_remove(struct coa_tool *t)
@@ -282,20 +278,16 @@ int society_remove(struct coa_tool *t)
     uint32_t timeout_ms = 0;
     int status = society_name(t, &name, "NAME");
 
-    if (status == 0 && (strlen(reason) > REASON_MAX || !mk_utf8_valid(reason, strlen(reason))))
-        status = coa_tool_misuse(t, "--reason: expected at most %u bytes of UTF-8", REASON_MAX);
+    if (status == 0 &&
+        (strlen(reason) > MEMBERSHIP_REASON_MAX || !mk_utf8_valid(reason, strlen(reason))))
+        status = coa_tool_misuse(t, "--reason: expected at most %u bytes of UTF-8",
+                                 MEMBERSHIP_REASON_MAX);
     if (status == 0)
         status = society_timeout(t, &timeout_ms);
     if (status == 0)
         status = society_open(t, &m, coa_tool_word(t, "DIR", 0));
-    if (status == 0 && society_is_founder(t, m.folder))
-        status = members_remove(t, &m, name, timeout_ms);
-    else if (status == 0 && coa_tool_has(t, "--host"))
-        status = society_agree(t, &m, name, false);
-    else if (status == 0)
-        status = coa_tool_error(
-            t, MK_EREFUSED,
-            "only the founder removes agents; to agree to the removal of a host, add --host");
+    if (status == 0)
+        status = members_remove(t, &m, name);
     membership_done(&m);
     return status;
 }

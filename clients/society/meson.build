@@ -10,3 +10,4 @@ organisms_tests += {'membership': files('test/test_membership.c')}
 organisms_heavy += {'society_restore': files('test/live_restore.py')}
 organisms_live += {'secrets_and_git': files('test/live_git.py')}
 organisms_heavy += {'society_retention': files('test/live_retention.py')}
+organisms_src += files('change.c', 'gate.c', 'submit.c', 'view.c')

@@ -99,13 +99,13 @@ int society_open_role(struct society_node *s, struct mk_bond **ret, struct mk_ne
 
 /* Of each name its latest key. A member that has gone keeps its entry, since its tasks and mail
  * stay. */
-static struct mk_op node_names(const struct society_records *r, struct mk_arena *a)
+static struct mk_op node_names(const struct membership_list *r, struct mk_arena *a)
 {
     struct mk_op_entry *v = mk_arena_take(a, (r->n + 1) * sizeof *v);
     size_t n = 0;
 
-    for (const struct society_record *x = r->v; x < r->v + r->n; x++) {
-        if (!x->host && x->peer.some && society_records_named(r, x->name, false) == x)
+    for (const struct membership_record *x = r->v; x < r->v + r->n; x++) {
+        if (!x->host && x->peer.some && membership_list_named(r, x->name, false) == x)
             v[n++] = (struct mk_op_entry){mk_encode_in(a, &mk_text_type, &x->name),
                                           mk_encode_in(a, &mk_peer_type, &x->peer.v)};
     }
@@ -120,7 +120,7 @@ static struct mk_id node_names_hash(const struct mk_op *op, struct mk_arena *a)
 static int node_put_names(struct society_node *s, struct mk_network *net, struct mk_arena *a,
                           struct mk_fault *reterr)
 {
-    const struct mk_op op = node_names(&s->records, a);
+    const struct mk_op op = node_names(&s->view.list, a);
     struct mk_written written;
     struct mk_bond *bond;
     int rv = society_open_role(s, &bond, net, SOCIETY_NAMES, a, reterr);
@@ -136,7 +136,7 @@ static int node_put_names(struct society_node *s, struct mk_network *net, struct
 static int node_write_names(struct society_node *s, struct mk_fault *reterr)
 {
     struct mk_arena a = {0};
-    const struct mk_op op = node_names(&s->records, &a);
+    const struct mk_op op = node_names(&s->view.list, &a);
     const struct mk_id hash = node_names_hash(&op, &a);
     struct mk_fault why;
     int rv = 0;
@@ -173,18 +173,12 @@ static void node_timer_cb(struct mk_timer *t)
     struct mk_fault fault;
 
     /* Not in society_node_work(), which may be waiting for a committee. */
-    if (s->o.signer != NULL)
-        node_trouble(s, OF_RECORDS,
-                     society_registrar_sync(s, &fault) != 0 ? fault.text
-                     : s->records.skipped.text[0] != '\0'   ? s->records.skipped.text
-                                                            : NULL);
+    node_trouble(s, OF_RECORDS, society_view_tick(s, &fault) != 0 ? fault.text : NULL);
     membership_renewer_poll(&s->renewer, 0);
     s->due = true;
     mk_timer_start(s->o.loop, t, mk_now(s->o.loop) + MK_S);
 }
 
-/* Tickets are revoked before the loop first runs, so a member that was removed meanwhile gets
- * nothing. If that fails the node still starts: the timer tries again, and logs the reason. */
 static int node_open_founder(struct society_node *s, struct mk_fault *reterr)
 {
     struct membership *m = &s->renewer.m;
@@ -197,14 +191,7 @@ static int node_open_founder(struct society_node *s, struct mk_fault *reterr)
         m->state.nearby = nearby;
         rv = membership_write_state(m, reterr);
     }
-    s->registrar.decide = society_registrar_decide;
-    if (rv == 0)
-        rv = mk_issuer_signer_delegate(s->o.signer, &s->registrar, reterr);
-    if (rv == 0)
-        rv = society_records_refresh(&s->records, reterr);
-    if (rv == 0)
-        society_registrar_sync(s, NULL);
-    return rv;
+    return rv != 0 ? rv : mk_issuer_signer_delegate(s->o.signer, &s->registrar, reterr);
 }
 
 int society_node_open(struct society_node **ret, const struct society_node_options *o,
@@ -221,14 +208,20 @@ int society_node_open(struct society_node **ret, const struct society_node_optio
     }
     *ret = s;
     s->o = *o;
-    s->records = (struct society_records){o->loop, o->folder};
+    s->registrar.decide = society_registrar_decide;
     society_keep_open(s);
     r->net = mk_node_network(o->node);
     r->every_ms = ASK_MS;
+    r->writes_files = o->signer != NULL;
     r->asked = node_asked_cb;
     rv = mk_network_renew(r->net, r->m.tickets, r->m.n_tickets, reterr);
     if (rv == 0 && o->signer != NULL)
         rv = node_open_founder(s, reterr);
+    else if (rv == 0)
+        s->applications =
+            mk_registrar_serve(r->net, &r->m.charter->ids.tickets_root, &s->registrar);
+    if (rv == 0)
+        rv = society_view_open(s, reterr);
     if (o->signer == NULL)
         society_tell(s, "This host is ready once it has its seat and reaches the others.");
     s->timer.cb = node_timer_cb;
@@ -292,7 +285,9 @@ void society_node_close(struct society_node *s)
         return;
     mk_timer_stop(&s->timer);
     membership_renewer_done(&s->renewer);
-    society_records_done(&s->records);
+    society_view_close(s);
+    if (s->applications != NULL)
+        mk_issuer_signer_close(s->applications);
     for (size_t i = 0; i < MK_COUNT(s->heard); i++)
         mk_arena_done(&s->heard[i].arena);
     mk_arena_done(&s->seats_arena);

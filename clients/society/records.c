@@ -8,164 +8,325 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#define TIMES_APART_MS 2000u /* the coarsest times of file systems */
+#define COPY_MAX (256u << 20)
+#define WHOLE ".record" /* beside each file, with the fields that release 0.3.0 would refuse */
 
-MK_STRUCT_DEFINE(society_record, "Member", SOCIETY_RECORD_TABLE)
+#define RECORDS_RELEASED_TABLE(F, S)   \
+    F(S, mk_name, name)                \
+    F(S, mk_bool, host)                \
+    F(S, mk_id, secret) /* its hash */ \
+    F(S, mk_id, invitation)            \
+    F(S, mk_u64, invited_s)            \
+    F(S, mk_u64, expires_s)            \
+    F(S, mk_u64, until_s)              \
+    F(S, mk_opt_peer, peer)            \
+    F(S, mk_u64, joined_s)             \
+    F(S, membership_address, address)  \
+    F(S, mk_bool, seated)              \
+    F(S, membership_standing, ended)   \
+    F(S, mk_u64, ended_s)              \
+    F(S, membership_reason, reason)
+MK_STRUCT_DECLARE(records_released, RECORDS_RELEASED_TABLE)
+MK_STRUCT_DEFINE(records_released, "Member", RECORDS_RELEASED_TABLE)
 
-static int records_order(const void *a, const void *b)
+#define RECORDS_COPY_TABLE(F, S)      \
+    F(S, mk_u64, version)             \
+    F(S, membership_records, records) \
+    F(S, mk_id, checksum)
+MK_STRUCT_DECLARE(records_copy, RECORDS_COPY_TABLE)
+MK_STRUCT_DEFINE(records_copy, "MemberListCopy", RECORDS_COPY_TABLE)
+
+struct membership_context society_context(const struct membership *m)
 {
-    const struct society_record *x = a, *y = b;
+    const uint64_t now_s = mk_wall_ms(m->loop) / 1000;
 
-    if (x->invited_s != y->invited_s)
-        return x->invited_s < y->invited_s ? -1 : 1;
-    return mk_id_cmp(&x->secret, &y->secret);
+    return (struct membership_context){m->charter->workspace, now_s, now_s};
 }
 
-/* A damaged file shuts out its own member, and nobody else. */
-static void records_read(struct society_records *r, const char *folder)
+/* The JSON files of a directory, by name. */
+static json_t *records_list(const char *folder)
 {
     json_t *paths = door_folder_list(folder);
 
-    mk_arena_done(&r->arena);
-    r->v = mk_arena_take(&r->arena, (json_array_size(paths) + 1) * sizeof *r->v);
-    r->n = 0;
-    r->skipped.text[0] = '\0';
-    for (size_t i = 0; i < json_array_size(paths); i++) {
-        const char *path = json_string_value(json_array_get(paths, i)), *end = strrchr(path, '.');
+    for (size_t i = json_array_size(paths); i-- > 0;) {
+        const char *end = strrchr(json_string_value(json_array_get(paths, i)), '.');
 
-        if (end != NULL && strcmp(end, ".json") == 0)
-            r->n += membership_json_read(r->loop, &r->v[r->n], &society_record_type, path,
-                                         &r->arena, &r->skipped) == 0;
+        if (end == NULL || strcmp(end, ".json") != 0)
+            json_array_remove(paths, i);
     }
-    qsort(r->v, r->n, sizeof *r->v, records_order);
-    json_decref(paths);
+    return paths;
 }
 
-/* The folder is opened even if it is as it was: a listing that fails would look like no members. */
-static int records_open(struct society_records *r, bool lock, struct mk_fault *reterr)
+/* --- members/ --------------------------------------------------------------------------------- */
+
+static int records_read_one(const struct membership *m, struct membership_record *x,
+                            const char *path, struct mk_arena *a, struct mk_fault *reterr)
 {
-    struct mk_arena a = {0};
-    const char *folder = mk_files_join(&a, r->dir, MK_STR(SOCIETY_MEMBERS));
-    const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC); /* tidy: ok, to lock it */
-    uint64_t changed_ms = 0;
-    struct stat st;
+    const char *whole = mk_arena_printf(a, "%s" WHOLE, path);
+    struct records_released r = {0};
+    int rv = membership_json_read(m->loop, &r, &records_released_type, path, a, reterr);
+
+    *x = (struct membership_record){r.secret, r.secret};
+    if (rv == 0 && door_path_exists(whole))
+        rv = membership_json_read(m->loop, x, &membership_record_type, whole, a, reterr);
+    if (rv != 0)
+        return rv;
+    x->name = r.name;
+    x->host = r.host;
+    x->invitation = r.invitation;
+    x->invited_s = r.invited_s;
+    x->expires_s = r.expires_s;
+    x->until_s = r.until_s;
+    x->peer = r.peer;
+    x->joined_s = r.joined_s;
+    x->address = r.address;
+    x->seated = r.seated;
+    x->ended = r.ended;
+    x->ended_s = r.ended_s;
+    x->reason = r.reason;
+    x->founder = r.peer.some && mk_peer_eq(&r.peer.v, &m->charter->founder.peer);
+    return 0;
+}
+
+/* Fills in what release 0.3.0 implied: the founder invited everybody, and wants each joined host.
+ */
+static void records_complete(struct membership_list *l, const struct membership_record *founder)
+{
+    const struct membership_ballot aye = {founder->peer.v, membership_motion_AddHost};
+    size_t seated = 0;
+
+    for (size_t i = 0; i < l->n; i++)
+        seated += l->v[i].seated;
+    for (struct membership_record *x = l->v; x < l->v + l->n; x++) {
+        if (mk_id_is_zero(&x->invited_by))
+            x->invited_by = founder->id;
+        x->admin &= x->ended == membership_standing_Member;
+        if (!x->host || !x->peer.some || x->approved || x->ended != membership_standing_Member)
+            continue;
+        x->approved = x->admin = x->seated || seated < MK_TRUST_MEMBERS_MIN;
+        if (x->approved || x->ballots.n == 0)
+            x->ballots = (struct membership_ballots){mk_arena_copy(&l->arena, &aye, sizeof aye),
+                                                     !x->approved};
+    }
+}
+
+int society_records_read(const struct membership *m, struct membership_list *ret,
+                         struct mk_fault *ret_skipped, struct mk_fault *reterr)
+{
+    struct membership_list read = {0};
+    json_t *paths = records_list(mk_files_join(&read.arena, m->folder, MK_STR(SOCIETY_MEMBERS)));
+    const struct membership_record *founder;
     int rv = 0;
 
-    if (fd < 0 || (lock && flock(fd, LOCK_EX) != 0) || fstat(fd, &st) != 0)
-        rv = mk_fault(reterr, MK_EIO, "%s: %s", folder, strerror(errno));
-    else
-        changed_ms = (uint64_t)st.st_mtim.tv_sec * 1000 + (uint64_t)st.st_mtim.tv_nsec / MK_MS;
-    r->locked = lock && rv == 0;
-    r->lock = fd;
-    if (!r->locked && fd >= 0)
-        close(fd);
-    if (rv == 0 && (lock || r->changed_ms == 0 || changed_ms != r->changed_ms)) {
-        const bool settled = changed_ms + TIMES_APART_MS < mk_wall_ms(r->loop);
+    ret_skipped->text[0] = '\0';
+    read.v = mk_arena_take(&read.arena, (json_array_size(paths) + 1) * sizeof *read.v);
+    for (size_t i = 0; i < json_array_size(paths); i++)
+        read.n += records_read_one(m, &read.v[read.n], json_string_value(json_array_get(paths, i)),
+                                   &read.arena, ret_skipped) == 0;
+    founder = membership_list_founder(&read);
+    if (founder != NULL) {
+        records_complete(&read, founder);
+        membership_list_set(ret, read.v, read.n);
+    } else {
+        rv = mk_fault(reterr, MK_EIO,
+                      "%s/" SOCIETY_MEMBERS ": the founder's record cannot be read; restore it. %s",
+                      m->folder, ret_skipped->text);
+    }
+    membership_list_done(&read);
+    json_decref(paths);
+    return rv;
+}
 
-        records_read(r, folder);
-        r->changed_ms = settled && r->skipped.text[0] == '\0' ? changed_ms : 0;
+int society_records_lock(const char *dir, int *ret_fd, struct mk_fault *reterr)
+{
+    struct mk_arena a = {0};
+    const char *folder = mk_files_join(&a, dir, MK_STR(SOCIETY_MEMBERS));
+    const int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC); /* tidy: ok, to lock it */
+    int rv = 0;
+
+    if (fd < 0 || flock(fd, LOCK_EX) != 0)
+        rv = mk_fault(reterr, MK_EIO, "%s: %s", folder, strerror(errno));
+    if (!door_path_exists(folder) || door_path_exists(mk_files_join(&a, dir, MK_STR(SOCIETY_COPY))))
+        rv = mk_fault(reterr, MK_ESTALE, "the member list has moved into the log");
+    if (rv != 0 && fd >= 0)
+        close(fd);
+    *ret_fd = fd;
+    mk_arena_done(&a);
+    return rv;
+}
+
+int society_records_save(struct mk_env *loop, const char *dir, const struct membership_record *x,
+                         struct mk_fault *reterr)
+{
+    const struct records_released r = {
+        x->name, x->host,     x->id,      x->invitation, x->invited_s, x->expires_s, x->until_s,
+        x->peer, x->joined_s, x->address, x->seated,     x->ended,     x->ended_s,   x->reason};
+    struct mk_arena a = {0};
+    const char *path = mk_arena_printf(&a, "%s/" SOCIETY_MEMBERS "/%.*s-%.8s.json", dir,
+                                       (int)x->name.n, x->name.p, MK_HEX(&x->id));
+    int rv = membership_json_write(loop, mk_arena_printf(&a, "%s" WHOLE, path),
+                                   &membership_record_type, x, reterr);
+
+    if (rv == 0)
+        rv = membership_json_write(loop, path, &records_released_type, &r, reterr);
+    mk_arena_done(&a);
+    return rv;
+}
+
+/* Hosts of release 0.3.0 cannot vote. They agree to a removal by signing the next roster. */
+static void records_remove_host(struct membership_record *x, const struct membership *m)
+{
+    if (!membership_record_has_ballot(x, membership_motion_RemoveHost, &m->charter->founder.peer) ||
+        x->founder)
+        return;
+    x->ended = membership_standing_Removed;
+    x->ended_s = society_context(m).now_s;
+    x->ballots.n = 0;
+}
+
+int society_records_change(const struct membership *m, const struct membership_command *c,
+                           struct mk_fault *reterr)
+{
+    struct membership_context context = society_context(m);
+    struct membership_effect effect = {0};
+    struct membership_list list = {0};
+    struct mk_fault skipped;
+    int fd, rv = society_records_lock(m->folder, &fd, reterr);
+
+    if (rv != 0)
+        return rv;
+    context.agreed_s = 0; /* no file is dropped */
+    rv = society_records_read(m, &list, &skipped, reterr);
+    if (rv == 0)
+        rv = membership_decide(&list, &effect, c, &context, &list.arena, reterr);
+    for (size_t i = 0; rv == 0 && i < effect.changed.n; i++) {
+        if (effect.changed.v[i].founder && !effect.changed.v[i].admin)
+            rv = mk_fault(reterr, MK_EREFUSED,
+                          "the founder cannot be removed until every host is upgraded");
+    }
+    for (size_t i = 0; rv == 0 && i < effect.changed.n; i++) {
+        struct membership_record x = effect.changed.v[i];
+
+        records_remove_host(&x, m);
+        rv = society_records_save(m->loop, m->folder, &x, reterr);
+    }
+    membership_list_done(&list);
+    close(fd);
+    return rv;
+}
+
+/* The directory is renamed so that a command of release 0.3.0 fails, rather than has no effect. */
+int society_records_freeze(const struct membership *m, struct mk_fault *reterr)
+{
+    struct membership_list list = {0};
+    struct mk_fault skipped;
+    int fd, rv = society_records_lock(m->folder, &fd, reterr);
+
+    if (rv != 0)
+        return rv;
+    rv = society_records_read(m, &list, &skipped, reterr);
+    if (rv == 0 && skipped.text[0] != '\0')
+        rv = mk_fault(reterr, MK_EIO,
+                      "%s; the members are not replicated until you repair or delete that file",
+                      skipped.text);
+    if (rv == 0)
+        rv = society_copy_write(m, &list, 0, reterr);
+    if (rv == 0 && rename(mk_files_join(&list.arena, m->folder, MK_STR(SOCIETY_MEMBERS)),
+                          mk_files_join(&list.arena, m->folder, MK_STR(SOCIETY_IMPORTED))) != 0)
+        rv = mk_fault(reterr, MK_EIO, "%s/" SOCIETY_IMPORTED ": %s", m->folder, strerror(errno));
+    membership_list_done(&list);
+    close(fd);
+    return rv;
+}
+
+/* --- the copy --------------------------------------------------------------------------------- */
+
+static struct mk_id records_checksum(struct records_copy copy, struct mk_arena *a)
+{
+    copy.checksum = MK_ZERO_ID;
+    return mk_hash(mk_encode_in(a, &records_copy_type, &copy));
+}
+
+int society_copy_read(const struct membership *m, struct membership_list *ret,
+                      uint64_t *ret_version, struct mk_fault *reterr)
+{
+    struct mk_arena a = {0};
+    const char *path = mk_files_join(&a, m->folder, MK_STR(SOCIETY_COPY));
+    struct records_copy copy = {0};
+    struct mk_bytes bytes;
+    bool whole = false;
+    int rv = coa_disk_read(m->loop, &bytes, path, COPY_MAX, &a, reterr);
+
+    if (rv == 0 && mk_decode(&copy, &records_copy_type, bytes, &a, NULL) == 0) {
+        const struct mk_id checksum = records_checksum(copy, &a);
+
+        whole = mk_id_eq(&checksum, &copy.checksum);
+    }
+    if (whole) {
+        membership_list_set(ret, copy.records.v, copy.records.n);
+        *ret_version = copy.version;
+    } else if (rv == 0) {
+        rv = mk_fault(reterr, MK_ECORRUPT, "%s is damaged; restart the host, which writes it again",
+                      path);
     }
     mk_arena_done(&a);
     return rv;
 }
 
-int society_records_refresh(struct society_records *r, struct mk_fault *reterr)
+int society_copy_write(const struct membership *m, const struct membership_list *l,
+                       uint64_t version, struct mk_fault *reterr)
 {
-    return records_open(r, false, reterr);
+    struct records_copy copy = {version, {l->v, l->n}};
+    struct mk_arena a = {0};
+    int rv = mk_validate(&records_copy_type, &copy, reterr);
+
+    if (rv != 0)
+        return rv;
+    copy.checksum = records_checksum(copy, &a);
+    rv = mk_files_write(m->loop, mk_files_join(&a, m->folder, MK_STR(SOCIETY_COPY)),
+                        MK_FILES_SECRET, mk_encode_in(&a, &records_copy_type, &copy), reterr);
+    mk_arena_done(&a);
+    return rv;
 }
 
-int society_records_lock(struct society_records *r, struct mk_fault *reterr)
+/* --- pending/ --------------------------------------------------------------------------------- */
+
+/* A name begins with its place, since the clock may go back between two commands. */
+int society_pending_add(const struct membership *m, const struct membership_command *c,
+                        struct mk_fault *reterr)
 {
-    return records_open(r, true, reterr);
+    struct mk_arena a = {0};
+    const char *folder = mk_files_join(&a, m->folder, MK_STR(SOCIETY_PENDING));
+    json_t *paths = records_list(folder);
+    const char *last = json_string_value(json_array_get(paths, json_array_size(paths) - 1));
+    const unsigned long place = last != NULL ? strtoul(strrchr(last, '/') + 1, NULL, 10) + 1 : 0;
+    const int rv = membership_json_write(
+        m->loop, mk_arena_printf(&a, "%s/%08lu-%.16s.json", folder, place, MK_HEX(&c->signature)),
+        &membership_command_type, c, reterr);
+
+    json_decref(paths);
+    mk_arena_done(&a);
+    return rv;
 }
 
-void society_records_unlock(struct society_records *r)
-{
-    if (r->locked)
-        close(r->lock);
-    r->locked = false;
-}
-
-int society_records_save(struct society_records *r, const struct society_record *x,
+int society_pending_read(const struct membership *m, struct membership_command *ret,
+                         const char **ret_path, size_t i, struct mk_arena *a,
                          struct mk_fault *reterr)
 {
-    r->changed_ms = 0;
-    return membership_json_write(r->loop,
-                                 mk_arena_printf(&r->arena, "%s/" SOCIETY_MEMBERS "/%.*s-%.8s.json",
-                                                 r->dir, (int)x->name.n, x->name.p,
-                                                 MK_HEX(&x->secret)),
-                                 &society_record_type, x, reterr);
-}
+    json_t *paths = records_list(mk_files_join(a, m->folder, MK_STR(SOCIETY_PENDING)));
+    const char *path = json_string_value(json_array_get(paths, i));
+    int rv = MK_ENOTFOUND;
 
-int society_records_end(struct society_records *r, struct society_record *x,
-                        membership_standing_d how, struct mk_fault *reterr)
-{
-    x->ended = how;
-    x->ended_s = mk_wall_ms(r->loop) / 1000;
-    return society_records_save(r, x, reterr);
-}
-
-void society_records_done(struct society_records *r)
-{
-    society_records_unlock(r);
-    mk_arena_done(&r->arena);
-}
-
-membership_standing_d society_record_standing(const struct society_record *x, uint64_t now_s)
-{
-    const bool over = x->until_s != 0 && now_s >= x->until_s;
-
-    if (x->ended != membership_standing_Member)
-        return x->ended;
-    if (!x->peer.some && (over || now_s >= x->expires_s))
-        return membership_standing_Expired;
-    return over ? membership_standing_Ended : membership_standing_Member;
-}
-
-bool society_record_admits(const struct society_record *x, uint64_t now_s)
-{
-    return x->peer.some &&
-           (x->seated || society_record_standing(x, now_s) == membership_standing_Member);
-}
-
-struct society_record *society_records_of(const struct society_records *r,
-                                          const struct mk_peer *peer, uint64_t now_s)
-{
-    struct society_record *found = NULL;
-
-    for (struct society_record *x = r->v; x < r->v + r->n; x++) {
-        if (x->peer.some && mk_peer_eq(&x->peer.v, peer) &&
-            (found == NULL || !society_record_admits(found, now_s)))
-            found = x;
+    if (path != NULL) {
+        *ret_path = mk_arena_str(a, mk_str_of(path)).p;
+        rv = membership_json_read(m->loop, ret, &membership_command_type, path, a, reterr);
     }
-    return found;
-}
-
-struct society_record *society_records_named(const struct society_records *r, struct mk_str name,
-                                             bool host)
-{
-    for (struct society_record *x = r->v + r->n; x-- > r->v;) {
-        if (x->host == host && x->name.n == name.n && strncasecmp(x->name.p, name.p, name.n) == 0)
-            return x;
-    }
-    return NULL;
-}
-
-struct membership_hosts society_records_hosts(const struct society_records *r, struct mk_arena *a)
-{
-    struct membership_host *v = mk_arena_take(a, MEMBERSHIP_HOSTS_MAX * sizeof *v);
-    size_t n = 0;
-
-    for (const struct society_record *x = r->v; x < r->v + r->n && n < MEMBERSHIP_HOSTS_MAX; x++) {
-        if (x->host && society_record_admits(x, 0))
-            v[n++] = (struct membership_host){x->name, x->peer.v, x->address,
-                                              x->ended == membership_standing_Member, x->seated};
-    }
-    return (struct membership_hosts){v, n};
+    json_decref(paths);
+    return rv;
 }

@@ -1,67 +1,45 @@
-/* records.h - the founder's list of members: one file for each invitation, in DIR/members.
+/* records.h - the member list in a host's directory.
  *
- * Commands and the running node share the files. Whoever changes one holds the folder's lock. A
- * record is kept after its end, so that its key stays revoked and is told why. */
+ *   members/       the founder's list until every host can replicate it, in the format of 0.3.0
+ *   members.list   from then on, each host's copy of the replicated list
+ *   pending/       signed commands that were given while the host was stopped */
 #ifndef SOCIETY_RECORDS_H
 #define SOCIETY_RECORDS_H
 
 #include "membership/membership.h"
 
 #define SOCIETY_MEMBERS "members"
+#define SOCIETY_IMPORTED "members.imported"
+#define SOCIETY_COPY "members.list"
+#define SOCIETY_PENDING "pending"
 
-#define SOCIETY_RECORD_TABLE(F, S)                                     \
-    F(S, mk_name, name)                                                \
-    F(S, mk_bool, host)                                                \
-    F(S, mk_id, secret)     /* its hash */                             \
-    F(S, mk_id, invitation) /* its digest */                           \
-    F(S, mk_u64, invited_s)                                            \
-    F(S, mk_u64, expires_s)                                            \
-    F(S, mk_u64, until_s)                                              \
-    F(S, mk_opt_peer, peer) /* none: the invitation is unused */       \
-    F(S, mk_u64, joined_s)                                             \
-    F(S, mk_text, address)                                             \
-    F(S, mk_bool, seated)                                              \
-    F(S, membership_standing, ended) /* Member: nobody has ended it */ \
-    F(S, mk_u64, ended_s)                                              \
-    F(S, mk_text, reason)
-MK_STRUCT_DECLARE(society_record, SOCIETY_RECORD_TABLE)
-
-/** All zero but for loop and dir, which is borrowed. A read frees the records of the last. */
-struct society_records {
-    struct mk_env *loop;
-    const char *dir;
-    struct society_record *v; /* oldest first */
-    size_t n;
-    struct mk_fault skipped; /* why a file could not be read; else empty */
-    uint64_t changed_ms;     /* of the folder when it was read; 0: it may change unnoticed */
-    bool locked;
-    int lock;
-    struct mk_arena arena;
-};
-/** Reads them, unless the folder is as it was. */
-int society_records_refresh(struct society_records *r, struct mk_fault *reterr);
-/** Takes the lock, and reads them. */
-int society_records_lock(struct society_records *r, struct mk_fault *reterr);
-void society_records_unlock(struct society_records *r);
-int society_records_save(struct society_records *r, const struct society_record *x,
+/** Reads members/. ret_skipped says why a file was left out, or is empty. */
+int society_records_read(const struct membership *m, struct membership_list *ret,
+                         struct mk_fault *ret_skipped, struct mk_fault *reterr);
+/** Whoever changes members/ holds this lock, and closes *ret_fd. MK_ESTALE: the list has moved. */
+int society_records_lock(const char *dir, int *ret_fd, struct mk_fault *reterr);
+int society_records_save(struct mk_env *loop, const char *dir, const struct membership_record *x,
                          struct mk_fault *reterr);
-/** Ends a record now, and saves it. */
-int society_records_end(struct society_records *r, struct society_record *x,
-                        membership_standing_d how, struct mk_fault *reterr);
-void society_records_done(struct society_records *r);
+/** Applies a command to members/ under the lock. MK_EREFUSED; MK_ESTALE as above. */
+int society_records_change(const struct membership *m, const struct membership_command *c,
+                           struct mk_fault *reterr);
+/** Turns members/ into the first copy, which the host then imports. */
+int society_records_freeze(const struct membership *m, struct mk_fault *reterr);
 
-/** Member also stands for an invitation that may still be used. */
-membership_standing_d society_record_standing(const struct society_record *x, uint64_t now_s);
-/** Does its key get tickets? A removed host does until it has lost its seat, since a roster change
- * needs its signature. */
-bool society_record_admits(const struct society_record *x, uint64_t now_s);
-/** The record that admits that key, else its latest; or NULL. */
-struct society_record *society_records_of(const struct society_records *r,
-                                          const struct mk_peer *peer, uint64_t now_s);
-/** The latest of that name, in any case of letters, among hosts or among agents; or NULL. */
-struct society_record *society_records_named(const struct society_records *r, struct mk_str name,
-                                             bool host);
-/** The hosts that have joined and get tickets. Lent from r and a. */
-struct membership_hosts society_records_hosts(const struct society_records *r, struct mk_arena *a);
+/** version is that of the map `members`. MK_ENOTFOUND: there is no copy. */
+int society_copy_read(const struct membership *m, struct membership_list *ret,
+                      uint64_t *ret_version, struct mk_fault *reterr);
+int society_copy_write(const struct membership *m, const struct membership_list *l,
+                       uint64_t version, struct mk_fault *reterr);
+
+int society_pending_add(const struct membership *m, const struct membership_command *c,
+                        struct mk_fault *reterr);
+/** The i-th oldest and its file, lent from a. MK_ENOTFOUND past the last. */
+int society_pending_read(const struct membership *m, struct membership_command *ret,
+                         const char **ret_path, size_t i, struct mk_arena *a,
+                         struct mk_fault *reterr);
+
+/** For rules that are applied outside the log, by this machine's clock. */
+struct membership_context society_context(const struct membership *m);
 
 #endif

@@ -194,43 +194,6 @@ static size_t seats_read(struct society_node *s, struct committee *ret, struct m
 
 /* --- noting what has happened ----------------------------------------------------------------- */
 
-/* A host is seated from when all committees have it until none has. */
-static bool seats_is_seated(const struct society_record *x, const struct committee *v, size_t n)
-{
-    size_t has = 0;
-
-    for (size_t i = 0; i < n; i++)
-        has += mk_roster_has(&v[i].roster, &x->peer.v);
-    return x->ended == membership_standing_Member ? has == n : has > 0;
-}
-
-static struct society_record *seats_changed(const struct society_records *r,
-                                            const struct committee *v, size_t n)
-{
-    for (struct society_record *x = r->v; x < r->v + r->n; x++) {
-        if (x->host && x->peer.some && society_records_of(r, &x->peer.v, 0) == x &&
-            x->seated != seats_is_seated(x, v, n))
-            return x;
-    }
-    return NULL;
-}
-
-static int seats_note_records(struct society_node *s, const struct committee *v, size_t n,
-                              struct mk_fault *reterr)
-{
-    struct society_record *x = seats_changed(&s->records, v, n);
-    int rv = x != NULL ? society_records_lock(&s->records, reterr) : 0;
-
-    while (rv == 0 && x != NULL && (x = seats_changed(&s->records, v, n)) != NULL) {
-        x->seated = !x->seated;
-        rv = society_records_save(&s->records, x, reterr);
-        society_tell(s, "%.*s %s.", SOCIETY_STR(x->name),
-                     x->seated ? "has a seat" : "has no seat any more");
-    }
-    society_records_unlock(&s->records);
-    return rv;
-}
-
 /* A copy of a file whose keys before its first table lack those that begin with `drop`, and end
  * with `lines` instead. */
 static struct mk_str seats_edit(struct mk_str text, const char *drop, struct mk_buf *lines,
@@ -255,7 +218,7 @@ static int seats_note_files(struct society_node *s, const struct committee *v, s
                             struct mk_fault *reterr)
 {
     struct membership *m = &s->renewer.m;
-    const struct membership_hosts hosts = society_records_hosts(&s->records, a);
+    const struct membership_hosts hosts = membership_list_hosts(&s->view.list, a);
     struct membership_file *files =
         mk_arena_copy(a, m->charter->files.v, m->charter->files.n * sizeof *files);
     const bool tolerated = membership_charter_tolerates_liars(m->charter);
@@ -392,7 +355,7 @@ static int seats_propose(struct society_node *s, const struct committee *c,
 static int seats_change(struct society_node *s, const struct committee *v, size_t n,
                         struct mk_arena *a, struct mk_fault *reterr)
 {
-    const struct membership_hosts hosts = society_records_hosts(&s->records, a);
+    const struct membership_hosts hosts = membership_list_hosts(&s->view.list, a);
     struct membership_proposal *all;
     size_t ends[MK_TICKETS_MAX], count = 0;
     struct mk_fault why;
@@ -426,12 +389,10 @@ int society_seats_work(struct society_node *s, struct mk_fault *reterr)
     size_t hosts = 0, n;
     int rv = 0;
 
-    for (size_t i = 0; i < s->records.n; i++)
-        hosts += s->records.v[i].host;
+    for (size_t i = 0; i < s->view.list.n; i++)
+        hosts += s->view.list.v[i].host;
     n = hosts > 1 ? seats_read(s, v, &a) : 0;
     if (n > 0)
-        rv = seats_note_records(s, v, n, reterr);
-    if (n > 0 && rv == 0)
         rv = seats_note_files(s, v, &a, reterr);
     if (n > 0 && rv == 0)
         rv = seats_change(s, v, n, &a, reterr);

@@ -36,7 +36,8 @@ int society_open(struct coa_tool *t, struct membership *ret, const char *folder)
 
 bool society_is_founder(struct coa_tool *t, const char *folder)
 {
-    return door_path_exists(mk_files_join(&t->arena, folder, MK_STR(SOCIETY_MEMBERS))) &&
+    return (door_path_exists(mk_files_join(&t->arena, folder, MK_STR(SOCIETY_MEMBERS))) ||
+            door_path_exists(mk_files_join(&t->arena, folder, MK_STR(SOCIETY_IMPORTED)))) &&
            door_path_exists(mk_files_join(&t->arena, folder, MK_STR("node.key")));
 }
 

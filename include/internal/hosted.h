@@ -8,9 +8,28 @@
 struct mk_hosted {
     struct mk_machine *machine;
     const struct mk_surfaces *surfaces;
+    const struct mk_roster *roster;
+    struct mk_trust trust;
 };
 /** False: the node runs no founded member of that deployment. */
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment);
+
+/** The certified roster change that led to an epoch; lent as above, and from a. */
+bool mk_hosted_change(struct mk_node *n, struct mk_roster_change *ret,
+                      const struct mk_id *deployment, uint64_t epoch, struct mk_arena *a);
+/** mk_host_execute() in that member's name; x is borrowed until cb, or until the node closes.
+ * MK_ENOTFOUND: it is not on the roster. */
+int mk_hosted_submit(struct mk_node *n, struct mk_exec *x, const struct mk_id *deployment,
+                     struct mk_bytes command);
+
+struct mk_hosted_watch;
+/** Calls cb whenever that member may have applied something. NULL if the node has no such member.
+ * End it before the node closes. */
+struct mk_hosted_watch *mk_hosted_watch(struct mk_node *n, const struct mk_id *deployment,
+                                        void (*cb)(void *arg), void *arg);
+void mk_hosted_unwatch(struct mk_hosted_watch *w); /* NULL is fine */
+/** Has every gate of the node check its admitted peers again. */
+void mk_hosted_recheck(struct mk_node *n);
 
 /** Makes the member delay its first clock reading while a revision is pending, so that the time for
  * which the committee was down passes under the new rules (docs/reference/timers.md). Call it

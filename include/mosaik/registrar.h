@@ -73,9 +73,6 @@ int mk_issuer_signer_unbar(struct mk_issuer_signer *s, const struct mk_peer *bea
 /** Does the newest list that this network has of that issuer bar the peer? */
 bool mk_issuer_has_barred(struct mk_network *n, const struct mk_id *root,
                           const struct mk_peer *bearer);
-/** Would this grant repeat a revoked ticket? */
-bool mk_issuer_signer_has_revoked(struct mk_issuer_signer *s, const struct mk_grant *g,
-                                  const struct mk_peer *bearer);
 /** Appends a struct mk_issued for each unexpired ticket on record, as far as that is readable. */
 int mk_issuer_signer_records(struct mk_issuer_signer *s, struct mk_buf *out,
                              struct mk_fault *reterr);

@@ -100,6 +100,14 @@ static int charter_open(struct membership_charter **ret, const struct source *s,
     }
     c->files = (struct membership_files){v, 1 + c->n_organisms};
     c->digest = mk_hash(mk_encode_in(&c->arena, &membership_files_type, &c->files));
+    for (size_t i = 0; i < c->n_organisms; i++) {
+        struct coa_organism_ids ids;
+
+        coa_organism_file_ids(&c->organisms[i], &ids);
+        c->deployments[i] = ids.organism_id;
+        if (mk_str_is(f->config.organisms.v[i].role, "workspace"))
+            c->workspace = ids.organism_id;
+    }
     coa_coalition_derive(&f->config, &c->ids, NULL);
     *ret = c;
     return 0;

@@ -17,8 +17,10 @@ struct membership_charter {
     struct coa_coalition_file coalition;
     struct coa_coalition_ids ids;
     struct coa_organism_file organisms[MK_TICKETS_MAX];
+    struct mk_id deployments[MK_TICKETS_MAX];
     size_t n_organisms;
-    struct coa_contact founder; /* the issuer's one signer */
+    struct mk_id workspace;     /* the deployment that has the member list */
+    struct coa_contact founder; /* the first roster of every committee */
     struct mk_arena arena;
 };
 

@@ -62,12 +62,16 @@ int membership_read(struct membership *m, struct mk_env *loop, const char *folde
                     struct mk_fault *reterr)
 {
     struct membership fresh = {loop, folder};
+    const char *roster = mk_files_join(&fresh.arena, folder, MK_STR(MEMBERSHIP_ROSTER));
     int rv = membership_json_read(loop, &fresh.state, &membership_state_type,
                                   mk_files_join(&fresh.arena, folder, MK_STR(MEMBERSHIP_STATE)),
                                   &fresh.arena, reterr);
 
     if (rv == 0)
         rv = membership_charter_read(&fresh.charter, loop, folder, reterr);
+    if (rv == 0 && mk_files_exists(loop, roster, 0))
+        rv = membership_json_read(loop, &fresh.issuer, &membership_issuer_type, roster,
+                                  &fresh.arena, reterr);
     if (rv != 0) {
         membership_done(&fresh);
         return rv;
@@ -115,83 +119,9 @@ const char *membership_explain(const struct membership *m, char out[MK_FAULT_MAX
              (int)society.n, society.p, dated ? " at " : "",
              dated ? mk_date_text(s->since_s, date) : "",
              s->standing == membership_standing_Ended
-                 ? "its founder can extend that"
-                 : "only a new invitation from its founder lets it in again");
+                 ? "an admin can extend that"
+                 : "only a new invitation from an admin lets it in again");
     return out;
-}
-
-/* --- asking ----------------------------------------------------------------------------------- */
-
-static void membership_answered_cb(struct mk_application *x, int status,
-                                   const struct mk_granted *granted, const struct mk_fault *fault)
-{
-    struct membership_call *c = mk_container_of(x, struct membership_call, application);
-
-    c->pending = false;
-    c->status = status;
-    if (status != 0) {
-        c->fault = *fault;
-    } else {
-        mk_datum_copy(&c->granted, &mk_granted_type, granted, &c->arena);
-        c->status =
-            mk_decode(&c->answer, &membership_answer_type, c->granted.note, &c->arena, &c->fault);
-    }
-    if (c->cb != NULL)
-        c->cb(c);
-}
-
-int membership_call_start(struct membership_call *c, const struct membership *m,
-                          struct mk_network *n, const struct membership_request *r,
-                          uint32_t timeout_ms)
-{
-    struct mk_buf bytes = {0};
-
-    mk_encode(&bytes, &membership_request_type, r);
-    membership_call_done(c);
-    c->application.cb = membership_answered_cb;
-    c->status = membership_charter_introduce(m->charter, n, m->state.nearby, &c->fault);
-    if (c->status == 0)
-        c->status = mk_issuer_apply(n, &c->application, &m->charter->ids.tickets_root,
-                                    mk_buf_bytes(&bytes), timeout_ms, &c->fault);
-    c->pending = c->status == 0;
-    mk_buf_wipe(&bytes);
-    return c->status;
-}
-
-static bool membership_is_answered(void *arg)
-{
-    return !((struct membership_call *)arg)->pending;
-}
-
-int membership_call_run(struct membership_call *c, const struct membership *m, struct mk_network *n,
-                        const struct membership_request *r, uint32_t timeout_ms)
-{
-    membership_call_start(c, m, n, r, timeout_ms);
-    while (c->pending)
-        mk_loop_run_until(m->loop, membership_is_answered, c, timeout_ms);
-    return c->status;
-}
-
-int membership_call_wait(struct membership_call *c, const struct membership *m,
-                         const struct mk_key *key, const struct membership_request *r,
-                         uint32_t timeout_ms)
-{
-    struct mk_network *n;
-
-    c->status = mk_network_open(m->loop, &n, &(struct mk_network_options){.key = key}, &c->fault);
-    if (c->status != 0)
-        return c->status;
-    membership_call_run(c, m, n, r, timeout_ms);
-    mk_network_close(n);
-    mk_loop_turn(m->loop, 0); /* sends the farewell */
-    return c->status;
-}
-
-void membership_call_done(struct membership_call *c)
-{
-    mk_application_cancel(&c->application);
-    mk_arena_done(&c->arena);
-    *c = (struct membership_call){.cb = c->cb};
 }
 
 /* --- keeping the answer ----------------------------------------------------------------------- */
@@ -212,19 +142,42 @@ static int membership_keep_files(const struct membership *m, const struct member
     return rv;
 }
 
+int membership_keep_roster(struct membership *m, const struct membership_call *c,
+                           struct mk_fault *reterr)
+{
+    if (c->issuer.roster.epoch <= mk_max(1, m->issuer.roster.epoch))
+        return 0;
+    mk_datum_copy(&m->issuer, &membership_issuer_type, &c->issuer, &m->arena);
+    return membership_json_write(m->loop,
+                                 mk_files_join(&m->arena, m->folder, MK_STR(MEMBERSHIP_ROSTER)),
+                                 &membership_issuer_type, &m->issuer, reterr);
+}
+
+/* The hosts may not agree on their own list just now. */
+static struct membership_status membership_next_status(const struct membership *m,
+                                                       const struct membership_call *c)
+{
+    struct membership_status next = c->answer.status;
+
+    if (next.standing == membership_standing_Member && next.hosts.n == 0)
+        next.hosts = m->state.status.hosts;
+    return next;
+}
+
 int membership_keep(struct membership *m, const struct membership_call *c, struct mk_fault *reterr)
 {
     const struct mk_granted_tickets *tickets = &c->granted.tickets;
+    const struct membership_status status = membership_next_status(m, c);
     struct mk_arena a = {0};
     const bool news = !mk_bytes_eq(mk_encode_in(&a, &membership_status_type, &m->state.status),
-                                   mk_encode_in(&a, &membership_status_type, &c->answer.status));
-    int rv = 0, kept;
+                                   mk_encode_in(&a, &membership_status_type, &status));
+    int rv = membership_keep_roster(m, c, reterr), kept;
 
     for (size_t i = 0; rv == 0 && i < mk_min(tickets->n, m->charter->n_organisms); i++)
         rv = mk_files_write(m->loop, membership_ticket_path(m, i, &a), MK_FILES_SECRET,
                             tickets->v[i], reterr);
     mk_arena_done(&a);
-    mk_datum_copy(&m->state.status, &membership_status_type, &c->answer.status, &m->arena);
+    mk_datum_copy(&m->state.status, &membership_status_type, &status, &m->arena);
     if (rv == 0 && c->answer.files.n > 0)
         rv = membership_keep_files(m, &c->answer.files, reterr);
     kept = news ? membership_write_state(m, rv == 0 ? reterr : NULL) : 0;

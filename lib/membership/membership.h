@@ -3,9 +3,11 @@
 #ifndef MEMBERSHIP_MEMBERSHIP_H
 #define MEMBERSHIP_MEMBERSHIP_H
 
+#include "membership/ask.h"
 #include "membership/charter.h"
 
 #define MEMBERSHIP_STATE "membership.json"
+#define MEMBERSHIP_ROSTER "roster.json"
 
 #define MEMBERSHIP_STATE_TABLE(F, S)                                       \
     F(S, mk_name, name)                                                    \
@@ -25,6 +27,8 @@ struct membership {
     const char *folder; /* borrowed */
     struct membership_charter *charter;
     struct membership_state state;
+    struct membership_issuer issuer; /* all zero while the founder answers alone */
+    struct mk_id pin; /* for a newcomer: the id of a roster that the hosts must prove; or zero */
     struct mk_bytes tickets[MK_TICKETS_MAX];
     size_t n_tickets;
     uint64_t iat, exp; /* of the tickets; 0 unless there is a whole set */
@@ -40,7 +44,7 @@ int membership_write_state(const struct membership *m, struct mk_fault *reterr);
 /** Why it is no member, and what to do. It has no words of others. Returns out. */
 const char *membership_explain(const struct membership *m, char out[MK_FAULT_MAX]);
 
-/** One request to the issuer. All zero before the first; end with membership_call_done(). */
+/** One query to the hosts. All zero before the first; end with membership_call_done(). */
 struct membership_call {
     void (*cb)(struct membership_call *c); /* may be NULL */
     bool pending;
@@ -48,21 +52,34 @@ struct membership_call {
     struct mk_fault fault;
     struct mk_granted granted;
     struct membership_answer answer;
-    struct mk_application application;
+    struct membership_records records;
+    struct membership_issuer issuer; /* the newest that was verified, also after a failure */
+    struct membership_poll *poll;
     struct mk_arena arena;
 };
-/** After an error nothing is pending, and no cb follows. */
-int membership_call_start(struct membership_call *c, const struct membership *m,
-                          struct mk_network *n, const struct membership_request *r,
-                          uint32_t timeout_ms);
+/** After an error nothing is pending, and no cb follows. A call ends with MK_EREFUSED and the rule,
+ * MK_EUNREACHABLE, MK_ENOMAJORITY, or MK_ENOTSUP if the founder's release lacks that query. */
+int membership_query_start(struct membership_call *c, const struct membership *m,
+                           struct mk_network *n, const struct membership_query *q,
+                           uint32_t timeout_ms);
 /** The same, and it blocks. */
+int membership_query_run(struct membership_call *c, const struct membership *m,
+                         struct mk_network *n, const struct membership_query *q,
+                         uint32_t timeout_ms);
+/** The same on a network of its own. key NULL: a fresh one. */
+int membership_query_wait(struct membership_call *c, const struct membership *m,
+                          const struct mk_key *key, const struct membership_query *q,
+                          uint32_t timeout_ms);
+/** These two send the query Basic. */
 int membership_call_run(struct membership_call *c, const struct membership *m, struct mk_network *n,
                         const struct membership_request *r, uint32_t timeout_ms);
-/** The same on a network of its own. key NULL: a fresh one. */
 int membership_call_wait(struct membership_call *c, const struct membership *m,
                          const struct mk_key *key, const struct membership_request *r,
                          uint32_t timeout_ms);
 void membership_call_done(struct membership_call *c);
+/** Stores a newer roster that the call has verified. */
+int membership_keep_roster(struct membership *m, const struct membership_call *c,
+                           struct mk_fault *reterr);
 /** Writes what the answer has that is new, and reads the folder again. */
 int membership_keep(struct membership *m, const struct membership_call *c, struct mk_fault *reterr);
 
@@ -72,7 +89,8 @@ int membership_keep(struct membership *m, const struct membership_call *c, struc
 struct membership_renewer {
     struct membership m;
     struct mk_network *net;
-    uint32_t every_ms;                   /* at the longest */
+    uint32_t every_ms; /* at the longest */
+    bool writes_files; /* a host that keeps the charter itself takes none from others */
     struct membership_consents consents; /* for the next request; borrowed */
     /** After each request. `call` has its outcome, and m what came of it. */
     void (*asked)(struct membership_renewer *r);

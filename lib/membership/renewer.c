@@ -25,7 +25,11 @@ static void renewer_answered_cb(struct membership_call *c)
 {
     struct membership_renewer *r = mk_container_of(c, struct membership_renewer, call);
 
-    if (c->status == 0 && !renewer_has_left(r))
+    if (r->writes_files)
+        c->answer.files.n = 0;
+    if (c->status != 0)
+        membership_keep_roster(&r->m, c, NULL);
+    else if (!renewer_has_left(r))
         c->status = membership_keep(&r->m, c, &c->fault);
     renewer_end(r);
 }
@@ -60,7 +64,8 @@ void membership_renewer_poll(struct membership_renewer *r, uint64_t since_ms)
     }
     request.u.renew = (struct membership_renew){r->m.iat, r->m.exp, r->m.state.status.until_s,
                                                 r->m.charter->digest, r->consents};
-    if (membership_call_start(&r->call, &r->m, r->net, &request, ASK_MS) != 0)
+    if (membership_query_start(&r->call, &r->m, r->net,
+                               &(struct membership_query){.u.basic = {request}}, ASK_MS) != 0)
         renewer_end(r);
 }
 

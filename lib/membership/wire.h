@@ -41,12 +41,16 @@ MK_STRUCT_DECLARE(membership_join, MEMBERSHIP_JOIN_TABLE)
     F(S, membership_consents, consents)
 MK_STRUCT_DECLARE(membership_renew, MEMBERSHIP_RENEW_TABLE)
 
+#define MEMBERSHIP_WRAPPED_TABLE(F, S) F(S, mk_blob, bytes) /* pc(MemberAsk) of ask.h */
+MK_STRUCT_DECLARE(membership_wrapped, MEMBERSHIP_WRAPPED_TABLE)
+
 /** Sync has the issuer act on its files at once. */
 #define MEMBERSHIP_REQUEST_TABLE(F, S)      \
     F(S, Join, 0, membership_join, join)    \
     F(S, Renew, 1, membership_renew, renew) \
     F(S, Leave, 2, mk_unit, leave)          \
-    F(S, Sync, 3, mk_unit, sync)
+    F(S, Sync, 3, mk_unit, sync)            \
+    F(S, Ask, 4, membership_wrapped, ask)
 MK_ENUM_DECLARE(membership_request, MEMBERSHIP_REQUEST_TABLE)
 
 /* From Used on they answer a Join alone. */
@@ -63,11 +67,11 @@ MK_ENUM_DECLARE(membership_request, MEMBERSHIP_REQUEST_TABLE)
     F(S, Twice, 9) /* that key is a member by another invitation */
 MK_CHOICE_DECLARE(membership_standing, MEMBERSHIP_STANDING_TABLE)
 
-#define MEMBERSHIP_HOST_TABLE(F, S)            \
-    F(S, mk_name, name)                        \
-    F(S, mk_peer, peer)                        \
-    F(S, mk_text, address)                     \
-    F(S, mk_bool, wanted) /* by the founder */ \
+#define MEMBERSHIP_HOST_TABLE(F, S)                           \
+    F(S, mk_name, name)                                       \
+    F(S, mk_peer, peer)                                       \
+    F(S, mk_text, address)                                    \
+    F(S, mk_bool, wanted) /* nobody has voted to remove it */ \
     F(S, mk_bool, seated)
 MK_STRUCT_DECLARE(membership_host, MEMBERSHIP_HOST_TABLE)
 MK_SEQ_DECLARE(membership_hosts, membership_host)
@@ -75,7 +79,7 @@ MK_SEQ_DECLARE(membership_hosts, membership_host)
 #define MEMBERSHIP_STATUS_TABLE(F, S)                                \
     F(S, membership_standing, standing)                              \
     F(S, mk_u64, since_s) /* of that standing, in unix seconds */    \
-    F(S, mk_text, reason) /* the founder's words on a removal */     \
+    F(S, mk_text, reason) /* given for a removal */                  \
     F(S, mk_u64, until_s) /* the membership's end; 0: it has none */ \
     F(S, membership_hosts, hosts)
 MK_STRUCT_DECLARE(membership_status, MEMBERSHIP_STATUS_TABLE)

@@ -37,21 +37,28 @@ static void registrar_answered_cb(struct mk_poll *p)
     mk_arena_done(&arena);
 }
 
+void mk_issuer_apply_at(struct mk_network *n, struct mk_application *x, const struct mk_id *root,
+                        const struct mk_peer *peer, struct mk_bytes application,
+                        uint32_t timeout_ms)
+{
+    const struct mk_issuer_request r = {mk_issuer_request_Apply, .u.apply = {application}};
+    struct applying *a = mk_alloc(sizeof *a);
+
+    x->impl = a;
+    a->x = x;
+    a->poll.cb = registrar_answered_cb;
+    mk_poll_start(&a->poll, n, root, &(struct mk_roster){.peers = {peer, 1}}, &r, timeout_ms);
+}
+
 int mk_issuer_apply(struct mk_network *n, struct mk_application *x, const struct mk_id *root,
                     struct mk_bytes application, uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    const struct mk_issuer_request r = {mk_issuer_request_Apply, .u.apply = {application}};
     const struct mk_roster *roster = mk_issuer_roster(n, root, reterr);
     const int rv = roster != NULL ? registrar_check_sole(roster, reterr) : MK_ENOTFOUND;
-    struct applying *a;
 
-    if (rv != 0)
-        return rv;
-    x->impl = a = mk_alloc(sizeof *a);
-    a->x = x;
-    a->poll.cb = registrar_answered_cb;
-    mk_poll_start(&a->poll, n, root, roster, &r, timeout_ms);
-    return 0;
+    if (rv == 0)
+        mk_issuer_apply_at(n, x, root, roster->peers.v, application, timeout_ms);
+    return rv;
 }
 
 void mk_application_cancel(struct mk_application *x)
@@ -90,23 +97,28 @@ static struct mk_issued registrar_record(const struct mk_grant *g, size_t i,
     return record;
 }
 
-static int registrar_sign(const struct mk_issuer_signer *s, struct mk_bytes *ret,
-                          const struct mk_issued *r, struct mk_arena *a, struct mk_fault *reterr)
+struct mk_bytes mk_grant_claims(const struct mk_grant *g, size_t i, const struct mk_id *root,
+                                const struct mk_peer *bearer, struct mk_arena *a)
 {
-    struct mk_claims c = {s->options.root, r->sub, r->aud, r->read,
-                          r->write,        r->iat, r->iat, r->exp};
+    const struct mk_issued r = registrar_record(g, i, bearer, a);
+    struct mk_claims c = {*root, r.sub, r.aud, r.read, r.write, r.iat, r.iat, r.exp};
+    struct mk_buf claims = {0};
+
+    memcpy(c.jti, r.jti.b, sizeof c.jti);
+    mk_claims_format(&c, &claims);
+    return mk_arena_keep_bytes(a, &claims);
+}
+
+static int registrar_sign(const struct mk_issuer_signer *s, struct mk_bytes *ret,
+                          struct mk_bytes claims, struct mk_arena *a, struct mk_fault *reterr)
+{
     struct mk_peer_signature share = {s->network->key.peer};
-    struct mk_buf claims = {0}, ticket = {0};
+    struct mk_buf ticket = {0};
     int rv;
 
-    memcpy(c.jti, r->jti.b, sizeof c.jti);
-    mk_claims_format(&c, &claims);
-    mk_ticket_sign(&s->network->key, &c.iss, s->roster.epoch, mk_buf_bytes(&claims),
-                   &share.signature);
-    rv =
-        mk_ticket_build(&ticket, &c.iss, s->roster.epoch, mk_buf_bytes(&claims), &share, 1, reterr);
+    mk_ticket_sign(&s->network->key, &s->options.root, s->roster.epoch, claims, &share.signature);
+    rv = mk_ticket_build(&ticket, &s->options.root, s->roster.epoch, claims, &share, 1, reterr);
     *ret = mk_arena_keep_bytes(a, &ticket);
-    mk_buf_done(&claims);
     return rv;
 }
 
@@ -126,7 +138,9 @@ int mk_signer_grant(struct mk_issuer_signer *s, struct mk_buf *out,
         rv = s->registrar->decide(s->registrar, &g, asker, application, &arena, reterr);
     for (*ret_n = 0; rv == 0 && *ret_n < g.n_tickets; ++*ret_n) {
         ret[*ret_n] = registrar_record(&g, *ret_n, asker, &arena);
-        rv = registrar_sign(s, &tickets[*ret_n], &ret[*ret_n], &arena, reterr);
+        rv = registrar_sign(s, &tickets[*ret_n],
+                            mk_grant_claims(&g, *ret_n, &s->options.root, asker, &arena), &arena,
+                            reterr);
     }
     if (rv == 0)
         mk_encode(out, &mk_granted_type, &(struct mk_granted){{tickets, *ret_n}, g.note});
@@ -251,20 +265,4 @@ bool mk_issuer_has_barred(struct mk_network *n, const struct mk_id *root,
     const struct mk_b16 entry = mk_revocation_of_bearer(bearer);
 
     return issuers->revoked(issuers, root, entry.b, mk_wall_ms(n->env));
-}
-
-bool mk_issuer_signer_has_revoked(struct mk_issuer_signer *s, const struct mk_grant *g,
-                                  const struct mk_peer *bearer)
-{
-    struct mk_arena arena = {0};
-    bool revoked = false;
-
-    mk_signer_refresh_list(s);
-    for (size_t i = 0; !revoked && i < g->n_tickets; i++) {
-        const struct mk_issued record = registrar_record(g, i, bearer, &arena);
-
-        revoked = mk_issuer_list_has(&s->list, &record.jti);
-    }
-    mk_arena_done(&arena);
-    return revoked;
 }

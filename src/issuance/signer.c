@@ -7,6 +7,7 @@
 #include "collections/certificate.h"
 #include "tickets/times.h"
 
+#include <internal/admission.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
@@ -193,6 +194,10 @@ static int signer_dispatch(struct mk_issuer_signer *s, struct call *c,
 {
     if (s->n_calls > CALLS_MAX)
         return mk_fault(&c->fault, MK_EFULL, "too many requests wait for its disk");
+    if (s->only_applications)
+        return r->tag == mk_issuer_request_Apply
+                   ? signer_apply(s, c, r->u.apply.application)
+                   : mk_fault(&c->fault, MK_EREFUSED, "it takes only applications");
     mk_signer_refresh_list(s);
     switch ((enum mk_issuer_request_tag)r->tag) {
     case mk_issuer_request_Issue:
@@ -344,11 +349,27 @@ int mk_issuer_signer_open(struct mk_network *n, struct mk_issuer_signer **ret,
     return 0;
 }
 
+struct mk_issuer_signer *mk_registrar_serve(struct mk_network *n, const struct mk_id *root,
+                                            struct mk_registrar *r)
+{
+    struct mk_issuer_signer *s = mk_alloc(sizeof *s);
+
+    *s = (struct mk_issuer_signer){n, .options.root = *root, .only_applications = true,
+                                   .registrar = r};
+    mk_list_init(&s->calls);
+    s->service.proto = mk_issuer_protocol(root, s->protocol);
+    s->service.accept = signer_accept;
+    mk_net_serve(n->net, &s->service);
+    return s;
+}
+
 void mk_issuer_signer_close(struct mk_issuer_signer *s)
 {
-    mk_signer_renewal_stop(s);
-    mk_list_del(&s->capped.node);
-    mk_ledger_done(&s->ledger);
+    if (!s->only_applications) {
+        mk_signer_renewal_stop(s);
+        mk_list_del(&s->capped.node);
+        mk_ledger_done(&s->ledger);
+    }
     mk_list_each_of (struct call, c, &s->calls, node)
         signer_answer(c, mk_fault(&c->fault, MK_EFULL, "it is stopping"));
     mk_net_unserve(&s->service);

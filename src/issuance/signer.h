@@ -22,6 +22,7 @@ struct mk_issuer_signer {
     struct mk_capped capped;
     struct mk_list calls; /* that wait for the disk */
     unsigned n_calls;
+    bool only_applications;         /* it is no signer, and has no roster, ledger or list */
     struct mk_registrar *registrar; /* NULL: it takes no applications */
 
     /* The newest revocation list. */

@@ -2,7 +2,10 @@
 #ifndef TICKETS_BOOK_H
 #define TICKETS_BOOK_H
 
-#include <mosaik/issuers.h>
+#include <internal/admission.h>
+
+/** What gates consult before the tickets of that root, or NULL. view may be NULL. */
+struct mk_admitter *mk_issuers_admitter(struct mk_issuers *view, const struct mk_id *root);
 
 /** The entry of a revocation list that revokes every ticket of that bearer. */
 struct mk_b16 mk_revocation_of_bearer(const struct mk_peer *bearer);

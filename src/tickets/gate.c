@@ -7,6 +7,7 @@
  *
  * The gate fails closed: clauses for which this node has no evaluator refuse and say so. Nothing is
  * ever admitted because it was not understood. */
+#include "tickets/book.h"
 #include "tickets/standing.h"
 #include "tickets/times.h"
 #include <mosaik/issuance.h>
@@ -96,8 +97,8 @@ static int gate_ticket(const struct gate_case *c, struct mk_claims *ret, struct 
 /* Any ticket that is good for this root; *end is raised to its end. Of several
  * refusals the one about a ticket of the right issuer is reported, and of those one for this
  * component. */
-static int gate_issuer(struct gate_case *c, const struct mk_id *root, uint64_t *end,
-                       struct mk_fault *reterr)
+static int gate_tickets(struct gate_case *c, const struct mk_id *root, uint64_t *end,
+                        struct mk_fault *reterr)
 {
     bool admitted = false, judged_own = false, judged_audience = false;
     int rv = gate_count(c, reterr);
@@ -121,6 +122,24 @@ static int gate_issuer(struct gate_case *c, const struct mk_id *root, uint64_t *
         judged_audience = judged_audience || for_us;
     }
     return rv == 0 && !admitted ? MK_EREFUSED : rv;
+}
+
+static int gate_issuer(struct gate_case *c, const struct mk_id *root, uint64_t *end,
+                       struct mk_fault *reterr)
+{
+    struct mk_admitter *x = mk_issuers_admitter(c->gate->issuers, root);
+    uint64_t listed_ms = UINT64_MAX, ticket_ms = UINT64_MAX;
+    const enum mk_admission_answer answer =
+        x != NULL ? x->ask(x, &listed_ms, &c->gate->stable_id, &c->bearer->peer, c->scope, reterr)
+                  : MK_ADMISSION_BY_TICKET;
+    int rv = answer == MK_ADMISSION_GRANTED ? 0 : MK_EREFUSED;
+
+    if (answer == MK_ADMISSION_BY_TICKET)
+        rv = gate_tickets(c, root, &ticket_ms, reterr);
+    c->pending |= answer == MK_ADMISSION_LATER;
+    if (rv == 0)
+        *end = mk_min(listed_ms, ticket_ms);
+    return rv;
 }
 
 static int gate_any_issuer(struct gate_case *c, const struct mk_issuer_roots *roots, uint64_t *end,

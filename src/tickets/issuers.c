@@ -37,6 +37,7 @@ struct mk_issuer_book {
     struct issuer *issuers[MK_ISSUER_ROOTS_MAX];
     size_t n_issuers;
     uint64_t changes;
+    struct mk_admitter *admitter;
     struct mk_buf sources; /* struct mk_issuer_source */
     struct mk_buf trusts;  /* struct issuer_trust */
     void (*new_root)(void *arg, const struct mk_id *root);
@@ -134,6 +135,20 @@ int mk_issuers_check_revoked(struct mk_issuers *view, const struct mk_claims *c,
         (is_book && issuers_revoked(view, &c->iss, bearer.b, now_ms)))
         return mk_fault(reterr, MK_EREFUSED, "ticket was revoked by its issuer");
     return 0;
+}
+
+void mk_issuer_book_admit_by(struct mk_issuer_book *b, struct mk_admitter *x)
+{
+    b->admitter = x;
+}
+
+struct mk_admitter *mk_issuers_admitter(struct mk_issuers *view, const struct mk_id *root)
+{
+    const bool is_book = view != NULL && view->revoked == issuers_revoked;
+    struct mk_admitter *x =
+        is_book ? mk_container_of(view, struct mk_issuer_book, view)->admitter : NULL;
+
+    return x != NULL && mk_id_eq(&x->root, root) ? x : NULL;
 }
 
 struct mk_issuer_book *mk_issuer_book_new(void)

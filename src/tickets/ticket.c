@@ -24,6 +24,18 @@ void mk_ticket_sign(const struct mk_key *signer, const struct mk_id *root, uint6
     mk_buf_done(&message);
 }
 
+bool mk_ticket_share_is_valid(const struct mk_peer_signature *share, const struct mk_id *root,
+                              uint64_t epoch, struct mk_bytes claims)
+{
+    struct mk_buf message = {0};
+    bool valid;
+
+    mk_quorum_message(&message, MK_TICKET_TAG, root, epoch, claims);
+    valid = mk_verify(&share->peer, mk_buf_bytes(&message), &share->signature) == 0;
+    mk_buf_done(&message);
+    return valid;
+}
+
 int mk_ticket_build(struct mk_buf *out, const struct mk_id *root, uint64_t epoch,
                     struct mk_bytes claims, const struct mk_peer_signature *shares, size_t n,
                     struct mk_fault *reterr)

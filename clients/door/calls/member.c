@@ -11,7 +11,7 @@
 #define ASK_MS 60000u
 #define SKEW_S 30u /* by which verifiers accept a ticket early */
 #define REASON_CHARACTERS 200u
-#define EXPIRED "the tickets have run out, and the founder's host does not renew them"
+#define EXPIRED "the tickets have run out, and the society's hosts do not renew them"
 
 /* A call's wait for the issuer. */
 struct member_inquiry {

@@ -57,6 +57,7 @@ static const struct {
     {TARGET_AGENT, "mandate.toml", "peer.key"},
     {TARGET_SOCIETY, "membership.json"},
     {TARGET_SOCIETY, "members", "names.organism.toml"},
+    {TARGET_SOCIETY, "members.list"},
     {TARGET_UP, "local.toml"},
     {TARGET_NODE, "node.toml"},
     {TARGET_ROTATION, "journal.json"},

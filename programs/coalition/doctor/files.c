@@ -177,7 +177,8 @@ static void files_check_membership(struct doctor *d)
 
     if (d->kind == TARGET_SOCIETY || target_has(d->path, MEMBERSHIP_STATE))
         complain_of(membership_read(&d->membership, d->loop, d->path, &fault), &fault);
-    if (target_has(d->path, "members") && !target_has(d->path, "operator.key"))
+    if ((target_has(d->path, "members") || target_has(d->path, "members.imported")) &&
+        !target_has(d->path, "operator.key"))
         doctor_note(d, DOCTOR_FILES, DOCTOR_WARNING, "copy it from where you keep your keys",
                     "the founder's operator.key is missing");
 }

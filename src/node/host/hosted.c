@@ -1,6 +1,7 @@
 /* hosted.c - see internal/hosted.h. */
 #include <internal/hosted.h>
 
+#include "group/group_int.h"
 #include "node/node.h"
 
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment)
@@ -9,7 +10,8 @@ bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_i
 
     if (h == NULL || !mk_host_founded(h))
         return false;
-    *ret = (struct mk_hosted){h->machine, mk_host_surfaces(h)};
+    *ret = (struct mk_hosted){h->machine, mk_host_surfaces(h), mk_group_roster(h->group),
+                              *mk_group_trust(h->group)};
     return true;
 }
 
@@ -19,4 +21,66 @@ void mk_hosted_revise_first(struct mk_node *n, const struct mk_id *deployment)
 
     if (h != NULL)
         mk_group_revise_first(h->group);
+}
+
+bool mk_hosted_change(struct mk_node *n, struct mk_roster_change *ret,
+                      const struct mk_id *deployment, uint64_t epoch, struct mk_arena *a)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+
+    return h != NULL && mk_lineage_change(h->group, ret, epoch, a);
+}
+
+int mk_hosted_submit(struct mk_node *n, struct mk_exec *x, const struct mk_id *deployment,
+                     struct mk_bytes command)
+{
+    struct mk_host *h = mk_node_host_of(n, deployment);
+
+    if (h == NULL || !mk_roster_has(mk_group_roster(h->group), mk_network_peer(n->network)))
+        return MK_ENOTFOUND;
+    return mk_host_execute(h, x, command);
+}
+
+struct mk_hosted_watch {
+    struct mk_group_watch group;
+    void (*cb)(void *arg);
+    void *arg;
+};
+
+static void hosted_changed_cb(struct mk_group_watch *group)
+{
+    const struct mk_hosted_watch *w = mk_container_of(group, struct mk_hosted_watch, group);
+
+    w->cb(w->arg);
+}
+
+struct mk_hosted_watch *mk_hosted_watch(struct mk_node *n, const struct mk_id *deployment,
+                                        void (*cb)(void *arg), void *arg)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+    struct mk_hosted_watch *w;
+
+    if (h == NULL)
+        return NULL;
+    w = mk_alloc(sizeof *w);
+    *w = (struct mk_hosted_watch){{hosted_changed_cb}, cb, arg};
+    mk_group_watch(h->group, &w->group);
+    return w;
+}
+
+void mk_hosted_unwatch(struct mk_hosted_watch *w)
+{
+    if (w != NULL)
+        mk_group_unwatch(&w->group);
+    mk_free(w);
+}
+
+void mk_hosted_recheck(struct mk_node *n)
+{
+    mk_list_each_of (struct mk_host, h, &n->hosts, node)
+        mk_group_rejudge(h->group);
+    mk_list_each_of (struct mk_mirror, m, &n->mirrors, node) {
+        if (m->replica != NULL)
+            mk_replica_rejudge(m->replica);
+    }
 }

@@ -10,6 +10,7 @@
 #include "collections/certificate.h"
 #include "crypto/shorthash.h"
 
+#include <internal/hosted.h>
 #include <stdio.h>
 
 static uint64_t node_label_hash(struct mk_str label)
@@ -95,12 +96,7 @@ static void node_records_changed(struct mk_discovery_watch *w)
     n->lists_seen = changes;
     mk_node_log(n, NULL, "revocations", false,
                 "a revocation list arrived; all admissions are checked again");
-    mk_list_each_of (struct mk_host, h, &n->hosts, node)
-        mk_group_rejudge(h->group);
-    mk_list_each_of (struct mk_mirror, m, &n->mirrors, node) {
-        if (m->replica != NULL)
-            mk_replica_rejudge(m->replica);
-    }
+    mk_hosted_recheck(n);
 }
 
 static void node_offer(struct mk_task *t);

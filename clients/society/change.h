@@ -1,0 +1,27 @@
+/* change.h - how commands read and change the member list, from a host's or an agent's directory.
+ * Functions return an exit status. */
+#ifndef SOCIETY_CHANGE_H
+#define SOCIETY_CHANGE_H
+
+#include "records.h"
+
+#include <coalition/service.h>
+
+bool society_is_host(struct coa_tool *t, const char *folder);
+/** The list as a host's directory has it, with its pending commands; it is empty if there is none.
+ * ret_skipped is as in society_records_read(). End it with membership_list_done(). */
+int society_list_stored(struct coa_tool *t, struct membership_list *ret, const struct membership *m,
+                        struct mk_fault *ret_skipped);
+/** The same, but it asks the hosts where they may know better. */
+int society_list(struct coa_tool *t, struct membership_list *ret, const struct membership *m);
+
+enum society_outcome {
+    SOCIETY_COMMITTED, /* a quorum of the hosts has applied it */
+    SOCIETY_QUEUED,    /* this host is stopped, and submits it when it starts */
+    SOCIETY_IN_FILES,  /* it is in the founder's members/ */
+};
+/** Signs the action with the directory's key and has it applied. ret may be NULL. */
+int society_change(struct coa_tool *t, const struct membership *m, const struct membership_list *l,
+                   const struct membership_action *action, enum society_outcome *ret);
+
+#endif
