@@ -264,6 +264,8 @@ void society_node_work(struct society_node *s, struct mk_buf *news)
         return;
     s->due = false;
     ready = mk_node_ready(s->o.node, NULL);
+    if (ready && !s->ready)
+        society_view_import(s, NULL);
     if (ready)
         node_trouble(s, OF_KEEPING, society_keep_work(s, &fault) != 0 ? fault.text : NULL);
     if (ready && s->o.signer != NULL) {

@@ -4,9 +4,10 @@
   live_hosts.py PROGRAM
 """
 import json
+import re
 
 from program import run
-from tap import until
+from tap import PATIENCE, until
 from team_bed import play_in_team
 
 HOSTS = {}
@@ -88,4 +89,24 @@ def without_founder(team):
         assert 'one host' in json.dumps(bob.tool('read', surface='board:traces'))
 
 
-play_in_team(second, third, fourth, removal, without_founder, go_on=False)
+def founders_keys(team):
+    """the founder's key can neither admit a stranger nor lock out a member; another admin invites and removes"""
+    def write(name, ticket):
+        return run('put', 'bob/coalition.toml', 'memory', 'notes', name, 'here', '--key', f'{name}/peer.key', '--ticket', ticket,
+                   '-t', PATIENCE, cwd=team.folder)
+
+    stranger = team.ask('agent', 'new', 'stranger', '-o', 'stranger')['peer']
+    team.does('tickets', 'issue', 'team/coalition.toml', '--key', 'team/node.key', '--sub', stranger, '--aud', 'memory', '-o', 'forged')
+    assert 'not a member' in (ran := write('stranger', 'forged')).err, ran
+    team.does('society', 'invite', 'carol-host', '--name', 'new')
+    team.does('agent', 'join', 'new.invite', '--yes', '--timeout', PATIENCE)
+    ticket = team.folder / 'new/tickets/memory.ticket'
+    jti = re.search(rb'"jti":"(\w+)"', ticket.read_bytes())[1].decode()
+    team.does('tickets', 'revoke', 'team/coalition.toml', '--key', 'team/node.key', '--jti', jti, '-t', PATIENCE)
+    assert (ran := write('new', ticket)).status == 0, ran
+    assert 'write' in team.does('put', 'bob/coalition.toml', 'names', 'names', 'bob', stranger, '--key', 'new/peer.key', '-t', PATIENCE, status=1)
+    team.does('society', 'remove', 'erin-host', 'new', '--timeout', PATIENCE)
+    assert 'revoked' in write('new', ticket).err
+
+
+play_in_team(second, third, fourth, removal, without_founder, founders_keys, go_on=False)

@@ -11,8 +11,8 @@ import struct
 from unittest import mock
 
 from program import run
-from tap import PATIENCE, Missing, until
-from team_bed import play_in_team
+from tap import PATIENCE, Missing, free_port, until
+from team_bed import Host, play_in_team
 
 HOUR, DAY = 3600, 86400
 
@@ -69,13 +69,15 @@ def lost_ledger(team):
 
 
 def older_record(team):
-    """a record from before the removal does not readmit its member"""
+    """a log from before the removal does not readmit a member that the revocation list still names"""
     team.join('ivy')
-    record, = team.folder.glob('team/members/ivy-*')
-    before = record.read_bytes()
+    with stopped(team) as state:
+        shutil.copytree(state.parent, team.folder / 'before')
     remove(team, 'ivy')
     with stopped(team):
-        record.write_bytes(before)
+        shutil.copytree(state / 'revocations', team.folder / 'before/state/revocations', dirs_exist_ok=True)
+        shutil.rmtree(state.parent)
+        (team.folder / 'before').rename(state.parent)
     assert is_out(team, 'ivy')
     team.does('agent', 'join', 'ivy.invite', '--yes', status=1)
     with team.door('ivy') as ivy:
@@ -91,17 +93,35 @@ def damaged_list(team):
     assert is_out(team, 'eve') and write(team, 'bob').status == 0
 
 
-def damaged_record(team):
-    """an unreadable record shuts out its own agent until it is repaired"""
+def damaged_copy(team):
+    """a damaged copy of the member list is replaced from the log"""
     team.join('dan')
-    record, = team.folder.glob('team/members/dan-*')
-    whole = record.read_bytes()
     with stopped(team):
-        record.write_bytes(whole[:20])
-    assert is_out(team, 'dan') and write(team, 'bob').status == 0
-    assert record.name in remove(team, 'dan', status=1)
-    record.write_bytes(whole)
-    reads(team, 'dan')
+        (team.folder / 'team/members.list').write_bytes(b'damaged')
+        assert 'restart the host' in remove(team, 'dan', status=1)
+    assert is_out(team, 'eve') and write(team, 'dan').status == 0 and team.states()['dan'] == 'member'
+
+
+def damaged_record(team):
+    """an unreadable record postpones the import, and commands work on the files meanwhile"""
+    team.does('society', 'new', 'early', '--at', f'127.0.0.1:{free_port()}')
+    damaged = team.folder / 'early/members/damaged.json'
+    damaged.write_text('{')
+    with Host(team.folder / 'early') as host:
+        host.says('not replicated until')
+        for name in 'ann', 'ben':
+            team.does('agent', 'join', 'early', '--name', name, '--timeout', PATIENCE)
+        assert damaged.name in remove(team, 'other', status=1, folder='early')
+        shutil.copytree(team.folder / 'early', team.folder / 'twin', ignore=shutil.ignore_patterns('state', '*.new'))
+        assert 'runs from this directory' in remove(team, 'ann', status=1, folder='twin', timeout=5)
+        remove(team, 'ann', folder='early')
+        record = next(team.folder.glob('early/members/ben-*.json'))
+        record.rename(team.folder / 'aside')
+        until(lambda: is_out(team, 'ben'), 'the refusal of a key without a record')
+        (team.folder / 'aside').rename(record)
+        damaged.unlink()
+        until((team.folder / 'early/members.list').exists, 'the import')
+        assert is_out(team, 'ann') and write(team, 'ben').status == 0
 
 
 def by_operator(team):
@@ -112,15 +132,15 @@ def by_operator(team):
     assert is_out(team, 'joe')
 
 
-def unconfirmed(team):
-    """remove fails in a copy of the directory, and while the list cannot be stored"""
+def unstored_list(team):
+    """a removal holds although the revocation list cannot be stored"""
     shutil.copytree(team.folder / 'team', team.folder / 'copy', ignore=shutil.ignore_patterns('state', '*.new'))
-    assert 'runs from this directory' in remove(team, 'dan', status=1, folder='copy', timeout=5)
     obstacle = next(team.folder.glob('team/state/revocations/*')).with_suffix('.tmp')
     (obstacle / 'full').mkdir(parents=True)
-    assert 'may still work' in remove(team, 'dan', status=1)
-    shutil.rmtree(obstacle)
-    until(lambda: run('society', 'remove', 'team', 'dan', cwd=team.folder).status == 0, 'the list to be stored')
+    remove(team, 'dan')
+    with stopped(team):
+        shutil.rmtree(obstacle)
+    assert is_out(team, 'dan')
 
 
 def another_user(team):
@@ -185,14 +205,15 @@ def varint(n):
 
 
 def full_list(team):
-    """a full list fails the removal and not the host; --replace makes room, and earlier removals stay"""
+    """a full list fails neither the removal nor the host; --replace makes room, and earlier removals stay"""
     team.join('max')
     root, entries = bytes.fromhex(next(team.folder.glob('team/state/revocations/*')).name), 63400
     body = root + varint(1) + varint(1) + varint(entries) + b''.join(i.to_bytes(16, 'big') for i in range(entries))
     (team.folder / 'long.list').write_bytes(varint(len(body)) + body + varint(0))
     revoke = 'tickets', 'revoke', 'team/coalition.toml', '--key', 'team/node.key', '-t', PATIENCE
     team.does(*revoke, '--list', 'long.list')
-    assert 'may still work' in remove(team, 'max', status=1)
+    remove(team, 'max')
+    assert is_out(team, 'max')
     with stopped(team):
         pass
     team.founder.says('list is full')
@@ -209,9 +230,9 @@ def other_hosts(team):
         assert 'other hosts accept' in remove(team, 'kim', status=3, timeout=1)
     remove(team, 'kim')
     ours, theirs = (next(team.folder.glob(f'{name}/state/revocations/*')) for name in ('team', 'carol-host'))
-    assert ours.read_bytes() == theirs.read_bytes()
+    until(lambda: ours.read_bytes() == theirs.read_bytes(), 'the list to spread')
 
 
 if __name__ == '__main__':
-    play_in_team(lost_ledger, older_record, damaged_list, damaged_record, by_operator, unconfirmed, another_user, fast_clock,
+    play_in_team(lost_ledger, older_record, damaged_list, damaged_record, damaged_copy, by_operator, unstored_list, another_user, fast_clock,
                  fortnight, first_list, ended_too_early, full_list, other_hosts)

@@ -140,7 +140,7 @@ def in_a_checkout(team):
 def not_verified(team):
     """a backup is not called verified with a damaged member, or without the members"""
     team.founder.stop()
-    record = next((team.folder / 'team/members').glob('bob-*'))
+    record = team.folder / 'team/members.list'
     good = record.read_bytes()
     record.write_bytes(good[:20])
     assert record.name in team.does('backup', 'team', '-o', 'bad', status=1) and not (team.folder / 'bad').exists()

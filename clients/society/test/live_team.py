@@ -11,6 +11,7 @@ import pty
 import re
 import shutil
 import signal
+import struct
 import subprocess
 import textwrap
 import time
@@ -91,10 +92,13 @@ def mail(team):
     assert not (team.folder / 'nobody').exists()
 
 
-def edit_record(team, name, **changes):
-    file = max((team.folder / 'team/members').glob(f'{name}-*'), key=lambda f: json.loads(f.read_text())['invited_s'])
-    file.with_suffix('.new').write_text(json.dumps({**json.loads(file.read_text()), **changes}))
-    file.with_suffix('.new').rename(file)
+def end_now(team, name):
+    """One day from a clock that is a day behind."""
+    (team.folder / 'shift').write_bytes(struct.pack('q', -86400 * 10**9))
+    ran = run('society', 'invite', 'team', '--name', name, '--extend', '--days', 1, cwd=team.folder,
+              env={**os.environ, 'LD_PRELOAD': os.environ['MK_CLOCK_SHIFT'], 'CLOCK_SHIFT': str(team.folder / 'shift'),
+                   'ASAN_OPTIONS': os.environ.get('ASAN_OPTIONS', '') + ':verify_asan_link_order=0'})
+    assert ran.status == 0, ran
 
 
 def one_use(team):
@@ -119,8 +123,6 @@ def one_use(team):
     assert 'replaced' in refused(first)
     assert 'another one' in team.does('agent', 'join', second, '--yes', '-o', home, status=1)
     assert 'in use' in team.does('agent', 'join', second, '--yes', '-o', 'team', status=1)
-    edit_record(team, 'fred', invitation='1' * 64)
-    assert 'altered' in refused(second)
     third = team.invite('fred')
     team.does('society', 'remove', 'team', 'fred')
     assert 'withdrawn' in refused(third)
@@ -225,7 +227,7 @@ def eviction(team):
 
     with team.door('alice') as alice:
         for name, end in (('ivy', remove), ('ivy', remove), ('jon', lambda name: team.does('agent', 'leave', name)),
-                          ('kim', lambda name: edit_record(team, name, until_s=int(time.time()))), ('lee', while_stopped)):
+                          ('kim', lambda name: end_now(team, name)), ('lee', while_stopped)):
             team.join(name)
             held, handed = (alice.tool('post_task', text=text, review=True)['task'] for text in ('Held', 'Handed in'))
             (team.folder / name / 'outbox').mkdir(exist_ok=True)
@@ -271,7 +273,7 @@ def renewal(_):
             wait_for_end(ticket)
             team.founder.start()
             until(lambda: 'error' not in bob.value('read', surface='board:tasks'), 'a read after an outage')
-            edit_record(team, 'bob', until_s=int(time.time()))
+            end_now(team, 'bob')
             assert 'end of its time' in until(lambda: bob.value('read', surface='board:tasks')['error'], 'the end')['what']
             team.does('society', 'invite', 'team', '--name', 'bob', '--extend', '--days', 2)
             bob.tool('post_task', once='3', text='Extended')
@@ -297,7 +299,7 @@ def mistakes(team):
     team.does('society', 'new', 'far', '--at', 'x.example')
     assert 'dials x.example:7700, so' in team.does('society', 'invite', 'far', '--name', 'x')
     assert 'agent join' in team.does('agent', 'do', 'alcie', 'tasks', status=2)
-    assert 'only the founder' in team.does('society', 'invite', 'alice', '--name', 'x', status=1)
+    assert 'only an admin' in team.does('society', 'invite', 'alice', '--name', 'x', status=1)
     assert 'no agent' in team.does('society', 'remove', 'team', 'x', status=1)
     assert 'cannot be removed' in team.does('society', 'remove', 'team', 'founder', '--host', status=1)
     for words in ('society', 'run', 'alice'), ('society', 'members', 'nowhere'), ('agent', 'leave', 'team'):

@@ -112,7 +112,8 @@ static void member_refresh_standing(struct doctor *d)
     struct membership_call call = {0};
     struct mk_key key;
 
-    if (d->kind != TARGET_AGENT || d->running || !d->founder_answers ||
+    if (d->kind != TARGET_AGENT || d->running ||
+        (!d->founder_answers && m->issuer.roster.epoch <= 1) ||
         m->state.status.standing == membership_standing_Left ||
         load_key(&key, doctor_path(d, "peer.key"), NULL) != 0)
         return;
@@ -149,7 +150,7 @@ static void member_check_membership(struct doctor *d)
         doctor_note(d, DOCTOR_TICKETS,
                     s->until_s <= member_now_s(d) ? DOCTOR_PROBLEM : DOCTOR_WARNING,
                     mk_arena_printf(&d->arena,
-                                    "ask the founder to run `coalition society invite DIR --name "
+                                    "ask an admin to run `coalition society invite DIR --name "
                                     "%.*s --extend`",
                                     (int)m->state.name.n, m->state.name.p),
                     "the membership lasts only until %s", mk_date_text(s->until_s, date));
@@ -159,9 +160,9 @@ static void member_check_membership(struct doctor *d)
     else
         doctor_note(d, DOCTOR_TICKETS, DOCTOR_WARNING,
                     d->kind == TARGET_AGENT
-                        ? "any call renews them while the founder's host runs, such as `coalition "
+                        ? "any call renews them while most hosts run, such as `coalition "
                           "agent do @ tasks`"
-                        : "a running host renews them while the founder's host runs",
+                        : "a running host renews them while most hosts run",
                     "the tickets are missing or have expired");
 }
 

@@ -71,7 +71,9 @@ int backup_load_logs(const char *node_file, const char *folder, const struct sto
 
 int backup_check_membership(const char *folder)
 {
-    struct society_records records = {.dir = folder};
+    struct membership_list list = {0};
+    struct mk_fault skipped = {{0}};
+    uint64_t version;
     struct membership membership = {0};
     struct mk_fault fault = {{0}};
     struct mk_arena arena = {0};
@@ -79,14 +81,15 @@ int backup_check_membership(const char *folder)
     const bool is_member = path_exists(backup_join(&arena, folder, BACKUP_MEMBERSHIP));
     int rv = is_member ? mk_loop_open(&loop, NULL, &fault) : 0;
 
-    records.loop = loop;
     if (rv == 0 && is_member)
         rv = membership_read(&membership, loop, folder, &fault);
     if (rv == 0 && is_member && path_exists(backup_join(&arena, folder, SOCIETY_MEMBERS)))
-        rv = society_records_refresh(&records, &fault);
-    if (rv == 0 && records.skipped.text[0] != '\0')
-        rv = mk_fault(&fault, MK_ECORRUPT, "%s", records.skipped.text);
-    society_records_done(&records);
+        rv = society_records_read(&membership, &list, &skipped, &fault);
+    if (rv == 0 && is_member && path_exists(backup_join(&arena, folder, SOCIETY_COPY)))
+        rv = society_copy_read(&membership, &list, &version, &fault);
+    if (rv == 0 && skipped.text[0] != '\0')
+        rv = mk_fault(&fault, MK_ECORRUPT, "%s", skipped.text);
+    membership_list_done(&list);
     membership_done(&membership);
     mk_loop_free(loop);
     mk_arena_done(&arena);
