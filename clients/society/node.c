@@ -174,6 +174,7 @@ static void node_timer_cb(struct mk_timer *t)
 
     /* Not in society_node_work(), which may be waiting for a committee. */
     node_trouble(s, OF_RECORDS, society_view_tick(s, &fault) != 0 ? fault.text : NULL);
+    s->renewer.writes_files = s->o.signer != NULL || s->view.by_quorum;
     membership_renewer_poll(&s->renewer, 0);
     s->due = true;
     mk_timer_start(s->o.loop, t, mk_now(s->o.loop) + MK_S);
@@ -212,7 +213,6 @@ int society_node_open(struct society_node **ret, const struct society_node_optio
     society_keep_open(s);
     r->net = mk_node_network(o->node);
     r->every_ms = ASK_MS;
-    r->writes_files = o->signer != NULL;
     r->asked = node_asked_cb;
     rv = mk_network_renew(r->net, r->m.tickets, r->m.n_tickets, reterr);
     if (rv == 0 && o->signer != NULL)
@@ -274,6 +274,8 @@ void society_node_work(struct society_node *s, struct mk_buf *news)
         node_trouble(s, OF_COMMITTEES,
                      society_seats_work(s, &fault) != 0 || rv != 0 ? fault.text : NULL);
         node_trouble(s, OF_EVICTION, society_evict_work(s, &fault) != 0 ? fault.text : NULL);
+    } else if (ready && s->view.by_quorum) {
+        node_trouble(s, OF_COMMITTEES, society_seats_work(s, &fault) != 0 ? fault.text : NULL);
     }
     if (ready && !s->ready)
         node_greet(s);

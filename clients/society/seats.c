@@ -228,7 +228,7 @@ static int seats_note_files(struct society_node *s, const struct committee *v, s
 
     mk_buf_printf(&lines, "peers = [\"%s\"", m->charter->founder.address.p);
     for (const struct membership_host *h = hosts.v; h < hosts.v + hosts.n; h++) {
-        if (!mk_peer_eq(&h->peer, &s->o.key->peer))
+        if (!mk_peer_eq(&h->peer, &m->charter->founder.peer))
             mk_buf_printf(&lines, ", \"%s@%.*s\"", MK_HEX(&h->peer), SOCIETY_STR(h->address));
     }
     mk_buf_put_str(&lines, "]\n");
@@ -394,7 +394,7 @@ int society_seats_work(struct society_node *s, struct mk_fault *reterr)
     n = hosts > 1 ? seats_read(s, v, &a) : 0;
     if (n > 0)
         rv = seats_note_files(s, v, &a, reterr);
-    if (n > 0 && rv == 0)
+    if (n > 0 && rv == 0 && s->o.signer != NULL)
         rv = seats_change(s, v, n, &a, reterr);
     mk_arena_done(&a);
     return rv;

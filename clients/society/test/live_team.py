@@ -299,7 +299,7 @@ def mistakes(team):
     team.does('society', 'new', 'far', '--at', 'x.example')
     assert 'dials x.example:7700, so' in team.does('society', 'invite', 'far', '--name', 'x')
     assert 'agent join' in team.does('agent', 'do', 'alcie', 'tasks', status=2)
-    assert 'only an admin' in team.does('society', 'invite', 'alice', '--name', 'x', status=1)
+    assert 'only an admin' in team.does('society', 'invite', 'alice', '--name', 'y', status=1)
     assert 'no agent' in team.does('society', 'remove', 'team', 'x', status=1)
     assert 'cannot be removed' in team.does('society', 'remove', 'team', 'founder', '--host', status=1)
     for words in ('society', 'run', 'alice'), ('society', 'members', 'nowhere'), ('agent', 'leave', 'team'):
