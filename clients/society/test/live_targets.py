@@ -11,6 +11,7 @@ from tap import PATIENCE
 from team_bed import play_in_team
 
 WAIT = '--timeout', PATIENCE
+FOREGROUND = 'setsid', '--ctty', '--wait'
 
 
 def says(team, status, text, *words, agent=''):
@@ -86,11 +87,11 @@ def default_agent(team):
     assert team.states()['alice'] == 'member'
 
 
-def on_terminal(team, typed, line):
+def on_terminal(team, typed, line, through=()):
     ours, theirs = pty.openpty()
     try:
         os.write(ours, typed.encode())
-        status = subprocess.run([PROGRAM, *line.split()], cwd=team.folder, stdin=theirs, stderr=theirs,
+        status = subprocess.run([*through, PROGRAM, *line.split()], cwd=team.folder, stdin=theirs, stderr=theirs,
                                 stdout=subprocess.DEVNULL, timeout=2 * PATIENCE).returncode
         os.write(theirs, b'<end>')
         shown = b''
@@ -116,13 +117,15 @@ def confirmation(team):
         status, shown = on_terminal(team, '\n', line)
         assert status == 1 and 'Continue? [y/N]' in shown and 'nothing was changed' in shown, (line, shown)
     assert team.states()['bob'] == 'member'
-    status, shown = on_terminal(team, 'y\n', 'agent leave bob')
+    status, shown = on_terminal(team, 'y\n', 'agent leave bob', FOREGROUND)
     assert status == 0 and 'membership of bob' in shown and 'agent stop' in shown, shown
     team.join('carol')
     team.join('dave')
     assert on_terminal(team, '', 'agent leave carol --yes') == (0, '<end>')
     team.does('agent', 'leave', 'dave')
-    assert [team.states()[name] for name in ('bob', 'carol', 'dave')] == ['left'] * 3
+    team.join('erin')
+    assert on_terminal(team, '', 'agent leave erin', (*FOREGROUND, 'sh', '-c', '"$@"; exit', 'script')) == (0, '<end>')
+    assert [team.states()[name] for name in ('bob', 'carol', 'dave', 'erin')] == ['left'] * 4
 
 
 def refused_restore(team):

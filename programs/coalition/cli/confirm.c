@@ -31,12 +31,14 @@ static const struct consequence {
                           "slashed unless {JSON} lists everything that its key has signed."},
 };
 
+/* An interactive shell makes a typed command the leader of the foreground process group. A script's
+ * commands stay in the script's group, and must not start to wait for an answer. */
 static bool confirm_is_interactive(void)
 {
     const pid_t foreground = tcgetpgrp(STDIN_FILENO);
 
     return isatty(STDIN_FILENO) && isatty(STDERR_FILENO) &&
-           (foreground <= 0 || foreground == getpgrp());
+           (foreground <= 0 || foreground == getpid());
 }
 
 int confirm(bool yes, const char *fmt, ...)
