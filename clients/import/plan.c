@@ -146,6 +146,7 @@ static struct board_tags plan_tags(struct mapping *m)
     }
     if (!web_is(record, "issue_type", "task"))
         plan_tag(tags, &n, web_get_str(record, "issue_type"));
+    plan_tag(tags, &n, web_get_str(record, "type"));
     for (size_t i = 0; i < n; i++)
         json_array_append_new(list, json_text(tags[i]));
     json_object_set_new(m->origin, "tags", list);

@@ -181,6 +181,7 @@ static json_t *markdown_take_list(json_t *record, const char *key)
 
 static void markdown_fields(struct backlog_reader *r, json_t *record)
 {
+    static const char *const beads_types[] = {"task", "bug", "feature", "epic", "chore"};
     json_t *blockers = markdown_take_list(record, "dependencies");
     json_t *assignees = markdown_take_list(record, "assignee"), *parents, *id;
     size_t i;
@@ -203,7 +204,10 @@ static void markdown_fields(struct backlog_reader *r, json_t *record)
     markdown_date(record, "created_date", "created_at");
     markdown_date(record, "updated_date", "updated_at");
     backlog_rename(record, "reporter", "created_by");
-    backlog_rename(record, "type", "issue_type");
+    for (i = 0; i < MK_COUNT(beads_types); i++) { /* beads refuses any other */
+        if (web_is(record, "type", beads_types[i]))
+            backlog_rename(record, "type", "issue_type");
+    }
     json_decref(blockers);
     json_decref(assignees);
     json_decref(parents);

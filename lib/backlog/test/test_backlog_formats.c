@@ -118,7 +118,7 @@ static void test_backlog_md(void **state)
         "## Implementation Notes\n```\n## Description\n```\n## Risks\nb\n"
         "## Comments\n<!-- COMMENTS:BEGIN -->\nauthor: bob\n"
         "created: 2026-02-01 09:00\n---\nHi\n---\n<!-- COMMENTS:END -->\n");
-    add(&b, "---\nid: WEB-2\ntitle: B\nstatus: Done\ndependencies: [task-01.10, 1.1]\n---");
+    add(&b, "---\nid: WEB-2\ntitle: B\ntype: spike\ndependencies: [task-01.10, 1.1]\n---");
     backlog_finish(&b);
     expect(&b, "WEB-1.10", "title", "'Grüße @all'");
     expect(&b, "WEB-1.10", "assignees", "['@alice','@bob']");
@@ -128,6 +128,7 @@ static void test_backlog_md(void **state)
     expect(&b, "WEB-1.10", "notes", "'```\\n## Description\\n```'");
     expect(&b, "WEB-1.10", "comments",
            "[{'author':'bob','created_at':'2026-02-01T09:00:00Z','text':'Hi'}]");
+    expect(&b, "WEB-2", "type", "'spike'");
     expect(&b, "WEB-2", "dependencies",
            "[" LINK("WEB-1.10", "blocks") "," LINK("1.1", "blocks") "]");
     backlog_done(&b);
