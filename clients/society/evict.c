@@ -1,4 +1,4 @@
-/* evict.c - the founder's host ends the claims and holds of keys whose membership is over.
+/* evict.c - the hosts end the claims and file reservations of keys whose membership is over.
  *
  * An eviction may be repeated, so nothing of it is stored: a host that starts does each again. */
 #include "board/board.h"
@@ -8,6 +8,8 @@
 /* A key is evicted once more, for what other hosts took before they heard of its revocation. */
 #define EVICTIONS 2u
 #define AGAIN_NS (60 * MK_S)
+
+#define KEYS_AT_ONCE 16u /* so that no host gets far ahead of those whose endorsements it needs */
 
 #define REASON "the membership of its worker has ended"
 
@@ -54,50 +56,29 @@ static const struct society_gone *evict_next(const struct society_node *s)
     return NULL;
 }
 
-static int evict_claims(struct mk_bond *board, const struct mk_peer *peer, struct mk_arena *a,
-                        struct mk_fault *reterr)
+/* The reservations go first, so whoever gets one of the tasks finds its files free. The artifacts
+ * stay, since results name them. */
+static int evict_key(struct society_node *s, const struct mk_peer *peer, struct mk_fault *reterr)
 {
-    const struct board_command c = {board_command_Evict, .u.evict = {*peer, MK_STR(REASON)}};
-    uint32_t n = BOARD_BATCH_MAX;
-    struct mk_outcome outcome;
-    int rv = 0;
+    const struct workspace_command holds = {workspace_command_EndHolds, .u.end_holds = {*peer}};
+    const struct board_command claims = {board_command_Evict, .u.evict = {*peer, MK_STR(REASON)}};
+    int rv = society_send_duty(s, SOCIETY_ROLE_WORKSPACE, &workspace_command_type, &holds, reterr);
 
-    while (rv == 0 && n == BOARD_BATCH_MAX) {
-        rv = mk_execute_wait(board, &outcome, mk_encode_in(a, &board_command_type, &c),
-                             MK_STEP_CERTIFIED, SOCIETY_WRITE_MS, a, reterr);
-        if (rv == 0)
-            rv = mk_decode(&n, &mk_u32_type, outcome.answer, NULL, reterr);
-    }
+    for (uint32_t n = BOARD_BATCH_MAX; rv == 0 && n == BOARD_BATCH_MAX;
+         n = s->duties[SOCIETY_ROLE_BOARD].count)
+        rv = society_send_duty(s, SOCIETY_ROLE_BOARD, &board_command_type, &claims, reterr);
     return rv;
 }
 
-/* Its artifacts stay, since results name them. */
-static int evict_holds(struct mk_bond *workspace, const struct mk_peer *peer, struct mk_arena *a,
-                       struct mk_fault *reterr)
+static int evict_some(struct society_node *s, struct mk_fault *reterr)
 {
-    const struct workspace_command c = {workspace_command_EndHolds, .u.end_holds = {*peer}};
-    struct mk_outcome outcome;
+    int rv = 0;
 
-    return mk_execute_wait(workspace, &outcome, mk_encode_in(a, &workspace_command_type, &c),
-                           MK_STEP_CERTIFIED, SOCIETY_WRITE_MS, a, reterr);
-}
-
-/* The holds go first, so whoever gets one of the tasks finds its files free. */
-static int evict_all(struct society_node *s, struct mk_network *net, struct mk_arena *a,
-                     struct mk_fault *reterr)
-{
-    struct mk_bond *board = NULL, *workspace;
-    int rv = society_open_role(s, &workspace, net, "workspace", a, reterr);
-
-    if (rv == 0)
-        rv = society_open_role(s, &board, net, "board", a, reterr);
-    while (rv == 0 && evict_next(s) != NULL) {
+    for (unsigned n = 0; rv == 0 && n < KEYS_AT_ONCE && evict_next(s) != NULL; n++) {
         const struct mk_peer peer = evict_next(s)->peer;
         struct society_gone *g;
 
-        rv = evict_holds(workspace, &peer, a, reterr);
-        if (rv == 0)
-            rv = evict_claims(board, &peer, a, reterr);
+        rv = evict_key(s, &peer, reterr);
         g = evict_find(s, &peer);
         if (rv == 0 && g != NULL)
             *g = (struct society_gone){peer, g->evictions + 1, mk_now(s->o.loop) + AGAIN_NS};
@@ -108,7 +89,7 @@ static int evict_all(struct society_node *s, struct mk_network *net, struct mk_a
 int society_evict_work(struct society_node *s, struct mk_fault *reterr)
 {
     struct mk_fault why;
-    const int rv = evict_next(s) != NULL ? society_as_operator(s, evict_all, &why) : 0;
+    const int rv = evict_some(s, &why);
 
     if (rv == 0)
         return 0;

@@ -5,6 +5,8 @@
 
 #include "change.h"
 #include "door/data/folder.h"
+#include "duty.h"
+#include "hosts.h"
 #include "invitation.h"
 #include "keep.h"
 #include "society.h"
@@ -83,17 +85,19 @@ int society_confirm_removal(struct coa_tool *t, const struct membership *m,
                             const struct membership_record *x, const struct membership_hosts *hosts,
                             enum society_outcome outcome);
 
-/* --- consent (members.c, seats.c) ------------------------------------------------------------- */
+/* --- hosts (members.c, votes.c, consent.c) ---------------------------------------------------- */
 
-/** On another host than the founder's: agrees that this host gets, or loses, its seat. */
+json_t *society_host_row(const struct membership_host *h);
+/** The error for a name that the list lacks. */
+int society_not_found(struct coa_tool *t, const struct membership_list *l, struct mk_str name);
+/** Agrees that a host gets, or loses, its seat. */
 int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str name, bool seat);
-/** The file whose presence says so; lent from a. */
-const char *society_consent_path(struct mk_arena *a, const char *folder, const struct mk_peer *peer,
-                                 bool seat);
+/** The same while only the founder has the member list. */
+int society_consent(struct coa_tool *t, const struct membership *m, struct mk_str name, bool seat);
 
 /* --- the running node (node.c, registrar.c, evict.c, seats.c) --------------------------------- */
 
-/** What the founder last heard from another host's node. */
+/** What this host last heard from another host's node. */
 struct society_heard {
     struct mk_peer peer;
     uint64_t at_ns;
@@ -114,7 +118,7 @@ struct society_node {
     struct mk_timer timer;
     bool due, ready;
     struct mk_buf news;
-    struct mk_fault troubles[5];
+    struct mk_fault troubles[7];
     struct society_keeper keeper;
     struct membership_proposals proposals;
     struct mk_arena seats_arena; /* of those, or of the renewer's consents */
@@ -124,9 +128,10 @@ struct society_node {
     struct mk_registrar registrar;
     struct mk_issuer_signer *applications; /* takes them where the node is no signer */
 
-    /* The founder's. */
-    struct society_settings settings;
-    struct mk_id names; /* the hash of what was last written to the map */
+    struct society_settings settings; /* the founder's */
+    struct society_duty duties[SOCIETY_ROLES];
+    struct society_names names;
+    uint64_t unrefused_ns; /* when no roster change was last refused */
     struct society_heard heard[MEMBERSHIP_HOSTS_MAX];
     struct society_gone *gone; /* likewise replaced whenever the loop runs */
     size_t n_gone;
@@ -135,36 +140,27 @@ struct society_node {
 /** A line for the person who started the node. */
 void society_tell(struct society_node *s, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
-/** Opens a network under the operator's key, with a hint of this node. Wipe *ret_key after it is
- * closed, also after a failure. */
-int society_operator_open(struct society_node *s, struct mk_network **ret, struct mk_key *ret_key,
-                          struct mk_fault *reterr);
-
-/** Runs work() on such a network, which has the operator's tickets. It blocks. */
-int society_as_operator(struct society_node *s,
-                        int (*work)(struct society_node *s, struct mk_network *net,
-                                    struct mk_arena *a, struct mk_fault *reterr),
-                        struct mk_fault *reterr);
-/** Binds one of the society's roles. The network owns the bond, which borrows from a. */
-int society_open_role(struct society_node *s, struct mk_bond **ret, struct mk_network *net,
-                      const char *role, struct mk_arena *a, struct mk_fault *reterr);
 
 /** Takes the keys whose membership is over, all of them each time. */
 void society_evict_note(struct society_node *s, const struct mk_peer *peers, size_t n);
 /** A key is a member again, maybe for less time than lies between two notes. */
 void society_evict_forget(struct society_node *s, const struct mk_peer *peer);
-/** The founder's: ends their claims and holds. It blocks. */
+/** Ends their claims and file reservations. It blocks. */
 int society_evict_work(struct society_node *s, struct mk_fault *reterr);
 
 int society_registrar_decide(struct mk_registrar *r, struct mk_grant *ret,
                              const struct mk_peer *applicant, struct mk_bytes application,
                              struct mk_arena *arena, struct mk_fault *reterr);
 
-/** The founder's: takes one step towards the rosters that the records ask for. It blocks. */
+/** Takes one step towards the rosters that the member list calls for. */
+int society_rosters_work(struct society_node *s, struct mk_fault *reterr);
+/** Tells the committees who copies their logs, and whether the operator's key still counts. */
+void society_rosters_configure(struct society_node *s);
+/** Updates the public files. */
 int society_seats_work(struct society_node *s, struct mk_fault *reterr);
 void society_seats_hear(struct society_node *s, const struct mk_peer *host,
                         const struct membership_consents *consents);
-/** Another host's: signs those of the proposals to which its owner has agreed. */
+/** consent.c: signs those of the proposals to which its owner has agreed. */
 void society_seats_sign(struct society_node *s, const struct membership_proposals *proposals);
 
 #endif

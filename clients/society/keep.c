@@ -1,7 +1,6 @@
 /* keep.c - see keep.h. */
 #include "keep.h"
 
-#include "credentials/credentials.h"
 #include "internal.h"
 #include "surplus.h"
 
@@ -11,6 +10,7 @@
 
 #define ARTIFACTS_NS (60 * MK_S)
 #define UPGRADE_NS (1500 * MK_MS) /* in which upgraded hosts normally begin the new rules */
+#define OTHERS_NS (2 * MK_S)
 #define COPY_NS (3600 * MK_S)
 #define COPY_BATCH 256u
 
@@ -64,13 +64,16 @@ static int keep_look(const struct society_node *s, struct society_local *ret,
     return MK_ENOTFOUND;
 }
 
-static int keep_send(struct mk_bond *bond, const struct mk_type *type, const void *command,
-                     struct mk_arena *a, struct mk_fault *reterr)
+static int keep_send_board(struct society_node *s, const struct board_command *c,
+                           struct mk_fault *reterr)
 {
-    struct mk_outcome outcome;
+    return society_send_duty(s, SOCIETY_ROLE_BOARD, &board_command_type, c, reterr);
+}
 
-    return mk_execute_wait(bond, &outcome, mk_encode_in(a, type, command), MK_STEP_CERTIFIED,
-                           SOCIETY_WRITE_MS, a, reterr);
+static int keep_send_workspace(struct society_node *s, const struct workspace_command *c,
+                               struct mk_fault *reterr)
+{
+    return society_send_duty(s, SOCIETY_ROLE_WORKSPACE, &workspace_command_type, c, reterr);
 }
 
 /* --- lifting the time limits ------------------------------------------------------------------ */
@@ -93,21 +96,16 @@ static bool keep_workspace_retains(const struct society_local *l, struct mk_aren
     return retains != NULL && *retains;
 }
 
-static int keep_retain(struct society_node *s, struct mk_network *net, struct mk_arena *a,
-                       struct mk_fault *reterr)
+static int keep_retain(struct society_node *s, struct mk_fault *reterr)
 {
-    struct mk_bond *bond;
-    int rv = society_open_role(s, &bond, net, "board", a, reterr);
+    int rv;
 
-    if (rv == 0)
-        rv = keep_send(bond, &board_command_type, &(struct board_command){board_command_Retain}, a,
-                       reterr);
-    if (rv == 0)
-        rv = society_open_role(s, &bond, net, "workspace", a, reterr);
-    if (rv == 0)
-        rv = keep_send(bond, &workspace_command_type,
-                       &(struct workspace_command){workspace_command_Retain}, a, reterr);
-    return rv;
+    if (!society_has_duties(s))
+        return 0;
+    rv = keep_send_board(s, &(struct board_command){board_command_Retain}, reterr);
+    return rv != 0 ? rv
+                   : keep_send_workspace(s, &(struct workspace_command){workspace_command_Retain},
+                                         reterr);
 }
 
 /* --- admins ----------------------------------------------------------------------------------- */
@@ -132,16 +130,6 @@ static struct board_admins keep_admins(const struct society_node *s, struct mk_a
     return (struct board_admins){peers, n};
 }
 
-static int keep_appoint(struct society_node *s, struct mk_network *net, struct mk_arena *a,
-                        struct mk_fault *reterr)
-{
-    const struct board_command c = {board_command_Appoint, .u.appoint = {keep_admins(s, a)}};
-    struct mk_bond *bond;
-    const int rv = society_open_role(s, &bond, net, "board", a, reterr);
-
-    return rv != 0 ? rv : keep_send(bond, &board_command_type, &c, a, reterr);
-}
-
 static int keep_update_admins(struct society_node *s, struct mk_fault *reterr)
 {
     struct board_admins admins;
@@ -157,8 +145,10 @@ static int keep_update_admins(struct society_node *s, struct mk_fault *reterr)
     same = admins.n == mk_map_count(l.board.surfaces, BOARD_ADMINS);
     for (size_t i = 0; same && i < admins.n; i++)
         same = society_local_get(&l.board, BOARD_ADMINS, &admins.v[i], &a) != NULL;
+    rv = same ? 0
+              : keep_send_board(
+                    s, &(struct board_command){board_command_Appoint, .u.appoint = {admins}}, &why);
     mk_arena_done(&a);
-    rv = same ? 0 : society_as_operator(s, keep_appoint, &why);
     return rv == 0 ? 0
                    : mk_fault(reterr, rv, "the board's admins are not updated yet: %s", why.text);
 }
@@ -231,33 +221,20 @@ static int keep_until_revised(struct society_keeper *k, const struct society_loc
 
 /* --- warning ---------------------------------------------------------------------------------- */
 
-static const char *keep_warning_text(const struct society_node *s, struct mk_arena *a)
+static int keep_mail_warning(struct society_node *s, const char *text, struct mk_fault *reterr)
 {
-    return mk_arena_printf(a, "%s The founder reads it with `coalition society archive`.",
-                           warnings[s->keeper.warning].text);
-}
+    struct workspace_command c = {workspace_command_Post,
+                                  .u.post = {.author = s->o.key->peer,
+                                             .sent_ms = mk_wall_ms(s->o.loop),
+                                             .act.body = mk_str_bytes(mk_str_of(text))}};
+    struct mk_hosted workspace;
 
-static int keep_mail_warning(struct society_node *s, struct mk_network *net, struct mk_arena *a,
-                             struct mk_fault *reterr)
-{
-    struct workspace_command c = {workspace_command_Post};
-    struct workspace_letter *letter = &c.u.post;
-    struct mk_bond *bond;
-    struct mk_key key;
-    int rv = society_open_role(s, &bond, net, "workspace", a, reterr);
-
-    if (rv == 0)
-        rv = credentials_key_read(s->o.loop, &key,
-                                  mk_files_join(a, s->o.folder, MK_STR("operator.key")), reterr);
-    if (rv != 0)
-        return rv;
-    *letter =
-        (struct workspace_letter){.author = key.peer,
-                                  .sent_ms = mk_wall_ms(s->o.loop),
-                                  .act.body = mk_str_bytes(mk_str_of(keep_warning_text(s, a)))};
-    mk_sign_value(&workspace_letter_type, letter, WORKSPACE_LETTER_TAG, &s->keeper.workspace, &key);
-    mk_key_done(&key);
-    return keep_send(bond, &workspace_command_type, &c, a, reterr);
+    /* All hosts notice it, and one message is enough. */
+    if (!mk_hosted_state(s->o.node, &workspace, &s->keeper.workspace) || !workspace.leads)
+        return 0;
+    mk_sign_value(&workspace_letter_type, &c.u.post, WORKSPACE_LETTER_TAG, &s->keeper.workspace,
+                  s->o.key);
+    return society_send(s, SOCIETY_ROLE_WORKSPACE, &workspace_command_type, &c, reterr);
 }
 
 /* Each warning is sent once. A file remembers that across restarts. */
@@ -270,13 +247,16 @@ static int keep_warn(struct society_node *s, unsigned warning, struct mk_arena *
 
     if (mk_files_exists(s->o.loop, path, 0))
         return 0;
-    s->keeper.warning = warning;
     if ((s->keeper.warned & 1u << warning) == 0) {
-        rv = society_as_operator(s, keep_mail_warning, reterr);
+        const char *text =
+            mk_arena_printf(a, "%s A host's owner reads it with `coalition society archive`.",
+                            warnings[warning].text);
+
+        rv = keep_mail_warning(s, text, reterr);
         if (rv != 0)
             return rv;
         s->keeper.warned |= 1u << warning;
-        society_tell(s, "warning: %s", keep_warning_text(s, a));
+        society_tell(s, "warning: %s", text);
     }
     return mk_files_write(s->o.loop, path, 0, MK_BYTES("", 0), reterr);
 }
@@ -297,44 +277,58 @@ static bool keep_board_is_half_full(const struct society_local *l)
     return false;
 }
 
-static int keep_move_tasks(struct society_node *s, struct mk_network *net, struct mk_arena *a,
-                           struct mk_fault *reterr)
+/* Notes that a batch is archived. Other hosts get time to archive it too, since a quorum does not
+ * wait for them. Returns whether this host should now ask for its removal. */
+static bool keep_may_forget(struct society_node *s, struct society_batch *io,
+                            const struct mk_id *batch, struct mk_arena *a)
 {
-    struct board_command c = {board_command_Forget};
-    struct society_local l;
-    struct mk_bond *bond;
-    int rv = society_open_role(s, &bond, net, "board", a, reterr);
+    const uint64_t now_ns = mk_now(s->o.loop);
 
-    if (rv == 0)
-        rv = keep_look(s, &l, reterr);
-    if (rv == 0)
-        c.u.forget.tasks = keep_ask_board(&l, a).tasks;
-    for (size_t i = 0; rv == 0 && i < c.u.forget.tasks.n; i++)
-        rv = society_archive_task(&l, &c.u.forget.tasks.v[i], reterr);
-    return rv != 0 ? rv : keep_send(bond, &board_command_type, &c, a, reterr);
+    if (!mk_id_eq(batch, &io->digest))
+        *io = (struct society_batch){
+            *batch, now_ns + (membership_list_hosts(&s->view.list, a).n > 1 ? OTHERS_NS : 0)};
+    return now_ns >= io->due_ns && society_has_duties(s);
 }
 
-static int keep_move_artifacts(struct society_node *s, struct mk_network *net, struct mk_arena *a,
-                               struct mk_fault *reterr)
+static int keep_move_tasks(struct society_node *s, struct mk_arena *a, struct mk_fault *reterr)
 {
-    struct society_surplus surplus = {0};
+    struct society_batch *last = &s->keeper.tasks;
+    struct board_command c = {board_command_Forget};
     struct society_local l;
-    struct mk_bond *bond;
-    int rv = society_open_role(s, &bond, net, "workspace", a, reterr);
+    struct mk_id batch;
+    int rv = keep_look(s, &l, reterr);
 
-    if (rv == 0)
-        rv = keep_look(s, &l, reterr);
-    if (rv == 0)
-        surplus = society_surplus_artifacts(&l, &s->keeper.terms);
-    for (size_t i = 0; rv == 0 && i < surplus.n; i++) {
-        const struct workspace_command c = {workspace_command_Forget, .u.forget = surplus.v[i]};
+    if (rv != 0)
+        return rv;
+    c.u.forget.tasks = keep_ask_board(&l, a).tasks;
+    batch = mk_hash(mk_encode_in(a, &board_command_type, &c));
+    for (size_t i = 0; rv == 0 && !mk_id_eq(&batch, &last->digest) && i < c.u.forget.tasks.n; i++)
+        rv = society_archive_task(&l, &c.u.forget.tasks.v[i], reterr);
+    return rv == 0 && keep_may_forget(s, last, &batch, a) ? keep_send_board(s, &c, reterr) : rv;
+}
 
+static int keep_move_artifacts(struct society_node *s, struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct society_batch *last = &s->keeper.artifacts;
+    struct society_surplus surplus;
+    struct society_local l;
+    struct mk_id batch;
+    int rv = keep_look(s, &l, reterr);
+
+    if (rv != 0)
+        return rv;
+    surplus = society_surplus_artifacts(&l, &s->keeper.terms);
+    batch = mk_hash(MK_BYTES(surplus.v, surplus.n * sizeof *surplus.v));
+    for (size_t i = 0; rv == 0 && !mk_id_eq(&batch, &last->digest) && i < surplus.n; i++) {
+        mk_loop_turn(s->o.loop, 0); /* they may be large */
         rv = keep_look(s, &l, reterr);
         if (rv == 0)
-            rv = society_archive_artifact(&l, &c.u.forget.copy, reterr);
-        if (rv == 0)
-            rv = keep_send(bond, &workspace_command_type, &c, a, reterr);
+            rv = society_archive_artifact(&l, &surplus.v[i].copy, reterr);
     }
+    for (size_t i = 0; rv == 0 && i < surplus.n && keep_may_forget(s, last, &batch, a); i++)
+        rv = keep_send_workspace(
+            s, &(struct workspace_command){workspace_command_Forget, .u.forget = surplus.v[i]},
+            reterr);
     return rv;
 }
 
@@ -362,23 +356,23 @@ static int keep_make_room(struct society_node *s, const struct society_local *l,
     for (unsigned i = 0; rv == 0 && i < MK_COUNT(filling); i++)
         rv = filling[i] ? keep_warn(s, i, a, reterr) : 0;
     if (rv == 0 && surplus_tasks)
-        rv = society_as_operator(s, keep_move_tasks, reterr);
+        rv = keep_move_tasks(s, a, reterr);
     if (rv == 0 && artifacts.n > 0)
-        rv = society_as_operator(s, keep_move_artifacts, reterr);
-    if (rv != 0)
+        rv = keep_move_artifacts(s, a, reterr);
+    if (rv != 0 || artifacts.n > 0)
         s->keeper.artifacts_due_ns = 0;
     return rv;
 }
 
-static int keep_as_founder(struct society_node *s, const struct society_local *l,
-                           struct mk_fault *reterr)
+static int keep_once_revised(struct society_node *s, const struct society_local *l,
+                             struct mk_fault *reterr)
 {
     struct mk_arena a = {0};
     const struct board_surplus board = keep_ask_board(l, &a);
     const bool retains = board.retains && keep_workspace_retains(l, &a);
     struct mk_fault why;
-    const int rv = retains ? keep_make_room(s, l, board.tasks.n > 0, &a, &why)
-                           : society_as_operator(s, keep_retain, &why);
+    const int rv =
+        retains ? keep_make_room(s, l, board.tasks.n > 0, &a, &why) : keep_retain(s, &why);
 
     mk_arena_done(&a);
     if (rv == 0)
@@ -402,10 +396,10 @@ int society_keep_work(struct society_node *s, struct mk_fault *reterr)
         streams = society_archive_traces(&l, &k->traces, reterr);
     if (!keep_is_revised(&l))
         rv = keep_until_revised(k, &l, reterr);
-    else if (s->o.signer != NULL)
-        rv = keep_as_founder(s, &l, reterr);
+    else
+        rv = keep_once_revised(s, &l, reterr);
     if (rv == 0)
         rv = streams;
-    admins = s->o.signer != NULL ? keep_update_admins(s, rv == 0 ? reterr : NULL) : 0;
+    admins = society_has_duties(s) ? keep_update_admins(s, rv == 0 ? reterr : NULL) : 0;
     return rv != 0 ? rv : admins;
 }

@@ -1,8 +1,8 @@
 /* keep.h - what a host does so that the society loses no work (docs/reference/timers.md).
  *
- * The founder's host lifts the time limits of the board and the workspace. When a cap fills it
- * warns the members, writes the oldest history to its archive, and only then has it removed. Every
- * host archives the streams, and copies what the old rules may delete while an upgrade is
+ * The hosts lift the time limits of the board and the workspace. When a cap fills they warn the
+ * members. Each writes the oldest history to its own archive, and only then endorses its removal.
+ * They also archive the streams, and copy what the old rules may delete while an upgrade is
  * incomplete. Each step follows from the committees' state and the archive, so any of them may be
  * repeated. */
 #ifndef SOCIETY_KEEP_H
@@ -12,12 +12,19 @@
 
 struct society_node;
 
+/** What was last archived, and when its removal is due. */
+struct society_batch {
+    struct mk_id digest;
+    uint64_t due_ns;
+};
+
 struct society_keeper {
     struct mk_id board, workspace, names; /* deployments */
     struct workspace_content terms;
     struct society_stream_cursor mail, traces;
     uint64_t artifacts_index, artifacts_due_ns; /* they are examined when either has passed */
-    unsigned warning, warned; /* the one that is being sent; bits of those that were */
+    unsigned warned;                            /* a bit for each warning that was sent */
+    struct society_batch tasks, artifacts;
 
     /* While the old rules apply. */
     uint64_t copy_due_ns;

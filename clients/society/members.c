@@ -1,4 +1,4 @@
-/* members.c - `society members` and `society remove`, and a host's consent to a change of seats. */
+/* members.c - `society members` and `society remove`. */
 #include "internal.h"
 #include "web/json.h"
 
@@ -14,7 +14,7 @@ static json_t *members_row(struct mk_str name, bool host, const char *state,
                      peer != NULL ? json_string(MK_HEX(peer)) : json_null());
 }
 
-static json_t *members_host(const struct membership_host *h)
+json_t *society_host_row(const struct membership_host *h)
 {
     json_t *row = members_row(h->name, true,
                               !h->wanted  ? "leaving"
@@ -42,6 +42,8 @@ static json_t *members_record(const struct membership_record *x, uint64_t now_s)
                              : x->peer.some  ? x->until_s
                                              : x->expires_s;
 
+    if (x->admin && state == NULL)
+        json_object_set_new(row, "admin", json_true());
     if (until_s != 0)
         web_set_number(row, "until_s", until_s);
     return row;
@@ -82,12 +84,15 @@ static void members_print(struct coa_tool *t, const struct membership *m, json_t
         const json_t *row = json_array_get(rows, i);
         char date[MK_DATE_TEXT];
 
-        coa_tool_print(t, "%-*s  %-5s  %-9s  %-8.8s  %s", width, web_get_text(row, "name"),
+        coa_tool_print(t, "%-*s  %-5s  %-9s  %-8.8s  %s%s%s%s", width, web_get_text(row, "name"),
                        web_get_text(row, "role"), web_get_text(row, "state"),
                        web_get_text(row, "peer"),
                        web_has(row, "until_s") ? mk_date_text(web_get_number(row, "until_s"), date)
                        : web_has(row, "address") ? web_get_text(row, "address")
-                                                 : "-");
+                                                 : "-",
+                       json_is_true(json_object_get(row, "admin")) ? "  (admin)" : "",
+                       json_is_false(json_object_get(row, "votes")) ? "  (no vote)" : "",
+                       json_is_false(json_object_get(row, "answers")) ? "  (no answer)" : "");
     }
     coa_tool_print(t, "%s", "");
 }
@@ -100,10 +105,18 @@ static void members_list(struct coa_tool *t, const struct membership *m,
     const struct mk_str society = m->charter->coalition.config.instance_name;
     const uint64_t now_s = society_now_s(t->loop);
     json_t *rows = json_array();
+    struct society_availability availability;
+    struct mk_buf motions = {0};
     char why[MK_FAULT_MAX];
 
-    for (size_t i = 0; i < hosts.n; i++)
-        json_array_append_new(rows, members_host(&hosts.v[i]));
+    for (size_t i = 0; i < hosts.n; i++) {
+        const struct membership_record *x = membership_list_of(r, &hosts.v[i].peer);
+
+        json_array_append_new(rows, society_host_row(&hosts.v[i]));
+        if (x != NULL && x->admin)
+            json_object_set_new(json_array_get(rows, i), "admin", json_true());
+    }
+    availability = society_hosts_survey(t, rows, m, &hosts);
     for (size_t i = 0; r->v != NULL && i < r->n; i++) {
         const struct membership_record *x = &r->v[i];
 
@@ -114,14 +127,19 @@ static void members_list(struct coa_tool *t, const struct membership *m,
     if (m->state.status.standing != membership_standing_Member)
         coa_tool_note(t, "warning: %s", membership_explain(m, why));
     if (t->json) {
-        web_print(t, json_pack("{s:s%, s:s, s:s, s:o}", "society", society.p, society.n,
+        web_print(t, json_pack("{s:s%, s:s, s:s, s:o, s:i}", "society", society.p, society.n,
                                "fingerprint", MK_HEX(&m->charter->ids.coalition_id), "trust",
                                membership_charter_tolerates_liars(m->charter) ? "majority" : "all",
-                               "members", rows));
+                               "members", rows, "may_fail", society_may_fail(&availability)));
         return;
     }
     members_print(t, m, rows);
+    society_print_availability(t, &availability);
     members_print_trust(t, m, &hosts);
+    society_put_motions(&motions, r, m->folder, NULL);
+    if (motions.n > 0)
+        coa_tool_print(t, "\n%.*s", (int)motions.n - 1, mk_buf_text(&motions));
+    mk_buf_done(&motions);
     if (r->v == NULL)
         coa_tool_print(t, "This folder knows the hosts as of its last renewal. The agents are in "
                           "the map `names`.");
@@ -146,66 +164,9 @@ int society_members(struct coa_tool *t)
     return status;
 }
 
-/* --- another host's consent ------------------------------------------------------------------- */
-
-static int members_vote(struct coa_tool *t, const struct membership *m, const struct mk_peer *host,
-                        membership_motion_d motion)
-{
-    struct membership_list list = {0};
-    struct mk_fault skipped;
-    int status = society_list_stored(t, &list, m, &skipped);
-    const struct membership_record *x = membership_list_of(&list, host);
-
-    if (status == 0 && x != NULL)
-        status = society_change(
-            t, m, &list,
-            &(struct membership_action){membership_action_Vote, .u.vote = {x->id, motion}}, NULL);
-    membership_list_done(&list);
-    return status;
-}
-
-int society_agree(struct coa_tool *t, const struct membership *m, struct mk_str name, bool seat)
-{
-    const struct membership_hosts *hosts = &m->state.status.hosts;
-    const struct membership_host *h = hosts->v;
-    struct mk_fault fault;
-    int rv;
-
-    if (!door_path_exists(mk_files_join(&t->arena, m->folder, MK_STR("node.toml"))))
-        return coa_tool_error(
-            t, MK_EREFUSED,
-            "%s is an agent directory; ask the founder, or name your host's directory", m->folder);
-    while (h < hosts->v + hosts->n &&
-           !(h->name.n == name.n && strncasecmp(h->name.p, name.p, name.n) == 0))
-        h++;
-    if (h == hosts->v + hosts->n)
-        return coa_tool_error(t, MK_ENOTFOUND, "this host knows no host %s; %s", name.p,
-                              seat ? "the founder invites the host first, its owner accepts, and "
-                                     "your own host must be running to hear of it"
-                                   : "only the founder removes agents");
-    rv = members_vote(t, m, &h->peer,
-                      seat ? membership_motion_AddHost : membership_motion_RemoveHost);
-    if (rv != 0)
-        return rv;
-    mk_files_remove(t->loop, society_consent_path(&t->arena, m->folder, &h->peer, !seat), 0);
-    rv = mk_files_write(t->loop, society_consent_path(&t->arena, m->folder, &h->peer, seat), 0,
-                        mk_str_bytes(h->name), &fault);
-    if (rv == 0 && t->json)
-        web_print(t, members_host(h));
-    else if (rv == 0)
-        coa_tool_print(
-            t,
-            "You agree that %s (key %.16s, at %.*s) %s.\nThat happens once the founder "
-            "and a majority of the hosts agree; `coalition society members %s` shows it.",
-            name.p, MK_HEX(&h->peer), SOCIETY_STR(h->address),
-            seat ? "gets a seat" : "loses its seat", society_quote(&t->arena, m->folder));
-    return coa_tool_fail(t, rv, &fault);
-}
-
 /* --- removing --------------------------------------------------------------------------------- */
 
-static int members_not_found(struct coa_tool *t, const struct membership_list *l,
-                             struct mk_str name)
+int society_not_found(struct coa_tool *t, const struct membership_list *l, struct mk_str name)
 {
     return coa_tool_error(t, MK_ENOTFOUND, "there is no %s %s; %s",
                           coa_tool_has(t, "--host") ? "host" : "agent", name.p,
@@ -224,6 +185,9 @@ static int members_end(struct coa_tool *t, const struct membership *m,
     enum society_outcome outcome;
     int status;
 
+    if (x->approved && membership_charter_tolerates_liars(m->charter) &&
+        door_path_exists(mk_files_join(&t->arena, m->folder, MK_STR(SOCIETY_COPY))))
+        return society_vote(t, m, l, x, membership_motion_RemoveHost);
     if (x->approved)
         action = (struct membership_action){membership_action_Vote,
                                             .u.vote = {x->id, membership_motion_RemoveHost}};
@@ -265,7 +229,7 @@ static int members_remove(struct coa_tool *t, const struct membership *m, struct
     else if (status == 0 && agrees && (x == NULL || x->approved))
         status = society_agree(t, m, name, false);
     else if (status == 0)
-        status = x != NULL ? members_end(t, m, &list, x) : members_not_found(t, &list, name);
+        status = x != NULL ? members_end(t, m, &list, x) : society_not_found(t, &list, name);
     membership_list_done(&list);
     return status;
 }

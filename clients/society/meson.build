@@ -1,5 +1,6 @@
 organisms_src += files('confirm.c', 'evict.c', 'found.c', 'invitation.c', 'invite.c', 'join.c', 'members.c', 'node.c', 'records.c',
   'registrar.c', 'seats.c', 'service.c')
+organisms_src += files('consent.c', 'duty.c', 'hosts.c', 'names.c', 'rosters.c', 'votes.c')
 organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'surplus.c')
 organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py')}
 organisms_heavy += {'society_story': files('test/live_story.py')}

@@ -1,17 +1,12 @@
 /* node.c - see society.h. */
-#include "credentials/credentials.h"
-#include "door/calls/names.h"
 #include "internal.h"
 #include "trouble.h"
-
-#include <coalition/bind.h>
-#include <mosaik/collection.h>
 
 #include <stdio.h>
 
 #define ASK_MS 2000u /* hosts are few, and a change of seats waits for their answers */
 
-enum trouble { OF_RENEWAL, OF_RECORDS, OF_COMMITTEES, OF_EVICTION, OF_KEEPING };
+enum trouble { OF_RENEWAL, OF_RECORDS, OF_COMMITTEES, OF_EVICTION, OF_KEEPING, OF_FILES, OF_NAMES };
 
 void society_tell(struct society_node *s, const char *fmt, ...)
 {
@@ -33,122 +28,6 @@ static void node_trouble(struct society_node *s, enum trouble kind, const char *
         s->o.log(s->o.log_arg, &(struct mk_log_line){"society", .warning = true, .text = why});
 }
 
-int society_operator_open(struct society_node *s, struct mk_network **ret, struct mk_key *ret_key,
-                          struct mk_fault *reterr)
-{
-    struct mk_arena a = {0};
-    const int rv = credentials_key_read(
-        s->o.loop, ret_key, mk_files_join(&a, s->o.folder, MK_STR("operator.key")), reterr);
-
-    mk_arena_done(&a);
-    *ret = NULL;
-    return rv != 0
-               ? rv
-               : mk_network_open(s->o.loop, ret,
-                                 &(struct mk_network_options){.key = ret_key,
-                                                              .hints = &s->renewer.m.state.nearby,
-                                                              .n_hints = 1},
-                                 reterr);
-}
-
-/* A network cannot link to itself, so the operator writes. */
-int society_as_operator(struct society_node *s,
-                        int (*work)(struct society_node *s, struct mk_network *net,
-                                    struct mk_arena *a, struct mk_fault *reterr),
-                        struct mk_fault *reterr)
-{
-    const struct membership_request renew = {membership_request_Renew};
-    struct membership_call call = {0};
-    struct mk_arena a = {0};
-    struct mk_network *net;
-    struct mk_key key;
-    int rv = society_operator_open(s, &net, &key, reterr);
-
-    if (rv == 0 && membership_call_run(&call, &s->renewer.m, net, &renew, SOCIETY_WRITE_MS) != 0)
-        rv = mk_fault(reterr, call.status, "%s", call.fault.text);
-    if (rv == 0)
-        rv = mk_network_renew(net, call.granted.tickets.v, call.granted.tickets.n, reterr);
-    if (rv == 0)
-        rv = work(s, net, &a, reterr);
-    membership_call_done(&call);
-    mk_network_close(net);
-    mk_key_done(&key);
-    mk_arena_done(&a);
-    return rv;
-}
-
-int society_open_role(struct society_node *s, struct mk_bond **ret, struct mk_network *net,
-                      const char *role, struct mk_arena *a, struct mk_fault *reterr)
-{
-    struct coa_disk_loader files = coa_disk_loader(s->o.loop);
-    struct coa_coalition_file f = {0};
-    struct coa_component component;
-    int rv = coa_file_open(&f, mk_files_join(a, s->o.folder, MK_STR(MEMBERSHIP_COALITION)),
-                           &files.base.loader, reterr);
-
-    *ret = NULL;
-    if (rv == 0)
-        rv = coa_file_component(&component, &f, role, a, reterr);
-    if (rv == 0)
-        rv = mk_bond_open(net, ret, &component.reference, reterr);
-    coa_coalition_file_done(&f);
-    return rv != 0 ? rv : mk_bond_wait(*ret, SOCIETY_WRITE_MS, reterr);
-}
-
-/* --- the map `names` -------------------------------------------------------------------------- */
-
-/* Of each name its latest key. A member that has gone keeps its entry, since its tasks and mail
- * stay. */
-static struct mk_op node_names(const struct membership_list *r, struct mk_arena *a)
-{
-    struct mk_op_entry *v = mk_arena_take(a, (r->n + 1) * sizeof *v);
-    size_t n = 0;
-
-    for (const struct membership_record *x = r->v; x < r->v + r->n; x++) {
-        if (!x->host && x->peer.some && membership_list_named(r, x->name, false) == x)
-            v[n++] = (struct mk_op_entry){mk_encode_in(a, &mk_text_type, &x->name),
-                                          mk_encode_in(a, &mk_peer_type, &x->peer.v)};
-    }
-    return (struct mk_op){mk_op_Extend, .u.extend = {{v, n}}};
-}
-
-static struct mk_id node_names_hash(const struct mk_op *op, struct mk_arena *a)
-{
-    return mk_hash(mk_encode_in(a, &mk_op_type, op));
-}
-
-static int node_put_names(struct society_node *s, struct mk_network *net, struct mk_arena *a,
-                          struct mk_fault *reterr)
-{
-    const struct mk_op op = node_names(&s->view.list, a);
-    struct mk_written written;
-    struct mk_bond *bond;
-    int rv = society_open_role(s, &bond, net, SOCIETY_NAMES, a, reterr);
-
-    if (rv == 0)
-        rv = mk_collection_write_wait(bond, &door_names_spec, &op, MK_STEP_CERTIFIED,
-                                      SOCIETY_WRITE_MS, &written, reterr);
-    if (rv == 0)
-        s->names = node_names_hash(&op, a);
-    return rv;
-}
-
-static int node_write_names(struct society_node *s, struct mk_fault *reterr)
-{
-    struct mk_arena a = {0};
-    const struct mk_op op = node_names(&s->view.list, &a);
-    const struct mk_id hash = node_names_hash(&op, &a);
-    struct mk_fault why;
-    int rv = 0;
-
-    if (op.u.extend.entries.n > 0 && !mk_id_eq(&hash, &s->names))
-        rv = society_as_operator(s, node_put_names, &why);
-    mk_arena_done(&a);
-    return rv == 0 ? 0 : mk_fault(reterr, rv, "the map `names` is not written yet: %s", why.text);
-}
-
-/* --- life cycle ------------------------------------------------------------------------------- */
-
 static void node_asked_cb(struct membership_renewer *r)
 {
     struct society_node *s = mk_container_of(r, struct society_node, renewer);
@@ -163,7 +42,7 @@ static void node_asked_cb(struct membership_renewer *r)
     node_trouble(s, OF_RENEWAL, fault.text[0] != '\0' ? fault.text : NULL);
     if (r->call.granted.tickets.n > 0)
         mk_network_renew(r->net, r->m.tickets, r->m.n_tickets, NULL);
-    if (s->o.signer == NULL && r->call.status == 0)
+    if (s->o.signer == NULL && !s->view.replicated && r->call.status == 0)
         society_seats_sign(s, &r->call.answer.proposals);
 }
 
@@ -224,6 +103,7 @@ int society_node_open(struct society_node **ret, const struct society_node_optio
         rv = society_view_open(s, reterr);
     if (o->signer == NULL)
         society_tell(s, "This host is ready once it has its seat and reaches the others.");
+    society_rosters_configure(s);
     s->timer.cb = node_timer_cb;
     mk_timer_start(o->loop, &s->timer, 0);
     return rv;
@@ -245,6 +125,9 @@ static void node_greet(struct society_node *s)
                  "ready: this host serves the society %.*s. Ctrl-C stops it, and it goes on "
                  "where it was.",
                  SOCIETY_STR(name));
+    if (s->o.signer == NULL && s->view.from_log && !s->view.by_quorum)
+        society_tell(s,
+                     "It keeps a copy of everything, and gets a vote together with a third host.");
     if (s->o.signer != NULL)
         society_tell(s,
                      "Next, in another terminal:\n"
@@ -263,19 +146,18 @@ void society_node_work(struct society_node *s, struct mk_buf *news)
     if (!society_node_is_due(s))
         return;
     s->due = false;
+    society_rosters_configure(s);
+    node_trouble(s, OF_COMMITTEES, society_rosters_work(s, &fault) != 0 ? fault.text : NULL);
     ready = mk_node_ready(s->o.node, NULL);
     if (ready && !s->ready)
         society_view_import(s, NULL);
     if (ready)
         node_trouble(s, OF_KEEPING, society_keep_work(s, &fault) != 0 ? fault.text : NULL);
-    if (ready && s->o.signer != NULL) {
-        const int rv = node_write_names(s, &fault);
-
-        node_trouble(s, OF_COMMITTEES,
-                     society_seats_work(s, &fault) != 0 || rv != 0 ? fault.text : NULL);
+    if (ready && society_has_duties(s)) {
+        node_trouble(s, OF_FILES, society_seats_work(s, &fault) != 0 ? fault.text : NULL);
+        node_trouble(s, OF_NAMES, society_names_work(s, &fault) != 0 ? fault.text : NULL);
         node_trouble(s, OF_EVICTION, society_evict_work(s, &fault) != 0 ? fault.text : NULL);
-    } else if (ready && s->view.by_quorum) {
-        node_trouble(s, OF_COMMITTEES, society_seats_work(s, &fault) != 0 ? fault.text : NULL);
+        society_tell_motions(s);
     }
     if (ready && !s->ready)
         node_greet(s);

@@ -114,6 +114,9 @@ static const char *const host_help[] = {
 static const char *const remove_help[] = {"--reason: The reason, which the removed agent sees",
                                           "--host: Remove the host of that name, not the agent",
                                           HELP_TIMEOUT, NULL};
+static const char *const admin_help[] = {"--host: NAME is a host, not an agent",
+                                         "--remove: Vote to take the role away instead",
+                                         HELP_TIMEOUT, NULL};
 static const char *const join_help[] = {
     "-o: The agent directory to create (default: the agent's name); an existing one from `agent "
     "new` keeps its key and mandate",
@@ -134,15 +137,19 @@ static const struct coa_command commands[] = {
      "DIR --name NAME [--days N] [--expires DURATION] [--mandate FILE] [-o FILE | --extend]",
      "Write an invitation that one agent can use.", "name, file, fingerprint, expires_s, until_s",
      society_invite, invite_help, true},
-    {"society members", "DIR", "List the members and hosts, and whom you must trust.",
-     "society, fingerprint, trust, members", society_members, NULL, true},
+    {"society members", "DIR", "List the members, which hosts answer, and whom you must trust.",
+     "society, fingerprint, trust, members, may_fail", society_members, NULL, true},
     {"society remove", "DIR NAME [--reason TEXT] [--host] [--timeout S]",
      "Remove a member or a host, or withdraw an invitation.", NULL, society_remove, remove_help,
      true},
     {"society add-host", "DIR --name NAME [--expires DURATION] [-o FILE]",
      "Invite another owner to host this society.\n"
-     "On a host other than the founder's, this approves a host that the founder has proposed.",
+     "If NAME has already accepted an invitation, this votes for its seat.",
      "name, file, fingerprint, expires_s, until_s", society_add_host, add_host_help, true},
+    {"society admin", "DIR NAME [--host] [--remove] [--timeout S]",
+     "Vote to make a member an admin, who invites and removes agents.\n"
+     "DIR is your host's directory. A majority of the voting hosts decides.",
+     "name, decided", society_admin, admin_help, true},
     {"society host",
      "INVITATION --at HOST [--listen ADDR] [-o DIR] [--yes] [--expect HEX] [--timeout S]",
      "Accept an invitation to host a society.\n"

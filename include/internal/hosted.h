@@ -10,8 +10,9 @@ struct mk_hosted {
     const struct mk_surfaces *surfaces;
     const struct mk_roster *roster;
     struct mk_trust trust;
+    bool leads;
 };
-/** False: the node runs no founded member of that deployment. */
+/** False: the node runs no founded member or standby of that deployment. */
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment);
 
 /** The certified roster change that led to an epoch; lent as above, and from a. */
@@ -21,6 +22,17 @@ bool mk_hosted_change(struct mk_node *n, struct mk_roster_change *ret,
  * MK_ENOTFOUND: it is not on the roster. */
 int mk_hosted_submit(struct mk_node *n, struct mk_exec *x, const struct mk_id *deployment,
                      struct mk_bytes command);
+
+/** Proposes the next roster through that member. 0: it is on its way. Asking again does no harm. */
+int mk_hosted_propose(struct mk_node *n, const struct mk_roster *next,
+                      struct mk_peer_signatures signatures, struct mk_fault *reterr);
+/** On the leader, these peers get the log without a vote. A standby lists itself. */
+void mk_hosted_set_standby(struct mk_node *n, const struct mk_id *deployment,
+                           const struct mk_peer *peers, size_t count);
+/** Until the node closes, that member refuses the requests that only the operator's key permits. */
+void mk_hosted_ignore_operator(struct mk_node *n, const struct mk_id *deployment);
+/** Is there a link to the peer that answers pings? */
+bool mk_network_reaches(struct mk_network *n, const struct mk_peer *peer);
 
 struct mk_hosted_watch;
 /** Calls cb whenever that member may have applied something. NULL if the node has no such member.

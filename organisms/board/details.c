@@ -15,7 +15,7 @@ static bool details_sender_is_admin(const struct board_machine *b, const struct 
     struct mk_bytes value;
 
     /* Where silence accepts nothing, somebody must be able to answer for an author who has left. */
-    if (b->keeping.retention.retains && mk_apply_is_operator(a, mk_apply_sender(a)))
+    if (b->keeping.retention.retains && board_sent_by_operator(b, a))
         return true;
     return board_has_details(b) && mk_map_get(mk_apply_surfaces(a), BOARD_ADMINS,
                                               MK_ID_BYTES(mk_apply_sender(a)), &value) == 0;
@@ -34,16 +34,13 @@ bool board_may_manage(const struct board_machine *b, const struct mk_apply *a,
             !works_on_it);
 }
 
-int board_appoint(struct mk_apply *a, struct board_admins admins)
+void board_appoint(struct mk_apply *a, struct board_admins admins)
 {
     bool changed;
 
-    if (!mk_apply_is_operator(a, mk_apply_sender(a)))
-        return mk_refuse(a, "operator: only the board's operator appoints admins");
     mk_map_clear(a, BOARD_ADMINS, &changed);
     for (size_t i = 0; i < admins.n; i++)
         mk_apply_set(a, BOARD_ADMINS, &admins.v[i], &(bool){true});
-    return 0;
 }
 
 /* --- texts ------------------------------------------------------------------------------------ */

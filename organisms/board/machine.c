@@ -377,9 +377,9 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
     board_history_adopt(b, a);
 }
 
-#define REVISION_3_TABLES(b)                                  \
-    {                                                         \
-        &(b)->details, &(b)->links, &(b)->recent, &(b)->ended \
+#define REVISION_3_TABLES(b)                                                      \
+    {                                                                             \
+        &(b)->details, &(b)->links, &(b)->recent, &(b)->ended, &(b)->endorsements \
     }
 
 /* The state of revision 3 comes first, then that of 2, and then that of the earlier ones. */
@@ -464,6 +464,7 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
     society_machine_table(&b->base, &b->cards, &board_card_type, sizeof(struct mk_id));
     society_machine_table(&b->base, &b->edges, &board_edge_type, COA_KEY_SIZE(board_edge, task));
     society_machine_table(&b->base, &b->submissions, &board_submit_type, sizeof(struct mk_id));
+    b->endorsements = society_endorsements();
     b->details = (struct coa_table){&board_detail_type, sizeof(struct mk_id)};
     b->links = (struct coa_table){&board_edge_type, COA_KEY_SIZE(board_edge, task)};
     b->recent = b->ended = (struct coa_table){&mk_id_type, sizeof(struct mk_id)};

@@ -5,7 +5,7 @@
  * not, the caps fill and posts are refused. Work that was posted can always be finished. */
 #include "board/state.h"
 
-#define REMEDY "run the founder's host, which archives old tasks"
+#define REMEDY "run the society's hosts, which archive old tasks"
 #define CANCELLED_MAX 4096u /* their cards are in `backlog`, which every list reads */
 #define SURPLUS_MAX 64u     /* tasks of one answer */
 
@@ -38,14 +38,12 @@ int board_check_retained_room(const struct board_machine *b, struct mk_apply *a)
     return 0;
 }
 
-int board_retain(struct board_machine *b, struct mk_apply *a)
+void board_retain(struct board_machine *b, struct mk_apply *a)
 {
     struct board_entry *next;
 
-    if (!mk_apply_is_operator(a, mk_apply_sender(a)))
-        return mk_refuse(a, "operator: only the board's operator lifts its time limits");
     if (b->keeping.retention.retains)
-        return 0;
+        return;
     b->keeping.retention = (struct society_retention){.retains = true};
     board_postpone_reviews(b, a, SOCIETY_CENTURY_MS);
     for (struct board_entry *e = coa_table_oldest(&b->parked); e != NULL; e = next) {
@@ -55,14 +53,11 @@ int board_retain(struct board_machine *b, struct mk_apply *a)
         if (card->last.some && card->last.v.cause.tag == board_cause_Expired)
             board_publish(b, a, board_reopen(b, a, e, MK_STR("")));
     }
-    return 0;
 }
 
 /* The cards of done tasks link to older ones, so only the oldest can go. */
-int board_forget(struct board_machine *b, struct mk_apply *a, struct board_batch tasks)
+void board_forget(struct board_machine *b, struct mk_apply *a, struct board_batch tasks)
 {
-    if (!mk_apply_is_operator(a, mk_apply_sender(a)))
-        return mk_refuse(a, "operator: only the board's operator removes tasks");
     for (size_t i = 0; i < tasks.n; i++) {
         const struct board_entry *cancelled = coa_table_find(&b->cancelled, &tasks.v[i]);
         const struct board_entry *done = coa_table_oldest(&b->done);
@@ -72,7 +67,6 @@ int board_forget(struct board_machine *b, struct mk_apply *a, struct board_batch
         else if (done != NULL && mk_id_eq(&done->id, &tasks.v[i]))
             board_forget_task(b, a, &b->done, done);
     }
-    return 0;
 }
 
 /* --- which tasks should go -------------------------------------------------------------------- */

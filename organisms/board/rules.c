@@ -227,9 +227,10 @@ static int rules_check_marks(const struct board_machine *b, struct mk_apply *a)
     return mk_refuse(a, "full: the board takes %u marks in a half_life", SOCIETY_KEYS_MAX);
 }
 
-static int rules_check_may_cancel(struct mk_apply *a, const struct mk_peer *author)
+static int rules_check_may_cancel(const struct board_machine *b, struct mk_apply *a,
+                                  const struct mk_peer *author)
 {
-    if (mk_peer_eq(author, mk_apply_sender(a)) || mk_apply_is_operator(a, mk_apply_sender(a)))
+    if (mk_peer_eq(author, mk_apply_sender(a)) || board_sent_by_operator(b, a))
         return 0;
     return mk_refuse(a, "author: only a task's author and the operator may cancel it");
 }
@@ -403,9 +404,9 @@ static int rules_review(struct board_machine *b, struct mk_apply *a, struct boar
 static int rules_cancel(struct board_machine *b, struct mk_apply *a, struct board_entry *e,
                         struct mk_str reason)
 {
-    if (!board_may_manage(b, a, e) && !mk_apply_is_operator(a, mk_apply_sender(a)))
+    if (!board_may_manage(b, a, e) && !board_sent_by_operator(b, a))
         return board_has_details(b) ? rules_refuse_verdict(b, a)
-                                    : rules_check_may_cancel(a, &e->task.author);
+                                    : rules_check_may_cancel(b, a, &e->task.author);
     if (e->task.state.tag == board_state_Done)
         return rules_refuse_state(b, a, e);
     if (coa_table_find(&b->cancelled, e) == NULL)
@@ -419,32 +420,13 @@ static int rules_cancel_all(struct board_machine *b, struct mk_apply *a,
     struct coa_range own = coa_table_range(&b->authors, &all->author, sizeof all->author);
     uint32_t n = (uint32_t)mk_min(own.end - own.first, BOARD_BATCH_MAX);
 
-    if (rules_check_may_cancel(a, &all->author) != 0)
+    if (rules_check_may_cancel(b, a, &all->author) != 0)
         return MK_EREFUSED;
     for (uint32_t i = 0; i < n; i++) {
         const struct board_touch *first = coa_table_at(&b->authors, own.first);
 
         board_cancel(b, a, board_find(b, &first->task), all->reason);
     }
-    mk_apply_answer(a, &mk_u32_type, &n);
-    return 0;
-}
-
-static int rules_evict(struct board_machine *b, struct mk_apply *a, const struct board_evict *evict)
-{
-    struct coa_range own = coa_table_range(&b->holds, &evict->worker, sizeof evict->worker);
-    uint32_t n = (uint32_t)mk_min(own.end - own.first, BOARD_BATCH_MAX);
-
-    if (!mk_apply_is_operator(a, mk_apply_sender(a)))
-        return mk_refuse(a, "operator: only the board's operator evicts");
-    for (uint32_t i = 0; i < n; i++) {
-        const struct board_touch *first = coa_table_at(&b->holds, own.first);
-        struct board_entry *e = board_find(b, &first->task);
-
-        board_take_back(b, a, e, evict->reason);
-        board_publish(b, a, e);
-    }
-    n += board_unassign(b, a, &evict->worker, BOARD_BATCH_MAX - n);
     mk_apply_answer(a, &mk_u32_type, &n);
     return 0;
 }
@@ -652,18 +634,10 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
 {
     if (c->tag == board_command_CancelAll)
         return rules_cancel_all(b, a, &c->u.cancel_all);
-    if (c->tag == board_command_Evict)
-        return rules_evict(b, a, &c->u.evict);
-    if (c->tag == board_command_Retain)
-        return board_retain(b, a);
-    if (c->tag == board_command_Forget)
-        return board_forget(b, a, c->u.forget.tasks);
     if (c->tag == board_command_Update)
         return rules_update(b, a, &c->u.update);
     if (c->tag == board_command_Import)
         return board_import(b, a, c->u.import.items);
-    if (c->tag == board_command_Appoint)
-        return board_appoint(a, c->u.appoint.admins);
     return rules_on_task(b, a, c);
 }
 
@@ -675,7 +649,8 @@ int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes comman
     const struct board_command *c =
         mk_apply_command_until(a, &board_command_type, last_by_revision[m->revision], command);
 
-    if (c == NULL || rules_run(b, a, c) != 0)
+    if (c == NULL ||
+        (board_needs_operator(c) ? board_operate(b, a, c, command) : rules_run(b, a, c)) != 0)
         return MK_EREFUSED;
     board_sweep(b, a);
     b->progress.wake_ms = b->progress.now_ms + BOARD_STEP_MS;

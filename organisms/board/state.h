@@ -8,6 +8,7 @@
  *   cards.c      the cards, and how tasks wait for each other
  *   retention.c  the caps, and what is forgotten when
  *   retain.c     the same once the operator has lifted the time limits
+ *   operate.c    the operator's commands, which the members may send too
  *   details.c    what a task has besides its card, and who may change it
  *   links.c      blockers and parents as a graph without cycles
  *   timeline.c   each task's history
@@ -19,6 +20,7 @@
 #define ORGANISMS_BOARD_STATE_H
 
 #include "board/board.h"
+#include "society/endorse.h"
 #include "society/observer.h"
 #include "society/retention.h"
 
@@ -102,6 +104,7 @@ struct board_machine {
     struct board_keeping keeping; /* revision 2 */
 
     /* Revision 3. */
+    struct coa_table endorsements;
     struct coa_table details; /* as the map */
     struct coa_table links;   /* of board_edge: every `after`, whether or not it is done */
     struct coa_table recent;  /* of mk_id: tasks dated within the last BOARD_STEP_MS */
@@ -266,8 +269,8 @@ void board_retained_caps(const struct board_machine *b, struct mk_caps *io);
 /** Refuses a new task while one of those caps is full. */
 int board_check_retained_room(const struct board_machine *b, struct mk_apply *a);
 /** The commands Retain and Forget, and the query Surplus. */
-int board_retain(struct board_machine *b, struct mk_apply *a);
-int board_forget(struct board_machine *b, struct mk_apply *a, struct board_batch tasks);
+void board_retain(struct board_machine *b, struct mk_apply *a);
+void board_forget(struct board_machine *b, struct mk_apply *a, struct board_batch tasks);
 void board_surplus(const struct board_machine *b, const struct mk_surfaces *s,
                    struct mk_buf *answer);
 
@@ -316,13 +319,21 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
 uint32_t board_unassign(struct board_machine *b, struct mk_apply *a, const struct mk_peer *peer,
                         uint32_t limit);
 
+/* operate.c */
+
+bool board_needs_operator(const struct board_command *c);
+bool board_sent_by_operator(const struct board_machine *b, const struct mk_apply *a);
+/** Applies or endorses c, whose encoding is `command`. */
+int board_operate(struct board_machine *b, struct mk_apply *a, const struct board_command *c,
+                  struct mk_bytes command);
+
 /* details.c */
 /** NULL: there is no such task, or revision 3 is not in force. */
 struct board_detail *board_detail_of(const struct board_machine *b, const struct mk_id *task);
 /** May the sender edit, review, cancel and reopen the task? */
 bool board_may_manage(const struct board_machine *b, const struct mk_apply *a,
                       const struct board_entry *e);
-int board_appoint(struct mk_apply *a, struct board_admins admins);
+void board_appoint(struct mk_apply *a, struct board_admins admins);
 /** A task's whole text, or nothing; lent until the next change. Setting NULL removes it. */
 struct mk_bytes board_text_of(const struct mk_surfaces *s, const struct mk_id *task);
 void board_text_set(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,

@@ -38,14 +38,32 @@ static int machine_answer(struct mk_apply *a, unsigned surface, int rv)
     return rv;
 }
 
-static int machine_evict(struct workspace_machine *w, struct mk_apply *a, const struct mk_peer *key,
-                         bool artifacts)
+/* The operator's commands, which the members may send too (society/endorse.h). */
+static int machine_operate(struct workspace_machine *w, struct mk_apply *a,
+                           const struct workspace_command *c, struct mk_bytes command)
 {
-    if (!mk_apply_is_operator(a, mk_apply_sender(a)))
-        return mk_refuse(a, "operator: only the workspace's operator evicts");
-    workspace_expire_holds(w, a, key);
-    if (artifacts)
-        workspace_expire_artifacts(w, a, key);
+    const bool revised = w->base.machine.revision >= WORKSPACE_MEMBERS_SINCE;
+    const bool by_operator = society_sent_by_operator(a, revised && w->retention.retains);
+    const bool members_may =
+        revised && (w->retention.retains || c->tag == workspace_command_Retain);
+
+    if (!by_operator && !(members_may && society_sent_by_member(a)))
+        return mk_refuse(a, "operator: only %s %s",
+                         mk_apply_is_operator(a, mk_apply_sender(a)) ? "a quorum of the hosts"
+                                                                     : "the workspace's operator",
+                         c->tag == workspace_command_Retain   ? "lifts its time limit"
+                         : c->tag == workspace_command_Forget ? "removes another's artifact"
+                                                              : "evicts");
+    if (!by_operator && !society_endorse(&w->endorsements, a, command))
+        return 0;
+    society_endorsements_spend(&w->endorsements, a, command);
+    if (c->tag == workspace_command_Retain)
+        return workspace_retain(w, a);
+    if (c->tag == workspace_command_Forget)
+        return workspace_forget(w, a, &c->u.forget);
+    workspace_expire_holds(w, a, &c->u.evict.key); /* EndHolds has the same type */
+    if (c->tag == workspace_command_Evict)
+        workspace_expire_artifacts(w, a, &c->u.evict.key);
     return 0;
 }
 
@@ -76,14 +94,11 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
         return machine_answer(a, WORKSPACE_ARTIFACTS,
                               workspace_finish(w, a, &c->u.finish.artifact));
     case workspace_command_Evict:
-    case workspace_command_EndHolds: /* the two have one type */
-        return machine_answer(
-            a, WORKSPACE_HOLDS,
-            machine_evict(w, a, &c->u.evict.key, c->tag == workspace_command_Evict));
+    case workspace_command_EndHolds:
+        return machine_answer(a, WORKSPACE_HOLDS, machine_operate(w, a, c, command));
     case workspace_command_Retain:
-        return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_retain(w, a));
     case workspace_command_Forget:
-        return machine_answer(a, WORKSPACE_ARTIFACTS, workspace_forget(w, a, &c->u.forget));
+        return machine_answer(a, WORKSPACE_ARTIFACTS, machine_operate(w, a, c, command));
     case workspace_command_ImportMembers:
         return machine_answer(a, WORKSPACE_MEMBERS,
                               workspace_import_members(a, &c->u.import_members.records));
@@ -139,6 +154,32 @@ static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s
     mk_caps_put(io, workspace_bytes_cap(workspace_machine_of(m)));
 }
 
+static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
+{
+    if (m->revision >= WORKSPACE_MEMBERS_SINCE)
+        coa_table_save(&workspace_machine_of(m)->endorsements, out);
+    society_machine_snapshot(m, out);
+}
+
+static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr)
+{
+    struct coa_table *endorsements = &workspace_machine_of(m)->endorsements;
+    struct mk_reader in = {snapshot.p, snapshot.n};
+
+    coa_table_clear(endorsements);
+    if (m->revision >= WORKSPACE_MEMBERS_SINCE)
+        coa_table_load(endorsements, &in);
+    if (in.failed)
+        return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of workspace is damaged");
+    return society_machine_restore(m, MK_BYTES(in.p, in.n), reterr);
+}
+
+static void machine_free(struct mk_machine *m)
+{
+    coa_table_clear(&workspace_machine_of(m)->endorsements);
+    society_machine_free(m);
+}
+
 int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
                            struct mk_fault *reterr)
 {
@@ -148,11 +189,11 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                               .n_surfaces = WORKSPACE_SURFACES,
                                               .apply = machine_apply,
                                               .query = workspace_query,
-                                              .snapshot = society_machine_snapshot,
-                                              .restore = society_machine_restore,
+                                              .snapshot = machine_snapshot,
+                                              .restore = machine_restore,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
-                                              .free = society_machine_free,
+                                              .free = machine_free,
                                               .revision = 2,
                                               .revised = machine_revised,
                                               .caps = machine_caps};
@@ -165,6 +206,7 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
     society_machine_table(&w->base, &w->posted, &workspace_posted_type, sizeof(struct mk_id));
     society_machine_table(&w->base, &w->authors, &workspace_author_type, sizeof(struct mk_peer));
     society_machine_since(&w->base, 1, &society_retention_type, &w->retention);
+    w->endorsements = society_endorsements();
     *ret = &w->base.machine;
     return 0;
 }

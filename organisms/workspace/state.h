@@ -3,6 +3,7 @@
 #ifndef ORGANISMS_WORKSPACE_STATE_H
 #define ORGANISMS_WORKSPACE_STATE_H
 
+#include "society/endorse.h"
 #include "society/machine.h"
 #include "society/retention.h"
 #include "workspace/workspace.h"
@@ -32,6 +33,7 @@ struct workspace_machine {
     struct workspace_totals totals;
     struct coa_table posted, authors;
     struct society_retention retention; /* revision 1 */
+    struct coa_table endorsements;      /* revision 2 */
 };
 
 static inline struct workspace_machine *workspace_machine_of(const struct mk_machine *m)

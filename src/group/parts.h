@@ -85,7 +85,9 @@ struct mk_lineage_part {
 
 /** The leader's work on a roster change before it is logged. */
 struct mk_prepare_part {
-    struct mk_prepared *change; /* NULL: none */
+    struct mk_prepared *change;            /* NULL: none */
+    struct mk_peer standby[MK_ROSTER_MAX]; /* roster/standby.h */
+    size_t n_standby;
 };
 
 /** Signing a change of the roster. */
@@ -159,8 +161,9 @@ struct mk_level_part {
 
 /** Handing over the lead. */
 struct mk_operate_part {
-    bool tick_reached;   /* that of a retirement at a tick; not replicated */
-    uint64_t yielded_ns; /* when a leader whose disk hangs last did */
+    bool ignores_operator; /* mk_hosted_ignore_operator() */
+    bool tick_reached;     /* that of a retirement at a tick; not replicated */
+    uint64_t yielded_ns;   /* when a leader whose disk hangs last did */
 };
 
 /** Where the lead should be. */

@@ -1,6 +1,7 @@
 /* What a group says about itself: numbers, members, and in words what it waits for. */
 #include "group/group_int.h"
 #include "group/roster/prepare.h"
+#include "group/roster/standby.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
 #include "group/readers/serve.h"
@@ -161,6 +162,10 @@ static void status_why_not(const struct mk_group *g, char out[256])
         mk_roster_has(mk_reseat_newest(g), mk_net_self(g->net))) {
         snprintf(out, 256, "this member is on the roster of epoch %llu, and waits for a leader",
                  (unsigned long long)mk_reseat_epoch(g));
+        return;
+    }
+    if (g->life.state == MK_GROUP_OUTSIDE && mk_standby_names(g, mk_net_self(g->net))) {
+        snprintf(out, 256, "this member keeps a copy of the log, and has no vote");
         return;
     }
     if (g->life.state == MK_GROUP_OUTSIDE && !status_is_before_own_roster(g)) {

@@ -36,7 +36,7 @@ bool mk_group_is_operator(const struct mk_group *g, const struct mk_peer *peer)
 {
     const struct mk_opt_peer present = mk_group_operator(g);
 
-    return present.some && mk_peer_eq(&present.v, peer);
+    return present.some && mk_peer_eq(&present.v, peer) && !g->operate.ignores_operator;
 }
 
 /* A peer of the newest roster that has no conversation with us; NULL: none. */

@@ -18,6 +18,8 @@ int mk_group_hand_over(struct mk_group *g, const struct mk_handover *h, struct m
 
     if (rv != 0)
         return rv;
+    if (g->operate.ignores_operator)
+        return mk_fault(reterr, MK_EREFUSED, "handover: the committee has no operator any more");
     if (mk_group_leads(g))
         mk_level_propose(g, &(struct mk_logged){.tag = mk_logged_Handover, .u.handover = *h});
     else if (leader == NULL || !mk_member_send(leader, &msg))

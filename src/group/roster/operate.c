@@ -5,6 +5,7 @@
  * is the present one. Asking twice does no harm. */
 #include "group/group_int.h"
 #include "group/roster/prepare.h"
+#include "group/roster/standby.h"
 #include "group/byzantine/seals.h"
 #include "state/retirement.h"
 
@@ -201,7 +202,8 @@ bool mk_group_settled(const struct mk_group *g)
         mk_state_founding(g->st) == NULL || mk_consensus_changing(g->drive.raft) != 0)
         return false;
     c = mk_consensus_configuration(g->drive.raft);
-    if (c->n != g->reseat.roster.peers.n || mk_configuration_voters(c) != c->n)
+    if (c->n != g->reseat.roster.peers.n + mk_standby_count(g) ||
+        mk_configuration_voters(c) != g->reseat.roster.peers.n)
         return false;
     for (size_t i = 0; i < g->reseat.roster.peers.n; i++)
         if (mk_configuration_find(c, mk_state_seat(g->st, &g->reseat.roster.peers.v[i])) == NULL)

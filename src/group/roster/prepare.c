@@ -14,6 +14,7 @@
  * Failure modes: the leader changes, or a new peer or a quorum stays away for ABSENT_MS. The change
  * is then dropped, and reseat.c removes its learners. A requester that still waits asks again. */
 #include "group/roster/prepare.h"
+#include "group/roster/standby.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
 
@@ -52,7 +53,8 @@ static void prepare_drop(struct mk_group *g)
 
 bool mk_prepare_names(const struct mk_group *g, const struct mk_peer *peer)
 {
-    return g->prepare.change != NULL && mk_roster_has(&g->prepare.change->proposal.roster, peer);
+    return mk_standby_names(g, peer) ||
+           (g->prepare.change != NULL && mk_roster_has(&g->prepare.change->proposal.roster, peer));
 }
 
 /* --- whether it can finish -------------------------------------------------------------------- */

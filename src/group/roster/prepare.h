@@ -12,7 +12,7 @@ int mk_prepare_begin(struct mk_group *g, const struct mk_proposal *p, struct mk_
 bool mk_prepare_is_cancel(const struct mk_group *g, const struct mk_proposal *p);
 /** 0; MK_EREFUSED: the change is in the log already. */
 int mk_prepare_cancel(struct mk_group *g, struct mk_fault *reterr);
-/** Is the peer on the roster that is being prepared? */
+/** Is the peer on the roster that is being prepared, or on standby for one? */
 bool mk_prepare_names(const struct mk_group *g, const struct mk_peer *peer);
 /** Logs the change once it can finish, or drops it. Returns whether one is still being prepared. */
 bool mk_prepare_step(struct mk_group *g);

@@ -28,6 +28,7 @@
  * The peer loses its disk again meanwhile: a new Seat, and the learner's id has no seat. */
 #include "group/group_int.h"
 #include "group/roster/prepare.h"
+#include "group/roster/standby.h"
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
 #include "group/member/written.h"
@@ -373,8 +374,14 @@ static bool reseat_is_stray(struct mk_group *g, uint64_t id)
 {
     const struct mk_member *m = mk_member_of_raft(g, id);
 
-    return id != g->found.raft_id && !reseat_is_seat(g, id) &&
-           (m == NULL || !(m->in_roster || mk_prepare_names(g, &m->peer)));
+    if (id == g->found.raft_id || reseat_is_seat(g, id))
+        return false;
+    if (m == NULL || m->in_roster)
+        return m == NULL;
+    /* A voter that goes on standby is removed first, and returns as a learner. */
+    if (mk_standby_names(g, &m->peer))
+        return reseat_is_voter(mk_consensus_configuration(g->drive.raft), id);
+    return !mk_prepare_names(g, &m->peer);
 }
 
 static bool reseat_all_vote(const struct mk_group *g)
@@ -427,7 +434,7 @@ static bool reseat_advance(struct mk_group *g, bool *ret_waits)
         if (!m->up || id == 0 || reseat_is_voter(c, id) ||
             !(m->in_roster ? mk_state_seat(g->st, &m->peer) == id : mk_prepare_names(g, &m->peer)))
             continue;
-        *ret_waits = true;
+        *ret_waits |= m->in_roster || mk_configuration_find(c, id) == NULL;
         if (mk_configuration_find(c, id) == NULL
                 ? reseat_put_id(g, id, MK_SERVER_LEARNER)
                 : reseat_may_promote(g, m) && reseat_put_id(g, id, MK_SERVER_VOTER))

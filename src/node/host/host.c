@@ -6,6 +6,7 @@
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
 #include "group/roster/handover.h"
+#include "group/roster/standby.h"
 #include "group/certificates/conflicts.h"
 #include "node/host/countdown.h"
 #include "node/page.h"
@@ -214,7 +215,9 @@ static void host_log_roles(struct mk_host *h, const struct mk_group_status *s)
 {
     uint64_t refusals = 0, now = mk_now(h->of->env);
     struct mk_refusal r, last = {0};
-    const char *why = s->state == MK_GROUP_OUTSIDE ? WHY_OUTSIDE : s->why;
+    const char *why = s->state == MK_GROUP_OUTSIDE && !mk_standby_names(h->group, mk_host_peer(h))
+                          ? WHY_OUTSIDE
+                          : s->why;
 
     if (s->state != h->seen_state || (s->state == MK_GROUP_LEADING && s->term != h->seen_term))
         mk_node_log(h->of, h, "state",

@@ -2,16 +2,17 @@
 #include <internal/hosted.h>
 
 #include "group/group_int.h"
+#include "group/roster/standby.h"
 #include "node/node.h"
 
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment)
 {
     const struct mk_host *h = mk_node_host_of(n, deployment);
 
-    if (h == NULL || !mk_host_founded(h))
+    if (h == NULL || !(mk_host_founded(h) || mk_standby_is_current(h->group)))
         return false;
     *ret = (struct mk_hosted){h->machine, mk_host_surfaces(h), mk_group_roster(h->group),
-                              *mk_group_trust(h->group)};
+                              *mk_group_trust(h->group), mk_host_leads(h)};
     return true;
 }
 
@@ -39,6 +40,41 @@ int mk_hosted_submit(struct mk_node *n, struct mk_exec *x, const struct mk_id *d
     if (h == NULL || !mk_roster_has(mk_group_roster(h->group), mk_network_peer(n->network)))
         return MK_ENOTFOUND;
     return mk_host_execute(h, x, command);
+}
+
+int mk_hosted_propose(struct mk_node *n, const struct mk_roster *next,
+                      struct mk_peer_signatures signatures, struct mk_fault *reterr)
+{
+    struct mk_host *h = mk_node_host_of(n, &next->deployment);
+
+    if (h == NULL)
+        return mk_fault(reterr, MK_ENOTFOUND, "that deployment " MK_PHRASE_NOT_RUN);
+    mk_host_dial_roster(h, next);
+    return mk_group_propose(h->group, &(struct mk_proposal){*next, signatures}, reterr);
+}
+
+void mk_hosted_set_standby(struct mk_node *n, const struct mk_id *deployment,
+                           const struct mk_peer *peers, size_t count)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+
+    if (h != NULL)
+        mk_standby_set(h->group, peers, count);
+}
+
+void mk_hosted_ignore_operator(struct mk_node *n, const struct mk_id *deployment)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+
+    if (h != NULL)
+        h->group->operate.ignores_operator = true;
+}
+
+bool mk_network_reaches(struct mk_network *n, const struct mk_peer *peer)
+{
+    const struct mk_link *link = mk_net_link(n->net, peer);
+
+    return link != NULL && !mk_link_is_silent(link);
 }
 
 struct mk_hosted_watch {

@@ -4,6 +4,7 @@
  * Alive means that the loop turns: any answer proves that. Ready means that the node can do its
  * work now; if not, the answer is 503 and says what it waits for, a line per component. A node that
  * is not ready should get no traffic; one that is not alive should be started again. */
+#include "group/roster/standby.h"
 #include "node/caps.h"
 #include "node/page.h"
 
@@ -161,6 +162,8 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
 
         if (mk_host_marker(h).n > 0)
             continue; /* the other members of a retired component may leave */
+        if (mk_standby_is_current(h->group))
+            continue;
         mk_group_status(h->group, &st);
         runs = (st.state == MK_GROUP_LEADING || st.state == MK_GROUP_FOLLOWING) && st.has_leader;
         if (!runs || st.why[0] != '\0') {

@@ -1,0 +1,36 @@
+/* hosts.h - votes on hosts and admins (votes.c), and which hosts answer (hosts.c). Functions of a
+ * coa_tool return an exit status. */
+#ifndef SOCIETY_HOSTS_H
+#define SOCIETY_HOSTS_H
+
+#include "change.h"
+#include "web/json.h"
+
+struct society_node;
+
+/** The command `society admin`. */
+int society_admin(struct coa_tool *t);
+/** Casts this host's vote about a member, and prints how the motion stands. */
+int society_vote(struct coa_tool *t, const struct membership *m, const struct membership_list *l,
+                 const struct membership_record *x, membership_motion_d motion);
+/** Appends the motions that are undecided, with the command that agrees to each. It omits those for
+ * which `voter` (may be NULL) has voted. */
+void society_put_motions(struct mk_buf *out, const struct membership_list *l, const char *folder,
+                         const struct mk_peer *voter);
+/** Tells a running host's owner of new motions. */
+void society_tell_motions(struct society_node *s);
+
+struct society_availability {
+    size_t voters, answering; /* of those */
+    size_t replicas;
+};
+/** Asks the hosts for their status, and adds `votes` and `answers` to their rows, which are the
+ * first of `rows`. */
+struct society_availability society_hosts_survey(struct coa_tool *t, json_t *rows,
+                                                 const struct membership *m,
+                                                 const struct membership_hosts *hosts);
+/** How many more voting hosts may fail. Negative: too few answer. */
+int society_may_fail(const struct society_availability *x);
+void society_print_availability(struct coa_tool *t, const struct society_availability *x);
+
+#endif

@@ -1,0 +1,280 @@
+/* rosters.c - the rosters of a society's committees follow its member list.
+ *
+ * With fewer than three hosts the founder alone votes, and the others copy its log. It seats them
+ * and takes majority trust in one change. From then on hosts come and go one at a time: each host
+ * signs the changes that its own list calls for and sends the signatures with its renewal, and
+ * whoever has a quorum of them proposes the change. */
+#include "internal.h"
+
+#include <stdlib.h>
+
+#define CHANGES_MAX MEMBERSHIP_HOSTS_MAX /* per committee */
+#define PATIENCE_NS (10 * MK_S)          /* refusals are normal while a change is under way */
+
+/* --- signatures ------------------------------------------------------------------------------- */
+
+void society_seats_hear(struct society_node *s, const struct mk_peer *host,
+                        const struct membership_consents *consents)
+{
+    struct society_heard *h = s->heard;
+
+    for (size_t i = 1; i < MK_COUNT(s->heard) && !mk_peer_eq(&h->peer, host); i++) {
+        if (mk_peer_eq(&s->heard[i].peer, host) || s->heard[i].at_ns < h->at_ns)
+            h = &s->heard[i];
+    }
+    mk_arena_done(&h->arena);
+    *h = (struct society_heard){*host, mk_now(s->o.loop)};
+    mk_datum_copy(&h->consents, &membership_consents_type, consents, &h->arena);
+    s->due |= consents->n > 0;
+}
+
+static struct mk_peer_signature rosters_sign(const struct mk_key *key, const struct mk_roster *next,
+                                             enum mk_trust_rule takes)
+{
+    struct mk_peer_signature made = {key->peer};
+    struct mk_buf message = {0};
+
+    mk_trust_proposal_message(&message, next, takes);
+    mk_sign(key, mk_buf_bytes(&message), &made.signature);
+    mk_buf_done(&message);
+    return made;
+}
+
+static bool rosters_has_signed(const struct society_node *s, struct mk_peer_signature *io,
+                               const struct mk_id *roster, struct mk_bytes message)
+{
+    for (const struct society_heard *h = s->heard; h < s->heard + MK_COUNT(s->heard); h++) {
+        for (size_t i = 0; mk_peer_eq(&h->peer, &io->peer) && i < h->consents.n; i++) {
+            io->signature = h->consents.v[i].signature;
+            if (mk_id_eq(&h->consents.v[i].roster, roster))
+                return mk_verify(&io->peer, message, &io->signature) == 0;
+        }
+    }
+    return false;
+}
+
+/* The valid signatures of the present members, in their order. */
+static size_t rosters_gather(const struct society_node *s, struct mk_peer_signature *ret,
+                             const struct membership_proposal *p)
+{
+    const struct mk_id id = mk_roster_id(&p->next);
+    struct mk_buf message = {0};
+    size_t n = 0;
+
+    mk_proposal_message(&message, &p->next);
+    for (size_t i = 0; i < p->present.peers.n; i++) {
+        ret[n].peer = p->present.peers.v[i];
+        if (mk_peer_eq(&ret[n].peer, &s->o.key->peer))
+            ret[n++] = rosters_sign(s->o.key, &p->next, MK_TRUST_ALL);
+        else
+            n += rosters_has_signed(s, &ret[n], &id, mk_buf_bytes(&message));
+    }
+    mk_buf_done(&message);
+    return n;
+}
+
+/* --- planning --------------------------------------------------------------------------------- */
+
+/* While the list is in the founder's files, the other hosts approve by consent.c. */
+static bool rosters_wants(const struct society_node *s, const struct membership_record *x)
+{
+    return x != NULL && x->host && x->peer.some && x->ended == membership_standing_Member &&
+           (x->approved || s->view.in_files);
+}
+
+/* The approved hosts that are running and not on the roster. */
+static size_t rosters_newcomers(const struct society_node *s,
+                                struct mk_peer ret[MEMBERSHIP_HOSTS_MAX], const struct mk_roster *r)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < s->view.list.n && n < MEMBERSHIP_HOSTS_MAX; i++) {
+        const struct membership_record *x = &s->view.list.v[i];
+
+        if (rosters_wants(s, x) && !mk_roster_has(r, &x->peer.v) &&
+            mk_network_reaches(s->renewer.net, &x->peer.v))
+            ret[n++] = x->peer.v;
+    }
+    return n;
+}
+
+static bool rosters_has_ended(const struct society_node *s, const struct mk_peer *peer)
+{
+    const struct membership_record *x = membership_list_of(&s->view.list, peer);
+
+    return x != NULL && x->ended != membership_standing_Member;
+}
+
+static int rosters_order(const void *a, const void *b)
+{
+    return mk_peer_cmp(a, b);
+}
+
+/* The next roster, without `leaves` (may be NULL) and with n further peers. */
+static struct mk_roster rosters_next(const struct mk_roster *r, const struct mk_peer *leaves,
+                                     const struct mk_peer *come, size_t n, struct mk_arena *a)
+{
+    struct mk_peer *v = mk_arena_take(a, (r->peers.n + n) * sizeof *v);
+
+    for (size_t i = 0; i < n; i++)
+        v[i] = come[i];
+    for (size_t i = 0; i < r->peers.n; i++) {
+        if (leaves == NULL || !mk_peer_eq(&r->peers.v[i], leaves))
+            v[n++] = r->peers.v[i];
+    }
+    qsort(v, n, sizeof *v, rosters_order);
+    return (struct mk_roster){r->deployment, r->epoch + 1, mk_roster_id(r), {v, n}};
+}
+
+/* The founder's one change before majority trust. An older release cannot be a replica, so a second
+ * voter stays until it is upgraded. */
+static bool rosters_plan_first(struct society_node *s, struct mk_roster *ret,
+                               const struct mk_roster *r)
+{
+    const size_t missing = mk_sub_sat(MK_TRUST_MEMBERS_MIN, r->peers.n);
+    struct mk_peer come[MEMBERSHIP_HOSTS_MAX];
+    const bool enough = rosters_newcomers(s, come, r) >= missing;
+
+    for (const struct mk_peer *p = r->peers.v; p < r->peers.v + r->peers.n; p++) {
+        if (!mk_peer_eq(p, &s->o.key->peer) &&
+            (rosters_has_ended(s, p) || (!enough && s->view.from_log))) {
+            *ret = rosters_next(r, p, NULL, 0, &s->seats_arena);
+            return true;
+        }
+    }
+    if (enough)
+        *ret = rosters_next(r, NULL, come, missing, &s->seats_arena);
+    return enough;
+}
+
+/* The changes that the committee could make next, removals first. */
+static size_t rosters_plan(struct society_node *s, struct membership_proposal *ret,
+                           const struct mk_hosted *c)
+{
+    const struct mk_roster *r = c->roster;
+    struct mk_peer come[MEMBERSHIP_HOSTS_MAX];
+    const size_t n_come = rosters_newcomers(s, come, r);
+    size_t n = 0;
+
+    if (c->trust.rule == MK_TRUST_ALL)
+        return s->o.signer != NULL && rosters_plan_first(s, &ret->next, r);
+    for (size_t i = 0; r->peers.n > MK_TRUST_MEMBERS_MIN && i < r->peers.n; i++) {
+        if (n < CHANGES_MAX && rosters_has_ended(s, &r->peers.v[i]))
+            ret[n++].next = rosters_next(r, &r->peers.v[i], NULL, 0, &s->seats_arena);
+    }
+    for (size_t i = 0; i < n_come && n < CHANGES_MAX; i++)
+        ret[n++].next = rosters_next(r, NULL, &come[i], 1, &s->seats_arena);
+    return n;
+}
+
+/* --- proposing -------------------------------------------------------------------------------- */
+
+static int rosters_propose_first(struct society_node *s, const struct membership_proposal *p,
+                                 struct mk_fault *reterr)
+{
+    const bool alone = p->present.peers.n == 1;
+    struct mk_peer_signature made;
+    struct mk_key operator_;
+    const int rv = alone ? 0 : society_operator_key(s, &operator_, reterr);
+
+    if (rv != 0)
+        return rv;
+    made = rosters_sign(alone ? s->o.key : &operator_, &p->next,
+                        p->next.peers.n >= MK_TRUST_MEMBERS_MIN ? MK_TRUST_MAJORITY : MK_TRUST_ALL);
+    mk_key_done(&operator_);
+    return mk_hosted_propose(s->o.node, &p->next, (struct mk_peer_signatures){&made, 1}, reterr);
+}
+
+/* Proposes the first change that has its signatures and is not refused. */
+static int rosters_propose(struct society_node *s, const struct mk_trust *trust,
+                           const struct membership_proposal *v, size_t n, struct mk_fault *reterr)
+{
+    int rv = 0;
+
+    if (trust->rule == MK_TRUST_ALL)
+        return n > 0 ? rosters_propose_first(s, v, reterr) : 0;
+    for (size_t i = 0; i < n; i++) {
+        struct mk_peer_signature made[MK_ROSTER_MAX];
+        const struct mk_peer_signatures all = {made, rosters_gather(s, made, &v[i])};
+
+        if (all.n < mk_trust_quorum(trust, &v[i].present))
+            continue;
+        rv = mk_hosted_propose(s->o.node, &v[i].next, all, reterr);
+        if (rv == 0)
+            break;
+    }
+    return rv;
+}
+
+/* Has the next renewal carry this host's signatures, or the next answer the proposals. */
+static void rosters_publish(struct society_node *s, const struct membership_proposal *v, size_t n)
+{
+    struct membership_consent *consents =
+        mk_arena_take(&s->seats_arena, (n + 1) * sizeof *consents);
+    const bool news = n > s->renewer.consents.n;
+
+    for (size_t i = 0; i < n; i++)
+        consents[i] = (struct membership_consent){
+            mk_roster_id(&v[i].next), rosters_sign(s->o.key, &v[i].next, MK_TRUST_ALL).signature};
+    s->proposals = (struct membership_proposals){v, s->view.in_files ? n : 0};
+    s->renewer.consents = (struct membership_consents){consents, n};
+    if (news)
+        membership_renewer_poll(&s->renewer, UINT64_MAX);
+}
+
+int society_rosters_work(struct society_node *s, struct mk_fault *reterr)
+{
+    const struct membership_charter *charter = s->renewer.m.charter;
+    struct membership_proposal *all;
+    struct mk_fault why = {{0}};
+    size_t count = 0;
+    bool failed = false;
+
+    if (!s->view.from_log && !s->view.in_files)
+        return 0;
+    mk_arena_done(&s->seats_arena);
+    all = mk_arena_take(&s->seats_arena, charter->n_organisms * CHANGES_MAX * sizeof *all);
+    for (size_t i = 0; i < charter->n_organisms; i++) {
+        struct mk_hosted c;
+        size_t n;
+
+        if (!mk_hosted_state(s->o.node, &c, &charter->deployments[i]) ||
+            !mk_roster_has(c.roster, &s->o.key->peer))
+            continue;
+        n = rosters_plan(s, all + count, &c);
+        for (size_t k = count; k < count + n; k++)
+            mk_datum_copy(&all[k].present, &mk_roster_type, c.roster, &s->seats_arena);
+        failed |= rosters_propose(s, &c.trust, all + count, n, &why) != 0;
+        count += c.trust.rule != MK_TRUST_ALL ? n : 0;
+    }
+    rosters_publish(s, all, count);
+    if (!failed || s->unrefused_ns == 0)
+        s->unrefused_ns = mk_now(s->o.loop);
+    if (mk_now(s->o.loop) < s->unrefused_ns + PATIENCE_NS)
+        return 0;
+    return mk_fault(reterr, MK_EREFUSED, "a change of hosts must wait: %s", why.text);
+}
+
+/* --- replicas, and the former founder --------------------------------------------------------- */
+
+void society_rosters_configure(struct society_node *s)
+{
+    const struct membership *m = &s->renewer.m;
+    const struct mk_peer *self = &s->o.key->peer;
+    const bool may_copy = s->o.signer == NULL && !membership_charter_tolerates_liars(m->charter) &&
+                          m->state.status.standing == membership_standing_Member;
+
+    for (size_t i = 0; i < m->charter->n_organisms; i++) {
+        const struct mk_id *deployment = &m->charter->deployments[i];
+        struct mk_peer standby[MEMBERSHIP_HOSTS_MAX] = {*self};
+        size_t n = may_copy;
+        struct mk_hosted c;
+
+        if (s->o.signer != NULL && mk_hosted_state(s->o.node, &c, deployment) &&
+            c.trust.rule == MK_TRUST_ALL)
+            n = rosters_newcomers(s, standby, c.roster);
+        mk_hosted_set_standby(s->o.node, deployment, standby, n);
+        if (rosters_has_ended(s, &m->charter->founder.peer))
+            mk_hosted_ignore_operator(s->o.node, deployment);
+    }
+}

@@ -1,0 +1,80 @@
+/* operate.c - the operator's commands, and who may send them (state.h, society/endorse.h). */
+#include "board/state.h"
+
+static const char *operate_purpose(const struct board_command *c)
+{
+    return c->tag == board_command_Evict     ? "evicts"
+           : c->tag == board_command_Retain  ? "lifts its time limits"
+           : c->tag == board_command_Forget  ? "removes tasks"
+           : c->tag == board_command_Appoint ? "appoints admins"
+                                             : NULL;
+}
+
+bool board_needs_operator(const struct board_command *c)
+{
+    return operate_purpose(c) != NULL;
+}
+
+static bool operate_members_act(const struct board_machine *b)
+{
+    return board_has_details(b) && b->keeping.retention.retains;
+}
+
+bool board_sent_by_operator(const struct board_machine *b, const struct mk_apply *a)
+{
+    return society_sent_by_operator(a, operate_members_act(b));
+}
+
+static uint32_t operate_evict(struct board_machine *b, struct mk_apply *a,
+                              const struct board_evict *evict)
+{
+    const struct coa_range own = coa_table_range(&b->holds, &evict->worker, sizeof evict->worker);
+    const uint32_t n = (uint32_t)mk_min(own.end - own.first, BOARD_BATCH_MAX);
+
+    for (uint32_t i = 0; i < n; i++) {
+        const struct board_touch *first = coa_table_at(&b->holds, own.first);
+        struct board_entry *e = board_find(b, &first->task);
+
+        board_take_back(b, a, e, evict->reason);
+        board_publish(b, a, e);
+    }
+    return n + board_unassign(b, a, &evict->worker, BOARD_BATCH_MAX - n);
+}
+
+/* Returns how many tasks an Evict has changed. */
+static uint32_t operate_run(struct board_machine *b, struct mk_apply *a,
+                            const struct board_command *c)
+{
+    if (c->tag == board_command_Evict)
+        return operate_evict(b, a, &c->u.evict);
+    if (c->tag == board_command_Retain)
+        board_retain(b, a);
+    else if (c->tag == board_command_Forget)
+        board_forget(b, a, c->u.forget.tasks);
+    else
+        board_appoint(a, c->u.appoint.admins);
+    return 0;
+}
+
+int board_operate(struct board_machine *b, struct mk_apply *a, const struct board_command *c,
+                  struct mk_bytes command)
+{
+    const bool by_operator = board_sent_by_operator(b, a);
+    const bool members_may =
+        operate_members_act(b) || (board_has_details(b) && c->tag == board_command_Retain);
+    uint32_t n = 0;
+
+    if (!by_operator && !(members_may && society_sent_by_member(a)))
+        return mk_refuse(a, "operator: only %s %s",
+                         mk_apply_is_operator(a, mk_apply_sender(a)) ? "a quorum of the hosts"
+                                                                     : "the board's operator",
+                         operate_purpose(c));
+    if (by_operator || society_endorse(&b->endorsements, a, command)) {
+        n = operate_run(b, a, c);
+        if (n < BOARD_BATCH_MAX) /* otherwise its sender repeats it */
+            society_endorsements_spend(&b->endorsements, a, command);
+    }
+    if (c->tag == board_command_Evict)
+        mk_apply_answer(a, &mk_u32_type, &n);
+    return 0;
+}
