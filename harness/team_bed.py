@@ -21,6 +21,7 @@ class Host:
         self.start()
 
     def start(self) -> None:
+        self.killed = False
         with self.log.open('w') as log:
             self.process = subprocess.Popen([PROGRAM, 'society', 'run', self.folder], stdin=subprocess.DEVNULL,
                                             stdout=log, stderr=log)
@@ -31,10 +32,15 @@ class Host:
         finally:
             assert text in self.log.read_text(), self.log.read_text()
 
+    def kill(self) -> None:
+        self.process.kill()
+        self.process.wait(PATIENCE)
+        self.killed = True
+
     def stop(self) -> None:
         self.process.terminate()
         try:
-            assert self.process.wait(PATIENCE) == 0, self.log.read_text()
+            assert self.process.wait(PATIENCE) == 0 or self.killed, self.log.read_text()
         finally:
             self.process.kill()
 
@@ -48,10 +54,12 @@ class Host:
 class Team:
     """Commands run in `folder`, where the founder's folder is `team`."""
 
-    def __init__(self, folder: pathlib.Path, ticket_life: str = '7d') -> None:
+    def __init__(self, folder: pathlib.Path, ticket_life: str = '7d', board: str = '') -> None:
         self.folder, self.stack = folder, contextlib.ExitStack()
         self.fingerprint = self.ask('society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}')['fingerprint']
         (folder / 'team/tickets.toml').write_text(f'ticket_life = "{ticket_life}"\n')
+        with (folder / 'team/board.organism.toml').open('a') as content:
+            content.write(board)
         self.founder = self.stack.enter_context(Host(folder / 'team'))
 
     def does(self, *words: object, status: int = 0) -> str:
@@ -71,8 +79,8 @@ class Team:
     def join(self, name: str, *options: object) -> Any:
         return self.ask('agent', 'join', self.invite(name, *options), '--yes', '--timeout', PATIENCE)
 
-    def host(self, name: str) -> Host:
-        self.does('society', 'add-host', 'team', '--name', name, '-o', f'{name}.seat')
+    def host(self, name: str, by: str = 'team') -> Host:
+        self.does('society', 'add-host', by, '--name', name, '-o', f'{name}.seat')
         self.does('society', 'host', f'{name}.seat', '--at', f'127.0.0.1:{free_port()}', '-o', f'{name}-host', '--yes',
                   '--timeout', PATIENCE)
         return self.stack.enter_context(Host(self.folder / f'{name}-host'))

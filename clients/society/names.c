@@ -10,7 +10,8 @@
 #define BATCH 256u
 #define FOLLOWER_NS (3 * MK_S)
 
-/* Each name should have its latest key. A former member keeps its entry, since its tasks stay. */
+/* Each name should have its latest key. A former member keeps its entry, since its tasks stay. Keys
+ * of reusable invitations get none, or the map would grow for ever. */
 static struct mk_op names_corrections(const struct membership_list *l, const struct mk_hosted *map,
                                       struct mk_arena *a)
 {
@@ -23,7 +24,7 @@ static struct mk_op names_corrections(const struct membership_list *l, const str
         const struct mk_bytes key = mk_encode_in(a, &mk_peer_type, &x->peer.v);
         struct mk_bytes stored;
 
-        if (!x->host && x->peer.some &&
+        if (!x->host && x->peer.some && x->lease_s == 0 &&
             (mk_map_get(map->surfaces, 0, name, &stored) != 0 || !mk_bytes_eq(stored, key)) &&
             membership_list_named(l, x->name, false) == x)
             v[n++] = (struct mk_op_entry){name, key};

@@ -29,8 +29,9 @@ def second(team):
     with team.door('bob') as bob:
         post(bob, 'one host')
     host = team.host('brief')
+    host.says('ready:')
     seated(team, 'brief')
-    assert 'any one host' in team.does('society', 'members', 'team')
+    assert 'keeps a copy' in team.does('society', 'members', 'team')
     assert 'society host' in team.does('agent', 'join', 'brief.seat', '--yes', status=2)
     team.does('society', 'remove', 'team', 'brief', '--host')
     host.says('brief was removed')

@@ -1,0 +1,163 @@
+#!/usr/bin/env python3
+"""A society outlives its founder, and then every other host and admin that it began with.
+
+  live_succession.py PROGRAM
+"""
+import os
+import pathlib
+import struct
+import sys
+import tempfile
+
+from program import run
+from service_bed import shifted_clock
+from tap import PATIENCE, play, until
+from team_bed import Team
+
+HOSTS = {}  # the running ones
+WAIT = '--timeout', PATIENCE
+
+
+def act(gateway, tool, **arguments):
+    """A call during a change of leader may fail, so it is repeated under one idempotency key."""
+    once = {} if tool == 'tasks' else {'once': os.urandom(8).hex()}
+    return until(lambda: 'error' not in (answer := gateway.value(tool, **once, **arguments)) and answer, tool)
+
+
+def settled(team, *names):
+    def voters(host):
+        return {m['name'] for m in team.ask('society', 'members', host.folder)['members'] if m.get('votes')}
+    for host in HOSTS.values():
+        until(lambda: voters(host) == set(names), f'the votes of {names} at {host.folder.name}')
+
+
+def serves(team, admin, guest):
+    """The admin invites a guest, who reads the first task and claims it. Removing the guest frees the task."""
+    team.does('society', 'invite', admin, '--name', guest)
+    team.does('agent', 'join', f'{guest}.invite', '--yes', '--expect', team.fingerprint, *WAIT)
+    with team.door(guest) as gateway, team.door('bob') as bob:
+        assert 'The first task' in str(act(gateway, 'take_task', task=team.first))
+        until(lambda: guest in str(bob.value('read', surface='names:names')), 'the name')
+        team.does('society', 'remove', admin, guest, *WAIT)
+        until(lambda: gateway.value('tasks').get('error', {}).get('code') == 'refused', 'the refusal')
+        until(lambda: act(bob, 'tasks', task=team.first)['state'] == 'ready', 'the end of the claim')
+
+
+def replace(team, old, new):
+    """`old` is dead, or is stopped once it has lost its seat."""
+    first, second = stay = [name for name in HOSTS if name != old]
+    HOSTS[new] = team.host(new, by=f'{first}-host')
+    HOSTS[second].says(f'proposes that {new} gets a seat')
+    assert team.ask('society', 'add-host', f'{second}-host', '--name', new)['decided']
+    HOSTS[new].says('ready:')
+    settled(team, old, new, *stay)
+    said = [team.does('society', 'remove', f'{name}-host', old, '--host', *WAIT) for name in (*stay, new)]
+    assert ['Decided' in text for text in said] == [False, False, True], said
+    leaving = HOSTS.pop(old, None)
+    settled(team, new, *stay)
+    if leaving:
+        leaving.stop()
+    serves(team, f'{new}-host', f'guest-of-{new}')
+
+
+def three(team):
+    """with three hosts one may fail, and the operator's key destroys nothing"""
+    team.join('bob', '--days', 0)
+    HOSTS.update({name: team.host(name) for name in ('carol', 'dave')})
+    settled(team, 'founder', 'carol', 'dave')
+    until(lambda: team.ask('society', 'members', 'team')['may_fail'] == 1, 'three answers')
+    with team.door('bob') as bob:
+        team.first = act(bob, 'post_task', text='The first task')['task']
+        until(lambda: team.ask('society', 'members', 'bob')['trust'] == 'majority', "bob's new files")
+    key = '--key', 'team/operator.key', *WAIT
+    peer = next(m['peer'] for m in team.ask('society', 'members', 'team')['members'] if m['name'] == 'bob')
+    assert 'quorum' in team.does('workspace', 'evict', 'team/coalition.toml', 'workspace', peer, *key, status=1)
+    assert 'author' in team.does('board', 'cancel', 'team/coalition.toml', 'board', '--task', team.first, *key, status=1)
+
+
+def founder_dies(team):
+    """the other two invite and remove without the founder"""
+    team.founder.kill()
+    said = team.does('society', 'members', 'carol-host')
+    assert '(no answer)' in said and '2 of 3. None of them may fail' in said, said
+    serves(team, 'carol-host', 'guest-of-carol')
+
+
+def archive(team):
+    """old tasks leave the board only when a majority has archived them"""
+    obstacle = team.folder / 'dave-host/archive/tasks'
+    obstacle.parent.mkdir(exist_ok=True)
+    obstacle.touch()
+    with team.door('bob') as bob:
+        tasks = [act(bob, 'post_task', text=f'Job {i}')['task'] for i in range(45)]
+        for task in tasks:
+            act(bob, 'take_task', task=task)
+            act(bob, 'finish_task', task=task, result='é' * 8000)
+        until(lambda: tasks[1] in team.does('society', 'archive', 'carol-host'), "carol's archive")
+
+        def applied():
+            return team.ask('status', 'carol-host')['components'][0]['applied']
+        before = applied()
+        until(lambda: applied() > before + 8, "carol's repeated endorsements")
+        assert bob.tool('tasks', task=tasks[0])['state'] == 'done'
+        obstacle.unlink()
+        until(lambda: 'error' in bob.value('tasks', task=tasks[0]), 'the removal')
+    assert tasks[0] in team.does('society', 'archive', 'dave-host')
+
+
+def founder_replaced(team):
+    """the dead founder is replaced, and its keys can do nothing"""
+    replace(team, 'founder', 'erin')
+    for key in 'team/operator.key', 'team/node.key':
+        assert 'ended' in team.does('board', 'list', 'erin-host/coalition.toml', 'board', '--key', key, *WAIT, status=1)
+    ran = run('committee', 'erin-host/coalition.toml', '--component', 'board', '--check', '--key', 'team/operator.key', cwd=team.folder)
+    assert 'only the operator or a member' in ran.out + ran.err, ran
+
+
+def admins(team):
+    """a majority gives and takes the role of admin, also on the board"""
+    def vote(*words):
+        assert [team.ask('society', 'admin', host, *words)['decided'] for host in ('dave-host', 'erin-host')] == [False, True]
+
+    def board_admins():
+        with team.door('bob') as bob:
+            return len(bob.tool('read', surface='board:admins')['items'])
+
+    assert 'voting host' in team.does('society', 'admin', 'bob', 'bob', status=1)
+    vote('bob')
+    until(lambda: board_admins() == 1, 'an admin on the board')
+    serves(team, 'bob', 'guest-of-bob')
+    vote('bob', '--remove')
+    until(lambda: board_admins() == 0, 'no admin on the board')
+    vote('carol', '--host', '--remove')
+    assert 'admin' in team.does('society', 'remove', 'carol-host', 'bob', status=1)
+
+
+def others_replaced(team):
+    """so are the other two hosts, while they run"""
+    replace(team, 'carol', 'frank')
+    replace(team, 'dave', 'grace')
+
+
+def hundred_days(team):
+    """all hosts are off for 100 days, and only a majority returns"""
+    for host in HOSTS.values():
+        host.stop()
+    with open(os.environ['CLOCK_SHIFT'], 'r+b') as clock:
+        clock.write(struct.pack('q', 100 * 86400 * 10**9))
+    for name in 'frank', 'grace':
+        HOSTS[name].start()
+    for name in 'frank', 'grace':
+        HOSTS[name].says('ready:')
+    serves(team, 'grace-host', 'guest-of-day-100')
+
+
+with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
+    os.environ.update(shifted_clock(f'{folder}/clock', 0))
+    society = Team(pathlib.Path(folder), board='results_mib = 1\n')
+    with society.stack:
+        society.founder.says('ready')
+        failed = play([three, founder_dies, archive, founder_replaced, admins, others_replaced, hundred_days], society, go_on=False)
+        for name, host in HOSTS.items() if failed else ():
+            print(name, host.log.read_text()[-2500:], file=sys.stderr)
+sys.exit(1 if failed else 0)
