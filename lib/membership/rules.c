@@ -472,7 +472,6 @@ static void rules_inherit(struct draft *d, struct membership_record *x,
     x->own = old->own;
     x->allowance = old->allowance;
     x->until_s = old->until_s;
-    x->ballots = old->ballots;
     rules_close(d, old, membership_standing_Removed, MK_STR("its key was replaced"));
     rules_withdraw_invitations(d, old);
 }

@@ -8,8 +8,9 @@
 #include "membership/list.h"
 
 #define MEMBERSHIP_SPONSORED_MAX 256u /* records under one sponsor, including ended ones */
-#define MEMBERSHIP_REUSABLE_NAME_MAX (MEMBERSHIP_NAME_MAX - 7) /* each key adds "-" and 6 digits \
-                                                                */
+#define MEMBERSHIP_REUSABLE_NAME_MAX                            \
+    (MEMBERSHIP_NAME_MAX - 7) /* each key adds "-" and 6 digits \
+                               */
 
 /** By an admin, or by a member for its own agents. The fields are those of the record. */
 #define MEMBERSHIP_INVITE_TABLE(F, S)                                               \
@@ -106,5 +107,11 @@ int membership_decide(const struct membership_list *l, struct membership_effect 
                       struct mk_arena *a, struct mk_fault *reterr);
 /** For a list that is kept outside the log. */
 void membership_list_apply(struct membership_list *l, const struct membership_effect *e);
+
+/** With three or more hosts the founder never decided on hosts alone, so its import cannot either.
+ * Makes the roster the approved hosts and the admins, and turns what the list says otherwise into
+ * the founder's votes. False: a peer of the roster has no host's record. */
+bool membership_import_finish(struct membership_list *l, const struct mk_roster *roster,
+                              const struct mk_peer *founder);
 
 #endif

@@ -7,28 +7,41 @@ static void members_put(struct mk_apply *a, struct membership_record x)
     mk_apply_set(a, WORKSPACE_MEMBERS, &x.id, &x);
 }
 
+static int members_import(struct mk_apply *a, struct membership_list *l,
+                          struct membership_records records)
+{
+    const struct mk_roster *roster = mk_apply_roster(a);
+
+    if (membership_list_founder(l) != NULL || l->n + records.n > MEMBERSHIP_RECORDS_MAX)
+        return mk_refuse(a, "members: they have been imported");
+    for (size_t i = 0; i < records.n; i++) {
+        if (!membership_name_is_valid(records.v[i].name))
+            return mk_refuse(a, "name: it is not a member's name");
+    }
+    membership_list_apply(l, &(struct membership_effect){records});
+    if (membership_list_founder(l) != NULL && roster->peers.n >= MK_TRUST_MEMBERS_MIN) {
+        if (!membership_import_finish(l, roster, mk_apply_sender(a)))
+            return mk_refuse(a, "members: a host on the roster has no record");
+        records = (struct membership_records){l->v, l->n};
+    }
+    for (size_t i = 0; i < records.n; i++)
+        members_put(a, records.v[i]);
+    return 0;
+}
+
 int workspace_import_members(struct mk_apply *a, const struct membership_records *records)
 {
     const struct mk_roster *first = &mk_apply_founding(a)->roster;
     struct membership_list list = {0};
-    bool complete;
+    int rv;
 
     if (first->peers.n != 1 || !mk_roster_has(first, mk_apply_sender(a)) ||
         !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
         return mk_refuse(a, "sender: only the founder's host imports members");
     membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, NULL);
-    complete =
-        membership_list_founder(&list) != NULL || list.n + records->n > MEMBERSHIP_RECORDS_MAX;
+    rv = members_import(a, &list, *records);
     membership_list_done(&list);
-    if (complete)
-        return mk_refuse(a, "members: they have been imported");
-    for (size_t i = 0; i < records->n; i++) {
-        if (!membership_name_is_valid(records->v[i].name))
-            return mk_refuse(a, "name: it is not a member's name");
-    }
-    for (size_t i = 0; i < records->n; i++)
-        members_put(a, records->v[i]);
-    return 0;
+    return rv;
 }
 
 /* The host states the time, since the machine's stands still while idle and stays ahead after a

@@ -41,6 +41,7 @@ fuzz_src = files(
   'image.c', '../../lib/image/test/samples.c',
   'invitation.c',
   'intent.c',
+  'member_rules.c',
   'jws.c', 'jwt.c',
   'key.c',
   'lan.c',

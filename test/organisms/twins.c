@@ -103,7 +103,7 @@ static void twins_found(struct twins *t)
     struct mk_logged genesis = {mk_logged_Genesis,
                                 .u.genesis = {.deployment = t->roster.deployment,
                                               .roster = t->roster,
-                                              .raft_ids = {raft_ids, TWINS_MEMBERS},
+                                              .raft_ids = {raft_ids, t->roster.peers.n},
                                               .default_operator = {true, t->operator_.peer}}};
 
     if (t->service->founding != NULL)
@@ -131,7 +131,8 @@ static const struct twins *twins_blank(void)
     return t;
 }
 
-struct twins *twins_open_unrevised(const struct coa_service *service, const char *text)
+static struct twins *twins_open_with(const struct coa_service *service, const char *text,
+                                     size_t members)
 {
     struct twins *t = mk_memdup(twins_blank(), sizeof *t);
     struct mk_fault fault = {{0}};
@@ -140,8 +141,21 @@ struct twins *twins_open_unrevised(const struct coa_service *service, const char
     t->now_ms = TWINS_EPOCH_MS;
     twins_must(t, coa_example_open(&t->example, service, text, &fault), &fault);
     t->roster = (struct mk_roster){
-        .deployment = t->example.start.deployment, .epoch = 1, .peers = {t->peers, TWINS_MEMBERS}};
+        .deployment = t->example.start.deployment, .epoch = 1, .peers = {t->peers, members}};
     twins_found(t);
+    return t;
+}
+
+struct twins *twins_open_unrevised(const struct coa_service *service, const char *text)
+{
+    return twins_open_with(service, text, TWINS_MEMBERS);
+}
+
+struct twins *twins_open_alone(const struct coa_service *service, const char *text)
+{
+    struct twins *t = twins_open_with(service, text, 1);
+
+    twins_revise(t);
     return t;
 }
 

@@ -30,6 +30,8 @@ struct twins {
 struct twins *twins_open(const struct coa_service *service, const char *text);
 /** The same at revision 0, as while a member of the first release is left. */
 struct twins *twins_open_unrevised(const struct coa_service *service, const char *text);
+/** As twins_open(), with only the first member on the roster. */
+struct twins *twins_open_alone(const struct coa_service *service, const char *text);
 /** Raises the protocol and the machine's revision to this build's newest. */
 void twins_revise(struct twins *t);
 /** True where the replicas never differed; else it prints where. */

@@ -92,7 +92,7 @@ def without_founder(team):
 def founders_keys(team):
     """the founder's key can neither admit a stranger nor lock out a member; another admin invites and removes"""
     def write(name, ticket):
-        return run('put', 'bob/coalition.toml', 'memory', 'notes', name, 'here', '--key', f'{name}/peer.key', '--ticket', ticket,
+        return run('put', 'bob/coalition.toml', '--component', 'memory', '--map', 'notes', name, 'here', '--key', f'{name}/peer.key', '--ticket', ticket,
                    '-t', PATIENCE, cwd=team.folder)
 
     stranger = team.ask('agent', 'new', 'stranger', '-o', 'stranger')['peer']
@@ -104,7 +104,8 @@ def founders_keys(team):
     jti = re.search(rb'"jti":"(\w+)"', ticket.read_bytes())[1].decode()
     team.does('tickets', 'revoke', 'team/coalition.toml', '--key', 'team/node.key', '--jti', jti, '-t', PATIENCE)
     assert (ran := write('new', ticket)).status == 0, ran
-    assert 'write' in team.does('put', 'bob/coalition.toml', 'names', 'names', 'bob', stranger, '--key', 'new/peer.key', '-t', PATIENCE, status=1)
+    assert 'write' in team.does('put', 'bob/coalition.toml', '--component', 'names', '--map', 'names', 'bob', stranger,
+                                '--key', 'new/peer.key', '-t', PATIENCE, status=1)
     team.does('society', 'remove', 'erin-host', 'new', '--timeout', PATIENCE)
     assert 'revoked' in write('new', ticket).err
 

@@ -326,7 +326,8 @@ static void restore_advise_society(struct restore *r)
 
     for (size_t i = 0; i < r->logs.n; i++)
         went_back |= r->lost[i];
-    if (path_exists(backup_join(&r->arena, r->folder, "members")))
+    if (path_exists(backup_join(&r->arena, r->folder, "members")) ||
+        (went_back && path_exists(backup_join(&r->arena, r->folder, "members.list"))))
         complain(STATUS_DONE,
                  "the members may be those of %s: check `coalition society members %s`, and repeat "
                  "each later removal before you start the host",

@@ -1,0 +1,513 @@
+/* test_member_rules.c - who may change the member list, and what a quorum of hosts agrees on. */
+#include "unit.h"
+
+#include "membership/ask.h"
+#include "twins.h"
+#include "workspace/workspace.h"
+
+#include <mosaik/text.h>
+
+#define KEYS 120u
+#define HOSTS 4u /* the first keys; the first of them is the founder */
+#define START_S 1000u
+#define SEEDS 12u
+#define STEPS 400u
+enum { BOB = HOSTS, EVE, KID, NEW, JOB };
+
+static struct mk_key keys[KEYS];
+static struct membership_list list;
+static struct membership_context context;
+static struct membership_command last;
+static membership_standing_d refusal;
+static struct mk_arena arena;
+static uint64_t counter;
+
+#define ALLOWED(x) assert_int_equal(x, 0)
+#define REFUSED(x) assert_int_equal(x, MK_EREFUSED)
+#define ACTION(tag, field, ...) \
+    ((struct membership_action){membership_action_##tag, .u.field = {__VA_ARGS__}})
+#define TERMS(...) ((struct membership_invite){__VA_ARGS__})
+
+static int setup(void **state)
+{
+    struct membership_record hosts[HOSTS];
+
+    (void)state;
+    for (uint8_t i = 0; i < HOSTS; i++)
+        hosts[i] = (struct membership_record){
+            {{1, i}},          {{1, i}},      {&"abcd"[i], 1}, .host = true,
+            .founder = i == 0, .admin = true, .invited_s = i,  .peer = {true, keys[i].peer},
+            .approved = true,  .seated = true};
+    membership_list_set(&list, hosts, HOSTS);
+    context = (struct membership_context){{{7}}, START_S, START_S};
+    counter = 0;
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    membership_list_done(&list);
+    mk_arena_done(&arena);
+    return 0;
+}
+
+static int submit(const struct membership_command *c)
+{
+    struct membership_effect effect;
+    struct mk_arena a = {0};
+    const int rv = membership_decide(&list, &effect, c, &context, &a, NULL);
+
+    refusal = effect.refusal.standing;
+    ALLOWED(mk_validate(&membership_records_type, &effect.changed, NULL));
+    if (rv == 0)
+        membership_list_apply(&list, &effect);
+    mk_arena_done(&a);
+    return rv;
+}
+
+static int send_as(unsigned who, struct membership_action action)
+{
+    last = (struct membership_command){.serial = ++counter, .action = action};
+    membership_command_sign(&last, &context.workspace, &keys[who]);
+    return submit(&last);
+}
+
+static struct membership_record of(unsigned who)
+{
+    const struct membership_record *x = membership_list_of(&list, &keys[who].peer);
+
+    return x != NULL ? *x : (struct membership_record){0};
+}
+
+static bool is_in(unsigned who)
+{
+    const struct membership_record x = of(who);
+
+    return membership_record_admits(&x, context.now_s);
+}
+
+static struct mk_b32 secret_of(unsigned n)
+{
+    return (struct mk_b32){{'s', (uint8_t)n, (uint8_t)(n >> 8)}};
+}
+
+static int invite(unsigned who, unsigned secret, const char *name, struct membership_invite terms)
+{
+    const struct mk_b32 bytes = secret_of(secret);
+
+    terms.name = mk_str_of(name);
+    terms.expires_s = context.now_s + 100;
+    membership_invite_bind(&terms, &bytes);
+    return send_as(who, (struct membership_action){membership_action_Invite, .u.invite = terms});
+}
+
+static struct membership_action acceptance(unsigned who, unsigned secret, uint8_t digest)
+{
+    const struct mk_b32 bytes = secret_of(secret);
+    struct membership_action x = ACTION(Accept, accept, .invitation = {{digest}},
+                                        .key = keys[who].peer, .address = MK_STR("a:1"));
+
+    membership_accept_sign(&x.u.accept, &context.workspace, &bytes);
+    return x;
+}
+
+static int join(unsigned who, unsigned secret)
+{
+    return send_as(who, acceptance(who, secret, 0));
+}
+
+static void admit(unsigned by, unsigned who, const char *name, struct membership_invite terms)
+{
+    ALLOWED(invite(by, 1000 + who, name, terms));
+    ALLOWED(join(who, 1000 + who));
+}
+
+static int end(unsigned who, unsigned whom)
+{
+    return send_as(who, ACTION(End, end, of(whom).id));
+}
+
+static int extend(unsigned who, unsigned whom, uint64_t until_s)
+{
+    return send_as(who, ACTION(Extend, extend, of(whom).id, until_s, 9));
+}
+
+static int vote(unsigned who, unsigned whom, membership_motion_d motion)
+{
+    return send_as(who, ACTION(Vote, vote, of(whom).id, motion));
+}
+
+static void carry(unsigned whom, membership_motion_d motion)
+{
+    for (unsigned i = 1; i < HOSTS; i++)
+        ALLOWED(vote(i, whom, motion));
+}
+
+static void test_a_host_can_neither_forge_nor_replay(void **state)
+{
+    struct membership_command earlier;
+
+    (void)state;
+    admit(0, BOB, "bob", TERMS(0));
+    ALLOWED(extend(0, BOB, 5000));
+    earlier = last;
+    ALLOWED(extend(0, BOB, 2000));
+    ALLOWED(submit(&last));
+    REFUSED(submit(&earlier));
+    earlier.serial = 99;
+    REFUSED(submit(&earlier));
+    membership_command_sign(&earlier, &(struct mk_id){{8}}, &keys[0]);
+    REFUSED(submit(&earlier));
+    assert_int_equal(of(BOB).until_s, 2000);
+}
+
+static void test_an_invitation_admits_one_key_that_has_its_secret(void **state)
+{
+    struct membership_action stolen = acceptance(BOB, 1, 0);
+
+    (void)state;
+    ALLOWED(invite(0, 1, "bob", TERMS(0)));
+    REFUSED(send_as(EVE, stolen));
+    stolen.u.accept.key = keys[EVE].peer;
+    REFUSED(send_as(EVE, stolen));
+    REFUSED(send_as(1, stolen));
+    REFUSED(send_as(BOB, acceptance(BOB, 1, 1)));
+    assert_int_equal(refusal, membership_standing_Altered);
+    ALLOWED(join(BOB, 1));
+    ALLOWED(join(BOB, 1));
+    REFUSED(join(EVE, 1));
+    assert_int_equal(refusal, membership_standing_Used);
+
+    ALLOWED(invite(0, 2, "released", TERMS(0)));
+    list.v[list.n - 1].verifier.some = false;
+    REFUSED(join(EVE, 2));
+    REFUSED(send_as(BOB, acceptance(EVE, 2, 0)));
+    ALLOWED(send_as(1, acceptance(EVE, 2, 0)));
+
+    ALLOWED(invite(0, 3, "late", TERMS(0)));
+    REFUSED(join(BOB, 3));
+    context.now_s += 100;
+    REFUSED(join(KID, 3));
+    assert_int_equal(refusal, membership_standing_Expired);
+}
+
+static void test_an_agent_has_no_say_over_others(void **state)
+{
+    (void)state;
+    admit(0, BOB, "bob", TERMS(.until_s = 2000));
+    admit(0, EVE, "eve", TERMS(.allowance = 5));
+    REFUSED(invite(KID, 1, "x", TERMS(0)));
+    REFUSED(invite(BOB, 1, "x", TERMS(.lease_s = 5)));
+    REFUSED(invite(EVE, 1, "x", TERMS(.host = true)));
+    REFUSED(invite(EVE, 1, "../x", TERMS(0)));
+    REFUSED(invite(EVE, 1, "bob", TERMS(.rekey = true)));
+    REFUSED(invite(0, 1, "BOB", TERMS(0)));
+    REFUSED(end(EVE, BOB));
+    REFUSED(extend(EVE, BOB, 1));
+    REFUSED(extend(BOB, BOB, 0));
+    REFUSED(vote(EVE, EVE, membership_motion_AddAdmin));
+    REFUSED(send_as(EVE, ACTION(Move, move, MK_STR("a:1"))));
+    REFUSED(send_as(0, ACTION(Move, move, MK_STR("a\"]"))));
+    ALLOWED(end(BOB, BOB));
+    REFUSED(invite(EVE, 1, "bob", TERMS(0)));
+}
+
+static void test_sponsored_agents_stay_within_their_sponsors_terms(void **state)
+{
+    (void)state;
+    admit(0, BOB, "bob", TERMS(.until_s = 2000, .allowance = 2));
+    admit(BOB, KID, "kid", TERMS(.own = true, .allowance = 9));
+    ALLOWED(extend(BOB, KID, 0));
+    assert_true(of(KID).until_s == 2000 && of(KID).allowance == 0 && !of(KID).own);
+    REFUSED(vote(0, KID, membership_motion_AddAdmin));
+    ALLOWED(invite(BOB, 1, "ci", TERMS(.uses = 2, .lease_s = 10)));
+    ALLOWED(join(JOB, 1));
+    REFUSED(join(JOB + 1, 1));
+    REFUSED(invite(BOB, 2, "third", TERMS(0)));
+    ALLOWED(extend(JOB, JOB, 0));
+    context.now_s += 10;
+    REFUSED(extend(JOB, JOB, 0));
+    ALLOWED(join(JOB + 1, 1));
+    ALLOWED(extend(0, BOB, 3000));
+    assert_int_equal(of(KID).until_s, 3000);
+    REFUSED(join(JOB + 2, 1));
+    ALLOWED(end(0, BOB));
+    assert_false(is_in(KID) || is_in(JOB + 1));
+}
+
+static void test_a_sponsor_cannot_fill_the_list(void **state)
+{
+    (void)state;
+    admit(0, BOB, "bob", TERMS(.allowance = 1));
+    for (unsigned i = 0; i < MEMBERSHIP_SPONSORED_MAX; i++)
+        ALLOWED(invite(BOB, i, "kid", TERMS(0)));
+    REFUSED(invite(BOB, 900, "kid", TERMS(0)));
+    context.agreed_s = context.now_s += 100;
+    ALLOWED(invite(BOB, 900, "kid", TERMS(0)));
+    assert_int_equal(list.n, HOSTS + 1 + MEMBERSHIP_SPONSORED_MAX);
+}
+
+static void test_only_an_admin_undoes_a_removal_and_only_by_name(void **state)
+{
+    (void)state;
+    admit(0, BOB, "bob", TERMS(.allowance = 2));
+    admit(BOB, EVE, "eve", TERMS(0));
+    ALLOWED(invite(EVE, 1, "eve", TERMS(.rekey = true)));
+    ALLOWED(end(1, EVE));
+    REFUSED(join(NEW, 1));
+    REFUSED(extend(0, EVE, 0));
+    ALLOWED(invite(0, 2, "other", TERMS(0)));
+    ALLOWED(invite(0, 3, "ci", TERMS(.uses = 9, .lease_s = 9)));
+    ALLOWED(invite(BOB, 4, "eve", TERMS(0)));
+    for (unsigned secret = 1; secret <= 4; secret++)
+        REFUSED(join(EVE, secret));
+    REFUSED(join(EVE, 1000 + EVE));
+    ALLOWED(invite(0, 5, "eve", TERMS(0)));
+    ALLOWED(join(EVE, 5));
+}
+
+static void test_a_new_key_inherits_and_does_not_outrun_a_removal(void **state)
+{
+    (void)state;
+    admit(0, BOB, "bob", TERMS(.until_s = 2000, .allowance = 1));
+    admit(BOB, KID, "kid", TERMS(0));
+    ALLOWED(vote(0, BOB, membership_motion_AddAdmin));
+    admit(BOB, NEW, "bob", TERMS(.rekey = true));
+    assert_true(!is_in(BOB) && is_in(KID) && of(NEW).until_s == 2000 && of(NEW).ballots.n == 0);
+    REFUSED(end(BOB, KID));
+    REFUSED(end(BOB, NEW));
+    ALLOWED(end(BOB, BOB));
+    assert_true(is_in(NEW));
+    ALLOWED(end(0, BOB));
+    assert_false(is_in(NEW) || is_in(KID));
+    ALLOWED(invite(0, 1, "bob", TERMS(0)));
+    REFUSED(join(BOB, 1));
+}
+
+static void test_hosts_and_admins_change_only_by_majority(void **state)
+{
+    (void)state;
+    admit(0, NEW, "new", TERMS(.host = true));
+    ALLOWED(vote(0, NEW, membership_motion_AddHost));
+    ALLOWED(vote(1, NEW, membership_motion_AddHost));
+    REFUSED(vote(NEW, NEW, membership_motion_AddHost));
+    assert_false(of(NEW).approved || of(NEW).admin);
+    ALLOWED(vote(2, NEW, membership_motion_AddHost));
+    assert_true(of(NEW).approved && of(NEW).admin);
+
+    admit(0, BOB, "bob", TERMS(0));
+    ALLOWED(invite(0, 1, "bob", TERMS(.rekey = true)));
+    carry(BOB, membership_motion_AddAdmin);
+    REFUSED(join(EVE, 1));
+    REFUSED(invite(0, 2, "bob", TERMS(.rekey = true)));
+    REFUSED(end(0, BOB));
+    REFUSED(extend(0, BOB, 1));
+    REFUSED(end(0, 1));
+
+    ALLOWED(invite(0, 3, "kept", TERMS(0)));
+    carry(0, membership_motion_RemoveAdmin);
+    REFUSED(join(EVE, 3));
+    REFUSED(invite(0, 4, "x", TERMS(0)));
+    ALLOWED(vote(0, BOB, membership_motion_RemoveAdmin));
+    carry(0, membership_motion_RemoveHost);
+    REFUSED(vote(0, BOB, membership_motion_RemoveAdmin));
+    list.v[0].seated = false;
+    ALLOWED(vote(1, BOB, membership_motion_RemoveAdmin));
+    assert_true(of(BOB).admin && !is_in(0));
+    REFUSED(end(1, 1)); /* three hosts must remain */
+}
+
+/* --- random histories ------------------------------------------------------------------------- */
+
+static uint64_t random_state;
+
+static unsigned below(unsigned n)
+{
+    random_state = random_state * 6364136223846793005ull + 1442695040888963407ull;
+    return (unsigned)(random_state >> 33) % n;
+}
+
+struct history {
+    struct membership_command sent[STEPS];
+    bool removed[KEYS], reusable[STEPS];
+    unsigned used_by[STEPS], secrets, keys;
+};
+
+static void random_invite(struct history *h, unsigned who, unsigned whom)
+{
+    const unsigned kind = below(5);
+    const char *name = kind == 0 && is_in(whom) ? mk_arena_str(&arena, of(whom).name).p
+                                                : mk_arena_printf(&arena, "n%u", h->secrets);
+
+    h->reusable[h->secrets] = kind == 1;
+    h->secrets += invite(who, h->secrets, name,
+                         TERMS(.rekey = kind == 0, .until_s = kind == 2 ? context.now_s + 200 : 0,
+                               .allowance = 2, .uses = 3, .lease_s = kind == 1 ? 50 : 0)) == 0;
+}
+
+static void random_join(struct history *h, unsigned who)
+{
+    const unsigned secret = (unsigned)mk_sub_sat(h->secrets, 1 + below(3));
+
+    if (join(who, secret) != 0)
+        return;
+    assert_true(h->reusable[secret] || h->used_by[secret] == 0 || h->used_by[secret] == who);
+    h->used_by[secret] = who;
+    h->keys += who == h->keys && h->keys + 1 < KEYS;
+}
+
+static void check_history(struct history *h)
+{
+    for (unsigned k = HOSTS; k <= h->keys; k++) {
+        const struct membership_record x = of(k);
+        const struct membership_record *sponsor = membership_list_current(&list, &x.sponsor.v);
+
+        h->removed[k] |= x.ended == membership_standing_Removed;
+        if (!is_in(k))
+            continue;
+        assert_false(h->removed[k]);
+        assert_ptr_equal(membership_list_named(&list, x.name, false),
+                         membership_list_of(&list, &keys[k].peer));
+        assert_true(!x.sponsor.some ||
+                    (sponsor != NULL && sponsor->ended == membership_standing_Member &&
+                     (sponsor->until_s == 0 || x.until_s <= sponsor->until_s)));
+    }
+}
+
+static void test_random_histories_with_replays(void **state)
+{
+    unsigned removals = 0;
+
+    for (unsigned seed = 0; seed < SEEDS; seed++) {
+        struct history *h = mk_arena_take(&arena, sizeof *h);
+
+        setup(state);
+        random_state = seed;
+        h->keys = HOSTS;
+        for (unsigned step = 0; step < STEPS; step++) {
+            const unsigned what = below(12), who = below(below(2) ? HOSTS : h->keys),
+                           whom = HOSTS + below(h->keys + 1 - HOSTS);
+
+            if (what < 3 || step == 0)
+                random_invite(h, who, whom);
+            else if (what < 7)
+                random_join(h, what < 5 ? whom : h->keys);
+            else if (what == 7)
+                end(who, whom);
+            else if (what == 8)
+                extend(who, whom, context.now_s + below(300));
+            else if (what == 9)
+                context.now_s += below(60);
+            else
+                submit(&h->sent[below(step)]);
+            h->sent[step] = last;
+            check_history(h);
+        }
+        for (unsigned k = 0; k < KEYS; k++)
+            removals += h->removed[k];
+    }
+    assert_true(removals > 5 * SEEDS);
+}
+
+/* --- the workspace, and the hosts' replies ---------------------------------------------------- */
+
+static void test_the_founder_imports_once_and_only_hosts_submit(void **state)
+{
+    struct twins *t = twins_open_alone(&workspace_service, NULL);
+    struct membership_record records[] = {list.v[0], list.v[1]};
+    const struct workspace_command import = {workspace_command_ImportMembers,
+                                             .u.import_members = {{records, 2}}};
+    struct workspace_command change = {workspace_command_ChangeMembers};
+
+    (void)state;
+    records[0].peer.v = t->members[0].peer;
+    REFUSED(twins_send(t, &t->operator_, &workspace_command_type, &import));
+    ALLOWED(twins_send(t, &t->members[0], &workspace_command_type, &import));
+    REFUSED(twins_send(t, &t->members[0], &workspace_command_type, &import));
+    context.workspace = t->example.start.deployment;
+    ALLOWED(invite(1, 1, "bob", TERMS(0)));
+    change.u.change_members = (struct workspace_change){last, START_S};
+    REFUSED(twins_send(t, &keys[1], &workspace_command_type, &change));
+    ALLOWED(twins_send(t, &t->members[0], &workspace_command_type, &change));
+    assert_int_equal(mk_map_count(twins_surfaces(t), WORKSPACE_MEMBERS), 3);
+    assert_true(twins_close(t));
+}
+
+static void test_an_import_changes_no_host(void **state)
+{
+    const struct mk_peer peers[] = {keys[0].peer, keys[1].peer, keys[2].peer, keys[EVE].peer};
+
+    (void)state;
+    admit(0, BOB, "bob", TERMS(0));
+    ALLOWED(vote(1, 2, membership_motion_RemoveHost));
+    ALLOWED(invite(1, 1, "bob", TERMS(.rekey = true)));
+    list.v[list.n - 1].identity = of(2).id;
+    list.v[1].ended = membership_standing_Removed;
+    list.v[BOB].admin = true;
+    assert_false(membership_import_finish(&list, &(struct mk_roster){.peers = {peers, 4}}, peers));
+    assert_true(membership_import_finish(&list, &(struct mk_roster){.peers = {peers, 3}}, peers));
+    ALLOWED(join(EVE, 1));
+    assert_true(of(1).ended == membership_standing_Member && of(1).ballots.n == 1);
+    assert_true(of(2).admin && of(2).ballots.n == 0);
+    assert_false(of(3).approved || of(BOB).admin || of(EVE).admin);
+}
+
+static void test_one_host_decides_no_part_of_an_answer(void **state)
+{
+    const struct mk_peer peers[] = {keys[0].peer, keys[1].peer, keys[2].peer};
+    struct membership_issuer issuer = {{.epoch = 2, .peers = {peers, 3}}};
+    const struct mk_roster_change unsigned_change = {
+        {.epoch = 3, .previous = mk_roster_id(&issuer.roster), .peers = {peers, 1}}};
+    const struct membership_file file = {MK_STR("a"), MK_STR("elsewhere")};
+    const struct membership_host host = {MK_STR("a"), .address = MK_STR("elsewhere")};
+    struct membership_reply v[3] = {0}, agreed;
+    const struct membership_reply *replies[] = {&v[0], &v[1], NULL};
+    struct membership_share shares[3];
+    struct mk_granted_tickets tickets;
+    struct mk_id root = {{3}};
+
+    (void)state;
+    for (unsigned i = 0; i < 3; i++) {
+        shares[i].claims = MK_BYTES("{}", 2);
+        mk_ticket_sign(&keys[i], &root, i == 0 ? 1 : 2, shares[i].claims, &shares[i].signature);
+        v[i].shares = (struct membership_shares){&shares[i], 1};
+    }
+    v[0].answer.status.standing = membership_standing_Removed;
+    assert_int_equal(membership_tally(&agreed, &tickets, &issuer, &root, replies, &arena),
+                     MEMBERSHIP_UNDECIDED);
+    v[0].answer = (struct membership_answer){.status.hosts = {&host, 1}, .files = {&file, 1}};
+    assert_int_equal(membership_tally(&agreed, &tickets, &issuer, &root, replies, &arena),
+                     MEMBERSHIP_DECIDED);
+    assert_int_equal(agreed.answer.files.n + agreed.answer.status.hosts.n + tickets.n, 0);
+    replies[2] = &v[2];
+    assert_int_equal(membership_tally(&agreed, &tickets, &issuer, &root, replies, &arena),
+                     MEMBERSHIP_COMPLETE);
+    assert_true(agreed.answer.files.n == 0 && tickets.n == 1);
+    assert_false(membership_issuer_follow(
+        &issuer, &root, &(struct membership_changes){&unsigned_change, 1}, &arena));
+}
+
+#define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        CASE(test_a_host_can_neither_forge_nor_replay),
+        CASE(test_an_invitation_admits_one_key_that_has_its_secret),
+        CASE(test_an_agent_has_no_say_over_others),
+        CASE(test_sponsored_agents_stay_within_their_sponsors_terms),
+        CASE(test_a_sponsor_cannot_fill_the_list),
+        CASE(test_only_an_admin_undoes_a_removal_and_only_by_name),
+        CASE(test_a_new_key_inherits_and_does_not_outrun_a_removal),
+        CASE(test_hosts_and_admins_change_only_by_majority),
+        CASE(test_random_histories_with_replays),
+        CASE(test_the_founder_imports_once_and_only_hosts_submit),
+        CASE(test_an_import_changes_no_host),
+        CASE(test_one_host_decides_no_part_of_an_answer),
+    };
+
+    for (uint8_t i = 0; i < KEYS; i++)
+        mk_key_from_seed(&keys[i], (const uint8_t[32]){'k', i});
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
