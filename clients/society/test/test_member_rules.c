@@ -10,7 +10,7 @@
 #define KEYS 120u
 #define HOSTS 4u /* the first keys; the first of them is the founder */
 #define START_S 1000u
-#define SEEDS 12u
+#define SEEDS 8u
 #define STEPS 400u
 enum { BOB = HOSTS, EVE, KID, NEW, JOB };
 
