@@ -9,6 +9,8 @@ foreach tool : ['check-lint', 'check-js', 'check-types']
 endforeach
 test('check-c', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root()],
      suite: ['house', 'heavy'], timeout: 1500)
+test('check-c-deep', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root(), '--deep'],
+     suite: ['house', 'nightly'], timeout: 3400)
 test('test_new_files', python, args: [files('test_new_files.py')], protocol: 'tap', suite: ['house', 'heavy'],
      timeout: 300)
 test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_lib, organisms_lib], suite: 'house',
