@@ -248,17 +248,21 @@ static int commands_export(struct coa_tool *t)
 
 static const char *const import_help[] = {
     "--dry-run: Show what would be imported, and change nothing",
+    "--yes: Import without asking for confirmation",
     "--done: Also treat tasks with this status as done",
-    "--source: Identify the backlog by this name instead of by its content", HELP_REACH, NULL};
+    "--source: Identify the backlog by this name instead of by its content",
+    HELP_REACH,
+    NULL};
 static const char *const export_help[] = {"-o: Write to this file instead of standard output",
                                           HELP_REACH, NULL};
 
 static const struct coa_command commands[] = {
     {"agent import",
-     "HOME PATH [--dry-run] [--done STATUS...] [--source NAME] [--file COALITION] [--timeout S]",
+     "HOME PATH [--dry-run] [--yes] [--done STATUS...] [--source NAME] [--file COALITION] "
+     "[--timeout S]",
      "Import tasks from beads, Backlog.md, Task Master or GitHub.\n"
      "PATH is a project's folder, a file, or - for standard input. The format is detected.\n"
-     "It asks once on the terminal, unless the mandate has a rate for `import`.\n"
+     "It asks once on the terminal, unless you pass --yes or the mandate has a rate for `import`.\n"
      "Running it again adds only what the board lacks.",
      "format, source, dry_run, tasks, notes, links, present, unmapped", commands_import,
      import_help, true},

@@ -2,6 +2,7 @@
 #include "import/session.h"
 
 #include "door/calls/acts.h"
+#include "door/directory/mandate.h"
 #include "door/tools/tasks/bulk.h"
 
 #include <mosaik/base64.h>
@@ -60,8 +61,31 @@ static int session_ask(struct import_session *s, json_t *call)
     }
 }
 
-/* As for any action, only a person at a terminal can consent; no option does. Standard input may
- * be the backlog, so the answer then comes from the terminal that shows the question. */
+/* --yes answers the default question, but never one that the owner asked for with "confirm". */
+static int session_assume_yes(struct coa_tool *t)
+{
+    const char *path =
+        mk_files_join(&t->arena, coa_tool_word(t, "HOME", 0), MK_STR("mandate.toml"));
+    struct mk_buf text = {0};
+    json_t *mandate = mk_files_read(t->loop, &text, path, 0, COA_FILE_MAX, NULL) == 0
+                          ? door_mandate_read(path, mk_buf_bytes(&text), NULL)
+                          : NULL;
+    const json_t *may = json_object_get(mandate, "may");
+    const bool allowed = mandate != NULL && !web_has(may, "import") &&
+                         !mk_str_starts(web_get_str(may, "post_task"), "confirm");
+
+    json_decref(mandate);
+    mk_buf_done(&text);
+    if (allowed)
+        return 0;
+    return coa_tool_error(t, MK_EREFUSED,
+                          "%s says that a person must confirm this; run it in a terminal, "
+                          "without --yes",
+                          path);
+}
+
+/* Standard input may be the backlog, so the answer then comes from the terminal that shows the
+ * question. */
 static int session_confirm(struct coa_tool *t, const char *question)
 {
     const char *shown_on = ttyname(STDERR_FILENO);
@@ -74,9 +98,7 @@ static int session_confirm(struct coa_tool *t, const char *question)
     if (terminal == NULL)
         return coa_tool_error(
             t, MK_EREFUSED,
-            "an import needs the owner's consent: run it in a terminal. For "
-            "scripts, the owner can add import = \"5/d\" under [may] in %s/mandate.toml",
-            coa_tool_word(t, "HOME", 0));
+            "an import needs the owner's consent: run it in a terminal, or add --yes");
     coa_tool_note(t, "%s [y/N]", question);
     agreed = fgets(line, sizeof line, terminal) != NULL && (line[0] == 'y' || line[0] == 'Y');
     if (terminal != stdin)
@@ -108,7 +130,8 @@ int import_session_call(struct import_session *s, const char *tool, json_t *argu
     int status = session_ask(s, call);
 
     if (question != NULL && session_failed_with(s, "consent")) {
-        status = session_confirm(s->tool, question);
+        status = coa_tool_has(s->tool, "--yes") ? session_assume_yes(s->tool)
+                                                : session_confirm(s->tool, question);
         json_object_set_new(call, "confirmed", json_true());
         if (status == 0)
             status = session_ask(s, call);

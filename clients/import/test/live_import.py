@@ -246,6 +246,12 @@ def only_the_owner_can_allow_an_import(team, _):
     with mandate(team, 'bob', '[may]\nimport = "2/d"'):
         imported(team, [issue('f-3')], agent='bob')
         assert 'rate' in team.does('agent', 'import', 'bob', saved(team, [issue('f-4')]), status=1)
+    path = saved(team, [issue('f-5')])
+    for line in 'post_task = "confirm 9/h"', 'post_task = "9/h"\nimport = "confirm 9/d"':
+        with mandate(team, 'bob', '[may]\n' + line):
+            assert 'must confirm' in team.does('agent', 'import', 'bob', path, '--yes', status=1)
+    with mandate(team, 'bob', '[may]\npost_task = "9/h"'):
+        assert imported(team, path, '--yes', agent='bob')['tasks'] == 1
     with team.door('alice') as door:
         for tool in 'import', 'import_batch':
             assert 'error' in door.exchange(door.calling(tool, {}))
