@@ -75,7 +75,7 @@ static void browser_judge(struct fuzz_client *c, const struct mk_http_message *r
 /* The door echoes each call as an error, so that `fetch` opens no file. False: none had come. */
 static bool browser_play_door(struct page *p, int fd)
 {
-    uint8_t line[8 * ARGUMENTS_MAX]; /* a number may grow when it is printed */
+    static uint8_t line[8 * ARGUMENTS_MAX]; /* a number may grow when it is printed */
     const ssize_t n = recv(fd, line, sizeof line, 0);
     json_t *message, *call, *answer;
 
