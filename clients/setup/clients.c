@@ -13,8 +13,9 @@
 #include <string.h>
 
 #define SERVER "coalition"
-#define SERVER_NAME_MAX 24u /* clients put it before a tool's name, and models take 64 characters \
-                             */
+#define SERVER_NAME_MAX                                                       \
+    24u /* clients put it before a tool's name, and models take 64 characters \
+         */
 #define SERVER_LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-"
 
 struct client {

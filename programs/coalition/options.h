@@ -16,7 +16,7 @@ struct cli_option {
     const char *name;  /* without dashes; NULL: it has only a letter */
     char letter;       /* 0: none */
     const char *value; /* the value's name in the help; NULL: it takes none */
-    const char *help; /* begins with "issue, request: " if only those verbs use it */
+    const char *help;  /* begins with "issue, request: " if only those verbs use it */
 
     bool *given;
     const char **text; /* lent from argv; with count, an array of max */
@@ -104,7 +104,9 @@ struct reach {
 /** A `take` that appends to an array of struct mk_str. */
 void option_take_str(const struct cli_option *o, const char *value);
 
-#define HELP_FRESH_KEY "Connect with this key (default: a temporary key; to read through an agent directory, the agent's)"
+#define HELP_FRESH_KEY                                                                          \
+    "Connect with this key (default: a temporary key; to read through an agent directory, the " \
+    "agent's)"
 
 /* clang-format off */
 #define OPTIONS_IDENTITY(r) \

@@ -7,8 +7,6 @@
 #include <string.h>
 #include <time.h>
 
-
-
 /* Is it hex as tools print it: in lines or groups, perhaps after a byte order mark and 0x? */
 static bool check_hex_digits(struct mk_buf *digits, struct mk_bytes text)
 {

@@ -1,6 +1,7 @@
 /* arguments.h - splits a command line into options and positional arguments, in the order typed.
  *
- * The syntax is GNU's: `--name VALUE`, `--name=VALUE`, any unambiguous prefix of a name, `-n VALUE`,
+ * The syntax is GNU's: `--name VALUE`, `--name=VALUE`, any unambiguous prefix of a name, `-n
+ * VALUE`,
  * `-nVALUE`, clusters such as `-vj`, and `--` to end the options. A negative number is an argument.
  * The scanner prints nothing, allocates nothing, and can continue after a mistake. */
 #ifndef PROGRAMS_ARGUMENTS_H

@@ -1,8 +1,9 @@
 /* catalog.h - every command of this build, with its group, summary, description and examples.
  *
  * The catalog joins the texts in ../help (whose README.md has the format), the table of commands.c
- * and the services' coa_command rows. Help, suggestions, completion, man pages and the reference are
- * all made from it. It is built on first use, and everything in it is lent until the program ends. */
+ * and the services' coa_command rows. Help, suggestions, completion, man pages and the reference
+ * are all made from it. It is built on first use, and everything in it is lent until the program
+ * ends. */
 #ifndef PROGRAMS_CATALOG_H
 #define PROGRAMS_CATALOG_H
 
@@ -11,7 +12,7 @@
 #include <coalition/service.h>
 
 struct catalog_group {
-    const char *id;  /* its file's stem */
+    const char *id; /* its file's stem */
     const char *title;
     bool names_only; /* in the top-level help */
 };

@@ -1,7 +1,8 @@
 /* help.h - describes an entry of the catalog.
  *
- * help_page.c collects what there is to say as a JSON object. `help --json` prints that object, from
- * which tools/manual makes the man pages and the reference; help.c lays it out for a terminal. */
+ * help_page.c collects what there is to say as a JSON object. `help --json` prints that object,
+ * from which tools/manual makes the man pages and the reference; help.c lays it out for a terminal.
+ */
 #ifndef PROGRAMS_HELP_H
 #define PROGRAMS_HELP_H
 

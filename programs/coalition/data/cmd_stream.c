@@ -213,7 +213,8 @@ static int stream_open_direct(struct direct *d, const char *listen, struct mk_fa
     if (d->in->surface == NULL || d->in->surface[0] == '\0')
         return mk_fault(fault, MK_EINVALID,
                         "--surface: give the stream's name, or its id in 64 hex digits; see "
-                        "`coalition stream %s --help`", d->in->words.v[0]);
+                        "`coalition stream %s --help`",
+                        d->in->words.v[0]);
     d->surface = id_of_word("--surface", d->in->surface, &hashed);
     rv = load_tickets(&d->in->reach, &o.tickets, &d->arena, fault);
     if (rv == 0 && d->in->reach.key != NULL) {
