@@ -82,7 +82,7 @@ static void link_ended(struct sources_websocket *w, unsigned code, const char *w
 
     if (w != l->current)
         l->dialing = false;
-    if (w == l->current && code == SOURCES_CLOSE_GOING_AWAY && !l->paused) {
+    if (w == l->current && code == MK_WS_CLOSE_GOING_AWAY && !l->paused) {
         l->current = NULL;
         link_hand_over(l, why);
     } else if (w == l->current || l->current == NULL) {

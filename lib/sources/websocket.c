@@ -4,123 +4,27 @@
 #include "sources/source.h"
 
 #include <mosaik/base64.h>
-#include <mosaik/crypto.h>
-#include <strings.h>
 
-#define ACCEPT_GUID "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
-#define MASK_BYTES 4u
 #define SILENCE_NS (30 * MK_S)
 #define BATCH_NS (10 * MK_MS)
 #define BACKLOG_BYTES (16u << 10) /* in one read, which suggest that more is waiting */
 #define PONG_WAIT_NS (10 * MK_S)
 #define PONG_SPACING_NS (500 * MK_MS) /* Binance counts pongs against its rate limit */
 
-enum { BIT_FINAL = 0x80, BITS_RESERVED = 0x70, BITS_OPCODE = 0x0f, BIT_MASKED = 0x80 };
-enum { LENGTH_SHORT_MAX = 125, LENGTH_16, LENGTH_64 };
-
-static unsigned websocket_length_bytes(unsigned first)
-{
-    return first == LENGTH_64 ? 8 : first == LENGTH_16 ? 2 : 0;
-}
-
-static unsigned websocket_parse(struct sources_frame *ret, struct mk_bytes in, size_t room,
-                                bool masked)
-{
-    struct mk_reader r = {in.p, in.n};
-    uint8_t flags = mk_read_u8(&r), second = mk_read_u8(&r);
-    uint8_t first = second & ~BIT_MASKED;
-    uint64_t length = first <= LENGTH_SHORT_MAX ? first : 0;
-    bool control;
-
-    *ret = (struct sources_frame){.opcode = flags & BITS_OPCODE, .final = flags & BIT_FINAL};
-    control = ret->opcode >= SOURCES_OP_CLOSE;
-    if ((flags & BITS_RESERVED) != 0 || (!r.failed && masked != (second != first)) ||
-        ret->opcode > (control ? SOURCES_OP_PONG : SOURCES_OP_BINARY))
-        return SOURCES_CLOSE_PROTOCOL;
-    if (control && (!ret->final || first > LENGTH_SHORT_MAX ||
-                    (ret->opcode == SOURCES_OP_CLOSE && length == 1)))
-        return SOURCES_CLOSE_PROTOCOL;
-    if (ret->opcode == SOURCES_OP_BINARY)
-        return SOURCES_CLOSE_BINARY;
-    for (unsigned i = 0; i < websocket_length_bytes(first); i++)
-        length = length << 8 | mk_read_u8(&r);
-    if (!control && length > room)
-        return SOURCES_CLOSE_TOO_BIG;
-    ret->mask = masked ? mk_read_bytes(&r, MASK_BYTES).p : NULL;
-    ret->payload = mk_read_bytes(&r, length);
-    ret->size = r.failed ? 0 : in.n - r.n;
-    return 0;
-}
-
-unsigned sources_frame_parse(struct sources_frame *ret, struct mk_bytes in, size_t room)
-{
-    return websocket_parse(ret, in, room, /* masked= */ false);
-}
-
-unsigned sources_client_frame_parse(struct sources_frame *ret, struct mk_bytes in, size_t room)
-{
-    return websocket_parse(ret, in, room, /* masked= */ true);
-}
-
-void sources_put_masked(struct mk_buf *out, struct mk_bytes payload, const uint8_t *mask)
-{
-    for (size_t i = 0; i < payload.n; i++)
-        mk_buf_put_u8(out, payload.p[i] ^ mask[i % MASK_BYTES]);
-}
-
-void sources_frame_put(struct mk_buf *out, uint8_t opcode, struct mk_bytes payload,
-                       const uint8_t *mask)
-{
-    uint8_t first = payload.n <= LENGTH_SHORT_MAX ? (uint8_t)payload.n
-                    : payload.n <= UINT16_MAX     ? LENGTH_16
-                                                  : LENGTH_64;
-
-    mk_buf_put_u8(out, BIT_FINAL | opcode);
-    mk_buf_put_u8(out, mask != NULL ? BIT_MASKED | first : first);
-    for (unsigned i = websocket_length_bytes(first); i-- > 0;)
-        mk_buf_put_u8(out, (uint8_t)(payload.n >> 8 * i));
-    if (mask == NULL) {
-        mk_buf_put(out, payload.p, payload.n);
-    } else {
-        mk_buf_put(out, mask, MASK_BYTES);
-        sources_put_masked(out, payload, mask);
-    }
-}
-
-bool sources_upgrades_to_websocket(const struct mk_http_message *m)
-{
-    const struct mk_str upgrade = mk_http_value(m, "Upgrade");
-
-    return upgrade.n == MK_STR("websocket").n &&
-           strncasecmp(upgrade.p, "websocket", upgrade.n) == 0;
-}
-
-void sources_put_accept_value(struct mk_buf *out, struct mk_str key)
-{
-    struct mk_buf text = {0};
-    uint8_t digest[20];
-
-    mk_buf_put(&text, key.p, key.n);
-    mk_buf_put_str(&text, ACCEPT_GUID);
-    mk_sha1(digest, mk_buf_bytes(&text));
-    mk_base64_put(out, MK_BYTES(digest, sizeof digest));
-    mk_buf_done(&text);
-}
-
 static void websocket_write(struct sources_websocket *w, uint8_t opcode, struct mk_bytes payload)
 {
     struct mk_buf frame = {0};
-    uint8_t mask[MASK_BYTES];
+    uint8_t mask[MK_WS_MASK_BYTES];
 
     mk_entropy(w->env, mask, sizeof mask);
-    sources_frame_put(&frame, opcode, payload, mask);
+    mk_ws_frame_put(&frame, opcode, payload, mask);
     mk_http_more(&w->call, mk_buf_bytes(&frame)); /* a failure shows as the connection's end */
     mk_buf_done(&frame);
 }
 
 void sources_websocket_send(struct sources_websocket *w, struct mk_bytes text)
 {
-    websocket_write(w, SOURCES_OP_TEXT, text);
+    websocket_write(w, MK_WS_OP_TEXT, text);
 }
 
 static void websocket_shut(struct sources_websocket *w, unsigned code)
@@ -128,7 +32,7 @@ static void websocket_shut(struct sources_websocket *w, unsigned code)
     const uint8_t payload[] = {(uint8_t)(code >> 8), (uint8_t)code};
 
     if (w->connected)
-        websocket_write(w, SOURCES_OP_CLOSE, MK_BYTES(payload, sizeof payload));
+        websocket_write(w, MK_WS_OP_CLOSE, MK_BYTES(payload, sizeof payload));
     w->connected = false;
     mk_http_cancel(&w->call);
     mk_timer_stop(&w->silence);
@@ -139,7 +43,7 @@ static void websocket_shut(struct sources_websocket *w, unsigned code)
 
 void sources_websocket_close(struct sources_websocket *w)
 {
-    websocket_shut(w, SOURCES_CLOSE_NORMAL);
+    websocket_shut(w, MK_WS_CLOSE_NORMAL);
 }
 
 static void websocket_end(struct sources_websocket *w, unsigned code, const char *why)
@@ -153,10 +57,10 @@ static void websocket_reject(struct sources_websocket *w, unsigned code)
     struct mk_fault why;
 
     mk_fault(&why, 0, "closed with %u: the server sent %s", code,
-             code == SOURCES_CLOSE_BINARY     ? "a binary message"
-             : code == SOURCES_CLOSE_NOT_UTF8 ? "invalid UTF-8"
-             : code == SOURCES_CLOSE_TOO_BIG  ? "too large a message"
-                                              : "a malformed frame");
+             code == MK_WS_CLOSE_TYPE       ? "a binary message"
+             : code == MK_WS_CLOSE_NOT_UTF8 ? "invalid UTF-8"
+             : code == MK_WS_CLOSE_TOO_BIG  ? "too large a message"
+                                            : "a malformed frame");
     websocket_shut(w, code);
     w->ended(w, code, why.text);
 }
@@ -165,7 +69,7 @@ static void websocket_pong_due(struct mk_timer *t)
 {
     struct sources_websocket *w = mk_container_of(t, struct sources_websocket, pong);
 
-    websocket_write(w, SOURCES_OP_PONG, mk_buf_bytes(&w->ping));
+    websocket_write(w, MK_WS_OP_PONG, mk_buf_bytes(&w->ping));
     w->next_pong_ns = mk_now(w->env) + PONG_SPACING_NS;
 }
 
@@ -179,15 +83,15 @@ static void websocket_silence_due(struct mk_timer *t)
         websocket_end(w, 0, "the server fell silent and did not answer a ping");
     } else {
         w->pinged = true;
-        websocket_write(w, SOURCES_OP_PING, MK_BYTES("", 0));
+        websocket_write(w, MK_WS_OP_PING, MK_BYTES("", 0));
         mk_timer_start(w->env, t, mk_now(w->env) + PONG_WAIT_NS);
     }
 }
 
-static void websocket_text(struct sources_websocket *w, const struct sources_frame *f)
+static void websocket_text(struct sources_websocket *w, const struct mk_ws_frame *f)
 {
-    if (w->fragmented != (f->opcode == SOURCES_OP_CONTINUATION)) {
-        websocket_reject(w, SOURCES_CLOSE_PROTOCOL);
+    if (w->fragmented != (f->opcode == MK_WS_OP_CONTINUATION)) {
+        websocket_reject(w, MK_WS_CLOSE_PROTOCOL);
         return;
     }
     mk_buf_put(&w->fragments, f->payload.p, f->payload.n);
@@ -197,26 +101,26 @@ static void websocket_text(struct sources_websocket *w, const struct sources_fra
     if (mk_utf8_valid(w->fragments.p, w->fragments.n))
         w->message(w, mk_buf_bytes(&w->fragments));
     else
-        websocket_reject(w, SOURCES_CLOSE_NOT_UTF8);
+        websocket_reject(w, MK_WS_CLOSE_NOT_UTF8);
     mk_buf_clear(&w->fragments);
 }
 
-static void websocket_frame(struct sources_websocket *w, const struct sources_frame *f)
+static void websocket_frame(struct sources_websocket *w, const struct mk_ws_frame *f)
 {
     w->heard_ns = mk_now(w->env);
     w->pinged = false;
-    if (f->opcode == SOURCES_OP_PING) {
+    if (f->opcode == MK_WS_OP_PING) {
         mk_buf_clear(&w->ping);
         mk_buf_put(&w->ping, f->payload.p, f->payload.n);
         mk_timer_start(w->env, &w->pong, w->next_pong_ns);
-    } else if (f->opcode == SOURCES_OP_CLOSE) {
+    } else if (f->opcode == MK_WS_OP_CLOSE) {
         unsigned code =
-            f->payload.n > 0 ? f->payload.p[0] << 8 | f->payload.p[1] : SOURCES_CLOSE_NORMAL;
+            f->payload.n > 0 ? f->payload.p[0] << 8 | f->payload.p[1] : MK_WS_CLOSE_NORMAL;
         struct mk_fault why;
 
         mk_fault(&why, 0, "the server closed with %u", code);
         websocket_end(w, code, why.text);
-    } else if (f->opcode != SOURCES_OP_PONG) {
+    } else if (f->opcode != MK_WS_OP_PONG) {
         websocket_text(w, f);
     }
 }
@@ -231,8 +135,7 @@ static void websocket_handshake(struct sources_websocket *w, const struct mk_htt
         websocket_end(w, head->status, why.text);
     } else if (!mk_bytes_eq(mk_str_bytes(accept), mk_buf_bytes(&w->accept))) {
         websocket_end(w, 0, "the handshake has a wrong accept value");
-    } else if (!sources_upgrades_to_websocket(head) ||
-               mk_http_value(head, "Sec-WebSocket-Extensions").n > 0 ||
+    } else if (!mk_ws_is_upgrade(head) || mk_http_value(head, "Sec-WebSocket-Extensions").n > 0 ||
                mk_http_value(head, "Sec-WebSocket-Protocol").n > 0) {
         websocket_end(w, 0, "the server chose a protocol or extension that was not offered");
     } else {
@@ -270,9 +173,9 @@ static void websocket_part(struct mk_http_call *c, const struct mk_http_message 
     }
     mk_buf_put(&w->input, part.p, part.n);
     while (w->connected) {
-        struct sources_frame f;
-        unsigned code = sources_frame_parse(&f, MK_BYTES(w->input.p + used, w->input.n - used),
-                                            w->message_max - w->fragments.n);
+        struct mk_ws_frame f;
+        unsigned code = mk_ws_frame_parse(&f, MK_BYTES(w->input.p + used, w->input.n - used),
+                                          w->message_max - w->fragments.n, 0);
 
         if (code != 0)
             websocket_reject(w, code);
@@ -302,7 +205,7 @@ static struct mk_str websocket_key(struct sources_websocket *w, struct mk_buf *s
 
     mk_entropy(w->env, nonce, sizeof nonce);
     mk_base64_put(storage, MK_BYTES(nonce, sizeof nonce));
-    sources_put_accept_value(&w->accept, mk_buf_str(storage));
+    mk_ws_put_accept_value(&w->accept, mk_buf_str(storage));
     return mk_buf_str(storage);
 }
 

@@ -1,49 +1,11 @@
-/* websocket.h - WebSocket (RFC 6455) without extensions: frames, and a client for text messages. */
+/* websocket.h - WebSocket (RFC 6455) without extensions: a client for text messages. */
 #ifndef ORGANISMS_SOURCES_WEBSOCKET_H
 #define ORGANISMS_SOURCES_WEBSOCKET_H
 
-#include <mosaik/http.h>
+#include <internal/websocket.h>
 #include <mosaik/world.h>
 
 #define SOURCES_MESSAGE_MAX (1u << 20)
-
-enum sources_close_code {
-    SOURCES_CLOSE_NORMAL = 1000,
-    SOURCES_CLOSE_GOING_AWAY = 1001,
-    SOURCES_CLOSE_PROTOCOL = 1002,
-    SOURCES_CLOSE_BINARY = 1003,
-    SOURCES_CLOSE_NOT_UTF8 = 1007,
-    SOURCES_CLOSE_TOO_BIG = 1009,
-};
-
-enum {
-    SOURCES_OP_CONTINUATION,
-    SOURCES_OP_TEXT,
-    SOURCES_OP_BINARY,
-    SOURCES_OP_CLOSE = 8,
-    SOURCES_OP_PING,
-    SOURCES_OP_PONG
-};
-
-struct sources_frame {
-    size_t size; /* with its header; 0: it is not complete yet */
-    unsigned opcode;
-    bool final;
-    struct mk_bytes payload;
-    const uint8_t *mask; /* the four bytes that a client's payload is still masked with */
-};
-/** Reads a server's frame with up to `room` bytes of text. Returns 0 or a close code. */
-unsigned sources_frame_parse(struct sources_frame *ret, struct mk_bytes in, size_t room);
-/** The same for a client's. */
-unsigned sources_client_frame_parse(struct sources_frame *ret, struct mk_bytes in, size_t room);
-/** Appends a final frame. A client gives four random bytes as the mask, a server NULL. */
-void sources_frame_put(struct mk_buf *out, uint8_t opcode, struct mk_bytes payload,
-                       const uint8_t *mask);
-/** Appends a payload with the mask put on, or taken off. */
-void sources_put_masked(struct mk_buf *out, struct mk_bytes payload, const uint8_t *mask);
-bool sources_upgrades_to_websocket(const struct mk_http_message *m);
-/** Appends the Sec-WebSocket-Accept that answers a handshake's key. */
-void sources_put_accept_value(struct mk_buf *out, struct mk_str key);
 
 /** The owner sets the first block. Callbacks may close the socket, but not open or free it. */
 struct sources_websocket {

@@ -9,53 +9,53 @@ static void peer_write(struct sources_websocket_peer *p, uint8_t opcode, struct 
 {
     struct mk_buf frame = {0};
 
-    sources_frame_put(&frame, opcode, payload, NULL);
+    mk_ws_frame_put(&frame, opcode, payload, NULL);
     mk_http_part(p->asked, mk_buf_bytes(&frame));
     mk_buf_done(&frame);
 }
 
 void sources_websocket_peer_send(struct sources_websocket_peer *p, struct mk_bytes text)
 {
-    peer_write(p, SOURCES_OP_TEXT, text);
+    peer_write(p, MK_WS_OP_TEXT, text);
 }
 
 void sources_websocket_peer_ping(struct sources_websocket_peer *p)
 {
-    peer_write(p, SOURCES_OP_PING, MK_BYTES("", 0));
+    peer_write(p, MK_WS_OP_PING, MK_BYTES("", 0));
 }
 
 static void peer_close(struct sources_websocket_peer *p, unsigned code)
 {
     const uint8_t payload[] = {(uint8_t)(code >> 8), (uint8_t)code};
 
-    peer_write(p, SOURCES_OP_CLOSE, MK_BYTES(payload, sizeof payload));
+    peer_write(p, MK_WS_OP_CLOSE, MK_BYTES(payload, sizeof payload));
     mk_http_part(p->asked, MK_BYTES("", 0));
     sources_websocket_peer_done(p);
     p->closed(p);
 }
 
 /* Returns 0 or a close code. */
-static unsigned peer_frame(struct sources_websocket_peer *p, const struct sources_frame *f)
+static unsigned peer_frame(struct sources_websocket_peer *p, const struct mk_ws_frame *f)
 {
     struct mk_buf ping = {0};
 
-    if (f->opcode == SOURCES_OP_CLOSE)
-        return SOURCES_CLOSE_NORMAL;
-    if (f->opcode == SOURCES_OP_PING) {
-        sources_put_masked(&ping, f->payload, f->mask);
-        peer_write(p, SOURCES_OP_PONG, mk_buf_bytes(&ping));
+    if (f->opcode == MK_WS_OP_CLOSE)
+        return MK_WS_CLOSE_NORMAL;
+    if (f->opcode == MK_WS_OP_PING) {
+        mk_ws_put_masked(&ping, f->payload, f->mask);
+        peer_write(p, MK_WS_OP_PONG, mk_buf_bytes(&ping));
         mk_buf_done(&ping);
     }
-    if (f->opcode > SOURCES_OP_CLOSE)
+    if (f->opcode > MK_WS_OP_CLOSE)
         return 0;
-    if (p->fragmented != (f->opcode == SOURCES_OP_CONTINUATION))
-        return SOURCES_CLOSE_PROTOCOL;
-    sources_put_masked(&p->fragments, f->payload, f->mask);
+    if (p->fragmented != (f->opcode == MK_WS_OP_CONTINUATION))
+        return MK_WS_CLOSE_PROTOCOL;
+    mk_ws_put_masked(&p->fragments, f->payload, f->mask);
     p->fragmented = !f->final;
     if (p->fragmented)
         return 0;
     if (!mk_utf8_valid(p->fragments.p, p->fragments.n))
-        return SOURCES_CLOSE_NOT_UTF8;
+        return MK_WS_CLOSE_NOT_UTF8;
     p->message(p, mk_buf_bytes(&p->fragments));
     mk_buf_clear(&p->fragments);
     return 0;
@@ -64,14 +64,14 @@ static unsigned peer_frame(struct sources_websocket_peer *p, const struct source
 static void peer_received(void *arg, struct mk_bytes bytes)
 {
     struct sources_websocket_peer *p = arg;
-    struct sources_frame f;
+    struct mk_ws_frame f;
     size_t used = 0;
     unsigned code;
 
     mk_buf_put(&p->input, bytes.p, bytes.n);
     do {
-        code = sources_client_frame_parse(&f, MK_BYTES(p->input.p + used, p->input.n - used),
-                                          p->message_max - p->fragments.n);
+        code = mk_ws_frame_parse(&f, MK_BYTES(p->input.p + used, p->input.n - used),
+                                 p->message_max - p->fragments.n, MK_WS_MASKED);
         used += f.size;
         if (f.size > 0)
             code = peer_frame(p, &f);
@@ -89,10 +89,10 @@ bool sources_websocket_peer_accept(struct sources_websocket_peer *p, struct mk_h
                                      {MK_STR("Upgrade"), MK_STR("websocket")}};
     struct mk_buf accept = {0};
 
-    if (!sources_upgrades_to_websocket(m) || key.n != KEY_LENGTH ||
+    if (!mk_ws_is_upgrade(m) || key.n != KEY_LENGTH ||
         !mk_str_is(mk_http_value(m, "Sec-WebSocket-Version"), "13"))
         return false;
-    sources_put_accept_value(&accept, key);
+    mk_ws_put_accept_value(&accept, key);
     fields[0].value = mk_buf_str(&accept);
     if (mk_http_upgrade(a, fields, MK_COUNT(fields), peer_received, p) == 0)
         p->asked = a;

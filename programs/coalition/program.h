@@ -49,6 +49,7 @@ int cmd_up(int argc, char **argv);
 int cmd_handshake(int argc, char **argv);
 int cmd_node(int argc, char **argv);
 int cmd_host(int argc, char **argv);
+int cmd_relay(int argc, char **argv);
 int cmd_page(int argc, char **argv);
 int cmd_status(int argc, char **argv);
 int cmd_doctor(int argc, char **argv);

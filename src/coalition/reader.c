@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "coalition/unpinned.h"
 
+#include <internal/reach.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -568,10 +569,26 @@ static const char *reader_host_rule(struct mk_str host)
     return NULL;
 }
 
+static const char *reader_address_rule(struct mk_str text)
+{
+    const char *colon = memrchr(text.p, ':', text.n), *rule;
+
+    if (mk_address_is_url(text))
+        return mk_address_url_refusal(text);
+    if (memchr(text.p, '/', text.n) != NULL)
+        return "leave out http:// and any path, or write wss://host/path behind an HTTPS proxy";
+    if (colon == NULL)
+        return "the port is missing";
+    rule = reader_host_rule((struct mk_str){text.p, (size_t)(colon - text.p)});
+    if (rule != NULL)
+        return rule;
+    return reader_port_rule((struct mk_str){colon + 1, text.n - (size_t)(colon + 1 - text.p)});
+}
+
 int coa_contact_parse(struct coa_contact *ret, struct mk_str text, struct mk_fault *reterr)
 {
     static const char form[] = "a contact is <64 hex digits>@host:port";
-    const char *colon, *rule;
+    const char *rule;
     struct mk_peer peer;
 
     if (text.n < 65 || text.p[64] != '@' || mk_peer_unhex(&peer, (struct mk_str){text.p, 64}) != 0)
@@ -580,15 +597,7 @@ int coa_contact_parse(struct coa_contact *ret, struct mk_str text, struct mk_fau
         return mk_fault(reterr, MK_EMALFORMED, "the peer is all zero");
     if (text.n > MK_ADDRESS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "a contact has at most %u bytes", MK_ADDRESS_MAX);
-    if (memchr(text.p, '/', text.n) != NULL)
-        return mk_fault(reterr, MK_EMALFORMED,
-                        "the host is not a URL, so leave out http:// and any path; %s", form);
-    colon = memrchr(text.p + 65, ':', text.n - 65);
-    if (colon == NULL)
-        return mk_fault(reterr, MK_EMALFORMED, "the port is missing; %s", form);
-    rule = reader_host_rule((struct mk_str){text.p + 65, (size_t)(colon - text.p) - 65});
-    if (rule == NULL)
-        rule = reader_port_rule((struct mk_str){colon + 1, text.n - (size_t)(colon + 1 - text.p)});
+    rule = reader_address_rule((struct mk_str){text.p + 65, text.n - 65});
     if (rule != NULL)
         return mk_fault(reterr, MK_EMALFORMED, "%s; %s", rule, form);
     *ret = (struct coa_contact){peer, text};

@@ -14,6 +14,7 @@
 #include "env/address.h"
 #include "net/path.h"
 
+#include <internal/reach.h>
 #include <string.h>
 
 #define CALLBACK_PROTO "callback"
@@ -157,7 +158,9 @@ static bool callback_is_signed(const struct mk_discovery *d, const struct callba
 static void callback_answer(struct mk_discovery *d, const struct mk_link *from,
                             const struct callback_request *q, struct mk_bytes bytes)
 {
-    enum mk_host_scope least = callback_scope(mk_str_of(mk_link_remote(from)));
+    const struct mk_str remote = mk_str_of(mk_link_remote(from));
+    /* A reverse proxy hides where the link comes from. */
+    enum mk_host_scope least = mk_address_is_url(remote) ? MK_HOST_PUBLIC : callback_scope(remote);
     const struct mk_contact *known = mk_contacts_find(d, &q->asker);
     uint64_t wall_ms = mk_wall_ms(d->env);
     struct mk_buf addresses = {0};

@@ -16,13 +16,14 @@
  * that fills the table with its own peers gets one neighbour slot, not all of them, and the anchors
  * are peers that we knew before it came.
  *
- * One contact and one dial per peer, however many reasons there are. Its addresses are the hint's
+ * One contact and one dial per peer, however many reasons there are. Its addresses are the hints'
  * and those of its newest entry. Only a wanted peer is worth a relay or a call back. */
 #include "discovery/discovery_int.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#define CONTACT_HINTS_MAX 6u
 #define CONTACT_TRY_NS (5 * MK_S)    /* a hint or neighbour has this long to answer */
 #define CONTACT_PAUSE_NS (30 * MK_S) /* then a hint rests, jittered by half */
 #define CONTACT_PICK_NS (500 * MK_MS)
@@ -75,10 +76,23 @@ static void contact_free(struct mk_discovery *d, struct mk_contact *c)
     mk_free(c);
 }
 
-static void contact_set_hint(struct mk_contact *c, const char *address)
+/* Nobody knows which hint is out of date, so the last few are all dialed, the newest first. */
+static void contact_add_hint(struct mk_contact *c, const char *address)
 {
-    mk_buf_clear(&c->hint);
-    mk_buf_put(&c->hint, address, strlen(address) + 1);
+    struct mk_buf all = {0};
+
+    mk_buf_put(&all, address, strlen(address) + 1);
+    for (size_t at = 0, n = 1; at < c->hint.n && n < CONTACT_HINTS_MAX;) {
+        const char *older = (const char *)c->hint.p + at;
+
+        at += strlen(older) + 1;
+        if (strcmp(older, address) != 0) {
+            mk_buf_put(&all, older, strlen(older) + 1);
+            n++;
+        }
+    }
+    mk_buf_done(&c->hint);
+    c->hint = all;
 }
 
 void mk_discovery_locate(struct mk_discovery *d, const struct mk_peer *peer, struct mk_buf *out)
@@ -388,7 +402,7 @@ void mk_discovery_hint(struct mk_discovery *d, const struct mk_peer *peer, const
     c = contact_get(d, peer);
     d->n_hints += !c->is_hint;
     c->is_hint = true;
-    contact_set_hint(c, address);
+    contact_add_hint(c, address);
     mk_contacts_entry(d, peer);
     mk_discovery_poke(d);
 }
@@ -410,8 +424,10 @@ void mk_contacts_lan(struct mk_discovery *d, const struct mk_peer *peer, const c
     d->n_lan += !c->is_lan;
     c->is_lan = true;
     c->lan_until_ns = until_ns;
-    if (!c->is_hint && c->wants == 0)
-        contact_set_hint(c, address);
+    if (!c->is_hint && c->wants == 0) {
+        mk_buf_clear(&c->hint);
+        contact_add_hint(c, address);
+    }
     mk_contacts_entry(d, peer);
     mk_discovery_poke(d);
 }
@@ -425,7 +441,7 @@ void mk_discovery_want(struct mk_discovery *d, const struct mk_peer *peer, const
     c = contact_get(d, peer);
     c->wants++;
     if (hint != NULL)
-        contact_set_hint(c, hint);
+        contact_add_hint(c, hint);
     mk_contacts_entry(d, peer);
     mk_discovery_poke(d);
 }

@@ -1,4 +1,5 @@
-mosaik_src += files('client.c', 'guard.c', 'message.c', 'server.c', 'tls_client.c', 'url.c')
+mosaik_src += files('client.c', 'guard.c', 'message.c', 'server.c', 'tls_client.c', 'url.c',
+                    'websocket.c', 'ws_sock.c', 'ws_stream.c')
 
 # llhttp is a library on Debian 13. Debian 12 has its sources in node-llhttp, which is either
 # installed or was unpacked by tools/setup.

@@ -3,6 +3,7 @@
 #include "http/url.h"
 
 #include "http/message.h"
+#include <internal/reach.h>
 #include <mosaik/url.h>
 #include <string.h>
 
@@ -64,6 +65,22 @@ const char *mk_url_refusal(struct mk_str url)
     if (refusal == NULL && (strlen(text) < url.n || !mk_http_is_target(u.target)))
         refusal = MK_HTTP_BAD_TARGET;
     mk_arena_done(&arena);
+    return refusal;
+}
+
+/* Any peer can announce an address, so it is kept to what routing by path needs. */
+const char *mk_address_url_refusal(struct mk_str address)
+{
+    char text[MK_HOST_MAX] = "";
+    const char *refusal;
+    struct mk_url u;
+
+    if (address.n >= sizeof text)
+        return "an address has at most 255 characters";
+    memcpy(text, address.p, address.n);
+    refusal = url_split(&u, text);
+    if (refusal == NULL && u.target.p + strspn(u.target.p, URL_NAME "/~") != text + address.n)
+        return "the path may have only letters, digits and / - . _ ~";
     return refusal;
 }
 

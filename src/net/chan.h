@@ -60,5 +60,8 @@ struct mk_tls;
 int mk_tls_open(struct mk_tls **ret, const struct mk_key *key);
 void mk_tls_close(struct mk_tls *t); /* NULL is fine; after its channels */
 struct mk_chan *mk_chan_tls(struct mk_tls *t, bool dialer, struct mk_buf *wire);
+/** Before a dialer's first step: sends the name in "host:port" as SNI, for proxies that route by
+ * it. It plays no part in authentication. */
+void mk_chan_tls_name(struct mk_chan *c, const char *address);
 
 #endif /* NET_CHAN_H */

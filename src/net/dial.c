@@ -14,7 +14,9 @@
  * dialed. A dead connection is thus replaced, and a slow peer answers first and keeps its link.
  * While a link is relayed, the addresses are still tried, with a back-off that begins anew. */
 #include "net/dial.h"
+#include "http/ws_sock.h"
 
+#include <internal/reach.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -51,12 +53,20 @@ static void dial_release_link(struct net_route *r)
         r->dialer->winner = NULL;
 }
 
+static bool dial_is_websocket(const struct net_route *r)
+{
+    return r->address != NULL && mk_address_is_url(mk_str_of(r->address));
+}
+
 void mk_route_stop(struct net_route *r)
 {
     if (r->link != NULL)
         mk_link_fail(r->link, MK_CLOSE_DUPLICATE, /* tell= */ true, "no longer needed");
     dial_release_link(r);
-    mk_connect_cancel(&r->connect);
+    if (dial_is_websocket(r))
+        mk_ws_connect_cancel(&r->connect);
+    else
+        mk_connect_cancel(&r->connect);
     r->connecting = false;
     r->due_ns = UINT64_MAX;
     if (r->ask != NULL)
@@ -180,6 +190,8 @@ void mk_route_shake_hands(struct net_route *r, struct mk_sock *s)
         l->path.kind = MK_PATH_PROXY;
         snprintf(l->remote, sizeof l->remote, "%s", r->address);
     }
+    if (r->address != NULL && !dial_is_websocket(r) && l->net->tls != NULL)
+        mk_chan_tls_name(l->chan, r->address);
     l->expected = r->dialer->pub->peer;
     l->route = r;
     r->link = l;
@@ -215,7 +227,8 @@ static void dial_try(struct net_route *r, uint64_t now)
     d->stagger_ns = now + DIAL_STAGGER_MS * MK_MS;
     d->net->stats.dials++;
     r->connect.cb = dial_connect_cb;
-    r->connecting = mk_connect(d->net->env, &r->connect, r->address) == 0;
+    r->connecting = (dial_is_websocket(r) ? mk_ws_connect : mk_connect)(d->net->env, &r->connect,
+                                                                        r->address) == 0;
     if (r->connecting)
         return;
     snprintf(text, sizeof text, "%.200s is not an address", r->address);
@@ -388,6 +401,8 @@ void mk_dial_add_address(struct mk_dial *pub, const char *address)
     struct net_route *added;
     size_t n = 0;
 
+    if (strcmp(address, MK_ADDRESS_RELAYED) == 0)
+        return;
     mk_list_each_of (const struct net_route, r, &d->addresses, node) {
         if (strcmp(r->address, address) == 0)
             return;

@@ -12,6 +12,7 @@
  * Failure: every one goes through mk_link_fail(), which only notes it; mk_link_advance() then
  * ends the link (link_end.c). */
 #include "env/flow.h"
+#include "http/ws_sock.h"
 #include "net/net_int.h"
 
 #include <stdio.h>
@@ -31,7 +32,7 @@
 static void link_limit(struct mk_link *l, size_t bytes)
 {
     if (bytes != l->sock_limit)
-        mk_sock_limit(l->sock, bytes);
+        mk_sock_limit(mk_ws_carrier(l->sock), bytes);
     l->sock_limit = bytes;
 }
 

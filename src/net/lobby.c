@@ -6,7 +6,11 @@
  * keeps nobody out: the oldest gives its place to the newest, first that of an address with more
  * than its share, and a genuine newcomer speaks within a round trip.
  *
+ * One that begins with GET comes through a reverse proxy. It stays here, under the same limits,
+ * until the first bytes arrive inside its WebSocket.
+ *
  * Ends: bytes (handed on), the end of the connection, a newer one, the time for a handshake. */
+#include "http/ws_sock.h"
 #include "net/net_int.h"
 
 #include <stdio.h>
@@ -40,6 +44,10 @@ static void lobby_guest_read(struct mk_sock *s, const uint8_t *p, size_t n)
     struct guest *g = s->owner;
     struct mk_net *net = g->net;
 
+    if (s->ops == NULL && n > 0 && p[0] == 'G') {
+        mk_ws_accept(&g->sock, MK_BYTES(p, n));
+        return;
+    }
     lobby_guest_free(g);
     mk_net_admit(net, s, MK_BYTES(p, n));
 }
@@ -51,6 +59,10 @@ static void lobby_guest_writable(struct mk_sock *s)
 
 static void lobby_guest_end(struct mk_sock *s, int status)
 {
+    if (status == MK_EPROTOCOL) {
+        lobby_guest_refuse(s->owner, MK_CLOSE_BAD_HANDSHAKE, mk_ws_failure(s));
+        return;
+    }
     lobby_guest_refuse(s->owner, MK_CLOSE_LOST,
                        status == 0 ? "the other side ended the connection before its hello"
                                    : "the connection broke before its hello");

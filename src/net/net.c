@@ -2,6 +2,7 @@
  * everything in a net waits on (handshakes, silence, lingering, dialing). */
 #include "net/net_int.h"
 
+#include <internal/reach.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -479,12 +480,23 @@ static bool net_port_is_valid(struct mk_str s)
     return mk_str_u64(&port, s, UINT16_MAX) == 0 && s.p[0] != '0';
 }
 
+static const char *net_port_refusal(struct mk_str address)
+{
+    size_t colon = address.n;
+
+    while (colon > 0 && address.p[colon - 1] != ':')
+        colon--;
+    if (colon < 2 || !net_port_is_valid((struct mk_str){address.p + colon, address.n - colon}))
+        return "an address without host and port (1 to 65535)";
+    return NULL;
+}
+
 int mk_net_parse_address(struct mk_peer *ret_peer, char ret_host_port[256], struct mk_str text,
                          struct mk_fault *reterr)
 {
     struct mk_peer peer;
     struct mk_str host;
-    size_t colon;
+    const char *refusal;
 
     if (text.n < 66 || text.p[64] != '@' || mk_peer_unhex(&peer, (struct mk_str){text.p, 64}) != 0)
         return mk_fault(reterr, MK_EMALFORMED, "an address is <64 hex digits>@host:port");
@@ -494,10 +506,9 @@ int mk_net_parse_address(struct mk_peer *ret_peer, char ret_host_port[256], stru
     for (size_t i = 0; i < host.n; i++)
         if (host.p[i] <= ' ' || host.p[i] > '~' || host.p[i] == '@')
             return mk_fault(reterr, MK_EMALFORMED, "invalid characters in the host");
-    for (colon = host.n; colon > 0 && host.p[colon - 1] != ':';)
-        colon--;
-    if (colon < 2 || !net_port_is_valid((struct mk_str){host.p + colon, host.n - colon}))
-        return mk_fault(reterr, MK_EMALFORMED, "an address without host and port (1 to 65535)");
+    refusal = mk_address_is_url(host) ? mk_address_url_refusal(host) : net_port_refusal(host);
+    if (refusal != NULL)
+        return mk_fault(reterr, MK_EMALFORMED, "%s", refusal);
     memcpy(ret_host_port, host.p, host.n);
     ret_host_port[host.n] = 0;
     *ret_peer = peer;

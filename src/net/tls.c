@@ -16,6 +16,7 @@
  * every link proves its key again. */
 #include "net/chan.h"
 #include "base/assert.h"
+#include "env/address.h"
 
 #include <limits.h>
 #include <openssl/bio.h>
@@ -409,4 +410,15 @@ struct mk_chan *mk_chan_tls(struct mk_tls *tls, bool dialer, struct mk_buf *wire
     else
         SSL_set_accept_state(t->ssl);
     return &t->chan;
+}
+
+void mk_chan_tls_name(struct mk_chan *c, const char *address)
+{
+    char host[MK_HOST_MAX];
+    struct mk_ip ip;
+    uint16_t port;
+
+    if (address[0] != '[' && mk_address_split(address, host, &port) == 0 &&
+        !mk_ip_parse(&ip, mk_str_of(host)))
+        SSL_set_tlsext_host_name(mk_container_of(c, struct tls_chan, chan)->ssl, host);
 }

@@ -24,6 +24,11 @@ void mk_uv_net_format(const struct sockaddr_storage *a, char *out, size_t n)
     const struct sockaddr_in *v4 = (const void *)a;
     const struct sockaddr_in6 *v6 = (const void *)a;
 
+    if (a->ss_family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&v6->sin6_addr)) {
+        inet_ntop(AF_INET, v6->sin6_addr.s6_addr + 12, host, sizeof(host));
+        snprintf(out, n, "%s:%u", host, ntohs(v6->sin6_port));
+        return;
+    }
     if (a->ss_family == AF_INET6) {
         inet_ntop(AF_INET6, &v6->sin6_addr, host, sizeof(host));
         snprintf(out, n, "[%s]:%u", host, ntohs(v6->sin6_port));
@@ -129,12 +134,31 @@ static int listen_address(struct sockaddr_storage *ret, const char *address,
     return 0;
 }
 
-static int listen_fd(const struct sockaddr_storage *a, const char *address, int *ret,
+/* [::] means both families, whatever the system's default, and IPv4 where the kernel has no IPv6.
+ */
+static int listen_socket(struct sockaddr_storage *a)
+{
+    const int type = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, off = 0;
+    const struct sockaddr_in6 *v6 = (const void *)a;
+    const int fd = socket(a->ss_family, type, 0);
+
+    if (a->ss_family != AF_INET6 || !IN6_IS_ADDR_UNSPECIFIED(&v6->sin6_addr))
+        return fd;
+    if (fd < 0 && errno == EAFNOSUPPORT) {
+        mk_uv_net_numeric(a, "0.0.0.0", ntohs(v6->sin6_port));
+        return socket(AF_INET, type, 0);
+    }
+    if (fd >= 0)
+        setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
+    return fd;
+}
+
+static int listen_fd(struct sockaddr_storage *a, const char *address, int *ret,
                      struct mk_fault *reterr)
 {
     int fd, on = 1, err;
 
-    fd = socket(a->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    fd = listen_socket(a);
     if (fd < 0)
         return mk_fault(reterr, MK_EIO, "cannot make a socket: %s", strerror(errno));
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));

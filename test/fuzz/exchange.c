@@ -54,22 +54,22 @@ static void exchange_message(struct feed_book *book, struct mk_bytes text)
 bool fuzz_exchange(const uint8_t *p, size_t n)
 {
     const struct feed_market market = {.scale = 2, .size_scale = 2, .levels = 25};
-    struct sources_frame masked;
+    struct mk_ws_frame masked;
     size_t used = 0;
 
     for (uint32_t venue = 0; venue < sources_venue_type.n_fields; venue++) {
         const struct sources_cex cex = {{venue}, MK_STR("X")};
         struct feed_book book = {&cex, &market};
-        struct sources_frame f;
+        struct mk_ws_frame f;
 
-        for (used = 0; used < n && sources_frame_parse(&f, MK_BYTES(p + used, n - used), n) == 0 &&
+        for (used = 0; used < n && mk_ws_frame_parse(&f, MK_BYTES(p + used, n - used), n, 0) == 0 &&
                        f.size > 0;
              used += f.size)
             exchange_message(&book, f.payload);
         FUZZ_CHECK(used <= n);
         feed_book_clear(&book);
     }
-    if (sources_client_frame_parse(&masked, MK_BYTES(p, n), n) == 0 && masked.size > 0)
+    if (mk_ws_frame_parse(&masked, MK_BYTES(p, n), n, MK_WS_MASKED) == 0 && masked.size > 0)
         FUZZ_CHECK(masked.size <= n && masked.mask + 4 == masked.payload.p);
     return used == n;
 }

@@ -61,6 +61,7 @@ fuzz_src = files(
   'searcher.c',
   'seat.c',
   'tlog.c',
+  'ws_stream.c',
   'transactions.c', '../unit/log_bed.c',
 )
 

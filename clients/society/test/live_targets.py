@@ -155,7 +155,7 @@ def mistakes(team):
     says(team, 2, 'COALITION_AGENT', 'agent', 'status')
     says(team, 0, 'post_task <text>', 'agent', 'do', 'post_task', '--help')
     says(team, 2, 'agent join', 'mcp', 'solo')
-    for url in 'http://127.0.0.1', 'https://127.0.0.1:7700/':
+    for url in 'http://127.0.0.1', '127.0.0.1:7700/team':
         says(team, 2, 'leave out http://', 'society', 'new', 'other', '--at', url)
     says(team, 2, '`coalition agent page alice`', 'page', 'alice')
     assert 'serves no page' in says(team, 0, '', 'page', 'team').err

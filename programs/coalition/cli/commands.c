@@ -55,6 +55,7 @@ const struct command builtin_commands[] = {
     {"organism", cmd_organism},
     {"page", cmd_page},
     {"put", cmd_put},
+    {"relay", cmd_relay},
     {"replay", cmd_replay},
     {"restore", cmd_restore},
     {"retire", cmd_retire},

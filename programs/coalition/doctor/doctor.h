@@ -72,5 +72,7 @@ enum doctor_probe {
 };
 /** Opens a direct TCP connection to "host:port", and closes it at once. */
 enum doctor_probe doctor_probe(const char *address, uint32_t timeout_ms);
+/** Opens a WebSocket, and closes it at once. NULL if that works, else the reason. */
+const char *doctor_probe_url(struct doctor *d, const char *url);
 
 #endif

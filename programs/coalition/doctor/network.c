@@ -6,6 +6,7 @@
 #include "health.h"
 #include "operate/status_conflict.h"
 
+#include <internal/reach.h>
 #include <mosaik/http_guard.h>
 #include <mosaik/reach.h>
 #include <mosaik/version.h>
@@ -13,6 +14,8 @@
 #include <string.h>
 
 #define PROBE_MS 2000u
+#define WEB_ADVICE \
+    "check that the node runs, and the web server's certificate, path and Upgrade header"
 
 struct round {
     json_t *nodes;               /* health_node() by peer id */
@@ -93,6 +96,20 @@ static void network_explain_silence(struct doctor *d, const json_t *node)
     const char *place = network_place(node), *why = text_at(node, "error");
     const char *next = network_start_advice(d, node);
 
+    if (strcmp(place, MK_ADDRESS_RELAYED) == 0) {
+        doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM,
+                    "check that the host and its relay run, and that the relay allows the host",
+                    "the host %.16s does not answer through a relay: %s", text_at(node, "address"),
+                    why);
+        return;
+    }
+    if (mk_address_is_url(mk_str_of(place))) {
+        const char *web = doctor_probe_url(d, place);
+
+        doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM, WEB_ADVICE, "%s does not answer: %s",
+                    place, web != NULL ? web : why);
+        return;
+    }
     if (!network_may_probe(d, place)) {
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM,
                     d->proxied ? "check that the node runs, and that the proxy allows its port"
@@ -126,16 +143,47 @@ static void network_explain_silence(struct doctor *d, const json_t *node)
     doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM, next, "%s does not answer: %s", place, why);
 }
 
+/** Why no connection to that address can be made; NULL if one can, or if that is unknown. */
+static const char *network_obstacle(struct doctor *d, const char *place)
+{
+    if (mk_address_is_url(mk_str_of(place)))
+        return doctor_probe_url(d, place);
+    if (strcmp(place, MK_ADDRESS_RELAYED) == 0 || !network_may_probe(d, place))
+        return NULL;
+    return doctor_probe(place, PROBE_MS) != PROBE_OPEN ? "its port accepts no connection" : NULL;
+}
+
+/* A society's contacts that are on no committee: relays, and hosts without a vote. */
+static void network_check_relays(struct doctor *d, const struct round *r)
+{
+    const struct coa_contacts *peers = &d->membership.charter->coalition.peers;
+
+    for (const struct coa_contact *c = peers->v; c < peers->v + peers->n; c++) {
+        const char *place = c->address.p + MK_ID_HEX;
+        const char *why =
+            json_object_get(r->nodes, MK_HEX(&c->peer)) == NULL ? network_obstacle(d, place) : NULL;
+
+        if (why != NULL)
+            doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_WARNING, "ask its owner to start it",
+                        "the relay or replica at %s does not answer: %s", place, why);
+    }
+}
+
 /* A founder reaches its host by a local address, which says nothing of the one that guests dial. */
 static void network_report_answer(struct doctor *d, const json_t *node)
 {
-    const char *place = network_place(node);
+    const char *place = network_place(node), *why = network_obstacle(d, place);
 
-    if (network_may_probe(d, place) && doctor_probe(place, PROBE_MS) != PROBE_OPEN)
+    if (why != NULL)
         doctor_note(
             d, DOCTOR_REACHABILITY, DOCTOR_WARNING,
-            "if others cannot connect, check that address, the firewall and port forwarding",
-            "the node at %s answers only by another route", place);
+            mk_address_is_url(mk_str_of(place))
+                ? WEB_ADVICE
+                : "if others cannot connect, check that address, the firewall and port forwarding",
+            "the node at %s answers only by another route: %s", place, why);
+    else if (strcmp(place, MK_ADDRESS_RELAYED) == 0)
+        doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_OK, NULL,
+                    "the host %.16s, which uses a relay, answers", text_at(node, "address"));
     else
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_OK, NULL, "%s answers", place);
     if (d->membership.charter != NULL)
@@ -320,6 +368,8 @@ void doctor_check_network(struct doctor *d)
         network_check_clock(d, &r, node);
         network_check_build(d, node);
     }
+    if (d->membership.charter != NULL)
+        network_check_relays(d, &r);
     network_conclude(d, answered);
     json_decref(r.nodes);
 }

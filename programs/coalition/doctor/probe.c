@@ -2,6 +2,9 @@
  * stopped node, a firewall and a wrong name differ. */
 #include "doctor.h"
 
+#include <mosaik/http.h>
+#include <mosaik/loop.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
@@ -63,4 +66,56 @@ enum doctor_probe doctor_probe(const char *address, uint32_t timeout_ms)
     }
     freeaddrinfo(all);
     return best;
+}
+
+struct url_probe {
+    struct mk_http_call call;
+    struct mk_fault why;
+    unsigned status;
+    bool done;
+};
+
+static void probe_part_cb(struct mk_http_call *c, const struct mk_http_message *head,
+                          struct mk_bytes part)
+{
+    struct url_probe *p = mk_container_of(c, struct url_probe, call);
+
+    (void)part;
+    p->status = head->status;
+    p->done = true;
+}
+
+static void probe_done_cb(struct mk_http_call *c, int status, const struct mk_http_message *answer,
+                          const struct mk_fault *fault)
+{
+    struct url_probe *p = mk_container_of(c, struct url_probe, call);
+
+    (void)answer;
+    if (status != 0)
+        p->why = *fault;
+    p->done = true;
+}
+
+static bool probe_is_done(void *arg)
+{
+    return ((struct url_probe *)arg)->done;
+}
+
+const char *doctor_probe_url(struct doctor *d, const char *url)
+{
+    const struct mk_http_field fields[] = {
+        {MK_STR("Sec-WebSocket-Key"), MK_STR("AAAAAAAAAAAAAAAAAAAAAA==")},
+        {MK_STR("Sec-WebSocket-Version"), MK_STR("13")},
+        {MK_STR("Upgrade"), MK_STR("websocket")}};
+    const struct mk_http_message request = {.fields = fields, .n_fields = MK_COUNT(fields)};
+    struct url_probe p = {{.part = probe_part_cb, .done = probe_done_cb}, {"no answer in time"}};
+
+    if (mk_http_send(d->loop, &p.call, url, &request, &(struct mk_http_trust){0}, 0, d->timeout_ms,
+                     &p.why) == 0)
+        mk_loop_run_until(d->loop, probe_is_done, &p, d->timeout_ms);
+    mk_http_cancel(&p.call);
+    if (p.status == 0)
+        return mk_arena_printf(&d->arena, "%s", p.why.text);
+    return p.status == 101 ? NULL
+                           : mk_arena_printf(&d->arena, "the web server answered %u", p.status);
 }

@@ -6,6 +6,7 @@
 #include "host.h"
 #include "toml_out.h"
 
+#include <internal/reach.h>
 #include <mosaik/text.h>
 
 #include <dirent.h>
@@ -313,8 +314,11 @@ static void file_put(struct draft *d, struct mk_buf *text)
 {
     /* The address that others dial may be a name, or that of a NAT, so it cannot be bound. */
     const char *address = d->address != NULL ? d->address : ":" HOST_PEER_PORT;
-    const char *wildcard = mk_arena_printf(
-        &d->arena, "%s%s", address[0] == '[' ? "[::]" : "0.0.0.0", strrchr(address, ':'));
+    const char *wildcard =
+        mk_address_is_url(mk_str_of(address))
+            ? "127.0.0.1:" HOST_PEER_PORT
+            : mk_arena_printf(&d->arena, "%s%s", address[0] == '[' ? "[::]" : "0.0.0.0",
+                              strrchr(address, ':'));
 
     mk_buf_put_str(text, "# Written by `coalition host configure`.");
     file_put_key(text, "\nkey        = ", d->plan->key);

@@ -8,6 +8,7 @@
 #include "env/address.h"
 #include "net/relay.h"
 #include "reader/wire.h"
+#include <internal/reach.h>
 #include <mosaik/address.h>
 #include <mosaik/http_guard.h>
 #include <mosaik/reach.h>
@@ -156,8 +157,10 @@ int mk_network_advertise(struct mk_network *n, const struct mk_str *addresses, s
         return mk_fault(reterr, MK_EINVALID, "advertise: at most %u addresses", MK_ADVERTISE_MAX);
     for (size_t i = 0; i < n_addresses && rv == 0; i++) {
         v[i] = network_with_port(n, addresses[i], &arena);
-        if (mk_address_split(v[i], host, &port) != 0)
-            rv = mk_fault(reterr, MK_EINVALID, "advertise: \"%s\" is not host:port", v[i]);
+        if (mk_address_is_url(addresses[i]) ? mk_address_url_refusal(addresses[i]) != NULL
+                                            : mk_address_split(v[i], host, &port) != 0)
+            rv = mk_fault(reterr, MK_EINVALID,
+                          "advertise: \"%s\" is not host:port or wss://host/path", v[i]);
     }
     if (rv == 0 && mk_discovery_advertise(n->discovery, v, n_addresses) != 0)
         rv = mk_fault(reterr, MK_EINVALID, "advertise: an address is too long, or not plain ASCII");
@@ -169,6 +172,16 @@ static void network_hide(struct mk_network *n, bool hidden)
 {
     mk_net_hide(n->net, hidden);
     mk_discovery_hide(n->discovery, hidden);
+}
+
+/* The owner of a listener on loopback counts on nobody getting in, and may have set no ACL, unless
+ * it advertises a way in through a reverse proxy or a relay. */
+static bool network_is_private(const struct mk_network_options *o)
+{
+    const struct mk_str at = mk_str_of(o->advertise != NULL ? o->advertise : "");
+
+    return o->listen != NULL && mk_http_is_loopback(mk_str_of(o->listen)) &&
+           !mk_address_is_url(at) && !mk_str_is(at, MK_ADDRESS_RELAYED);
 }
 
 void mk_network_expose(struct mk_network *n)
@@ -266,8 +279,7 @@ int mk_network_open(struct mk_env *e, struct mk_network **ret, const struct mk_n
     n->records = (struct mk_discovery_watch){.changed = network_records_changed};
     mk_discovery_watch(n->discovery, &n->records);
     mk_net_use_relays(n->net, network_put_credentials, n);
-    /* The owner of a listener on loopback counts on nobody getting in, and may have set no ACL. */
-    network_hide(n, o->listen != NULL && mk_http_is_loopback(mk_str_of(o->listen)));
+    network_hide(n, network_is_private(o));
     mk_network_lists_recall(n);
     rv = mk_network_renewals_serve(n);
     MK_ASSERT(rv == 0);

@@ -7,6 +7,7 @@
 #include "net/relay.h"
 #include "node/node.h"
 
+#include <internal/reach.h>
 #include <mosaik/reach.h>
 #include <mosaik/standing.h>
 #include <stdio.h>
@@ -17,6 +18,9 @@ struct mk_relaying {
     struct mk_relay *relay;
     struct mk_acl_composition *acl; /* NULL: the components decide */
     struct mk_arena arena;
+    bool only_hosts; /* see mk_node_relay_only() */
+    struct mk_peer *hosts;
+    size_t n_hosts;
 };
 
 static bool relaying_is_fellow(const struct mk_host *h, const struct mk_peer *peer)
@@ -70,6 +74,18 @@ static void relaying_ask_components(const struct mk_node *n, struct mk_verdict *
     }
 }
 
+/* A newcomer has no ticket yet, so only the host that it asks for can be checked. */
+static enum mk_relay_verdict relaying_ask_hosts(const struct mk_relaying *x,
+                                                const struct mk_peer *asker,
+                                                const struct mk_peer *target,
+                                                char why[MK_REASON_MAX])
+{
+    if (mk_peer_among(target, x->hosts, x->n_hosts) || mk_peer_among(asker, x->hosts, x->n_hosts))
+        return MK_RELAY_GUEST;
+    snprintf(why, MK_REASON_MAX, "its owner must run `coalition relay --allow %s`", MK_HEX(target));
+    return MK_RELAY_REFUSED;
+}
+
 static enum mk_relay_verdict relaying_judge(void *arg, const struct mk_peer *asker,
                                             const struct mk_peer *target,
                                             struct mk_bytes credentials, char why[MK_REASON_MAX])
@@ -81,6 +97,8 @@ static enum mk_relay_verdict relaying_judge(void *arg, const struct mk_peer *ask
     struct mk_arena arena = {0};
     struct mk_wire_tickets tickets;
 
+    if (x->only_hosts)
+        return relaying_ask_hosts(x, asker, target, why);
     if (members == 2)
         return MK_RELAY_MEMBER;
     if (members == 1 && x->acl == NULL)
@@ -117,6 +135,7 @@ void mk_relaying_close(struct mk_node *n)
 {
     mk_relay_close(n->relaying->relay);
     mk_arena_done(&n->relaying->arena);
+    mk_free(n->relaying->hosts);
     mk_free(n->relaying);
 }
 
@@ -142,4 +161,14 @@ int mk_node_relay(struct mk_node *n, const struct mk_relay_options *o, struct mk
     }
     mk_relay_set_policy(x->relay, &policy);
     return 0;
+}
+
+void mk_node_relay_only(struct mk_node *n, const struct mk_peer *hosts, size_t n_hosts)
+{
+    struct mk_relaying *x = n->relaying;
+
+    mk_free(x->hosts);
+    x->hosts = n_hosts > 0 ? mk_memdup(hosts, n_hosts * sizeof *hosts) : NULL;
+    x->n_hosts = n_hosts;
+    x->only_hosts = true;
 }
