@@ -20,6 +20,9 @@ organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/downloa
 organisms_src += files('daemon/channel.c', 'daemon/lifecycle.c', 'daemon/link.c', 'daemon/sessions.c',
   'daemon/setup.c', 'daemon/share.c', 'daemon/upkeep.c')
 organisms_src += files('commands/explain.c')
+organisms_src += files('data/envelope.c', 'directory/pins.c', 'tools/private.c', 'commands/keys.c')
+organisms_heavy += {'door_private': files('../../test/page/test_private_messages.py')}
+organisms_tests += {'door_envelope': files('test/test_envelope.c')}
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
   'commands/relay.c', 'commands/resync.c', 'commands/service.c', 'commands/trial.c')
 organisms_src += files('directory/workers.c', 'tools/reservations.c', 'tools/tasks/claims.c', 'commands/check_commit.c')

@@ -24,6 +24,16 @@ class News:
     name: Optional[str] = None  # of a hold
     row: Mapping[str, Any] = field(default_factory=dict, repr=False)  # all that the tool gave
 
+    @property
+    def private(self) -> bool:
+        """The message was encrypted for this agent."""
+        return bool(self.row.get('private'))
+
+    @property
+    def key_changed(self) -> bool:
+        """The sender of this private message has another key than the one pinned for that name."""
+        return bool(self.row.get('key_changed'))
+
 
 def _news(row: dict[str, Any]) -> News:
     words = row.get('untrusted')
@@ -70,9 +80,11 @@ class Sharing:
             with contextlib.suppress(MosaikError):  # then they run out
                 await self.hold(names, 0)
 
-    async def attach(self, path: Path, *, once: Optional[str] = None) -> str:
-        """Shares a file from one of the mandate's folders. Returns its id, "blake3:..."."""
-        return str((await self._share('attach', once, path=os.path.abspath(os.fsdecode(path))))['artifact'])
+    async def attach(self, path: Path, *, once: Optional[str] = None, private: bool = False) -> str:
+        """Shares a file from one of the mandate's folders. Returns its id, "blake3:...".
+        With `private` it is encrypted, and only a private message can carry it."""
+        return str((await self._share('attach', once, path=os.path.abspath(os.fsdecode(path)),
+                                      **({'private': private} if private else {})))['artifact'])
 
     async def fetch(self, artifact: str, *, once: Optional[str] = None) -> pathlib.Path:
         """Saves an artifact in HOME/inbox, once its hash is verified."""

@@ -71,9 +71,11 @@ class Agent(Client, Sharing, Tasks):
                 yield item
 
     async def say(self, text: str, *, kind: str = 'say', to: Optional[str] = None, cites: Sequence[str] = (),
-                  once: Optional[str] = None, attachments: Sequence[str] = ()) -> str:
-        """Publishes an act under the agent's name, and mails it where the mandate has `mail`."""
-        return await self._act('say', once, text=text, kind=kind, to=to, cites=cites, attachments=attachments)
+                  once: Optional[str] = None, attachments: Sequence[str] = (), private: bool = False) -> str:
+        """Publishes a message under the agent's name, and mails it where the mandate has `mail`.
+        With `private`, or if it cites a private message, it is encrypted for `to` and this agent."""
+        return await self._act('say', once, text=text, kind=kind, to=to, cites=cites, attachments=attachments,
+                               **({'private': private} if private else {}))
 
     async def forecast(self, question: str, percent: Sequence[float], *, cites: Sequence[str] = (),
                        once: Optional[str] = None) -> str:

@@ -1,6 +1,6 @@
 mosaik_src += files('digest.c', 'ecdsa.c', 'edwards.c', 'hash.c', 'hash_long.c', 'hmac.c', 'id.c',
                     'keccak.c', 'key.c', 'last_blocks.c', 'rs256.c', 'rsa.c', 'seal.c', 'secp256k1.c',
-                    'suite.c', 'verified.c', 'vrf.c', 'x25519.c')
+                    'suite.c', 'verified.c', 'vrf.c', 'box.c', 'x25519.c')
 
 # BLS12-381. Every build asks whether blst has been fetched, so a build directory follows when it
 # comes or goes. The three sources include blst's and bls.c, or else bls_missing.c alone.

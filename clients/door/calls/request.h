@@ -22,6 +22,7 @@ struct door_request {
     bool raw;                                /* for programs: see door_items() */
     bool confirmed;
     bool for_model;    /* its answer reaches an MCP client as it is */
+    bool public_only;  /* `fetch` must not decrypt: the file goes to an outside caller */
     bool unattended;   /* nobody can confirm: an action that needs it is kept for the owner */
     const char *trace; /* a W3C traceparent for the journal; may be NULL */
     uint64_t progress, total;       /* bytes of an artifact, for waiting(); else 0 */

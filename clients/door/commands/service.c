@@ -3,6 +3,7 @@
 #include "door/calls/rollback.h"
 #include "door/commands/approvals.h"
 #include "door/commands/commands.h"
+#include "door/commands/keys.h"
 #include "door/commands/watch.h"
 #include "door/daemon/share.h"
 #include "door/directory/home.h"
@@ -461,6 +462,15 @@ static const struct coa_command commands[] = {
      "approval, state, by, tool", door_command_approve, door_approvals_help + 1, true},
     {"agent decline", "HOME ID [--file COALITION]", "Decline a waiting action.",
      "approval, state, by, tool", door_command_decline, door_approvals_help + 1, true},
+    {"agent keys", "HOME",
+     "Show the agent's public key, and the keys it has pinned.\n"
+     "A member's key is pinned at the first private message from or to that member.",
+     "key, pinned", door_command_keys, NULL, true},
+    {"agent trust", "HOME NAME KEY",
+     "Pin a member's public key for private messages.\n"
+     "Get KEY from that member's owner, who runs `coalition agent keys`, and not through the "
+     "society.",
+     "key, pinned", door_command_trust, NULL, true},
     {"agent check-commit", "HOME [--worker NAME] [--file COALITION] [--timeout S]",
      "Refuse staged files that another worker has reserved.\n"
      "Git's pre-commit hook runs it. It exits with 1 on a conflict, and only warns if the society "

@@ -33,14 +33,20 @@ function reservations({holds: all, now_ms: now}) {
 
 export const message = (item, now, you) => h('li', {'data-key': item.index, class: 'person'},
   avatar(memberOf(item.from)), h('div', {},
-    h('div', {class: 'sender'}, h('h3', {}, name(item.from), ' to ', item.to ? name(item.to) : 'all'),
+    h('div', {class: 'sender'}, h('h3', {}, name(item.from), ' to ', item.to ? name(item.to) : 'all',
+      item.private && [' ', h('span', {class: 'pill'}, 'private')]),
       h('span', {class: 'hint'}, clock(item.sent_ms, now))),
-    prose(`message ${item.index}`, item.text, 240, 5), files(item.files),
-    access.write && item.to === you && h('button', {class: 'link', 'data-reply': memberOf(item.from)}, 'Reply')));
+    item.key_changed && h('p', {class: 'problem'},
+      'This sender’s key has changed, so it may be somebody else. Ask for the key, then run coalition agent trust.'),
+    item.unreadable ? hint('Encrypted. Your agent’s key cannot read it.') :
+      [prose(`message ${item.index}`, item.text, 240, 5), files(item.files)],
+    access.write && item.to === you &&
+      h('button', {class: 'link', 'data-reply': memberOf(item.from), 'data-private': item.private ? 'true' : ''}, 'Reply')));
 
 const compose = ({agents}) => form('message', {action: (args) => ({tool: 'say', args})},
   field('New message', 'textarea', {id: 'message', name: 'text', rows: 2, required: ''}),
   buttons(choice('To', 'to', '', [['', 'Everyone else'], ...agents.toSorted().map((agent) => [agent, agent])]),
+    choice('Readable by', 'private', '', [['', 'All members'], ['true', 'Recipient only']]),
     button('Send', 'send')));
 
 function messages({mail: all, now_ms: now, society}) {

@@ -95,7 +95,7 @@ static struct download *download_new(struct mk_env *loop, struct mk_list *downlo
 
     *l = (struct download){.loop = loop,
                            .reply = *io_reply,
-                           .fetch.done = download_fetched,
+                           .fetch = {.done = download_fetched, .public_only = true},
                            .timer.cb = download_send,
                            .fd = -1};
     *io_reply = (struct door_reply){0};

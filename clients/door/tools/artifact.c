@@ -3,6 +3,7 @@
  * Only the small map `artifacts` is followed. A fetch appends to a hidden file in HOME/inbox, which
  * gets its name once the hash is right. The owner chose the artifact's name, so the file takes only
  * the extension from it. */
+#include "door/tools/private.h"
 #include "door/tools/table.h"
 #include "door/tools/transfer.h"
 
@@ -27,7 +28,8 @@ struct artifact_state {
     enum stage stage;
     struct door_transfer *transfer; /* NULL until it begins */
     json_t *name;
-    json_t *part, *path; /* of a fetch: the partial file, and the final one */
+    struct door_file_key key; /* of a private upload; it borrows name */
+    json_t *part, *path;      /* of a fetch: the partial file, and the final one */
 };
 
 static void artifact_state_done(void *arg)
@@ -35,6 +37,7 @@ static void artifact_state_done(void *arg)
     struct artifact_state *s = arg;
 
     door_transfer_free(s->transfer);
+    mk_wipe(&s->key, sizeof s->key);
     json_decref(s->name);
     json_decref(s->part);
     json_decref(s->path);
@@ -118,7 +121,9 @@ bool door_attachments(struct door_call *c, struct mk_ids *ret)
     *ret = (struct mk_ids){v, json_array_size(given)};
     for (size_t i = 0; i < ret->n; i++) {
         if (!artifact_parse(c, &v[i], "attachments", json_array_get(given, i)) ||
-            (checks && !artifact_find(c, &(struct workspace_copy){v[i]}, &artifact, "attachments")))
+            (checks &&
+             !(artifact_find(c, &(struct workspace_copy){v[i]}, &artifact, "attachments") &&
+               door_private_check_attachment(c, &v[i]))))
             return false;
     }
     return true;
@@ -144,27 +149,32 @@ static struct mk_str artifact_fit_name(struct mk_str name)
 static void artifact_begin(struct door_call *c, struct door_surface *s)
 {
     struct door_transfer *t = artifact_state(c)->transfer;
+    const bool is_private = door_private_is_wanted(c);
     struct mk_str name = {0};
 
     if (t == NULL) {
         t = artifact_state(c)->transfer = door_transfer_new(c, s->component);
         if (!door_outbox_read(c, &t->data, &name, web_get_str(c->arguments, "path")))
             return;
+        name = artifact_fit_name(name);
+        artifact_state(c)->name = json_stringn(name.p, name.n);
+        if (is_private && !door_private_encrypt_file(c, &artifact_state(c)->key, &t->data,
+                                                     web_str(artifact_state(c)->name)))
+            return;
         t->up = true;
         t->bytes = (uint32_t)t->data.n;
         t->copy = (struct workspace_copy){mk_hash(mk_buf_bytes(&t->data)), c->door->key.peer};
-        name = artifact_fit_name(name);
-        artifact_state(c)->name = json_stringn(name.p, name.n);
     }
+    name = is_private ? MK_STR(DOOR_FILE_PUBLIC_NAME) : web_str(artifact_state(c)->name);
     if (door_need_time(c, s) &&
         door_act_begin(c,
                        json_pack("{s:o,s:O}", "artifact", artifact_shown(&t->copy.artifact), "name",
                                  artifact_state(c)->name),
-                       NULL))
+                       NULL) &&
+        (!is_private || door_private_save_key(c, &artifact_state(c)->key)))
         artifact_send(c, STAGE_BEGUN,
                       (struct workspace_command){workspace_command_Begin,
-                                                 .u.begin = {t->copy.artifact, t->bytes,
-                                                             web_str(artifact_state(c)->name)}});
+                                                 .u.begin = {t->copy.artifact, t->bytes, name}});
 }
 
 static void artifact_attached(struct door_call *c, const struct door_surface *s)
@@ -250,6 +260,9 @@ static bool artifact_name_files(struct door_call *c, const struct mk_id *id, str
     door_folder_make(path, NULL);
     if (realpath(path, inbox) == NULL)
         return artifact_fail_file(c);
+    json_decref(artifact_state(c)->name);
+    json_decref(artifact_state(c)->part);
+    json_decref(artifact_state(c)->path);
     given = json_stringn(name.p, name.n);
     artifact_state(c)->name = door_shown(given, WORKSPACE_NAME_MAX, "");
     json_decref(given);
@@ -303,7 +316,7 @@ static bool artifact_resume(struct door_call *c)
     t->bytes = (uint32_t)mk_min(artifact.bytes, WORKSPACE_ARTIFACT_MAX);
     if (mk_files_read(c->door->loop, &t->data, web_str(artifact_state(c)->path).p, 0, t->bytes,
                       NULL) == 0 &&
-        artifact_is_whole(t)) {
+        artifact_is_whole(t) && !door_file_is_private(mk_buf_bytes(&t->data))) {
         artifact_fetched(c);
         return false;
     }
@@ -341,12 +354,35 @@ static bool artifact_save(struct door_call *c, size_t at, bool last)
     return saved;
 }
 
+static void artifact_decrypt(struct door_call *c)
+{
+    struct door_transfer *t = artifact_state(c)->transfer;
+    struct mk_fault fault;
+    struct mk_str name;
+
+    if (!door_private_decrypt_file(c, &t->data, &name, &t->copy.artifact) ||
+        !artifact_name_files(c, &t->copy.artifact, name))
+        return;
+    t->bytes = (uint32_t)t->data.n;
+    if (mk_files_store(web_str(artifact_state(c)->path).p, 0, 0600, mk_buf_bytes(&t->data),
+                       &fault) == 0) {
+        artifact_fetched(c);
+    } else {
+        door_act_settle(c);
+        door_fail(c, "refused", "%s", fault.text);
+    }
+}
+
 static void artifact_fetch(struct door_call *c)
 {
     const char *part;
     size_t had;
     bool all;
 
+    if (artifact_state(c)->stage == STAGE_FINISHED) {
+        artifact_decrypt(c);
+        return;
+    }
     if (artifact_state(c)->transfer == NULL && !artifact_resume(c))
         return;
     part = web_str(artifact_state(c)->part).p;
@@ -359,6 +395,10 @@ static void artifact_fetch(struct door_call *c)
         door_act_settle(c);
         door_fail(c, "stale",
                   "artifact: the bytes had another hash and were discarded; fetch again");
+    } else if (door_file_is_private(mk_buf_bytes(&artifact_state(c)->transfer->data))) {
+        unlink(part);
+        artifact_state(c)->stage = STAGE_FINISHED;
+        artifact_decrypt(c);
     } else if (rename(part, web_str(artifact_state(c)->path).p) != 0) {
         artifact_fail_file(c);
     } else {

@@ -5,6 +5,7 @@
  * whole committee can put words into an author's mouth. */
 #include "door/calls/names.h"
 #include "door/directory/home.h"
+#include "door/tools/private.h"
 #include "door/tools/tasks/tasks.h"
 #include "door/tools/workspace.h"
 
@@ -42,7 +43,7 @@ bool door_mail_is_owners(const struct mk_peer *author, const struct voice_act *a
     return mk_id_eq(&act->thread, &thread);
 }
 
-static const struct mk_id *mail_deployment(const struct door_surface *mail)
+const struct mk_id *door_mail_deployment(const struct door_surface *mail)
 {
     return &mk_archive_status(mail->archive)->newest->head.deployment;
 }
@@ -62,7 +63,7 @@ static void mail_send(struct door_call *c, struct door_surface *mail,
     letter->to.some = mk_peer_unhex(&letter->to.v, web_get_str(noted, "to")) == 0;
     letter->sent_ms = web_get_number(noted, "sent_ms");
     letter->attachments = (struct workspace_attachments){attachments.v, attachments.n};
-    mk_sign_value(&workspace_letter_type, letter, WORKSPACE_LETTER_TAG, mail_deployment(mail),
+    mk_sign_value(&workspace_letter_type, letter, WORKSPACE_LETTER_TAG, door_mail_deployment(mail),
                   &c->door->key);
     mail_state(c)->posted = true;
     door_send(c, mail->component, &workspace_command_type, &command);
@@ -79,8 +80,9 @@ void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64
         if (door_need(c, mail))
             mail_send(c, mail, acts, index);
     } else if (door_workspace_shows(c, mail, &at)) {
-        c->result = json_pack("{s:o*,s:o*}", "ref", door_ref_at(acts, index), "mail",
-                              door_ref_at(mail, at));
+        c->result = json_pack("{s:o*,s:o*,s:O*}", "ref", door_ref_at(acts, index), "mail",
+                              door_ref_at(mail, at), "private",
+                              json_object_get(json_object_get(c->record, "letter"), "private"));
     } else if (c->status == MK_EREFUSED) {
         json_object_set_new(json_object_get(c->result, "error"), "what",
                             json_string("the act is on your own stream, but the mail refused it; "
@@ -117,7 +119,7 @@ bool door_mail_is_genuine(const struct door_surface *mail, uint64_t index,
                           const struct workspace_letter *letter)
 {
     return mk_verify_value(&workspace_letter_type, letter, WORKSPACE_LETTER_TAG,
-                           mail_deployment(mail), &letter->author) == 0 &&
+                           door_mail_deployment(mail), &letter->author) == 0 &&
            !mail_is_repeated(mail, index);
 }
 
@@ -143,16 +145,17 @@ json_t *door_mail_row(struct door_call *c, const struct door_surface *mail, uint
         !mail_concerns(c->door, &letter) || !door_mail_is_genuine(mail, index, &letter))
         return NULL;
     ref = door_ref_at(mail, index);
-    text = door_body(letter.act.body);
     row = json_pack(
-        "{s:s,s:o,s:s,s:o*,s:I,s:O,s:o*,s:o}", "news", "mail", "from",
+        "{s:s,s:o,s:s,s:o*,s:I,s:O,s:o*}", "news", "mail", "from",
         door_name_of(c->door, &letter.author), "to",
         letter.to.some || letter.act.to.some ? "you" : "all", "kind",
         mail_kind(c, letter.act.kind.tag), "age_s",
         (json_int_t)(mk_sub_sat(door_time_ms(mail), letter.sent_ms) / 1000), "ref", ref,
         "attachments",
-        door_attachments_shown((struct mk_ids){letter.attachments.v, letter.attachments.n}),
-        "untrusted", c->raw ? json_incref(text) : door_shown(text, SHOWN_MAX, web_str(ref).p));
+        door_attachments_shown((struct mk_ids){letter.attachments.v, letter.attachments.n}));
+    text = door_body(door_private_read(c, row, mail, &letter).text);
+    json_object_set_new(row, "untrusted",
+                        c->raw ? json_incref(text) : door_shown(text, SHOWN_MAX, web_str(ref).p));
     json_object_set_new(row, "tasks", door_tasks_cited(c, letter.act.cites));
     if (door_mail_is_owners(&letter.author, &letter.act))
         json_object_set_new(row, "by_owner", json_true());

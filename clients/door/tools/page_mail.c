@@ -5,6 +5,7 @@
 #include "door/calls/names.h"
 #include "door/directory/cursors.h"
 #include "door/tools/page.h"
+#include "door/tools/private.h"
 #include "door/tools/table.h"
 #include "door/tools/workspace.h"
 
@@ -13,26 +14,47 @@
 #define PAGE_MESSAGES 10u
 #define UNREAD_SHOWN 3u
 
+static json_t *mail_files(const struct door_surface *artifacts, struct workspace_attachments ids,
+                          struct door_file_keys keys)
+{
+    json_t *files = door_page_files_of(artifacts, ids.v, ids.n);
+
+    for (size_t i = 0; i < ids.n; i++) {
+        json_t *file = json_array_get(files, i);
+
+        for (size_t k = 0; k < keys.n; k++) {
+            if (mk_id_eq(&keys.v[k].artifact, &ids.v[i]) && web_has(file, "name"))
+                json_object_set_new(file, "name", door_body(mk_str_bytes(keys.v[k].name)));
+        }
+    }
+    return files;
+}
+
 /* NULL: it is forged or repeated. */
 static json_t *mail_item(struct door_call *c, const struct door_surface *s,
                          const struct door_surface *artifacts, uint64_t at)
 {
     struct workspace_letter l;
+    struct door_envelope content;
+    json_t *item;
 
     if (!door_decode(&l, s, &workspace_surfaces[WORKSPACE_MAIL], at, &c->arena) ||
         !door_mail_is_genuine(s, at, &l))
         return NULL;
-    return json_pack(
-        "{s:I,s:o,s:o*,s:I,s:o,s:o}", "index", (json_int_t)at, "from",
-        door_page_worker(
-            c->door, &l.author,
-            mk_str_of(door_mail_is_owners(&l.author, &l.act) ? DOOR_OWNER_WORKER : "")),
-        "to",
-        l.to.some       ? door_name_of(c->door, &l.to.v)
-        : l.act.to.some ? json_sprintf("%.8s", MK_HEX(&l.act.to.v))
-                        : NULL,
-        "sent_ms", (json_int_t)mk_min(l.sent_ms, door_time_ms(s)), "text", door_body(l.act.body),
-        "files", door_page_files_of(artifacts, l.attachments.v, l.attachments.n));
+    item =
+        json_pack("{s:I,s:o,s:o*,s:I}", "index", (json_int_t)at, "from",
+                  door_page_worker(
+                      c->door, &l.author,
+                      mk_str_of(door_mail_is_owners(&l.author, &l.act) ? DOOR_OWNER_WORKER : "")),
+                  "to",
+                  l.to.some       ? door_name_of(c->door, &l.to.v)
+                  : l.act.to.some ? json_sprintf("%.8s", MK_HEX(&l.act.to.v))
+                                  : NULL,
+                  "sent_ms", (json_int_t)mk_min(l.sent_ms, door_time_ms(s)));
+    content = door_private_read(c, item, s, &l);
+    json_object_set_new(item, "text", door_body(content.text));
+    json_object_set_new(item, "files", mail_files(artifacts, l.attachments, content.files));
+    return item;
 }
 
 /* Newest first. `older` is the argument `mail` of the next page. */

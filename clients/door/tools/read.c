@@ -1,5 +1,6 @@
 /* read.c - the tools `read` and `verify`. They answer from the archives. */
 #include "door/calls/names.h"
+#include "door/tools/private.h"
 #include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
 
@@ -370,6 +371,7 @@ static void read_verify(struct door_call *c)
     struct door_pointers pointers;
     struct door_found f;
     json_t *items, *cites;
+    bool decrypted;
 
     if (!door_find(c, &f, "ref", json_object_get(c->arguments, "ref")) ||
         !read_prove_found(c, &proof, &f))
@@ -388,7 +390,12 @@ static void read_verify(struct door_call *c)
                              mk_archive_members(f.surface->archive, mk_answer_certificate(&proof)));
     web_set_number(json_array_get(items, 0), "age_ms", mk_sub_sat(door_time_ms(f.surface), at_ms));
     door_put_cites(json_array_get(items, 0), cites, &pointers);
+    decrypted = door_private_reveal(c, json_array_get(items, 0), &f);
     read_answer(c, f.surface, &proof, items);
+    if (decrypted) { /* the hosts certified the ciphertext */
+        json_decref(c->proof);
+        c->proof = NULL;
+    }
 }
 
 const struct door_tool door_read = {"read", read_step};

@@ -8,6 +8,7 @@
  * one that is addressed to somebody keeps the door running for a while. */
 #include "agent/agent.h"
 #include "door/calls/names.h"
+#include "door/tools/private.h"
 #include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
 #include "door/tools/workspace.h"
@@ -203,6 +204,7 @@ static bool speak_plan_delivery(struct door_call *c, const struct voice_act *act
 {
     const bool is_own = !json_is_true(door_extra(c, "shadow"));
     struct door_surface *mail = is_own ? door_mail(c->door) : NULL;
+    const bool is_private = door_private_is_wanted(c);
     json_t *note = NULL;
     struct mk_ids attachments;
 
@@ -210,17 +212,29 @@ static bool speak_plan_delivery(struct door_call *c, const struct voice_act *act
         return true;
     if (!door_attachments(c, &attachments) || (mail != NULL && !door_need_time(c, mail)))
         return false;
+    if (is_private && !door_private_check_recipient(c, mail, to))
+        return false;
     if (mail == NULL && attachments.n > 0)
         return door_fail(c, "argument",
                          "attachments: they need a workspace, and `mail` in mandate.toml");
     if (mail != NULL)
-        note = json_pack("{s:{s:I,s:s*}}", "letter", "sent_ms", (json_int_t)door_time_ms(mail),
-                         "to", to->some ? MK_HEX(&to->v) : NULL);
+        note = json_pack("{s:{s:I,s:s*,s:o*}}", "letter", "sent_ms", (json_int_t)door_time_ms(mail),
+                         "to", to->some ? MK_HEX(&to->v) : NULL, "private",
+                         is_private ? json_true() : NULL);
     else if (is_own && act->to.some)
         note = json_pack("{s:I}", "due", (json_int_t)(mk_wall_ms(c->door->loop) + UNMAILED_MS));
     json_decref(speak_state(c)->note);
     speak_state(c)->note = note;
     return true;
+}
+
+/* That plan, if the message is private; else NULL. A retry keeps the first call's recipient. */
+static const json_t *speak_private_plan(struct door_call *c)
+{
+    const json_t *plan =
+        json_object_get(c->record != NULL ? c->record : speak_state(c)->note, "letter");
+
+    return web_has(plan, "private") ? plan : NULL;
 }
 
 static void speak_stay(struct door_call *c)
@@ -251,6 +265,8 @@ static void speak_continue(struct door_call *c, struct voice_act *io)
 
     io->thread =
         mk_derive(&c->door->home.component->reference.stable_id, web_get_str(c->arguments, "once"));
+    if (speak_private_plan(c) != NULL) /* or others could guess `once`, which may name the topic */
+        io->thread = door_act_secret(c->door, c->arguments, UINT64_MAX);
     for (size_t i = json_array_size(refs); i-- > 0;) {
         /* A task id is not a ref, and belongs to no thread. */
         if (!door_ref_parse(&f.ref, web_str(json_array_get(refs, i))) ||
@@ -289,7 +305,8 @@ static void speak_say(struct door_call *c)
             act.kind.tag = voice_kind_type.fields[i].tag;
     }
     speak_continue(c, &act);
-    if (speak_take_extras(c, &act))
+    if (speak_take_extras(c, &act) && (speak_private_plan(c) == NULL ||
+                                       door_private_encrypt(c, &act.body, speak_private_plan(c))))
         speak_send(c, VOICE_ACTS, &act, NULL);
 }
 

@@ -64,12 +64,14 @@ bool door_outbox_read(struct door_call *c, struct mk_buf *out, struct mk_str *re
 
 /** The stream to which `say` also posts; NULL: there is none, or the mandate lacks `mail`. */
 struct door_surface *door_mail(struct door *d);
+/** The deployment for which messages are signed. The copy of `mail` must be here. */
+const struct mk_id *door_mail_deployment(const struct door_surface *mail);
 /** A message has no field for a worker, so the owner's messages are marked by a thread that the
  * agent's own never continue. */
 struct mk_id door_mail_owners_thread(const struct mk_peer *author);
 bool door_mail_is_owners(const struct mk_peer *author, const struct voice_act *act);
 /** The step of `say` once its act is item `index` of `acts`. It posts the letter that the record
- * describes: {sent_ms, to?}. */
+ * describes: {sent_ms, to?, private?}. */
 void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64_t index);
 /** Did its author sign the letter, and is item `index` of `mail` its first copy? */
 bool door_mail_is_genuine(const struct door_surface *mail, uint64_t index,

@@ -1,4 +1,5 @@
 /* history.c - what happened to a task: its timeline, and the messages that cite it. */
+#include "door/data/envelope.h"
 #include "door/calls/names.h"
 #include "door/tools/workspace.h"
 #include "door/tools/tasks/pages.h"
@@ -143,7 +144,8 @@ static struct door_task_entry history_message(const struct door_board *v,
     struct mk_arena a = {0};
 
     if (door_decode(&letter, mail, &workspace_surfaces[WORKSPACE_MAIL], i, &a) &&
-        history_is_cited(v, card, letter.act.cites) && door_mail_is_genuine(mail, i, &letter)) {
+        !door_body_is_private(letter.act.body) && history_is_cited(v, card, letter.act.cites) &&
+        door_mail_is_genuine(mail, i, &letter)) {
         e.text = mk_arena_bytes(&v->call->arena, letter.act.body);
         e.row = e.holder = json_pack(
             "{s:o,s:o*,s:o*}", "by", door_name_of(v->call->door, &letter.author), "at",

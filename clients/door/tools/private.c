@@ -1,0 +1,292 @@
+/* private.c - see private.h. */
+#include "door/tools/private.h"
+#include "door/calls/names.h"
+#include "door/directory/pins.h"
+#include "door/tools/table.h"
+
+#include <mosaik/files.h>
+#include <mosaik/values.h>
+
+static bool private_is_explicit(const struct door_call *c)
+{
+    return json_is_true(json_object_get(c->arguments, "private"));
+}
+
+static bool private_message_at(struct workspace_letter *ret, const struct door_surface *s,
+                               uint64_t index, struct mk_arena *a)
+{
+    return door_decode(ret, s, &workspace_surfaces[WORKSPACE_MAIL], index, a) &&
+           door_body_is_private(ret->act.body);
+}
+
+/* --- the keys of the agent's own files -------------------------------------------------------- */
+
+static const char *private_key_path(struct door_call *c, const struct mk_id *artifact)
+{
+    return mk_arena_printf(&c->arena, "%s/private/files/%s", c->door->home.path, MK_HEX(artifact));
+}
+
+static bool private_has_key(struct door_call *c, const struct mk_id *artifact)
+{
+    return mk_files_exists(c->door->loop, private_key_path(c, artifact), 0);
+}
+
+static bool private_load_key(struct door_call *c, struct door_file_key *ret,
+                             const struct mk_id *artifact)
+{
+    struct mk_buf file = {0};
+    const bool loaded = mk_files_read(c->door->loop, &file, private_key_path(c, artifact),
+                                      MK_FILES_SECRET, COA_FILE_MAX, NULL) == 0 &&
+                        mk_decode(ret, &door_file_key_type,
+                                  mk_arena_bytes(&c->arena, mk_buf_bytes(&file)), NULL, NULL) == 0;
+
+    mk_buf_done(&file);
+    return loaded;
+}
+
+bool door_private_save_key(struct door_call *c, const struct door_file_key *k)
+{
+    struct mk_fault fault;
+    const int rv = mk_files_write(c->door->loop, private_key_path(c, &k->artifact),
+                                  MK_FILES_SECRET | MK_FILES_NEW,
+                                  mk_encode_in(&c->arena, &door_file_key_type, k), &fault);
+
+    return rv == 0 || rv == MK_EEXISTS || door_fail(c, "refused", "%s", fault.text);
+}
+
+/* --- sending ---------------------------------------------------------------------------------- */
+
+static bool private_is_cited(struct door_call *c, struct mk_str text)
+{
+    struct workspace_letter cited;
+    struct door_ref ref;
+    const struct door_surface *s =
+        door_ref_parse(&ref, text) ? door_surface_named(&c->door->catalog, ref.surface) : NULL;
+
+    if (s == NULL || s->archive == NULL)
+        return false;
+    if (door_decode(&cited.act, s, &voice_surfaces[VOICE_ACTS], ref.index, &c->arena))
+        return door_body_is_private(cited.act.body);
+    return private_message_at(&cited, s, ref.index, &c->arena);
+}
+
+bool door_private_is_wanted(struct door_call *c)
+{
+    const json_t *refs = json_object_get(c->arguments, "cites");
+
+    for (size_t i = 0; c->tool == &door_say && i < json_array_size(refs); i++) {
+        if (private_is_cited(c, web_str(json_array_get(refs, i))))
+            return true;
+    }
+    return private_is_explicit(c);
+}
+
+bool door_private_check_recipient(struct door_call *c, const struct door_surface *mail,
+                                  const struct mk_opt_peer *to)
+{
+    const struct mk_str name = mk_str_trim(web_get_str(c->arguments, "to"));
+    struct mk_fault fault;
+    struct mk_peer key;
+    int rv;
+
+    if (mail == NULL)
+        return door_fail(c, "argument",
+                         "private: it needs a workspace, and `mail` in mandate.toml");
+    if (!to->some)
+        return door_fail(c, "argument", "to: a %s needs one member's name or public key",
+                         private_is_explicit(c)
+                             ? "private message"
+                             : "message that cites a private one is private too, and");
+    if (mk_peer_unhex(&key, name) == 0)
+        return true;
+    rv = door_pin_check(c->door->loop, c->door->home.path, name, &to->v, &fault);
+    if (rv != MK_ESTALE)
+        return rv == 0 || door_fail(c, "refused", "%s", fault.text);
+    /* The new key is left out: it has to come from the member, not from the hosts. */
+    door_fail(c, "refused", "to: the key of %.*s has changed since it was pinned; nothing was sent",
+              (int)name.n, name.p);
+    door_advise(c,
+                "Do not send it another way. Your owner must ask that member's owner for the key "
+                "that `coalition agent keys` shows, and pass it to `coalition agent trust`.");
+    return false;
+}
+
+bool door_private_encrypt(struct door_call *c, struct mk_bytes *io_body, const json_t *plan)
+{
+    struct door_surface *mail = door_workspace(c->door, WORKSPACE_MAIL);
+    const struct mk_id salt = door_act_secret(c->door, c->arguments, 0);
+    struct door_envelope e = {
+        .author = c->door->key.peer, .sent_ms = web_get_number(plan, "sent_ms"), .text = *io_body};
+    struct door_file_key *keys;
+    struct mk_ids ids;
+
+    if (mail == NULL)
+        return door_fail(c, "not_found", "the coalition has no mail any more");
+    if (!door_need(c, mail) || !door_attachments(c, &ids))
+        return false;
+    e.deployment = *door_mail_deployment(mail);
+    e.files.v = keys = mk_arena_take(&c->arena, (ids.n + 1) * sizeof *keys);
+    for (size_t i = 0; i < ids.n; i++) {
+        if (private_has_key(c, &ids.v[i]) && !private_load_key(c, &keys[e.files.n++], &ids.v[i]))
+            return door_fail(c, "argument",
+                             "attachments: the key of %.8s… cannot be read; attach the file again",
+                             MK_HEX(&ids.v[i]));
+    }
+    return (mk_peer_unhex(&e.to, web_get_str(plan, "to")) == 0 &&
+            door_envelope_encrypt(io_body, &e, &c->door->key, &salt, &c->arena)) ||
+           door_fail(c, "argument", "to: it is not a valid public key");
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static bool private_key_changed(struct door *d, const struct mk_peer *author)
+{
+    json_t *name = door_name_of(d, author);
+    struct mk_peer named;
+    const bool changed =
+        d->home.path != NULL && !mk_peer_eq(author, &d->key.peer) &&
+        door_peer_named(d, &named, web_str(name)) &&
+        door_pin_check(d->loop, d->home.path, web_str(name), author, NULL) == MK_ESTALE;
+
+    json_decref(name);
+    return changed;
+}
+
+struct door_envelope door_private_read(struct door_call *c, json_t *io_row,
+                                       const struct door_surface *mail,
+                                       const struct workspace_letter *message)
+{
+    struct door_envelope e = {.text = message->act.body};
+
+    if (!door_body_is_private(e.text))
+        return e;
+    json_object_set_new(io_row, "private", json_true());
+    if (!door_envelope_decrypt(&e, message, door_mail_deployment(mail), &c->door->key, &c->arena)) {
+        json_object_set_new(io_row, "unreadable", json_true());
+        return (struct door_envelope){0};
+    }
+    if (private_key_changed(c->door, &message->author))
+        json_object_set_new(io_row, "key_changed", json_true());
+    return e;
+}
+
+bool door_private_reveal(struct door_call *c, json_t *io_item, const struct door_found *f)
+{
+    struct workspace_letter message;
+    struct door_envelope e;
+    json_t *marks;
+    bool readable;
+
+    if (c->raw || !private_message_at(&message, f->surface, f->ref.index, &c->arena) ||
+        !door_mail_is_genuine(f->surface, f->ref.index, &message))
+        return false;
+    marks = json_object();
+    e = door_private_read(c, marks, f->surface, &message);
+    readable = !web_has(marks, "unreadable");
+    if (readable) {
+        json_object_update(io_item, marks);
+        json_object_set_new(json_object_get(json_object_get(io_item, "untrusted"), "act"), "body",
+                            door_body(e.text));
+    }
+    json_decref(marks);
+    return readable;
+}
+
+/* --- files ------------------------------------------------------------------------------------ */
+
+bool door_private_encrypt_file(struct door_call *c, struct door_file_key *ret, struct mk_buf *io,
+                               struct mk_str name)
+{
+    const struct mk_id salt = door_act_secret(c->door, c->arguments, 0);
+
+    *ret = door_file_encrypt(io, name, &c->door->key, &salt);
+    return io->n <= WORKSPACE_ARTIFACT_MAX ||
+           door_fail(c, "argument",
+                     "path: once encrypted, it is %zu bytes over the limit of %u MiB",
+                     io->n - WORKSPACE_ARTIFACT_MAX, WORKSPACE_ARTIFACT_MAX >> 20);
+}
+
+bool door_private_check_attachment(struct door_call *c, const struct mk_id *artifact)
+{
+    if (private_has_key(c, artifact))
+        return door_private_is_wanted(c) ||
+               door_fail(c, "argument",
+                         "attachments: %.8s… is private, so only a private message can carry it",
+                         MK_HEX(artifact));
+    return !private_is_explicit(c) ||
+           door_fail(c, "argument",
+                     "attachments: you did not attach %.8s… with `private`; without it, every "
+                     "member can fetch a file",
+                     MK_HEX(artifact));
+}
+
+/* Anybody can send a wrong key for a file, so only one that fits ends the search. */
+static bool private_key_in(struct door_call *c, struct door_file_key *io,
+                           const struct door_surface *mail, uint64_t index, struct mk_bytes file)
+{
+    struct workspace_letter message;
+    struct door_envelope e;
+    bool listed = false;
+
+    if (!private_message_at(&message, mail, index, &c->arena))
+        return false;
+    for (size_t i = 0; i < message.attachments.n; i++)
+        listed |= mk_id_eq(&message.attachments.v[i], &io->artifact);
+    if (!listed ||
+        !door_envelope_decrypt(&e, &message, door_mail_deployment(mail), &c->door->key, &c->arena))
+        return false;
+    for (size_t i = 0; i < e.files.n; i++) {
+        if (door_file_key_fits(&e.files.v[i], file)) {
+            *io = e.files.v[i];
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool private_refuse_file(struct door_call *c, const char *why)
+{
+    door_act_settle(c);
+    door_fail(c, "refused", "artifact: it is a private file, and %s", why);
+    door_advise(c, "Ask its author to attach it again and send it to you in a private message.");
+    return false;
+}
+
+static bool private_find_key(struct door_call *c, struct door_file_key *ret,
+                             const struct mk_id *artifact, struct mk_bytes file)
+{
+    struct door_surface *mail = door_workspace(c->door, WORKSPACE_MAIL);
+    const struct mk_archive_status *held;
+
+    if (private_load_key(c, ret, artifact))
+        return true;
+    if (!door_need_current(c, mail))
+        return false;
+    held = mk_archive_status(mail->archive);
+    ret->artifact = *artifact;
+    for (uint64_t i = held->last; i > 0 && i >= held->first; i--) {
+        if (private_key_in(c, ret, mail, i, file))
+            return true;
+    }
+    return door_patience_ended(c) && private_refuse_file(c, "no message to you has its key");
+}
+
+bool door_private_decrypt_file(struct door_call *c, struct mk_buf *io, struct mk_str *ret_name,
+                               const struct mk_id *artifact)
+{
+    struct door_file_key k = {0};
+    struct mk_buf plain = {0};
+
+    if (c->request == NULL || c->request->public_only)
+        return private_refuse_file(c, "is not served at a URL");
+    if (!private_find_key(c, &k, artifact, mk_buf_bytes(io)))
+        return false;
+    if (!door_file_decrypt(&plain, &k, mk_buf_bytes(io))) {
+        mk_buf_done(&plain);
+        return private_refuse_file(c, "its author did not encrypt it correctly");
+    }
+    mk_buf_done(io);
+    *io = plain;
+    *ret_name = k.name;
+    return true;
+}

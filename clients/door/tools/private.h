@@ -1,0 +1,37 @@
+/* private.h - private messages and files, for `say`, `wait`, `verify`, `attach` and `fetch`.
+ *
+ * Both are encrypted before they leave the call, and then travel like any other. The key of a file
+ * stays in the author's agent directory until a private message carries it. */
+#ifndef DOOR_TOOLS_PRIVATE_H
+#define DOOR_TOOLS_PRIVATE_H
+
+#include "door/data/envelope.h"
+#include "door/tools/workspace.h"
+
+/** Does the call have `private`, or is it a `say` that cites a private message? The
+ * cited items must be here (door_cites()). */
+bool door_private_is_wanted(struct door_call *c);
+/** Is there mail, and does the argument `to` name a member whose key has not changed? */
+bool door_private_check_recipient(struct door_call *c, const struct door_surface *mail,
+                                  const struct mk_opt_peer *to);
+/** Encrypts a text, with the keys of the call's attachments. plan is {sent_ms, to}. */
+bool door_private_encrypt(struct door_call *c, struct mk_bytes *io_body, const json_t *plan);
+/** The content of any genuine message, lent for the step. Sets `private`, `unreadable` and
+ * `key_changed` in io_row where they apply. The text of an unreadable one is empty. */
+struct door_envelope door_private_read(struct door_call *c, json_t *io_row,
+                                       const struct door_surface *mail,
+                                       const struct workspace_letter *message);
+/** If the item of `verify` is a private message of this agent, puts the plaintext into it. */
+bool door_private_reveal(struct door_call *c, json_t *io_item, const struct door_found *f);
+
+/** Encrypts a file for `attach`. *ret borrows name. */
+bool door_private_encrypt_file(struct door_call *c, struct door_file_key *ret, struct mk_buf *io,
+                               struct mk_str name);
+bool door_private_save_key(struct door_call *c, const struct door_file_key *k);
+/** Refuses a private file in a public place, and a public file in a message with `private`. */
+bool door_private_check_attachment(struct door_call *c, const struct mk_id *artifact);
+/** Replaces a fetched file by its plaintext. *ret_name is lent for the step. */
+bool door_private_decrypt_file(struct door_call *c, struct mk_buf *io, struct mk_str *ret_name,
+                               const struct mk_id *artifact);
+
+#endif

@@ -1,0 +1,138 @@
+#!/usr/bin/env python3
+"""Private messages and files in a real society: by MCP, command line, asyncio and the owner's page. Speaks TAP."""
+import asyncio
+import json
+import pathlib
+import random
+import sys
+
+from door_bed import WebDoor
+from owner_bed import Page, join_alice_and, mandate
+from tap import PATIENCE, play, until
+from team_bed import running_team
+
+from coalition import aio
+
+SECRET = 'confidential4200'  # in every private text, file and file name
+
+
+def receive(door, sent):
+    return until(lambda: [row for row in door.tool('wait', wait_s=5)['items'] if row.get('ref') == sent['mail']], 'the message')[0]
+
+
+def outbox(team, name, content):
+    path = team.folder / 'alice/outbox' / name
+    path.parent.mkdir(exist_ok=True)
+    path.write_bytes(content)
+    return str(path)
+
+
+def text(team, alice, bob, eve):
+    """only the recipient and the author can read a private message, and a reply that cites it is private"""
+    task = alice.tool('post_task', text='Negotiate')['task']
+    sent = team.ask('agent', 'do', 'alice', 'say', SECRET, '--to', 'bob', '--private', '--cites', task)
+    assert SECRET not in team.does('agent', 'watch', 'bob', '--timeout', PATIENCE)
+    row = receive(bob, sent)
+    assert (row['from'], row['untrusted'], row['private'], row.get('key_changed')) == ('alice', SECRET, True, None), row
+    assert [SECRET in str(door.tool('verify', ref=sent['mail'])) for door in (alice, bob, eve)] == [True, True, False]
+    for public in alice.tool('read', surface='alice:acts'), eve.tool('read', surface='workspace:mail'):
+        assert SECRET not in str(public) and 'Encrypted private message' in str(public), public
+    assert not bob.tool('tasks', task=task).get('messages')
+    assert receive(alice, bob.tool('say', text=SECRET, to='alice', cites=[row['ref']]))['private']
+    alice.fails('argument', 'say', text=SECRET, cites=[sent['ref']])
+    body = eve.tool('verify', ref=sent['mail'])['items'][0]['untrusted']['act']['body']
+    copied = receive(bob, eve.tool('say', text=body, to='bob'))
+    assert copied['unreadable'] and copied['untrusted'] == '', copied
+    for size in 0, 4000:
+        assert receive(bob, alice.tool('say', text='\U0001f511' * size, to='bob', private=True))['untrusted'] == '\U0001f511' * size
+
+
+def refusals(team, alice, bob, eve):
+    """a private message is never sent in the clear instead"""
+    for to in '', 'all', '1' * 40, '0' * 64:
+        alice.fails('argument', 'say', text=SECRET, to=to, private=True)
+    (team.folder / 'alice/mandate.toml').write_text('[may]\nsay = "999/h"\n')
+    alice.fails('argument', 'say', text=SECRET, to='bob', private=True)
+    (team.folder / 'alice/mandate.toml').write_text(mandate())
+    path = outbox(team, 'public.txt', b'public')
+    public, private = (alice.tool('attach', path=path, private=choice)['artifact'] for choice in (False, True))
+    alice.fails('argument', 'say', text=SECRET, to='bob', private=True, attachments=[public])
+    for tool in 'say', 'post_task':
+        alice.fails('argument', tool, text=SECRET, attachments=[private])
+
+
+def files(team, alice, bob, eve):
+    """a private file and its name reach only the recipient, and are not served at a URL"""
+    for content in b'', SECRET.encode() + random.Random(1).randbytes(200_000):
+        artifact = alice.tool('attach', path=outbox(team, f'{SECRET}.pdf', content), private=True)['artifact']
+        assert receive(bob, alice.tool('say', text='', to='bob', private=True, attachments=[artifact]))['attachments'] == [artifact]
+        for door in alice, bob, bob:
+            got = door.tool('fetch', artifact=artifact)
+            path = pathlib.Path(got['path'])
+            assert (path.read_bytes(), path.suffix, path.stat().st_mode & 0o77) == (content, '.pdf', 0)
+            assert (got['untrusted'], got['bytes']) == (f'{SECRET}.pdf', len(content))
+    eve.fails('refused', 'fetch', artifact=artifact)
+    with WebDoor(None, '--home', str(team.folder / 'bob'), token=str(team.folder / 'token')) as web:
+        assert b'not served at a URL' in web.open('/artifacts/' + artifact.split(':')[1]).read()
+
+
+def page(team, alice, bob, eve):
+    """the owner reads and writes private messages; another owner sees only that they exist"""
+    own, other = Page(team, 'alice', '--write'), Page(team, 'eve')
+    assert receive(bob, own.call('say', text=SECRET, to='bob', private='true'))['private']
+    mine, theirs = (until(lambda: p.call('page_view').get('mail'), 'the mail')['items'] for p in (own, other))
+    assert mine[0]['text'] == SECRET and mine[1]['files'][0]['name'] == f'{SECRET}.pdf', mine
+    assert theirs[0]['unreadable'] and SECRET not in str(theirs), theirs
+    assert own.request('POST', own.path + 'fetch', json.dumps({'artifact': mine[1]['files'][0]['artifact']}))[2].startswith(SECRET.encode())
+
+
+def python(team, alice, bob, eve):
+    """the same in asyncio"""
+    def agent(name):
+        return aio.Agent(team.folder / name / 'coalition.toml', home=team.folder / name, timeout=PATIENCE)
+
+    async def main():
+        async with agent('alice') as a, agent('bob') as b:
+            artifact = await a.attach(outbox(team, 'a.txt', SECRET.encode()), private=True)
+            await a.say(SECRET, to='bob', private=True, attachments=[artifact])
+            while not (got := [news for news in await b.wait() if artifact in news.attachments]):
+                pass
+            assert (got[0].text, got[0].private, got[0].key_changed) == (SECRET, True, False)
+            assert (await b.fetch(artifact)).read_text() == SECRET
+    asyncio.run(asyncio.wait_for(main(), 2 * PATIENCE))
+
+
+def key_change(team, alice, bob, eve):
+    """when a name gets another key, sending is refused and its messages are marked, until the owner trusts the key"""
+    old = team.join('carol') and team.ask('agent', 'keys', 'carol')['key']
+    alice.tool('say', text=SECRET, to='carol', private=True)
+    assert team.ask('agent', 'keys', 'alice')['pinned']['carol'] == old
+    team.does('society', 'remove', 'team', 'carol')
+    team.does('agent', 'join', team.invite('carol'), '-o', 'carol2', '--yes', '--timeout', PATIENCE)
+    new = team.ask('agent', 'keys', 'carol2')['key']
+    with team.door('carol2') as carol:
+        until(lambda: receive(alice, carol.tool('say', text='hello', to='alice', private=True)).get('key_changed'), 'the mark')
+        for name in 'carol', ' CAROL ':
+            error = alice.fails('refused', 'say', text=SECRET, to=name, private=True)
+            assert 'has changed' in error['what'] and new not in str(error)
+        team.does('agent', 'trust', 'alice', 'carol', new)
+        assert receive(carol, alice.tool('say', text=SECRET, to='carol', private=True))['untrusted'] == SECRET
+    for pin in (team.folder / 'alice/private/pins').iterdir():
+        pin.write_text('damaged')
+    alice.fails('refused', 'say', text=SECRET, to='bob', private=True)
+
+
+def disks(team, alice, bob, eve):
+    """no plaintext is on the host's disk, another member's, or in the author's own stream"""
+    def holds(folder, wanted):
+        return any(wanted.encode() in path.read_bytes() for path in (team.folder / folder).rglob('*') if path.is_file())
+    team.founder.stop()
+    assert holds('team', 'Encrypted private file') and holds('alice/state', 'Encrypted private message')
+    assert not any(holds(folder, SECRET) for folder in ('team', 'eve', 'alice/state'))
+
+
+with running_team() as bed:
+    join_alice_and(bed, 'bob', 'eve')
+    doors = [bed.stack.enter_context(bed.door(name)) for name in ('alice', 'bob', 'eve')]
+    failed = play([text, refusals, files, page, python, key_change, disks], bed, *doors)
+sys.exit(1 if failed else 0)
