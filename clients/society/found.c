@@ -2,6 +2,7 @@
 #include "credentials/credentials.h"
 #include "door/directory/mandate.h"
 #include "internal.h"
+#include "place.h"
 #include "toml_out.h"
 
 #include <mosaik/gitignore.h>
@@ -14,7 +15,6 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#define PORT "7700"
 #define LIFE_MIN_MS (3 * COA_SECOND_MS)
 
 static const struct role {
@@ -59,64 +59,29 @@ const struct coa_form society_settings_form = {&society_settings_type, .needs = 
 
 /* --- addresses -------------------------------------------------------------------------------- */
 
-static bool found_is_wildcard(const char *address)
-{
-    return strncmp(address, "0.0.0.0:", 8) == 0 || strncmp(address, "[::]:", 5) == 0;
-}
-
 bool society_is_loopback(const char *address)
 {
     return strncmp(address, "127.", 4) == 0 || strncmp(address, "[::1]:", 6) == 0 ||
            strncmp(address, "localhost:", 10) == 0;
 }
 
-static int found_address(struct coa_tool *t, const char **ret, const char *option, const char *port)
-{
-    const char *word = coa_tool_word(t, option, 0), *colon = strrchr(word, ':');
-    const struct mk_peer anybody = {{1}};
-    struct coa_contact contact;
-    struct mk_fault fault;
-
-    *ret = colon != NULL && strchr(colon, ']') == NULL
-               ? word
-               : mk_arena_printf(&t->arena, "%s:%s", word, port);
-    if (coa_contact_parse(&contact,
-                          mk_str_of(mk_arena_printf(&t->arena, "%s@%s", MK_HEX(&anybody), *ret)),
-                          &fault) == 0)
-        return 0;
-    return coa_tool_misuse(t, "%s: %.*s; write it as host.example:" PORT, option,
-                           (int)strcspn(fault.text, ";"), fault.text);
-}
-
 int society_place(struct coa_tool *t, struct society_place *ret)
 {
-    const int status = found_address(t, &ret->at, "--at", PORT);
-    const char *port = strrchr(ret->at, ':') + 1;
+    struct mk_fault fault;
+    struct coa_place p;
 
-    if (status != 0)
-        return status;
-    if (found_is_wildcard(ret->at))
-        return coa_tool_misuse(t, "--at: give the name or address that others dial");
-    if (coa_tool_has(t, "--listen"))
-        return found_address(t, &ret->listen, "--listen", port);
-    if (!society_is_loopback(ret->at))
-        ret->listen =
-            mk_arena_printf(&t->arena, "%s:%s", ret->at[0] == '[' ? "[::]" : "0.0.0.0", port);
-    else if (strncmp(ret->at, "localhost:", 10) == 0)
-        ret->listen = mk_arena_printf(&t->arena, "127.0.0.1:%s", port);
-    else
-        ret->listen = ret->at;
+    if (coa_place_parse(&p, coa_tool_word(t, "--at", 0), coa_tool_word(t, "--listen", 0), &t->arena,
+                        &fault) != 0)
+        return coa_tool_misuse(t, "%s", fault.text);
+    *ret = (struct society_place){p.at, p.listen};
     return 0;
 }
 
 struct mk_str society_nearby(const struct mk_peer *peer, const char *listen, struct mk_arena *a)
 {
-    const bool wild = found_is_wildcard(listen);
+    const bool wild = coa_place_is_wildcard(listen);
 
-    return mk_str_of(mk_arena_printf(a, "%s@%s%s", MK_HEX(peer),
-                                     !wild              ? ""
-                                     : listen[0] == '[' ? "[::1]"
-                                                        : "127.0.0.1",
+    return mk_str_of(mk_arena_printf(a, "%s@%s%s", MK_HEX(peer), wild ? "127.0.0.1" : "",
                                      wild ? strrchr(listen, ':') : listen));
 }
 

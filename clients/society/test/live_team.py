@@ -290,7 +290,7 @@ def mistakes(team):
     """wrong names, addresses and folders are refused"""
     for name in '../x', 'a b', '', 'é', 'x' * 33, 'board':
         team.does('society', 'invite', 'team', '--name', name, status=2)
-    for at in '0.0.0.0', 'a b', 'https://x.example', 'x.example:0', '':
+    for at in '0.0.0.0', 'a b', 'http://x.example', 'wss://x.example/a?b', 'x.example:0', '':
         team.does('society', 'new', 'other', '--at', at, status=2)
     assert 'not empty' in team.does('society', 'new', 'team', '--at', 'x.example', status=1)
     assert 'only on this machine' in team.does('society', 'invite', 'team', '--name', 'near')
