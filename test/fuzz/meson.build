@@ -41,6 +41,7 @@ fuzz_src = files(
   'image.c', '../../lib/image/test/samples.c',
   'invitation.c',
   'intent.c',
+  'member_rules.c',
   'jws.c', 'jwt.c',
   'key.c',
   'lan.c',
@@ -61,6 +62,7 @@ fuzz_src = files(
   'searcher.c',
   'seat.c',
   'tlog.c',
+  'ws_stream.c',
   'transactions.c', '../unit/log_bed.c',
 )
 
