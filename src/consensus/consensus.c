@@ -106,8 +106,8 @@ static int consensus_core_start(struct mk_consensus *c, const struct mk_consensu
     void *token = n > 0 ? array[0].batch : NULL;
     int rv;
 
-    ev.start.term = s->term;
-    ev.start.voted_for = s->vote;
+    ev.start.term = c->term;
+    ev.start.voted_for = c->vote;
     ev.start.start_index = mk_log_last(&c->log) + 1;
     if (n > 0)
         ev.start.start_index = c->log.first;
@@ -126,6 +126,27 @@ static int consensus_core_start(struct mk_consensus *c, const struct mk_consensu
         mk_core_entries_done(array, n);
     }
     return rv;
+}
+
+/* The core lets a sole voter lead again in its old term. But a learner may hold entries of that
+ * term which never reached this disk, and would take their replacements for the same ones. */
+static bool consensus_needs_new_term(const struct mk_consensus *c,
+                                     const struct mk_consensus_start *s, unsigned n)
+{
+    struct mk_configuration last = c->snap.configuration;
+    uint64_t index = c->snap.configuration_index;
+    const struct mk_server *self;
+
+    for (unsigned i = 0; i < n; i++) {
+        const struct mk_entry *e = &s->entries[i];
+
+        if (e->type == MK_ENTRY_CHANGE && s->first_index + i > index &&
+            mk_configuration_decode(&last, MK_BYTES(e->blob->p, e->blob->n)) == 0)
+            index = s->first_index + i;
+    }
+    self = mk_configuration_find(&last, c->o.id);
+    return (index > 1 || last.n > 1) && self != NULL && self->role == MK_SERVER_VOTER &&
+           mk_configuration_voters(&last) == 1;
 }
 
 int mk_consensus_open(struct mk_consensus **ret, const struct mk_consensus_options *o,
@@ -155,6 +176,11 @@ int mk_consensus_open(struct mk_consensus **ret, const struct mk_consensus_optio
     }
     c->commit = c->snap.index;
     c->committed_before = start->committed;
+    if (consensus_needs_new_term(c, start, n)) {
+        c->term++;
+        c->vote = c->o.id;
+        c->fx_meta = true;
+    }
     mk_core_lease_start(c);
     consensus_core_init(c);
     rv = consensus_core_start(c, start, n);

@@ -88,11 +88,26 @@ def upgrade(s, order):
     s.use(NEW, 'carol', [NEW])
 
 
+def upgrade_two(s, order):
+    run(OLD, 'society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}')
+    s.start(OLD, 'team')
+    run(OLD, 'society', 'add-host', 'team', '--name', 'carol')
+    run(OLD, 'society', 'host', 'carol.invite', '--at', f'127.0.0.1:{free_port()}', '-o', 'carol', '--yes', *WAIT)
+    s.start(OLD, 'carol')
+    run(OLD, 'agent', 'join', 'team', '--name', 'bob', *WAIT)
+    for name in order:
+        s.start(NEW, name)
+    until(lambda: all([m['place'] for m in c['members']].count('learner') == 1
+                      for c in json.loads(run(NEW, 'status', 'team', '--json', status=None).stdout)['components']), 'the replica')
+    s.stop('carol')
+    assert s.write('bob').returncode == 0
+
+
 def in_order(*order):
     with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, contextlib.chdir(folder):
         s = Society()
         try:
-            upgrade(s, order)
+            (upgrade if len(order) == 3 else upgrade_two)(s, order)
         except AssertionError:
             for name in s.processes:
                 for line in Path(f'{name}.log').read_text().splitlines()[-8:]:
@@ -113,4 +128,9 @@ def founder_last():
     in_order('carol', 'dave', 'team')
 
 
-sys.exit(1 if play([founder_first, founder_last]) else 0)
+def two_hosts():
+    """the second of two hosts gives up its vote, and may then be down"""
+    in_order('team', 'carol')
+
+
+sys.exit(1 if play([two_hosts, founder_first, founder_last]) else 0)

@@ -40,10 +40,15 @@ def copies(team):
 
 def returns(team):
     """the founder restarts and works without it, and it catches up afterwards"""
+    def term():
+        return team.ask('status', 'team')['components'][0]['term']
+
+    before = term()
     HOSTS['carol'].stop()
     team.founder.stop()
     team.founder.start()
     team.founder.says('ready:')
+    assert term() > before  # or the copy could keep entries that the founder lost in a power cut
     post(team, 'while it was away')
     assert hosts(team)['carol'] == (False, False)
     HOSTS['carol'].start()
@@ -75,8 +80,10 @@ def restored(team):
     (team.folder / 'older').rename(team.folder / 'team/state')
     team.founder.start()
     team.founder.says('is linked')
+    team.does('agent', 'resync', 'bob')
     for i in range(3):
         post(team, f'after the restore {i}')
+    print(HOSTS['dave'].log.read_text()[-1800:], team.founder.log.read_text()[-1800:])  # DEBUG
     HOSTS['dave'].kill()
     post(team, 'alone again')
 

@@ -71,7 +71,7 @@ def three(team):
         until(lambda: team.ask('society', 'members', 'bob')['trust'] == 'majority', "bob's new files")
     key = '--key', 'team/operator.key', *WAIT
     peer = next(m['peer'] for m in team.ask('society', 'members', 'team')['members'] if m['name'] == 'bob')
-    assert 'quorum' in team.does('workspace', 'evict', 'team/coalition.toml', 'workspace', peer, *key, status=1)
+    assert 'quorum' in team.does('workspace', 'evict', 'team/workspace.organism.toml', peer, *key, status=1)
     assert 'author' in team.does('board', 'cancel', 'team/coalition.toml', 'board', '--task', team.first, *key, status=1)
 
 

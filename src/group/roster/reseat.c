@@ -297,6 +297,9 @@ static enum mk_group_state reseat_present_state(const struct mk_group *g)
                                                                      : MK_GROUP_FOLLOWING;
     if (mk_state_seat(g->st, mk_net_self(g->net)) == g->found.raft_id)
         return MK_GROUP_JOINING;
+    /* A change that takes a trust seats its new peers later, by their signatures. */
+    if (mk_state_draft(g->st) != NULL && mk_state_seat(g->st, mk_net_self(g->net)) == 0)
+        return MK_GROUP_JOINING;
     return MK_GROUP_LOST_DISK;
 }
 
