@@ -54,3 +54,4 @@ organisms_heavy += {'door_page': files('../../test/page/test_owners.py'),
 organisms_vectors += files('test/vectors.c')
 organisms_live += {'door_approvals': files('../../test/page/test_approvals.py'),
                    'door_page_server': files('../../test/page/test_owner_server.py')}
+organisms_src += files('calls/member_list.c')

@@ -1,5 +1,6 @@
 /* change.c - see change.h. */
 #include "credentials/credentials.h"
+#include "door/directory/proxy.h"
 #include "internal.h"
 
 #define CATCH_UP_MS 2000u
@@ -22,6 +23,17 @@ static int change_read_key(struct coa_tool *t, struct mk_key *ret, const struct 
 
     return credentials_key_read(t->loop, ret, mk_files_join(&t->arena, m->folder, mk_str_of(name)),
                                 reterr);
+}
+
+const struct membership_record *society_own_record(struct coa_tool *t, const struct membership *m,
+                                                   const struct membership_list *l)
+{
+    struct mk_key key;
+    const struct membership_record *x =
+        change_read_key(t, &key, m, NULL) == 0 ? membership_list_of(l, &key.peer) : NULL;
+
+    mk_key_done(&key);
+    return x;
 }
 
 static bool change_is_stopped(struct coa_tool *t, const struct membership *m)
@@ -69,8 +81,8 @@ int society_list_stored(struct coa_tool *t, struct membership_list *ret, const s
     return coa_tool_fail(t, rv, &fault);
 }
 
-static int change_fetch(struct coa_tool *t, struct membership_list *ret, const struct membership *m,
-                        uint32_t timeout_ms, struct mk_fault *reterr)
+int society_list_fetch(struct coa_tool *t, struct membership_list *ret, const struct membership *m,
+                       uint32_t timeout_ms, struct mk_fault *reterr)
 {
     struct membership_query q = {membership_query_List};
     struct membership_records page = {.n = MEMBERSHIP_PAGE};
@@ -79,6 +91,8 @@ static int change_fetch(struct coa_tool *t, struct membership_list *ret, const s
     struct mk_key key;
     int rv = change_read_key(t, &key, m, reterr);
 
+    if (rv == 0)
+        rv = door_proxy_recall(t->loop, m->folder, reterr);
     while (rv == 0 && page.n == MEMBERSHIP_PAGE && q.u.list.from < MEMBERSHIP_RECORDS_MAX) {
         rv = membership_query_wait(&call, m, &key, &q, timeout_ms);
         *reterr = call.fault;
@@ -109,7 +123,7 @@ int society_list(struct coa_tool *t, struct membership_list *ret, const struct m
     if (ret->n > 0 && !(change_has(t, m->folder, SOCIETY_COPY) && change_is_stopped(t, m) &&
                         change_can_do_without(t, m)))
         return 0;
-    rv = change_fetch(t, ret, m, timeout_ms, &fault);
+    rv = society_list_fetch(t, ret, m, timeout_ms, &fault);
     return ret->n > 0 && change_is_outage(rv) ? 0 : coa_tool_fail(t, rv, &fault);
 }
 

@@ -14,6 +14,12 @@ int society_list_stored(struct coa_tool *t, struct membership_list *ret, const s
                         struct mk_fault *ret_skipped);
 /** The same, but it asks the hosts where they may know better. */
 int society_list(struct coa_tool *t, struct membership_list *ret, const struct membership *m);
+/** Only asks the hosts. It returns an error code, and prints nothing. */
+int society_list_fetch(struct coa_tool *t, struct membership_list *ret, const struct membership *m,
+                       uint32_t timeout_ms, struct mk_fault *reterr);
+/** The record of the directory's key, or NULL. */
+const struct membership_record *society_own_record(struct coa_tool *t, const struct membership *m,
+                                                   const struct membership_list *l);
 
 enum society_outcome {
     SOCIETY_COMMITTED, /* a quorum of the hosts has applied it */

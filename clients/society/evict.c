@@ -26,8 +26,11 @@ void society_evict_note(struct society_node *s, const struct mk_peer *peers, siz
 
     for (size_t i = 0; i < n; i++) {
         const struct society_gone *known = evict_find(s, &peers[i]);
+        const struct mk_peer *heir = membership_list_heir(&s->view.list, &peers[i]);
 
         gone[i] = known != NULL ? *known : (struct society_gone){peers[i]};
+        if (heir != NULL && !gone[i].heir.some)
+            gone[i] = (struct society_gone){peers[i], .heir = {true, *heir}};
         s->due |= known == NULL;
     }
     mk_free(s->gone);
@@ -54,10 +57,9 @@ static const struct society_gone *evict_next(const struct society_node *s)
     return NULL;
 }
 
-static int evict_claims(struct mk_bond *board, const struct mk_peer *peer, struct mk_arena *a,
-                        struct mk_fault *reterr)
+static int evict_batches(struct mk_bond *board, struct board_command c, struct mk_arena *a,
+                         struct mk_fault *reterr)
 {
-    const struct board_command c = {board_command_Evict, .u.evict = {*peer, MK_STR(REASON)}};
     uint32_t n = BOARD_BATCH_MAX;
     struct mk_outcome outcome;
     int rv = 0;
@@ -95,12 +97,20 @@ static int evict_all(struct society_node *s, struct mk_network *net, struct mk_a
         const struct mk_peer peer = evict_next(s)->peer;
         struct society_gone *g;
 
+        const struct mk_opt_peer heir = evict_next(s)->heir;
         rv = evict_holds(workspace, &peer, a, reterr);
+        if (rv == 0 && heir.some)
+            rv = evict_batches(
+                board, (struct board_command){board_command_Transfer, .u.transfer = {peer, heir.v}},
+                a, reterr);
         if (rv == 0)
-            rv = evict_claims(board, &peer, a, reterr);
+            rv = evict_batches(
+                board,
+                (struct board_command){board_command_Evict, .u.evict = {peer, MK_STR(REASON)}}, a,
+                reterr);
         g = evict_find(s, &peer);
         if (rv == 0 && g != NULL)
-            *g = (struct society_gone){peer, g->evictions + 1, mk_now(s->o.loop) + AGAIN_NS};
+            *g = (struct society_gone){peer, g->evictions + 1, mk_now(s->o.loop) + AGAIN_NS, heir};
     }
     return rv;
 }

@@ -72,7 +72,7 @@ extern const struct coa_form society_settings_form;
 /* --- inviting (invite.c) ---------------------------------------------------------------------- */
 
 /** Records an invitation by --name, --days and the like, and writes it to path unless that is NULL.
- * *io has `host` set and maybe `until_s`; it is lent from t and m. */
+ * *io has `name` and `host` set; it is lent from t and m. */
 int society_offer(struct coa_tool *t, struct society_invitation *io, const struct membership *m,
                   const char *path);
 
@@ -106,6 +106,7 @@ struct society_gone {
     struct mk_peer peer;
     unsigned evictions; /* since the node started */
     uint64_t due_ns;    /* of the next */
+    struct mk_opt_peer heir;
 };
 
 struct society_node {

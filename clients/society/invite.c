@@ -1,25 +1,109 @@
 /* invite.c - `society invite` and `society add-host`. */
 #include "door/directory/mandate.h"
 #include "internal.h"
+#include "lookup.h"
 
 #include <string.h>
 
 #define DAYS 30u
+#define REUSABLE_DAYS 365u
+#define ALLOWANCE 10u
 #define EXPIRES_MS (7 * COA_DAY_MS)
+#define IDLE_MS (COA_DAY_MS / 24)
+#define IDLE_MIN_MS (5 * COA_SECOND_MS)
+#define PROBE_MS 3000u
 
-static int invite_until(struct coa_tool *t, uint64_t *ret_s)
+/* --days, where 0 is no end. Nobody outlasts its sponsor, which may be NULL. */
+static int invite_until(struct coa_tool *t, uint64_t *ret_s, uint16_t days,
+                        const struct membership_record *sponsor)
 {
-    uint16_t days = DAYS;
-    const int status = coa_tool_value(t, "--days", 0, &mk_u16_type, &days);
+    int status;
 
+    if (sponsor != NULL)
+        days = 0;
+    status = coa_tool_value(t, "--days", 0, &mk_u16_type, &days);
     *ret_s = days != 0 ? society_now_s(t->loop) + days * (COA_DAY_MS / 1000) : 0;
+    if (sponsor != NULL && sponsor->until_s != 0 && (*ret_s == 0 || *ret_s > sponsor->until_s))
+        *ret_s = sponsor->until_s;
     return status;
 }
 
+static int invite_allowance(struct coa_tool *t, uint16_t *io, bool may_sponsor)
+{
+    if (coa_tool_has(t, "--allowance") && !may_sponsor)
+        return coa_tool_misuse(t, "--allowance: only an admin gives one, with --extend or a new "
+                                  "member's single-use invitation");
+    return coa_tool_value(t, "--allowance", 0, &mk_u16_type, io);
+}
+
+static int invite_reuse(struct coa_tool *t, struct membership_invite *io)
+{
+    uint64_t idle_ms = IDLE_MS;
+    int status = coa_tool_value(t, "--idle", 0, &coa_ms_type, &idle_ms);
+
+    if (status != 0)
+        return status;
+    if (!coa_tool_has(t, "--reusable"))
+        return coa_tool_has(t, "--idle") || coa_tool_has(t, "--uses")
+                   ? coa_tool_misuse(t, "--idle and --uses need --reusable")
+                   : 0;
+    if (io->rekey || coa_tool_has(t, "--long") || coa_tool_has(t, "--extend"))
+        return coa_tool_misuse(t,
+                               "--reusable cannot be combined with --new-key, --long or --extend");
+    if (idle_ms < IDLE_MIN_MS || idle_ms > COA_DAY_MS)
+        return coa_tool_misuse(t, "--idle: expected 5s to 1d");
+    io->lease_s = (uint32_t)(idle_ms / 1000);
+    io->uses = UINT32_MAX;
+    status = coa_tool_value(t, "--uses", 0, &mk_u32_type, &io->uses);
+    return status == 0 && io->uses == 0 ? coa_tool_misuse(t, "--uses: expected at least 1")
+                                        : status;
+}
+
+/* A reusable invitation normally has only the end of its memberships, which --extend can move. */
+static int invite_expiry(struct coa_tool *t, struct membership_invite *io)
+{
+    uint64_t expires_ms = EXPIRES_MS;
+    const int status = coa_tool_value(t, "--expires", 0, &coa_ms_type, &expires_ms);
+
+    if (status == 0 && expires_ms < COA_SECOND_MS)
+        return coa_tool_misuse(t, "--expires: expected a time such as 2h or 7d");
+    io->expires_s = society_now_s(t->loop) + expires_ms / 1000;
+    if (io->lease_s != 0 && !coa_tool_has(t, "--expires"))
+        io->expires_s = SOCIETY_NEVER_S;
+    else if (io->until_s != 0)
+        io->expires_s = mk_min(io->expires_s, io->until_s);
+    return status;
+}
+
+static int invite_terms(struct coa_tool *t, struct membership_invite *io,
+                        const struct membership *m, const struct membership_list *l)
+{
+    const struct membership_record *author = society_own_record(t, m, l);
+    const struct membership_record *old =
+        io->rekey ? membership_list_named(l, io->name, false) : NULL;
+    const bool sponsored = author != NULL && !author->admin;
+    const uint16_t days = coa_tool_has(t, "--reusable") ? REUSABLE_DAYS : DAYS;
+    int status = invite_reuse(t, io);
+
+    io->allowance = old != NULL ? old->allowance : ALLOWANCE;
+    if (status == 0)
+        status = invite_allowance(t, &io->allowance, !sponsored && !io->rekey && io->lease_s == 0);
+    if (status == 0 && !io->host)
+        status = invite_until(t, &io->until_s, io->own ? 0 : days, sponsored ? author : NULL);
+    if (status == 0 && old != NULL && old->ended == membership_standing_Member) {
+        io->until_s = old->until_s;
+        if (coa_tool_has(t, "--days") || !membership_record_admits(old, society_now_s(t->loop)))
+            return coa_tool_misuse(
+                t, "--new-key keeps the membership's end; change that first, with --extend");
+    }
+    return status != 0 ? status : invite_expiry(t, io);
+}
+
+/* dir may be NULL. */
 static int invite_read_mandate(struct coa_tool *t, struct mk_str *ret, const char *dir)
 {
-    const char *path =
-        coa_tool_word_or(t, "--mandate", mk_files_join(&t->arena, dir, MK_STR("mandate.toml")));
+    const char *path = coa_tool_word_or(
+        t, "--mandate", dir != NULL ? mk_files_join(&t->arena, dir, MK_STR("mandate.toml")) : "");
     struct mk_fault fault;
     struct mk_bytes text = mk_str_bytes(mk_str_of(society_mandate));
     const int status = coa_tool_has(t, "--mandate") || door_path_exists(path)
@@ -51,6 +135,12 @@ static int invite_check_name(struct coa_tool *t, const struct membership_list *r
             return coa_tool_misuse(t, "--name: %s is a part of the society; choose another",
                                    x->name.p);
     }
+    if (coa_tool_has(t, "--new-key"))
+        return same != NULL && same->peer.some
+                   ? 0
+                   : coa_tool_error(t, MK_ENOTFOUND,
+                                    "%s has no key to replace; leave out --new-key to invite it",
+                                    x->name.p);
     if (same != NULL && membership_record_admits(same, now_s))
         return coa_tool_error(
             t, MK_EEXISTS,
@@ -58,82 +148,114 @@ static int invite_check_name(struct coa_tool *t, const struct membership_list *r
             "society remove %s %s%s`%s",
             SOCIETY_STR(same->name), x->host ? "host" : "member",
             society_quote(&t->arena, m->folder), x->name.p, x->host ? " --host" : "",
-            x->host ? "" : "; --extend gives it more days");
+            x->host ? "" : "; --extend gives it more days, and --new-key replaces its key");
     return 0;
 }
 
-static int invite_write(struct coa_tool *t, const struct society_invitation *x,
+/* Does a host that was started before an upgrade still run? It cannot complete a line. */
+static bool invite_host_is_released(struct coa_tool *t, const struct membership *m)
+{
+    struct membership_call call = {0};
+    const bool released =
+        !door_path_exists(mk_files_join(&t->arena, m->folder, MK_STR(SOCIETY_COPY))) &&
+        society_is_host(t, m->folder) && society_is_running(t, m->folder) &&
+        membership_query_wait(&call, m, NULL, &(struct membership_query){membership_query_Show},
+                              PROBE_MS) == MK_ENOTSUP;
+
+    membership_call_done(&call);
+    return released;
+}
+
+/* Chooses the form, and binds the command to it. */
+static int invite_form(struct coa_tool *t, struct society_form *ret, struct membership_invite *io,
+                       const struct society_invitation *x, const struct membership *m)
+{
+    const bool released = invite_host_is_released(t, m);
+    struct mk_fault fault;
+
+    if (released && (io->lease_s != 0 || io->rekey))
+        return coa_tool_error(t, MK_ENOTSUP, "the running host is release 0.3.0; restart it first");
+    *ret = (struct society_form){society_form_Long, .u.whole = *x};
+    if (!io->own && !released && !coa_tool_has(t, "--long") &&
+        x->mandate.n <= MEMBERSHIP_MANDATE_MAX) {
+        *ret = (struct society_form){society_form_Line, .u.line = society_line_of(x, m, &t->arena)};
+        io->mandate = x->mandate;
+    } else if (io->lease_s != 0) {
+        return coa_tool_misuse(t, "--reusable: the mandate may have at most %u bytes",
+                               MEMBERSHIP_MANDATE_MAX);
+    }
+    if (mk_validate(&society_form_type, ret, &fault) != 0)
+        return coa_tool_fail(t, MK_EINVALID, &fault);
+    io->invitation = society_invitation_digest(ret);
+    membership_invite_bind(io, &x->secret);
+    return 0;
+}
+
+static int invite_write(struct coa_tool *t, const struct society_form *form,
                         const struct membership *m, const char *path)
 {
+    const struct society_invitation *x = &form->u.whole;
     struct mk_buf text = {0};
     char date[MK_DATE_TEXT];
     int status;
 
-    mk_buf_printf(&text,
-                  "An invitation for %s to %s the society %.*s.\n"
-                  "Keep it secret: anybody can use it, once, until %s.\n"
-                  "Save this text as %s.invite, and run:\n\n    coalition %s %s.invite%s\n\n",
-                  x->name.p, x->host ? "host" : "join",
-                  SOCIETY_STR(m->charter->coalition.config.instance_name),
-                  mk_date_text(x->expires_s, date), x->name.p,
-                  x->host ? "society host" : "agent join", x->name.p,
-                  x->host ? " --at YOUR_HOST" : "");
-    society_invitation_put(&text, x);
+    if (door_path_exists(path))
+        return coa_tool_error(t, MK_EEXISTS, "%s exists; delete it, or name another file by -o",
+                              path);
+    if (form->tag == society_form_Long)
+        mk_buf_printf(&text,
+                      "An invitation for %s to %s the society %.*s.\n"
+                      "Keep it secret: anybody can use it, once, until %s.\n"
+                      "Save this text as %s.invite, and run:\n\n    coalition %s %s.invite%s\n\n",
+                      x->name.p, x->host ? "host" : "join",
+                      SOCIETY_STR(m->charter->coalition.config.instance_name),
+                      mk_date_text(x->expires_s, date), x->name.p,
+                      x->host ? "society host" : "agent join", x->name.p,
+                      x->host ? " --at YOUR_HOST" : "");
+    society_invitation_put(&text, form);
     status = coa_tool_write(t, path, true, mk_buf_bytes(&text));
     mk_buf_wipe(&text);
     return status;
 }
 
-static int invite_record(struct coa_tool *t, const struct membership *m,
-                         const struct membership_list *l, const struct society_invitation *x,
-                         bool own)
-{
-    struct membership_action action = {membership_action_Invite,
-                                       .u.invite = {.invitation = society_invitation_digest(x),
-                                                    .name = x->name,
-                                                    .host = x->host,
-                                                    .own = own,
-                                                    .expires_s = x->expires_s,
-                                                    .until_s = x->until_s}};
-
-    membership_invite_bind(&action.u.invite, &x->secret);
-    return society_change(t, m, l, &action, NULL);
-}
-
 int society_offer(struct coa_tool *t, struct society_invitation *io, const struct membership *m,
                   const char *path)
 {
-    struct membership_list records = {0};
-    uint64_t expires_ms = EXPIRES_MS;
-    struct mk_fault fault;
-    int status = coa_tool_value(t, "--expires", 0, &coa_ms_type, &expires_ms);
+    struct membership_action action = {membership_action_Invite,
+                                       .u.invite = {.name = io->name,
+                                                    .host = io->host,
+                                                    .own = path == NULL,
+                                                    .rekey = coa_tool_has(t, "--new-key")}};
+    struct membership_invite *terms = &action.u.invite;
+    struct membership_list list = {0};
+    struct society_form form = {0};
+    int status = society_list(t, &list, m);
 
-    if (status == 0 && expires_ms < COA_SECOND_MS)
-        status = coa_tool_misuse(t, "--expires: expected a time such as 2h or 7d");
+    /* Members can read a proposed mandate, and an agent's own one is private. */
     if (status == 0 && !io->host)
-        status = invite_read_mandate(t, &io->mandate, m->folder);
-    io->expires_s = society_now_s(t->loop) + expires_ms / 1000;
-    if (io->until_s != 0)
-        io->expires_s = mk_min(io->expires_s, io->until_s);
+        status = invite_read_mandate(
+            t, &io->mandate, terms->own || society_is_host(t, m->folder) ? m->folder : NULL);
+    if (status == 0)
+        status = invite_check_name(t, &list, m, io);
+    if (status == 0)
+        status = invite_terms(t, terms, m, &list);
+    io->expires_s = terms->expires_s;
+    io->until_s = terms->until_s;
     io->files = m->charter->files;
     mk_entropy(t->loop, &io->secret, sizeof io->secret);
     if (status == 0)
-        status = coa_tool_fail(t, mk_validate(&society_invitation_type, io, &fault), &fault);
-    if (status == 0)
-        status = society_list(t, &records, m);
-    if (status == 0)
-        status = invite_check_name(t, &records, m, io);
-    if (status == 0 && path != NULL && door_path_exists(path))
-        status =
-            coa_tool_error(t, MK_EEXISTS, "%s exists; delete it, or name another file by -o", path);
+        status = invite_form(t, &form, terms, io, m);
     if (status == 0 && path != NULL)
-        status = invite_write(t, io, m, path);
+        status = invite_write(t, &form, m, path);
     if (status == 0) {
-        status = invite_record(t, m, &records, io, path == NULL);
+        status = society_change(t, m, &list, &action, NULL);
         if (status != 0 && path != NULL)
             mk_files_remove(t->loop, path, 0);
     }
-    membership_list_done(&records);
+    if (io->expires_s == SOCIETY_NEVER_S)
+        io->expires_s = io->until_s;
+    mk_wipe(&form, sizeof form);
+    membership_list_done(&list);
     return status;
 }
 
@@ -151,6 +273,15 @@ static void invite_print(struct coa_tool *t, const struct society_invitation *x,
                                "until_s", (json_int_t)x->until_s));
         return;
     }
+    if (coa_tool_has(t, "--reusable")) {
+        coa_tool_print(
+            t,
+            "Wrote %s. Anybody who has it can join until %s.\n\n"
+            "Next, store its line as the secret COALITION_INVITATION of your CI. Each job runs:\n"
+            "  coalition agent join --yes -o job",
+            path, x->expires_s != 0 ? mk_date_text(x->expires_s, date) : "you remove it");
+        return;
+    }
     if (path != NULL)
         coa_tool_print(t, "Wrote %s. Anybody who has it can use it, once, until %s.", path,
                        mk_date_text(x->expires_s, date));
@@ -165,6 +296,10 @@ static void invite_print(struct coa_tool *t, const struct society_invitation *x,
                    "and should see this fingerprint:\n  %s",
                    x->name.p, x->host ? "society host" : "agent join", file,
                    x->host ? " --at THEIR_HOST" : "", MK_HEX(fingerprint));
+    if (coa_tool_has(t, "--new-key"))
+        coa_tool_print(t, "That needs a new directory (-o). The old key stops working then.");
+    if (!coa_tool_has(t, "--long"))
+        coa_tool_print(t, "If %s still runs release 0.3.0, invite again with --long.", x->name.p);
     at = strchr(m->charter->founder.address.p, '@') + 1;
     coa_tool_print(t, "%s dials %s, %s.", x->name.p, at,
                    society_is_loopback(at) ? "which works only on this machine or through a tunnel"
@@ -180,24 +315,44 @@ static void invite_print(struct coa_tool *t, const struct society_invitation *x,
                        x->name.p);
 }
 
-static int invite_extend(struct coa_tool *t, const struct society_invitation *x,
+static int invite_amend(struct coa_tool *t, struct society_invitation *io,
+                        const struct membership *m, const struct membership_list *l,
+                        const struct membership_record *x)
+{
+    struct membership_action action = {membership_action_Extend,
+                                       .u.extend = {x->id, x->until_s, x->allowance}};
+    int status =
+        invite_allowance(t, &action.u.extend.allowance, !x->sponsor.some && x->lease_s == 0);
+
+    if (status == 0 && (coa_tool_has(t, "--days") || !coa_tool_has(t, "--allowance")))
+        status = invite_until(t, &action.u.extend.until_s, x->peer.some ? DAYS : REUSABLE_DAYS,
+                              x->sponsor.some ? membership_list_current(l, &x->sponsor.v) : NULL);
+    io->until_s = action.u.extend.until_s;
+    if (status == 0 && x->sponsor.some && !t->json)
+        coa_tool_note(
+            t, "%s ends with its sponsor at the latest; `coalition society members` names it",
+            io->name.p);
+    return status != 0 ? status : society_change(t, m, l, &action, NULL);
+}
+
+static int invite_extend(struct coa_tool *t, struct society_invitation *io,
                          const struct membership *m)
 {
     struct membership_list list = {0};
-    int status = society_list(t, &list, m);
-    const struct membership_record *member = membership_list_named(&list, x->name, false);
+    const struct membership_record *x;
+    int status = coa_tool_has(t, "--new-key")
+                     ? coa_tool_misuse(t, "--new-key cannot be combined with --extend")
+                     : invite_reuse(t, &(struct membership_invite){0});
 
-    if (status == 0 && member != NULL && member->peer.some &&
-        member->ended == membership_standing_Member &&
-        membership_list_of(&list, &member->peer.v) == member)
-        status = society_change(
-            t, m, &list,
-            &(struct membership_action){membership_action_Extend,
-                                        .u.extend = {member->id, x->until_s, member->allowance}},
-            NULL);
+    if (status == 0)
+        status = society_list(t, &list, m);
+    x = membership_list_named(&list, io->name, false);
+    if (status == 0 && x != NULL && x->ended == membership_standing_Member &&
+        (x->peer.some ? membership_list_of(&list, &x->peer.v) == x : x->lease_s != 0))
+        status = invite_amend(t, io, m, &list, x);
     else if (status == 0)
         status = coa_tool_error(t, MK_ENOTFOUND,
-                                "%s is not a member; leave out --extend to invite it", x->name.p);
+                                "%s is not a member; leave out --extend to invite it", io->name.p);
     membership_list_done(&list);
     return status;
 }
@@ -240,8 +395,6 @@ static int invite_command(struct coa_tool *t, bool host)
     struct membership m = {0};
     int status = society_name(t, &x.name, "--name");
 
-    if (status == 0 && !host)
-        status = invite_until(t, &x.until_s);
     if (status == 0)
         status = society_open(t, &m, coa_tool_word(t, "DIR", 0));
     if (status == 0)

@@ -7,21 +7,28 @@
 #include "door/directory/mandate.h"
 #include "door/directory/proxy.h"
 #include "internal.h"
+#include "lookup.h"
 
 #include <mosaik/gitignore.h>
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #define EXPECT_DIGITS_MIN 16u
+#define VARIABLE "COALITION_INVITATION"
+#define PASTED_MIN 128u /* characters; a longer argument that names no file may hold a secret */
 
 struct joining {
     struct coa_tool *t;
     const char *path;
     struct society_invitation invitation;
+    struct society_form form; /* as it was sent */
+    uint32_t lease_s;         /* of a reusable invitation */
+    bool replaces_key;
     struct membership m;
-    struct membership inviter; /* of the founder's own agent */
+    struct membership inviter; /* of an owner's own agent */
     struct society_place place;
     struct mk_key key;
     bool has_key;
@@ -70,29 +77,87 @@ static int join_read_mandate(struct joining *j, struct mk_fault *reterr)
     return 0;
 }
 
+static int join_refused(const struct joining *j);
+static int join_explain(struct joining *j, int rv);
+
+/* Afterwards j->path is safe to show. */
+static int join_read_text(struct joining *j, struct mk_bytes *ret)
+{
+    const char *text = j->path;
+
+    if (text == NULL) {
+        text = getenv(VARIABLE); /* tidy: ok, a command's input */
+        j->path = VARIABLE;
+    } else if (!door_path_exists(text) &&
+               (strstr(text, "COALITION-INVITATION") != NULL || strlen(text) >= PASTED_MIN)) {
+        j->path = "the argument";
+    } else {
+        return coa_tool_read(j->t, j->path, false, ret);
+    }
+    if (text == NULL)
+        return coa_tool_misuse(j->t, "INVITATION is missing; give a file, or set " VARIABLE);
+    *ret = mk_str_bytes(mk_str_of(text));
+    return 0;
+}
+
+static int join_look_up(struct joining *j)
+{
+    const int rv = society_line_look_up(&j->call, &j->m, &j->form.u.line, j->timeout_ms);
+    const struct membership_record *x = j->call.records.v;
+    char date[MK_DATE_TEXT];
+
+    if (rv == MK_ENOTFOUND) {
+        j->call.answer.status = (struct membership_status){membership_standing_Unknown};
+        return join_refused(j);
+    }
+    if (rv != 0)
+        return join_explain(j, rv);
+    j->invitation.mandate = mk_arena_str(&j->t->arena, x->mandate);
+    j->invitation.until_s = x->until_s;
+    j->lease_s = x->lease_s;
+    j->replaces_key = !mk_id_eq(&x->id, &x->identity);
+    if (x->lease_s != 0 && x->until_s != 0 &&
+        x->until_s <= society_now_s(j->t->loop) + MEMBERSHIP_NOTICE_S)
+        coa_tool_note(j->t,
+                      "warning: the invitation lasts only until %s; `coalition society invite DIR "
+                      "--name %.*s --extend` extends it",
+                      mk_date_text(x->until_s, date), SOCIETY_STR(j->invitation.name));
+    return 0;
+}
+
 static int join_read_invitation(struct joining *j, bool host)
 {
     struct coa_tool *t = j->t;
     struct society_invitation *x = &j->invitation;
     struct mk_fault fault;
-    struct mk_bytes text;
+    const struct society_line *line = &j->form.u.line;
+    struct mk_bytes text = {0};
     int rv, status;
 
-    if (coa_tool_has(t, "--name"))
-        return coa_tool_misuse(
-            t, "--name goes with the society's directory; an invitation has a name");
-    status = coa_tool_read(t, j->path, false, &text);
+    if (coa_tool_has(t, "--name") || coa_tool_has(t, "--new-key"))
+        return coa_tool_misuse(t, "--name and --new-key go with a society directory or an agent "
+                                  "directory; an invitation has a name");
+    status = join_read_text(j, &text);
     if (status != 0)
         return status;
-    rv = society_invitation_read(x, text, &t->arena, &fault);
-    if (rv == 0 && strcmp(j->path, "-") != 0)
+    rv = society_invitation_read(&j->form, text, &t->arena, &fault);
+    if (rv == 0)
+        *x = j->form.tag == society_form_Long
+                 ? j->form.u.whole
+                 : (struct society_invitation){line->name, line->host, line->expires_s,
+                                               .secret = line->secret};
+    if (rv == 0 && door_path_exists(j->path))
         mk_gitignore_path(j->path);
     if (rv == 0 && x->host != host)
         rv = mk_fault(&fault, MK_EINVALID, "it %s; use it with `coalition %s`",
                       host ? "invites an agent" : "invites a host",
                       host ? "agent join" : "society host");
-    if (rv == 0)
+    if (rv == 0 && j->form.tag == society_form_Line)
+        status = join_look_up(j);
+    else if (rv == 0)
         rv = membership_charter_parse(&j->m.charter, &x->files, &fault);
+    if (status != 0)
+        return status;
     if (rv == 0 && !host)
         rv = join_read_mandate(j, &fault);
     return rv != 0 ? coa_tool_error(t, rv, "%s: %s", j->path, fault.text) : 0;
@@ -109,6 +174,8 @@ static int join_read_own(struct joining *j)
 
     if (status == 0)
         status = society_open(j->t, &j->inviter, j->path);
+    if (status == 0)
+        status = coa_tool_fail(j->t, door_proxy_recall(j->t->loop, j->path, &fault), &fault);
     if (status != 0)
         return status;
     j->m.state.nearby = j->inviter.state.nearby;
@@ -164,8 +231,10 @@ static int join_check_folder(struct joining *j)
         return coa_tool_error(t, MK_EEXISTS,
                               "%s is in use for something else; name a new directory with -o",
                               j->m.folder);
-    if (!j->has_key)
+    if (!j->has_key) {
+        credentials_key_draw(t->loop, &j->key);
         return 0;
+    }
     return coa_tool_fail(
         t, credentials_key_read(t->loop, &j->key, join_file(j, join_key_name(j)), &fault), &fault);
 }
@@ -212,6 +281,13 @@ static int join_refused(const struct joining *j)
         next = "name a new directory with -o";
         break;
     }
+    if (j->lease_s != 0 && s->standing == membership_standing_Used)
+        next = "it has reached its limit of uses, so ask for a new one";
+    else if (j->lease_s != 0 && s->standing <= membership_standing_Ended && j->has_key)
+        return coa_tool_error(
+            j->t, MK_EREFUSED,
+            "%s belongs to a job that has ended; delete it, or name a new directory with -o",
+            j->m.folder);
     return coa_tool_error(j->t, MK_EREFUSED, "%s: the invitation %s%s%s; %s", j->path, what,
                           s->since_s != 0 ? " at " : "",
                           s->since_s != 0 ? mk_date_text(s->since_s, date) : "", next);
@@ -232,7 +308,10 @@ static int join_explain(struct joining *j, int rv)
     return coa_tool_error(j->t, rv,
                           "the society's host at %s does not answer%s; is `coalition society run` "
                           "running there, with that port open? Then repeat this command",
-                          strchr(j->m.charter->founder.address.p, '@') + 1, why != NULL ? why : "");
+                          j->form.tag == society_form_Line
+                              ? mk_arena_str(&j->t->arena, j->form.u.line.contacts.v->address).p
+                              : strchr(j->m.charter->founder.address.p, '@') + 1,
+                          why != NULL ? why : "");
 }
 
 static int join_send(struct joining *j, const struct membership_request *r)
@@ -246,8 +325,6 @@ static int join_accept(struct joining *j, const struct membership_join *x)
     struct membership_query q = {membership_query_Submit, .u.submit.trial = x->trial};
     struct membership_command *c = &q.u.submit.command;
 
-    if (!j->has_key) /* for the trial */
-        credentials_key_draw(j->t->loop, &j->key);
     c->action = (struct membership_action){
         membership_action_Accept,
         .u.accept = {.invitation = x->invitation, .key = j->key.peer, .address = x->address}};
@@ -261,11 +338,12 @@ static int join_ask(struct joining *j, bool trial)
 {
     struct membership_request r = {
         membership_request_Join,
-        .u.join = {j->invitation.secret, society_invitation_digest(&j->invitation),
+        .u.join = {j->invitation.secret, society_invitation_digest(&j->form),
                    mk_str_of(j->invitation.host ? j->place.at : ""), trial}};
     const int rv = join_accept(j, &r.u.join);
-    const bool released = rv == MK_ENOTSUP || (rv == 0 && j->call.answer.status.standing ==
-                                                              membership_standing_Unknown);
+    const bool released = j->form.tag == society_form_Long &&
+                          (rv == MK_ENOTSUP || (rv == 0 && j->call.answer.status.standing ==
+                                                               membership_standing_Unknown));
     const int status = released ? join_send(j, &r) : join_explain(j, rv);
 
     mk_wipe(&r, sizeof r);
@@ -287,6 +365,12 @@ static void join_show(const struct joining *j)
                    SOCIETY_STR(join_society(&j->m)), strchr(c->founder.address.p, '@') + 1,
                    MK_HEX(&c->ids.coalition_id),
                    x->until_s != 0 ? mk_date_text(x->until_s, date) : "further notice");
+    if (j->lease_s != 0)
+        coa_tool_print(j->t, "This job's membership ends once it has been idle for %u seconds.\n",
+                       j->lease_s);
+    if (j->replaces_key)
+        coa_tool_print(j->t,
+                       "The new key replaces this member's old one, and takes over its tasks.\n");
     if (x->host)
         coa_tool_print(j->t,
                        "Your machine will keep all of the society's data, and sign for it at %s.\n"
@@ -333,21 +417,30 @@ static int join_make_key(struct joining *j, struct mk_fault *reterr)
         .speaks = speaks,
         .judges = judges,
         .mandate = mk_arena_str(&t->arena, j->invitation.mandate).p,
-        .closed = true};
+        .closed = true,
+        .key = &j->key};
     struct coa_disk_writer w = {t->loop, j->m.folder, reterr};
     struct mk_peer peer;
 
     j->has_key = true;
-    if (!j->invitation.host) {
-        w.error = door_home_make(t->loop, &peer, &plan, reterr);
-        return w.error != 0
-                   ? w.error
-                   : credentials_key_read(t->loop, &j->key, join_file(j, "peer.key"), reterr);
-    }
+    if (!j->invitation.host)
+        return door_home_make(t->loop, &peer, &plan, reterr);
     w.error = door_folder_make_secret(j->m.folder, reterr);
-    credentials_key_draw(t->loop, &j->key);
     coa_disk_save_key(&w, &j->key, "node.key");
     return w.error;
+}
+
+static int join_keep_lease(struct joining *j, struct mk_fault *reterr)
+{
+    const struct mk_id invitation = mk_hash(MK_ID_BYTES(&j->invitation.secret));
+    const struct membership_lease lease = {membership_job_id(&invitation, &j->key.peer),
+                                           j->lease_s};
+
+    if (j->lease_s != 0)
+        return membership_json_write(j->t->loop, join_file(j, MEMBERSHIP_LEASE),
+                                     &membership_lease_type, &lease, reterr);
+    mk_files_remove(j->t->loop, join_file(j, MEMBERSHIP_LEASE), 0);
+    return 0;
 }
 
 static int join_keep(struct joining *j, struct mk_fault *reterr)
@@ -356,12 +449,14 @@ static int join_keep(struct joining *j, struct mk_fault *reterr)
 
     if (rv == 0 && !j->invitation.host)
         rv = door_proxy_remember(j->t->loop, j->m.folder, reterr);
+    if (rv == 0)
+        rv = join_keep_lease(j, reterr);
     j->m.state.name = j->invitation.name;
     j->m.state.status.standing = membership_standing_Unknown; /* so the answer is news */
     return rv != 0 ? rv : membership_keep(&j->m, &j->call, reterr);
 }
 
-/* Is the founder's own agent a member already? Then the command only prints its entry again. */
+/* Is the owner's own agent a member already? Then the command only prints its entry again. */
 static int join_own(struct joining *j, bool *ret_done)
 {
     int status = join_send(j, &(struct membership_request){membership_request_Renew});
@@ -372,14 +467,21 @@ static int join_own(struct joining *j, bool *ret_done)
         return coa_tool_error(j->t, MK_EEXISTS,
                               "%s is the member %.*s; name a new directory with -o", j->m.folder,
                               SOCIETY_STR(j->m.state.name));
-    return status != 0 || *ret_done ? status
-                                    : society_offer(j->t, &j->invitation, &j->inviter, NULL);
+    if (*ret_done && coa_tool_has(j->t, "--new-key") &&
+        membership_read(&j->m, j->t->loop, j->m.folder, NULL) == 0)
+        return coa_tool_error(j->t, MK_EEXISTS,
+                              "%s has the present key; name a new directory with -o", j->m.folder);
+    if (status == 0 && !*ret_done)
+        status = society_offer(j->t, &j->invitation, &j->inviter, NULL);
+    j->form = (struct society_form){society_form_Long, .u.whole = j->invitation};
+    return status;
 }
 
 static int join_run(struct joining *j, bool host)
 {
     struct coa_tool *t = j->t;
-    const bool own = !host && society_is_host(t, j->path);
+    const bool own = !host && j->path != NULL &&
+                     door_path_exists(mk_files_join(&t->arena, j->path, MK_STR(MEMBERSHIP_STATE)));
     struct mk_fault fault;
     bool done = false;
     int status = society_timeout(t, &j->timeout_ms);
@@ -393,6 +495,8 @@ static int join_run(struct joining *j, bool host)
     status = join_check_expected(j);
     if (status == 0)
         status = join_check_folder(j);
+    if (status == 0 && j->lease_s != 0)
+        j->invitation.name = membership_job_name(j->invitation.name, &j->key.peer, &t->arena);
     if (status == 0)
         status = own ? join_own(j, &done) : join_ask(j, true);
     if (status == 0 && !own)
@@ -407,6 +511,7 @@ static int join_run(struct joining *j, bool host)
 static int join_done(struct joining *j, int status)
 {
     mk_wipe(&j->invitation.secret, sizeof j->invitation.secret);
+    mk_wipe(&j->form, sizeof j->form);
     mk_key_done(&j->key);
     membership_call_done(&j->call);
     membership_done(&j->m);
@@ -427,7 +532,8 @@ static void join_print_entry(const struct joining *j)
 {
     struct coa_tool *t = j->t;
     const char *home = door_path_absolute(&t->arena, j->m.folder);
-    json_t *entry = json_pack("{s:{s:{s:o, s:[s, s, o]}}}", "mcpServers", "coalition", "command",
+    json_t *entry = json_pack("{s:{s:{s:o, s:[s, s, o]}}}", "mcpServers",
+                              coa_tool_word_or(t, "--entry", "coalition"), "command",
                               mk_json_string(society_program(&t->arena)), "args", "mcp", "--home",
                               mk_json_string(home));
 
@@ -456,8 +562,11 @@ static void join_print_entry(const struct joining *j)
 int society_join(struct coa_tool *t)
 {
     struct joining j = {t, coa_tool_word(t, "INVITATION", 0), .m.loop = t->loop};
-    const int status = join_run(&j, false);
+    struct mk_str entry;
+    int status = coa_tool_has(t, "--entry") ? society_name(t, &entry, "--entry") : 0;
 
+    if (status == 0)
+        status = join_run(&j, false);
     if (status == 0)
         join_print_entry(&j);
     return join_done(&j, status);

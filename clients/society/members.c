@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#define FETCH_MS 3000u
+
 /* --- listing ---------------------------------------------------------------------------------- */
 
 static json_t *members_row(struct mk_str name, bool host, const char *state,
@@ -26,7 +28,8 @@ static json_t *members_host(const struct membership_host *h)
     return row;
 }
 
-static json_t *members_record(const struct membership_record *x, uint64_t now_s)
+static json_t *members_record(const struct membership_list *l, const struct membership_record *x,
+                              uint64_t now_s)
 {
     static const char *const states[] = {
         [membership_standing_Removed] = "removed",     [membership_standing_Left] = "left",
@@ -34,14 +37,26 @@ static json_t *members_record(const struct membership_record *x, uint64_t now_s)
         [membership_standing_Withdrawn] = "withdrawn", [membership_standing_Twice] = NULL};
     const char *state = states[membership_record_standing(x, now_s)];
     json_t *row = members_row(x->name, x->host,
-                              state != NULL  ? state
-                              : x->peer.some ? "member"
-                                             : "invited",
+                              state != NULL     ? state
+                              : x->peer.some    ? "member"
+                              : x->lease_s != 0 ? "reusable"
+                                                : "invited",
                               x->peer.some ? &x->peer.v : NULL);
     const uint64_t until_s = x->ended_s != 0 ? x->ended_s
-                             : x->peer.some  ? x->until_s
-                                             : x->expires_s;
+                             : x->peer.some || (x->lease_s != 0 && x->expires_s == SOCIETY_NEVER_S)
+                                 ? x->until_s
+                                 : x->expires_s;
+    const struct membership_record *sponsor =
+        x->sponsor.some ? membership_list_current(l, &x->sponsor.v) : NULL;
 
+    if (sponsor != NULL)
+        json_object_set_new(row, "sponsor", json_stringn(sponsor->name.p, sponsor->name.n));
+    if (state == NULL && x->allowance > 0)
+        web_set_number(row, "allowance", x->allowance);
+    /* Jobs and single-use invitations are short-lived by design. */
+    if (state == NULL && x->peer.some == (x->lease_s == 0) && until_s != 0 &&
+        until_s <= now_s + MEMBERSHIP_NOTICE_S)
+        json_object_set_new(row, "ends_soon", json_true());
     if (until_s != 0)
         web_set_number(row, "until_s", until_s);
     return row;
@@ -82,14 +97,31 @@ static void members_print(struct coa_tool *t, const struct membership *m, json_t
         const json_t *row = json_array_get(rows, i);
         char date[MK_DATE_TEXT];
 
-        coa_tool_print(t, "%-*s  %-5s  %-9s  %-8.8s  %s", width, web_get_text(row, "name"),
+        coa_tool_print(t, "%-*s  %-5s  %-9s  %-8.8s  %s%s%s", width, web_get_text(row, "name"),
                        web_get_text(row, "role"), web_get_text(row, "state"),
                        web_get_text(row, "peer"),
                        web_has(row, "until_s") ? mk_date_text(web_get_number(row, "until_s"), date)
                        : web_has(row, "address") ? web_get_text(row, "address")
-                                                 : "-");
+                                                 : "-",
+                       web_has(row, "sponsor") ? "  sponsor: " : "", web_get_text(row, "sponsor"));
     }
     coa_tool_print(t, "%s", "");
+}
+
+static void members_warn(struct coa_tool *t, const json_t *rows)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        char date[MK_DATE_TEXT];
+
+        if (web_has(row, "ends_soon"))
+            coa_tool_note(t,
+                          "warning: the membership of %s lasts only until %s; an admin can run "
+                          "`coalition society invite DIR --name %s --extend`",
+                          web_get_text(row, "name"),
+                          mk_date_text(web_get_number(row, "until_s"), date),
+                          web_get_text(row, "name"));
+    }
 }
 
 static void members_list(struct coa_tool *t, const struct membership *m,
@@ -107,9 +139,11 @@ static void members_list(struct coa_tool *t, const struct membership *m,
     for (size_t i = 0; r->v != NULL && i < r->n; i++) {
         const struct membership_record *x = &r->v[i];
 
+        if (x->lease_s != 0 && x->peer.some && !membership_record_admits(x, now_s))
+            continue; /* a finished job */
         if (!(x->host && membership_record_admits(x, now_s)) &&
             membership_list_named(r, x->name, x->host) == x)
-            json_array_append_new(rows, members_record(x, now_s));
+            json_array_append_new(rows, members_record(r, x, now_s));
     }
     if (m->state.status.standing != membership_standing_Member)
         coa_tool_note(t, "warning: %s", membership_explain(m, why));
@@ -125,6 +159,9 @@ static void members_list(struct coa_tool *t, const struct membership *m,
     if (r->v == NULL)
         coa_tool_print(t, "This folder knows the hosts as of its last renewal. The agents are in "
                           "the map `names`.");
+    members_warn(t, rows);
+    if (r->v == NULL && membership_notice(m, why) != NULL)
+        coa_tool_note(t, "warning: %s", why);
     json_decref(rows);
 }
 
@@ -139,6 +176,8 @@ int society_members(struct coa_tool *t)
         status = society_list_stored(t, &list, &m, &skipped);
     if (skipped.text[0] != '\0')
         coa_tool_note(t, "warning: a member is left out: %s", skipped.text);
+    if (status == 0 && !society_is_host(t, m.folder)) /* the stored hosts serve if this fails */
+        society_list_fetch(t, &list, &m, FETCH_MS, &skipped);
     if (status == 0)
         members_list(t, &m, &list);
     membership_list_done(&list);

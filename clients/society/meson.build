@@ -1,10 +1,11 @@
 organisms_src += files('confirm.c', 'evict.c', 'found.c', 'invitation.c', 'invite.c', 'join.c', 'members.c', 'node.c', 'records.c',
   'registrar.c', 'seats.c', 'service.c')
-organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'surplus.c')
+organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'lookup.c', 'surplus.c')
 organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py')}
 organisms_heavy += {'society_story': files('test/live_story.py')}
 organisms_heavy += {'society_removal': files('test/live_removal.py')}
 organisms_heavy += {'targets': files('test/live_targets.py'), 'doctor': files('test/live_doctor.py')}
+organisms_heavy += {'society_invitations': files('test/live_invitations.py')}
 organisms_live += {'society_proxy': files('test/live_proxy.py')}
 organisms_tests += {'membership': files('test/test_membership.c'), 'member_rules': files('test/test_member_rules.c')}
 organisms_long += {'society_membership': files('test/long_membership.py')}

@@ -234,6 +234,8 @@ static int registrar_query(struct deciding *d, const struct membership_query *q,
     case membership_query_Show:
         break;
     }
+    if (d->s->view.holding) /* the invitation may be among the pending commands */
+        return MK_EFULL;
     registrar_show(d, &q->u.show.id);
     return 0;
 }

@@ -89,6 +89,7 @@ const char *society_program(struct mk_arena *a)
 #define HELP_LISTEN \
     "--listen: The address to listen on (default: all addresses, at the port of --at)"
 #define HELP_EXPIRES "--expires: How long the invitation can be used (default: 7d)"
+#define HELP_LONG "--long: Write the long form, for a recipient who runs release 0.3.0"
 #define HELP_OUT "-o: The invitation's file (default: NAME.invite)"
 #define HELP_ACCEPT                                                                              \
     "--yes: Accept without asking for confirmation",                                             \
@@ -101,14 +102,22 @@ static const char *const new_help[] = {HELP_AT, HELP_LISTEN,
                                        "-o: The new directory (default: NAME)", NULL};
 static const char *const invite_help[] = {
     "--name: The new agent's name in the society",
-    "--days: How many days the membership lasts; 0 means no limit (default: 30)",
+    "--days: How many days the membership lasts; 0 means no limit (default: 30; 365 with "
+    "--reusable; for your own agents, as long as yours)",
     HELP_EXPIRES,
     "--mandate: The permissions to propose for the agent (default: DIR/mandate.toml)",
     HELP_OUT,
     "--extend: Instead of inviting, make this membership end --days from today",
+    "--allowance: How many agents of its own the member may admit at a time (default: 10)",
+    "--new-key: Replace the key of this member, which keeps its name and tasks",
+    "--reusable: Let each CI job join with its own short-lived key",
+    "--uses: With --reusable, how many jobs may join in all (default: no limit)",
+    "--idle: With --reusable, how long a job stays a member without a gateway (default: 1h)",
+    HELP_LONG,
+    HELP_TIMEOUT,
     NULL};
 static const char *const add_host_help[] = {"--name: The new host's name", HELP_EXPIRES, HELP_OUT,
-                                            NULL};
+                                            HELP_LONG, NULL};
 static const char *const host_help[] = {
     HELP_AT, HELP_LISTEN, "-o: The new directory (default: the society's name)", HELP_ACCEPT, NULL};
 static const char *const remove_help[] = {"--reason: The reason, which the removed agent sees",
@@ -117,8 +126,11 @@ static const char *const remove_help[] = {"--reason: The reason, which the remov
 static const char *const join_help[] = {
     "-o: The agent directory to create (default: the agent's name); an existing one from `agent "
     "new` keeps its key and mandate",
-    "--name: Your own agent's name, if you give the society's directory instead of an invitation",
-    HELP_ACCEPT, NULL};
+    "--name: Your own agent's name, if you give a directory instead of an invitation",
+    "--new-key: With a directory, replace the key of the member --name",
+    "--entry: The name of the printed MCP entry, to tell two societies apart (default: coalition)",
+    HELP_ACCEPT,
+    NULL};
 static const char *const archive_help[] = {
     "--task: Show that task with its text, history and result",
     "--artifacts: List the attachments, with their paths", "--mail: Show the messages", NULL};
@@ -131,15 +143,16 @@ static const struct coa_command commands[] = {
     {"society run", "DIR", "Run a society's host until Ctrl-C or SIGTERM.", NULL, society_run, NULL,
      true},
     {"society invite",
-     "DIR --name NAME [--days N] [--expires DURATION] [--mandate FILE] [-o FILE | --extend]",
-     "Write an invitation that one agent can use.", "name, file, fingerprint, expires_s, until_s",
-     society_invite, invite_help, true},
+     "DIR --name NAME [--days N] [--expires DURATION] [--mandate FILE] [-o FILE | --extend] "
+     "[--allowance N] [--new-key] [--reusable] [--uses N] [--idle DURATION] [--long] [--timeout S]",
+     "Write an invitation for one agent, or for CI jobs.",
+     "name, file, fingerprint, expires_s, until_s", society_invite, invite_help, true},
     {"society members", "DIR", "List the members and hosts, and whom you must trust.",
      "society, fingerprint, trust, members", society_members, NULL, true},
     {"society remove", "DIR NAME [--reason TEXT] [--host] [--timeout S]",
      "Remove a member or a host, or withdraw an invitation.", NULL, society_remove, remove_help,
      true},
-    {"society add-host", "DIR --name NAME [--expires DURATION] [-o FILE]",
+    {"society add-host", "DIR --name NAME [--expires DURATION] [-o FILE] [--long]",
      "Invite another owner to host this society.\n"
      "On a host other than the founder's, this approves a host that the founder has proposed.",
      "name, file, fingerprint, expires_s, until_s", society_add_host, add_host_help, true},
@@ -153,7 +166,9 @@ static const struct coa_command commands[] = {
      "List the old tasks in a host's archive.",
      "task, state, by, worker, text, result, history, card", society_archive_show, archive_help,
      true},
-    {"agent join", "INVITATION [-o HOME] [--name NAME] [--yes] [--expect HEX] [--timeout S]",
+    {"agent join",
+     "[INVITATION] [-o HOME] [--name NAME] [--new-key] [--entry NAME] [--yes] [--expect HEX] "
+     "[--timeout S]",
      "Join a society, and print the entry for an MCP client.",
      "society, fingerprint, name, home, peer, mcpServers", society_join, join_help, true},
     {"agent leave", "HOME [--timeout S]",

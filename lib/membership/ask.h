@@ -11,6 +11,7 @@
 
 #define MEMBERSHIP_PAGE 256u /* records in the reply to List */
 #define MEMBERSHIP_CHANGES_MAX 128u
+#define MEMBERSHIP_RELEASED_REFUSAL "it cannot read the request" /* what release 0.3.0 replies */
 
 #define MEMBERSHIP_SUBMIT_TABLE(F, S) \
     F(S, membership_command, command) \

@@ -12,7 +12,6 @@
 #define AGAIN_MS 100u /* it doubles */
 #define AGAIN_MAX_MS 1000u
 #define GRACE_MS 300u /* for the hosts, files and tickets, once the rest is agreed */
-#define RELEASED_REFUSAL "it cannot read the request"
 
 struct call_host {
     struct mk_application application;
@@ -192,7 +191,7 @@ static void call_founder_refused(struct call_host *h, int status, const struct m
     struct membership_poll *p = h->poll;
 
     p->call->fault = *fault;
-    if (p->released || strstr(fault->text, RELEASED_REFUSAL) == NULL) {
+    if (p->released || strstr(fault->text, MEMBERSHIP_RELEASED_REFUSAL) == NULL) {
         if (!p->expects_quorum)
             call_finish(p->call, status);
     } else if (p->query.p[0] != membership_query_Basic) {

@@ -107,6 +107,16 @@ struct membership_record *membership_list_current(const struct membership_list *
     return membership_list_find(l, identity);
 }
 
+const struct mk_peer *membership_list_heir(const struct membership_list *l,
+                                           const struct mk_peer *peer)
+{
+    const struct membership_record *x = membership_list_of(l, peer);
+    const struct membership_record *now =
+        x != NULL ? membership_list_current(l, &x->identity) : NULL;
+
+    return now != NULL && now != x ? &now->peer.v : NULL;
+}
+
 struct membership_record *membership_list_named(const struct membership_list *l, struct mk_str name,
                                                 bool host)
 {
@@ -156,9 +166,9 @@ struct membership_status membership_record_status(const struct membership_record
         return (struct membership_status){membership_standing_Member, x->joined_s,
                                           .until_s = x->until_s};
     s.standing = membership_record_standing(x, now_s);
-    s.since_s = x->ended != membership_standing_Member ? x->ended_s
-                : x->peer.some                         ? x->until_s
-                                                       : x->expires_s;
+    s.since_s = x->ended != membership_standing_Member                           ? x->ended_s
+                : x->peer.some || (x->until_s != 0 && x->until_s < x->expires_s) ? x->until_s
+                                                                                 : x->expires_s;
     s.reason = x->reason;
     return s;
 }

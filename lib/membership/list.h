@@ -91,6 +91,9 @@ struct membership_record *membership_list_of(const struct membership_list *l,
 /** The record with the latest key of an identity, or else its invitation. */
 struct membership_record *membership_list_current(const struct membership_list *l,
                                                   const struct mk_id *identity);
+/** The key that has replaced this one, after any number of key changes. */
+const struct mk_peer *membership_list_heir(const struct membership_list *l,
+                                           const struct mk_peer *peer);
 /** The current record of that name, in any case of letters, among hosts or among agents. */
 struct membership_record *membership_list_named(const struct membership_list *l, struct mk_str name,
                                                 bool host);

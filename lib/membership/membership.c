@@ -2,10 +2,12 @@
 #include "membership/membership.h"
 
 #include <mosaik/text.h>
+#include <mosaik/world.h>
 
 #include <stdio.h>
 
 MK_STRUCT_DEFINE(membership_state, "Membership", MEMBERSHIP_STATE_TABLE)
+MK_STRUCT_DEFINE(membership_lease, "MembershipLease", MEMBERSHIP_LEASE_TABLE)
 
 int membership_json_read(struct mk_env *loop, void *ret, const struct mk_type *type,
                          const char *path, struct mk_arena *a, struct mk_fault *reterr)
@@ -63,6 +65,7 @@ int membership_read(struct membership *m, struct mk_env *loop, const char *folde
 {
     struct membership fresh = {loop, folder};
     const char *roster = mk_files_join(&fresh.arena, folder, MK_STR(MEMBERSHIP_ROSTER));
+    const char *lease = mk_files_join(&fresh.arena, folder, MK_STR(MEMBERSHIP_LEASE));
     int rv = membership_json_read(loop, &fresh.state, &membership_state_type,
                                   mk_files_join(&fresh.arena, folder, MK_STR(MEMBERSHIP_STATE)),
                                   &fresh.arena, reterr);
@@ -72,6 +75,9 @@ int membership_read(struct membership *m, struct mk_env *loop, const char *folde
     if (rv == 0 && mk_files_exists(loop, roster, 0))
         rv = membership_json_read(loop, &fresh.issuer, &membership_issuer_type, roster,
                                   &fresh.arena, reterr);
+    if (rv == 0 && mk_files_exists(loop, lease, 0))
+        rv = membership_json_read(loop, &fresh.lease, &membership_lease_type, lease, &fresh.arena,
+                                  reterr);
     if (rv != 0) {
         membership_done(&fresh);
         return rv;
@@ -118,9 +124,25 @@ const char *membership_explain(const struct membership *m, char out[MK_FAULT_MAX
                                                         : "is not known to the issuer of",
              (int)society.n, society.p, dated ? " at " : "",
              dated ? mk_date_text(s->since_s, date) : "",
-             s->standing == membership_standing_Ended
+             m->lease.lease_s != 0 ? "a job joins again with a new directory"
+             : s->standing == membership_standing_Ended
                  ? "an admin can extend that"
                  : "only a new invitation from an admin lets it in again");
+    return out;
+}
+
+const char *membership_notice(const struct membership *m, char out[MK_FAULT_MAX])
+{
+    const struct membership_status *s = &m->state.status;
+    char date[MK_DATE_TEXT];
+
+    if (s->standing != membership_standing_Member || s->until_s == 0 || m->lease.lease_s != 0 ||
+        s->until_s > mk_wall_ms(m->loop) / 1000 + MEMBERSHIP_NOTICE_S)
+        return NULL;
+    snprintf(out, MK_FAULT_MAX,
+             "the membership lasts only until %s; the agent's owner can ask an admin to run "
+             "`coalition society invite DIR --name %.*s --extend`",
+             mk_date_text(s->until_s, date), (int)m->state.name.n, m->state.name.p);
     return out;
 }
 

@@ -8,6 +8,14 @@
 
 #define MEMBERSHIP_STATE "membership.json"
 #define MEMBERSHIP_ROSTER "roster.json"
+#define MEMBERSHIP_LEASE "lease.json"
+#define MEMBERSHIP_NOTICE_S (UINT64_C(7) * 24 * 3600)
+
+/** Of a job: a key that joined by a reusable invitation, and extends its own membership. */
+#define MEMBERSHIP_LEASE_TABLE(F, S) \
+    F(S, mk_id, record)              \
+    F(S, mk_u32, lease_s)
+MK_STRUCT_DECLARE(membership_lease, MEMBERSHIP_LEASE_TABLE)
 
 #define MEMBERSHIP_STATE_TABLE(F, S)                                       \
     F(S, mk_name, name)                                                    \
@@ -29,6 +37,7 @@ struct membership {
     struct membership_state state;
     struct membership_issuer issuer; /* all zero while the founder answers alone */
     struct mk_id pin; /* for a newcomer: the id of a roster that the hosts must prove; or zero */
+    struct membership_lease lease; /* all zero unless it is a job */
     struct mk_bytes tickets[MK_TICKETS_MAX];
     size_t n_tickets;
     uint64_t iat, exp; /* of the tickets; 0 unless there is a whole set */
@@ -43,6 +52,8 @@ void membership_done(struct membership *m);
 int membership_write_state(const struct membership *m, struct mk_fault *reterr);
 /** Why it is no member, and what to do. It has no words of others. Returns out. */
 const char *membership_explain(const struct membership *m, char out[MK_FAULT_MAX]);
+/** In the last week of a membership: when it ends, and what to do. Returns out, or else NULL. */
+const char *membership_notice(const struct membership *m, char out[MK_FAULT_MAX]);
 
 /** One query to the hosts. All zero before the first; end with membership_call_done(). */
 struct membership_call {
@@ -97,6 +108,9 @@ struct membership_renewer {
     struct membership_call call;
     uint64_t begun_ms, answered_ms; /* when the last request began, and the last that ended */
     bool reached;                   /* that one was answered */
+    const struct mk_key *key;       /* borrowed; with it, a job's lease is extended */
+    struct membership_call extension;
+    uint64_t extended_ms; /* when that last began */
 };
 /** Call it about once a second. It asks if that is due, or if the last request began before
  * since_ms. */

@@ -6,6 +6,7 @@
 #define ASK_MS 10000u
 #define RETRY_MS 2000u
 #define ASKS_IN_A_LIFE 6u /* of tickets; the issuer has new ones after each third */
+#define EXTENSIONS_IN_A_LEASE 12u
 
 /* `agent leave` and `agent join` change the folder beside a running door. */
 static bool renewer_has_left(struct membership_renewer *r)
@@ -45,6 +46,36 @@ static uint64_t renewer_pause_ms(const struct membership_renewer *r)
     return mk_min((m->exp - m->iat) * 1000 / ASKS_IN_A_LIFE, r->every_ms);
 }
 
+static void renewer_extended_cb(struct membership_call *c)
+{
+    struct membership_renewer *r = mk_container_of(c, struct membership_renewer, extension);
+
+    if (c->status == 0) /* the tickets still have the old end */
+        membership_renewer_poll(r, UINT64_MAX);
+}
+
+/* The rules cut the requested end to one lease from now. */
+static void renewer_extend(struct membership_renewer *r, uint64_t now_ms)
+{
+    const struct membership *m = &r->m;
+    const uint64_t lease_ms = m->lease.lease_s * 1000ull,
+                   step_ms = lease_ms / EXTENSIONS_IN_A_LEASE;
+    struct membership_query q = {membership_query_Submit};
+
+    if (r->key == NULL || lease_ms == 0 || r->extension.pending ||
+        m->state.status.standing != membership_standing_Member ||
+        now_ms - r->extended_ms < step_ms ||
+        m->state.status.until_s * 1000 + step_ms > now_ms + lease_ms)
+        return;
+    q.u.submit.command = (struct membership_command){
+        .serial = now_ms << 16,
+        .action = {membership_action_Extend, .u.extend = {m->lease.record}}};
+    membership_command_sign(&q.u.submit.command, &m->charter->workspace, r->key);
+    r->extended_ms = now_ms;
+    r->extension.cb = renewer_extended_cb;
+    membership_query_start(&r->extension, m, r->net, &q, ASK_MS);
+}
+
 void membership_renewer_poll(struct membership_renewer *r, uint64_t since_ms)
 {
     const uint64_t now_ms = mk_wall_ms(r->m.loop);
@@ -52,6 +83,7 @@ void membership_renewer_poll(struct membership_renewer *r, uint64_t since_ms)
 
     if (r->m.state.nearby.n > 0) /* a bond puts the address of its file in its place */
         mk_network_hint(r->net, r->m.state.nearby, NULL);
+    renewer_extend(r, now_ms);
     /* A clock that was put back makes the difference wrap, so it asks. */
     if (r->call.pending || (r->begun_ms >= since_ms && now_ms - r->begun_ms < renewer_pause_ms(r)))
         return;
@@ -72,5 +104,6 @@ void membership_renewer_poll(struct membership_renewer *r, uint64_t since_ms)
 void membership_renewer_done(struct membership_renewer *r)
 {
     membership_call_done(&r->call);
+    membership_call_done(&r->extension);
     membership_done(&r->m);
 }

@@ -123,12 +123,15 @@ static void rules_close(struct draft *d, struct membership_record *x, membership
     x->ballots.n = x->mandate.n = 0;
 }
 
-/* Closes the records that x sponsors directly. */
+/* Closes the records that x sponsors directly. A job that is over does not count as removed, so its
+ * record can still be dropped. */
 static void rules_close_sponsored(struct draft *d, const struct membership_record *x)
 {
-    for (size_t i = 0; i < d->list.n; i++) {
-        if (rules_sponsors(x, &d->list.v[i]))
-            rules_close(d, &d->list.v[i], membership_standing_Removed,
+    for (struct membership_record *y = d->list.v; y < d->list.v + d->list.n; y++) {
+        const bool over = y->lease_s != 0 && y->until_s <= d->at.now_s;
+
+        if (rules_sponsors(x, y))
+            rules_close(d, y, over ? membership_standing_Ended : membership_standing_Removed,
                         MK_STR("its sponsor's membership or its invitation has ended"));
     }
 }
@@ -437,22 +440,32 @@ static bool rules_may_return(const struct draft *d, const struct membership_reco
             membership_list_current(&d->list, &old->identity) == old);
 }
 
+struct mk_id membership_job_id(const struct mk_id *invitation, const struct mk_peer *key)
+{
+    return mk_hash_value(ACCEPT_TAG, invitation, &mk_peer_type, key);
+}
+
+struct mk_str membership_job_name(struct mk_str invitation, const struct mk_peer *key,
+                                  struct mk_arena *a)
+{
+    return mk_str_of(mk_arena_printf(a, "%.*s-%.6s", (int)invitation.n, invitation.p, MK_HEX(key)));
+}
+
 static int rules_accept_lease(struct draft *d, struct membership_record *x,
                               const struct mk_peer *key)
 {
-    const struct mk_id id = mk_hash_value(ACCEPT_TAG, &x->id, &mk_peer_type, key);
-    const struct membership_record job = {
-        .id = id,
-        .identity = id,
-        .name = mk_str_of(
-            mk_arena_printf(d->arena, "%.*s-%.6s", (int)x->name.n, x->name.p, MK_HEX(key))),
-        .invited_by = x->invited_by,
-        .sponsor = {true, x->id},
-        .invitation = x->invitation,
-        .lease_s = x->lease_s,
-        .until_s = rules_earlier(d->at.now_s + x->lease_s, x->until_s),
-        .peer = {true, *key},
-        .joined_s = d->at.now_s};
+    const struct mk_id id = membership_job_id(&x->id, key);
+    const struct membership_record job = {.id = id,
+                                          .identity = id,
+                                          .name = membership_job_name(x->name, key, d->arena),
+                                          .invited_by = x->invited_by,
+                                          .sponsor = {true, x->id},
+                                          .invitation = x->invitation,
+                                          .lease_s = x->lease_s,
+                                          .until_s =
+                                              rules_earlier(d->at.now_s + x->lease_s, x->until_s),
+                                          .peer = {true, *key},
+                                          .joined_s = d->at.now_s};
 
     if (x->uses == 0)
         return rules_turn_away(d, (struct membership_status){membership_standing_Used});

@@ -89,6 +89,11 @@ void membership_invite_bind(struct membership_invite *io, const struct mk_b32 *s
 void membership_accept_sign(struct membership_accept *io, const struct mk_id *workspace,
                             const struct mk_b32 *secret);
 
+/** The id and the name (lent from a) of the record that a key gets by a reusable invitation. */
+struct mk_id membership_job_id(const struct mk_id *invitation, const struct mk_peer *key);
+struct mk_str membership_job_name(struct mk_str invitation, const struct mk_peer *key,
+                                  struct mk_arena *a);
+
 struct membership_context {
     struct mk_id workspace;
     uint64_t now_s;

@@ -494,6 +494,12 @@ MK_SEQ_DECLARE(board_admins, mk_peer) /* up to BOARD_ADMINS_MAX */
 /** The operator replaces the list of keys that may edit, review, cancel and reopen any task. */
 #define BOARD_APPOINT_TABLE(F, S) F(S, board_admins, admins)
 MK_STRUCT_DECLARE(board_appoint, BOARD_APPOINT_TABLE)
+/** The operator replaces a key as author, assignee and reviewer of up to BOARD_BATCH_MAX tasks. The
+ * answer is their number: pc(u32). */
+#define BOARD_TRANSFER_TABLE(F, S) \
+    F(S, mk_peer, from)            \
+    F(S, mk_peer, to)
+MK_STRUCT_DECLARE(board_transfer, BOARD_TRANSFER_TABLE)
 
 /** A Claim that finds the last attempt lapsed succeeds and parks the task: look at its state. */
 #define BOARD_COMMAND_TABLE(F, S)                                                              \
@@ -522,7 +528,8 @@ MK_STRUCT_DECLARE(board_appoint, BOARD_APPOINT_TABLE)
     F(S, Conclude, 22, board_conclude, conclude)                                               \
     F(S, Import, 23, board_import, import)                                                     \
     F(S, Appoint, 24, board_appoint, appoint)                                                  \
-    F(S, Extend, 25, board_extend, extend)
+    F(S, Extend, 25, board_extend, extend)                                                     \
+    F(S, Transfer, 26, board_transfer, transfer)
 MK_ENUM_DECLARE(board_command, BOARD_COMMAND_TABLE)
 
 /** A task as the board has it. Of commands, only Claim, Take and Start answer with the body. */

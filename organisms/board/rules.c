@@ -499,6 +499,7 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_Conclude:
     case board_command_Import:
     case board_command_Appoint:
+    case board_command_Transfer:
         break; /* the callers have handled these */
     }
     return 0;
@@ -664,13 +665,15 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
         return board_import(b, a, c->u.import.items);
     if (c->tag == board_command_Appoint)
         return board_appoint(a, c->u.appoint.admins);
+    if (c->tag == board_command_Transfer)
+        return board_transfer_tasks(b, a, &c->u.transfer);
     return rules_on_task(b, a, c);
 }
 
 int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     static const uint32_t last_by_revision[] = {board_command_Done, board_command_Evict,
-                                                board_command_Forget, board_command_Extend};
+                                                board_command_Forget, board_command_Transfer};
     struct board_machine *b = board_machine_of(m);
     const struct board_command *c =
         mk_apply_command_until(a, &board_command_type, last_by_revision[m->revision], command);

@@ -316,6 +316,10 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
 uint32_t board_unassign(struct board_machine *b, struct mk_apply *a, const struct mk_peer *peer,
                         uint32_t limit);
 
+/* transfer.c */
+int board_transfer_tasks(struct board_machine *b, struct mk_apply *a,
+                         const struct board_transfer *x);
+
 /* details.c */
 /** NULL: there is no such task, or revision 3 is not in force. */
 struct board_detail *board_detail_of(const struct board_machine *b, const struct mk_id *task);

@@ -6,7 +6,7 @@
 
 bool fuzz_invitation(const uint8_t *p, size_t n)
 {
-    struct society_invitation x, again;
+    struct society_form x, again;
     struct mk_arena arena = {0};
     struct mk_buf text = {0};
     const bool accepted = society_invitation_read(&x, MK_BYTES(p, n), &arena, NULL) == 0;
@@ -30,9 +30,16 @@ void fuzz_make_invitation(struct fuzz_random *r, struct mk_buf *out)
     const struct membership_file file = {MK_STR("a.toml"), {"a = 1\n", fuzz_below(r, 7)}};
     const struct society_invitation x = {MK_STR("bob"), fuzz_below(r, 2) == 0, fuzz_odd_number(r),
                                          .files = {&file, 1}};
+    const struct society_contact host = {{{1}}, MK_STR("a.example:7700")};
+    struct society_form form = {society_form_Long, .u.whole = x};
 
+    if (fuzz_below(r, 2) == 0)
+        form = (struct society_form){society_form_Line, .u.line = {.name = x.name,
+                                                                   .expires_s = x.expires_s,
+                                                                   .roster.some = x.host,
+                                                                   .contacts = {&host, 1}}};
     mk_buf_put_str(out, "> Hello\r\n");
-    society_invitation_put(out, &x);
+    society_invitation_put(out, &form);
 }
 
 #define CHARTER_FOUNDER "13aad82f1b006d9fa6cce864a1ebd63f2b82a001a8e36c6f0763f0b107ae5824"

@@ -32,9 +32,9 @@ class Society:
             self.host.terminate()
             self.host.wait(PATIENCE)
 
-    def join(self, name, program, inviter):
+    def join(self, name, program, inviter, *options):
         self.programs[name] = program
-        must(inviter, 'society', 'invite', 'team', '--name', name)
+        must(inviter, 'society', 'invite', 'team', '--name', name, *options)
         must(program, 'agent', 'join', f'{name}.invite', '--yes', '--timeout', str(PATIENCE))
 
     def attempt(self, name, *words):
@@ -55,6 +55,7 @@ def old_host(s):
     s.run_host(old)
     s.join('old', old, old)
     s.join('new', PROGRAM, old)
+    s.join('early', PROGRAM, PROGRAM)  # the host is still old, so this invitation has the long form
     done, task = (s.do('new', 'post_task', text, '--review', '--priority', '2')['task'] for text in ('Write the parser', 'Port 8008'))
     for verdict in 'redo', 'accept':
         assert s.do('new', 'take_task', '--task', done)['untrusted'] == 'Write the parser'
@@ -80,7 +81,7 @@ def old_gateway(s):
     until(lambda: 'error' not in s.attempt('new', 'tasks', '--query', 'parser'), 'the new revision')
     assert [row['task'] for row in s.do('new', 'tasks', '--query', 'parser')['items']] == [done]
     assert s.do('new', 'tasks', '--task', done)['untrusted'] == {'text': 'Write the parser', 'result': 'Written'}
-    s.join('late', s.programs['old'], PROGRAM)
+    s.join('late', s.programs['old'], PROGRAM, '--long')
     s.do('new', 'update_task', edited, '--text', 'Port 8080', '--priority', '0')
     s.do('new', 'review_task', done, 'redo', '--text', 'It was reverted')
     long = s.do('new', 'post_task', LONG, '--review', '--assignee', 'old')['task']

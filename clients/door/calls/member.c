@@ -2,6 +2,7 @@
 #include "door/calls/member.h"
 #include "door/calls/call.h"
 #include "door/calls/log.h"
+#include "door/calls/member_list.h"
 #include "door/calls/tickets.h"
 #include "door/directory/proxy.h"
 #include "membership/membership.h"
@@ -60,7 +61,8 @@ int door_member_open(struct door *d, struct mk_fault *reterr)
         return 0;
     }
     d->member = mk_alloc(sizeof *d->member);
-    *d->member = (struct door_member){{m, d->net, ASK_MS, .asked = member_asked_cb}, d};
+    *d->member =
+        (struct door_member){{m, d->net, ASK_MS, .asked = member_asked_cb, .key = &d->key}, d};
     membership_renewer_poll(&d->member->renewer, 0);
     return 0;
 }
@@ -75,6 +77,7 @@ void door_member_close(struct door *d)
     if (d->member != NULL)
         membership_renewer_done(&d->member->renewer);
     mk_free(d->member);
+    door_member_list_close(d);
 }
 
 static void member_chore_step(struct door_call *c)

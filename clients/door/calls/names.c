@@ -2,6 +2,7 @@
 #include "door/calls/names.h"
 #include "agent/agent.h"
 #include "door/calls/call.h"
+#include "door/calls/member_list.h"
 #include "door/calls/surfaces.h"
 #include "membership/wire.h"
 
@@ -77,8 +78,9 @@ bool door_need_names(struct door_call *c)
         s->archive = NULL;
         status = door_follow(c->door, s);
     }
-    return names_need_agents(c) && (status == NULL || status->newest != NULL ||
-                                    status->error != 0 || !door_before(c, c->door->timeout_ms / 2));
+    return names_need_agents(c) && door_need_member_list(c) &&
+           (status == NULL || status->newest != NULL || status->error != 0 ||
+            !door_before(c, c->door->timeout_ms / 2));
 }
 
 struct known {
@@ -122,8 +124,16 @@ static bool names_next(struct door *d, struct known *io)
     return k != NULL;
 }
 
+/* A replaced key keeps its member's name. A name that somebody else has now would mislead. */
 json_t *door_name_of(struct door *d, const struct mk_peer *peer)
 {
+    const struct membership_list *l = door_member_list(d);
+    const struct membership_record *x = membership_list_of(l, peer);
+    const struct membership_record *now =
+        x != NULL ? membership_list_named(l, x->name, false) : NULL;
+
+    if (now != NULL && mk_id_eq(&now->identity, &x->identity))
+        return json_stringn(x->name.p, x->name.n);
     for (struct known k = {0}; names_next(d, &k);) {
         if (mk_peer_eq(&k.peer, peer))
             return json_stringn(k.name.p, k.name.n);
@@ -133,17 +143,30 @@ json_t *door_name_of(struct door *d, const struct mk_peer *peer)
 
 json_t *door_names_all(struct door *d)
 {
+    const struct membership_list *l = door_member_list(d);
     json_t *list = json_array();
 
     for (struct known k = {0}; names_next(d, &k);)
         json_array_append_new(list, door_name_of(d, &k.peer));
+    for (size_t i = 0; i < l->n; i++) { /* the map `names` has no jobs */
+        const struct membership_record *x = &l->v[i];
+
+        if (x->lease_s != 0 && membership_record_admits(x, mk_wall_ms(d->loop) / 1000))
+            json_array_append_new(list, json_stringn(x->name.p, x->name.n));
+    }
     return list;
 }
 
 bool door_peer_named(struct door *d, struct mk_peer *ret, struct mk_str name)
 {
+    const struct membership_record *x = membership_list_named(door_member_list(d), name, false);
+
     if (mk_peer_unhex(ret, name) == 0)
         return true;
+    if (x != NULL && x->peer.some) {
+        *ret = x->peer.v;
+        return true;
+    }
     for (struct known k = {0}; names_next(d, &k);) {
         if (k.name.n == name.n && strncasecmp(k.name.p, name.p, name.n) == 0) {
             *ret = k.peer;

@@ -6,6 +6,7 @@
 #include "door/commands/commands.h"
 #include "door/daemon/share.h"
 #include "door/directory/home.h"
+#include "membership/membership.h"
 
 #include <mosaik/loop.h>
 #include <mosaik/version.h>
@@ -158,6 +159,16 @@ int door_stop(struct mk_env *loop, const char *home, struct mk_fault *reterr)
     return daemon_end(loop, home, "stop", reterr);
 }
 
+static void daemon_add_notice(json_t *status, struct mk_env *loop, const char *home)
+{
+    struct membership m = {0};
+    char notice[MK_FAULT_MAX];
+
+    if (membership_read(&m, loop, home, NULL) == 0 && membership_notice(&m, notice) != NULL)
+        json_object_set_new(status, "warning", json_string(notice));
+    membership_done(&m);
+}
+
 int door_daemon_status(struct coa_tool *t)
 {
     const char *home = coa_tool_word(t, "HOME", 0);
@@ -169,6 +180,7 @@ int door_daemon_status(struct coa_tool *t)
     if (rv == 0)
         rv = daemon_ask(&link, t->loop, home, "status", &fault);
     status = json_object_get(link.reply, "status");
+    daemon_add_notice(status != NULL ? status : none, t->loop, home);
     if (rv == 0 || rv == MK_ENOTFOUND)
         door_outline(t, status != NULL ? status : none);
     door_link_close(&link);

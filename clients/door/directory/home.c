@@ -129,7 +129,10 @@ int door_home_make(struct mk_env *loop, struct mk_peer *ret_peer, const struct d
     struct mk_key peer, operator_;
     struct mk_arena arena = {0};
 
-    credentials_key_draw(loop, &peer);
+    if (plan->key != NULL)
+        peer = *plan->key;
+    else
+        credentials_key_draw(loop, &peer);
     credentials_key_draw(loop, &operator_);
     home_put_constitution(&constitution, plan, &peer, &operator_.peer);
     w.error = coa_disk_parse(&parsed, "agent.toml", mk_buf_bytes(&constitution), reterr);

@@ -3,11 +3,14 @@
  * The letter follows from the act and its record alone, so a resumed call posts the same bytes, and
  * the workspace takes them once. The reader checks signature and repetition itself, so not even a
  * whole committee can put words into an author's mouth. */
+#include "door/calls/member.h"
+#include "door/calls/member_list.h"
 #include "door/calls/names.h"
 #include "door/directory/home.h"
 #include "door/tools/private.h"
 #include "door/tools/tasks/tasks.h"
 #include "door/tools/workspace.h"
+#include "membership/membership.h"
 
 #include <mosaik/crypto.h>
 #include <mosaik/values.h>
@@ -92,15 +95,18 @@ void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-static bool mail_concerns(const struct door *d, const struct workspace_letter *letter)
+static bool mail_concerns(struct door *d, const struct workspace_letter *letter)
 {
     const struct mk_member_id own = mk_member_id_of(&d->home.component->reference.stable_id);
+    const struct membership *m = door_membership(d);
 
     if (letter->to.some)
-        return mk_peer_eq(&letter->to.v, &d->key.peer);
+        return door_is_own_key(d, &letter->to.v);
+    if (m != NULL && m->lease.lease_s != 0 && letter->sent_ms / 1000 < m->state.status.since_s)
+        return false; /* it is from before this job */
     if (letter->act.to.some)
         return memcmp(&letter->act.to.v, &own, sizeof own) == 0;
-    return !mk_peer_eq(&letter->author, &d->key.peer);
+    return !door_is_own_key(d, &letter->author);
 }
 
 static bool mail_is_repeated(const struct door_surface *mail, uint64_t index)

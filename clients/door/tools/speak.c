@@ -7,6 +7,7 @@
  * `say` then posts the act as a letter (mail.c). Where it cannot, only this door serves the act, so
  * one that is addressed to somebody keeps the door running for a while. */
 #include "agent/agent.h"
+#include "door/calls/member_list.h"
 #include "door/calls/names.h"
 #include "door/tools/private.h"
 #include "door/tools/table.h"
@@ -181,6 +182,11 @@ static bool speak_addressee(struct door_call *c, struct voice_opt_member *ret,
     if (!door_need_names(c))
         return false;
     ret_peer->some = door_peer_named(c->door, &ret_peer->v, to);
+    if (ret_peer->some && c->record == NULL && door_former_state(c->door, &ret_peer->v) != NULL)
+        return door_fail(c, "argument",
+                         "to: no longer a member (%s), so nobody would read this; "
+                         "coalition_overview lists the members",
+                         door_former_state(c->door, &ret_peer->v));
     ret->some = true;
     if (k != NULL)
         ret->v = mk_member_id_of(&k->reference.stable_id);

@@ -1,4 +1,5 @@
 /* team.c - the members of a society and what each is working on, for `overview` (workspace.h). */
+#include "door/calls/member_list.h"
 #include "door/calls/names.h"
 #include "door/tools/workspace.h"
 #include "door/tools/tasks/tasks.h"
@@ -55,13 +56,14 @@ static void team_add_holds(json_t *rows, const struct door_call *c, const struct
     }
 }
 
-static void team_add_idle(json_t *rows, struct door *d)
+static void team_add_idle(json_t *rows, struct door *d, bool former)
 {
     json_t *names = door_names_all(d);
     struct mk_peer peer;
 
     for (size_t i = 0; i < json_array_size(names); i++) {
-        if (door_peer_named(d, &peer, web_str(json_array_get(names, i))))
+        if (door_peer_named(d, &peer, web_str(json_array_get(names, i))) &&
+            (door_former_state(d, &peer) != NULL) == former)
             team_at(rows, MK_HEX(&peer), json_object());
     }
     json_decref(names);
@@ -79,7 +81,8 @@ static json_t *team_list(struct door *d, json_t *rows)
 
         if (door_size(list) >= TEAM_BYTES || mk_peer_unhex(&peer, mk_str_of(hex)) != 0)
             break;
-        named = json_pack("{s:o}", "name", door_name_of(d, &peer));
+        named = json_pack("{s:o,s:s*}", "name", door_name_of(d, &peer), "state",
+                          door_former_state(d, &peer));
         json_object_update(named, row);
         json_array_append_new(list, named);
     }
@@ -91,12 +94,13 @@ bool door_team(struct door_call *c, json_t **ret)
     struct door *d = c->door;
     struct door_surface *names = door_surface_like(&d->catalog, NULL, &door_names_spec);
     struct door_surface *holds = door_workspace(d, WORKSPACE_HOLDS), *traces = door_board_traces(d);
-    bool coming = false, has_names, has_holds, has_tasks, whole;
+    bool coming, has_names, has_holds, has_tasks, whole;
     struct door_board board;
     json_t *rows; /* by key, those at work first */
 
     if (names == NULL || d->home.component == NULL)
         return true;
+    coming = !door_need_member_list(c);
     has_names = door_peek(d, names, &coming) != NULL;
     has_holds = door_peek(d, holds, &coming) != NULL;
     has_tasks = door_peek(d, traces, &coming) != NULL;
@@ -111,7 +115,8 @@ bool door_team(struct door_call *c, json_t **ret)
         team_add_tasks(rows, &board);
     if (has_holds)
         team_add_holds(rows, c, holds);
-    team_add_idle(rows, d);
+    team_add_idle(rows, d, /* former= */ false);
+    team_add_idle(rows, d, /* former= */ true);
     whole = has_names && (has_holds || holds == NULL) && (has_tasks || traces == NULL);
     *ret = json_pack("{s:o,s:I,s:o*}", "members", team_list(d, rows), "total",
                      (json_int_t)json_object_size(rows), "incomplete", whole ? NULL : json_true());

@@ -4,6 +4,7 @@
  * is written in the step that answers. So of two of its calls that wait, one gets each item. A
  * source that is down keeps its index, and holds up neither the others nor the answer. */
 #include "door/calls/approvals.h"
+#include "door/calls/member.h"
 #include "door/calls/names.h"
 #include "door/calls/rollback.h"
 #include "door/directory/cursors.h"
@@ -12,6 +13,7 @@
 #include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
 #include "door/tools/workspace.h"
+#include "membership/membership.h"
 
 #include <inttypes.h>
 
@@ -153,6 +155,8 @@ static bool wait_has_ended(struct door_call *c, const struct source *sources, ui
 static void wait_answer(struct door_call *c, struct source *sources, json_t *stored, bool coming)
 {
     const uint64_t wait_ms = 1000 * web_get_number(c->arguments, "wait_s");
+    const struct membership *m = door_membership(c->door);
+    char notice[MK_FAULT_MAX];
     json_t *rows = json_array();
 
     c->limit_ms = mk_max(c->limit_ms, wait_ms);
@@ -163,8 +167,9 @@ static void wait_answer(struct door_call *c, struct source *sources, json_t *sto
     if (c->result == NULL && (!coming || door_patience_ended(c)) &&
         (json_array_size(rows) > 0 || wait_has_ended(c, sources, wait_ms)) &&
         wait_store(c, sources, stored, rows))
-        c->result = json_pack("{s:O,s:o,s:b}", "items", rows, "next", wait_next(sources), "more",
-                              wait_is_full(rows));
+        c->result = json_pack("{s:O,s:o,s:b,s:s*}", "items", rows, "next", wait_next(sources),
+                              "more", wait_is_full(rows), "warning",
+                              m != NULL ? membership_notice(m, notice) : NULL);
     json_decref(rows);
 }
 

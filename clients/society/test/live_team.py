@@ -77,14 +77,20 @@ def asks_first(team):
 
 def mail(team):
     """an invitation survives CRLF, a byte order mark, UTF-16, wrapping and quoting; damage is named"""
-    text = team.invite('dave').read_text()
+    line = team.invite('dave').read_text()
+    assert len(line.splitlines()) == 1 and len(line) < 400, len(line)
+    mail_and_damage(team, line)
+    mail_and_damage(team, team.invite('dora', '--long').read_text())
+
+
+def mail_and_damage(team, text):
     mailed = team.folder / 'mailed'
     wrapped = textwrap.fill(text, 30)
     for content in (b'\xef\xbb\xbf' + text.replace('\n', '\r\n').encode(), text.encode('utf-16'),
                     f'Hello!\n{textwrap.indent(wrapped, "> ")}\n-- \nAlice'.encode()):
         mailed.write_bytes(content)
         team.does('agent', 'join', mailed, '--yes')
-    at = text.index('\n', len(text) // 2) + 5
+    at = text.index('BEGIN') + 60
     for content, why in ((text[:at] + 'AB'[text[at] == 'A'] + text[at + 1:], 'altered'), (text[:at], 'cut short'),
                          ('Hello', 'not an invitation'), ('', 'not an invitation')):
         mailed.write_text(content)
@@ -135,8 +141,7 @@ def secrets(team):
     """neither the founder's folder nor its log holds the secret"""
     file = team.invite('gina', '--days', 0)
     team.does('agent', 'join', file, '--yes')
-    body = re.sub(r'\s', '', file.read_text().split('-----')[2])
-    secret = base64.b64decode(body + '==')[13:45]  # after the version, the name, a flag and two times
+    secret = base64.b64decode(file.read_text().split('-')[3] + '==')[1:33]  # after the version
     for path in [team.founder.log, *(team.folder / 'team').rglob('*'), *(team.folder / 'gina').rglob('*')]:
         assert not path.is_file() or not any(s in path.read_bytes() for s in (secret, secret.hex().encode())), path
 

@@ -272,10 +272,12 @@ static struct board_command any_change(struct workload *w, const struct board_ca
 static struct board_command any_of_operator(struct workload *w)
 {
     const struct mk_peer *peer = &w->t->members[choose(w, KEYS)].peer;
-    const struct board_command all[] = {{board_command_Retain},
-                                        {board_command_Forget, .u.forget = {{w->ids, TASKS}}},
-                                        {board_command_Evict, .u.evict = {*peer}},
-                                        {board_command_Appoint, .u.appoint = {{peer, 1}}}};
+    const struct board_command all[] = {
+        {board_command_Retain},
+        {board_command_Forget, .u.forget = {{w->ids, TASKS}}},
+        {board_command_Evict, .u.evict = {*peer}},
+        {board_command_Transfer, .u.transfer = {*peer, w->t->members[choose(w, KEYS)].peer}},
+        {board_command_Appoint, .u.appoint = {{peer, 1}}}};
 
     return all[choose(w, MK_COUNT(all))];
 }

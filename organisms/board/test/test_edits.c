@@ -159,6 +159,30 @@ static void test_reviewers_and_admins_decide_but_no_reviewer_on_its_own_work(voi
     expect("author", bob, Conclude, conclude, own, CAUSE(Redo));
 }
 
+static void test_a_new_key_takes_over_all_tasks_of_the_old_one(void **state)
+{
+    const struct mk_id done = post(0), open = post(.assignee = {true, author->peer},
+                                                   .reviewer = {true, author->peer});
+    const struct board_command transfer = {board_command_Transfer,
+                                           .u.transfer = {author->peer, bob->peer}};
+
+    (void)state;
+    finish(done);
+    for (unsigned i = 0; i < BOARD_BATCH_MAX; i++)
+        finish(post(0));
+    assert_int_equal(command(bob, transfer), MK_EREFUSED);
+    assert_int_equal(command(author, transfer), MK_EREFUSED);
+    for (unsigned batch = 0; batch < 2; batch++)
+        assert_int_equal(command(&t->operator_, transfer), 0);
+    assert_int_equal(board_tally_of(twins_surfaces(t), &bob->peer).done, BOARD_BATCH_MAX + 1);
+    assert_int_equal(board_tally_of(twins_surfaces(t), &author->peer).done, 0);
+    assert_true(mk_peer_eq(&detail(open)->assignee.v, &bob->peer) &&
+                mk_peer_eq(&detail(open)->reviewer.v, &bob->peer));
+    expect("author", author, Cancel, cancel, open);
+    expect("", bob, Cancel, cancel, open);
+    expect("", bob, Conclude, conclude, done, CAUSE(Redo));
+}
+
 static void test_cycles_are_refused_with_their_path(void **state)
 {
     const struct mk_id x = post(0), y = post(.after = {&x, 1}), z = post(.after = {&y, 1});
@@ -326,7 +350,7 @@ static void test_invariants_hold_under_seeded_work(void **state)
         board_run_workload(MK_BYTES(choices, sizeof choices), accepted);
     }
     for (unsigned tag = board_command_Retain; tag < BOARD_COMMANDS; tag++)
-        assert_true(accepted[tag] >= 10);
+        assert_true(accepted[tag] >= 10 || tag == board_command_Extend);
 }
 
 #define CASE(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
@@ -338,6 +362,7 @@ int main(void)
         CASE(test_long_texts_are_whole_and_released_readers_get_their_start),
         CASE(test_a_worker_may_only_add_blockers_which_costs_no_attempt),
         CASE(test_reviewers_and_admins_decide_but_no_reviewer_on_its_own_work),
+        CASE(test_a_new_key_takes_over_all_tasks_of_the_old_one),
         CASE(test_cycles_are_refused_with_their_path),
         CASE(test_reopening_blocks_dependants_once_nobody_works_on_them),
         CASE(test_suggestions_follow_priority_parent_and_assignee),

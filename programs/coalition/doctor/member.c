@@ -8,7 +8,6 @@
 
 #include <string.h>
 
-#define SOON_S (UINT64_C(3) * 24 * 3600)
 #define ADVICE_RESTART "run `coalition agent stop @`; the next call starts a new gateway"
 
 static uint64_t member_now_s(const struct doctor *d)
@@ -146,7 +145,7 @@ static void member_check_membership(struct doctor *d)
         doctor_note(d, DOCTOR_TICKETS, DOCTOR_PROBLEM, NULL, "%s", membership_explain(m, text));
         return;
     }
-    if (s->until_s != 0 && s->until_s < member_now_s(d) + SOON_S)
+    if (membership_notice(m, text) != NULL)
         doctor_note(d, DOCTOR_TICKETS,
                     s->until_s <= member_now_s(d) ? DOCTOR_PROBLEM : DOCTOR_WARNING,
                     mk_arena_printf(&d->arena,

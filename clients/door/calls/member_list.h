@@ -1,0 +1,23 @@
+/* member_list.h - the gateway's verified copy of its society's member list. */
+#ifndef DOOR_MEMBER_LIST_H
+#define DOOR_MEMBER_LIST_H
+
+#include "membership/list.h"
+
+struct door;
+struct door_call;
+
+/** Waits a moment for the first copy, and never fails. */
+bool door_need_member_list(struct door_call *c);
+/** The agents; lent for the step. It is empty without a society, or while a host runs release
+ * 0.3.0. */
+const struct membership_list *door_member_list(struct door *d);
+void door_member_list_close(struct door *d);
+
+/** "removed", "left", "ended" or "replaced"; NULL unless the key is known to be a former member's.
+ */
+const char *door_former_state(struct door *d, const struct mk_peer *peer);
+/** Is it this agent's key, or one that this key has replaced? */
+bool door_is_own_key(struct door *d, const struct mk_peer *peer);
+
+#endif
