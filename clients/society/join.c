@@ -370,7 +370,9 @@ static void join_show(const struct joining *j)
                        j->lease_s);
     if (j->replaces_key)
         coa_tool_print(j->t,
-                       "The new key replaces this member's old one, and takes over its tasks.\n");
+                       "The new key replaces this member's old one, and takes over its tasks.\n"
+                       "It cannot read earlier private messages, and their senders must accept it "
+                       "with `coalition agent trust`.\n");
     if (x->host)
         coa_tool_print(j->t,
                        "Your machine will keep all of the society's data, and sign for it at %s.\n"

@@ -1,7 +1,10 @@
 organisms_src += files('confirm.c', 'evict.c', 'found.c', 'invitation.c', 'invite.c', 'join.c', 'members.c', 'node.c', 'records.c',
   'registrar.c', 'seats.c', 'service.c')
+organisms_src += files('consent.c', 'duty.c', 'hosts.c', 'names.c', 'rosters.c', 'votes.c')
 organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'lookup.c', 'surplus.c')
 organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py')}
+organisms_heavy += {'society_replica': files('test/live_replica.py')}
+organisms_long += {'society_succession': files('test/live_succession.py')}
 organisms_heavy += {'society_story': files('test/live_story.py')}
 organisms_heavy += {'society_removal': files('test/live_removal.py')}
 organisms_heavy += {'targets': files('test/live_targets.py'), 'doctor': files('test/live_doctor.py')}

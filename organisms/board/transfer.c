@@ -49,17 +49,15 @@ static void transfer_relink(struct board_machine *b, struct mk_apply *a,
     mk_apply_set(a, BOARD_TALLIES, author, tally.done > 0 ? &tally : NULL);
 }
 
-int board_transfer_tasks(struct board_machine *b, struct mk_apply *a,
-                         const struct board_transfer *x)
+uint32_t board_transfer_tasks(struct board_machine *b, struct mk_apply *a,
+                              const struct board_transfer *x)
 {
     const struct mk_peer nobody = {{0}};
     uint32_t n = 0;
 
-    if (!mk_apply_is_operator(a, mk_apply_sender(a)))
-        return mk_refuse(a, "operator: only the board's operator transfers tasks");
     if (mk_peer_eq(&x->from, &x->to) || mk_peer_eq(&x->from, &nobody) ||
         mk_peer_eq(&x->to, &nobody))
-        return mk_refuse(a, "author: a transfer needs two different keys");
+        return 0;
     for (size_t i = 0; i < b->details.n && n < BOARD_BATCH_MAX; i++) {
         struct board_detail *d = coa_table_at(&b->details, i);
         struct board_entry *e = board_find(b, &d->id);
@@ -77,6 +75,5 @@ int board_transfer_tasks(struct board_machine *b, struct mk_apply *a,
         transfer_relink(b, a, &x->from);
         transfer_relink(b, a, &x->to);
     }
-    mk_apply_answer(a, &mk_u32_type, &n);
-    return 0;
+    return n;
 }

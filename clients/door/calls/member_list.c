@@ -1,6 +1,8 @@
 /* member_list.c - see member_list.h. */
 #include "door/calls/member_list.h"
+#include "door/calls/member.h"
 #include "door/calls/surfaces.h"
+#include "membership/membership.h"
 #include "workspace/workspace.h"
 
 #define FIRST_COPY_NS (2 * MK_S) /* hosts of release 0.3.0 never send one */
@@ -10,6 +12,7 @@ struct door_member_list {
     struct membership_list list;
     struct mk_id root; /* of the head that was decoded */
     uint64_t awaited_until_ns;
+    bool complete; /* the founder has finished importing it */
 };
 
 static const struct mk_archive_status *member_list_follow(struct door *d)
@@ -41,6 +44,8 @@ bool door_need_member_list(struct door_call *c)
         member_list_follow(c->door);
         return true;
     }
+    if (door_member_list_exists(c->door))
+        left_ms = c->door->timeout_ms;
     return status->newest != NULL || status->error != 0 ||
            !door_before(c, mk_min(c->elapsed_ms + left_ms, c->door->timeout_ms / 2));
 }
@@ -53,8 +58,10 @@ static void member_list_decode(struct door_member_list *m)
     struct mk_arena a = {0};
 
     for (struct mk_id at = {0}; mk_archive_each(door_present(m->surface), &at, &key, &value);) {
-        if (mk_decode(&x, &membership_record_type, value, &a, NULL) == 0 && !x.host &&
-            membership_name_is_valid(x.name))
+        if (mk_decode(&x, &membership_record_type, value, &a, NULL) != 0)
+            continue;
+        m->complete |= x.founder;
+        if (!x.host && membership_name_is_valid(x.name))
             mk_buf_put(&records, &x, sizeof x);
     }
     membership_list_set(&m->list, (const void *)records.p, records.n / sizeof x);
@@ -74,6 +81,14 @@ const struct membership_list *door_member_list(struct door *d)
         d->member_list->root = status->newest->head.state;
     }
     return &d->member_list->list;
+}
+
+/* Hosts answer as a quorum only once they have the list, so withholding it gains nothing. */
+bool door_member_list_exists(struct door *d)
+{
+    door_member_list(d);
+    return d->member_list != NULL &&
+           (d->member_list->complete || door_membership(d)->issuer.roster.epoch > 1);
 }
 
 void door_member_list_close(struct door *d)

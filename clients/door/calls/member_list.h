@@ -12,6 +12,9 @@ bool door_need_member_list(struct door_call *c);
 /** The agents; lent for the step. It is empty without a society, or while a host runs release
  * 0.3.0. */
 const struct membership_list *door_member_list(struct door *d);
+/** Is the society known to have that list? Then the map `names` does not count, since any one host
+ * can write it. */
+bool door_member_list_exists(struct door *d);
 void door_member_list_close(struct door *d);
 
 /** "removed", "left", "ended" or "replaced"; NULL unless the key is known to be a former member's.

@@ -85,11 +85,30 @@ bool door_need_names(struct door_call *c)
 
 struct known {
     struct mk_id cursor;
+    size_t record; /* in the member list */
     bool in_files;
     const struct door_component *component;
     struct mk_str name;
     struct mk_peer peer;
 };
+
+static bool names_next_record(struct door *d, struct known *io)
+{
+    const struct membership_list *l = door_member_list(d);
+
+    while (!io->in_files && io->record < l->n) {
+        const struct membership_record *x = &l->v[io->record++];
+        const bool finished_job =
+            x->lease_s != 0 && !membership_record_admits(x, mk_wall_ms(d->loop) / 1000);
+
+        if (x->peer.some && !finished_job && membership_list_named(l, x->name, false) == x) {
+            io->name = x->name;
+            io->peer = x->peer.v;
+            return true;
+        }
+    }
+    return false;
+}
 
 static bool names_next_member(struct door *d, struct known *io)
 {
@@ -111,7 +130,7 @@ static bool names_next(struct door *d, struct known *io)
 {
     const struct door_component *k;
 
-    if (names_next_member(d, io))
+    if (door_member_list_exists(d) ? names_next_record(d, io) : names_next_member(d, io))
         return true;
     k = io->in_files ? io->component->next : d->catalog.components;
     while (k != NULL && names_key_of(d, k) == NULL)
@@ -134,7 +153,7 @@ json_t *door_name_of(struct door *d, const struct mk_peer *peer)
 
     if (now != NULL && mk_id_eq(&now->identity, &x->identity))
         return json_stringn(x->name.p, x->name.n);
-    for (struct known k = {0}; names_next(d, &k);) {
+    for (struct known k = {.record = SIZE_MAX}; names_next(d, &k);) {
         if (mk_peer_eq(&k.peer, peer))
             return json_stringn(k.name.p, k.name.n);
     }
@@ -143,17 +162,10 @@ json_t *door_name_of(struct door *d, const struct mk_peer *peer)
 
 json_t *door_names_all(struct door *d)
 {
-    const struct membership_list *l = door_member_list(d);
     json_t *list = json_array();
 
     for (struct known k = {0}; names_next(d, &k);)
         json_array_append_new(list, door_name_of(d, &k.peer));
-    for (size_t i = 0; i < l->n; i++) { /* the map `names` has no jobs */
-        const struct membership_record *x = &l->v[i];
-
-        if (x->lease_s != 0 && membership_record_admits(x, mk_wall_ms(d->loop) / 1000))
-            json_array_append_new(list, json_stringn(x->name.p, x->name.n));
-    }
     return list;
 }
 
@@ -167,7 +179,7 @@ bool door_peer_named(struct door *d, struct mk_peer *ret, struct mk_str name)
         *ret = x->peer.v;
         return true;
     }
-    for (struct known k = {0}; names_next(d, &k);) {
+    for (struct known k = {.record = SIZE_MAX}; names_next(d, &k);) {
         if (k.name.n == name.n && strncasecmp(k.name.p, name.p, name.n) == 0) {
             *ret = k.peer;
             return true;

@@ -57,6 +57,20 @@ def own_agents(team):
     assert (listed['bob-b']['sponsor'], listed['bob-b']['until_s']) == ('bob', listed['bob']['until_s']), listed
 
 
+def mismatch(team):
+    """a newcomer refuses files other than the inviter's; the map `names` cannot add a member"""
+    shutil.copytree(team.folder / 'alice', team.folder / 'edited')
+    file = team.folder / 'edited/memory.organism.toml'
+    file.write_text(file.read_text().replace(', { require = "readers" }', ''))
+    team.does('society', 'invite', 'edited', '--name', 'misled', *WAIT)
+    assert 'do not match' in start_job(team, (team.folder / 'misled.invite').read_text(), 'nobody').stderr
+    key = rows(team)['bob']['peer']
+    team.does('put', 'team/names.organism.toml', 'ghost', key, '--key', 'team/operator.key', *WAIT)
+    with team.door('alice') as alice:
+        until(lambda: any(m.get('state') for m in alice.tool('overview')['team']['members']), 'the member list')
+        alice.fails('argument', 'say', once='ghost', to='ghost', text='Hello?')
+
+
 def notice(team):
     """a member is warned in its last week, and not before"""
     for days, warned in (6, True), (8, False):
@@ -155,4 +169,4 @@ def twenty_jobs(team):
     assert 'withdrawn' in start_job(team, line, 'nobody').stderr
 
 
-play_in_team(pasted, own_agents, notice, job, three_hosts, key_change, removed, twenty_jobs)
+play_in_team(pasted, own_agents, mismatch, notice, job, three_hosts, key_change, removed, twenty_jobs)

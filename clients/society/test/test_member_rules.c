@@ -236,6 +236,25 @@ static void test_sponsored_agents_stay_within_their_sponsors_terms(void **state)
     assert_false(is_in(KID) || is_in(JOB + 1));
 }
 
+static void test_finished_jobs_fill_no_cap(void **state)
+{
+    const struct mk_key original = keys[JOB];
+
+    (void)state;
+    admit(0, BOB, "bob", TERMS(.allowance = 10));
+    for (unsigned job = 0; job < 600; job++) {
+        const struct mk_b32 seed = secret_of(2000 + job);
+
+        if (job % 300 == 0) /* the second one replaces the first */
+            ALLOWED(invite(BOB, job / 300, "ci", TERMS(.uses = UINT32_MAX, .lease_s = 1)));
+        mk_key_from_seed(&keys[JOB], seed.b);
+        ALLOWED(join(JOB, job / 300));
+        context.agreed_s = context.now_s += job % 10 == 9;
+    }
+    keys[JOB] = original;
+    assert_true(list.n <= HOSTS + 1 + MEMBERSHIP_SPONSORED_MAX);
+}
+
 static void test_a_sponsor_cannot_fill_the_list(void **state)
 {
     (void)state;
@@ -497,6 +516,7 @@ int main(void)
         CASE(test_an_invitation_admits_one_key_that_has_its_secret),
         CASE(test_an_agent_has_no_say_over_others),
         CASE(test_sponsored_agents_stay_within_their_sponsors_terms),
+        CASE(test_finished_jobs_fill_no_cap),
         CASE(test_a_sponsor_cannot_fill_the_list),
         CASE(test_only_an_admin_undoes_a_removal_and_only_by_name),
         CASE(test_a_new_key_inherits_and_does_not_outrun_a_removal),
