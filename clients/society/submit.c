@@ -7,6 +7,8 @@
 #include <mosaik/values.h>
 
 #define IMPORT_BATCH 12u /* of the largest records, so many fit a command */
+#define DEFERRAL_MS 500u
+#define DEFERRALS_MAX 8u /* then our clock is the odd one, and the command takes machine time */
 #define FLUSH_MS 10000u
 
 static bool submit_is_busy(const struct society_view *v)
@@ -38,12 +40,15 @@ static void submit_done_cb(struct mk_exec *exec, int status, const struct mk_out
 {
     struct society_submission *x = mk_container_of(exec, struct society_submission, exec);
 
-    (void)outcome;
     x->pending = false;
     if (status == MK_EREFUSED) {
         x->refusal = *fault;
         x->refused_until_ns = mk_now(x->node->o.loop) + 2 * MK_S;
+    } else if (status == 0 && outcome->answer.n == 0) {
+        x->node->view.deferrals++;
+        x->refused_until_ns = mk_now(x->node->o.loop) + DEFERRAL_MS * MK_MS;
     } else if (status == 0) {
+        x->node->view.deferrals = 0;
         submit_note_success(x->node, x);
         society_view_import(x->node, NULL);
     }
@@ -62,7 +67,9 @@ static int submit_send(struct society_node *s, const struct society_submission *
         if (!x->pending && x->refused_until_ns <= mk_now(s->o.loop))
             unused = x;
         else if (mk_id_eq(&x->digest, &what->digest))
-            return x->pending ? MK_EFULL : mk_fault(reterr, MK_EREFUSED, "%s", x->refusal.text);
+            return x->refusal.text[0] == '\0'
+                       ? MK_EFULL
+                       : mk_fault(reterr, MK_EREFUSED, "%s", x->refusal.text);
     }
     if (unused == NULL)
         return MK_EFULL;
@@ -80,8 +87,9 @@ int society_view_submit(struct society_node *s, struct membership_status *ret_re
                         const struct membership_submit *x, struct mk_fault *reterr)
 {
     const struct membership_context context = society_context(&s->renewer.m);
-    const struct workspace_command c = {workspace_command_ChangeMembers,
-                                        .u.change_members = {x->command, context.now_s}};
+    const struct workspace_command c = {
+        workspace_command_ChangeMembers,
+        .u.change_members = {x->command, s->view.deferrals < DEFERRALS_MAX ? context.now_s : 0}};
     const struct membership_action *action = &x->command.action;
     struct society_submission what = {
         .digest = mk_hash_value("submission", NULL, &membership_command_type, &x->command)};

@@ -35,6 +35,7 @@ struct society_view {
     uint64_t version;            /* of the map, or the time of members/ */
     struct mk_id rosters;        /* the hash of those from which `seated` was taken */
     unsigned settled_ticks;
+    unsigned deferrals;      /* in a row, because machine time was behind */
     struct mk_fault skipped; /* why a file of members/ was left out; else empty */
 
     struct mk_admitter admitter;

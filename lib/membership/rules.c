@@ -10,6 +10,7 @@
 #define COMMAND_TAG "workspace.members"
 #define ACCEPT_TAG "workspace.accept"
 #define OBSOLETE_FROM 1024u /* records, from which each new one drops an obsolete one */
+#define REPLACED "its key was replaced"
 #define TIME_MAX_S (1ull << 40)
 
 MK_STRUCT_DEFINE(membership_invite, "MemberInvite", MEMBERSHIP_INVITE_TABLE)
@@ -472,7 +473,7 @@ static void rules_inherit(struct draft *d, struct membership_record *x,
     x->own = old->own;
     x->allowance = old->allowance;
     x->until_s = old->until_s;
-    rules_close(d, old, membership_standing_Removed, MK_STR("its key was replaced"));
+    rules_close(d, old, membership_standing_Removed, MK_STR(REPLACED));
     rules_withdraw_invitations(d, old);
 }
 
@@ -549,9 +550,12 @@ static int rules_end(struct draft *d, const struct membership_end *c)
         return REFUSE(d, "there is no such member");
     if (!own && (!rules_is_active(d, d->author) || !rules_manages(d, x)))
         return REFUSE(d, "only an admin or its sponsor removes a member");
-    if (!own && x->peer.some) /* a key change must not outrun a removal */
-        x = membership_list_current(&d->list, &x->identity);
-    if (x == NULL || x->ended != membership_standing_Member)
+    /* A key change must not outrun a removal, but a replay must not hit a member who is back. */
+    for (struct membership_record *y = x + 1; !own && y < d->list.v + d->list.n; y++) {
+        if (mk_str_is(x->reason, REPLACED) && y->peer.some && mk_id_eq(&y->identity, &x->identity))
+            x = y;
+    }
+    if (x->ended != membership_standing_Member)
         return 0;
     if (!own && (x->admin || x->approved || x->seated))
         return REFUSE(d, "a host or an admin is removed by a majority of the hosts");

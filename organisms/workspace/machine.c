@@ -88,8 +88,7 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
         return machine_answer(a, WORKSPACE_MEMBERS,
                               workspace_import_members(a, &c->u.import_members.records));
     case workspace_command_ChangeMembers:
-        return machine_answer(a, WORKSPACE_MEMBERS,
-                              workspace_change_members(w, a, &c->u.change_members));
+        return workspace_change_members(w, a, &c->u.change_members);
     case workspace_command_Drop:
         break;
     }

@@ -1,6 +1,8 @@
 /* members.c - the map `members` of a society's workspace. lib/membership/rules.h has the rules. */
 #include "workspace/state.h"
 
+#define AHEAD_MAX_S 600u
+
 static void members_put(struct mk_apply *a, struct membership_record x)
 {
     x.seated = false;
@@ -45,7 +47,8 @@ int workspace_import_members(struct mk_apply *a, const struct membership_records
 }
 
 /* The host states the time, since the machine's stands still while idle and stays ahead after a
- * fast clock. Where the hosts need not trust each other, none can go back before the machine's. */
+ * fast clock. Where the hosts need not trust each other, it must be close to the machine's.
+ * A later time only wakes the machine's clock, and gets no answer; the host then tries again. */
 int workspace_change_members(struct workspace_machine *w, struct mk_apply *a,
                              const struct workspace_change *c)
 {
@@ -62,6 +65,10 @@ int workspace_change_members(struct workspace_machine *w, struct mk_apply *a,
 
     if (!mk_roster_has(roster, mk_apply_sender(a)))
         return mk_refuse(a, "sender: only a host submits changes of the membership");
+    if (roster->peers.n >= MK_TRUST_MEMBERS_MIN && c->now_s > machine_s + AHEAD_MAX_S) {
+        workspace_wake_at(w, a, mk_apply_time_ms(a) + 1);
+        return 0;
+    }
     membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, roster);
     rv = membership_decide(&list, &effect, &c->command, &context, mk_apply_arena(a), &why);
     for (size_t i = 0; rv == 0 && i < effect.changed.n; i++) {
@@ -74,5 +81,9 @@ int workspace_change_members(struct workspace_machine *w, struct mk_apply *a,
     if (rv == 0 && effect.dropped.some)
         mk_apply_set(a, WORKSPACE_MEMBERS, &effect.dropped.v, NULL);
     membership_list_done(&list);
-    return rv == 0 ? 0 : mk_refuse(a, "%s", why.text);
+    if (rv != 0)
+        return mk_refuse(a, "%s", why.text);
+    mk_apply_answer(a, &mk_u64_type,
+                    &(uint64_t){mk_surface_index(mk_apply_surfaces(a), WORKSPACE_MEMBERS)});
+    return 0;
 }

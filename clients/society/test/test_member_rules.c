@@ -283,6 +283,12 @@ static void test_a_new_key_inherits_and_does_not_outrun_a_removal(void **state)
     assert_false(is_in(NEW) || is_in(KID));
     ALLOWED(invite(0, 1, "bob", TERMS(0)));
     REFUSED(join(BOB, 1));
+
+    admit(0, EVE, "eve", TERMS(0));
+    ALLOWED(end(0, EVE));
+    admit(0, JOB, "eve", TERMS(.rekey = true));
+    ALLOWED(end(0, EVE)); /* as a replay */
+    assert_true(is_in(JOB));
 }
 
 static void test_hosts_and_admins_change_only_by_majority(void **state)
@@ -434,6 +440,22 @@ static void test_the_founder_imports_once_and_only_hosts_submit(void **state)
     assert_true(twins_close(t));
 }
 
+static void test_one_of_three_hosts_cannot_choose_the_time(void **state)
+{
+    struct twins *t = twins_open(&workspace_service, NULL);
+    struct workspace_command change = {workspace_command_ChangeMembers};
+
+    (void)state;
+    twins_advance(t, 1000);
+    ALLOWED(invite(1, 1, "bob", TERMS(0)));
+    change.u.change_members = (struct workspace_change){last, t->now_ms / 1000};
+    REFUSED(twins_send(t, &t->members[0], &workspace_command_type, &change)); /* by the rules */
+    change.u.change_members.now_s += 3600;
+    ALLOWED(twins_send(t, &t->members[0], &workspace_command_type, &change));
+    assert_int_equal(t->outcome.answer.n, 0);
+    assert_true(twins_close(t));
+}
+
 static void test_an_import_changes_no_host(void **state)
 {
     const struct mk_peer peers[] = {keys[0].peer, keys[1].peer, keys[2].peer, keys[EVE].peer};
@@ -503,6 +525,7 @@ int main(void)
         CASE(test_hosts_and_admins_change_only_by_majority),
         CASE(test_random_histories_with_replays),
         CASE(test_the_founder_imports_once_and_only_hosts_submit),
+        CASE(test_one_of_three_hosts_cannot_choose_the_time),
         CASE(test_an_import_changes_no_host),
         CASE(test_one_host_decides_no_part_of_an_answer),
     };
