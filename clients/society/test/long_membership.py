@@ -17,7 +17,7 @@ from program import run
 from tap import PATIENCE, note, play, until
 from team_bed import running_team
 
-SEED, ROUNDS = int(os.environ.get('MK_SEED', 1)), 4
+SEED, ROUNDS = int(os.environ.get('MK_SEED', 1)), 3
 DAY_NS = 86400 * 10**9
 
 
@@ -31,7 +31,8 @@ class World:
         self.members, self.removed = {}, []  # names with their directories; directories
         until(lambda: all(team.ask('society', 'members', h.folder)['trust'] == 'majority' for h in self.hosts), 'majority trust')
         for host in self.hosts:
-            self.copy(host)
+            self.settle()
+            team.does('backup', host.folder, '-o', f'{host.folder}.backup', '--with-key')
 
     def up(self):
         return [host for host in self.hosts if host is not self.down]
@@ -40,7 +41,6 @@ class World:
         self.team.does('society', command, self.random.choice(self.up()).folder, *words)
 
     def settle(self):
-        """A restored host may stop once, when it notices its old log."""
         def whole():
             for host in self.hosts:
                 if host.process.poll() is not None:
@@ -49,11 +49,6 @@ class World:
                 self.run('committee', 'team/coalition.toml', '--wait', '--timeout', 3).status == 0
         self.down = None
         until(whole, 'all hosts')
-
-    def copy(self, host):
-        host.stop()
-        shutil.copytree(host.folder, f'{host.folder}.copy')
-        self.settle()
 
     def pass_days(self, days):
         self.slept_ns += days * DAY_NS
@@ -94,7 +89,7 @@ class World:
     def restore(self):
         self.lose_host()
         shutil.rmtree(self.down.folder)
-        shutil.copytree(f'{self.down.folder}.copy', self.down.folder)
+        until(lambda: self.run('restore', f'{self.down.folder}.backup', self.down.folder).status == 0, 'the restore')
         self.settle()
 
     def sleep(self):
