@@ -98,6 +98,9 @@ static void call_ask(struct call_host *h)
     struct mk_arena a = {0};
 
     mk_decode(&ask.query, &membership_query_type, mk_buf_bytes(&p->query), &a, NULL);
+    /* Others are asked only for later rosters: the query may hold an invitation's secret. */
+    if (!mk_id_is_zero(&p->pin) || !mk_roster_has(&p->call->issuer.roster, &h->peer))
+        ask.query = (struct membership_query){membership_query_Show, .u.show = {MK_ZERO_ID}};
     mk_encode(&inner, &membership_ask_type, &ask);
     request.u.ask.bytes = mk_buf_bytes(&inner);
     mk_encode(&outer, &membership_request_type,
