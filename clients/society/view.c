@@ -56,7 +56,7 @@ static void view_replace(struct society_node *s, struct membership_list *next)
 
         if (was != NULL && was->seated != x->seated)
             society_tell(s, "%.*s %s.", SOCIETY_STR(x->name),
-                         x->seated ? "has a seat" : "has no seat any more");
+                         x->seated ? "is now a host" : "is no longer a host");
     }
     membership_list_done(&s->view.list);
     s->view.list = *next;
