@@ -1,5 +1,6 @@
 /* service.c - the commands `society …`, `agent join` and `agent leave`, and what they share. */
 #include "internal.h"
+#include "start.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -98,6 +99,11 @@ const char *society_program(struct mk_arena *a)
 
 static const char *const new_help[] = {HELP_AT, HELP_LISTEN,
                                        "-o: The new directory (default: NAME)", NULL};
+static const char *const start_help[] = {
+    "--timeout: How long to wait until the host is ready (default: 30s)",
+    "--no-systemd: Use a background process even if systemd is available",
+    "--foreground: Install nothing, and supervise the host in this process",
+    "--resume: Install nothing, and keep retrying in the background; for boot scripts", NULL};
 static const char *const invite_help[] = {
     "--name: The new agent's name in the society",
     "--days: How many days the membership lasts; 0 means no limit (default: 30)",
@@ -129,6 +135,11 @@ static const struct coa_command commands[] = {
      society_new, new_help, true},
     {"society run", "DIR", "Run a society's host until Ctrl-C or SIGTERM.", NULL, society_run, NULL,
      true},
+    {"society start", "DIR [--timeout S] [--no-systemd | --foreground | --resume]",
+     "Keep a society's host running in the background.", "ready, pid, unit, starts_at, log",
+     society_start, start_help, true},
+    {"society stop", "DIR", "Stop a background host, and its automatic start.", NULL, society_stop,
+     NULL, true},
     {"society invite",
      "DIR --name NAME [--days N] [--expires DURATION] [--mandate FILE] [-o FILE | --extend]",
      "Write an invitation that one agent can use.", "name, file, fingerprint, expires_s, until_s",

@@ -211,5 +211,18 @@ def removes(guest: Debian) -> None:
     assert guest.run('find /etc/systemd -name coalition.service').strip() == ''
 
 
+def reboots(guest: Debian) -> None:
+    """a host that a user started with `society start` runs after a reboot, before anybody logs in"""
+    ann = 'cd /home/ann; setpriv --reuid ann --regid ann --init-groups env HOME=/home/ann XDG_RUNTIME_DIR=/run/user/1500 coalition'
+    guest.run('dpkg -i coalition.deb; useradd -m -u 1500 ann; loginctl enable-linger ann; systemctl start user@1500')
+    guest.run(f'{ann} society new team --at 127.0.0.1:7800; {ann} society start team {PATIENT}', 'when the machine boots')
+    guest.run(f'{ann} agent join team --name alice {PATIENT}; {ann} agent do alice post_task "the first task" {PATIENT}')
+    guest.reboot()
+    guest.eventually('test "$(grep -c ^ready: /home/ann/team/host.log)" -ge 2')
+    guest.run(f'{ann} agent do alice tasks {PATIENT}', 'the first task')
+    guest.run(f'{ann} society stop team; test -z "$(find .config -name "*.service")"')
+
+
 if __name__ == '__main__':
-    play_on_debian([installs, starts, hardened, restarts, provides, outlives, cpu, processes, memory, scope_stops, stops, removes])
+    play_on_debian([installs, starts, hardened, restarts, provides, outlives, cpu, processes, memory, scope_stops, stops, removes,
+                    reboots])

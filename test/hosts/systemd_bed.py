@@ -20,10 +20,10 @@ import guest_bed
 import stock
 from hosts_bed import ROOT, Shell
 from installation import SANITIZE, TREE, must, prefix
-from tap import Missing, note, play, skip_all
+from tap import Missing, note, play, skip_all, until
 
 # The kernel has NVMe and ext4 built in, so it needs no initrd. The rest spares a slow machine work and deadlines.
-CMDLINE = ('root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet panic=-1 systemd.firstboot=off '
+CMDLINE = ('root=/dev/nvme0n1 rootwait rw console=ttyS0 quiet systemd.firstboot=off '
            f'cryptomgr.notests mitigations=off no_timer_check systemd.default_timeout_start_sec={guest_bed.BOOT_PATIENCE}')
 SANDBOX_MODULES = ('modules.*', '**/netfilter/nf*.ko*', '**/veth.ko*', '**/libcrc32c.ko*')
 
@@ -39,7 +39,7 @@ class Debian(Shell):
         self.received = b''
         with theirs, open(folder / 'console', 'wb') as console:
             self.qemu = subprocess.Popen(
-                ['setpriv', '--pdeathsig', 'KILL', 'qemu-system-x86_64', '-nodefaults', '-no-user-config', '-no-reboot',
+                ['setpriv', '--pdeathsig', 'KILL', 'qemu-system-x86_64', '-nodefaults', '-no-user-config',
                  '-machine', 'q35,sata=off,smbus=off,i8042=off', '-accel', 'tcg', '-cpu', 'qemu64,+rdrand', '-m', '1G',
                  '-display', 'none', '-serial', 'stdio',
                  '-kernel', next(guest_bed.KERNEL.glob('boot/vmlinuz-*')), '-append', CMDLINE,
@@ -70,6 +70,14 @@ class Debian(Shell):
         data = archive.getvalue()
         ran = self.exchange(f'head -c {len(data)} | tar -C / --no-same-owner --ignore-zeros -x', data)
         assert ran.returncode == 0, ran.stdout
+
+    def reboot(self) -> None:
+        """The disk keeps what was written. The next script waits until the guest is up."""
+        def restarts() -> int:
+            return (self.folder / 'console').read_bytes().count(b'reboot: Restarting system')
+        before = restarts()
+        self.port.sendall(b'systemctl reboot || true; sleep infinity\0')  # so that no answer is sent
+        until(lambda: restarts() > before, 'the shutdown', self.patience)
 
     def add_modules(self) -> None:
         """Those that a sandbox's network needs. The guest loads them on demand, as any Debian does."""

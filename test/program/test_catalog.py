@@ -118,7 +118,7 @@ def suggestions(_):
     for line, part in {
             'stauts': '`coalition status`?', 'STATUS': '`coalition status`?', 'help socety': '`coalition society`?',
             'join': '`coalition agent join` or', 'txn': '`coalition collection txn`?',
-            'society nwe team --at x': '`coalition society new`?', 'society start x': '`coalition society run`?',
+            'society nwe team --at x': '`coalition society new`?', 'society serve x': '`coalition society run`?',
             'society restore x --accept-loss': '`coalition restore`?', 'society join x': '`coalition agent join`?',
             'tickets isue x': '`coalition tickets issue`?', 'check prof': '`coalition check proof`?',
             'status x --jsno': '`--json`?', 'status x -json': '`--json`?', 'agent new a --ouput=b': '`--output`?',

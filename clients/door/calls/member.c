@@ -3,6 +3,7 @@
 #include "door/calls/call.h"
 #include "door/calls/log.h"
 #include "door/calls/tickets.h"
+#include "door/directory/autostart.h"
 #include "door/directory/proxy.h"
 #include "membership/membership.h"
 
@@ -59,6 +60,7 @@ int door_member_open(struct door *d, struct mk_fault *reterr)
         membership_done(&m); /* the door serves another coalition */
         return 0;
     }
+    autostart_resume(d->loop, &d->catalog.fingerprint);
     d->member = mk_alloc(sizeof *d->member);
     *d->member = (struct door_member){{m, d->net, ASK_MS, .asked = member_asked_cb}, d};
     membership_renewer_poll(&d->member->renewer, 0);

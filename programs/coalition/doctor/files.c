@@ -1,5 +1,6 @@
 /* files.c - the checks that need only the disk: permissions, space, a node's files and backups. */
 #include "doctor.h"
+#include "door/directory/autostart.h"
 #include "operate/restore.h"
 
 #include <errno.h>
@@ -106,6 +107,13 @@ static bool files_is_locked(const char *dir)
     return locked;
 }
 
+static const char *files_supervision(const struct doctor *d)
+{
+    if (autostart_holder(target_directory(d->config), AUTOSTART_SUPERVISED) != 0)
+        return ", and is restarted if it fails";
+    return d->kind == TARGET_SOCIETY ? "; `coalition society start` would keep it running" : "";
+}
+
 static void files_check_node(struct doctor *d, const char *config)
 {
     struct mk_fault fault = {{0}};
@@ -126,11 +134,16 @@ static void files_check_node(struct doctor *d, const char *config)
     dir = mk_files_beside(&d->arena, config, d->node.dir);
     files_check_space(d, path_exists(dir) ? dir : target_directory(config));
     d->running = files_is_locked(dir);
-    if (d->running)
-        doctor_note(d, DOCTOR_PROCESS, DOCTOR_OK, NULL, "the node is running");
+    if (!d->running && autostart_holder(target_directory(config), AUTOSTART_FAILED) != 0)
+        doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM, "see @/" AUTOSTART_LOG,
+                    "the node has failed, and is waiting to be restarted");
+    else if (d->running)
+        doctor_note(d, DOCTOR_PROCESS, DOCTOR_OK, NULL, "the node is running%s",
+                    files_supervision(d));
     else
         doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM,
-                    d->kind == TARGET_SOCIETY ? "start it with `coalition society run @`"
+                    d->kind == TARGET_SOCIETY ? "start it with `coalition society run @`, or in "
+                                                "the background with `coalition society start @`"
                                               : "start it with `coalition node @`",
                     "the node is not running");
 }

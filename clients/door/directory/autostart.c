@@ -1,0 +1,141 @@
+/* autostart.c - see autostart.h. */
+#include "door/directory/autostart.h"
+#include "door/data/folder.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define ENTRY_BYTES_MAX ((size_t)4 * PATH_MAX)
+
+pid_t autostart_holder(const char *dir, enum autostart_flag flag)
+{
+    struct mk_arena a = {0};
+    struct flock lock = {.l_type = F_WRLCK, .l_start = flag, .l_len = 1};
+    const char *path = mk_files_join(&a, dir, MK_STR(AUTOSTART_LOCK));
+    const int fd = open(path, O_RDONLY | O_CLOEXEC); /* tidy: ok, to test its lock */
+    const bool held = fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+
+    if (fd >= 0)
+        close(fd);
+    mk_arena_done(&a);
+    return !held ? 0 : lock.l_pid > 0 ? lock.l_pid : -1;
+}
+
+bool autostart_run(struct mk_buf *out, const char *const *argv)
+{
+    posix_spawn_file_actions_t actions;
+    int ends[2], error, status = 1;
+    char bytes[512];
+    pid_t child;
+
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return false;
+    posix_spawn_file_actions_init(&actions);
+    posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
+    posix_spawn_file_actions_adddup2(&actions, ends[1], STDERR_FILENO);
+    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+    error = posix_spawnp(&child, argv[0], &actions, NULL, (char *const *)argv, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    close(ends[1]);
+    for (ssize_t n; (n = TEMP_FAILURE_RETRY(read(ends[0], bytes, sizeof bytes))) > 0;)
+        mk_buf_put(out, bytes, (size_t)n);
+    close(ends[0]);
+    if (error != 0)
+        mk_buf_printf(out, "cannot run %s: %s", argv[0], strerror(error));
+    return error == 0 && TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) == child && status == 0;
+}
+
+/* Not $XDG_STATE_HOME, which MCP clients do not pass on to a gateway. NULL: there is no HOME. */
+static const char *autostart_directory(struct mk_arena *a)
+{
+    const char *home = getenv("HOME"); /* tidy: ok, the list is per user */
+
+    if (home == NULL || home[0] != '/')
+        return NULL;
+    return mk_arena_printf(a, "%s/.local/state/coalition/hosts", home);
+}
+
+static const char *autostart_entry(struct mk_arena *a, const char *dir)
+{
+    const char *list = autostart_directory(a);
+    const struct mk_id id = mk_hash(mk_str_bytes(mk_str_of(dir)));
+
+    return list != NULL ? mk_arena_printf(a, "%s/%.16s.json", list, MK_HEX(&id)) : NULL;
+}
+
+int autostart_add(struct mk_env *loop, const char *dir, const char *program,
+                  const struct mk_id *society, struct mk_fault *reterr)
+{
+    struct mk_arena a = {0};
+    const char *path = autostart_entry(&a, dir);
+    json_t *entry =
+        json_pack("{s:s, s:s, s:s}", "society", MK_HEX(society), "dir", dir, "program", program);
+    const size_t n = json_dumpb(entry, NULL, 0, 0);
+    char *text = mk_arena_take(&a, n + 1);
+    int rv;
+
+    json_dumpb(entry, text, n, 0);
+    rv = path != NULL ? mk_files_write(loop, path, MK_FILES_SECRET, MK_BYTES(text, n), reterr)
+                      : mk_fault(reterr, MK_EINVALID, "set HOME to your home directory");
+    json_decref(entry);
+    mk_arena_done(&a);
+    return rv;
+}
+
+bool autostart_remove(const char *dir)
+{
+    struct mk_arena a = {0};
+    const char *path = autostart_entry(&a, dir);
+    const bool removed = path != NULL && unlink(path) == 0;
+
+    if (removed)
+        (void)mk_files_sync_name(path);
+    mk_arena_done(&a);
+    return removed;
+}
+
+static void autostart_resume_entry(json_t *entry)
+{
+    const char *dir = web_get_text(entry, "dir"), *program = web_get_text(entry, "program");
+    const char *argv[] = {program, "society", "start", dir, "--resume", "--timeout", "2", NULL};
+    struct mk_buf ignored = {0}; /* the host has its own log */
+
+    if (access(program, X_OK) != 0)
+        argv[0] = "coalition"; /* an upgrade has moved it */
+    if (door_path_exists(dir) && autostart_holder(dir, AUTOSTART_SUPERVISED) == 0)
+        autostart_run(&ignored, argv);
+    mk_buf_done(&ignored);
+}
+
+void autostart_resume(struct mk_env *loop, const struct mk_id *society)
+{
+    struct mk_arena a = {0};
+    const char *list = autostart_directory(&a);
+    json_t *paths = NULL;
+    struct stat owner;
+
+    /* Entries name programs, and `sudo` may have kept another user's HOME. */
+    if (list != NULL && stat(list, &owner) == 0 && owner.st_uid == geteuid())
+        paths = door_folder_list(list);
+    for (size_t i = 0; i < json_array_size(paths); i++) {
+        const char *path = json_string_value(json_array_get(paths, i));
+        struct mk_buf text = {0};
+        json_t *entry = NULL;
+
+        if (mk_files_read(loop, &text, path, MK_FILES_SECRET, ENTRY_BYTES_MAX, NULL) == 0)
+            entry = json_loads(mk_buf_text(&text), 0, NULL);
+        if (entry != NULL && strcmp(web_get_text(entry, "society"), MK_HEX(society)) == 0)
+            autostart_resume_entry(entry);
+        json_decref(entry);
+        mk_buf_done(&text);
+    }
+    json_decref(paths);
+    mk_arena_done(&a);
+}

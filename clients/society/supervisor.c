@@ -1,0 +1,265 @@
+/* supervisor.c - runs `society run`, restarts it with backoff, and keeps its log bounded.
+ *
+ * The host writes to a pipe, so the log can be rotated under it, and a full disk loses only lines.
+ * It runs the same way under systemd, which adds the start at boot. */
+#include "door/directory/autostart.h"
+#include "internal.h"
+#include "start.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <time.h>
+#include <unistd.h>
+
+#define LOG_BYTES_MAX (1u << 20)
+#define LOOK_MS 250
+#define PAUSE_MIN_MS 250u
+#define PAUSE_MAX_MS 30000u
+#define HEALTHY_MS 60000u /* a run of this length resets the backoff */
+#define READY_LINE "\nready: "
+
+struct supervisor {
+    const char *dir, *program, *lock_path, *log, *old_log;
+    int lock;
+    size_t matched; /* bytes of READY_LINE at the end of the output */
+};
+
+static volatile sig_atomic_t supervisor_stopping;
+
+static void supervisor_signalled(int signo)
+{
+    (void)signo;
+    supervisor_stopping = 1;
+}
+
+static uint64_t supervisor_clock_ms(clockid_t id)
+{
+    struct timespec now;
+
+    clock_gettime(id, &now); /* tidy: ok, this process runs no loop */
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+static uint64_t supervisor_now_ms(void)
+{
+    return supervisor_clock_ms(CLOCK_MONOTONIC);
+}
+
+static bool supervisor_flag(const struct supervisor *s, enum autostart_flag flag, bool on)
+{
+    struct flock lock = {.l_type = on ? F_WRLCK : F_UNLCK, .l_start = flag, .l_len = 1};
+
+    return fcntl(s->lock, F_SETLK, &lock) == 0;
+}
+
+/* Was the directory deleted, moved or replaced? */
+static bool supervisor_is_orphaned(const struct supervisor *s)
+{
+    struct stat held, named;
+
+    if (stat(s->lock_path, &named) != 0)
+        return errno == ENOENT || errno == ENOTDIR;
+    return fstat(s->lock, &held) == 0 &&
+           (held.st_ino != named.st_ino || held.st_dev != named.st_dev);
+}
+
+static bool supervisor_should_stop(const struct supervisor *s)
+{
+    return supervisor_stopping || supervisor_is_orphaned(s);
+}
+
+/* --- the log ---------------------------------------------------------------------------------- */
+
+static void supervisor_log(const struct supervisor *s, const char *bytes, size_t n)
+{
+    const int flags = O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC;
+    struct stat file;
+    int fd = -1;
+
+    if (supervisor_is_orphaned(s))
+        return;
+    if (stat(s->log, &file) != 0 || (size_t)file.st_size + n <= LOG_BYTES_MAX ||
+        rename(s->log, s->old_log) == 0)
+        fd = open(s->log, flags, 0600); /* tidy: ok, a log */
+    if (fd < 0 || write(fd, bytes, n) != (ssize_t)n)
+        (void)fwrite(bytes, 1, n, stderr); /* the journal may be on another disk */
+    if (fd >= 0)
+        close(fd);
+}
+
+static void supervisor_log_exit(const struct supervisor *s, int status, uint32_t pause_ms)
+{
+    struct mk_buf line = {0};
+    char date[MK_DATE_TEXT];
+
+    mk_buf_printf(&line, "%s supervisor: the host ",
+                  mk_date_text(supervisor_clock_ms(CLOCK_REALTIME) / 1000, date));
+    if (status < 0)
+        mk_buf_printf(&line, "could not be started: %s", strerror(-status));
+    else if (WIFSIGNALED(status))
+        mk_buf_printf(&line, "was killed by signal %d", WTERMSIG(status));
+    else
+        mk_buf_printf(&line, "exited with status %d", WEXITSTATUS(status));
+    mk_buf_printf(&line, "; restarting it in %u ms\n", pause_ms);
+    supervisor_log(s, (const char *)line.p, line.n);
+    mk_buf_done(&line);
+}
+
+/* False: the host has closed its output. */
+static bool supervisor_read(struct supervisor *s, int output)
+{
+    char bytes[4096];
+    ssize_t n;
+
+    if (poll(&(struct pollfd){output, POLLIN}, 1, LOOK_MS) <= 0)
+        return true;
+    n = TEMP_FAILURE_RETRY(read(output, bytes, sizeof bytes));
+    if (n > 0)
+        supervisor_log(s, bytes, (size_t)n);
+    for (ssize_t i = 0; i < n; i++) {
+        s->matched = bytes[i] == READY_LINE[s->matched] ? s->matched + 1 : bytes[i] == '\n';
+        if (s->matched == strlen(READY_LINE)) {
+            s->matched = 0;
+            supervisor_flag(s, AUTOSTART_READY, true);
+            supervisor_flag(s, AUTOSTART_FAILED, false);
+        }
+    }
+    return n > 0;
+}
+
+/* --- the host --------------------------------------------------------------------------------- */
+
+static _Noreturn void supervisor_exec(const struct supervisor *s, int output, pid_t parent)
+{
+    const char *argv[] = {s->program, "society", "run", s->dir, NULL};
+
+    (void)signal(SIGTERM, SIG_DFL);
+    prctl(PR_SET_PDEATHSIG, SIGTERM); /* `society stop` finds only a supervised host */
+    if (getppid() != parent || supervisor_stopping)
+        _exit(0);
+    dup2(output, STDOUT_FILENO);
+    dup2(output, STDERR_FILENO);
+    execv(s->program, (char *const *)argv);
+    dprintf(STDERR_FILENO, "cannot run %s: %s\n", s->program, strerror(errno));
+    _exit(127);
+}
+
+static int supervisor_watch(struct supervisor *s, pid_t host, int output)
+{
+    uint64_t kill_ms = 0;
+    int status = 0;
+
+    s->matched = 1; /* the output begins a line */
+    while (supervisor_read(s, output)) {
+        if (kill_ms == 0 && supervisor_should_stop(s)) {
+            kill(host, SIGTERM);
+            kill_ms = supervisor_now_ms() + SOCIETY_STOP_GRACE_MS;
+        } else if (kill_ms != 0 && supervisor_now_ms() >= kill_ms) {
+            kill(host, SIGKILL);
+            break;
+        }
+    }
+    supervisor_flag(s, AUTOSTART_READY, false);
+    return TEMP_FAILURE_RETRY(waitpid(host, &status, 0)) == host ? status : -errno;
+}
+
+/* A status as from waitpid(), or a negative errno. */
+static int supervisor_run_once(struct supervisor *s)
+{
+    const pid_t parent = getpid();
+    int ends[2], status;
+    pid_t host;
+
+    if (pipe2(ends, O_CLOEXEC) != 0)
+        return -errno;
+    host = fork();
+    if (host == 0)
+        supervisor_exec(s, ends[1], parent);
+    status = -errno;
+    close(ends[1]);
+    if (host > 0)
+        status = supervisor_watch(s, host, ends[0]);
+    close(ends[0]);
+    return status;
+}
+
+static void supervisor_loop(struct supervisor *s)
+{
+    for (uint32_t pause_ms = PAUSE_MIN_MS; !supervisor_should_stop(s);) {
+        const uint64_t started_ms = supervisor_now_ms();
+        const int status = supervisor_run_once(s);
+        const uint64_t ended_ms = supervisor_now_ms();
+
+        if (supervisor_should_stop(s))
+            return;
+        if (ended_ms - started_ms >= HEALTHY_MS)
+            pause_ms = PAUSE_MIN_MS;
+        supervisor_log_exit(s, status, pause_ms);
+        supervisor_flag(s, AUTOSTART_FAILED, true);
+        while (supervisor_now_ms() < ended_ms + pause_ms && !supervisor_should_stop(s))
+            poll(NULL, 0, LOOK_MS);
+        pause_ms = pause_ms < PAUSE_MAX_MS / 2 ? 2 * pause_ms : PAUSE_MAX_MS;
+    }
+}
+
+int society_supervise(struct coa_tool *t, const char *dir)
+{
+    struct mk_arena *a = &t->arena;
+    struct supervisor s = {.dir = dir,
+                           .program = society_program(a),
+                           .lock_path = mk_files_join(a, dir, MK_STR(AUTOSTART_LOCK)),
+                           .log = mk_files_join(a, dir, MK_STR(AUTOSTART_LOG)),
+                           .old_log = mk_files_join(a, dir, MK_STR(AUTOSTART_LOG ".1"))};
+    const struct sigaction stop = {.sa_handler = supervisor_signalled};
+    int status = 0;
+
+    sigaction(SIGTERM, &stop, NULL);
+    sigaction(SIGINT, &stop, NULL);
+    (void)signal(SIGHUP, SIG_IGN);
+    (void)signal(SIGCHLD, SIG_DFL);
+    s.lock = open(s.lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600); /* tidy: ok, a lock */
+    if (s.lock < 0)
+        return coa_tool_error(t, MK_EIO, "%s: %s", s.lock_path, strerror(errno));
+    if (supervisor_flag(&s, AUTOSTART_SUPERVISED, true))
+        supervisor_loop(&s);
+    else
+        status = coa_tool_error(t, MK_EINUSE, "cannot lock %s; is its host started already?",
+                                s.lock_path);
+    close(s.lock);
+    return status;
+}
+
+int society_supervise_detached(struct coa_tool *t, const char *dir)
+{
+    const char *argv[] = {
+        society_program(&t->arena), "society", "start", dir, "--foreground", NULL};
+    posix_spawn_file_actions_t actions;
+    posix_spawnattr_t attributes;
+    sigset_t none;
+    pid_t child;
+    int error;
+
+    sigemptyset(&none);
+    posix_spawnattr_init(&attributes);
+    posix_spawnattr_setsigmask(&attributes, &none);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK);
+    posix_spawn_file_actions_init(&actions);
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+        posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
+    posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+    posix_spawn_file_actions_addchdir_np(&actions, "/");
+    error = posix_spawn(&child, argv[0], &actions, &attributes, (char *const *)argv, environ);
+    posix_spawn_file_actions_destroy(&actions);
+    posix_spawnattr_destroy(&attributes);
+    if (error != 0)
+        return coa_tool_error(t, MK_EIO, "cannot run %s: %s", argv[0], strerror(error));
+    return 0;
+}
