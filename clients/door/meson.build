@@ -22,6 +22,8 @@ organisms_src += files('daemon/channel.c', 'daemon/lifecycle.c', 'daemon/link.c'
 organisms_src += files('commands/explain.c')
 organisms_src += files('data/envelope.c', 'directory/pins.c', 'tools/private.c', 'commands/keys.c')
 organisms_heavy += {'door_private': files('../../test/page/test_private_messages.py')}
+organisms_src += files('tools/notes.c')
+organisms_live += {'door_notes': files('test/live_notes.py')}
 organisms_tests += {'door_envelope': files('test/test_envelope.c')}
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
   'commands/relay.c', 'commands/resync.c', 'commands/service.c', 'commands/trial.c')

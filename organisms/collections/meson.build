@@ -1,1 +1,2 @@
 organisms_src += files('service.c')
+organisms_tests += {'authored': files('test/test_authored.c')}

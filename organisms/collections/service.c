@@ -4,6 +4,7 @@
  * The content is empty, so a file has the same ids whether it states the type or has [[surface]]
  * alone. Members agree on the surfaces through the machine's signature. */
 #include <coalition/service.h>
+#include <internal/authored.h>
 #include <mosaik/collection.h>
 
 #include <stdlib.h>
@@ -14,6 +15,22 @@ static int service_order(const void *x, const void *y)
     const struct mk_surface_spec *a = x, *b = y;
 
     return strcmp(a->name, b->name);
+}
+
+/* Released societies cannot change their files without changing their ids, so their notes are
+ * recognised by what `society new` has always written. All members agree on each of these facts. */
+static bool service_is_society_memory(const struct coa_start *s)
+{
+    const struct coa_organism_config *o = s->organism;
+    const struct mk_str suffix = MK_STR(".memory");
+    const struct mk_surface_spec *map = s->declared;
+
+    return o != NULL && o->name.n > suffix.n &&
+           memcmp(o->name.p + o->name.n - suffix.n, suffix.p, suffix.n) == 0 &&
+           o->acl.clauses.n == 2 && o->acl.clauses.v[0].tag == mk_acl_clause_RecogniseIssuer &&
+           o->acl.clauses.v[1].tag == mk_acl_clause_GateReaders && s->n_declared == 1 &&
+           map->kind == MK_SURFACE_MAP && strcmp(map->name, "notes") == 0 &&
+           map->key->kind == MK_KIND_STR && map->value->kind == MK_KIND_STR;
 }
 
 static int service_machine(struct mk_machine **ret, const struct coa_start *s,
@@ -28,6 +45,8 @@ static int service_machine(struct mk_machine **ret, const struct coa_start *s,
     memcpy(specs, s->declared, s->n_declared * sizeof *specs);
     qsort(specs, s->n_declared, sizeof *specs, service_order);
     *ret = mk_collections_machine_new("collections", 1, specs, s->n_declared);
+    if (service_is_society_memory(s))
+        mk_collections_keep_authors(*ret);
     return 0;
 }
 

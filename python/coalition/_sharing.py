@@ -5,7 +5,7 @@ import contextlib
 import os
 import pathlib
 import secrets
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, AsyncIterator, Mapping, Optional, Sequence, Union
 
 from ._library import MosaikError
@@ -35,6 +35,24 @@ class News:
         return bool(self.row.get('key_changed'))
 
 
+@dataclass(frozen=True)
+class NoteVersion:
+    """A version of a shared note. `state` is "current", "replaced" or "deleted"."""
+    key: str
+    value: str  # written by others
+    state: str
+    author: Optional[str] = None  # None: it was written before the hosts recorded authors
+    at: Optional[str] = None
+    changed_by: Optional[str] = None  # who replaced or deleted it
+    changed_at: Optional[str] = None
+
+
+def _note_version(row: dict[str, Any]) -> NoteVersion:
+    key, value = (text if isinstance(text, str) else bytes.fromhex(text['hex']).decode(errors='replace')
+                  for text in (row['untrusted']['key'], row['untrusted']['value']))
+    return NoteVersion(key, value, row['state'], row.get('author'), row.get('at'), row.get('changed_by'), row.get('changed_at'))
+
+
 def _news(row: dict[str, Any]) -> News:
     words = row.get('untrusted')
     words = words.get('note') if isinstance(words, dict) else words
@@ -61,6 +79,20 @@ class Sharing:
         Stale: it has changed since that version; 0 means that it must be absent."""
         answer = await self._share('write', once, key=key, value=value, surface=surface, if_version=if_version)
         return int(answer['version'])
+
+    async def note_history(self, key: Optional[str] = None, *, prefix: Optional[str] = None) -> list[NoteVersion]:
+        """The versions of one note of a society, or of all, newest first."""
+        versions: list[NoteVersion] = []
+        after, text = None, ''
+        while True:
+            page = await self._call('read', surface='memory:notes', history=True, key=key, prefix=prefix, after=after, limit=50)
+            for row in page['items']:
+                version = _note_version(row)
+                text = (text if row.get('offset') else '') + version.value
+                if len(text.encode()) >= row.get('bytes', 0):  # else it continues on the next page
+                    versions.append(replace(version, value=text))
+            if not (after := page['next']):
+                return versions
 
     async def hold(self, names: Union[str, Sequence[str]], minutes: int = 30, *, wait: int = 0,
                    once: Optional[str] = None) -> int:

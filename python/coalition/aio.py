@@ -18,11 +18,11 @@ from ._checked import checked
 from ._client import _WAIT_S, OLDEST, Client, Purse, _Cursor, _first
 from ._door import Forbidden, Setup
 from ._policy import Item, Policy, Successor, _items
-from ._sharing import News, Sharing
+from ._sharing import News, NoteVersion, Sharing
 from ._tasks import HistoryEntry, Task, TaskInfo, Tasks
 from .agent import Path
 
-__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'News', 'Policy', 'Purse', 'Successor', 'Task',
+__all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'News', 'NoteVersion', 'Policy', 'Purse', 'Successor', 'Task',
            'TaskInfo', 'HistoryEntry', 'live']
 
 

@@ -182,6 +182,8 @@ int mk_stage_prepare(struct mk_stage *st)
     struct mk_map_op op;
     size_t n = 0;
 
+    if (st->rule != NULL && st->rule->admit(st->rule, st) != 0)
+        return MK_EREFUSED;
     if (st->n == 0)
         return 0;
     v = mk_arena_take(&st->arena, st->n * sizeof *v);

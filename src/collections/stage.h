@@ -21,6 +21,12 @@ struct mk_touched {
     uint64_t lease; /* under which it was set last; 0: none, or it was removed */
 };
 
+struct mk_stage;
+/** A further rule, by which mk_stage_prepare() may refuse. */
+struct mk_stage_rule {
+    int (*admit)(struct mk_stage_rule *r, struct mk_stage *st);
+};
+
 /** All zero at first, but for s (not retired) and fault. */
 struct mk_stage {
     struct mk_surface *s;
@@ -33,6 +39,7 @@ struct mk_stage {
     struct mk_buf items;        /* of a stream: struct mk_bytes each */
     struct mk_buf payload;      /* of the commit, once prepared */
     struct mk_arena arena;
+    struct mk_stage_rule *rule; /* may be NULL */
 };
 
 /** MK_EREFUSED, with the surface's name and the rule in st->fault. */

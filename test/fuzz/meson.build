@@ -39,6 +39,7 @@ fuzz_src = files(
   'history.c',
   'http.c', 'http_bed.c',
   'image.c', '../../lib/image/test/samples.c',
+  'envelope.c',
   'invitation.c',
   'intent.c',
   'jws.c', 'jwt.c',

@@ -1,5 +1,6 @@
 /* read.c - the tools `read` and `verify`. They answer from the archives. */
 #include "door/calls/names.h"
+#include "door/tools/notes.h"
 #include "door/tools/private.h"
 #include "door/tools/table.h"
 #include "door/tools/tasks/tasks.h"
@@ -295,6 +296,8 @@ static void read_step(struct door_call *c)
     c->limit_ms = mk_max(c->limit_ms, read_wait_ms(c));
     if (s == NULL)
         door_fail(c, "not_found", "surface: the coalition has none of that name");
+    else if (json_is_true(json_object_get(c->arguments, "history")))
+        door_notes_history(c, s);
     else if (web_has(c->arguments, "prefix") && !mk_surface_keyed(s->spec.kind))
         door_fail(c, "argument", "prefix: a stream has no keys");
     else if (text != NULL &&

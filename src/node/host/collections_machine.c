@@ -5,8 +5,10 @@
  * earlier build does, down to the words of a refusal, which sessions keep: it takes a request for a
  * malformed write, has no state beside its surfaces, and leaves versions out of snapshots.
  *
- * Revision 1 gives each key a share of the leases, and of the bytes of the keys under them. */
+ * Revision 1 gives each key a share of the leases, and of the bytes of the keys under them.
+ * Only a society's notes have revision 2 (internal/authored.h). */
 #include "base/protocol.h"
+#include "collections/authored.h"
 #include "collections/shape.h"
 #include "collections/transact.h"
 #include "state/state_int.h"
@@ -14,12 +16,15 @@
 
 #include <inttypes.h>
 
+#define AUTHORS_REVISION 2u
+
 struct collections {
     struct mk_machine machine;
     struct mk_machine_ops ops;           /* its own, as the surfaces are the caller's */
     struct mk_id specs[MK_SURFACES_MAX]; /* what writers must take them for */
     struct mk_arena arena;               /* the surfaces */
     struct mk_leases leases;
+    struct mk_authored authored;
 };
 
 /* One command being applied. What fails leaves the rule in fault. */
@@ -30,6 +35,8 @@ struct command {
     struct mk_arena arena;
     struct mk_fault *fault;
     struct mk_lease_quota quota;
+    struct mk_stage_rule rule;
+    struct mk_trie before; /* of collections_fork() */
 };
 
 static struct collections *collections_of(const struct mk_machine *m)
@@ -119,6 +126,71 @@ static int collections_admit_bytes(struct mk_lease_quota *q, size_t own, size_t 
                     MK_LEASES_BYTES_MAX >> 20);
 }
 
+/* --- authors ---------------------------------------------------------------------------------- */
+
+static bool collections_has_authors(const struct mk_machine *m)
+{
+    return m->revision >= AUTHORS_REVISION;
+}
+
+/* The map before a change, for collections_record(), which frees it. */
+static struct mk_trie collections_fork(const struct mk_machine *m, const struct mk_apply *a)
+{
+    struct mk_trie before = {0};
+
+    if (collections_has_authors(m))
+        mk_trie_fork(&before, &a->s->surfaces.v[0].map);
+    return before;
+}
+
+static void collections_record(struct mk_machine *m, const struct mk_apply *a,
+                               struct mk_trie *before, const struct mk_peer *writer)
+{
+    if (!collections_has_authors(m))
+        return;
+    mk_authored_advance(&collections_of(m)->authored, a->s->time_ms);
+    mk_authored_record(&collections_of(m)->authored, before, &a->s->surfaces.v[0].map, writer);
+    mk_trie_done(before);
+}
+
+static int collections_admit_author(struct mk_stage_rule *r, struct mk_stage *st)
+{
+    const struct command *c = mk_container_of(r, struct command, rule);
+
+    if (!collections_has_authors(&c->all->machine))
+        return 0;
+    return mk_authored_admit(&c->all->authored, &c->before, st, c->a->sender);
+}
+
+static void collections_revised(struct mk_machine *m, struct mk_apply *a)
+{
+    if (m->revision == AUTHORS_REVISION)
+        collections_record(m, a, &(struct mk_trie){0}, NULL);
+}
+
+static int collections_query(struct mk_machine *m, const struct mk_surfaces *s,
+                             struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
+{
+    struct mk_authored_query q;
+
+    if (!collections_has_authors(m))
+        return mk_fault(reterr, MK_EREFUSED, "the history begins once every member is upgraded");
+    if (mk_decode(&q, &mk_authored_query_type, query, NULL, reterr) != 0)
+        return MK_EMALFORMED;
+    mk_authored_answer(&collections_of(m)->authored, &s->v[0].map, &q, answer);
+    return 0;
+}
+
+void mk_collections_keep_authors(struct mk_machine *m)
+{
+    struct mk_machine_ops *ops = &collections_of(m)->ops;
+
+    MK_ASSERT(ops->n_surfaces == 1 && ops->surfaces[0].kind == MK_SURFACE_MAP);
+    ops->revision = AUTHORS_REVISION;
+    ops->revised = collections_revised;
+    ops->query = collections_query;
+}
+
 /* --- writes and transactions ------------------------------------------------------------------ */
 
 static int collections_surface(const struct command *c, struct mk_str name,
@@ -140,7 +212,7 @@ static int collections_surface(const struct command *c, struct mk_str name,
 
 static int collections_write(struct command *c, struct mk_bytes command)
 {
-    struct mk_stage st = {.fault = c->fault};
+    struct mk_stage st = {.fault = c->fault, .rule = &c->rule};
     struct mk_collection_command w;
     struct mk_fault why;
     unsigned surface = 0;
@@ -177,7 +249,8 @@ static int collections_transact(struct command *c, const struct mk_txn_request *
         rv = collections_surface(c, r->surfaces.v[i].name, &r->surfaces.v[i].spec, &surface);
         if (rv != 0)
             return rv;
-        stages[i] = (struct mk_stage){.s = &c->surfaces->v[surface], .fault = c->fault};
+        stages[i] =
+            (struct mk_stage){.s = &c->surfaces->v[surface], .fault = c->fault, .rule = &c->rule};
         if ((listed >> surface & 1) != 0)
             return mk_stage_refuse(&stages[i], "the transaction lists it twice");
         listed |= 1ull << surface;
@@ -283,7 +356,9 @@ static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk
                         .a = a,
                         .surfaces = &a->s->surfaces,
                         .fault = &fault,
-                        .quota = {collections_admit_bytes}};
+                        .quota = {collections_admit_bytes},
+                        .rule = {collections_admit_author},
+                        .before = collections_fork(m, a)};
     int rv;
 
     if (!c.surfaces->versioned && a->s->level >= MK_PROTOCOL_TRANSACTIONS)
@@ -294,6 +369,7 @@ static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk
         rv = collections_write(&c, command);
     if (rv != 0)
         mk_refuse(a, "%s", fault.text);
+    collections_record(m, a, &c.before, a->sender);
     mk_arena_done(&c.arena);
     return rv;
 }
@@ -301,24 +377,35 @@ static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk
 static void collections_advanced(struct mk_machine *m, struct mk_apply *a)
 {
     struct mk_lease_moment now = collections_moment(a);
+    struct mk_trie before = collections_fork(m, a);
 
     collections_note(a, mk_leases_advance(&collections_of(m)->leases, &a->s->surfaces, &now));
+    collections_record(m, a, &before, NULL);
 }
 
 static uint64_t collections_waits_for(const struct mk_machine *m)
 {
-    return mk_leases_waits_for(&collections_of(m)->leases);
+    return mk_min(mk_leases_waits_for(&collections_of(m)->leases),
+                  mk_authored_waits_for(&collections_of(m)->authored));
 }
 
 static void collections_snapshot(const struct mk_machine *m, struct mk_buf *out)
 {
+    if (collections_has_authors(m))
+        mk_authored_snapshot(&collections_of(m)->authored, out);
     mk_leases_snapshot(&collections_of(m)->leases, out);
 }
 
 static int collections_restore(struct mk_machine *m, struct mk_bytes snapshot,
                                struct mk_fault *reterr)
 {
-    return mk_leases_restore(&collections_of(m)->leases, m->ops->n_surfaces, snapshot, reterr);
+    struct collections *c = collections_of(m);
+    struct mk_reader in = {snapshot.p, snapshot.n};
+
+    mk_authored_done(&c->authored);
+    if (collections_has_authors(m) && !mk_authored_restore(&c->authored, &in))
+        return mk_fault(reterr, MK_EMALFORMED, "snapshot: bad versions of notes");
+    return mk_leases_restore(&c->leases, m->ops->n_surfaces, MK_BYTES(in.p, in.n), reterr);
 }
 
 static void collections_caps(const struct mk_machine *m, const struct mk_surfaces *s,
@@ -327,12 +414,15 @@ static void collections_caps(const struct mk_machine *m, const struct mk_surface
     (void)s;
     mk_caps_put(io, collections_lease_cap(collections_of(m)));
     mk_caps_put(io, collections_byte_cap(collections_of(m)));
+    if (collections_has_authors(m))
+        mk_caps_put(io, mk_authored_cap(&collections_of(m)->authored));
 }
 
 static void collections_free(struct mk_machine *m)
 {
     struct collections *c = collections_of(m);
 
+    mk_authored_done(&c->authored);
     mk_leases_done(&c->leases);
     mk_arena_done(&c->arena);
     mk_free(c);

@@ -1,0 +1,10 @@
+/* notes.h - `read` with `history`: the authors and earlier versions of a society's notes. */
+#ifndef DOOR_TOOLS_NOTES_H
+#define DOOR_TOOLS_NOTES_H
+
+#include "door/calls/surfaces.h"
+
+/** The step of such a call. One host answers it, without a proof. */
+void door_notes_history(struct door_call *c, struct door_surface *s);
+
+#endif

@@ -1,0 +1,47 @@
+/* authored.h - a map whose entries have authors, earlier versions and a quota for each author. It
+ * is revision 2 of a society's `memory` (docs/spec/notes.md). */
+#ifndef INTERNAL_AUTHORED_H
+#define INTERNAL_AUTHORED_H
+
+#include <mosaik/machine.h>
+
+#define MK_AUTHORED_OVERHEAD 256u      /* bytes that a version costs besides its key and value */
+#define MK_AUTHORED_QUOTA (4u << 20)   /* of an author's current entries; twice that with history */
+#define MK_AUTHORED_TOTAL (128u << 20) /* of all versions that have an author */
+#define MK_AUTHORED_KEEP_MS (UINT64_C(90) * 24 * 60 * 60 * 1000)
+#define MK_AUTHORED_PAGE 8000u /* bytes of values in one answer */
+
+#define MK_AUTHORED_VERSION_TABLE(F, S)                                                    \
+    F(S, mk_u64, id) /* grows with every change */                                         \
+    F(S, mk_blob, key)                                                                     \
+    F(S, mk_blob, value)                                                                   \
+    F(S, mk_u32, bytes)         /* of the whole value */                                   \
+    F(S, mk_opt_peer, author)   /* none: it is older than the revision */                  \
+    F(S, mk_u64, written_ms)    /* 0, here and below: not dated yet */                     \
+    F(S, mk_u64, ended)         /* the id of the change that ended it; 0: it is current */ \
+    F(S, mk_opt_peer, ended_by) /* none: a lease expired */                                \
+    F(S, mk_u64, ended_ms)                                                                 \
+    F(S, mk_bool, deleted) /* and not replaced */
+MK_STRUCT_DECLARE(mk_authored_version, MK_AUTHORED_VERSION_TABLE)
+MK_SEQ_DECLARE(mk_authored_versions, mk_authored_version)
+
+#define MK_AUTHORED_QUERY_TABLE(F, S)                           \
+    F(S, mk_opt_blob, key) /* pc(key) */                        \
+    F(S, mk_blob, prefix)  /* of the key's text */              \
+    F(S, mk_u64, from)     /* the greatest id */                \
+    F(S, mk_u64, offset)   /* in the value of version `from` */ \
+    F(S, mk_u8, limit)
+MK_STRUCT_DECLARE(mk_authored_query, MK_AUTHORED_QUERY_TABLE)
+
+/** Newest first. Keys and values are texts without their length prefix. A value that is longer than
+ * a page continues on the next. */
+#define MK_AUTHORED_PAGE_TABLE(F, S)                                \
+    F(S, mk_authored_versions, versions)                            \
+    F(S, mk_u64, from) /* of the next query; 0: there is no more */ \
+    F(S, mk_u64, offset)
+MK_STRUCT_DECLARE(mk_authored_page, MK_AUTHORED_PAGE_TABLE)
+
+/** Gives that revision to a new mk_collections_machine_new() whose only surface is a map. */
+void mk_collections_keep_authors(struct mk_machine *m);
+
+#endif

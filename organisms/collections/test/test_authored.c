@@ -1,0 +1,230 @@
+/* test_authored.c - authors, earlier versions and quotas of a society's notes. */
+#include "unit.h"
+
+#include "base/protocol.h"
+#include "collections/authored.h"
+#include "collections/request.h"
+#include "state/state.h"
+#include "twins.h"
+
+#include <mosaik/transaction.h>
+#include <mosaik/values.h>
+
+#define FILE_OF(name)                                                          \
+    "schema_version = 1\nkind = \"organism\"\nname = \"" name "\"\n"           \
+    "acl = [{ require = \"issuer\", root = \"11111111111111111111111111111111" \
+    "11111111111111111111111111111111\" }, { require = \"readers\" }]\n"       \
+    "[content]\ntype = \"collections\"\n"                                      \
+    "[[surface]]\nkind = \"map\"\nname = \"notes\"\nlayout = \"str>str\"\n"
+
+extern const struct coa_service collections_service;
+static const struct mk_surface_spec spec = {MK_SURFACE_MAP, "notes", &mk_text_type, &mk_text_type};
+static struct mk_arena arena;
+
+static struct mk_bytes test_text(const char *s)
+{
+    const struct mk_str text = mk_str_of(s);
+
+    return mk_encode_in(&arena, &mk_text_type, &text);
+}
+
+static struct mk_bytes test_keep(struct mk_buf *b)
+{
+    const struct mk_bytes kept = mk_arena_bytes(&arena, mk_buf_bytes(b));
+
+    mk_buf_done(b);
+    return kept;
+}
+
+/* A NULL value clears the map. */
+static int test_write(struct twins *t, unsigned who, const char *value, uint64_t lease)
+{
+    struct mk_txn *txn = mk_txn_new();
+    struct mk_buf command = {0};
+
+    if (value != NULL)
+        mk_txn_put(txn, MK_TXN_THEN, &spec, test_text("plan"), test_text(value), lease);
+    else
+        mk_txn_write(txn, MK_TXN_THEN, &spec, &(struct mk_op){.tag = mk_op_Clear}, 0);
+    assert_int_equal(mk_txn_command_put(&command, txn, NULL), 0);
+    mk_txn_free(txn);
+    return twins_execute(t, &t->members[who], test_keep(&command));
+}
+
+static int test_request(struct twins *t, unsigned who, struct mk_request r)
+{
+    struct mk_buf command = {0};
+
+    mk_request_put(&command, &r);
+    return twins_execute(t, &t->members[who], test_keep(&command));
+}
+
+static struct mk_authored_versions test_history(struct twins *t)
+{
+    const struct mk_authored_query q = {.from = UINT64_MAX, .limit = 10};
+    struct mk_authored_page page;
+    struct mk_buf answer = {0};
+
+    assert_int_equal(twins_query(t, mk_encode_in(&arena, &mk_authored_query_type, &q), &answer), 0);
+    assert_int_equal(mk_decode(&page, &mk_authored_page_type, test_keep(&answer), &arena, NULL), 0);
+    return page.versions;
+}
+
+static void test_older_notes_are_protected(void **state)
+{
+    struct twins *t = twins_open_unrevised(&collections_service, FILE_OF("team.memory"));
+    struct mk_authored_versions h;
+
+    (void)state;
+    while (mk_state_level(t->plain) < MK_PROTOCOL_TRANSACTIONS)
+        twins_apply(
+            t, &(struct mk_logged){mk_logged_Level, .u.level = {mk_state_level(t->plain) + 1}});
+    assert_int_equal(test_write(t, 0, "old", 0), 0);
+    assert_int_equal(test_write(t, 1, NULL, 0), 0);
+    assert_int_equal(test_write(t, 0, "old", 0), 0);
+    twins_revise(t);
+    assert_int_equal(test_write(t, 1, NULL, 0), MK_EREFUSED);
+    assert_int_equal(test_write(t, 1, "new", 0), 0);
+    twins_advance(t, 2 * MK_AUTHORED_KEEP_MS); /* the committee had been idle */
+    twins_advance(t, MK_AUTHORED_KEEP_MS - 1);
+    h = test_history(t);
+    assert_int_equal(h.n, 2);
+    assert_true(mk_peer_eq(&h.v[0].author.v, &t->members[1].peer) && !h.v[1].author.some);
+    assert_true(mk_str_is(mk_bytes_str(h.v[1].value), "old"));
+    twins_advance(t, 1);
+    assert_int_equal(test_history(t).n, 1);
+    assert_int_equal(test_write(t, 1, NULL, 0), 0);
+    assert_true(twins_close(t));
+}
+
+static void test_other_collections_keep_their_rules(void **state)
+{
+    struct twins *t = twins_open(&collections_service, FILE_OF("team.cache"));
+
+    (void)state;
+    assert_int_equal(test_write(t, 0, "x", 0), 0);
+    assert_int_equal(test_write(t, 1, NULL, 0), 0);
+    assert_true(twins_close(t));
+}
+
+static void test_a_lease_destroys_nothing(void **state)
+{
+    (void)state;
+    for (int revoked = 0; revoked < 2; revoked++) {
+        struct twins *t = twins_open(&collections_service, FILE_OF("team.memory"));
+        struct mk_authored_versions h;
+        struct mk_lease_answer lease;
+
+        assert_int_equal(test_write(t, 0, "kept", 0), 0);
+        assert_int_equal(
+            test_request(t, 1, (struct mk_request){mk_request_Grant, .u.grant = {1000}}), 0);
+        assert_int_equal(mk_decode(&lease, &mk_lease_answer_type, t->outcome.answer, &arena, NULL),
+                         0);
+        assert_int_equal(test_write(t, 1, "kept", lease.v[0].info.id), 0);
+        if (revoked)
+            test_request(t, 1,
+                         (struct mk_request){mk_request_Revoke, .u.revoke = {lease.v[0].info.id}});
+        for (int i = 0; i < 10; i++)
+            twins_advance(t, 1000);
+        h = test_history(t);
+        assert_true(h.n == 1 && h.v[0].deleted && h.v[0].ended_by.some == revoked);
+        assert_true(mk_str_is(mk_bytes_str(h.v[0].value), "kept"));
+        assert_true(twins_close(t));
+    }
+}
+
+/* --- the quotas, without a machine, whose twin would copy megabytes after each write ---------- */
+
+struct store {
+    struct mk_authored versions;
+    struct mk_surface surface;
+    uint64_t writes;
+};
+
+/* 0 bytes delete the key. */
+static bool test_put(struct store *s, uint8_t who, uint16_t key, size_t bytes)
+{
+    static uint64_t value[MK_VALUE_MAX / sizeof(uint64_t)];
+    const struct mk_peer writer = {{who}};
+    struct mk_trie before = {0};
+    struct mk_fault fault;
+    struct mk_stage st = {&s->surface, &fault};
+    bool admitted;
+
+    value[0] = ++s->writes;
+    mk_trie_fork(&before, &s->surface.map);
+    if (bytes > 0)
+        mk_trie_set(&s->surface.map, MK_BYTES(&key, sizeof key), MK_BYTES(value, bytes));
+    else
+        mk_trie_remove(&s->surface.map, MK_BYTES(&key, sizeof key));
+    admitted = mk_authored_admit(&s->versions, &before, &st, &writer) == 0;
+    if (!admitted) {
+        mk_trie_done(&s->surface.map);
+        mk_trie_fork(&s->surface.map, &before);
+    }
+    mk_authored_record(&s->versions, &before, &s->surface.map, &writer);
+    mk_trie_done(&before);
+    return admitted;
+}
+
+static uint64_t test_sum(const struct mk_order *sums, uint8_t who)
+{
+    const struct mk_peer author = {{who}};
+    uint64_t sum = 0;
+
+    mk_order_find(sums, MK_BYTES(&author, sizeof author), &sum);
+    return sum;
+}
+
+static void test_nobody_displaces_anothers_versions(void **state)
+{
+    struct store s = {.surface.spec = &spec};
+    uint64_t kept[3] = {0};
+    unsigned refused = 0;
+
+    (void)state;
+    for (uint32_t seed = 0; seed < 2000; seed++) {
+        const struct mk_id dice = mk_hash(MK_BYTES(&seed, sizeof seed));
+        const uint8_t who = dice.b[0] % MK_COUNT(kept);
+
+        refused += !test_put(&s, who, dice.b[1], dice.b[2] < 30 ? 0 : (size_t)dice.b[2] * 500);
+        kept[who] = test_sum(&s.versions.all_bytes, who);
+        assert_true(kept[who] <= 2 * MK_AUTHORED_QUOTA);
+        assert_true(test_sum(&s.versions.current_bytes, who) <= MK_AUTHORED_QUOTA);
+        assert_int_equal(s.versions.bytes, kept[0] + kept[1] + kept[2]);
+        assert_int_equal(mk_order_count(&s.versions.current), s.surface.map.count);
+    }
+    assert_in_range(refused, 1, 1000);
+    mk_authored_done(&s.versions);
+    mk_trie_done(&s.surface.map);
+}
+
+static void test_many_keys_meet_the_total(void **state)
+{
+    struct store s = {.surface.spec = &spec};
+    uint16_t key = 0;
+
+    (void)state;
+    while (key < 2000 && test_put(&s, (uint8_t)key, key, MK_VALUE_MAX))
+        key++;
+    assert_true(test_put(&s, 0, 0, MK_VALUE_MAX)); /* an author can still edit */
+    assert_in_range(s.versions.bytes, MK_AUTHORED_TOTAL - 2 * MK_VALUE_MAX, MK_AUTHORED_TOTAL);
+    assert_true(test_put(&s, 0, 0, 0) && test_put(&s, 1, key, MK_VALUE_MAX));
+    mk_authored_done(&s.versions);
+    mk_trie_done(&s.surface.map);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_older_notes_are_protected),
+        cmocka_unit_test(test_other_collections_keep_their_rules),
+        cmocka_unit_test(test_a_lease_destroys_nothing),
+        cmocka_unit_test(test_nobody_displaces_anothers_versions),
+        cmocka_unit_test(test_many_keys_meet_the_total),
+    };
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+
+    mk_arena_done(&arena);
+    return failed;
+}

@@ -1,0 +1,44 @@
+/* authored.h - the versions of a map's entries (internal/authored.h).
+ *
+ * Changes are found by comparing the map with a fork from before the command, so every kind of
+ * write, transaction and lease is covered. A version counts against its author for as long as it
+ * is kept, and only that author's own writes remove it early. */
+#ifndef COLLECTIONS_AUTHORED_H
+#define COLLECTIONS_AUTHORED_H
+
+#include "collections/order.h"
+#include "collections/stage.h"
+
+#include <internal/authored.h>
+#include <mosaik/cap.h>
+
+/** All zero is empty. */
+struct mk_authored {
+    struct mk_order by_id;     /* all versions */
+    struct mk_order current;   /* by key; their values are only in the map */
+    struct mk_order by_end;    /* the earlier ones */
+    struct mk_order evictable; /* the same by author, first those that the author ended */
+    struct mk_order current_bytes, all_bytes; /* by author */
+    uint64_t bytes, last_id, time_ms;
+};
+
+void mk_authored_done(struct mk_authored *t);
+/** May the writer commit this stage? MK_EREFUSED with the rule in st->fault. */
+int mk_authored_admit(const struct mk_authored *t, const struct mk_trie *before,
+                      struct mk_stage *st, const struct mk_peer *writer);
+/** Records what differs. writer may be NULL. */
+void mk_authored_record(struct mk_authored *t, const struct mk_trie *before,
+                        const struct mk_trie *after, const struct mk_peer *writer);
+/** Dates new changes, and removes expired versions. */
+void mk_authored_advance(struct mk_authored *t, uint64_t time_ms);
+uint64_t mk_authored_waits_for(const struct mk_authored *t);
+struct mk_cap mk_authored_cap(const struct mk_authored *t);
+/** Appends pc(mk_authored_page). */
+void mk_authored_answer(const struct mk_authored *t, const struct mk_trie *map,
+                        const struct mk_authored_query *q, struct mk_buf *out);
+
+void mk_authored_snapshot(const struct mk_authored *t, struct mk_buf *out);
+/** t is empty. False: the snapshot is malformed. */
+bool mk_authored_restore(struct mk_authored *t, struct mk_reader *in);
+
+#endif
