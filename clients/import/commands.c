@@ -253,8 +253,8 @@ static const char *const import_help[] = {
     "--source: Identify the backlog by this name instead of by its content",
     HELP_REACH,
     NULL};
-static const char *const export_help[] = {"-o: Write to this file instead of standard output",
-                                          HELP_REACH, NULL};
+static const char *const export_help[] = {
+    "-o: Create or replace this file, instead of writing to standard output", HELP_REACH, NULL};
 
 static const struct coa_command commands[] = {
     {"agent import",

@@ -2,7 +2,8 @@
  *
  * An id is not enough, since every Task Master project has a task 1, and a path changes with each
  * checkout. So a backlog is recognized by its content: it is an earlier source if at least half of
- * the ids that both have still have the same title and creation time. */
+ * the ids that both have still have the same title and creation time. A time that is
+ * precise to the second is enough by itself, since titles get corrected. */
 #include "import/plan.h"
 #include "import/texts.h"
 #include "society/numbers.h"
@@ -44,9 +45,11 @@ static void match_vote(struct import_plan *p, json_t *votes, const struct import
             &p->board->tasks[json_integer_value(json_array_get(namesakes, i))];
         const char *source = web_get_text(t->origin, "source");
         const json_int_t sum = json_integer_value(json_object_get(votes, source));
+        const bool same =
+            match_differences(p, n, t) == 0 ||
+            (n->created_ms % COA_MINUTE_MS != 0 && n->created_ms == t->detail.source.v.created_ms);
 
-        json_object_set_new(votes, source,
-                            json_integer(sum + (match_differences(p, n, t) == 0 ? 1 : -1)));
+        json_object_set_new(votes, source, json_integer(sum + (same ? 1 : -1)));
     }
 }
 

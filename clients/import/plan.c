@@ -203,6 +203,10 @@ static struct board_fields plan_fields(struct mapping *m)
     if (status == BACKLOG_DEFERRED) {
         f.priority = BOARD_PRIORITY_MAX;
         plan_count(m, "deferred tasks and drafts, imported as open with priority 4");
+    } else if (strcasecmp(web_get_text(record, "status"), "blocked") == 0 &&
+               m->node->n_after == 0) {
+        f.priority = BOARD_PRIORITY_MAX;
+        plan_count(m, "blocked tasks that name no blocker, imported as open with priority 4");
     } else if (status == BACKLOG_STARTED) {
         plan_count(m, "tasks in progress or in review, imported as open");
     } else if (status == BACKLOG_UNKNOWN) {

@@ -329,6 +329,12 @@ def an_import_resumes_after_it_and_its_gateway_were_killed(team, _):
     assert_kept(records, exported(team, report))
 
 
+def a_corrected_title_is_the_same_task_and_a_blocked_one_is_reported(team, _):
+    record = issue('q-1', status='blocked', created_at='2026-03-04T05:06:07Z')
+    assert unmapped(imported(team, [record]), 'name no blocker') == 1
+    assert added(imported(team, [{**record, 'title': 'Corrected'}])) == (0, 0, 0)
+
+
 def main():
     with running_team() as team, running_team() as other:
         for society, name in (team, 'alice'), (team, 'bob'), (other, 'alice'):
@@ -340,6 +346,7 @@ def main():
         return play([a_backlog_becomes_work_and_comes_back_whole, the_export_has_what_happened_on_the_board,
                      a_later_import_adds_what_is_new_and_another_source_stays_apart,
                      dates_may_be_respelled_and_ids_used_again,
+                     a_corrected_title_is_the_same_task_and_a_blocked_one_is_reported,
                      a_project_folder_is_checked_before_anything_is_written, only_the_owner_can_allow_an_import,
                      consent_covers_only_the_batches_that_were_announced, long_texts_and_tangled_links_lose_nothing,
                      real_backlogs_survive_also_as_windows_saves_them,
