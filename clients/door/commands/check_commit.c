@@ -107,8 +107,8 @@ static const json_t *check_commit_find(const json_t *reservations, const char *p
 /* The reserved name is another member's text, and a model reads this. So only the path is shown. */
 static int check_commit_report(struct coa_tool *t, json_t *staged, const json_t *reservations)
 {
-    const char *path, *sibling = NULL;
     size_t conflicts = 0;
+    const char *path;
     json_t *value;
 
     json_object_foreach(staged, path, value)
@@ -119,17 +119,12 @@ static int check_commit_report(struct coa_tool *t, json_t *staged, const json_t 
 
         if (r == NULL || ++conflicts > SHOWN_MAX)
             continue;
-        sibling = web_has(r, "worker_label") ? label : sibling;
         web_put(&quoted, json_text(mk_str_of(path)));
         coa_tool_note(t, "%s is reserved by %s%s%s for %u more minutes", mk_buf_text(&quoted),
                       web_get_text(r, "by"), label[0] != '\0' ? "/" : "", label,
                       (unsigned)web_get_number(r, "minutes_left"));
         mk_buf_done(&quoted);
     }
-    if (sibling != NULL)
-        coa_tool_note(
-            t, "if that worker runs in this worktree, commit with " DOOR_WORKER_VARIABLE "='%s'",
-            sibling);
     if (conflicts == 0)
         return 0;
     return coa_tool_error(t, MK_EREFUSED,

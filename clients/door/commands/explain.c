@@ -2,8 +2,12 @@
 #include "door/commands/explain.h"
 
 #include "door/data/schema.h"
+#include "door/data/folder.h"
 #include "membership/membership.h"
+#include "spelling.h"
 
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define NAME_LETTERS "abcdefghijklmnopqrstuvwxyz_"
@@ -80,6 +84,8 @@ int door_explain(struct coa_tool *t, const char *home, const json_t *arguments, 
 
     if (!silent || !explain_outage(&text, t->loop, home, error))
         explain_put(&text, what, home);
+    if (web_is(error, "code", "refused") && strstr(what, "`untrusted`") != NULL && !t->json)
+        mk_buf_put_str(&text, " in the output above");
     if (silent) {
         err = MK_EUNREACHABLE;
         mk_buf_printf(&text, "; `coalition doctor %s` looks for the cause", home);
@@ -98,4 +104,68 @@ int door_explain(struct coa_tool *t, const char *home, const json_t *arguments, 
     }
     return coa_tool_error(t, err, "%s: %s", web_get_text(error, "code"),
                           mk_arena_keep(&t->arena, &text).p);
+}
+
+const char *door_suggest_tool(json_t *tools, const char *typed, struct mk_arena *a)
+{
+    static const struct {
+        const char *verb, *call;
+    } everyday[] = {
+        {"list", "tasks"},
+        {"ls", "tasks"},
+        {"show", "tasks --task TASK"},
+        {"search", "tasks --query TEXT"},
+        {"add", "post_task"},
+        {"create", "post_task"},
+        {"claim", "take_task"},
+        {"close", "finish_task"},
+        {"edit", "update_task"},
+        {"comment", "update_task TASK --note TEXT"},
+        {"accept", "review_task TASK accept"},
+        {"cancel", "review_task TASK cancel"},
+        {"reopen", "review_task TASK redo"},
+        {"reserve", "hold"},
+        {"send", "say"},
+    };
+    const struct mk_str verb = {typed, strcspn(typed, "_")};
+    const char *name, *best = NULL;
+    uint64_t least = strlen(typed) > 3 ? 3 : 2;
+    json_t *tool;
+
+    json_object_foreach(tools, name, tool)
+    {
+        const bool same_verb = mk_str_eq(verb, (struct mk_str){name, strcspn(name, "_")});
+        const uint64_t edits = same_verb ? 0 : coa_edit_distance(mk_str_of(typed), mk_str_of(name));
+
+        if (edits < least) {
+            least = edits;
+            best = name;
+        }
+    }
+    for (size_t i = 0; i < MK_COUNT(everyday); i++) {
+        if (mk_str_is(verb, everyday[i].verb))
+            best = everyday[i].call;
+    }
+    return best != NULL ? mk_arena_printf(a, " (did you mean `%s`?)", best) : "";
+}
+
+void door_warn_of_relative_names(struct coa_tool *t, const json_t *names)
+{
+    struct mk_arena *a = &t->arena;
+    const char *here = realpath(".", mk_arena_take(a, PATH_MAX));
+    int root = here != NULL ? (int)strlen(here) : 0;
+
+    while (root > 0 && !door_path_exists(mk_arena_printf(a, "%.*s/.git", root, here))) {
+        while (here[--root] != '/')
+            continue;
+    }
+    for (size_t i = 0; root > 0 && here[root] != '\0' && i < json_array_size(names); i++) {
+        const char *name = web_str(json_array_get(names, i)).p;
+
+        if (name[0] != '/' && !mk_str_starts(mk_str_of(name), here + root + 1) &&
+            !door_path_exists(
+                mk_arena_printf(a, "%.*s/%.*s", root, here, (int)strcspn(name, "/"), name)))
+            coa_tool_note(t, "names start at the worktree's root; for this folder, write %s/%s",
+                          here + root + 1, name);
+    }
 }

@@ -13,5 +13,9 @@
  * parties is left out. arguments are those of the call, and may be NULL. */
 int door_explain(struct coa_tool *t, const char *home, const json_t *arguments,
                  const json_t *error);
+/** " (did you mean ...?)" for a tool that does not exist, or ""; lent from a. */
+const char *door_suggest_tool(json_t *tools, const char *typed, struct mk_arena *a);
+/** Warns of names for `hold` that seem to be relative to a subfolder of the worktree. */
+void door_warn_of_relative_names(struct coa_tool *t, const json_t *names);
 
 #endif

@@ -255,7 +255,8 @@ static int invoke_word(struct invocation *v, const char *word, const char **io_l
         return web_has(v->tools, v->name)
                    ? 0
                    : coa_tool_error(v->tool, MK_EINVALID,
-                                    "no tool \"%s\"; `coalition agent do %s` lists them", word,
+                                    "no tool \"%s\"%s; `coalition agent do %s` lists them", word,
+                                    door_suggest_tool(v->tools, v->name, &v->tool->arena),
                                     v->options.home);
     }
     if (*io_list != NULL)
@@ -267,10 +268,12 @@ static int invoke_word(struct invocation *v, const char *word, const char **io_l
         if (!web_has(v->arguments, name))
             return invoke_option(v, name, word, io_list);
     }
-    return coa_tool_error(v->tool, MK_EINVALID,
-                          "%s: one argument too many; put a text with spaces in quotes, or see "
-                          "`coalition agent do %s %s --help`",
-                          word, v->options.home, v->name);
+    return coa_tool_error(
+        v->tool, MK_EINVALID,
+        "%s: one argument too many; %s, or see `coalition agent do %s %s --help`", word,
+        strcmp(v->name, "tasks") == 0 ? "use --query TEXT to search or --task ID for one task"
+                                      : "put a text with spaces in quotes",
+        v->options.home, v->name);
 }
 
 /* A switch needs no value, but may have one. */
@@ -349,6 +352,8 @@ static int invoke_report(const struct invocation *v, json_t *value)
         invoke_print_tasks(t, value);
     else if (error == NULL || t->json || web_has(error, "untrusted") || web_has(error, "once"))
         door_outline(t, value);
+    if (error == NULL && strcmp(v->name, "hold") == 0)
+        door_warn_of_relative_names(t, json_object_get(v->arguments, "names"));
     return error == NULL ? 0 : door_explain(t, v->options.home, v->arguments, error);
 }
 

@@ -11,6 +11,7 @@
 #include "web/http.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #define CARD_BYTES_MAX (256u << 10)
 
@@ -126,7 +127,9 @@ static int service_stop(struct coa_tool *t)
     if (t->json)
         web_print(t, json_pack("{s:b}", "stopped", rv == 0));
     else
-        coa_tool_print(t, rv == 0 ? "stopped" : "no door runs");
+        coa_tool_print(t, rv == 0                 ? "stopped"
+                          : isatty(STDOUT_FILENO) ? "no gateway is running"
+                                                  : "no door runs" /* scripts may match this */);
     return 0;
 }
 

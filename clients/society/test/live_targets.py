@@ -148,6 +148,13 @@ def mistakes(team):
     do = 'agent', 'do', 'alice', *WAIT
     says(team, 2, 'in quotes', *do, 'post_task', 'Write', 'the', 'parser')
     says(team, 1, '`coalition agent do alice tasks`', *do, 'finish_task', 't-12345678')
+    for typed, meant in ('taks', 'tasks'), ('take', 'take_task'), ('search', 'tasks --query TEXT'):
+        says(team, 2, f'did you mean `{meant}`', *do, typed)
+    says(team, 2, '--query', *do, 'tasks', 'login')
+    for folder in '.git', 'src':
+        (team.folder / 'repo' / folder).mkdir(parents=True)
+    held = run('agent', 'do', team.folder / 'alice', 'hold', 'a.c', 'src/b.c', *WAIT, cwd=team.folder / 'repo/src')
+    assert held.status == 0 and 'write src/a.c' in held.err and 'b.c' not in held.err, held
     says(team, 2, '"t-1234"', *do, 'finish_task', 't-1234')
     says(team, 2, 'tasks is not an agent directory', 'agent', 'do', 'tasks')
     says(team, 2, 'post_task is not an agent directory', 'agent', 'do', 'post_task', 'Text')

@@ -1,13 +1,12 @@
 /* suggest.c - see suggest.h. Each candidate gets a rank, and those of the best rank are shown. */
 #include "suggest.h"
 #include "arguments.h"
+#include "spelling.h"
 
 #include <mosaik/text.h>
 
-#include <ctype.h>
 #include <string.h>
 
-#define LENGTH_MAX 32u
 #define SHOWN_MAX 4u
 
 enum rank { RANK_SAME, RANK_ELSEWHERE, RANK_PREFIX, RANK_ONE_EDIT, RANK_TWO_EDITS, RANK_NONE };
@@ -18,31 +17,10 @@ struct best {
     unsigned n;
 };
 
-/** The edit distance, in which swapping two neighbours is one edit. */
-static uint64_t suggest_distance(struct mk_str a, struct mk_str b)
-{
-    uint64_t d[LENGTH_MAX + 1][LENGTH_MAX + 1] = {{0}};
-
-    if (a.n > LENGTH_MAX || b.n > LENGTH_MAX)
-        return UINT64_MAX;
-    for (size_t i = 0; i <= LENGTH_MAX; i++)
-        d[i][0] = d[0][i] = i;
-    for (size_t i = 1; i <= a.n; i++) {
-        for (size_t k = 1; k <= b.n; k++) {
-            const bool differs = tolower((unsigned char)a.p[i - 1]) != b.p[k - 1];
-
-            d[i][k] = mk_min(mk_min(d[i - 1][k], d[i][k - 1]) + 1, d[i - 1][k - 1] + differs);
-            if (i > 1 && k > 1 && a.p[i - 1] == b.p[k - 2] && a.p[i - 2] == b.p[k - 1])
-                d[i][k] = mk_min(d[i][k], d[i - 2][k - 2] + 1);
-        }
-    }
-    return d[a.n][b.n];
-}
-
 /* Short words get fewer edits, or they would resemble everything. */
 static enum rank suggest_rank(struct mk_str typed, const char *name)
 {
-    const uint64_t edits = suggest_distance(typed, mk_str_of(name));
+    const uint64_t edits = coa_edit_distance(typed, mk_str_of(name));
 
     if (edits == 0)
         return RANK_SAME;

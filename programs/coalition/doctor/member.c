@@ -47,8 +47,12 @@ static void member_report_gateway(struct doctor *d, const json_t *status)
                 number_of(status, "pid"));
     json_array_foreach(json_object_get(status, "troubles"), i, trouble)
     {
-        doctor_note(d, DOCTOR_PROCESS, DOCTOR_WARNING, "see @/door.log", "%s",
-                    json_is_string(trouble) ? json_string_value(trouble) : "");
+        const char *text = json_is_string(trouble) ? json_string_value(trouble) : "";
+
+        if (strstr(text, "went back to older data") != NULL)
+            doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM, "coalition agent resync @", "%s", text);
+        else
+            doctor_note(d, DOCTOR_PROCESS, DOCTOR_WARNING, "see @/door.log", "%s", text);
     }
     if (strcmp(text_at(status, "release"), MK_RELEASE) != 0)
         doctor_note(d, DOCTOR_VERSIONS, DOCTOR_WARNING, ADVICE_RESTART,

@@ -247,8 +247,8 @@ static int restore_check_place(struct restore *r)
         return complain(STATUS_CHECK, "%s: its store_key is not the backup's", r->node.path);
     if (backup_has_log(r->node.dir))
         return complain(STATUS_CHECK,
-                        "%s has a log, which may be newer than the backup; to give it up, stop the "
-                        "node and move `log` and `snap` out of that folder",
+                        "%s has a log, which may be newer than the backup; restore into a new "
+                        "directory, or stop the node and rename that folder",
                         r->node.dir);
     return 0;
 }
@@ -297,7 +297,9 @@ static void restore_report(struct restore *r)
 {
     json_t *logs = json_array();
 
-    if (!r->words.json)
+    if (!r->words.json && isatty(STDOUT_FILENO) && restore_is_society(r))
+        printf("restored %u files, kept %u\n", r->written, r->kept);
+    else if (!r->words.json)
         printf("restored %u files, kept %u; start %s without --found\n", r->written, r->kept,
                r->node.path);
     for (size_t i = 0; i < r->logs.n; i++) {

@@ -110,7 +110,7 @@ void door_tasks_send(const struct door_board *v, const struct mk_id *id,
 void door_tasks_refuse(const struct door_board *v, const struct board_card *card, const char *what)
 {
     static const char *const next[BOARD_STAGES] = {
-        "Nobody holds it. Take it with coalition_take_task first.",
+        "Nobody holds it. First call coalition_take_task with this `task`.",
         "It becomes ready when the tasks of its `waits_for` are done. Take another meanwhile.",
         "Another agent has it. Leave it; coalition_take_task without `task` finds a free one.",
         "Its result waits for a review. Go on with another task.",
