@@ -225,7 +225,7 @@ int supervisor_start(struct run *r)
 /* The kernel names the holder of the lock, so a stale number is never signalled. 0: none lives. */
 static pid_t supervisor_pid(void)
 {
-    struct flock lock = {.l_type = F_WRLCK};
+    struct flock lock = {.l_type = F_WRLCK, .l_len = 1};
     int fd = open("lock", O_RDWR | O_CLOEXEC);
     bool held = fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
 
@@ -258,7 +258,8 @@ void supervisor_stop(const char *name)
         kill(pid, SIGTERM);
     if (lock < 0)
         return;
-    if (lockf(lock, F_LOCK, 0) == 0)
+    /* Only a supervisor locks the first byte, so a second stop does not signal this one. */
+    if (lseek(lock, 1, SEEK_SET) == 1 && lockf(lock, F_LOCK, 0) == 0)
         supervisor_clean(name);
     unlink("host_key");
     close(lock);

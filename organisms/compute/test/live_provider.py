@@ -127,6 +127,7 @@ def meters(b):
     p = b.shell(f'cat /kept; echo; cat /proc/uptime; {loop} & {loop}; wait; cat /proc/uptime')
     kept, began, _, ended, _ = p.stdout.split()
     meter = json.loads(sh(f'{RUN} stop {b.grant}'))['meter']
+    sh(f'yes {b.grant} | head -12 | xargs -P4 -n1 {RUN} stop')  # concurrent stops must not signal each other
     busy, seconds = meter['cpu_ns'] / 1e9 - before, float(ended) - float(began)
     note(f'{busy:.2f} core-seconds in {seconds:.2f} s')
     assert kept == 'note' and 0 < busy < seconds * 0.525 + 0.2
