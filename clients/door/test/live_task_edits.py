@@ -132,6 +132,7 @@ def holder(_, ann, bob):
     assert [row['untrusted']['note'] for row in news(ann)] == ['Seen']
     assert bob.tool('finish_task', task=task, result='On 8008')['result_outdated'] and ann.tool('tasks', task=task)['result_outdated']
     ann.tool('review_task', task=task, verdict='redo', text='See the new text')
+    assert [(row['news'], row['untrusted']['note']) for row in news(bob)] == [('redo', 'See the new text')]
     taken = bob.tool('take_task', task=task)
     assert taken['untrusted'] == 'Port 8080' and [e['cause'] for e in taken['history']] == ['edited', 'note', 'note', 'result', 'redo']
     assert bob.tool('update_task', task=task, after=[blocker])['state'] == 'blocked'

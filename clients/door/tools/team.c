@@ -35,8 +35,15 @@ static void team_add_tasks(json_t *rows, const struct door_board *v)
 
         if (board_stage_at(card, v->copy.now_ms) == board_stage_Held) {
             json_t *row = team_at(rows, MK_HEX(&card->worker.v), json_object());
+            const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
+            json_t *task = door_task_name(card);
 
-            team_add(row, row, "tasks", door_task_name(card));
+            if (detail.worker.some && detail.worker.v.n > 0 &&
+                board_label_is_valid(detail.worker.v) &&
+                json_array_size(json_object_get(row, "tasks")) < EACH_MAX)
+                json_object_set_new(team_at(row, "worker_labels", json_object()), web_str(task).p,
+                                    json_text(detail.worker.v));
+            team_add(row, row, "tasks", task);
         }
     }
 }

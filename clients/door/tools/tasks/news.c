@@ -13,7 +13,7 @@ struct event {
     uint64_t seq, order;
     const char *kind;
     const struct board_card *card;
-    const struct board_record *record; /* of an edit or a note */
+    const struct board_record *record; /* of an edit, a note or a verdict */
 };
 
 struct news {
@@ -176,13 +176,33 @@ static const char *news_of_card(struct news *n, const struct board_card *card,
                                                                                           : kind;
 }
 
+/* The verdict that cancelled the task or sent it back, whose reason the worker needs; or NULL. */
+static const struct board_record *news_verdict(struct news *n, const struct event *e,
+                                               const struct board_detail *detail)
+{
+    if (e->kind == NULL || (strcmp(e->kind, "cancelled") != 0 && strcmp(e->kind, "redo") != 0))
+        return NULL;
+    for (uint32_t i = detail->records; i > 0; i--) {
+        const struct board_record *r = door_task_record(n->view, &e->card->id, i - 1);
+
+        n->behind |= r == NULL;
+        if (r == NULL || r->kind.tag == board_kind_Outcome)
+            return r;
+    }
+    return NULL;
+}
+
 static void news_gather(struct news *n, const struct board_card *card)
 {
     const struct board_detail detail = board_copy_detail(&n->view->copy, &card->id);
 
     /* Thousands of imported tasks would bury all other news. */
-    if (card->seq > n->after && !(detail.source.some && card->seq == card->posted))
-        news_add(n, &(struct event){card->seq, card->posted, news_of_card(n, card, &detail), card});
+    if (card->seq > n->after && !(detail.source.some && card->seq == card->posted)) {
+        struct event e = {card->seq, card->posted, news_of_card(n, card, &detail), card};
+
+        e.record = news_verdict(n, &e, &detail);
+        news_add(n, &e);
+    }
     news_gather_records(n, card, &detail);
     if (card->seq <= n->view->seq)
         n->newest = mk_max(n->newest, card->seq);
@@ -222,7 +242,7 @@ static json_t *news_row(const struct door_board *v, const struct event *e)
         json_pack("{s:s,s:o*}", "news", e->kind, "from", r != NULL ? door_task_actor(v, r) : NULL);
 
     json_object_update_new(row, door_task_row(v, e->card));
-    if (r != NULL && r->kind.tag == board_kind_Note)
+    if (r != NULL && r->kind.tag != board_kind_Edited && r->text.n > 0)
         json_object_set_new(json_object_get(row, "untrusted"), "note",
                             door_task_excerpt(v, e->card, r->text, NOTE_SHOWN));
     if (r != NULL && r->kind.tag == board_kind_Edited) {

@@ -120,7 +120,9 @@ static void tasks_none_is_ready(struct door_board *v)
               withheld > 0
                   ? mk_arena_printf(&c->arena, ", %zu assigned or with open subtasks", withheld)
                   : "");
-    door_advise(c, "With wait_s this call waits for one.");
+    door_advise(c, web_get_number(c->arguments, "wait_s") > 0
+                       ? "None became ready in that time. Call again, or call coalition_wait."
+                       : "With wait_s this call waits for one.");
 }
 
 static bool tasks_choose(struct door_board *v, const struct board_card **ret)
