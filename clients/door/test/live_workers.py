@@ -109,6 +109,7 @@ def claims(team):
     team.one.tool('hold', names=['before.c'])
     winner, loser = race(team, 'take_task', task=first)
     loser.fails('stale', 'finish_task', task=first, result='Not mine')
+    assert winner.tool('overview')['team']['members'][0]['worker_labels'] == {first: 'one' if winner is team.one else 'two'}
     winner.tool('take_task', task=second)
     winner.tool('hold', names=['during.c'])
     winner.tool('finish_task', task=first, result='Done')
