@@ -201,6 +201,9 @@ json_t *door_task_row(const struct door_board *v, const struct board_card *card)
         web_set_number(row, "minutes_left",
                        (mk_sub_sat(card->until_ms, v->copy.now_ms) + COA_MINUTE_MS / 2) /
                            COA_MINUTE_MS);
+    /* Released clients need a number there, and the board writes "never" as a century. */
+    if (stage == board_stage_Submitted && card->until_ms > v->copy.now_ms + COA_DAY_MS * 365 * 50)
+        json_object_set_new(row, "no_deadline", json_true());
     if (worked && detail.worker.some && board_label_is_valid(detail.worker.v))
         json_object_set_new(row, "worker_label", show_if_any(v, detail.worker.v));
     show_put_fields(v, row, &detail);
