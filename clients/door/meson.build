@@ -1,6 +1,6 @@
 organisms_src += files('data/answer.c', 'data/arguments.c', 'data/catalog.c', 'data/folder.c', 'data/items.c',
   'data/legend.c', 'data/rules.c', 'data/schema.c', 'data/text.c')
-organisms_src += files('directory/cursors.c', 'directory/deeds.c', 'directory/home.c', 'directory/hosting.c',
+organisms_src += files('directory/autostart.c', 'directory/cursors.c', 'directory/deeds.c', 'directory/home.c', 'directory/hosting.c',
   'directory/journal.c', 'directory/mandate.c', 'directory/proxy.c', 'directory/purse.c')
 organisms_src += files('calls/acts.c', 'calls/call.c', 'calls/log.c', 'calls/member.c', 'calls/names.c',
   'calls/once.c', 'calls/rollback.c', 'calls/surfaces.c', 'calls/tickets.c')

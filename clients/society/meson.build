@@ -2,7 +2,7 @@ organisms_src += files('confirm.c', 'evict.c', 'found.c', 'invitation.c', 'invit
   'registrar.c', 'seats.c', 'service.c')
 organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'surplus.c')
 organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py')}
-organisms_src += files('../door/directory/autostart.c', 'start.c', 'supervisor.c', 'unit.c')
+organisms_src += files('start.c', 'supervisor.c', 'unit.c')
 organisms_heavy += {'society_start': files('test/live_start.py')}
 organisms_heavy += {'society_story': files('test/live_story.py')}
 organisms_heavy += {'society_removal': files('test/live_removal.py')}
