@@ -305,7 +305,8 @@ int society_pending_add(const struct membership *m, const struct membership_comm
     const char *folder = mk_files_join(&a, m->folder, MK_STR(SOCIETY_PENDING));
     json_t *paths = records_list(folder);
     const char *last = json_string_value(json_array_get(paths, json_array_size(paths) - 1));
-    const unsigned long place = last != NULL ? strtoul(strrchr(last, '/') + 1, NULL, 10) + 1 : 0;
+    const char *name = last != NULL ? strrchr(last, '/') + 1 : "0";
+    const unsigned long place = strtoul(name, NULL, 10) + 1; /* tidy: ok, a prefix of our own */
     const int rv = membership_json_write(
         m->loop, mk_arena_printf(&a, "%s/%08lu-%.16s.json", folder, place, MK_HEX(&c->signature)),
         &membership_command_type, c, reterr);

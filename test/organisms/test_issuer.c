@@ -517,6 +517,44 @@ static void test_a_year(void **state)
     assert_true(10 * t.parties[0].signer->signed_list.n < MK_REVOCATIONS_BYTES_MAX);
 }
 
+static int grant_one(struct mk_registrar *r, struct mk_grant *ret, const struct mk_peer *applicant,
+                     struct mk_bytes application, struct mk_arena *arena, struct mk_fault *reterr)
+{
+    (void)r, (void)applicant, (void)application, (void)arena, (void)reterr;
+    *ret = (struct mk_grant){{{SERVED, true}}, 1, now_ms() / 1000, now_ms() / 1000 + LIFE_S};
+    return 0;
+}
+
+static void granted_cb(struct mk_application *x, int status, const struct mk_granted *granted,
+                       const struct mk_fault *fault)
+{
+    (void)x, (void)fault;
+    t.poll.result.done = status == 0 && granted->tickets.n == 1;
+}
+
+static void test_a_sole_signer_grants_and_revokes_by_its_registrar(void **state)
+{
+    const struct mk_issuer_options o = {.root = {{'s'}}, .policy = MK_ISSUER_POLICY_DEFAULT};
+    const struct mk_roster sole = {o.root, 1, .peers = {t.peers, 1}};
+    struct mk_network *host = t.parties[0].network, *ann = t.parties[ANN].network;
+    struct mk_registrar registrar = {grant_one};
+    struct mk_application x = {granted_cb};
+    struct mk_issuer_signer *signer;
+
+    (void)state;
+    mk_issuer_book_add(host->issuers, &o.root, &sole, NULL);
+    mk_issuer_book_add(ann->issuers, &o.root, &sole, NULL);
+    assert_int_equal(mk_issuer_signer_open(host, &signer, &o, NULL), 0);
+    assert_int_equal(mk_issuer_signer_delegate(signer, &registrar, NULL), 0);
+    assert_int_equal(mk_issuer_apply(ann, &x, &ROOT, MK_BYTES("", 0), 9000, NULL), MK_EINVALID);
+    assert_int_equal(mk_issuer_apply(ann, &x, &o.root, MK_BYTES("", 0), 9000, NULL), 0);
+    assert_true(world_run_until(t.w, mk_wait_done, &t.poll.result, 10000));
+    assert_int_equal(mk_issuer_signer_revoke(signer, &t.peers[ANN], 1, NULL), 0);
+    mk_signer_refresh_list(signer);
+    assert_int_equal(signer->list.jti.n, 1);
+    mk_issuer_signer_close(signer);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -536,6 +574,8 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_a_list_too_long_to_distribute_is_not_signed, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(test_a_sole_signer_grants_and_revokes_by_its_registrar,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_year, set_up, tear_down),
     };
 
