@@ -4,6 +4,7 @@
 #include "door/calls/log.h"
 #include "door/calls/member_list.h"
 #include "door/calls/tickets.h"
+#include "door/directory/autostart.h"
 #include "door/directory/proxy.h"
 #include "membership/membership.h"
 
@@ -60,6 +61,7 @@ int door_member_open(struct door *d, struct mk_fault *reterr)
         membership_done(&m); /* the door serves another coalition */
         return 0;
     }
+    autostart_resume(d->loop, &d->catalog.fingerprint);
     d->member = mk_alloc(sizeof *d->member);
     *d->member =
         (struct door_member){{m, d->net, ASK_MS, .asked = member_asked_cb, .key = &d->key}, d};
