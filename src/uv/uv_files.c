@@ -181,7 +181,8 @@ static bool files_put(int fd, struct mk_bytes content)
 /** head is terminated. own: only the formats that this project writes. */
 static bool files_looks_secret(const char *head, const struct stat *st, bool own)
 {
-    static const char *const tags[] = {"mosaik-ed25519-key-", "mosaik-share-", "lattice-seat-"};
+    static const char *const tags[] = {"mosaik-ed25519-key-", "mosaik-share-", "lattice-seat-",
+                                       "BEGIN-COALITION-INVITATION-"};
     struct mk_str line = mk_str_trim(mk_bytes_str(mk_without_bom(MK_BYTES(head, strlen(head)))));
 
     for (size_t i = 0; i < MK_COUNT(tags); i++) {
