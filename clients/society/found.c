@@ -5,6 +5,7 @@
 #include "place.h"
 #include "toml_out.h"
 
+#include <internal/reach.h>
 #include <mosaik/gitignore.h>
 
 #include <coalition/bind.h>
@@ -64,15 +65,60 @@ bool society_is_loopback(const char *address)
            strncmp(address, "localhost:", 10) == 0;
 }
 
+int society_relays(struct coa_tool *t, struct society_peers *ret)
+{
+    const unsigned n = coa_tool_count(t, "--via");
+    struct coa_contact contact;
+    struct mk_fault fault;
+
+    if (n > SOCIETY_RELAYS_MAX)
+        return coa_tool_misuse(t, "--via: give at most %u relays", SOCIETY_RELAYS_MAX);
+    for (unsigned i = 0; i < n; i++) {
+        const struct mk_str word = mk_str_of(coa_tool_word(t, "--via", i));
+
+        if (!mk_str_is(word, "none") && coa_contact_parse(&contact, word, &fault) != 0)
+            return coa_tool_misuse(t, "--via: %s; `coalition relay` prints it", fault.text);
+        society_peers_add(ret, word);
+    }
+    return 0;
+}
+
+const char *society_place_text(const struct society_place *p, const struct mk_peer *host,
+                               struct mk_arena *a)
+{
+    struct mk_buf out = {0};
+
+    if (mk_address_is_url(mk_str_of(p->at)))
+        mk_buf_printf(&out,
+                      "  address      %s (have your web server forward this WebSocket to %s)\n",
+                      p->at, p->listen);
+    else if (strcmp(p->at, MK_ADDRESS_RELAYED) != 0)
+        mk_buf_printf(&out, "  address      %s (open this TCP port; guests need none)\n", p->at);
+    for (size_t i = 0; i < p->via.n; i++)
+        mk_buf_printf(&out, "  relay        %s\n", p->via.v[i].address.p + MK_ID_HEX);
+    if (p->via.n > 0)
+        mk_buf_printf(&out,
+                      "The relay's owner allows this host with:\n  coalition relay --allow %s\n",
+                      MK_HEX(host));
+    return mk_arena_keep(a, &out).p;
+}
+
 int society_place(struct coa_tool *t, struct society_place *ret)
 {
     struct mk_fault fault;
     struct coa_place p;
+    struct society_peers via = {0};
+    const int status = society_relays(t, &via);
 
+    if (status != 0)
+        return status;
+    if (!coa_tool_has(t, "--at") && via.n == 0)
+        return coa_tool_misuse(t, "--at is missing: where do others reach this machine? Without an "
+                                  "open port, name a relay with --via");
     if (coa_place_parse(&p, coa_tool_word(t, "--at", 0), coa_tool_word(t, "--listen", 0), &t->arena,
                         &fault) != 0)
         return coa_tool_misuse(t, "%s", fault.text);
-    *ret = (struct society_place){p.at, p.listen};
+    *ret = (struct society_place){p.at, p.listen, via};
     return 0;
 }
 
@@ -103,6 +149,8 @@ int society_write_node_file(struct coa_tool *t, const struct membership *m,
     for (size_t i = 1; i < m->charter->files.n; i++)
         coa_toml_put(&w.text, "    { file = \"%s\" },\n", m->charter->files.v[i].name.p);
     coa_toml_put(&w.text, "]\n");
+    if (p->via.n > 0)
+        society_peers_put(&w.text, &p->via);
     coa_disk_save(&w, 0, "node.toml");
     return coa_tool_fail(t, w.error, &fault);
 }
@@ -122,15 +170,20 @@ static struct mk_str found_organism_name(const struct founding *f, const struct 
 
 static struct mk_str found_coalition(const struct founding *f)
 {
+    struct society_peers peers = {0};
     struct mk_buf out = {0};
 
     coa_toml_put(&out,
                  "# The society. Every member has a copy; the founder's node keeps `peers`.\n");
     coa_toml_head(&out, NULL, f->name, &f->operator_.peer);
+    society_peers_add(&peers, mk_str_of(f->contact));
+    for (size_t i = 0; i < f->place.via.n; i++)
+        society_peers_add(&peers, f->place.via.v[i].address);
+    society_peers_put(&out, &peers);
     coa_toml_put(&out,
-                 "peers = [\"%s\"]\n\n[ticket_issuer]\nname = \"%s.tickets\"\n"
+                 "\n[ticket_issuer]\nname = \"%s.tickets\"\n"
                  "acl = [{ require = \"peers\", peers = [\"%s\"] }]\ncommittee = [\"%s\"]\n",
-                 f->contact, f->name.p, MK_HEX(&f->node.peer), f->contact);
+                 f->name.p, MK_HEX(&f->node.peer), f->contact);
     for (const struct role *r = roles; r < roles + MK_COUNT(roles); r++) {
         const struct mk_id id =
             coa_organism_stable_id(&(struct coa_organism_config){found_organism_name(f, r)});
@@ -221,9 +274,10 @@ static void found_print(struct coa_tool *t, const struct membership *m, const st
     }
     coa_tool_print(t,
                    "Made the society %s in %s. Only those whom you invite can read or write.\n"
-                   "  fingerprint  %s\n  address      %s (open this TCP port; guests need none)\n\n"
+                   "  fingerprint  %s\n%s\n"
                    "Next, and leave it running:\n  coalition society run %s",
-                   f->name.p, m->folder, MK_HEX(fingerprint), f->place.at,
+                   f->name.p, m->folder, MK_HEX(fingerprint),
+                   society_place_text(&f->place, &f->node.peer, &t->arena),
                    society_quote(&t->arena, m->folder));
 }
 

@@ -4,6 +4,7 @@
 #define SOCIETY_INTERNAL_H
 
 #include "change.h"
+#include "contacts.h"
 #include "door/data/folder.h"
 #include "duty.h"
 #include "hosts.h"
@@ -54,13 +55,19 @@ int society_timeout(struct coa_tool *t, uint32_t *ret_ms);
 extern const char society_mandate[];
 
 struct society_place {
-    const char *at, *listen; /* "host:port" */
+    const char *at, *listen; /* see place.h */
+    struct society_peers via;
 };
 /** Of "host:port". */
 bool society_is_loopback(const char *address);
 /** Does a node hold the lock of that directory now? */
 bool society_is_running(struct coa_tool *t, const char *dir);
-/** Of --at and --listen. */
+/** Adds the relays of --via. */
+int society_relays(struct coa_tool *t, struct society_peers *ret);
+/** Lines that say how the host is reached, and what its owner must do for that; lent from a. */
+const char *society_place_text(const struct society_place *p, const struct mk_peer *host,
+                               struct mk_arena *a);
+/** Of --at, --listen and --via. */
 int society_place(struct coa_tool *t, struct society_place *ret);
 /** The contact at which the machine itself reaches a node; lent from a. */
 struct mk_str society_nearby(const struct mk_peer *peer, const char *listen, struct mk_arena *a);
@@ -126,6 +133,7 @@ struct society_node {
     struct mk_id told;           /* the hash of the last proposals that the owner was told of */
 
     struct society_view view;
+    struct society_announcer announcer;
     struct mk_registrar registrar;
     struct mk_issuer_signer *applications; /* takes them where the node is no signer */
 

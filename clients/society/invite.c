@@ -3,6 +3,7 @@
 #include "internal.h"
 #include "lookup.h"
 
+#include <internal/reach.h>
 #include <string.h>
 
 #define DAYS 30u
@@ -301,9 +302,13 @@ static void invite_print(struct coa_tool *t, const struct society_invitation *x,
     if (!coa_tool_has(t, "--long"))
         coa_tool_print(t, "If %s still runs release 0.3.0, invite again with --long.", x->name.p);
     at = strchr(m->charter->founder.address.p, '@') + 1;
-    coa_tool_print(t, "%s dials %s, %s.", x->name.p, at,
-                   society_is_loopback(at) ? "which works only on this machine or through a tunnel"
-                                           : "so that address must lead here, with the port open");
+    if (strcmp(at, MK_ADDRESS_RELAYED) == 0)
+        coa_tool_print(t, "%s connects through the relay, which must allow this host.", x->name.p);
+    else
+        coa_tool_print(t, "%s dials %s, %s.", x->name.p, at,
+                       society_is_loopback(at)
+                           ? "which works only on this machine or through a tunnel"
+                           : "so that address must lead here, with the port open");
     if (x->host)
         coa_tool_print(t,
                        membership_charter_tolerates_liars(m->charter)

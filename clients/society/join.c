@@ -219,6 +219,7 @@ static int join_check_folder(struct joining *j)
              membership_charter_read(&present, t->loop, j->m.folder, NULL) == 0)
         fits = mk_id_eq(&present->ids.coalition_id, &j->m.charter->ids.coalition_id);
     if (fits && present != NULL) { /* it may know more hosts, and a higher trust */
+        society_learn_contacts(&present, j->m.charter->coalition.peers, NULL);
         membership_charter_free(j->m.charter);
         j->m.charter = present;
         if (membership_json_read(t->loop, &j->m.issuer, &membership_issuer_type,
@@ -587,9 +588,10 @@ int society_host(struct coa_tool *t)
         web_print(t, join_facts(&j, "dir"));
     else if (status == 0)
         coa_tool_print(t,
-                       "Made %s. Open the TCP port of %s.\n\nNext, and leave it running:\n"
+                       "Made %s.\n%s\nNext, and leave it running:\n"
                        "  coalition society run %s",
-                       j.m.folder, j.place.at, society_quote(&t->arena, j.m.folder));
+                       j.m.folder, society_place_text(&j.place, &j.key.peer, &t->arena),
+                       society_quote(&t->arena, j.m.folder));
     return join_done(&j, status);
 }
 

@@ -55,6 +55,7 @@ static void node_timer_cb(struct mk_timer *t)
     node_trouble(s, OF_RECORDS, society_view_tick(s, &fault) != 0 ? fault.text : NULL);
     s->renewer.writes_files = s->o.signer != NULL || s->view.by_quorum;
     membership_renewer_poll(&s->renewer, 0);
+    society_announce(s);
     s->due = true;
     mk_timer_start(s->o.loop, t, mk_now(s->o.loop) + MK_S);
 }
@@ -170,6 +171,7 @@ void society_node_close(struct society_node *s)
     if (s == NULL)
         return;
     mk_timer_stop(&s->timer);
+    society_announcer_done(&s->announcer);
     membership_renewer_done(&s->renewer);
     society_view_close(s);
     if (s->applications != NULL)

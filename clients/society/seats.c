@@ -2,25 +2,47 @@
  *
  * Members take only files on which a quorum agrees, so the text depends on nothing local. */
 #include "internal.h"
-#include "toml_out.h"
 
-/* A copy of a file whose keys before its first table lack those that begin with `drop`, and end
- * with `lines` instead. */
-static struct mk_str seats_edit(struct mk_str text, const char *drop, struct mk_buf *lines,
-                                struct mk_arena *a)
+/* A host speaks for itself and its relays, but not for another host. A founder that has never moved
+ * keeps the address of the files, which older releases had owners edit by hand. */
+static void seats_add_host(struct society_peers *io, const struct society_node *s,
+                           const struct membership_host *h, struct mk_arena *a)
 {
-    struct mk_buf out = {0};
+    const struct membership_addresses *routes =
+        &membership_list_of(&s->view.list, &h->peer)->routes;
+    const struct coa_contact *founder = &s->renewer.m.charter->founder;
+    struct coa_contact c;
 
-    for (struct mk_str rest = text; rest.p != NULL && rest.n > 0 && rest.p[0] != '[';) {
-        const struct mk_str line = mk_str_cut(&rest, '\n');
-
-        if (line.n > 0 && !mk_str_starts(line, drop))
-            mk_buf_printf(&out, "%.*s\n", SOCIETY_STR(line));
-        text = rest;
+    if (routes->n == 0 && mk_peer_eq(&h->peer, &founder->peer))
+        society_peers_add(io, founder->address);
+    else
+        society_peers_add(io, mk_str_of(mk_arena_printf(a, "%s@%.*s", MK_HEX(&h->peer),
+                                                        SOCIETY_STR(h->address))));
+    for (size_t i = 0; i < routes->n; i++) {
+        if (coa_contact_parse(&c, routes->v[i], NULL) == 0 &&
+            (mk_peer_eq(&c.peer, &h->peer) || membership_list_of(&s->view.list, &c.peer) == NULL))
+            society_peers_add(io, c.address);
     }
-    mk_buf_printf(&out, "%s\n%.*s", mk_buf_text(lines), (int)text.n, text.p != NULL ? text.p : "");
-    mk_buf_done(lines);
-    return mk_arena_keep(a, &out);
+}
+
+static struct membership_file *seats_with_contacts(const struct society_node *s, struct mk_arena *a)
+{
+    const struct membership_hosts hosts = membership_list_hosts(&s->view.list, a);
+    const struct membership_record *founder = membership_list_founder(&s->view.list);
+    const struct membership_charter *c = s->renewer.m.charter;
+    struct society_peers peers = {0}, first = {0};
+    struct membership_file *files;
+
+    for (size_t i = 0; i < hosts.n; i++)
+        seats_add_host(&peers, s, &hosts.v[i], a);
+    files = society_files_with(c, &peers, a);
+    /* A host may have slept through both the founder's move and its removal. */
+    if (founder != NULL && founder->routes.n > 0)
+        society_peers_add(&first, mk_str_of(mk_arena_printf(a, "%s@%.*s", MK_HEX(&c->founder.peer),
+                                                            SOCIETY_STR(founder->address))));
+    if (first.n > 0)
+        society_files_set_founder(files, c->files.n, first.v->address, a);
+    return files;
 }
 
 /* Members learn the hosts and the trust from these files, with their next renewal. */
@@ -28,29 +50,17 @@ static int seats_note_files(struct society_node *s, const struct mk_hosted *v, s
                             struct mk_fault *reterr)
 {
     struct membership *m = &s->renewer.m;
-    const struct membership_hosts hosts = membership_list_hosts(&s->view.list, a);
-    struct membership_file *files =
-        mk_arena_copy(a, m->charter->files.v, m->charter->files.n * sizeof *files);
+    struct membership_file *files = seats_with_contacts(s, a);
     const bool tolerated = membership_charter_tolerates_liars(m->charter);
     struct membership_charter *next = NULL;
     struct mk_buf lines = {0};
     int rv;
 
-    mk_buf_put_str(&lines, "peers = [");
-    for (const struct membership_host *h = hosts.v; h < hosts.v + hosts.n; h++) {
-        mk_buf_put_str(&lines, h > hosts.v ? ", " : "");
-        if (mk_peer_eq(&h->peer, &m->charter->founder.peer))
-            coa_toml_put(&lines, "\"%s\"", m->charter->founder.address.p);
-        else
-            coa_toml_put(&lines, "\"%s@%s\"", MK_HEX(&h->peer), mk_arena_str(a, h->address).p);
-    }
-    mk_buf_put_str(&lines, "]\n");
-    files->text = seats_edit(files->text, "peers", &lines, a);
     for (size_t i = 0; i < m->charter->n_organisms; i++) {
         if (v[i].trust.rule <= m->charter->organisms[i].notes.trust.rule)
             continue;
         mk_trust_put_toml(&lines, &v[i].trust);
-        files[1 + i].text = seats_edit(files[1 + i].text, "trust", &lines, a);
+        files[1 + i].text = society_edit(files[1 + i].text, "trust", &lines, a);
     }
     rv = membership_charter_parse(&next, &(struct membership_files){files, m->charter->files.n},
                                   reterr);
@@ -70,16 +80,19 @@ int society_seats_work(struct society_node *s, struct mk_fault *reterr)
     const struct membership_charter *c = s->renewer.m.charter;
     struct mk_hosted v[MK_TICKETS_MAX];
     struct mk_arena a = {0};
-    size_t hosts = 0;
+    bool changed = false; /* since `society new` wrote the files */
     int rv;
 
-    for (size_t i = 0; i < s->view.list.n; i++)
-        hosts += s->view.list.v[i].host;
+    for (size_t i = 0; i < s->view.list.n; i++) {
+        const struct membership_record *x = &s->view.list.v[i];
+
+        changed |= x->host && (!x->founder || x->routes.n > 0);
+    }
     for (size_t i = 0; i < c->n_organisms; i++) {
         if (!mk_hosted_state(s->o.node, &v[i], &c->deployments[i]))
             return 0;
     }
-    if (hosts < 2 || (s->o.signer == NULL && !s->view.by_quorum))
+    if (!changed || s->announcer.behind || (s->o.signer == NULL && !s->view.by_quorum))
         return 0;
     rv = seats_note_files(s, v, &a, reterr);
     mk_arena_done(&a);

@@ -84,11 +84,14 @@ const char *society_program(struct mk_arena *a)
     return path != NULL ? path : "coalition";
 }
 
-#define HELP_AT                                                                                    \
-    "--at: The name or address at which agents reach this machine, as HOST or HOST:PORT (default " \
-    "port: 7700)"
-#define HELP_LISTEN \
-    "--listen: The address to listen on (default: all addresses, at the port of --at)"
+#define HELP_AT                                                                        \
+    "--at: Where agents reach this machine: HOST, HOST:PORT (default port: 7700), or " \
+    "wss://HOST/PATH behind an HTTPS proxy"
+#define HELP_LISTEN                                                                              \
+    "--listen: The address to listen on (default: all addresses, at the port of --at; behind a " \
+    "proxy or a relay, 127.0.0.1:7700)"
+#define HELP_VIA \
+    "--via: A relay through which agents reach this machine, as `coalition relay` prints it"
 #define HELP_EXPIRES "--expires: How long the invitation can be used (default: 7d)"
 #define HELP_LONG "--long: Write the long form, for a recipient who runs release 0.3.0"
 #define HELP_OUT "-o: The invitation's file (default: NAME.invite)"
@@ -99,7 +102,7 @@ const char *society_program(struct mk_arena *a)
         HELP_TIMEOUT
 #define HELP_TIMEOUT "--timeout: How long to wait for the founder's host (default: 10s)"
 
-static const char *const new_help[] = {HELP_AT, HELP_LISTEN,
+static const char *const new_help[] = {HELP_AT, HELP_VIA, HELP_LISTEN,
                                        "-o: The new directory (default: NAME)", NULL};
 static const char *const start_help[] = {
     "--timeout: How long to wait until the host is ready (default: 30s)",
@@ -125,7 +128,8 @@ static const char *const invite_help[] = {
 static const char *const add_host_help[] = {"--name: The new host's name", HELP_EXPIRES, HELP_OUT,
                                             HELP_LONG, NULL};
 static const char *const host_help[] = {
-    HELP_AT, HELP_LISTEN, "-o: The new directory (default: the society's name)", HELP_ACCEPT, NULL};
+    HELP_AT,     HELP_VIA, HELP_LISTEN, "-o: The new directory (default: the society's name)",
+    HELP_ACCEPT, NULL};
 static const char *const remove_help[] = {"--reason: The reason, which the removed agent sees",
                                           "--host: Remove the host of that name, not the agent",
                                           HELP_TIMEOUT, NULL};
@@ -143,10 +147,17 @@ static const char *const join_help[] = {
 static const char *const archive_help[] = {
     "--task: Show that task with its text, history and result",
     "--artifacts: List the attachments, with their paths", "--mail: Show the messages", NULL};
+static const char *const address_help[] = {
+    HELP_AT,
+    HELP_VIA,
+    "--listen: The address to listen on (default: the port of a new --at HOST, else unchanged)",
+    "--follow: Add the address in a host's signed line to DIR, which may be an agent directory",
+    HELP_TIMEOUT,
+    NULL};
 static const char *const leave_help[] = {HELP_TIMEOUT, NULL};
 
 static const struct coa_command commands[] = {
-    {"society new", "NAME --at HOST [--listen ADDR] [-o DIR]",
+    {"society new", "NAME [--at HOST] [--via RELAY...] [--listen ADDR] [-o DIR]",
      "Create a society, with this machine as its first host.", "society, fingerprint, dir",
      society_new, new_help, true},
     {"society run", "DIR", "Run a society's host until Ctrl-C or SIGTERM.", NULL, society_run, NULL,
@@ -175,11 +186,18 @@ static const struct coa_command commands[] = {
      "DIR is your host's directory. A majority of the voting hosts decides.",
      "name, decided", society_admin, admin_help, true},
     {"society host",
-     "INVITATION --at HOST [--listen ADDR] [-o DIR] [--yes] [--expect HEX] [--timeout S]",
+     "INVITATION [--at HOST] [--via RELAY...] [--listen ADDR] [-o DIR] [--yes] [--expect HEX] "
+     "[--timeout S]",
      "Accept an invitation to host a society.\n"
      "INVITATION is a file from `society add-host`. Afterwards, start the host with `coalition "
      "society run DIR`.",
      "society, fingerprint, name, dir", society_host, host_help, true},
+    {"society address",
+     "DIR [--at HOST] [--via RELAY...] [--listen ADDR] [--follow LINE] [--timeout S]",
+     "Show or change where a host is reached.\n"
+     "Members follow by themselves. For those who reach no host, this prints a signed line. `--via "
+     "none` removes the relays, and `--at none` leaves only them.",
+     "peer, at, listen, via, line", society_address, address_help, true},
     {"society archive", "DIR [--task ID | --artifacts | --mail]",
      "List the old tasks in a host's archive.",
      "task, state, by, worker, text, result, history, card", society_archive_show, archive_help,

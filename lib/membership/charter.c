@@ -183,10 +183,10 @@ bool membership_charter_tolerates_liars(const struct membership_charter *c)
 int membership_charter_introduce(const struct membership_charter *c, struct mk_network *n,
                                  struct mk_str nearby, struct mk_fault *reterr)
 {
-    mk_network_hint(n, nearby.n > 0 ? nearby : c->founder.address, NULL);
-    for (size_t i = 0; i < c->coalition.peers.n; i++) {
-        if (!mk_peer_eq(&c->coalition.peers.v[i].peer, &c->founder.peer))
-            mk_network_hint(n, c->coalition.peers.v[i].address, NULL);
-    }
+    if (nearby.n > 0)
+        mk_network_hint(n, nearby, NULL);
+    for (size_t i = 0; i < c->coalition.peers.n; i++)
+        mk_network_hint(n, c->coalition.peers.v[i].address, NULL);
+    mk_network_hint(n, c->founder.address, NULL);
     return coa_know_issuers(&c->coalition, &c->ids, mk_network_issuers(n), reterr);
 }

@@ -39,8 +39,8 @@ bool membership_charter_follows(const struct membership_charter *next,
                                 const struct membership_charter *c);
 /** Do all its committees have trust = "majority"? */
 bool membership_charter_tolerates_liars(const struct membership_charter *c);
-/** Tells a network of the issuer and the hosts. nearby, unless it is empty, is the contact to use
- * for the founder. */
+/** Tells a network of the issuer and the hosts. nearby, unless it is empty, is a further contact.
+ */
 int membership_charter_introduce(const struct membership_charter *c, struct mk_network *n,
                                  struct mk_str nearby, struct mk_fault *reterr);
 

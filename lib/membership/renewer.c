@@ -76,14 +76,29 @@ static void renewer_extend(struct membership_renewer *r, uint64_t now_ms)
     membership_query_start(&r->extension, m, r->net, &q, ASK_MS);
 }
 
+/* `society address --follow` adds contacts beside a gateway that reaches no host. */
+static void renewer_notice_contacts(struct membership_renewer *r)
+{
+    struct membership_charter *edited = NULL;
+    struct mk_arena a = {0};
+    const char *path = mk_files_join(&a, r->m.folder, MK_STR(MEMBERSHIP_COALITION));
+    struct mk_bytes text;
+
+    if (coa_disk_read(r->m.loop, &text, path, COA_FILE_MAX, &a, NULL) == 0 &&
+        !mk_str_eq(mk_bytes_str(text), r->m.charter->files.v->text) &&
+        membership_charter_read(&edited, r->m.loop, r->m.folder, NULL) == 0)
+        membership_charter_introduce(edited, r->net, r->m.state.nearby, NULL);
+    membership_charter_free(edited);
+    mk_arena_done(&a);
+}
+
 void membership_renewer_poll(struct membership_renewer *r, uint64_t since_ms)
 {
     const uint64_t now_ms = mk_wall_ms(r->m.loop);
     struct membership_request request = {membership_request_Renew};
 
-    if (r->m.state.nearby.n > 0) /* a bond puts the address of its file in its place */
-        mk_network_hint(r->net, r->m.state.nearby, NULL);
     renewer_extend(r, now_ms);
+    renewer_notice_contacts(r);
     /* A clock that was put back makes the difference wrap, so it asks. */
     if (r->call.pending || (r->begun_ms >= since_ms && now_ms - r->begun_ms < renewer_pause_ms(r)))
         return;

@@ -82,7 +82,7 @@ def examples(folder):
     for example in {example for page in [TOP, *PAGES] for example in page['examples']}:
         assert output('help', '--check', *words_of(example), cwd=folder) == '', example
     assert os.listdir(folder) == []
-    for line, part in {'society new team': '--at HOST is missing', 'key new': 'an argument is missing',
+    for line, part in {'society invite team': '--name NAME is missing', 'key new': 'an argument is missing',
                        'up a.toml --bogus': 'no such option', 'status -t soon': 'must be a time'}.items():
         refused(2, part, 'help', '--check', *line.split())
 
