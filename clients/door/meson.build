@@ -1,6 +1,6 @@
 organisms_src += files('data/answer.c', 'data/arguments.c', 'data/catalog.c', 'data/folder.c', 'data/items.c',
   'data/legend.c', 'data/rules.c', 'data/schema.c', 'data/text.c')
-organisms_src += files('directory/cursors.c', 'directory/deeds.c', 'directory/home.c', 'directory/hosting.c',
+organisms_src += files('directory/autostart.c', 'directory/cursors.c', 'directory/deeds.c', 'directory/home.c', 'directory/hosting.c',
   'directory/journal.c', 'directory/mandate.c', 'directory/proxy.c', 'directory/purse.c')
 organisms_src += files('calls/acts.c', 'calls/call.c', 'calls/log.c', 'calls/member.c', 'calls/names.c',
   'calls/once.c', 'calls/rollback.c', 'calls/surfaces.c', 'calls/tickets.c')
@@ -22,6 +22,8 @@ organisms_src += files('daemon/channel.c', 'daemon/lifecycle.c', 'daemon/link.c'
 organisms_src += files('commands/explain.c')
 organisms_src += files('data/envelope.c', 'directory/pins.c', 'tools/private.c', 'commands/keys.c')
 organisms_heavy += {'door_private': files('../../test/page/test_private_messages.py')}
+organisms_src += files('tools/notes.c')
+organisms_live += {'door_notes': files('test/live_notes.py')}
 organisms_tests += {'door_envelope': files('test/test_envelope.c')}
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
   'commands/relay.c', 'commands/resync.c', 'commands/service.c', 'commands/trial.c')
@@ -54,3 +56,4 @@ organisms_heavy += {'door_page': files('../../test/page/test_owners.py'),
 organisms_vectors += files('test/vectors.c')
 organisms_live += {'door_approvals': files('../../test/page/test_approvals.py'),
                    'door_page_server': files('../../test/page/test_owner_server.py')}
+organisms_src += files('calls/member_list.c')

@@ -1,5 +1,6 @@
 /* service.c - the commands `society …`, `agent join` and `agent leave`, and what they share. */
 #include "internal.h"
+#include "start.h"
 
 #include <limits.h>
 #include <stdlib.h>
@@ -83,12 +84,16 @@ const char *society_program(struct mk_arena *a)
     return path != NULL ? path : "coalition";
 }
 
-#define HELP_AT                                                                                    \
-    "--at: The name or address at which agents reach this machine, as HOST or HOST:PORT (default " \
-    "port: 7700)"
-#define HELP_LISTEN \
-    "--listen: The address to listen on (default: all addresses, at the port of --at)"
+#define HELP_AT                                                                        \
+    "--at: Where agents reach this machine: HOST, HOST:PORT (default port: 7700), or " \
+    "wss://HOST/PATH behind an HTTPS proxy"
+#define HELP_LISTEN                                                                              \
+    "--listen: The address to listen on (default: all addresses, at the port of --at; behind a " \
+    "proxy or a relay, 127.0.0.1:7700)"
+#define HELP_VIA \
+    "--via: A relay through which agents reach this machine, as `coalition relay` prints it"
 #define HELP_EXPIRES "--expires: How long the invitation can be used (default: 7d)"
+#define HELP_LONG "--long: Write the long form, for a recipient who runs release 0.3.0"
 #define HELP_OUT "-o: The invitation's file (default: NAME.invite)"
 #define HELP_ACCEPT                                                                              \
     "--yes: Accept without asking for confirmation",                                             \
@@ -97,20 +102,34 @@ const char *society_program(struct mk_arena *a)
         HELP_TIMEOUT
 #define HELP_TIMEOUT "--timeout: How long to wait for the founder's host (default: 10s)"
 
-static const char *const new_help[] = {HELP_AT, HELP_LISTEN,
+static const char *const new_help[] = {HELP_AT, HELP_VIA, HELP_LISTEN,
                                        "-o: The new directory (default: NAME)", NULL};
+static const char *const start_help[] = {
+    "--timeout: How long to wait until the host is ready (default: 30s)",
+    "--no-systemd: Use a background process even if systemd is available",
+    "--foreground: Install nothing, and supervise the host in this process",
+    "--resume: Install nothing, and keep retrying in the background; for boot scripts", NULL};
 static const char *const invite_help[] = {
     "--name: The new agent's name in the society",
-    "--days: How many days the membership lasts; 0 means no limit (default: 30)",
+    "--days: How many days the membership lasts; 0 means no limit (default: 30; 365 with "
+    "--reusable; for your own agents, as long as yours)",
     HELP_EXPIRES,
     "--mandate: The permissions to propose for the agent (default: DIR/mandate.toml)",
     HELP_OUT,
     "--extend: Instead of inviting, make this membership end --days from today",
+    "--allowance: How many agents of its own the member may admit at a time (default: 10)",
+    "--new-key: Replace the key of this member, which keeps its name and tasks",
+    "--reusable: Let each CI job join with its own short-lived key",
+    "--uses: With --reusable, how many jobs may join in all (default: no limit)",
+    "--idle: With --reusable, how long a job stays a member without a gateway (default: 1h)",
+    HELP_LONG,
+    HELP_TIMEOUT,
     NULL};
 static const char *const add_host_help[] = {"--name: The new host's name", HELP_EXPIRES, HELP_OUT,
-                                            NULL};
+                                            HELP_LONG, NULL};
 static const char *const host_help[] = {
-    HELP_AT, HELP_LISTEN, "-o: The new directory (default: the society's name)", HELP_ACCEPT, NULL};
+    HELP_AT,     HELP_VIA, HELP_LISTEN, "-o: The new directory (default: the society's name)",
+    HELP_ACCEPT, NULL};
 static const char *const remove_help[] = {"--reason: The reason, which the removed agent sees",
                                           "--host: Remove the host of that name, not the agent",
                                           HELP_TIMEOUT, NULL};
@@ -120,29 +139,45 @@ static const char *const admin_help[] = {"--host: NAME is a host, not an agent",
 static const char *const join_help[] = {
     "-o: The agent directory to create (default: the agent's name); an existing one from `agent "
     "new` keeps its key and mandate",
-    "--name: Your own agent's name, if you give the society's directory instead of an invitation",
-    HELP_ACCEPT, NULL};
+    "--name: Your own agent's name, if you give a directory instead of an invitation",
+    "--new-key: With a directory, replace the key of the member --name",
+    "--entry: The name of the printed MCP entry, to tell two societies apart (default: coalition)",
+    HELP_ACCEPT,
+    NULL};
 static const char *const archive_help[] = {
     "--task: Show that task with its text, history and result",
     "--artifacts: List the attachments, with their paths", "--mail: Show the messages", NULL};
+static const char *const address_help[] = {
+    HELP_AT,
+    HELP_VIA,
+    "--listen: The address to listen on (default: the port of a new --at HOST, else unchanged)",
+    "--follow: Add the address in a host's signed line to DIR, which may be an agent directory",
+    HELP_TIMEOUT,
+    NULL};
 static const char *const leave_help[] = {HELP_TIMEOUT, NULL};
 
 static const struct coa_command commands[] = {
-    {"society new", "NAME --at HOST [--listen ADDR] [-o DIR]",
+    {"society new", "NAME [--at HOST] [--via RELAY...] [--listen ADDR] [-o DIR]",
      "Create a society, with this machine as its first host.", "society, fingerprint, dir",
      society_new, new_help, true},
     {"society run", "DIR", "Run a society's host until Ctrl-C or SIGTERM.", NULL, society_run, NULL,
      true},
+    {"society start", "DIR [--timeout S] [--no-systemd | --foreground | --resume]",
+     "Keep a society's host running in the background.", "ready, pid, unit, starts_at, log",
+     society_start, start_help, true},
+    {"society stop", "DIR", "Stop a background host, and its automatic start.", NULL, society_stop,
+     NULL, true},
     {"society invite",
-     "DIR --name NAME [--days N] [--expires DURATION] [--mandate FILE] [-o FILE | --extend]",
-     "Write an invitation that one agent can use.", "name, file, fingerprint, expires_s, until_s",
-     society_invite, invite_help, true},
+     "DIR --name NAME [--days N] [--expires DURATION] [--mandate FILE] [-o FILE | --extend] "
+     "[--allowance N] [--new-key] [--reusable] [--uses N] [--idle DURATION] [--long] [--timeout S]",
+     "Write an invitation for one agent, or for CI jobs.",
+     "name, file, fingerprint, expires_s, until_s", society_invite, invite_help, true},
     {"society members", "DIR", "List the members, which hosts answer, and whom you must trust.",
      "society, fingerprint, trust, members, may_fail", society_members, NULL, true},
     {"society remove", "DIR NAME [--reason TEXT] [--host] [--timeout S]",
      "Remove a member or a host, or withdraw an invitation.", NULL, society_remove, remove_help,
      true},
-    {"society add-host", "DIR --name NAME [--expires DURATION] [-o FILE]",
+    {"society add-host", "DIR --name NAME [--expires DURATION] [-o FILE] [--long]",
      "Invite another owner to host this society.\n"
      "If NAME has already accepted an invitation, this votes for its seat.",
      "name, file, fingerprint, expires_s, until_s", society_add_host, add_host_help, true},
@@ -151,16 +186,25 @@ static const struct coa_command commands[] = {
      "DIR is your host's directory. A majority of the voting hosts decides.",
      "name, decided", society_admin, admin_help, true},
     {"society host",
-     "INVITATION --at HOST [--listen ADDR] [-o DIR] [--yes] [--expect HEX] [--timeout S]",
+     "INVITATION [--at HOST] [--via RELAY...] [--listen ADDR] [-o DIR] [--yes] [--expect HEX] "
+     "[--timeout S]",
      "Accept an invitation to host a society.\n"
      "INVITATION is a file from `society add-host`. Afterwards, start the host with `coalition "
      "society run DIR`.",
      "society, fingerprint, name, dir", society_host, host_help, true},
+    {"society address",
+     "DIR [--at HOST] [--via RELAY...] [--listen ADDR] [--follow LINE] [--timeout S]",
+     "Show or change where a host is reached.\n"
+     "Members follow by themselves. For those who reach no host, this prints a signed line. `--via "
+     "none` removes the relays, and `--at none` leaves only them.",
+     "peer, at, listen, via, line", society_address, address_help, true},
     {"society archive", "DIR [--task ID | --artifacts | --mail]",
      "List the old tasks in a host's archive.",
      "task, state, by, worker, text, result, history, card", society_archive_show, archive_help,
      true},
-    {"agent join", "INVITATION [-o HOME] [--name NAME] [--yes] [--expect HEX] [--timeout S]",
+    {"agent join",
+     "[INVITATION] [-o HOME] [--name NAME] [--new-key] [--entry NAME] [--yes] [--expect HEX] "
+     "[--timeout S]",
      "Join a society, and print the entry for an MCP client.",
      "society, fingerprint, name, home, peer, mcpServers", society_join, join_help, true},
     {"agent leave", "HOME [--timeout S]",

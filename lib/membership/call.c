@@ -12,7 +12,6 @@
 #define AGAIN_MS 100u /* it doubles */
 #define AGAIN_MAX_MS 1000u
 #define GRACE_MS 300u /* for the hosts, files and tickets, once the rest is agreed */
-#define RELEASED_REFUSAL "it cannot read the request"
 
 struct call_host {
     struct mk_application application;
@@ -98,6 +97,9 @@ static void call_ask(struct call_host *h)
     struct mk_arena a = {0};
 
     mk_decode(&ask.query, &membership_query_type, mk_buf_bytes(&p->query), &a, NULL);
+    /* Others are asked only for later rosters: the query may hold an invitation's secret. */
+    if (!mk_id_is_zero(&p->pin) || !mk_roster_has(&p->call->issuer.roster, &h->peer))
+        ask.query = (struct membership_query){membership_query_Show, .u.show = {MK_ZERO_ID}};
     mk_encode(&inner, &membership_ask_type, &ask);
     request.u.ask.bytes = mk_buf_bytes(&inner);
     mk_encode(&outer, &membership_request_type,
@@ -192,7 +194,7 @@ static void call_founder_refused(struct call_host *h, int status, const struct m
     struct membership_poll *p = h->poll;
 
     p->call->fault = *fault;
-    if (p->released || strstr(fault->text, RELEASED_REFUSAL) == NULL) {
+    if (p->released || strstr(fault->text, MEMBERSHIP_RELEASED_REFUSAL) == NULL) {
         if (!p->expects_quorum)
             call_finish(p->call, status);
     } else if (p->query.p[0] != membership_query_Basic) {

@@ -10,6 +10,7 @@
 #define COMMAND_TAG "workspace.members"
 #define ACCEPT_TAG "workspace.accept"
 #define OBSOLETE_FROM 1024u /* records, from which each new one drops an obsolete one */
+#define REPLACED "its key was replaced"
 #define TIME_MAX_S (1ull << 40)
 
 MK_STRUCT_DEFINE(membership_invite, "MemberInvite", MEMBERSHIP_INVITE_TABLE)
@@ -123,12 +124,15 @@ static void rules_close(struct draft *d, struct membership_record *x, membership
     x->ballots.n = x->mandate.n = 0;
 }
 
-/* Closes the records that x sponsors directly. */
+/* Closes the records that x sponsors directly. A job that is over does not count as removed, so its
+ * record can still be dropped. */
 static void rules_close_sponsored(struct draft *d, const struct membership_record *x)
 {
-    for (size_t i = 0; i < d->list.n; i++) {
-        if (rules_sponsors(x, &d->list.v[i]))
-            rules_close(d, &d->list.v[i], membership_standing_Removed,
+    for (struct membership_record *y = d->list.v; y < d->list.v + d->list.n; y++) {
+        const bool over = y->lease_s != 0 && y->until_s <= d->at.now_s;
+
+        if (rules_sponsors(x, y))
+            rules_close(d, y, over ? membership_standing_Ended : membership_standing_Removed,
                         MK_STR("its sponsor's membership or its invitation has ended"));
     }
 }
@@ -437,22 +441,32 @@ static bool rules_may_return(const struct draft *d, const struct membership_reco
             membership_list_current(&d->list, &old->identity) == old);
 }
 
+struct mk_id membership_job_id(const struct mk_id *invitation, const struct mk_peer *key)
+{
+    return mk_hash_value(ACCEPT_TAG, invitation, &mk_peer_type, key);
+}
+
+struct mk_str membership_job_name(struct mk_str invitation, const struct mk_peer *key,
+                                  struct mk_arena *a)
+{
+    return mk_str_of(mk_arena_printf(a, "%.*s-%.6s", (int)invitation.n, invitation.p, MK_HEX(key)));
+}
+
 static int rules_accept_lease(struct draft *d, struct membership_record *x,
                               const struct mk_peer *key)
 {
-    const struct mk_id id = mk_hash_value(ACCEPT_TAG, &x->id, &mk_peer_type, key);
-    const struct membership_record job = {
-        .id = id,
-        .identity = id,
-        .name = mk_str_of(
-            mk_arena_printf(d->arena, "%.*s-%.6s", (int)x->name.n, x->name.p, MK_HEX(key))),
-        .invited_by = x->invited_by,
-        .sponsor = {true, x->id},
-        .invitation = x->invitation,
-        .lease_s = x->lease_s,
-        .until_s = rules_earlier(d->at.now_s + x->lease_s, x->until_s),
-        .peer = {true, *key},
-        .joined_s = d->at.now_s};
+    const struct mk_id id = membership_job_id(&x->id, key);
+    const struct membership_record job = {.id = id,
+                                          .identity = id,
+                                          .name = membership_job_name(x->name, key, d->arena),
+                                          .invited_by = x->invited_by,
+                                          .sponsor = {true, x->id},
+                                          .invitation = x->invitation,
+                                          .lease_s = x->lease_s,
+                                          .until_s =
+                                              rules_earlier(d->at.now_s + x->lease_s, x->until_s),
+                                          .peer = {true, *key},
+                                          .joined_s = d->at.now_s};
 
     if (x->uses == 0)
         return rules_turn_away(d, (struct membership_status){membership_standing_Used});
@@ -472,7 +486,7 @@ static void rules_inherit(struct draft *d, struct membership_record *x,
     x->own = old->own;
     x->allowance = old->allowance;
     x->until_s = old->until_s;
-    rules_close(d, old, membership_standing_Removed, MK_STR("its key was replaced"));
+    rules_close(d, old, membership_standing_Removed, MK_STR(REPLACED));
     rules_withdraw_invitations(d, old);
 }
 
@@ -549,9 +563,12 @@ static int rules_end(struct draft *d, const struct membership_end *c)
         return REFUSE(d, "there is no such member");
     if (!own && (!rules_is_active(d, d->author) || !rules_manages(d, x)))
         return REFUSE(d, "only an admin or its sponsor removes a member");
-    if (!own && x->peer.some) /* a key change must not outrun a removal */
-        x = membership_list_current(&d->list, &x->identity);
-    if (x == NULL || x->ended != membership_standing_Member)
+    /* A key change must not outrun a removal, but a replay must not hit a member who is back. */
+    for (struct membership_record *y = x + 1; !own && y < d->list.v + d->list.n; y++) {
+        if (mk_str_is(x->reason, REPLACED) && y->peer.some && mk_id_eq(&y->identity, &x->identity))
+            x = y;
+    }
+    if (x->ended != membership_standing_Member)
         return 0;
     if (!own && (x->admin || x->approved || x->seated))
         return REFUSE(d, "a host or an admin is removed by a majority of the hosts");

@@ -3,11 +3,12 @@
 
 static const char *operate_purpose(const struct board_command *c)
 {
-    return c->tag == board_command_Evict     ? "evicts"
-           : c->tag == board_command_Retain  ? "lifts its time limits"
-           : c->tag == board_command_Forget  ? "removes tasks"
-           : c->tag == board_command_Appoint ? "appoints admins"
-                                             : NULL;
+    return c->tag == board_command_Evict      ? "evicts"
+           : c->tag == board_command_Retain   ? "lifts its time limits"
+           : c->tag == board_command_Forget   ? "removes tasks"
+           : c->tag == board_command_Appoint  ? "appoints admins"
+           : c->tag == board_command_Transfer ? "transfers tasks"
+                                              : NULL;
 }
 
 bool board_needs_operator(const struct board_command *c)
@@ -41,12 +42,14 @@ static uint32_t operate_evict(struct board_machine *b, struct mk_apply *a,
     return n + board_unassign(b, a, &evict->worker, BOARD_BATCH_MAX - n);
 }
 
-/* Returns how many tasks an Evict has changed. */
+/* Returns how many tasks an Evict or a Transfer has changed. */
 static uint32_t operate_run(struct board_machine *b, struct mk_apply *a,
                             const struct board_command *c)
 {
     if (c->tag == board_command_Evict)
         return operate_evict(b, a, &c->u.evict);
+    if (c->tag == board_command_Transfer)
+        return board_transfer_tasks(b, a, &c->u.transfer);
     if (c->tag == board_command_Retain)
         board_retain(b, a);
     else if (c->tag == board_command_Forget)
@@ -74,7 +77,7 @@ int board_operate(struct board_machine *b, struct mk_apply *a, const struct boar
         if (n < BOARD_BATCH_MAX) /* otherwise its sender repeats it */
             society_endorsements_spend(&b->endorsements, a, command);
     }
-    if (c->tag == board_command_Evict)
+    if (c->tag == board_command_Evict || c->tag == board_command_Transfer)
         mk_apply_answer(a, &mk_u32_type, &n);
     return 0;
 }

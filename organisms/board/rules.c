@@ -481,6 +481,7 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
     case board_command_Conclude:
     case board_command_Import:
     case board_command_Appoint:
+    case board_command_Transfer:
         break; /* the callers have handled these */
     }
     return 0;
@@ -644,7 +645,7 @@ static int rules_run(struct board_machine *b, struct mk_apply *a, const struct b
 int board_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     static const uint32_t last_by_revision[] = {board_command_Done, board_command_Evict,
-                                                board_command_Forget, board_command_Extend};
+                                                board_command_Forget, board_command_Transfer};
     struct board_machine *b = board_machine_of(m);
     const struct board_command *c =
         mk_apply_command_until(a, &board_command_type, last_by_revision[m->revision], command);

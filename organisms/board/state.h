@@ -319,6 +319,11 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
 uint32_t board_unassign(struct board_machine *b, struct mk_apply *a, const struct mk_peer *peer,
                         uint32_t limit);
 
+/* transfer.c */
+/** Returns how many tasks it has changed. */
+uint32_t board_transfer_tasks(struct board_machine *b, struct mk_apply *a,
+                              const struct board_transfer *x);
+
 /* operate.c */
 
 bool board_needs_operator(const struct board_command *c);

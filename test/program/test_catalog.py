@@ -82,7 +82,7 @@ def examples(folder):
     for example in {example for page in [TOP, *PAGES] for example in page['examples']}:
         assert output('help', '--check', *words_of(example), cwd=folder) == '', example
     assert os.listdir(folder) == []
-    for line, part in {'society new team': '--at HOST is missing', 'key new': 'an argument is missing',
+    for line, part in {'society invite team': '--name NAME is missing', 'key new': 'an argument is missing',
                        'up a.toml --bogus': 'no such option', 'status -t soon': 'must be a time'}.items():
         refused(2, part, 'help', '--check', *line.split())
 
@@ -118,7 +118,7 @@ def suggestions(_):
     for line, part in {
             'stauts': '`coalition status`?', 'STATUS': '`coalition status`?', 'help socety': '`coalition society`?',
             'join': '`coalition agent join` or', 'txn': '`coalition collection txn`?',
-            'society nwe team --at x': '`coalition society new`?', 'society start x': '`coalition society run`?',
+            'society nwe team --at x': '`coalition society new`?', 'society serve x': '`coalition society run`?',
             'society restore x --accept-loss': '`coalition restore`?', 'society join x': '`coalition agent join`?',
             'tickets isue x': '`coalition tickets issue`?', 'check prof': '`coalition check proof`?',
             'status x --jsno': '`--json`?', 'status x -json': '`--json`?', 'agent new a --ouput=b': '`--output`?',

@@ -2,6 +2,7 @@
 #include "door/calls/names.h"
 #include "agent/agent.h"
 #include "door/calls/call.h"
+#include "door/calls/member_list.h"
 #include "door/calls/surfaces.h"
 #include "membership/wire.h"
 
@@ -77,17 +78,37 @@ bool door_need_names(struct door_call *c)
         s->archive = NULL;
         status = door_follow(c->door, s);
     }
-    return names_need_agents(c) && (status == NULL || status->newest != NULL ||
-                                    status->error != 0 || !door_before(c, c->door->timeout_ms / 2));
+    return names_need_agents(c) && door_need_member_list(c) &&
+           (status == NULL || status->newest != NULL || status->error != 0 ||
+            !door_before(c, c->door->timeout_ms / 2));
 }
 
 struct known {
     struct mk_id cursor;
+    size_t record; /* in the member list */
     bool in_files;
     const struct door_component *component;
     struct mk_str name;
     struct mk_peer peer;
 };
+
+static bool names_next_record(struct door *d, struct known *io)
+{
+    const struct membership_list *l = door_member_list(d);
+
+    while (!io->in_files && io->record < l->n) {
+        const struct membership_record *x = &l->v[io->record++];
+        const bool finished_job =
+            x->lease_s != 0 && !membership_record_admits(x, mk_wall_ms(d->loop) / 1000);
+
+        if (x->peer.some && !finished_job && membership_list_named(l, x->name, false) == x) {
+            io->name = x->name;
+            io->peer = x->peer.v;
+            return true;
+        }
+    }
+    return false;
+}
 
 static bool names_next_member(struct door *d, struct known *io)
 {
@@ -109,7 +130,7 @@ static bool names_next(struct door *d, struct known *io)
 {
     const struct door_component *k;
 
-    if (names_next_member(d, io))
+    if (door_member_list_exists(d) ? names_next_record(d, io) : names_next_member(d, io))
         return true;
     k = io->in_files ? io->component->next : d->catalog.components;
     while (k != NULL && names_key_of(d, k) == NULL)
@@ -122,9 +143,17 @@ static bool names_next(struct door *d, struct known *io)
     return k != NULL;
 }
 
+/* A replaced key keeps its member's name. A name that somebody else has now would mislead. */
 json_t *door_name_of(struct door *d, const struct mk_peer *peer)
 {
-    for (struct known k = {0}; names_next(d, &k);) {
+    const struct membership_list *l = door_member_list(d);
+    const struct membership_record *x = membership_list_of(l, peer);
+    const struct membership_record *now =
+        x != NULL ? membership_list_named(l, x->name, false) : NULL;
+
+    if (now != NULL && mk_id_eq(&now->identity, &x->identity))
+        return json_stringn(x->name.p, x->name.n);
+    for (struct known k = {.record = SIZE_MAX}; names_next(d, &k);) {
         if (mk_peer_eq(&k.peer, peer))
             return json_stringn(k.name.p, k.name.n);
     }
@@ -142,9 +171,15 @@ json_t *door_names_all(struct door *d)
 
 bool door_peer_named(struct door *d, struct mk_peer *ret, struct mk_str name)
 {
+    const struct membership_record *x = membership_list_named(door_member_list(d), name, false);
+
     if (mk_peer_unhex(ret, name) == 0)
         return true;
-    for (struct known k = {0}; names_next(d, &k);) {
+    if (x != NULL && x->peer.some) {
+        *ret = x->peer.v;
+        return true;
+    }
+    for (struct known k = {.record = SIZE_MAX}; names_next(d, &k);) {
         if (k.name.n == name.n && strncasecmp(k.name.p, name.p, name.n) == 0) {
             *ret = k.peer;
             return true;

@@ -11,6 +11,7 @@
 #include "web/http.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #define CARD_BYTES_MAX (256u << 10)
 
@@ -126,7 +127,9 @@ static int service_stop(struct coa_tool *t)
     if (t->json)
         web_print(t, json_pack("{s:b}", "stopped", rv == 0));
     else
-        coa_tool_print(t, rv == 0 ? "stopped" : "no door runs");
+        coa_tool_print(t, rv == 0                 ? "stopped"
+                          : isatty(STDOUT_FILENO) ? "no gateway is running"
+                                                  : "no door runs" /* scripts may match this */);
     return 0;
 }
 
@@ -478,7 +481,7 @@ static const struct coa_command commands[] = {
      NULL, service_check_commit, check_commit_help, true},
     {"agent status", "HOME", "Show whether the gateway runs, its clients and pending work.",
      "running, pid, kept_by, release, up_s, file, fingerprint, clients, duties, troubles, "
-     "compatibility",
+     "compatibility, warning",
      door_daemon_status, NULL, true},
     {"agent watch",
      "HOME [--exec COMMAND | --hook CLIENT] [--server NAME] [--ready] [--timeout S] [--rate N] "

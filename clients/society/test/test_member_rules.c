@@ -236,6 +236,25 @@ static void test_sponsored_agents_stay_within_their_sponsors_terms(void **state)
     assert_false(is_in(KID) || is_in(JOB + 1));
 }
 
+static void test_finished_jobs_fill_no_cap(void **state)
+{
+    const struct mk_key original = keys[JOB];
+
+    (void)state;
+    admit(0, BOB, "bob", TERMS(.allowance = 10));
+    for (unsigned job = 0; job < 600; job++) {
+        const struct mk_b32 seed = secret_of(2000 + job);
+
+        if (job % 300 == 0) /* the second one replaces the first */
+            ALLOWED(invite(BOB, job / 300, "ci", TERMS(.uses = UINT32_MAX, .lease_s = 1)));
+        mk_key_from_seed(&keys[JOB], seed.b);
+        ALLOWED(join(JOB, job / 300));
+        context.agreed_s = context.now_s += job % 10 == 9;
+    }
+    keys[JOB] = original;
+    assert_true(list.n <= HOSTS + 1 + MEMBERSHIP_SPONSORED_MAX);
+}
+
 static void test_a_sponsor_cannot_fill_the_list(void **state)
 {
     (void)state;
@@ -283,6 +302,12 @@ static void test_a_new_key_inherits_and_does_not_outrun_a_removal(void **state)
     assert_false(is_in(NEW) || is_in(KID));
     ALLOWED(invite(0, 1, "bob", TERMS(0)));
     REFUSED(join(BOB, 1));
+
+    admit(0, EVE, "eve", TERMS(0));
+    ALLOWED(end(0, EVE));
+    admit(0, JOB, "eve", TERMS(.rekey = true));
+    ALLOWED(end(0, EVE)); /* as a replay */
+    assert_true(is_in(JOB));
 }
 
 static void test_hosts_and_admins_change_only_by_majority(void **state)
@@ -434,6 +459,22 @@ static void test_the_founder_imports_once_and_only_hosts_submit(void **state)
     assert_true(twins_close(t));
 }
 
+static void test_one_of_three_hosts_cannot_choose_the_time(void **state)
+{
+    struct twins *t = twins_open(&workspace_service, NULL);
+    struct workspace_command change = {workspace_command_ChangeMembers};
+
+    (void)state;
+    twins_advance(t, 1000);
+    ALLOWED(invite(1, 1, "bob", TERMS(0)));
+    change.u.change_members = (struct workspace_change){last, t->now_ms / 1000};
+    REFUSED(twins_send(t, &t->members[0], &workspace_command_type, &change)); /* by the rules */
+    change.u.change_members.now_s += 3600;
+    ALLOWED(twins_send(t, &t->members[0], &workspace_command_type, &change));
+    assert_int_equal(t->outcome.answer.n, 0);
+    assert_true(twins_close(t));
+}
+
 static void test_an_import_changes_no_host(void **state)
 {
     const struct mk_peer peers[] = {keys[0].peer, keys[1].peer, keys[2].peer, keys[EVE].peer};
@@ -497,12 +538,14 @@ int main(void)
         CASE(test_an_invitation_admits_one_key_that_has_its_secret),
         CASE(test_an_agent_has_no_say_over_others),
         CASE(test_sponsored_agents_stay_within_their_sponsors_terms),
+        CASE(test_finished_jobs_fill_no_cap),
         CASE(test_a_sponsor_cannot_fill_the_list),
         CASE(test_only_an_admin_undoes_a_removal_and_only_by_name),
         CASE(test_a_new_key_inherits_and_does_not_outrun_a_removal),
         CASE(test_hosts_and_admins_change_only_by_majority),
         CASE(test_random_histories_with_replays),
         CASE(test_the_founder_imports_once_and_only_hosts_submit),
+        CASE(test_one_of_three_hosts_cannot_choose_the_time),
         CASE(test_an_import_changes_no_host),
         CASE(test_one_host_decides_no_part_of_an_answer),
     };

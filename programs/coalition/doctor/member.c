@@ -8,7 +8,6 @@
 
 #include <string.h>
 
-#define SOON_S (UINT64_C(3) * 24 * 3600)
 #define ADVICE_RESTART "run `coalition agent stop @`; the next call starts a new gateway"
 
 static uint64_t member_now_s(const struct doctor *d)
@@ -47,8 +46,12 @@ static void member_report_gateway(struct doctor *d, const json_t *status)
                 number_of(status, "pid"));
     json_array_foreach(json_object_get(status, "troubles"), i, trouble)
     {
-        doctor_note(d, DOCTOR_PROCESS, DOCTOR_WARNING, "see @/door.log", "%s",
-                    json_is_string(trouble) ? json_string_value(trouble) : "");
+        const char *text = json_is_string(trouble) ? json_string_value(trouble) : "";
+
+        if (strstr(text, "went back to older data") != NULL)
+            doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM, "coalition agent resync @", "%s", text);
+        else
+            doctor_note(d, DOCTOR_PROCESS, DOCTOR_WARNING, "see @/door.log", "%s", text);
     }
     if (strcmp(text_at(status, "release"), MK_RELEASE) != 0)
         doctor_note(d, DOCTOR_VERSIONS, DOCTOR_WARNING, ADVICE_RESTART,
@@ -146,7 +149,7 @@ static void member_check_membership(struct doctor *d)
         doctor_note(d, DOCTOR_TICKETS, DOCTOR_PROBLEM, NULL, "%s", membership_explain(m, text));
         return;
     }
-    if (s->until_s != 0 && s->until_s < member_now_s(d) + SOON_S)
+    if (membership_notice(m, text) != NULL)
         doctor_note(d, DOCTOR_TICKETS,
                     s->until_s <= member_now_s(d) ? DOCTOR_PROBLEM : DOCTOR_WARNING,
                     mk_arena_printf(&d->arena,
