@@ -85,6 +85,11 @@ class Team:
                   '--timeout', PATIENCE)
         return self.stack.enter_context(Host(self.folder / f'{name}-host'))
 
+    def board_at(self, name: str, folder: str = 'team') -> Any:
+        """The status of the board's member on that host."""
+        host = next(m for m in self.ask('society', 'members', folder)['members'] if m['name'] == name)
+        return json.loads(run('status', '--node', f'{host["peer"]}@{host["address"]}', '--json').out)['nodes'][0]['components'][0]
+
     def states(self, folder: str = 'team', role: str = 'agent') -> dict[str, str]:
         return {m['name']: m['state'] for m in self.ask('society', 'members', folder)['members'] if m['role'] == role}
 

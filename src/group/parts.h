@@ -85,9 +85,13 @@ struct mk_lineage_part {
 
 /** The leader's work on a roster change before it is logged. */
 struct mk_prepare_part {
-    struct mk_prepared *change;            /* NULL: none */
-    struct mk_peer standby[MK_ROSTER_MAX]; /* roster/standby.h */
-    size_t n_standby;
+    struct mk_prepared *change; /* NULL: none */
+};
+
+/** Peers that copy the log without a vote. */
+struct mk_standby_part {
+    struct mk_peer peers[MK_ROSTER_MAX];
+    size_t n;
 };
 
 /** Signing a change of the roster. */
@@ -472,6 +476,7 @@ struct mk_group {
     struct mk_reseat_part reseat;
     struct mk_lineage_part lineage;
     struct mk_prepare_part prepare;
+    struct mk_standby_part standby;
     struct mk_epoch_part epoch;
     struct mk_drive_part drive;
     struct mk_candidacy_part candidacy;

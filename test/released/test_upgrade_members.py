@@ -97,8 +97,10 @@ def upgrade_two(s, order):
     run(OLD, 'agent', 'join', 'team', '--name', 'bob', *WAIT)
     for name in order:
         s.start(NEW, name)
+    founder = '{peer}@{address}'.format(**members(NEW, 'team')['members'][0])
     until(lambda: all([m['place'] for m in c['members']].count('learner') == 1
-                      for c in json.loads(run(NEW, 'status', 'team', '--json', status=None).stdout)['components']), 'the replica')
+                      for c in json.loads(run(NEW, 'status', '--node', founder, '--json', status=None).stdout)['nodes'][0]['components']),
+          'the replica')
     s.stop('carol')
     assert s.write('bob').returncode == 0
 

@@ -41,7 +41,7 @@ def copies(team):
 def returns(team):
     """the founder restarts and works without it, and it catches up afterwards"""
     def term():
-        return team.ask('status', 'team')['components'][0]['term']
+        return team.board_at('founder')['term']
 
     before = term()
     HOSTS['carol'].stop()
@@ -83,7 +83,6 @@ def restored(team):
     team.does('agent', 'resync', 'bob')
     for i in range(3):
         post(team, f'after the restore {i}')
-    print(HOSTS['dave'].log.read_text()[-1800:], team.founder.log.read_text()[-1800:])  # DEBUG
     HOSTS['dave'].kill()
     post(team, 'alone again')
 

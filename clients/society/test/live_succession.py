@@ -96,7 +96,7 @@ def archive(team):
         until(lambda: tasks[1] in team.does('society', 'archive', 'carol-host'), "carol's archive")
 
         def applied():
-            return team.ask('status', 'carol-host')['components'][0]['applied']
+            return team.board_at('carol', 'carol-host')['applied']
         before = applied()
         until(lambda: applied() > before + 8, "carol's repeated endorsements")
         assert bob.tool('tasks', task=tasks[0])['state'] == 'done'

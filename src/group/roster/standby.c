@@ -4,23 +4,23 @@
 
 bool mk_standby_names(const struct mk_group *g, const struct mk_peer *peer)
 {
-    return mk_peer_among(peer, g->prepare.standby, g->prepare.n_standby);
+    return mk_peer_among(peer, g->standby.peers, g->standby.n);
 }
 
 void mk_standby_set(struct mk_group *g, const struct mk_peer *peers, size_t n)
 {
-    bool same = n == g->prepare.n_standby;
+    bool same = n == g->standby.n;
 
-    MK_ASSERT(n <= MK_COUNT(g->prepare.standby));
+    MK_ASSERT(n <= MK_COUNT(g->standby.peers));
     for (size_t i = 0; same && i < n; i++)
         same = mk_standby_names(g, &peers[i]);
     if (same)
         return;
     for (size_t i = 0; i < n; i++) {
-        g->prepare.standby[i] = peers[i];
+        g->standby.peers[i] = peers[i];
         mk_members_slot(g, &peers[i]);
     }
-    g->prepare.n_standby = n;
+    g->standby.n = n;
     mk_members_roster(g);
     mk_reseat_look(g);
     mk_group_changed(g);
@@ -31,8 +31,8 @@ unsigned mk_standby_count(const struct mk_group *g)
     const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
     unsigned n = 0;
 
-    for (size_t i = 0; i < g->prepare.n_standby; i++) {
-        const struct mk_member *m = mk_members_find(g, &g->prepare.standby[i]);
+    for (size_t i = 0; i < g->standby.n; i++) {
+        const struct mk_member *m = mk_members_find(g, &g->standby.peers[i]);
         const struct mk_server *s = m != NULL ? mk_configuration_find(c, m->raft_id) : NULL;
 
         n += s != NULL && s->role == MK_SERVER_LEARNER && !m->in_roster;
