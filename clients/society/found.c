@@ -1,6 +1,7 @@
 /* found.c - `society new` and `society run`: a host's folder, which holds ordinary files. */
 #include "credentials/credentials.h"
 #include "door/directory/mandate.h"
+#include "fork.h"
 #include "internal.h"
 #include "place.h"
 #include "toml_out.h"
@@ -227,31 +228,41 @@ static void found_print(struct coa_tool *t, const struct membership *m, const st
                    society_quote(&t->arena, m->folder));
 }
 
+int society_found(struct coa_tool *t, struct membership *io, struct mk_str name,
+                  const struct society_place *place)
+{
+    struct founding f = {name, *place, .arena = &t->arena};
+    struct mk_fault fault;
+    int rv;
+
+    credentials_key_draw(t->loop, &f.node);
+    credentials_key_draw(t->loop, &f.operator_);
+    f.contact = mk_arena_printf(&t->arena, "%s@%s", MK_HEX(&f.node.peer), f.place.at);
+    io->state.nearby = society_nearby(&f.node.peer, f.place.listen, &t->arena);
+    rv = found_charter(&io->charter, &f, &fault);
+    if (rv == 0)
+        rv = found_write(io, &f, &fault);
+    mk_key_done(&f.node);
+    mk_key_done(&f.operator_);
+    return coa_tool_fail(t, rv, &fault);
+}
+
 int society_new(struct coa_tool *t)
 {
     struct founding f = {.arena = &t->arena};
     struct membership m = {t->loop, .state.name = MK_STR("founder")};
-    struct mk_fault fault;
-    int rv, status = society_name(t, &f.name, "NAME");
+    int status = society_name(t, &f.name, "NAME");
 
     if (status == 0)
         status = society_place(t, &f.place);
     if (status != 0)
         return status;
     m.folder = coa_tool_word_or(t, "-o", f.name.p);
-    credentials_key_draw(t->loop, &f.node);
-    credentials_key_draw(t->loop, &f.operator_);
-    f.contact = mk_arena_printf(&t->arena, "%s@%s", MK_HEX(&f.node.peer), f.place.at);
-    m.state.nearby = society_nearby(&f.node.peer, f.place.listen, &t->arena);
-    rv = found_charter(&m.charter, &f, &fault);
-    if (rv == 0)
-        rv = found_write(&m, &f, &fault);
-    status =
-        rv != 0 ? coa_tool_fail(t, rv, &fault) : society_write_node_file(t, &m, &f.place, true);
-    if (rv == 0 && status == 0)
+    status = society_found(t, &m, f.name, &f.place);
+    if (status == 0)
+        status = society_write_node_file(t, &m, &f.place, true);
+    if (status == 0)
         found_print(t, &m, &f);
-    mk_key_done(&f.node);
-    mk_key_done(&f.operator_);
     membership_done(&m);
     return status;
 }

@@ -6,6 +6,7 @@
 #include "door/door.h"
 #include "door/directory/mandate.h"
 #include "door/directory/proxy.h"
+#include "fork.h"
 #include "internal.h"
 
 #include <mosaik/gitignore.h>
@@ -118,18 +119,18 @@ static int join_read_own(struct joining *j)
         j->t, membership_charter_parse(&j->m.charter, &j->inviter.charter->files, &fault), &fault);
 }
 
-static int join_check_expected(const struct joining *j)
+int society_check_expected(struct coa_tool *t, const struct membership_charter *c,
+                           const char *source)
 {
-    const char *expected = coa_tool_word(j->t, "--expect", 0);
+    const char *expected = coa_tool_word(t, "--expect", 0);
     char hex[MK_ID_HEX];
 
-    mk_id_hex(&j->m.charter->ids.coalition_id, hex);
+    mk_id_hex(&c->ids.coalition_id, hex);
     if (expected != NULL && strlen(expected) < EXPECT_DIGITS_MIN)
-        return coa_tool_misuse(j->t, "--expect: give %u digits or more", EXPECT_DIGITS_MIN);
+        return coa_tool_misuse(t, "--expect: give %u digits or more", EXPECT_DIGITS_MIN);
     if (expected != NULL && strncasecmp(hex, expected, strlen(expected)) != 0)
-        return coa_tool_error(j->t, MK_EIDENTITY,
-                              "%s is for the fingerprint %s, not for the expected one", j->path,
-                              hex);
+        return coa_tool_error(
+            t, MK_EIDENTITY, "%s is for the fingerprint %s, not for the expected one", source, hex);
     return 0;
 }
 
@@ -300,24 +301,29 @@ static void join_show(const struct joining *j)
                        join_file(j, "mandate.toml"), SOCIETY_STR(x->mandate));
 }
 
-static int join_confirm(const struct joining *j)
+int society_ask_user(struct coa_tool *t, const char *source, const char *declined)
 {
     char line[16] = "";
 
-    if (!j->t->json)
-        join_show(j);
-    if (j->warning != NULL && !j->has_key)
-        coa_tool_note(j->t, "warning: this mandate lets the agent %s", j->warning);
-    if (coa_tool_has(j->t, "--yes"))
+    if (coa_tool_has(t, "--yes"))
         return 0;
-    if (j->t->json || !isatty(STDIN_FILENO) || strcmp(j->path, "-") == 0)
-        return coa_tool_error(j->t, MK_EINVALID,
+    if (t->json || !isatty(STDIN_FILENO) || strcmp(source, "-") == 0)
+        return coa_tool_error(t, MK_EINVALID,
                               "nothing was done; to accept, repeat the command with --yes");
     fputs("Accept? [y/N] ", stderr);
     fflush(stderr);
     if (fgets(line, sizeof line, stdin) != NULL && (line[0] == 'y' || line[0] == 'Y'))
         return 0;
-    return coa_tool_error(j->t, MK_EREFUSED, "nothing was done; the invitation is still valid");
+    return coa_tool_error(t, MK_EREFUSED, "%s", declined);
+}
+
+static int join_confirm(const struct joining *j)
+{
+    if (!j->t->json)
+        join_show(j);
+    if (j->warning != NULL && !j->has_key)
+        coa_tool_note(j->t, "warning: this mandate lets the agent %s", j->warning);
+    return society_ask_user(j->t, j->path, "nothing was done; the invitation is still valid");
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */
@@ -390,7 +396,7 @@ static int join_run(struct joining *j, bool host)
         return status;
     j->m.folder = coa_tool_word_or(
         t, "-o", mk_arena_str(&t->arena, host ? join_society(&j->m) : j->invitation.name).p);
-    status = join_check_expected(j);
+    status = society_check_expected(t, j->m.charter, j->path);
     if (status == 0)
         status = join_check_folder(j);
     if (status == 0)

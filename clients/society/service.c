@@ -1,4 +1,5 @@
 /* service.c - the commands `society …`, `agent join` and `agent leave`, and what they share. */
+#include "fork.h"
 #include "internal.h"
 
 #include <limits.h>
@@ -119,6 +120,8 @@ static const char *const join_help[] = {
     "new` keeps its key and mandate",
     "--name: Your own agent's name, if you give the society's directory instead of an invitation",
     HELP_ACCEPT, NULL};
+static const char *const fork_help[] = {HELP_AT, HELP_LISTEN, "-o: The directory to create", NULL};
+static const char *const follow_help[] = {HELP_ACCEPT, NULL};
 static const char *const archive_help[] = {
     "--task: Show that task with its text, history and result",
     "--artifacts: List the attachments, with their paths", "--mail: Show the messages", NULL};
@@ -149,6 +152,9 @@ static const struct coa_command commands[] = {
      "INVITATION is a file from `society add-host`. Afterwards, start the host with `coalition "
      "society run DIR`.",
      "society, fingerprint, name, dir", society_host, host_help, true},
+    {"society fork", "DIR --at HOST [--listen ADDR] -o NEW",
+     "Create a new society from one host's copy of the data.", "fingerprint, dir, file, members",
+     society_fork, fork_help, true},
     {"society archive", "DIR [--task ID | --artifacts | --mail]",
      "List the old tasks in a host's archive.",
      "task, state, by, worker, text, result, history, card", society_archive_show, archive_help,
@@ -156,6 +162,9 @@ static const struct coa_command commands[] = {
     {"agent join", "INVITATION [-o HOME] [--name NAME] [--yes] [--expect HEX] [--timeout S]",
      "Join a society, and print the entry for an MCP client.",
      "society, fingerprint, name, home, peer, mcpServers", society_join, join_help, true},
+    {"agent follow", "HOME FORK [--yes] [--expect HEX] [--timeout S]",
+     "Move an agent to a fork of its society, with the same key.", "fingerprint, previous",
+     society_follow, follow_help, true},
     {"agent leave", "HOME [--timeout S]",
      "End an agent's membership, and delete its tickets.\n"
      "This needs nobody's consent. To only stop the agent's gateway, use `coalition agent stop`.",

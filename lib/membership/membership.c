@@ -31,7 +31,7 @@ int membership_json_write(struct mk_env *loop, const char *path, const struct mk
 
 /* --- the folder ------------------------------------------------------------------------------- */
 
-static const char *membership_ticket_path(const struct membership *m, size_t i, struct mk_arena *a)
+const char *membership_ticket_path(const struct membership *m, size_t i, struct mk_arena *a)
 {
     const struct mk_str role = m->charter->coalition.config.organisms.v[i].role;
 

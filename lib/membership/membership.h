@@ -39,6 +39,8 @@ struct membership {
 int membership_read(struct membership *m, struct mk_env *loop, const char *folder,
                     struct mk_fault *reterr);
 void membership_done(struct membership *m);
+/** Of the charter's i-th organism; lent from a. */
+const char *membership_ticket_path(const struct membership *m, size_t i, struct mk_arena *a);
 /** Writes m->state. A standing other than Member also deletes the tickets. */
 int membership_write_state(const struct membership *m, struct mk_fault *reterr);
 /** Why it is no member, and what to do. It has no words of others. Returns out. */

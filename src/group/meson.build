@@ -14,7 +14,7 @@ mosaik_src += files('replication/apply.c', 'replication/batch.c', 'replication/c
   'replication/drive.c', 'replication/placement.c', 'replication/quiet.c')
 mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c', 'requests/pending.c',
   'requests/proving.c', 'requests/query.c', 'requests/signed.c')
-mosaik_src += files('roster/course.c', 'roster/epoch.c', 'roster/found.c', 'roster/handover.c',
+mosaik_src += files('roster/course.c', 'roster/epoch.c', 'roster/fork.c', 'roster/found.c', 'roster/handover.c',
   'roster/lineage.c', 'roster/members.c', 'roster/operate.c', 'roster/prepare.c', 'roster/reseat.c')
 mosaik_src += files('snapshots/snap_check.c', 'snapshots/snap_fetch.c', 'snapshots/snap_give.c',
   'snapshots/snap_judge.c', 'snapshots/snap_load.c', 'snapshots/snap_take.c')

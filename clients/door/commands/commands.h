@@ -24,6 +24,8 @@ void door_outline(struct coa_tool *t, json_t *value);
 /** Ends the door that `agent run` keeps for a HOME, and waits until that is free. MK_ENOTFOUND:
  * none runs; MK_EREFUSED: it is part of a program; MK_EINVALID: it is no HOME; MK_ETIMEDOUT. */
 int door_stop(struct mk_env *loop, const char *home, struct mk_fault *reterr);
+/** The same, and no gateway starts until `state`, a descriptor of HOME/state, is closed. */
+int door_stop_and_lock(struct coa_tool *t, const char *home, int state, struct mk_fault *reterr);
 /** `agent resync HOME`; returns an exit status. */
 int door_resync(struct coa_tool *t);
 /** The command `check trial` (trial.c); returns an exit status. */

@@ -18,7 +18,7 @@
 #define STOP_PAUSE_MS 250u
 
 /* A gateway saves its memory when it ends, and an MCP client may start another at any moment. */
-static int resync_lock(struct coa_tool *t, const char *home, int state, struct mk_fault *reterr)
+int door_stop_and_lock(struct coa_tool *t, const char *home, int state, struct mk_fault *reterr)
 {
     for (unsigned i = 0; i < STOP_TRIES; i++) {
         const int rv = door_stop(t->loop, home, reterr);
@@ -46,7 +46,7 @@ static int resync_accept(struct coa_tool *t, const char **ret_kept, const char *
 
     if (state < 0)
         return errno == ENOENT ? 0 : mk_fault(reterr, MK_EIO, "%s: %s", path, strerror(errno));
-    rv = resync_lock(t, home, state, reterr);
+    rv = door_stop_and_lock(t, home, state, reterr);
     if (rv == 0)
         rv = door_cursors_invalidate(t->loop, home, reterr);
     if (rv == 0 && renameat(state, MK_READERS_FOLDER, state, kept) == 0)

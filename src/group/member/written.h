@@ -12,7 +12,8 @@
 
 #define MK_MACHINE_TEXT 96u
 
-/* Facts that stored.c reads too. */
+/* Facts that are also used without a running group. */
+#define FACT_RAFT_ID "raft-id"   /* u64le */
 #define FACT_FOUNDING "founding" /* pc(Founding) */
 #define FACT_ROSTER "roster"     /* pc(Roster), the newest that is known */
 

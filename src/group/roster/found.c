@@ -26,7 +26,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define FACT_RAFT_ID "raft-id"
 #define FACT_JOINED "joined" /* u8 1: with an empty disk, and nothing was signed since */
 
 static bool found_read_raft_id(struct mk_group *g)

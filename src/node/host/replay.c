@@ -3,6 +3,7 @@
  * Entries are committed or will be replaced; whatever is stored is applied in order. */
 #include "node/proof/inquiry.h"
 #include "group/certificates/conflicts.h"
+#include "group/roster/fork.h"
 #include "state/image.h"
 #include "store/snap_source.h"
 #include "group/member/written.h"
@@ -285,6 +286,17 @@ void mk_replay_close(struct mk_replay *r)
     mk_buf_done(&r->conflicts);
     mk_free(r->cites);
     mk_free(r);
+}
+
+const struct mk_surfaces *mk_replay_content(struct mk_replay *r)
+{
+    return mk_state_surfaces(r->state);
+}
+
+int mk_replay_fork(struct mk_replay *r, struct mk_env *e, const struct mk_fork_options *o,
+                   struct mk_fault *reterr)
+{
+    return mk_fork_store(e, r->state, o, reterr);
 }
 
 uint64_t mk_replay_snapshot(const struct mk_replay *r)

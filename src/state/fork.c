@@ -1,0 +1,67 @@
+/* fork.c - see fork.h. */
+#include "state/fork.h"
+#include "state/state_int.h"
+
+/* The retained commits are chained again, since a chain starts from its deployment's id. */
+static void fork_move_surface(struct mk_surface *to, struct mk_surface *from)
+{
+    const struct mk_trie empty = to->map;
+    struct mk_commit c;
+
+    to->map = from->map;
+    from->map = empty;
+    mk_view_rebuild(&to->view);
+    to->versions_from = from->versions_from;
+    to->index = mk_surface_oldest(from) - 1;
+    while (to->index < from->index && mk_surface_commit_at(from, to->index + 1, &c) == 0)
+        mk_surface_commit(to, &c.digest, c.payload);
+    MK_ASSERT(to->index == from->index);
+}
+
+static void fork_surfaces(struct mk_state *s, uint64_t emptied)
+{
+    const struct mk_machine_ops *ops = s->machine->ops;
+    struct mk_surfaces old = s->surfaces;
+
+    mk_surfaces_init(&s->surfaces, ops->surfaces, ops->n_surfaces, &s->stable_id, &s->deployment);
+    mk_surfaces_retain(&s->surfaces, &s->retain, &s->time_ms);
+    s->surfaces.versioned = old.versioned;
+    s->surfaces.dormant = old.dormant;
+    for (unsigned i = 0; i < mk_surfaces_live(&old); i++) {
+        if ((emptied >> i & 1) == 0)
+            fork_move_surface(&s->surfaces.v[i], &old.v[i]);
+        s->surfaces.v[i].head_index = UINT64_MAX; /* so the next mark signs a head */
+    }
+    mk_surfaces_done(&old);
+}
+
+int mk_state_fork(struct mk_state *s, const struct mk_fork_options *o, struct mk_fault *reterr)
+{
+    const uint64_t seed = s->sessions.table.seed;
+    struct mk_buf founding = {0};
+    int rv;
+
+    if (s->retirement.marker.n > 0)
+        return mk_fault(reterr, MK_ERETIRED, "it is retired");
+    s->deployment = o->founding.deployment;
+    s->stable_id = o->stable_id;
+    s->index = mk_max(s->index, 2); /* a log starts with its configuration and its Founding */
+    s->trust = (struct mk_trust){0};
+    s->log = MK_ZERO_ID;
+    s->n_handovers = 0;
+    mk_buf_clear(&s->corrections);
+    mk_sessions_done(&s->sessions);
+    mk_sessions_init(&s->sessions, seed);
+    mk_writes_done(s);
+    s->writes = (struct mk_writes){0};
+    mk_writes_init(s);
+    mk_rosters_init(s, &o->founding.roster);
+    mk_rosters_reset(s);
+    mk_encode(&founding, &mk_founding_type, &o->founding);
+    rv = mk_state_found(s, mk_buf_bytes(&founding));
+    MK_ASSERT(rv == 0);
+    mk_buf_done(&founding);
+    mk_rosters_founded(s);
+    fork_surfaces(s, o->emptied);
+    return 0;
+}
