@@ -108,7 +108,7 @@ static bool fork_has_same_machines(const struct membership_charter *a,
         coa_organism_file_ids(&a->organisms[i], &x);
         coa_organism_file_ids(&b->organisms[i], &y);
         same = a->organisms[i].service == b->organisms[i].service &&
-               mk_id_eq(&x.content_hash, &y.content_hash);
+               mk_id_eq(&x.content_fp, &y.content_fp);
     }
     return same;
 }

@@ -30,7 +30,6 @@ static void fork_surfaces(struct mk_state *s, uint64_t emptied)
     for (unsigned i = 0; i < mk_surfaces_live(&old); i++) {
         if ((emptied >> i & 1) == 0)
             fork_move_surface(&s->surfaces.v[i], &old.v[i]);
-        s->surfaces.v[i].head_index = UINT64_MAX; /* so the next mark signs a head */
     }
     mk_surfaces_done(&old);
 }
