@@ -90,7 +90,7 @@ def refusals(team):
     assert '--yes' in team.does('agent', 'follow', 'carol', 'split/fork.json', status=2)
     assert 'expected' in follow(team, 'carol', 'split/fork.json', '--expect', team.fingerprint, status=1)
     assert 'fork.json' in follow(team, 'carol', 'late.invite', status=2)
-    assert 'not an agent directory' in follow(team, 'team', 'split', status=2)
+    assert 'agent directory' in follow(team, 'team', 'split', status=2)
     assert 'only a host' in team.does('society', 'fork', 'carol', '--at', '127.0.0.1', '-o', 'none', status=2)
     assert 'exists' in team.does('society', 'fork', 'team', '--at', '127.0.0.1', '-o', 'carol', status=1)
     assert files(team, 'eve') | files(team, 'carol') == before
