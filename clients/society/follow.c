@@ -86,6 +86,7 @@ static int follow_confirm(const struct following *f)
 {
     const struct membership_charter *c = f->next.charter;
 
+    MK_ASSERT(c != NULL);
     if (!f->t->json)
         coa_tool_print(f->t,
                        "%s will work in this society instead, with the same key and mandate:\n"
