@@ -223,7 +223,8 @@ static void found_print(struct coa_tool *t, const struct membership *m, const st
     coa_tool_print(t,
                    "Made the society %s in %s. Only those whom you invite can read or write.\n"
                    "  fingerprint  %s\n  address      %s (open this TCP port; guests need none)\n\n"
-                   "Next, and leave it running:\n  coalition society run %s",
+                   "Next, and leave it running (`society start` does so in the background):\n  "
+                   "coalition society run %s",
                    f->name.p, m->folder, MK_HEX(fingerprint), f->place.at,
                    society_quote(&t->arena, m->folder));
 }
@@ -298,10 +299,11 @@ int society_run(struct coa_tool *t)
                               "needs only its MCP client, or `coalition agent do`",
                               dir);
     if (society_is_running(t, dir))
-        return coa_tool_error(t, MK_EINUSE,
-                              "the host of %s is running already, and one is enough; to restart "
-                              "it, first stop that one by Ctrl-C or SIGTERM",
-                              dir);
+        return coa_tool_error(
+            t, MK_EINUSE,
+            "the host of %s is running already, and one is enough; to restart "
+            "it, first stop that one by Ctrl-C or SIGTERM, or with `coalition society stop`",
+            dir);
     /* Invitations and the owner's agents are usually beside the society's directory. */
     mk_gitignore_existing(mk_files_join(&t->arena, dir, MK_STR("..")));
     execvp(program, (char *const *)argv);
