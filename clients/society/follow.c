@@ -86,7 +86,6 @@ static int follow_confirm(const struct following *f)
 {
     const struct membership_charter *c = f->next.charter;
 
-    MK_ASSERT(c != NULL);
     if (!f->t->json)
         coa_tool_print(f->t,
                        "%s will work in this society instead, with the same key and mandate:\n"
@@ -211,7 +210,7 @@ int society_follow(struct coa_tool *t)
         status = follow_read_source(&f);
     if (status == 0)
         status = society_check_expected(t, f.next.charter, f.source);
-    if (status == 0 && !follow_is_done(&f))
+    if (status == 0 && f.next.charter != NULL && !follow_is_done(&f))
         status = follow_run(&f);
     if (status == 0)
         follow_print(&f);
