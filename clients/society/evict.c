@@ -28,8 +28,11 @@ void society_evict_note(struct society_node *s, const struct mk_peer *peers, siz
 
     for (size_t i = 0; i < n; i++) {
         const struct society_gone *known = evict_find(s, &peers[i]);
+        const struct mk_peer *heir = membership_list_heir(&s->view.list, &peers[i]);
 
         gone[i] = known != NULL ? *known : (struct society_gone){peers[i]};
+        if (heir != NULL && !mk_peer_eq(heir, &gone[i].heir.v))
+            gone[i] = (struct society_gone){peers[i], .heir = {true, *heir}};
         s->due |= known == NULL;
     }
     mk_free(s->gone);
@@ -56,17 +59,31 @@ static const struct society_gone *evict_next(const struct society_node *s)
     return NULL;
 }
 
-/* The reservations go first, so whoever gets one of the tasks finds its files free. The artifacts
- * stay, since results name them. */
-static int evict_key(struct society_node *s, const struct mk_peer *peer, struct mk_fault *reterr)
+static int evict_in_batches(struct society_node *s, const struct board_command *c,
+                            struct mk_fault *reterr)
 {
-    const struct workspace_command holds = {workspace_command_EndHolds, .u.end_holds = {*peer}};
-    const struct board_command claims = {board_command_Evict, .u.evict = {*peer, MK_STR(REASON)}};
-    int rv = society_send_duty(s, SOCIETY_ROLE_WORKSPACE, &workspace_command_type, &holds, reterr);
+    int rv = 0;
 
     for (uint32_t n = BOARD_BATCH_MAX; rv == 0 && n == BOARD_BATCH_MAX;
          n = s->duties[SOCIETY_ROLE_BOARD].count)
-        rv = society_send_duty(s, SOCIETY_ROLE_BOARD, &board_command_type, &claims, reterr);
+        rv = society_send_duty(s, SOCIETY_ROLE_BOARD, &board_command_type, c, reterr);
+    return rv;
+}
+
+/* The reservations go first, so whoever gets one of the tasks finds its files free. The artifacts
+ * stay, since results name them. */
+static int evict_key(struct society_node *s, const struct mk_peer *peer, struct mk_opt_peer heir,
+                     struct mk_fault *reterr)
+{
+    const struct workspace_command holds = {workspace_command_EndHolds, .u.end_holds = {*peer}};
+    const struct board_command tasks = {board_command_Transfer, .u.transfer = {*peer, heir.v}};
+    const struct board_command claims = {board_command_Evict, .u.evict = {*peer, MK_STR(REASON)}};
+    int rv = society_send_duty(s, SOCIETY_ROLE_WORKSPACE, &workspace_command_type, &holds, reterr);
+
+    if (rv == 0 && heir.some) /* before the eviction unassigns them */
+        rv = evict_in_batches(s, &tasks, reterr);
+    if (rv == 0)
+        rv = evict_in_batches(s, &claims, reterr);
     return rv;
 }
 
@@ -76,12 +93,13 @@ static int evict_some(struct society_node *s, struct mk_fault *reterr)
 
     for (unsigned n = 0; rv == 0 && n < KEYS_AT_ONCE && evict_next(s) != NULL; n++) {
         const struct mk_peer peer = evict_next(s)->peer;
+        const struct mk_opt_peer heir = evict_next(s)->heir;
         struct society_gone *g;
 
-        rv = evict_key(s, &peer, reterr);
+        rv = evict_key(s, &peer, heir, reterr);
         g = evict_find(s, &peer);
         if (rv == 0 && g != NULL)
-            *g = (struct society_gone){peer, g->evictions + 1, mk_now(s->o.loop) + AGAIN_NS};
+            *g = (struct society_gone){peer, g->evictions + 1, mk_now(s->o.loop) + AGAIN_NS, heir};
     }
     return rv;
 }

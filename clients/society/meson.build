@@ -1,15 +1,16 @@
 organisms_src += files('confirm.c', 'evict.c', 'found.c', 'invitation.c', 'invite.c', 'join.c', 'members.c', 'node.c', 'records.c',
   'registrar.c', 'seats.c', 'service.c')
 organisms_src += files('consent.c', 'duty.c', 'hosts.c', 'names.c', 'rosters.c', 'votes.c')
-organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'surplus.c')
+organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'lookup.c', 'surplus.c')
 organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py')}
-organisms_src += files('start.c', 'supervisor.c', 'unit.c')
-organisms_heavy += {'society_start': files('test/live_start.py')}
 organisms_heavy += {'society_replica': files('test/live_replica.py')}
 organisms_long += {'society_succession': files('test/live_succession.py')}
+organisms_src += files('start.c', 'supervisor.c', 'unit.c')
+organisms_heavy += {'society_start': files('test/live_start.py')}
 organisms_heavy += {'society_story': files('test/live_story.py')}
 organisms_heavy += {'society_removal': files('test/live_removal.py')}
 organisms_heavy += {'targets': files('test/live_targets.py'), 'doctor': files('test/live_doctor.py')}
+organisms_heavy += {'society_invitations': files('test/live_invitations.py')}
 organisms_src += files('follow.c', 'fork.c', 'fork_members.c')
 organisms_heavy += {'society_fork': files('test/live_fork.py')}
 organisms_live += {'society_proxy': files('test/live_proxy.py')}

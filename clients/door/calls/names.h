@@ -1,5 +1,5 @@
-/* names.h - what peers are called. A society keeps a map from name to key, which guests only read.
- * A name is a convenience: nothing is admitted or bound by it. */
+/* names.h - what peers are called. Names come from the society's member list, or from its map
+ * `names` while a host runs release 0.3.0. */
 #ifndef DOOR_NAMES_H
 #define DOOR_NAMES_H
 

@@ -87,21 +87,18 @@ static void test_later_files_change_addresses_and_raise_the_trust(void **state)
 }
 
 /* At each place: a wrapped and quoted line does no harm, and a changed letter is noticed. */
-static void test_invitation_in_the_mail(void **state)
+static void check_in_the_mail(struct society_form sent)
 {
-    const struct society_invitation sent = {MK_STR("bob"), .expires_s = 7, .secret = {{1, 2, 3}},
-                                            .mandate = MK_STR("[may]\n")};
     const struct mk_id digest = society_invitation_digest(&sent);
     struct mk_buf text = {0};
 
-    (void)state;
     society_invitation_put(&text, &sent);
     for (size_t at = 0; at < text.n; at++) {
         struct mk_arena a = {0};
         const char *whole = mk_buf_text(&text);
         char *wrapped = mk_arena_printf(&a, "%.*s=\r\n> %s", (int)at, whole, whole + at);
         char *changed = mk_arena_printf(&a, "%s", whole);
-        struct society_invitation x;
+        struct society_form x;
         struct mk_id got;
 
         assert_int_equal(society_invitation_read(&x, mk_str_bytes(mk_str_of(wrapped)), &a, NULL),
@@ -115,6 +112,18 @@ static void test_invitation_in_the_mail(void **state)
         mk_arena_done(&a);
     }
     mk_buf_done(&text);
+}
+
+static void test_invitation_in_the_mail(void **state)
+{
+    const struct society_contact host = {{{1}}, MK_STR("wss://a.example/team")};
+
+    (void)state;
+    check_in_the_mail((struct society_form){
+        society_form_Long, .u.whole = {MK_STR("bob"), .expires_s = 7, .secret = {{1, 2, 3}},
+                                       .mandate = MK_STR("[may]\n")}});
+    check_in_the_mail((struct society_form){
+        society_form_Line, .u.line = {{{1, 2, 3}}, .name = MK_STR("bob"), .contacts = {&host, 1}}});
 }
 
 int main(void)
