@@ -139,20 +139,17 @@ int society_confirm_removal(struct coa_tool *t, const struct membership *m,
     int rv = outcome == SOCIETY_COMMITTED
                  ? 0
                  : mk_fault(&c.fault, MK_EUNREACHABLE, "the host is just starting");
-    size_t seated = 0;
     bool stopped;
 
     if (outcome == SOCIETY_IN_FILES)
         rv = confirm_files(&c, hosts);
-    for (size_t i = 0; i < hosts->n; i++)
-        seated += hosts->v[i].seated;
     stopped = rv == MK_EUNREACHABLE && !society_is_running(t, m->folder);
     if (rv == 0)
         coa_tool_print(t,
                        "Removed %.*s: its tickets are revoked, for reading too.\nIts holds end, "
                        "and the tasks that it had taken become ready. What it has read, it keeps.",
                        SOCIETY_STR(x->name));
-    else if (stopped && seated <= 1)
+    else if (stopped && hosts->n <= 1) /* a host without a vote serves reads too */
         coa_tool_print(t,
                        "Removed %.*s. The host does not answer; it revokes the tickets as it "
                        "starts.\nNext:\n  coalition society run %s",
