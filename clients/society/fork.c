@@ -223,12 +223,13 @@ static void fork_print(struct forking *f)
         coa_tool_print(t,
                        "Made a new society in %s, with the tasks, notes and attachments of %s, but "
                        "not its messages. The original is unchanged.\n"
-                       "  fingerprint  %s\n  address      %s\n  may follow   %s\n\n"
+                       "  fingerprint  %s\n%s  may follow   %s\n\n"
                        "Next:\n  coalition society start %s\n"
                        "  coalition agent follow YOUR_AGENT %s\n"
                        "Send %s to the other members. It has no secret. Those who want to follow "
                        "run:\n  coalition agent follow THEIR_AGENT " SOCIETY_FORK_NOTICE,
-                       dir, f->old.folder, MK_HEX(fingerprint), f->place.at,
+                       dir, f->old.folder, MK_HEX(fingerprint),
+                       society_place_text(&f->place, &f->next.charter->founder.peer, &t->arena),
                        line.n > 0 ? mk_buf_text(&line) : "nobody", dir, dir, notice);
     json_decref(names);
     mk_buf_done(&line);
