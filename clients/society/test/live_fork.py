@@ -120,7 +120,7 @@ def founder_deleted(team):
     team.founder.stop()
     shutil.rmtree(team.folder / 'team')
     second.stop()
-    team.does('society', 'remove', 'second', 'bob', '--timeout', 1)
+    assert 'is recorded' in team.does('society', 'remove', 'second', 'bob', '--timeout', 1, status=3)
     before = files(team, 'second')
     assert fork(team, 'second', 'heir')['members'] == ['alice', 'carol']
     assert files(team, 'second') == before
