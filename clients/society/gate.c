@@ -1,7 +1,7 @@
 /* gate.c - whom a host admits. The link has proven the peer's key, so the member list suffices.
  *
- * While the founder decides alone, its tickets and revocations count as well. Afterwards they do
- * not.
+ * While the founder decides alone, its tickets and revocations count as well. Afterwards they count
+ * only for keys without a record, and only while the founder is an admin and so may admit anybody.
  */
 #include "internal.h"
 
@@ -40,6 +40,7 @@ enum mk_admission_answer society_gate_ask(struct mk_admitter *x, uint64_t *io_un
     const struct society_view *v = &s->view;
     const struct coa_organism_ref *role = gate_role(s, stable_id);
     const struct membership_record *member = society_view_record(s, peer);
+    const struct membership_record *founder = membership_list_founder(&v->list);
 
     /* Only the peers of a verified roster get this far. The list itself depends on them. */
     if (role != NULL && scope == MK_SCOPE_COMMITTEE)
@@ -48,7 +49,7 @@ enum mk_admission_answer society_gate_ask(struct mk_admitter *x, uint64_t *io_un
         mk_fault(reterr, MK_EREFUSED, "this host's member list is not current yet");
         return MK_ADMISSION_LATER;
     }
-    if (member == NULL && v->by_quorum)
+    if (member == NULL && v->by_quorum && (founder == NULL || !founder->admin))
         return gate_deny(reterr, "this key is not a member of the society; ask for an invitation");
     if (member == NULL)
         return v->skipped.text[0] == '\0'

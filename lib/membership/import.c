@@ -37,6 +37,14 @@ bool membership_import_finish(struct membership_list *l, const struct mk_roster 
         struct membership_record *x = &l->v[i];
         const struct membership_record *first = membership_list_find(l, &x->identity);
 
+        /* A second record of a host's key would take over when the first is removed. */
+        for (size_t k = 0; !x->seated && x->peer.some && k < roster->peers.n; k++) {
+            if (mk_peer_eq(&x->peer.v, &roster->peers.v[k])) {
+                x->peer.some = false;
+                x->ended = membership_standing_Withdrawn;
+            }
+        }
+        x->origin = MK_ZERO_ID;
         x->founder = x == own;
         x->approved = x->admin = x->seated;
         x->ballots.n = 0;
@@ -47,5 +55,5 @@ bool membership_import_finish(struct membership_list *l, const struct mk_roster 
         if (!x->sponsor.some)
             x->invited_by = own->id;
     }
-    return own != NULL;
+    return own != NULL && l->n <= MEMBERSHIP_IMPORT_MAX;
 }

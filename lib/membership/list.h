@@ -8,6 +8,9 @@
 #include <mosaik/machine.h>
 
 #define MEMBERSHIP_RECORDS_MAX 16384u
+/* With three or more hosts, so that neither one admin nor the founder's import fills the list. */
+#define MEMBERSHIP_ORIGIN_MAX (MEMBERSHIP_RECORDS_MAX / 4)
+#define MEMBERSHIP_IMPORT_MAX (MEMBERSHIP_RECORDS_MAX / 2)
 #define MEMBERSHIP_REASON_MAX 200u
 #define MEMBERSHIP_MANDATE_MAX 8192u
 #define MEMBERSHIP_ADDRESS_MAX 512u
@@ -62,7 +65,8 @@ MK_SEQ_DECLARE(membership_ballots, membership_ballot)
     F(S, membership_standing, ended)  /* Member: nobody has ended it */                         \
     F(S, mk_u64, ended_s)                                                                       \
     F(S, mk_opt_id, ended_by) /* a record's id */                                               \
-    F(S, membership_reason, reason)
+    F(S, membership_reason, reason)                                                             \
+    F(S, mk_id, origin) /* the admin who invited it or its sponsor; zero if it was imported */
 MK_STRUCT_DECLARE(membership_record, MEMBERSHIP_RECORD_TABLE)
 MK_SEQ_DECLARE(membership_records, membership_record)
 

@@ -7,20 +7,9 @@
 
 #include <string.h>
 
-#define COMMAND_TAG "workspace.members"
-#define ACCEPT_TAG "workspace.accept"
 #define OBSOLETE_FROM 1024u /* records, from which each new one drops an obsolete one */
 #define REPLACED "its key was replaced"
 #define TIME_MAX_S (1ull << 40)
-
-MK_STRUCT_DEFINE(membership_invite, "MemberInvite", MEMBERSHIP_INVITE_TABLE)
-MK_STRUCT_DEFINE(membership_accept, "MemberAccept", MEMBERSHIP_ACCEPT_TABLE)
-MK_STRUCT_DEFINE(membership_end, "MemberEnd", MEMBERSHIP_END_TABLE)
-MK_STRUCT_DEFINE(membership_extend, "MemberExtend", MEMBERSHIP_EXTEND_TABLE)
-MK_STRUCT_DEFINE(membership_move, "MemberMove", MEMBERSHIP_MOVE_TABLE)
-MK_STRUCT_DEFINE(membership_vote, "MemberVote", MEMBERSHIP_VOTE_TABLE)
-MK_ENUM_DEFINE(membership_action, "MemberAction", MEMBERSHIP_ACTION_TABLE)
-MK_STRUCT_DEFINE(membership_command, "MemberCommand", MEMBERSHIP_COMMAND_TABLE)
 
 struct draft {
     struct membership_list list; /* with room for one more */
@@ -33,36 +22,6 @@ struct draft {
 };
 
 #define REFUSE(d, ...) mk_fault((d)->fault, MK_EREFUSED, __VA_ARGS__)
-
-/* --- signatures ------------------------------------------------------------------------------- */
-
-void membership_command_sign(struct membership_command *io, const struct mk_id *workspace,
-                             const struct mk_key *key)
-{
-    io->author = key->peer;
-    mk_sign_value(&membership_command_type, io, COMMAND_TAG, workspace, key);
-}
-
-void membership_invite_bind(struct membership_invite *io, const struct mk_b32 *secret)
-{
-    struct mk_key key;
-
-    mk_key_from_seed(&key, secret->b);
-    io->id = mk_hash(MK_BYTES(secret->b, sizeof secret->b));
-    io->verifier = key.peer;
-    mk_key_done(&key);
-}
-
-void membership_accept_sign(struct membership_accept *io, const struct mk_id *workspace,
-                            const struct mk_b32 *secret)
-{
-    struct mk_key key;
-
-    mk_key_from_seed(&key, secret->b);
-    io->id = mk_hash(MK_BYTES(secret->b, sizeof secret->b));
-    mk_sign_value(&membership_accept_type, io, ACCEPT_TAG, workspace, &key);
-    mk_key_done(&key);
-}
 
 /* --- what the rules share --------------------------------------------------------------------- */
 
@@ -101,6 +60,20 @@ static struct membership_record *rules_owner(const struct draft *d,
 static bool rules_manages(const struct draft *d, const struct membership_record *x)
 {
     return d->author->admin || rules_owner(d, x) == d->author;
+}
+
+static bool rules_votes(const struct membership_record *x)
+{
+    return x != NULL && x->seated && x->ended == membership_standing_Member;
+}
+
+static size_t rules_count(const struct draft *d, bool voters_only)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < d->list.n; i++)
+        n += voters_only ? rules_votes(&d->list.v[i]) : d->list.v[i].seated;
+    return n;
 }
 
 /* Of two ends, where 0 is none. */
@@ -190,13 +163,14 @@ static bool rules_uses_allowance(const struct membership_record *x)
 static int rules_append(struct draft *d, const struct membership_record *x)
 {
     const struct membership_record *owner = rules_owner(d, x), *obsolete = NULL;
-    size_t active = 0, records = 0;
+    size_t active = 0, records = 0, of_origin = 0;
 
     for (const struct membership_record *y = d->list.v; y < d->list.v + d->list.n; y++) {
         const bool owned = owner != NULL && rules_owner(d, y) == owner;
 
         active += owned && rules_is_active(d, y) && rules_uses_allowance(y);
         records += owned || mk_id_eq(&y->identity, &x->identity);
+        of_origin += mk_id_eq(&y->origin, &x->origin);
         if (obsolete == NULL && (owned || owner == NULL) && rules_is_obsolete(d, y))
             obsolete = y;
     }
@@ -208,6 +182,8 @@ static int rules_append(struct draft *d, const struct membership_record *x)
         d->effect->dropped = (struct mk_opt_id){true, obsolete->id};
     else if (records >= MEMBERSHIP_SPONSORED_MAX)
         return REFUSE(d, "this member has made too many invitations; ask an admin to invite");
+    else if (of_origin >= MEMBERSHIP_ORIGIN_MAX && rules_count(d, false) >= MK_TRUST_MEMBERS_MIN)
+        return REFUSE(d, "this admin's share of the member list is full; ask another admin");
     else if (d->list.n >= MEMBERSHIP_RECORDS_MAX)
         return REFUSE(d, "the member list is full");
     *rules_edit(d, &d->list.v[d->list.n]) = *x;
@@ -227,20 +203,6 @@ static int rules_check_address(struct draft *d, struct mk_str address)
 }
 
 /* --- votes ------------------------------------------------------------------------------------ */
-
-static bool rules_votes(const struct membership_record *x)
-{
-    return x != NULL && x->seated && x->ended == membership_standing_Member;
-}
-
-static size_t rules_count(const struct draft *d, bool voters_only)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < d->list.n; i++)
-        n += voters_only ? rules_votes(&d->list.v[i]) : d->list.v[i].seated;
-    return n;
-}
 
 static int rules_check_departure(struct draft *d, const struct membership_record *x)
 {
@@ -375,6 +337,7 @@ static int rules_invite(struct draft *d, const struct membership_invite *c)
         .host = c->host,
         .own = c->own && d->author->admin,
         .invited_by = d->author->id,
+        .origin = d->author->admin ? d->author->identity : d->author->origin,
         .allowance = d->author->admin && !c->host && c->lease_s == 0 ? c->allowance : 0,
         .verifier = {true, c->verifier},
         .invitation = c->invitation,
@@ -425,31 +388,22 @@ static bool rules_is_proven(const struct draft *d, const struct membership_recor
     if (!x->verifier.some)
         return vouched;
     return (vouched || mk_peer_eq(&c->author, &j->key)) &&
-           mk_verify_value(&membership_accept_type, j, ACCEPT_TAG, &d->at.workspace,
+           mk_verify_value(&membership_accept_type, j, MEMBERSHIP_ACCEPT_TAG, &d->at.workspace,
                            &x->verifier.v) == 0;
 }
 
-/* Only an admin undoes a removal, by inviting that very name again. A replaced key never returns.
- */
+/* Only an admin undoes a removal, by inviting that very name again. A replaced key never returns,
+ * and no single admin brings back a host that a majority removed. */
 static bool rules_may_return(const struct draft *d, const struct membership_record *x,
                              const struct membership_record *old)
 {
     if (x < old || x->lease_s != 0 || !mk_id_eq(&x->id, &x->identity))
         return false;
+    if (old->approved && rules_count(d, false) >= MK_TRUST_MEMBERS_MIN)
+        return false;
     return old->ended != membership_standing_Removed ||
            (!x->sponsor.some && x->host == old->host && mk_str_eq(x->name, old->name) &&
             membership_list_current(&d->list, &old->identity) == old);
-}
-
-struct mk_id membership_job_id(const struct mk_id *invitation, const struct mk_peer *key)
-{
-    return mk_hash_value(ACCEPT_TAG, invitation, &mk_peer_type, key);
-}
-
-struct mk_str membership_job_name(struct mk_str invitation, const struct mk_peer *key,
-                                  struct mk_arena *a)
-{
-    return mk_str_of(mk_arena_printf(a, "%.*s-%.6s", (int)invitation.n, invitation.p, MK_HEX(key)));
 }
 
 static int rules_accept_lease(struct draft *d, struct membership_record *x,
@@ -460,6 +414,7 @@ static int rules_accept_lease(struct draft *d, struct membership_record *x,
                                           .identity = id,
                                           .name = membership_job_name(x->name, key, d->arena),
                                           .invited_by = x->invited_by,
+                                          .origin = x->origin,
                                           .sponsor = {true, x->id},
                                           .invitation = x->invitation,
                                           .lease_s = x->lease_s,
@@ -568,6 +523,8 @@ static int rules_end(struct draft *d, const struct membership_end *c)
         if (mk_str_is(x->reason, REPLACED) && y->peer.some && mk_id_eq(&y->identity, &x->identity))
             x = y;
     }
+    if (!own && !c->left && x->ended == membership_standing_Left) /* nor must leaving */
+        rules_edit(d, x)->ended = membership_standing_Removed;
     if (x->ended != membership_standing_Member)
         return 0;
     if (!own && (x->admin || x->approved || x->seated))
@@ -661,7 +618,7 @@ int membership_decide(const struct membership_list *l, struct membership_effect 
     *ret = (struct membership_effect){0};
     if (membership_list_founder(l) == NULL || context->now_s > TIME_MAX_S)
         return REFUSE(&d, "there is no member list yet, or the time is not valid");
-    if (mk_verify_value(&membership_command_type, c, COMMAND_TAG, &context->workspace,
+    if (mk_verify_value(&membership_command_type, c, MEMBERSHIP_COMMAND_TAG, &context->workspace,
                         &c->author) != 0)
         return REFUSE(&d, "the command's signature is not its author's");
     d.list = (struct membership_list){mk_arena_take(a, (l->n + 1) * sizeof *l->v), l->n};

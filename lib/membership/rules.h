@@ -7,6 +7,8 @@
 
 #include "membership/list.h"
 
+#define MEMBERSHIP_COMMAND_TAG "workspace.members"
+#define MEMBERSHIP_ACCEPT_TAG "workspace.accept"
 #define MEMBERSHIP_SPONSORED_MAX 256u /* records under one sponsor, including ended ones */
 #define MEMBERSHIP_REUSABLE_NAME_MAX                            \
     (MEMBERSHIP_NAME_MAX - 7) /* each key adds "-" and 6 digits \
@@ -115,7 +117,8 @@ void membership_list_apply(struct membership_list *l, const struct membership_ef
 
 /** With three or more hosts the founder never decided on hosts alone, so its import cannot either.
  * Makes the roster the approved hosts and the admins, and turns what the list says otherwise into
- * the founder's votes. False: a peer of the roster has no host's record. */
+ * the founder's votes. False: a peer of the roster has no host's record, or the list is too long.
+ */
 bool membership_import_finish(struct membership_list *l, const struct mk_roster *roster,
                               const struct mk_peer *founder);
 

@@ -23,7 +23,8 @@ static int members_import(struct mk_apply *a, struct membership_list *l,
     membership_list_apply(l, &(struct membership_effect){records});
     if (membership_list_founder(l) != NULL && roster->peers.n >= MK_TRUST_MEMBERS_MIN) {
         if (!membership_import_finish(l, roster, mk_apply_sender(a)))
-            return mk_refuse(a, "members: a host on the roster has no record");
+            return mk_refuse(a,
+                             "members: a host on the roster has no record, or there are too many");
         records = (struct membership_records){l->v, l->n};
     }
     for (size_t i = 0; i < records.n; i++)

@@ -91,13 +91,16 @@ def without_founder(team):
 
 
 def founders_keys(team):
-    """the founder's key can neither admit a stranger nor lock out a member; another admin invites and removes"""
+    """once it is no admin, the founder's key can neither admit a stranger nor lock out a member; another admin invites and removes"""
     def write(name, ticket):
         return run('put', 'bob/coalition.toml', '--component', 'memory', '--map', 'notes', name, 'here', '--key', f'{name}/peer.key', '--ticket', ticket,
                    '-t', PATIENCE, cwd=team.folder)
 
     stranger = team.ask('agent', 'new', 'stranger', '-o', 'stranger')['peer']
     team.does('tickets', 'issue', 'team/coalition.toml', '--key', 'team/node.key', '--sub', stranger, '--aud', 'memory', '-o', 'forged')
+    assert (ran := write('stranger', 'forged')).status == 0, ran
+    for folder in 'carol-host', 'erin-host':
+        team.does('society', 'admin', folder, 'founder', '--host', '--remove', '--timeout', PATIENCE)
     assert 'not a member' in (ran := write('stranger', 'forged')).err, ran
     team.does('society', 'invite', 'carol-host', '--name', 'new')
     team.does('agent', 'join', 'new.invite', '--yes', '--timeout', PATIENCE)

@@ -343,6 +343,45 @@ static void test_hosts_and_admins_change_only_by_majority(void **state)
     REFUSED(end(1, 1)); /* three hosts must remain */
 }
 
+static void test_one_admin_cannot_fill_the_list(void **state)
+{
+    const size_t n = HOSTS + MEMBERSHIP_ORIGIN_MAX;
+    struct membership_record *v = mk_arena_take(&arena, n * sizeof *v);
+
+    (void)state;
+    admit(0, BOB, "bob", TERMS(.allowance = 1));
+    ALLOWED(invite(0, 1, "ci", TERMS(.uses = 9, .lease_s = 9)));
+    for (size_t i = 0; i < n; i++)
+        v[i] = list.v[mk_min(i, list.n - 1)];
+    membership_list_set(&list, v, n);
+    REFUSED(invite(0, 2, "more", TERMS(0)));
+    REFUSED(invite(BOB, 2, "more", TERMS(0)));
+    REFUSED(join(JOB, 1));
+    admit(1, NEW, "new", TERMS(.host = true));
+}
+
+static void test_a_removal_cannot_be_evaded(void **state)
+{
+    const struct mk_peer peers[] = {keys[0].peer, keys[1].peer, keys[2].peer, keys[3].peer};
+
+    (void)state;
+    admit(0, NEW, "double", TERMS(.host = true));
+    list.v[HOSTS].peer.v = keys[0].peer;
+    list.v[0].joined_s = START_S + 1;
+    assert_true(membership_import_finish(&list, &(struct mk_roster){.peers = {peers, 4}}, peers));
+    carry(0, membership_motion_RemoveHost);
+    list.v[0].seated = false;
+    assert_false(is_in(0));
+    ALLOWED(invite(1, 1, "a", TERMS(.host = true)));
+    REFUSED(join(0, 1));
+
+    admit(1, EVE, "eve", TERMS(0));
+    ALLOWED(send_as(EVE, ACTION(End, end, of(EVE).id, true)));
+    ALLOWED(end(1, EVE));
+    ALLOWED(invite(1, 2, "other", TERMS(0)));
+    REFUSED(join(EVE, 2));
+}
+
 /* --- random histories ------------------------------------------------------------------------- */
 
 static uint64_t random_state;
@@ -543,6 +582,8 @@ int main(void)
         CASE(test_only_an_admin_undoes_a_removal_and_only_by_name),
         CASE(test_a_new_key_inherits_and_does_not_outrun_a_removal),
         CASE(test_hosts_and_admins_change_only_by_majority),
+        CASE(test_one_admin_cannot_fill_the_list),
+        CASE(test_a_removal_cannot_be_evaded),
         CASE(test_random_histories_with_replays),
         CASE(test_the_founder_imports_once_and_only_hosts_submit),
         CASE(test_one_of_three_hosts_cannot_choose_the_time),

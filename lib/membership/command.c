@@ -1,0 +1,53 @@
+/* command.c - encodes and signs the commands of rules.h. */
+#include "membership/rules.h"
+
+#include <mosaik/text.h>
+#include <mosaik/values.h>
+
+MK_STRUCT_DEFINE(membership_invite, "MemberInvite", MEMBERSHIP_INVITE_TABLE)
+MK_STRUCT_DEFINE(membership_accept, "MemberAccept", MEMBERSHIP_ACCEPT_TABLE)
+MK_STRUCT_DEFINE(membership_end, "MemberEnd", MEMBERSHIP_END_TABLE)
+MK_STRUCT_DEFINE(membership_extend, "MemberExtend", MEMBERSHIP_EXTEND_TABLE)
+MK_STRUCT_DEFINE(membership_move, "MemberMove", MEMBERSHIP_MOVE_TABLE)
+MK_STRUCT_DEFINE(membership_vote, "MemberVote", MEMBERSHIP_VOTE_TABLE)
+MK_ENUM_DEFINE(membership_action, "MemberAction", MEMBERSHIP_ACTION_TABLE)
+MK_STRUCT_DEFINE(membership_command, "MemberCommand", MEMBERSHIP_COMMAND_TABLE)
+
+void membership_command_sign(struct membership_command *io, const struct mk_id *workspace,
+                             const struct mk_key *key)
+{
+    io->author = key->peer;
+    mk_sign_value(&membership_command_type, io, MEMBERSHIP_COMMAND_TAG, workspace, key);
+}
+
+void membership_invite_bind(struct membership_invite *io, const struct mk_b32 *secret)
+{
+    struct mk_key key;
+
+    mk_key_from_seed(&key, secret->b);
+    io->id = mk_hash(MK_BYTES(secret->b, sizeof secret->b));
+    io->verifier = key.peer;
+    mk_key_done(&key);
+}
+
+void membership_accept_sign(struct membership_accept *io, const struct mk_id *workspace,
+                            const struct mk_b32 *secret)
+{
+    struct mk_key key;
+
+    mk_key_from_seed(&key, secret->b);
+    io->id = mk_hash(MK_BYTES(secret->b, sizeof secret->b));
+    mk_sign_value(&membership_accept_type, io, MEMBERSHIP_ACCEPT_TAG, workspace, &key);
+    mk_key_done(&key);
+}
+
+struct mk_id membership_job_id(const struct mk_id *invitation, const struct mk_peer *key)
+{
+    return mk_hash_value(MEMBERSHIP_ACCEPT_TAG, invitation, &mk_peer_type, key);
+}
+
+struct mk_str membership_job_name(struct mk_str invitation, const struct mk_peer *key,
+                                  struct mk_arena *a)
+{
+    return mk_str_of(mk_arena_printf(a, "%.*s-%.6s", (int)invitation.n, invitation.p, MK_HEX(key)));
+}
