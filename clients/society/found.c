@@ -1,6 +1,7 @@
 /* found.c - `society new` and `society run`: a host's folder, which holds ordinary files. */
 #include "credentials/credentials.h"
 #include "door/directory/mandate.h"
+#include "fork.h"
 #include "internal.h"
 #include "place.h"
 #include "toml_out.h"
@@ -275,37 +276,48 @@ static void found_print(struct coa_tool *t, const struct membership *m, const st
     coa_tool_print(t,
                    "Made the society %s in %s. Only those whom you invite can read or write.\n"
                    "  fingerprint  %s\n%s\n"
-                   "Next, and leave it running:\n  coalition society run %s",
+                   "Next, and leave it running (`society start` does so in the background):\n  "
+                   "coalition society run %s",
                    f->name.p, m->folder, MK_HEX(fingerprint),
                    society_place_text(&f->place, &f->node.peer, &t->arena),
                    society_quote(&t->arena, m->folder));
+}
+
+int society_found(struct coa_tool *t, struct membership *io, struct mk_str name,
+                  const struct society_place *place)
+{
+    struct founding f = {name, *place, .arena = &t->arena};
+    struct mk_fault fault;
+    int rv;
+
+    credentials_key_draw(t->loop, &f.node);
+    credentials_key_draw(t->loop, &f.operator_);
+    f.contact = mk_arena_printf(&t->arena, "%s@%s", MK_HEX(&f.node.peer), f.place.at);
+    io->state.nearby = society_nearby(&f.node.peer, f.place.listen, &t->arena);
+    rv = found_charter(&io->charter, &f, &fault);
+    if (rv == 0)
+        rv = found_write(io, &f, &fault);
+    mk_key_done(&f.node);
+    mk_key_done(&f.operator_);
+    return coa_tool_fail(t, rv, &fault);
 }
 
 int society_new(struct coa_tool *t)
 {
     struct founding f = {.arena = &t->arena};
     struct membership m = {t->loop, .state.name = MK_STR("founder")};
-    struct mk_fault fault;
-    int rv, status = society_name(t, &f.name, "NAME");
+    int status = society_name(t, &f.name, "NAME");
 
     if (status == 0)
         status = society_place(t, &f.place);
     if (status != 0)
         return status;
     m.folder = coa_tool_word_or(t, "-o", f.name.p);
-    credentials_key_draw(t->loop, &f.node);
-    credentials_key_draw(t->loop, &f.operator_);
-    f.contact = mk_arena_printf(&t->arena, "%s@%s", MK_HEX(&f.node.peer), f.place.at);
-    m.state.nearby = society_nearby(&f.node.peer, f.place.listen, &t->arena);
-    rv = found_charter(&m.charter, &f, &fault);
-    if (rv == 0)
-        rv = found_write(&m, &f, &fault);
-    status =
-        rv != 0 ? coa_tool_fail(t, rv, &fault) : society_write_node_file(t, &m, &f.place, true);
-    if (rv == 0 && status == 0)
+    status = society_found(t, &m, f.name, &f.place);
+    if (status == 0)
+        status = society_write_node_file(t, &m, &f.place, true);
+    if (status == 0)
         found_print(t, &m, &f);
-    mk_key_done(&f.node);
-    mk_key_done(&f.operator_);
     membership_done(&m);
     return status;
 }
@@ -341,10 +353,11 @@ int society_run(struct coa_tool *t)
                               "needs only its MCP client, or `coalition agent do`",
                               dir);
     if (society_is_running(t, dir))
-        return coa_tool_error(t, MK_EINUSE,
-                              "the host of %s is running already, and one is enough; to restart "
-                              "it, first stop that one by Ctrl-C or SIGTERM",
-                              dir);
+        return coa_tool_error(
+            t, MK_EINUSE,
+            "the host of %s is running already, and one is enough; to restart "
+            "it, first stop that one by Ctrl-C or SIGTERM, or with `coalition society stop`",
+            dir);
     /* Invitations and the owner's agents are usually beside the society's directory. */
     mk_gitignore_existing(mk_files_join(&t->arena, dir, MK_STR("..")));
     execvp(program, (char *const *)argv);

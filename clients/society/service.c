@@ -1,4 +1,5 @@
 /* service.c - the commands `society …`, `agent join` and `agent leave`, and what they share. */
+#include "fork.h"
 #include "internal.h"
 #include "start.h"
 
@@ -144,6 +145,9 @@ static const char *const join_help[] = {
     "--entry: The name of the printed MCP entry, to tell two societies apart (default: coalition)",
     HELP_ACCEPT,
     NULL};
+static const char *const fork_help[] = {HELP_AT, HELP_VIA, HELP_LISTEN,
+                                        "-o: The directory to create", NULL};
+static const char *const follow_help[] = {HELP_ACCEPT, NULL};
 static const char *const archive_help[] = {
     "--task: Show that task with its text, history and result",
     "--artifacts: List the attachments, with their paths", "--mail: Show the messages", NULL};
@@ -192,6 +196,9 @@ static const struct coa_command commands[] = {
      "INVITATION is a file from `society add-host`. Afterwards, start the host with `coalition "
      "society run DIR`.",
      "society, fingerprint, name, dir", society_host, host_help, true},
+    {"society fork", "DIR [--at HOST] [--via RELAY...] [--listen ADDR] -o NEW",
+     "Create a new society from one host's copy of the data.", "fingerprint, dir, file, members",
+     society_fork, fork_help, true},
     {"society address",
      "DIR [--at HOST] [--via RELAY...] [--listen ADDR] [--follow LINE] [--timeout S]",
      "Show or change where a host is reached.\n"
@@ -207,6 +214,9 @@ static const struct coa_command commands[] = {
      "[--timeout S]",
      "Join a society, and print the entry for an MCP client.",
      "society, fingerprint, name, home, peer, mcpServers", society_join, join_help, true},
+    {"agent follow", "HOME FORK [--yes] [--expect HEX] [--timeout S]",
+     "Move an agent to a fork of its society, with the same key.", "fingerprint, previous",
+     society_follow, follow_help, true},
     {"agent leave", "HOME [--timeout S]",
      "End an agent's membership, and delete its tickets.\n"
      "This needs nobody's consent. To only stop the agent's gateway, use `coalition agent stop`.",
