@@ -8,6 +8,7 @@
 
 #include <stdlib.h>
 
+#define NOBODY SIZE_MAX
 #define CHANGES_MAX MEMBERSHIP_HOSTS_MAX /* per committee */
 #define PATIENCE_NS (10 * MK_S)          /* refusals are normal while a change is under way */
 
@@ -110,8 +111,8 @@ static int rosters_order(const void *a, const void *b)
     return mk_peer_cmp(a, b);
 }
 
-/* The next roster, without `leaves` (may be NULL) and with n further peers. */
-static struct mk_roster rosters_next(const struct mk_roster *r, const struct mk_peer *leaves,
+/* The next roster, without the peer at index `leaves` and with n further peers. */
+static struct mk_roster rosters_next(const struct mk_roster *r, size_t leaves,
                                      const struct mk_peer *come, size_t n, struct mk_arena *a)
 {
     struct mk_peer *v = mk_arena_take(a, (r->peers.n + n) * sizeof *v);
@@ -119,7 +120,7 @@ static struct mk_roster rosters_next(const struct mk_roster *r, const struct mk_
     for (size_t i = 0; i < n; i++)
         v[i] = come[i];
     for (size_t i = 0; i < r->peers.n; i++) {
-        if (leaves == NULL || !mk_peer_eq(&r->peers.v[i], leaves))
+        if (i != leaves)
             v[n++] = r->peers.v[i];
     }
     qsort(v, n, sizeof *v, rosters_order);
@@ -138,12 +139,12 @@ static bool rosters_plan_first(struct society_node *s, struct mk_roster *ret,
     for (const struct mk_peer *p = r->peers.v; p < r->peers.v + r->peers.n; p++) {
         if (!mk_peer_eq(p, &s->o.key->peer) &&
             (rosters_has_ended(s, p) || (!enough && s->view.from_log))) {
-            *ret = rosters_next(r, p, NULL, 0, &s->seats_arena);
+            *ret = rosters_next(r, (size_t)(p - r->peers.v), NULL, 0, &s->seats_arena);
             return true;
         }
     }
     if (enough)
-        *ret = rosters_next(r, NULL, come, missing, &s->seats_arena);
+        *ret = rosters_next(r, NOBODY, come, missing, &s->seats_arena);
     return enough;
 }
 
@@ -160,10 +161,10 @@ static size_t rosters_plan(struct society_node *s, struct membership_proposal *r
         return s->o.signer != NULL && rosters_plan_first(s, &ret->next, r);
     for (size_t i = 0; r->peers.n > MK_TRUST_MEMBERS_MIN && i < r->peers.n; i++) {
         if (n < CHANGES_MAX && rosters_has_ended(s, &r->peers.v[i]))
-            ret[n++].next = rosters_next(r, &r->peers.v[i], NULL, 0, &s->seats_arena);
+            ret[n++].next = rosters_next(r, i, NULL, 0, &s->seats_arena);
     }
     for (size_t i = 0; i < n_come && n < CHANGES_MAX; i++)
-        ret[n++].next = rosters_next(r, NULL, &come[i], 1, &s->seats_arena);
+        ret[n++].next = rosters_next(r, NOBODY, &come[i], 1, &s->seats_arena);
     return n;
 }
 

@@ -393,7 +393,7 @@ static void test_retained_artifacts_go_only_when_the_operator_says(void **state)
                      0);
     assert_int_equal(mk_decode(&kept, &workspace_artifact_type, value, NULL, NULL), 0);
     forget.u.forget.until_ms = kept.until_ms;
-    assert_int_equal(send_as(ALICE, forget), MK_EREFUSED);
+    assert_int_equal(send_as(BOB, forget), MK_EREFUSED);
     assert_int_equal(send_as(&t->operator_, forget), 0);
     assert_int_equal(count(WORKSPACE_ARTIFACTS), 0);
 }
