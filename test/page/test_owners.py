@@ -20,6 +20,7 @@ ARABIC = 'ترجمة رسائل الخطأ إلى العربية (الجزء 2)'
 REPORT = b'412 passed, 0 failed\n' * 900
 RESULT = 'The lexer reads UTF-8 and reports line and column.\n\nIt passes all 412 tests. Tabs count as one column.'
 READY, DONE = 900, 1530  # the results of so many push the first traces out of the stream
+os.environ['COALITION_WORKER'] = ''  # or the page would show the name of this checkout
 
 
 class Scene:

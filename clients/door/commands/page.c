@@ -69,6 +69,8 @@ static void page_answered(struct door_link *l, json_t *answer)
     struct page *p = mk_container_of(l, struct page, link);
     json_t *value = json_object_get(answer, "value"), *meta = json_object_get(answer, "meta");
 
+    if (meta != NULL) /* no proof covers the count, so `check answer` would refuse it */
+        json_object_del(value, "news");
     mk_list_each_of (struct visit, v, &p->visits, node) {
         if (v->id != json_integer_value(json_object_get(answer, "id")))
             continue;
