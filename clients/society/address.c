@@ -1,8 +1,8 @@
 /* address.c - `society address`: shows or changes where a host is reached, and passes that on to a
  * member who reaches no host.
  *
- * A line only adds contacts, so an old one does no harm. Its signature keeps strangers from making
- * a member dial their machines. */
+ * A line only adds contacts, so an old one does no harm. Its signature keeps strangers' machines
+ * out of a member's files. */
 #include "credentials/credentials.h"
 #include "internal.h"
 #include "place.h"
@@ -28,15 +28,22 @@ struct moving {
     struct coa_node_file file;
 };
 
-static int address_learn(struct moving *x, const struct membership_addresses *contacts)
+/* In memory only. */
+static int address_add(struct moving *x, const struct membership_addresses *contacts,
+                       struct mk_fault *reterr)
 {
     struct society_peers more = {0};
-    struct mk_fault fault;
-    int rv;
 
     for (size_t i = 0; i < contacts->n; i++)
         society_peers_add(&more, contacts->v[i]);
-    rv = society_learn_contacts(&x->m.charter, (struct coa_contacts){more.v, more.n}, &fault);
+    return society_learn_contacts(&x->m.charter, (struct coa_contacts){more.v, more.n}, reterr);
+}
+
+static int address_learn(struct moving *x, const struct membership_addresses *contacts)
+{
+    struct mk_fault fault;
+    int rv = address_add(x, contacts, &fault);
+
     if (rv == 0)
         rv = membership_charter_write(x->m.charter, x->m.loop, x->m.folder, &fault);
     return coa_tool_fail(x->t, rv, &fault);
@@ -76,23 +83,43 @@ static bool address_knows_host(const struct membership *m, const struct mk_peer 
     return hosts->n == 0 && mk_peer_eq(&m->charter->founder.peer, peer);
 }
 
+/* A host that was added while this member was away proves itself by the chain of rosters. */
+static bool address_is_later_host(struct moving *x, const struct society_address_line *line,
+                                  uint32_t timeout_ms)
+{
+    struct membership_call call = {0};
+    bool is_host;
+
+    if (address_add(x, &line->contacts, NULL) != 0)
+        return false;
+    membership_query_wait(&call, &x->m, NULL, &(struct membership_query){membership_query_Show},
+                          timeout_ms);
+    is_host = mk_roster_has(&call.issuer.roster, &line->host);
+    membership_call_done(&call);
+    return is_host;
+}
+
 static int address_follow(struct moving *x, const char *text)
 {
     struct coa_tool *t = x->t;
     struct society_address_line line;
-    int status;
+    uint32_t timeout_ms;
+    int status = society_timeout(t, &timeout_ms);
 
+    if (status != 0)
+        return status;
     if (!address_decode(&line, mk_str_trim(mk_str_of(text)), &t->arena))
         return coa_tool_misuse(t,
                                "--follow: expected the whole line that begins with " LINE_PREFIX);
     if (mk_verify_value(&society_address_line_type, &line, LINE_TAG,
                         &x->m.charter->ids.coalition_id, &line.host) != 0)
         return coa_tool_error(t, MK_EREFUSED, "the line was altered, or is for another society");
-    if (!address_knows_host(&x->m, &line.host))
-        return coa_tool_error(t, MK_EREFUSED,
-                              "the line is not from a host that %s knows; ask another host for its "
-                              "line, or an admin for a new invitation",
-                              x->m.folder);
+    if (!address_knows_host(&x->m, &line.host) && !address_is_later_host(x, &line, timeout_ms))
+        return coa_tool_error(
+            t, MK_EREFUSED,
+            "the line is not from a host that %s knows or can verify; ask another host for its "
+            "line, or an admin for a new invitation",
+            x->m.folder);
     status = address_learn(x, &line.contacts);
     if (status == 0 && t->json)
         web_print(t, json_pack("{s:s}", "peer", MK_HEX(&line.host)));

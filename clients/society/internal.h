@@ -46,6 +46,8 @@ int society_open(struct coa_tool *t, struct membership *ret, const char *folder)
 bool society_is_founder(struct coa_tool *t, const char *folder);
 /** A word that must be a valid name. */
 int society_name(struct coa_tool *t, struct mk_str *ret, const char *word);
+/** Where members dial, for display; lent from c and a. */
+const char *society_addresses(const struct membership_charter *c, struct mk_arena *a);
 /** --timeout. */
 int society_timeout(struct coa_tool *t, uint32_t *ret_ms);
 

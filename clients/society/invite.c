@@ -301,23 +301,23 @@ static void invite_print(struct coa_tool *t, const struct society_invitation *x,
         coa_tool_print(t, "That needs a new directory (-o). The old key stops working then.");
     if (!coa_tool_has(t, "--long"))
         coa_tool_print(t, "If %s still runs release 0.3.0, invite again with --long.", x->name.p);
-    at = strchr(m->charter->founder.address.p, '@') + 1;
+    at = society_addresses(m->charter, &t->arena);
     if (strcmp(at, MK_ADDRESS_RELAYED) == 0)
         coa_tool_print(t, "%s connects through the relay, which must allow this host.", x->name.p);
     else
         coa_tool_print(t, "%s dials %s, %s.", x->name.p, at,
                        society_is_loopback(at)
                            ? "which works only on this machine or through a tunnel"
-                           : "so that address must lead here, with the port open");
+                           : "so that address must lead to a host, with the port open");
     if (x->host)
-        coa_tool_print(t,
-                       membership_charter_tolerates_liars(m->charter)
-                           ? "\nThe seat also needs a majority of the hosts. Each of their owners "
-                             "agrees by:\n  coalition society add-host DIR --name %s"
-                           : "\n%s gets the seat once that host runs. Two hosts stop while either "
-                             "is down.\nThree go on without one, and from then on a majority of "
-                             "them decides on seats.",
-                       x->name.p);
+        coa_tool_print(
+            t,
+            membership_charter_tolerates_liars(m->charter)
+                ? "\nA majority of the hosts must agree. To do so, a host's owner runs:\n"
+                  "  coalition society add-host DIR --name %s"
+                : "\n%s is added once that host runs. A second host only keeps a copy.\n"
+                  "Three hosts tolerate one failure, and decide on further hosts by majority.",
+            x->name.p);
 }
 
 static int invite_amend(struct coa_tool *t, struct society_invitation *io,

@@ -364,7 +364,7 @@ static void join_show(const struct joining *j)
                    "Compare the fingerprint with the inviter's, by another way than the "
                    "invitation came.\n",
                    SOCIETY_STR(x->name), x->host ? "host" : "join",
-                   SOCIETY_STR(join_society(&j->m)), strchr(c->founder.address.p, '@') + 1,
+                   SOCIETY_STR(join_society(&j->m)), society_addresses(c, &j->t->arena),
                    MK_HEX(&c->ids.coalition_id),
                    x->until_s != 0 ? mk_date_text(x->until_s, date) : "further notice");
     if (j->lease_s != 0)
@@ -378,8 +378,7 @@ static void join_show(const struct joining *j)
     if (x->host)
         coa_tool_print(j->t,
                        "Your machine will keep all of the society's data, and sign for it at %s.\n"
-                       "With two hosts the society stops while yours is down. You may stop at any "
-                       "time.\n",
+                       "You may stop at any time, but a majority of the voting hosts must run.\n",
                        j->place.at);
     else if (j->has_key)
         coa_tool_print(j->t, "The agent keeps its key and %s.\n", join_file(j, "mandate.toml"));

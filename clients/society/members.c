@@ -3,6 +3,7 @@
 #include "web/json.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #define FETCH_MS 3000u
 
@@ -67,10 +68,13 @@ static json_t *members_record(const struct membership_list *l, const struct memb
 static void members_print_trust(struct coa_tool *t, const struct membership *m,
                                 const struct membership_hosts *hosts)
 {
+    bool founder_hosts = hosts->n == 0;
     size_t n = 0;
 
-    for (size_t i = 0; i < hosts->n; i++)
+    for (size_t i = 0; i < hosts->n; i++) {
         n += hosts->v[i].seated;
+        founder_hosts |= mk_peer_eq(&hosts->v[i].peer, &m->charter->founder.peer);
+    }
     if (membership_charter_tolerates_liars(m->charter))
         coa_tool_print(t,
                        "A certificate is the word of %zu of the %zu hosts (trust = \"majority\"). "
@@ -79,7 +83,10 @@ static void members_print_trust(struct coa_tool *t, const struct membership *m,
     else if (n > 1)
         coa_tool_print(t, "A certificate is the word of any one host: each can forge or withhold "
                           "anything. With three hosts none can forge alone.");
-    else
+    else if (!founder_hosts || isatty(STDOUT_FILENO))
+        coa_tool_print(t, "You must trust the one voting host, which can forge or withhold "
+                          "anything. With three hosts (`society add-host`) none can forge alone.");
+    else /* scripts may match this */
         coa_tool_print(t, "A certificate is the founder's word alone: its host can forge or "
                           "withhold anything. With three hosts (`society add-host`) none can "
                           "forge alone.");

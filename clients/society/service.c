@@ -54,6 +54,18 @@ int society_name(struct coa_tool *t, struct mk_str *ret, const char *word)
                            word, MEMBERSHIP_NAME_MAX);
 }
 
+const char *society_addresses(const struct membership_charter *c, struct mk_arena *a)
+{
+    struct mk_buf all = {0};
+
+    if (!membership_charter_tolerates_liars(c) || c->coalition.peers.n == 0)
+        return strchr(c->founder.address.p, '@') + 1;
+    for (size_t i = 0; i < c->coalition.peers.n; i++)
+        mk_buf_printf(&all, "%s%s", i > 0 ? " or " : "",
+                      strchr(c->coalition.peers.v[i].address.p, '@') + 1);
+    return mk_arena_keep(a, &all).p;
+}
+
 int society_timeout(struct coa_tool *t, uint32_t *ret_ms)
 {
     uint16_t seconds = TIMEOUT_S;
@@ -101,7 +113,7 @@ const char *society_program(struct mk_arena *a)
         "--expect: Exit with status 1 unless the society's fingerprint begins with these 16 or " \
         "more digits",                                                                           \
         HELP_TIMEOUT
-#define HELP_TIMEOUT "--timeout: How long to wait for the founder's host (default: 10s)"
+#define HELP_TIMEOUT "--timeout: How long to wait for the hosts (default: 10s)"
 
 static const char *const new_help[] = {HELP_AT, HELP_VIA, HELP_LISTEN,
                                        "-o: The new directory (default: NAME)", NULL};

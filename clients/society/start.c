@@ -262,7 +262,9 @@ static int start_report(const struct starting *s, bool is_new)
                           "the host is not ready after %u s, and keeps trying; %s; run `coalition "
                           "doctor %s`",
                           s->timeout_s,
-                          failed ? "its last run failed" : "it may be waiting for the other hosts",
+                          failed ? "its last run failed"
+                                 : "it may be waiting for the other hosts, or for their votes (see "
+                                   "`coalition society members`)",
                           s->shown);
 }
 

@@ -22,7 +22,7 @@ static void votes_put_motion(struct mk_buf *out, const struct membership_list *l
     }
     if (ayes > 0)
         mk_buf_printf(out,
-                      "A host proposes that %.*s %s (key %.16s; %zu of %zu votes needed). To "
+                      "A host proposes that %.*s %s (key %.16s; votes: has %zu, needs %zu). To "
                       "agree, a host's owner runs:\n  coalition society %s %s %s%.*s%s%s\n",
                       SOCIETY_STR(x->name), motions[motion].outcome, MK_HEX(&x->peer.v), ayes,
                       voters / 2 + 1, motions[motion].command, society_quote(&a, folder),

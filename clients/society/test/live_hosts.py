@@ -26,6 +26,7 @@ def post(door, text):
 def second(team):
     """a second host gets its seat once it runs, and can be removed again"""
     team.join('bob')
+    team.join('away')
     with team.door('bob') as bob:
         post(bob, 'one host')
     host = team.host('brief')
@@ -90,6 +91,14 @@ def without_founder(team):
         assert 'one host' in json.dumps(bob.tool('read', surface='board:traces'))
 
 
+def missed_hosts(team):
+    """a guest that knows only the stopped founder reaches the later hosts through one's address line"""
+    line = team.ask('society', 'address', 'erin-host')['line']
+    team.does('society', 'address', 'away', '--follow', line, '--timeout', PATIENCE)
+    with team.door('away') as away:
+        post(away, 'back')
+
+
 def founders_keys(team):
     """once it is no admin, the founder's key can neither admit a stranger nor lock out a member; another admin invites and removes"""
     def write(name, ticket):
@@ -114,4 +123,4 @@ def founders_keys(team):
     assert 'revoked' in write('new', ticket).err
 
 
-play_in_team(second, third, fourth, removal, without_founder, founders_keys, go_on=False)
+play_in_team(second, third, fourth, removal, without_founder, missed_hosts, founders_keys, go_on=False)
