@@ -120,7 +120,7 @@ static int show_all(struct coa_tool *t, const char *dir, const struct listing *l
     if (!found && l->prefix[0] != '\0')
         return coa_tool_error(
             t, MK_ENOTFOUND,
-            "this host's archive has no such task; look on the board, or on the founder's host");
+            "this host's archive has no such task; look on the board, or on an older host");
     if (!found && !t->json)
         coa_tool_note(t, "this host has archived no %s", l->part);
     return status;

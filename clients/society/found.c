@@ -174,8 +174,7 @@ static struct mk_str found_coalition(const struct founding *f)
     struct society_peers peers = {0};
     struct mk_buf out = {0};
 
-    coa_toml_put(&out,
-                 "# The society. Every member has a copy; the founder's node keeps `peers`.\n");
+    coa_toml_put(&out, "# The society. Every member has a copy; the hosts keep `peers`.\n");
     coa_toml_head(&out, NULL, f->name, &f->operator_.peer);
     society_peers_add(&peers, mk_str_of(f->contact));
     for (size_t i = 0; i < f->place.via.n; i++)
