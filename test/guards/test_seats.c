@@ -11,7 +11,8 @@ static char folder[] = "guards-XXXXXX";
 /* The owner has agreed that the fourth peer is added, or else that it is removed. */
 static bool seats_signs(unsigned host, struct membership_proposal p, bool added)
 {
-    const char *path = society_consent_path(&signers_arena, folder, &signers_peers[3], added);
+    const char *path = mk_arena_printf(&signers_arena, "%s/consent/%s-%s", folder,
+                                       added ? "add" : "remove", MK_HEX(&signers_peers[3]));
     struct society_node s = {.o = {.folder = folder, .key = &signers_keys[host]}};
     FILE *consent = fopen(path, "w");
 
