@@ -14,6 +14,18 @@
 
 /* --- the card --------------------------------------------------------------------------------- */
 
+/* A card that was posted before the module's revision 1 gets its challenge only when posted again.
+ */
+static bool seller_lacks_challenge(const struct bridge_seller *seller)
+{
+    const struct mk_map *attestations = seller->shop->attestations;
+    struct compute_attestation asked;
+
+    return seller->stall->tdx && attestations != NULL && mk_map_synced(attestations) &&
+           !compute_map_read(attestations, &asked, &compute_attestation_type,
+                             &seller->keys.provider);
+}
+
 static void seller_post(struct bridge_seller *seller, const struct compute_report *r,
                         const struct compute_card *card)
 {
@@ -22,7 +34,8 @@ static void seller_post(struct bridge_seller *seller, const struct compute_repor
     const bool changed = !mk_id_eq(&hash, &seller->card);
 
     if (!changed && r->registered && r->refreshed_at == seller->dated &&
-        age < seller->shop->fleet.settings.card_every_ms && age < r->card_max_age / 2)
+        age < seller->shop->fleet.settings.card_every_ms && age < r->card_max_age / 2 &&
+        (age < SELLER_CLOCK_STEP_MS || !seller_lacks_challenge(seller)))
         return;
     if (changed)
         bridge_event(seller->shop, "stall", NULL, "%.*s%s offers %" PRIu64 " millicores",
