@@ -5,6 +5,7 @@ organisms_src += files('archive.c', 'archive_show.c', 'keep.c', 'lookup.c', 'sur
 organisms_heavy += {'society_team': files('test/live_team.py'), 'society_hosts': files('test/live_hosts.py')}
 organisms_heavy += {'society_replica': files('test/live_replica.py')}
 organisms_long += {'society_succession': files('test/live_succession.py')}
+organisms_heavy += {'society_former_founder': files('test/live_former_founder.py')}
 organisms_src += files('start.c', 'supervisor.c', 'unit.c')
 organisms_heavy += {'society_start': files('test/live_start.py')}
 organisms_heavy += {'society_story': files('test/live_story.py')}

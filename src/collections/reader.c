@@ -14,6 +14,7 @@
 
 #include "base/assert.h"
 #include "base/signal.h"
+#include "collections/hosts.h"
 
 #include <string.h>
 
@@ -42,6 +43,8 @@ struct mk_reader_memory {
     struct mk_peers guilty;
     struct mk_trust trust;
     bool heeds_trust; /* mk_reader_raise_trust() */
+    struct mk_reader_hosts hosts;
+    uint64_t confirmed; /* the first epoch that those hosts signed; 0: none */
 };
 
 static struct mk_certificate reader_certificate_copy(const struct mk_certificate *c)
@@ -78,18 +81,25 @@ struct mk_reader_memory *mk_reader_memory_new(const struct mk_roster *first)
     return m;
 }
 
+static void reader_truncate(struct mk_reader_memory *m, size_t n_epochs)
+{
+    while (m->n_epochs > n_epochs) {
+        struct epoch *e = m->epochs[--m->n_epochs];
+
+        mk_arena_done(&e->arena);
+        mk_buf_done(&e->bytes);
+        mk_free(e);
+    }
+    while (m->n_newest > 0)
+        reader_certificate_done(&m->newest[--m->n_newest]);
+}
+
 void mk_reader_memory_free(struct mk_reader_memory *m)
 {
     if (m == NULL)
         return;
     mk_signal_close(&m->learned);
-    for (size_t i = 0; i < m->n_epochs; i++) {
-        mk_arena_done(&m->epochs[i]->arena);
-        mk_buf_done(&m->epochs[i]->bytes);
-        mk_free(m->epochs[i]);
-    }
-    for (size_t i = 0; i < m->n_newest; i++)
-        reader_certificate_done(&m->newest[i]);
+    reader_truncate(m, 0);
     if (m->conflict) {
         reader_certificate_done(&m->a);
         reader_certificate_done(&m->b);
@@ -98,6 +108,67 @@ void mk_reader_memory_free(struct mk_reader_memory *m)
     mk_free(m->epochs);
     mk_free(m->newest);
     mk_free(m);
+}
+
+/* --- hosts that are known from elsewhere -------------------------------------------- */
+
+static bool reader_has_signed(const struct mk_peer_signatures *s, const struct mk_peer *peer)
+{
+    for (size_t i = 0; i < s->n; i++)
+        if (mk_peer_eq(&s->v[i].peer, peer))
+            return true;
+    return false;
+}
+
+static void reader_confirm(struct mk_reader_memory *m, const struct mk_roster_change *change)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; m->confirmed == 0 && i < m->hosts.n; i++)
+        n += reader_has_signed(&change->old, &m->hosts.v[i]) ||
+             reader_has_signed(&change->new, &m->hosts.v[i]);
+    if (n > 0 && 2 * n >= m->hosts.n)
+        m->confirmed = change->roster.epoch;
+}
+
+void mk_reader_require_hosts(struct mk_reader_memory *m, const struct mk_reader_hosts *hosts)
+{
+    m->hosts = *hosts;
+    m->confirmed = 0;
+    for (size_t i = 1; i < m->n_epochs; i++)
+        reader_confirm(m, &m->epochs[i]->change);
+}
+
+const struct mk_reader_hosts *mk_reader_required_hosts(const struct mk_reader_memory *m)
+{
+    return &m->hosts;
+}
+
+bool mk_reader_is_confirmed(const struct mk_reader_memory *m)
+{
+    return m->hosts.n == 0 || m->confirmed != 0;
+}
+
+void mk_reader_drop_unconfirmed(struct mk_reader_memory *m)
+{
+    if (!mk_reader_is_confirmed(m) && !m->conflict)
+        reader_truncate(m, 1);
+}
+
+/* Answers to queries have no certificate, so a former host is not even asked. */
+bool mk_reader_may_read_from(const struct mk_reader_memory *m, const struct mk_peer *peer)
+{
+    if (m->confirmed == 0)
+        return m->hosts.n == 0;
+    return mk_peer_among(peer, m->hosts.v, m->hosts.n) ||
+           !mk_roster_has(mk_reader_roster(m, m->confirmed), peer);
+}
+
+/* A false chain would never be confirmed, but it would keep the true one out. */
+bool mk_reader_may_learn_from(const struct mk_reader_memory *m, const struct mk_peer *peer)
+{
+    return mk_reader_is_confirmed(m) || (mk_peer_among(peer, m->hosts.v, m->hosts.n) &&
+                                         !mk_roster_has(&m->epochs[0]->roster, peer));
 }
 
 /* --- the chain of epochs ------------------------------------------------------------ */
@@ -173,6 +244,7 @@ int mk_reader_learn(struct mk_reader_memory *m, const struct mk_roster_change *c
     e->roster = own.roster;
     e->ended = own.heads;
     e->change = own;
+    reader_confirm(m, &own);
     mk_signal_raise(&m->learned, NULL);
     return 0;
 }
@@ -328,6 +400,8 @@ int mk_reader_accept(struct mk_reader_memory *m, const struct mk_certificate *c,
 
     if (m->conflict)
         return reader_conflict_fault(m, reterr);
+    if (!mk_reader_is_confirmed(m) || c->head.epoch < m->confirmed)
+        return mk_fault(reterr, MK_ENOTFOUND, "certificate: it is not from the present hosts");
     rv = reader_check_known_epoch(m, c, reterr);
     if (rv != 0)
         return rv;

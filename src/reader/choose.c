@@ -7,6 +7,7 @@
 #include "reader/choose.h"
 
 #include "base/assert.h"
+#include "collections/hosts.h"
 #include "tickets/copy.h"
 
 #include <stdio.h>
@@ -140,6 +141,11 @@ static bool chooser_may_serve(struct mk_chooser *c, struct mk_choice *choice)
 {
     struct mk_verdict v;
 
+    if (!mk_reader_may_read_from(c->memory, &choice->peer)) {
+        choice->retry_ns = mk_now(c->env) + RETRY_MIN_MS * MK_MS;
+        snprintf(choice->detail, sizeof choice->detail, "the present hosts have not confirmed it");
+        return false;
+    }
     chooser_judge_host(c, &choice->peer, &v);
     if (v.admitted)
         return true;

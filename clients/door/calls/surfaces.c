@@ -35,6 +35,7 @@ const struct mk_archive_status *door_follow(struct door *d, struct door_surface 
         if (mk_bond_open(k->hosted != NULL ? d->home.reader : d->net, &k->bond, &k->reference,
                          NULL) != 0)
             return NULL;
+        door_member_require_hosts(d, k);
         k->door = d;
         k->watch.changed = surfaces_bond_changed;
         mk_bond_watch(k->bond, &k->watch);

@@ -13,6 +13,7 @@
  *
  * Every decision is in mk_bond_advance(), called whenever a link, a Deployment or
  * a certificate came or went. */
+#include "collections/hosts.h"
 #include "node/network.h"
 #include "node/request.h"
 
@@ -247,6 +248,8 @@ static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
                        const struct mk_roster *roster, const struct mk_trust *trust)
 {
     const bool handed_over = d != NULL && !mk_peer_eq(&b->operator_, &b->reference.operator_.v);
+    const struct mk_reader_hosts hosts =
+        b->bound ? *mk_reader_required_hosts(b->memory) : (struct mk_reader_hosts){.n = 0};
     struct mk_network *n = b->network;
 
     bond_leave(b);
@@ -270,6 +273,7 @@ static void bond_adopt(struct mk_bond *b, const struct mk_deployment *d,
         b->memory = mk_reader_memory_new(&b->component.roster);
         mk_reader_raise_trust(b->memory, trust);
     }
+    mk_reader_require_hosts(b->memory, &hosts);
     bond_want_members(b, d);
     bond_want_through(b);
     mk_bond_follow_roster(b);

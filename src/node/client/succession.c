@@ -7,8 +7,11 @@
  *
  * Three scouts go round three sets of peers, so that dead or false entries in discovery cannot
  * keep the bond from the peers that it is linked to already. */
+#include "collections/hosts.h"
 #include "group/transport/wire.h"
 #include "node/network.h"
+
+#include <internal/bond_hosts.h>
 
 #define PAUSE_MIN_MS 100u /* between rounds; it doubles */
 #define PAUSE_MAX_MS 2000u
@@ -111,7 +114,8 @@ static void succession_scout_consider(void *arg, const struct mk_peer *peer,
 
     (void)addresses;
     (void)n_addresses;
-    if ((mk_net_link(c->scout->bond->network->net, peer) != NULL) != c->linked)
+    if ((mk_net_link(c->scout->bond->network->net, peer) != NULL) != c->linked ||
+        !mk_reader_may_learn_from(c->scout->bond->memory, peer))
         return;
     if (c->found && (wraps != c->wraps ? wraps : mk_peer_cmp(peer, &c->peer) > 0))
         return;
@@ -154,7 +158,7 @@ static void succession_scout_begin(struct scout *s, enum scout_set set)
 static bool succession_needed(const struct mk_bond *b)
 {
     return b->state != MK_BOND_FAILED &&
-           (b->succession->doubts > 0 || b->probe.elsewhere ||
+           (b->succession->doubts > 0 || b->probe.elsewhere || !mk_reader_is_confirmed(b->memory) ||
             mk_bond_linked(b) < mk_roster_majority(mk_bond_newest_roster(b)));
 }
 
@@ -197,6 +201,21 @@ void mk_succession_doubt(struct mk_bond *b)
         return;
     b->succession->doubts = DOUBT_ROUNDS;
     mk_succession_advance(b);
+}
+
+void mk_bond_require_hosts(struct mk_bond *b, const struct mk_roster *hosts)
+{
+    struct mk_reader_hosts copy = {.n = mk_min(hosts->peers.n, MK_ROSTER_MAX)};
+
+    if (!b->bound)
+        return;
+    for (size_t i = 0; i < copy.n; i++)
+        copy.v[i] = hosts->peers.v[i];
+    mk_reader_require_hosts(b->memory, &copy);
+    if (b->stored_ns == 0 && mk_list_empty(&b->parts))
+        mk_reader_drop_unconfirmed(b->memory);
+    mk_bond_follow_roster(b);
+    mk_bond_advance(b);
 }
 
 static void succession_moved(struct mk_task *t)
