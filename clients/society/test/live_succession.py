@@ -31,6 +31,11 @@ def settled(team, *names):
         until(lambda: voters(host) == set(names), f'the votes of {names} at {host.folder.name}')
 
 
+def board_admins(team):
+    with team.door('bob') as bob:
+        return len(bob.tool('read', surface='board:admins')['items'])
+
+
 def serves(team, admin, guest):
     """The admin invites a guest, who reads the first task and claims it. Removing the guest frees the task."""
     team.does('society', 'invite', admin, '--name', guest)
@@ -63,6 +68,7 @@ def replace(team, old, new):
 def three(team):
     """with three hosts one may fail, and the operator's key destroys nothing"""
     team.join('bob', '--days', 0)
+    team.does('agent', 'join', 'team', '--name', 'founders-own', *WAIT)
     HOSTS.update({name: team.host(name) for name in ('carol', 'dave')})
     settled(team, 'founder', 'carol', 'dave')
     until(lambda: team.ask('society', 'members', 'team')['may_fail'] == 1, 'three answers')
@@ -107,7 +113,9 @@ def archive(team):
 
 def founder_replaced(team):
     """the dead founder is replaced, and its keys can do nothing"""
+    assert board_admins(team) == 1
     replace(team, 'founder', 'erin')
+    until(lambda: board_admins(team) == 0, "the end of the founder's own agent as an admin")
     for key in 'team/operator.key', 'team/node.key':
         assert 'ended' in team.does('board', 'list', 'erin-host/coalition.toml', 'board', '--key', key, *WAIT, status=1)
     ran = run('committee', 'erin-host/coalition.toml', '--component', 'board', '--check', '--key', 'team/operator.key', cwd=team.folder)
@@ -119,17 +127,16 @@ def admins(team):
     def vote(*words):
         assert [team.ask('society', 'admin', host, *words)['decided'] for host in ('dave-host', 'erin-host')] == [False, True]
 
-    def board_admins():
-        with team.door('bob') as bob:
-            return len(bob.tool('read', surface='board:admins')['items'])
-
     assert 'voting host' in team.does('society', 'admin', 'bob', 'bob', status=1)
     vote('bob')
-    until(lambda: board_admins() == 1, 'an admin on the board')
+    until(lambda: board_admins(team) == 1, 'an admin on the board')
     serves(team, 'bob', 'guest-of-bob')
     vote('bob', '--remove')
-    until(lambda: board_admins() == 0, 'no admin on the board')
+    until(lambda: board_admins(team) == 0, 'no admin on the board')
+    team.does('agent', 'join', 'carol-host', '--name', 'carols-own', *WAIT)
+    until(lambda: board_admins(team) == 1, "carol's own agent as an admin")
     vote('carol', '--host', '--remove')
+    until(lambda: board_admins(team) == 0, 'its end as an admin')
     assert 'admin' in team.does('society', 'remove', 'carol-host', 'bob', status=1)
 
 
