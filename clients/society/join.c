@@ -27,6 +27,7 @@ struct joining {
     struct society_invitation invitation;
     struct society_form form; /* as it was sent */
     uint32_t lease_s;         /* of a reusable invitation */
+    uint32_t uses;            /* that it had left */
     bool replaces_key;
     struct membership m;
     struct membership inviter; /* of an owner's own agent */
@@ -116,6 +117,7 @@ static int join_look_up(struct joining *j)
     j->invitation.mandate = mk_arena_str(&j->t->arena, x->mandate);
     j->invitation.until_s = x->until_s;
     j->lease_s = x->lease_s;
+    j->uses = x->uses;
     j->replaces_key = !mk_id_eq(&x->id, &x->identity);
     if (x->lease_s != 0 && x->until_s != 0 &&
         x->until_s <= society_now_s(j->t->loop) + MEMBERSHIP_NOTICE_S)
@@ -330,6 +332,7 @@ static int join_accept(struct joining *j, const struct membership_join *x)
     c->action = (struct membership_action){
         membership_action_Accept,
         .u.accept = {.invitation = x->invitation, .key = j->key.peer, .address = x->address}};
+    c->serial = j->uses;
     membership_accept_sign(&c->action.u.accept, &j->m.charter->workspace, &x->secret);
     membership_command_sign(c, &j->m.charter->workspace, &j->key);
     return membership_query_wait(&j->call, &j->m, &j->key, &q, j->timeout_ms);

@@ -159,6 +159,18 @@ static bool rules_uses_allowance(const struct membership_record *x)
     return x->peer.some || (x->lease_s == 0 && mk_id_eq(&x->id, &x->identity));
 }
 
+/* A job's Accept states the uses that its invitation had left, and they only fall. So the
+ * invitation's `serial` can stand in for all its dropped jobs, whose Accepts must not be replayed.
+ */
+static void rules_drop(struct draft *d, const struct membership_record *x)
+{
+    struct membership_record *invitation = x->peer.some ? rules_sponsor(d, x) : NULL;
+
+    d->effect->dropped = (struct mk_opt_id){true, x->id};
+    if (invitation != NULL && !invitation->peer.some)
+        rules_edit(d, invitation)->serial = rules_earlier(invitation->serial, x->uses);
+}
+
 /* Key changes count towards the records of their author, so that nobody can fill the list. */
 static int rules_append(struct draft *d, const struct membership_record *x)
 {
@@ -179,7 +191,7 @@ static int rules_append(struct draft *d, const struct membership_record *x)
             d, "%.*s has used its allowance of %u agents; remove one, or ask an admin for more",
             (int)owner->name.n, owner->name.p, owner->allowance);
     if (obsolete != NULL && (records >= MEMBERSHIP_SPONSORED_MAX || d->list.n >= OBSOLETE_FROM))
-        d->effect->dropped = (struct mk_opt_id){true, obsolete->id};
+        rules_drop(d, obsolete);
     else if (records >= MEMBERSHIP_SPONSORED_MAX)
         return REFUSE(d, "this member has made too many invitations; ask an admin to invite");
     else if (of_origin >= MEMBERSHIP_ORIGIN_MAX && rules_count(d, false) >= MK_TRUST_MEMBERS_MIN)
@@ -383,7 +395,7 @@ static bool rules_is_proven(const struct draft *d, const struct membership_recor
                             const struct membership_command *c)
 {
     const struct membership_accept *j = &c->action.u.accept;
-    const bool vouched = rules_votes(d->author) && d->author->admin;
+    const bool vouched = rules_votes(d->author) && d->author->admin && x->lease_s == 0;
 
     if (!x->verifier.some)
         return vouched;
@@ -407,7 +419,7 @@ static bool rules_may_return(const struct draft *d, const struct membership_reco
 }
 
 static int rules_accept_lease(struct draft *d, struct membership_record *x,
-                              const struct mk_peer *key)
+                              const struct mk_peer *key, uint64_t uses_seen)
 {
     const struct mk_id id = membership_job_id(&x->id, key);
     const struct membership_record job = {.id = id,
@@ -417,6 +429,7 @@ static int rules_accept_lease(struct draft *d, struct membership_record *x,
                                           .origin = x->origin,
                                           .sponsor = {true, x->id},
                                           .invitation = x->invitation,
+                                          .uses = x->uses,
                                           .lease_s = x->lease_s,
                                           .until_s =
                                               rules_earlier(d->at.now_s + x->lease_s, x->until_s),
@@ -425,6 +438,8 @@ static int rules_accept_lease(struct draft *d, struct membership_record *x,
 
     if (x->uses == 0)
         return rules_turn_away(d, (struct membership_status){membership_standing_Used});
+    if (x->serial != 0 && uses_seen >= x->serial)
+        return REFUSE(d, "this request to join is too old; join again");
     if (membership_list_named(&d->list, job.name, false) != NULL ||
         membership_list_find(&d->list, &id) != NULL)
         return REFUSE(d, "the name of this key is taken; join with a new key");
@@ -504,7 +519,7 @@ static int rules_accept(struct draft *d, const struct membership_command *c)
         return rules_turn_away(d, (struct membership_status){membership_standing_Twice});
     if (own != NULL && !rules_may_return(d, x, own))
         return REFUSE(d, "this key's membership has ended; join with a new directory (-o)");
-    return x->lease_s != 0 ? rules_accept_lease(d, x, &j->key) : rules_bind(d, x, j);
+    return x->lease_s != 0 ? rules_accept_lease(d, x, &j->key, c->serial) : rules_bind(d, x, j);
 }
 
 /* --- the other commands ----------------------------------------------------------------------- */

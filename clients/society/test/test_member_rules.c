@@ -114,7 +114,12 @@ static struct membership_action acceptance(unsigned who, unsigned secret, uint8_
 
 static int join(unsigned who, unsigned secret)
 {
-    return send_as(who, acceptance(who, secret, 0));
+    const struct membership_action action = acceptance(who, secret, 0);
+    const struct membership_record *x = membership_list_find(&list, &action.u.accept.id);
+
+    last = (struct membership_command){.serial = x != NULL ? x->uses : 0, .action = action};
+    membership_command_sign(&last, &context.workspace, &keys[who]);
+    return submit(&last);
 }
 
 static void admit(unsigned by, unsigned who, const char *name, struct membership_invite terms)
@@ -253,6 +258,24 @@ static void test_finished_jobs_fill_no_cap(void **state)
     }
     keys[JOB] = original;
     assert_true(list.n <= HOSTS + 1 + MEMBERSHIP_SPONSORED_MAX);
+}
+
+static void test_no_host_brings_back_a_dropped_job(void **state)
+{
+    struct membership_command accepted;
+
+    (void)state;
+    admit(0, BOB, "bob", TERMS(.allowance = 9));
+    ALLOWED(invite(BOB, 900, "ci", TERMS(.uses = UINT32_MAX, .lease_s = 1)));
+    ALLOWED(join(JOB, 900));
+    accepted = last;
+    ALLOWED(join(JOB + 1, 900));
+    context.agreed_s = ++context.now_s;
+    for (unsigned i = 0; of(JOB).peer.some; i++)
+        ALLOWED(invite(BOB, i, "kid", TERMS(0)));
+    REFUSED(submit(&accepted));
+    REFUSED(send_as(1, accepted.action));
+    ALLOWED(join(JOB + 2, 900));
 }
 
 static void test_a_sponsor_cannot_fill_the_list(void **state)
@@ -578,6 +601,7 @@ int main(void)
         CASE(test_an_agent_has_no_say_over_others),
         CASE(test_sponsored_agents_stay_within_their_sponsors_terms),
         CASE(test_finished_jobs_fill_no_cap),
+        CASE(test_no_host_brings_back_a_dropped_job),
         CASE(test_a_sponsor_cannot_fill_the_list),
         CASE(test_only_an_admin_undoes_a_removal_and_only_by_name),
         CASE(test_a_new_key_inherits_and_does_not_outrun_a_removal),
