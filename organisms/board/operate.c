@@ -59,12 +59,45 @@ static uint32_t operate_run(struct board_machine *b, struct mk_apply *a,
     return 0;
 }
 
+static bool operate_has_tasks(struct board_machine *b, const struct mk_peer *peer)
+{
+    const struct coa_range own = coa_table_range(&b->holds, peer, sizeof *peer);
+
+    if (own.end > own.first)
+        return true;
+    for (size_t i = 0; i < b->details.n; i++) {
+        const struct board_detail *d = coa_table_at(&b->details, i);
+
+        if (((d->assignee.some && mk_peer_eq(&d->assignee.v, peer)) ||
+             (d->reviewer.some && mk_peer_eq(&d->reviewer.v, peer))) &&
+            !board_has_ended(b, &d->id))
+            return true;
+    }
+    return false;
+}
+
+/* A host endorses a command together with the state that it would change. An endorsement that comes
+ * after the effect is therefore worthless once there is something to undo. */
+static struct mk_id operate_subject(struct board_machine *b, struct mk_apply *a,
+                                    const struct board_command *c, struct mk_bytes command)
+{
+    uint64_t state = 0;
+
+    if (c->tag == board_command_Appoint)
+        state = mk_surface_index(mk_apply_surfaces(a), BOARD_ADMINS);
+    else if (c->tag == board_command_Evict)
+        state = operate_has_tasks(b, &c->u.evict.worker);
+    return mk_hash_many(
+        (struct mk_bytes[]){mk_encode_in(mk_apply_arena(a), &mk_u64_type, &state), command}, 2);
+}
+
 int board_operate(struct board_machine *b, struct mk_apply *a, const struct board_command *c,
                   struct mk_bytes command)
 {
     const bool by_operator = board_sent_by_operator(b, a);
     const bool members_may =
         operate_members_act(b) || (board_has_details(b) && c->tag == board_command_Retain);
+    struct mk_id subject;
     uint32_t n = 0;
 
     if (!by_operator && !(members_may && society_sent_by_member(a)))
@@ -72,10 +105,11 @@ int board_operate(struct board_machine *b, struct mk_apply *a, const struct boar
                          mk_apply_is_operator(a, mk_apply_sender(a)) ? "a quorum of the hosts"
                                                                      : "the board's operator",
                          operate_purpose(c));
-    if (by_operator || society_endorse(&b->endorsements, a, command)) {
+    subject = operate_subject(b, a, c, command);
+    if (by_operator || society_endorse(&b->endorsements, a, MK_ID_BYTES(&subject))) {
         n = operate_run(b, a, c);
         if (n < BOARD_BATCH_MAX) /* otherwise its sender repeats it */
-            society_endorsements_spend(&b->endorsements, a, command);
+            society_endorsements_spend(&b->endorsements, a, MK_ID_BYTES(&subject));
     }
     if (c->tag == board_command_Evict || c->tag == board_command_Transfer)
         mk_apply_answer(a, &mk_u32_type, &n);

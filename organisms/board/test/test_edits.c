@@ -5,6 +5,8 @@
 #include "board/listing.h"
 #include "board/state.h"
 #include "board_workload.h"
+#include "state/state_int.h"
+#include "state/writes.h"
 
 #include <mosaik/text.h>
 
@@ -157,6 +159,61 @@ static void test_reviewers_and_admins_decide_but_no_reviewer_on_its_own_work(voi
     expect("", bob, Cancel, cancel, own);
     assert_int_equal(command(&t->operator_, (struct board_command){board_command_Appoint}), 0);
     expect("author", bob, Conclude, conclude, own, CAUSE(Redo));
+}
+
+/* Applies a member's signed command to the first replica, under majority trust. */
+static void host_sends(unsigned host, struct board_command c)
+{
+    const struct mk_write_command one = {.session = ++t->number,
+                                         .number = 1,
+                                         .end_ms = t->now_ms + 1000,
+                                         .command =
+                                             mk_encode_in(&t->arena, &board_command_type, &c)};
+    struct mk_logged entry = {mk_logged_Write, .u.write = {{&one, 1}}};
+    struct mk_applied applied;
+    struct mk_buf bytes = {0};
+
+    t->plain->trust = (struct mk_trust){MK_TRUST_MAJORITY, 1};
+    mk_write_sign(&entry.u.write, &t->members[host], &t->roster.deployment);
+    mk_buf_put_u8(&bytes, 0);
+    mk_encode(&bytes, &mk_logged_type, &entry);
+    mk_state_apply(t->plain, ++t->index, mk_arena_keep_bytes(&t->arena, &bytes), &applied);
+    assert_false(applied.refused || applied.commands->refused);
+}
+
+static void hosts_send(unsigned n, struct board_command c)
+{
+    for (unsigned host = 0; host < n; host++)
+        host_sends(host, c);
+}
+
+static void test_a_late_endorsement_appoints_nobody_again(void **state)
+{
+    const struct board_command appoint = {board_command_Appoint, .u.appoint = {{&bob->peer, 1}}};
+
+    (void)state;
+    hosts_send(2, (struct board_command){board_command_Retain});
+    hosts_send(3, appoint);
+    hosts_send(2, (struct board_command){board_command_Appoint});
+    host_sends(0, appoint);
+    assert_int_equal(mk_map_count(twins_surfaces(t), BOARD_ADMINS), 0);
+    host_sends(1, appoint);
+    assert_int_equal(mk_map_count(twins_surfaces(t), BOARD_ADMINS), 1);
+}
+
+static void test_a_late_endorsement_ends_no_later_claim(void **state)
+{
+    const struct board_command evict = {board_command_Evict, .u.evict = {bob->peer}};
+    const struct mk_id task = post(0);
+
+    (void)state;
+    hosts_send(2, (struct board_command){board_command_Retain});
+    hosts_send(3, evict);
+    host_sends(1, (struct board_command){board_command_Claim, .u.claim = {task}});
+    host_sends(0, evict);
+    assert_int_equal(board_machine_of(mk_state_machine(t->plain))->holds.n, 1);
+    host_sends(2, evict);
+    assert_int_equal(board_machine_of(mk_state_machine(t->plain))->holds.n, 0);
 }
 
 static void test_a_new_key_takes_over_all_tasks_of_the_old_one(void **state)
@@ -362,6 +419,8 @@ int main(void)
         CASE(test_long_texts_are_whole_and_released_readers_get_their_start),
         CASE(test_a_worker_may_only_add_blockers_which_costs_no_attempt),
         CASE(test_reviewers_and_admins_decide_but_no_reviewer_on_its_own_work),
+        CASE(test_a_late_endorsement_appoints_nobody_again),
+        CASE(test_a_late_endorsement_ends_no_later_claim),
         CASE(test_a_new_key_takes_over_all_tasks_of_the_old_one),
         CASE(test_cycles_are_refused_with_their_path),
         CASE(test_reopening_blocks_dependants_once_nobody_works_on_them),
