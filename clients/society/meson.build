@@ -12,6 +12,7 @@ organisms_heavy += {'society_story': files('test/live_story.py')}
 organisms_heavy += {'society_removal': files('test/live_removal.py')}
 organisms_heavy += {'targets': files('test/live_targets.py'), 'doctor': files('test/live_doctor.py')}
 organisms_heavy += {'society_invitations': files('test/live_invitations.py')}
+organisms_heavy += {'society_lookup': files('test/live_lookup.py')}
 organisms_src += files('follow.c', 'fork.c', 'fork_members.c')
 organisms_heavy += {'society_fork': files('test/live_fork.py')}
 organisms_live += {'society_proxy': files('test/live_proxy.py')}
