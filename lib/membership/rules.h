@@ -75,6 +75,7 @@ MK_STRUCT_DECLARE(membership_vote, MEMBERSHIP_VOTE_TABLE)
     F(S, Vote, 5, membership_vote, vote)
 MK_ENUM_DECLARE(membership_action, MEMBERSHIP_ACTION_TABLE)
 
+/** In a job's Accept, `serial` is the number of uses that its invitation had left. */
 #define MEMBERSHIP_COMMAND_TABLE(F, S)                                                      \
     F(S, mk_peer, author)                                                                   \
     F(S, mk_u64, serial) /* for Extend, Move and Vote: above that of the author's record */ \
