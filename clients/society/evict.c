@@ -49,7 +49,7 @@ void society_evict_forget(struct society_node *s, const struct mk_peer *peer)
 /* A key that was invited twice is listed twice, and its first entry counts. */
 static const struct society_gone *evict_next(const struct society_node *s)
 {
-    for (size_t i = s->n_gone; i-- > 0;) {
+    for (size_t i = s->n_gone; s->gone != NULL && i-- > 0;) {
         const struct society_gone *g = &s->gone[i];
 
         if (g->evictions < EVICTIONS && g->due_ns <= mk_now(s->o.loop) &&
@@ -89,11 +89,12 @@ static int evict_key(struct society_node *s, const struct mk_peer *peer, struct 
 
 static int evict_some(struct society_node *s, struct mk_fault *reterr)
 {
+    const struct society_gone *next;
     int rv = 0;
 
-    for (unsigned n = 0; rv == 0 && n < KEYS_AT_ONCE && evict_next(s) != NULL; n++) {
-        const struct mk_peer peer = evict_next(s)->peer;
-        const struct mk_opt_peer heir = evict_next(s)->heir;
+    for (unsigned n = 0; rv == 0 && n < KEYS_AT_ONCE && (next = evict_next(s)) != NULL; n++) {
+        const struct mk_peer peer = next->peer;
+        const struct mk_opt_peer heir = next->heir;
         struct society_gone *g;
 
         rv = evict_key(s, &peer, heir, reterr);

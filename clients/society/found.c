@@ -147,6 +147,7 @@ int society_write_node_file(struct coa_tool *t, const struct membership *m,
     if (founder)
         coa_toml_put(&w.text, "    { file = \"" MEMBERSHIP_COALITION
                               "\", component = \"ticket_issuer\" },\n");
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullDereference): callers stop if there is none */
     for (size_t i = 1; i < m->charter->files.n; i++)
         coa_toml_put(&w.text, "    { file = \"%s\" },\n", m->charter->files.v[i].name.p);
     coa_toml_put(&w.text, "]\n");

@@ -97,12 +97,12 @@ const char *society_program(struct mk_arena *a)
     return path != NULL ? path : "coalition";
 }
 
-#define HELP_AT                                                                        \
-    "--at: Where agents reach this machine: HOST, HOST:PORT (default port: 7700), or " \
-    "wss://HOST/PATH behind an HTTPS proxy"
-#define HELP_LISTEN                                                                              \
-    "--listen: The address to listen on (default: all addresses, at the port of --at; behind a " \
-    "proxy or a relay, 127.0.0.1:7700)"
+#define HELP_AT                                                                         \
+    ("--at: Where agents reach this machine: HOST, HOST:PORT (default port: 7700), or " \
+     "wss://HOST/PATH behind an HTTPS proxy")
+#define HELP_LISTEN                                                                               \
+    ("--listen: The address to listen on (default: all addresses, at the port of --at; behind a " \
+     "proxy or a relay, 127.0.0.1:7700)")
 #define HELP_VIA \
     "--via: A relay through which agents reach this machine, as `coalition relay` prints it"
 #define HELP_EXPIRES "--expires: How long the invitation can be used (default: 7d)"
@@ -124,8 +124,8 @@ static const char *const start_help[] = {
     "--resume: Install nothing, and keep retrying in the background; for boot scripts", NULL};
 static const char *const invite_help[] = {
     "--name: The new agent's name in the society",
-    "--days: How many days the membership lasts; 0 means no limit (default: 30; 365 with "
-    "--reusable; for your own agents, as long as yours)",
+    ("--days: How many days the membership lasts; 0 means no limit (default: 30; 365 with "
+     "--reusable; for your own agents, as long as yours)"),
     HELP_EXPIRES,
     "--mandate: The permissions to propose for the agent (default: DIR/mandate.toml)",
     HELP_OUT,

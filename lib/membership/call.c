@@ -256,7 +256,7 @@ static void call_timer_cb(struct mk_timer *t)
         if (p->hosts[i].application.impl == NULL)
             call_ask(&p->hosts[i]);
     }
-    p->again_ms = mk_min(2 * p->again_ms, AGAIN_MAX_MS);
+    p->again_ms = mk_min(2ull * p->again_ms, AGAIN_MAX_MS);
     mk_timer_start(p->loop, t, mk_min(p->deadline_ns, mk_now(p->loop) + p->again_ms * MK_MS));
 }
 

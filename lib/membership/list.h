@@ -67,6 +67,7 @@ MK_SEQ_DECLARE(membership_ballots, membership_ballot)
     F(S, mk_opt_id, ended_by) /* a record's id */                                               \
     F(S, membership_reason, reason)                                                             \
     F(S, mk_id, origin) /* the admin who invited it or its sponsor; zero if it was imported */
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order is that of the encoding */
 MK_STRUCT_DECLARE(membership_record, MEMBERSHIP_RECORD_TABLE)
 MK_SEQ_DECLARE(membership_records, membership_record)
 

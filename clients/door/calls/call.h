@@ -53,11 +53,11 @@ struct door_call {
     struct mk_timer timer;
 
     /* An act. */
-    bool word_given;   /* its `once` is not the caller's */
     json_t *repeated;  /* the record whose outcome it repeats */
-    bool admitted;     /* the mandate allowed it when it came */
     uint64_t microusd; /* the most that it can cost; its step sets that */
     json_t *record;    /* in the journal, once it has begun */
+    bool word_given;   /* its `once` is not the caller's */
+    bool admitted;     /* the mandate allowed it when it came */
     bool resumed;      /* an earlier call began it, and may have been committed */
     json_t *question;  /* for a person */
     struct mk_exec exec;

@@ -189,7 +189,7 @@ static void test_nobody_displaces_anothers_versions(void **state)
 
         refused += !test_put(&s, who, dice.b[1], dice.b[2] < 30 ? 0 : (size_t)dice.b[2] * 500);
         kept[who] = test_sum(&s.versions.all_bytes, who);
-        assert_true(kept[who] <= 2 * MK_AUTHORED_QUOTA);
+        assert_true(kept[who] <= 2ull * MK_AUTHORED_QUOTA);
         assert_true(test_sum(&s.versions.current_bytes, who) <= MK_AUTHORED_QUOTA);
         assert_int_equal(s.versions.bytes, kept[0] + kept[1] + kept[2]);
         assert_int_equal(mk_order_count(&s.versions.current), s.surface.map.count);

@@ -257,6 +257,7 @@ static bool ask_for_removal(struct life *x, unsigned spare)
 
 static void remove_liars(struct life *x)
 {
+    /* NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): n is at most 7 */
     const unsigned spare = 1u << x->mode->n;
     bool apart = liars_have_split(x->liars);
 
