@@ -108,10 +108,10 @@ const char *society_program(struct mk_arena *a)
 #define HELP_EXPIRES "--expires: How long the invitation can be used (default: 7d)"
 #define HELP_LONG "--long: Write the long form, for a recipient who runs release 0.3.0"
 #define HELP_OUT "-o: The invitation's file (default: NAME.invite)"
-#define HELP_ACCEPT                                                                              \
-    "--yes: Accept without asking for confirmation",                                             \
-        "--expect: Exit with status 1 unless the society's fingerprint begins with these 16 or " \
-        "more digits",                                                                           \
+#define HELP_ACCEPT                                                                               \
+    "--yes: Accept without asking for confirmation",                                              \
+        ("--expect: Exit with status 1 unless the society's fingerprint begins with these 16 or " \
+         "more digits"),                                                                          \
         HELP_TIMEOUT
 #define HELP_TIMEOUT "--timeout: How long to wait for the hosts (default: 10s)"
 
@@ -150,8 +150,8 @@ static const char *const admin_help[] = {"--host: NAME is a host, not an agent",
                                          "--remove: Vote to take the role away instead",
                                          HELP_TIMEOUT, NULL};
 static const char *const join_help[] = {
-    "-o: The agent directory to create (default: the agent's name); an existing one from `agent "
-    "new` keeps its key and mandate",
+    ("-o: The agent directory to create (default: the agent's name); an existing one from `agent "
+     "new` keeps its key and mandate"),
     "--name: Your own agent's name, if you give a directory instead of an invitation",
     "--new-key: With a directory, replace the key of the member --name",
     "--entry: The name of the printed MCP entry, to tell two societies apart (default: coalition)",
