@@ -337,6 +337,9 @@ static struct society_surplus keep_examine_artifacts(struct society_keeper *k,
 {
     const uint64_t index = mk_surface_index(l->workspace.surfaces, WORKSPACE_ARTIFACTS);
 
+    /* A board that is partly replayed lacks tasks, so their attachments would seem unused. */
+    if (l->board.replaying || l->workspace.replaying)
+        return (struct society_surplus){0};
     if (index == k->artifacts_index && mk_now(l->loop) < k->artifacts_due_ns)
         return (struct society_surplus){0};
     k->artifacts_index = index;

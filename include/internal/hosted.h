@@ -11,6 +11,7 @@ struct mk_hosted {
     const struct mk_roster *roster;
     struct mk_trust trust;
     bool leads;
+    bool replaying; /* after a restart, the state is not yet as new as it was */
 };
 /** False: the node runs no founded member or standby of that deployment. */
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment);

@@ -85,6 +85,9 @@ def time_passes(team):
     files = [os.urandom(250_000) for _ in range(3)]
     with team.door('ann') as ann:
         ids = [attach(team, ann, f'{i}.bin', content) for i, content in enumerate(files)]
+        busy = act(ann, 'post_task', text='Makes the board slower to replay than the workspace')['task']
+        for i in range(200):
+            act(ann, 'update_task', task=busy, priority=i % 2)
         ready = act(ann, 'post_task', text='Some day', attachments=ids[:1])['task']
         done = work(ann, act(ann, 'post_task', text='Choose')['task'], result='SQLite', attachments=ids[1:2])
         waiting = work(ann, act(ann, 'post_task', text='Migrate', review=True)['task'], result='untested')

@@ -1,5 +1,6 @@
 /* What a group says about itself: numbers, members, and in words what it waits for. */
 #include "group/group_int.h"
+#include "group/member/replaying.h"
 #include "group/roster/prepare.h"
 #include "group/roster/standby.h"
 #include "group/removal/removal.h"
@@ -422,4 +423,12 @@ const struct mk_gate *mk_group_gate(const struct mk_group *g)
 const struct mk_founding *mk_group_plan(const struct mk_group *g)
 {
     return &g->plan;
+}
+
+bool mk_group_is_replaying(struct mk_group *g)
+{
+    struct mk_group_status status;
+
+    mk_group_status(g, &status);
+    return status.applied < mk_min(g->heads.caught_up, status.last);
 }

@@ -1,6 +1,7 @@
 /* hosted.c - see internal/hosted.h. */
 #include <internal/hosted.h>
 
+#include "group/member/replaying.h"
 #include "group/group_int.h"
 #include "group/roster/standby.h"
 #include "node/node.h"
@@ -11,8 +12,12 @@ bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_i
 
     if (h == NULL || !(mk_host_founded(h) || mk_standby_is_current(h->group)))
         return false;
-    *ret = (struct mk_hosted){h->machine, mk_host_surfaces(h), mk_group_roster(h->group),
-                              *mk_group_trust(h->group), mk_host_leads(h)};
+    *ret = (struct mk_hosted){h->machine,
+                              mk_host_surfaces(h),
+                              mk_group_roster(h->group),
+                              *mk_group_trust(h->group),
+                              mk_host_leads(h),
+                              mk_group_is_replaying(h->group)};
     return true;
 }
 
