@@ -32,15 +32,15 @@
     F(S, membership_standing, ended)   \
     F(S, mk_u64, ended_s)              \
     F(S, membership_reason, reason)
-MK_STRUCT_DECLARE(records_released, RECORDS_RELEASED_TABLE)
-MK_STRUCT_DEFINE(records_released, "Member", RECORDS_RELEASED_TABLE)
+MK_STRUCT_DECLARE(society_records_released, RECORDS_RELEASED_TABLE)
+MK_STRUCT_DEFINE(society_records_released, "Member", RECORDS_RELEASED_TABLE)
 
 #define RECORDS_COPY_TABLE(F, S)      \
     F(S, mk_u64, version)             \
     F(S, membership_records, records) \
     F(S, mk_id, checksum)
-MK_STRUCT_DECLARE(records_copy, RECORDS_COPY_TABLE)
-MK_STRUCT_DEFINE(records_copy, "MemberListCopy", RECORDS_COPY_TABLE)
+MK_STRUCT_DECLARE(society_records_copy, RECORDS_COPY_TABLE)
+MK_STRUCT_DEFINE(society_records_copy, "MemberListCopy", RECORDS_COPY_TABLE)
 
 struct membership_context society_context(const struct membership *m)
 {
@@ -69,8 +69,8 @@ static int records_read_one(const struct membership *m, struct membership_record
                             const char *path, struct mk_arena *a, struct mk_fault *reterr)
 {
     const char *whole = mk_arena_printf(a, "%s" WHOLE, path);
-    struct records_released r = {0};
-    int rv = membership_json_read(m->loop, &r, &records_released_type, path, a, reterr);
+    struct society_records_released r = {0};
+    int rv = membership_json_read(m->loop, &r, &society_records_released_type, path, a, reterr);
 
     *x = (struct membership_record){r.secret, r.secret};
     if (rv == 0 && door_path_exists(whole))
@@ -164,7 +164,7 @@ int society_records_lock(const char *dir, int *ret_fd, struct mk_fault *reterr)
 int society_records_save(struct mk_env *loop, const char *dir, const struct membership_record *x,
                          struct mk_fault *reterr)
 {
-    const struct records_released r = {
+    const struct society_records_released r = {
         x->name, x->host,     x->id,      x->invitation, x->invited_s, x->expires_s, x->until_s,
         x->peer, x->joined_s, x->address, x->seated,     x->ended,     x->ended_s,   x->reason};
     struct mk_arena a = {0};
@@ -174,7 +174,7 @@ int society_records_save(struct mk_env *loop, const char *dir, const struct memb
                                    &membership_record_type, x, reterr);
 
     if (rv == 0)
-        rv = membership_json_write(loop, path, &records_released_type, &r, reterr);
+        rv = membership_json_write(loop, path, &society_records_released_type, &r, reterr);
     mk_arena_done(&a);
     return rv;
 }
@@ -247,10 +247,10 @@ int society_records_freeze(const struct membership *m, struct mk_fault *reterr)
 
 /* --- the copy --------------------------------------------------------------------------------- */
 
-static struct mk_id records_checksum(struct records_copy copy, struct mk_arena *a)
+static struct mk_id records_checksum(struct society_records_copy copy, struct mk_arena *a)
 {
     copy.checksum = MK_ZERO_ID;
-    return mk_hash(mk_encode_in(a, &records_copy_type, &copy));
+    return mk_hash(mk_encode_in(a, &society_records_copy_type, &copy));
 }
 
 int society_copy_read(const struct membership *m, struct membership_list *ret,
@@ -258,12 +258,12 @@ int society_copy_read(const struct membership *m, struct membership_list *ret,
 {
     struct mk_arena a = {0};
     const char *path = mk_files_join(&a, m->folder, MK_STR(SOCIETY_COPY));
-    struct records_copy copy = {0};
+    struct society_records_copy copy = {0};
     struct mk_bytes bytes;
     bool whole = false;
     int rv = coa_disk_read(m->loop, &bytes, path, COPY_MAX, &a, reterr);
 
-    if (rv == 0 && mk_decode(&copy, &records_copy_type, bytes, &a, NULL) == 0) {
+    if (rv == 0 && mk_decode(&copy, &society_records_copy_type, bytes, &a, NULL) == 0) {
         const struct mk_id checksum = records_checksum(copy, &a);
 
         whole = mk_id_eq(&checksum, &copy.checksum);
@@ -282,15 +282,16 @@ int society_copy_read(const struct membership *m, struct membership_list *ret,
 int society_copy_write(const struct membership *m, const struct membership_list *l,
                        uint64_t version, struct mk_fault *reterr)
 {
-    struct records_copy copy = {version, {l->v, l->n}};
+    struct society_records_copy copy = {version, {l->v, l->n}};
     struct mk_arena a = {0};
-    int rv = mk_validate(&records_copy_type, &copy, reterr);
+    int rv = mk_validate(&society_records_copy_type, &copy, reterr);
 
     if (rv != 0)
         return rv;
     copy.checksum = records_checksum(copy, &a);
-    rv = mk_files_write(m->loop, mk_files_join(&a, m->folder, MK_STR(SOCIETY_COPY)),
-                        MK_FILES_SECRET, mk_encode_in(&a, &records_copy_type, &copy), reterr);
+    rv =
+        mk_files_write(m->loop, mk_files_join(&a, m->folder, MK_STR(SOCIETY_COPY)), MK_FILES_SECRET,
+                       mk_encode_in(&a, &society_records_copy_type, &copy), reterr);
     mk_arena_done(&a);
     return rv;
 }

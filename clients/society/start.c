@@ -51,7 +51,7 @@ static struct starting start_of(struct coa_tool *t)
 
 static bool start_has(const struct starting *s, enum autostart_flag flag)
 {
-    return autostart_holder(s->dir, flag) != 0;
+    return door_autostart_holder(s->dir, flag) != 0;
 }
 
 static const char *start_file(const struct starting *s, const char *name)
@@ -84,9 +84,9 @@ static int start_check_unsupervised(const struct starting *s)
 static int start_undo(const struct starting *s)
 {
     const int status = society_unit_remove(s->t, s->dir);
-    const pid_t supervisor = autostart_holder(s->dir, AUTOSTART_SUPERVISED);
+    const pid_t supervisor = door_autostart_holder(s->dir, AUTOSTART_SUPERVISED);
 
-    autostart_remove(s->dir);
+    door_autostart_remove(s->dir);
     if (supervisor < 0)
         return coa_tool_error(s->t, MK_EINUSE,
                               "the host of %s runs in another container; stop it there", s->shown);
@@ -107,8 +107,9 @@ int society_stop(struct coa_tool *t)
     const struct starting s = start_of(t);
     struct mk_fault fault;
     int status = coa_tool_fail(t, door_folder_check_user(s.dir, &fault), &fault);
-    const bool started = status == 0 && (autostart_remove(s.dir) || society_unit_exists(t, s.dir) ||
-                                         start_has(&s, AUTOSTART_SUPERVISED));
+    const bool started =
+        status == 0 && (door_autostart_remove(s.dir) || society_unit_exists(t, s.dir) ||
+                        start_has(&s, AUTOSTART_SUPERVISED));
 
     if (status == 0)
         status = started ? start_undo(&s) : start_check_host(&s);
@@ -163,13 +164,13 @@ static int start_install(struct starting *s, bool running)
     s->systemd = running ? society_unit_exists(t, s->dir)
                          : !coa_tool_has(t, "--no-systemd") && society_unit_is_possible(t);
     if (s->systemd) {
-        autostart_remove(s->dir);
+        door_autostart_remove(s->dir);
         return society_unit_install(t, s->dir);
     }
     status = society_unit_remove(t, s->dir);
     if (status == 0)
         status = coa_tool_fail(
-            t, autostart_add(t->loop, s->dir, society_program(&t->arena), &s->society, &fault),
+            t, door_autostart_add(t->loop, s->dir, society_program(&t->arena), &s->society, &fault),
             &fault);
     return status != 0 || running ? status : society_supervise_detached(t, s->dir);
 }
@@ -230,8 +231,8 @@ static void start_print(const struct starting *s, bool ready)
 
     if (t->json) {
         web_print(t, json_pack("{s:b, s:i, s:s?, s:s, s:s}", "ready", ready, "pid",
-                               (int)autostart_holder(s->dir, AUTOSTART_SUPERVISED), "unit", unit,
-                               "starts_at", after_reboot, "log", log));
+                               (int)door_autostart_holder(s->dir, AUTOSTART_SUPERVISED), "unit",
+                               unit, "starts_at", after_reboot, "log", log));
         return;
     }
     coa_tool_print(t, "The host of %s is %s. It restarts after a crash or a full disk.\n%s\n",

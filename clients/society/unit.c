@@ -12,7 +12,7 @@
 static bool unit_run(struct coa_tool *t, const char **ret_output, const char *const *argv)
 {
     struct mk_buf out = {0};
-    const bool ok = autostart_run(&out, argv);
+    const bool ok = door_autostart_run(&out, argv);
 
     while (out.n > 0 && out.p[out.n - 1] == '\n')
         out.n--;

@@ -80,7 +80,7 @@ int door_member_open(struct door *d, struct mk_fault *reterr)
         membership_done(&m); /* the door serves another coalition */
         return 0;
     }
-    autostart_resume(d->loop, &d->catalog.fingerprint);
+    door_autostart_resume(d->loop, &d->catalog.fingerprint);
     d->member = mk_alloc(sizeof *d->member);
     *d->member =
         (struct door_member){{m, d->net, ASK_MS, .asked = member_asked_cb, .key = &d->key}, d};

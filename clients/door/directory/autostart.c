@@ -14,7 +14,7 @@
 
 #define ENTRY_BYTES_MAX ((size_t)4 * PATH_MAX)
 
-pid_t autostart_holder(const char *dir, enum autostart_flag flag)
+pid_t door_autostart_holder(const char *dir, enum autostart_flag flag)
 {
     struct mk_arena a = {0};
     struct flock lock = {.l_type = F_WRLCK, .l_start = flag, .l_len = 1};
@@ -28,7 +28,7 @@ pid_t autostart_holder(const char *dir, enum autostart_flag flag)
     return !held ? 0 : lock.l_pid > 0 ? lock.l_pid : -1;
 }
 
-bool autostart_run(struct mk_buf *out, const char *const *argv)
+bool door_autostart_run(struct mk_buf *out, const char *const *argv)
 {
     posix_spawn_file_actions_t actions;
     int ends[2], error, status = 1;
@@ -70,8 +70,8 @@ static const char *autostart_entry(struct mk_arena *a, const char *dir)
     return list != NULL ? mk_arena_printf(a, "%s/%.16s.json", list, MK_HEX(&id)) : NULL;
 }
 
-int autostart_add(struct mk_env *loop, const char *dir, const char *program,
-                  const struct mk_id *society, struct mk_fault *reterr)
+int door_autostart_add(struct mk_env *loop, const char *dir, const char *program,
+                       const struct mk_id *society, struct mk_fault *reterr)
 {
     struct mk_arena a = {0};
     const char *path = autostart_entry(&a, dir);
@@ -89,7 +89,7 @@ int autostart_add(struct mk_env *loop, const char *dir, const char *program,
     return rv;
 }
 
-bool autostart_remove(const char *dir)
+bool door_autostart_remove(const char *dir)
 {
     struct mk_arena a = {0};
     const char *path = autostart_entry(&a, dir);
@@ -109,12 +109,12 @@ static void autostart_resume_entry(json_t *entry)
 
     if (access(program, X_OK) != 0)
         argv[0] = "coalition"; /* an upgrade has moved it */
-    if (door_path_exists(dir) && autostart_holder(dir, AUTOSTART_SUPERVISED) == 0)
-        autostart_run(&ignored, argv);
+    if (door_path_exists(dir) && door_autostart_holder(dir, AUTOSTART_SUPERVISED) == 0)
+        door_autostart_run(&ignored, argv);
     mk_buf_done(&ignored);
 }
 
-void autostart_resume(struct mk_env *loop, const struct mk_id *society)
+void door_autostart_resume(struct mk_env *loop, const struct mk_id *society)
 {
     struct mk_arena a = {0};
     const char *list = autostart_directory(&a);

@@ -22,18 +22,18 @@ enum autostart_flag {
 };
 /** The supervisor's process id if it has set the flag, else 0; -1: it is in another PID namespace.
  * The supervisor itself must not call this, since closing the file drops its locks. */
-pid_t autostart_holder(const char *dir, enum autostart_flag flag);
+pid_t door_autostart_holder(const char *dir, enum autostart_flag flag);
 
 /** dir and program are absolute, in UTF-8. MK_EINVALID: HOME is not set. */
-int autostart_add(struct mk_env *loop, const char *dir, const char *program,
-                  const struct mk_id *society, struct mk_fault *reterr);
+int door_autostart_add(struct mk_env *loop, const char *dir, const char *program,
+                       const struct mk_id *society, struct mk_fault *reterr);
 /** False: it was not listed. */
-bool autostart_remove(const char *dir);
+bool door_autostart_remove(const char *dir);
 /** Starts the listed hosts of a society that have no supervisor. It blocks for a few seconds at
  * most for each of them. */
-void autostart_resume(struct mk_env *loop, const struct mk_id *society);
+void door_autostart_resume(struct mk_env *loop, const struct mk_id *society);
 
 /** Runs a program of PATH without input, and appends its output and errors. True: it succeeded. */
-bool autostart_run(struct mk_buf *out, const char *const *argv);
+bool door_autostart_run(struct mk_buf *out, const char *const *argv);
 
 #endif

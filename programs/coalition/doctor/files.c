@@ -109,7 +109,7 @@ static bool files_is_locked(const char *dir)
 
 static const char *files_supervision(const struct doctor *d)
 {
-    if (autostart_holder(target_directory(d->config), AUTOSTART_SUPERVISED) != 0)
+    if (door_autostart_holder(target_directory(d->config), AUTOSTART_SUPERVISED) != 0)
         return ", and is restarted if it fails";
     return d->kind == TARGET_SOCIETY ? "; `coalition society start` would keep it running" : "";
 }
@@ -134,7 +134,7 @@ static void files_check_node(struct doctor *d, const char *config)
     dir = mk_files_beside(&d->arena, config, d->node.dir);
     files_check_space(d, path_exists(dir) ? dir : target_directory(config));
     d->running = files_is_locked(dir);
-    if (!d->running && autostart_holder(target_directory(config), AUTOSTART_FAILED) != 0)
+    if (!d->running && door_autostart_holder(target_directory(config), AUTOSTART_FAILED) != 0)
         doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM, "see @/" AUTOSTART_LOG,
                     "the node has failed, and is waiting to be restarted");
     else if (d->running)
