@@ -61,9 +61,10 @@ static void overview_put_purpose(struct door *d, json_t *item, const struct door
                  {&board_surfaces_v3[BOARD_TIMELINE], "histories of tasks", "tasks"},
                  {&board_surfaces_v3[BOARD_ADMINS], "who may change any task", "tasks"},
                  {&workspace_surfaces[WORKSPACE_HOLDS], "who has reserved which paths", NULL},
-                 {&workspace_surfaces[WORKSPACE_LAPSES], "holds that ran out", "wait"},
+                 {&workspace_surfaces[WORKSPACE_LAPSES], "reservations that ran out", "wait"},
                  {&workspace_surfaces[WORKSPACE_MAIL], "everybody's messages", "wait"},
                  {&workspace_surfaces[WORKSPACE_ARTIFACTS], "attached files", "fetch"},
+                 {&workspace_surfaces[WORKSPACE_MEMBERS], "members, hosts and invitations", NULL},
                  {&door_names_spec, "the members' keys", NULL}};
     const char *purpose = NULL, *tool = NULL;
 
