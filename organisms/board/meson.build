@@ -8,5 +8,5 @@ organisms_tests += {'board_edits': files('test/test_edits.c', 'test/board_worklo
 organisms_tests += {'board_words': files('test/test_words.c')}
 organisms_bench += {'claims': files('bench/claims.c', '../../lib/span/bench/client.c')}
 organisms_bench += {'backlog': files('bench/backlog.c', '../../lib/span/bench/client.c')}
-organisms_live += {'board': files('test/live_board.py')}
+organisms_heavy += {'board': files('test/live_board.py')}
 organisms_src += files('operate.c')
