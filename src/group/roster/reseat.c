@@ -539,7 +539,7 @@ static uint64_t reseat_successor(const struct mk_group *g)
 static bool reseat_step(struct mk_group *g)
 {
     uint64_t id = reseat_successor(g);
-    bool waits;
+    bool waits = false;
 
     if (id != 0) {
         /* The only seat that votes so far may be too slow ever to take the lead. */
