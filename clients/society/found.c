@@ -279,7 +279,7 @@ static void found_print(struct coa_tool *t, const struct membership *m, const st
                    "Next, and leave it running (`society start` does so in the background):\n  "
                    "coalition society run %s",
                    f->name.p, m->folder, MK_HEX(fingerprint),
-                   society_place_text(&f->place, &f->node.peer, &t->arena),
+                   society_place_text(&f->place, &m->charter->founder.peer, &t->arena),
                    society_quote(&t->arena, m->folder));
 }
 
