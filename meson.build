@@ -10,7 +10,9 @@ python = find_program('python3')
 add_project_arguments(cc.get_supported_arguments(
   '-D_GNU_SOURCE', '-Wshadow', '-Wvla', '-Wstrict-prototypes', '-Wmissing-prototypes',
   '-Wswitch-enum', '-Wpointer-arith', '-Wundef', '-Wno-missing-field-initializers',
-  '-fno-strict-aliasing', '-fvisibility=hidden'), language: 'c')
+  '-fno-strict-aliasing', '-fvisibility=hidden',
+  # Replicas on different processors must round alike.
+  '-ffp-contract=off'), language: 'c')
 add_project_arguments('-D_GNU_SOURCE', '-Wno-missing-field-initializers', language: 'cpp')
 
 # Under the sanitizers and at -O3 gcc's flow analysis cries wolf; the plain build keeps these.
