@@ -47,6 +47,7 @@ struct coa_notes {
     const struct coa_lattice_file *lattice;   /* likewise for a [[lattice]] */
     struct mk_trust trust;                    /* `trust`, `quorum` and `trust_since` */
     bool config_optional;                     /* config may be absent; `up` runs it if it is not */
+    struct mk_str unreadable;                 /* why config could not be read; p NULL: no error */
 };
 
 /** What counts for a component: whatever notes state, and the rest from fallback. With NULL, the
@@ -138,6 +139,9 @@ struct coa_organism_file {
     struct mk_arena arena;
     const struct mk_surface_spec *declared; /* [[surface]] with types: the last of `surfaces` */
     unsigned n_declared;
+    /** Set if the file was read by its neutral form (docs/reference/calls.md): the name of its type
+     * and its layouts, without code. `service`, `content` and `content_type` are then NULL. */
+    const struct coa_service *published;
 };
 /** As coa_coalition_file_parse(): TOML bytes, name for messages, nothing borrowed. */
 int coa_organism_file_parse(struct coa_organism_file *ret, const char *name, struct mk_bytes bytes,

@@ -84,6 +84,12 @@ struct coa_start {
     const char *program; /* the running `coalition`, for child processes; NULL: look in PATH */
 };
 
+/** The type of the answer to one command or query. */
+struct coa_answer {
+    const char *name; /* of its variant; "command" or "query" if their type is not an enum */
+    const struct mk_type *type;
+};
+
 /** Static and borrowed; lists end with a zero. */
 struct coa_service {
     const char *type;  /* of [content] and of the folder, NULL: commands alone (`lattice`) */
@@ -112,8 +118,8 @@ struct coa_service {
      * each coa_spanned of the content must be listed there, and nothing else is checked. */
     int (*check_span)(const void *content, const struct coa_organism_config *config,
                       struct mk_fault *reterr);
-    /** What apply() and query() decode, from which tests and fuzz targets make their input. NULL:
-     * they send random bytes. */
+    /** What apply() and query() decode, usually enums. They are published for `coalition call`,
+     * and tests make their input from them. NULL: tests send random bytes. */
     const struct mk_type *command, *query;
     bool evidenced;    /* a command travels inside of pc(Evidenced) */
     bool reads_source; /* its driver reads `source`, so `up` runs one member unless told more */
@@ -129,6 +135,11 @@ struct coa_service {
     bool succeeds_itself;
     /** One more id of a content, which `coalition organism` shows. Returns its static name. */
     const char *(*content_id)(struct mk_id *ret, const void *content);
+    /** Published with `command` and `query`. An answer that is not listed is shown as hex. */
+    const struct coa_answer *command_answers, *query_answers;
+    /** If `command` has a variant `Own` that holds only bytes: the type of those bytes. Callers are
+     * then offered these commands instead of the other variants. */
+    const struct mk_type *own_command;
 };
 
 /** The fields `specs` and `n_specs`, of an array. */
