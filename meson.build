@@ -83,8 +83,8 @@ subdir('lib')
 subdir('clients')
 subdir('organisms')
 subdir('bench')
-subdir('src/ffi')
 subdir('programs')
+subdir('src/ffi')
 subdir('examples')
 subdir('system')
 subdir('test')
@@ -104,5 +104,5 @@ import('pkgconfig').generate(name: 'coalition', filebase: 'coalition',
   subdirs: ['.', 'coalition/organisms'],
   requires: ['raft >= 0.22.1', 'libuv', 'openssl >= 3.0', 'libsodium', 'libsecp256k1', 'jansson', 'libutf8proc',
              'expat', 'yaml-0.1', 'libcmark-gfm'],
-  libraries: ['-L${libdir}', '-lcoalition_organisms', '-lmosaik', '-lstdc++', '-lpthread'] + llhttp_libs
-             + (get_option('b_coverage') ? ['--coverage'] : []))
+  libraries: ['-L${libdir}', '-lcoalition_program', '-lcoalition_organisms', '-lmosaik', '-lstdc++', '-lpthread']
+             + llhttp_libs + (get_option('b_coverage') ? ['--coverage'] : []))

@@ -1,6 +1,7 @@
-/* disk_loader.c - the part of disk.h that names coa_services. It is a file of its own so that a
+/* disk_loader.c - the part of disk.h that names all services. It is a file of its own so that a
  * program that only reads and writes files, such as coalition-run, links no service. */
 #include "disk.h"
+#include "known_services.h"
 
 static int disk_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
                      struct mk_fault *reterr)
@@ -12,13 +13,13 @@ static int disk_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
 
 struct coa_disk_loader coa_disk_loader(struct mk_env *e)
 {
-    return (struct coa_disk_loader){COA_SERVICE_LOADER(disk_load, coa_services), e};
+    return (struct coa_disk_loader){COA_SERVICE_LOADER(disk_load, coa_known_services()), e};
 }
 
 int coa_disk_parse(struct coa_organism_file *ret, const char *path, struct mk_bytes text,
                    struct mk_fault *reterr)
 {
-    struct coa_service_loader services = COA_SERVICE_LOADER(NULL, coa_services);
+    struct coa_service_loader services = COA_SERVICE_LOADER(NULL, coa_known_services());
 
     return coa_organism_file_read(ret, path, text, &services.loader, reterr);
 }

@@ -3,4 +3,4 @@ organisms_src += files('disk.c', 'disk_loader.c', 'example.c', 'follower.c', 're
 organisms_headers += 'table.h'
 organisms_tests += {'trouble': files('test/test_trouble.c'), 'toml_out': files('test/test_toml_out.c')}
 organisms_tests += {'fetched_config': files('test/test_fetched_config.c')}
-organisms_src += files('place.c')
+organisms_src += files('known_services.c', 'place.c')

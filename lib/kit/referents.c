@@ -5,6 +5,7 @@
  *
  * Reading the marker takes a surface, so a suspect without a config is asked for that first. */
 #include "referents.h"
+#include "known_services.h"
 
 #include <coalition/service.h>
 #include <mosaik/describe.h>
@@ -98,7 +99,7 @@ static void referents_on_answer(struct mk_member_ask *x, int status, struct mk_b
     if (!m->suspected) {
         m->suspected = status == 0;
     } else if (status == 0 && m->feed == NULL &&
-               coa_config_check(&f, m->bond, answer, coa_services, NULL) == 0) {
+               coa_config_check(&f, m->bond, answer, coa_known_services(), NULL) == 0) {
         referents_take_spec(m, &f);
         coa_organism_file_done(&f);
     }

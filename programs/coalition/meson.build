@@ -1,5 +1,5 @@
 # One binary; help/README.md says how to add a command.
-coalition_src = files('main.c')
+coalition_src = files('cli/entry.c', 'cli/self.c')
 coalition_src += files('audit/check_eventlog.c', 'audit/check_history.c', 'audit/check_jwt.c',
   'audit/check_conflict.c', 'audit/check_proof.c', 'audit/check_tdx.c', 'audit/cmd_check.c', 'audit/cmd_replay.c',
   'audit/replay_audit.c', 'audit/replay_chain.c', 'audit/replay_evidence.c', 'audit/restless.c')
@@ -53,5 +53,27 @@ foreach name : ['README.md', 'commands.c', 'driver.c', 'example.toml', 'machine.
 endforeach
 coalition_src += custom_target(output: 'starter_files.c', input: starter_templates,
   command: [python, embed, '@OUTPUT@', 'starter_files', meson.current_source_dir() / 'files/starter', '@INPUT@'])
-coalition_exe = executable('coalition', coalition_src, include_directories: inc,
-                           dependencies: [organisms_dep, mosaik_dep, jansson_dep], install: true)
+project_templates = []
+foreach folder : ['common', 'c', 'python', 'rust']
+  if import('fs').exists('files/projects' / folder / 'meson.build')
+    subdir('files/projects' / folder)
+  endif
+endforeach
+
+program_lib = static_library('program', coalition_src, include_directories: inc,
+                             dependencies: [organisms_dep, mosaik_dep, jansson_dep])
+program_dep = declare_dependency(link_with: program_lib, dependencies: organisms_dep)
+coalition_exe = executable('coalition', 'main.c', dependencies: program_dep, install: true)
+program_objects = program_lib.extract_all_objects(recursive: false)
+coalition_objects = [coalition_exe.extract_objects('main.c'), program_objects] # for the variants that tests link
+
+# The same code for authors of organisms in C (coalition/main.h).
+objcopy = find_program('objcopy', 'llvm-objcopy', required: false)
+program_archives = []
+if objcopy.found() and not meson.is_cross_build()
+  program_archives += custom_target(output: 'libcoalition_program.a', input: program_objects,
+    command: [python, files('../../tools/prefix-archive'), objcopy, '@OUTPUT@', 'coa_program_', '@INPUT@'],
+    install: true, install_dir: get_option('libdir'), install_tag: 'devel')
+else # the internal symbols keep their short names
+  program_archives += static_library('coalition_program', objects: program_objects, install: true)
+endif

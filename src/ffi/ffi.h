@@ -594,6 +594,13 @@ MKF int mkf_chronicle_sign(struct mkf_agent *a, const struct mk_bond *b, const u
 MKF int mkf_offer_sign(struct mkf_agent *a, const struct mk_bond *b, const struct mkf_file *f,
                        const uint8_t *bid, size_t n, struct mkf_bytes *ret, char *err);
 
+/* --- the program ------------------------------------------------------------------------------ */
+
+struct coa_service;
+/** coa_main() of <coalition/main.h>. */
+MKF int mkf_main(int argc, char **argv, const struct coa_service *const *services,
+                 const char *const *command);
+
 /* --- conversions ------------------------------------------------------------------------------ */
 
 static inline struct mk_fault *mkf_fault(char *err)

@@ -1,6 +1,7 @@
 /* files.c - what other languages do with a file: bind through it, and judge proofs by it (ffi.h).
  */
 #include "ffi/private.h"
+#include "known_services.h"
 
 #include "atlas/atlas.h"
 
@@ -30,7 +31,13 @@ static int files_load(struct coa_loader *l, const char *path, struct mk_buf *ret
     return failed ? mk_fault(reterr, MK_ENOTFOUND, "%s: cannot be read", path) : 0;
 }
 
-static struct coa_service_loader files_disk = COA_SERVICE_LOADER(files_load, coa_services);
+static struct coa_loader *files_disk(void)
+{
+    static _Thread_local struct coa_service_loader disk = COA_SERVICE_LOADER(files_load, NULL);
+
+    disk.services = coa_known_services();
+    return &disk.loader;
+}
 
 struct mk_id mkf_fingerprint(const struct coa_coalition_file *f)
 {
@@ -46,7 +53,7 @@ int mkf_file_id(const char *path, char hex[MK_ID_HEX], char *err)
 {
     struct coa_coalition_file f;
     struct mk_id id;
-    int rv = coa_file_open(&f, path, &files_disk.loader, mkf_fault(err));
+    int rv = coa_file_open(&f, path, files_disk(), mkf_fault(err));
 
     if (rv != 0)
         return rv;
@@ -84,7 +91,7 @@ static int files_expect(const struct coa_coalition_file *f, const char *path, co
 
 int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *expect, char *err)
 {
-    int rv = coa_file_open(ret, path, &files_disk.loader, mkf_fault(err));
+    int rv = coa_file_open(ret, path, files_disk(), mkf_fault(err));
 
     return rv == 0 && expect != NULL ? files_expect(ret, path, expect, err) : rv;
 }
@@ -100,7 +107,8 @@ static void files_fetch(struct mkf_agent *a, struct coa_coalition_file *f, const
         for (size_t i = 0; i < f->modules[kind].committee.n; i++)
             mk_network_hint(a->net, f->modules[kind].committee.v[i].address, NULL);
     }
-    coa_file_fetch(f, component, &(struct coa_fetch){a->loop, a->net, coa_services, FILES_FETCH_MS},
+    coa_file_fetch(f, component,
+                   &(struct coa_fetch){a->loop, a->net, coa_known_services(), FILES_FETCH_MS},
                    NULL);
 }
 
@@ -171,7 +179,7 @@ int mkf_bind_pinned(struct mkf_agent *a, struct mk_bond **ret, const char *path,
     int rv = mkf_file_open(&f, path, expect, err);
 
     if (rv == 0)
-        rv = coa_file_locate(&f, path, &files_disk.loader, mkf_fault(err));
+        rv = coa_file_locate(&f, path, files_disk(), mkf_fault(err));
     if (rv == 0)
         rv = files_bind(a, ret, &f, component, pin, mkf_fault(err));
     coa_coalition_file_done(&f);
@@ -234,7 +242,7 @@ int mkf_proof_check(const uint8_t *proof, size_t n, const char *path, const char
     struct mk_arena arena = {0};
     struct coa_coalition_file f;
     struct mk_proven proven;
-    int rv = coa_file_open(&f, path, &files_disk.loader, mkf_fault(err));
+    int rv = coa_file_open(&f, path, files_disk(), mkf_fault(err));
 
     if (rv == 0)
         rv = coa_proof_check(&proven, MK_BYTES(proof, n), &f, component, &rules, &arena,
@@ -250,7 +258,7 @@ int mkf_proof_check(const uint8_t *proof, size_t n, const char *path, const char
 
 static int files_read_coalition(struct coa_coalition_file *ret, const char *path, char *err)
 {
-    int rv = coa_file_open(ret, path, &files_disk.loader, mkf_fault(err));
+    int rv = coa_file_open(ret, path, files_disk(), mkf_fault(err));
 
     if (rv == 0 && ret->alone != NULL)
         rv = mk_fault(mkf_fault(err), MK_EINVALID, "%s is an organism file; give a coalition file",
@@ -293,7 +301,7 @@ int mkf_file_handshake(const char *path, struct mkf_bytes *ret, char *err)
 {
     struct coa_handshake h;
     struct mk_buf out = {0};
-    int rv = coa_handshake_make(&h, path, &files_disk.loader, mkf_fault(err));
+    int rv = coa_handshake_make(&h, path, files_disk(), mkf_fault(err));
 
     if (rv != 0)
         return rv;
@@ -326,10 +334,10 @@ int mkf_file_health(struct mkf_agent *a, const char *path, const char *component
 {
     struct coa_coalition_file f;
     struct coa_component c;
-    int rv = coa_file_open(&f, path, &files_disk.loader, mkf_fault(err));
+    int rv = coa_file_open(&f, path, files_disk(), mkf_fault(err));
 
     if (rv == 0)
-        rv = coa_file_locate(&f, path, &files_disk.loader, mkf_fault(err));
+        rv = coa_file_locate(&f, path, files_disk(), mkf_fault(err));
     if (rv == 0) {
         files_fetch(a, &f, component);
         rv = coa_file_component(&c, &f, component, &f.arena, mkf_fault(err));

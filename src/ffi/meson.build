@@ -3,9 +3,9 @@
 mosaik_ffi = shared_library('mosaik_ffi', 'admission.c', 'atlas.c', 'tickets.c',
   'collections.c', 'door.c', 'embed.c', 'files.c', 'network.c', 'streams.c',
   'chronicle.c', 'commands.c', 'compute.c', 'fabric.c', 'transactions.c', 'voice.c', 'when.c',
-  'zipnet.c',
+  'main.c', 'zipnet.c',
   'signer.c', 'excerpt.c', 'follower.c', 'parsed.c', 'requests.c', 'signed.c',
-  include_directories: inc, dependencies: organisms_dep,
+  include_directories: inc, dependencies: program_dep,
   link_args: ['-Wl,--version-script,' + meson.current_source_dir() / 'exports.map'],
   link_depends: files('exports.map'), install: true)
 install_headers('ffi.h', subdir: 'mosaik')

@@ -4,6 +4,7 @@
  * of the public headers with its arguments taken apart; what it gives back is lent until the
  * agent's next call. */
 #include "ffi/private.h"
+#include "known_services.h"
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
@@ -350,8 +351,9 @@ const struct mk_type *mkf_type(const char *name, struct mk_arena *arena)
 {
     const struct mk_type *t = NULL;
 
-    return name != NULL && coa_type_of(&t, coa_services, mk_str_of(name), arena, NULL) == 0 ? t
-                                                                                            : NULL;
+    return name != NULL && coa_type_of(&t, coa_known_services(), mk_str_of(name), arena, NULL) == 0
+               ? t
+               : NULL;
 }
 
 static int network_kind_of(enum mk_surface_kind *ret, const char *name)

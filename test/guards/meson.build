@@ -2,7 +2,7 @@
 guards_lib = static_library('guards', 'signers.c', '../unit/reader_bed.c',
                             include_directories: organisms_test_inc,
                             dependencies: [mosaik_dep, cmocka_dep, sim_dep.partial_dependency(includes: true)])
-guards_objects = {'files': coalition_exe.extract_objects('image/boot_input.c', 'operate/backup_manifest.c')}
+guards_objects = {'files': program_lib.extract_objects('image/boot_input.c', 'operate/backup_manifest.c')}
 guards_link_args = {'coupons': '-Wl,--wrap=mk_execute_wait'}
 foreach name : ['barriers', 'coupons', 'files', 'keys', 'lookups', 'members', 'messages', 'proofs', 'quorums', 'reports',
                 'seats', 'tickets']
@@ -16,7 +16,7 @@ endforeach
 
 forger_exe = executable('coalition-forger', 'key_forger.c', 'mail_forger.c',
   link_args: ['-Wl,--wrap=mk_stream_append', '-Wl,--wrap=signer_session_await'],
-  objects: coalition_exe.extract_all_objects(recursive: true), dependencies: [organisms_dep, mosaik_dep])
+  objects: coalition_objects, dependencies: [organisms_dep, mosaik_dep])
 if python_loads_library
   test('guards_gateway', python, args: [apart, files('live_gateway.py'), forger_exe], depends: mosaik_ffi,
        env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services'], timeout: 600)

@@ -13,7 +13,7 @@ ledger_clients = executable('ledger_clients', 'ledger_clients.c', 'ledger.c', '.
 ages = []
 foreach age : ['before', 'far']
   ages += executable('coalition-' + age, '../versions/' + age + '.c',
-                     objects: coalition_exe.extract_all_objects(recursive: true),
+                     objects: coalition_objects,
                      include_directories: inc,
                      dependencies: [organisms_dep, mosaik_dep, jansson_dep])
 endforeach

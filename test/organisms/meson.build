@@ -16,7 +16,7 @@ starter = custom_target('starter',
   output: ['starter_service.c', 'starter_examples.c', 'starter_all.c', 'starter_probes.c',
            'starter_rules.c', 'starter_live.py'])
 starter_exe = executable('coalition-starter', starter[0], starter[1], starter[3],
-  objects: coalition_exe.extract_all_objects(recursive: true), dependencies: organisms_test_deps)
+  objects: coalition_objects, dependencies: organisms_test_deps)
 organisms_tests += {'services': [files('test_services.c'), starter[0], starter[1], starter[2]],
                     'starter': [starter[0], starter[1], starter[4]]}
 
@@ -89,7 +89,7 @@ endforeach
 
 # The program with a market that cheats, for `replay` and `check clearing` to catch.
 liar_exe = executable('coalition-liar', files('../../organisms/market/test/liar.c'),
-  objects: coalition_exe.extract_all_objects(recursive: true), dependencies: organisms_test_deps,
+  objects: coalition_objects, dependencies: organisms_test_deps,
   link_args: ['-Wl,--wrap=market_clear', '-Wl,--wrap=mk_map_insert'])
 test('live_liar', python, args: [apart, files('../../organisms/market/test/live_liar.py'), liar_exe, coalition_exe],
      env: [organisms_path], protocol: 'tap', suite: ['live', 'services'], timeout: 600)

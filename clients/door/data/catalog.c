@@ -3,6 +3,7 @@
 #include "agent/life.h"
 #include "door/data/folder.h"
 #include "workspace/workspace.h"
+#include "known_services.h"
 
 #include <mosaik/files.h>
 
@@ -99,7 +100,8 @@ int door_catalog_open(struct door_catalog *c, struct mk_env *loop, const char *p
     size_t n;
     int rv;
 
-    c->files = (struct coa_disk_loader){COA_SERVICE_LOADER(catalog_load, coa_services), loop};
+    c->files =
+        (struct coa_disk_loader){COA_SERVICE_LOADER(catalog_load, coa_known_services()), loop};
     rv = coa_file_open(&c->file, path, &c->files.base.loader, reterr);
     if (rv == 0)
         rv = coa_file_locate(&c->file, path, &c->files.base.loader, reterr);

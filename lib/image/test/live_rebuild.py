@@ -64,8 +64,8 @@ def same(first: Builder, second: Builder) -> None:
 
 def changed(first: Builder, second: Builder) -> None:
     """one other byte in the source gives another rtmr2, and `verify` names the program"""
-    source = second.home / 'programs/coalition/main.c'
-    source.write_text(source.read_text().replace('"print the id', '"Print the id', 1))
+    source = second.home / 'programs/coalition/cli/entry.c'
+    source.write_text(source.read_text().replace('a command is missing', 'A command is missing', 1))
     before, after = first.image('measure', 'guest/out'), second.build()
     assert before['mr_td'] == after['mr_td'] and before['rtmr2'] != after['rtmr2']
     verdict = second.image('verify', 'guest/image.toml', str(first.home / 'guest/out'), status=1)

@@ -5,6 +5,7 @@
 #include "names.h"
 #include "supervise.h"
 #include "target.h"
+#include "known_services.h"
 
 #include <coalition/members.h>
 #include <coalition/service.h>
@@ -246,7 +247,7 @@ size_t agent_components(struct agent *a, struct component **ret)
 static int agent_fetch(struct agent *a, const char *name, uint32_t timeout_ms,
                        struct mk_fault *fault)
 {
-    const struct coa_fetch how = {a->loop, a->net, coa_services, timeout_ms};
+    const struct coa_fetch how = {a->loop, a->net, coa_known_services(), timeout_ms};
     int rv = timeout_ms > 0 ? coa_file_fetch(&a->file, name, &how, fault) : 0;
 
     names_learn(&a->file);

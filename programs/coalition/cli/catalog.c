@@ -2,6 +2,7 @@
  * attached, and entries of services that this build lacks are dropped. */
 #include "catalog.h"
 #include "commands.h"
+#include "known_services.h"
 
 #include <mosaik/text.h>
 
@@ -165,7 +166,7 @@ const struct catalog_entry *catalog_root(void)
         catalog_read_file(mk_str_of(help_files[i][0]), mk_str_of(help_files[i][1]));
     for (const struct command *c = builtin_commands; c->name != NULL; c++)
         catalog_add(&root, mk_str_of(c->name))->builtin = c;
-    for (const struct coa_service *const *s = coa_services; *s != NULL; s++) {
+    for (const struct coa_service *const *s = coa_known_services(); *s != NULL; s++) {
         for (const struct coa_command *c = (*s)->commands; c != NULL && c->name != NULL; c++)
             catalog_attach(*s, c);
     }

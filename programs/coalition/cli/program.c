@@ -1,6 +1,7 @@
 /* program.c - the helpers of program.h. */
 #include "program.h"
 #include "target.h"
+#include "known_services.h"
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
@@ -284,8 +285,9 @@ static int program_loader_load(struct coa_loader *l, const char *path, struct mk
 
 struct coa_loader *disk_loader(void)
 {
-    static struct coa_service_loader disk = COA_SERVICE_LOADER(program_loader_load, coa_services);
+    static struct coa_service_loader disk = COA_SERVICE_LOADER(program_loader_load, NULL);
 
+    disk.services = coa_known_services();
     return &disk.loader;
 }
 
@@ -414,7 +416,7 @@ const struct mk_type *type_named(const char *text)
     static struct mk_arena arena; /* of the few types that a command line names */
     const struct mk_type *t = NULL;
 
-    return coa_type_of(&t, coa_services, mk_str_of(text), &arena, NULL) == 0 ? t : NULL;
+    return coa_type_of(&t, coa_known_services(), mk_str_of(text), &arena, NULL) == 0 ? t : NULL;
 }
 
 /* --- JSON ----------------------------------------------------------------------------------- */

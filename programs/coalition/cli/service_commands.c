@@ -9,6 +9,7 @@
 #include "confirm.h"
 #include "target_words.h"
 #include "tilde.h"
+#include "known_services.h"
 
 #include <mosaik/text.h>
 
@@ -49,7 +50,7 @@ static const struct coa_command **commands_all(struct mk_arena *a)
     const struct coa_command **all;
     struct mk_buf b = {0};
 
-    for (const struct coa_service *const *s = coa_services; *s != NULL; s++) {
+    for (const struct coa_service *const *s = coa_known_services(); *s != NULL; s++) {
         for (const struct coa_command *c = (*s)->commands; c != NULL && c->name != NULL; c++) {
             bool known = false;
 

@@ -7,6 +7,7 @@
 #include "target.h"
 #include "terminal.h"
 #include "names.h"
+#include "known_services.h"
 
 #include <coalition/service.h>
 #include <mosaik/consistency.h>
@@ -78,7 +79,8 @@ static int entry_find_map(struct entry_call *c)
             c->label = label;
             c->service = v[i].organism != NULL ? v[i].organism->service : NULL;
             if (v[i].is_module)
-                c->service = coa_service_of(coa_services, mk_str_of(coa_module_name(v[i].kind)));
+                c->service =
+                    coa_service_of(coa_known_services(), mk_str_of(coa_module_name(v[i].kind)));
             mk_id_hex(&v[i].reference.stable_id, c->stable_id);
         }
     }

@@ -5,6 +5,7 @@
 #include "collection.h"
 #include "terminal.h"
 #include "names.h"
+#include "known_services.h"
 
 #include <mosaik/address.h>
 #include <coalition/service.h>
@@ -70,7 +71,7 @@ static bool stream_print_by_service(const struct mk_type *type, struct mk_bytes 
     struct mk_id digest = mk_schema_digest(type);
     bool shown = false;
 
-    for (const struct coa_service *const *s = coa_services; *s != NULL; s++) {
+    for (const struct coa_service *const *s = coa_known_services(); *s != NULL; s++) {
         const struct mk_type *t;
 
         for (size_t i = 0; !shown && (*s)->show != NULL && (t = coa_service_type(*s, i)) != NULL;

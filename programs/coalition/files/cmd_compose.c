@@ -5,6 +5,7 @@
 #include "program.h"
 #include "target.h"
 #include "toml_out.h"
+#include "known_services.h"
 
 #include <coalition/bind.h>
 #include <mosaik/text.h>
@@ -70,10 +71,10 @@ static int compose_choose_service(struct composing *c)
 
     if (strcmp(c->words.v[0], known) == 0)
         return 0;
-    c->service = coa_service_of(coa_services, mk_str_of(c->words.v[0]));
+    c->service = coa_service_of(coa_known_services(), mk_str_of(c->words.v[0]));
     if (compose_has_field(c->service, "frame"))
         return 0;
-    for (const struct coa_service *const *s = coa_services; *s != NULL; s++) {
+    for (const struct coa_service *const *s = coa_known_services(); *s != NULL; s++) {
         if (compose_has_field(*s, "frame"))
             known = mk_arena_printf(&c->arena, "%s, %s", known, (*s)->type);
     }

@@ -1,6 +1,7 @@
 /* cmd_services.c - `coalition services [TYPE]`: describes the services of this build. The
  * description is made as JSON, and the text is printed from that. */
 #include "program.h"
+#include "known_services.h"
 
 #include "example.h"
 
@@ -141,7 +142,7 @@ static int services_list(bool json)
 {
     json_t *all = json ? json_array() : NULL;
 
-    for (const struct coa_service *const *s = coa_services; *s != NULL; s++) {
+    for (const struct coa_service *const *s = coa_known_services(); *s != NULL; s++) {
         if (json)
             json_array_append_new(all, services_describe_service(*s));
         else if ((*s)->type != NULL)
@@ -160,7 +161,7 @@ int cmd_services(int argc, char **argv)
     services_parse(&in, argc, argv);
     if (in.words.n == 0)
         return services_list(in.words.json);
-    s = coa_service_of(coa_services, mk_str_of(in.words.v[0]));
+    s = coa_service_of(coa_known_services(), mk_str_of(in.words.v[0]));
     if (s == NULL)
         return complain(STATUS_CHECK, "no service \"%s\"; `coalition services` lists them",
                         in.words.v[0]);

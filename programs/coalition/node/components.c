@@ -6,6 +6,8 @@
 #include "program.h"
 #include "restless.h"
 #include "up/emit.h"
+#include "known_services.h"
+#include "self.h"
 
 #include "compute/admission.h"
 
@@ -14,7 +16,6 @@
 #include <mosaik/describe.h>
 #include <mosaik/standing.h>
 
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -213,7 +214,6 @@ static int components_open_driver(struct adding *a, const struct coa_service *se
                                   struct mk_fault *fault)
 {
     int rv = load_settings(&s, service, a->config, a->c, a->arena, fault);
-    char program[PATH_MAX];
 
     for (const char *const *role = service->beside; role != NULL && *role != NULL; role++) {
         if (mk_str_is(a->c->role, *role))
@@ -224,7 +224,7 @@ static int components_open_driver(struct adding *a, const struct coa_service *se
                       service->type, a->c->role.p);
     s.source = a->c->source.p != NULL ? mk_arena_str(a->arena, a->c->source).p : NULL;
     s.machine = o->machine;
-    s.program = realpath("/proc/self/exe", program);
+    s.program = self_executable();
     return rv == 0 && service->driver != NULL ? service->driver(&o->driver, &s, fault) : rv;
 }
 
@@ -285,7 +285,7 @@ static int components_use(struct adding *a, const struct coa_service *service, s
 static int components_add_module(struct adding *a, struct mk_component_options *o,
                                  struct mk_fault *fault)
 {
-    const struct coa_service *service = coa_service_of(coa_services, a->c->component);
+    const struct coa_service *service = coa_service_of(coa_known_services(), a->c->component);
     const struct coa_module_config *body;
     struct coa_coalition_ids ids;
     struct mk_founding founding;

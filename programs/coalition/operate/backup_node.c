@@ -1,6 +1,7 @@
 /* backup_node.c - what a node file says about its node: files, components, peers (backup.h). */
 #include "backup.h"
 #include "releases.h"
+#include "known_services.h"
 
 #include <coalition/bind.h>
 
@@ -39,7 +40,7 @@ static void backup_note_address(struct backup_node *n, struct mk_str address)
 /** Notes a coalition or organism file, the files that it names, and its peers. */
 static int backup_note_config(struct backup_node *n, struct mk_str path, struct mk_fault *reterr)
 {
-    struct recorder recorder = {COA_SERVICE_LOADER(backup_record, coa_services), n->named};
+    struct recorder recorder = {COA_SERVICE_LOADER(backup_record, coa_known_services()), n->named};
     struct coa_coalition_file f;
     int rv;
 
@@ -108,7 +109,7 @@ static int backup_note_with_settings(void *arg, struct mk_component_options *o,
 {
     const struct noting *x = arg;
     struct backup_node *n = x->node;
-    const struct coa_service *service = coa_service_of(coa_services, mk_str_of(o->type));
+    const struct coa_service *service = coa_service_of(coa_known_services(), mk_str_of(o->type));
     const struct mk_str file = x->component->settings;
     struct coa_start start = {0};
 

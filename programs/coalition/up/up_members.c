@@ -1,5 +1,6 @@
 /* up_members.c - the processes of `coalition up`, and reports on them. */
 #include "up.h"
+#include "self.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -10,7 +11,6 @@
 
 #define AGAIN 2u             /* ends for one reason, from which on a remedy is said */
 #define SPACE_MIN (8u << 20) /* a member's first segment and some */
-#define ARG_HTTP 5u          /* where the address of --http is in a child's argv */
 #define INCOMPLETE                                                                            \
     "the folder of a member is incomplete: put its node.key and node.toml back from a copy, " \
     "or use another --dir"
@@ -50,6 +50,14 @@ static bool member_address(const struct up *u, const char *node, char *ret, size
     return true;
 }
 
+/** The positions of a child's arguments, after the words that start this program. */
+enum { ARG_CONFIG = 1, ARG_HTTP = 4 };
+
+static const char *member_argument(const struct child *c, size_t position)
+{
+    return c->argv[words_count(self_command()) + position];
+}
+
 static void member_report_start(void *arg, struct child *c)
 {
     struct up *u = arg;
@@ -71,7 +79,7 @@ static void member_report_start(void *arg, struct child *c)
     if (member_address(u, c->name, address, sizeof address))
         json_object_set_new(e, "address", json_string(address));
     if (u->in.http) {
-        snprintf(url, sizeof url, "http://%s", c->argv[ARG_HTTP]);
+        snprintf(url, sizeof url, "http://%s", member_argument(c, ARG_HTTP));
         json_object_set_new(e, "http", json_string(url));
     }
     up_say(u, e, "started    %-20s process %d, peer %.16s%s%s", c->name, (int)c->pid, hex,
@@ -185,21 +193,21 @@ static int member_choose_http(struct up *u, char *ret, size_t size)
 static int member_add_child(struct up *u, const char *node, const struct part *p)
 {
     const char *config = up_node_file(u, node, "node.toml");
-    char self[PATH_MAX] = "", http[32] = "";
+    char http[32] = "";
     struct child *c = NULL;
 
-    if (readlink("/proc/self/exe", self, sizeof self - 1) <= 0)
-        return complain(STATUS_CHECK, "/proc/self/exe: %s", strerror(errno));
     for (unsigned i = 0; i < u->children.n; i++) {
-        if (strcmp(u->children.v[i].argv[2], config) == 0)
+        if (strcmp(member_argument(&u->children.v[i], ARG_CONFIG), config) == 0)
             c = &u->children.v[i];
     }
     if (c == NULL && u->in.http && member_choose_http(u, http, sizeof http) != 0)
         return STATUS_CHECK;
     if (c == NULL)
-        c = children_add(&u->children, node, up_node_file(u, node, "log"),
-                         (const char *const[]){self, "node", config, "--found",
-                                               u->in.http ? "--http" : NULL, http, NULL});
+        c = children_add(
+            &u->children, node, up_node_file(u, node, "log"),
+            words_join(&u->arena, self_command(),
+                       (const char *const[]){"node", config, "--found",
+                                             u->in.http ? "--http" : NULL, http, NULL}));
     c->keep_stdin |= p != NULL && p->source != NULL && strcmp(p->source, "-") == 0;
     return 0;
 }

@@ -1,6 +1,7 @@
 /* up_parts.c - what `coalition up` is to run: the modules that the file ships, and the organisms
  * that --with names. */
 #include "up.h"
+#include "known_services.h"
 
 #include <mosaik/text.h>
 
@@ -34,7 +35,7 @@ static int parts_add_module(struct up *u, enum coa_module_kind kind)
     struct part *p = &u->parts[u->n_parts++];
 
     snprintf(p->name, sizeof p->name, "%s", coa_module_name(kind));
-    p->service = coa_service_of(coa_services, mk_str_of(p->name));
+    p->service = coa_service_of(coa_known_services(), mk_str_of(p->name));
     if (p->service == NULL)
         return complain(STATUS_USAGE, "%s: it ships %s, which this build does not have", u->in.file,
                         p->name);

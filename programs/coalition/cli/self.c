@@ -1,0 +1,56 @@
+/* self.c - see self.h. */
+#include "self.h"
+#include "program.h"
+
+#include <stdlib.h>
+
+static const char *const *words;
+static struct mk_arena arena; /* until the program ends */
+
+/* The path is read at the start, since a rebuild replaces the file while `up` runs. */
+void self_set_command(const char *const *command)
+{
+    static const char *executable[] = {"coalition", NULL};
+    static char path[PATH_MAX];
+
+    if (realpath("/proc/self/exe", path) != NULL)
+        executable[0] = path;
+    words = command != NULL && command[0] != NULL ? command : executable;
+}
+
+const char *const *self_command(void)
+{
+    return words;
+}
+
+const char *self_beside(const char *name)
+{
+    const char *path = mk_files_beside(&arena, words[0], mk_str_of(name));
+
+    return path[0] == '/' && path_exists(path) ? path : NULL;
+}
+
+const char *self_executable(void)
+{
+    return words[1] == NULL ? words[0] : self_beside("coalition");
+}
+
+size_t words_count(const char *const *list)
+{
+    size_t n = 0;
+
+    while (list[n] != NULL)
+        n++;
+    return n;
+}
+
+const char *const *words_join(struct mk_arena *a, const char *const *first,
+                              const char *const *second)
+{
+    const size_t n = words_count(first), m = words_count(second);
+    const char **all = mk_arena_take(a, (n + m + 1) * sizeof *all);
+
+    for (size_t i = 0; i < n + m; i++)
+        all[i] = i < n ? first[i] : second[i - n];
+    return all;
+}
