@@ -82,6 +82,7 @@ struct coa_start {
     const struct coa_coalition_file *coalition; /* `coalition`, or the file that ships a module */
     const struct coa_organism_config *organism; /* its name and ACL; NULL for a module */
     const char *program; /* the running `coalition`, for child processes; NULL: look in PATH */
+    const struct coa_service *service; /* the one that is opened; NULL for a module */
 };
 
 /** The type of the answer to one command or query. */

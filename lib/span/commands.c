@@ -98,7 +98,8 @@ static int command_run(struct coa_tool *t,
     if (status == 0)
         status = coa_tool_bond(t, coa_tool_word(t, "COALITION", 0), role, &bond);
     if (status == 0 && t->organism != NULL && t->organism->service != NULL &&
-        t->organism->service->command != &span_command_type)
+        t->organism->service->command != &span_command_type &&
+        t->organism->service->commands != span_commands)
         return coa_tool_error(
             t, MK_EINVALID,
             "%s is of type %s, which enrols no members; ROLE names the organism that observes",

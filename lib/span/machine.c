@@ -109,7 +109,7 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
     return s->rules.command(s->inner, s, a, c->u.own.command);
 }
 
-static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
+static int machine_apply_wrapped(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     const struct mk_evidenced *in = mk_apply_command(a, &mk_evidenced_type, command);
     const uint32_t last =
@@ -122,6 +122,16 @@ static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
     if (rv == 0)
         s->progress.wake_ms = s->progress.time_ms + AWAKE_MS;
     return rv;
+}
+
+static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
+{
+    struct mk_reader in = {command.p, command.n};
+    struct span *s = span_of(m);
+
+    if (s->rules.unwrapped && mk_read_varint(&in) > MK_COMMAND_MAX)
+        return s->rules.command(s->inner, s, a, command);
+    return machine_apply_wrapped(m, a, command);
 }
 
 static int machine_query(struct mk_machine *m, const struct mk_surfaces *surfaces,

@@ -215,6 +215,9 @@ struct span_rules {
     const char *cases, *cases_remedy;
     /** Its `holders`, which is called with the machine. May be NULL. */
     void (*cases_holders)(const void *machine, struct mk_holders *io);
+    /** `command` also gets unwrapped commands: those that begin with a number above MK_COMMAND_MAX,
+     * as no pc(Evidenced) does. */
+    bool unwrapped;
 };
 
 /** The revision of the frame's rules that is in force (machine.h). */

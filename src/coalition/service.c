@@ -108,6 +108,7 @@ void coa_organism_start(struct coa_start *io, const struct coa_organism_file *f)
     struct coa_organism_ids ids;
 
     coa_organism_file_ids(f, &ids);
+    io->service = f->service;
     io->content = f->content;
     io->encoded = f->config.content;
     io->stable_id = ids.stable_id;
