@@ -21,9 +21,10 @@
 #
 # As root they install what they need; otherwise through sudo, or they print
 # the one command to run and end with 2. SETUP=no installs nothing.
-# test, install and package also fetch blst through npm (docs/development/dependencies.md); BLST=no does not.
-# demo-oracle always does, because it runs a light client.
+# Libraries that the system lacks come from pinned sources: docs/development/dependencies.md.
 
+# Where the system lacks Meson or Ninja, tools/build puts them here.
+export PATH := $(CURDIR)/build-deps/bin:$(PATH)
 BUILD ?= build
 PREFIX ?= /usr/local
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
@@ -47,7 +48,6 @@ build:
 # Built for release, without the bugs that tests plant. DESTDIR is put before PREFIX.
 install:
 	@tools/setup
-	@tools/blst try
 	@[ ! -f build-release/build.ninja ] || meson configure build-release -Dprefix=$(abspath $(PREFIX))
 	@tools/build build-release -j $(JOBS) --buildtype=release -Dprefix=$(abspath $(PREFIX)) $(PRODUCT)
 	@meson install -C build-release --no-rebuild --quiet $(if $(DESTDIR),--destdir $(abspath $(DESTDIR)))
@@ -61,7 +61,6 @@ package: wheel
 
 wheel:
 	@tools/setup package
-	@tools/blst try
 	@tools/package --wheel dist -j $(JOBS)
 
 screenshot:
@@ -85,7 +84,6 @@ demo-society:
 
 demo-oracle:
 	@tools/setup test npm
-	@tools/blst fetch
 	@for set in evm chains hermes; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(PLAY) demos/oracle.py
@@ -120,7 +118,6 @@ demo-market:
 
 demo-tdx:
 	@tools/setup test sandbox images
-	@tools/blst fetch
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(BUILD)/programs/coalition/coalition image kernel >/dev/null
 	@PATIENCE=$${PATIENCE:-180} $(PLAY) demos/tdx.py
@@ -134,14 +131,12 @@ practice-market:
 # STAGES="quick heavy rust sanitized" is what CI runs: docs/development/testing.md.
 test:
 	@tools/setup test
-	@tools/blst try
 	@tools/npm try
 	@tools/run-tests $(STAGES)
 
 # Counts of earlier runs are dropped. The report is printed even if a test fails.
 coverage:
 	@tools/setup test coverage
-	@tools/blst try
 	@tools/npm try
 	@[ ! -d build-coverage ] || find build-coverage -name '*.gcda' -delete
 	@tools/run-tests coverage; status=$$?; tools/coverage && exit $$status
@@ -149,7 +144,6 @@ coverage:
 # ONLY="NAME..." installs only those programs; the tests that need another say "skipped".
 interop:
 	@tools/setup test npm sandbox frameworks images systemd
-	@tools/blst fetch
 	@tools/npm install
 	@tools/outside install $(ONLY)
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
@@ -159,7 +153,6 @@ interop:
 # The long stages, in pieces: docs/development/testing.md. A run that stops early (75) says so, and is no error.
 nightly:
 	@tools/setup test format nightly package page sandbox interop
-	@tools/blst try
 	@tools/npm try
 	@tools/nightly $(if $(MINUTES),--minutes '$(MINUTES)') $(if $(ONLY),--only '$(ONLY)') $(if $(AFRESH),--afresh) \
 	    $(or $(STAGE),$(STAGES)) || [ $$? -eq 75 ]
@@ -183,7 +176,6 @@ day:
 # ONLY=NAME,NAME runs only those parts. JSON=1 prints one object a row.
 bench:
 	@tools/setup bench
-	@tools/blst try
 	@tools/npm try
 	@tools/outside install etcd nats || true
 	@tools/build build-release -j $(JOBS) --buildtype=release $(PRODUCT) benchmarks test/wire/wire

@@ -16,8 +16,7 @@ foreach name, sources : organisms_bench
 endforeach
 # Its baseline is blst itself, whose names the library hides.
 benchmarks += executable('threshold_bench', '../lib/threshold/bench/arithmetic.c',
-                         dependencies: [organisms_dep, measure_dep], link_with: bls_libs[1],
-                         c_args: '-isystem' + meson.project_source_root() / 'build-deps/blst/bindings')
+                         dependencies: [organisms_dep, measure_dep], link_with: blst_lib, include_directories: blst_inc)
 # Only `make bench` installs nghttp2, perhaps after this directory was configured.
 benchmarks += executable('etcd_load', 'etcd_load.c', dependencies: measure_dep,
                          link_args: '-lnghttp2', build_by_default: false)

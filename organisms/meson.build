@@ -17,12 +17,12 @@ endforeach
 embed = files('../tools/embed')
 organisms_src += custom_target(output: 'example_files.c', input: organisms_examples,
   command: [python, embed, '@OUTPUT@', 'coa_example_files', meson.current_source_dir(), '@INPUT@'])
-expat_dep = dependency('expat')
+expat_dep = library_deps['expat']
 organisms_lib = static_library('coalition_organisms', organisms_src,
   include_directories: [include_directories('../include'), organisms_inc],
   dependencies: [jansson_dep, expat_dep.partial_dependency(compile_args: true, includes: true),
-                 dependency('yaml-0.1'), dependency('libcmark-gfm'),
-                 dependency('libutf8proc').partial_dependency(link_args: true)], install: true)
+                 library_deps['yaml'], library_deps['cmark-gfm'],
+                 library_deps['utf8proc'].partial_dependency(link_args: true, compile_args: not cc.has_header('utf8proc.h'))], install: true)
 organisms_dep = declare_dependency(link_with: organisms_lib, include_directories: organisms_inc,
   dependencies: [mosaik_dep, expat_dep])
 # An installed header has the path by which it is included, whichever folder holds it.

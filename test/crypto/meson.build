@@ -1,14 +1,12 @@
-# The groups and signatures of mosaik/crypto.h, with and without blst.
+# The groups and signatures of mosaik/crypto.h.
 foreach name, extra : {
   'signatures': [],
   'suites': [],
   'suites_open': files('../unit/vectors.c'),
-  'without_blst': files('../../src/crypto/bls_missing.c'),
 }
   test(name, executable('test_' + name, 'test_' + name + '.c', extra, dependencies: [mosaik_dep, cmocka_dep]),
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_VECTORS=' + vectors], suite: 'unit', timeout: 300)
 endforeach
-test('blst', python, args: files('test_blst.py'), env: harness_env, protocol: 'tap', suite: 'house', timeout: 120)
 test('verified', executable('test_verified', 'test_verified.c', dependencies: [mosaik_dep, cmocka_dep, thread_dep],
     link_args: '-Wl,--wrap=crypto_sign_verify_detached'),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'unit', timeout: 300)

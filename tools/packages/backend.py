@@ -39,7 +39,6 @@ def compiled() -> Path:
         step('tools/setup', setup=env.get('SETUP') or ('yes' if os.geteuid() == 0 else 'check'))
     if names := missing():
         sys.exit(f'missing: {", ".join(names)}\n{ADVICE}')
-    step('tools/blst', 'try', setup='no')
     if not compile_product(ROOT / 'build-release', env, '-Dwerror=false'):
         sys.exit(ADVICE)
     return ROOT / 'build-release'

@@ -1,0 +1,1 @@
+"""Other projects' sources: which ones, how they are fetched, and how they are compiled."""

@@ -1,0 +1,64 @@
+"""OpenSSL's recipe is recorded from its own build system, which needs Perl and make.
+
+The record depends on the platform alone. The source archive includes it, so its users need neither."""
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import tempfile
+from pathlib import Path
+
+from .common import CACHE, JOBS, Failure, cached, key_of, run, say
+from .recipes import Recipe, Target
+
+PLATFORMS = {
+    Target('linux', 'x86_64'): 'linux-x86_64', Target('linux', 'aarch64'): 'linux-aarch64',
+    Target('darwin', 'x86_64'): 'darwin64-x86_64', Target('darwin', 'aarch64'): 'darwin64-arm64',
+}
+# What remains is TLS 1.2 and 1.3, X.509, RSA, elliptic curves, AES, ChaCha20, SHA and scrypt.
+# The system's configuration file is for the system's OpenSSL, and may name modules that this one cannot load.
+UNUSED = """apps argon2 aria async autoload-config bf blake2 camellia cast cmac cmp cms comp ct des dgram dh docs
+    dsa dso dtls ec2m engine gost http idea legacy makedepend md4 mdc2 ml-dsa module nextprotoneg ocb ocsp psk quic rc2 rc4
+    rfc3779 rmd160 seed shared siphash siv slh-dsa sm2 sm3 sm4 srp srtp ssl-trace tests thread-pool tls1 tls1_1 ts
+    ui-console whirlpool""".split()
+OPTIONS = ['--prefix=/nonexistent', '--libdir=lib', '--openssldir=/etc/ssl', *(f'no-{name}' for name in UNUSED)]
+# It takes the compiler's place. The generators of assembly code choose instructions by the version that it prints.
+RECORDER = """#!/bin/sh
+case "$*" in
+-v) echo 'clang version 12.0.0' ;;
+*' -c -o '*.o' '*) echo "$*" >>commands ;;
+esac
+"""
+
+
+def record(tree: Path, platform: str) -> Recipe:
+    if not (shutil.which('perl') and shutil.which('make')):
+        raise Failure('install the development files of OpenSSL 3 and pkg-config, or else perl and make to compile it')
+    say(f'configuring openssl for {platform}')
+    with tempfile.TemporaryDirectory() as folder:
+        work = Path(folder, 'openssl')
+        shutil.copytree(tree, work)
+        (work / 'cc').write_text(RECORDER)
+        env = {'PATH': os.environ['PATH'], 'SOURCE_DATE_EPOCH': '1', 'CC': 'sh cc', 'AR': 'true', 'RANLIB': 'true'}
+        run('perl', 'Configure', platform, *OPTIONS, cwd=work, env=env)
+        for goals in ['build_generated'], ['libcrypto.a', 'libssl.a']:
+            run('make', f'-j{JOBS}', *goals, cwd=work, env=env)
+        commands = [line.split() for line in sorted((work / 'commands').read_text().splitlines())]
+        made = [path.relative_to(work) for path in sorted(work.rglob('*')) if path.suffix in ('.c', '.h', '.inc', '.s', '.S')]
+        return Recipe({words[-1]: [word for word in words if word.startswith(('-I', '-D'))] for words in commands},
+                      ['include'], {str(path): (work / path).read_text('utf-8') for path in made if not (tree / path).exists()},
+                      'openssl/*')
+
+
+def recorded(tree: Path, target: Target) -> Path:
+    platform = PLATFORMS.get(target, 'linux-generic64')
+
+    def fill(folder: Path) -> None:
+        (folder / 'recipe.json').write_text(json.dumps(record(tree, platform)))
+
+    return cached(CACHE / 'src' / f'openssl-{platform}-{key_of(tree.name, OPTIONS, RECORDER)}', fill)
+
+
+def recipe(tree: Path, target: Target) -> Recipe:
+    return Recipe(*json.loads((recorded(tree, target) / 'recipe.json').read_text()))

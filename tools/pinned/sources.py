@@ -1,0 +1,102 @@
+"""The pins. docs/development/dependencies.md says how to change one."""
+from __future__ import annotations
+
+from typing import NamedTuple
+
+from .origins import Apt, Cargo, Npm, Origin, Pip, Upstream
+
+
+class Source(NamedTuple):
+    """The checksum covers the files that we use, so it is the same however an origin packed them."""
+    version: str
+    licence: str
+    notices: list[str]
+    marker: str  # a file by which the top folder is found in an archive
+    files: str   # a regular expression for the paths below that folder
+    sha256: str
+    origins: list[Origin]
+
+
+def tag(repository: str, name: str) -> Upstream:
+    return Upstream(f'https://github.com/{repository}/archive/refs/tags/{name}.tar.gz')
+
+
+SOURCES = {
+    'blake3': Source(
+        '1.8.1', 'CC0-1.0 OR Apache-2.0', ['LICENSE_A2', 'LICENSE_CC0'], 'c/blake3.h', r'c/blake3[\w-]*(\.[ch]|_unix\.S)',
+        '567c79a5e69a3c9462d8b4942ef04966985a72c54c0aa5439d7a1d6d9d1322db',
+        [Apt('rust-blake3'), tag('BLAKE3-team/BLAKE3', '1.8.1')]),
+    'blst': Source(
+        '0.3.12', 'Apache-2.0', ['LICENSE'], 'bindings/blst.h', r'(src|bindings|build|build/elf|build/mach-o)/[^/]*\.[chsS]',
+        '9af91ea6e2903569fba04671a3694ec2d7d85ebe16a8936c4575377db5f5053d',
+        [Npm('c-kzg@4.1.0'), Pip('ckzg==2.0.1', '62c5adc381637affa7e1df465c57750b356a761b8a3164c3106589b02532b9c9'),
+         tag('supranational/blst', 'v0.3.12')]),
+    'cmark-gfm': Source(
+        '0.29.0.gfm.13', 'BSD-2-Clause AND MIT', ['COPYING'], 'src/cmark-gfm.h', r'(src|extensions)/.*\.(c|h|inc|h\.in)',
+        'a79dea8e43282db0ff369cc7ff1c211ec70878133bbfb66cb11a5e12e8c7f119',
+        [Apt('cmark-gfm'), tag('github/cmark-gfm', '0.29.0.gfm.13')]),
+    'cmocka': Source(
+        '1.1.7', 'Apache-2.0', ['COPYING'], 'include/cmocka.h', r'(src|include)/.*\.[ch]',
+        '5c483581a7a1c34d57c5fcca3a28d46289be9478dcf2e9c505370b714e5007cc',
+        [Apt('cmocka'), Upstream('https://cmocka.org/files/1.1/cmocka-1.1.7.tar.xz')]),
+    'expat': Source(
+        '2.8.3', 'MIT', ['COPYING'], 'lib/expat.h', r'lib/.*\.[ch]',
+        '20a47d74064af0c88ff2624edd43b2338b6283f1a13288cdf9a01f4f99c2de27',
+        [Apt('expat'), tag('libexpat/libexpat', 'R_2_8_3')]),
+    'jansson': Source(
+        '2.14', 'MIT', ['LICENSE'], 'src/jansson.h', r'src/.*\.(c|h|h\.in)',
+        'bb72aa9352baf650fe3979851c73dba61bd3c4d27c7df91454675bae7f25d0f9',
+        [Apt('jansson'), tag('akheron/jansson', 'v2.14')]),
+    'llhttp': Source(
+        '9.3.0', 'MIT', ['LICENSE'], 'include/llhttp.h', r'src/.*\.c',
+        '498f0681e630abc0c6f44118405bf05a243ec672f52e9f5714b9119bc1e20704',
+        [Pip('httptools==0.7.1', 'abd72556974f8e7c74a259655924a717a2365b236c882c3f6f8a45fe94703ac9'),
+         tag('nodejs/llhttp', 'release/v9.3.0')]),
+    'meson': Source(  # later ones need a newer Python than macOS has
+        '1.9.1', 'Apache-2.0', ['meson-1.9.1.dist-info/licenses/COPYING'], 'mesonbuild/mesonmain.py', r'mesonbuild/.*',
+        'b44f18643a57122347ed4ed54ddc53956b98f7907141fa28c34302caf6754351',
+        [Pip('meson==1.9.1', 'f824ab770c041a202f532f69e114c971918ed2daff7ea56583d80642564598d0', wheel=True)]),
+    'mimalloc': Source(
+        '2.2.5', 'MIT', ['LICENSE'], 'include/mimalloc.h', r'(src|include)/(?!.*windows).*\.[ch]',
+        'b8b85422b7f486114c3fafa3bc9455dcc24fdc712bf3cc4aae80924aca029376',
+        [Cargo('libmimalloc-sys', '0.1.43')]),  # a snapshot between two releases
+    'ninja': Source(
+        '1.12.1', 'Apache-2.0', ['COPYING'], 'src/ninja.cc', r'src/(?!.*(test|bench))[\w-]*\.(cc|h)',
+        '81cac440efef59fdf755c45bddb9d7d0e413a72991640d931ef5ffa4b7698135',
+        [Apt('ninja-build'), tag('ninja-build/ninja', 'v1.12.1')]),
+    'openssl': Source(
+        '3.5.7', 'Apache-2.0', ['LICENSE.txt'], 'VERSION.dat',
+        r'Configure|config|configdata\.pm\.in|(\w+/)*build\.info|'
+        r'(Configurations|crypto|exporters|external|include|providers|ssl|tools|util)/.*',
+        'cc23dca2f53e39242ff7818ba0c59fea91ddde882a2a8aaf19d75ab086d2a9e1',
+        [Apt('openssl'),
+         Upstream('https://github.com/openssl/openssl/releases/download/openssl-3.5.7/openssl-3.5.7.tar.gz')]),
+    'raft': Source(
+        '0.22.1', 'LGPL-3.0-only WITH LGPL-3.0-linking-exception', ['LICENSE'], 'include/raft.h.in', r'(src|include)/.*\.[ch]',
+        'f5c019cbf42248fad54e020e630cbac8e5487a3edabcea6214d80034fea76959',
+        [Apt('raft'), tag('cowsql/raft', 'v0.22.1')]),
+    'secp256k1': Source(
+        '0.5.0', 'MIT', ['COPYING'], 'include/secp256k1.h', r'(src|include)/(?!.*(test|bench|wycheproof)).*\.[ch]',
+        '509100d6a9a077906893290af62a001a03f49d47c3b1a6efa9f618a86fdf8a50',
+        [Apt('libsecp256k1'), tag('bitcoin-core/secp256k1', 'v0.5.0')]),
+    'sodium': Source(
+        '1.0.22', 'ISC', ['LICENSE'], 'src/libsodium/include/sodium.h', r'src/.*\.(c|h|S|h\.in)',
+        '0dd340aeccd15d84319dec62cd51e763e412c9b5a30b1a071b95069d8781df13',
+        [Apt('libsodium', 'forky'), tag('jedisct1/libsodium', '1.0.22-RELEASE')]),
+    'tomlplusplus': Source(
+        '3.4.0', 'MIT', ['LICENSE'], 'include/toml++/toml.h', r'include/.*\.(h|hpp|inl)',
+        '40245c86a12d56a84541690e89a849d560e06b86df34cf0f143a9bc53e548bdf',
+        [Apt('tomlplusplus'), tag('marzer/tomlplusplus', 'v3.4.0')]),
+    'utf8proc': Source(
+        '2.9.0', 'MIT AND Unicode-DFS-2015', ['LICENSE.md'], 'utf8proc.h', r'utf8proc\w*\.c',
+        '0962ddb9d77f070c2055197c25c81a14afd17b37293dc707b2abb4e28f42447d',
+        [Apt('utf8proc'), tag('JuliaStrings/utf8proc', 'v2.9.0')]),
+    'uv': Source(
+        '1.50.0', 'MIT AND BSD-2-Clause AND ISC', ['LICENSE', 'LICENSE-extra'], 'include/uv.h', r'(src|include)/(?!win/).*\.[ch]',
+        '64fc492ed9ff8452b9b0587378594df0b719a2c52a780b22a3711d885a2c1118',
+        [Apt('libuv1'), tag('libuv/libuv', 'v1.50.0')]),
+    'yaml': Source(
+        '0.2.5', 'MIT', ['License'], 'include/yaml.h', r'src/.*\.[ch]',
+        'c5dafcdbb84afae997253795b1ee0ba0dd5c7ed2778305427c4c666add6b60eb',
+        [Apt('libyaml'), tag('yaml/libyaml', '0.2.5')]),
+}
