@@ -15,9 +15,10 @@
 #     make demo-tdx         a rented guest, emulated, opens a sealed credential; a swapped one cannot
 #     make practice-market  a chain with pools, a lattice and orders, for a searcher of your own
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
-#     make package  Debian packages, a wheel and a source archive, in dist/ (docs/how-to/install.md)
+#     make dist     programs for Linux and macOS, wheels and an npm package, in dist/ (docs/how-to/install.md)
+#     make wheel    only the wheel for systems like this one
+#     make package  Debian packages and a source archive
 #     make screenshot       regenerates docs/images/backlog.png from a real society
-#     make wheel    the wheel alone; with micromamba for glibc 2.17, unless PORTABLE=no
 #
 # As root they install what they need; otherwise through sudo, or they print
 # the one command to run and end with 2. SETUP=no installs nothing.
@@ -34,7 +35,7 @@ PRODUCT = programs/coalition/coalition programs/run/coalition-run test/wire/wire
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all setup build install package wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-tdx practice-market test coverage interop nightly soak year day bench screenshot check format clean help
+.PHONY: all setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-tdx practice-market test coverage interop nightly soak year day bench screenshot check format clean help
 
 all: build
 
@@ -54,14 +55,20 @@ install:
 	@case "$$(id -u):$(DESTDIR):$(abspath $(PREFIX))" in 0::/usr | 0::/usr/local) system/postinst configure ;; esac
 	@echo "install: done, in $(DESTDIR)$(abspath $(PREFIX))"
 
-package: wheel
+package:
+	@tools/setup package
 	@rm -rf build-release/stage
 	@$(MAKE) --no-print-directory install PREFIX=/usr DESTDIR=build-release/stage
-	@tools/package build-release/stage dist
+	@tools/package build-release build-release/stage dist
+
+# These need no root where Python has pip, so a failed setup does not stop them.
+dist:
+	@tools/setup dist || true
+	@tools/dist -j $(JOBS) $(TARGETS)
 
 wheel:
-	@tools/setup package
-	@tools/package --wheel dist -j $(JOBS)
+	@tools/setup dist || true
+	@tools/dist -j $(JOBS) --only wheels native
 
 screenshot:
 	@tools/setup test page npm
@@ -143,11 +150,12 @@ coverage:
 
 # ONLY="NAME..." installs only those programs; the tests that need another say "skipped".
 interop:
-	@tools/setup test npm sandbox frameworks images systemd
+	@tools/setup test npm sandbox frameworks images systemd dist emulation
 	@tools/npm install
 	@tools/outside install $(ONLY)
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(BUILD)/programs/coalition/coalition image kernel >/dev/null || echo "interop: no kernel, so no guest is booted"
+	@$(if $(filter dist,$(or $(ONLY),dist)),tools/dist -j $(JOBS))
 	@tools/run-tests interop
 
 # The long stages, in pieces: docs/development/testing.md. A run that stops early (75) says so, and is no error.
@@ -191,7 +199,7 @@ format:
 	@tools/check-format --write || [ $$? -eq 77 ]
 
 clean:
-	rm -rf build build-asan build-coverage build-tsan build-fuzz build-release build-portable dist
+	rm -rf build build-asan build-coverage build-tsan build-fuzz build-release build-dist dist
 
 help:
 	@sed -n 's/^# \{0,1\}//p' Makefile

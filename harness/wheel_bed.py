@@ -5,7 +5,6 @@
 """
 import os
 import re
-import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -40,13 +39,11 @@ def pip_install(folder, what):
 
 def of_build(folder):
     """The wheel of the program under test and of the libmosaik_ffi.so of its build."""
-    if not shutil.which('patchelf'):
-        raise Missing('patchelf is not installed')
     if re.search(rb'__[at]san_init', Path(program.PROGRAM).read_bytes()):
         raise Missing('a wheel holds no sanitizer')
     subprocess.run([sys.executable, '-B', Path(program.ROOT, 'tools/package'), '--wheel-of',
                     Path(program.PROGRAM).parents[2], folder], stdout=subprocess.DEVNULL, check=True)
-    wheel, = Path(folder).glob('coalition-*.whl')
+    wheel, = Path(folder).glob('coalition_agents-*.whl')
     return wheel
 
 

@@ -1,2 +1,4 @@
 subdir('coalition')
-subdir('run')
+if host_machine.system() == 'linux'
+  subdir('run')
+endif

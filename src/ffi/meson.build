@@ -6,7 +6,8 @@ mosaik_ffi = shared_library('mosaik_ffi', 'admission.c', 'atlas.c', 'tickets.c',
   'main.c', 'zipnet.c',
   'signer.c', 'excerpt.c', 'follower.c', 'parsed.c', 'requests.c', 'signed.c',
   include_directories: inc, dependencies: program_dep,
-  link_args: ['-Wl,--version-script,' + meson.current_source_dir() / 'exports.map'],
+  # macOS has no version scripts, and binds each symbol to its own library anyway.
+  link_args: host_machine.system() == 'darwin' ? [] : ['-Wl,--version-script,' + meson.current_source_dir() / 'exports.map'],
   link_depends: files('exports.map'), install: true)
 install_headers('ffi.h', subdir: 'mosaik')
 import('pkgconfig').generate(name: 'mosaik_ffi', libraries: ['-L${libdir}', '-lmosaik_ffi'],

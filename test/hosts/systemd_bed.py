@@ -19,7 +19,7 @@ from typing import NoReturn
 import guest_bed
 import stock
 from hosts_bed import ROOT, Shell
-from installation import SANITIZE, TREE, must, prefix
+from installation import BUILD, SANITIZE, TREE, must, prefix
 from tap import Missing, note, play, skip_all, until
 
 # The kernel has NVMe and ext4 built in, so it needs no initrd. The rest spares a slow machine work and deadlines.
@@ -101,7 +101,7 @@ def package(folder: Path) -> Path:
     shutil.copytree(prefix(), stage / 'usr')
     unit = stage / 'usr/lib/systemd/system/coalition.service'
     unit.write_text(unit.read_text().replace(f'"{built_for}/', '"/usr/'))
-    must(sys.executable, '-B', ROOT / 'tools/package', stage, folder, env={**os.environ, 'DPKG_DEB_COMPRESSOR_TYPE': 'none'})
+    must(sys.executable, '-B', ROOT / 'tools/package', BUILD, stage, folder, env={**os.environ, 'DPKG_DEB_COMPRESSOR_TYPE': 'none'})
     return next(folder.glob('coalition_*.deb'))
 
 

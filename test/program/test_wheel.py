@@ -17,7 +17,6 @@ import wheel_bed
 from frame import PATIENCE
 
 HOME = tempfile.TemporaryDirectory(suffix=' of an owner')  # one installation for all cases
-CARRIED = 'uv', 'ssl', 'crypto', 'sodium', 'secp256k1', 'jansson'
 
 
 @functools.cache
@@ -35,13 +34,8 @@ def output(folder, *command, **options):
                                    timeout=PATIENCE, **options)
 
 
-def loads_its_own(maps, folder):
-    for name in CARRIED:
-        assert re.search(rf'{re.escape(str(bin().parent))}/.*{folder}/lib{name}-', maps), (name, maps)
-
-
 def serves(folder):
-    """the program needs no Python and only its own libraries, also through a link as pipx makes it"""
+    """the program needs no Python, also through a link as pipx makes it"""
     link = Path(folder, 'coalition')
     link.symlink_to(bin() / 'coalition')
     assert link.read_bytes().startswith(b'\x7fELF')
@@ -49,10 +43,6 @@ def serves(folder):
     with program.Up(folder, os.path.join(frame.ROOT, 'examples/map.toml'), env={}) as up:
         output(folder, 'coalition', 'put', up.dir, 'greeting', 'hello')
         assert output(folder, 'coalition', 'get', up.dir, 'greeting') == 'hello\n'
-        maps = Path(f'/proc/{up.pid(next(iter(up.members)))}/maps').read_text()
-        loads_its_own(maps, 'lib/coalition')
-        carried = 'raft|uv|ssl|crypto|sodium|secp|jansson|expat|utf8|llhttp|yaml|cmark'
-        assert not re.search(rf' /(usr/)?lib\S*/lib({carried})', maps), maps
         output(folder, 'coalition', 'agent', 'new', 'scout', '-o', 'scout')
         hello = {'jsonrpc': '2.0', 'id': 1, 'method': 'initialize', 'params': {
             'protocolVersion': '2025-06-18', 'capabilities': {}, 'clientInfo': {'name': 'test', 'version': '1'}}}
@@ -61,8 +51,8 @@ def serves(folder):
 
 
 def imports(folder):
-    """the Python package loads its own libraries, also beside Python's OpenSSL"""
-    loads_its_own(output(folder, 'python', '-c', wheel_bed.USE), 'coalition.libs')
+    """the Python package loads its own library, also beside Python's OpenSSL"""
+    assert 'site-packages/coalition/libmosaik_ffi.so' in output(folder, 'python', '-c', wheel_bed.USE)
 
 
 def finds_program(folder):
@@ -79,12 +69,12 @@ def in_a_folder(folder):
 
 
 def licences(folder):
-    """each library inside has its notice"""
-    info, = bin().parent.glob('lib/*/site-packages/coalition-*.dist-info')
+    """the libraries that every build includes have their notices"""
+    info, = bin().parent.glob('lib/*/site-packages/coalition_agents-*.dist-info')
     included = ' '.join(re.findall(r'^==== Included: (.*) ====$', (info / 'NOTICE').read_text(), re.M))
-    for name in 'raft', 'uv', 'ssl', 'sodium', 'secp256k1', 'jansson', 'expat', 'utf8proc', 'toml++', 'BLAKE3', 'llhttp':
+    for name in 'blake3', 'blst', 'tomlplusplus':
         assert name in included, (name, included)
-    assert 'TERMS AND CONDITIONS' in (info / 'licenses/Apache-2.0').read_text()
+    assert 'TERMS AND CONDITIONS' in (info / 'LICENSE').read_text()
 
 
 frame.main(serves, imports, finds_program, in_a_folder, licences)

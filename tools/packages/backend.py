@@ -5,7 +5,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from . import libraries, source, wheel
+from . import source, wheel
 from .project import ROOT, compile_product
 
 TOOLS = ('meson', 'ninja', 'pkg-config', 'cc', 'c++', 'strip')
@@ -47,7 +47,7 @@ def compiled() -> Path:
 def build_wheel(wheel_directory: str, config_settings: object = None,
                 metadata_directory: object = None) -> str:
     """For this machine, whose libraries it loads."""
-    return wheel.build(compiled(), Path(wheel_directory), libraries.of_debian({}), glibc=None).name
+    return wheel.native(compiled(), Path(wheel_directory)).name
 
 
 def build_sdist(sdist_directory: str, config_settings: object = None) -> str:

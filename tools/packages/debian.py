@@ -5,7 +5,7 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from . import libraries
+from . import libraries, notices
 from .project import LICENSE, ROOT, SUMMARY, VERSION, files_below, run
 
 DEVELOPMENT = ('libraft-dev (>= 0.22.1), libuv1-dev, libssl-dev, libsodium-dev, libsecp256k1-dev, '
@@ -33,11 +33,11 @@ def dependencies(binaries: list[Path], work: Path) -> list[str]:
     return run('dpkg-shlibdeps', '-O', *binaries, cwd=work).partition('=')[2].split(', ')
 
 
-def archive(tree: Path, out: Path, notices: str, **fields: str) -> Path:
+def archive(tree: Path, out: Path, texts: notices.Texts, **fields: str) -> Path:
     doc = tree / 'usr/share/doc' / tree.name
     doc.mkdir(parents=True, exist_ok=True)
     (doc / 'copyright').write_text(
-        f'The text of the licence is in /usr/share/common-licenses/{LICENSE}.\n\n{notices}', 'utf-8')
+        f'The text of the licence is in /usr/share/common-licenses/{LICENSE}.\n\n{notices.joined(texts)}', 'utf-8')
     architecture = run('dpkg', '--print-architecture')
     maintainer = '{} <{}>'.format(os.environ.get('DEBFULLNAME', 'coalition maintainers'),
                                   os.environ.get('DEBEMAIL', 'root@localhost'))
@@ -52,7 +52,7 @@ def archive(tree: Path, out: Path, notices: str, **fields: str) -> Path:
     return path
 
 
-def build(stage: Path, out: Path) -> list[Path]:
+def build(compiled: Path, stage: Path, out: Path) -> list[Path]:
     version = VERSION + run('sh', '-c', '. /etc/os-release; echo "-1+$ID${VERSION_ID:-}"')
     with tempfile.TemporaryDirectory() as folder:
         runtime, development = Path(folder, 'coalition'), Path(folder, 'libcoalition-dev')
@@ -66,18 +66,18 @@ def build(stage: Path, out: Path) -> list[Path]:
         run('strip', *binaries)
 
         # libraft goes inside: Debian 12 has a safe version only in its backports.
-        raft = libraries.of_debian({name: path for name, path in libraries.loaded_by(binaries[0]).items()
-                                    if name.startswith('libraft.')})
-        needs = [need for need in dependencies([*binaries, *raft.shared.values()], Path(folder))
+        raft, texts = libraries.loaded_by(binaries[0], 'libraft'), notices.of_build(compiled)
+        needs = [need for need in dependencies([*binaries, *raft], Path(folder))
                  if not need.startswith('libraft')]
-        libraries.bundle(raft, runtime / 'usr/lib/coalition', binaries, fixed=('/usr/lib/coalition',))
+        for library in raft:
+            libraries.bundle(library, runtime / 'usr/lib/coalition', binaries, '/usr/lib/coalition')
         llhttp = '-lllhttp' in next(development.rglob('coalition.pc')).read_text()
         return [
-            archive(runtime, out, libraries.notices(raft), Version=version, Section='net',
+            archive(runtime, out, texts | (notices.of_debian('libraft0') if raft else {}), Version=version, Section='net',
                     Depends=', '.join([*needs, 'passwd']), Recommends='ca-certificates',
                     Suggests='python3',
                     Description=f'{SUMMARY}\n The program, its systemd unit, the Python package and the Rust crate.'),
-            archive(development, out, libraries.notices(libraries.of_debian({})), Version=version,
+            archive(development, out, texts, Version=version,
                     Section='libdevel', Depends=f'coalition (= {version}), {DEVELOPMENT}' + ', libllhttp-dev' * llhttp,
                     Description=f'{SUMMARY} (development)\n Headers and static libraries.'),
         ]

@@ -6,9 +6,11 @@ import subprocess
 import sys
 from pathlib import Path
 
+from pinned.sources import SOURCES
+
 ROOT = Path(__file__).resolve().parents[2]
 PROGRAM = 'programs/coalition/coalition'  # both in a build folder
-LIBRARY = 'src/ffi/libmosaik_ffi.so'
+LIBRARY = 'src/ffi/libmosaik_ffi' + ('.dylib' if sys.platform == 'darwin' else '.so')
 
 
 def declared(key: str) -> str:
@@ -17,13 +19,18 @@ def declared(key: str) -> str:
 
 
 VERSION = declared('version')
+NAME = 'coalition-agents'  # `coalition` is another project on PyPI
+STEM = f'{NAME.replace("-", "_")}-{VERSION}'
 LICENSE = declared('license')
+# With those of the libraries that a package may include.
+LICENSES = ' AND '.join(dict.fromkeys([LICENSE, 'Apache-2.0 WITH LLVM-exception', *(
+    f'({term})' if ' OR ' in term else term for source in SOURCES.values() for term in source.licence.split(' AND '))]))
 SUMMARY = 'coordination of agents without a central authority'
 METADATA = f"""Metadata-Version: 2.2
-Name: coalition
+Name: {NAME}
 Version: {VERSION}
 Summary: {SUMMARY}
-License: {LICENSE}
+License: {LICENSES}
 Requires-Python: >=3.9
 """
 

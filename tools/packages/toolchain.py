@@ -1,4 +1,4 @@
-"""The pinned cross compiler (zig) and meson, installed from PyPI below build-deps on first use."""
+"""The pinned cross compiler, zig, installed from PyPI below build-deps on first use."""
 from __future__ import annotations
 
 import fcntl
@@ -15,12 +15,12 @@ DEPS = (ROOT / 'build-deps').resolve()
 
 def installed() -> Path:
     folder = DEPS / 'toolchain'
-    stamp = folder / 'installed'
+    stamp = folder / PINS.name
     DEPS.mkdir(exist_ok=True)
     with open(DEPS / 'toolchain.lock', 'wb') as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not stamp.exists() or stamp.read_bytes() != PINS.read_bytes():
-            print(f'package: installing zig and meson into {folder}', file=sys.stderr, flush=True)
+            print(f'package: installing zig into {folder}', file=sys.stderr, flush=True)
             shutil.rmtree(folder, ignore_errors=True)
             run(sys.executable, '-m', 'pip', 'install', '--no-deps', '--no-compile', '--only-binary=:all:',
                 '--require-hashes', '--requirement', PINS, '--target', folder)
@@ -32,7 +32,3 @@ def zig() -> list[str]:
     """The command. zig compiles each target's C and C++ library once, which takes minutes, so its cache is kept."""
     cache = os.environ.get('ZIG_GLOBAL_CACHE_DIR') or DEPS / 'zig-cache'
     return ['env', f'ZIG_GLOBAL_CACHE_DIR={cache}', f'ZIG_LOCAL_CACHE_DIR={cache}', str(installed() / 'ziglang/zig')]
-
-
-def meson() -> list[str]:
-    return ['env', f'PYTHONPATH={installed()}', sys.executable, '-m', 'mesonbuild.mesonmain']

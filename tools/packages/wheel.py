@@ -3,87 +3,69 @@ from __future__ import annotations
 
 import base64
 import hashlib
-import platform
 import re
 import shutil
+import sysconfig
 import tempfile
 import zipfile
 from pathlib import Path
 
-from . import libraries
-from .project import LIBRARY, METADATA, PROGRAM, ROOT, VERSION, files_below, run
+from . import notices
+from .project import LIBRARY, METADATA, PROGRAM, ROOT, STEM, files_below, run
 
-INFO = f'coalition-{VERSION}.dist-info'
-DATA = f'coalition-{VERSION}.data'
+INFO = f'{STEM}.dist-info'
+# The program itself goes into the environment's bin/, so it starts without Python, and its path
+# does not contain Python's version.
+SCRIPT = f'{STEM}.data/scripts/coalition'
 
 
-def lay_out_python(tree: Path) -> None:
+def python_files() -> dict[str, bytes]:
     """Here the alias `mosaik` is a single file.
 
     An unrelated published package owns the folder mosaik/. A single file mosaik.py overwrites
     nothing of it, and Python prefers the folder where both are installed.
     """
-    shutil.copytree(ROOT / 'python/coalition', tree / 'coalition')
-    shutil.copy(ROOT / 'python/mosaik/__init__.py', tree / 'mosaik.py')
+    top = ROOT / 'python'
+    files = {str(path.relative_to(top)): path.read_bytes() for path in files_below(top / 'coalition')
+             if path.suffix in ('.py', '.pyi', '.typed')}
+    return {**files, 'mosaik.py': (top / 'mosaik/__init__.py').read_bytes()}
 
 
-def archive(tree: Path, path: Path) -> None:
-    entries = {str(p.relative_to(tree)): p.read_bytes() for p in files_below(tree)}
-    record = ''
+def crate_files() -> dict[str, bytes]:
+    """`coalition new organism --lang rust` finds them from the program's own path."""
+    crate = ROOT / 'rust/coalition'
+    return {f'{STEM}.data/data/share/coalition/{path.relative_to(ROOT)}': path.read_bytes()
+            for path in (crate / 'Cargo.toml', crate / 'build.rs', *files_below(crate / 'src'))}
+
+
+def record(entries: dict[str, bytes]) -> bytes:
+    lines = ''
     for name, data in entries.items():
         digest = base64.urlsafe_b64encode(hashlib.sha256(data).digest()).decode().rstrip('=')
-        record += f'{name},sha256={digest},{len(data)}\n'
-    entries[f'{INFO}/RECORD'] = f'{record}{INFO}/RECORD,,\n'.encode()
+        lines += f'{name},sha256={digest},{len(data)}\n'
+    return f'{lines}{INFO}/RECORD,,\n'.encode()
+
+
+def build(program: Path, library: Path, texts: notices.Texts, platform: str, out: Path) -> Path:
+    tag = f'py3-none-{platform}'
+    info = {**notices.files(texts), 'METADATA': METADATA.encode(),
+            'WHEEL': f'Wheel-Version: 1.0\nGenerator: coalition\nRoot-Is-Purelib: false\nTag: {tag}\n'.encode()}
+    entries = {**python_files(), **crate_files(), f'coalition/{library.name}': library.read_bytes(),
+               SCRIPT: program.read_bytes(), **{f'{INFO}/{name}': data for name, data in info.items()}}
+    entries[f'{INFO}/RECORD'] = record(entries)
+    path = out / f'{STEM}-{tag}.whl'
     with zipfile.ZipFile(path, 'w') as wheel:
         for name, data in entries.items():
             entry = zipfile.ZipInfo(name)
-            entry.external_attr = (0o100755 if name.startswith(f'{DATA}/scripts/') else 0o100644) << 16
+            entry.external_attr = (0o100755 if name == SCRIPT else 0o100644) << 16
             wheel.writestr(entry, data, zipfile.ZIP_DEFLATED)
-
-
-def lay_out_binaries(tree: Path, compiled: Path, foreign: libraries.Foreign) -> None:
-    """The program itself goes into the environment's bin/, so it starts without Python, and its path
-    does not hold Python's version. The way from there to site-packages differs among installers, so
-    the program and the library each have a copy of what they load."""
-    program, library = tree / DATA / 'scripts/coalition', tree / 'coalition' / Path(LIBRARY).name
-    program.parent.mkdir(parents=True)
-    run('strip', '-o', program, compiled / PROGRAM)
-    run('strip', '-o', library, compiled / LIBRARY)
-    if foreign.shared:
-        # pip's --target drops lib/, and puts bin/ beside the library's copies.
-        libraries.bundle(foreign, tree / DATA / 'data/lib/coalition', [program], ('../lib/coalition', '../coalition.libs'))
-        libraries.bundle(foreign, tree / 'coalition.libs', [library])
-
-
-def lay_out_licences(folder: Path, notices: str) -> None:
-    """With the texts to which Debian's notices only refer."""
-    (folder / 'NOTICE').write_text(notices, 'utf-8')
-    shutil.copy(ROOT / 'LICENSE', folder)
-    for path in map(Path, set(re.findall(r'/usr/share/common-licenses/[\w.-]*\w', notices))):
-        if path.exists():
-            (folder / 'licenses').mkdir(exist_ok=True)
-            shutil.copy(path, folder / 'licenses')
-
-
-def build(compiled: Path, out: Path, foreign: libraries.Foreign, glibc: str | None) -> Path:
-    """Of a build folder. glibc: the oldest that it runs on; None: it is for this machine alone."""
-    system = 'manylinux_' + glibc.replace('.', '_') if glibc else 'linux'
-    tag = f'py3-none-{system}_{platform.machine()}'
-    path = out / f'coalition-{VERSION}-{tag}.whl'
-    with tempfile.TemporaryDirectory() as folder:
-        tree = Path(folder)
-        lay_out_python(tree)
-        lay_out_binaries(tree, compiled, foreign)
-        (tree / INFO).mkdir()
-        lay_out_licences(tree / INFO, libraries.notices(foreign))
-        (tree / INFO / 'METADATA').write_text(METADATA)
-        (tree / INFO / 'WHEEL').write_text(
-            f'Wheel-Version: 1.0\nGenerator: coalition\nRoot-Is-Purelib: false\nTag: {tag}\n')
-        archive(tree, path)
     return path
 
 
-def of_debian(compiled: Path, out: Path) -> Path:
-    """With this machine's libraries inside, for its glibc and newer ones."""
-    foreign = libraries.of_debian(libraries.loaded_by(compiled / PROGRAM, compiled / LIBRARY))
-    return build(compiled, out, foreign, platform.libc_ver()[1])
+def native(compiled: Path, out: Path) -> Path:
+    """Of a build folder. It may load this machine's libraries, so it is for this machine alone."""
+    with tempfile.TemporaryDirectory() as folder:
+        program, library = (Path(shutil.copy(compiled / name, folder)) for name in (PROGRAM, LIBRARY))
+        if shutil.which('strip'):
+            run('strip', '-x', '-S', program, library)
+        return build(program, library, notices.of_build(compiled), re.sub(r'[-.]', '_', sysconfig.get_platform()), out)
