@@ -30,6 +30,7 @@ coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'opera
   'operate/cmd_tickets.c', 'operate/issuer.c', 'operate/issuer_remote.c', 'operate/recover.c',
   'operate/restore_survey.c', 'operate/revoke.c', 'operate/status_driver.c', 'operate/status_print.c')
 coalition_src += files('node/node_keys.c')
+coalition_src += files('project/node_file.c', 'project/record.c', 'project/switch.c')
 coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c')
 coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/emit.c', 'up/supervise.c', 'up/up_advice.c',
   'up/up_dir.c', 'up/up_lattices.c', 'up/up_lay_out.c', 'up/up_members.c', 'up/up_nodes.c',
@@ -59,6 +60,8 @@ foreach folder : ['common', 'c', 'python', 'rust']
     subdir('files/projects' / folder)
   endif
 endforeach
+coalition_src += custom_target(output: 'project_files.c', input: project_templates,
+  command: [python, embed, '@OUTPUT@', 'project_files', meson.current_source_dir() / 'files/projects', '@INPUT@'])
 
 program_lib = static_library('program', coalition_src, include_directories: inc,
                              dependencies: [organisms_dep, mosaik_dep, jansson_dep])

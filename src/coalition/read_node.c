@@ -1,5 +1,6 @@
 /* read_node.c - the node file: what runs in one process; and which kind a file is. */
 #include <coalition/file.h>
+#include <internal/node_program.h>
 #include <mosaik/reach.h>
 #include <mosaik/retention.h>
 
@@ -235,6 +236,25 @@ static int node_check_derived(struct reader *r, const struct coa_tree *root,
     return 0;
 }
 
+static int node_check_program(struct reader *r, const struct coa_tree *n, const struct field *f,
+                              void *ret)
+{
+    const struct coa_tree *words = n->kind == TOML_ARRAY ? n->children : n;
+    const size_t count = n->kind == TOML_ARRAY ? n->n : 1;
+    bool valid = count > 0 && count <= COA_PROGRAM_WORDS_MAX;
+
+    (void)f;
+    (void)ret;
+    for (size_t i = 0; valid && i < count; i++)
+        valid = words[i].kind == TOML_TEXT && words[i].text.n > 0 &&
+                strlen(words[i].text.p) == words[i].text.n;
+    if (valid)
+        return 0;
+    return coa_reader_fail(r, n->at,
+                           "program must be a path, or a list of a path and up to %u arguments",
+                           COA_PROGRAM_WORDS_MAX - 1);
+}
+
 static const struct field node_fields[] = {
     TEXT(struct coa_node_file, "key", key, true),
     TEXT(struct coa_node_file, "store_key", store_key, false),
@@ -254,6 +274,7 @@ static const struct field node_fields[] = {
     {"sealing", node_read_sealing, 0, false},
     {"coalition", coa_read_ignore, 0, false},
     TEXT(struct coa_node_file, "releases", releases, false),
+    {"program", node_check_program, 0, false},
 };
 
 /* The file's own `coalition` goes to each component that has none. */
@@ -315,6 +336,27 @@ void coa_node_file_done(struct coa_node_file *f)
 {
     mk_arena_done(&f->arena);
     *f = (struct coa_node_file){0};
+}
+
+bool coa_node_program_read(struct coa_node_program *ret, struct mk_bytes text, struct mk_arena *a)
+{
+    const struct coa_tree *n;
+    struct coa_node_file file;
+    struct coa_tree root;
+
+    if (coa_node_file_parse(&file, "", text, NULL) != 0)
+        return false;
+    coa_node_file_done(&file);
+    if (coa_toml_parse(&root, "", text, a, NULL) != 0)
+        return false;
+    *ret = (struct coa_node_program){0};
+    n = coa_tree_key(&root, MK_STR("program"));
+    if (n == NULL)
+        return true;
+    *ret = (struct coa_node_program){{n->text.p}, n->key_at.line, n->end.line};
+    for (size_t i = 0; n->kind == TOML_ARRAY && i < n->n; i++)
+        ret->words[i] = n->children[i].text.p;
+    return true;
 }
 
 int coa_reader_no_coalition(struct reader *r, const struct coa_tree *root, const char *wanted)

@@ -4,6 +4,7 @@
 #include "known_services.h"
 #include "self.h"
 #include "terminal.h"
+#include "project.h"
 
 #include <coalition/main.h>
 
@@ -24,6 +25,7 @@ int coa_main(int argc, char **argv, const struct coa_service *const *services,
         return complain(STATUS_USAGE,
                         "coalition: a command is missing; `coalition --help` lists them");
     init_if_first();
+    project_note_arguments(argv);
     if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0)
         argv[1] = version;
     status = commands_run(PURPOSE_RUN, argc - 1, argv + 1);

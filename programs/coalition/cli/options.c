@@ -7,6 +7,7 @@
 #include "help.h"
 #include "suggest.h"
 #include "tilde.h"
+#include "project.h"
 
 #include <mosaik/text.h>
 
@@ -168,19 +169,31 @@ static void options_check(const struct syntax *s, const struct words *w)
 
 /* --- parsing --------------------------------------------------------------------------------- */
 
-/** The command's options and --json. Common options get their usual letter where it is free. */
+/** "up"; empty for a service's command. */
+static const char *options_builtin_name(void)
+{
+    const struct command *c = commands_current()->builtin;
+
+    return c != NULL ? c->name : "";
+}
+
+/** The command's options, --program and --json. Common ones get their usual letter if it is free.
+ */
 static const struct cli_option *options_table(const struct syntax *s, struct words *w)
 {
     static const struct cli_option usual[] = {{"json", 'j'}, {"key", 'k'},       {"timeout", 't'},
                                               {"yes", 'y'},  {"component", 'c'}, {0}};
+    const struct cli_option *program = project_option(options_builtin_name());
     struct cli_option *table;
     size_t n = 0;
 
     while (s->options != NULL && option_exists(&s->options[n]))
         n++;
-    table = mk_arena_take(&kept, (n + 2) * sizeof *table);
+    table = mk_arena_take(&kept, (n + 3) * sizeof *table);
     for (size_t i = 0; i < n; i++)
         table[i] = s->options[i];
+    if (program != NULL)
+        table[n++] = *program;
     if (s->json != NULL)
         table[n] = (struct cli_option){"json", 0, NULL, s->json, .given = &w->json};
     for (struct cli_option *o = table; option_exists(o); o++) {
@@ -314,4 +327,5 @@ void parse_command(struct words *ret, const struct syntax *s, int argc, char **a
     parse_options(ret, s, argc, argv);
     if (commands_purpose() == PURPOSE_CHECK)
         exit(STATUS_DONE);
+    project_switch(options_builtin_name(), ret);
 }

@@ -1,26 +1,33 @@
-/* cmd_new.c - `coalition new organism NAME`: a service's folder from the templates of starter/, and
- * its line in all.c. */
+/* cmd_new.c - `coalition new organism NAME`: a project from the templates of projects/, or in the
+ * source tree a service's folder from those of starter/, and its line in all.c. */
 #include "program.h"
+#include "project.h"
+#include "self.h"
+#include "target.h"
+#include "toml_out.h"
 
 #include <mosaik/text.h>
+#include <mosaik/version.h>
 
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 
 #define NEW_NAME_MAX 32u
 
-extern const char *const starter_files[][2]; /* made by tools/embed */
+extern const char *const starter_files[][2], *const project_files[][2]; /* made by tools/embed */
 
-/** A template's placeholders for "vote-board", "vote_board", "VOTE_BOARD" and "VoteBoard". */
+/** The spellings "vote-board", "vote_board", "VOTE_BOARD" and "VoteBoard". */
 enum { AS_TYPE, AS_SYMBOL, AS_MACRO, AS_CAMEL, SPELLINGS };
-static const char *const marks[SPELLINGS] = {"%type%", "%name%", "%NAME%", "%Name%"};
 
 struct starter {
     struct words words;
-    const char *parent, *folder;
+    const char *parent, *folder, *language;
+    const char *crate; /* the folder of the Rust crate, quoted for TOML */
     char name[SPELLINGS][NEW_NAME_MAX + 1];
     struct mk_arena arena;
 };
@@ -51,7 +58,9 @@ static void new_spell(struct starter *s, const char *name)
 static void new_parse(struct starter *s, int argc, char **argv)
 {
     const struct cli_option options[] = {
-        {"output", 'o', "DIR", "The directory that holds all.c (default: organisms)",
+        {"lang", 'l', "LANGUAGE", "c (default), python or rust", .text = &s->language},
+        {"output", 'o', "DIR",
+         "With --lang, where to create the project; otherwise the source tree's folder with all.c",
          .text = &s->parent},
         {0},
     };
@@ -70,18 +79,21 @@ static void new_parse(struct starter *s, int argc, char **argv)
 
 static const char *new_fill(struct starter *s, const char *text)
 {
+    const char *const marks[][2] = {{"%type%", s->name[AS_TYPE]},  {"%name%", s->name[AS_SYMBOL]},
+                                    {"%NAME%", s->name[AS_MACRO]}, {"%Name%", s->name[AS_CAMEL]},
+                                    {"%version%", MK_RELEASE},     {"%crate%", s->crate}};
     struct mk_buf out = {0};
 
     while (*text != '\0') {
         unsigned k = 0;
 
-        while (k < SPELLINGS && strncmp(text, marks[k], strlen(marks[k])) != 0)
+        while (k < MK_COUNT(marks) && strncmp(text, marks[k][0], strlen(marks[k][0])) != 0)
             k++;
-        if (k < SPELLINGS)
-            mk_buf_put_str(&out, s->name[k]);
+        if (k < MK_COUNT(marks))
+            mk_buf_put_str(&out, marks[k][1]);
         else
             mk_buf_put(&out, text, 1);
-        text += k < SPELLINGS ? strlen(marks[k]) : 1;
+        text += k < MK_COUNT(marks) ? strlen(marks[k][0]) : 1;
     }
     return mk_arena_keep(&s->arena, &out).p;
 }
@@ -93,24 +105,47 @@ static int new_write(const char *path, const char *text, struct mk_fault *reterr
 
 static int new_folder(struct starter *s, struct mk_fault *reterr)
 {
+    if (mkdir(s->folder, 0777) == 0)
+        return 0;
+    return mk_fault(reterr, MK_EIO, "%s: %s", s->folder,
+                    errno == EEXIST ? "it already exists; choose another name" : strerror(errno));
+}
+
+/** The path for a template: without ".in", and with the organism's name for "name". */
+static const char *new_path(struct starter *s, const char *template)
+{
+    const char *file =
+        mk_arena_printf(&s->arena, "%.*s", (int)(strlen(template) - strlen(".in")), template);
+    const char *name = strstr(file, "name.");
+
+    if (strcmp(file, "gitignore") == 0)
+        file = ".gitignore";
+    else if (name != NULL)
+        file = mk_arena_printf(&s->arena, "%.*s%s%s", (int)(name - file), file, s->name[AS_SYMBOL],
+                               name + strlen("name"));
+    return mk_files_join(&s->arena, s->folder, mk_str_of(file));
+}
+
+/** Writes the templates whose paths begin with prefix. */
+static int new_write_templates(struct starter *s, const char *const templates[][2],
+                               const char *prefix, struct mk_fault *reterr)
+{
     int rv = 0;
 
-    if (mkdir(s->folder, 0777) != 0 ||
-        mkdir(mk_arena_printf(&s->arena, "%s/test", s->folder), 0777) != 0)
-        return mk_fault(reterr, MK_EIO, "%s: %s", s->folder,
-                        errno == EEXIST ? "it already exists; choose another name"
-                                        : strerror(errno));
-    for (size_t i = 0; rv == 0 && starter_files[i][0] != NULL; i++) {
-        const char *name = starter_files[i][0];
+    for (size_t i = 0; rv == 0 && templates[i][0] != NULL; i++) {
+        struct mk_str name = mk_str_of(templates[i][0]);
+        const char *path;
 
-        if (strcmp(name, "name.h.in") == 0)
-            name = new_fill(s, "%name%.h.in");
-        rv = new_write(mk_arena_printf(&s->arena, "%s/%.*s", s->folder,
-                                       (int)(strlen(name) - strlen(".in")), name),
-                       new_fill(s, starter_files[i][1]), reterr);
+        if (!mk_str_skip(&name, prefix))
+            continue;
+        path = new_path(s, name.p);
+        (void)mkdir(mk_files_beside(&s->arena, path, MK_STR("")), 0777); /* writing reports it */
+        rv = new_write(path, new_fill(s, templates[i][1]), reterr);
     }
     return rv;
 }
+
+/* --- a folder of the source tree -------------------------------------------------------------- */
 
 /** The text of all.c with the new line at its place in the alphabet. */
 static int new_list(struct starter *s, const char *path, const char **ret, struct mk_fault *reterr)
@@ -124,8 +159,8 @@ static int new_list(struct starter *s, const char *path, const char **ret, struc
     at = strstr(text, entry);
     if (rv != 0 || at == NULL)
         return mk_fault(reterr, MK_EINVALID,
-                        "%s: no list of services; run this at the top of the source tree, or name "
-                        "its organisms folder with -o",
+                        "%s: no list of services; add --lang for a project of its own, or name "
+                        "the source tree's organisms folder with -o",
                         path);
     if (strstr(text, line) != NULL)
         return mk_fault(reterr, MK_EEXISTS, "%s: it has %s already; choose another name", path,
@@ -137,27 +172,123 @@ static int new_list(struct starter *s, const char *path, const char **ret, struc
     return 0;
 }
 
-int cmd_new(int argc, char **argv)
+static int new_in_tree(struct starter *s, struct mk_fault *reterr)
 {
-    struct starter s = {.parent = "organisms"};
-    struct mk_fault fault = {{0}};
-    const char *all, *list = "";
-    int rv;
+    const char *parent = s->parent != NULL ? s->parent : "organisms";
+    const char *all = mk_arena_printf(&s->arena, "%s/all.c", parent), *list = "";
+    int rv = new_list(s, all, &list, reterr);
 
-    new_parse(&s, argc, argv);
-    all = mk_arena_printf(&s.arena, "%s/all.c", s.parent);
-    s.folder = mk_arena_printf(&s.arena, "%s/%s", s.parent, s.name[AS_TYPE]);
-    rv = new_list(&s, all, &list, &fault);
+    s->folder = mk_arena_printf(&s->arena, "%s/%s", parent, s->name[AS_TYPE]);
     if (rv == 0)
-        rv = new_folder(&s, &fault);
+        rv = new_folder(s, reterr);
     if (rv == 0)
-        rv = new_write(all, list, &fault);
-    if (rv == 0 && s.words.json)
-        print_json(json_pack("{s:s, s:s}", "folder", s.folder, "list", all));
+        rv = new_write_templates(s, starter_files, "", reterr);
+    if (rv == 0)
+        rv = new_write(all, list, reterr);
+    if (rv == 0 && s->words.json)
+        print_json(json_pack("{s:s, s:s}", "folder", s->folder, "list", all));
     else if (rv == 0)
         printf("Made %s and added a line to %s. Next:\n\n  make format build\n"
                "  build/programs/coalition/coalition up %s/example.toml\n",
-               s.folder, all, s.folder);
+               s->folder, all, s->folder);
+    return rv;
+}
+
+/* --- a project of its own --------------------------------------------------------------------- */
+
+/** Finds the Rust crate of an installation, or of the source tree in which this was built. */
+static int new_find_crate(struct starter *s, struct mk_fault *reterr)
+{
+    const char *found = self_beside("../share/coalition/rust/coalition");
+    struct mk_buf quoted = {0};
+    char path[PATH_MAX];
+
+    if (found == NULL)
+        found = self_beside("../../../rust/coalition");
+    if (found == NULL || realpath(found, path) == NULL)
+        return mk_fault(reterr, MK_ENOTFOUND,
+                        "this installation lacks the Rust crate; install the development package, "
+                        "or use `make install` (docs/how-to/install.md)");
+    coa_toml_put(&quoted, "\"%s\"", path);
+    s->crate = mk_arena_keep(&s->arena, &quoted).p;
+    return 0;
+}
+
+static const struct language {
+    const char *name, *templates, *program, *test;
+    int (*prepare)(struct starter *s, struct mk_fault *reterr);
+    const char *reserved; /* keywords, and names that the template or its libraries use */
+} languages[] = {
+    {"C", "c/", "%type%", "make test", NULL, " clean "},
+    {"Python", "python/", "%name%.py", "python3 -m unittest", NULL,
+     " added array calendar class code copy enum global json keyword map math numbers operator "
+     "organism pass queue random refusal secrets select signal socket stream string struct time "
+     "token types typing yield "},
+    {"Rust", "rust/", "target/debug/%type%", "cargo test && cargo build", new_find_crate,
+     " add added build context deps examples map organism result self serde stream string total "},
+};
+
+static void new_check_project_name(struct starter *s, const struct language *l)
+{
+    if (coa_service_of(coa_services, mk_str_of(s->name[AS_TYPE])) != NULL)
+        wrong_usage("\"%s\" is a built-in service; choose another name", s->name[AS_TYPE]);
+    if (strstr(" coalition mosaik main run ", new_fill(s, " %name% ")) != NULL ||
+        strstr(l->reserved, new_fill(s, " %name% ")) != NULL)
+        wrong_usage("a %s project cannot be named \"%s\"; choose another name, such as my-%s",
+                    l->name, s->name[AS_TYPE], s->name[AS_TYPE]);
+}
+
+static void new_report_project(struct starter *s, const struct language *l)
+{
+    const char *program = new_fill(s, l->program);
+    struct mk_fault fault = {{0}};
+
+    if (project_record(s->folder, program, &fault) != 0)
+        complain(STATUS_DONE, "warning: %s; so commands will need --program %s", fault.text,
+                 program);
+    if (s->words.json)
+        print_json(
+            json_pack("{s:o, s:s}", "folder", mk_json_string(s->folder), "program", program));
+    else
+        printf("Created the project %s. Next:\n\n  %s\n  %s\n"
+               "  coalition check organism example.toml\n  coalition up example.toml --dir run\n",
+               s->folder, target_fill("cd @", s->folder), l->test);
+}
+
+static int new_project(struct starter *s, struct mk_fault *reterr)
+{
+    const struct language *l = languages;
+    int rv;
+
+    while (s->language != NULL && strcasecmp(l->name, s->language) != 0) {
+        if (++l == languages + MK_COUNT(languages))
+            wrong_usage("--lang is \"%s\"; it must be c, python or rust", s->language);
+    }
+    new_check_project_name(s, l);
+    s->folder = mk_files_join(&s->arena, s->parent, mk_str_of(s->name[AS_TYPE]));
+    rv = l->prepare != NULL ? l->prepare(s, reterr) : 0;
+    if (rv == 0)
+        rv = new_folder(s, reterr);
+    if (rv == 0)
+        rv = new_write_templates(s, project_files, "common/", reterr);
+    if (rv == 0)
+        rv = new_write_templates(s, project_files, l->templates, reterr);
+    if (rv == 0)
+        new_report_project(s, l);
+    return rv;
+}
+
+int cmd_new(int argc, char **argv)
+{
+    struct starter s = {.crate = ""};
+    struct mk_fault fault = {{0}};
+    int rv;
+
+    new_parse(&s, argc, argv);
+    if (s.language == NULL && (s.parent != NULL || path_exists("organisms/all.c")))
+        rv = new_in_tree(&s, &fault);
+    else
+        rv = new_project(&s, &fault);
     mk_arena_done(&s.arena);
     return complain_of(rv, &fault);
 }

@@ -5,6 +5,7 @@
  * tickets in the node's folder, and settings in either place (host_settings.c). */
 #include "host.h"
 #include "toml_out.h"
+#include "project.h"
 
 #include <internal/reach.h>
 #include <mosaik/text.h>
@@ -331,6 +332,7 @@ static void file_put(struct draft *d, struct mk_buf *text)
     file_put_peers(d, text);
     mk_buf_printf(text, "\ncomponents = [\n%.*s]\n", (int)d->components.n,
                   (const char *)d->components.p);
+    project_put_program(text);
 }
 
 int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, struct mk_buf *text,

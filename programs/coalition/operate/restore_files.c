@@ -3,6 +3,7 @@
  * No existing file is replaced, since it is at least as new as the backup. Each file appears whole.
  */
 #include "restore.h"
+#include "project.h"
 
 #include <mosaik/files.h>
 #include <mosaik/gitignore.h>
@@ -24,12 +25,49 @@ int restore_move(const char *from, const char *to)
     return rename(from, to) == 0 && durable_sync_parent(to) == 0 ? 0 : backup_failed(to);
 }
 
+/* Whoever made a backup must not choose the program that the restored node runs. Any file may be
+ * used as a node file, whatever its name. */
+static int restore_adopt(struct restore *r, struct mk_buf *io_content, const char *name,
+                         struct mk_fault *reterr)
+{
+    const int rv = project_adopt_node_file(io_content, restore_source(r, name), reterr);
+
+    if (rv != 0)
+        restore_undo(r);
+    return rv;
+}
+
+static int restore_adopt_copy(struct restore *r, const char *name, const char *copy)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_buf content = {0};
+    struct mk_id before, after;
+    struct stat st;
+    int rv;
+
+    if (stat(copy, &st) == 0 && st.st_size > COA_FILE_MAX)
+        return 0;
+    rv = read_file(copy, &content, &fault);
+    before = mk_hash(mk_buf_bytes(&content));
+    if (rv == 0)
+        rv = restore_adopt(r, &content, name, &fault);
+    after = mk_hash(mk_buf_bytes(&content));
+    if (rv == 0 && !mk_id_eq(&before, &after))
+        rv = write_file(copy, mk_buf_bytes(&content), 0600, &fault);
+    if (rv != 0)
+        unlink(copy);
+    mk_buf_wipe(&content);
+    return complain_of(rv, &fault);
+}
+
 static int restore_decrypt(struct restore *r, const char *name, const char *to)
 {
     struct mk_fault fault = {{0}};
     struct mk_buf content = {0};
     int rv = mk_files_read(r->loop, &content, name, MK_FILES_OWN, BACKUP_NAMED_MAX, &fault);
 
+    if (rv == 0)
+        rv = restore_adopt(r, &content, name, &fault);
     if (rv == 0)
         rv = mk_files_write(r->loop, to, MK_FILES_SECRET, mk_buf_bytes(&content), &fault);
     mk_buf_wipe(&content);
@@ -51,6 +89,8 @@ static int restore_file(struct restore *r, const char *name, const char *to)
         return restore_decrypt(r, name, to);
     unlink(temporary);
     status = backup_copy(restore_source(r, name), temporary);
+    if (status == 0)
+        status = restore_adopt_copy(r, name, temporary);
     if (status == 0)
         status = backup_sync(temporary);
     return status != 0 ? status : restore_move(temporary, to);

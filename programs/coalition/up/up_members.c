@@ -1,6 +1,7 @@
 /* up_members.c - the processes of `coalition up`, and reports on them. */
 #include "up.h"
 #include "self.h"
+#include "project.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -209,7 +210,7 @@ static int member_add_child(struct up *u, const char *node, const struct part *p
                        (const char *const[]){"node", config, "--found",
                                              u->in.http ? "--http" : NULL, http, NULL}));
     c->keep_stdin |= p != NULL && p->source != NULL && strcmp(p->source, "-") == 0;
-    return 0;
+    return project_update_node_file(config);
 }
 
 int up_start_members(struct up *u)
@@ -217,6 +218,7 @@ int up_start_members(struct up *u)
     struct mk_fault fault = {{0}};
     int status = up_each_node(u, member_add_child);
 
+    project_pin_children(); /* the directory may have come with somebody else's file */
     for (unsigned i = 0; status == 0 && i < u->children.n; i++) {
         if (child_start(&u->children.v[i], &fault) != 0)
             return complain(STATUS_CHECK, "%s", fault.text);

@@ -1,0 +1,18 @@
+/* node_program.h - the key `program` of a node file. It names code to run, so it is kept out of
+ * struct coa_node_file, which is also filled from other people's files. */
+#ifndef INTERNAL_NODE_PROGRAM_H
+#define INTERNAL_NODE_PROGRAM_H
+
+#include <mosaik/bytes.h>
+
+#define COA_PROGRAM_WORDS_MAX 8u
+
+struct coa_node_program {
+    const char *words[COA_PROGRAM_WORDS_MAX + 1]; /* ends with NULL; empty without the key */
+    unsigned first_line, last_line;               /* from 1; 0 without the key */
+};
+
+/** Lent from a. False: the text is not a valid node file. */
+bool coa_node_program_read(struct coa_node_program *ret, struct mk_bytes text, struct mk_arena *a);
+
+#endif

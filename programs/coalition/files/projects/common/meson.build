@@ -1,0 +1,1 @@
+project_templates += files('example.toml.in')

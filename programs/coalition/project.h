@@ -1,0 +1,40 @@
+/* project.h - the program of an organism that lives in its own project (coalition/main.h).
+ *
+ * A command that needs such an organism's code replaces this process with that program. Three
+ * things can name it, in this order: --program, the node's own file, and the record that `new
+ * organism` leaves in a project. Nothing that other people supply can: see
+ * docs/reference/projects.md. */
+#ifndef PROGRAMS_PROJECT_H
+#define PROGRAMS_PROJECT_H
+
+#include "program.h"
+
+/* --- project/switch.c ------------------------------------------------------------------------- */
+
+/** Keeps a copy of the command line, which parsing changes. */
+void project_note_arguments(char **argv);
+/** The option --program of a command such as "up"; NULL if it has none. */
+const struct cli_option *project_option(const char *command);
+/** Returns only if this process is the one to run the parsed command. */
+void project_switch(const char *command, const struct words *w);
+/** Makes child processes stay the program that they are started as. */
+void project_pin_children(void);
+
+/* --- project/record.c ------------------------------------------------------------------------- */
+
+/** Records a project's program, whose path is relative to the folder. */
+int project_record(const char *folder, const char *program, struct mk_fault *reterr);
+/** The program of this user's project that contains path; lent from a. NULL: there is none. */
+const char *project_find(struct mk_arena *a, const char *path);
+
+/* --- project/node_file.c ---------------------------------------------------------------------- */
+
+/** Appends a node file's line that names this program, unless it has only built-in services. */
+void project_put_program(struct mk_buf *out);
+/** Makes a node file name this program, on the same condition. A status. */
+int project_update_node_file(const char *path);
+/** If a file from a backup is a node file that names a program, makes it name this one instead.
+ * MK_EINVALID if this one has only built-in services. path is for the message. */
+int project_adopt_node_file(struct mk_buf *io_text, const char *path, struct mk_fault *reterr);
+
+#endif

@@ -1,0 +1,82 @@
+/* node_file.c - writes the key `program` of node files (project.h). */
+#include "known_services.h"
+#include "project.h"
+#include "self.h"
+#include "toml_out.h"
+
+#include <internal/node_program.h>
+#include <mosaik/text.h>
+
+void project_put_program(struct mk_buf *out)
+{
+    const char *const *words = self_command();
+
+    if (*coa_added_services() == NULL)
+        return;
+    for (size_t i = 0; words[i] != NULL; i++)
+        coa_toml_put(out, "%s\"%s\"", i == 0 ? "program = [" : ", ", words[i]);
+    mk_buf_put_str(out, "]\n");
+}
+
+/* The new line comes first, so an old key that survived would be a duplicate, and an error. */
+static void node_replace_program(struct mk_buf *io_text, const struct coa_node_program *old)
+{
+    struct mk_str rest = mk_bytes_str(mk_without_bom(mk_buf_bytes(io_text)));
+    struct mk_buf out = {0};
+
+    project_put_program(&out);
+    for (unsigned number = 1; rest.n > 0; number++) {
+        const struct mk_str line = mk_str_cut(&rest, '\n');
+
+        if (number < old->first_line || number > old->last_line)
+            mk_buf_printf(&out, "%.*s\n", (int)line.n, line.p);
+    }
+    mk_buf_done(io_text);
+    *io_text = out;
+}
+
+static bool node_names_self(const struct coa_node_program *p)
+{
+    const char *const *own = self_command();
+    bool same = words_count(own) == words_count(p->words);
+
+    for (size_t i = 0; same && own[i] != NULL; i++)
+        same = mk_str_is(mk_str_of(own[i]), p->words[i]);
+    return same;
+}
+
+int project_update_node_file(const char *path)
+{
+    struct coa_node_program old;
+    struct mk_arena a = {0};
+    struct mk_buf text = {0};
+    int status = 0;
+
+    if (*coa_added_services() != NULL && read_file(path, &text, NULL) == 0 &&
+        coa_node_program_read(&old, mk_buf_bytes(&text), &a) && !node_names_self(&old)) {
+        node_replace_program(&text, &old);
+        status = save_file(path, mk_buf_bytes(&text), 0600);
+    }
+    mk_buf_done(&text);
+    mk_arena_done(&a);
+    return status;
+}
+
+int project_adopt_node_file(struct mk_buf *io_text, const char *path, struct mk_fault *reterr)
+{
+    struct coa_node_program old;
+    struct mk_arena a = {0};
+    const bool names_one =
+        coa_node_program_read(&old, mk_buf_bytes(io_text), &a) && old.words[0] != NULL;
+    int rv = 0;
+
+    if (names_one && *coa_added_services() == NULL)
+        rv = mk_fault(reterr, MK_EINVALID,
+                      "%s needs an organism's program, which a backup may not choose; name one "
+                      "that you trust with --program",
+                      path);
+    else if (names_one && !node_names_self(&old))
+        node_replace_program(io_text, &old);
+    mk_arena_done(&a);
+    return rv;
+}

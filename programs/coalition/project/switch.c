@@ -1,0 +1,156 @@
+/* switch.c - chooses the program that runs a command, and executes it (project.h). */
+#include "known_services.h"
+#include "project.h"
+#include "self.h"
+#include "target.h"
+
+#include <internal/node_program.h>
+#include <mosaik/text.h>
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+/* Set for a process whose program was already chosen, so that it does not switch again. */
+#define CHOSEN "COALITION_PROGRAM_CHOSEN"
+
+static const char *const *arguments;
+static const char *option_value;
+static bool chosen;
+static struct mk_arena arena; /* until the program ends */
+
+void project_note_arguments(char **argv)
+{
+    arguments = words_join(&arena, (const char *const *)argv + 1, (const char *const[]){NULL});
+    chosen = getenv(CHOSEN) != NULL;
+    unsetenv(CHOSEN);
+}
+
+void project_pin_children(void)
+{
+    if (setenv(CHOSEN, "1", 1) != 0)
+        exit(complain(STATUS_CHECK, "cannot set " CHOSEN ": %s", strerror(errno)));
+}
+
+const struct cli_option *project_option(const char *command)
+{
+    static const char *const commands[] = {
+        "backup",   "check organism", "handshake", "host",     "node",
+        "organism", "replay",         "restore",   "services", "up"};
+    static const struct cli_option option = {
+        "program", 0, "FILE", "The executable or Python script of an organism that is not built in",
+        .text = &option_value};
+
+    for (size_t i = 0; i < MK_COUNT(commands); i++) {
+        if (strcmp(command, commands[i]) == 0)
+            return &option;
+    }
+    return NULL;
+}
+
+static bool switch_has_extension(const char *path, const char *extension)
+{
+    const char *dot = strrchr(path, '.');
+
+    return dot != NULL && strcmp(dot, extension) == 0;
+}
+
+/* pipx and uv install the wheel into an environment that is never activated. */
+static const char *switch_python(void)
+{
+    const char *beside = self_beside("python3");
+
+    if (getenv("VIRTUAL_ENV") == NULL && beside != NULL && self_beside("../pyvenv.cfg") != NULL)
+        return beside;
+    return "python3";
+}
+
+/** Never returns. file is a path, and is not searched for; `more` goes before the arguments. */
+static void switch_execute(const char *file, const char *const *more)
+{
+    const char *path = file[0] == '/' ? file : mk_arena_printf(&arena, "./%s", file);
+    const char *const start[] = {switch_python(), path, NULL};
+    const char *const *words =
+        words_join(&arena, switch_has_extension(path, ".py") ? start : start + 1,
+                   words_join(&arena, more, arguments));
+
+    if (!path_exists(path))
+        exit(complain(STATUS_USAGE, "cannot run %s: %s; build it, or give its path with --program",
+                      file, strerror(errno)));
+    project_pin_children();
+    execvp(words[0], (char *const *)words);
+    exit(complain(STATUS_USAGE, "cannot run %s: %s", words[0], strerror(errno)));
+}
+
+/** Why a node file is not this user's own settings; NULL if it is. */
+static const char *switch_distrust(const char *config, const struct stat *st)
+{
+    char path[PATH_MAX];
+
+    if (st->st_uid != geteuid() && st->st_uid != 0)
+        return "belongs to another user";
+    if ((st->st_mode & S_IWOTH) != 0)
+        return "is writable by everybody";
+    if (realpath(config, path) == NULL)
+        return "has no absolute path";
+    for (char *slash = strrchr(path, '/'); slash > path; slash = strrchr(path, '/')) {
+        *slash = '\0';
+        if (target_kind_of(path) == TARGET_BACKUP)
+            return "is part of a backup";
+    }
+    return NULL;
+}
+
+/* The command itself reports a file that cannot be read. A pipe could not be read twice. */
+static void switch_by_node_file(const char *config)
+{
+    struct coa_node_program program;
+    struct mk_bytes text;
+    const char *reason;
+    struct stat st;
+
+    if (stat(config, &st) != 0 || !S_ISREG(st.st_mode) ||
+        load_kept(&arena, config, &text, NULL) != 0 ||
+        !coa_node_program_read(&program, text, &arena) || program.words[0] == NULL)
+        return;
+    reason = switch_distrust(config, &st);
+    if (reason != NULL)
+        exit(complain(STATUS_USAGE,
+                      "%s %s, so its `program` is not run; name one that you trust with --program",
+                      config, reason));
+    switch_execute(mk_files_beside(&arena, config, mk_str_of(program.words[0])), program.words + 1);
+}
+
+/* Other commands need the code only to read a hand-written file. They stay fast otherwise, and
+ * keep working while the project is broken. */
+static void switch_by_project(const char *command, const struct words *w)
+{
+    const bool needs_code = project_option(command) != NULL;
+    const char *program = NULL;
+
+    for (unsigned i = 0; i < w->n && program == NULL; i++) {
+        if (needs_code || switch_has_extension(w->v[i], ".toml"))
+            program = project_find(&arena, w->v[i]);
+    }
+    if (program == NULL && needs_code)
+        program = project_find(&arena, ".");
+    if (program != NULL && path_exists(program))
+        switch_execute(program, (const char *const[]){NULL});
+    if (program != NULL)
+        complain(STATUS_DONE, "warning: %s does not exist; build the project first", program);
+}
+
+void project_switch(const char *command, const struct words *w)
+{
+    if (chosen)
+        return;
+    if (option_value != NULL)
+        switch_execute(option_value, (const char *const[]){NULL});
+    if (*coa_added_services() != NULL) /* the user has started an organism's program directly */
+        return;
+    if (strcmp(command, "node") == 0 || strcmp(command, "backup") == 0)
+        switch_by_node_file(file_in_folder(w->v[0], "node.toml"));
+    switch_by_project(command, w);
+}
