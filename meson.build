@@ -81,8 +81,13 @@ install_subdir('include/coalition', install_dir: get_option('includedir'))
 import('pkgconfig').generate(name: 'coalition', filebase: 'coalition',
   description: 'agents that share no authority, coordinating',
   # Tables of hooks gain fields; programs that fill them by position must still compile cleanly.
-  extra_cflags: ['-Wno-missing-field-initializers'],
+  extra_cflags: ['-Wno-missing-field-initializers', '${header_flags}'],
   subdirs: ['.', 'coalition/organisms'] + pkgconfig_subdirs,
   requires: pkgconfig_requires,
-  libraries: ['-L${libdir}', '-lcoalition_program', '-lcoalition_organisms', '-lmosaik', '-lstdc++', '-lpthread']
+  # With PKG_CONFIG_PATH=BUILD/meson-uninstalled, a project builds against this tree.
+  unescaped_variables: {'header_flags': '-I${includedir}', 'library_flags': '-L${libdir}'},
+  unescaped_uninstalled_variables: {
+    'header_flags': '-I${srcdir}/' + ' -I${srcdir}/'.join('include', 'lib', 'lib/kit', 'organisms', 'clients'),
+    'library_flags': '-L${prefix} -L${prefix}/organisms -L${prefix}/programs/coalition'},
+  libraries: ['${library_flags}', '-lcoalition_program', '-lcoalition_organisms', '-lmosaik', '-lstdc++', '-lpthread']
              + pkgconfig_libs + (get_option('b_coverage') ? ['--coverage'] : []))

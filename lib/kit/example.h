@@ -5,6 +5,10 @@
 
 #include <coalition/service.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 struct coa_example {
     const char *text;
     struct coa_start start; /* of a member, without settings */
@@ -19,5 +23,9 @@ struct coa_example {
 int coa_example_open(struct coa_example *ret, const struct coa_service *service, const char *text,
                      struct mk_fault *reterr);
 void coa_example_done(struct coa_example *e);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif

@@ -6,6 +6,10 @@
 #include "society/numbers.h"
 #include "span/span.h"
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 /** The `struct name` around a machine, whose first field is the struct society_machine `base`. */
 #define SOCIETY_OF(m, name) mk_container_of(m, struct name, base.machine)
 /** Fields of such a machine's struct mk_machine_ops. specs is an array. */
@@ -55,5 +59,9 @@ int society_query_length(struct mk_machine *m, const struct mk_surfaces *s, stru
                          struct mk_buf *answer, struct mk_fault *reterr);
 /** The greatest of n values that k of them reach; 0 if n is below k. */
 uint64_t society_kth_greatest(const uint64_t *values, size_t n, unsigned k);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* ORGANISMS_SOCIETY_OBSERVER_H */

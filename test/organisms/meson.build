@@ -1,7 +1,7 @@
 # What every service is tested for, and the tests that the folders of organisms/ declare.
 organisms_test_inc = [inc, include_directories('.', '..', '../unit')]
-twins_lib = static_library('twins', 'probe.c', 'script.c', 'twins.c', '../fuzz/datum.c', '../fuzz/random.c',
-                           include_directories: organisms_test_inc, dependencies: organisms_dep)
+twins_lib = static_library('twins', 'probe.c', 'script.c', '../fuzz/datum.c', '../fuzz/random.c',
+                           include_directories: organisms_test_inc, link_with: twins_archive, dependencies: organisms_dep)
 sim_committee_lib = static_library('sim_committee', 'sim_committee.c', include_directories: organisms_test_inc,
                                    dependencies: [organisms_dep, sim_dep, cmocka_dep])
 organisms_test_deps = [declare_dependency(link_with: [twins_lib, sim_committee_lib]),

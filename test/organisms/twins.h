@@ -8,6 +8,10 @@
 
 #include "example.h"
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #define TWINS_MEMBERS 3u
 
 struct mk_logged;
@@ -51,5 +55,9 @@ int twins_query(struct twins *t, struct mk_bytes query, struct mk_buf *answer);
 const struct mk_surfaces *twins_surfaces(struct twins *t);
 /** One more machine of the same content; given. */
 struct mk_machine *twins_machine(struct twins *t);
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif

@@ -22,13 +22,17 @@ foreach name, programs : program_tests
        protocol: 'tap', suite: name in ['handshake', 'newcomer', 'operator'] ? ['program', 'heavy'] : 'program',
        timeout: 300)
 endforeach
+# For the tests of state machines outside the tree.
+twins_archive = static_library('coalition_twins', '../organisms/twins.c', dependencies: organisms_dep, install: true)
+install_headers('../organisms/twins.h', subdir: 'coalition/organisms')
+installed_targets = [coalition_exe, mosaik_lib, organisms_lib, mosaik_ffi, program_archives, twins_archive]
 test('install', python, args: [files('test_install.py'), coalition_exe, meson.project_build_root(),
      get_option('b_sanitize')] + cc.cmd_array(),
-     depends: [coalition_exe, mosaik_lib, organisms_lib, mosaik_ffi], env: harness_env, protocol: 'tap',
+     depends: installed_targets, env: harness_env, protocol: 'tap',
      suite: 'program', timeout: 300)
 test('installed_demos', python, args: [apart, files('test_demos.py'), coalition_exe, meson.project_build_root(),
      get_option('b_sanitize')] + cc.cmd_array(),
-     depends: [coalition_exe, mosaik_lib, organisms_lib, mosaik_ffi], protocol: 'tap',
+     depends: installed_targets, protocol: 'tap',
      suite: ['program', 'heavy'], timeout: 600)
 test('packages', python, args: [files('test_packages.py'), coalition_exe], env: harness_env, protocol: 'tap',
      suite: 'program', timeout: 300)
