@@ -167,7 +167,7 @@ static int new_list(struct starter *s, const char *path, const char **ret, struc
                         s->name[AS_TYPE]);
     width = (int)strcspn(at, "\\") - 1;
     while (strncmp(at, entry, strlen(entry)) == 0 && strcmp(at, line) < 0)
-        at = strchrnul(at + 1, '\n');
+        at += 1 + strcspn(at + 1, "\n");
     *ret = mk_arena_printf(&s->arena, "%.*s%-*s \\%s", (int)(at - text), text, width, line, at);
     return 0;
 }
