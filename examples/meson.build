@@ -9,3 +9,4 @@ ticks_exe = executable('ticks', 'ticks.c', include_directories: include_director
 shelf_exe = executable('shelf', 'shelf.c', include_directories: include_directories('../include'),
                        dependencies: [mosaik_dep])
 adaptive_exe = executable('adaptive', 'searcher/adaptive.c', dependencies: [organisms_dep])
+counter_exe = executable('counter', 'counter.c', dependencies: program_dep)

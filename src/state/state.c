@@ -371,6 +371,8 @@ void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
         ret->refused = true;
     else
         state_apply_logged(s, &e, ret);
+    if (s->halted)
+        ret->beyond = s->beyond.text;
     ret->marked = (entry.n >= 1 && (entry.p[0] & MK_ENTRY_MARK) != 0) ||
                   ((ret->check || ret->epoch) && mk_state_tolerates_liars(s));
     if (ret->marked)

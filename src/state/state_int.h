@@ -52,8 +52,9 @@ struct mk_state {
     struct mk_founding founding;
     struct mk_buf founding_pc; /* its bytes, borrowed by founding */
     uint64_t index;
-    uint16_t level, newest; /* the protocol it works at, and the newest that we know */
-    struct mk_fault beyond; /* what mk_applied.beyond points to */
+    uint16_t level, newest;        /* the protocol it works at, and the newest that we know */
+    struct mk_fault beyond;        /* what mk_applied.beyond points to */
+    bool halted, wants_compaction; /* requests.c */
     uint64_t time_ms;
     struct mk_retention retain;
     uint64_t last_ms[MK_ROSTER_MAX]; /* in roster order */

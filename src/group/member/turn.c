@@ -98,6 +98,8 @@ static void turn_run_founded(struct mk_group *g)
     if (g->life.state == MK_GROUP_FAILED)
         return;
     mk_apply_turn(g);
+    if (g->life.state == MK_GROUP_FAILED)
+        return;
     if (g->snap_take.again || g->snap_take.behind)
         mk_snap_turn(g);
     mk_operate_turn(g);

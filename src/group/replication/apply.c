@@ -19,6 +19,7 @@
 #include "group/byzantine/seals.h"
 #include "group/readers/serve.h"
 #include "group/requests/signed.h"
+#include "state/requests.h"
 
 #define APPLY_SLICE 2048u           /* entries of one turn */
 #define APPLY_SLICE_NS (25 * MK_MS) /* a machine that verifies signatures reaches this first */
@@ -36,6 +37,16 @@ static void apply_command(struct mk_group *g, uint64_t index, const struct mk_ap
         g->options.cited(g->options.cited_arg, a);
     if (g->trace.active != NULL)
         mk_trace_command(g, index, a);
+}
+
+static void apply_stop(struct mk_group *g, const char *why)
+{
+    if (mk_state_halted(g->st)) {
+        mk_life_halt(g, why);
+        g->life.given_up = true; /* it needs a restart, and no removal would help */
+    } else {
+        mk_group_fail(g, MK_ENOTSUP, why);
+    }
 }
 
 static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entry *e)
@@ -57,8 +68,12 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entr
     }
     mk_state_apply(g->st, index, MK_BYTES(e->blob->p, e->blob->n), &a);
     if (a.beyond != NULL) {
-        mk_group_fail(g, MK_ENOTSUP, a.beyond);
+        apply_stop(g, a.beyond);
         return;
+    }
+    if (mk_state_take_compaction(g->st)) {
+        mk_snap_vacate(g);
+        mk_snap_again(g);
     }
     /* The Check of a snapshot has no nonce, and must not hide that of an operator. */
     if (a.check && (a.nonce != 0 || !mk_state_tolerates_liars(g->st)))
@@ -178,7 +193,7 @@ void mk_apply_turn(struct mk_group *g)
             g->options.applied(g->options.applied_arg, index);
         g->apply.yielded = index < g->drive.commit && apply_must_yield(g, index - from);
     }
-    if (index == from)
+    if (index == from || mk_state_halted(g->st)) /* that state must reach no query or snapshot */
         return;
     g->apply.moved_ns = mk_now(g->env);
     mk_snap_spent(g, mk_clock(g->env) - began);

@@ -1,0 +1,40 @@
+/* changes.h - the writes of one rule, held back until it succeeds, and reads that see them. */
+#ifndef ORGANISM_CHANGES_H
+#define ORGANISM_CHANGES_H
+
+#include <mosaik/machine.h>
+
+/* Few enough for a committee with a trust, which signs three more heads. */
+#define ORGANISM_SURFACES_MAX 32u
+
+enum organism_change_kind { ORGANISM_SET, ORGANISM_DELETE, ORGANISM_APPEND, ORGANISM_SET_TIMER };
+
+struct organism_change {
+    enum organism_change_kind kind;
+    unsigned surface;
+    struct mk_bytes key, value; /* a timer's name is its key */
+    uint64_t at_ms;
+    struct organism_change *next;
+};
+
+/** Empty when the first two fields are set and the rest is zero. */
+struct organism_changes {
+    const struct mk_surfaces *surfaces;
+    struct mk_arena *arena;
+    struct organism_change *first, *last;
+    uint64_t written; /* a bit for each surface */
+    struct organism_change *unindexed;
+    struct organism_overlay *overlays;
+};
+
+/** Its key and value are borrowed. */
+void organism_changes_add(struct organism_changes *c, struct organism_change change);
+
+/** As mk_map_get(), mk_map_next() and mk_map_count(); a stream counts its items. */
+bool organism_changes_get(struct organism_changes *c, unsigned map, struct mk_bytes key,
+                          struct mk_bytes *ret_value);
+bool organism_changes_next(struct organism_changes *c, unsigned map, struct mk_id *cursor,
+                           struct mk_bytes *ret_key, struct mk_bytes *ret_value);
+uint64_t organism_changes_count(struct organism_changes *c, unsigned surface, bool is_map);
+
+#endif

@@ -1,0 +1,160 @@
+/* composite.c - connects an organism's sources to the observer framework (span/span.h).
+ *
+ * The author's roles take the numbers of the framework's first four. In memory the content is the
+ * author's struct followed by a frame, of which a file states only `members` and `enrol`. */
+#include "organism/machine.h"
+
+#include <string.h>
+
+#define ROLES_MAX ((unsigned)SPAN_FABRIC)
+
+static int composite_commit(struct mk_machine *base, struct span *s, struct mk_apply *a,
+                            const struct span_datum *d, struct mk_buf *ret_key)
+{
+    struct organism_machine *m = organism_machine_of(base);
+    const struct coa_observed *source =
+        mk_container_of(d->commit->spec, struct coa_observed, surface);
+    struct mk_bytes key = {0}, value = d->commit->payload;
+    struct mk_buf input = {0};
+
+    (void)s;
+    (void)ret_key;
+    if (source->surface.key != NULL) {
+        const struct mk_map_op *op = mk_decode_in(mk_apply_arena(a), &mk_map_op_type, value);
+
+        if (op == NULL || (op->tag != mk_map_op_Insert && op->tag != mk_map_op_CompareSet))
+            return MK_ENOTFOUND;
+        key = op->tag == mk_map_op_Insert ? op->u.insert.key : op->u.compare_set.key;
+        value = op->tag == mk_map_op_Insert ? op->u.insert.value : op->u.compare_set.value;
+        if (mk_decode_in(mk_apply_arena(a), source->surface.key, key) == NULL)
+            return MK_ENOTFOUND;
+    }
+    mk_buf_put(&input, key.p, key.n);
+    mk_buf_put(&input, value.p, value.n);
+    organism_machine_observe(m, a, (unsigned)(source - m->organism->author->sources),
+                             &d->commit->stable_id, mk_buf_bytes(&input), NULL);
+    mk_buf_done(&input);
+    return MK_ENOTFOUND; /* it belongs to none of the framework's cases */
+}
+
+static int composite_command(struct mk_machine *m, struct span *s, struct mk_apply *a,
+                             struct mk_bytes command)
+{
+    (void)s;
+    return m->ops->apply(m, a, command);
+}
+
+static void composite_advanced(struct mk_machine *m, struct span *s, struct mk_apply *a)
+{
+    (void)s;
+    m->ops->advanced(m, a);
+}
+
+/* Lists each source under its role, and gives io_role the roles' names. */
+static int composite_cite(struct organism *o, struct mk_type *io_role, struct mk_fault *reterr)
+{
+    struct mk_field *names = mk_arena_take(&o->arena, ROLES_MAX * sizeof *names);
+    unsigned n_roles = 0, n_cited[ROLES_MAX] = {0};
+
+    for (unsigned i = 0; i < o->author->n_sources; i++) {
+        const struct coa_observed *s = &o->author->sources[i];
+        const struct mk_surface_spec *spec = &s->surface;
+        unsigned role = 0;
+
+        if (s->role == NULL || s->rule == NULL || spec->name == NULL || spec->value == NULL ||
+            spec->kind != (spec->key != NULL ? MK_SURFACE_MAP : MK_SURFACE_STREAM))
+            return mk_fault(reterr, MK_EINVALID,
+                            "source %u needs a role, a rule, and a map or a stream", i);
+        while (role < n_roles && strcmp(names[role].name, s->role) != 0)
+            role++;
+        if (role == ROLES_MAX || n_cited[role] == SPAN_CITED_MAX)
+            return mk_fault(reterr, MK_EINVALID,
+                            "sources have at most %u roles of %u surfaces each", ROLES_MAX,
+                            SPAN_CITED_MAX);
+        for (unsigned k = 0; k < n_cited[role]; k++)
+            if (strcmp(o->span.cited[role][k].spec->name, spec->name) == 0)
+                return mk_fault(reterr, MK_EINVALID, "%s of %s is observed twice", spec->name,
+                                s->role);
+        if (role == n_roles)
+            names[n_roles++] = (struct mk_field){.name = s->role, .tag = role};
+        o->span.cited[role][n_cited[role]++].spec = spec;
+    }
+    io_role->fields = names;
+    io_role->n_fields = n_roles;
+    return 0;
+}
+
+/* span_members with the author's names of roles. Its ids must be listed in the file's [span]. */
+static const struct mk_type *composite_members_type(struct mk_arena *a, const struct mk_type *role)
+{
+    const struct mk_field fields[] = {
+        {"stable_id", &coa_spanned_type, offsetof(struct span_member, stable_id)},
+        {"role", mk_arena_copy(a, role, sizeof *role), offsetof(struct span_member, role)},
+        {"operator", &mk_peer_type, offsetof(struct span_member, operator)}};
+    struct mk_type member = span_member_type, members = span_members_type;
+
+    member.fields = mk_arena_copy(a, fields, sizeof fields);
+    members.inner = mk_arena_copy(a, &member, sizeof member);
+    return mk_arena_copy(a, &members, sizeof members);
+}
+
+static void composite_extend_content(struct organism *o, const struct mk_type *members)
+{
+    const size_t align = _Alignof(max_align_t);
+    struct coa_form *form = &o->service.content;
+    struct mk_type t = *form->type;
+    const size_t at = (t.size + align - 1) / align * align;
+    struct mk_field *fields = mk_arena_take(&o->arena, (t.n_fields + 2) * sizeof *fields);
+    void *defaults = mk_arena_take(&o->arena, at + sizeof(struct span_frame));
+
+    /* These come first, because revisions add fields at the end. */
+    fields[0] = (struct mk_field){"members", members, at + offsetof(struct span_frame, members)};
+    fields[1] =
+        (struct mk_field){"enrol", &span_enrolment_type, at + offsetof(struct span_frame, enrol)};
+    for (size_t i = 0; i < t.n_fields; i++)
+        fields[i + 2] = t.fields[i];
+    if (form->defaults != NULL)
+        memcpy(defaults, form->defaults, t.size);
+    t.fields = fields;
+    t.n_fields += 2;
+    t.size = at + sizeof(struct span_frame);
+    t.token = NULL;
+    form->type = mk_arena_copy(&o->arena, &t, sizeof t);
+    form->defaults = defaults;
+    if (form->shorten == NULL)
+        form->shorten = span_shorten;
+    o->frame_offset = at;
+}
+
+int organism_compose(struct organism *o, struct mk_fault *reterr)
+{
+    struct mk_type role = {.kind = MK_KIND_U8, .size = 1};
+
+    o->span = (struct span_rules){.key = composite_commit,
+                                  .command = composite_command,
+                                  .advanced = composite_advanced,
+                                  .unwrapped = true};
+    if (composite_cite(o, &role, reterr) != 0)
+        return MK_EINVALID;
+    composite_extend_content(o, composite_members_type(&o->arena, &role));
+    o->service.commands = span_commands;
+    return 0;
+}
+
+int organism_observe(const struct organism *o, struct mk_machine **ret, struct mk_machine *inner,
+                     const void *content, struct mk_fault *reterr)
+{
+    const struct span_frame *stated = (const void *)((const char *)content + o->frame_offset);
+    const struct span_frame frame = {.members = stated->members,
+                                     .enrol = stated->enrol,
+                                     .per_operator = 1,
+                                     .clock = {coa_clock_Millis}};
+    struct span_rules rules = o->span;
+    int rv;
+
+    rules.unpaced = frame.enrol != span_enrolment_Open; /* only strangers are rate-limited */
+    rv = span_machine_new(ret, inner, &rules, &frame, reterr);
+    if (rv != 0)
+        inner->ops->free(inner);
+    return rv;
+}

@@ -1,0 +1,64 @@
+/* definition.h - an author's definition (coalition/organism.h) as a service. */
+#ifndef ORGANISM_DEFINITION_H
+#define ORGANISM_DEFINITION_H
+
+#include "span/span.h"
+
+#include <coalition/organism.h>
+
+enum organism_kind {
+    ORGANISM_COMMAND,
+    ORGANISM_QUERY,
+    ORGANISM_SOURCE,
+    ORGANISM_START,
+    ORGANISM_TIMER,
+    ORGANISM_UPGRADE,
+};
+
+/* Reserved numbers of commands. They are above MK_COMMAND_MAX to pass the observer framework. */
+#define ORGANISM_TAG_TEST_SOURCE 999997u
+#define ORGANISM_TAG_POLL 999998u
+#define ORGANISM_TAG_REPORT 999999u
+#define ORGANISM_TAG_COMPOSITE 1000000u /* a composite's first command */
+
+struct organism {
+    struct coa_service service;
+    const struct coa_organism *author;
+    struct mk_machine_ops ops;
+    uint32_t first_tag;     /* of its commands */
+    struct span_rules span; /* of a composite */
+    size_t frame_offset;    /* of a composite's struct span_frame in its content */
+    struct mk_arena arena;
+};
+
+/** A struct without fields, which stands in for the types that an author leaves out. */
+extern const struct mk_type organism_empty_type;
+static inline const struct mk_type *organism_type_or_empty(const struct mk_type *t)
+{
+    return t != NULL ? t : &organism_empty_type;
+}
+
+/** NULL if the service was not made by coa_organism_define(). */
+const struct organism *organism_of(const struct coa_service *s);
+/** A command or query; NULL if there is no such one. */
+const struct coa_handler *organism_handler(const struct organism *o, enum organism_kind kind,
+                                           uint64_t index);
+/** Appends a command or query as it travels. MK_EINVALID: there is no such one. */
+int organism_put_call(const struct organism *o, struct mk_buf *out, enum organism_kind kind,
+                      unsigned index, struct mk_bytes input, struct mk_fault *reterr);
+/** Encodes its input into a. MK_EINVALID as above, or for an invalid value. */
+int organism_encode_input(const struct organism *o, struct mk_bytes *ret, enum organism_kind kind,
+                          unsigned index, const void *input, struct mk_arena *a,
+                          struct mk_fault *reterr);
+/** Decodes its answer, if it has one and ret is not NULL. The value is lent from a. */
+int organism_decode_answer(const struct coa_handler *h, void *ret, struct mk_bytes answer,
+                           struct mk_arena *a, struct mk_fault *reterr);
+
+/* composite.c */
+/** Adds the observed members to the content, and fills in o->span. MK_EINVALID. */
+int organism_compose(struct organism *o, struct mk_fault *reterr);
+/** Puts the observer framework around a machine, which is taken. */
+int organism_observe(const struct organism *o, struct mk_machine **ret, struct mk_machine *inner,
+                     const void *content, struct mk_fault *reterr);
+
+#endif

@@ -1,0 +1,341 @@
+/* machine.c - decides which rule an entry runs, and what its result does.
+ *
+ * Machine time normally stands still while a committee is idle. A rule would then see last night's
+ * time, and its timers would fire at once, so this machine always asks for the next second. */
+#include "organism/run.h"
+
+#include <internal/apply.h>
+#include <mosaik/roster.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+#define TICK_MS 1000u
+#define TIMERS_PER_TICK 4096u
+/* The reason may hold addresses and paths, which differ between members. */
+#define FAILED_TEXT "failed: the rule has a bug and changed nothing; see a member's log"
+
+/* --- running a rule --------------------------------------------------------------------------- */
+
+static void machine_note_error(struct organism_run *r, struct mk_apply *a, const char *name)
+{
+    struct organism_machine *m = r->machine;
+    size_t n;
+
+    m->n_errors++;
+    mk_fault(&m->error, 0, "the rule %s %s: %s", name,
+             r->result == ORGANISM_HALTED ? "could not run here" : "failed", r->why);
+    for (n = strlen(m->error.text); !mk_utf8_valid(m->error.text, n);)
+        m->error.text[--n] = '\0';
+    if (a != NULL && r->result == ORGANISM_HALTED) {
+        mk_apply_halt(a, m->error.text);
+        m->halted = !m->in_test;
+    } else if (a != NULL) {
+        organism_failures_add(&m->failures, a, r->input);
+    }
+    r->why = FAILED_TEXT;
+}
+
+/* a is NULL for a query. */
+static void machine_run(struct organism_run *r, struct mk_apply *a, const char *name,
+                        coa_rule *rule, const void *input)
+{
+    const struct coa_handler *h = organism_handler(r->machine->organism, r->kind, r->index);
+
+    if (r->machine->halted) {
+        coa_refuse(&r->context, "halted: this member has stopped");
+        return;
+    }
+    if (rule != NULL && rule(&r->context, input) != 0)
+        coa_fail(&r->context, "it returned an error without coa_refuse()");
+    if (h != NULL && h->answer != NULL && r->answer.n == 0)
+        coa_fail(&r->context, "it gave no answer");
+    /* Nobody would hear of a refused migration. */
+    if (r->result == ORGANISM_REFUSED && (r->kind == ORGANISM_START || r->kind == ORGANISM_UPGRADE))
+        r->result = ORGANISM_FAILED;
+    if (r->result == ORGANISM_FAILED || r->result == ORGANISM_HALTED)
+        machine_note_error(r, a, name);
+    else if (r->result == ORGANISM_OK && a != NULL)
+        organism_run_commit(r, a);
+}
+
+/* A command of a later revision is refused in the same words as by a build that lacks it. */
+static void machine_call(struct organism_run *r, struct mk_apply *a, uint64_t index,
+                         struct mk_reader in)
+{
+    const struct coa_handler *h = organism_handler(r->machine->organism, r->kind, index);
+    const void *input;
+
+    if (in.failed || h == NULL || h->since > r->context.revision) {
+        coa_refuse(&r->context, "command: unknown variant at revision %u", r->context.revision);
+        return;
+    }
+    r->index = (unsigned)index;
+    r->input = MK_BYTES(in.p, in.n);
+    input = mk_decode_in(&r->arena, organism_type_or_empty(h->input), r->input);
+    if (input == NULL)
+        coa_refuse(&r->context, "command: the arguments do not fit its layout");
+    else
+        machine_run(r, a, h->name, h->rule, input);
+}
+
+static void machine_enter_revision(struct organism_machine *m, struct mk_apply *a,
+                                   unsigned revision)
+{
+    const struct coa_organism *o = m->organism->author;
+    struct organism_run r;
+
+    organism_run_begin(&r, m, mk_apply_surfaces(a),
+                       revision == 0 ? ORGANISM_START : ORGANISM_UPGRADE);
+    r.context.revision = (uint16_t)revision;
+    if (revision == 0)
+        machine_run(&r, a, "start", o->start, NULL);
+    else
+        machine_run(&r, a, "upgrade", o->upgrade, NULL);
+    mk_arena_done(&r.arena);
+}
+
+/* A new committee may reach a revision before it knows the time. The rules always see `start`
+ * first, and then each upgrade. */
+static void machine_start(struct organism_machine *m, struct mk_apply *a)
+{
+    if (m->started)
+        return;
+    m->started = true;
+    for (unsigned revision = 0; revision <= m->base.revision; revision++)
+        machine_enter_revision(m, a, revision);
+}
+
+/* Decodes a key that is followed by its value, and returns the value or NULL. */
+static const void *machine_decode_entry(struct organism_run *r, const struct mk_surface_spec *s)
+{
+    const size_t align = _Alignof(max_align_t), at = (s->key->size + align - 1) / align * align;
+    const struct mk_field fields[] = {{"key", s->key, 0}, {"value", s->value, at}};
+    const struct mk_type entry = {MK_KIND_STRUCT, "Entry", at + s->value->size, .fields = fields,
+                                  .n_fields = MK_COUNT(fields)};
+    const char *decoded = mk_decode_in(&r->arena, &entry, r->input);
+
+    r->context.source_key = decoded;
+    return decoded != NULL ? decoded + at : NULL;
+}
+
+int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, unsigned source,
+                             const struct mk_id *member, struct mk_bytes input,
+                             struct mk_fault *reterr)
+{
+    const struct coa_observed *s = &m->organism->author->sources[source];
+    struct organism_run r;
+    const void *value;
+    int rv;
+
+    machine_start(m, a);
+    organism_run_begin(&r, m, mk_apply_surfaces(a), ORGANISM_SOURCE);
+    r.index = source;
+    r.input = input;
+    r.context.source = member;
+    value = s->surface.key != NULL ? machine_decode_entry(&r, &s->surface)
+                                   : mk_decode_in(&r.arena, s->surface.value, input);
+    if (value == NULL)
+        coa_refuse(&r.context, "source: the commit does not fit its layout");
+    else
+        machine_run(&r, a, s->surface.name, s->rule, value);
+    rv = r.result == ORGANISM_OK ? 0 : mk_fault(reterr, MK_EREFUSED, "%s", r.why);
+    mk_arena_done(&r.arena);
+    return rv;
+}
+
+/* --- entries ---------------------------------------------------------------------------------- */
+
+/* The sender stands for the observed member. */
+static int machine_apply_test_source(struct organism_machine *m, struct mk_apply *a,
+                                     struct mk_reader in)
+{
+    const uint64_t source = mk_read_varint(&in);
+    struct mk_fault why;
+    struct mk_id member;
+
+    if (source >= m->organism->author->n_sources)
+        return mk_refuse(a, "source: there is no source %" PRIu64, source);
+    memcpy(member.b, mk_apply_sender(a)->b, sizeof member.b);
+    if (organism_machine_observe(m, a, (unsigned)source, &member, MK_BYTES(in.p, in.n), &why) != 0)
+        return mk_refuse(a, "%s", why.text);
+    return 0;
+}
+
+static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
+{
+    struct organism_machine *m = organism_machine_of(base);
+    struct mk_reader in = {command.p, command.n};
+    const uint64_t tag = mk_read_varint(&in);
+    struct organism_run r;
+    int rv = 0;
+
+    if (tag == ORGANISM_TAG_POLL || tag == ORGANISM_TAG_REPORT)
+        return organism_failures_apply(&m->failures, a, tag, in);
+    if (tag == ORGANISM_TAG_TEST_SOURCE && m->in_test)
+        return machine_apply_test_source(m, a, in);
+    if (m->time_ms == 0)
+        return mk_refuse(a, "starting: the members have not agreed on the time yet; try again");
+    organism_run_begin(&r, m, mk_apply_surfaces(a), ORGANISM_COMMAND);
+    r.context.sender = mk_apply_sender(a);
+    r.context.from_member = mk_roster_has(mk_apply_roster(a), r.context.sender);
+    r.context.from_operator = mk_apply_is_operator(a, r.context.sender);
+    machine_call(&r, a, tag - m->organism->first_tag, in);
+    if (r.result == ORGANISM_OK)
+        mk_answer(a, r.answer);
+    else
+        rv = mk_refuse(a, "%s", r.why);
+    mk_arena_done(&r.arena);
+    return rv;
+}
+
+static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
+                         struct mk_bytes query, struct mk_buf *answer, struct mk_fault *reterr)
+{
+    struct mk_reader in = {query.p, query.n};
+    const uint64_t tag = mk_read_varint(&in);
+    struct organism_run r;
+    int rv = 0;
+
+    organism_run_begin(&r, organism_machine_of(base), s, ORGANISM_QUERY);
+    machine_call(&r, NULL, tag, in);
+    if (r.result == ORGANISM_OK)
+        mk_buf_put(answer, r.answer.p, r.answer.n);
+    else
+        rv = mk_fault(reterr, MK_EREFUSED, "%s", r.why);
+    mk_arena_done(&r.arena);
+    return rv;
+}
+
+static void machine_fire(struct organism_machine *m, struct mk_apply *a, struct mk_str name)
+{
+    struct organism_run r;
+
+    organism_run_begin(&r, m, mk_apply_surfaces(a), ORGANISM_TIMER);
+    name = mk_arena_str(&r.arena, name);
+    r.input = mk_str_bytes(name);
+    machine_run(&r, a, "timer", m->organism->author->timer, &name);
+    mk_arena_done(&r.arena);
+}
+
+static void machine_advanced(struct mk_machine *base, struct mk_apply *a)
+{
+    struct organism_machine *m = organism_machine_of(base);
+    struct mk_buf name = {0};
+
+    m->time_ms = mk_apply_time_ms(a);
+    machine_start(m, a);
+    for (unsigned i = 0; i < TIMERS_PER_TICK && organism_timers_take(&m->timers, m->time_ms, &name);
+         i++) {
+        machine_fire(m, a, mk_buf_str(&name));
+        mk_buf_clear(&name);
+    }
+    mk_buf_done(&name);
+}
+
+static uint64_t machine_waits_for(const struct mk_machine *base)
+{
+    return mk_add_sat(organism_machine_of(base)->time_ms, TICK_MS);
+}
+
+static void machine_revised(struct mk_machine *base, struct mk_apply *a)
+{
+    if (organism_machine_of(base)->started)
+        machine_enter_revision(organism_machine_of(base), a, base->revision);
+}
+
+/* --- snapshots, opening and closing ----------------------------------------------------------- */
+
+static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
+{
+    const struct organism_machine *m = organism_machine_of(base);
+
+    mk_buf_put_u8(out, m->started);
+    mk_put_varint(out, m->time_ms);
+    organism_failures_save(&m->failures, out);
+    organism_timers_save(&m->timers, out);
+}
+
+static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
+                           struct mk_fault *reterr)
+{
+    struct organism_machine *m = organism_machine_of(base);
+    struct mk_reader in = {snapshot.p, snapshot.n};
+    const uint8_t started = mk_read_u8(&in);
+
+    m->started = started != 0;
+    m->time_ms = mk_read_varint(&in);
+    organism_failures_load(&m->failures, &in);
+    organism_timers_load(&m->timers, &in);
+    if (in.failed || in.n != 0 || started > 1)
+        return mk_fault(reterr, MK_EMALFORMED, "the snapshot of %s is malformed", base->ops->name);
+    return 0;
+}
+
+static void machine_caps(const struct mk_machine *base, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    (void)s;
+    mk_caps_put(io, (struct mk_cap){"timers", organism_machine_of(base)->timers.by_name.n,
+                                    ORGANISM_TIMERS_MAX, .remedy = "wait until some have fired"});
+}
+
+static void machine_free(struct mk_machine *base)
+{
+    struct organism_machine *m = organism_machine_of(base);
+
+    organism_timers_clear(&m->timers);
+    mk_arena_done(&m->arena);
+    mk_free(m);
+}
+
+/* A build whose first commands were reordered or retyped would read an old log differently. With
+ * their layouts in its signature, it can neither open that log nor join that committee. */
+static uint32_t machine_version(const struct coa_organism *o)
+{
+    struct mk_buf text = {0};
+    struct mk_id hash;
+
+    for (unsigned i = 0; i < o->n_commands && o->commands[i].since == 0; i++) {
+        struct mk_type input = *organism_type_or_empty(o->commands[i].input);
+
+        input.name = o->commands[i].name;
+        mk_layout(&text, &input);
+    }
+    hash = mk_hash(mk_buf_bytes(&text));
+    mk_buf_done(&text);
+    return mk_read_u32le(&(struct mk_reader){hash.b, sizeof hash.b});
+}
+
+struct mk_machine_ops organism_machine_ops(const struct coa_organism *author)
+{
+    return (struct mk_machine_ops){.name = author->type,
+                                   .version = machine_version(author),
+                                   .surfaces = author->specs,
+                                   .n_surfaces = author->n_specs,
+                                   .apply = machine_apply,
+                                   .query = machine_query,
+                                   .snapshot = machine_snapshot,
+                                   .restore = machine_restore,
+                                   .advanced = machine_advanced,
+                                   .waits_for = machine_waits_for,
+                                   .free = machine_free,
+                                   .revision = author->revision,
+                                   .revised = machine_revised,
+                                   .caps = machine_caps};
+}
+
+struct organism_machine *organism_machine_new(const struct organism *o, const void *content)
+{
+    const struct mk_type *t = o->author->content.type;
+    struct organism_machine *m = mk_alloc(sizeof *m);
+
+    m->base.ops = &o->ops;
+    m->organism = o;
+    if (t != NULL) {
+        m->encoded = mk_encode_in(&m->arena, t, content);
+        m->content = mk_decode_in(&m->arena, t, m->encoded);
+    }
+    organism_timers_init(&m->timers);
+    return m;
+}

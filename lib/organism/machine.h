@@ -1,0 +1,41 @@
+/* machine.h - the state machine that runs an author's rules. */
+#ifndef ORGANISM_MACHINE_H
+#define ORGANISM_MACHINE_H
+
+#include "organism/changes.h"
+#include "organism/definition.h"
+#include "organism/failures.h"
+#include "organism/timers.h"
+
+struct organism_machine {
+    struct mk_machine base;
+    const struct organism *organism;
+    const void *content;
+    struct mk_bytes encoded; /* the author's fields of the content */
+    struct mk_arena arena;
+    /* Replicated. */
+    uint64_t time_ms;
+    bool started;
+    struct organism_timers timers;
+    struct organism_failures failures;
+    /* Of this process alone. */
+    bool halted;           /* the rest of the entry must not run without the skipped input */
+    bool in_test;          /* it accepts ORGANISM_TAG_TEST_SOURCE */
+    uint64_t n_errors;     /* rules that failed or halted, including queries */
+    struct mk_fault error; /* the last of them */
+};
+
+static inline struct organism_machine *organism_machine_of(const struct mk_machine *m)
+{
+    return mk_container_of(m, struct organism_machine, base);
+}
+
+struct mk_machine_ops organism_machine_ops(const struct coa_organism *author);
+/** o is borrowed, and content is copied. */
+struct organism_machine *organism_machine_new(const struct organism *o, const void *content);
+/** Runs a source's rule on an item, or on a key followed by its value. 0 or MK_EREFUSED. */
+int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, unsigned source,
+                             const struct mk_id *member, struct mk_bytes input,
+                             struct mk_fault *reterr);
+
+#endif

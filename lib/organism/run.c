@@ -1,0 +1,248 @@
+/* run.c - the functions that a rule calls (coalition/organism.h, run.h). The limits and the texts
+ * of refusals here are part of every organism's replicated behaviour, and must never change. */
+#include "organism/run.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define WRITTEN_MAX (256u << 20)
+#define CHANGE_BYTES 64u /* what a change counts besides its key and value */
+
+void organism_run_begin(struct organism_run *r, struct organism_machine *m,
+                        const struct mk_surfaces *s, enum organism_kind kind)
+{
+    *r = (struct organism_run){
+        .context = {.content = m->content, .time_ms = m->time_ms, .revision = m->base.revision},
+        .machine = m,
+        .kind = kind,
+        .changes = {s, &r->arena}};
+}
+
+/* Limits were checked, and no rule runs after retirement, so nothing here can fail. */
+void organism_run_commit(const struct organism_run *r, struct mk_apply *a)
+{
+    for (const struct organism_change *c = r->changes.first; c != NULL; c = c->next) {
+        switch (c->kind) {
+        case ORGANISM_SET:
+            (void)mk_map_insert(a, c->surface, c->key, c->value, NULL);
+            break;
+        case ORGANISM_DELETE:
+            (void)mk_map_remove(a, c->surface, c->key, NULL);
+            break;
+        case ORGANISM_APPEND:
+            mk_stream_append(a, c->surface, c->value);
+            break;
+        case ORGANISM_SET_TIMER:
+            organism_timers_set(&r->machine->timers, c->key, c->at_ms);
+            break;
+        }
+    }
+}
+
+/* --- results ---------------------------------------------------------------------------------- */
+
+static int run_end(struct coa_context *c, enum organism_result result, const char *why)
+{
+    struct organism_run *r = organism_run_of(c);
+    struct mk_str text = {why, strnlen(why, MK_FAULT_MAX - 1)};
+
+    if (r->result != ORGANISM_OK && result != ORGANISM_HALTED)
+        return MK_EREFUSED;
+    while (!mk_utf8_valid(text.p, text.n))
+        text.n--;
+    r->result = result;
+    r->why = mk_arena_str(&r->arena, text).p;
+    return MK_EREFUSED;
+}
+
+int coa_refuse(struct coa_context *c, const char *fmt, ...)
+{
+    char text[MK_RULE_MAX];
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    return run_end(c, ORGANISM_REFUSED, text);
+}
+
+int coa_fail(struct coa_context *c, const char *why)
+{
+    return run_end(c, ORGANISM_FAILED, why);
+}
+
+int coa_halt(struct coa_context *c, const char *why)
+{
+    return run_end(c, ORGANISM_HALTED, why);
+}
+
+/* --- encoded values --------------------------------------------------------------------------- */
+
+const struct mk_surface_spec *organism_run_surface(struct organism_run *r, unsigned surface,
+                                                   enum mk_surface_kind kind)
+{
+    const struct coa_organism *o = r->machine->organism->author;
+    struct mk_fault why;
+
+    if (surface >= o->n_specs || o->specs[surface].kind != kind)
+        mk_fault(&why, 0, "surface %u is not a %s", surface, mk_surface_kind_name(kind));
+    else if (o->specs[surface].since > r->context.revision)
+        mk_fault(&why, 0, "%s is used at revision %u, before it exists", o->specs[surface].name,
+                 r->context.revision);
+    else
+        return &o->specs[surface];
+    coa_fail(&r->context, why.text);
+    return NULL;
+}
+
+const struct mk_type *organism_run_answer_type(struct organism_run *r)
+{
+    const struct coa_handler *h = organism_handler(r->machine->organism, r->kind, r->index);
+
+    if (h != NULL && h->answer != NULL)
+        return h->answer;
+    coa_fail(&r->context, "it answers, but declares no type of answer");
+    return NULL;
+}
+
+/* Changes are still recorded after a refusal, so that a loop that empties a map comes to an end. */
+void organism_run_write(struct organism_run *r, struct organism_change change)
+{
+    r->written_bytes += CHANGE_BYTES + change.key.n + change.value.n;
+    if (r->kind == ORGANISM_QUERY)
+        coa_fail(&r->context, "a query cannot change the state");
+    else if (change.key.n > MK_KEY_MAX)
+        coa_refuse(&r->context, "size: a key has over %u bytes", MK_KEY_MAX);
+    else if (change.value.n > MK_VALUE_MAX)
+        coa_refuse(&r->context, "size: a value has over %u bytes", MK_VALUE_MAX);
+    else if (r->written_bytes > WRITTEN_MAX)
+        coa_refuse(&r->context, "size: the changes have over %u bytes", WRITTEN_MAX);
+    organism_changes_add(&r->changes, change);
+}
+
+void organism_run_answer(struct organism_run *r, struct mk_bytes answer)
+{
+    if (answer.n > MK_ANSWER_MAX)
+        coa_refuse(&r->context, "size: the answer has over %u bytes", MK_ANSWER_MAX);
+    r->answer = answer;
+}
+
+uint64_t coa_count(struct coa_context *c, unsigned surface)
+{
+    struct organism_run *r = organism_run_of(c);
+    const struct coa_organism *o = r->machine->organism->author;
+    const bool is_map = surface >= o->n_specs || o->specs[surface].kind == MK_SURFACE_MAP;
+
+    if (organism_run_surface(r, surface, is_map ? MK_SURFACE_MAP : MK_SURFACE_STREAM) == NULL)
+        return 0;
+    return organism_changes_count(&r->changes, surface, is_map);
+}
+
+void coa_set_timer(struct coa_context *c, struct mk_str name, uint64_t at_ms)
+{
+    struct organism_run *r = organism_run_of(c);
+    const struct organism_timers *timers = &r->machine->timers;
+    const struct mk_bytes key = mk_arena_bytes(&r->arena, mk_str_bytes(name));
+
+    if (r->machine->organism->author->timer == NULL)
+        coa_fail(c, "it sets a timer, but the organism has no rule for timers");
+    if (!mk_utf8_valid(name.p, name.n))
+        coa_fail(c, "the name of a timer is not UTF-8");
+    if (at_ms != COA_NEVER && !organism_timers_has(timers, key) &&
+        timers->by_name.n + ++r->new_timers > ORGANISM_TIMERS_MAX)
+        coa_refuse(c, "full: %u timers are set", ORGANISM_TIMERS_MAX);
+    /* A timer that sets itself into the past must not run again in the same step. */
+    at_ms = mk_max(at_ms, mk_add_sat(c->time_ms, 1));
+    organism_run_write(r, (struct organism_change){ORGANISM_SET_TIMER, .key = key, .at_ms = at_ms});
+}
+
+/* --- typed values ----------------------------------------------------------------------------- */
+
+static bool run_encode(struct organism_run *r, struct mk_bytes *ret, const struct mk_type *t,
+                       const void *value)
+{
+    struct mk_fault why;
+
+    if (mk_validate(t, value, &why) != 0) {
+        coa_fail(&r->context, why.text);
+        return false;
+    }
+    *ret = mk_encode_in(&r->arena, t, value);
+    return true;
+}
+
+/* Stored bytes fail to decode if a later build has lowered a limit of the type. */
+static bool run_decode(struct organism_run *r, void *ret, const struct mk_type *t,
+                       struct mk_bytes stored)
+{
+    struct mk_fault why;
+
+    if (ret == NULL || mk_decode(ret, t, stored, &r->arena, &why) == 0)
+        return true;
+    coa_fail(&r->context, why.text);
+    return false;
+}
+
+bool coa_get(struct coa_context *c, unsigned map, const void *key, void *ret_value)
+{
+    struct organism_run *r = organism_run_of(c);
+    const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
+    struct mk_bytes encoded, value;
+
+    return s != NULL && run_encode(r, &encoded, s->key, key) &&
+           organism_changes_get(&r->changes, map, encoded, &value) &&
+           run_decode(r, ret_value, s->value, value);
+}
+
+bool coa_next(struct coa_context *c, unsigned map, struct mk_id *cursor, void *ret_key,
+              void *ret_value)
+{
+    struct organism_run *r = organism_run_of(c);
+    const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
+    struct mk_bytes key, value;
+
+    return s != NULL && organism_changes_next(&r->changes, map, cursor, &key, &value) &&
+           run_decode(r, ret_key, s->key, key) && run_decode(r, ret_value, s->value, value);
+}
+
+void coa_set(struct coa_context *c, unsigned map, const void *key, const void *value)
+{
+    struct organism_run *r = organism_run_of(c);
+    const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
+    struct organism_change change = {ORGANISM_SET, map};
+
+    if (s != NULL && run_encode(r, &change.key, s->key, key) &&
+        run_encode(r, &change.value, s->value, value))
+        organism_run_write(r, change);
+}
+
+void coa_delete(struct coa_context *c, unsigned map, const void *key)
+{
+    struct organism_run *r = organism_run_of(c);
+    const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
+    struct organism_change change = {ORGANISM_DELETE, map};
+
+    if (s != NULL && run_encode(r, &change.key, s->key, key))
+        organism_run_write(r, change);
+}
+
+void coa_append(struct coa_context *c, unsigned stream, const void *item)
+{
+    struct organism_run *r = organism_run_of(c);
+    const struct mk_surface_spec *s = organism_run_surface(r, stream, MK_SURFACE_STREAM);
+    struct organism_change change = {ORGANISM_APPEND, stream};
+
+    if (s != NULL && run_encode(r, &change.value, s->value, item))
+        organism_run_write(r, change);
+}
+
+int coa_answer(struct coa_context *c, const void *value)
+{
+    struct organism_run *r = organism_run_of(c);
+    const struct mk_type *t = organism_run_answer_type(r);
+    struct mk_bytes answer;
+
+    if (t != NULL && run_encode(r, &answer, t, value))
+        organism_run_answer(r, answer);
+    return 0;
+}

@@ -1,0 +1,30 @@
+/* requests.c - see internal/apply.h and requests.h. */
+#include "state/requests.h"
+#include "state/state_int.h"
+
+#include <internal/apply.h>
+
+void mk_apply_halt(struct mk_apply *a, const char *why)
+{
+    if (!a->s->halted)
+        mk_fault(&a->s->beyond, 0, "%s", why);
+    a->s->halted = true;
+}
+
+void mk_apply_compact(struct mk_apply *a)
+{
+    a->s->wants_compaction = true;
+}
+
+bool mk_state_halted(const struct mk_state *s)
+{
+    return s->halted;
+}
+
+bool mk_state_take_compaction(struct mk_state *s)
+{
+    const bool wanted = s->wants_compaction;
+
+    s->wants_compaction = false;
+    return wanted;
+}
