@@ -76,8 +76,8 @@ SOURCES = {
         'f5c019cbf42248fad54e020e630cbac8e5487a3edabcea6214d80034fea76959',
         [Apt('raft'), tag('cowsql/raft', 'v0.22.1')]),
     'secp256k1': Source(
-        '0.5.0', 'MIT', ['COPYING'], 'include/secp256k1.h', r'(src|include)/(?!.*(test|bench|wycheproof)).*\.[ch]',
-        '509100d6a9a077906893290af62a001a03f49d47c3b1a6efa9f618a86fdf8a50',
+        '0.5.0', 'MIT', ['COPYING'], 'include/secp256k1.h', r'(src|include)/(?!.*(tests|bench|wycheproof)).*\.[ch]',
+        '622a02b08740806e5569ce686cc3c2ea86216abe8fe2180f41f3a09946e4eb2b',
         [Apt('libsecp256k1'), tag('bitcoin-core/secp256k1', 'v0.5.0')]),
     'sodium': Source(
         '1.0.22', 'ISC', ['LICENSE'], 'src/libsodium/include/sodium.h', r'src/.*\.(c|h|S|h\.in)',
