@@ -17,6 +17,10 @@ test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_li
      timeout: 300)
 test('test_house', python, args: [files('test_house.py')], protocol: 'tap', suite: 'house', timeout: 300)
 test('test_coverage', python, args: [files('test_coverage.py')], protocol: 'tap', suite: 'house', timeout: 300)
+foreach name : ['test_deps', 'test_setup']
+  test(name, python, args: files(name + '.py'), protocol: 'tap', suite: ['house', 'heavy'],
+       env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)
+endforeach
 test('test_nightly', python, args: [files('test_nightly.py')], protocol: 'tap', suite: ['house', 'heavy'],
      env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)
 if host_machine.cpu_family() in ['x86_64', 'aarch64']
