@@ -1,53 +1,79 @@
-"""The hooks that pip calls (PEP 517). They install system packages only as root on Debian."""
+"""The hooks that pip calls (PEP 517). They need compilers, and no root."""
+from __future__ import annotations
+
+import contextlib
+import hashlib
 import os
+import platform
 import shutil
 import subprocess
 import sys
+import time
 from pathlib import Path
 
 from . import source, wheel
-from .project import ROOT, compile_product
+from .project import METADATA, ROOT, compile_product
 
-TOOLS = ('meson', 'ninja', 'pkg-config', 'cc', 'c++', 'strip')
-MODULES = ('raft >= 0.22.1', 'libuv', 'openssl >= 3.0', 'libsodium', 'libsecp256k1 >= 0.2.0', 'jansson', 'expat',
-           'libutf8proc', 'yaml-0.1', 'libcmark-gfm')
-ADVICE = ('coalition cannot be compiled here. On Debian 12 or 13, `make setup` in a clone installs what it needs '
-          '(it asks for root once); docs/development/dependencies.md has the list for other systems. '
-          'The wheel of `make wheel` needs none of it.')
+BUILD = ROOT / 'build-wheel'
+KEPT_SECONDS = 600
 
 
-def on_debian() -> bool:
-    release = Path('/etc/os-release')
-    return bool(shutil.which('apt-get')) and release.exists() and 'ID=debian' in release.read_text('utf-8').split()
-
-
-def missing() -> list[str]:
-    names = [name for name in TOOLS if not shutil.which(name)]
-    return names + [module for module in MODULES
-                    if 'pkg-config' in names or subprocess.run(['pkg-config', '--exists', module]).returncode != 0]
+def missing_compilers() -> list[str]:
+    return [name for variable, name in (('CC', 'cc'), ('CXX', 'c++')) if not (os.environ.get(variable) or shutil.which(name))]
 
 
 def compiled() -> Path:
     # pip's isolation would hide meson's own modules from meson.
     env = {k: v for k, v in os.environ.items() if k not in ('PYTHONPATH', 'PYTHONNOUSERSITE')}
+    env['PATH'] = os.pathsep.join([*os.get_exec_path(), str(Path(sys.executable).parent)])
+    self_contained = (ROOT / 'MANIFEST').exists() and not missing_compilers()
+    # Never through sudo, because pip hides what a build does. If it fails, the pinned sources remain.
+    if os.geteuid() == 0 and shutil.which('apt-get') and not self_contained:
+        subprocess.run([ROOT / 'tools/setup'], env=env)
+    if names := missing_compilers():
+        sys.exit(f'missing: {", ".join(names)}\nInstall compilers for C and C++ (Debian and Ubuntu: `sudo apt install g++`; '
+                 'tools/setup names the command for other systems). A wheel of a release needs none.')
+    if not compile_product(BUILD, dict(env, SETUP='no'), '-Dwerror=false', '-Dtests=false'):
+        sys.exit('coalition did not compile; the cause is above. See docs/development/dependencies.md.')
+    return BUILD
 
-    def step(*command: str, setup: str) -> None:
-        if subprocess.run(command, cwd=ROOT, env=dict(env, SETUP=setup)).returncode != 0:
-            sys.exit(ADVICE)
 
-    if on_debian():  # never through sudo: pip hides what a build does
-        step('tools/setup', setup=env.get('SETUP') or ('yes' if os.geteuid() == 0 else 'check'))
-    if names := missing():
-        sys.exit(f'missing: {", ".join(names)}\n{ADVICE}')
-    if not compile_product(ROOT / 'build-release', env, '-Dwerror=false'):
-        sys.exit(ADVICE)
-    return ROOT / 'build-release'
+def fingerprint() -> str:
+    """Of this machine, its compiler settings and the source files."""
+    settings = [os.environ.get(name) for name in ('CC', 'CXX', 'CFLAGS', 'CXXFLAGS', 'CPPFLAGS', 'LDFLAGS', 'PKG_CONFIG_PATH')]
+    total = hashlib.sha256(repr((platform.node(), platform.platform(), settings)).encode())
+    for folder, below, names in os.walk(ROOT):
+        below[:] = sorted(name for name in below if name not in ('.git', '__pycache__', 'target') and
+                          not (Path(folder) == ROOT and name.startswith(('build', 'dist'))))
+        for path in sorted(Path(folder, name) for name in names):
+            if path.is_file():
+                total.update(os.fsencode(path.relative_to(ROOT)) + b'\0' + hashlib.sha256(path.read_bytes()).digest())
+    return total.hexdigest()
 
 
-def build_wheel(wheel_directory: str, config_settings: object = None,
-                metadata_directory: object = None) -> str:
-    """For this machine, whose libraries it loads."""
-    return wheel.native(compiled(), Path(wheel_directory)).name
+def build_wheel(wheel_directory: str, config_settings: object = None, metadata_directory: object = None) -> str:
+    """pipx installs a URL or an archive twice, from two fresh copies: first only to learn its name.
+    So the last wheel is kept for the second call. It soon expires, because it depends on the system's libraries."""
+    cache = Path(os.environ.get('XDG_CACHE_HOME') or os.path.expanduser('~/.cache'), 'coalition/wheel')
+    folder = cache / fingerprint()
+    with contextlib.suppress(OSError):
+        for kept in folder.glob('*.whl'):
+            if kept.stat().st_uid == os.geteuid() and 0 <= time.time() - kept.stat().st_mtime < KEPT_SECONDS:
+                shutil.move(kept, Path(wheel_directory, kept.name))
+                return kept.name
+    built = wheel.native(compiled(), Path(wheel_directory))
+    with contextlib.suppress(OSError):  # a home folder may be read-only
+        shutil.rmtree(cache, ignore_errors=True)
+        folder.mkdir(mode=0o700, parents=True)
+        shutil.copyfile(built, folder / 'partial').rename(folder / built.name)
+    return built.name
+
+
+def prepare_metadata_for_build_wheel(metadata_directory: str, config_settings: object = None) -> str:
+    folder = Path(metadata_directory, wheel.INFO)
+    folder.mkdir()
+    (folder / 'METADATA').write_text(METADATA, 'utf-8')
+    return folder.name
 
 
 def build_sdist(sdist_directory: str, config_settings: object = None) -> str:

@@ -1,10 +1,18 @@
 """The source archive, which is also Python's source distribution."""
+import gzip
 import io
 import sys
 import tarfile
 from pathlib import Path
 
-from .project import METADATA, ROOT, VERSION, run
+from pinned import openssl
+from pinned.common import Failure
+from pinned.fetch import fetch
+from pinned.sources import SOURCES
+
+from .project import METADATA, ROOT, STEM, files_below, run
+
+MODIFIED = 1_700_000_000  # for every file, so that two archives of one commit are identical
 
 
 def tracked() -> list[str]:
@@ -18,17 +26,25 @@ def tracked() -> list[str]:
     return [name for name in names if (ROOT / name).is_file()]
 
 
+def bundled() -> list[str]:
+    """The pinned sources, where a build looks for them. macOS has Perl and make, so it records its own recipe of OpenSSL."""
+    try:
+        folders = [fetch(name) for name in SOURCES]
+        folders += [openssl.recorded(fetch('openssl'), target) for target in openssl.PLATFORMS if target.system == 'linux']
+    except Failure as error:
+        sys.exit(f'package: {error}')
+    return [str(path.relative_to(ROOT)) for folder in folders for path in files_below(folder)]
+
+
 def build(out: Path) -> Path:
     names = tracked()
-    entries = {name: (ROOT / name).read_bytes() for name in names}
+    entries = {name: (ROOT / name).read_bytes() for name in names + bundled()}
     entries.update({'PKG-INFO': METADATA.encode(), 'MANIFEST': '\n'.join([*names, '']).encode()})
-    stats = {name: (ROOT / name).stat() for name in names}
-    newest = int(max(stat.st_mtime for stat in stats.values()))
-    path = out / f'coalition-{VERSION}.tar.gz'
-    with tarfile.open(path, 'w:gz') as archive:
+    executable = {name for name in names if (ROOT / name).stat().st_mode & 0o100}
+    path = out / f'{STEM}.tar.gz'
+    with gzip.GzipFile(path, 'wb', compresslevel=6, mtime=0) as file, tarfile.open(fileobj=file, mode='w') as archive:
         for name, data in entries.items():
-            entry = tarfile.TarInfo(f'coalition-{VERSION}/{name}')
-            entry.size, entry.mtime = len(data), newest
-            entry.mode = 0o755 if name in stats and stats[name].st_mode & 0o100 else 0o644
+            entry = tarfile.TarInfo(f'{STEM}/{name}')
+            entry.size, entry.mtime, entry.mode = len(data), MODIFIED, 0o755 if name in executable else 0o644
             archive.addfile(entry, io.BytesIO(data))
     return path

@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+"""pip installs from source. The case that compiles runs only with TEST_PACKAGES=1. Speaks TAP."""
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import frame
+from frame import ROOT
+from wheel_bed import USE
+
+PYTHON = '/usr/bin/python3'  # which every user may run
+BARE = 'cc c++ as ld ar sh cat dirname grep rm uname'.split()
+ISOLATE = """set -e; ip link set lo up
+    for d in /usr/share/cargo /usr/local/src /usr/share/llhttp; do [ ! -d $d ] || mount -t tmpfs none $d; done
+    exec "$@" """
+
+
+def hook(tree, name, out, **env):
+    return subprocess.run([sys.executable, '-Bc', f'from packages import backend; print(backend.{name}("."))'], cwd=out,
+                          env={**os.environ, 'PYTHONPATH': f'{tree}/tools', 'XDG_CACHE_HOME': f'{out}/cache', 'SETUP': 'no', **env},
+                          capture_output=True, text=True)
+
+
+def small_copy(folder, name):
+    """The packaging files, with a tools/build that only counts its calls."""
+    tree = Path(folder, name)
+    for part in 'tools/packages', 'tools/pinned', 'python/coalition', 'python/mosaik', 'rust/coalition':
+        shutil.copytree(Path(ROOT, part), tree / part, ignore=shutil.ignore_patterns('target', '__pycache__'))
+    for part in 'meson.build', 'LICENSE', 'tools/setup', 'tools/build':
+        shutil.copy(Path(ROOT, part), tree / part)
+    (tree / 'tools/build').write_text(f"""#!/bin/sh
+        printf x >>'{folder}/builds'
+        for target; do case $target in [a-z]*) install -D /bin/true "$1/$target" ;; esac; done
+        : >"$1/pinned.txt" """)
+    return tree
+
+
+def without_compilers(folder):
+    """without compilers pip learns the package's name, and the build says what to install"""
+    tree = small_copy(folder, 'tree')
+    p = hook(tree, 'prepare_metadata_for_build_wheel', folder, PATH=folder)
+    assert 'Name: coalition' in Path(folder, p.stdout.strip(), 'METADATA').read_text(), p
+    p = hook(tree, 'build_wheel', folder, PATH=folder, CC='', CXX='')
+    assert p.returncode == 1 and p.stderr.startswith('missing: cc, c++') and 'apt install g++' in p.stderr, p
+
+
+def one_build(folder):
+    """a second fresh copy takes the first one's wheel, unless its files differ or the wheel is old"""
+    def builds_after(tree):
+        p = hook(tree, 'build_wheel', folder)
+        assert p.returncode == 0, p
+        Path(folder, p.stdout.strip()).unlink()
+        return len(Path(folder, 'builds').read_text())
+
+    first, second = small_copy(folder, 'first'), small_copy(folder, 'second')
+    assert [builds_after(tree) for tree in (first, second, first)] == [1, 1, 2]
+    (second / 'LICENSE').write_text('changed')
+    assert builds_after(second) == 3
+    kept, = Path(folder).glob('cache/**/*.whl')
+    os.utime(kept, (0, 0))
+    assert builds_after(second) == 4
+
+
+def offline(folder):
+    """an ordinary user installs the source archive with only compilers and Python, and no network"""
+    if os.geteuid() != 0:
+        raise frame.Missing('needs root, to become another user')
+    p = hook(ROOT, 'build_sdist', folder)
+    assert p.returncode == 0, p
+    home, programs = Path(folder, 'my home'), Path(folder, 'bin')
+    for made in home, programs:
+        made.mkdir()
+    os.chmod(folder, 0o755)
+    os.chown(home, 65534, 65534)
+    for name in BARE:
+        (programs / name).symlink_to(shutil.which(name))
+
+    def as_user(*command):
+        done = subprocess.run(['unshare', '-mn', 'sh', '-c', ISOLATE, 'sh',
+                               'setpriv', '--reuid=65534', '--regid=65534', '--clear-groups',
+                               'env', '-i', f'PATH={programs}', f'HOME={home}', f'TMPDIR={home}', *command],
+                              cwd=home, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        assert done.returncode == 0, done.stdout[-6000:]
+        return done.stdout
+
+    as_user(PYTHON, '-m', 'venv', 'venv')
+    as_user('venv/bin/python', '-m', 'pip', 'install', Path(folder, p.stdout.strip()))
+    assert 'site-packages/coalition/libmosaik_ffi.so' in as_user('venv/bin/python', '-c', USE)
+    assert as_user('venv/bin/coalition', '--version').startswith('coalition ')
+    loaded = re.findall(r'(lib[^.\s]+)\S* =>', subprocess.check_output(['ldd', home / 'venv/bin/coalition'], text=True))
+    assert set(loaded) <= {'libc', 'libm', 'libgcc_s', 'libstdc++', 'libllhttp'}, loaded
+
+
+frame.main(without_compilers, one_build, *([offline] if os.environ.get('TEST_PACKAGES') else []))
