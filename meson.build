@@ -63,6 +63,9 @@ subdir('organisms')
 subdir('programs')
 subdir('src/ffi')
 if not get_option('tests')
+  if meson.is_cross_build()
+    subdir('test/vectors')
+  endif
   subdir_done()
 endif
 subdir('bench')
