@@ -61,4 +61,6 @@ def recorded(tree: Path, target: Target) -> Path:
 
 
 def recipe(tree: Path, target: Target) -> Recipe:
-    return Recipe(*json.loads((recorded(tree, target) / 'recipe.json').read_text()))
+    found = Recipe(*json.loads((recorded(tree, target) / 'recipe.json').read_text()))
+    found.units['crypto/o_str.c'].append('-U_GNU_SOURCE')  # or it expects glibc's strerror_r on every system
+    return found
