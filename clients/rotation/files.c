@@ -79,6 +79,19 @@ static struct mk_reference files_issuer(const struct rotation_side *side, struct
     return issuer;
 }
 
+/* A rotation must know of each member whether it changes, so it cannot pass over a disabled one. */
+static const char *files_unreadable(const struct coa_coalition_file *f)
+{
+    for (size_t i = 0; i < f->config.lattices.n + f->config.organisms.n; i++) {
+        const struct coa_notes *member =
+            i < f->config.lattices.n ? &f->lattices[i] : &f->organisms[i - f->config.lattices.n];
+
+        if (member->unreadable.p != NULL)
+            return member->unreadable.p;
+    }
+    return NULL;
+}
+
 int rotation_load(struct rotation *r, struct rotation_side *side)
 {
     if (side->path == NULL)
@@ -90,6 +103,9 @@ int rotation_load(struct rotation *r, struct rotation_side *side)
     if (side->file.serialised || side->file.lattice != NULL)
         return mk_fault(r->fault, MK_EINVALID, "%s: give a coalition file or an organism file",
                         side->path);
+    if (files_unreadable(&side->file) != NULL)
+        return mk_fault(r->fault, MK_EINVALID,
+                        "%s; correct that file, or name the member's handshake as its `config`", files_unreadable(&side->file));
     coa_coalition_derive(&side->file.config, &side->ids, NULL);
     side->issuer = files_issuer(side, &r->arena);
     return 0;

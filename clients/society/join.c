@@ -61,7 +61,7 @@ static struct mk_str join_society(const struct membership *m)
 
 /* --- before anything is written --------------------------------------------------------------- */
 
-/* Of what a mandate can allow, only files and money reach beyond the society. */
+/* Of what a mandate can allow, only files, money and calls reach beyond the society. */
 static int join_read_mandate(struct joining *j, struct mk_fault *reterr)
 {
     json_t *mandate = door_mandate_read("its mandate", mk_str_bytes(j->invitation.mandate), reterr);
@@ -75,6 +75,8 @@ static int join_read_mandate(struct joining *j, struct mk_fault *reterr)
     }
     if (j->warning == NULL && web_get_number(mandate, "per_day") > 0)
         j->warning = "spend money; see [spend]";
+    if (j->warning == NULL && web_has(mandate, "calls"))
+        j->warning = "send commands to other organisms; see [[call]]";
     json_decref(mandate);
     return 0;
 }

@@ -1,6 +1,7 @@
 /* options.c - see options.h. */
 #include "society/options.h"
 
+#include <internal/calls.h>
 #include <mosaik/world.h>
 #include <mosaik/text.h>
 #include <string.h>
@@ -52,9 +53,11 @@ int society_read_options(struct coa_tool *t, const struct mk_type *type, void *i
 static int options_check_type(struct coa_tool *t, const struct coa_organism_file *f,
                               const char *type)
 {
-    if (f != NULL && f->service != NULL && strcmp(f->service->type, type) != 0)
+    const struct coa_service *s = coa_organism_interface(f);
+
+    if (s != NULL && strcmp(s->type, type) != 0)
         return coa_tool_error(t, MK_EINVALID, "that organism is of type %s; name one of type %s",
-                              f->service->type, type);
+                              s->type, type);
     return 0;
 }
 

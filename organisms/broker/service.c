@@ -74,5 +74,6 @@ const struct coa_service broker_service = {
     .commands = broker_commands,
     .metrics = broker_metrics,
     .command = &span_command_type,
+    .own_command = &broker_command_type,
     .evidenced = true,
 };

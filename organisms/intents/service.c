@@ -599,6 +599,7 @@ const struct coa_service intents_service = {
     .commands = intents_commands,
     .metrics = metrics,
     .command = &span_command_type,
+    .own_command = &intents_command_type,
     .query = &intents_query_type,
     .evidenced = true,
 };

@@ -16,5 +16,6 @@ const struct coa_service ledger_service = {
     .commands = ledger_commands,
     .metrics = ledger_metrics,
     .command = &span_command_type,
+    .own_command = &ledger_command_type,
     .evidenced = true,
 };

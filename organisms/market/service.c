@@ -30,5 +30,6 @@ const struct coa_service market_service = {
     .commands = market_commands,
     .metrics = market_metrics,
     .command = &span_command_type,
+    .own_command = &market_command_type,
     .evidenced = true,
 };

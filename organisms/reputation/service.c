@@ -56,5 +56,6 @@ const struct coa_service reputation_service = {
     .commands = reputation_commands,
     .metrics = reputation_metrics,
     .command = &span_command_type,
+    .own_command = &reputation_command_type,
     .evidenced = true,
 };

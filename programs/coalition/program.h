@@ -58,6 +58,7 @@ int cmd_conflicts(int argc, char **argv);
 int cmd_handover(int argc, char **argv);
 int cmd_retire(int argc, char **argv);
 int cmd_bind(int argc, char **argv);
+int cmd_call(int argc, char **argv);
 int cmd_stream(int argc, char **argv);
 int cmd_put(int argc, char **argv);
 int cmd_get(int argc, char **argv);

@@ -118,6 +118,7 @@ _SIGNATURES = {
     'file_health': (c_int, [_A, _S, _S, c_uint32, POINTER(Bytes), _S]),
     'file_id': (c_int, [_S, _S, _S]),
     'bound_surfaces': (None, [_A, POINTER(Bytes)]),
+    'bound_calls': (None, [_A, POINTER(Bytes)]),
     'layout_check': (c_int, [_S, _S]),
     'prove': (c_int, [_A, _A, _A, _S, c_size_t, c_uint64, c_uint32, POINTER(Bytes), _S]),
     'proof_check': (c_int, [_S, c_size_t, _S, _S, c_uint64, c_uint64, POINTER(Bytes), _S]),

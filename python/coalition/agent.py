@@ -12,6 +12,7 @@ from ctypes import byref
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, Optional, Sequence, Union
 
+from . import _calls
 from ._checked import checked, judge, named, whole
 from ._library import (ERR_ROOM, ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, after_call, blobs, check, fail,
                        handle, library, text, texts)
@@ -357,6 +358,8 @@ class Agent:
                 bond._revised[name] = layout
             else:
                 bond._declared[name] = kind, layout
+        library.bound_calls(self.handle, byref(out))
+        bond._calls = json.loads(out.take())
         return bond
 
     @checked
@@ -442,6 +445,7 @@ class Bond(Part):
         self._declared: dict[str, tuple[str, str]] = {}  # name: kind and layout
         self._catalogue: dict[str, str] = {}  # of an Atlas: the members' names by stable id
         self._revised: dict[str, str] = {}  # layouts of maps that older committees lack
+        self._calls: list[dict[str, Any]] = []
 
     @property
     def surfaces(self) -> list[str]:
@@ -484,6 +488,23 @@ class Bond(Part):
         """Asks the machine. One member answers, without a certificate. linear: the answer reflects
         every command that was answered before."""
         return self._call(library.query, query, linear, timeout)
+
+    def calls(self) -> list[dict[str, Any]]:
+        """Its published commands and queries: kind, name, and the layouts `arguments` and `answer`."""
+        return [dict(call) for call in self._calls]
+
+    def call(self, name: str, arguments: Any = None, timeout: float = 10, /, **fields: Any) -> Any:
+        """Sends a command or query by name: call('add', amount=5), or call('add', {'amount': 5}, timeout).
+
+        Values are as for layout.type_of(). An answer without a fitting layout is bytes, or None if empty.
+        After KeyError, TypeError and ValueError nothing was sent; the other errors are those of execute()."""
+        judge('call', 'name', str, name)
+        if arguments is not None and fields:
+            raise TypeError('call(): give the arguments as one value or by keyword; the timeout is the third positional argument')
+        call = _calls.find(self._calls, name)
+        data = _calls.encode(call, fields if arguments is None else arguments)
+        outcome = self.query(data, timeout) if call['kind'] == 'query' else self.execute(data, timeout)
+        return _calls.answer(call, outcome.answer)
 
     def _call(self, function: Callable[..., int], data: bytes, strong: bool, timeout: float) -> Outcome:
         out = Bytes()

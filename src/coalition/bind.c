@@ -82,6 +82,11 @@ void coa_organism_binding(const struct coa_coalition_file *f, size_t i, struct m
         .label = o->role, .stable_id = o->stable_id, .content_hash = o->content_hash};
     struct coa_organism_ids ids;
 
+    /* The config may demand more than the operator's word, such as majority trust or a quote. */
+    if (notes.unreadable.p != NULL) {
+        *ret = r;
+        return;
+    }
     r.operator_ = notes.operator;
     r.trust = notes.trust;
     if (own != NULL && committee->n > 0) {

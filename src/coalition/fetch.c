@@ -191,7 +191,7 @@ static struct coa_notes *fetch_notes(const struct coa_notes *notes)
 
 static bool fetch_lacks(const struct coa_notes *n)
 {
-    return n->operator.some && n->organism == NULL && n->lattice == NULL;
+    return n->operator.some && n->organism == NULL && n->lattice == NULL && n->unreadable.p == NULL;
 }
 
 /** only NULL: all. */

@@ -8,6 +8,7 @@
  * bytes. */
 #include "coalition/handshake.h"
 
+#include <coalition/service.h>
 #include <mosaik/pins.h>
 
 #include <stdio.h>
@@ -323,7 +324,10 @@ void coa_handshake_organism(struct handshake *ret, const struct coa_organism_fil
     p.o = ret->facts;
     handshake_organism_ids(p.o, f);
     handshake_set_id(p.o, "network", &f->network);
-    handshake_state(&p, "content_type", handshake_stated(f->content_type), false);
+    handshake_state(&p, "content_type",
+                    f->published != NULL ? json_string(f->published->type)
+                                         : handshake_stated(f->content_type),
+                    false);
     json_object_set_new(p.o, "content", json_hex(f->config.content.p, f->config.content.n));
     handshake_describe(&p);
     handshake_publish(ret, &f->publish);

@@ -7,6 +7,7 @@
 #include <coalition/bind.h>
 #include <coalition/members.h>
 #include <coalition/report.h>
+#include <internal/calls.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -210,6 +211,21 @@ size_t coa_file_components(const struct coa_coalition_file *f, const struct coa_
     return n;
 }
 
+int coa_member_check_readable(const struct coa_coalition_file *f, const struct mk_id *stable_id,
+                              struct mk_fault *reterr)
+{
+    for (size_t i = 0; f->organisms != NULL && i < f->config.organisms.n; i++) {
+        const struct coa_organism_ref *member = &f->config.organisms.v[i];
+
+        if (f->organisms[i].unreadable.p != NULL && mk_id_eq(&member->stable_id, stable_id))
+            return mk_fault(
+                reterr, MK_EMALFORMED,
+                "%s cannot be used; correct its `config`, or name its handshake there: %s",
+                member->role.p, f->organisms[i].unreadable.p);
+    }
+    return 0;
+}
+
 static bool open_is_named(const struct coa_component *c, const char *name)
 {
     const struct coa_named own = {c->reference.label, c->reference.stable_id};
@@ -247,5 +263,6 @@ int coa_file_component(struct coa_component *ret, const struct coa_coalition_fil
                  "the file ships no %s, and references no such role; it has: %s", name,
                  (char *)known.p);
     mk_buf_done(&known);
-    return found != NULL ? 0 : MK_ENOTFOUND;
+    return found != NULL ? coa_member_check_readable(f, &ret->reference.stable_id, reterr)
+                         : MK_ENOTFOUND;
 }

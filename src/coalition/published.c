@@ -8,6 +8,7 @@
 #include "coalition/toml.h"
 
 #include <coalition/changes.h>
+#include <internal/calls.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
@@ -107,32 +108,36 @@ struct gathering {
 };
 
 static int published_gather_as(json_t *files, const char *path, const char *stem,
-                               struct coa_loader *loader, struct mk_fault *reterr);
+                               enum coa_file_kind expected, struct coa_loader *loader,
+                               struct mk_fault *reterr);
 
 /** Gathers the file that a key names, if it is stated. The parser has read the same files, so one
- * that is missing is optional. */
-static int published_follow(struct gathering *g, const char *key, const char *stem)
+ * that is missing is optional, and any other error is that of a disabled member. Such a file is not
+ * published, since a mistaken path may name a secret. */
+static int published_follow(struct gathering *g, const char *key, const char *stem,
+                            enum coa_file_kind expected)
 {
     const struct coa_tree *named = coa_tree_at(&g->root, key);
     int rv;
 
-    if (named == NULL)
+    if (named == NULL || named->kind != TOML_TEXT)
         return 0;
     rv = published_gather_as(g->files, mk_files_beside(&g->arena, g->path, named->text), stem,
-                             g->loader, g->fault);
+                             expected, g->loader, g->fault);
     if (rv != 0 && rv != MK_ENOTFOUND)
-        return rv;
+        json_array_append_new(g->files, json_pack("{s:s+,s:s}", "name", stem, ".toml", "text",
+                                                  "# The publisher could not read this file.\n"));
     return coa_text_set(&g->text, key, mk_arena_printf(&g->arena, "\"%s.toml\"", stem), g->fault);
 }
 
-static int published_follow_rows(struct gathering *g, const char *table)
+static int published_follow_rows(struct gathering *g, const char *table, enum coa_file_kind kind)
 {
     const struct coa_tree *rows = coa_tree_at(&g->root, table);
     int rv = 0;
 
     for (size_t i = 0; rv == 0 && rows != NULL && i < rows->n; i++)
         rv = published_follow(g, mk_arena_printf(&g->arena, "%s.%zu.config", table, i),
-                              mk_arena_printf(&g->arena, "%s-%zu", table, i + 1));
+                              mk_arena_printf(&g->arena, "%s-%zu", table, i + 1), kind);
     return rv;
 }
 
@@ -143,14 +148,27 @@ static int published_follow_all(struct gathering *g, enum coa_file_kind kind, co
     for (unsigned i = 0; rv == 0 && kind == COA_FILE_LATTICE && i < COA_LATTICE_ORGANISMS; i++)
         rv = published_follow(
             g, COA_LATTICE_ORGANISM_NAMES[i],
-            mk_arena_printf(&g->arena, "%s-%s", stem, COA_LATTICE_ORGANISM_NAMES[i]));
+            mk_arena_printf(&g->arena, "%s-%s", stem, COA_LATTICE_ORGANISM_NAMES[i]),
+            COA_FILE_ORGANISM);
     if (kind == COA_FILE_COALITION)
-        rv = published_follow_rows(g, "lattice");
-    return rv == 0 && kind == COA_FILE_COALITION ? published_follow_rows(g, "organism") : rv;
+        rv = published_follow_rows(g, "lattice", COA_FILE_LATTICE);
+    return rv == 0 && kind == COA_FILE_COALITION
+               ? published_follow_rows(g, "organism", COA_FILE_ORGANISM)
+               : rv;
 }
 
-/** stem NULL: its kind. */
-static int published_gather_text(struct gathering *g, struct mk_bytes bytes, const char *stem)
+static void published_add_neutral(struct gathering *g)
+{
+    struct coa_organism_file f;
+
+    if (coa_organism_file_read(&f, g->path, mk_buf_bytes(&g->text), g->loader, g->fault) == 0)
+        coa_neutral_put(&g->text, &f, COA_FILE_MAX);
+    coa_organism_file_done(&f);
+}
+
+/** stem NULL: the first file, which is named after its kind and may have any. */
+static int published_gather_text(struct gathering *g, struct mk_bytes bytes, const char *stem,
+                                 enum coa_file_kind expected)
 {
     static const char *const kinds[] = {"coalition", "organism", "lattice"};
     enum coa_file_kind kind;
@@ -159,18 +177,23 @@ static int published_gather_text(struct gathering *g, struct mk_bytes bytes, con
 
     if (rv != 0)
         return rv;
+    if (stem != NULL && kind != expected)
+        return MK_EMALFORMED;
     stem = stem != NULL ? stem : kinds[kind];
     file = json_pack("{s:s+}", "name", stem, ".toml");
     json_array_append_new(g->files, file);
     mk_buf_put(&g->text, bytes.p, bytes.n);
     if (coa_toml_parse(&g->root, g->path, bytes, &g->arena, g->fault) == 0) /* or it is hex */
         rv = published_follow_all(g, kind, stem);
+    if (kind == COA_FILE_ORGANISM)
+        published_add_neutral(g);
     json_object_set_new(file, "text", json_text(mk_buf_str(&g->text)));
     return rv;
 }
 
 static int published_gather_as(json_t *files, const char *path, const char *stem,
-                               struct coa_loader *loader, struct mk_fault *reterr)
+                               enum coa_file_kind expected, struct coa_loader *loader,
+                               struct mk_fault *reterr)
 {
     struct gathering g = {files, path, loader, .fault = reterr};
     struct published inner = {0};
@@ -181,7 +204,7 @@ static int published_gather_as(json_t *files, const char *path, const char *stem
     if (rv == 0)
         rv = coa_published_open(&inner, path, &bytes, &g.loader, reterr);
     if (rv == 0)
-        rv = published_gather_text(&g, bytes, stem);
+        rv = published_gather_text(&g, bytes, stem, expected);
     coa_published_close(&inner);
     mk_buf_done(&read);
     mk_buf_done(&g.text);
@@ -192,5 +215,5 @@ static int published_gather_as(json_t *files, const char *path, const char *stem
 int coa_published_gather(json_t *files, const char *path, struct coa_loader *loader,
                          struct mk_fault *reterr)
 {
-    return published_gather_as(files, path, NULL, loader, reterr);
+    return published_gather_as(files, path, NULL, COA_FILE_COALITION, loader, reterr);
 }

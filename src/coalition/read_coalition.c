@@ -270,8 +270,7 @@ static int coalition_take_members(struct reader *r, const struct input *in,
         lattice_notes[i] = l->notes;
         if (l->notes.config.p == NULL || r->loader == NULL)
             continue;
-        rv = coa_referenced_lattice(r, l->config_at, l->notes.config, l->notes.config_optional,
-                                    &lattices[i], &lattice_notes[i].lattice);
+        rv = coa_referenced_lattice(r, l->config_at, &lattices[i], &lattice_notes[i]);
         for (unsigned k = 0;
              rv == 0 && lattice_notes[i].lattice != NULL && k < COA_LATTICE_ORGANISMS; k++)
             rv = coa_reader_check_trust(r, l->config_at, lattice_notes[i].lattice->paths[k],
@@ -287,8 +286,7 @@ static int coalition_take_members(struct reader *r, const struct input *in,
         notes[i] = o->notes;
         if (o->notes.config.p == NULL || r->loader == NULL)
             continue;
-        rv = coa_referenced_organism(r, o->config_at, o->notes.config, o->notes.config_optional,
-                                     &organisms[i], &notes[i].organism);
+        rv = coa_referenced_organism(r, o->config_at, &organisms[i], &notes[i]);
         if (rv == 0 && notes[i].organism != NULL)
             rv = coa_reader_check_trust(r, o->config_at, o->notes.config, &o->notes.trust,
                                         &notes[i].organism->notes);

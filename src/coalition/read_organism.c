@@ -10,8 +10,11 @@
 #include "coalition/duplicates.h"
 #include "coalition/feeds.h"
 #include "coalition/form.h"
+#include "coalition/neutral.h"
 #include "coalition/published.h"
 #include "coalition/referenced.h"
+
+#include <internal/calls.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -48,6 +51,7 @@ struct surface_inputs {
 };
 
 struct input {
+    struct mk_bytes text;
     struct mk_str name;
     struct mk_opt_id network;
     struct mk_acl_composition acl;
@@ -175,8 +179,8 @@ static const struct coa_service *const *organism_services_of(const struct reader
     return mk_container_of(r->loader, struct coa_service_loader, loader)->services;
 }
 
-static int organism_take_content(struct reader *r, const struct content_input *in,
-                                 struct coa_organism_file *f)
+static int organism_take_typed(struct reader *r, const struct content_input *in,
+                               struct coa_organism_file *f)
 {
     const struct coa_service *const *services = organism_services_of(r);
     struct mk_buf bytes = {0}, spanned = {0};
@@ -215,6 +219,28 @@ static int organism_take_content(struct reader *r, const struct content_input *i
     mk_buf_done(&bytes);
     mk_buf_done(&spanned);
     return rv;
+}
+
+/* A type that this build has may still be unreadable, if a later release has added a key to it. */
+static int organism_take_content(struct reader *r, const struct input *in,
+                                 struct coa_organism_file *f)
+{
+    const int rv = organism_take_typed(r, &in->content, f);
+    const bool known = organism_kind_matches(f->service);
+    struct mk_fault why;
+    const int neutral = rv != 0 ? coa_neutral_take(f, in->text, &why) : MK_ENOTFOUND;
+
+    if (neutral == 0 && known)
+        coa_reader_warn(r, in->content.table->at,
+                        "this build's %s cannot read the content, so only its published layouts "
+                        "are used: %s",
+                        in->content.type.p, r->reterr != NULL ? r->reterr->text : "it differs");
+    if (neutral == MK_EMALFORMED && !known)
+        return coa_reader_fail(r, in->content.table->at,
+                               COA_UNKNOWN_CONTENT " \"%s\", and its neutral form %s; get the file "
+                                                   "or the handshake again from its operator",
+                               in->content.type.p, why.text);
+    return neutral == 0 ? 0 : rv;
 }
 
 /* --- surfaces ------------------------------------------------------------------------- */
@@ -286,7 +312,7 @@ static size_t organism_put_surfaces(struct reader *r, const struct coa_organism_
                                     struct coa_surface *ret)
 {
     struct mk_surface_spec *specs = mk_arena_take(r->arena, MK_SURFACES_MAX * sizeof *specs);
-    size_t n = coa_service_surfaces(f->service, specs, f->content, r->arena);
+    size_t n = coa_service_surfaces(coa_organism_interface(f), specs, f->content, r->arena);
 
     for (size_t i = 0; i < n; i++) {
         struct mk_buf layout = {0};
@@ -419,7 +445,7 @@ static int organism_take_all(struct reader *r, const struct input *in, struct co
     f->publish = in->publish;
     rv = organism_take_span(r, &in->span, &f->config);
     if (rv == 0)
-        rv = organism_take_content(r, &in->content, f);
+        rv = organism_take_content(r, in, f);
     if (rv == 0)
         rv = organism_take_surfaces(r, &in->surfaces, f);
     if (rv == 0)
@@ -446,6 +472,7 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
     r.arena = &ret->arena;
     in = mk_arena_take(r.arena, sizeof *in);
     rv = coa_published_open(&handshake, name, &bytes, &r.loader, reterr);
+    in->text = bytes;
     if (rv == 0)
         rv = coa_toml_parse(&root, name, bytes, r.arena, reterr);
     if (rv == 0)
@@ -457,7 +484,7 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
     if (rv == 0)
         rv = organism_take_all(&r, in, ret);
     if (rv == 0 && coa_tree_key(&root, MK_STR("life")) != NULL &&
-        !mk_str_is(ret->content_type, "agent"))
+        !mk_str_is(in->content.type, "agent"))
         rv = coa_reader_fail(&r, coa_tree_key(&root, MK_STR("life"))->at,
                              "only an agent has [life]");
     if (rv == 0 && handshake.facts != NULL) {

@@ -7,32 +7,47 @@
 
 #include <string.h>
 
+/** A file that exists but cannot be parsed disables its member, and leaves the others usable. */
+static int referenced_disable(struct reader *r, struct toml_place at, struct mk_str role,
+                              const struct mk_fault *why, struct coa_notes *io)
+{
+    io->unreadable = mk_arena_str(r->arena, mk_str_of(why->text));
+    coa_reader_warn(r, at, "%s is disabled, because its config cannot be read: %s", role.p,
+                    why->text);
+    return 0;
+}
+
+/** If the file exists but cannot be parsed, *ret is NULL and ret_why has the reason. */
+static int referenced_try(struct reader *r, struct toml_place at, struct mk_str path,
+                          const struct coa_organism_file **ret, struct mk_fault *ret_why)
+{
+    const char *full = mk_files_beside(r->arena, r->file, path);
+    struct coa_organism_file *f = mk_alloc(sizeof *f);
+    struct mk_buf bytes = {0};
+    struct mk_fault why = {{0}};
+    int rv = r->loader->load(r->loader, full, &bytes, &why);
+
+    *ret = NULL;
+    if (rv != 0)
+        rv =
+            coa_reader_fail(r, at, "cannot read %s: %s; name an organism file relative to this one",
+                            full, why.text);
+    if (rv == 0 && coa_organism_file_read(f, full, mk_buf_bytes(&bytes), r->loader, ret_why) == 0) {
+        coa_warn_unpinned_again(r, f->warnings);
+        *ret = f;
+    } else {
+        mk_free(f);
+    }
+    mk_buf_done(&bytes);
+    return rv;
+}
+
 int coa_referenced_load(struct reader *r, struct toml_place at, struct mk_str path,
                         const struct coa_organism_file **ret)
 {
-    const char *full = mk_files_beside(r->arena, r->file, path);
-    struct coa_organism_file *f;
-    struct mk_buf bytes = {0};
-    struct mk_fault why = {{0}};
-    int rv;
+    const int rv = referenced_try(r, at, path, ret, r->reterr);
 
-    rv = r->loader->load(r->loader, full, &bytes, &why);
-    if (rv != 0) {
-        mk_buf_done(&bytes);
-        return coa_reader_fail(r, at,
-                               "cannot read %s: %s; name an organism file relative to this one",
-                               full, why.text);
-    }
-    f = mk_alloc(sizeof *f);
-    rv = coa_organism_file_read(f, full, mk_buf_bytes(&bytes), r->loader, r->reterr);
-    mk_buf_done(&bytes);
-    if (rv != 0) {
-        mk_free(f);
-        return rv;
-    }
-    coa_warn_unpinned_again(r, f->warnings);
-    *ret = f;
-    return 0;
+    return rv == 0 && *ret == NULL ? MK_EMALFORMED : rv;
 }
 
 static int referenced_check(struct reader *r, struct toml_place at, struct mk_str path,
@@ -69,25 +84,28 @@ static bool referenced_is_out_of_reach(struct reader *r, struct mk_str path)
     return rv == MK_ENOTFOUND || unknown;
 }
 
-int coa_referenced_organism(struct reader *r, struct toml_place at, struct mk_str path,
-                            bool optional, const struct coa_organism_ref *ref,
-                            const struct coa_organism_file **ret)
+int coa_referenced_organism(struct reader *r, struct toml_place at,
+                            const struct coa_organism_ref *ref, struct coa_notes *io)
 {
+    const struct mk_str path = io->config;
     const struct coa_organism_file *f;
     struct coa_organism_ids ids;
+    struct mk_fault why = {{0}};
     int rv;
 
-    if (optional && referenced_is_out_of_reach(r, path))
+    if (io->config_optional && referenced_is_out_of_reach(r, path))
         return 0;
-    rv = coa_referenced_load(r, at, path, &f);
+    rv = referenced_try(r, at, path, &f, &why);
     if (rv != 0)
         return rv;
+    if (f == NULL)
+        return referenced_disable(r, at, ref->role, &why, io);
     coa_organism_file_ids(f, &ids);
     rv = referenced_check(r, at, path, &ids, &ref->stable_id, &ref->content_hash);
     if (rv != 0)
         coa_referenced_done(f);
     else
-        *ret = f;
+        io->organism = f;
     return rv;
 }
 
@@ -99,10 +117,10 @@ void coa_referenced_done(const struct coa_organism_file *f)
     mk_free((void *)(uintptr_t)f);
 }
 
-int coa_referenced_lattice(struct reader *r, struct toml_place at, struct mk_str path,
-                           bool optional, const struct coa_lattice_ref *ref,
-                           const struct coa_lattice_file **ret)
+int coa_referenced_lattice(struct reader *r, struct toml_place at,
+                           const struct coa_lattice_ref *ref, struct coa_notes *io)
 {
+    const struct mk_str path = io->config;
     const char *full = mk_files_beside(r->arena, r->file, path);
     struct coa_lattice_file *f;
     struct coa_organism_ids ids;
@@ -110,19 +128,21 @@ int coa_referenced_lattice(struct reader *r, struct toml_place at, struct mk_str
     struct mk_fault why = {{0}};
     int rv = r->loader->load(r->loader, full, &bytes, &why);
 
-    if (rv == MK_ENOTFOUND && optional) {
+    if (rv != 0) {
         mk_buf_done(&bytes);
-        return 0;
+        if (rv == MK_ENOTFOUND && io->config_optional)
+            return 0;
+        return coa_reader_fail(
+            r, at, "cannot read %s: %s; name a lattice file relative to this one", full, why.text);
     }
-    *ret = f = mk_alloc(sizeof *f);
-    if (rv != 0)
-        rv = coa_reader_fail(r, at, "cannot read %s: %s; name a lattice file relative to this one",
-                             full, why.text);
-    else
-        rv = coa_lattice_file_parse(f, full, mk_buf_bytes(&bytes), r->loader, r->reterr);
+    f = mk_alloc(sizeof *f);
+    rv = coa_lattice_file_parse(f, full, mk_buf_bytes(&bytes), r->loader, &why);
     mk_buf_done(&bytes);
-    if (rv != 0)
-        return rv;
+    if (rv != 0) {
+        coa_referenced_lattice_done(f);
+        return referenced_disable(r, at, ref->name, &why, io);
+    }
+    io->lattice = f;
     coa_warn_unpinned_again(r, f->warnings);
     ids = (struct coa_organism_ids){coa_lattice_stable_id(&f->config),
                                     .content_hash = coa_lattice_id(&f->config)};

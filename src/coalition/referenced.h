@@ -10,17 +10,16 @@
  * coa_referenced_done. */
 int coa_referenced_load(struct reader *r, struct toml_place at, struct mk_str path,
                         const struct coa_organism_file **ret);
-/** The same, held against the reference's stable id and pin. *ret is not set for an optional file
- * that does not exist, or whose type of content a loader without services cannot read. */
-int coa_referenced_organism(struct reader *r, struct toml_place at, struct mk_str path,
-                            bool optional, const struct coa_organism_ref *ref,
-                            const struct coa_organism_file **ret);
+/** Loads io->config into io->organism, and checks it against the reference's stable id and pin.
+ * If it cannot be parsed, this warns and sets io->unreadable instead. Neither is set for an
+ * optional file that does not exist, or whose type of content a loader without services cannot
+ * read. */
+int coa_referenced_organism(struct reader *r, struct toml_place at,
+                            const struct coa_organism_ref *ref, struct coa_notes *io);
 void coa_referenced_done(const struct coa_organism_file *f); /* NULL is fine */
-/** The same two of a lattice file. *ret may be set after a failure too, and is not set for an
- * optional file that does not exist. */
-int coa_referenced_lattice(struct reader *r, struct toml_place at, struct mk_str path,
-                           bool optional, const struct coa_lattice_ref *ref,
-                           const struct coa_lattice_file **ret);
+/** The same two for io->lattice, which may be set after a failure too. */
+int coa_referenced_lattice(struct reader *r, struct toml_place at,
+                           const struct coa_lattice_ref *ref, struct coa_notes *io);
 void coa_referenced_lattice_done(const struct coa_lattice_file *f);
 
 bool coa_roster_of(const struct coa_contacts *committee, const struct mk_id *deployment,

@@ -41,6 +41,7 @@ struct mkf_agent {
     struct mk_fault failed;    /* why its node can do nothing more; empty while it can */
     bool (*interrupted)(void); /* mkf_agent_on_wait() */
     bool asking;
+    struct mk_buf calls; /* mkf_bound_calls() */
 };
 
 MKF const char *mkf_version(void);
@@ -182,6 +183,8 @@ MKF int mkf_bind_pinned(struct mkf_agent *a, struct mk_bond **ret, const char *p
                         char *err);
 /** Right after mkf_bind_file(): what the file declares, a line "kind|name|layout" each. */
 MKF void mkf_bound_surfaces(const struct mkf_agent *a, struct mkf_bytes *ret);
+/** Its commands and queries: the JSON list of docs/reference/calls.md#the-neutral-form. */
+MKF void mkf_bound_calls(const struct mkf_agent *a, struct mkf_bytes *ret);
 /** By its first roster: addresses "<peer>@host:port" of every member. */
 MKF int mkf_bind(struct mkf_agent *a, struct mk_bond **ret, const char *label,
                  const char *stable_id, const char *deployment, const char *content,

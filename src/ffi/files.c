@@ -8,6 +8,7 @@
 #include <coalition/members.h>
 #include <coalition/report.h>
 #include <coalition/service.h>
+#include <internal/calls.h>
 #include <mosaik/health.h>
 #include <mosaik/proof.h>
 
@@ -162,6 +163,12 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coal
     }
     if (rv == 0 && c.is_module && c.kind == COA_ATLAS)
         files_put_catalogue(&a->lent, f, &arena);
+    mk_buf_clear(&a->calls);
+    if (rv == 0)
+        mk_json_write(&a->calls,
+                      coa_calls_json(c.is_module
+                                         ? coa_module_calls(coa_known_services(), c.kind, &arena)
+                                         : coa_organism_calls(c.organism, &arena)));
     mk_arena_done(&arena);
     return rv;
 }
@@ -189,6 +196,11 @@ int mkf_bind_pinned(struct mkf_agent *a, struct mk_bond **ret, const char *path,
 void mkf_bound_surfaces(const struct mkf_agent *a, struct mkf_bytes *ret)
 {
     *ret = mkf_bytes(mk_buf_bytes(&a->lent));
+}
+
+void mkf_bound_calls(const struct mkf_agent *a, struct mkf_bytes *ret)
+{
+    *ret = mkf_bytes(mk_buf_bytes(&a->calls));
 }
 
 /* --- proofs ------------------------------------------------------------------------------- */

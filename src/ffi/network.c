@@ -127,6 +127,7 @@ void mkf_agent_close(struct mkf_agent *a)
     mk_loop_free(a->loop);
     mk_key_done(&a->key);
     mk_buf_done(&a->lent);
+    mk_buf_done(&a->calls);
     mk_arena_done(&a->arena);
     mk_free(a);
 }

@@ -113,7 +113,8 @@ static const char *acts_kind(struct door_call *c)
 {
     if (c->tool->scope == NULL)
         return c->tool->name;
-    return mk_arena_printf(&c->arena, "%s %s", c->tool->name, c->tool->scope(c->arguments));
+    return mk_arena_printf(&c->arena, "%s %s", c->tool->name,
+                           c->tool->scope(c->arguments, &c->arena));
 }
 
 static bool acts_judge(struct door_call *c, struct door_verdict *ret)
@@ -291,9 +292,9 @@ void door_act_end(struct door_call *c)
         door_journal_append(&d->home.acts_file, record, NULL);
         acts_rotate(d);
     } else {
+        if (!web_is(error, "code", "unknown"))
+            door_advise(c, web_get_text(json_object_get(d->schema, "errors"), "unknown"));
         json_object_set_new(error, "code", json_string("unknown"));
-        json_object_set(error, "next",
-                        json_object_get(json_object_get(d->schema, "errors"), "unknown"));
         if (c->word_given)
             json_object_set(error, "once", json_object_get(record, "once"));
     }

@@ -186,8 +186,12 @@ void door_send(struct door_call *c, struct door_component *to, const struct mk_t
 void door_query(struct door_call *c, struct door_component *to, const struct mk_type *type,
                 const void *query)
 {
-    int rv = mk_query(to->bond, &c->exec, mk_encode_in(&c->arena, type, query), MK_READ_LINEAR,
-                      c->door->timeout_ms);
+    door_query_bytes(c, to, mk_encode_in(&c->arena, type, query));
+}
+
+void door_query_bytes(struct door_call *c, struct door_component *to, struct mk_bytes query)
+{
+    int rv = mk_query(to->bond, &c->exec, query, MK_READ_LINEAR, c->door->timeout_ms);
 
     c->sending = c->querying = true;
     if (rv != 0)
@@ -303,7 +307,9 @@ static void call_step(struct door_call *c)
     c->door->timeout_ms = c->timeout_ms;
     if (c->is_duty)
         c->tool->duty(c);
-    else if (c->tool->target == NULL || door_act_admit(c))
+    else if (c->tool->target == NULL ||
+             (c->tool->only_reads != NULL && c->tool->only_reads(c->arguments)) ||
+             door_act_admit(c))
         c->tool->step(c);
     c->door->timeout_ms = usual_ms;
     mk_arena_done(&c->arena);

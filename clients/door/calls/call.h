@@ -21,7 +21,7 @@ struct door_tool {
     bool (*acts_on)(const struct door *d, const struct door_surface *s);
     /* Where the mandate has a rate for each surface: the one that a call names, and whether the
      * mandate's `may` names s. Else NULL. */
-    const char *(*scope)(const json_t *arguments);
+    const char *(*scope)(const json_t *arguments, struct mk_arena *a);
     bool (*in_scope)(const json_t *may, const struct door_surface *s);
     /* Of a tool that only reads: is it of use here? NULL: always. */
     bool (*offered)(const struct door *d);
@@ -30,6 +30,8 @@ struct door_tool {
     /* Updates the answer to a repeat of the successful action c->repeated. False: wait. May be
      * NULL. */
     bool (*refresh)(struct door_call *c, json_t *io_answer);
+    /* Of a tool that acts: do these arguments ask for no action? May be NULL. */
+    bool (*only_reads)(const json_t *arguments);
 };
 
 struct door_call {
@@ -115,6 +117,7 @@ void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_b
 /** The same for a query of another committee. The step runs again once c->queried is set. */
 void door_query(struct door_call *c, struct door_component *to, const struct mk_type *type,
                 const void *query);
+void door_query_bytes(struct door_call *c, struct door_component *to, struct mk_bytes query);
 /** Has door_send() ended? Then so has the call, with {} or the error. */
 bool door_was_sent(struct door_call *c, const struct door_component *to);
 /** A member of `extra`: arguments for programs, which tools.json does not offer to models. */

@@ -27,19 +27,48 @@ static void surfaces_copy_changed(void *arg)
     door_wake(s->component->door);
 }
 
+static bool surfaces_bind(struct door *d, struct door_component *k)
+{
+    if (k->bond != NULL)
+        return true;
+    if (mk_bond_open(k->hosted != NULL ? d->home.reader : d->net, &k->bond, &k->reference, NULL) !=
+        0)
+        return false;
+    door_member_require_hosts(d, k);
+    k->door = d;
+    k->watch.changed = surfaces_bond_changed;
+    mk_bond_watch(k->bond, &k->watch);
+    return true;
+}
+
+static bool surfaces_fail_unbound(struct door_call *c, const struct door_component *k)
+{
+    return door_fail(c, "unreachable", "%s: the file states neither its committee nor its operator",
+                     k->name);
+}
+
+bool door_need_bond(struct door_call *c, struct door_component *k)
+{
+    struct mk_bond_status bond;
+
+    if (!door_need_membership(c) || !door_rollback_check(c, k))
+        return false;
+    if (!surfaces_bind(c->door, k))
+        return surfaces_fail_unbound(c, k);
+    mk_bond_status(k->bond, &bond);
+    if (bond.state == MK_BOND_READY)
+        return true;
+    if (bond.state != MK_BOND_FAILED && door_before(c, c->limit_ms))
+        return false;
+    return door_fail_by(c, k, mk_fault(&c->fault, MK_EUNREACHABLE, "%s", bond.text), &c->fault);
+}
+
 const struct mk_archive_status *door_follow(struct door *d, struct door_surface *s)
 {
     struct door_component *k = s->component;
 
-    if (k->bond == NULL) {
-        if (mk_bond_open(k->hosted != NULL ? d->home.reader : d->net, &k->bond, &k->reference,
-                         NULL) != 0)
-            return NULL;
-        door_member_require_hosts(d, k);
-        k->door = d;
-        k->watch.changed = surfaces_bond_changed;
-        mk_bond_watch(k->bond, &k->watch);
-    }
+    if (!surfaces_bind(d, k))
+        return NULL;
     if (s->archive == NULL)
         s->archive = mk_archive_open(k->bond, &s->spec, surfaces_copy_changed, s);
     return mk_archive_status(s->archive);
@@ -101,9 +130,7 @@ bool door_need(struct door_call *c, struct door_surface *s)
         return false;
     status = door_follow(c->door, s);
     if (status == NULL)
-        return door_fail(c, "unreachable",
-                         "%s: the file states neither its committee nor its operator",
-                         s->component->name);
+        return surfaces_fail_unbound(c, s->component);
     door_rollback_detect(s);
     if (!door_rollback_check(c, s->component))
         return false;

@@ -12,6 +12,8 @@ bool door_is_acl_refusal(int err, const struct mk_fault *fault);
 /** What to ask for after such a refusal; lent from a. */
 const char *door_ticket_advice(const struct door *d, const struct door_component *k, bool writes,
                                struct mk_arena *a);
+/** A member of another committee is linked; no surface is copied. */
+bool door_need_bond(struct door_call *c, struct door_component *k);
 /** Its verified copy is here. */
 bool door_need(struct door_call *c, struct door_surface *s);
 /** And its committee answers, so the copy is current. */

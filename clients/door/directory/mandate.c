@@ -3,11 +3,13 @@
 #include "door/directory/home.h"
 
 #include <coalition/amount.h>
+#include <internal/calls.h>
 
 #include <string.h>
 
 #define COUNT_MAX 999999999u
 #define SCOPES_MAX 256u
+#define RATE_RULE "a rate is like \"5/m\", \"60/h\" or \"confirm 10/d\""
 
 #define SCOPE_TABLE(F, S) \
     F(S, mk_text, name)   \
@@ -46,12 +48,22 @@ MK_STRUCT_DEFINE(door_may, "May", MAY_TABLE)
     F(S, coa_small_amount, confirm_over)
 MK_STRUCT_DECLARE(door_spend, SPEND_TABLE)
 MK_STRUCT_DEFINE(door_spend, "Spend", SPEND_TABLE)
+#define CALL_TABLE(F, S) \
+    F(S, mk_name, role)  \
+    F(S, mk_name, name)  \
+    F(S, mk_text, rate)  \
+    F(S, mk_opt_id, layout)
+MK_STRUCT_DECLARE(door_allowed_call, CALL_TABLE)
+MK_STRUCT_DEFINE(door_allowed_call, "AllowedCall", CALL_TABLE)
+MK_SEQ_DECLARE(door_allowed_calls, door_allowed_call)
+MK_SEQ_DEFINE(door_allowed_calls, door_allowed_call, SCOPES_MAX, 0)
 #define MANDATE_TABLE(F, S)      \
     F(S, mk_u64, until)          \
     F(S, door_folders, folders)  \
     F(S, mk_text, compatibility) \
     F(S, door_may, may)          \
-    F(S, door_spend, spend)
+    F(S, door_spend, spend)      \
+    F(S, door_allowed_calls, call)
 MK_STRUCT_DECLARE(door_mandate, MANDATE_TABLE)
 MK_STRUCT_DEFINE(door_mandate, "Mandate", MANDATE_TABLE)
 
@@ -70,6 +82,11 @@ static struct rate mandate_rate(struct mk_str text)
                        : mk_str_is(text, "d") ? DOOR_DAY_MS
                                               : 0;
     return rate.span_ms != 0 ? rate : (struct rate){0};
+}
+
+bool door_mandate_is_rate(struct mk_str text)
+{
+    return mandate_rate(text).span_ms != 0;
 }
 
 /* The tools that the file names, with their rates. */
@@ -94,6 +111,51 @@ static json_t *mandate_may(const struct door_mandate *m)
         json_object_set(may, "write", maps);
     json_decref(maps);
     return may;
+}
+
+/* A later entry replaces an earlier one, however it spells the name, so that an owner can renew a
+ * pin or tighten a rate by appending. */
+static bool mandate_is_replaced(const struct door_allowed_calls *all, size_t i)
+{
+    for (size_t k = i + 1; k < all->n; k++) {
+        if (mk_str_eq(all->v[k].role, all->v[i].role) &&
+            coa_call_name_matches(all->v[k].name.p, all->v[i].name.p))
+            return true;
+    }
+    return false;
+}
+
+static void mandate_put_calls(json_t *io, const struct door_allowed_calls *all, struct mk_arena *a)
+{
+    json_t *rates = json_object(), *calls = json_array();
+
+    for (size_t i = 0; i < all->n; i++) {
+        const struct door_allowed_call *c = &all->v[i];
+
+        if (mandate_is_replaced(all, i))
+            continue;
+        json_object_set_new(rates, mk_arena_printf(a, "%s %s", c->role.p, c->name.p),
+                            json_text(c->rate));
+        json_array_append_new(calls,
+                              json_pack("{s:s,s:s,s:s,s:o}", "role", c->role.p, "name", c->name.p,
+                                        "rate", c->rate.p, "layout", json_id(&c->layout.v)));
+    }
+    json_object_set_new(json_object_get(io, "may"), "call", rates);
+    json_object_set_new(io, "calls", calls);
+}
+
+static int mandate_check_calls(const struct door_allowed_calls *all, struct mk_fault *reterr)
+{
+    for (size_t i = 0; i < all->n; i++) {
+        if (!door_mandate_is_rate(all->v[i].rate))
+            return mk_fault(reterr, MK_EMALFORMED, "call.%zu.rate: " RATE_RULE, i);
+        if (!all->v[i].layout.some || strchr(all->v[i].name.p, ' ') != NULL)
+            return mk_fault(reterr, MK_EMALFORMED,
+                            "call.%zu: [[call]] needs the name and layout of one call; `coalition "
+                            "call FILE ROLE NAME --mandate RATE` prints the entry",
+                            i);
+    }
+    return 0;
 }
 
 static json_t *mandate_folders(const struct door_mandate *m)
@@ -122,7 +184,7 @@ static int mandate_shorten(struct coa_tree *table, struct mk_fault *reterr)
 /* Of a rate, or of a table of rates. */
 static bool mandate_is_sound(json_t *rates)
 {
-    bool sound = json_is_object(rates) || mandate_rate(web_str(rates)).span_ms != 0;
+    bool sound = json_is_object(rates) || door_mandate_is_rate(web_str(rates));
     const char *surface;
     json_t *rate;
 
@@ -138,13 +200,12 @@ static int mandate_check(const void *value, struct mk_fault *reterr)
     const struct door_mandate *m = value;
     json_t *may = mandate_may(m), *rate;
     const char *tool;
-    int rv = 0;
+    int rv = mandate_check_calls(&m->call, reterr);
 
     json_object_foreach(may, tool, rate)
     {
         if (!mandate_is_sound(rate))
-            rv = mk_fault(reterr, MK_EMALFORMED,
-                          "may.%s: a rate is like \"5/m\", \"60/h\" or \"confirm 10/d\"", tool);
+            rv = mk_fault(reterr, MK_EMALFORMED, "may.%s: " RATE_RULE, tool);
     }
     for (size_t i = 0; i < m->folders.n; i++) {
         if (m->folders.v[i].n == 0 || m->folders.v[i].p[0] == '~')
@@ -175,6 +236,8 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
     if (mandate != NULL && m.compatibility.n > 0)
         json_object_set_new(mandate, "compatibility",
                             json_stringn(m.compatibility.p, m.compatibility.n));
+    if (mandate != NULL && m.call.n > 0)
+        mandate_put_calls(mandate, &m.call, &arena);
     mk_arena_done(&arena);
     return mandate;
 }
@@ -204,6 +267,8 @@ static struct rate mandate_rate_of(const json_t *mandate, const char *tool)
                              DOOR_DAY_MS};
     if (mk_str_skip(&rest, "write "))
         return mandate_rate(web_get_str(json_object_get(may, "write"), rest.p));
+    if (mk_str_skip(&rest, "call "))
+        return mandate_rate(web_get_str(json_object_get(may, "call"), rest.p));
     return mandate_rate(web_get_str(may, tool));
 }
 

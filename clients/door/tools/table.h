@@ -24,6 +24,7 @@
     X(import_batch)   \
     X(label)          \
     X(news)           \
+    X(organism_call)  \
     X(overview)       \
     X(page_read)      \
     X(page_task)      \

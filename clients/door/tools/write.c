@@ -18,7 +18,7 @@ static bool write_fits(const struct door_surface *s)
 {
     const struct coa_organism_file *f = s->component->organism;
 
-    return s->spec.kind == MK_SURFACE_MAP && f != NULL &&
+    return s->spec.kind == MK_SURFACE_MAP && f != NULL && f->published == NULL &&
            (f->service == NULL || mk_str_is(MK_STR("collections"), f->service->type));
 }
 
@@ -42,15 +42,16 @@ static bool write_encode(struct door_call *c, struct change *io)
     return true;
 }
 
-static const char *write_scope(const json_t *arguments)
+static const char *write_scope(const json_t *arguments, struct mk_arena *a)
 {
+    (void)a;
     return web_has(arguments, "surface") ? web_get_text(arguments, "surface") : DOOR_MEMORY;
 }
 
 static bool write_read(struct door_call *c, struct change *ret)
 {
     *ret = (struct change){
-        door_surface_named(&c->door->catalog, mk_str_of(write_scope(c->arguments)))};
+        door_surface_named(&c->door->catalog, mk_str_of(write_scope(c->arguments, &c->arena)))};
     if (ret->surface == NULL || !write_fits(ret->surface))
         return door_fail(c, "not_found", "surface: the coalition has no such map to write to");
     if (!door_key_parse(&ret->key, ret->surface, web_get_str(c->arguments, "key"), &c->arena) ||

@@ -9,6 +9,7 @@
 
 #include <coalition/members.h>
 #include <coalition/service.h>
+#include <internal/calls.h>
 #include <mosaik/distance.h>
 #include <mosaik/http_guard.h>
 #include <mosaik/node.h>
@@ -283,7 +284,8 @@ int agent_find(struct agent *a, const char *name, struct component *ret)
         if (agent_is_named(&v[i], name)) {
             *ret = v[i];
             mk_buf_done(&known);
-            return 0;
+            return complain_of(
+                coa_member_check_readable(&a->file, &ret->reference.stable_id, &fault), &fault);
         }
         mk_buf_printf(&known, "%s%.*s", i > 0 ? ", " : "", (int)v[i].reference.label.n,
                       v[i].reference.label.p);

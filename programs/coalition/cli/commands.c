@@ -15,6 +15,7 @@
 const struct command builtin_commands[] = {
     {"backup", cmd_backup},
     {"bind", cmd_bind},
+    {"call", cmd_call},
     {"check conflict", check_conflict},
     {"check eventlog", check_eventlog},
     {"check history", check_history},

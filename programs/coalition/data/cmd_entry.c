@@ -10,6 +10,7 @@
 #include "known_services.h"
 
 #include <coalition/service.h>
+#include <internal/calls.h>
 #include <mosaik/consistency.h>
 #include <mosaik/proof.h>
 
@@ -77,7 +78,7 @@ static int entry_find_map(struct entry_call *c)
             found++;
             c->spec = s;
             c->label = label;
-            c->service = v[i].organism != NULL ? v[i].organism->service : NULL;
+            c->service = coa_organism_interface(v[i].organism);
             if (v[i].is_module)
                 c->service =
                     coa_service_of(coa_known_services(), mk_str_of(coa_module_name(v[i].kind)));
@@ -125,7 +126,8 @@ static int entry_refuse_write(const struct entry_call *c)
         mk_buf_printf(&own, "%s`coalition %s`", own.n > 0 ? ", " : "; its commands: ", k->name);
     status =
         complain(STATUS_USAGE, "the map %s belongs to the service %s, which takes no put or del%s",
-                 c->spec->name, c->service->type, mk_buf_text(&own));
+                 c->spec->name, c->service->type,
+                 own.n > 0 ? mk_buf_text(&own) : "; `coalition call` lists its commands");
     mk_buf_done(&own);
     return status;
 }

@@ -4,6 +4,7 @@
 #include "collection.h"
 
 #include <coalition/service.h>
+#include <internal/calls.h>
 #include <mosaik/transaction.h>
 
 #include <string.h>
@@ -58,16 +59,18 @@ int surface_declare(struct mk_surface_spec *ret, const struct component *c,
 
 int surface_check_writable(const struct component *c)
 {
-    const struct coa_service *s = c->organism != NULL ? c->organism->service : NULL;
+    const struct coa_service *s = coa_organism_interface(c->organism);
     const char *type = c->is_module ? coa_module_name(c->kind) : s != NULL ? s->type : NULL;
+    const bool foreign = s != NULL && s == c->organism->published;
 
     if (type == NULL || (s != NULL && s->command == &mk_collection_command_type))
         return 0;
     return complain(
         STATUS_USAGE,
         "%.*s is no collection: its surfaces can be read, but only its own commands write them; "
-        "`coalition services %s` lists those",
-        (int)c->reference.label.n, c->reference.label.p, type);
+        "`coalition %s%s` lists those",
+        (int)c->reference.label.n, c->reference.label.p, foreign ? "call" : "services ",
+        foreign ? "" : type);
 }
 
 int write_leased(struct mk_bond *b, const struct mk_surface_spec *spec, const struct mk_op *op,

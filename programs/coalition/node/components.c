@@ -13,11 +13,14 @@
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
+#include <internal/calls.h>
 #include <mosaik/describe.h>
 #include <mosaik/standing.h>
 
 #include <stdlib.h>
 #include <string.h>
+
+#define CONFIG_MAX (1u << 20) /* it is given out in one message */
 
 struct adding {
     const char *config;
@@ -333,6 +336,7 @@ static void components_describe(struct mk_node *node, const struct coa_organism_
     folded.notes = (struct coa_notes){0};
     folded.publish = (struct coa_publish){0};
     emit_organism(&text, &folded, NULL);
+    coa_neutral_put(&text, f, CONFIG_MAX);
     mk_node_describe(node, deployment, mk_buf_bytes(&text));
     mk_buf_done(&text);
 }
@@ -355,6 +359,11 @@ static int components_add_organism(struct adding *a, struct mk_component_options
                       "%.*s: the organism file states no committee; add `committee`, or run it "
                       "with `coalition up`",
                       (int)a->c->file.n, a->c->file.p);
+    } else if (f->published != NULL) {
+        rv = mk_fault(fault, MK_ENOTSUP,
+                      "%.*s: this program lacks the code for its type, %s; name the organism's own "
+                      "program as `program` in the node file",
+                      (int)a->c->file.n, a->c->file.p, f->published->type);
     } else if (f->service == NULL || f->service->machine == NULL) {
         rv = mk_fault(fault, MK_ENOTSUP,
                       "%.*s: no service of this build runs it; state the type and fields of its "

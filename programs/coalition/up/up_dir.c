@@ -5,6 +5,7 @@
 #include "up.h"
 
 #include <coalition/service.h>
+#include <internal/calls.h>
 #include <mosaik/files.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/text.h>
@@ -82,6 +83,30 @@ static int dir_take_committee(struct up *u, struct part *p, const struct coa_not
                         "keys and run `coalition committee --trust`, or use another --dir",
                         u->dir, p->name, p->path);
     return dir_take_members(u, p, &kept->committee);
+}
+
+/** Lets the stock program use the directory. It is renewed at each start, since a revision may add
+ * commands and surfaces. */
+static int dir_publish_layouts(struct up *u, const struct part *p)
+{
+    const char *path = up_below(u, p->file_name);
+    struct coa_organism_file kept;
+    struct mk_fault fault = {{0}};
+    struct mk_buf text = {0};
+    int rv;
+
+    if (coa_service_of(coa_services, mk_str_of(p->service->type)) != NULL)
+        return 0;
+    rv = read_file(path, &text, &fault);
+    if (rv == 0)
+        rv = coa_organism_file_read(&kept, path, mk_buf_bytes(&text), disk_loader(), &fault);
+    if (rv != 0) {
+        mk_buf_done(&text);
+        return complain_of(rv, &fault);
+    }
+    coa_neutral_put(&text, &kept, COA_FILE_MAX);
+    coa_organism_file_done(&kept);
+    return up_put_file(path, &text);
 }
 
 static int dir_take_over(struct up *u)
@@ -208,6 +233,8 @@ int up_open_directory(struct up *u)
         rv = dir_find_emulator(u);
     if (rv == 0)
         rv = u->fresh ? up_lay_out(u) : dir_take_over(u);
+    for (unsigned i = 0; rv == 0 && i < u->n_parts; i++)
+        rv = dir_publish_layouts(u, &u->parts[i]);
     if (rv != 0 && is_new)
         dir_remove_if_unused(u);
     return rv != 0 ? rv : up_issue_tickets(u);

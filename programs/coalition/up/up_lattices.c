@@ -27,7 +27,9 @@ int up_collect_lattices(struct up *u)
     int status = u->file.lattice != NULL ? lattices_add(u, u->file.lattice, u->in.file) : 0;
 
     for (size_t i = 0; status == 0 && i < u->file.config.lattices.n; i++) {
-        if (lattices_at(u, i) != NULL)
+        if (u->file.lattices != NULL && u->file.lattices[i].unreadable.p != NULL)
+            status = complain(STATUS_USAGE, "%s", u->file.lattices[i].unreadable.p);
+        else if (lattices_at(u, i) != NULL)
             status =
                 lattices_add(u, lattices_at(u, i),
                              mk_files_beside(&u->arena, u->in.file, u->file.lattices[i].config));

@@ -62,6 +62,11 @@ int up_add_organism(struct up *u, const char *path)
     rv = load_organism(p->organism, path);
     if (rv != 0)
         return rv;
+    if (p->organism->published != NULL)
+        return complain(STATUS_USAGE,
+                        "%s: this program lacks the code for its type, %s; name the organism's own "
+                        "program with --program",
+                        path, p->organism->published->type);
     if (p->organism->service == NULL || p->organism->service->machine == NULL)
         return complain(
             STATUS_USAGE,
@@ -107,7 +112,7 @@ static int parts_add_configured(struct up *u)
 
     for (size_t i = 0; rv == 0 && u->file.organisms != NULL && i < u->file.config.organisms.n;
          i++) {
-        if (u->file.organisms[i].organism != NULL &&
+        if ((u->file.organisms[i].organism != NULL || u->file.organisms[i].unreadable.p != NULL) &&
             (all || (u->file.organisms[i].config_optional &&
                      up_part_of(u, &u->file.config.organisms.v[i].stable_id) == NULL)))
             rv = up_add_organism(

@@ -1,0 +1,289 @@
+/* organism_call.c - the tool `call`: a command or query of any organism, as the mandate pins it.
+ *
+ * Nothing is known about the state machine, so a command that may have been sent is never sent
+ * again. The names in a layout are a stranger's text, like answers and refusals. */
+#include "door/calls/acts.h"
+#include "door/directory/home.h"
+#include "door/tools/table.h"
+#include "known_services.h"
+
+#include <internal/calls.h>
+
+#include <string.h>
+
+#define GRACE_MS 500u /* lets what was sent time out before the call does */
+
+/* --- the mandate's entries -------------------------------------------------------------------- */
+
+/* The entry for the call's role and name; given, or NULL. */
+static json_t *call_entry(const struct door_call *c)
+{
+    json_t *mandate = door_mandate(c->door, NULL), *entry, *found = NULL;
+    const char *name = web_get_text(c->arguments, "name");
+    size_t i;
+
+    json_array_foreach(json_object_get(mandate, "calls"), i, entry)
+    {
+        if (web_is(entry, "role", web_get_text(c->arguments, "role")) &&
+            coa_call_name_matches(web_get_text(entry, "name"), name))
+            found = entry;
+    }
+    json_incref(found);
+    json_decref(mandate);
+    return found;
+}
+
+static struct coa_calls call_all_of(struct door_call *c, const struct door_component *k)
+{
+    for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++) {
+        if (mk_id_eq(&c->door->catalog.ids.modules[kind].module_root, &k->reference.stable_id))
+            return coa_module_calls(coa_known_services(), kind, &c->arena);
+    }
+    return coa_organism_calls(k->organism, &c->arena);
+}
+
+struct pinned {
+    struct door_component *component;
+    const struct coa_call *call; /* NULL: see why_not */
+    const char *why_not;
+};
+
+static struct pinned call_resolve(struct door_call *c, const json_t *entry)
+{
+    struct door_component *k = door_component_named(&c->door->catalog, web_get_str(entry, "role"));
+    const struct mk_id wanted = web_get_id(entry, "layout");
+    struct coa_calls calls;
+
+    if (k == NULL || k->hosted != NULL)
+        return (struct pinned){.why_not = "the coalition has no other member with this role"};
+    if (coa_member_check_readable(&c->door->catalog.file, &k->reference.stable_id, NULL) != 0 && k->organism == NULL)
+        return (struct pinned){.why_not = "this member is disabled, because its config cannot be read"};
+    calls = call_all_of(c, k);
+    for (size_t i = 0; i < calls.n; i++) {
+        struct mk_id pin;
+
+        if (!coa_call_name_matches(calls.v[i].name, web_get_text(entry, "name")))
+            continue;
+        pin = coa_call_pin(&calls.v[i], &k->reference.stable_id);
+        if (mk_id_eq(&pin, &wanted))
+            return (struct pinned){k, &calls.v[i]};
+    }
+    return (struct pinned){.why_not = "its config has no call with the layout that mandate.toml "
+                                      "pins; the owner can renew that with `coalition call FILE "
+                                      "ROLE NAME --mandate RATE`"};
+}
+
+/* --- showing ---------------------------------------------------------------------------------- */
+
+static json_t *call_shown_text(const char *text)
+{
+    json_t *string = json_string(text), *shown = NULL;
+
+    for (size_t most = DOOR_PAGE_BYTES / 2; shown == NULL || door_size(shown) > DOOR_PAGE_BYTES;
+         most /= 2) {
+        json_decref(shown);
+        shown = door_shown(string, most, "not shown");
+    }
+    json_decref(string);
+    return shown;
+}
+
+/* An answer that does not fit a page is shown as the beginning of its JSON text. */
+static json_t *call_shown_answer(struct mk_str text, bool raw)
+{
+    json_t *value =
+        text.n <= (raw ? MK_COMMAND_MAX : DOOR_PAGE_BYTES) ? door_parse(mk_str_bytes(text)) : NULL;
+    json_t *shown;
+
+    if (raw && value != NULL)
+        return value;
+    shown = door_shown(value, DOOR_PAGE_BYTES, "not shown");
+    json_decref(value);
+    if (shown != NULL && door_size(shown) <= DOOR_PAGE_BYTES)
+        return shown;
+    json_decref(shown);
+    return call_shown_text(text.p);
+}
+
+static json_t *call_describe(struct door_call *c, json_t *entry, bool with_layout)
+{
+    const struct pinned p = call_resolve(c, entry);
+    json_t *item = json_copy(entry);
+
+    json_object_del(item, "layout");
+    if (p.call == NULL) {
+        json_object_set_new(item, "why_not", json_string(p.why_not));
+        return item;
+    }
+    json_object_set_new(item, "kind", json_string(p.call->is_query ? "query" : "command"));
+    if (with_layout)
+        json_object_set_new(item, "untrusted",
+                            call_shown_text(coa_call_signature(p.call, &c->arena)));
+    return item;
+}
+
+static void call_list(struct door_call *c)
+{
+    json_t *mandate = door_mandate(c->door, NULL), *items = json_array(), *entry;
+    const char *role = web_get_text(c->arguments, "role");
+    size_t i;
+
+    json_array_foreach(json_object_get(mandate, "calls"), i, entry)
+    {
+        if (role[0] == '\0' || web_is(entry, "role", role))
+            json_array_append_new(items,
+                                  call_describe(c, entry, door_size(items) < DOOR_PAGE_BYTES));
+    }
+    c->result = json_pack("{s:o,s:s}", "items", items, "note",
+                          "?T is optional, *T a list, and (A=0,B=1{x:T}) either \"A\" or "
+                          "{\"B\":{\"x\":...}}. Give bytes, id and peer in hex.");
+    json_decref(mandate);
+}
+
+/* --- sending ---------------------------------------------------------------------------------- */
+
+/* What was sent. The mandate may change before its answer comes. */
+struct call_sent {
+    json_t *entry;
+};
+
+static void call_sent_done(void *arg)
+{
+    json_decref(((struct call_sent *)arg)->entry);
+}
+
+DOOR_CALL_STATE(call_sent, call_sent_done)
+
+static void call_conclude(struct door_call *c)
+{
+    const struct pinned p = call_resolve(c, call_sent(c)->entry);
+    struct mk_str answer;
+
+    if (c->status != 0) {
+        door_fail_by(c, p.component, c->status, &c->fault);
+        return;
+    }
+    answer = coa_call_answer(p.call, mk_buf_bytes(&c->answer), &c->arena);
+    c->result = json_pack("{s:b,s:b,s:o}", "done", true, "certified",
+                          c->sent && mk_bond_tolerates_liars(p.component->bond), "untrusted",
+                          call_shown_answer(answer, c->raw));
+}
+
+static bool call_encode(struct door_call *c, struct mk_bytes *ret, const struct coa_call *call)
+{
+    struct mk_fault fault;
+
+    if (coa_call_encode(call, ret, web_get_str(c->arguments, "arguments"), &c->arena, &fault) == 0)
+        return true;
+    door_fail(c, "argument", "arguments: they do not fit the layout; see `untrusted`");
+    json_object_set_new(
+        json_object_get(c->result, "error"), "untrusted",
+        call_shown_text(mk_arena_printf(&c->arena, "%s; the call is: %s", fault.text,
+                                        coa_call_signature(call, &c->arena))));
+    return false;
+}
+
+static void call_send(struct door_call *c, json_t *entry)
+{
+    const struct pinned p = call_resolve(c, entry);
+    struct mk_bytes bytes;
+
+    if (c->resumed && (p.call == NULL || !p.call->is_query)) {
+        door_fail(c, "unknown", "the first call may have been applied, and is not sent again");
+        door_advise(c,
+                    "Read or query the organism to find out. To send it anew, use another `once`.");
+        return;
+    }
+    if (p.call == NULL) {
+        door_fail(c, "mandate", "mandate: %s", p.why_not);
+        return;
+    }
+    if (!call_encode(c, &bytes, p.call) || !door_need_bond(c, p.component) ||
+        !door_act_begin(c, json_object(), NULL))
+        return;
+    call_sent(c)->entry = json_incref(entry);
+    c->resumed = false; /* only a query gets here again, and its refusal is final */
+    c->limit_ms = c->elapsed_ms + c->timeout_ms + GRACE_MS;
+    (p.call->is_query ? door_query_bytes : door_send_bytes)(c, p.component, bytes);
+}
+
+static bool call_only_lists(const json_t *arguments)
+{
+    return !web_has(arguments, "name");
+}
+
+static void call_step(struct door_call *c)
+{
+    if (call_only_lists(c->arguments)) {
+        call_list(c);
+    } else if (c->sent || c->queried) {
+        call_conclude(c);
+    } else {
+        json_t *entry = call_entry(c);
+
+        call_send(c, entry);
+        json_decref(entry);
+    }
+}
+
+/* --- the tool --------------------------------------------------------------------------------- */
+
+/* The rate is counted under the mandate's spelling of the name. Runs of white space are shortened
+ * in the arguments, since they could push them out of what a person is shown. */
+static void call_prepare(struct door_call *c, const json_t *given)
+{
+    const struct mk_str text = web_get_str(c->arguments, "arguments");
+    json_t *entry = call_only_lists(c->arguments) ? NULL : call_entry(c);
+    struct mk_buf compact = {0};
+    bool quoted = false, escaped = false;
+
+    (void)given;
+    if (entry != NULL)
+        json_object_set(c->arguments, "name", json_object_get(entry, "name"));
+    json_decref(entry);
+    for (size_t i = 0; i < text.n; i++) {
+        if (quoted || i == 0 || mk_str_trim((struct mk_str){text.p + i - 1, 2}).n > 0)
+            mk_buf_put_u8(&compact, (uint8_t)text.p[i]);
+        quoted ^= text.p[i] == '"' && !escaped;
+        escaped = text.p[i] == '\\' && !escaped;
+    }
+    if (text.n > 0)
+        json_object_set_new(c->arguments, "arguments", web_json_string(&compact));
+}
+
+static const char *call_scope(const json_t *arguments, struct mk_arena *a)
+{
+    return mk_arena_printf(a, "%s %s", web_get_text(arguments, "role"),
+                           web_get_text(arguments, "name"));
+}
+
+static struct door_surface *call_target(const struct door *d)
+{
+    struct door_surface *s = d->catalog.surfaces;
+
+    while (s != NULL && s->component == d->home.component)
+        s = s->next;
+    return s;
+}
+
+static bool call_is_allowed(const json_t *may, const struct door_surface *s)
+{
+    const char *scope;
+    json_t *rate;
+
+    json_object_foreach(json_object_get(may, "call"), scope, rate)
+    {
+        if (mk_str_is((struct mk_str){scope, (size_t)(strrchr(scope, ' ') - scope)},
+                      s->component->name))
+            return true;
+    }
+    return false;
+}
+
+const struct door_tool door_organism_call = {"call",
+                                             call_step,
+                                             call_target,
+                                             .scope = call_scope,
+                                             .in_scope = call_is_allowed,
+                                             .prepare = call_prepare,
+                                             .only_reads = call_only_lists};

@@ -1,0 +1,71 @@
+/* calls.h - any component's commands and queries, by name and as JSON (docs/reference/calls.md).
+ * It is not installed. */
+#ifndef INTERNAL_CALLS_H
+#define INTERNAL_CALLS_H
+
+#include <coalition/service.h>
+#include <internal/json.h>
+
+#define COA_CALLS_MAX 256u    /* of a component; also fields of a struct, and variants of an enum */
+#define COA_CALL_NAME_MAX 64u /* bytes of any of their names */
+
+/** One command or query. */
+struct coa_call {
+    const char *name; /* an ASCII identifier */
+    bool is_query;
+    bool evidenced;                  /* it is wrapped in an Evidenced without evidence */
+    int64_t tag;                     /* of its variant; -1: it is not a variant */
+    int64_t outer_tag;               /* of the variant that carries it as bytes; -1: none does */
+    const struct mk_type *arguments; /* NULL: none */
+    const struct mk_type *answer;    /* NULL: not stated */
+};
+struct coa_calls {
+    const struct coa_call *v;
+    size_t n;
+};
+
+/* --- what can be called (calls.c); calls beyond the limits above are left out ----------------- */
+
+/** s may be NULL. Lent from s and a. */
+struct coa_calls coa_service_calls(const struct coa_service *s, struct mk_arena *a);
+struct coa_calls coa_module_calls(const struct coa_service *const *services,
+                                  enum coa_module_kind kind, struct mk_arena *a);
+/** From a list of coa_calls_json(), which may be a stranger's. Lent from a. */
+struct coa_calls coa_calls_parse(const json_t *list, struct mk_arena *a);
+/** A list of {kind, name, arguments?, answer?, tag?, outer_tag?, evidenced?}; given. */
+json_t *coa_calls_json(struct coa_calls calls);
+
+/** Are two names equal, apart from case, '-' and '_'? */
+bool coa_call_name_matches(const char *a, const char *b);
+/** The first call with exactly that name, else the first that matches; NULL: none. */
+const struct coa_call *coa_call_find(struct coa_calls calls, const char *name, bool only_queries);
+/** A hash of the component, the call's name, and everything that decides which bytes it sends. */
+struct mk_id coa_call_pin(const struct coa_call *c, const struct mk_id *stable_id);
+/** "Add {name:str,amount:u64} -> u64"; lent from a. */
+const char *coa_call_signature(const struct coa_call *c, struct mk_arena *a);
+
+/* --- making a call (call_values.c) ------------------------------------------------------------ */
+
+/** The bytes to send, lent from a. Blank arguments mean {}. MK_EMALFORMED, MK_ELIMIT; the reason
+ * may quote names from the layout. */
+int coa_call_encode(const struct coa_call *c, struct mk_bytes *ret, struct mk_str arguments,
+                    struct mk_arena *a, struct mk_fault *reterr);
+/** An answer as JSON text, lent from a: null if it is empty, and {"hex": ...} if its type is not
+ * stated, does not fit, or would give more than about 8 MiB. */
+struct mk_str coa_call_answer(const struct coa_call *c, struct mk_bytes answer, struct mk_arena *a);
+
+/* --- the neutral form of an organism file (neutral.c) ----------------------------------------- */
+
+/** The file's service, or what its neutral form says of it; NULL: neither, or f is NULL. */
+const struct coa_service *coa_organism_interface(const struct coa_organism_file *f);
+/** f may be NULL. Lent from f and a. */
+struct coa_calls coa_organism_calls(const struct coa_organism_file *f, struct mk_arena *a);
+/** Adds or replaces the neutral form in io_text, the TOML of f. Does nothing if f has no typed
+ * content, if its ids need its service's code, or if the text would exceed `most` bytes. */
+void coa_neutral_put(struct mk_buf *io_text, const struct coa_organism_file *f, size_t most);
+
+/** MK_EMALFORMED with the reason if that member of f is disabled by an unreadable config. */
+int coa_member_check_readable(const struct coa_coalition_file *f, const struct mk_id *stable_id,
+                              struct mk_fault *reterr);
+
+#endif

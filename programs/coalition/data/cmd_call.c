@@ -1,0 +1,224 @@
+/* cmd_call.c - `coalition call`: lists and sends any component's commands and queries. */
+#include "agent.h"
+#include "door/directory/mandate.h"
+#include "known_services.h"
+#include "toml_out.h"
+
+#include <internal/calls.h>
+#include <mosaik/text.h>
+
+#include <stdio.h>
+#include <string.h>
+
+#define USAGE "FILE [ROLE] [NAME [JSON]]"
+
+struct calling {
+    struct words words;
+    struct reach reach;
+    const char *rate; /* of --mandate */
+    bool only_queries;
+
+    struct agent agent;
+    const char *role, *name; /* name NULL: all calls are listed */
+    struct mk_str arguments;
+    struct component component;
+    struct coa_calls calls; /* those that are meant */
+};
+
+static void call_parse(struct calling *c, int argc, char **argv)
+{
+    const struct cli_option options[] = {
+        {"mandate", 0, "RATE",
+         "Send nothing; print the entries of mandate.toml that allow an agent this call, or all "
+         "calls, at a rate such as 60/h or \"confirm 10/d\"",
+         .text = &c->rate},
+        {"query", 0, NULL,
+         "NAME is a query, even if a command has that name; an agent directory lends its key",
+         .given = &c->only_queries},
+        OPTIONS_IDENTITY(&c->reach),
+        OPTION_TIMEOUT(&c->reach, "the answer"),
+        {0}};
+    const struct syntax syntax = {USAGE, options, JSON_ONE, .least = 1, .most = 4};
+
+    parse_command(&c->words, &syntax, argc, argv);
+    if (c->rate != NULL && !door_mandate_is_rate(mk_str_of(c->rate)))
+        wrong_usage("--mandate: expected a rate such as 5/m, 60/h or \"confirm 10/d\"");
+    if (c->rate != NULL && c->words.json)
+        wrong_usage("--mandate prints TOML; leave out --json");
+}
+
+/* Takes {"Name": ARGUMENTS} apart as text, which keeps numbers of more than 64 bits. */
+static void call_split(struct calling *c)
+{
+    struct mk_str rest = mk_str_trim(mk_str_of(c->name));
+    bool fits;
+
+    if (!mk_str_skip(&rest, "{"))
+        return;
+    fits = c->arguments.n == 0 && mk_str_trim(mk_str_cut(&rest, '"')).n == 0;
+    c->name = mk_arena_str(&c->agent.arena, mk_str_cut(&rest, '"')).p;
+    if (!fits || mk_str_trim(mk_str_cut(&rest, ':')).n > 0 || rest.n == 0 ||
+        rest.p[rest.n - 1] != '}')
+        wrong_usage("expected NAME and its arguments, as in: add '{\"amount\": 5}'");
+    c->arguments = (struct mk_str){rest.p, rest.n - 1};
+}
+
+/* ROLE may be left out if the file has one component. */
+static int call_take_words(struct calling *c)
+{
+    struct agent *a = &c->agent;
+    const char **next = c->words.v + 1;
+    struct mk_fault fault = {{0}};
+    struct coa_component only;
+    const int rv = coa_file_component(&only, &a->file, NULL, &a->arena, &fault);
+
+    if (rv != 0 && *next == NULL)
+        return complain(STATUS_USAGE, "%s", fault.text);
+    if (*next == NULL || (rv == 0 && c->words.n < 4 &&
+                          coa_file_component(&only, &a->file, *next, &a->arena, NULL) != 0))
+        c->role = mk_arena_str(&a->arena, only.reference.label).p;
+    else
+        c->role = *next++;
+    c->name = next[0];
+    c->arguments = mk_str_of(next[1] != NULL ? next[1] : "");
+    if (c->name != NULL)
+        call_split(c);
+    if (c->rate != NULL && c->arguments.n > 0)
+        wrong_usage("--mandate allows a call with any arguments; leave out JSON");
+    if (c->name == NULL && c->only_queries)
+        wrong_usage("--query needs NAME");
+    return 0;
+}
+
+static int call_select(struct calling *c)
+{
+    const struct component *k = &c->component;
+    struct mk_arena *arena = &c->agent.arena;
+    const struct coa_call *one;
+    struct mk_buf names = {0};
+
+    c->calls = k->is_module ? coa_module_calls(coa_known_services(), k->kind, arena)
+                            : coa_organism_calls(k->organism, arena);
+    if (c->calls.n == 0)
+        return complain(STATUS_CHECK,
+                        "%s: its config states no commands or queries; if it has any, ask its "
+                        "operator for a new handshake",
+                        c->role);
+    if (c->name == NULL)
+        return 0;
+    one = coa_call_find(c->calls, c->name, c->only_queries);
+    if (one != NULL) {
+        c->calls = (struct coa_calls){one, 1};
+        return 0;
+    }
+    for (size_t i = 0; i < c->calls.n; i++) {
+        if (c->calls.v[i].is_query || !c->only_queries)
+            mk_buf_printf(&names, "%s%s", names.n > 0 ? ", " : "", c->calls.v[i].name);
+    }
+    return complain(STATUS_USAGE, "%s has no %squery named \"%s\"; it has: %s", c->role,
+                    c->only_queries ? "" : "command or ", c->name,
+                    names.n > 0 ? mk_arena_keep(arena, &names).p : "none");
+}
+
+static void call_list(struct calling *c)
+{
+    if (c->words.json) {
+        print_json(json_pack("{s:o}", "calls", coa_calls_json(c->calls)));
+        return;
+    }
+    for (const struct coa_call *k = c->calls.v; k < c->calls.v + c->calls.n; k++)
+        printf("%-8s %s\n", k->is_query ? "query" : "command",
+               coa_call_signature(k, &c->agent.arena));
+}
+
+static void call_print_mandate(struct calling *c)
+{
+    const struct mk_reference *r = &c->component.reference;
+    struct mk_buf text = {0};
+
+    for (const struct coa_call *k = c->calls.v; k < c->calls.v + c->calls.n; k++) {
+        const struct mk_id pin = coa_call_pin(k, &r->stable_id);
+
+        mk_buf_printf(&text, "\n# %s %s\n[[call]]\n", k->is_query ? "query" : "command",
+                      coa_call_signature(k, &c->agent.arena));
+        coa_toml_text(&text, "role", r->label);
+        coa_toml_put(&text, "name = \"%s\"\nrate = \"%s\"\nlayout = \"%s\"\n", k->name, c->rate,
+                     MK_HEX(&pin));
+    }
+    printf("%s", mk_arena_keep(&c->agent.arena, &text).p);
+}
+
+static int call_encode(struct calling *c, struct mk_bytes *ret)
+{
+    struct mk_bytes text = mk_str_bytes(c->arguments);
+    struct mk_arena *arena = &c->agent.arena;
+    struct mk_fault fault = {{0}};
+
+    if (mk_str_is(c->arguments, "-") && load_kept(arena, "-", &text, &fault) != 0)
+        return complain(STATUS_USAGE, "%s", fault.text);
+    if (coa_call_encode(c->calls.v, ret, mk_bytes_str(text), arena, &fault) != 0)
+        return complain(STATUS_USAGE, "%s; the call is: %s", fault.text,
+                        coa_call_signature(c->calls.v, arena));
+    return 0;
+}
+
+static void call_print_answer(struct calling *c, struct mk_bytes answer, bool certified)
+{
+    const char *text = coa_call_answer(c->calls.v, answer, &c->agent.arena).p;
+
+    if (c->words.json)
+        printf("{\"answer\":%s,\"certified\":%s}\n", text, certified ? "true" : "false");
+    else
+        printf("%s\n", answer.n == 0 && !c->calls.v->is_query ? "ok" : text);
+}
+
+static int call_send(struct calling *c)
+{
+    const bool is_query = c->calls.v->is_query;
+    struct agent *a = &c->agent;
+    struct mk_fault fault = {{0}};
+    struct mk_bytes bytes = {0};
+    struct mk_outcome outcome;
+    struct mk_bond *bond = NULL;
+    int rv = call_encode(c, &bytes);
+    uint64_t deadline = deadline_in(c->reach.timeout_ms);
+
+    if (rv == 0)
+        rv = agent_bond_by(a, c->role, &deadline, &c->component, &bond);
+    if (rv != 0)
+        return rv;
+    rv = is_query ? mk_query_wait(bond, &outcome, bytes, MK_READ_LINEAR, left_until(deadline),
+                                  &a->arena, &fault)
+                  : mk_execute_wait(bond, &outcome, bytes, MK_STEP_CERTIFIED, left_until(deadline),
+                                    &a->arena, &fault);
+    if (!is_query && status_of(rv) == STATUS_TIMEOUT)
+        return complain(STATUS_TIMEOUT,
+                        "%s; the command may have been applied, so check before you repeat it",
+                        fault.text);
+    if (rv == 0)
+        call_print_answer(c, outcome.answer, !is_query && mk_bond_tolerates_liars(bond));
+    return complain_of(rv, &fault);
+}
+
+int cmd_call(int argc, char **argv)
+{
+    struct calling c = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
+    int status;
+
+    call_parse(&c, argc, argv);
+    status = (c.only_queries ? agent_open_to_read : agent_open)(&c.agent, c.words.v[0], &c.reach);
+    if (status == 0)
+        status = call_take_words(&c);
+    if (status == 0)
+        status = agent_find(&c.agent, c.role, &c.component);
+    if (status == 0)
+        status = call_select(&c);
+    if (status == 0 && c.rate != NULL)
+        call_print_mandate(&c);
+    else if (status == 0 && c.name == NULL)
+        call_list(&c);
+    else if (status == 0)
+        status = call_send(&c);
+    agent_close(&c.agent);
+    return status;
+}

@@ -1,0 +1,110 @@
+/* call_values.c - a call's arguments from JSON to bytes, and its answer back. */
+#include <internal/calls.h>
+
+#include "codec/scalar.h"
+#include "coalition/toml.h"
+
+#include <mosaik/text.h>
+
+#include <string.h>
+
+#define ARGUMENTS_MAX (1u << 20) /* bytes of JSON */
+#define NAMES_MAX (8u << 20)     /* bytes of names and punctuation in a printed answer */
+#define PUNCTUATION 6u           /* around one name */
+
+static int call_put_arguments(const struct coa_call *c, struct mk_buf *out, struct mk_str text,
+                              struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct coa_tree given = {0};
+    void *value;
+    int rv;
+
+    if (c->arguments == NULL) {
+        rv = coa_json_parse(&given, "arguments", mk_str_bytes(text), a, reterr);
+        if (rv == 0 && given.kind != TOML_NULL && (given.kind != TOML_TABLE || given.n > 0))
+            rv = mk_fault(reterr, MK_EMALFORMED, "%s takes no arguments", c->name);
+        return rv;
+    }
+    value = mk_arena_take(a, c->arguments->size);
+    rv = coa_read_json(value, c->arguments, "arguments", text, a, reterr);
+    if (rv == 0)
+        mk_encode(out, c->arguments, value);
+    return rv;
+}
+
+/* Makes the bytes a field of type `bytes`, after the tag unless that is -1. */
+static void call_wrap(struct mk_buf *io, int64_t tag, struct mk_arena *a)
+{
+    const struct mk_bytes inner = mk_arena_keep_bytes(a, io);
+
+    if (tag >= 0)
+        mk_put_varint(io, (uint64_t)tag);
+    mk_encode(io, &mk_blob_type, &inner);
+}
+
+int coa_call_encode(const struct coa_call *c, struct mk_bytes *ret, struct mk_str arguments,
+                    struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct mk_buf out = {0};
+    int rv;
+
+    if (arguments.n > ARGUMENTS_MAX)
+        return mk_fault(reterr, MK_ELIMIT, "the arguments are larger than 1 MiB");
+    if (c->tag >= 0)
+        mk_put_varint(&out, (uint64_t)c->tag);
+    rv = call_put_arguments(c, &out, mk_str_trim(arguments).n > 0 ? arguments : MK_STR("{}"), a,
+                            reterr);
+    if (c->outer_tag >= 0)
+        call_wrap(&out, c->outer_tag, a);
+    if (c->evidenced) {
+        call_wrap(&out, -1, a);
+        mk_put_varint(&out, 0); /* the number of exhibits */
+    }
+    if (rv == 0 && out.n > MK_COMMAND_MAX)
+        rv = mk_fault(reterr, MK_ELIMIT, "the call has %zu bytes; at most %u are allowed", out.n,
+                      MK_COMMAND_MAX);
+    if (rv == 0)
+        *ret = mk_arena_keep_bytes(a, &out);
+    mk_buf_done(&out);
+    return rv;
+}
+
+/* JSON repeats the names for each item of a list, so a small answer can give a huge text. */
+/* NOLINTNEXTLINE(misc-no-recursion): the depth of a call's types is bounded */
+static uint64_t call_names_size(const struct mk_type *t, const uint8_t *value)
+{
+    uint64_t size = 0;
+
+    if (t->kind == MK_KIND_OPTION && *(const bool *)value)
+        return call_names_size(t->inner, value + t->offset);
+    if (t->kind == MK_KIND_ENUM) {
+        const struct mk_field *v = mk_variant_of(t, *(const uint32_t *)(const void *)value);
+
+        return strlen(v->name) + PUNCTUATION + call_names_size(v->type, value + v->offset);
+    }
+    if (t->kind == MK_KIND_SEQ) {
+        const struct mk_ids *list = (const void *)value;
+
+        for (size_t i = 0; i < list->n && size <= NAMES_MAX; i++)
+            size += call_names_size(t->inner, (const uint8_t *)list->v + i * t->inner->size);
+    }
+    for (size_t i = 0; t->kind == MK_KIND_STRUCT && i < t->n_fields; i++)
+        size += strlen(t->fields[i].name) + PUNCTUATION +
+                call_names_size(t->fields[i].type, value + t->fields[i].offset);
+    return size;
+}
+
+struct mk_str coa_call_answer(const struct coa_call *c, struct mk_bytes answer, struct mk_arena *a)
+{
+    void *value = c->answer != NULL ? mk_arena_take(a, c->answer->size) : NULL;
+    struct mk_buf text = {0};
+
+    if (answer.n == 0)
+        return MK_STR("null");
+    if (value != NULL && mk_decode(value, c->answer, answer, a, NULL) == 0 &&
+        call_names_size(c->answer, value) <= NAMES_MAX)
+        mk_print_json(&text, c->answer, value);
+    else
+        mk_buf_printf(&text, "{\"hex\":\"%s\"}", mk_arena_hex(a, answer.p, answer.n));
+    return mk_arena_keep(a, &text);
+}

@@ -1,0 +1,230 @@
+/* neutral.c - the neutral form of an organism file (docs/reference/calls.md#the-neutral-form).
+ *
+ * It is one comment line, because released readers refuse unknown keys, and because it then stays
+ * with the file wherever that is copied. `check` ties it to the [content] that it was made from, so
+ * that an edit is noticed. It proves nothing: the content is verified by the deployment id, and
+ * surfaces by their ids. */
+#include "coalition/neutral.h"
+
+#include "codec/rules.h"
+#include "coalition/toml.h"
+
+#include <internal/calls.h>
+#include <mosaik/text.h>
+
+#include <string.h>
+
+#define MARK "# neutral-form: "
+#define NEUTRAL_MAX (1u << 20) /* bytes of the line */
+#define LAYOUT_MAX 65536u      /* as in [[surface]] */
+
+struct neutral {
+    struct coa_service service;
+    struct coa_calls calls;
+};
+
+const struct coa_service *coa_organism_interface(const struct coa_organism_file *f)
+{
+    if (f == NULL)
+        return NULL;
+    return f->service != NULL ? f->service : f->published;
+}
+
+struct coa_calls coa_organism_calls(const struct coa_organism_file *f, struct mk_arena *a)
+{
+    if (f != NULL && f->published != NULL)
+        return ((const struct neutral *)f->published)->calls;
+    return coa_service_calls(coa_organism_interface(f), a);
+}
+
+/* The last such line, after its mark; p NULL: there is none. */
+static struct mk_str neutral_find(struct mk_str text)
+{
+    struct mk_str found = {0};
+
+    while (text.n > 0) {
+        struct mk_str line = mk_str_cut(&text, '\n');
+
+        if (mk_str_skip(&line, MARK))
+            found = line;
+    }
+    return found;
+}
+
+/* Published files hold a hash of this text, so it must never change. */
+/* NOLINTNEXTLINE(misc-no-recursion): coa_toml_scan() has bounded the depth */
+static void neutral_put_tree(struct mk_buf *out, const struct coa_tree *t)
+{
+    mk_encode(out, &mk_text_type, &t->key);
+    switch (t->kind) {
+    case TOML_TABLE:
+    case TOML_ARRAY:
+        mk_put_varint(out, t->n);
+        for (size_t i = 0; i < t->n; i++)
+            neutral_put_tree(out, &t->children[i]);
+        break;
+    case TOML_TEXT:
+        mk_encode(out, &mk_text_type, &t->text);
+        break;
+    case TOML_INTEGER:
+    case TOML_DATE:
+        mk_encode(out, &mk_i64_type, &t->integer);
+        break;
+    case TOML_FLOAT:
+        mk_encode(out, &mk_f64_type, &t->real);
+        break;
+    case TOML_BOOL:
+        mk_buf_put_u8(out, t->flag);
+        break;
+    case TOML_NULL:
+        break;
+    }
+}
+
+/* The text is parsed again, since reading a content changes its tree. */
+static struct mk_id neutral_check(struct mk_bytes text, struct mk_bytes content)
+{
+    struct mk_arena arena = {0};
+    struct mk_buf both = {0};
+    struct mk_fault ignored;
+    struct coa_tree root;
+    struct mk_id check;
+
+    mk_encode(&both, &mk_blob_type, &content);
+    if (coa_toml_parse(&root, "", text, &arena, &ignored) == 0 &&
+        coa_tree_at(&root, "content") != NULL)
+        neutral_put_tree(&both, coa_tree_at(&root, "content"));
+    check = mk_hash(mk_buf_bytes(&both));
+    mk_buf_done(&both);
+    mk_arena_done(&arena);
+    return check;
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+static void neutral_put_line(struct mk_buf *out, const struct coa_organism_file *f,
+                             struct mk_bytes text)
+{
+    const struct mk_id check = neutral_check(text, f->config.content);
+    json_t *surfaces = json_array(), *form;
+    struct mk_arena arena = {0};
+
+    for (size_t i = 0; i < f->surfaces.n - f->n_declared; i++) {
+        const struct coa_surface *s = &f->surfaces.v[i];
+
+        json_array_append_new(surfaces,
+                              json_pack("{s:o,s:o,s:o}", "kind", json_text(s->kind), "name",
+                                        json_text(s->name), "layout", json_text(s->layout)));
+    }
+    form = json_pack("{s:o,s:o,s:o,s:o}", "content",
+                     json_hex(f->config.content.p, f->config.content.n), "check", json_id(&check),
+                     "surfaces", surfaces, "calls", coa_calls_json(coa_organism_calls(f, &arena)));
+    mk_buf_put_str(out, MARK);
+    mk_json_dump(out, form, JSON_COMPACT | JSON_ENSURE_ASCII);
+    mk_buf_put_u8(out, '\n');
+    json_decref(form);
+    mk_arena_done(&arena);
+}
+
+/* The length without a neutral form at the end. An earlier one might be inside a string, so it
+ * stays; readers take the last. */
+static size_t neutral_kept_length(struct mk_str text)
+{
+    const struct mk_str old = mk_str_trim(neutral_find(text)), whole = mk_str_trim(text);
+
+    if (old.n == 0 || old.p + old.n != whole.p + whole.n || old.p[old.n - 1] != '}')
+        return text.n;
+    return (size_t)(neutral_find(text).p - text.p) - strlen(MARK);
+}
+
+void coa_neutral_put(struct mk_buf *io_text, const struct coa_organism_file *f, size_t most)
+{
+    const size_t kept = neutral_kept_length(mk_buf_str(io_text));
+    struct mk_buf line = {0};
+
+    if (f->content == NULL || f->service->derive != NULL)
+        return;
+    if (kept > 0 && io_text->p[kept - 1] != '\n')
+        mk_buf_put_u8(&line, '\n');
+    neutral_put_line(&line, f, mk_buf_bytes(io_text));
+    if (line.n <= NEUTRAL_MAX && kept + line.n <= most) {
+        io_text->n = kept;
+        mk_buf_put(io_text, line.p, line.n);
+    }
+    mk_buf_done(&line);
+}
+
+/* --- reading; unknown keys are ignored, so that later releases can add some ------------------- */
+
+static struct mk_str neutral_text(const json_t *o, const char *key)
+{
+    const char *text = json_string_value(json_object_get(o, key));
+
+    return mk_str_of(text != NULL ? text : "");
+}
+
+static bool neutral_read_surface(struct mk_surface_spec *ret, const json_t *o, struct mk_arena *a)
+{
+    const struct coa_surface s = {neutral_text(o, "kind"), neutral_text(o, "name"),
+                                  neutral_text(o, "layout")};
+
+    return s.name.n <= MK_NAME_MAX && mk_text_rule(&mk_name_type, s.name) == NULL &&
+           s.layout.n <= LAYOUT_MAX && coa_surface_spec(ret, &s, a, NULL) == 0 &&
+           (ret->key != NULL) == (ret->kind == MK_SURFACE_MAP || ret->kind == MK_SURFACE_QUEUE);
+}
+
+/* A surface of a kind or layout that this build does not know is left out. */
+static void neutral_read_surfaces(struct coa_service *io, const json_t *list, struct mk_arena *a)
+{
+    const size_t n = mk_min(json_array_size(list), MK_SURFACES_MAX);
+    struct mk_surface_spec *specs = mk_arena_take(a, (n + 1) * sizeof *specs);
+
+    for (size_t i = 0; i < n; i++) {
+        bool usable = neutral_read_surface(&specs[io->n_specs], json_array_get(list, i), a);
+
+        for (unsigned k = 0; usable && k < io->n_specs; k++)
+            usable = strcmp(specs[k].name, specs[io->n_specs].name) != 0;
+        io->n_specs += usable;
+    }
+    io->specs = specs;
+}
+
+static int neutral_read(struct coa_organism_file *f, const json_t *form, struct mk_bytes text,
+                        struct mk_fault *reterr)
+{
+    const struct mk_str hex = neutral_text(form, "content");
+    uint8_t *content = mk_arena_take(&f->arena, hex.n / 2 + 1);
+    struct neutral *n = mk_arena_take(&f->arena, sizeof *n);
+    struct mk_id check;
+
+    if (form == NULL || mk_unhex(content, hex.n / 2, hex.p, hex.n) != 0)
+        return mk_fault(reterr, MK_EMALFORMED, "is damaged");
+    check = neutral_check(text, MK_BYTES(content, hex.n / 2));
+    if (!mk_str_is(neutral_text(form, "check"), MK_HEX(&check)))
+        return mk_fault(reterr, MK_EMALFORMED, "does not match [content]");
+    n->service.type = f->content_type.p;
+    neutral_read_surfaces(&n->service, json_object_get(form, "surfaces"), &f->arena);
+    n->calls = coa_calls_parse(json_object_get(form, "calls"), &f->arena);
+    f->config.content = MK_BYTES(content, hex.n / 2);
+    f->published = &n->service;
+    f->service = NULL;
+    f->content = NULL;
+    f->content_type = (struct mk_str){0}; /* callers take it as a promise of f->content */
+    return 0;
+}
+
+int coa_neutral_take(struct coa_organism_file *f, struct mk_bytes text, struct mk_fault *reterr)
+{
+    const struct mk_str line = neutral_find(mk_bytes_str(text));
+    json_t *form;
+    int rv;
+
+    if (line.p == NULL)
+        return MK_ENOTFOUND;
+    if (line.n > NEUTRAL_MAX)
+        return mk_fault(reterr, MK_EMALFORMED, "is larger than 1 MiB");
+    form = json_loadb(line.p, line.n, JSON_REJECT_DUPLICATES, NULL);
+    rv = neutral_read(f, form, text, reterr);
+    json_decref(form);
+    return rv;
+}
