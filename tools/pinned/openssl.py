@@ -26,7 +26,7 @@ OPTIONS = ['--prefix=/nonexistent', '--libdir=lib', '--openssldir=/etc/ssl', *(f
 # It takes the compiler's place. The generators of assembly code choose instructions by the version that it prints.
 RECORDER = """#!/bin/sh
 case "$*" in
--v) echo 'clang version 12.0.0' ;;
+-v | --version) echo 'clang version 12.0.0' ;;
 *' -c -o '*.o' '*) echo "$*" >>commands ;;
 esac
 """
