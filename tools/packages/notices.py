@@ -1,9 +1,11 @@
 """The licence texts that a package needs, gathered from the sources of what it contains."""
 from __future__ import annotations
 
+import hashlib
 import re
 from pathlib import Path
 
+from pinned.common import CACHE, Failure, write
 from pinned.fetch import fetch
 from pinned.sources import SOURCES
 
@@ -15,13 +17,30 @@ Texts = dict[str, list[Path]]  # by the name of what is included
 DEBIAN = {'blake3': 'librust-blake3-dev', 'expat': 'libexpat1-dev', 'llhttp': 'node-llhttp',
           'tomlplusplus': 'libtomlplusplus-dev'}
 COMMON = Path('/usr/share/common-licenses')
-# Section 4b of the LGPL requires this text too, and libraft's source lacks it.
-GPL = Path(__file__).with_name('GPL-3')
+GPL = CACHE / 'src/gpl-3.0.txt'
+GPL_SHA256 = '3972dc9744f6499f0f9b2dbf76696f2ae7ad8af9b23dde66d6af86c9dfb36986'
+
+
+def gpl() -> list[Path]:
+    """Its text, if this machine has it. Section 4b of the LGPL requires it too, and libraft's source lacks it."""
+    for path in GPL, COMMON / 'GPL-3':
+        if path.exists() and hashlib.sha256(text := path.read_bytes()).hexdigest() == GPL_SHA256:
+            if path != GPL:
+                write(GPL, text)
+            return [GPL]
+    return []
+
+
+def require_gpl() -> Path:
+    """For what is passed on to others."""
+    if not gpl():
+        raise Failure(f'packages must include the GPL; save https://www.gnu.org/licenses/gpl-3.0.txt as {GPL}')
+    return GPL
 
 
 def of_pinned(*names: str) -> Texts:
     return {f'{name} {SOURCES[name].version} ({SOURCES[name].licence})':
-            [fetch(name) / path for path in SOURCES[name].notices] + [GPL] * ('LGPL-3' in SOURCES[name].licence)
+            [fetch(name) / path for path in SOURCES[name].notices] + (gpl() if name == 'raft' else [])
             for name in names}
 
 

@@ -10,6 +10,7 @@ from pinned.common import Failure
 from pinned.fetch import fetch
 from pinned.sources import SOURCES
 
+from . import notices
 from .project import METADATA, ROOT, STEM, files_below, run
 
 MODIFIED = 1_700_000_000  # for every file, so that two archives of one commit are identical
@@ -31,9 +32,10 @@ def bundled() -> list[str]:
     try:
         folders = [fetch(name) for name in SOURCES]
         folders += [openssl.recorded(fetch('openssl'), target) for target in openssl.PLATFORMS if target.system == 'linux']
+        files = [notices.require_gpl(), *(path for folder in folders for path in files_below(folder))]
     except Failure as error:
         sys.exit(f'package: {error}')
-    return [str(path.relative_to(ROOT)) for folder in folders for path in files_below(folder)]
+    return [str(path.relative_to(ROOT)) for path in files]
 
 
 def build(out: Path) -> Path:
