@@ -45,7 +45,7 @@ thread_dep = dependency('threads')
 
 inc = include_directories('include', 'src')
 mosaik_src = []
-foreach layer : ['base', 'codec', 'crypto', 'env', 'uv', 'net', 'attest', 'emulator', 'discovery',
+foreach layer : ['base', 'codec', 'crypto', 'env', 'os', 'uv', 'net', 'attest', 'emulator', 'discovery',
                  'tickets', 'witness', 'store', 'consensus', 'collections', 'state', 'reader',
                  'group', 'streams',
                  'http', 'node', 'issuance', 'coalition', 'linear']

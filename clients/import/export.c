@@ -7,6 +7,7 @@
 #include "door/tools/workspace.h"
 #include "import/texts.h"
 
+#include <internal/libc.h>
 #include <mosaik/base64.h>
 #include <mosaik/display.h>
 
@@ -544,7 +545,7 @@ struct named {
 
 static int export_by_id(const void *a, const void *b)
 {
-    return strverscmp(((const struct named *)a)->id, ((const struct named *)b)->id);
+    return mk_compare_versions(((const struct named *)a)->id, ((const struct named *)b)->id);
 }
 
 /* Its source's id, unless an older task has that. So later imports rename nothing. */

@@ -1,6 +1,8 @@
 /* texts.c - see texts.h. */
 #include "import/texts.h"
 
+#include <internal/libc.h>
+
 #include <string.h>
 #include <time.h>
 
@@ -153,7 +155,8 @@ void import_text_restore(json_t *record, struct mk_str text, const json_t *lengt
 
 uint64_t import_date_ms(const json_t *record, const char *key)
 {
-    struct tm date = {0}, zone = {0};
+    struct tm date = {0};
+    long zone_s = 0;
     const char *rest = strptime(web_get_text(record, key), "%Y-%m-%d", &date);
     time_t seconds;
 
@@ -164,8 +167,8 @@ uint64_t import_date_ms(const json_t *record, const char *key)
     if (rest == NULL)
         return 0;
     rest += strspn(rest, ".0123456789");
-    if (*rest != '\0' && strptime(rest, "%z", &zone) == NULL)
+    if (*rest != '\0' && mk_parse_zone(&zone_s, rest) == NULL)
         return 0;
-    seconds = timegm(&date) - zone.tm_gmtoff;
+    seconds = timegm(&date) - zone_s;
     return seconds > 0 ? (uint64_t)seconds * 1000 : 0;
 }

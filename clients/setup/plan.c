@@ -1,6 +1,7 @@
 /* plan.c - see the header. */
 #include "setup/plan.h"
 
+#include <internal/output.h>
 #include <mosaik/files.h>
 
 #include <errno.h>

@@ -10,6 +10,7 @@
 #include "internal.h"
 #include "lookup.h"
 
+#include <internal/output.h>
 #include <mosaik/gitignore.h>
 
 #include <stdio.h>

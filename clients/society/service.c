@@ -3,6 +3,8 @@
 #include "internal.h"
 #include "start.h"
 
+#include <internal/os.h>
+
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -92,7 +94,7 @@ const char *society_quote(struct mk_arena *a, const char *word)
 
 const char *society_program(struct mk_arena *a)
 {
-    const char *path = realpath("/proc/self/exe", mk_arena_take(a, PATH_MAX));
+    const char *path = mk_os_program(mk_arena_take(a, PATH_MAX));
 
     return path != NULL ? path : "coalition";
 }

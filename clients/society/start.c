@@ -3,6 +3,8 @@
 #include "door/directory/autostart.h"
 #include "internal.h"
 
+#include <internal/os.h>
+
 #include <errno.h>
 #include <libgen.h>
 #include <limits.h>
@@ -21,7 +23,8 @@ struct starting {
     const char *shown; /* as it was typed, and quoted for a shell */
     struct mk_id society;
     uint16_t timeout_s;
-    bool systemd;
+    const struct society_manager *manager;
+    bool managed;
 };
 
 /* The path names the unit, so it must be the same after the directory has been deleted. */
@@ -46,7 +49,8 @@ static struct starting start_of(struct coa_tool *t)
     const char *typed = coa_tool_word(t, "DIR", 0);
 
     return (struct starting){t, start_resolve(&t->arena, typed), society_quote(&t->arena, typed),
-                             .timeout_s = TIMEOUT_S};
+                             .timeout_s = TIMEOUT_S,
+                             .manager = mk_os_is_linux() ? &society_systemd : &society_launchd};
 }
 
 static bool start_has(const struct starting *s, enum autostart_flag flag)
@@ -83,7 +87,7 @@ static int start_check_unsupervised(const struct starting *s)
 
 static int start_undo(const struct starting *s)
 {
-    const int status = society_unit_remove(s->t, s->dir);
+    const int status = s->manager->remove(s->t, s->dir);
     const pid_t supervisor = door_autostart_holder(s->dir, AUTOSTART_SUPERVISED);
 
     door_autostart_remove(s->dir);
@@ -108,7 +112,7 @@ int society_stop(struct coa_tool *t)
     struct mk_fault fault;
     int status = coa_tool_fail(t, door_folder_check_user(s.dir, &fault), &fault);
     const bool started =
-        status == 0 && (door_autostart_remove(s.dir) || society_unit_exists(t, s.dir) ||
+        status == 0 && (door_autostart_remove(s.dir) || s.manager->exists(t, s.dir) ||
                         start_has(&s, AUTOSTART_SUPERVISED));
 
     if (status == 0)
@@ -161,13 +165,13 @@ static int start_install(struct starting *s, bool running)
     struct mk_fault fault;
     int status;
 
-    s->systemd = running ? society_unit_exists(t, s->dir)
-                         : !coa_tool_has(t, "--no-systemd") && society_unit_is_possible(t);
-    if (s->systemd) {
+    s->managed = running ? s->manager->exists(t, s->dir)
+                         : !coa_tool_has(t, "--no-systemd") && s->manager->is_possible(t);
+    if (s->managed) {
         door_autostart_remove(s->dir);
-        return society_unit_install(t, s->dir);
+        return s->manager->install(t, s->dir);
     }
-    status = society_unit_remove(t, s->dir);
+    status = s->manager->remove(t, s->dir);
     if (status == 0)
         status = coa_tool_fail(
             t, door_autostart_add(t->loop, s->dir, society_program(&t->arena), &s->society, &fault),
@@ -212,22 +216,23 @@ static const char *start_promise(const struct starting *s, bool lingers)
 {
     if (lingers)
         return "It keeps running after you log out, and starts when the machine boots.";
-    if (s->systemd)
-        return "Lingering is off, so it STOPS when you log out, and starts when you log in. To "
-               "keep "
-               "it running, and start it at boot:\n  sudo loginctl enable-linger \"$USER\"";
-    return "It keeps running after you log out, unless this system kills a user's processes then.\n"
-           "Without systemd it does NOT start at boot. After a reboot it starts when one of your "
-           "agents on this machine uses the society, or when you repeat this command.";
+    if (s->managed)
+        return s->manager->until_logout;
+    return mk_arena_printf(
+        &s->t->arena,
+        "It keeps running after you log out, unless this system kills a user's processes then.\n"
+        "Without %s it does NOT start at boot. After a reboot it starts when one of your "
+        "agents on this machine uses the society, or when you repeat this command.",
+        s->manager->title);
 }
 
 static void start_print(const struct starting *s, bool ready)
 {
     struct coa_tool *t = s->t;
-    const bool lingers = s->systemd && society_unit_linger(t);
-    const char *unit = s->systemd ? society_unit_name(t, s->dir) : NULL;
+    const bool lingers = s->managed && s->manager->linger != NULL && s->manager->linger(t);
+    const char *unit = s->managed ? s->manager->name(t, s->dir) : NULL;
     const char *log = start_file(s, AUTOSTART_LOG);
-    const char *after_reboot = lingers ? "boot" : s->systemd ? "login" : "gateway";
+    const char *after_reboot = lingers ? "boot" : s->managed ? "login" : "gateway";
 
     if (t->json) {
         web_print(t, json_pack("{s:b, s:i, s:s?, s:s, s:s}", "ready", ready, "pid",

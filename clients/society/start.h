@@ -18,18 +18,28 @@ int society_supervise(struct coa_tool *t, const char *dir);
 /** Starts that in a session of its own, with none of this process's descriptors. */
 int society_supervise_detached(struct coa_tool *t, const char *dir);
 
-/* --- unit.c ----------------------------------------------------------------------------------- */
+/* --- unit.c and launchd.c --------------------------------------------------------------------- */
 
-/** Does this user's systemd answer? */
-bool society_unit_is_possible(struct coa_tool *t);
-/** Lent from t. */
-const char *society_unit_name(struct coa_tool *t, const char *dir);
-bool society_unit_exists(struct coa_tool *t, const char *dir);
-/** Writes, enables and starts it. */
-int society_unit_install(struct coa_tool *t, const char *dir);
-/** Disables and deletes it, even if systemd does not answer, and asks systemd to stop it. */
-int society_unit_remove(struct coa_tool *t, const char *dir);
-/** Turns lingering on if that needs no password. Is it on? */
-bool society_unit_linger(struct coa_tool *t);
+/** A user's service manager, which runs the supervisor as a unit. */
+struct society_manager {
+    const char *title;
+    const char *until_logout; /* tells the user what a unit survives without lingering */
+    /** Does it answer? */
+    bool (*is_possible)(struct coa_tool *t);
+    /** The unit's; lent from t. */
+    const char *(*name)(struct coa_tool *t, const char *dir);
+    bool (*exists)(struct coa_tool *t, const char *dir);
+    /** Writes, enables and starts the unit. */
+    int (*install)(struct coa_tool *t, const char *dir);
+    /** Deletes the unit, even if the manager does not answer, and asks the manager to stop it. */
+    int (*remove)(struct coa_tool *t, const char *dir);
+    /** Turns lingering on if that needs no password. Is it on? NULL: there is no such thing. */
+    bool (*linger)(struct coa_tool *t);
+};
+
+extern const struct society_manager society_systemd, society_launchd;
+
+/** Runs a manager's command. *ret_output is lent from t. True: it succeeded. */
+bool society_manager_run(struct coa_tool *t, const char **ret_output, const char *const *argv);
 
 #endif

@@ -6,14 +6,15 @@
 #include "internal.h"
 #include "start.h"
 
+#include <internal/os.h>
+#include <internal/output.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -121,7 +122,7 @@ static bool supervisor_read(struct supervisor *s, int output)
 
     if (poll(&(struct pollfd){output, POLLIN}, 1, LOOK_MS) <= 0)
         return true;
-    n = TEMP_FAILURE_RETRY(read(output, bytes, sizeof bytes));
+    n = mk_os_read(output, bytes, sizeof bytes);
     if (n > 0)
         supervisor_log(s, bytes, (size_t)n);
     for (ssize_t i = 0; i < n; i++) {
@@ -137,13 +138,11 @@ static bool supervisor_read(struct supervisor *s, int output)
 
 /* --- the host --------------------------------------------------------------------------------- */
 
-static _Noreturn void supervisor_exec(const struct supervisor *s, int output, pid_t parent)
+static _Noreturn void supervisor_exec(const struct supervisor *s, int output)
 {
     const char *argv[] = {s->program, "society", "run", s->dir, NULL};
 
-    (void)signal(SIGTERM, SIG_DFL);
-    prctl(PR_SET_PDEATHSIG, SIGTERM); /* `society stop` finds only a supervised host */
-    if (getppid() != parent || supervisor_stopping)
+    if (supervisor_stopping)
         _exit(0);
     dup2(output, STDOUT_FILENO);
     dup2(output, STDERR_FILENO);
@@ -168,25 +167,26 @@ static int supervisor_watch(struct supervisor *s, pid_t host, int output)
         }
     }
     supervisor_flag(s, AUTOSTART_READY, false);
-    return TEMP_FAILURE_RETRY(waitpid(host, &status, 0)) == host ? status : -errno;
+    status = mk_os_wait(host);
+    return status >= 0 ? status : -errno;
 }
 
 /* A status as from waitpid(), or a negative errno. */
 static int supervisor_run_once(struct supervisor *s)
 {
-    const pid_t parent = getpid();
     int ends[2], status;
     pid_t host;
 
-    if (pipe2(ends, O_CLOEXEC) != 0)
+    if (mk_os_pipe(ends) != 0)
         return -errno;
-    host = fork();
+    host = mk_os_fork_tied(SIGTERM); /* `society stop` finds only a supervised host */
     if (host == 0)
-        supervisor_exec(s, ends[1], parent);
+        supervisor_exec(s, ends[1]);
     status = -errno;
     close(ends[1]);
     if (host > 0)
         status = supervisor_watch(s, host, ends[0]);
+    mk_os_untie(host);
     close(ends[0]);
     return status;
 }
@@ -241,24 +241,8 @@ int society_supervise_detached(struct coa_tool *t, const char *dir)
 {
     const char *argv[] = {
         society_program(&t->arena), "society", "start", dir, "--foreground", NULL};
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    sigset_t none;
-    pid_t child;
-    int error;
+    const int error = mk_os_spawn_detached(argv);
 
-    sigemptyset(&none);
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK);
-    posix_spawn_file_actions_init(&actions);
-    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-        posix_spawn_file_actions_addopen(&actions, fd, "/dev/null", O_RDWR, 0);
-    posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-    posix_spawn_file_actions_addchdir_np(&actions, "/");
-    error = posix_spawn(&child, argv[0], &actions, &attributes, (char *const *)argv, environ);
-    posix_spawn_file_actions_destroy(&actions);
-    posix_spawnattr_destroy(&attributes);
     if (error != 0)
         return coa_tool_error(t, MK_EIO, "cannot run %s: %s", argv[0], strerror(error));
     return 0;

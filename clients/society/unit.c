@@ -8,8 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* *ret_output is lent from t. */
-static bool unit_run(struct coa_tool *t, const char **ret_output, const char *const *argv)
+bool society_manager_run(struct coa_tool *t, const char **ret_output, const char *const *argv)
 {
     struct mk_buf out = {0};
     const bool ok = door_autostart_run(&out, argv);
@@ -23,17 +22,18 @@ static bool unit_run(struct coa_tool *t, const char **ret_output, const char *co
 static bool unit_systemctl(struct coa_tool *t, const char **ret_output, const char *verb,
                            const char *name)
 {
-    return unit_run(t, ret_output, (const char *[]){"systemctl", "--user", verb, name, NULL});
+    return society_manager_run(t, ret_output,
+                               (const char *[]){"systemctl", "--user", verb, name, NULL});
 }
 
-bool society_unit_is_possible(struct coa_tool *t)
+static bool unit_is_possible(struct coa_tool *t)
 {
     const char *output;
 
     return unit_systemctl(t, &output, "show", "--property=Version");
 }
 
-const char *society_unit_name(struct coa_tool *t, const char *dir)
+static const char *unit_name(struct coa_tool *t, const char *dir)
 {
     const struct mk_id id = mk_hash(mk_str_bytes(mk_str_of(dir)));
 
@@ -47,11 +47,10 @@ static const char *unit_path(struct coa_tool *t, const char *dir, const char *be
 
     if (config == NULL || config[0] != '/')
         config = mk_arena_printf(&t->arena, "%s/.config", home != NULL ? home : "");
-    return mk_arena_printf(&t->arena, "%s/systemd/user/%s%s", config, below,
-                           society_unit_name(t, dir));
+    return mk_arena_printf(&t->arena, "%s/systemd/user/%s%s", config, below, unit_name(t, dir));
 }
 
-bool society_unit_exists(struct coa_tool *t, const char *dir)
+static bool unit_exists(struct coa_tool *t, const char *dir)
 {
     return door_path_exists(unit_path(t, dir, ""));
 }
@@ -96,9 +95,9 @@ static struct mk_str unit_text(struct mk_arena *a, const char *dir)
         plain, plain, unit_escape(a, society_program(a), true), unit_escape(a, dir, true)));
 }
 
-int society_unit_install(struct coa_tool *t, const char *dir)
+static int unit_install(struct coa_tool *t, const char *dir)
 {
-    const char *name = society_unit_name(t, dir), *output;
+    const char *name = unit_name(t, dir), *output;
     struct mk_fault fault;
     const int rv = mk_files_write(t->loop, unit_path(t, dir, ""), 0,
                                   mk_str_bytes(unit_text(&t->arena, dir)), &fault);
@@ -111,15 +110,15 @@ int society_unit_install(struct coa_tool *t, const char *dir)
                           name, output);
 }
 
-int society_unit_remove(struct coa_tool *t, const char *dir)
+static int unit_remove(struct coa_tool *t, const char *dir)
 {
     const char *paths[] = {unit_path(t, dir, "default.target.wants/"), unit_path(t, dir, "")};
     const char *output;
 
-    if (!society_unit_exists(t, dir))
+    if (!unit_exists(t, dir))
         return 0;
-    unit_systemctl(t, &output, "stop", society_unit_name(t, dir));
-    unit_systemctl(t, &output, "reset-failed", society_unit_name(t, dir));
+    unit_systemctl(t, &output, "stop", unit_name(t, dir));
+    unit_systemctl(t, &output, "reset-failed", unit_name(t, dir));
     for (size_t i = 0; i < MK_COUNT(paths); i++) {
         if (unlink(paths[i]) != 0 && errno != ENOENT)
             return coa_tool_error(t, MK_EIO, "cannot delete %s: %s", paths[i], strerror(errno));
@@ -128,17 +127,30 @@ int society_unit_remove(struct coa_tool *t, const char *dir)
     return 0;
 }
 
-bool society_unit_linger(struct coa_tool *t)
+static bool unit_linger(struct coa_tool *t)
 {
     const char *uid = mk_arena_printf(&t->arena, "%u", (unsigned)getuid()), *output;
     const char *show[] = {"loginctl", "show-user", uid, "--property=Linger", NULL};
     const char *enable[] = {"loginctl", "--no-ask-password", "enable-linger", uid, NULL};
 
-    if (unit_run(t, &output, show) && strstr(output, "Linger=yes") != NULL)
+    if (society_manager_run(t, &output, show) && strstr(output, "Linger=yes") != NULL)
         return true;
-    if (!unit_run(t, &output, enable))
+    if (!society_manager_run(t, &output, enable))
         return false;
     coa_tool_note(t, "Turned lingering on, so that your services run while you are logged out. "
                      "`loginctl disable-linger` turns it off.");
     return true;
 }
+
+const struct society_manager society_systemd = {
+    .title = "systemd",
+    .until_logout = "Lingering is off, so it STOPS when you log out, and starts when you log in. "
+                    "To keep it running, and start it at boot:\n"
+                    "  sudo loginctl enable-linger \"$USER\"",
+    .is_possible = unit_is_possible,
+    .name = unit_name,
+    .exists = unit_exists,
+    .install = unit_install,
+    .remove = unit_remove,
+    .linger = unit_linger,
+};

@@ -5,6 +5,8 @@
 #include "internal.h"
 #include "workspace/workspace.h"
 
+#include <internal/os.h>
+
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -72,7 +74,8 @@ static uint64_t view_files_time(const struct society_node *s)
     struct stat st;
 
     if (stat(mk_files_join(&a, s->o.folder, MK_STR(SOCIETY_MEMBERS)), &st) == 0)
-        ms = (uint64_t)st.st_mtim.tv_sec * 1000 + (uint64_t)st.st_mtim.tv_nsec / MK_MS;
+        ms = (uint64_t)mk_os_modified(&st).tv_sec * 1000 +
+             (uint64_t)mk_os_modified(&st).tv_nsec / MK_MS;
     mk_arena_done(&a);
     return ms + TIMES_APART_MS < mk_wall_ms(s->o.loop) && s->view.skipped.text[0] == '\0' ? ms : 0;
 }

@@ -1,6 +1,8 @@
 /* load.c - finds and reads the files of a backlog. It is the only file here that does I/O. */
 #include "backlog/formats.h"
 
+#include <internal/os.h>
+
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -43,7 +45,7 @@ static int load_file(struct load *l, const char *path, const char *status)
 
     while (n > 0 && file.n <= BACKLOG_FILE_MAX) {
         mk_buf_reserve(&file, READ_BYTES);
-        n = TEMP_FAILURE_RETRY(read(fd, file.p + file.n, READ_BYTES));
+        n = mk_os_read(fd, file.p + file.n, READ_BYTES);
         file.n += n > 0 ? (size_t)n : 0;
     }
     if (n != 0)
@@ -75,7 +77,7 @@ static bool load_is_task(const char *name)
 static int load_tasks(struct load *l, const char *folder, const char *status)
 {
     struct dirent **entries = NULL;
-    const int n = scandir(folder, &entries, load_is_listed, versionsort);
+    const int n = scandir(folder, &entries, load_is_listed, mk_os_by_version);
     int rv = 0;
 
     if (n < 0 && errno != ENOENT)

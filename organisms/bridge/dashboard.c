@@ -7,6 +7,8 @@
 #include "sources/json.h"
 #include "web/text.h"
 
+#include <internal/libc.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -84,7 +86,7 @@ static bool dashboard_is_local(const struct mk_http_message *m)
     static const char *const foreign[] = {"cross-site", "same-site", NULL};
     struct mk_str host = mk_http_value(m, "Host");
     const char *colon =
-        host.n > 0 && host.p[host.n - 1] != ']' ? memrchr(host.p, ':', host.n) : NULL;
+        host.n > 0 && host.p[host.n - 1] != ']' ? mk_find_last(host.p, ':', host.n) : NULL;
 
     if (colon != NULL)
         host.n = (size_t)(colon - host.p);

@@ -2,6 +2,7 @@
 #include "bridge/login.h"
 #include "bridge/backend.h"
 
+#include <internal/libc.h>
 #include <mosaik/text.h>
 
 #include <ctype.h>
@@ -128,7 +129,7 @@ static struct mk_str login_find_json(struct mk_str text)
         mk_str_skip(&line, "[");
         if (mk_str_starts(line, "{")) {
             const size_t n = (size_t)(text.p + text.n - line.p);
-            const char *last = memrchr(line.p, '}', n);
+            const char *last = mk_find_last(line.p, '}', n);
 
             return (struct mk_str){line.p, last != NULL ? (size_t)(last - line.p) + 1 : n};
         }

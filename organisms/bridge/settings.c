@@ -1,6 +1,7 @@
 /* settings.c - the rules for settings that their types cannot state (settings.h). */
 #include "bridge/backend.h"
 
+#include <internal/libc.h>
 #include <mosaik/url.h>
 #include <stdio.h>
 #include <string.h>
@@ -59,7 +60,7 @@ struct mk_str bridge_account_place(const struct bridge_account *a, const char *k
 struct mk_str bridge_account_region(const struct bridge_account *a)
 {
     const struct mk_str zone = bridge_account_place(a, "zone");
-    const char *last = zone.n > 0 ? memrchr(zone.p, '-', zone.n) : NULL;
+    const char *last = zone.n > 0 ? mk_find_last(zone.p, '-', zone.n) : NULL;
 
     return a->region.some ? a->region.v
                           : (struct mk_str){zone.p, last != NULL ? (size_t)(last - zone.p) : 0};

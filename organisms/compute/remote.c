@@ -2,17 +2,26 @@
  *
  * ssh takes keys only from files. So a shell opens three, unlinks them, fills them from the first
  * lines of its input, and lets ssh read them through /proc. Not even kill -9 leaves a key behind.
+ * Without /proc the files keep their names, and the key is deleted once ssh has logged in or
+ * failed.
  */
 #include "compute/remote.h"
 #include "threshold/threshold.h"
 
+#include <internal/libc.h>
+
 static const char remote_script[] =
-    "; umask 077; d=$(mktemp -d) && exec 3>\"$d/3\" 4>\"$d/4\" 5>\"$d/5\" && rm -r \"$d\" || exit\n"
+    "; umask 077; d=$(mktemp -d) && exec 3>\"$d/3\" 4>\"$d/4\" 5>\"$d/5\" || exit\n"
+    "f=" MK_SHELL_DESCRIPTORS " named=no\n"
+    "if [ -d $f ] && [ \"$COALITION_PORTABLE\" != 1 ]; then rm -r \"$d\" || exit\n"
+    "else trap 'rm -rf \"$d\"' EXIT; trap 'exit 255' HUP INT TERM; cd \"$d\" || exit\n"
+    "f=. named=yes; fi\n"
     "for n in 3 4 5; do read -r text && printf %b \"$text\" >&$n || exit; done\n"
     "ssh -T -F none -o BatchMode=yes -o LogLevel=ERROR -o ServerAliveInterval=30"
     " -o StrictHostKeyChecking=yes -o HostKeyAlias=grant -o GlobalKnownHostsFile=none"
-    " -o UserKnownHostsFile=/proc/$$/fd/3 -o UpdateHostKeys=no"
-    " -o IdentitiesOnly=yes -o IdentityAgent=none -i /proc/$$/fd/4";
+    " -o UserKnownHostsFile=$f/3 -o UpdateHostKeys=no"
+    " -o PermitLocalCommand=$named -o 'LocalCommand=rm -f 4'"
+    " -o IdentitiesOnly=yes -o IdentityAgent=none -i $f/4";
 
 static void remote_put_argument(struct mk_buf *out, struct mk_str text)
 {
@@ -55,7 +64,7 @@ int compute_ssh_open(struct mk_env *e, struct mk_process *p, const struct comput
     remote_put_argument(&shell, mk_str_of(command));
     mk_buf_put_str(&shell, remote_script);
     if (r->certificate.n > 0)
-        mk_buf_put_str(&shell, " -o CertificateFile=/proc/$$/fd/5");
+        mk_buf_put_str(&shell, " -o CertificateFile=$f/5");
     if (r->control)
         mk_buf_put_str(&shell, " -o KexAlgorithms=^curve25519-sha256 2>&1");
     /* The `exit` keeps the shell, which holds the files, from replacing itself with ssh. */

@@ -13,6 +13,7 @@
 #include "options.h"
 
 #include <coalition/file.h>
+#include <internal/output.h>
 #include <mosaik/bytes.h>
 #include <mosaik/error.h>
 #include <mosaik/files.h>
@@ -123,7 +124,7 @@ int load_key(struct mk_key *ret, const char *path, struct mk_fault *reterr);
 /** A new key in a new file of mode 0600. MK_EEXISTS: a file is there already; MK_EIO. */
 int make_key(struct mk_key *ret, const char *path, struct mk_fault *reterr);
 /** Its two halves: a new key; a key into a new file. */
-int draw_key(struct mk_key *ret, struct mk_fault *reterr);
+void draw_key(struct mk_key *ret);
 int write_key(const char *path, const struct mk_key *k, struct mk_fault *reterr);
 
 /** A type by its name, or by its layout (coa_type_of); NULL: neither. */

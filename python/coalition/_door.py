@@ -19,11 +19,12 @@ from ctypes import byref, c_char_p
 from typing import Any, Callable, Optional, Sequence, Union
 
 from ._library import OUT, Bytes, MosaikError, Refused, check, fail, handle, library, text
+from ._os import connect_unix
 from ._process import on_fork
 from .agent import Path, milliseconds, use_proxy
 
 IN_USE = -27
-_PROTOCOL, _SOCKET, _SOCKET_PATH_MAX = 1, 'door.sock', 107
+_PROTOCOL, _SOCKET = 1, 'door.sock'
 _PATIENCE_S, _PAUSE_S = 20, 0.05
 _LINE_MAX = 64 << 20
 _CLOSED = -10
@@ -185,14 +186,10 @@ class _Own:
 
 
 def _connect(home: Path) -> socket.socket:
-    path, folder = os.path.join(home, _SOCKET), os.open(home, os.O_PATH | os.O_DIRECTORY)
-    try:
-        with socket.socket(socket.AF_UNIX) as connection:
-            connection.setblocking(False)
-            connection.connect(path if len(os.fsencode(path)) <= _SOCKET_PATH_MAX else f'/proc/self/fd/{folder}/{_SOCKET}')
-            return connection.dup()
-    finally:
-        os.close(folder)
+    with socket.socket(socket.AF_UNIX) as connection:
+        connection.setblocking(False)
+        connect_unix(connection, os.fspath(home), _SOCKET)
+        return connection.dup()
 
 
 class _Shared:

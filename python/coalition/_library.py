@@ -16,6 +16,8 @@ from ctypes import (POINTER, byref, c_bool, c_char_p, c_int, c_size_t, c_uint, c
                     c_uint8, c_uint32, c_uint64, c_void_p)
 from typing import Any, Callable, Iterator, Optional, Sequence
 
+from ._os import LIBRARY
+
 ERR_ROOM = 400  # MK_FAULT_MAX
 ID_ROOM = 65    # MK_ID_HEX
 
@@ -314,10 +316,10 @@ def _find() -> str:
     here = os.path.dirname(os.path.abspath(__file__))
     tree = os.path.dirname(os.path.dirname(here))
     for folder in (here, os.path.join(tree, 'build', 'src', 'ffi'), *_library_folders(here)):
-        path = os.path.join(folder, 'libmosaik_ffi.so')
+        path = os.path.join(folder, LIBRARY)
         if os.path.exists(path):
             return path
-    return ctypes.util.find_library('mosaik_ffi') or _asked() or 'libmosaik_ffi.so'
+    return ctypes.util.find_library('mosaik_ffi') or _asked() or LIBRARY
 
 
 def _asked() -> Optional[str]:
@@ -327,7 +329,7 @@ def _asked() -> Optional[str]:
                              stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
     except (OSError, subprocess.SubprocessError):
         return None
-    path = os.path.join(ran.stdout.strip(), 'libmosaik_ffi.so')
+    path = os.path.join(ran.stdout.strip(), LIBRARY)
     return path if os.path.exists(path) else None
 
 
@@ -335,7 +337,7 @@ def find_program() -> str:
     """The program that came in one wheel with this package, which is not on PATH unless its
     environment is activated; otherwise the name to look for there."""
     here = os.path.dirname(os.path.abspath(__file__))
-    if os.path.exists(os.path.join(here, 'libmosaik_ffi.so')):
+    if os.path.exists(os.path.join(here, LIBRARY)):
         for prefix in '..', '../../../..':  # pip's --target, and PREFIX/lib/python3.N/site-packages
             path = os.path.normpath(os.path.join(here, prefix, 'bin', 'coalition'))
             if os.path.isfile(path):
@@ -352,7 +354,7 @@ class _Library:
         except OSError as error:
             raise OSError(f'the C library of coalition cannot be loaded ({error}). Run `pip install .` '
                           'or `make install` at the root of its checkout, or set MOSAIK_LIBRARY to '
-                          'the path of libmosaik_ffi.so') from None
+                          f'the path of {LIBRARY}') from None
         for name, (result, arguments) in _SIGNATURES.items():
             function = getattr(self._c, 'mkf_' + name)
             function.restype = result

@@ -15,6 +15,7 @@ from collections import Counter, defaultdict, deque
 from dataclasses import asdict, dataclass, field
 from typing import Any, Callable, Collection, Iterator, Optional
 
+from ._os import sync
 from ._policy import Item, Policy, _items
 
 Json = dict[str, Any]
@@ -84,7 +85,7 @@ def _line(kind: str, fields: Json) -> bytes:
 
 def _sync_folder(path: pathlib.Path) -> None:
     folder = os.open(path.parent, os.O_RDONLY)
-    os.fsync(folder)
+    sync(folder)
     os.close(folder)
 
 
@@ -167,7 +168,7 @@ class Memory:
     def commit(self, kind: str, **fields: Any) -> None:
         """Records a decision, durably."""
         self.note(kind, **fields)
-        os.fdatasync(self._file.fileno())
+        sync(self._file.fileno())
 
     def compact(self, history_bytes: Optional[int]) -> bool:
         """Begins a long journal again, with that much of each surface that the policy saw (None: all).
@@ -183,7 +184,7 @@ class Memory:
             carried = out.tell() + len(_line('state', self._state()))
             out.write(_line('state', {**self._state(), 'carried': carried}))
             out.flush()
-            os.fdatasync(out.fileno())
+            sync(out.fileno())
         old.unlink(missing_ok=True)
         os.link(self.path, old)
         fresh.replace(self.path)

@@ -36,8 +36,11 @@ void *mk_alloc(size_t n)
 
     if (p == NULL)
         alloc_failed(n);
-    if (n <= SMALL) /* compilers would turn malloc and memset back into calloc */
-        explicit_bzero(p, n > 0 ? n : 1);
+    if (n <= SMALL) {
+        void *volatile opaque = p; /* compilers would turn malloc and memset back into calloc */
+
+        memset(opaque, 0, n > 0 ? n : 1);
+    }
     return p;
 }
 

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "coalition/unpinned.h"
 
+#include <internal/libc.h>
 #include <internal/reach.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -571,7 +572,7 @@ static const char *reader_host_rule(struct mk_str host)
 
 static const char *reader_address_rule(struct mk_str text)
 {
-    const char *colon = memrchr(text.p, ':', text.n), *rule;
+    const char *colon = mk_find_last(text.p, ':', text.n), *rule;
 
     if (mk_address_is_url(text))
         return mk_address_url_refusal(text);

@@ -5,42 +5,33 @@
  * whose memory its host hands out page by page, two MiB held a processor for 65 ms); and what is
  * dirty there is written back when the kernel likes. So pieces whose place and size are multiples
  * of 4 KiB go past it (O_DIRECT), by way of one aligned buffer, some 256 KiB at a time. Ends of
- * files, small pieces, and file systems that know no such thing take the usual way.
- *
- * The second descriptor is opened through /proc, since the file may have another name by then. */
+ * files, small pieces, and file systems that know no such thing take the usual way. */
 #include "uv/uv_env.h"
+
+#include <internal/os.h>
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#define ALIGN 4096u
+#define BLOCK 4096u
 #define SMALL (64u << 10)
 #define STEP (256u << 10)
 
 enum { UNTRIED = 0, REFUSED = -1 }; /* else the descriptor and one */
 
-static int bulk_direct_fd(int fd, bool writes)
-{
-    char path[32];
-
-    snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    return open(path, (writes ? O_WRONLY : O_RDONLY) | O_DIRECT | O_CLOEXEC);
-}
-
 /* False: by the usual way. */
 static bool bulk_ready(struct mk_uv_bulk *b, int fd, bool writes)
 {
     if (b->fd1 == UNTRIED) {
-        int d = bulk_direct_fd(fd, writes);
+        int d = mk_os_reopen_uncached(fd, writes ? O_WRONLY : O_RDONLY);
 
         b->fd1 = d < 0 ? REFUSED : d + 1;
     }
     if (b->fd1 != REFUSED && b->block == NULL) {
-        b->block = mk_realloc(NULL, STEP + ALIGN);
-        b->p = (uint8_t *)(((uintptr_t)b->block + ALIGN - 1) / ALIGN * ALIGN);
+        b->block = mk_realloc(NULL, STEP + BLOCK);
+        b->p = (uint8_t *)(((uintptr_t)b->block + BLOCK - 1) / BLOCK * BLOCK);
     }
     return b->fd1 != REFUSED;
 }
@@ -48,7 +39,7 @@ static bool bulk_ready(struct mk_uv_bulk *b, int fd, bool writes)
 /* How much of n bytes at off goes past the cache. */
 static size_t bulk_share(size_t n, uint64_t off)
 {
-    return n < SMALL || off % ALIGN != 0 ? 0 : n - n % ALIGN;
+    return n < SMALL || off % BLOCK != 0 ? 0 : n - n % BLOCK;
 }
 
 size_t mk_uv_bulk_write(struct mk_uv_bulk *b, int fd, const uint8_t *p, size_t n, uint64_t off)
@@ -65,7 +56,7 @@ size_t mk_uv_bulk_write(struct mk_uv_bulk *b, int fd, const uint8_t *p, size_t n
         do
             put = pwrite(b->fd1 - 1, b->p, step, (off_t)(off + done));
         while (put < 0 && errno == EINTR);
-        if (put <= 0 || (size_t)put % ALIGN != 0)
+        if (put <= 0 || (size_t)put % BLOCK != 0)
             break; /* the usual way finds out why */
         done += (size_t)put;
     }
@@ -85,7 +76,7 @@ size_t mk_uv_bulk_read(struct mk_uv_bulk *b, int fd, uint8_t *out, size_t n, uin
         do
             got = pread(b->fd1 - 1, b->p, step, (off_t)(off + done));
         while (got < 0 && errno == EINTR);
-        if (got <= 0 || (size_t)got % ALIGN != 0)
+        if (got <= 0 || (size_t)got % BLOCK != 0)
             break;
         memcpy(out + done, b->p, (size_t)got);
         done += (size_t)got;

@@ -8,6 +8,8 @@
 
 #include "base/assert.h"
 #include "env/address.h"
+#include <internal/os.h>
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>
@@ -78,23 +80,17 @@ static void cast_poll_cb(uv_poll_t *p, int status, int events)
 /* A descriptor, or minus the errno. */
 static int cast_join(const struct sockaddr_in *group, unsigned interface)
 {
-    const struct ip_mreqn m = {.imr_multiaddr = group->sin_addr, .imr_ifindex = (int)interface};
-    int fd = socket(AF_INET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    int on = 1, off = 0, ttl = 255, err;
+    int fd = mk_os_socket(AF_INET, SOCK_DGRAM, MK_OS_NONBLOCKING);
+    int on = 1, ttl = 255, err;
 
     if (fd < 0)
         return -errno;
     setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
     setsockopt(fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on);
-    setsockopt(fd, IPPROTO_IP, IP_MULTICAST_ALL, &off, sizeof off);
     setsockopt(fd, IPPROTO_IP, IP_MULTICAST_LOOP, &on, sizeof on);
     setsockopt(fd, IPPROTO_IP, IP_MULTICAST_TTL, &ttl, sizeof ttl);
     setsockopt(fd, IPPROTO_IP, IP_TTL, &ttl, sizeof ttl);
-    /* Otherwise SO_REUSEPORT may hand a datagram to the socket of another interface. */
-    setsockopt(fd, SOL_SOCKET, SO_BINDTOIFINDEX, &m.imr_ifindex, sizeof m.imr_ifindex);
-    if (bind(fd, (const struct sockaddr *)group, sizeof *group) == 0 &&
-        setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &m, sizeof m) == 0 &&
-        setsockopt(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, &m, sizeof m) == 0)
+    if (mk_os_join_group(fd, group, interface) == 0)
         return fd;
     err = errno;
     close(fd);

@@ -9,6 +9,8 @@
 #include "uv/uv_env.h"
 
 #include "base/assert.h"
+#include <internal/os.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -213,7 +215,7 @@ static int child_open_pipe(struct child *c, struct child_pipe *p, int *ret_their
 {
     int fds[2];
 
-    if (pipe2(fds, O_CLOEXEC) != 0)
+    if (mk_os_pipe(fds) != 0)
         return uv_translate_sys_error(errno);
     *ret_theirs = fds[!we_write];
     p->fd = fds[we_write];

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "env/proxy.h"
 
+#include <internal/os.h>
 #include <mosaik/reach.h>
 #include <errno.h>
 #include <netdb.h>
@@ -111,7 +112,7 @@ static void dial_poll_cb(uv_poll_t *p, int status, int events)
 /* false: it failed at once. */
 static bool dial_connect(struct dial *d, struct attempt *a)
 {
-    a->fd = socket(a->address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    a->fd = mk_os_socket(a->address.ss_family, SOCK_STREAM, MK_OS_NONBLOCKING);
     if (a->fd < 0)
         return false;
     if (connect(a->fd, (struct sockaddr *)&a->address, mk_uv_net_length(&a->address)) != 0 &&

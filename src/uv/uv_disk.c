@@ -8,17 +8,16 @@
 
 #include "base/assert.h"
 
+#include <internal/os.h>
 #include <mosaik/gitignore.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 struct mk_uv_file {
@@ -36,15 +35,10 @@ static struct mk_uv_file *disk_file_of(struct mk_file *f)
     return mk_container_of(f, struct mk_uv_file, base);
 }
 
-/* A signal that interrupts a sync (SIGSTOP does, where a process is the file system) says nothing
- * about the disk. */
 static int disk_sync_fd(int fd, bool data_only)
 {
-    int rv;
+    const int rv = data_only ? mk_os_sync_data(fd) : mk_os_sync(fd);
 
-    do
-        rv = data_only ? fdatasync(fd) : fsync(fd);
-    while (rv != 0 && errno == EINTR);
     return rv == 0 ? 0 : mk_uv_errno(errno);
 }
 
@@ -71,6 +65,8 @@ int mk_uv_disk_open_dir(struct mk_uv_env *e, const char *dir, struct mk_fault *r
     e->dirfd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (e->dirfd < 0)
         return mk_fault(reterr, mk_uv_errno(errno), "cannot open %s: %s", dir, strerror(errno));
+    if (realpath(dir, e->dir) == NULL)
+        snprintf(e->dir, sizeof e->dir, "%s", dir);
     rv = made ? disk_parent_sync(e->dirfd) : 0;
     if (rv == 0)
         return 0;
@@ -305,9 +301,7 @@ int mk_uv_disk_dir_list(struct mk_env *base, const char *path,
 /* NFS passes an exclusive lock on to its server only for a file that is open for writing. */
 static int disk_dir_lock_holder(struct mk_uv_env *e)
 {
-    struct statfs fs;
-
-    if (fstatfs(e->dirfd, &fs) != 0 || fs.f_type != NFS_SUPER_MAGIC)
+    if (!mk_os_is_nfs(e->dirfd))
         return e->dirfd;
     if (e->lockfd < 0)
         e->lockfd = openat(e->dirfd, "lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -319,11 +313,9 @@ static int disk_dir_lock_holder(struct mk_uv_env *e)
 static void disk_ignore_store(const struct mk_uv_env *e)
 {
     static const char *const names[] = {"log", "snap", "notes", "damaged"};
-    char directory[32];
 
-    snprintf(directory, sizeof directory, "/proc/self/fd/%d", e->dirfd);
     for (size_t i = 0; i < MK_COUNT(names); i++)
-        mk_gitignore_matching(directory, names[i]);
+        mk_gitignore_matching(e->dir, names[i]);
 }
 
 int mk_uv_disk_dir_lock(struct mk_env *base)

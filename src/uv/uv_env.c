@@ -18,12 +18,11 @@
 #include "base/assert.h"
 #include "env/proxy.h"
 #include <errno.h>
-#include <malloc.h>
+#include <internal/os.h>
 #include <mosaik/embed.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -54,11 +53,8 @@ int mk_uv_errno(int err)
 
 static uint64_t env_clock(struct mk_env *base)
 {
-    struct timespec ts;
-
     (void)base;
-    clock_gettime(CLOCK_BOOTTIME, &ts);
-    return (uint64_t)ts.tv_sec * MK_S + (uint64_t)ts.tv_nsec;
+    return mk_os_clock_ns();
 }
 
 static uint64_t env_now(struct mk_env *base)
@@ -147,18 +143,8 @@ static void env_fire_timers(struct mk_uv_env *e)
 
 static void env_entropy(struct mk_env *base, void *out, size_t n)
 {
-    uint8_t *p = out;
-
     (void)base;
-    while (n > 0) {
-        ssize_t got = getrandom(p, n, 0);
-
-        MK_ASSERT(got > 0 || errno == EINTR);
-        if (got > 0) {
-            p += got;
-            n -= (size_t)got;
-        }
-    }
+    mk_os_random(out, n);
 }
 
 /* --- slow work ---------------------------------------------------------------- */
@@ -457,7 +443,7 @@ static void env_process_settle(void)
     if (settled)
         return;
     settled = true;
-    mallopt(M_ARENA_MAX, 1);
+    mk_os_share_heap();
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);
 }
@@ -559,6 +545,12 @@ void mk_loop_abandon(struct mk_env *base)
 {
     uv_walk(&mk_uv_env_of(base)->loop, env_abandon_handle, NULL);
     env_close_dir(mk_uv_env_of(base));
+}
+
+int mk_loop_adopt(struct mk_env *e)
+{
+    errno = -uv_loop_fork(&mk_uv_env_of(e)->loop);
+    return errno == 0 ? 0 : -1;
 }
 
 void mk_loop_free(struct mk_env *base)

@@ -15,6 +15,7 @@
 #include "env/env_ops.h"
 #include "env/heap.h"
 #include <netinet/in.h>
+#include <limits.h>
 #include <pthread.h>
 #include <sys/socket.h>
 #include <uv.h>
@@ -120,6 +121,7 @@ struct mk_uv_env {
     void *signal_arg;
     bool signals_on;
     int dirfd;                /* -1: no disk */
+    char dir[PATH_MAX];       /* its path when it was opened; only for git's ignore lists */
     int lockfd;               /* on NFS: the file that stands for the directory's lock; else -1 */
     int spares[MK_UV_SPARES]; /* of uv_reserve.c; under done_lock */
     unsigned n_spares;

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <internal/os.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/key.h>
 #include <mosaik/files.h>
@@ -25,7 +26,7 @@
 
 static int files_base(struct mk_env *e, unsigned flags)
 {
-    return (flags & MK_FILES_OWN) != 0 ? mk_uv_env_of(e)->dirfd : AT_FDCWD;
+    return e != NULL && (flags & MK_FILES_OWN) != 0 ? mk_uv_env_of(e)->dirfd : AT_FDCWD;
 }
 
 static int files_fail(const char *path, struct mk_fault *reterr)
@@ -95,12 +96,12 @@ static int files_unseal(const struct mk_unsealer *u, struct mk_buf *out, const c
 
 /** Keeps a secret out of git if it is new, or has one of this project's formats. A user's own
  * secret, such as an API key, is left to its owner. */
-static void files_ignore(int base, const char *path, unsigned flags, size_t size)
+static void files_ignore(struct mk_env *e, const char *path, unsigned flags, size_t size)
 {
     struct mk_arena a = {0};
 
-    if (base != AT_FDCWD && path[0] != '/')
-        path = mk_arena_printf(&a, "/proc/self/fd/%d/%s", base, path);
+    if (e != NULL && (flags & MK_FILES_OWN) != 0 && path[0] != '/')
+        path = mk_arena_printf(&a, "%s/%s", mk_uv_env_of(e)->dir, path);
     if ((flags & MK_FILES_NEW) != 0 || size == SECRET_BYTES || mk_uv_is_own_secret(path))
         mk_gitignore_path(path);
     mk_arena_done(&a);
@@ -127,7 +128,7 @@ static int files_read(struct mk_env *e, struct mk_buf *out, const char *path, un
         rv = files_fail(path, reterr);
     close(fd);
     if (rv == 0 && (flags & MK_FILES_SECRET) != 0)
-        files_ignore(files_base(e, flags), path, 0, (size_t)st.st_size);
+        files_ignore(e, path, flags & MK_FILES_OWN, (size_t)st.st_size);
     return rv;
 }
 
@@ -142,7 +143,7 @@ static bool files_sync_name(int base, const char *path)
     fd = openat(base, dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (fd < 0)
         return errno == EACCES;
-    synced = fsync(fd) == 0 || errno == EINVAL;
+    synced = mk_os_sync(fd) == 0 || errno == EINVAL;
     close(fd);
     return synced;
 }
@@ -175,7 +176,7 @@ static bool files_put(int fd, struct mk_bytes content)
             return false;
         done += n > 0 ? (size_t)n : 0;
     }
-    return fdatasync(fd) == 0;
+    return mk_os_sync_data(fd) == 0;
 }
 
 /** head is terminated. own: only the formats that this project writes. */
@@ -252,26 +253,24 @@ static int files_check_replaceable(int base, const char *path, unsigned flags,
     return 0;
 }
 
-/* NFS has no RENAME_NOREPLACE, and FAT has no links. */
 static bool files_rename(int base, const char *from, const char *to, unsigned flags)
 {
     if ((flags & MK_FILES_NEW) == 0)
         return renameat(base, from, base, to) == 0;
-    if (renameat2(base, from, base, to, RENAME_NOREPLACE) == 0)
-        return true;
-    return errno != EEXIST && linkat(base, from, base, to, 0) == 0 && unlinkat(base, from, 0) == 0;
+    return mk_os_rename_new(base, from, to) == 0;
 }
 
-static int files_store(int base, const char *path, unsigned flags, unsigned mode,
+static int files_store(struct mk_env *e, const char *path, unsigned flags, unsigned mode,
                        struct mk_bytes content, struct mk_fault *reterr)
 {
+    const int base = files_base(e, flags);
     int fd, rv = files_check_replaceable(base, path, flags, reterr);
     char temporary[PATH_MAX];
 
     if (rv != 0)
         return rv;
-    /* Several processes may write one path. */
-    if (snprintf(temporary, sizeof temporary, "%s.%d.new", path, gettid()) >= PATH_MAX)
+    /* Several processes and threads may write one path. */
+    if (snprintf(temporary, sizeof temporary, "%s.%llu.new", path, mk_os_thread_id()) >= PATH_MAX)
         return mk_fault(reterr, MK_EINVALID, "%.200s: the path is too long; use a shorter one",
                         path);
     unlinkat(base, temporary, 0);
@@ -285,14 +284,14 @@ static int files_store(int base, const char *path, unsigned flags, unsigned mode
     }
     close(fd);
     if (rv == 0 && (mode & 077) == 0)
-        files_ignore(base, path, flags, content.n);
+        files_ignore(e, path, flags, content.n);
     return rv;
 }
 
 int mk_files_store(const char *path, unsigned flags, unsigned mode, struct mk_bytes content,
                    struct mk_fault *reterr)
 {
-    const int rv = files_store(AT_FDCWD, path, flags, mode, content, reterr);
+    const int rv = files_store(NULL, path, flags, mode, content, reterr);
 
     return rv == MK_EIO && errno == ENOTDIR ? MK_ENOTFOUND : rv;
 }
@@ -304,13 +303,13 @@ static int files_write(struct mk_env *e, const char *path, unsigned flags, struc
 
     if (!files_make_folders(base, path))
         return files_fail(path, reterr);
-    return files_store(base, path, flags, (flags & MK_FILES_SECRET) != 0 ? 0600 : 0644, content,
+    return files_store(e, path, flags, (flags & MK_FILES_SECRET) != 0 ? 0600 : 0644, content,
                        reterr);
 }
 
 static void files_remove(struct mk_env *e, const char *path, unsigned flags)
 {
-    if (unlinkat(files_base(e, flags), path, 0) != 0 && errno == EISDIR)
+    if (unlinkat(files_base(e, flags), path, 0) != 0 && (errno == EISDIR || errno == EPERM))
         unlinkat(files_base(e, flags), path, AT_REMOVEDIR);
 }
 

@@ -3,6 +3,7 @@
  *
  * A .gitignore is ours if it begins with MARK. No other is ever changed. Rules are only appended,
  * each by one write, so concurrent commands lose none. */
+#include <internal/os.h>
 #include <mosaik/gitignore.h>
 
 #include "uv/uv_secrets.h"
@@ -120,7 +121,7 @@ static bool gitignore_append(struct location *l, const char *directory, const ch
               O_WRONLY | O_APPEND | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0644);
     if (fd < 0)
         return false;
-    written = write(fd, line, strlen(line)) == (ssize_t)strlen(line) && fdatasync(fd) == 0;
+    written = write(fd, line, strlen(line)) == (ssize_t)strlen(line) && mk_os_sync_data(fd) == 0;
     close(fd);
     return written;
 }

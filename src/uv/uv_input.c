@@ -15,6 +15,7 @@
 #include "env/lines.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <internal/os.h>
 #include <mosaik/loop.h>
 #include <poll.h>
 #include <stdlib.h>
@@ -326,22 +327,11 @@ static int input_open_file(struct mk_uv_input *u, const struct mk_input_spec *sp
     return input_begin(u, reterr);
 }
 
-/* -1 where fd is no terminal, or the master side of one, whose name would open a new pair. */
-static int input_reopen_terminal(int fd)
-{
-    char name[PATH_MAX];
-    unsigned number;
-
-    if (ttyname_r(fd, name, sizeof name) != 0 || ioctl(fd, TIOCGPTN, &number) == 0)
-        return -1;
-    return open(name, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-}
-
 /* O_NONBLOCK is shared with all who inherited the descriptor, and makes their writes fail. So a
  * terminal is reopened; anything else keeps its flags and is read only when it has something. */
 static int input_open_fd(struct mk_uv_input *u, int fd, struct mk_fault *reterr)
 {
-    int flags = fcntl(fd, F_GETFL), own = input_reopen_terminal(fd), rv;
+    int flags = fcntl(fd, F_GETFL), own = mk_os_reopen_terminal(fd, O_RDONLY | O_NONBLOCK), rv;
 
     u->borrowed = own < 0;
     u->fd = u->borrowed ? fd : own;

@@ -6,6 +6,8 @@
 
 #include "base/assert.h"
 #include "env/address.h"
+#include <internal/os.h>
+
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
@@ -90,7 +92,7 @@ static void listener_poll_cb(uv_poll_t *p, int status, int events)
             listener_pause(ul);
             return;
         }
-        fd = accept4(ul->fd, (struct sockaddr *)&a, &n, SOCK_NONBLOCK | SOCK_CLOEXEC);
+        fd = mk_os_accept(ul->fd, (struct sockaddr *)&a, &n);
         if (fd >= 0) {
             struct mk_uv_sock *s = mk_uv_sock_new(ul->env, fd, &a);
 
@@ -138,15 +140,15 @@ static int listen_address(struct sockaddr_storage *ret, const char *address,
  */
 static int listen_socket(struct sockaddr_storage *a)
 {
-    const int type = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, off = 0;
+    const int off = 0;
     const struct sockaddr_in6 *v6 = (const void *)a;
-    const int fd = socket(a->ss_family, type, 0);
+    const int fd = mk_os_socket(a->ss_family, SOCK_STREAM, MK_OS_NONBLOCKING);
 
     if (a->ss_family != AF_INET6 || !IN6_IS_ADDR_UNSPECIFIED(&v6->sin6_addr))
         return fd;
     if (fd < 0 && errno == EAFNOSUPPORT) {
         mk_uv_net_numeric(a, "0.0.0.0", ntohs(v6->sin6_port));
-        return socket(AF_INET, type, 0);
+        return mk_os_socket(AF_INET, SOCK_STREAM, MK_OS_NONBLOCKING);
     }
     if (fd >= 0)
         setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));

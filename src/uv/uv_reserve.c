@@ -5,9 +5,10 @@
  * holds a few spare descriptors, and trades one for each file that it could not otherwise open. */
 #include "uv/uv_env.h"
 
+#include <internal/os.h>
+
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/eventfd.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -20,7 +21,7 @@ void mk_uv_reserve_fill(struct mk_uv_env *e)
     int fd;
 
     pthread_mutex_lock(&e->done_lock);
-    while (e->dirfd >= 0 && e->n_spares < MK_UV_SPARES && (fd = eventfd(0, EFD_CLOEXEC)) >= 0)
+    while (e->dirfd >= 0 && e->n_spares < MK_UV_SPARES && (fd = mk_os_spare_descriptor()) >= 0)
         e->spares[e->n_spares++] = fd;
     pthread_mutex_unlock(&e->done_lock);
 }

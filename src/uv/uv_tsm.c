@@ -13,6 +13,8 @@
  * bytes with a quote (docs/how-to/guests.md). */
 #include "uv/uv_env.h"
 
+#include <internal/os.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -148,7 +150,7 @@ static int tsm_ask_emulator(const char *path, const uint8_t data[64], size_t max
                             struct mk_buf *out, struct mk_fault *reterr)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), rv;
+    int fd = mk_os_socket(AF_UNIX, SOCK_STREAM, MK_OS_BLOCKING), rv;
     size_t had = out->n;
 
     snprintf(address.sun_path, sizeof address.sun_path, "%s", path);

@@ -104,6 +104,22 @@ def layers_seam():
                   '<sys/socket.h> needs the privilege <os>')
 
 
+def layers_portable():
+    text = ('#include <sys/prctl.h>\n/* fsync(fd), "/proc/self" */\nfsync(fd);\nf("/proc/self/exe");\n'
+            '#ifdef __linux__\nbasename(p);\nmk_os_sync(fd);\n')
+    return expect('check-layers', {'layers.txt': LAYERS + 'src/a: <os>\nsrc/os: <os> <native>\n',
+                                   'src/a/a.c': text, 'src/os/os.c': text},
+                  'a.c:1: <sys/prctl.h> needs the privilege <native>', 'a.c:3: fsync is not portable',
+                  'a.c:4: "/proc/self/exe"', 'a.c:5: __linux__', 'a.c:6: basename', ' 5 offences')
+
+
+def layers_output():
+    return expect('check-layers', dict(BASE, **{'organisms/a/a.h': '#include <internal/output.h>\n',
+                                                'organisms/a/good.c': '#include "a.h"\nputs(text);\n',
+                                                'organisms/a/bad.c': 'puts(text);\n'}),
+                  'bad.c:1: puts bypasses the terminal filter', ' 1 offences')
+
+
 def layers_private_door():
     return expect('check-layers',
                   dict(BASE, **{'organisms/atlas/atlas.c': '#include "base/base.h"\n'}),
@@ -394,7 +410,8 @@ def native_packages_need_no_node():
     return ', '.join(found) or None
 
 
-CASES = [layers_upward, layers_privilege, layers_seam, layers_private_door, layers_public_upward,
+CASES = [layers_portable, layers_output, layers_upward,
+         layers_privilege, layers_seam, layers_private_door, layers_public_upward,
          layers_unknown_folder, layers_missing_file, layers_cycle, layers_internals, layers_of_the_tree,
          layers_good, tidy_words, tidy_notes,
          tidy_lets_pass, tidy_wants_a_reason, counting, stages_share_the_tests, lint_finds_mistakes,

@@ -8,6 +8,11 @@ foreach name : ['http_client', 'http_server', 'https', 'loop', 'process']
                         dependencies: [mosaik_dep, sim_dep, cmocka_dep]),
        protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'unit', timeout: 300)
 endforeach
+test_os = executable('test_os', 'test_os.c', dependencies: [mosaik_dep, cmocka_dep])
+foreach name, forced : {'os': '0', 'os_portable': '1'}
+  test(name, test_os, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'COALITION_PORTABLE=' + forced], suite: 'unit',
+       timeout: 300)
+endforeach
 http_peer = executable('http_peer', 'http_peer.c', link_with: io_bed, dependencies: mosaik_dep)
 foreach name : ['interop', 'sources']
   test('io_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe, http_peer],

@@ -8,6 +8,7 @@
 #include "door/directory/home.h"
 #include "membership/membership.h"
 
+#include <internal/os.h>
 #include <mosaik/loop.h>
 #include <mosaik/version.h>
 
@@ -66,22 +67,6 @@ static void daemon_log(void *arg, const char *line)
 
 /* --- into the background ---------------------------------------------------------------------- */
 
-/* What this program opened itself is marked close-on-exec. */
-static void daemon_close_inherited(void)
-{
-    json_t *paths = door_folder_list("/proc/self/fd");
-
-    for (size_t i = 0; i < json_array_size(paths); i++) {
-        const char *name = strrchr(web_str(json_array_get(paths, i)).p, '/') + 1;
-        uint64_t fd;
-
-        if (mk_str_u64(&fd, mk_str_of(name), INT_MAX) == 0 && fd > STDERR_FILENO &&
-            fcntl((int)fd, F_GETFD) == 0)
-            close((int)fd);
-    }
-    json_decref(paths);
-}
-
 /* Only the child returns. The parent ends when the child has written to *ret_ready, or as it does.
  */
 static int daemon_fork(struct coa_tool *t, int *ret_ready)
@@ -90,8 +75,8 @@ static int daemon_fork(struct coa_tool *t, int *ret_ready)
     pid_t child;
     char ready;
 
-    daemon_close_inherited();
-    if (pipe2(ends, O_CLOEXEC) != 0)
+    mk_os_close_inherited();
+    if (mk_os_pipe(ends) != 0)
         return coa_tool_error(t, MK_EIO, "cannot make a pipe: %s", strerror(errno));
     child = fork();
     if (child < 0)
@@ -100,7 +85,9 @@ static int daemon_fork(struct coa_tool *t, int *ret_ready)
     if (child == 0) {
         setsid();
         *ret_ready = ends[1];
-        return 0;
+        if (mk_loop_adopt(t->loop) == 0)
+            return 0;
+        return coa_tool_error(t, MK_EIO, "cannot make an event loop: %s", strerror(errno));
     }
     if (read(ends[0], &ready, 1) != 1)
         waitpid(child, &status, 0);

@@ -4,6 +4,8 @@
  * memory for some inputs. So a child process parses each text, and is ended at a limit on both. */
 #include "door/commands/markdown.h"
 
+#include <internal/os.h>
+
 #include <cmark-gfm-core-extensions.h>
 #include <cmark-gfm.h>
 
@@ -137,7 +139,7 @@ json_t *door_markdown(struct mk_str text)
     pid_t child;
     ssize_t n;
 
-    if (pipe(ends) != 0)
+    if (mk_os_pipe(ends) != 0)
         return NULL;
     child = fork();
     if (child == 0) {

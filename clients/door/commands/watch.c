@@ -10,15 +10,14 @@
 #include "door/directory/home.h"
 #include "door/directory/state.h"
 
+#include <internal/os.h>
 #include <mosaik/files.h>
 
 #include <errno.h>
 #include <inttypes.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define RATE_DEFAULT 12u
@@ -236,18 +235,15 @@ static int watch_report(struct watch *w)
 static bool watch_run(const struct watch *w, const char *command)
 {
     struct mk_arena a = {0};
-    char shell[] = "/bin/sh", option[] = "-c";
-    char *const argv[] = {shell, option, mk_arena_printf(&a, "%s", command), NULL};
+    const char *const argv[] = {"/bin/sh", "-c", command, NULL};
     int status = 1;
     pid_t child;
 
     setenv("COALITION_NEWS", watch_number(w, "news", &a), 1);
     setenv("COALITION_MESSAGES", watch_number(w, "messages", &a), 1);
     setenv("COALITION_TASKS", watch_tasks(w, &a), 1);
-    if (posix_spawn(&child, shell, NULL, NULL, argv, environ) == 0) {
-        while (waitpid(child, &status, 0) < 0 && errno == EINTR)
-            continue;
-    }
+    if (mk_os_spawn(&child, argv, NULL) == 0)
+        status = mk_os_wait(child);
     mk_arena_done(&a);
     return status == 0;
 }

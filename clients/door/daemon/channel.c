@@ -1,13 +1,13 @@
 /* channel.c - see channel.h. */
 #include "door/daemon/channel.h"
 
+#include <internal/os.h>
+
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #define CHUNK_BYTES (64u << 10)
@@ -16,33 +16,31 @@
 enum use { USE_CONNECT, USE_LISTEN, USE_TRY };
 
 /* Nobody can connect before listen(), so the mode is set in time. */
-static int channel_use_at(int fd, const struct sockaddr_un *at, enum use use)
+static int channel_bind(int fd, const char *home, const char *name, enum use use)
 {
-    if (use == USE_CONNECT)
-        return connect(fd, (const struct sockaddr *)at, sizeof *at); /* tidy: ok, in HOME */
-    unlink(at->sun_path);
-    if (bind(fd, (const struct sockaddr *)at, sizeof *at) != 0)
+    char path[PATH_MAX];
+
+    errno = ENAMETOOLONG;
+    if (snprintf(path, sizeof path, "%s/%s", home, name) >= (int)sizeof path)
+        return -1;
+    unlink(path);
+    if (mk_os_bind_in(fd, home, name) != 0)
         return -1;
     if (use == USE_TRY)
-        return unlink(at->sun_path);
-    return chmod(at->sun_path, 0600) == 0 ? listen(fd, SOMAXCONN) : -1;
+        return unlink(path);
+    return chmod(path, 0600) == 0 ? listen(fd, SOMAXCONN) : -1;
 }
 
-/* A socket's path has at most 107 bytes, so a longer one goes through the folder's descriptor. */
 static int channel_socket(const char *home, const char *name, enum use use)
 {
-    struct sockaddr_un at = {AF_UNIX};
-    int folder = open(home, O_PATH | O_DIRECTORY | O_CLOEXEC); /* tidy: ok, a user's folder */
-    int fd = -1, error;
+    const int fd = mk_os_socket(AF_UNIX, SOCK_STREAM, MK_OS_NONBLOCKING);
+    int rv, error;
 
-    if (snprintf(at.sun_path, sizeof at.sun_path, "%s/%s", home, name) >= (int)sizeof at.sun_path)
-        snprintf(at.sun_path, sizeof at.sun_path, "/proc/self/fd/%d/%s", folder, name);
-    if (folder < 0)
+    if (fd < 0)
         return -1;
-    fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); /* tidy: ok, in HOME */
-    error = fd < 0 || channel_use_at(fd, &at, use) != 0 ? errno : 0;
-    close(folder);
-    if (error != 0 && fd >= 0)
+    rv = use == USE_CONNECT ? mk_os_connect_in(fd, home, name) : channel_bind(fd, home, name, use);
+    error = rv != 0 ? errno : 0;
+    if (error != 0)
         close(fd);
     errno = error;
     return error == 0 ? fd : -1;
@@ -70,12 +68,10 @@ int door_socket_connect(const char *home)
 
 bool door_socket_peer(int fd, int *ret_pid)
 {
-    struct ucred peer = {0};
-    socklen_t n = sizeof peer;
-    bool known = getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &n) == 0;
+    uid_t user;
 
-    *ret_pid = peer.pid;
-    return known && (peer.uid == geteuid() || peer.uid == 0);
+    *ret_pid = 0;
+    return mk_os_peer(fd, &user, ret_pid) == 0 && (user == geteuid() || user == 0);
 }
 
 /* --- messages --------------------------------------------------------------------------------- */

@@ -5,6 +5,7 @@
 #include "credentials/core_files.h"
 #include "door/daemon/share.h"
 
+#include <internal/os.h>
 #include <mosaik/loop.h>
 #include <mosaik/version.h>
 
@@ -12,7 +13,6 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
-#include <spawn.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -112,17 +112,11 @@ int door_link_refusal(const struct door_link *l, struct coa_tool *t)
 
 /* --- starting --------------------------------------------------------------------------------- */
 
-/* After an upgrade the kernel's name for this program is that of the new one, with a remark. */
 static const char *link_program(struct mk_arena *a)
 {
-    char *path = mk_arena_take(a, PATH_MAX), *remark;
+    const char *path = mk_os_program(mk_arena_take(a, PATH_MAX));
 
-    if (readlink("/proc/self/exe", path, PATH_MAX - 1) < 0)
-        return program_invocation_name;
-    remark = strstr(path, " (deleted)");
-    if (remark != NULL && !door_path_exists(path))
-        *remark = '\0';
-    return path;
+    return path != NULL ? path : "coalition";
 }
 
 static void link_put(struct mk_buf *argv, const char *word)
@@ -138,7 +132,7 @@ static void link_put_all(struct mk_buf *argv, const char *option, const char *co
     }
 }
 
-static char *const *link_command(const char *program, const json_t *setup, struct mk_arena *a)
+static const char *const *link_command(const char *program, const json_t *setup, struct mk_arena *a)
 {
     const struct door_options o = door_setup_options(setup, a);
     const char *const words[] = {program,
@@ -149,7 +143,7 @@ static char *const *link_command(const char *program, const json_t *setup, struc
                                  mk_arena_printf(a, "--linger=%u", DOOR_LINGER_S),
                                  mk_arena_printf(a, "--timeout=%u", (o.timeout_ms + 999) / 1000)};
     struct mk_buf argv = {0};
-    char *const *kept;
+    const char *const *kept;
 
     mk_buf_put(&argv, (const void *)words, sizeof words);
     link_put_all(&argv, "--file", (const char *[]){o.file, NULL});
@@ -168,26 +162,13 @@ static char *const *link_command(const char *program, const json_t *setup, struc
 int door_link_spawn(const char *program, const json_t *setup)
 {
     struct mk_arena arena = {0};
-    char *const *argv =
+    const char *const *argv =
         link_command(program != NULL ? program : link_program(&arena), setup, &arena);
-    posix_spawn_file_actions_t actions;
-    posix_spawnattr_t attributes;
-    int status = 0, error;
-    sigset_t none;
     pid_t child;
+    const int error =
+        mk_os_spawn(&child, argv, (int[]){MK_OS_DEV_NULL, MK_OS_DEV_NULL, STDERR_FILENO});
+    int status = error == 0 ? mk_os_wait(child) : 0;
 
-    sigemptyset(&none);
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setsigmask(&attributes, &none);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGMASK);
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    posix_spawn_file_actions_addopen(&actions, STDOUT_FILENO, "/dev/null", O_WRONLY, 0);
-    error = posix_spawnp(&child, argv[0], &actions, &attributes, argv, environ);
-    while (error == 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
-        continue;
-    posix_spawn_file_actions_destroy(&actions);
-    posix_spawnattr_destroy(&attributes);
     mk_arena_done(&arena);
     errno = error;
     return error != 0 ? -1 : WIFEXITED(status) ? WEXITSTATUS(status) : 0;

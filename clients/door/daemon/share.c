@@ -5,6 +5,7 @@
 #include "door/daemon/upkeep.h"
 #include "door/directory/home.h"
 
+#include <internal/os.h>
 #include <mosaik/files.h>
 #include <mosaik/loop.h>
 #include <mosaik/version.h>
@@ -29,7 +30,7 @@ static void share_listen(struct mk_timer *t)
 static void share_accept(struct mk_fd_watch *p)
 {
     struct door_share *s = mk_container_of(p, struct door_share, poll);
-    int pid, fd = accept4(s->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    int pid, fd = mk_os_accept(s->fd, NULL, NULL);
 
     if (fd >= 0 && door_socket_peer(fd, &pid)) {
         door_session_open(s, fd, pid);

@@ -1,6 +1,7 @@
 /* folder.c - see folder.h. */
 #include "door/data/folder.h"
 
+#include <internal/os.h>
 #include <mosaik/files.h>
 #include <mosaik/gitignore.h>
 
@@ -20,7 +21,7 @@ static void folder_sync_parent(const char *path)
     DIR *folder = opendir(dirname(copy));
 
     if (folder != NULL) {
-        fsync(dirfd(folder));
+        mk_os_sync(dirfd(folder));
         closedir(folder);
     }
     mk_free(copy);
@@ -35,11 +36,10 @@ uint64_t door_network_view(void)
 {
     static const char *const variables[] = {"https_proxy", "HTTPS_PROXY", "all_proxy",
                                             "ALL_PROXY",   "no_proxy",    "NO_PROXY"};
-    struct stat space = {0};
+    const uint64_t space = mk_os_network_namespace();
     struct mk_id view;
 
-    stat("/proc/self/ns/net", &space);
-    view = mk_id_of_text(mk_bytes_str(MK_BYTES(&space.st_ino, sizeof space.st_ino)));
+    view = mk_id_of_text(mk_bytes_str(MK_BYTES(&space, sizeof space)));
     for (size_t i = 0; i < MK_COUNT(variables); i++) {
         const char *value = getenv(variables[i]); /* tidy: ok, the loop dials by them */
 

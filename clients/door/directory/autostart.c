@@ -2,14 +2,14 @@
 #include "door/directory/autostart.h"
 #include "door/data/folder.h"
 
+#include <internal/os.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define ENTRY_BYTES_MAX ((size_t)4 * PATH_MAX)
@@ -30,26 +30,20 @@ pid_t door_autostart_holder(const char *dir, enum autostart_flag flag)
 
 bool door_autostart_run(struct mk_buf *out, const char *const *argv)
 {
-    posix_spawn_file_actions_t actions;
-    int ends[2], error, status = 1;
+    int ends[2], error;
     char bytes[512];
     pid_t child;
 
-    if (pipe2(ends, O_CLOEXEC) != 0)
+    if (mk_os_pipe(ends) != 0)
         return false;
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, ends[1], STDOUT_FILENO);
-    posix_spawn_file_actions_adddup2(&actions, ends[1], STDERR_FILENO);
-    posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
-    error = posix_spawnp(&child, argv[0], &actions, NULL, (char *const *)argv, environ);
-    posix_spawn_file_actions_destroy(&actions);
+    error = mk_os_spawn(&child, argv, (int[]){MK_OS_DEV_NULL, ends[1], ends[1]});
     close(ends[1]);
-    for (ssize_t n; (n = TEMP_FAILURE_RETRY(read(ends[0], bytes, sizeof bytes))) > 0;)
+    for (ssize_t n; (n = mk_os_read(ends[0], bytes, sizeof bytes)) > 0;)
         mk_buf_put(out, bytes, (size_t)n);
     close(ends[0]);
     if (error != 0)
         mk_buf_printf(out, "cannot run %s: %s", argv[0], strerror(error));
-    return error == 0 && TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) == child && status == 0;
+    return error == 0 && mk_os_wait(child) == 0;
 }
 
 /* Not $XDG_STATE_HOME, which MCP clients do not pass on to a gateway. NULL: there is no HOME. */

@@ -2,6 +2,7 @@
  * so lines are written to a descriptor. */
 #include "door/directory/journal.h"
 
+#include <internal/os.h>
 #include <mosaik/files.h>
 
 #include <errno.h>
@@ -83,7 +84,7 @@ int door_journal_append(struct door_journal *j, const json_t *line, struct mk_fa
     mk_buf_put_u8(&text, '\n');
     j->lines++;
     errno = ENOSPC; /* a short write sets none */
-    if (write(j->fd, text.p, text.n) != (ssize_t)text.n || fdatasync(j->fd) != 0)
+    if (write(j->fd, text.p, text.n) != (ssize_t)text.n || mk_os_sync_data(j->fd) != 0)
         rv = journal_fail(j, reterr);
     mk_buf_done(&text);
     return rv;

@@ -4,6 +4,8 @@
 #include "board/board.h"
 #include "door/directory/gateway.h"
 
+#include <internal/os.h>
+
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
@@ -71,14 +73,9 @@ static bool workers_find_worktree(struct door *d, struct worktree *ret, const ch
  * system without birth times. */
 static json_t *workers_birth(const char *path)
 {
-    struct statx st;
+    char text[MK_OS_BIRTH_TEXT];
 
-    if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &st) != 0 ||
-        (st.stx_mask & STATX_BTIME) == 0 || st.stx_btime.tv_sec == 0)
-        return NULL;
-    return json_sprintf("%u:%u:%llu:%lld.%u", st.stx_dev_major, st.stx_dev_minor,
-                        (unsigned long long)st.stx_ino, (long long)st.stx_btime.tv_sec,
-                        st.stx_btime.tv_nsec);
+    return mk_os_birth(text, path) != NULL ? json_string(text) : NULL;
 }
 
 /* --- labels ----------------------------------------------------------------------------------- */

@@ -7,6 +7,7 @@
 #include "door/tools/table.h"
 #include "door/tools/transfer.h"
 
+#include <internal/os.h>
 #include <mosaik/files.h>
 #include <mosaik/values.h>
 
@@ -346,7 +347,7 @@ static bool artifact_save(struct door_call *c, size_t at, bool last)
         saved = n > 0;
         at += saved ? (size_t)n : 0;
     }
-    saved = saved && (!last || (ftruncate(fd, (off_t)at) == 0 && fdatasync(fd) == 0));
+    saved = saved && (!last || (ftruncate(fd, (off_t)at) == 0 && mk_os_sync_data(fd) == 0));
     if (!saved)
         artifact_fail_file(c);
     if (fd >= 0)

@@ -1,16 +1,18 @@
 /* outbox.c - which files `attach` may read.
  *
- * A path is judged after all links are resolved, and again by the descriptor that was opened, so
+ * A path is checked after all links are resolved, and is then opened without following any, so
  * changing a link in between gains nothing. What lies outside the folders gets one answer whether
  * it exists or not. */
 #include "door/directory/home.h"
 #include "door/tools/workspace.h"
 
+#include <internal/os.h>
 #include <mosaik/files.h>
 
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -47,15 +49,32 @@ static const char *outbox_beneath(const char *path, const char *folder)
     return strncmp(path, folder, n) == 0 && path[n] == '/' ? path + n : NULL;
 }
 
+/* The same by identity. A directory has several real paths on a file system that ignores case, and
+ * through bind mounts and macOS's firmlinks. */
+static const char *outbox_beneath_inode(const char *path, const struct stat *folder)
+{
+    char prefix[PATH_MAX];
+    struct stat st;
+
+    for (const char *slash = path; slash != NULL; slash = strchr(slash + 1, '/')) {
+        (void)snprintf(prefix, sizeof prefix, "%.*s/", (int)(slash - path), path);
+        if (stat(prefix, &st) != 0)
+            return ""; /* it is being moved, so assume the worst */
+        if (st.st_dev == folder->st_dev && st.st_ino == folder->st_ino)
+            return slash;
+    }
+    return NULL;
+}
+
 /* Hidden files are where projects keep their secrets, so a mandate must name a hidden folder. */
 static bool outbox_allows(const struct door *d, const json_t *folders, const char *real)
 {
-    char home[PATH_MAX];
+    struct stat home;
     const char *rest;
 
-    if (realpath(d->home.path, home) == NULL)
+    if (stat(d->home.path, &home) != 0)
         return false;
-    rest = outbox_beneath(real, home);
+    rest = outbox_beneath_inode(real, &home);
     if (rest != NULL && outbox_beneath(rest, "/" DOOR_OUTBOX) == NULL &&
         outbox_beneath(rest, "/" DOOR_INBOX) == NULL)
         return false;
@@ -71,9 +90,6 @@ static bool outbox_allows(const struct door *d, const json_t *folders, const cha
 static int outbox_open(struct door_call *c, const json_t *folders, struct mk_str path,
                        char ret_real[PATH_MAX])
 {
-    const int flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC;
-    char opened[PATH_MAX];
-
     for (size_t i = 0; i < json_array_size(folders) && memchr(path.p, 0, path.n) == NULL; i++) {
         const char *joined = mk_files_join(&c->arena, web_str(json_array_get(folders, i)).p, path);
         struct stat st;
@@ -82,13 +98,9 @@ static int outbox_open(struct door_call *c, const json_t *folders, struct mk_str
         if (realpath(joined, ret_real) == NULL || !outbox_allows(c->door, folders, ret_real) ||
             stat(ret_real, &st) != 0 || !S_ISREG(st.st_mode))
             continue;
-        fd = open(ret_real, flags); /* tidy: ok, a user's file */
-        if (fd >= 0 &&
-            realpath(mk_arena_printf(&c->arena, "/proc/self/fd/%d", fd), opened) != NULL &&
-            strcmp(opened, ret_real) == 0)
-            return fd;
+        fd = mk_os_open_without_links(ret_real, O_RDONLY | O_NONBLOCK | O_NOCTTY);
         if (fd >= 0)
-            close(fd);
+            return fd;
     }
     return -1;
 }

@@ -5,6 +5,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <internal/os.h>
 #include <mosaik/files.h>
 #include <stdlib.h>
 #include <string.h>
@@ -72,7 +73,8 @@ static uint64_t archive_list(struct mk_buf *files, DIR *dir)
             fstatat(dirfd(dir), entry->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
             !S_ISREG(st.st_mode))
             continue;
-        f.written_ms = (uint64_t)st.st_mtim.tv_sec * 1000 + (uint64_t)st.st_mtim.tv_nsec / MK_MS;
+        f.written_ms = (uint64_t)mk_os_modified(&st).tv_sec * 1000 +
+                       (uint64_t)mk_os_modified(&st).tv_nsec / MK_MS;
         f.bytes = (uint64_t)st.st_size;
         bytes += f.bytes;
         mk_buf_put(files, &f, sizeof f);

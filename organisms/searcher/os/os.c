@@ -3,13 +3,13 @@
 #include "searcher/home.h"
 #include "searcher/lines.h"
 
+#include <internal/os.h>
 #include <mosaik/files.h>
 
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
 #include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +37,7 @@ int searcher_os_become(const char *const *argv, struct searcher_overrides o,
         setenv(POLICY_VARIABLE, o.policy, /* overwrite= */ true);
     if (o.gateway != NULL)
         setenv(GATEWAY_VARIABLE, o.gateway, /* overwrite= */ true);
-    if (realpath("/proc/self/exe", program) != NULL)
+    if (mk_os_program(program) != NULL)
         execv(program, (char *const *)argv);
     return mk_fault(reterr, MK_EIO, "cannot start the node: %s", strerror(errno));
 }
@@ -47,7 +47,7 @@ int searcher_os_practise(struct mk_fault *reterr)
     /* From the program's folder, where it is installed and in a checkout's build. */
     static const char *const places[] = {"../share/coalition", "../../.."};
     char program[PATH_MAX], script[2 * PATH_MAX];
-    const bool found = realpath("/proc/self/exe", program) != NULL;
+    const bool found = mk_os_program(program) != NULL;
 
     for (size_t i = 0; found && i < MK_COUNT(places); i++) {
         snprintf(script, sizeof script, "%.*s/%s/" PRACTICE_SCRIPT,
@@ -98,7 +98,7 @@ static void os_gather(struct mk_buf *paths, struct mk_arena *a, const char *path
 {
     const char *ending = strrchr(path, '.');
     struct dirent **entries = NULL;
-    const int n = depth < FOLDER_DEPTH_MAX ? scandir(path, &entries, NULL, versionsort) : -1;
+    const int n = depth < FOLDER_DEPTH_MAX ? scandir(path, &entries, NULL, mk_os_by_version) : -1;
     const bool is_json =
         ending != NULL && (strcmp(ending, ".json") == 0 || strcmp(ending, ".jsonl") == 0);
 
@@ -129,14 +129,8 @@ static int os_spawn_bot(pid_t *ret, const char *node_file, int socket_fd)
 {
     const char *const argv[] = {"coalition", "searcher", "run", node_file,
                                 "--policy",  "fd:0",     NULL};
-    posix_spawn_file_actions_t actions;
-    int error;
 
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, socket_fd, STDIN_FILENO);
-    error = posix_spawnp(ret, argv[0], &actions, NULL, (char *const *)argv, environ);
-    posix_spawn_file_actions_destroy(&actions);
-    return error;
+    return mk_os_spawn(ret, argv, (int[]){socket_fd, STDOUT_FILENO, STDERR_FILENO});
 }
 
 static void os_answer(int fd, struct searcher_policy *p, struct mk_str line)
@@ -178,7 +172,7 @@ int searcher_run(const char *node_file, struct searcher_policy *p, struct mk_fau
     int ends[2], error, status = 0;
     pid_t bot;
 
-    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+    if (mk_os_socketpair(ends) != 0)
         return mk_fault(reterr, MK_EIO, "cannot make a socket: %s", strerror(errno));
     error = os_spawn_bot(&bot, node_file, ends[1]);
     close(ends[1]);

@@ -4,6 +4,7 @@
 #include "signer/commands/commands.h"
 #include "signer/images/image_keys.h"
 
+#include <internal/output.h>
 #include <mosaik/files.h>
 #include <mosaik/pins.h>
 #include <mosaik/sealed.h>

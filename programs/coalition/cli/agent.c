@@ -10,6 +10,7 @@
 #include <coalition/members.h>
 #include <coalition/service.h>
 #include <internal/calls.h>
+#include <internal/libc.h>
 #include <mosaik/distance.h>
 #include <mosaik/http_guard.h>
 #include <mosaik/node.h>
@@ -117,7 +118,7 @@ static int agent_locate(struct agent *a, const char *path)
 
 static bool agent_is_of_up(const char *path)
 {
-    return strcmp(basename(target_file(path)), "local.toml") == 0;
+    return strcmp(mk_file_name(target_file(path)), "local.toml") == 0;
 }
 
 /* A member's directory knows routes that the coalition file lacks: the proxy through which it

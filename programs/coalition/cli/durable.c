@@ -1,6 +1,7 @@
 /* durable.c - see the header. */
 #include "durable.h"
 
+#include <internal/output.h>
 #include <mosaik/files.h>
 #include <mosaik/gitignore.h>
 

@@ -1,6 +1,8 @@
 /* json_values.c - see the header. */
 #include "json_values.h"
 
+#include <internal/output.h>
+
 #include <stdio.h>
 
 const char *text_at(const json_t *o, const char *key)

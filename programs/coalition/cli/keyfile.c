@@ -4,12 +4,12 @@
  * as the file is durable. */
 #include "program.h"
 
+#include <internal/os.h>
 #include <mosaik/files.h>
 #include <mosaik/sealed.h>
 
 #include <errno.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -24,23 +24,21 @@ int write_key(const char *path, const struct mk_key *k, struct mk_fault *reterr)
     return rv;
 }
 
-int draw_key(struct mk_key *ret, struct mk_fault *reterr)
+void draw_key(struct mk_key *ret)
 {
     uint8_t seed[32];
 
-    if (getrandom(seed, sizeof seed, 0) != (ssize_t)sizeof seed)
-        return mk_fault(reterr, MK_EIO, "no randomness: %s", strerror(errno));
+    mk_os_random(seed, sizeof seed);
     mk_key_from_seed(ret, seed);
     mk_wipe(seed, sizeof seed);
-    return 0;
 }
 
 int make_key(struct mk_key *ret, const char *path, struct mk_fault *reterr)
 {
-    int rv = draw_key(ret, reterr);
+    int rv;
 
-    if (rv == 0)
-        rv = write_key(path, ret, reterr);
+    draw_key(ret);
+    rv = write_key(path, ret, reterr);
     if (rv != 0)
         mk_key_done(ret);
     return rv;

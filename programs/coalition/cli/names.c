@@ -3,6 +3,7 @@
 #include "json_values.h"
 
 #include <coalition/members.h>
+#include <internal/output.h>
 #include <mosaik/text.h>
 
 #include <ctype.h>

@@ -2,6 +2,8 @@
 #include "self.h"
 #include "program.h"
 
+#include <internal/os.h>
+
 #include <stdlib.h>
 
 static const char *const *words;
@@ -13,7 +15,7 @@ void self_set_command(const char *const *command)
     static const char *executable[] = {"coalition", NULL};
     static char path[PATH_MAX];
 
-    if (realpath("/proc/self/exe", path) != NULL)
+    if (mk_os_program(path) != NULL)
         executable[0] = path;
     words = command != NULL && command[0] != NULL ? command : executable;
 }

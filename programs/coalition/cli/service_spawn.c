@@ -3,6 +3,8 @@
 #include "program.h"
 #include "service_commands.h"
 
+#include <internal/os.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -13,18 +15,30 @@
 
 #define SPAWN_SIGNALLED 128 /* plus the signal's number, as shells report it */
 
-/* Passes signals on to the child until it ends, so that the caller always removes the files. */
+static const int spawn_signals[] = {SIGINT, SIGTERM, SIGHUP};
+static volatile sig_atomic_t spawn_running;
+
+static void spawn_forward(int signo)
+{
+    kill(spawn_running, signo);
+}
+
+/* Passes signals on to the child until it ends, so that the caller always removes the files. They
+ * are blocked until then. */
 static int spawn_wait(pid_t child, const sigset_t *signals)
 {
-    const struct timespec poll = {1, 0}; /* another thread may take the SIGCHLD */
-    int status = 0;
+    struct sigaction before[MK_COUNT(spawn_signals)];
+    int status;
 
-    while (waitpid(child, &status, WNOHANG) == 0) {
-        int signo = sigtimedwait(signals, NULL, &poll);
-
-        if (signo > 0 && signo != SIGCHLD)
-            kill(child, signo);
-    }
+    spawn_running = child;
+    for (size_t i = 0; i < MK_COUNT(spawn_signals); i++)
+        sigaction(spawn_signals[i], &(struct sigaction){.sa_handler = spawn_forward}, &before[i]);
+    sigprocmask(SIG_UNBLOCK, signals, NULL);
+    status = mk_os_wait(child);
+    for (size_t i = 0; i < MK_COUNT(spawn_signals); i++)
+        sigaction(spawn_signals[i], &before[i], NULL);
+    if (status < 0)
+        return 0; /* SIGCHLD is ignored, so the system kept no status */
     return WIFEXITED(status) ? WEXITSTATUS(status) : SPAWN_SIGNALLED + WTERMSIG(status);
 }
 
@@ -35,7 +49,7 @@ static int spawn_child(const char *folder, const char *const *argv, const sigset
 {
     int report[2], error = 0;
 
-    if (pipe2(report, O_CLOEXEC) != 0)
+    if (mk_os_pipe(report) != 0)
         return errno;
     *ret = fork();
     if (*ret == 0) {
@@ -49,7 +63,7 @@ static int spawn_child(const char *folder, const char *const *argv, const sigset
     if (*ret < 0)
         error = errno;
     close(report[1]);
-    if (*ret > 0 && TEMP_FAILURE_RETRY(read(report[0], &error, sizeof error)) > 0)
+    if (*ret > 0 && mk_os_read(report[0], &error, sizeof error) > 0)
         waitpid(*ret, NULL, 0);
     close(report[0]);
     return error;
@@ -62,10 +76,8 @@ static int spawn_in(const char *folder, const char *const *argv)
     int rv;
 
     sigemptyset(&signals);
-    sigaddset(&signals, SIGCHLD);
-    sigaddset(&signals, SIGINT);
-    sigaddset(&signals, SIGTERM);
-    sigaddset(&signals, SIGHUP);
+    for (size_t i = 0; i < MK_COUNT(spawn_signals); i++)
+        sigaddset(&signals, spawn_signals[i]);
     sigprocmask(SIG_BLOCK, &signals, &before);
     rv = spawn_child(folder, argv, &before, &child);
     rv = rv == 0

@@ -1,6 +1,7 @@
 /* terminal.c - see terminal.h. */
 #include "terminal.h"
 
+#include <internal/output.h>
 #include <mosaik/display.h>
 
 #include <errno.h>
@@ -13,14 +14,14 @@
 #define GROWTH_MAX 6u   /* one byte becomes \u0000 */
 
 struct filter {
-    int fd;
+    struct mk_os_filter base; /* first */
     bool raw;
     uint8_t in[SEQUENCE_MAX + PIECE_MAX]; /* begins with what the last write left of a character */
     size_t n;
     struct mk_buf out; /* never grows, since "out of memory" is printed through it too */
 };
 
-static struct filter output = {STDOUT_FILENO}, errors = {STDERR_FILENO};
+static struct filter output, errors;
 
 static bool terminal_put(int fd, const uint8_t *p, size_t n)
 {
@@ -57,38 +58,34 @@ static bool terminal_put_piece(struct filter *f, const char *p, size_t n)
     mk_display_put(&f->out, (struct mk_str){(const char *)f->in, whole}, MK_DISPLAY_JSON);
     f->n -= whole;
     memmove(f->in, f->in + whole, f->n);
-    return terminal_put(f->fd, f->out.p, f->out.n);
+    return terminal_put(f->base.fd, f->out.p, f->out.n);
 }
 
-/* stdio takes 0 for a failure, with errno. */
-static ssize_t terminal_write(void *cookie, const char *p, size_t n)
+static bool terminal_write(struct mk_os_filter *base, const char *p, size_t n)
 {
-    struct filter *f = cookie;
+    struct filter *f = (struct filter *)base;
 
     if (f->raw)
-        return terminal_put(f->fd, (const uint8_t *)p, n) ? (ssize_t)n : 0;
+        return terminal_put(base->fd, (const uint8_t *)p, n);
     for (size_t done = 0; done < n; done += PIECE_MAX) {
         if (!terminal_put_piece(f, p + done, mk_min(n - done, PIECE_MAX)))
-            return 0;
+            return false;
     }
-    return (ssize_t)n;
+    return true;
 }
 
-static FILE *terminal_open(struct filter *f, int buffering)
+static void terminal_open(struct filter *f, int fd, int buffering)
 {
-    FILE *file = fopencookie(f, "w", (cookie_io_functions_t){.write = terminal_write});
-
-    if (file == NULL)
-        _exit(1); /* out of memory before the first allocation */
+    f->base = (struct mk_os_filter){fd, terminal_write};
     mk_buf_reserve(&f->out, GROWTH_MAX * (sizeof f->in + PIECE_MAX));
-    setvbuf(file, NULL, buffering, 0);
-    return file;
+    if (!mk_os_filter_output(&f->base, buffering))
+        _exit(1); /* out of memory */
 }
 
 void terminal_filter(void)
 {
-    stdout = terminal_open(&output, isatty(STDOUT_FILENO) ? _IOLBF : _IOFBF);
-    stderr = terminal_open(&errors, _IONBF);
+    terminal_open(&output, STDOUT_FILENO, isatty(STDOUT_FILENO) ? _IOLBF : _IOFBF);
+    terminal_open(&errors, STDERR_FILENO, _IONBF);
 }
 
 void terminal_allow_raw(void)

@@ -4,6 +4,7 @@
 #include "target.h"
 
 #include <coalition/service.h>
+#include <internal/os.h>
 #include <mosaik/lease.h>
 
 #include <errno.h>
@@ -12,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -315,17 +315,15 @@ static void lock_export(const char *name, uint64_t number)
 /* The command must not outlive us, since nobody would keep its lock. */
 static pid_t lock_spawn(const struct lease_call *c, uint64_t token)
 {
-    pid_t parent = getpid(), child = fork();
+    pid_t child = mk_os_fork_tied(SIGKILL);
 
     if (child != 0)
         return child;
     signal(SIGINT, SIG_DFL);
-    signal(SIGTERM, SIG_DFL);
     signal(SIGPIPE, SIG_DFL);
     lock_export("COALITION_LOCK_TOKEN", token);
     lock_export("COALITION_LEASE", mk_lease_id(c->lease));
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
-        execvp(c->command[0], c->command);
+    execvp(c->command[0], c->command);
     dprintf(STDERR_FILENO, "%s: %s\n", c->command[0], strerror(errno));
     _exit(127);
 }
@@ -351,6 +349,7 @@ static int lock_run(struct lease_call *c, uint64_t token)
             kill(child, c->signo);
         c->signo = 0;
     }
+    mk_os_untie(child);
     return lost != 0 ? lost : WIFEXITED(how) ? WEXITSTATUS(how) : 128 + WTERMSIG(how);
 }
 

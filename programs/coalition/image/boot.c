@@ -3,6 +3,7 @@
 #include "commands.h"
 #include "guest/qemu.h"
 
+#include <internal/os.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
@@ -151,11 +152,11 @@ static int boot_start_qemu(struct boot *b, pid_t *ret, int *ret_line, int disk,
     const char *const *argv = NULL;
     int line[2], rv;
 
-    b->machine.input = mk_arena_printf(&b->image.arena, "/proc/self/fd/%d", disk);
+    b->machine.input = mk_arena_printf(&b->image.arena, MK_OS_DESCRIPTOR_PATH, disk);
     rv = guest_qemu_arguments(&argv, &b->machine, &b->image.arena, reterr);
     if (rv != 0)
         return rv;
-    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, line) != 0)
+    if (mk_os_socketpair(line) != 0)
         return mk_fault(reterr, MK_EIO, "the serial line: %s", strerror(errno));
     rv = boot_spawn(ret, argv, line[1], (const int[]){disk, b->machine.tpm, -1}, reterr);
     close(line[1]);
@@ -198,6 +199,7 @@ int image_boot(int argc, char **argv)
     int status;
 
     boot_parse(&b, argc, argv);
+    image_require_linux("boot");
     status = image_load(&b.image, b.words.v[0]);
     if (status == STATUS_DONE)
         status = boot_describe(&b);

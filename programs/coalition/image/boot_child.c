@@ -1,29 +1,25 @@
 /* boot_child.c - the processes of a guest: QEMU, and swtpm under emulation (boot.h). */
 #include "boot.h"
 
+#include <internal/os.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define CHILD_OPTION_MAX 64u
 #define CHILD_TPM_HEADER 10u /* bytes of a response: tag, size, code */
 #define CHILD_TPM_CODE_AT 6u
 
-static _Noreturn void child_exec(const char *const *argv, int line, const int *kept, pid_t parent,
-                                 int report)
+static _Noreturn void child_exec(const char *const *argv, int line, const int *kept, int report)
 {
     sigset_t none;
     int error;
 
-    if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent)
-        _exit(1);
     setsid();
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, NULL);
@@ -40,14 +36,14 @@ static _Noreturn void child_exec(const char *const *argv, int line, const int *k
 int boot_spawn(pid_t *ret, const char *const *argv, int line, const int *kept,
                struct mk_fault *reterr)
 {
-    pid_t parent = getpid(), pid;
+    pid_t pid;
     int report[2], error = 0;
 
-    if (pipe2(report, O_CLOEXEC) != 0)
+    if (mk_os_pipe(report) != 0)
         return mk_fault(reterr, MK_EIO, "%s: %s", argv[0], strerror(errno));
-    pid = fork();
+    pid = mk_os_fork_tied(SIGKILL);
     if (pid == 0)
-        child_exec(argv, line, kept, parent, report[1]);
+        child_exec(argv, line, kept, report[1]);
     error = pid < 0 ? errno : 0;
     close(report[1]);
     if (pid > 0 && read(report[0], &error, sizeof error) > 0)
@@ -63,7 +59,8 @@ int boot_spawn(pid_t *ret, const char *const *argv, int line, const int *kept,
 void boot_kill(pid_t pid)
 {
     if (pid > 0 && kill(pid, SIGKILL) == 0)
-        waitpid(pid, NULL, 0);
+        mk_os_wait(pid);
+    mk_os_untie(pid);
 }
 
 /* The channel takes QEMU's control commands, or else those of a TPM. */
@@ -79,9 +76,9 @@ static int child_start_swtpm(pid_t *ret, int *ret_channel, int state, bool for_q
                                   "--log",      "file=/dev/null", NULL};
     int pair[2], rv;
 
-    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair) != 0)
+    if (mk_os_socketpair(pair) != 0)
         return mk_fault(reterr, MK_EIO, "swtpm: %s", strerror(errno));
-    snprintf(backend, sizeof backend, "backend-uri=file:///proc/self/fd/%d", state);
+    snprintf(backend, sizeof backend, "backend-uri=file://" MK_OS_DESCRIPTOR_PATH, state);
     snprintf(channel, sizeof channel, "%s%d", for_qemu ? "type=unixio,clientfd=" : "", pair[1]);
     rv = boot_spawn(ret, for_qemu ? serve : set_up, -1, (const int[]){state, pair[1], -1}, reterr);
     close(pair[1]);
@@ -120,7 +117,7 @@ static int child_keep_sha384(int state, struct mk_fault *reterr)
 
 int boot_tpm_start(pid_t *ret, int *ret_control, struct mk_fault *reterr)
 {
-    int state = memfd_create("tpm", MFD_CLOEXEC), rv;
+    int state = mk_os_memory_file("tpm"), rv;
 
     if (state < 0)
         return mk_fault(reterr, MK_EIO, "the TPM's state: %s", strerror(errno));

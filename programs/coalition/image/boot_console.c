@@ -6,10 +6,12 @@
 #include "guest/console.h"
 #include "supervise.h"
 
+#include <internal/os.h>
+
+#include <errno.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
-#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -44,15 +46,40 @@ static bool console_read(struct console *c, int fd)
     return n > 0;
 }
 
+static int console_signals[2]; /* a pipe, open until the program ends */
+
+static void console_signalled(int signo)
+{
+    const int error = errno;
+
+    (void)!write(console_signals[1], &(uint8_t){(uint8_t)signo}, 1);
+    errno = error;
+}
+
+/* A descriptor that gets one byte for each signal to stop, or -1. */
+static int console_catch_signals(void)
+{
+    const struct sigaction stop = {.sa_handler = console_signalled, .sa_flags = SA_RESTART};
+    struct sigaction hangup;
+
+    if (mk_os_pipe(console_signals) != 0)
+        return -1;
+    sigaction(SIGINT, &stop, NULL);
+    sigaction(SIGTERM, &stop, NULL);
+    if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN) /* as by nohup */
+        sigaction(SIGHUP, &stop, NULL);
+    return console_signals[0];
+}
+
 /* False if there is nothing to wait for: no command runs yet, or this is the second signal. */
 static bool console_ask_to_stop(struct console *c, int signals, int line, uint32_t stop_ms)
 {
-    struct signalfd_siginfo info = {0};
+    uint8_t signo = 0;
     bool again = c->signal != 0;
 
-    if (read(signals, &info, sizeof info) < 0)
+    if (read(signals, &signo, 1) < 0)
         return true;
-    c->signal = (int)info.ssi_signo;
+    c->signal = signo;
     c->deadline_ms = monotonic_ms() + stop_ms;
     return c->guest.started && !again && send(line, "\n", 1, MSG_NOSIGNAL) == 1;
 }
@@ -81,20 +108,10 @@ static int console_conclude(struct console *c, bool late)
 int boot_console_follow(bool *ret_started, int line, uint32_t start_ms, uint32_t stop_ms)
 {
     struct console c = {.deadline_ms = monotonic_ms() + start_ms};
-    struct pollfd events[] = {{line, POLLIN}, {-1, POLLIN}};
+    struct pollfd events[] = {{line, POLLIN}, {console_catch_signals(), POLLIN}};
     bool open = true, late = false;
-    struct sigaction hangup;
-    sigset_t stops;
     int status;
 
-    sigemptyset(&stops);
-    sigaddset(&stops, SIGINT);
-    sigaddset(&stops, SIGTERM);
-    if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN) /* as by nohup */
-        sigaddset(&stops, SIGHUP);
-    events[1].fd = signalfd(-1, &stops, SFD_CLOEXEC);
-    if (events[1].fd >= 0)
-        sigprocmask(SIG_BLOCK, &stops, NULL);
     while (open && !late) {
         int wait_ms = c.deadline_ms == 0 ? -1 : (int)mk_sub_sat(c.deadline_ms, monotonic_ms());
 
@@ -105,7 +122,6 @@ int boot_console_follow(bool *ret_started, int line, uint32_t start_ms, uint32_t
     }
     status = console_conclude(&c, late);
     *ret_started = c.guest.started;
-    close(events[1].fd);
     guest_console_done(&c.guest);
     mk_buf_done(&c.shown);
     return status;

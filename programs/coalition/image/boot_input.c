@@ -1,12 +1,15 @@
 /* boot_input.c - writes a guest's input disk (guest/guest.h). */
 #include "boot.h"
 
+#include <internal/libc.h>
+#include <internal/os.h>
+#include <mosaik/text.h>
+
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
+#include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -56,59 +59,71 @@ static int input_put_file(struct disk *d, enum guest_record_kind kind, const cha
     else
         rv = input_put_header(d, kind, (uint64_t)st.st_size, name);
     for (off_t at = 0; rv == 0 && at < st.st_size;) {
-        ssize_t n = sendfile(d->fd, fd, &at, (size_t)(st.st_size - at));
+        ssize_t n = mk_os_copy(d->fd, fd, (size_t)(st.st_size - at));
 
         if (n <= 0)
             rv = n < 0 ? input_fail(d, path)
                        : mk_fault(d->reterr, MK_EINVALID, "%s: it shrank while it was read", path);
+        at += n;
     }
     close(fd);
     return rv;
 }
 
-static int input_put_entry(struct disk *d, const FTSENT *e, size_t root_len)
-{
-    const char *name = e->fts_path + root_len + strspn(e->fts_path + root_len, "/");
+static int input_put_folder(struct disk *d, const char *folder, size_t root_len);
 
-    if (e->fts_info == FTS_DNR || e->fts_info == FTS_ERR || e->fts_info == FTS_NS)
-        return mk_fault(d->reterr, MK_EINVALID, "%s: %s", e->fts_path, strerror(e->fts_errno));
-    if (e->fts_info == FTS_D || e->fts_info == FTS_DP)
-        return 0;
-    if (e->fts_level == 0)
-        return mk_fault(d->reterr, MK_EINVALID, "%s: --input takes a folder", e->fts_path);
+/* NOLINTNEXTLINE(misc-no-recursion): PATH_MAX bounds the depth */
+static int input_put_entry(struct disk *d, const char *path, size_t root_len)
+{
+    const char *name = path + root_len + strspn(path + root_len, "/");
+    struct stat st;
+
+    if (lstat(path, &st) != 0)
+        return input_fail(d, path);
+    if (S_ISDIR(st.st_mode))
+        return input_put_folder(d, path, root_len);
     /* A link could hand the guest any file of this machine. */
-    if (e->fts_info != FTS_F)
+    if (!S_ISREG(st.st_mode))
         return mk_fault(d->reterr, MK_EINVALID,
                         "%s: the input can have only regular files and folders; copy it instead",
-                        e->fts_path);
+                        path);
     if (strcmp(name, GUEST_MANIFEST) == 0)
         return mk_fault(d->reterr, MK_EINVALID,
-                        "%s: the guest gets the image's manifest under this name; rename it",
-                        e->fts_path);
+                        "%s: the guest gets the image's manifest under this name; rename it", path);
     if (!guest_path_is_valid(mk_str_of(name)))
         return mk_fault(d->reterr, MK_EINVALID,
                         "%s: a path in the input has at most %u bytes, and no control characters",
-                        e->fts_path, GUEST_PATH_MAX);
-    return input_put_file(d, GUEST_RECORD_FILE, e->fts_path, name);
+                        path, GUEST_PATH_MAX);
+    return input_put_file(d, GUEST_RECORD_FILE, path, name);
 }
 
-static int input_put_folder(struct disk *d, const char *folder)
+/* NOLINTNEXTLINE(misc-no-recursion): the same */
+static int input_put_folder(struct disk *d, const char *folder, size_t root_len)
 {
-    char *const roots[] = {(char *)folder, NULL};
-    FTS *walk = fts_open(roots, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR, NULL);
+    struct dirent **entries = NULL;
+    const int n = scandir(folder, &entries, NULL, NULL);
+    struct mk_arena a = {0};
     int rv = 0;
 
-    if (walk == NULL)
+    if (n < 0 && errno == ENOTDIR)
+        return mk_fault(d->reterr, MK_EINVALID, "%s: --input takes a folder", folder);
+    if (n < 0)
         return input_fail(d, folder);
-    for (const FTSENT *e; rv == 0 && (e = fts_read(walk)) != NULL;)
-        rv = input_put_entry(d, e, strlen(folder));
-    fts_close(walk);
+    for (int i = 0; i < n; i++) {
+        const char *name = entries[i]->d_name, *slash = *mk_file_name(folder) != '\0' ? "/" : "";
+
+        if (rv == 0 && strcmp(name, ".") != 0 && strcmp(name, "..") != 0)
+            rv = input_put_entry(d, mk_arena_printf(&a, "%s%s%s", folder, slash, name), root_len);
+        free(entries[i]);
+    }
+    free((void *)entries);
+    mk_arena_done(&a);
     return rv;
 }
 
 int boot_input_make(int *ret, const struct boot_input *in, struct mk_fault *reterr)
 {
-    struct disk d = {memfd_create("input", MFD_CLOEXEC), .reterr = reterr};
+    struct disk d = {mk_os_memory_file("input"), .reterr = reterr};
     int rv;
 
     if (d.fd < 0)
@@ -117,7 +132,7 @@ int boot_input_make(int *ret, const struct boot_input *in, struct mk_fault *rete
     if (rv == 0)
         rv = input_put(&d, in->manifest.p, in->manifest.n);
     if (rv == 0 && in->folder != NULL)
-        rv = input_put_folder(&d, in->folder);
+        rv = input_put_folder(&d, in->folder, strlen(in->folder));
     if (rv == 0 && in->workload != NULL)
         rv = input_put_file(&d, GUEST_RECORD_WORKLOAD, in->workload, "");
     if (rv == 0 && in->emulator != NULL)

@@ -2,10 +2,12 @@
 #include "commands.h"
 #include "image/formats.h"
 
+#include <internal/os.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* The manifest comes last: after an interruption image_load() refuses the folder. */
@@ -38,6 +40,15 @@ static int build_save(struct image *image, const char *dir)
     return status;
 }
 
+void image_require_linux(const char *verb)
+{
+    if (!mk_os_is_linux())
+        exit(complain(
+            STATUS_USAGE,
+            "`coalition image %s` needs Linux; run it on a Linux machine or in a virtual machine",
+            verb));
+}
+
 int image_build(int argc, char **argv)
 {
     const char *dir = NULL;
@@ -58,6 +69,7 @@ int image_build(int argc, char **argv)
     int status;
 
     parse_command(&words, &syntax, argc, argv);
+    image_require_linux("build");
     status = image_assemble(&image, words.v[0], NULL);
     if (status == STATUS_DONE)
         status = build_save(&image, dir);

@@ -135,6 +135,7 @@ int image_check(int argc, char **argv)
     int status;
 
     parse_command(&w, &syntax, argc, argv);
+    image_require_linux("check");
     if (w.n == 0 && !path_exists(manifest))
         return complain(STATUS_USAGE, "%s is missing; this command runs in a guest, see --help",
                         manifest);

@@ -15,6 +15,9 @@ int image_kernel(int argc, char **argv);
 int image_boot(int argc, char **argv);
 int image_check(int argc, char **argv);
 
+/** On any other system, says that `image VERB` needs Linux, and exits. */
+void image_require_linux(const char *verb);
+
 /** The files of an image's folder. All zero is empty; all is lent from the arena. */
 struct image {
     struct mk_arena arena;

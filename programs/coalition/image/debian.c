@@ -1,6 +1,7 @@
 /* debian.c - see debian.h. */
 #include "debian.h"
 
+#include <internal/os.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
@@ -32,7 +33,7 @@ bool debian_run(struct mk_buf *out, const char *folder, const char *const *argv,
     ssize_t n;
     pid_t child;
 
-    if (pipe2(ends, O_CLOEXEC) != 0)
+    if (mk_os_pipe(ends) != 0)
         return false;
     child = fork();
     if (child == 0)

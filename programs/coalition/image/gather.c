@@ -5,6 +5,7 @@
 #include "gather.h"
 #include "debian.h"
 
+#include <internal/os.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
@@ -82,12 +83,17 @@ const char *gather_kernel_path(struct gather *g, const char *pattern)
 {
     struct mk_buf whole = {0};
     const char *path = "";
+    struct mk_str rest = mk_str_of(pattern);
+    const bool or_in_usr = mk_str_skip(&rest, "{usr/,}"); /* musl expands no braces */
     glob_t found = {0};
 
     for (const char *c = g->kernel; *c != '\0'; c++)
         mk_buf_printf(&whole, strchr("*?[{\\", *c) != NULL ? "\\%c" : "%c", *c);
-    mk_buf_printf(&whole, "/%s", pattern);
-    if (glob(mk_buf_text(&whole), GLOB_BRACE, NULL, &found) == 0 && found.gl_pathc == 1)
+    glob(mk_arena_printf(g->arena, "%s/%s", mk_buf_text(&whole), rest.p), 0, NULL, &found);
+    if (or_in_usr)
+        glob(mk_arena_printf(g->arena, "%s/usr/%s", mk_buf_text(&whole), rest.p), GLOB_APPEND, NULL,
+             &found);
+    if (found.gl_pathc == 1)
         path = mk_arena_printf(g->arena, "%s", found.gl_pathv[0]);
     else
         gather_fail(g, "%s: an unpacked kernel package has one %s, and this has %zu", g->kernel,
@@ -305,7 +311,8 @@ static void gather_elf(struct gather *g, const char *from, const char *to)
 /* Ours are installed side by side; a build directory has coalition-run in ../run. */
 static const char *gather_find_ours(struct gather *g, const char *name)
 {
-    static const char self[] = "/proc/self/exe";
+    const char *running = mk_os_program(mk_arena_take(g->arena, PATH_MAX));
+    const char *self = running != NULL ? running : "/usr/bin/coalition";
     const char *beside = gather_beside_real(g, self, name);
     const char *built = gather_beside_real(g, self, mk_arena_printf(g->arena, "../run/%s", name));
 

@@ -177,6 +177,7 @@ int image_kernel(int argc, char **argv)
     int status;
 
     parse_command(&words, &syntax, argc, argv);
+    image_require_linux("kernel");
     status = kernel_open_cache(&cache, &arena);
     if (status == STATUS_DONE)
         status = kernel_choose(&folder, cache, words.v[0], &arena);

@@ -135,6 +135,7 @@ int image_verify(int argc, char **argv)
     int status;
 
     parse_command(&words, &syntax, argc, argv);
+    image_require_linux("verify");
     status = image_load_any(&theirs, words.v[1]);
     if (status == STATUS_DONE) {
         const struct image_input *kernel = image_manifest_input(&theirs.manifest, MK_STR("kernel"));

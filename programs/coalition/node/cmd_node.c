@@ -12,6 +12,7 @@
 #include "society/society.h"
 #include "target.h"
 
+#include <internal/os.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/handover.h>
 #include <mosaik/reach.h>
@@ -25,7 +26,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -137,7 +137,8 @@ static bool node_tickets_changed(struct running *r)
         if (!found)
             continue; /* it is being replaced, or gone: what we have counts on */
         if (is.st_ino != was->st_ino || is.st_size != was->st_size ||
-            is.st_mtim.tv_sec != was->st_mtim.tv_sec || is.st_mtim.tv_nsec != was->st_mtim.tv_nsec)
+            mk_os_modified(&is).tv_sec != mk_os_modified(was).tv_sec ||
+            mk_os_modified(&is).tv_nsec != mk_os_modified(was).tv_nsec)
             return true;
     }
     return false;
@@ -528,17 +529,6 @@ static void node_parse(struct running *r, int argc, char **argv)
         wrong_usage("--log is \"%s\"; it must be text or json", format);
 }
 
-/* A shell's usual 1,024 are fewer than the links that a node may have (MK_NET_LINKS_MAX). */
-static void node_use_all_descriptors(void)
-{
-    struct rlimit l;
-
-    if (getrlimit(RLIMIT_NOFILE, &l) != 0 || l.rlim_cur == l.rlim_max)
-        return;
-    l.rlim_cur = l.rlim_max;
-    (void)setrlimit(RLIMIT_NOFILE, &l); /* what was there goes on to count */
-}
-
 static void node_read_found_mark(struct running *r)
 {
     const char *path =
@@ -558,7 +548,7 @@ int cmd_node(int argc, char **argv)
 
     node_parse(&r, argc, argv);
     node_log_open(r.log_json);
-    node_use_all_descriptors();
+    mk_os_raise_file_limit(); /* a shell's usual 1,024 are fewer than MK_NET_LINKS_MAX */
     if (load_node(&r.file, r.config, &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     print_warnings(&r.file.warnings);

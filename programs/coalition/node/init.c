@@ -5,6 +5,8 @@
  * forwards signals, and the command runs in its child. */
 #include "init.h"
 
+#include <internal/os.h>
+
 #include <signal.h>
 #include <stddef.h>
 #include <sys/wait.h>
@@ -25,7 +27,7 @@ static void init_reap(pid_t command)
 void init_if_first(void)
 {
     sigset_t all, before;
-    siginfo_t info;
+    bool from_kernel;
     pid_t command;
 
     if (getpid() != 1)
@@ -35,11 +37,11 @@ void init_if_first(void)
     signal(SIGCHLD, SIG_DFL);
     command = fork();
     while (command > 0) {
-        int signo = sigwaitinfo(&all, &info);
+        int signo = mk_os_wait_signal(&all, &from_kernel);
 
         if (signo == SIGCHLD)
             init_reap(command);
-        else if (signo > 0 && (info.si_code != SI_KERNEL || signo == SIGHUP))
+        else if (signo > 0 && (!from_kernel || signo == SIGHUP))
             kill(command, signo); /* the keys of a terminal signal the child themselves */
     }
     sigprocmask(SIG_SETMASK, &before, NULL);

@@ -6,6 +6,8 @@
 #include "program.h"
 #include "supervise.h"
 
+#include <internal/os.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -129,7 +131,7 @@ void node_log_open(bool json)
     int own = -1;
 
     if (fstat(STDERR_FILENO, &st) == 0 && (S_ISFIFO(st.st_mode) || isatty(STDERR_FILENO)))
-        own = open("/proc/self/fd/2", O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+        own = mk_os_reopen(STDERR_FILENO, O_WRONLY | O_NONBLOCK);
     if (own >= 0)
         out.fd = own;
     out.json = json;

@@ -1,6 +1,7 @@
 /* backup_files.c - listing, copying and hashing files of any size (backup.h). */
 #include "backup.h"
 
+#include <internal/os.h>
 #include <mosaik/text.h>
 
 #include <dirent.h>
@@ -9,7 +10,6 @@
 #include <ftw.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -133,11 +133,11 @@ static int backup_transfer(int in, const struct stat *source, const char *to)
     if (out < 0)
         return backup_failed(to);
     clock_gettime(CLOCK_REALTIME, &now);
-    times[1] = source->st_mtim;
-    if (backup_ms(now) - backup_ms(source->st_mtim) < SETTLED_MS)
+    times[1] = mk_os_modified(source);
+    if (backup_ms(now) - backup_ms(mk_os_modified(source)) < SETTLED_MS)
         times[1].tv_sec--;
     do
-        n = sendfile(out, in, NULL, COPY_BYTES);
+        n = mk_os_copy(out, in, COPY_BYTES);
     while (n > 0 || (n < 0 && errno == EINTR));
     status = n < 0 ? backup_failed(to) : 0;
     (void)futimens(out, times); /* without it the file is merely copied again */
@@ -149,7 +149,7 @@ static bool backup_is_current(const struct stat *source, const char *copy)
     struct stat st;
 
     return stat(copy, &st) == 0 && st.st_size == source->st_size &&
-           backup_ms(st.st_mtim) == backup_ms(source->st_mtim);
+           backup_ms(mk_os_modified(&st)) == backup_ms(mk_os_modified(source));
 }
 
 int backup_copy(const char *from, const char *to)
@@ -196,7 +196,7 @@ int backup_sync(const char *path)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     int status =
-        fd >= 0 && fsync(fd) == 0 && durable_sync_parent(path) == 0 ? 0 : backup_failed(path);
+        fd >= 0 && mk_os_sync(fd) == 0 && durable_sync_parent(path) == 0 ? 0 : backup_failed(path);
 
     if (fd >= 0)
         close(fd);

@@ -1,6 +1,7 @@
 /* backup_writer.c - a backup's ordinary files, and its manifest (backup_writer.h). */
 #include "backup_writer.h"
 
+#include <internal/libc.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/text.h>
 
@@ -26,7 +27,7 @@ static const char *backup_absolute(struct backup *b, const char *file)
 
     if (realpath(mk_files_beside(&b->arena, file, MK_STR(".")), folder) == NULL)
         return NULL;
-    return backup_join(&b->arena, strcmp(folder, "/") == 0 ? "" : folder, basename(file));
+    return backup_join(&b->arena, strcmp(folder, "/") == 0 ? "" : folder, mk_file_name(file));
 }
 
 const char *backup_inside(struct backup *b, const char *folder, const char *file)

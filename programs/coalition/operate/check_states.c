@@ -3,10 +3,10 @@
  * each is asked for what it took, under a number that nobody else used. */
 #include "check_states.h"
 
+#include <internal/os.h>
 #include <mosaik/node.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/random.h>
 
 #define AGAIN_MS 100u
 #define WAIT_MIN_MS 250u
@@ -128,10 +128,7 @@ int check_states(const struct checking *k, struct mk_str address)
     uint64_t nonce;
     int rv;
 
-    if (getrandom(&nonce, sizeof nonce, 0) != (ssize_t)sizeof nonce) {
-        mk_free(v);
-        return complain(STATUS_CHECK, "no random numbers");
-    }
+    mk_os_random(&nonce, sizeof nonce);
     snprintf(text, sizeof text, "%016llx", (unsigned long long)nonce);
     do {
         rv = mk_node_check(k->asker, address, &k->reference->deployment, nonce,

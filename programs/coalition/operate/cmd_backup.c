@@ -2,6 +2,7 @@
  * agent, or any other directory that the program creates. */
 #include "backup_writer.h"
 
+#include <internal/libc.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
@@ -61,7 +62,7 @@ static int backup_fill(struct backup *b, struct backup_node *node)
     if (node->store.some && store_loop_open(&b->loop, b->folder, &node->store, &fault) != 0)
         return complain(STATUS_CHECK, "%s", fault.text);
     json_object_set_new(b->manifest, "peer", json_id(&node->peer));
-    json_object_set_new(b->manifest, "node", mk_json_string(basename(node->path)));
+    json_object_set_new(b->manifest, "node", mk_json_string(mk_file_name(node->path)));
     status = backup_add_named(b, node);
     if (status == 0 && backup_takes_whole_folder(b))
         status = backup_rest_of_folder(b, node);

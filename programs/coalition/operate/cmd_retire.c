@@ -12,6 +12,7 @@
 #include "target.h"
 
 #include <coalition/retirement.h>
+#include <internal/libc.h>
 #include <mosaik/roster.h>
 
 #include <stdio.h>
@@ -37,8 +38,9 @@ static const char *const reasons[] = {[mk_retirement_reason_Rotation] = "rotatio
 static bool retire_read_date(struct mk_retirement_instant *ret, const char *text)
 {
     struct tm tm = {0};
-    const char *end = strptime(text, "%Y-%m-%dT%H:%M:%S%z", &tm);
-    long zone_s = tm.tm_gmtoff;
+    long zone_s = 0;
+    const char *zone = strptime(text, "%Y-%m-%dT%H:%M:%S", &tm);
+    const char *end = zone != NULL ? mk_parse_zone(&zone_s, zone) : NULL;
     int day = tm.tm_mday;
     time_t unix_s = timegm(&tm) - zone_s; /* it moves 30 February into March */
 

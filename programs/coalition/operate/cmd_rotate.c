@@ -7,11 +7,11 @@
 #include "target.h"
 
 #include <coalition/service.h>
+#include <internal/os.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -145,14 +145,10 @@ static int rotate_deliver(void *arg, struct mk_fault *reterr)
 {
     const struct input *in = arg;
     const char *argv[] = {"/bin/sh", "-ec", in->deliver, "deliver", in->o.folder, NULL};
-    posix_spawn_file_actions_t actions;
     int rv, status = -1;
     pid_t child;
 
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
-    rv = posix_spawn(&child, argv[0], &actions, NULL, (char *const *)argv, environ);
-    posix_spawn_file_actions_destroy(&actions);
+    rv = mk_os_spawn(&child, argv, (int[]){STDIN_FILENO, STDERR_FILENO, STDERR_FILENO});
     while (rv == 0 && waitpid(child, &status, WNOHANG) == 0)
         mk_loop_turn(in->o.loop, ROTATE_CHILD_POLL_MS);
     return status == 0 ? 0

@@ -10,6 +10,7 @@
 #include "issuer_remote.h"
 #include "target.h"
 
+#include <internal/os.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 #include <mosaik/issuers.h>
@@ -19,7 +20,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
-#include <sys/random.h>
 #include <time.h>
 
 #define DAY_SECONDS 86400u
@@ -205,8 +205,7 @@ static int tickets_take_claims(struct mk_claims *ret, const struct input *in,
     if (status != 0)
         return status;
     c.sub = in->bearer.v;
-    if (getrandom(c.jti, sizeof c.jti, 0) != (ssize_t)sizeof c.jti)
-        return complain(STATUS_CHECK, "no randomness: %s", strerror(errno));
+    mk_os_random(c.jti, sizeof c.jti);
     c.nbf = in->from != 0 ? in->from : c.iat;
     c.exp = mk_min(mk_max(c.nbf, c.iat) + life_s, c.iat + MK_TICKET_DAYS_MAX * DAY_SECONDS);
     if (c.nbf >= c.exp)

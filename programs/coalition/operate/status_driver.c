@@ -3,6 +3,8 @@
 #include "json_values.h"
 #include "names.h"
 
+#include <internal/output.h>
+
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>

@@ -38,9 +38,8 @@ static int record_ensure_key(const char *path, struct mk_fault *reterr)
     if (path_exists(path))
         return 0;
     rv = mk_loop_open(&loop, NULL, reterr);
-    if (rv == 0)
-        rv = draw_key(&key, reterr);
     if (rv == 0) {
+        draw_key(&key);
         mk_key_format(&key, &text);
         rv =
             mk_files_write(loop, path, MK_FILES_SECRET | MK_FILES_NEW, mk_buf_bytes(&text), reterr);

@@ -5,6 +5,7 @@
  * forgotten in the moment it is reaped. */
 #include "supervise.h"
 
+#include <internal/os.h>
 #include <mosaik/bytes.h>
 
 #include <arpa/inet.h>
@@ -17,8 +18,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
-#include <sys/random.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -83,13 +82,10 @@ static void supervise_forward_typed(void)
     }
 }
 
-static void supervise_run_child(const struct child *c, int log, pid_t parent)
+static void supervise_run_child(const struct child *c, int log)
 {
     int null = open("/dev/null", O_RDONLY);
 
-    prctl(PR_SET_PDEATHSIG, SIGTERM);
-    if (getppid() != parent)
-        _exit(0); /* it died before we asked */
     /* Ctrl-C reaches only the supervisor, which then stops its children in order. */
     setpgid(0, 0);
     if (!c->keep_stdin && null >= 0)
@@ -106,18 +102,18 @@ static void supervise_run_child(const struct child *c, int log, pid_t parent)
 int child_start(struct child *c, struct mk_fault *reterr)
 {
     int log = open(c->log_path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    pid_t parent = getpid(), pid;
+    pid_t pid;
     struct stat st;
 
     if (log < 0)
         return mk_fault(reterr, MK_EIO, "%s: %s", c->log_path, strerror(errno));
     c->log_from = fstat(log, &st) == 0 ? (uint64_t)st.st_size : 0;
     c->started_ms = monotonic_ms();
-    if (c->keep_stdin && typed[0] < 0 && isatty(STDIN_FILENO) && pipe2(typed, O_CLOEXEC) != 0)
+    if (c->keep_stdin && typed[0] < 0 && isatty(STDIN_FILENO) && mk_os_pipe(typed) != 0)
         c->keep_stdin = false;
-    pid = fork();
+    pid = mk_os_fork_tied(SIGTERM);
     if (pid == 0)
-        supervise_run_child(c, log, parent);
+        supervise_run_child(c, log);
     close(log);
     if (pid < 0)
         return mk_fault(reterr, MK_EIO, "cannot start %s: %s", c->name, strerror(errno));
@@ -207,6 +203,7 @@ void children_tend(struct children *c, void (*ended)(void *arg, struct child *c)
         struct child *ch = &c->v[i];
 
         if (ch->pid != 0 && waitpid(ch->pid, &ch->last_status, WNOHANG) == ch->pid) {
+            mk_os_untie(ch->pid);
             ch->pid = 0;
             supervise_note_end(ch);
             ch->start_at_ms = now + supervise_restart_pause(ch);
@@ -232,8 +229,10 @@ static bool supervise_any_running(struct children *c)
     for (unsigned i = 0; i < c->n; i++) {
         struct child *ch = &c->v[i];
 
-        if (ch->pid != 0 && waitpid(ch->pid, &ch->last_status, WNOHANG) == ch->pid)
+        if (ch->pid != 0 && waitpid(ch->pid, &ch->last_status, WNOHANG) == ch->pid) {
+            mk_os_untie(ch->pid);
             ch->pid = 0;
+        }
         running |= ch->pid != 0;
     }
     return running;
@@ -274,7 +273,7 @@ bool port_is_free(uint16_t port)
 {
     struct sockaddr_in a = {
         .sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK), .sin_port = htons(port)};
-    int s = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int s = mk_os_socket(AF_INET, SOCK_STREAM, MK_OS_BLOCKING);
     /* As a node listens, so that connections of an earlier run do not count. */
     bool bound = s >= 0 && setsockopt(s, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) == 0 &&
                  bind(s, (struct sockaddr *)&a, sizeof a) == 0;
@@ -287,17 +286,9 @@ bool port_is_free(uint16_t port)
 /** The least port that the kernel gives to a connection. */
 static unsigned supervise_first_ephemeral(void)
 {
-    FILE *f = fopen("/proc/sys/net/ipv4/ip_local_port_range", "re");
-    char line[64] = "";
-    unsigned first = 0;
+    const unsigned first = mk_os_first_ephemeral_port();
 
-    if (f != NULL && fgets(line, sizeof line, f) == NULL)
-        line[0] = '\0';
-    if (f != NULL)
-        fclose(f);
-    for (const char *p = line; *p >= '0' && *p <= '9' && first <= UINT16_MAX; p++)
-        first = first * 10 + (unsigned)(*p - '0');
-    return first > PORT_MIN && first <= UINT16_MAX ? first : EPHEMERAL_USUAL;
+    return first > PORT_MIN ? first : EPHEMERAL_USUAL;
 }
 
 uint16_t free_port(uint16_t before)
@@ -307,8 +298,8 @@ uint16_t free_port(uint16_t before)
 
     if (before != 0)
         at = (uint16_t)(before + 1 - PORT_MIN);
-    else if (getrandom(&at, sizeof at, 0) != (ssize_t)sizeof at)
-        return 0;
+    else
+        mk_os_random(&at, sizeof at);
     for (unsigned i = 0; i < n; i++) {
         uint16_t port = (uint16_t)(PORT_MIN + (at + i) % n);
 

@@ -2,6 +2,7 @@
 #include "components.h"
 #include "up.h"
 
+#include <internal/libc.h>
 #include <mosaik/text.h>
 
 #include <dirent.h>
@@ -12,9 +13,11 @@
 int up_take_key(struct mk_key *ret, const char *path)
 {
     struct mk_fault fault = {{0}};
-    int rv = path != NULL ? load_key(ret, path, &fault) : draw_key(ret, &fault);
 
-    return complain_of(rv, &fault);
+    if (path != NULL)
+        return complain_of(load_key(ret, path, &fault), &fault);
+    draw_key(ret);
+    return 0;
 }
 
 int up_save_key(const struct mk_key *key, const char *path)
@@ -72,7 +75,7 @@ const char *up_role_seat(struct up *u, const struct part *p, const char *role, u
 
 int up_find_settings(struct up *u, const struct part *p, const char *seat, const char **ret)
 {
-    const char *base = p->organism != NULL ? basename(p->path) : p->name;
+    const char *base = p->organism != NULL ? mk_file_name(p->path) : p->name;
     const char *name =
         mk_arena_printf(&u->arena, "%.*s.settings.toml", seats_stem(base, ".toml"), base);
     const char *common = mk_files_beside(&u->arena, p->path, mk_str_of(name));

@@ -7,10 +7,10 @@
 #include "up.h"
 
 #include <coalition/changes.h>
+#include <internal/os.h>
 #include <mosaik/issuance.h>
 #include <mosaik/text.h>
 
-#include <sys/random.h>
 #include <time.h>
 
 #define RETRY_S 60u
@@ -53,8 +53,7 @@ static int tickets_issue(struct up *u, const struct part *p, const struct mk_pee
     c.nbf = c.iat = (uint64_t)time(NULL);
     c.exp = c.iat + u->in.ticket_s;
     u->renew_s = mk_ticket_renewal_s(&c);
-    if (getrandom(c.jti, sizeof c.jti, 0) != (ssize_t)sizeof c.jti)
-        return complain(STATUS_CHECK, "no randomness");
+    mk_os_random(c.jti, sizeof c.jti);
     for (unsigned k = 0; k < signers->n; k++)
         keys[k] = up_node_file(u, up_place_name(u, signers, NULL, k), "node.key");
     status = issuer_ticket(u->issuer, &ticket, &c, keys, signers->n);
