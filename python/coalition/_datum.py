@@ -4,9 +4,13 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Any, Callable, Optional
 
+_ONE_BYTE = [bytes([value]) for value in range(0x80)]
+
 
 def varint(value: int, bits: int = 64) -> bytes:
     """An unsigned integer, seven bits a byte, low ones first."""
+    if 0 <= value < 0x80:
+        return _ONE_BYTE[value]
     if value < 0 or value >> bits:
         raise ValueError(f'{value} is no u{bits}')
     out = bytearray()
@@ -27,15 +31,23 @@ class _Reader:
         self.data, self.at = data, 0
 
     def take(self, n: int) -> bytes:
-        if n > len(self.data) - self.at:
+        start = self.at
+        end = start + n
+        if end > len(self.data):
             raise ValueError('cut off')
-        self.at += n
-        return self.data[self.at - n:self.at]
+        self.at = end
+        return self.data[start:end]
 
     def varint(self, bits: int = 64) -> int:
         value = shift = 0
         while True:
-            byte = self.take(1)[0]
+            try:
+                byte = self.data[self.at]
+            except IndexError:
+                raise ValueError('cut off') from None
+            self.at += 1
+            if byte < 0x80 and not shift:
+                return byte
             value |= (byte & 0x7f) << shift
             shift += 7
             if byte < 0x80 or shift >= bits:
@@ -70,6 +82,8 @@ def sequence(items: list[bytes]) -> bytes:
 
 def _a(wanted: str, value: Any, *types: type) -> Any:
     """The value, if it is of one of the types; a bool is not a number."""
+    if type(value) is types[0]:
+        return value
     if not isinstance(value, types) or (isinstance(value, bool) and bool not in types):
         came = 'None' if value is None else type(value).__name__
         raise TypeError(f'expected {wanted}, got {came}')
@@ -96,6 +110,10 @@ def _bool(reader: _Reader) -> bool:
     return byte == 1
 
 
-BYTES = Type('bytes', lambda v: sized(bytes(_a('bytes', v, bytes, bytearray, memoryview))),
-             _whole(lambda r: r.take(r.varint())))
+def _put_bytes(value: Any) -> bytes:
+    raw = value if type(value) is bytes else bytes(_a('bytes', value, bytes, bytearray, memoryview))
+    return varint(len(raw)) + raw
+
+
+BYTES = Type('bytes', _put_bytes, _whole(lambda r: r.take(r.varint())))
 BOOL = Type('bool', lambda v: bytes([_a('bool', v, bool)]), _whole(_bool))
