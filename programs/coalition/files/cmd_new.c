@@ -214,16 +214,35 @@ static int new_find_crate(struct starter *s, struct mk_fault *reterr)
     return 0;
 }
 
+/* NAME.py would hide a module of the standard library, also from the library itself. */
+static const char new_python_names[] =
+    " abc added and argparse array as assert ast async asyncio atexit await base64 bdb binascii "
+    "bisect break builtins bz2 calendar class cmath cmd code codecs codeop collections colorsys "
+    "compileall compression concurrent configparser contextlib contextvars continue copy copyreg "
+    "cprofile csv ctypes curses dataclasses datetime dbm decimal def del difflib dis doctest "
+    "elif else email encodings ensurepip enum errno except false faulthandler fcntl filecmp "
+    "fileinput finally fnmatch for fractions from ftplib functools gc genericpath getopt getpass "
+    "gettext glob global graphlib grp gzip hashlib heapq hmac html http if imaplib import "
+    "importlib in inspect io ipaddress is itertools json keyword lambda linecache locale logging "
+    "lzma mailbox map marshal math mimetypes mmap modulefinder msvcrt multiprocessing netrc none "
+    "nonlocal not nt ntpath nturl2path numbers opcode operator optparse or organism os pass path "
+    "pathlib pdb pickle pickletools pkgutil platform plistlib poplib posix posixpath pprint "
+    "profile pstats pty pwd pyclbr pydoc pyexpat queue quopri raise random re readline refusal "
+    "replica reprlib resource return rlcompleter runpy sched secrets select selectors shelve "
+    "shlex shutil signal site smtplib socket socketserver sqlite3 ssl stat statistics stream "
+    "string stringprep struct subprocess symtable sys sysconfig syslog tabnanny tarfile tempfile "
+    "termios textwrap threading time timeit tkinter token tokenize tomllib trace traceback "
+    "tracemalloc true try tty turtle types typing unicodedata unittest urllib uuid venv warnings "
+    "wave weakref webbrowser while winreg with wsgiref xml xmlrpc yield zipapp zipfile zipimport "
+    "zlib zoneinfo ";
+
 static const struct language {
     const char *name, *templates, *program, *test;
     int (*prepare)(struct starter *s, struct mk_fault *reterr);
     const char *reserved; /* keywords, and names that the template or its libraries use */
 } languages[] = {
     {"C", "c/", "%type%", "make test", NULL, " clean "},
-    {"Python", "python/", "%name%.py", "python3 -m unittest", NULL,
-     " added array calendar class code copy enum global json keyword map math numbers operator "
-     "organism pass queue random refusal secrets select signal socket stream string struct time "
-     "token types typing yield "},
+    {"Python", "python/", "%name%.py", "python3 -m unittest", NULL, new_python_names},
     {"Rust", "rust/", "target/debug/%type%", "cargo test && cargo build", new_find_crate,
      " add added build context deps examples map organism result self serde stream string total "},
 };

@@ -1,0 +1,35 @@
+"""Write an organism: a replicated, certified service. docs/reference/python-organisms.md is the manual.
+
+    class Tally(Organism):
+        votes: Map[str, u64]
+
+        @command
+        def vote(self, option: str) -> None:
+            self.votes[option] = self.votes.get(option, 0) + 1
+
+    Tally.main()
+"""
+from typing import Annotated
+
+from ._base import Organism
+from ._definition import Since, command, observe, query
+from ._driver import Driver
+from ._native import Refusal
+from ._replica import Replica
+from ._state import Map, Stream
+
+u8 = Annotated[int, 'u8']
+u16 = Annotated[int, 'u16']
+u32 = Annotated[int, 'u32']
+u64 = Annotated[int, 'u64']
+u128 = Annotated[int, 'u128']
+i8 = Annotated[int, 'i8']
+i16 = Annotated[int, 'i16']
+i32 = Annotated[int, 'i32']
+i64 = Annotated[int, 'i64']
+i128 = Annotated[int, 'i128']
+Id = Annotated[str, 'id']
+Peer = Annotated[str, 'peer']
+
+__all__ = ['Driver', 'Id', 'Map', 'Organism', 'Peer', 'Refusal', 'Replica', 'Since', 'Stream', 'command', 'observe',
+           'query', 'i8', 'i16', 'i32', 'i64', 'i128', 'u8', 'u16', 'u32', 'u64', 'u128']

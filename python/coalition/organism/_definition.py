@@ -1,0 +1,265 @@
+"""Reads an author's class: its surfaces, rules and parameters. Each mistake is a TypeError that names its place."""
+from __future__ import annotations
+
+import collections.abc
+import dataclasses
+import dis
+import functools
+import inspect
+import json
+import re
+from typing import (Annotated, Any, Callable, ClassVar, Final, NamedTuple, Optional, TypeVar, get_args, get_origin,
+                    overload)
+
+from ..layout import _put_at, type_of
+from ._hints import Fields, Shape, hints_of, shape_of
+from ._native import COMMAND, QUERY, SOURCE
+from ._state import Context, Map, Stream
+
+F = TypeVar('F', bound=Callable[..., Any])
+HOOKS = {'on_start': ['self'], 'on_timer': ['self', 'name'], 'on_upgrade': ['self'], 'drive': ['self', 'io']}
+_MUTABLE = (collections.abc.MutableMapping, collections.abc.MutableSequence, collections.abc.MutableSet)
+_NOT_REPLICATED = 'is neither replicated nor saved; keep state in a Map'
+
+
+@dataclasses.dataclass(frozen=True)
+class Since:
+    """Marks a surface or a field of the content that a revision added: Annotated[Map[str, u64], Since(1)]."""
+    revision: int
+
+
+class _Mark(NamedTuple):
+    kind: int
+    since: int = 0
+    role: str = ''
+    surface: str = ''
+
+    def put_on(self, method: Any) -> Any:
+        if not inspect.isfunction(method) or hasattr(method, '_rule'):
+            raise TypeError('one @command, @query or @observe goes on a plain method; a revision is given as since=N')
+        setattr(method, '_rule', self)
+        return method
+
+
+@overload
+def command(method: F, /) -> F: ...
+@overload
+def command(*, since: int) -> Callable[[F], F]: ...
+
+
+def command(method: Any = None, /, *, since: int = 0) -> Any:
+    """Makes a method a command, which may change the state. since: the revision that added it."""
+    mark = _Mark(COMMAND, since).put_on
+    return mark if method is None else mark(method)
+
+
+@overload
+def query(method: F, /) -> F: ...
+@overload
+def query(*, since: int) -> Callable[[F], F]: ...
+
+
+def query(method: Any = None, /, *, since: int = 0) -> Any:
+    """Makes a method a query, which only reads. since: the revision that added it."""
+    mark = _Mark(QUERY, since).put_on
+    return mark if method is None else mark(method)
+
+
+def observe(role: str, surface: str) -> Callable[[F], F]:
+    """The method gets each certified item of a stream, or each key and value written to a map, of
+    the members that the organism's file lists in this role."""
+    return _Mark(SOURCE, 0, role, surface).put_on
+
+
+def _since(hint: Any) -> int:
+    return next((note.revision for note in getattr(hint, '__metadata__', ()) if isinstance(note, Since)), 0)
+
+
+def _check_synchronous(method: Any, path: str) -> None:
+    if inspect.iscoroutinefunction(method) or inspect.isgeneratorfunction(method) or inspect.isasyncgenfunction(method):
+        raise TypeError(f'{path}: it cannot be async or yield; I/O belongs in drive(), which may call asyncio.run()')
+
+
+def _check_globals(method: Any, path: str) -> None:
+    """Finds the common ways to keep state in a module. An empty container is hardly a constant."""
+    method = inspect.unwrap(method)
+    for step in dis.get_instructions(method):
+        value = method.__globals__.get(step.argval) if step.opname == 'LOAD_GLOBAL' else None
+        if step.opname == 'STORE_GLOBAL' or isinstance(value, _MUTABLE) and not value:
+            raise TypeError(f'{path}: the global variable {step.argval} {_NOT_REPLICATED}')
+
+
+class Rule:
+    """A method that is a command, a query or an observer."""
+
+    def __init__(self, name: str, method: Any, path: str) -> None:
+        self.name, self.method, self.signature = name, method, inspect.signature(method)
+        self.mark: _Mark = method._rule
+        self.variant = ''.join(word[:1].upper() + word[1:] for word in name.split('_'))
+        _check_synchronous(method, path)
+        _check_globals(method, path)
+        hints, parameters = hints_of(method), list(self.signature.parameters.values())
+        if not parameters or parameters[0].name != 'self':
+            raise TypeError(f'{path}: its first parameter must be self')
+        self.shapes = {p.name: self._parameter(p, hints, f'{path}: {p.name}') for p in parameters[1:]}
+        self.fields = Fields(self.shapes)
+        if 'return' not in hints:
+            raise TypeError(f'{path}: it needs a return type; write "-> None" if it has no answer')
+        self.answer = None if hints['return'] is type(None) else shape_of(hints['return'], f'{path}: the answer')
+        if self.mark.kind == SOURCE and (self.answer or len(self.shapes) not in (1, 2)):
+            raise TypeError(f'{path}: an observer takes the item of a stream, or the key and value of a map, and returns None')
+
+    @staticmethod
+    def _parameter(parameter: inspect.Parameter, hints: dict[str, Any], path: str) -> Shape:
+        if parameter.kind not in (parameter.POSITIONAL_ONLY, parameter.POSITIONAL_OR_KEYWORD):
+            raise TypeError(f'{path}: a rule takes no *args, **kwargs or keyword-only parameters')
+        if parameter.name not in hints:
+            raise TypeError(f'{path}: it needs a type hint')
+        if parameter.default not in (parameter.empty, None):
+            raise TypeError(f'{path}: callers would not get this default; use Optional[...] = None')
+        return shape_of(hints[parameter.name], path)
+
+    def stub(self, send: Callable[[bytes], bytes]) -> Callable[..., Any]:
+        """A function like the bound method, which sends its arguments instead of running it."""
+        def call(*args: Any, **kwargs: Any) -> Any:
+            bound = self.signature.bind(None, *args, **kwargs)
+            bound.apply_defaults()
+            answer = send(self.fields.put(bound.args[1:]))
+            return self.answer.decode(answer) if self.answer else None
+        return call
+
+
+def _for_json(value: Any) -> Any:
+    """A value of layout.py, as the library reads it from JSON."""
+    if isinstance(value, dict):
+        return {name: _for_json(item) for name, item in value.items() if item is not None}
+    if isinstance(value, list):
+        return list(map(_for_json, value))
+    if isinstance(value, int) and abs(value) > 2**53:
+        return str(value)
+    return value.hex() if isinstance(value, bytes) else value
+
+
+class Form:
+    """The dataclass of `content` or `settings`, whose fields are keys in a file."""
+
+    def __init__(self, cls: Any, path: str) -> None:
+        if not dataclasses.is_dataclass(cls):
+            raise TypeError(f'{path}: it must be a dataclass')
+        self.shape, self._path, self._hints = shape_of(cls, path, stored=True), path, hints_of(cls)
+        self.decode = functools.lru_cache(maxsize=64)(self.shape.decode)
+        defaults = {}
+        self.n_added = 0
+        for field in dataclasses.fields(cls):
+            if field.default is not dataclasses.MISSING:
+                defaults[field.name] = field.default
+            elif field.default_factory is not dataclasses.MISSING:
+                defaults[field.name] = field.default_factory()
+            added = _since(self._hints[field.name]) > 0
+            if (added or self.n_added) and not (added and field.name in defaults):
+                raise TypeError(f'{path}: {field.name}: fields with Since() stand last, and have a default')
+            self.n_added += added
+        self.defaults = self.json(defaults)
+
+    def json(self, values: dict[str, Any]) -> bytes:
+        plain = {}
+        for name, value in values.items():
+            shape = shape_of(self._hints[name], self._path)
+            decode = type_of(shape.layout).decode
+            assert decode
+            plain[name] = decode(_put_at(f'{self._path}: {name}', shape.codec, value))
+        return json.dumps(_for_json(plain), ensure_ascii=False).encode()
+
+
+class Surface(NamedTuple):
+    name: str
+    view: Any  # Map or Stream
+    shapes: list[Shape]
+    since: int
+
+
+class Definition:
+    """All that the library needs to know of a subclass of `base`."""
+
+    def __init__(self, cls: type, base: type, type_name: Optional[str], revision: int) -> None:
+        self.cls, self.revision = cls, revision
+        self.type = type_name or re.sub(r'(?<=[a-z0-9])(?=[A-Z])', '-', cls.__name__).lower()
+        self.about = (cls.__doc__ or '').strip().partition('\n')[0] or f'{cls.__name__}, written in Python.'
+        self.forms: dict[str, Form] = {}
+        self.surfaces: list[Surface] = []
+        self.rules: dict[int, list[Rule]] = {COMMAND: [], QUERY: [], SOURCE: []}
+        if type(revision) is not int or not 0 <= revision < 2**16:
+            raise TypeError(f'{cls.__name__}: a revision is a number from 0 to 65535')
+        members, hints = self._members(base), hints_of(cls)
+        self.hooks = HOOKS.keys() & members
+        for name in (*members, *hints):
+            if name in vars(base) and name not in HOOKS and not name.startswith('_'):
+                raise TypeError(f'{cls.__name__}.{name}: Organism uses this name; choose another')
+        for name, hint in hints.items():
+            self._read_annotation(name, hint, has_value=name in members and not isinstance(members[name], property))
+        for name, member in members.items():
+            self._read_member(name, member)
+        # What a revision adds may stand anywhere in the class, and is numbered after the rest.
+        self.surfaces.sort(key=lambda surface: surface.since)
+        for rules in self.rules.values():
+            rules.sort(key=lambda rule: rule.mark.since)
+
+    def _members(self, base: type) -> dict[str, Any]:
+        members: dict[str, Any] = {}
+        for owner in reversed(self.cls.__mro__):
+            for name, member in () if owner in base.__mro__ else vars(owner).items():
+                if hasattr(members.get(name), '_rule') and members[name]._rule != getattr(member, '_rule', None):
+                    raise TypeError(f'{owner.__name__}.{name}: it overrides a rule, so it needs the same decorator')
+                members[name] = member
+        return members
+
+    def _check_since(self, since: int, path: str) -> None:
+        if not 0 <= since <= self.revision:
+            raise TypeError(f'{path}: it is of revision {since}; write class {self.cls.__name__}(Organism, revision={since})')
+
+    def _read_annotation(self, name: str, hint: Any, has_value: bool) -> None:
+        path, since = f'{self.cls.__name__}.{name}', _since(hint)
+        hint = get_args(hint)[0] if get_origin(hint) is Annotated else hint
+        origin = get_origin(hint) or hint
+        if origin in (ClassVar, Final):
+            return
+        if name in ('content', 'settings') and not has_value:
+            self.forms[name] = Form(hint, path)
+        elif origin in (Map, Stream) and get_args(hint) and not has_value:
+            self._check_since(since, path)
+            self.surfaces.append(Surface(name, origin, [shape_of(arg, path, stored=True) for arg in get_args(hint)], since))
+        else:
+            raise TypeError(f'{path}: state is a Map[K, V] or Stream[T] of coalition.organism, declared without a '
+                            'value; mark a constant as ClassVar')
+
+    def _read_member(self, name: str, member: Any) -> None:
+        path = f'{self.cls.__name__}.{name}'
+        if name == '__init__':
+            raise TypeError(f'{path}: it would never run; set the first state in on_start()')
+        if isinstance(member, (*_MUTABLE, functools.cached_property)) or hasattr(member, 'cache_info'):
+            if not name.startswith('__'):
+                raise TypeError(f'{path}: a mutable attribute or a cache {_NOT_REPLICATED}, and constants in the module')
+        elif name in HOOKS:
+            if hasattr(member, '_rule') or len(inspect.signature(member).parameters) != len(HOOKS[name]):
+                raise TypeError(f'{path}: write it as def {name}({", ".join(HOOKS[name])}), without a decorator')
+            _check_synchronous(member, path)
+            if name != 'drive':
+                _check_globals(member, path)
+        elif hasattr(getattr(member, '__func__', None), '_rule'):
+            raise TypeError(f'{path}: a rule cannot be a static method or a class method')
+        elif hasattr(member, '_rule'):
+            rule = Rule(name, member, path)
+            self._check_since(rule.mark.since, path)
+            self.rules[rule.mark.kind].append(rule)
+
+    def instance(self, context: Context, send: Optional[Callable[[int, int, bytes], bytes]] = None) -> Any:
+        """An object of the class. With send(kind, index, input), calling a rule sends it."""
+        instance: Any = object.__new__(self.cls)
+        object.__setattr__(instance, '_context', context)
+        for index, surface in enumerate(self.surfaces):
+            object.__setattr__(instance, surface.name, surface.view(context, index, surface.name, *surface.shapes))
+        if send:
+            for kind, rules in self.rules.items():
+                for index, rule in enumerate(rules):
+                    object.__setattr__(instance, rule.name, rule.stub(functools.partial(send, kind, index)))
+        return instance

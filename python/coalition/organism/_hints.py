@@ -1,0 +1,196 @@
+"""Layouts and codecs from type hints. Scalars, options and lists are those of layout.py."""
+from __future__ import annotations
+
+import collections.abc
+import dataclasses
+import enum
+import re
+import types
+from typing import Annotated, Any, Callable, NamedTuple, Sequence, Union, get_args, get_origin, get_type_hints
+
+from .._datum import _Reader, varint
+from ..layout import _PLAIN, _array, _Codec, _list, _option, _put_at, type_of
+
+_SCALARS = {bool: 'bool', str: 'str', bytes: 'bytes', int: 'i64'}
+_NARROWED = {int: r'[ui](8|16|32|64|128)', str: r'id|peer|\[\d+\]u8'}
+_UNIONS = (Union, getattr(types, 'UnionType', Union))
+_ADVICE = {
+    float: 'float results can differ between machines; use an int, such as cents or basis points',
+    dict: 'a dict has no layout; use a dataclass, or a Map of the organism',
+    set: 'a set has no order; use a sorted tuple[T, ...], or a Map of the organism',
+    frozenset: 'a set has no order; use a sorted tuple[T, ...], or a Map of the organism',
+    tuple: 'write tuple[T, ...] for a sequence, and a dataclass or NamedTuple for fixed fields',
+    list: 'name the type of the items, as in list[str]',
+}
+
+
+class Shape(NamedTuple):
+    """A type's layout on its own, and inside another, where structs and enums have no name."""
+    layout: str
+    nested: str
+    codec: _Codec
+
+    def decode(self, data: bytes) -> Any:
+        reader = _Reader(data)
+        value = self.codec.read(reader)
+        if reader.at != len(data):
+            raise ValueError('bytes after the end')
+        return value
+
+
+class Fields:
+    """Named values in a row: the fields of a struct, or the parameters of a rule."""
+
+    def __init__(self, shapes: dict[str, Shape]) -> None:
+        self.names = tuple(shapes)
+        self.layout = '{%s}' % ','.join(f'{name}:{s.nested}' for name, s in shapes.items()) if shapes else ''
+        self._codecs = [s.codec for s in shapes.values()]
+        self._reads = [s.codec.read for s in shapes.values()]
+
+    def put(self, values: Sequence[Any]) -> bytes:
+        return b''.join(map(_put_at, self.names, self._codecs, values))
+
+    def read(self, reader: _Reader) -> list[Any]:
+        values = []
+        for read in self._reads:
+            values.append(read(reader))
+        return values
+
+
+def hints_of(owner: Any) -> dict[str, Any]:
+    try:
+        return get_type_hints(owner, include_extras=True)
+    except NameError as e:
+        raise TypeError(f'{owner.__qualname__}: {e}; define it at the top level of the module, above its use') from None
+
+
+def _is_record(hint: Any) -> bool:
+    return (get_origin(hint) is None and isinstance(hint, type) and
+            (dataclasses.is_dataclass(hint) or issubclass(hint, tuple) and hasattr(hint, '_fields')))
+
+
+def _lookup(table: dict[Any, Any], key: Any, error: Callable[[], Exception]) -> Any:
+    if key not in table:
+        raise error()
+    return table[key]
+
+
+def _unknown_variant() -> Exception:
+    return ValueError('an unknown variant')
+
+
+@dataclasses.dataclass(frozen=True)
+class _Place:
+    """Where a hint stands. A stored value must be immutable: it is a copy, so a change would be lost."""
+    path: str
+    stored: bool
+    within: tuple[type, ...] = ()
+
+    def error(self, text: str) -> TypeError:
+        return TypeError(f'{self.path}: {text}')
+
+    def shape(self, hint: Any, label: str = '') -> Shape:
+        origin, args = get_origin(hint), get_args(hint)
+        if origin is Annotated:
+            return self.shape(args[0], next((note for note in args[1:] if isinstance(note, str)), label))
+        if hasattr(hint, '__supertype__'):  # NewType
+            return self.shape(hint.__supertype__, label)
+        if type(hint).__name__ == 'TypeAliasType':  # the `type` statement
+            return self.shape(hint.__value__, hint.__name__ if get_origin(hint.__value__) in _UNIONS else label)
+        if origin in _UNIONS:
+            return self.union(args, label)
+        if origin in (list, collections.abc.Sequence) and args or origin is tuple and args[1:] == (...,):
+            return self.sequence(args[0], mutable=origin is list)
+        if hint in _SCALARS:
+            return self.scalar(hint, label)
+        if isinstance(hint, enum.EnumMeta) and not issubclass(hint, enum.Flag):
+            return self.choice(hint)
+        if _is_record(hint):
+            shape = self.record(hint)
+            if not shape.nested:
+                raise self.error(f'{hint.__name__} has no fields with type hints')
+            return shape
+        raise self.error(_ADVICE.get(origin or hint) or f'{getattr(hint, "__name__", hint)} has no layout; use int, '
+                         'bool, str, bytes, an Enum, a dataclass, Optional[T] or tuple[T, ...]')
+
+    def scalar(self, hint: type, label: str) -> Shape:
+        if label and not re.fullmatch(_NARROWED.get(hint, ''), label):
+            raise self.error(f'"{label}" is not a layout of {hint.__name__}')
+        name = label or _SCALARS[hint]
+        return Shape(name, name, _PLAIN.get(name) or _array(int(name[1:-len(']u8')])))
+
+    def sequence(self, hint: Any, mutable: bool) -> Shape:
+        if mutable and self.stored:
+            raise self.error('a change to a stored list would be lost; use tuple[T, ...]')
+        item = self.shape(hint)
+        put, read, _ = _list(item.codec)
+        return Shape('*' + item.layout, '*' + item.nested, _Codec(put, read if mutable else lambda r: tuple(read(r))))
+
+    def record(self, cls: Any) -> Shape:
+        if cls in self.within:
+            raise self.error(f'{cls.__name__} contains itself; refer to other values by their key in a Map')
+        names, hints = self.field_names(cls), hints_of(cls)
+        # A dataclass silently takes `limit = 5` for a constant of the class.
+        constants = [name for name, value in vars(cls).items()
+                     if name[0].islower() and (value is None or isinstance(value, (int, float, str, bytes, tuple)))]
+        for name in (*names, *constants):
+            if name not in hints:
+                raise self.error(f'{cls.__name__}.{name} needs a type hint')
+        fields = Fields({name: _Place(f'{self.path}: {cls.__name__}.{name}', self.stored,
+                                      (*self.within, cls)).shape(hints[name]) for name in names})
+
+        def put(value: Any) -> bytes:
+            if type(value) is not cls:  # a subclass would lose its own fields
+                raise TypeError(f'expected {cls.__name__}, got {type(value).__name__}')
+            return fields.put([getattr(value, name) for name in names])
+        return Shape(cls.__name__ + fields.layout, fields.layout,
+                     _Codec(put, lambda r: cls(**dict(zip(names, fields.read(r))))))
+
+    def field_names(self, cls: Any) -> Sequence[str]:
+        if issubclass(cls, tuple):
+            return list(cls._fields)
+        if self.stored and not cls.__dataclass_params__.frozen:
+            raise self.error(f'a change to a stored {cls.__name__} would be lost; make it '
+                             '@dataclass(frozen=True), and store dataclasses.replace(old, ...)')
+        for field in dataclasses.fields(cls):
+            if not field.init:
+                raise self.error(f'{cls.__name__}.{field.name} has init=False; make it a property')
+        return [field.name for field in dataclasses.fields(cls)]
+
+    def choice(self, cls: Any) -> Shape:
+        members = {member.value: member for member in cls} if issubclass(cls, int) else dict(enumerate(cls))
+        tags = {member: tag for tag, member in members.items()}
+
+        def put(value: Any) -> bytes:
+            if type(value) is not cls:
+                raise TypeError(f'expected {cls.__name__}, got {type(value).__name__}')
+            return varint(tags[value])
+        nested = '(%s)' % ','.join(f'{member.name}={tag}' for tag, member in members.items())
+        return Shape(cls.__name__ + nested, nested, _Codec(put, lambda r: _lookup(members, r.varint(), _unknown_variant)))
+
+    def union(self, hints: Sequence[Any], name: str) -> Shape:
+        if type(None) in hints:
+            rest = [hint for hint in hints if hint is not type(None)]
+            inner = self.shape(rest[0], name) if len(rest) == 1 else self.union(rest, name)
+            return inner if inner.codec.optional else Shape('?' + inner.layout, '?' + inner.nested, _option(inner.codec))
+        if not all(map(_is_record, hints)):
+            raise self.error('each member of a union must be a dataclass, or None')
+        variants, tags = dict(enumerate(map(self.record, hints))), {cls: tag for tag, cls in enumerate(hints)}
+        names = [cls.__name__ for cls in hints]
+
+        def put(value: Any) -> bytes:
+            tag = _lookup(tags, type(value), lambda: TypeError(f'expected {" or ".join(names)}, got {type(value).__name__}'))
+            return varint(tag) + variants[tag].codec.put(value)
+        nested = '(%s)' % ','.join(f'{names[tag]}={tag}{shape.nested}' for tag, shape in variants.items())
+        return Shape((name or 'Or'.join(names)) + nested, nested,
+                     _Codec(put, lambda r: _lookup(variants, r.varint(), _unknown_variant).codec.read(r)))
+
+
+def shape_of(hint: Any, path: str, stored: bool = False) -> Shape:
+    """TypeError, which begins with `path`: the hint has no layout."""
+    shape = _Place(path, stored).shape(hint)
+    try:
+        type_of(shape.layout)
+    except ValueError as e:
+        raise TypeError(f'{path}: {e}') from None
+    return shape
