@@ -30,6 +30,10 @@ bool mk_collection_lags(const struct mk_collection *c);
  * bond reads through replicas; reads then work as without this call. */
 bool mk_bond_expect_newest(struct mk_bond *b, const struct mk_surface_spec *spec,
                            uint32_t timeout_ms);
+/** The same without blocking, as mk_execute(). The version is confirmed if the outcome has one
+ * commit. MK_ENOTSUP: the bond reads through replicas. */
+int mk_bond_ask_newest(struct mk_bond *b, struct mk_exec *x, const struct mk_surface_spec *spec,
+                       uint32_t timeout_ms);
 
 #ifdef __cplusplus
 }

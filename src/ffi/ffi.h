@@ -41,7 +41,8 @@ struct mkf_agent {
     struct mk_fault failed;    /* why its node can do nothing more; empty while it can */
     bool (*interrupted)(void); /* mkf_agent_on_wait() */
     bool asking;
-    struct mk_buf calls; /* mkf_bound_calls() */
+    struct mk_buf calls;               /* mkf_bound_calls() */
+    struct credentials_attest *attest; /* NULL: it shows and verifies no quotes */
 };
 
 MKF const char *mkf_version(void);
@@ -52,6 +53,11 @@ MKF int mkf_agent_open(struct mkf_agent **ret, const char *dir, const uint8_t *s
                        const char *listen, const char *const *hints, size_t n_hints,
                        const struct mkf_bytes *tickets, size_t n_tickets, bool components,
                        char *err);
+/** An agent without components that shows and verifies quotes as the file at the path attest says
+ * (as for --attest; NULL: none). */
+MKF int mkf_client_open(struct mkf_agent **ret, const uint8_t *seed, const char *listen,
+                        const struct mkf_bytes *tickets, size_t n_tickets, const char *attest,
+                        char *err);
 MKF void mkf_agent_close(struct mkf_agent *a); /* closes all that hangs on it */
 /** MK_EIO with the reason once its disk, or each of its components, has failed. */
 MKF int mkf_agent_check(const struct mkf_agent *a, char *err);
@@ -541,6 +547,9 @@ MKF int mkf_query_begin(struct mk_bond *b, const uint8_t *query, size_t n, uint3
 MKF int mkf_write_begin(struct mk_bond *b, const struct mkf_surface *s, const uint8_t *op, size_t n,
                         const uint64_t *if_version, uint32_t timeout_ms, mkf_done *done, void *arg,
                         char *err);
+/** mk_bond_ask_newest(): a look-up that begins after its success is linearizable. No result. */
+MKF int mkf_newest_begin(struct mk_bond *b, const struct mkf_surface *s, uint32_t timeout_ms,
+                         mkf_done *done, void *arg, char *err);
 /** result: {proof:bytes,stored:?bytes}, verified. */
 MKF int mkf_prove_begin(struct mk_bond *b, const struct mkf_surface *s, const uint8_t *key,
                         size_t n, uint32_t timeout_ms, mkf_done *done, void *arg, char *err);
@@ -582,6 +591,9 @@ MKF int mkf_follower_open(struct mk_bond *b, struct mkf_follower **ret, const st
 MKF bool mkf_follower_placed(const struct mkf_follower *f);
 MKF void mkf_follower_resume(struct mkf_follower *f);
 MKF void mkf_follower_close(struct mkf_follower *f);
+/** Call it right after mkf_consumer_open(): items and refusals then go to event, as a stream's. */
+MKF void mkf_consumer_follow(struct mkf_consumer *c, mkf_event *event, void *arg);
+MKF void mkf_consumer_resume(struct mkf_consumer *c);
 
 /* --- commands that the agent's key signs, for mkf_execute_begin() (signed.c) ------------------ */
 

@@ -6,6 +6,8 @@
 #include "ffi/private.h"
 #include "known_services.h"
 
+#include "credentials/credentials.h"
+
 #include <coalition/bind.h>
 #include <coalition/service.h>
 #include <mosaik/clock.h>
@@ -80,6 +82,7 @@ static int network_agent_start(struct mkf_agent *a, const uint8_t *seed, const c
     mk_key_from_seed(&a->key, seed != NULL ? seed : fresh.b);
     mk_wipe(&fresh, sizeof fresh);
     net.key = node.key = &a->key;
+    net.witness = a->attest != NULL ? &a->attest->options : NULL;
     if (!components)
         return mk_network_open(a->loop, &a->net, &net, fault);
     if (seed == NULL || listen == NULL)
@@ -90,9 +93,10 @@ static int network_agent_start(struct mkf_agent *a, const uint8_t *seed, const c
     return rv;
 }
 
-int mkf_agent_open(struct mkf_agent **ret, const char *dir, const uint8_t *seed, const char *listen,
-                   const char *const *hints, size_t n_hints, const struct mkf_bytes *tickets,
-                   size_t n_tickets, bool components, char *err)
+static int network_agent_open(struct mkf_agent **ret, const char *dir, const uint8_t *seed,
+                              const char *listen, const char *const *hints, size_t n_hints,
+                              const struct mkf_bytes *tickets, size_t n_tickets, bool components,
+                              const char *attest, char *err)
 {
     struct mkf_agent *a = mk_alloc(sizeof *a);
     struct mk_arena arena = {0};
@@ -105,6 +109,11 @@ int mkf_agent_open(struct mkf_agent **ret, const char *dir, const uint8_t *seed,
     for (size_t i = 0; i < n_tickets; i++)
         t[i] = MK_BYTES(tickets[i].p, tickets[i].n);
     rv = mk_loop_open(&a->loop, dir, mkf_fault(err));
+    if (rv == 0 && attest != NULL) {
+        a->attest = mk_arena_take(&a->arena, sizeof *a->attest);
+        rv = credentials_attest_read(a->attest, a->loop, attest, /* of_node= */ false,
+                                     mkf_fault(err));
+    }
     if (rv == 0)
         rv = network_agent_start(a, seed, listen, h, n_hints, t, n_tickets, components,
                                  mkf_fault(err));
@@ -116,6 +125,22 @@ int mkf_agent_open(struct mkf_agent **ret, const char *dir, const uint8_t *seed,
     return rv;
 }
 
+int mkf_agent_open(struct mkf_agent **ret, const char *dir, const uint8_t *seed, const char *listen,
+                   const char *const *hints, size_t n_hints, const struct mkf_bytes *tickets,
+                   size_t n_tickets, bool components, char *err)
+{
+    return network_agent_open(ret, dir, seed, listen, hints, n_hints, tickets, n_tickets,
+                              components, NULL, err);
+}
+
+int mkf_client_open(struct mkf_agent **ret, const uint8_t *seed, const char *listen,
+                    const struct mkf_bytes *tickets, size_t n_tickets, const char *attest,
+                    char *err)
+{
+    return network_agent_open(ret, NULL, seed, listen, NULL, 0, tickets, n_tickets,
+                              /* components= */ false, attest, err);
+}
+
 void mkf_agent_close(struct mkf_agent *a)
 {
     if (a->node != NULL)
@@ -125,6 +150,8 @@ void mkf_agent_close(struct mkf_agent *a)
     if (a->loop != NULL)
         mk_loop_turn(a->loop, 0); /* what closing left for the end of a turn */
     mk_loop_free(a->loop);
+    if (a->attest != NULL)
+        credentials_attest_done(a->attest);
     mk_key_done(&a->key);
     mk_buf_done(&a->lent);
     mk_buf_done(&a->calls);

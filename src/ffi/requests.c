@@ -3,6 +3,7 @@
 
 #include "signer/client.h"
 
+#include <mosaik/consistency.h>
 #include <mosaik/proof.h>
 
 #include <string.h>
@@ -151,6 +152,26 @@ int mkf_write_begin(struct mk_bond *b, const struct mkf_surface *s, const uint8_
 }
 
 /* --- look-ups --------------------------------------------------------------------------------- */
+
+static void request_newest_known(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                                 const struct mk_fault *fault)
+{
+    static const struct mk_fault unnamed = {
+        "the committee did not name the surface's newest version; upgrade its members"};
+    const bool is_unnamed = status == 0 && outcome->commits.n != 1;
+
+    request_end(mk_container_of(x, struct request, u.exec), is_unnamed ? MK_ENOTSUP : status,
+                (struct mk_bytes){0}, is_unnamed ? &unnamed : fault);
+}
+
+int mkf_newest_begin(struct mk_bond *b, const struct mkf_surface *s, uint32_t timeout_ms,
+                     mkf_done *done, void *arg, char *err)
+{
+    struct request *r = request_new(done, arg, 0);
+
+    r->u.exec.cb = request_newest_known;
+    return request_begun(r, mk_bond_ask_newest(b, &r->u.exec, mkf_spec(s), timeout_ms), err);
+}
 
 static void request_proven(struct mk_proving *p, int status, struct mk_bytes proof,
                            const struct mk_fault *fault)

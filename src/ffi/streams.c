@@ -240,6 +240,8 @@ struct mkf_consumer {
     bool anew;     /* the same */
     bool refused;
     char why[MK_FAULT_MAX];
+    mkf_event *event; /* NULL: items wait in the queue */
+    void *arg;
 };
 
 struct mk_consumer *mkf_consumer_of(struct mkf_consumer *c)
@@ -247,13 +249,35 @@ struct mk_consumer *mkf_consumer_of(struct mkf_consumer *c)
     return c->consumer;
 }
 
-static void stream_on_item(struct mk_consumer *consumer, uint64_t seq, struct mk_bytes bytes)
+static void stream_cursor_put(struct mk_buf *out, const struct mkf_consumer *c)
 {
-    struct mkf_consumer *c = mk_consumer_owner(consumer);
+    if (c->cursor.run != 0)
+        mk_buf_printf(out, "stream:%s:%s:%llu:%llu", MK_HEX(&c->surface), MK_HEX(&c->producer),
+                      (unsigned long long)c->cursor.run, (unsigned long long)c->cursor.last);
+}
+
+static void stream_deliver(struct mkf_consumer *c, uint64_t seq, struct mk_bytes bytes)
+{
+    const struct mkf_bytes none = {0};
+    struct mk_buf cursor = {0};
+
+    mk_consumer_cursor(c->consumer, &c->cursor);
+    c->cursor.last = seq;
+    stream_cursor_put(&cursor, c);
+    if (c->lost > 0)
+        c->event(c->arg, MKF_LOST, c->lost, none, none);
+    c->lost = 0;
+    if (!c->event(c->arg, MKF_ITEM, seq, mkf_bytes(mk_buf_bytes(&cursor)), mkf_bytes(bytes)))
+        mk_consumer_pause(c->consumer, true);
+    mk_buf_done(&cursor);
+}
+
+static void stream_enqueue(struct mkf_consumer *c, uint64_t seq, struct mk_bytes bytes)
+{
     struct item *i = mk_alloc(sizeof *i + bytes.n);
     struct mk_stream_cursor at;
 
-    mk_consumer_cursor(consumer, &at);
+    mk_consumer_cursor(c->consumer, &at);
     i->run = at.run;
     i->number = seq;
     i->lost = c->lost;
@@ -265,7 +289,17 @@ static void stream_on_item(struct mk_consumer *consumer, uint64_t seq, struct mk
     *c->end = i;
     c->end = &i->next;
     if (++c->n == ITEMS_MAX)
-        mk_consumer_pause(consumer, true);
+        mk_consumer_pause(c->consumer, true);
+}
+
+static void stream_on_item(struct mk_consumer *consumer, uint64_t seq, struct mk_bytes bytes)
+{
+    struct mkf_consumer *c = mk_consumer_owner(consumer);
+
+    if (c->event != NULL)
+        stream_deliver(c, seq, bytes);
+    else
+        stream_enqueue(c, seq, bytes);
 }
 
 static void stream_on_lost(struct mk_consumer *consumer, uint64_t first, uint64_t last)
@@ -292,6 +326,23 @@ static void stream_on_state(struct mk_consumer *consumer, bool subscribed, unsig
         mk_consumer_cursor(consumer, &c->cursor);
     c->refused = !subscribed && strstr(detail, MK_PHRASE_CLAUSE) != NULL;
     snprintf(c->why, sizeof c->why, "%s", detail);
+    if (c->refused && c->event != NULL) {
+        c->event(c->arg, MK_EREFUSED, 0, (struct mkf_bytes){0},
+                 mkf_bytes(MK_BYTES(detail, strlen(detail))));
+        c->event = NULL; /* nothing follows an error */
+    }
+}
+
+void mkf_consumer_follow(struct mkf_consumer *c, mkf_event *event, void *arg)
+{
+    c->event = event;
+    c->arg = arg;
+}
+
+void mkf_consumer_resume(struct mkf_consumer *c)
+{
+    if (c->event != NULL)
+        mk_consumer_pause(c->consumer, false);
 }
 
 static int stream_cursor_parse(struct mk_consumer_options *o, const char *text, char *err)
@@ -314,9 +365,7 @@ void mkf_consumer_cursor(const struct mkf_consumer *c, struct mkf_bytes *ret)
     struct mk_buf *b = &c->agent->lent;
 
     mk_buf_clear(b);
-    if (c->cursor.run != 0)
-        mk_buf_printf(b, "stream:%s:%s:%llu:%llu", MK_HEX(&c->surface), MK_HEX(&c->producer),
-                      (unsigned long long)c->cursor.run, (unsigned long long)c->cursor.last);
+    stream_cursor_put(b, c);
     *ret = mkf_bytes(mk_buf_bytes(b));
 }
 

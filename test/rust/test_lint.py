@@ -27,7 +27,7 @@ def documentation() -> None:
 def declarations() -> None:
     """each function that the crate declares has the parameters and the result of ffi.h"""
     scalars = {'bool': 'bool', 'int': 'c_int', 'uint8_t': 'u8', 'uint32_t': 'u32', 'uint64_t': 'u64',
-               'size_t': 'usize', 'void': ''}
+               'uint16_t': 'u16', 'unsigned': 'c_uint', 'size_t': 'usize', 'void': ''}
 
     def of_c(declarator: str) -> str:
         return 'pointer' if re.search(r'[*\[]', declarator) else scalars[declarator.split()[0]]

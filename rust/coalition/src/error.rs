@@ -75,7 +75,13 @@ impl Error {
             -25 => ErrorKind::Identity,
             other => ErrorKind::Other(other),
         };
-        Self::new(kind, String::from_utf8_lossy(text))
+        // The library's advice is for nodes and commands.
+        let advice = "its file has no [attest] (a command: no --attest)";
+        Self::new(
+            kind,
+            String::from_utf8_lossy(text)
+                .replace(advice, "use NetworkBuilder::attest, or [attest] in a node's file"),
+        )
     }
 
     /// What went wrong.

@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use async_channel::{Receiver, Sender};
 
-use crate::agent::{Handle, Local, stopped};
+use crate::agent::{Agent, Handle, Local, stopped};
 use crate::bond::BoundSurface;
 use crate::{Error, ErrorKind, Result, sys};
 
@@ -31,6 +31,17 @@ struct Shared {
 }
 
 impl Shared {
+    fn new() -> (Arc<Self>, Receiver<Event>) {
+        let (sender, events) = async_channel::unbounded();
+        let shared = Arc::new(Self {
+            events: sender,
+            paused: AtomicBool::new(false),
+            error: OnceLock::new(),
+            gathered: Mutex::default(),
+        });
+        (shared, events)
+    }
+
     /// The kinds are those of `enum mkf_event_kind`. False pauses.
     fn take(&self, kind: c_int, number: u64, key: Vec<u8>, value: Vec<u8>) -> bool {
         let (lost, entries) = &mut *self.gathered.lock().unwrap_or_else(PoisonError::into_inner);
@@ -80,8 +91,47 @@ unsafe extern "C" fn on_event(
     shared.take(kind, number, key, value)
 }
 
+#[derive(Clone)]
+enum Source {
+    Committee(Handle<sys::Follower>),
+    Producer(Handle<sys::Consumer>),
+}
+
+impl Source {
+    fn agent(&self) -> &Arc<Agent> {
+        match self {
+            Self::Committee(handle) => handle.agent(),
+            Self::Producer(handle) => handle.agent(),
+        }
+    }
+
+    fn is_placed(&self, on: &Local) -> bool {
+        // SAFETY: a handle gives an open object, on its thread. The cursor is still lent.
+        unsafe {
+            match self {
+                Self::Committee(handle) => sys::mkf_follower_placed(handle.get(on)),
+                Self::Producer(handle) => {
+                    let mut cursor = sys::Bytes::NONE;
+                    sys::mkf_consumer_cursor(handle.get(on), &mut cursor);
+                    !cursor.to_vec().is_empty()
+                }
+            }
+        }
+    }
+
+    fn resume(&self, on: &Local) {
+        // SAFETY: a handle gives an open object, on its thread.
+        unsafe {
+            match self {
+                Self::Committee(handle) => sys::mkf_follower_resume(handle.get(on)),
+                Self::Producer(handle) => sys::mkf_consumer_resume(handle.get(on)),
+            }
+        }
+    }
+}
+
 pub struct Follower {
-    handle: Handle<sys::Follower>,
+    source: Source,
     shared: Arc<Shared>,
     events: Receiver<Event>,
 }
@@ -92,13 +142,7 @@ impl Follower {
         newest: bool,
         after: Option<CString>,
     ) -> Result<Self> {
-        let (sender, events) = async_channel::unbounded();
-        let shared = Arc::new(Shared {
-            events: sender,
-            paused: AtomicBool::new(false),
-            error: OnceLock::new(),
-            gathered: Mutex::default(),
-        });
+        let (shared, events) = Shared::new();
         let borrowed = (surface.clone(), shared.clone());
         let open = move |_: &Local, bond| {
             let (spec, arg) = (borrowed.0.spec.raw(), Arc::as_ptr(&borrowed.1).cast_mut().cast());
@@ -120,16 +164,30 @@ impl Follower {
                 Ok(Handle::new(agent, follower, sys::mkf_follower_close, borrowed))
             }
         };
-        Ok(Self { handle: surface.bond.call(open).await?, shared, events })
+        Ok(Self { source: Source::Committee(surface.bond.call(open).await?), shared, events })
     }
 
-    /// Waits until a member has said where a stream begins for us.
+    /// Follows a producer.
+    ///
+    /// # Safety
+    ///
+    /// `consumer` was opened on this agent in this job, and nothing else closes it.
+    pub unsafe fn of_consumer(agent: Arc<Agent>, consumer: *mut sys::Consumer) -> Self {
+        let (shared, events) = Shared::new();
+        // SAFETY: the caller's promise. The handle keeps `Shared`.
+        let handle = unsafe {
+            sys::mkf_consumer_follow(consumer, on_event, Arc::as_ptr(&shared).cast_mut().cast());
+            Handle::new(agent, consumer, sys::mkf_consumer_close, shared.clone())
+        };
+        Self { source: Source::Producer(handle), shared, events }
+    }
+
+    /// Waits until the other side has said where a stream begins for us.
     pub async fn placed(&self, deadline: Instant) -> Result<()> {
-        let handle = self.handle.clone();
+        let (source, shared) = (self.source.clone(), self.shared.clone());
         let placed =
-            // SAFETY: the handle gives an open follower, on its thread.
-            move |on: &Local| unsafe { sys::mkf_follower_placed(handle.get(on)) }.then_some(());
-        let placed = self.handle.agent().poll(deadline, placed).await?;
+            move |on: &Local| (shared.events.is_closed() || source.is_placed(on)).then_some(());
+        let placed = self.source.agent().poll(deadline, placed).await?;
         match self.error() {
             Some(why) => Err(why),
             None => {
@@ -142,9 +200,8 @@ impl Follower {
     pub async fn recv(&self) -> Result<Event> {
         let event = self.events.recv().await.map_err(|_| self.error().unwrap_or_else(stopped))?;
         if self.events.len() <= UNREAD_MAX / 4 && self.shared.paused.swap(false, SeqCst) {
-            let handle = self.handle.clone();
-            // SAFETY: the handle gives an open follower, on its thread.
-            self.handle.agent().post(move |on| unsafe { sys::mkf_follower_resume(handle.get(on)) });
+            let source = self.source.clone();
+            self.source.agent().post(move |on| source.resume(on));
         }
         Ok(event)
     }

@@ -6,8 +6,9 @@ use std::marker::PhantomData;
 use std::pin::pin;
 use std::sync::{Mutex, PoisonError};
 use std::task::Poll;
+use std::time::Instant;
 
-use crate::agent::Completion;
+use crate::agent::{Completion, POLL};
 use crate::bond::BoundSurface;
 use crate::datum::{decode, encode};
 use crate::follow::{Event, Follower};
@@ -49,10 +50,33 @@ impl<K: Datum, V: Datum> Map<K, V> {
     }
 
     /// Looks up one key; absence is proven too. It sees this bond's writes, but comes from one
-    /// member, who may lag behind those of others.
+    /// member, who may lag behind those of others; see [`sync`](Self::sync).
     pub async fn get(&self, key: &K) -> Result<Option<V>> {
         let (_, value) = self.look_up(key.to_bytes()?).await?;
         value.as_deref().map(V::from_bytes).transpose()
+    }
+
+    /// Makes the reads that follow linearizable: [`get`](Self::get), [`prove`](Self::prove),
+    /// [`entries`](Self::entries) and a new [`watch`](Self::watch) include every write that anybody
+    /// completed before this call. It fails without a quorum. With `trust = "majority"` the newest
+    /// version is certified; otherwise it is one member's claim.
+    pub async fn sync(&self) -> Result<()> {
+        let BoundSurface { bond, spec, .. } = &self.0;
+        let deadline = Instant::now() + bond.timeout;
+        loop {
+            let spec = spec.clone();
+            // SAFETY: request() gives an open bond, on its thread, and keeps the spec until the end.
+            let begin = move |b, c: Completion| unsafe {
+                sys::mkf_newest_begin(b, spec.raw(), c.timeout_ms, c.done, c.arg, c.err)
+            };
+            match bond.request(begin).await {
+                // Members limit the rate for readers who may not write.
+                Err(why) if why.kind() == ErrorKind::Full && Instant::now() < deadline => {
+                    bond.agent().sleep(10 * POLL).await;
+                }
+                result => return result.map(drop),
+            }
+        }
     }
 
     /// A proof of the key's value or absence, for [`File::check_entry`](crate::File::check_entry).

@@ -1,6 +1,7 @@
 //! An agent's handle on the universe.
 
-use std::path::Path;
+use std::os::unix::ffi::OsStringExt;
+use std::path::{self, Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 use std::{env, fmt, ptr};
@@ -64,6 +65,8 @@ pub struct NetworkBuilder {
     files: Vec<File>,
     key: Option<Key>,
     tickets: Vec<Vec<u8>>,
+    attest: Option<PathBuf>,
+    listen: Option<String>,
     timeout: Duration,
 }
 
@@ -86,6 +89,19 @@ impl NetworkBuilder {
         self
     }
 
+    /// Verifies and shows TDX quotes as this file says; it is the file of the option `--attest`.
+    /// A component whose ACL has a `peer-tdx` clause cannot be read without it.
+    pub fn attest(mut self, file: impl Into<PathBuf>) -> Self {
+        self.attest = Some(file.into());
+        self
+    }
+
+    /// Accepts connections at `HOST:PORT`, for [`Network::produce`]. Port 0 picks a free one.
+    pub fn listen(mut self, address: impl Into<String>) -> Self {
+        self.listen = Some(address.into());
+        self
+    }
+
     /// How long binding, a write or a look-up may take. The default is 30 s, the most a day.
     pub fn timeout(mut self, timeout: Duration) -> Self {
         self.timeout = timeout.min(Duration::from_secs(86_400));
@@ -94,21 +110,27 @@ impl NetworkBuilder {
 
     /// Starts the network's thread. Nobody is dialled until something is bound.
     pub async fn open(self) -> Result<Network> {
-        let Self { files, key, tickets, timeout } = self;
+        let Self { files, key, tickets, attest, listen, timeout } = self;
+        let listen = listen.map(sys::text).transpose()?;
+        // The file is read again later, perhaps from another working directory.
+        let attest = attest.map(|file| path::absolute(&file).unwrap_or(file).into_os_string());
+        let attest = attest.map(|file| sys::text(file.into_vec())).transpose()?;
         let agent = Agent::start(move || {
             let seed = key.as_ref().map_or(ptr::null(), |key| key.0.as_ptr());
             let shown: Vec<_> = tickets.iter().map(|ticket| sys::Bytes::of(ticket)).collect();
-            let (none, v, n) = (ptr::null(), shown.as_ptr(), shown.len());
-            // SAFETY: the seed and the tickets outlive the call, which copies them.
+            let (listen, attest) = (sys::or_null(&listen), sys::or_null(&attest));
+            // SAFETY: the arguments outlive the call, which copies them.
             sys::make(|ret, err| unsafe {
-                sys::mkf_agent_open(ret, none, seed, none, ptr::null(), 0, v, n, false, err)
+                sys::mkf_client_open(ret, seed, listen, shown.as_ptr(), shown.len(), attest, err)
             })
         })
         .await?;
         let peer =
             // SAFETY: this is the agent's thread, and hex has room for an id.
             agent.call(|on| Ok(peer_from(|hex| unsafe { sys::mkf_agent_peer(on.agent, hex) })));
-        Ok(Network { peer: peer.await?, agent, files: files.into(), timeout })
+        // SAFETY: this is the agent's thread.
+        let port = agent.call(|on| Ok(unsafe { sys::mkf_agent_port(on.agent) })).await?;
+        Ok(Network { peer: peer.await?, port, agent, files: files.into(), timeout })
     }
 }
 
@@ -122,13 +144,21 @@ pub struct Network {
     pub(crate) timeout: Duration,
     files: Arc<[File]>,
     peer: PeerId,
+    port: u16,
 }
 
 impl Network {
     /// For a key, tickets, a timeout or several files.
     pub fn builder() -> NetworkBuilder {
         let timeout = Duration::from_secs(30);
-        NetworkBuilder { files: Vec::new(), key: None, tickets: Vec::new(), timeout }
+        NetworkBuilder {
+            files: Vec::new(),
+            key: None,
+            tickets: Vec::new(),
+            attest: None,
+            listen: None,
+            timeout,
+        }
     }
 
     /// Opens it on the file of this coalition, and refuses the file of any other.
@@ -158,6 +188,11 @@ impl Network {
     /// The public half of its key.
     pub fn peer_id(&self) -> PeerId {
         self.peer
+    }
+
+    /// The port on which it [listens](NetworkBuilder::listen).
+    pub fn port(&self) -> Option<u16> {
+        (self.port != 0).then_some(self.port)
     }
 
     /// The files by which it binds.

@@ -1,5 +1,6 @@
 //! A committee's streams: ordered items that a majority has certified.
 
+use std::ffi::CString;
 use std::fmt;
 use std::marker::PhantomData;
 use std::str::FromStr;
@@ -59,7 +60,9 @@ impl FromStr for Cursor {
     /// White space around it is ignored. Subscribing checks the rest.
     fn from_str(text: &str) -> Result<Self> {
         match text.trim() {
-            text if text.starts_with("feed:") => Ok(Self(text.into())),
+            text if text.starts_with("feed:") || text.starts_with("stream:") => {
+                Ok(Self(text.into()))
+            }
             _ => Err(Error::new(ErrorKind::Malformed, "this is not the cursor of a stream")),
         }
     }
@@ -76,13 +79,23 @@ pub enum Start {
     After(Cursor),
 }
 
-/// A certified item with its position.
+impl Start {
+    /// Whether it is the newest item, and the cursor.
+    pub(crate) fn arguments(self) -> Result<(bool, Option<CString>)> {
+        Ok(match self {
+            Self::After(cursor) => (false, Some(sys::text(cursor.0)?)),
+            start => (matches!(start, Self::Newest), None),
+        })
+    }
+}
+
+/// An item with its position.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Item<T> {
     /// The item.
     pub value: T,
-    /// It counts from 1 within one deployment.
+    /// It counts from 1 within one deployment, or one run of a [`Producer`](crate::Producer).
     pub index: u64,
     /// How many items before it were no longer retained.
     pub lost: u64,
@@ -123,15 +136,12 @@ impl<T: Datum> Stream<T> {
 
     /// Follows it.
     pub async fn subscribe(&self, start: Start) -> Result<Subscription<T>> {
-        let (newest, after) = match start {
-            Start::After(cursor) => (false, Some(sys::text(cursor.0)?)),
-            start => (matches!(start, Start::Newest), None),
-        };
+        let (newest, after) = start.arguments()?;
         let follower = Follower::open(&self.0, newest, after).await?;
         if newest {
             follower.placed(Instant::now() + self.0.bond.timeout).await?;
         }
-        Ok(Subscription { follower, filter: Filter::default(), item: PhantomData })
+        Ok(Subscription::new(follower))
     }
 
     /// Appends an item, and gives its index once it is certified.
@@ -189,6 +199,10 @@ pub struct Subscription<T> {
 }
 
 impl<T: Datum> Subscription<T> {
+    pub(crate) fn new(follower: Follower) -> Self {
+        Self { follower, filter: Filter::default(), item: PhantomData }
+    }
+
     pub(crate) fn filtered(self, filter: Filter) -> Self {
         Self { filter, ..self }
     }

@@ -1,6 +1,6 @@
 //! The functions of mosaik/ffi.h that the crate calls. That header is their manual.
 
-use std::ffi::{CStr, CString, c_char, c_int, c_void};
+use std::ffi::{CStr, CString, c_char, c_int, c_uint, c_void};
 use std::ptr;
 
 use crate::{Error, ErrorKind, Result, UniqueId};
@@ -11,7 +11,14 @@ macro_rules! opaque {
         pub struct $name([u8; 0]);
     )*};
 }
-opaque!(Agent, Env, Bond, Surface, File, Follower, Signer, Zipnet);
+opaque!(Agent, Env, Bond, Surface, File, Follower, Signer, Zipnet, Producer, Consumer);
+
+/// `struct mkf_limits`
+#[repr(C)]
+pub struct Limits {
+    pub numbers: [u32; 5],
+    pub slow: Text,
+}
 
 #[repr(C)]
 #[derive(Clone, Copy)]
@@ -113,7 +120,8 @@ unsafe extern "C" {
     pub fn mkf_key_peer(seed: *const u8, hex: *mut c_char);
     pub fn mkf_quote_measurements(quote: *const u8, n: usize, ret: *mut Bytes) -> bool;
 
-    pub fn mkf_agent_open(ret: *mut *mut Agent, dir: Text, seed: *const u8, listen: Text, hints: *const Text, n_hints: usize, tickets: *const Bytes, n_tickets: usize, components: bool, err: Err) -> c_int;
+    pub fn mkf_client_open(ret: *mut *mut Agent, seed: *const u8, listen: Text, tickets: *const Bytes, n_tickets: usize, attest: Text, err: Err) -> c_int;
+    pub fn mkf_agent_port(a: *const Agent) -> u16;
     pub fn mkf_agent_close(a: *mut Agent);
     pub fn mkf_agent_peer(a: *const Agent, hex: *mut c_char);
     pub fn mkf_agent_renew(a: *mut Agent, tickets: *const Bytes, n: usize, err: Err) -> c_int;
@@ -139,6 +147,7 @@ unsafe extern "C" {
     pub fn mkf_execute_begin(b: *mut Bond, command: *const u8, n: usize, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_query_begin(b: *mut Bond, query: *const u8, n: usize, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_write_begin(b: *mut Bond, s: *const Surface, op: *const u8, n: usize, if_version: *const u64, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_newest_begin(b: *mut Bond, s: *const Surface, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_prove_begin(b: *mut Bond, s: *const Surface, key: *const u8, n: usize, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_excerpt_begin(b: *mut Bond, s: *const Surface, deployment: *const UniqueId, first: u64, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_file_check_excerpt(f: *const File, component: Text, stream: Text, excerpt: *const u8, n: usize, err: Err) -> c_int;
@@ -147,6 +156,17 @@ unsafe extern "C" {
     pub fn mkf_follower_placed(f: *const Follower) -> bool;
     pub fn mkf_follower_resume(f: *mut Follower);
     pub fn mkf_follower_close(f: *mut Follower);
+
+    pub fn mkf_producer_open(a: *mut Agent, ret: *mut *mut Producer, surface: Text, stable_id: Text, limits: *const Limits, acl: *const u8, acl_n: usize, err: Err) -> c_int;
+    pub fn mkf_producer_close(p: *mut Producer);
+    pub fn mkf_producer_send(p: *mut Producer, item: *const u8, n: usize, ret_number: *mut u64) -> c_int;
+    pub fn mkf_producer_subscribers(p: *const Producer) -> c_uint;
+    pub fn mkf_producer_wait_within(a: *mut Agent, p: *mut Producer, n: u64, timeout_ms: u32, err: Err) -> c_int;
+    pub fn mkf_consumer_open(a: *mut Agent, ret: *mut *mut Consumer, surface: Text, stable_id: Text, peer: Text, address: Text, from_newest: bool, after: Text, acl: *const u8, acl_n: usize, err: Err) -> c_int;
+    pub fn mkf_consumer_close(c: *mut Consumer);
+    pub fn mkf_consumer_cursor(c: *const Consumer, ret: *mut Bytes);
+    pub fn mkf_consumer_follow(c: *mut Consumer, event: Event, arg: Arg);
+    pub fn mkf_consumer_resume(c: *mut Consumer);
 
     pub fn mkf_compute_sign(a: *mut Agent, b: *const Bond, command: *const u8, n: usize, ret: *mut Bytes, err: Err) -> c_int;
     pub fn mkf_chronicle_sign(a: *mut Agent, b: *const Bond, draft: *const u8, n: usize, size: *const Bytes, ret: *mut Bytes, err: Err) -> c_int;

@@ -4,7 +4,7 @@ use std::any::Any;
 use std::fmt;
 use std::sync::Arc;
 
-use crate::datum::encode;
+use crate::datum::{decode, encode};
 use crate::{AclClause, AclComposition, Component, Error, ErrorKind};
 use crate::{Measurements, OrganismRef, Result, UniqueId};
 
@@ -21,6 +21,21 @@ impl Tdx {
     /// A quote with this image, or with these measurements.
     pub fn require_mrtd(self, measurements: impl Into<Measurements>) -> AclClause<'static> {
         AclClause::RequireTdx(measurements.into())
+    }
+}
+
+/// Makes a validator that requires TDX measurements of whoever serves.
+pub enum AdmitsMeasurements {}
+
+impl AdmitsMeasurements {
+    /// Exactly these: the clause `peer-tdx`.
+    pub fn equal(measurements: impl Into<Measurements>) -> TicketValidator<'static> {
+        TicketValidator::new().require_ticket(AclClause::VerifyPeerTdx(measurements.into()))
+    }
+
+    /// Any of these, as during a rotation. The component's ACL may name fewer.
+    pub fn in_set(set: &[Measurements]) -> TicketValidator<'_> {
+        TicketValidator::new().require_ticket(AclClause::PeerTdxInSet(set))
     }
 }
 
@@ -85,7 +100,8 @@ type Predicate = Arc<dyn Fn(&dyn Any) -> Option<bool> + Send + Sync>;
 ///
 /// For a component of your own, [`acl`](Self::acl) is what goes into its config. When you read
 /// another's with [`Network::subscribe`](crate::Network::subscribe), its ACL must have each of the
-/// validator's clauses. Its members enforce those; this process judges no quote or ticket itself.
+/// validator's clauses. Its members enforce those about clients. This process verifies the members'
+/// quotes, for which it needs [`NetworkBuilder::attest`](crate::NetworkBuilder::attest).
 ///
 /// ```
 /// use coalition::tickets::{ReputationFloor, Tdx, TicketValidator};
@@ -150,7 +166,7 @@ impl<'a> TicketValidator<'a> {
             return Err(refuse(format!("the validator accepts only the committee of {other}")));
         }
         for clause in &self.clauses {
-            if !component.clauses.contains(&encode(clause)?) {
+            if !component.enforces(clause)? {
                 return Err(refuse(format!("its ACL lacks the validator's {clause:?}")));
             }
         }
@@ -159,6 +175,27 @@ impl<'a> TicketValidator<'a> {
 
     pub(crate) fn filter(&self) -> Filter {
         Filter(self.predicates.clone())
+    }
+}
+
+impl Component {
+    /// Whether its ACL has the clause, or one that admits only some of the clause's servers.
+    fn enforces(&self, clause: &AclClause) -> Result<bool> {
+        // The tags of these variants of `AclClause`.
+        const VERIFY_PEER_TDX: u8 = 2;
+        const PEER_TDX_IN_SET: u8 = 16;
+        let accepted = match clause {
+            AclClause::VerifyPeerTdx(one) => std::slice::from_ref(one),
+            AclClause::PeerTdxInSet(set) => set,
+            _ => return Ok(self.clauses.contains(&encode(clause)?)),
+        };
+        Ok(self.clauses.iter().any(|theirs| match &theirs[..] {
+            [VERIFY_PEER_TDX, one @ ..] => decode(one).is_ok_and(|one| accepted.contains(&one)),
+            [PEER_TDX_IN_SET, set @ ..] => {
+                decode::<Vec<_>>(set).is_ok_and(|set| set.iter().all(|one| accepted.contains(one)))
+            }
+            _ => false,
+        }))
     }
 }
 

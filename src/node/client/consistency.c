@@ -54,13 +54,37 @@ uint64_t mk_bond_expected(const struct mk_bond *b, const struct mk_head *head)
     return mk_ack_allows(&ack, b->network->env, head) ? 0 : ack.index;
 }
 
+static void consistency_put_query(struct mk_buf *out, const struct mk_bond *b,
+                                  const struct mk_surface_spec *spec)
+{
+    const struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id);
+
+    mk_buf_put_str(out, MK_QUERY_NEWEST);
+    mk_buf_put(out, surface.b, sizeof surface.b);
+}
+
+int mk_bond_ask_newest(struct mk_bond *b, struct mk_exec *x, const struct mk_surface_spec *spec,
+                       uint32_t timeout_ms)
+{
+    struct mk_buf query = {0};
+    int rv;
+
+    if (b->reference.n_through > 0)
+        return MK_ENOTSUP;
+    if (mk_bond_tolerates_liars(b))
+        return mk_barrier(b, x, spec, timeout_ms);
+    consistency_put_query(&query, b, spec);
+    rv = mk_query(b, x, mk_buf_bytes(&query), MK_READ_LINEAR, timeout_ms);
+    mk_buf_done(&query);
+    return rv;
+}
+
 /* Either answer names the surface's last commit, which the client records like that of a write. */
 bool mk_bond_expect_newest(struct mk_bond *b, const struct mk_surface_spec *spec,
                            uint32_t timeout_ms)
 {
     const uint32_t ms =
         (uint32_t)mk_min(timeout_ms / 2, mk_bond_patience_ms(b, NEWEST_MS, NEWEST_TRIPS));
-    const struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id);
     struct mk_outcome outcome = {0};
     struct mk_arena arena = {0};
     struct mk_buf query = {0};
@@ -71,8 +95,7 @@ bool mk_bond_expect_newest(struct mk_bond *b, const struct mk_surface_spec *spec
         return false;
     if (mk_bond_tolerates_liars(b))
         return mk_barrier_wait(b, &version, spec, ms, NULL) == 0;
-    mk_buf_put_str(&query, MK_QUERY_NEWEST);
-    mk_buf_put(&query, surface.b, sizeof surface.b);
+    consistency_put_query(&query, b, spec);
     rv = mk_query_wait(b, &outcome, mk_buf_bytes(&query), MK_READ_LINEAR, ms, &arena, NULL);
     mk_buf_done(&query);
     mk_arena_done(&arena);

@@ -15,7 +15,7 @@ use coalition::{
 use coalition::{Raw, Start, UniqueId, when};
 use serde::{Deserialize, Serialize};
 
-use crate::support::{Folder, Up, patiently};
+use crate::support::{Folder, PATIENCE, Up, fails, patiently};
 
 const SHOP: &str = r#"
 [[surface]]
@@ -151,6 +151,42 @@ async fn many_tasks_write_at_once_and_a_lagging_watch_catches_up_by_a_snapshot()
     assert!(copy.iter().all(|(key, value)| *key == value.to_string()));
 }
 
+#[tokio::test]
+async fn a_read_after_sync_includes_the_writes_of_others_and_needs_a_quorum() {
+    for (name, trust) in [("sync", ""), ("barrier", "trust = 'majority'")] {
+        let (folder, tea) = (Folder::new(name), String::from("tea"));
+        folder.write(
+            "shop.toml",
+            &format!("schema_version = 1\nkind = 'organism'\nname = 'shop'\n{trust}\n{SHOP}"),
+        );
+        let up = folder.up(&["shop.toml"]);
+        let stock = async |network: &Network| network.bind("shop").await?.map::<_, u64>("stock");
+        let writer = stock(&up.network().await).await.unwrap();
+        let reader = stock(&up.network().await).await.unwrap();
+        for n in 0..30 {
+            writer.insert(&tea, &n).await.unwrap();
+            reader.sync().await.unwrap();
+            assert_eq!(reader.get(&tea).await, Ok(Some(n)));
+        }
+
+        let hasty = up.builder().timeout(Duration::from_secs(1)).open().await.unwrap();
+        let hasty = patiently(async {
+            loop {
+                if let Ok(map) = stock(&hasty).await {
+                    break map;
+                }
+            }
+        })
+        .await;
+        up.signal_others("STOP");
+        // A leader may answer until its lease ends.
+        let failed =
+            tokio::time::timeout(PATIENCE, async { while hasty.sync().await.is_ok() {} }).await;
+        up.signal_others("CONT");
+        failed.expect("one member alone confirms no version");
+    }
+}
+
 struct Unpark(Thread);
 
 impl Wake for Unpark {
@@ -190,10 +226,6 @@ fn it_needs_no_runtime_and_survives_dropped_futures() {
 
 #[tokio::test]
 async fn mistakes_get_errors_that_name_them() {
-    fn fails<T>(result: coalition::Result<T>, kind: ErrorKind, words: &str) {
-        let why = result.map(drop).unwrap_err();
-        assert!(why.kind() == kind && why.to_string().contains(words), "{why:?}");
-    }
     let folder = Folder::new("mistakes");
     let up = shop(&folder);
     let network = up.network().await;

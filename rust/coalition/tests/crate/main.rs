@@ -1,8 +1,10 @@
 //! The crate against the identity vectors, and against real members under `coalition up`.
 //! The program is `$COALITION`, or `coalition` on the path. One binary, because linking is slow.
 
+mod attested;
 mod collections;
 mod examples;
 mod identity;
 mod layouts;
+mod producers;
 mod support;

@@ -8,7 +8,7 @@ use std::sync::{Mutex, mpsc};
 use std::time::Duration;
 use std::{env, fs, thread};
 
-use coalition::{File, Network, NetworkBuilder};
+use coalition::{ErrorKind, File, Network, NetworkBuilder};
 use serde_json::Value;
 
 /// Only a failure reaches it.
@@ -20,6 +20,12 @@ pub fn in_repository(path: &str) -> String {
 
 pub async fn patiently<T>(future: impl Future<Output = T>) -> T {
     tokio::time::timeout(PATIENCE, future).await.expect("it happens in time")
+}
+
+#[track_caller]
+pub fn fails<T>(result: coalition::Result<T>, kind: ErrorKind, words: &str) {
+    let why = result.map(drop).unwrap_err();
+    assert!(why.kind() == kind && why.to_string().contains(words), "{why:?}");
 }
 
 fn program() -> Command {
@@ -123,6 +129,11 @@ impl Up {
 
     pub async fn network(&self) -> Network {
         self.builder().open().await.unwrap()
+    }
+
+    /// Sends a signal to each member but the first.
+    pub fn signal_others(&self, name: &str) {
+        self.members.values().skip(1).for_each(|&pid| signal(name, pid));
     }
 
     /// `up` starts them again.
