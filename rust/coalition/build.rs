@@ -1,26 +1,43 @@
-//! Finds libmosaik_ffi.so: in `COALITION_LIB_DIR`, beside an installed crate, or through pkg-config.
+//! Finds libmosaik_ffi.so: in `COALITION_LIB_DIR`, beside the crate, or through pkg-config.
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, exit};
 use std::{env, fs};
 
-const LIBRARY: &str = "libmosaik_ffi.so";
+const LIBRARY: &str =
+    if cfg!(target_os = "macos") { "libmosaik_ffi.dylib" } else { "libmosaik_ffi.so" };
 
-/// An installed crate takes the library of its own prefix, which has its version: in `lib64`, `lib` or `lib/ARCH`.
+/// Where a wheel may have put the Python package, which holds the library.
+fn python_packages(lib: &Path) -> impl Iterator<Item = PathBuf> {
+    let below = fs::read_dir(lib).into_iter().flatten().flatten().map(|entry| entry.path());
+    below.flat_map(|python| {
+        ["site-packages", "dist-packages"].map(|name| python.join(name).join("coalition"))
+    })
+}
+
+/// An installed crate takes the library of its own prefix, which has its version: in `lib64`, `lib` or
+/// `lib/ARCH`, or else in the Python package.
 fn installed() -> Option<PathBuf> {
     let here = Path::new(env!("CARGO_MANIFEST_DIR"));
     let prefix =
         here.ancestors().nth(4).filter(|_| here.ends_with("share/coalition/rust/coalition"))?;
     let arch = env::var("CARGO_CFG_TARGET_ARCH").ok()?;
     let folders = [&format!("lib/{arch}-linux-gnu"), "lib64", "lib"].map(|name| prefix.join(name));
-    folders.into_iter().find(|folder| folder.join(LIBRARY).exists())
+    let of_wheels = folders.iter().flat_map(|lib| python_packages(lib));
+    folders.iter().cloned().chain(of_wheels).find(|folder| folder.join(LIBRARY).exists())
+}
+
+/// What `make` built, if the crate is in a checkout.
+fn built() -> Option<PathBuf> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../build/src/ffi");
+    folder.join(LIBRARY).exists().then_some(folder)
 }
 
 fn directory() -> Result<PathBuf, String> {
     if let Some(given) = env::var_os("COALITION_LIB_DIR") {
         return Ok(given.into());
     }
-    if let Some(folder) = installed() {
+    if let Some(folder) = installed().or_else(built) {
         return Ok(folder);
     }
     let program = env::var_os("PKG_CONFIG").unwrap_or_else(|| "pkg-config".into());
@@ -62,4 +79,11 @@ fn main() {
     std::os::unix::fs::symlink(&library, &link).expect("OUT_DIR is writable");
     println!("cargo::rustc-link-search=native={}", out.display());
     println!("cargo::rustc-link-lib=dylib=mosaik_ffi");
+    // A dependent's build script gets this as DEP_MOSAIK_FFI_LIB_DIR, for its programs' rpath.
+    let folder = library.parent().expect("a file is in a folder");
+    println!("cargo::metadata=lib_dir={}", folder.display());
+    // This reaches only the crate's own examples and tests.
+    for word in ["-Xlinker", "-rpath", "-Xlinker", &folder.to_string_lossy()] {
+        println!("cargo::rustc-link-arg={word}");
+    }
 }

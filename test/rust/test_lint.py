@@ -25,7 +25,7 @@ def documentation() -> None:
 
 
 def declarations() -> None:
-    """each function that the crate declares has the parameters and the result of ffi.h"""
+    """each function that the crate declares has the parameters and the result of its header"""
     scalars = {'bool': 'bool', 'int': 'c_int', 'uint8_t': 'u8', 'uint32_t': 'u32', 'uint64_t': 'u64',
                'uint16_t': 'u16', 'unsigned': 'c_uint', 'size_t': 'usize', 'void': ''}
 
@@ -34,17 +34,25 @@ def declarations() -> None:
 
     def of_rust(declarator: str) -> str:
         name = declarator.split(':')[-1].strip()
-        return 'pointer' if name.startswith('*') or name in ('Text', 'Err', 'Arg', 'Done', 'Event') else name
+        return 'pointer' if name.startswith('*') or name in ('Text', 'Err', 'Arg', 'Done', 'Event', 'OnRule', 'OnDriver') else name
 
+    rust = ''.join(path.read_text() for path in CRATE.glob('src/**/sys.rs'))
+    c = ''.join(path.read_text() for path in ROOT.glob('src/ffi/*.h'))
     header = {name: [of_c(result), *(of_c(p) for p in parameters.split(',') if p != 'void')]
-              for result, name, parameters in re.findall(r'^MKF ([^(;]*?)(mkf_\w+)\(([^();]*)\);',
-                                                         (ROOT / 'src/ffi/ffi.h').read_text(), re.M)
-              if f'fn {name}(' in (CRATE / 'src/sys.rs').read_text()}
-    declared = re.findall(r'fn (mkf_\w+)\(([^)]*)\)(?: -> ([^;]*))?;', (CRATE / 'src/sys.rs').read_text())
+              for result, name, parameters in re.findall(r'^(?:MKF )?(\w[\w *]*?)(mkf_\w+)\(([^();]*)\);', c, re.M)
+              if f'fn {name}(' in rust}
+    declared = re.findall(r'fn (mkf_\w+)\(([^)]*)\)(?: -> ([^;]*))?;', rust)
     assert declared
     for name, parameters, result in declared:
         ours = [of_rust(result), *(of_rust(p) for p in parameters.split(',') if p.strip())]
         assert ours == header[name], (name, ours, header[name])
+
+
+def answer_size() -> None:
+    """a driver has room for the library's longest answer"""
+    ours, = re.findall(r'ANSWER_MAX: usize = (.*);', (CRATE / 'src/organism/sys.rs').read_text())
+    theirs, = re.findall(r'define MK_ANSWER_MAX \((.*?)\)', (ROOT / 'include/mosaik/machine.h').read_text())
+    assert ours == theirs.replace('u', ''), (ours, theirs)
 
 
 def lock_file() -> None:
@@ -54,4 +62,4 @@ def lock_file() -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(1 if tap.play([layout, clippy, documentation, declarations, lock_file]) else 0)
+    sys.exit(1 if tap.play([layout, clippy, documentation, declarations, answer_size, lock_file]) else 0)

@@ -30,22 +30,22 @@ const fn unhex<const N: usize>(text: &str) -> Option<[u8; N]> {
     Some(bytes)
 }
 
-/// serde knows arrays of up to 32 items only.
-struct ArrayVisitor<const N: usize>;
+/// serde knows arrays of up to 32 items only. `T` lets a derived layout tell `id` from `peer`.
+struct ArrayVisitor<T, const N: usize>(fn([u8; N]) -> T);
 
-impl<'de, const N: usize> Visitor<'de> for ArrayVisitor<N> {
-    type Value = [u8; N];
+impl<'de, T, const N: usize> Visitor<'de> for ArrayVisitor<T, N> {
+    type Value = T;
 
     fn expecting(&self, f: &mut fmt::Formatter) -> fmt::Result {
         write!(f, "{N} bytes")
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<[u8; N], A::Error> {
+    fn visit_seq<A: SeqAccess<'de>>(self, mut seq: A) -> Result<T, A::Error> {
         let mut bytes = [0; N];
         for (i, byte) in bytes.iter_mut().enumerate() {
             *byte = seq.next_element()?.ok_or_else(|| de::Error::invalid_length(i, &self))?;
         }
-        Ok(bytes)
+        Ok(self.0(bytes))
     }
 }
 
@@ -131,7 +131,7 @@ macro_rules! hex_array {
                 if deserializer.is_human_readable() {
                     return String::deserialize(deserializer)?.parse().map_err(de::Error::custom);
                 }
-                deserializer.deserialize_tuple($n, ArrayVisitor).map(Self)
+                deserializer.deserialize_tuple($n, ArrayVisitor(Self))
             }
         }
     };

@@ -26,7 +26,7 @@
 //! ```
 //!
 //! Dropping a future does not take back a write that it has sent. Dropping a handle closes it.
-//! The crate is a client: `coalition node` runs the members of committees.
+//! To write a service of your own, see [`organism`].
 
 mod acl;
 mod agent;
@@ -43,6 +43,7 @@ mod key;
 mod layout;
 mod map;
 mod network;
+pub mod organism;
 pub mod political_theory;
 mod producer;
 mod records;

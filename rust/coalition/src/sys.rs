@@ -11,6 +11,7 @@ macro_rules! opaque {
         pub struct $name([u8; 0]);
     )*};
 }
+pub(crate) use opaque;
 opaque!(Agent, Env, Bond, Surface, File, Follower, Signer, Zipnet, Producer, Consumer);
 
 /// `struct mkf_limits`
@@ -23,8 +24,8 @@ pub struct Limits {
 #[repr(C)]
 #[derive(Clone, Copy)]
 pub struct Bytes {
-    p: *const u8,
-    n: usize,
+    pub p: *const u8,
+    pub n: usize,
 }
 
 impl Bytes {
@@ -38,11 +39,19 @@ impl Bytes {
     ///
     /// The library still lends them.
     pub unsafe fn to_vec(self) -> Vec<u8> {
+        // SAFETY: the caller's promise.
+        unsafe { self.as_slice() }.to_vec()
+    }
+
+    /// # Safety
+    ///
+    /// The library lends them for `'a`.
+    pub unsafe fn as_slice<'a>(self) -> &'a [u8] {
         if self.n == 0 {
-            return Vec::new(); // p may be null
+            return &[]; // p may be null
         }
         // SAFETY: the caller promises that n bytes can be read at p.
-        unsafe { std::slice::from_raw_parts(self.p, self.n) }.to_vec()
+        unsafe { std::slice::from_raw_parts(self.p, self.n) }
     }
 
     /// # Safety
@@ -64,7 +73,7 @@ pub type Arg = *mut c_void;
 pub type Done = unsafe extern "C" fn(Arg, c_int, Bytes);
 pub type Event = unsafe extern "C" fn(Arg, c_int, u64, Bytes, Bytes) -> bool;
 
-const FAULT_MAX: usize = 400;
+pub const FAULT_MAX: usize = 400;
 
 /// Gives a call the room for its line of text, and makes an error of its status.
 pub fn check(call: impl FnOnce(Err) -> c_int) -> Result<()> {

@@ -6,5 +6,7 @@ mod collections;
 mod examples;
 mod identity;
 mod layouts;
+mod organisms;
 mod producers;
+mod rules;
 mod support;

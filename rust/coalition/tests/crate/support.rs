@@ -32,6 +32,11 @@ fn program() -> Command {
     Command::new(env::var_os("COALITION").unwrap_or_else(|| "coalition".into()))
 }
 
+/// `cargo test` builds the examples beside the tests.
+fn example(name: &str) -> PathBuf {
+    env::current_exe().unwrap().parent().unwrap().with_file_name("examples").join(name)
+}
+
 fn signal(name: &str, pid: u64) {
     let kill = format!("kill -{name} {pid}");
     assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
@@ -63,21 +68,27 @@ impl Folder {
         self.output(program(), &line.split_whitespace().collect::<Vec<_>>())
     }
 
-    /// `cargo test` builds the examples beside the tests.
     pub fn example(&self, name: &str, args: &[&str]) -> String {
-        let examples = env::current_exe().unwrap().parent().unwrap().with_file_name("examples");
         let mut command = Command::new("timeout");
-        command.arg((2 * PATIENCE).as_secs().to_string()).arg(examples.join(name));
+        command.arg((2 * PATIENCE).as_secs().to_string()).arg(example(name));
         command.env("COALITION_FILE", "run");
         self.output(command, args)
     }
 
     /// Runs `coalition up` in the subdirectory `run`, until the result is dropped.
     pub fn up(&self, args: &[&str]) -> Up {
+        self.start(program(), args)
+    }
+
+    /// The same with the program of an example organism.
+    pub fn up_example(&self, name: &str, args: &[&str]) -> Up {
+        self.start(Command::new(example(name)), args)
+    }
+
+    fn start(&self, mut command: Command, args: &[&str]) -> Up {
         // Two that start at once could choose the same free port.
         static STARTING: Mutex<()> = Mutex::new(());
         let _alone = STARTING.lock();
-        let mut command = program();
         command.args(["up", "--json", "--dir", "run"]).args(args).current_dir(&self.0);
         let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap();
         let (lines, (tell, events)) =

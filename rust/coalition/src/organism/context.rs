@@ -1,0 +1,181 @@
+//! What a rule reads and changes.
+
+use std::borrow::Borrow;
+use std::cell::OnceCell;
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+use serde::Serialize;
+
+use super::definition::Declarations;
+use super::{Value, must, sys};
+use crate::PeerId;
+use crate::datum::{decode, encode};
+
+macro_rules! surface {
+    ($(#[$doc:meta])* $name:ident<$($T:ident),*>) => {
+        $(#[$doc])*
+        #[derive(Debug)]
+        pub struct $name<$($T),*>(pub(super) &'static str, PhantomData<fn($($T),*)>);
+
+        impl<$($T),*> $name<$($T),*> {
+            /// Readers open it by this name.
+            pub const fn new(name: &'static str) -> Self {
+                Self(name, PhantomData)
+            }
+        }
+
+        impl<$($T),*> Clone for $name<$($T),*> {
+            fn clone(&self) -> Self {
+                *self
+            }
+        }
+
+        impl<$($T),*> Copy for $name<$($T),*> {}
+    };
+}
+
+surface! {
+    /// The name and types of a map, usually a `const`. Its entries are in the [`Context`].
+    Map<K, V>
+}
+surface! {
+    /// The name and item type of a stream, usually a `const`.
+    Stream<T>
+}
+
+/// The replicated state during one run of a rule. `C` is the type of the file's `[content]`.
+///
+/// Reads see the rule's own changes. The methods panic, which fails the rule, if the organism does
+/// not declare the map or stream.
+pub struct Context<C = ()> {
+    /// Valid whenever the context can be reached; all `unsafe` blocks here rely on that.
+    raw: *mut sys::Rule,
+    declared: Arc<Declarations>,
+    content: OnceCell<C>,
+}
+
+impl<C: Value> Context<C> {
+    /// # Safety
+    ///
+    /// The context is used only while the library lends `raw`.
+    pub(super) unsafe fn new(raw: *mut sys::Rule, declared: Arc<Declarations>) -> Self {
+        Self { raw, declared, content: OnceCell::new() }
+    }
+
+    pub(super) fn rule(&self) -> sys::Rule {
+        // SAFETY: raw is valid.
+        unsafe { *self.raw }
+    }
+
+    /// The parameters in the organism's file.
+    pub fn content(&self) -> &C {
+        // SAFETY: the content is lent for as long as raw.
+        self.content.get_or_init(|| must(decode(unsafe { self.rule().content.as_slice() })))
+    }
+
+    /// Who sent the command; [`PeerId::ZERO`] in any other rule.
+    pub fn sender(&self) -> PeerId {
+        let rule = self.rule();
+        if rule.kind == sys::COMMAND { rule.sender.into() } else { PeerId::ZERO }
+    }
+
+    /// Whether the sender is on the committee, as a driver is.
+    pub fn is_from_member(&self) -> bool {
+        self.rule().from_member
+    }
+
+    /// Whether the sender is the operator.
+    pub fn is_from_operator(&self) -> bool {
+        self.rule().from_operator
+    }
+
+    /// The committee's agreed time in Unix milliseconds. It moves about once a second.
+    pub fn time_ms(&self) -> u64 {
+        self.rule().time_ms
+    }
+
+    /// The revision in force. The first one is 0.
+    pub fn revision(&self) -> u16 {
+        self.rule().revision
+    }
+
+    /// A copy of the key's value. To change it, [`insert`](Self::insert) it again.
+    pub fn get<K, V: Value, Q>(&self, map: Map<K, V>, key: &Q) -> Option<V>
+    where
+        K: Value + Borrow<Q>,
+        Q: Serialize + ?Sized,
+    {
+        let (map, key) = (self.declared.surface::<Map<K, V>>(map.0), must(encode(key)));
+        // SAFETY: raw is valid, and the value is decoded before the next call.
+        unsafe {
+            let found = sys::mkf_rule_get(self.raw, map, key.as_ptr(), key.len());
+            found.then(|| must(decode(self.rule().value.as_slice())))
+        }
+    }
+
+    /// A map's entries, in the order of their keys' hashes.
+    pub fn iter<K: Value, V: Value>(&self, map: Map<K, V>) -> impl Iterator<Item = (K, V)> {
+        let (map, mut cursor) = (self.declared.surface::<Map<K, V>>(map.0), [0; 32]);
+        // SAFETY: raw is valid, and the entry is decoded before the next call.
+        std::iter::from_fn(move || unsafe {
+            let entry =
+                sys::mkf_rule_next(self.raw, map, cursor.as_mut_ptr()).then(|| self.rule())?;
+            Some((must(decode(entry.key.as_slice())), must(decode(entry.value.as_slice()))))
+        })
+    }
+
+    /// The number of a map's entries.
+    pub fn len<K: Value, V: Value>(&self, map: Map<K, V>) -> u64 {
+        // SAFETY: raw is valid.
+        unsafe { sys::mkf_rule_count(self.raw, self.declared.surface::<Map<K, V>>(map.0)) }
+    }
+
+    /// The number of items that were ever appended to a stream.
+    pub fn appended<T: Value>(&self, stream: Stream<T>) -> u64 {
+        // SAFETY: raw is valid.
+        unsafe { sys::mkf_rule_count(self.raw, self.declared.surface::<Stream<T>>(stream.0)) }
+    }
+
+    /// Sets a key.
+    pub fn insert<K, V: Value, Q>(&mut self, map: Map<K, V>, key: &Q, value: &V)
+    where
+        K: Value + Borrow<Q>,
+        Q: Serialize + ?Sized,
+    {
+        let map = self.declared.surface::<Map<K, V>>(map.0);
+        let (k, v) = (must(encode(key)), must(encode(value)));
+        // SAFETY: raw is valid, and the bytes are copied.
+        unsafe { sys::mkf_rule_set(self.raw, map, k.as_ptr(), k.len(), v.as_ptr(), v.len()) };
+    }
+
+    /// Removes a key if it is there.
+    pub fn remove<K, V: Value, Q>(&mut self, map: Map<K, V>, key: &Q)
+    where
+        K: Value + Borrow<Q>,
+        Q: Serialize + ?Sized,
+    {
+        let (map, key) = (self.declared.surface::<Map<K, V>>(map.0), must(encode(key)));
+        // SAFETY: raw is valid, and the bytes are copied.
+        unsafe { sys::mkf_rule_delete(self.raw, map, key.as_ptr(), key.len()) };
+    }
+
+    /// Appends an item to a stream.
+    pub fn append<T: Value>(&mut self, stream: Stream<T>, item: &T) {
+        let (stream, item) = (self.declared.surface::<Stream<T>>(stream.0), must(encode(item)));
+        // SAFETY: raw is valid, and the bytes are copied.
+        unsafe { sys::mkf_rule_append(self.raw, stream, item.as_ptr(), item.len()) };
+    }
+
+    /// Sets or moves a timer. The rule of [`on_timer`](super::Organism::on_timer) runs once when
+    /// [`time_ms`](Self::time_ms) reaches `at_ms`.
+    pub fn set_timer(&mut self, name: &str, at_ms: u64) {
+        // SAFETY: raw is valid, and the name is copied.
+        unsafe { sys::mkf_rule_set_timer(self.raw, name.as_ptr().cast(), name.len(), at_ms) };
+    }
+
+    /// Cancels a timer if it is set.
+    pub fn cancel_timer(&mut self, name: &str) {
+        self.set_timer(name, u64::MAX);
+    }
+}

@@ -1,0 +1,289 @@
+//! Collects an organism's types and rules.
+
+use std::any::{TypeId, type_name};
+use std::error;
+use std::process::ExitCode;
+
+use super::schema::Schema;
+use super::service::Service;
+use super::{Command, Context, Io, Map, Query, Refusal, Stream, Value, must, sys};
+use crate::datum::{decode, encode};
+use crate::{Error, ErrorKind, UniqueId};
+
+type Done = Result<(), Refusal>;
+type DriverResult = Result<(), Box<dyn error::Error + Send + Sync>>;
+/// From the encoded input to the encoded answer, which is empty if there is none.
+type Rule<C> = Box<dyn Fn(&mut Context<C>, &[u8]) -> Result<Vec<u8>, Refusal> + Send + Sync>;
+/// It gets the encoded content and settings.
+type Driver = Box<dyn Fn(&Io, &[u8], &[u8]) -> DriverResult + Send + Sync>;
+
+/// A map or stream: the organism's own, or that of the members in a role.
+pub struct Surface {
+    id: TypeId,
+    pub role: &'static str,
+    pub name: &'static str,
+    pub layout: String,
+    pub since: u16,
+}
+
+/// A command or a query.
+pub struct Call {
+    id: TypeId,
+    pub name: &'static str,
+    pub input: Option<String>,
+    pub answer: Option<String>,
+    pub since: u16,
+}
+
+/// Everything but the code. The library names the items of each list by their position.
+#[derive(Default)]
+pub struct Declarations {
+    pub name: &'static str,
+    pub about: &'static str,
+    pub revision: u16,
+    pub content: Option<String>,
+    pub defaults: Option<String>,
+    pub added_fields: u32,
+    pub settings: Option<String>,
+    pub surfaces: Vec<Surface>,
+    pub sources: Vec<Surface>,
+    /// The commands, then the queries.
+    pub calls: [Vec<Call>; 2],
+    pub mistakes: Vec<String>,
+}
+
+fn position<S: 'static>(list: &[Surface], role: &str, name: &str) -> u32 {
+    let found = list.iter().position(|s| (s.id, s.role, s.name) == (TypeId::of::<S>(), role, name));
+    found.unwrap_or_else(|| {
+        panic!("the Organism does not declare `{name}` as a {}", type_name::<S>())
+    }) as u32
+}
+
+impl Declarations {
+    pub fn surface<S: 'static>(&self, name: &str) -> u32 {
+        position::<S>(&self.surfaces, "", name)
+    }
+
+    pub fn source<S: 'static>(&self, role: &str, name: &str) -> u32 {
+        position::<S>(&self.sources, role, name)
+    }
+
+    pub fn call<I: Value, A: Value>(&self, kind: u32) -> crate::Result<u32> {
+        let found = self.calls[kind as usize].iter().position(|c| c.id == TypeId::of::<(I, A)>());
+        found.map(|index| index as u32).ok_or_else(|| {
+            let text = format!("the Organism does not declare this rule for {}", type_name::<I>());
+            Error::new(ErrorKind::NotFound, text)
+        })
+    }
+
+    fn schema<T: Value>(&mut self) -> Option<Schema> {
+        Schema::of::<T>().map_err(|why| self.mistakes.push(why)).ok()
+    }
+
+    fn layout<T: Value>(&mut self) -> Option<String> {
+        self.schema::<T>()?.layout()
+    }
+
+    fn stored_layout<T: Value>(&mut self, surface: &str) -> String {
+        self.layout::<T>().unwrap_or_else(|| {
+            self.mistakes.push(format!(
+                "`{surface}` cannot hold {}, which has no data; use bool",
+                type_name::<T>()
+            ));
+            String::new()
+        })
+    }
+
+    fn map<K: Value, V: Value>(&mut self, role: &'static str, name: &'static str) -> Surface {
+        let layout = format!("{}>{}", self.stored_layout::<K>(name), self.stored_layout::<V>(name));
+        Surface { id: TypeId::of::<Map<K, V>>(), role, name, layout, since: self.revision }
+    }
+
+    fn stream<T: Value>(&mut self, role: &'static str, name: &'static str) -> Surface {
+        let layout = self.stored_layout::<T>(name);
+        Surface { id: TypeId::of::<Stream<T>>(), role, name, layout, since: self.revision }
+    }
+
+    fn add_call<I: Value, A: Value>(&mut self, kind: u32) {
+        let Some(schema) = self.schema::<I>() else { return };
+        let Some(name) = schema.name() else {
+            let text = "a command or query takes a struct with named fields, or a unit struct";
+            return self.mistakes.push(format!("{text}, not {}", type_name::<I>()));
+        };
+        let (id, input, answer) = (TypeId::of::<(I, A)>(), schema.layout(), self.layout::<A>());
+        self.calls[kind as usize].push(Call { id, name, input, answer, since: self.revision });
+    }
+}
+
+/// The author's code.
+pub struct Code<C> {
+    /// By `enum mkf_rule_kind`, then by position.
+    pub rules: [Vec<Rule<C>>; 6],
+    pub driver: Option<Driver>,
+}
+
+/// The definition of an organism. `C` is the struct of its file's `[content]`, or `()`.
+///
+/// Maps, streams, commands and queries are numbered in the order of these calls, so once a
+/// committee runs, add new ones only at the end, after [`revision`](Self::revision). Mistakes are
+/// reported by [`main`](Self::main) and [`Test::new`](super::Test::new).
+#[must_use]
+pub struct Organism<C = ()> {
+    pub(super) declared: Declarations,
+    pub(super) code: Code<C>,
+}
+
+impl<C: Value> Organism<C> {
+    /// `name` is the `type` under `[content]`; `about` is one sentence.
+    pub fn new(name: &'static str, about: &'static str) -> Self {
+        let mut declared = Declarations { name, about, ..Declarations::default() };
+        declared.content = declared.layout::<C>();
+        Self { declared, code: Code { rules: Default::default(), driver: None } }
+    }
+
+    /// A JSON object with the values of the content's fields that a file may leave out.
+    pub fn defaults(mut self, json: impl Into<String>) -> Self {
+        self.declared.defaults = Some(json.into());
+        self
+    }
+
+    /// Says that the content's last `count` fields are newer than the first release. Files that
+    /// leave them at their [defaults](Self::defaults) keep their ids.
+    pub fn added_fields(mut self, count: u32) -> Self {
+        self.declared.added_fields = count;
+        self
+    }
+
+    /// Declares a map.
+    pub fn map<K: Value, V: Value>(mut self, map: Map<K, V>) -> Self {
+        let surface = self.declared.map::<K, V>("", map.0);
+        self.declared.surfaces.push(surface);
+        self
+    }
+
+    /// Declares a stream.
+    pub fn stream<T: Value>(mut self, stream: Stream<T>) -> Self {
+        let surface = self.declared.stream::<T>("", stream.0);
+        self.declared.surfaces.push(surface);
+        self
+    }
+
+    /// Declares a command. It has the name of the struct `I`.
+    pub fn command<I: Value, A: Value>(mut self, rule: Command<C, I, A>) -> Self {
+        self.declared.add_call::<I, A>(sys::COMMAND);
+        self.rule(sys::COMMAND, move |cx, bytes| rule(cx, input(bytes)?))
+    }
+
+    /// Declares a query. It has the name of the struct `I`.
+    pub fn query<I: Value, A: Value>(mut self, rule: Query<C, I, A>) -> Self {
+        self.declared.add_call::<I, A>(sys::QUERY);
+        self.rule(sys::QUERY, move |cx, bytes| rule(cx, input(bytes)?))
+    }
+
+    /// Observes a stream of the members that the file lists in `role`. The rule gets each certified
+    /// item once, with its member's stable id. `T` must give exactly that stream's layout.
+    pub fn observe<T: Value>(
+        mut self,
+        role: &'static str,
+        stream: Stream<T>,
+        rule: fn(&mut Context<C>, UniqueId, T) -> Done,
+    ) -> Self {
+        let source = self.declared.stream::<T>(role, stream.0);
+        self.declared.sources.push(source);
+        self.rule(sys::SOURCE, move |cx, bytes| rule(cx, cx.rule().sender.into(), input(bytes)?))
+    }
+
+    /// The same for the entries that are inserted into a map.
+    pub fn observe_map<K: Value, V: Value>(
+        mut self,
+        role: &'static str,
+        map: Map<K, V>,
+        rule: fn(&mut Context<C>, UniqueId, K, V) -> Done,
+    ) -> Self {
+        let source = self.declared.map::<K, V>(role, map.0);
+        self.declared.sources.push(source);
+        self.rule(sys::SOURCE, move |cx, bytes| {
+            let (key, value) = input(bytes)?;
+            rule(cx, cx.rule().sender.into(), key, value)
+        })
+    }
+
+    /// The rule that runs once in the organism's life, when the committee's time is first known.
+    pub fn on_start(self, rule: fn(&mut Context<C>) -> Done) -> Self {
+        self.only_rule(sys::START, "on_start", move |cx, _| rule(cx))
+    }
+
+    /// The rule for every [timer](Context::set_timer) that is due. It gets the timer's name.
+    pub fn on_timer(self, rule: fn(&mut Context<C>, &str) -> Done) -> Self {
+        self.only_rule(sys::TIMER, "on_timer", move |cx, name| {
+            rule(cx, &String::from_utf8_lossy(name))
+        })
+    }
+
+    /// The rule that runs whenever a new [revision](Context::revision) has come into force.
+    pub fn on_upgrade(self, rule: fn(&mut Context<C>) -> Done) -> Self {
+        self.only_rule(sys::UPGRADE, "on_upgrade", move |cx, _| rule(cx))
+    }
+
+    /// Declares a revision, counting from 1. The maps, streams, commands and queries that follow
+    /// exist once it is in force. An older rule that changes must test [`Context::revision`].
+    pub fn revision(mut self, revision: u16) -> Self {
+        let last = std::mem::replace(&mut self.declared.revision, revision);
+        if revision <= last {
+            self.declared
+                .mistakes
+                .push(format!("revision {revision} cannot follow revision {last}"));
+        }
+        self
+    }
+
+    /// The code for outside I/O. Each member runs it on a thread of its own, with the content and
+    /// that node's settings `S`, a struct or `()`. After an error or a panic it is started again.
+    pub fn driver<S: Value>(mut self, driver: fn(&Io, C, S) -> DriverResult) -> Self {
+        self.declared.settings = self.declared.layout::<S>();
+        let driver: Driver =
+            Box::new(move |io, content, settings| driver(io, decode(content)?, decode(settings)?));
+        if self.code.driver.replace(driver).is_some() {
+            self.declared.mistakes.push("driver is given twice".into());
+        }
+        self
+    }
+
+    /// Runs the program `coalition` on this process's arguments, with this organism added to its
+    /// types. Call it once, from `main`. It handles signals, and may exit the process.
+    pub fn main(self) -> ExitCode {
+        let name = self.declared.name;
+        Service::new(self).and_then(Service::run).unwrap_or_else(|why| {
+            eprintln!("{name}: {why}");
+            ExitCode::from(2)
+        })
+    }
+
+    fn rule<A: Value>(
+        mut self,
+        kind: u32,
+        rule: impl Fn(&mut Context<C>, &[u8]) -> Result<A, Refusal> + Send + Sync + 'static,
+    ) -> Self {
+        let rules = &mut self.code.rules[kind as usize];
+        rules.push(Box::new(move |cx, bytes| Ok(must(encode(&rule(cx, bytes)?)))));
+        self
+    }
+
+    fn only_rule(
+        mut self,
+        kind: u32,
+        method: &str,
+        rule: impl Fn(&mut Context<C>, &[u8]) -> Done + Send + Sync + 'static,
+    ) -> Self {
+        if !self.code.rules[kind as usize].is_empty() {
+            self.declared.mistakes.push(format!("{method} is given twice"));
+        }
+        self.rule(kind, rule)
+    }
+}
+
+/// A type may accept less than its layout, as `NonZeroU64` does. A refusal is replicated state, so
+/// its text must not depend on the version of the compiler or of serde.
+fn input<I: Value>(bytes: &[u8]) -> Result<I, Refusal> {
+    decode(bytes).map_err(|_| "input: a value is not valid for its type".into())
+}
