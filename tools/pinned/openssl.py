@@ -62,5 +62,6 @@ def recorded(tree: Path, target: Target) -> Path:
 
 def recipe(tree: Path, target: Target) -> Recipe:
     found = Recipe(*json.loads((recorded(tree, target) / 'recipe.json').read_text()))
+    found.units.pop('/dev/null', None)  # a probe of the assembler
     found.units['crypto/o_str.c'].append('-U_GNU_SOURCE')  # or it expects glibc's strerror_r on every system
     return found
