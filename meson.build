@@ -74,6 +74,7 @@ subdir('system')
 subdir('test')
 subdir('python')
 subdir('test/organisms') # uses the beds of both
+subdir('lib/organism/test')
 subdir('test/guards')
 subdir('test/year')
 

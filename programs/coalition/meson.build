@@ -18,6 +18,7 @@ coalition_src += files('image/boot.c', 'image/boot_child.c', 'image/boot_console
 coalition_src += files('image/assemble.c', 'image/build.c', 'image/contents.c',
   'image/debian.c', 'image/gather.c', 'image/kernel.c', 'image/measure.c', 'image/verify.c')
 coalition_src += files('node/cmd_relay.c')
+subdir('determinism')
 coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c', 'node/components.c',
   'node/host_file.c', 'node/host_settings.c', 'node/init.c', 'node/node_log.c', 'node/releases.c')
 coalition_src += files('operate/backup_directory.c', 'operate/backup_store.c', 'operate/backup_writer.c',

@@ -20,6 +20,7 @@ const struct command builtin_commands[] = {
     {"check eventlog", check_eventlog},
     {"check history", check_history},
     {"check jwt", check_jwt},
+    {"check organism", check_organism},
     {"check proof", check_proof},
     {"check tdx", check_tdx},
     {"collection", cmd_collection},

@@ -1,0 +1,124 @@
+"""Failing rules, drivers and composites on real members: live_failures.py FAULTY. Speaks TAP."""
+import glob
+import json
+import os
+import shutil
+import signal
+
+from frame import PATIENCE, facts, main, refused, run, until, write
+from live_bed import nodes
+from service_bed import Running, coalition_of, organism
+
+
+def words(up, call, name, role='faulty'):
+    return 'call', up.dir, role, call, json.dumps({'name': name}), '--timeout', int(PATIENCE)
+
+
+def answer(*args):
+    return facts(*words(*args))['answer']
+
+
+def start(folder, keys=''):
+    os.environ['FAULTS'] = folder
+    return Running(folder, organism(folder, 'faulty', 'faulty', keys=keys))
+
+
+def member(up, state):
+    peers = until(lambda: [n['peer'] for n in nodes(up) if n['components'][0]['state'] == state], f'a {state} member')
+    return next(name for name, m in up.members.items() if m['peer'] == peers[0])
+
+
+def agree(up):
+    """Every member applies what is committed now, and all logs replay to the same hashes."""
+    def applied():
+        return [n['components'][0].get('applied', 0) for n in nodes(up)]
+    newest = max(applied())
+    until(lambda: min(applied()) >= newest, 'every member to catch up')
+    until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
+
+
+def trouble_on_one(up, folder, how, state, logged):
+    victim = member(up, state)
+    starts = up.members[victim]['starts']
+    write(folder, f'{how}-{up.pid(victim)}', '')
+    status, _, lines = run(*words(up, 'count', how))
+    assert status == 0 or how == 'fail', lines  # the victim may have been asked
+    up.wait(lambda: up.members[victim]['starts'] > starts, 'the member to stop and restart')
+    assert logged in dict(up.logs())[victim]
+    assert answer(up, 'count', how) == 2
+    agree(up)
+
+
+def bug_and_fix(up, folder):
+    refused(1, 'failed: the rule has a bug', *words(up, 'count', 'bug'))
+    assert answer(up, 'get', 'bug') == 0
+    until(lambda: all('Count failed: division by zero' in log for _, log in up.logs()), 'the reason in each log')
+    until(lambda: all(d and d['failures_agreed'] for d in up.drivers('faulty')), 'agreement on the failure')
+    until(lambda: all(glob.glob(f'{up.dir}/{m}/**/*.snap', recursive=True) for m in up.members), 'snapshots')
+    assert answer(up, 'count', 'after') == 1
+    write(folder, 'fixed-0', '')
+    agree(up)
+    up.kill(list(up.members))
+    assert answer(up, 'count', 'bug') == 1, 'the fix must not change what was refused'
+    agree(up)
+
+
+def failures(folder, keys=''):
+    """a member that fails alone restarts and agrees again; a bug on all is a refusal that outlasts its fix"""
+    with start(folder, keys) as up:
+        assert answer(up, 'count', 'first') == 1
+        agree(up)
+        trouble_on_one(up, folder, 'halt', 'leading', 'could not run here: out of memory')
+        trouble_on_one(up, folder, 'fail', 'following', 'division by zero')
+        bug_and_fix(up, folder)
+
+
+def failures_with_trust(folder):
+    """the same on four members with trust = "majority\""""
+    failures(folder, 'trust = "majority"')
+
+
+def lost_disk_after_fix(folder):
+    """a member with an empty disk and the fixed code does not run the failed input"""
+    with start(folder) as up:
+        bug_and_fix(up, folder)
+        victim = member(up, 'following')
+        up.signal(victim, signal.SIGSTOP)
+        shutil.rmtree(os.path.join(up.dir, victim, 'data'))
+        up.kill([victim])
+        agree(up)
+        assert [d['rule_failures'] for d in up.drivers('faulty')] == [1] * 3
+
+
+def crash(folder):
+    """an input that crashes members is applied once by the fixed program"""
+    with start(folder) as up:
+        assert answer(up, 'count', 'first') == 1
+        write(folder, 'fixed-0', '')  # for the processes that start from now on
+        run(*words(up, 'count', 'crash'))
+        up.wait(lambda: len(up.ended) == 3, 'every member to crash')
+        assert answer(up, 'count', 'crash') == 2
+        agree(up)
+
+
+def composite(folder):
+    """a composite observes a stream and a map, takes commands, and runs its timer and its driver"""
+    source = organism(folder, 'faulty', 'faulty')
+    stable_id = facts('organism', source)['stable_id']
+    operator = facts('key', 'new', os.path.join(folder, 'operator.key'))['peer']
+    watcher = organism(folder, 'watcher', 'watcher', (
+        f'name = "driven"\nmembers = [{{ stable_id = "{stable_id}", operator = "{operator}", role = "the_counter" }}]\n'
+        f'[[span.organism]]\nrole = "faulty"\nstable_id = "{stable_id}"'))
+    with coalition_of(folder, [source, watcher]) as up:
+        until(lambda: answer(up, 'count', 'tea') and answer(up, 'get', 'entry', 'watcher'), 'the map to be followed')
+        up.kill([name for name in up.members if name.startswith('watcher')])
+        count = answer(up, 'count', 'tea')
+        until(lambda: answer(up, 'get', 'tea', 'watcher') == count, 'each item to be observed once')
+        assert answer(up, 'count', 'tea', 'watcher') == count + 1
+        until(lambda: answer(up, 'get', 'driven', 'watcher'), "the driver's command")
+        until(lambda: answer(up, 'get', 'timer', 'watcher') == 1, 'the timer')
+        assert any('the first start fails' in log for _, log in up.logs())
+        until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
+
+
+main(failures, failures_with_trust, lost_disk_after_fix, crash, composite)
