@@ -5,10 +5,10 @@
  */
 #include "organism/driver.h"
 
+#include <internal/os.h>
 #include <mosaik/embed.h>
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
 #include <pthread.h>
@@ -274,13 +274,10 @@ int organism_io_open(struct coa_io **ret, struct organism_machine *m, const void
     struct coa_io *io;
     int fds[2];
 
-    if (socketpair(AF_UNIX, SOCK_STREAM, 0, fds) != 0)
+    if (mk_os_socketpair(fds) != 0)
         return mk_fault(reterr, MK_EIO, "the driver cannot start: %s", strerror(errno));
     io = mk_alloc(sizeof *io);
-    for (unsigned i = 0; i < MK_COUNT(fds); i++) {
-        io->fds[i] = fds[i];
-        fcntl(fds[i], F_SETFD, FD_CLOEXEC);
-    }
+    memcpy(io->fds, fds, sizeof fds);
     io->organism = m->organism;
     io->machine = m;
     io->content = io_copy(io, m->organism->author->content.type, m->content);

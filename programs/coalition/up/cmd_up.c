@@ -4,6 +4,7 @@
  * process of its own (supervise.c), the committees found themselves, and a card is published for
  * each catalogue entry. A directory that is there already is started as it is. */
 #include "up.h"
+#include "organism/definition.h"
 
 #include "atlas/atlas.h"
 #include "health.h"
@@ -160,9 +161,10 @@ static bool up_has_lost_member(const struct up *u)
 }
 
 /** A bond is ready once a majority answers. A new committee may then still wait for its founder,
- * and it refuses commands of later protocols and revisions until its last member is linked. */
+ * and it refuses commands of later protocols and revisions until its last member is linked. An
+ * author's organism also refuses them until it has a machine time. */
 static void up_wait_newest_rules(struct up *u, struct agent *a, const struct mk_reference *r,
-                                 uint64_t deadline)
+                                 bool needs_time, uint64_t deadline)
 {
     struct mk_survey *survey = mk_survey_new(a->net);
     struct health h;
@@ -172,7 +174,8 @@ static void up_wait_newest_rules(struct up *u, struct agent *a, const struct mk_
     for (;;) {
         mk_survey_ask(survey, SLICE_MS);
         health_read(&h, survey, 0, r, /* any_deployment= */ true);
-        newest = h.best != NULL && up_has_newest_rules(h.best);
+        newest = h.best != NULL && up_has_newest_rules(h.best) &&
+                 (!needs_time || number_of(h.best->component, "time_ms") > 0);
         health_done(&h);
         up_tend(u);
         if (newest || stopping || up_has_lost_member(u) || left_until(deadline) <= 1)
@@ -206,7 +209,8 @@ static int up_wait_ready(struct up *u, struct agent *a)
             return complain(STATUS_TIMEOUT, "%s: %s", u->parts[i].name, fault.text);
         u->parts[i].retired = up_is_retired(u, &u->parts[i], bond);
         if (u->fresh)
-            up_wait_newest_rules(u, a, &c.reference, deadline);
+            up_wait_newest_rules(u, a, &c.reference, organism_of(u->parts[i].service) != NULL,
+                                 deadline);
         mk_bond_close(bond);
     }
     return 0;
