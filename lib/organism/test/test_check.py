@@ -21,7 +21,7 @@ def stable_hash(_):
     out = subprocess.run([sys.argv[2], 'check', 'organism', os.path.join(ROOT, 'examples/counter.toml'), '--count=250'],
                          check=True, text=True, capture_output=True)
     assert out.stderr == '', out.stderr
-    assert out.stdout.split()[-1] == 'HASH', out.stdout
+    assert out.stdout.split()[-1] == 'b188f63882dfbe69948efe299cff2c2c9c4ec110dd2b108f757caff28aa6c956', out.stdout
 
 
 def flaws(folder):

@@ -10,6 +10,7 @@
  * it is closed, and the others go on. Where a minority may lie, a liar may have caused that, so a
  * removal opens it again, unless its disk is the cause. */
 #include "group/group_int.h"
+#include "state/requests.h"
 
 #include <stdio.h>
 
@@ -63,7 +64,7 @@ void mk_life_give_up(struct mk_group *g, int err, const char *what)
 
 bool mk_life_has_given_up(const struct mk_group *g)
 {
-    return g->life.given_up;
+    return g->life.given_up || mk_state_halted(g->st); /* that needs a restart, not a removal */
 }
 
 void mk_life_halt(struct mk_group *g, const char *why)

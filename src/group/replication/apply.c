@@ -41,12 +41,10 @@ static void apply_command(struct mk_group *g, uint64_t index, const struct mk_ap
 
 static void apply_stop(struct mk_group *g, const char *why)
 {
-    if (mk_state_halted(g->st)) {
+    if (mk_state_halted(g->st))
         mk_life_halt(g, why);
-        g->life.given_up = true; /* it needs a restart, and no removal would help */
-    } else {
+    else
         mk_group_fail(g, MK_ENOTSUP, why);
-    }
 }
 
 static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_entry *e)
