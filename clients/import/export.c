@@ -578,7 +578,7 @@ void import_export(struct mk_buf *out, const struct import_snapshot *board)
         json_object_set(aliases, export_alias(t, t->detail.source.v.id, &arena), id);
         json_object_set_new(ids, MK_HEX(&t->card.id), id);
     }
-    qsort(all, board->n, sizeof *all, export_by_id);
+    mk_sort(all, board->n, sizeof *all, export_by_id);
     for (size_t i = 0; i < board->n; i++)
         export_line(out, (struct line){board, ids, taken, aliases, all[i].task});
     json_decref(ids);

@@ -4,6 +4,8 @@
 
 #include "import/texts.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -361,7 +363,7 @@ int import_plan_make(struct import_plan *p, struct mk_fault *reterr)
             (struct import_node){record, name, p->n_nodes, import_date_ms(record, "created_at")};
         p->n_nodes++;
     }
-    qsort(p->nodes, p->n_nodes, sizeof *p->nodes, plan_by_age);
+    mk_sort(p->nodes, p->n_nodes, sizeof *p->nodes, plan_by_age);
     import_match(p);
     import_order(p);
     for (const struct import_node *n = p->first; rv == 0 && n != NULL; n = n->next) {

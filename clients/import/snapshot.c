@@ -1,6 +1,8 @@
 /* snapshot.c - see snapshot.h. */
 #include "import/snapshot.h"
 
+#include <internal/libc.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -29,7 +31,7 @@ static void snapshot_read_origin(struct import_task *t)
 void import_snapshot_index(struct import_snapshot *s)
 {
     if (s->n > 0)
-        qsort(s->tasks, s->n, sizeof *s->tasks, snapshot_by_age);
+        mk_sort(s->tasks, s->n, sizeof *s->tasks, snapshot_by_age);
     s->index = json_object();
     for (size_t i = 0; i < s->n; i++) {
         web_set_number(s->index, MK_HEX(&s->tasks[i].card.id), i);

@@ -3,6 +3,7 @@
 
 #include "web/json.h"
 
+#include <internal/libc.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
@@ -64,7 +65,7 @@ const char **society_archive_list(const char *folder, const char *part, const ch
         closedir(d);
     path = NULL;
     mk_buf_put(&all, (const void *)&path, sizeof path);
-    qsort(all.p, all.n / sizeof path - 1, sizeof path, archive_by_name);
+    mk_sort(all.p, all.n / sizeof path - 1, sizeof path, archive_by_name);
     paths = (const char **)mk_arena_copy(a, all.p, all.n);
     mk_buf_done(&all);
     return paths;

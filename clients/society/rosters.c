@@ -6,6 +6,8 @@
  * whoever has a quorum of them proposes the change. */
 #include "internal.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 
 #define NOBODY SIZE_MAX
@@ -123,7 +125,7 @@ static struct mk_roster rosters_next(const struct mk_roster *r, size_t leaves,
         if (i != leaves)
             v[n++] = r->peers.v[i];
     }
-    qsort(v, n, sizeof *v, rosters_order);
+    mk_sort(v, n, sizeof *v, rosters_order);
     return (struct mk_roster){r->deployment, r->epoch + 1, mk_roster_id(r), {v, n}};
 }
 

@@ -121,7 +121,7 @@ static const char *const new_help[] = {HELP_AT, HELP_VIA, HELP_LISTEN,
                                        "-o: The new directory (default: NAME)", NULL};
 static const char *const start_help[] = {
     "--timeout: How long to wait until the host is ready (default: 30s)",
-    "--no-systemd: Use a background process even if systemd is available",
+    "--no-systemd: Use a background process even if systemd or launchd is available",
     "--foreground: Install nothing, and supervise the host in this process",
     "--resume: Install nothing, and keep retrying in the background; for boot scripts", NULL};
 static const char *const invite_help[] = {

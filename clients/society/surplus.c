@@ -3,6 +3,7 @@
 
 #include "society/retention.h"
 
+#include <internal/libc.h>
 #include <mosaik/values.h>
 #include <mosaik/world.h>
 
@@ -156,10 +157,10 @@ static bool surplus_may_go(const struct inventory *all, const struct stored *x)
 static void surplus_choose(struct society_surplus *io, struct inventory *all,
                            const struct society_local *l)
 {
-    qsort(all->v, all->n, sizeof *all->v, surplus_by_hash);
+    mk_sort(all->v, all->n, sizeof *all->v, surplus_by_hash);
     surplus_mark_map(all, l, BOARD_BACKLOG);
     surplus_mark_map(all, l, BOARD_FINISHED);
-    qsort(all->v, all->n, sizeof *all->v, surplus_by_need);
+    mk_sort(all->v, all->n, sizeof *all->v, surplus_by_need);
     for (const struct stored *x = all->v; x < all->v + all->n && io->n < MK_COUNT(io->v); x++) {
         if (!surplus_may_go(all, x))
             continue;

@@ -1,4 +1,4 @@
-/* libc.h - string functions that only some C libraries have, or have alike. Not installed. */
+/* libc.h - functions that only some C libraries have, or have alike. Not installed. */
 #ifndef INTERNAL_LIBC_H
 #define INTERNAL_LIBC_H
 
@@ -7,6 +7,9 @@
 /** Where a shell finds its own descriptors. A script must test that it exists. */
 #define MK_SHELL_DESCRIPTORS "/proc/$$/fd"
 
+/** qsort() that keeps equal elements in their order, as glibc's does. Those of musl and macOS do
+ * not, and replicas must agree. */
+void mk_sort(void *v, size_t n, size_t size, int (*compare)(const void *, const void *));
 /** The last c among n bytes, or NULL. */
 const char *mk_find_last(const char *p, char c, size_t n);
 /** What follows the last slash of a path; lent from it. */

@@ -3,6 +3,8 @@
  * It is not compressed: otherwise rtmr2 would also depend on the version of a compressor. */
 #include "image/formats.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -49,7 +51,7 @@ static void initrd_put(struct mk_buf *out, size_t inode, const char *name, uint3
 
 void image_initrd_pack(struct mk_buf *out, struct image_entry *entries, size_t n)
 {
-    qsort(entries, n, sizeof *entries, initrd_compare);
+    mk_sort(entries, n, sizeof *entries, initrd_compare);
     for (size_t i = 0; i < n; i++)
         initrd_put(out, i + 1, entries[i].path + 1, entries[i].mode, entries[i].content);
     initrd_put(out, 0, "TRAILER!!!", 0, MK_BYTES(NULL, 0));

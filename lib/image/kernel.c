@@ -6,6 +6,7 @@
 #include "image/fields.h"
 #include "image/formats.h"
 
+#include <internal/libc.h>
 #include <mosaik/sha384.h>
 
 #include <stdlib.h>
@@ -94,7 +95,7 @@ static bool kernel_put_sections(struct mk_buf *out, struct mk_bytes pe, uint64_t
         sections[i].len = fields_get(pe, table + i * PE_SECTION_LEN + 16, 4);
         sections[i].at = fields_get(pe, table + i * PE_SECTION_LEN + 20, 4);
     }
-    qsort(sections, n, sizeof *sections, kernel_compare_extents);
+    mk_sort(sections, n, sizeof *sections, kernel_compare_extents);
     for (const struct extent *s = sections; s < sections + n; s++) {
         if (s->len == 0)
             continue;

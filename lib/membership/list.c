@@ -1,6 +1,8 @@
 /* list.c - see list.h. */
 #include "membership/list.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,7 +32,7 @@ void membership_list_set(struct membership_list *l, const struct membership_reco
     next.v = mk_arena_take(&next.arena, (n + 1) * sizeof *v);
     for (size_t i = 0; i < n; i++)
         mk_datum_copy(&next.v[i], &membership_record_type, &v[i], &next.arena);
-    qsort(next.v, n, sizeof *v, list_order);
+    mk_sort(next.v, n, sizeof *v, list_order);
     membership_list_done(l);
     *l = next;
 }
@@ -46,7 +48,7 @@ void membership_list_load(struct membership_list *l, const struct mk_surfaces *s
     while (mk_map_next(s, surface, &cursor, &key, &value))
         l->n += mk_decode(&l->v[l->n], &membership_record_type, mk_arena_bytes(&l->arena, value),
                           &l->arena, NULL) == 0;
-    qsort(l->v, l->n, sizeof *l->v, list_order);
+    mk_sort(l->v, l->n, sizeof *l->v, list_order);
     for (size_t i = 0; roster != NULL && i < roster->peers.n; i++) {
         struct membership_record *x = membership_list_of(l, &roster->peers.v[i]);
 

@@ -1,6 +1,7 @@
 /* numbers.c - see numbers.h. */
 #include "society/numbers.h"
 
+#include <internal/libc.h>
 #include <mosaik/values.h>
 #include <stdlib.h>
 
@@ -107,7 +108,7 @@ bool society_median(uint64_t *ret, struct society_weighted *v, size_t n)
         sum += v[i].weight;
     if (sum == 0)
         return false;
-    qsort(v, n, sizeof *v, numbers_by_value);
+    mk_sort(v, n, sizeof *v, numbers_by_value);
     for (; 2 * prefix < sum; v++) {
         prefix += v->weight;
         *ret = v->value;

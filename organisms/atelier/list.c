@@ -1,6 +1,8 @@
 /* list.c - the order of a block's transactions, and the division of its bid (internal.h). */
 #include "atelier/internal.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -36,7 +38,7 @@ static bool list_precedes_by_nonce(const struct atelier_entry *a, const struct a
 void atelier_arrange(struct atelier_entry *v, size_t n)
 {
     if (n > 1)
-        qsort(v, n, sizeof *v, list_by_priority);
+        mk_sort(v, n, sizeof *v, list_by_priority);
     for (size_t i = 0; i < n; i++) {
         for (size_t k = i + 1; k < n; k++) {
             if (evm_address_eq(&v[k].sender, &v[i].sender) &&

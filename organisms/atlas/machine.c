@@ -6,6 +6,7 @@
 #include "atlas/atlas.h"
 #include "atlas/internal.h"
 
+#include <internal/libc.h>
 #include <mosaik/handover.h>
 
 #include <stdlib.h>
@@ -287,7 +288,7 @@ int atlas_machine_new(struct mk_machine **ret, struct mk_bytes content, struct m
     a->by_id = mk_arena_take(&a->arena, (a->content.members.n + 1) * sizeof *a->by_id);
     for (size_t i = 0; i < a->content.members.n; i++)
         a->by_id[i] = &a->content.members.v[i];
-    qsort(a->by_id, a->content.members.n, sizeof *a->by_id, atlas_by_stable_id);
+    mk_sort(a->by_id, a->content.members.n, sizeof *a->by_id, atlas_by_stable_id);
     *ret = &a->machine;
     return 0;
 }

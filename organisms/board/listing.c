@@ -3,6 +3,7 @@
 
 #include "board/words.h"
 
+#include <internal/libc.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
@@ -155,7 +156,7 @@ static int listing_by_id(const void *x, const void *y)
 
 void board_name_cards(struct board_card *cards, size_t n)
 {
-    qsort(cards, n, sizeof *cards, listing_by_id);
+    mk_sort(cards, n, sizeof *cards, listing_by_id);
     for (size_t i = 1; i < n; i++) {
         while (memcmp(&cards[i - 1].id, &cards[i].id, cards[i].name_bytes) == 0)
             cards[i].name_bytes++;
@@ -180,7 +181,7 @@ static int listing_by_age(const void *x, const void *y)
 void board_sort_cards(struct board_card *cards, size_t n)
 {
     if (n > 0)
-        qsort(cards, n, sizeof *cards, listing_by_age);
+        mk_sort(cards, n, sizeof *cards, listing_by_age);
 }
 
 static int listing_get(const struct board_copy *c, void *ret, unsigned surface, struct mk_bytes key)

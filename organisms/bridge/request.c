@@ -3,6 +3,7 @@
 #include "sources/json.h"
 #include "threshold/threshold.h"
 
+#include <internal/libc.h>
 #include <mosaik/base64.h>
 
 #include <stdio.h>
@@ -132,7 +133,7 @@ const char *bridge_form(struct bridge_task *t, struct bridge_pair *pairs, size_t
 {
     struct mk_buf b = {0};
 
-    qsort(pairs, n, sizeof *pairs, request_pair_order);
+    mk_sort(pairs, n, sizeof *pairs, request_pair_order);
     for (size_t i = 0; i < n; i++)
         if (pairs[i].value[0] != '\0')
             mk_buf_printf(&b, "%s%s=%s", b.n > 0 ? "&" : "", pairs[i].name,

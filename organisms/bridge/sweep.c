@@ -2,6 +2,8 @@
  * a list, or without the module's whole answer. */
 #include "bridge/fleet.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -80,7 +82,7 @@ static void sweep_reported(struct compute_call *call, int status,
     s->judged = true;
     s->listed = (unsigned)(s->caller.task.found.n / sizeof *found);
     if (s->listed > 0)
-        qsort(found, s->listed, sizeof *found, sweep_age_order);
+        mk_sort(found, s->listed, sizeof *found, sweep_age_order);
     for (size_t i = 0; i < s->listed; i++)
         if (!sweep_spares(s, &found[i], report->jobs))
             mk_buf_put(&s->machines, &found[i], sizeof found[i]);

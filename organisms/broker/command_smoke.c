@@ -5,6 +5,7 @@
 #include "broker/commands.h"
 #include "credentials/credentials.h"
 
+#include <internal/libc.h>
 #include <mosaik/files.h>
 
 #include <inttypes.h>
@@ -363,7 +364,7 @@ static int smoke_run(struct broker_tool *b, void *smoke)
     if (s->finished > 0) {
         const struct question *timed = s->questions + s->n - s->finished;
 
-        qsort(s->questions, s->n, sizeof *s->questions, smoke_by_time);
+        mk_sort(s->questions, s->n, sizeof *s->questions, smoke_by_time);
         s->figures.slots = s->last_slot - s->first_slot + 1;
         s->figures.p50_ms = timed[s->finished / 2].took_ms;
         s->figures.p99_ms = timed[s->finished * 99 / 100].took_ms;

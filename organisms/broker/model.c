@@ -4,6 +4,8 @@
 #include "sources/child.h"
 #include "threshold/threshold.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 
 #define EXEC "exec:"
@@ -28,7 +30,7 @@ struct mk_id broker_model_id(struct mk_str name, struct broker_files files)
 
     for (size_t i = 0; i < files.n; i++)
         sorted[i] = files.v[i];
-    qsort(sorted, files.n, sizeof *sorted, model_by_name);
+    mk_sort(sorted, files.n, sizeof *sorted, model_by_name);
     for (size_t i = 0; i < files.n; i++)
         parts[1 + i] = MK_ID_BYTES(&sorted[i].hash);
     return mk_tagged("broker-model", parts, 1 + files.n);

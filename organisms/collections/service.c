@@ -4,6 +4,7 @@
  * The content is empty, so a file has the same ids whether it states the type or has [[surface]]
  * alone. Members agree on the surfaces through the machine's signature. */
 #include <coalition/service.h>
+#include <internal/libc.h>
 #include <internal/authored.h>
 #include <mosaik/collection.h>
 
@@ -43,7 +44,7 @@ static int service_machine(struct mk_machine **ret, const struct coa_start *s,
                         MK_SURFACES_MAX);
     /* The signature depends on the order, and operators should not have to agree on one. */
     memcpy(specs, s->declared, s->n_declared * sizeof *specs);
-    qsort(specs, s->n_declared, sizeof *specs, service_order);
+    mk_sort(specs, s->n_declared, sizeof *specs, service_order);
     *ret = mk_collections_machine_new("collections", 1, specs, s->n_declared);
     if (service_is_society_memory(s))
         mk_collections_keep_authors(*ret);

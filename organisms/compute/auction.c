@@ -8,6 +8,8 @@
  * result. */
 #include "compute/auction.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -204,7 +206,7 @@ static void auction_build(struct auction *a, uint32_t at, struct auction_offer *
         auction_set_leaf(a, at, v);
         return;
     }
-    qsort(v, n, sizeof *v, by_core ? auction_by_core : auction_by_gib);
+    mk_sort(v, n, sizeof *v, by_core ? auction_by_core : auction_by_gib);
     auction_build(a, 2 * at, v, n / 2, !by_core);
     auction_build(a, 2 * at + 1, v + n / 2, n - n / 2, !by_core);
     auction_summarise(a, at);

@@ -2,6 +2,8 @@
 #include "compute/commands.h"
 #include "compute/state.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 
 static int service_machine(struct mk_machine **ret, const struct coa_start *s,
@@ -36,7 +38,7 @@ static void service_founding(struct mk_founding *io, const struct coa_start *s, 
     for (size_t i = 0; i < io->operators.n; i++)
         if (service_by_member(&io->operators.v[i], v) != 0)
             v[n++] = io->operators.v[i];
-    qsort(v, n, sizeof *v, service_by_member);
+    mk_sort(v, n, sizeof *v, service_by_member);
     io->operators = (struct mk_member_operators){v, n};
 }
 

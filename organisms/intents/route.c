@@ -3,6 +3,8 @@
 
 #include "society/numbers.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -118,7 +120,7 @@ void intents_route(struct intents_order *orders, size_t n, struct intents_slot *
     struct mk_hasher h;
     struct mk_id draw;
 
-    qsort(orders, n, sizeof *orders, route_by_id);
+    mk_sort(orders, n, sizeof *orders, route_by_id);
     mk_hasher_init(&h);
     mk_hasher_put_str(&h, "draw|");
     for (size_t i = 0; i < n; i++)
@@ -126,7 +128,7 @@ void intents_route(struct intents_order *orders, size_t n, struct intents_slot *
     draw = mk_hasher_end(&h);
     for (size_t i = 0; i < n; i++)
         orders[i].turn = society_tie(&draw, orders[i].id.b);
-    qsort(orders, n, sizeof *orders, route_by_turn);
+    mk_sort(orders, n, sizeof *orders, route_by_turn);
     for (size_t i = 0; i < n; i++)
         route_one(&orders[i], slots, n_slots, &draw);
 }

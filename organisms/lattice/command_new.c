@@ -6,6 +6,7 @@
 #include "toml_out.h"
 #include "web/json.h"
 
+#include <internal/libc.h>
 #include <mosaik/text.h>
 #include <mosaik/url.h>
 
@@ -159,7 +160,7 @@ static int new_routers(struct coa_tool *t, struct lattice_plan *p,
 
     for (unsigned i = 0; status == 0 && i < n; i++)
         status = new_router(t, &v[i], coa_tool_word(t, "--router", i), &lattice);
-    qsort(v, n, sizeof *v, new_router_order);
+    mk_sort(v, n, sizeof *v, new_router_order);
     p->offer.routers = (struct offer_routers){v, n};
     p->offer.lattice = (struct mk_opt_id){n > 0, lattice};
     if (status == 0 && mk_validate(&offer_routers_type, &p->offer.routers, NULL) != 0)

@@ -3,6 +3,7 @@
 #include "lattice/ceremony.h"
 #include "credentials/credentials.h"
 
+#include <internal/libc.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
@@ -150,7 +151,7 @@ void lattice_plan_init(struct lattice_plan *p, struct mk_env *e, const char *nam
     plan_draw_keys(e, &p->aggregator, 1);
     plan_draw_keys(e, p->covers, LATTICE_PLAN_COVERS);
     plan_draw_keys(e, p->members, LATTICE_PLAN_MEMBERS);
-    qsort(p->members, LATTICE_PLAN_MEMBERS, sizeof p->members[0], plan_member_order);
+    mk_sort(p->members, LATTICE_PLAN_MEMBERS, sizeof p->members[0], plan_member_order);
     for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS; i++)
         p->peers[i] = p->members[i].peer;
     plan_seat_servers(p, e);

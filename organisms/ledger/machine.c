@@ -2,6 +2,8 @@
  * under the slot that paid it. A credit is booked under its origin, and waits for signatures. */
 #include "ledger/internal.h"
 
+#include <internal/libc.h>
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,7 +44,7 @@ static struct ledger_shares machine_merge(struct ledger_shares x, struct ledger_
 
     for (size_t i = 0; i < x.n + y.n; i++)
         v[i] = i < x.n ? x.v[i] : y.v[i - x.n];
-    qsort(v, x.n + y.n, sizeof *v, machine_by_account);
+    mk_sort(v, x.n + y.n, sizeof *v, machine_by_account);
     for (size_t i = 0; i < x.n + y.n; i++) {
         if (n > 0 && machine_by_account(&v[n - 1], &v[i]) == 0)
             v[n - 1].amount = machine_add(v[n - 1].amount, v[i].amount);

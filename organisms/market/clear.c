@@ -3,6 +3,8 @@
 
 #include "society/numbers.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 
 /* --- auctions --------------------------------------------------------------------------------- */
@@ -51,7 +53,7 @@ static void clear_auction(struct market_record *r, void (*run)(const struct mark
                 b->entries[b->n_entries++] = e;
         }
     }
-    qsort(bidders, bids->n, sizeof *bidders, clear_by_tie);
+    mk_sort(bidders, bids->n, sizeof *bidders, clear_by_tie);
     run(&(struct market_auction){bidders, bids->n, r->posted.units, arena});
     for (size_t i = 0; i < bids->n; i++) {
         struct market_award award = awards[i];

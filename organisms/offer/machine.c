@@ -2,6 +2,8 @@
  * prices, and after that the highest bid's bundle. */
 #include "offer/internal.h"
 
+#include <internal/libc.h>
+
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -112,7 +114,7 @@ static struct offer_entries machine_publish_bids(struct offer *m, struct mk_appl
             v[all.bids.n++] =
                 (struct offer_entry){s->bid, s->searcher, mk_hash(s->sealed.v.bundle)};
     }
-    qsort(v, all.bids.n, sizeof *v, machine_entry_order);
+    mk_sort(v, all.bids.n, sizeof *v, machine_entry_order);
     mk_apply_append(a, OFFER_BIDS, &all);
     return all.bids;
 }

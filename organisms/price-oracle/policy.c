@@ -3,6 +3,8 @@
  * Prices are below 10^30 and the weights sum to at most 15 * 10^6, so 128 bits hold every step. */
 #include "price-oracle/internal.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -30,7 +32,7 @@ static int policy_order(const void *a, const void *b)
 
 static mk_i128_d policy_lower_median(mk_i128_d *v, size_t n)
 {
-    qsort(v, n, sizeof *v, policy_order);
+    mk_sort(v, n, sizeof *v, policy_order);
     return v[(n - 1) / 2];
 }
 

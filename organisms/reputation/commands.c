@@ -3,6 +3,8 @@
 
 #include "society/options.h"
 
+#include <internal/libc.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,7 +44,7 @@ static void command_print_table(struct coa_tool *t, const struct reputation_entr
     struct reputation_entry *v = mk_arena_copy(&t->arena, entries->v, entries->n * sizeof *v);
     char rank[sizeof "65535"];
 
-    qsort(v, entries->n, sizeof *v, command_best_first);
+    mk_sort(v, entries->n, sizeof *v, command_best_first);
     coa_tool_print(t, "rank  score  last round  samples  member");
     for (size_t i = 0; i < entries->n; i++) {
         snprintf(rank, sizeof rank, "%u", v[i].rank);

@@ -2,6 +2,7 @@
 #include "threshold/threshold.h"
 #include "zipnet/internal.h"
 
+#include <internal/libc.h>
 #include <mosaik/collection.h>
 
 #include <inttypes.h>
@@ -173,7 +174,7 @@ static void machine_open(struct lattice_machine *base, struct mk_apply *a, unsig
         else
             keys[round.clients.n++] = client.dh;
     }
-    qsort(keys, round.clients.n, sizeof *keys, zipnet_key_order);
+    mk_sort(keys, round.clients.n, sizeof *keys, zipnet_key_order);
     write.u.write.value = mk_encode_in(mk_apply_arena(a), &zipnet_round_type, &round);
     mk_collection_apply(a, ZIPNET_ROUND, &write, &written, NULL);
     if (round.clients.n < m->content.min_clients)

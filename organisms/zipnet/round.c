@@ -1,6 +1,8 @@
 /* round.c - see round.h. */
 #include "zipnet/round.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -183,7 +185,7 @@ void zipnet_read(const struct zipnet_frame *f, struct zipnet_broadcast *io, uint
         for (size_t i = known; i < io->items.n; i++)
             round_add_message(f, sum, items[i].p, items[i].p + c->payload, states);
     } while (io->items.n > known);
-    qsort(items, io->items.n, sizeof *items, round_item_order);
+    mk_sort(items, io->items.n, sizeof *items, round_item_order);
     io->lost = 0;
     for (unsigned i = 0; i < c->places; i++) {
         if (states[i] != PLACE_FINAL &&
@@ -285,7 +287,7 @@ int zipnet_envelope_put(struct mk_buf *out, const struct zipnet_frame *f,
 
     for (size_t i = 0; i < servers->n; i++)
         keys[i] = servers->v[i].dh;
-    qsort(keys, servers->n, sizeof *keys, zipnet_key_order);
+    mk_sort(keys, servers->n, sizeof *keys, zipnet_key_order);
     /* Pads are symmetric: a client adds them as a server does, with every server present. */
     rv = zipnet_partial_put(out, f, client, (struct zipnet_keys){keys, servers->n},
                             MK_BYTES(&everybody, sizeof everybody));

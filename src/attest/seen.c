@@ -8,6 +8,7 @@
 
 #include "attest/dates.h"
 
+#include <internal/libc.h>
 #include <mosaik/text.h>
 
 #include <stdlib.h>
@@ -59,7 +60,7 @@ int mk_seen_note(struct mk_collateral *c, const struct seen_item *fresh, struct 
     }
     c->seen = mk_realloc(c->seen, (c->n_seen + 1) * sizeof *c->seen);
     c->seen[c->n_seen++] = *fresh;
-    qsort(c->seen, c->n_seen, sizeof *c->seen, seen_cmp);
+    mk_sort(c->seen, c->n_seen, sizeof *c->seen, seen_cmp);
     return 0;
 }
 

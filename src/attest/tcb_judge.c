@@ -11,6 +11,8 @@
 #include "attest/le.h"
 #include "attest/tcb.h"
 
+#include <internal/libc.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -239,7 +241,7 @@ static void tcb_add_advisories(struct mk_quote_verdict *v, const struct tcb_stat
         if (k == v->n_advisories && k < MK_ADVISORIES_MAX)
             memcpy(v->advisories[v->n_advisories++], s->advisories[i], MK_ADVISORY_MAX);
     }
-    qsort(v->advisories, v->n_advisories, sizeof v->advisories[0], tcb_advisory_cmp);
+    mk_sort(v->advisories, v->n_advisories, sizeof v->advisories[0], tcb_advisory_cmp);
 }
 
 static void tcb_fill_result(struct mk_quote_verdict *v, const struct judged *j,

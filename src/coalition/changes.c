@@ -1,5 +1,6 @@
 /* changes.c - pairs the parts of two files (coalition/changes.h). */
 #include <coalition/changes.h>
+#include <internal/libc.h>
 #include <mosaik/pins.h>
 
 #include <stdlib.h>
@@ -173,7 +174,7 @@ static void changes_match_ids(struct coa_change *v, size_t n, struct parts old, 
 
     for (size_t i = 0; i < old.n; i++)
         sorted[i] = &old.v[i];
-    qsort(sorted, old.n, size, changes_order);
+    mk_sort(sorted, old.n, size, changes_order);
     for (size_t i = 0; i < n; i++) {
         const struct coa_part **found = bsearch(&v[i].after, sorted, old.n, size, changes_order);
 

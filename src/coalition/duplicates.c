@@ -1,6 +1,8 @@
 /* duplicates.c - by sorting, so that no chosen ids make it slow. */
 #include "coalition/duplicates.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,7 +35,7 @@ bool coa_duplicates_find(const struct mk_id *ids, size_t n, size_t *ret_earlier,
         slots[i].id = &ids[i];
         slots[i].index = i;
     }
-    qsort(slots, n, sizeof *slots, duplicates_slot_cmp);
+    mk_sort(slots, n, sizeof *slots, duplicates_slot_cmp);
     for (size_t i = 1; i < n; i++) {
         if (memcmp(slots[i - 1].id->b, slots[i].id->b, sizeof(struct mk_member_id)) != 0)
             continue;

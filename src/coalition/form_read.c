@@ -10,6 +10,7 @@
 #include "coalition/form_number.h"
 #include "coalition/unpinned.h"
 
+#include <internal/libc.h>
 #include <mosaik/text.h>
 #include <coalition/section.h>
 
@@ -254,7 +255,7 @@ static int form_sort(struct reader *r, const struct mk_type *t, struct coa_tree 
         order[i] = (struct form_item){{mk_arena_copy(r->arena, key.p, key.n), key.n}, i};
         mk_buf_done(&key);
     }
-    qsort(order, n->n, sizeof *order, form_item_order);
+    mk_sort(order, n->n, sizeof *order, form_item_order);
     for (size_t i = 0; i < n->n; i++) {
         size_t from = order[i].number;
 

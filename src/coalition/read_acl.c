@@ -2,6 +2,7 @@
 #include "coalition/reader.h"
 #include "coalition/unpinned.h"
 
+#include <internal/libc.h>
 #include <mosaik/pins.h>
 
 #include <stdio.h>
@@ -55,7 +56,7 @@ static int acl_read_set(struct reader *r, const struct coa_tree *n, const struct
         return rv;
     if (set->n == 0)
         return coa_reader_fail(r, n->at, "set is empty; it must have an item");
-    qsort(items, set->n, sizeof(struct mk_measurements), acl_measurements_cmp);
+    mk_sort(items, set->n, sizeof(struct mk_measurements), acl_measurements_cmp);
     set->v = items;
     for (size_t i = 1; i < set->n; i++) {
         if (acl_measurements_cmp(&set->v[i - 1], &set->v[i]) == 0)

@@ -529,7 +529,7 @@ int coa_read_id_set(struct reader *r, const struct coa_tree *n, size_t limit, st
         if (rv != 0)
             return rv;
     }
-    qsort(ids, n->n, sizeof *ids, reader_id_cmp);
+    mk_sort(ids, n->n, sizeof *ids, reader_id_cmp);
     for (size_t i = 1; i < n->n; i++) {
         if (mk_id_eq(&ids[i - 1], &ids[i]))
             return coa_reader_fail(r, n->at, "%s holds an item twice; items must be distinct",
@@ -673,7 +673,7 @@ int coa_read_committee(struct reader *r, const struct coa_tree *n, const struct 
                         "%s has %zu peers; an even number tolerates no more failures than "
                         "one less, unless it is for trust = \"majority\"",
                         n->key.p, n->n);
-    qsort(v, n->n, sizeof *v, reader_contact_cmp);
+    mk_sort(v, n->n, sizeof *v, reader_contact_cmp);
     *(struct coa_contacts *)ret = (struct coa_contacts){v, n->n};
     return 0;
 }

@@ -3,6 +3,7 @@
  *
  * Nodes are values in their parent's array, so what is moved is copied, with its place: an error in
  * it still names the line that its writer sees. */
+#include <internal/libc.h>
 #include <coalition/service.h>
 
 #include "coalition/toml.h"
@@ -261,7 +262,7 @@ void coa_tree_variant(struct coa_tree *t)
 void coa_tree_sort(struct coa_tree *array, int (*order)(const void *x, const void *y))
 {
     if (array->kind == TOML_ARRAY && array->n > 1)
-        qsort(array->children, array->n, sizeof *array->children, order);
+        mk_sort(array->children, array->n, sizeof *array->children, order);
 }
 
 int coa_tree_fail(const struct coa_tree *t, struct mk_fault *reterr, const char *fmt, ...)

@@ -7,6 +7,8 @@
 #include "base/assert.h"
 #include "consensus/core.h"
 
+#include <internal/libc.h>
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,7 +42,7 @@ int mk_configuration_check(struct mk_configuration *c)
 {
     if (c->n == 0 || c->n > MK_CONSENSUS_SERVERS_MAX || mk_configuration_voters(c) == 0)
         return MK_EINVALID;
-    qsort(c->servers, c->n, sizeof c->servers[0], configuration_server_cmp);
+    mk_sort(c->servers, c->n, sizeof c->servers[0], configuration_server_cmp);
     for (unsigned i = 0; i < c->n; i++) {
         if (c->servers[i].id == 0 || (i > 0 && c->servers[i].id == c->servers[i - 1].id))
             return MK_EINVALID;

@@ -14,6 +14,8 @@
 #include "base/planted.h"
 #include "consensus/core.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 
 int mk_consensus_read(struct mk_consensus *c, uint64_t *ret_ticket, uint64_t now_ms)
@@ -52,7 +54,7 @@ unsigned mk_core_read_rounds(const struct mk_consensus *c, uint64_t *ret, bool p
                 ret[n] = promised ? c->peers[k].promised : c->peers[k].round;
         n++;
     }
-    qsort(ret, n, sizeof *ret, read_round_cmp);
+    mk_sort(ret, n, sizeof *ret, read_round_cmp);
     return n;
 }
 

@@ -6,6 +6,8 @@
 #include "discovery/discovery_int.h"
 #include "env/address.h"
 
+#include <internal/libc.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +25,7 @@ static size_t entry_ids(struct mk_id *out, size_t max, const struct mk_id *ids, 
 
     if (n > 0)
         memcpy(all, ids, n * sizeof *all);
-    qsort(all, n, sizeof *all, entry_cmp_id);
+    mk_sort(all, n, sizeof *all, entry_cmp_id);
     for (size_t i = 0; i < n && kept < max; i++) {
         if (kept == 0 || !mk_id_eq(&out[kept - 1], &all[i]))
             out[kept++] = all[i];

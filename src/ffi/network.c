@@ -10,6 +10,7 @@
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
+#include <internal/libc.h>
 #include <mosaik/clock.h>
 #include <mosaik/issuers.h>
 #include <mosaik/standing.h>
@@ -285,7 +286,7 @@ int mkf_roster(struct mk_roster *ret, struct mk_str **ret_addresses, const struc
         peers[i] = c.peer;
         texts[i] = mk_arena_str(arena, mk_str_of(addresses[i]));
     }
-    qsort(peers, n, sizeof *peers, network_by_peer);
+    mk_sort(peers, n, sizeof *peers, network_by_peer);
     *ret = (struct mk_roster){.deployment = *deployment, .epoch = 1, .peers = {peers, n}};
     *ret_addresses = texts;
     return mk_validate(&mk_roster_type, ret, mkf_fault(err));

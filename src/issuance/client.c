@@ -4,6 +4,7 @@
 #include "node/request.h"
 #include "tickets/quorum.h"
 
+#include <internal/libc.h>
 #include <mosaik/wallet.h>
 
 #include <stdlib.h>
@@ -231,7 +232,7 @@ static struct mk_issued_list client_merge(const struct mk_buf *records, struct m
     if (n == 0)
         return (struct mk_issued_list){0};
     v = mk_arena_copy(arena, records->p, records->n);
-    qsort(v, n, sizeof *v, client_record_order);
+    mk_sort(v, n, sizeof *v, client_record_order);
     for (size_t i = 0; i < n; i++) {
         if (kept > 0 && client_record_order(&v[kept - 1], &v[i]) == 0)
             v[kept - 1].revoked |= v[i].revoked;

@@ -1,6 +1,7 @@
 /* wire.c - see wire.h. */
 #include "issuance/wire.h"
 
+#include <internal/libc.h>
 #include <mosaik/crypto.h>
 
 #include <stdio.h>
@@ -84,7 +85,7 @@ void mk_issuer_next_list(struct mk_buf *out, const struct mk_ticket_revocations 
 
     for (size_t i = 0; i < n; i++)
         v[i] = i < base->jti.n ? base->jti.v[i] : x->added.v[i - base->jti.n];
-    qsort(v, n, sizeof *v, wire_jti_order);
+    mk_sort(v, n, sizeof *v, wire_jti_order);
     for (size_t i = 0; i < n; i++) {
         if (i == 0 || wire_jti_order(&v[next.jti.n - 1], &v[i]) != 0)
             v[next.jti.n++] = v[i];

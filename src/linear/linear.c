@@ -3,6 +3,8 @@
  * what overlaps on one key. */
 #include "linear_int.h"
 
+#include <internal/libc.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -96,7 +98,7 @@ void mk_linear_check(struct mk_linear *h, struct mk_linear_result *ret,
         if (!linear_says_nothing(&h->v[i]))
             v[n++] = &h->v[i];
     }
-    qsort(v, n, sizeof *v, linear_by_key);
+    mk_sort(v, n, sizeof *v, linear_by_key);
     for (uint64_t steps = ROUND_FIRST;; steps *= 8) {
         bool out = false;
 

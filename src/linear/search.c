@@ -19,6 +19,8 @@
  * was taken, in order of invocation, and the bits behind it; the others as bits. */
 #include "linear_int.h"
 
+#include <internal/libc.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -104,7 +106,7 @@ static void search_make_list(struct search *s)
         if (o->answered != MK_LINEAR_NEVER)
             m[n++] = (struct moment){o->answered, i, true};
     }
-    qsort(m, n, sizeof *m, search_by_time);
+    mk_sort(m, n, sizeof *m, search_by_time);
     s->entries = mk_alloc((n + 1) * sizeof *s->entries);
     for (uint32_t i = 0; i <= n; i++)
         s->entries[i] =

@@ -22,6 +22,7 @@
 #include "base/assert.h"
 #include "store/store_int.h"
 
+#include <internal/libc.h>
 #include <mosaik/key.h>
 
 #include <inttypes.h>
@@ -409,7 +410,7 @@ static int recover_replay(struct recovery *r)
 
     if (rv != 0)
         return rv;
-    qsort(r->a, r->n, sizeof *r->a, recover_found_cmp);
+    mk_sort(r->a, r->n, sizeof *r->a, recover_found_cmp);
     for (size_t i = 0; i < r->n; i++)
         if (r->a[i].segment == tail)
             r->tail = &r->a[i];

@@ -6,6 +6,7 @@
  * a ticket then has one text. */
 #include "tickets/quorum.h"
 
+#include <internal/libc.h>
 #include <mosaik/key.h>
 #include <stdlib.h>
 
@@ -57,7 +58,7 @@ int mk_quorum_sort(struct mk_peer_signature *sorted, const struct mk_peer_signat
         return mk_fault(reterr, MK_EINVALID, "no shares");
     for (size_t i = 0; i < n; i++)
         sorted[i] = shares[i];
-    qsort(sorted, n, sizeof *sorted, quorum_cmp);
+    mk_sort(sorted, n, sizeof *sorted, quorum_cmp);
     for (size_t i = 1; i < n; i++) {
         if (mk_peer_eq(&sorted[i - 1].peer, &sorted[i].peer))
             return mk_fault(reterr, MK_EINVALID, "two shares of one signer");

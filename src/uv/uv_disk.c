@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 
+#include <internal/libc.h>
 #include <internal/os.h>
 #include <mosaik/gitignore.h>
 #include <dirent.h>
@@ -266,7 +267,7 @@ static size_t disk_dir_names(DIR *d, char ***ret, int *ret_status)
     }
     *ret_status = errno == 0 ? 0 : MK_EIO;
     if (n > 0)
-        qsort(names, n, sizeof(*names), disk_name_cmp);
+        mk_sort(names, n, sizeof(*names), disk_name_cmp);
     *ret = names;
     return n;
 }

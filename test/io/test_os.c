@@ -71,6 +71,29 @@ static void zones_are_read_as_by_glibc(void **state)
     }
 }
 
+static int by_thousands(const void *a, const void *b)
+{
+    return *(const int *)a / 1000 - *(const int *)b / 1000;
+}
+
+/* The last three digits are an element's place before the sort. */
+static void equal_elements_keep_their_order(void **state)
+{
+    int v[600], before[600];
+    uint32_t seed = 1;
+
+    (void)state;
+    for (int n = 0; n < 600; n++) {
+        for (int i = 0; i < n; i++) {
+            seed = seed * 1664525 + 1013904223;
+            v[i] = before[i] = (int)(seed >> 29) * 1000 + i;
+        }
+        mk_sort(v, (size_t)n, sizeof *v, by_thousands);
+        for (int i = 0; i < n; i++)
+            assert_true(v[i] == before[v[i] % 1000] && (i == 0 || v[i - 1] < v[i]));
+    }
+}
+
 static bool opens(const char *name)
 {
     char real[PATH_MAX], path[2 * PATH_MAX];
@@ -173,6 +196,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(versions_are_ordered_as_by_glibc),
         cmocka_unit_test(zones_are_read_as_by_glibc),
+        cmocka_unit_test(equal_elements_keep_their_order),
         cmocka_unit_test(no_link_in_a_path_is_followed),
         cmocka_unit_test(a_new_name_replaces_nothing),
         cmocka_unit_test(a_copy_is_whole),

@@ -6,6 +6,8 @@
 #include "door/tools/workspace.h"
 #include "sources/json.h"
 
+#include <internal/libc.h>
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <time.h>
@@ -250,7 +252,7 @@ static json_t *a2a_page(struct listing *l, const struct door_board *v, bool with
     json_t *tasks = json_array();
 
     if (n > 0)
-        qsort((void *)cards, n, sizeof(const struct board_card *), a2a_newest_first);
+        mk_sort((void *)cards, n, sizeof(const struct board_card *), a2a_newest_first);
     for (size_t i = 0; i < n && i < l->size; i++) {
         json_t *task = a2a_task(v, cards[i]);
 

@@ -5,6 +5,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <internal/libc.h>
 #include <internal/os.h>
 #include <mosaik/files.h>
 #include <stdlib.h>
@@ -98,7 +99,7 @@ static void archive_prune(struct feed_archive *archive, uint64_t now_ms)
     v = (void *)files.p;
     n = files.n / sizeof *v;
     if (n > 1)
-        qsort(v, n, sizeof *v, archive_oldest_first);
+        mk_sort(v, n, sizeof *v, archive_oldest_first);
     for (size_t i = 0;
          i + 1 < n && (v[i].written_ms < oldest_ms || archive->bytes > archive->max_bytes / 10 * 9);
          i++)

@@ -8,6 +8,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -80,7 +81,11 @@ static bool os_send(int fd, struct mk_buf *unsent, int flags)
 
 void searcher_os_send(int fd, struct mk_buf *unsent)
 {
+    const int flags = fcntl(fd, F_GETFL);
+
+    fcntl(fd, F_SETFL, flags | O_NONBLOCK); /* macOS's send() ignores MSG_DONTWAIT */
     os_send(fd, unsent, MSG_DONTWAIT);
+    fcntl(fd, F_SETFL, flags);
 }
 
 /* --- paths ------------------------------------------------------------------------------------ */

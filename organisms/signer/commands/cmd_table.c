@@ -2,6 +2,7 @@
  * and taking over the pages of a retired signer. cmd_folder.c imports keys into it. */
 #include "signer/commands/commands.h"
 
+#include <internal/libc.h>
 #include <mosaik/call.h>
 #include <mosaik/map.h>
 #include <mosaik/values.h>
@@ -86,7 +87,7 @@ int signer_session_keys(struct signer_session *s, struct signer_keys *ret)
         status = table_read(s, &keys, &holders);
     kept = mk_arena_keep_bytes(&s->tool->arena, &keys);
     sorted = mk_arena_copy(&s->tool->arena, kept.p, kept.n);
-    qsort(sorted, kept.n / sizeof *sorted, sizeof *sorted, table_by_key);
+    mk_sort(sorted, kept.n / sizeof *sorted, sizeof *sorted, table_by_key);
     *ret = (struct signer_keys){(const struct mk_b48 *)kept.p, sorted, kept.n / sizeof *sorted,
                                 holders};
     return status;

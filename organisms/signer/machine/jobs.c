@@ -1,6 +1,8 @@
 /* jobs.c - a request, from its acceptance to its outcome. */
 #include "signer/machine/machine.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 
 #define JOBS_KEEP_MS 3600000u     /* a signature can be fetched for so long */
@@ -25,7 +27,7 @@ struct signer_job **signer_jobs_in_order(const struct signer_machine *m)
 
     for (size_t i = 0; i < m->jobs.n; i++)
         jobs[i] = coa_table_at(&m->jobs, i);
-    qsort(jobs, m->jobs.n, sizeof *jobs, jobs_by_seq);
+    mk_sort(jobs, m->jobs.n, sizeof *jobs, jobs_by_seq);
     return jobs;
 }
 
@@ -43,7 +45,7 @@ static struct mk_ids jobs_provider_ids(const struct signer_machine *m,
 
     THRESHOLD_EACH (i, holders)
         room[n++] = signer_provider_id(&signer_record_of(m, SIGNER_CURRENT)->holders.v[i - 1]);
-    qsort(room, n, sizeof *room, jobs_by_id);
+    mk_sort(room, n, sizeof *room, jobs_by_id);
     return (struct mk_ids){room, n};
 }
 

@@ -3,6 +3,8 @@
 #include "compute/card.h"
 #include "signer/machine/machine.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -231,7 +233,7 @@ size_t signer_elect(const struct signer_key *k, struct mk_id ret[MK_ROSTER_MAX],
                                                                  mk_buf_bytes(&number),
                                                                  MK_ID_BYTES(&eligible[i].id)));
     }
-    qsort(ranked, n, sizeof *ranked, market_rank);
+    mk_sort(ranked, n, sizeof *ranked, market_rank);
     for (size_t i = 0; i < n && seats < k->content.committee_size; i++) {
         const struct signer_provider *p = &ranked[i].listing->provider;
         unsigned held = 0;

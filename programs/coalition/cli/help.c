@@ -5,6 +5,7 @@
 #include "help.h"
 #include "arguments.h"
 
+#include <internal/libc.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
@@ -201,7 +202,7 @@ void help_print_all(void)
     mk_buf_reserve(&all, sizeof *root);
     for (const struct catalog_entry *e = root->children; e != NULL; e = catalog_next(root, e))
         mk_buf_put(&all, e, sizeof *e);
-    qsort(all.p, all.n / sizeof *root, sizeof *root, help_compare);
+    mk_sort(all.p, all.n / sizeof *root, sizeof *root, help_compare);
     sorted = (const void *)all.p;
     for (size_t i = 0; i < all.n / sizeof *root; i++)
         printf("  %-22s  %s\n", sorted[i].name, sorted[i].summary);

@@ -4,6 +4,8 @@
  * machines it is as good as their clocks. */
 #include "trace.h"
 
+#include <internal/libc.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,7 +64,7 @@ void trace_print(const json_t *nodes)
                 lines[n++] = (struct line){json_integer_value(at), peer, step};
         }
     }
-    qsort(lines, n, sizeof *lines, trace_compare);
+    mk_sort(lines, n, sizeof *lines, trace_compare);
     for (i = 0; i < n; i++)
         printf("  +%9.3f ms  %.16s  %s\n", (double)(lines[i].at_us - lines[0].at_us) / 1000,
                lines[i].peer, lines[i].step);

@@ -10,6 +10,7 @@
 #include "known_services.h"
 
 #include <coalition/service.h>
+#include <internal/libc.h>
 #include <internal/calls.h>
 #include <mosaik/consistency.h>
 #include <mosaik/proof.h>
@@ -235,7 +236,7 @@ static void entry_print_all(struct entry_call *c, const struct mk_view *view, ui
         v[n].numeric = c->spec->key->kind <= MK_KIND_I128;
         n += c->prefix == NULL || strncmp(v[n].word.p, c->prefix, strlen(c->prefix)) == 0;
     }
-    qsort(v, n, sizeof *v, entry_order);
+    mk_sort(v, n, sizeof *v, entry_order);
     for (size_t i = 0; i < n; i++) {
         if (c->words.json) {
             json_array_append_new(entries, entry_json(c, &v[i]));

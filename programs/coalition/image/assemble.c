@@ -3,6 +3,7 @@
 #include "debian.h"
 #include "gather.h"
 
+#include <internal/libc.h>
 #include <mosaik/crypto.h>
 #include <mosaik/text.h>
 
@@ -104,7 +105,7 @@ static void assemble_inputs(struct image *io, struct gather *g, const struct ima
             assemble_note(&in, g, &g->entries[i], g->sources[i]);
     }
     debian_name_packages(in.v, in.sources, in.n, g->arena);
-    qsort(in.v + 2, in.n - 2, sizeof *in.v, assemble_compare_inputs);
+    mk_sort(in.v + 2, in.n - 2, sizeof *in.v, assemble_compare_inputs);
     io->manifest.inputs = (struct image_inputs){in.v, in.n};
 }
 

@@ -13,6 +13,7 @@
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
+#include <internal/libc.h>
 #include <internal/calls.h>
 #include <mosaik/describe.h>
 #include <mosaik/standing.h>
@@ -176,7 +177,7 @@ static struct mk_member_operators components_operators_of(struct adding *a,
         if (o->operator.some)
             v[n++] = (struct mk_member_operator){c->organisms.v[i].stable_id, o->operator.v };
     }
-    qsort(v, n, sizeof *v, components_compare_operators);
+    mk_sort(v, n, sizeof *v, components_compare_operators);
     return (struct mk_member_operators){v, n};
 }
 

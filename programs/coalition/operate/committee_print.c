@@ -1,6 +1,8 @@
 /* committee_print.c - see committee_print.h. */
 #include "committee_print.h"
 
+#include <internal/libc.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,7 +22,7 @@ void committee_print_course(const json_t *course)
 
     for (size_t i = 0; i < n; i++)
         v[i] = json_array_get(course, i);
-    qsort(v, n, sizeof(const json_t *), committee_cmp_time);
+    mk_sort(v, n, sizeof(const json_t *), committee_cmp_time);
     for (size_t i = 0; i < n; i++) {
         const char *of = text_at(v[i], "of");
 

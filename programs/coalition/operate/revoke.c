@@ -10,6 +10,7 @@
 #include "health.h"
 #include "issuer.h"
 
+#include <internal/libc.h>
 #include <mosaik/issuers.h>
 
 #include <stdio.h>
@@ -189,7 +190,7 @@ static int revoke_gather(struct list *l, const struct revoke *r)
 
     memcpy(l->jti + l->n, r->jti, r->n_jti * sizeof *l->jti);
     l->n += r->n_jti;
-    qsort(l->jti, l->n, sizeof *l->jti, revoke_compare);
+    mk_sort(l->jti, l->n, sizeof *l->jti, revoke_compare);
     for (size_t k = 0; k < l->n; k++) {
         if (kept == 0 || revoke_compare(&l->jti[kept - 1], &l->jti[k]) != 0)
             l->jti[kept++] = l->jti[k];

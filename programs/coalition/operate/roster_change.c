@@ -1,6 +1,8 @@
 /* roster_change.c - see roster_change.h. */
 #include "roster_change.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -31,7 +33,7 @@ int roster_change_apply(const struct roster_change *x, struct mk_peers *ret,
     if (n == 0 || n > MK_ROSTER_MAX)
         return complain(STATUS_USAGE, "a roster has 1 to %u peers, this would have %zu",
                         MK_ROSTER_MAX, n);
-    qsort(room, n, sizeof *room, change_cmp_peers);
+    mk_sort(room, n, sizeof *room, change_cmp_peers);
     /* The leader would take this for a cancellation. */
     if (!x->cancel && x->add.n > 0 && x->takes == MK_TRUST_ALL && n == present->peers.n &&
         memcmp(room, present->peers.v, n * sizeof *room) == 0)

@@ -7,6 +7,7 @@
 #include "up.h"
 #include "toml_out.h"
 
+#include <internal/libc.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
@@ -144,8 +145,8 @@ static int nodes_plan_part(struct up *u, struct part *p)
         if (status == 0)
             status = nodes_place_add(u, p, NULL, i, seat);
     }
-    qsort(p->peers, p->n, sizeof p->peers[0], nodes_plan_peer_order);
-    qsort(p->addresses, p->n, sizeof p->addresses[0], nodes_plan_address_order);
+    mk_sort(p->peers, p->n, sizeof p->peers[0], nodes_plan_peer_order);
+    mk_sort(p->addresses, p->n, sizeof p->addresses[0], nodes_plan_address_order);
     for (unsigned i = 0; i < p->n; i++)
         p->list[i] = mk_str_of(p->addresses[i]);
     for (; role != NULL && *role != NULL; role++) {

@@ -6,6 +6,8 @@
 #include "group/roster/prepare.h"
 #include "group/removal/removal_int.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 
 struct asking {
@@ -49,7 +51,7 @@ static int ask_next_roster(const struct asking *a, struct mk_roster *ret,
                         "a roster under this trust has %u to %u members, and this would have %zu: "
                         "replace a member in the same command",
                         MK_TRUST_MEMBERS_MIN, MK_ROSTER_MAX, n);
-    qsort(v, n, sizeof *v, ask_peer_cmp);
+    mk_sort(v, n, sizeof *v, ask_peer_cmp);
     *ret = (struct mk_roster){roster->deployment, roster->epoch + 1, mk_roster_id(roster), {v, n}};
     quorum = mk_trust_quorum(mk_seals_trust(a->r->g), ret);
     if (staying < quorum)

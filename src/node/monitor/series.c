@@ -2,6 +2,8 @@
  * components. */
 #include "node/series.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 
 static void series_escape(struct mk_buf *out, struct mk_str text, bool quoted)
@@ -73,7 +75,7 @@ static int series_subject_order(const void *x, const void *y)
 /** Labels each run of equals by its ids or, where id_label is NULL, by number. */
 static void series_subjects_split(struct mk_subject **v, size_t n, const char *id_label)
 {
-    qsort(v, n, sizeof *v, series_subject_order);
+    mk_sort(v, n, sizeof *v, series_subject_order);
     for (size_t first = 0, end = 0; first < n; first = end) {
         while (end < n && series_subject_compare(v[first], v[end]) == 0)
             end++;

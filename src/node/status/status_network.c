@@ -11,6 +11,7 @@
 #include "streams/producer.h"
 #include "tickets/book.h"
 
+#include <internal/libc.h>
 #include <mosaik/issuance.h>
 
 #include <stdio.h>
@@ -190,7 +191,7 @@ static json_t *status_subscribers_of(const struct mk_producer *p, unsigned *not_
 
     mk_list_each_of (struct mk_subscriber, s, &p->subscribers, node)
         mk_subscriber_describe(s, &v[n++]);
-    qsort(v, n, sizeof *v, status_further_behind);
+    mk_sort(v, n, sizeof *v, status_further_behind);
     for (unsigned i = 0; i < n && i < SUBSCRIBERS_SHOWN; i++)
         json_array_append_new(list, status_subscriber_of(&v[i]));
     *not_shown += n > SUBSCRIBERS_SHOWN ? n - SUBSCRIBERS_SHOWN : 0;

@@ -4,6 +4,8 @@
  * Nobody is told of their own action. */
 #include "door/tools/tasks/tasks.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -264,7 +266,7 @@ static void news_tell(struct news *n, json_t *rows, size_t limit)
     size_t note_bytes = 0;
 
     if (count > 0)
-        qsort(events, count, sizeof *events, news_by_seq);
+        mk_sort(events, count, sizeof *events, news_by_seq);
     for (size_t i = 0; i < count; i++) {
         json_t *row;
 

@@ -6,6 +6,8 @@
 #include "board/words.h"
 #include "door/tools/tasks/tasks.h"
 
+#include <internal/libc.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -149,14 +151,14 @@ static void search_fill(const struct search *s, const struct board_copy *copy,
 
     if (n == 0)
         return;
-    qsort(hits, n, sizeof *hits, search_by_task);
+    mk_sort(hits, n, sizeof *hits, search_by_task);
     for (size_t i = 0; i < n; i++) {
         if (i + 1 < n && mk_id_eq(&hits[i].task, &hits[i + 1].task))
             hits[i + 1].words |= hits[i].words;
         else if (hits[i].words == s->all && search_admit(s, *copy, f, &hits[i], io->counts))
             hits[io->total++] = hits[i];
     }
-    qsort(hits, io->total, sizeof *hits, search_by_rank);
+    mk_sort(hits, io->total, sizeof *hits, search_by_rank);
     for (; from < io->total && io->n < f->limit; from++)
         io->n += board_copy_find(copy, &io->cards[io->n], &hits[from].task, sizeof hits->task) == 0;
     if (from < io->total)
