@@ -4,7 +4,7 @@ import shutil
 from collections.abc import Iterator
 from types import SimpleNamespace
 
-from frame import PATIENCE, Missing, facts, run
+from frame import PATIENCE, facts, run
 from node_bed import Node, toml_lines
 from service_bed import organism
 
@@ -21,8 +21,6 @@ def image_signer(folder: str, emulator: str, host: str = '127.0.0.1') -> Iterato
     file = organism(folder, 'images', 'signer',
                     toml_lines(type_tag='image-key.v1', scheme='bls-aggregate-g1', threshold=2, committee_size=3),
                     toml_lines(operator=facts('key', 'new', operator)['peer'], committee=[n.contact for n in nodes]))
-    if 'no BLS12-381' in str(run('signer', 'verify', file, '--text', 'x', '--signature', '00')[2]):
-        raise Missing('needs blst')
     with contextlib.ExitStack() as stack:
         stacks = [stack.enter_context(contextlib.ExitStack()) for _ in nodes]
         for node, own in zip(nodes, stacks):

@@ -23,10 +23,7 @@ ARITHMETIC = [  # row, our figure, the baseline's and how many of it, the goal
 def rows_threshold(b: Bench) -> None:
     runs = [b.run('threshold_bench') for _ in range(b.rounds)]
     for name, ours, baseline, times, goal in ARITHMETIC:
-        if ours in runs[0]:
-            b.row(name, [(run[ours], times * run[baseline]) for run in runs], goal)
-        else:
-            b.no_row(name, 'needs blst')
+        b.row(name, [(run[ours], times * run[baseline]) for run in runs], goal)
 
 
 def rows_signer(b: Bench) -> None:

@@ -131,8 +131,8 @@ def receive(sockets: Sequence[socket.socket]) -> None:
 def rows_validators(b: Bench) -> None:
     count, us = int(os.environ.get('KEYS', 64 if b.quick else 10000)), b.run('threshold_bench')
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    if 'blst_multiply' not in us or most < count + 100:
-        raise Skip(f'needs blst, and {count + 100} descriptors')
+    if most < count + 100:
+        raise Skip(f'needs {count + 100} descriptors')
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     # The arithmetic alone, in ms: of one among many duties with one root, and of one with a root of its own.
     shared = (THRESHOLD * us['blst_multiply'] + us['bls_batch_item']) / 1000

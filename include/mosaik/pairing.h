@@ -9,7 +9,7 @@ extern "C" {
 #endif
 
 /** T(tag, e(g1, g2)), for g1 of mk_bls_g1 and g2 of mk_bls_g2. The value enters as the 576 bytes of
- * blst_bendian_from_fp12(). The points may be secret. Ask mk_suite_check() first. */
+ * blst_bendian_from_fp12(). The points may be secret. */
 struct mk_id mk_pairing_hash(const char *tag, const struct mk_point *g1, const struct mk_point *g2);
 
 #ifdef __cplusplus

@@ -83,7 +83,7 @@ int chains_store_init(struct chains_store *ret, const struct chains_network *n,
         h->block.hash_only ? n->genesis_time : h->block.time_s - h->slot * n->seconds_per_slot;
     struct chains_gindices at = chains_gindices_of(chains_fork_at(n, h->slot));
 
-    if (mk_suite_check(&mk_bls_g1, reterr) != 0 || store_check_fork(n, h->slot, reterr) != 0)
+    if (store_check_fork(n, h->slot, reterr) != 0)
         return MK_ENOTSUP;
     if (memcmp(&h->root, checkpoint, sizeof h->root) != 0)
         return mk_fault(reterr, MK_EREFUSED, "not the trusted block");

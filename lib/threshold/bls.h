@@ -1,5 +1,5 @@
 /* bls.h - BLS signatures on BLS12-381. A share signs like a whole key, and
- * threshold_interpolate_points() combines such partials. Ask mk_suite_check() first. */
+ * threshold_interpolate_points() combines such partials. */
 #ifndef ORGANISMS_THRESHOLD_BLS_H
 #define ORGANISMS_THRESHOLD_BLS_H
 

@@ -1,6 +1,6 @@
 /* ibe.h - identity-based encryption of a 32-byte key: Boneh and Franklin's scheme on BLS12-381,
  * with the check of Fujisaki and Okamoto. Anybody seals to a message under a public key in G2, and
- * that key's BLS signature of the message, in G1, opens the box. Ask mk_suite_check() first.
+ * that key's BLS signature of the message, in G1, opens the box.
  *
  *     r = S("ibe-r", key, H(message))    box = r * G2 || key xor T("ibe-mask", e(r * H(message),
  * public)) */

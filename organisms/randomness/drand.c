@@ -32,8 +32,6 @@ int randomness_drand_init(struct randomness_drand *ret, const struct randomness_
         return mk_fault(reterr, MK_EMALFORMED,
                         "scheme: \"%.*s\" is none of drand's on BLS12-381, such as %s",
                         (int)c->scheme.n, c->scheme.p, drand_schemes[0].name);
-    if (mk_suite_check(s->bls->keys, reterr) != 0)
-        return MK_ENOTSUP;
     if (c->period == 0)
         return mk_fault(reterr, MK_EMALFORMED, "period: it is at least a second");
     if (threshold_points(s->bls->keys, &ret->key, 1, c->public_key) != 0)

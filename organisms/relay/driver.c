@@ -58,7 +58,7 @@ static int driver_start(struct lattice_driver *base, struct mk_fault *reterr)
 {
     struct relay_driver *d = DRIVER_OF(base);
     struct evm_account file = {0};
-    int rv;
+    int rv = 0;
 
     if (d->n_endpoints == 0 && d->beacon.url == NULL)
         mk_host_log(base->host, "without the setting `endpoints`, it offers blocks to nobody");
@@ -67,11 +67,10 @@ static int driver_start(struct lattice_driver *base, struct mk_fault *reterr)
                    ? 0
                    : mk_fault(reterr, MK_EINVALID,
                               "`listen` and `beacon_url` need the policy mev-boost");
-    rv = mk_suite_check(&mk_bls_g1, reterr);
-    if (rv == 0 && d->bls_path == NULL) {
+    if (d->bls_path == NULL) {
         mk_host_secret(base->host, "relay.bls", 0, file.key);
         mk_scalar_reduce(&mk_bls_g1, &d->bls, MK_BYTES(file.key, sizeof file.key));
-    } else if (rv == 0) {
+    } else {
         /* The file has the form of an account's, and every BLS key is a valid one of those. */
         rv = evm_account_load(base->loop, &file, d->bls_path, reterr);
         if (rv == 0 && mk_scalar_decode(&mk_bls_g1, &d->bls, file.key) != 0)

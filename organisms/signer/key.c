@@ -152,7 +152,7 @@ int signer_key_with(struct signer_key *ret, const struct signer_key *of, struct 
         mk_point_decode(ret->suite, &ret->point, key.p);
     }
     key_derive_ids(ret);
-    return mk_suite_check(ret->suite, reterr);
+    return 0;
 }
 
 int signer_key_init(struct signer_key *ret, const struct coa_organism_config *config,

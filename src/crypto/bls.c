@@ -1,7 +1,7 @@
 /* bls.c - the two groups of BLS12-381 and their pairing, on blst.
  *
  * A struct mk_point holds one of blst's projective points. blst decodes any point of the curve, so
- * the subgroup is checked here. A build without blst has bls_missing.c in this file's place. */
+ * the subgroup is checked here. */
 #include "crypto/suite.h"
 
 #include <mosaik/pairing.h>

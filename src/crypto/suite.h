@@ -16,7 +16,6 @@ struct mk_scalar_field {
 /** A point that is a result comes in as all zero, the identity, and is none of the arguments. */
 struct mk_suite {
     size_t point_len;
-    const char *missing; /* what to do when the build lacks it; then nothing below is set */
     const struct mk_scalar_field *scalars;
     bool (*decode)(struct mk_point *ret, const uint8_t *b);
     void (*encode)(uint8_t *ret, const struct mk_point *p);

@@ -21,8 +21,7 @@ static const struct mk_point identity;
 
 static const struct mk_suite *suite_of(const struct group *g)
 {
-    if (mk_suite_check(g->suite, NULL) != 0)
-        skip();
+    assert_int_equal(mk_suite_check(g->suite, NULL), 0);
     return g->suite;
 }
 

@@ -133,12 +133,6 @@ static void test_wycheproof(void **state)
 
 /* --- BLS12-381 ------------------------------------------------------------------------------- */
 
-static void need_bls(void)
-{
-    if (mk_suite_check(&mk_bls_g1, NULL) != 0)
-        skip();
-}
-
 static bool bls_verifies(const json_t *key, const json_t *sig, struct mk_bytes message,
                          const char *dst)
 {
@@ -182,7 +176,6 @@ static void assert_hash_to_curve(const struct mk_suite *s, const char *name)
 static void test_hash_to_curve(void **state)
 {
     (void)state;
-    need_bls();
     assert_hash_to_curve(&mk_bls_g1, "G1");
     assert_hash_to_curve(&mk_bls_g2, "G2");
 }
@@ -211,7 +204,6 @@ static void test_ethereum(void **state)
                                           ETH "/deserialization_G2"};
 
     (void)state;
-    need_bls();
     for (size_t f = 0; f < sizeof folders / sizeof folders[0]; f++) {
         char names[64][64], pattern[128];
         unsigned n = vectors_list(folders[f], names, 64);
@@ -252,7 +244,6 @@ static void assert_drand(const char *chain, const char *rules, bool verifies)
 static void test_drand(void **state)
 {
     (void)state;
-    need_bls();
     assert_drand("default", "default", true);
     assert_drand("quicknet", "quicknet", true);
     assert_drand("fastnet", "fastnet", true);

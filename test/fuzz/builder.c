@@ -69,15 +69,14 @@ struct member {
 
 /* --- the member ------------------------------------------------------------------------------- */
 
-/* False: this build has no BLS. */
-static bool builder_prepare(void)
+static void builder_prepare(void)
 {
     static const uint8_t bloom[256];
     const struct lattice_payload payload = {
         {.logs_bloom = {bloom, sizeof bloom}}, {true}, {true, beacon_root}};
 
-    if (fixed.spec != NULL || mk_suite_check(&mk_bls_g1, NULL) != 0)
-        return fixed.spec != NULL;
+    if (fixed.spec != NULL)
+        return;
     for (unsigned i = 0; i < VALIDATORS; i++) {
         const struct mk_id seed = mk_hash(MK_BYTES(&i, sizeof i));
 
@@ -94,7 +93,6 @@ static bool builder_prepare(void)
     fixed.spec = json_pack("{sssssi}", "ELECTRA_FORK_EPOCH", "0", "ELECTRA_FORK_VERSION",
                            "0x00000000", "MAX_BYTES_PER_TRANSACTION", 1024);
     json_object_update(fixed.spec, fuzz_beacon_spec());
-    return true;
 }
 
 static bool builder_has_tx(struct mk_bytes body)
@@ -292,8 +290,7 @@ bool fuzz_builder_api(const uint8_t *p, size_t n)
     struct world *w;
     bool accepted;
 
-    if (!builder_prepare())
-        return true;
+    builder_prepare();
     m = mk_alloc(sizeof *m);
     w = world_new(1);
     m->client.judge = builder_judge;
@@ -357,8 +354,7 @@ void fuzz_make_builder_api(struct fuzz_random *r, struct mk_buf *out)
     const uint64_t second = fuzz_below(r, VALIDATORS + 1);
     json_t *list;
 
-    if (!builder_prepare())
-        return;
+    builder_prepare();
     builder_put_request(out, POST, VALIDATORS_PATH, /* without the validator's signature */
                         json_pack("[o]", builder_make_registration(r, fixed.keys[PROPOSER])));
     list = json_pack("[o]", builder_make_registration(r, fixed.keys[PROPOSER]));

@@ -10,7 +10,7 @@ static const struct mk_suite *curves_suite(uint8_t number)
     static const struct mk_suite *const all[] = {&mk_ristretto255, &mk_ed25519, &mk_secp256k1,
                                                  &mk_bls_g1, &mk_bls_g2};
 
-    return all[number % (mk_suite_check(&mk_bls_g1, NULL) == 0 ? 5 : 3)];
+    return all[number % (sizeof all / sizeof *all)];
 }
 
 static struct mk_id curves_random(struct fuzz_random *r)

@@ -190,11 +190,6 @@ void fuzz_make_sealed_file(struct fuzz_random *r, struct mk_buf *out)
 static const struct signer_image sealed_image = {{{1}}};
 static const struct mk_scalar sealed_master = {{7}};
 
-static bool sealed_is_possible(void)
-{
-    return mk_suite_check(&mk_bls_g1, NULL) == 0;
-}
-
 /* The input is the file without its base64. What opens is what was sealed, under that name. */
 bool fuzz_sealed_secret(const uint8_t *p, size_t n)
 {
@@ -204,8 +199,6 @@ bool fuzz_sealed_secret(const uint8_t *p, size_t n)
     struct mk_point signature;
     bool opened = false;
 
-    if (!sealed_is_possible())
-        return n == 0;
     if (mk_decode(&file, &signer_sealed_type, MK_BYTES(p, n), &arena, NULL) == 0) {
         const struct mk_point identity =
             signer_identity_hash(&sealed_image, &(struct signer_purpose){signer_purpose_Files});
@@ -229,8 +222,6 @@ void fuzz_make_sealed_secret(struct fuzz_random *r, struct mk_buf *out)
     struct mk_buf text = {0};
     struct signer_sealed file;
 
-    if (!sealed_is_possible())
-        return;
     mk_point_mul(&mk_bls_g2, &key.point, &sealed_master, NULL);
     signer_sealed_format(&text, &sealing, mk_str_bytes(MK_STR(SEALED_SECRET)));
     FUZZ_CHECK(signer_sealed_parse(&file, "f", mk_buf_bytes(&text), &arena, NULL) == 0);

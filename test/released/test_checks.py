@@ -36,9 +36,7 @@ def case_of(check):
 def obstacle():
     if SANITIZERS != 'none':
         return 'the checks compile and load the libraries without sanitizers'
-    verdict = subprocess.run([PROGRAM, 'signer', 'verify', ROOT / 'organisms/signer/beacon.toml', '--text', 'x',
-                              '--signature', '00'], capture_output=True, text=True)
-    return 'the checks need a build with blst' if 'no BLS12-381' in verdict.stderr else None
+    return None
 
 
 if __name__ == '__main__':

@@ -6,7 +6,7 @@ import tempfile
 from pathlib import Path
 
 import service_bed  # noqa: F401 (prepares the environment of the programs)
-from frame import facts, refused, run
+from frame import facts, refused
 from tap import Missing, play
 
 CASES = Path(os.environ['MK_VECTORS'], 'open', 'light_client')
@@ -16,8 +16,6 @@ CHECK = 'check', 'light-client'
 def case(name):
     if not CASES.exists():
         raise Missing('needs vectors/open/light_client')
-    if 'blst' in ' '.join(run(*CHECK, CASES / 'deneb/supply_sync_committee_from_past_update')[2]):
-        raise Missing('needs blst')
     return CASES / name
 
 

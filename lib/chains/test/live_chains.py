@@ -34,8 +34,6 @@ def read(*sources, chain_file=None, **settings):
     """For each source its mantissa, or its state and why it has none."""
     _, out, said = run('oracle', 'read', oracle(sources), '--once', '--chain', chain_file or pools.chain_file,
                        '--settings', write(folder, 'settings.toml', toml_lines(**settings)))
-    if 'blst' in out:
-        raise Missing('needs blst')
     assert out, said
     results = {}
     for line in map(json.loads, out.splitlines()):
@@ -257,7 +255,6 @@ def mainnet():
     recording = Path(os.environ['MK_VECTORS'], 'open/light_client/mainnet')
     if not recording.exists():
         raise Missing('needs vectors/open/light_client')
-    read(pools.source())  # skips a build without blst
     files = {file.stem: json.loads(file.read_text()) for file in recording.iterdir()}
     replay = serve(lambda path, _: next(content for name, content in files.items() if '/' + name in path))
     source = pools.source(chain_id=1, checkpoint=files['case']['trusted_block_root'][2:], beacon=[replay])

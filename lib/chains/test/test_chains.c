@@ -125,8 +125,6 @@ static void test_each_altered_byte_of_a_message_is_refused(void **state)
     json_t *j;
 
     (void)state;
-    if (mk_suite_check(&mk_bls_g1, NULL) != 0)
-        skip();
     assert_int_equal(chains_network_parse(&n, meta, NULL), 0);
     j = web_parse(meta, NULL);
     assert_non_null(j);

@@ -8,6 +8,7 @@
 #include "threshold/ecdsa.h"
 #include "threshold/frost.h"
 
+#include <blst.h>
 #include <secp256k1.h>
 #include <secp256k1_ecdh.h>
 #include <sodium.h>
@@ -171,10 +172,6 @@ static void libsecp_multiply(void *arg)
 
 /* --- BLS, with signatures on G2 --------------------------------------------------------------- */
 
-#if __has_include(<blst.h>)
-#define WITH_BLST
-#include <blst.h>
-
 static struct bls {
     struct randomness_drand drand;
     struct randomness_bls_proof proof;
@@ -272,7 +269,6 @@ static void bls_prepare(struct bls *b)
     for (uint8_t i = 0; i < THRESHOLD_SLOTS; i++)
         mk_point_of_hash(&mk_bls_g2, &b->partials[i], MK_BYTES(&i, 1), threshold_bls_g2.dst);
 }
-#endif
 
 static struct operation {
     const char *name;
@@ -290,7 +286,6 @@ static struct operation {
     {"secp256k1_verify", libsecp_verify, &ecdsa},
     {"ecdsa_partial", ecdsa_partial, &ecdsa},
     {"ecdsa_batch", ecdsa_batch, &ecdsa},
-#ifdef WITH_BLST
     {"bls_partial", bls_partial, &bls},
     {"blst_sign", libblst_sign, &bls},
     {"bls_verify", bls_verify, &bls},
@@ -299,7 +294,6 @@ static struct operation {
     {"bls_combine", bls_combine, &bls},
     {"bls_batch_item", bls_batch_item, &bls},
     {"blst_multiply", libblst_multiply, &bls},
-#endif
     {0},
 };
 
@@ -321,9 +315,7 @@ int main(void)
     frost_prepare(&ed25519);
     frost_prepare(&secp);
     ecdsa_prepare(&ecdsa);
-#ifdef WITH_BLST
     bls_prepare(&bls);
-#endif
     for (unsigned turn = 0; turn < TURNS; turn++)
         for (struct operation *o = operations; o->name != NULL; o++)
             o->us[turn] = slice_us(o);

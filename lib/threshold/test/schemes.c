@@ -35,8 +35,7 @@ static void test_any_set_of_holders_interpolates(void **state)
     int stride = getenv("TEST_LONG") != NULL ? 2 * 101 : 2 * 7919;
 
     (void)state;
-    for (size_t i = 0; i < sizeof suites / sizeof *suites && mk_suite_check(suites[i], NULL) == 0;
-         i++)
+    for (size_t i = 0; i < sizeof suites / sizeof *suites; i++)
         for (int set = THRESHOLD_ALL(THRESHOLD_HOLDERS_MAX); set > 0; set -= stride)
             interpolate_once(suites[i], (uint16_t)set);
 }
@@ -254,8 +253,6 @@ static void test_ethereum_bls(void **state)
     char names[64][64], path[256];
 
     (void)state;
-    if (mk_suite_check(&mk_bls_g1, NULL) != 0)
-        skip();
     for (size_t i = 0; i < 2; i++) {
         for (unsigned n = vectors_list(folders[i], names, 64); n-- > 0;) {
             json_t *c;

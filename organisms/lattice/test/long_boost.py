@@ -18,10 +18,9 @@ import time
 from pathlib import Path
 
 from evm_bed import ETHER, RpcError
-from live_bed import ROOT
 from service_bed import Running
 from stock import node_env
-from tap import Missing, play
+from tap import play
 from trial import Trial, fresh_address, payments, retried, slot_seconds
 
 SLOT_S = slot_seconds(8)
@@ -138,8 +137,6 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 def delivered():
     """the block pays its proposer, the relay delivers it, and tally divides the rest"""
-    if not Path(ROOT, 'build-deps/blst').exists():
-        raise Missing('blst')
     genesis, refund = int(time.time()), fresh_address()
     with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, \
             Trial(folder, '--slot', f'{SLOT_S}s', '--genesis', genesis) as t:

@@ -50,8 +50,6 @@ def rounds(folder):
 
 def verdicts(chain, path):
     status, out, err = run('check', 'drand', '--chain', chain, path, '--json')
-    if 'no BLS12-381' in str(err):
-        raise Missing('needs blst')
     return status, {json.loads(line)['verdict'] for line in out.splitlines()}
 
 

@@ -145,8 +145,6 @@ static void test_a_real_round_of_quicknet(void **state)
     struct randomness_chain chain;
 
     (void)state;
-    if (mk_suite_check(&mk_bls_g1, NULL) != 0)
-        skip();
     randomness_chain_known(&chain, "quicknet", &arena);
     web_unhex(&c.proof,
               MK_STR("30"

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 from frame import write
 from node_bed import fetch
-from signer_bed import WAIT, created, need_bls, served, signer_file
+from signer_bed import WAIT, created, served, signer_file
 
 MAINNET = '4b363db94e286120d76eb905340fdd4e54bfe9f06bf33ff6cf5ad27f511bfe95'
 PRIVATE = 'c4' * 32
@@ -38,7 +38,6 @@ def chain_file(folder, preset, genesis_time, root=PRIVATE, **epochs):
 @contextlib.contextmanager
 def validator(folder, chain, deadline=20):
     """One member with a new key. ask(body) gives (status, text), and order(*words) is a command of its operator."""
-    need_bls()
     write(folder, 'v.settings.toml', 'allow = ["exit", "deposit"]\nsuccessor = "new/state/new.toml"')
     file = signer_file(folder, 'v', 'bls-aggregate-g2', 1, 1, type_tag='eth2-validator.v1', chain=chain)
     with created(folder, file) as up, served(up.signer, deadline) as url:

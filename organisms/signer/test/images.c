@@ -306,8 +306,6 @@ static void test_the_derivation_stays_as_specified(void **state)
     struct mk_id key;
 
     (void)state;
-    if (mk_suite_check(&mk_bls_g1, NULL) != 0)
-        skip();
     signature = signer_identity_hash(&image, &purpose);
     key = signer_identity_key(&signature);
     assert_string_equal(MK_HEX(&key),

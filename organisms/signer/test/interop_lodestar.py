@@ -15,7 +15,7 @@ from pathlib import Path
 from frame import PATIENCE, Missing, facts, main, run, write
 from node_bed import Node, background, fetch, subfolder, toml_lines
 from service_bed import organism
-from signer_bed import WAIT, listed, need_bls, signer_file
+from signer_bed import WAIT, listed, signer_file
 from stock import outside
 from tap import note, until
 
@@ -136,7 +136,6 @@ def devnet(folder):
     """Lodestar attests and proposes through the signer, and the light client proves a price from it"""
     if [name for _, name in socket.if_nameindex()] != ['lo']:
         raise Missing('needs a network namespace, since Lodestar and geth listen for peers')
-    need_bls()
     outside('lodestar')
     with contextlib.ExitStack() as stack:
         first = start_geth(stack, folder)

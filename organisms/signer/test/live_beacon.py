@@ -6,7 +6,7 @@ from pathlib import Path
 from frame import facts, main, run, write
 from node_bed import fetch, subfolder
 from service_bed import Running
-from signer_bed import HERE, WAIT, created, need_bls, served, stock
+from signer_bed import HERE, WAIT, created, served, stock
 
 
 def module_file(folder, up, info, first):
@@ -24,7 +24,6 @@ def assert_relayed(module, url, first):
 
 def beacon(folder):
     """it feeds Randomness both ways, survives -9 of all, and drand-client verifies what three members sign"""
-    need_bls()
     with created(folder, HERE.parent / 'beacon.toml') as up, served(up.signer) as url:
         info, members = write(folder, 'info.json', fetch(url + '/info')[1]), sorted(up.members)
         latest = facts('check', 'drand', '--chain', info, write(folder, 'round', fetch(url + '/public/latest')[1]))['round']

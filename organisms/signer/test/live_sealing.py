@@ -11,7 +11,7 @@ from frame import PROGRAM, facts, main, refused, run, until, write
 from node_bed import Node, subfolder, toml_lines
 from sealing_bed import emulated_image, image_signer
 from service_bed import stored_bytes
-from signer_bed import HERE, WAIT, listed, need_bls, signer_file, stock
+from signer_bed import HERE, WAIT, listed, signer_file, stock
 
 # The generator, which is the public key of the secret 1.
 G2 = ('93e02b6052719f607dacd3a088274f65596bd0d09920b61ab5da61bbdc7f5049334cf11213945d57e5ac7d055d042b7e'
@@ -130,14 +130,12 @@ def node_file(folder):
 
 def stock_library(folder):
     """@noble/curves opens a sealed file by the specification"""
-    need_bls()
     signer = SimpleNamespace(file=signer_file(folder, 'one', 'bls-aggregate-g1', 1, 1, type_tag='image-key.v1', key=G2))
     assert stock('unseal', seal(signer, write(folder, 'token', 'a token'), folder + '/token.sealed', images(folder)[1])) == 'a token'
 
 
 def page(_):
     """the manual's commands run as they stand"""
-    need_bls()
     root = HERE.parents[2]
     done = subprocess.run([sys.executable, root / 'test/docs/run_page.py', root / 'docs/how-to/sealing.md', PROGRAM],
                           capture_output=True, text=True, check=False)

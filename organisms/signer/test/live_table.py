@@ -9,7 +9,7 @@ from frame import facts, main, refused, run, until, write
 from node_bed import Node, fetch, subfolder, toml_lines
 from remote_api import CHAIN, FORK_INFO, HEAD, KEY, KEYSTORES, PASSWORD, REQUESTS, vote_data
 from service_bed import Running
-from signer_bed import WAIT, created, listed, need_bls, served, signer_file, stock
+from signer_bed import WAIT, created, listed, served, signer_file, stock
 
 
 def validator_file(folder, name, t, n, head='', **more):
@@ -51,7 +51,6 @@ def raw_keys(folder, numbers):
 
 def imported(folder):
     """a folder of keys is imported in two runs, is served without a restart, and signs once its history is in"""
-    need_bls()
     store, file = subfolder(folder, 'store'), validator_file(folder, 'v', 3, 4)
     raw_keys(store, range(3))
     write(store, 'deposit_data-1.json', '[]')
@@ -87,7 +86,6 @@ def imported(folder):
 
 def published(folder):
     """each duty of the file's key has an outcome, beside a table too; the table's duties and health checks have none"""
-    need_bls()
     selection = {'type': 'AGGREGATION_SLOT', 'fork_info': FORK_INFO, 'aggregation_slot': {'slot': '7'}}
     with created(folder, validator_file(folder, 'v', 1, 1)) as up:
         facts('signer', 'create', up.signer, '--keys', 2, '--key', up.key, *WAIT)
@@ -103,7 +101,6 @@ def published(folder):
 
 def doubled(folder):
     """a key that two signers hold, each with a guard of its own, is refused by a server of both"""
-    need_bls()
     with contextlib.ExitStack() as stack:
         ups = []
         for name, numbers in ('a', (0, 2, 3)), ('b', (2, 3, 4)):
@@ -125,7 +122,6 @@ def doubled(folder):
 
 def killed(folder):
     """under `trust = "majority"`, no key votes twice when all members get -9 in the middle of a batch"""
-    need_bls()
     with created(folder, validator_file(folder, 'v', 3, 4, 'trust = "majority"')) as up:
         facts('signer', 'create', up.signer, '--keys', 40, '--key', up.key, *WAIT)
         keys = keys_of(up.signer)
@@ -143,7 +139,6 @@ def killed(folder):
 
 def carried(folder):
     """the table and its guards move to another committee, and are exported from the old one"""
-    need_bls()
     write(folder, 'old.settings.toml', 'successor = "new/state/new.toml"')
     with created(folder, validator_file(folder, 'old', 3, 4)) as old:
         facts('signer', 'create', old.signer, '--keys', 35, '--key', old.key, *WAIT)
@@ -164,7 +159,6 @@ def carried(folder):
 
 def replaced(folder):
     """with two of two, a removed member deals its shares of the table to the new roster after a restart"""
-    need_bls()
     a, b, c = (Node(folder, name) for name in 'abc')
     operator = ('--key', folder + '/operator', *WAIT)
     file = validator_file(folder, 'v', 2, 2, toml_lines(operator=facts('key', 'new', operator[1])['peer'],
@@ -183,7 +177,6 @@ def replaced(folder):
 
 def restored(folder):
     """a member that is back from a backup signs for no key until the history of all is imported"""
-    need_bls()
     store, file, backup = subfolder(folder, 'store'), validator_file(folder, 'v', 1, 1), Path(folder, 'backup')
     raw_keys(store, range(3))
     facts('signer', 'import', file, store)

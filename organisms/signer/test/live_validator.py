@@ -8,7 +8,7 @@ from frame import facts, main, refused, run, until, write
 from node_bed import fetch, subfolder
 from remote_api import CHAIN, FORK_INFO, HEAD, KEY, KEYSTORES, PASSWORD, REQUESTS, SECRET, VERSION, vote_data
 from service_bed import Running
-from signer_bed import WAIT, need_bls, served, signer_file, stock
+from signer_bed import WAIT, served, signer_file, stock
 
 SIGN = '/api/v1/eth2/sign/0x' + KEY
 
@@ -39,7 +39,6 @@ def expect(url, status, body, part=''):
 
 def keystores(folder):
     """EIP-2335's keystores open, but not with another password or after damage"""
-    need_bls()
 
     def importing(text, password=PASSWORD):
         return ('signer', 'import', validator_file(folder, 'v', 3, 4), write(folder, 'store', text),
@@ -85,7 +84,6 @@ def assert_guard_moves(folder, old):
 
 def duties(folder):
     """an imported key signs the API's examples and nothing slashable, also after it has moved"""
-    need_bls()
     write(folder, 'old.settings.toml', 'allow = ["exit", "deposit"]\nsuccessor = "new/state/new.toml"')
     with Running(folder, validator_file(folder, 'old', 3, 4, key=KEY)) as up:
         facts('signer', 'import', up.organism('old'), write(folder, 'secret', SECRET, 0o600), '--key', up.key, *WAIT)
@@ -107,7 +105,6 @@ def duties(folder):
 
 def unguarded(folder):
     """a key that is moved or exported before its history was imported is not taken for one that has none"""
-    need_bls()
     write(folder, 'old.settings.toml', 'successor = "new/state/new.toml"')
     with Running(folder, validator_file(folder, 'old', 1, 1, key=KEY)) as old:
         facts('signer', 'import', old.organism('old'), write(folder, 'secret', SECRET, 0o600), '--key', old.key, *WAIT)
@@ -122,7 +119,6 @@ def unguarded(folder):
 
 def restored(folder):
     """a validator that is back from a backup signs nothing, and does not move, until its history is imported"""
-    need_bls()
     file, backup = validator_file(folder, 'v', 1, 1, key=KEY), Path(folder, 'backup')
 
     def importing(slot, target):

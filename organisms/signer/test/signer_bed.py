@@ -4,18 +4,13 @@ import json
 import subprocess
 from pathlib import Path
 
-from frame import PATIENCE, Missing, facts, run
+from frame import PATIENCE, facts, run
 from node_bed import background, toml_lines
 from service_bed import Running, organism
 from stock import node_env
 
 HERE = Path(__file__).parent
 WAIT = ('--timeout', int(PATIENCE))
-
-
-def need_bls():
-    if 'no BLS12-381' in str(run('signer', 'verify', HERE.parent / 'beacon.toml', '--text', 'x', '--signature', '00')[2]):
-        raise Missing('needs blst')
 
 
 def signer_file(folder, name, scheme, t, n, head='', **content):

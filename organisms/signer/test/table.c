@@ -153,8 +153,6 @@ static void test_errors_that_cancel_do_not_pass_a_batch(void **state)
     struct mk_point hashed, keys[2], signatures[2];
 
     (void)state;
-    if (mk_suite_check(bls->keys, NULL) != 0)
-        skip();
     mk_point_of_hash(bls->signatures, &hashed, BED_TEXT("x"), bls->dst);
     for (uint8_t i = 0; i < 2; i++) {
         mk_point_mul(bls->keys, &keys[i], &(struct mk_scalar){{5 + 2 * i}}, NULL);

@@ -102,7 +102,7 @@ static void keys_pieces(struct judge *j, json_t *c)
     struct mk_point h = threshold_second_generator();
     json_t *piece;
 
-    for (size_t i = 0; i < 3 && mk_suite_check(suites[i], NULL) == 0; i++) {
+    for (size_t i = 0; i < 3; i++) {
         if (judge_optional(j, judge_object(j, c, NULL), "tagged") != NULL)
             keys_hashes(j, c, names[i], suites[i]);
         if ((piece = judge_optional(j, judge_optional(j, c, "lagrange_at_0"), names[i])) != NULL)
