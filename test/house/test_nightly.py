@@ -53,7 +53,7 @@ subdir('test/fuzz')
 endforeach
 ''',
     'test/fuzz/both': FUZZ,
-    **dict.fromkeys(['tools/setup', 'tools/npm'], '#!/bin/sh\n'),
+    **dict.fromkeys(['tools/setup', 'tools/deps', 'tools/npm'], '#!/bin/sh\n'),
 }
 WITH_OUR_CLOCK = '''import os, runpy, sys
 sys.path.insert(0, 'tools')
