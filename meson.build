@@ -89,9 +89,9 @@ import('pkgconfig').generate(name: 'coalition', filebase: 'coalition',
   subdirs: ['.', 'coalition/organisms'] + pkgconfig_subdirs,
   requires: pkgconfig_requires,
   # With PKG_CONFIG_PATH=BUILD/meson-uninstalled, a project builds against this tree.
-  unescaped_variables: {'header_flags': '-I${includedir}', 'library_flags': '-L${libdir}'},
+  unescaped_variables: {'header_flags': '-I${includedir}', 'library_flags': ' '.join(pinned_installed, '-L${libdir}')},
   unescaped_uninstalled_variables: {
-    'header_flags': '-I${srcdir}/' + ' -I${srcdir}/'.join('include', 'lib', 'lib/kit', 'organisms', 'clients'),
-    'library_flags': '-L${prefix} -L${prefix}/organisms -L${prefix}/programs/coalition'},
+    'header_flags': ' '.join(pinned_includes, '-I${srcdir}/') + ' -I${srcdir}/'.join('include', 'lib', 'lib/kit', 'organisms', 'clients'),
+    'library_flags': ' '.join(pinned_uninstalled, '-L${prefix} -L${prefix}/organisms -L${prefix}/programs/coalition')},
   libraries: ['${library_flags}', '-lcoalition_program', '-lcoalition_organisms', '-lmosaik', '-lstdc++', '-lpthread']
              + pkgconfig_libs + (get_option('b_coverage') ? ['--coverage'] : []))

@@ -44,9 +44,12 @@ def build(out: Path) -> Path:
     entries.update({'PKG-INFO': METADATA.encode(), 'MANIFEST': '\n'.join([*names, '']).encode()})
     executable = {name for name in names if (ROOT / name).stat().st_mode & 0o100}
     path = out / f'{STEM}.tar.gz'
-    with gzip.GzipFile(path, 'wb', compresslevel=6, mtime=0) as file, tarfile.open(fileobj=file, mode='w') as archive:
+    plain = io.BytesIO()
+    with tarfile.open(fileobj=plain, mode='w') as archive:
         for name, data in entries.items():
             entry = tarfile.TarInfo(f'{STEM}/{name}')
             entry.size, entry.mtime, entry.mode = len(data), MODIFIED, 0o755 if name in executable else 0o644
             archive.addfile(entry, io.BytesIO(data))
+    with gzip.GzipFile(path, 'wb', compresslevel=6, mtime=0) as file:
+        file.write(plain.getvalue())
     return path

@@ -13,7 +13,7 @@ from .recipes import Recipe, Target
 
 RECIPES = recipes.RECIPES | {'openssl': openssl.recipe}
 FLAGS = ['-std=gnu11', '-O2', '-g0', '-w', '-D_GNU_SOURCE', '-fvisibility=hidden', '-ffunction-sections', '-fdata-sections']
-SYSTEM_FLAGS = {
+SYSTEM_FLAGS: dict[str, list[str]] = {
     'linux': ['-fPIC', '-fstack-protector-strong', '-pthread', '-Wa,--noexecstack'],
     'darwin': ['-fPIC', '-fstack-protector-strong'],
     'wasi': [],

@@ -9,6 +9,9 @@ library_deps = {}
 pkgconfig_requires = []
 pkgconfig_libs = []
 pkgconfig_subdirs = []
+pinned_installed = []
+pinned_uninstalled = []
+pinned_includes = []
 to_build = []
 to_fetch = ['blst']
 
@@ -99,7 +102,10 @@ foreach name : to_build
   # Programs that link our installed archives need these too.
   install_data(archive, install_dir: get_option('libdir') / 'coalition')
   install_subdir(built_dir / 'include', strip_directory: true, install_dir: get_option('includedir') / 'coalition/pinned')
-  pkgconfig_libs += ['${libdir}/coalition' / fs.name(archive), '-ldl', '-lm']
+  pinned_installed = ['-L${libdir}/coalition']
+  pinned_uninstalled += '-L' + built_dir / 'lib'
+  pinned_includes += '-I' + built_dir / 'include'
+  pkgconfig_libs += ['-l' + name, '-ldl', '-lm']
   pkgconfig_subdirs = ['coalition/pinned']
 endforeach
 

@@ -35,7 +35,7 @@ def have(names: str) -> str:
 
 def template(tree: Path, path: str, **values: str) -> dict[str, str]:
     text = (tree / f'{path}.in').read_text('utf-8').replace('#cmakedefine', '#define')
-    return {path: re.sub(r'@(\w+)@', lambda found: values.get(found[1], found[0]), text)}
+    return {path: re.sub(r'@(\w+)@', lambda found: values.get(str(found[1]), str(found[0])), text)}
 
 
 def cmark_gfm(tree: Path, target: Target) -> Recipe:
