@@ -40,3 +40,13 @@ test('source_install', python, args: [files('test_source_install.py'), coalition
      suite: ['program', 'heavy'], timeout: 300)
 test('wheel', python, args: [apart, files('test_wheel.py'), coalition_exe], depends: mosaik_ffi, protocol: 'tap',
      suite: ['program', 'heavy'], timeout: 300)
+outside_args = [coalition_exe, meson.project_build_root(), get_option('b_sanitize')] + cc.cmd_array()
+test('projects', python, args: [apart, files('test_projects.py'), outside_args], depends: installed_targets,
+     protocol: 'tap', suite: 'program', timeout: 300)
+if get_option('b_sanitize') == 'none' # the page builds with its own flags
+  test('page_organism', python, args: [apart, files('../docs/test_organism.py'), outside_args],
+       env: ['LANGUAGES=c python'], depends: installed_targets, protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
+  test('rust_page_organism', python, args: [files('../docs/test_organism.py'), outside_args],
+       env: harness_env + ['LANGUAGES=rust', 'CARGO_TARGET_DIR=' + meson.project_build_root() / 'test/rust/target'],
+       depends: installed_targets, protocol: 'tap', suite: 'rust', timeout: 900)
+endif
