@@ -6,6 +6,7 @@
 Installs into a folder of its own (DESTDIR). Speaks TAP.
 """
 import glob
+import json
 import os
 import re
 import shutil
@@ -77,6 +78,16 @@ def shelf(folder):
     p = subprocess.run(['./shelf', 'get', 'none.toml', 'x'], capture_output=True, text=True,
                        cwd=folder, timeout=60)
     assert (p.returncode, p.stderr) == (2, 'shelf: none.toml: No such file or directory\n'), p
+
+
+def skeleton(folder):
+    """the skeleton of a built-in service and its unit test build with installed files alone"""
+    shutil.copy(ROOT + '/organisms/all.c', folder)
+    must(only('bin/coalition'), 'new', 'organism', 'memo', '-o', folder)
+    test = Path(folder, 'memo/test/rules.c')  # only the examples of built-in services are compiled in
+    test.write_text(test.read_text().replace('_service, NULL', '_service, ' + json.dumps(Path(folder, 'memo/example.toml').read_text())))
+    must(*CC, '-I.', *Path(folder).glob('memo/**/*.c'), '-lcoalition_twins', *flags('--cflags', '--libs', 'cmocka'), cwd=folder)
+    must('./a.out', cwd=folder)
 
 
 def package(folder):
@@ -186,5 +197,5 @@ def unit(folder):
     must('grep', '^coalition:.*:/var/lib/coalition:', TREE.name + '/etc/passwd')
 
 
-frame.main(install, headers, cplusplus, integrator, shelf, package, package_is_searched, package_elsewhere, both_names,
+frame.main(install, headers, cplusplus, integrator, shelf, skeleton, package, package_is_searched, package_elsewhere, both_names,
            man_pages, completion, samples, links, unit)
