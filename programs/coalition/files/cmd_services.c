@@ -121,7 +121,8 @@ static int services_show(const struct coa_service *s, bool json)
         services_print_section(o, &sections[i]);
     if (s->content.shorten != NULL || s->content.complete != NULL)
         printf("\nA default shown as 0 may follow from other keys.");
-    printf("\nIts manual is organisms/%s/README.md; --example prints a file.\n", s->type);
+    if (coa_service_of(coa_services, mk_str_of(s->type)) != NULL)
+        printf("\nIts manual is organisms/%s/README.md; --example prints a file.\n", s->type);
     json_decref(o);
     return STATUS_DONE;
 }
