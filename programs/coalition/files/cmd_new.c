@@ -134,12 +134,13 @@ static int new_write_templates(struct starter *s, const char *const templates[][
 
     for (size_t i = 0; rv == 0 && templates[i][0] != NULL; i++) {
         struct mk_str name = mk_str_of(templates[i][0]);
-        const char *path;
+        const char *path, *folder;
 
         if (!mk_str_skip(&name, prefix))
             continue;
         path = new_path(s, name.p);
-        (void)mkdir(mk_files_beside(&s->arena, path, MK_STR("")), 0777); /* writing reports it */
+        folder = mk_arena_printf(&s->arena, "%.*s", (int)(strrchr(path, '/') - path), path);
+        (void)mkdir(folder, 0777); /* it may exist, and writing reports any other failure */
         rv = new_write(path, new_fill(s, templates[i][1]), reterr);
     }
     return rv;
