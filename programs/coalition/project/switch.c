@@ -36,9 +36,9 @@ void project_pin_children(void)
 
 const struct cli_option *project_option(const char *command)
 {
-    static const char *const commands[] = {
-        "backup",   "check organism", "handshake", "host",     "node",
-        "organism", "replay",         "restore",   "services", "up"};
+    static const char *const commands[] = {"backup",  "check organism", "compose",  "handshake",
+                                           "host",    "node",           "organism", "replay",
+                                           "restore", "services",       "up"};
     static const struct cli_option option = {
         "program", 0, "FILE", "The executable or Python script of an organism that is not built in",
         .text = &option_value};
