@@ -46,6 +46,7 @@
     ADD(tally)         \
     ADD(tlog)          \
     ADD(unseal)        \
+    ADD(verifier)      \
     ADD(vote)          \
     ADD(watchdog)      \
     ADD(workspace)     \

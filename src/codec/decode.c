@@ -264,7 +264,8 @@ static int decode_seq(struct input *in, const struct mk_type *t, struct mk_ids *
         return rv;
     if (n > in->n / least)
         return decode_fail(in, MK_EMALFORMED, "the count exceeds the input");
-    if (n > t->limit)
+    /* The product below could overflow where size_t has 32 bits, as in WebAssembly. */
+    if (n > t->limit || n * t->inner->size > SIZE_MAX / 2)
         return decode_fail(in, MK_ELIMIT, "the count exceeds the limit of this field");
     if (n == 0 && (t->flags & MK_SEQ_NONEMPTY) != 0)
         return decode_fail(in, MK_EMALFORMED, "the list must not be empty");

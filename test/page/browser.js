@@ -29,6 +29,7 @@ const steps = {
   reload: () => page.reload(),
   press: (name, within = 'body') => page.locator(within).getByRole('button', {name}).press('Enter'),
   fill: (label, text) => page.getByLabel(label).fill(text),
+  attach: (selector, path) => page.setInputFiles(selector, path),
   title: () => page.title(),
   tap: (name) => page.getByRole('link', {name}).tap(),
   choose: (name, label) => page.getByRole('combobox', {name}).selectOption({label}),

@@ -18,20 +18,25 @@ struct answer {
     struct mk_answer_proof proof;
     unsigned members;
     struct door_legend legend;
-    json_t *words;    /* the saved legend; lent */
-    json_t *unproven; /* those of its words that were taken on trust */
-    struct mk_buf encoded;
-    struct mk_arena arena;
+    json_t *words;          /* the saved legend; lent */
+    json_t *unproven;       /* those of its words that were taken on trust */
+    struct mk_arena *arena; /* holds the proof */
 };
 
 static int answer_read_proof(struct answer *a, json_t *text, struct mk_fault *reterr)
 {
+    struct mk_buf encoded = {0};
+    int rv;
+
     if (text == NULL)
         return mk_fault(reterr, MK_EREFUSED,
                         "it has no proof; only what read and verify show has one");
-    if (mk_base64url_get(&a->encoded, web_str(text)) != 0 ||
-        mk_decode(&a->proof, &mk_answer_proof_type, mk_buf_bytes(&a->encoded), &a->arena, NULL) !=
-            0)
+    rv = mk_base64url_get(&encoded, web_str(text));
+    if (rv == 0)
+        rv = mk_decode(&a->proof, &mk_answer_proof_type,
+                       mk_arena_bytes(a->arena, mk_buf_bytes(&encoded)), a->arena, NULL);
+    mk_buf_done(&encoded);
+    if (rv != 0)
         return mk_fault(reterr, MK_ESIGNATURE, "its proof is damaged");
     a->surface = door_surface_of(a->catalog, &mk_answer_certificate(&a->proof)->head.surface);
     if (a->surface == NULL)
@@ -205,14 +210,13 @@ static json_t *answer_verdict(const struct answer *a, const json_t *page)
                      json_object_size(a->unproven) > 0 ? a->unproven : NULL);
 }
 
-int door_answer_check(const struct door_catalog *c, json_t **ret, json_t *answer,
-                      struct mk_fault *reterr)
+static int answer_check(struct answer *a, json_t **ret, json_t *answer, struct mk_fault *reterr)
 {
     json_t *pages = answer_pages(answer), *result = answer;
-    struct answer a = {
-        .catalog = c, .legend = {answer_word, json_object()}, .unproven = json_object()};
     int rv;
 
+    a->legend = (struct door_legend){answer_word, json_object()};
+    a->unproven = json_object();
     if (json_array_size(pages) == 0) {
         json_decref(pages);
         result = json_object_get(answer, "result");
@@ -222,20 +226,43 @@ int door_answer_check(const struct door_catalog *c, json_t **ret, json_t *answer
         rv = mk_fault(reterr, MK_EMALFORMED,
                       "this is not the result of an MCP call, as JSON in UTF-8");
     else
-        rv = answer_read_proof(
-            &a, json_object_get(json_object_get(result, "_meta"), DOOR_PROOF_KEY), reterr);
-    a.words = json_object_get(json_object_get(result, "_meta"), DOOR_LEGEND_KEY);
+        rv = answer_read_proof(a, json_object_get(json_object_get(result, "_meta"), DOOR_PROOF_KEY),
+                               reterr);
+    a->words = json_object_get(json_object_get(result, "_meta"), DOOR_LEGEND_KEY);
     for (size_t i = 0; i < json_array_size(pages) && rv == 0; i++) {
-        rv = answer_compare(&a, json_array_get(pages, i), false, reterr);
-        if (rv != 0 && a.words == NULL)
-            rv = answer_compare(&a, json_array_get(pages, i), true, NULL) == 0 ? 0 : rv;
+        rv = answer_compare(a, json_array_get(pages, i), false, reterr);
+        if (rv != 0 && a->words == NULL)
+            rv = answer_compare(a, json_array_get(pages, i), true, NULL) == 0 ? 0 : rv;
     }
-    if (rv == 0)
-        *ret = answer_verdict(&a, json_array_get(pages, 0));
+    if (rv == 0 && ret != NULL)
+        *ret = answer_verdict(a, json_array_get(pages, 0));
     json_decref(pages);
-    json_decref(a.legend.used);
-    json_decref(a.unproven);
-    mk_buf_done(&a.encoded);
-    mk_arena_done(&a.arena);
+    json_decref(a->legend.used);
+    json_decref(a->unproven);
+    return rv;
+}
+
+int door_answer_check(const struct door_catalog *c, json_t **ret, json_t *answer,
+                      struct mk_fault *reterr)
+{
+    struct mk_arena arena = {0};
+    struct answer a = {.catalog = c, .arena = &arena};
+    int rv = answer_check(&a, ret, answer, reterr);
+
+    mk_arena_done(&arena);
+    return rv;
+}
+
+int door_answer_proof(const struct door_catalog *c, struct mk_answer_proof *ret,
+                      const struct door_surface **ret_surface, json_t *answer,
+                      struct mk_arena *arena, struct mk_fault *reterr)
+{
+    struct answer a = {.catalog = c, .arena = arena};
+    int rv = answer_check(&a, NULL, answer, reterr);
+
+    if (rv == 0) {
+        *ret = a.proof;
+        *ret_surface = a.surface;
+    }
     return rv;
 }

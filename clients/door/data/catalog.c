@@ -43,8 +43,8 @@ static const char *catalog_free_name(struct door_catalog *c, struct mk_str role)
     return name;
 }
 
-static void catalog_put_surface(struct door_catalog *c, struct door_component *of,
-                                const struct coa_surface *declared)
+void door_catalog_put_surface(struct door_catalog *c, struct door_component *of,
+                              const struct coa_surface *declared)
 {
     struct door_surface s = {.component = of, .layout = declared->layout}, **at = &c->surfaces;
     struct mk_id chunks;
@@ -79,7 +79,7 @@ static struct door_component *catalog_put(struct door_catalog *c, const struct c
     (*at)->reference = reference;
     (*at)->organism = from->organism;
     for (size_t i = 0; i < from->surfaces.n; i++)
-        catalog_put_surface(c, *at, &from->surfaces.v[i]);
+        door_catalog_put_surface(c, *at, &from->surfaces.v[i]);
     return *at;
 }
 

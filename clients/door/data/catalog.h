@@ -61,6 +61,9 @@ const char *door_catalog_path(const char *with);
 /** Adds the organism under which an agent tries its candidates. */
 struct door_component *door_catalog_add_shadow(struct door_catalog *c,
                                                const struct door_component *agent);
+/** Adds a surface to a component, unless its layout is invalid. The layout is borrowed. */
+void door_catalog_put_surface(struct door_catalog *c, struct door_component *of,
+                              const struct coa_surface *declared);
 void door_catalog_done(struct door_catalog *c);
 
 /** NULL where there is none. */
@@ -82,6 +85,10 @@ json_t *door_items(const struct door_surface *s, const struct mk_answer_proof *p
 /** The same for `verify`: its one item, or the head alone, with `certified`. */
 json_t *door_items_certified(const struct door_surface *s, const struct mk_answer_proof *p,
                              bool raw, unsigned members);
+/** An encoded value as items show it, or {malformed}. Given. */
+json_t *door_value(const struct mk_type *t, struct mk_bytes encoded);
+/** The same for what a collection stores under a key. */
+json_t *door_stored_value(const struct door_surface *s, struct mk_bytes stored);
 /** Bytes as a string if they are UTF-8, else as {hex}. Given. */
 json_t *door_body(struct mk_bytes b);
 /** The stored key that a text stands for; lent from a. false: it is no key of that surface. */
@@ -129,5 +136,9 @@ const struct door_component *door_legend_member(const struct door_catalog *c, co
  * MK_EMALFORMED: it is no result; any other error names what was not certified. */
 int door_answer_check(const struct door_catalog *c, json_t **ret, json_t *answer,
                       struct mk_fault *reterr);
+/** The same check, which instead returns the verified proof, lent from arena, and its surface. */
+int door_answer_proof(const struct door_catalog *c, struct mk_answer_proof *ret,
+                      const struct door_surface **ret_surface, json_t *answer,
+                      struct mk_arena *arena, struct mk_fault *reterr);
 
 #endif

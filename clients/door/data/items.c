@@ -118,6 +118,18 @@ static struct mk_bytes items_unrank(uint64_t *ret_priority, const struct door_su
     return r.failed ? stored : MK_BYTES(r.p, r.n);
 }
 
+json_t *door_value(const struct mk_type *t, struct mk_bytes encoded)
+{
+    return items_decode(t, encoded, NULL);
+}
+
+json_t *door_stored_value(const struct door_surface *s, struct mk_bytes stored)
+{
+    uint64_t priority;
+
+    return door_value(s->spec.value, items_unrank(&priority, s, stored));
+}
+
 static bool items_is_hex(const struct mk_type *t)
 {
     return t != NULL &&

@@ -1,0 +1,154 @@
+/* check.c - the verdict on a proof (verifier.h).
+ *
+ * A valid verdict holds only what the proof and the trust fingerprint cover. A saved result also
+ * has members' names, which anybody can edit, so the verdict shows their keys instead. */
+#include "verifier/verifier.h"
+
+#include <mosaik/proof.h>
+
+#include <ctype.h>
+
+static int check_fingerprint(const struct verifier_trust *t, struct mk_str typed,
+                             struct mk_fault *reterr)
+{
+    const struct mk_id actual = verifier_trust_fingerprint(t);
+    char digits[MK_ID_HEX];
+    struct mk_id expected;
+    size_t n = 0;
+
+    for (size_t i = 0; i < typed.n && n < sizeof digits; i++) {
+        if (!isspace((unsigned char)typed.p[i]))
+            digits[n++] = (char)tolower((unsigned char)typed.p[i]);
+    }
+    if (mk_id_unhex(&expected, (struct mk_str){digits, n}) != 0)
+        return mk_fault(reterr, MK_EMALFORMED, "a trust fingerprint has 64 hexadecimal digits");
+    if (mk_id_eq(&expected, &actual))
+        return 0;
+    if (mk_id_eq(&expected, &t->coalition_id))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "that is the coalition's fingerprint, which covers no keys; ask for the "
+                        "trust fingerprint that `coalition trust export` prints");
+    /* The actual one is not shown, because users would paste it and so skip this check. */
+    return mk_fault(reterr, MK_EREFUSED,
+                    "the trust file does not match the fingerprint; ask the person who gave you "
+                    "the fingerprint for their trust file");
+}
+
+static json_t *check_verdict(const struct door_component *component, const char *surface,
+                             const struct mk_certificate *c, json_t *items)
+{
+    json_t *signers = json_array();
+
+    for (size_t i = 0; i < c->signatures.n; i++)
+        json_array_append_new(signers, json_string(MK_HEX(&c->signatures.v[i].peer)));
+    return json_pack("{s:s,s:s,s:o,s:o,s:o,s:o}", "component", component->name, "surface", surface,
+                     "version", web_json_of(&mk_u64_type, &c->head.index), "time_ms",
+                     web_json_of(&mk_u64_type, &c->head.time_ms), "signers", signers, "items",
+                     items);
+}
+
+/* The key of a list's entry has no type, and a cell has no key. value is NULL if it is absent. */
+static json_t *check_entry(const struct mk_type *key_type, struct mk_bytes key, json_t *value)
+{
+    json_t *shown = key_type != NULL ? door_value(key_type, key)
+                    : key.n > 0      ? web_json_hex(key)
+                                     : NULL;
+
+    return json_pack("{s:o*,s:b,s:o*}", "key", shown, "present", value != NULL, "value", value);
+}
+
+static json_t *check_lookup(struct door_catalog *c, struct mk_bytes bytes, struct mk_fault *reterr)
+{
+    const struct door_component *component;
+    struct mk_proof proof;
+    struct mk_proven p;
+    json_t *entry;
+
+    if (mk_proof_decode(&proof, bytes, &c->arena, reterr) != 0)
+        return NULL;
+    component = door_component_of(c, &proof.stable_id);
+    if (component == NULL) {
+        mk_fault(reterr, MK_EREFUSED,
+                 "the proof is from a service that the trust file does not list");
+        return NULL;
+    }
+    if (mk_proof_check(&p, bytes, &component->reference, NULL, &c->arena, reterr) != 0)
+        return NULL;
+    entry = check_entry(p.surface.kind == MK_SURFACE_SET ? p.surface.value : p.surface.key, p.key,
+                        p.present ? door_value(p.surface.value, p.value) : NULL);
+    return check_verdict(component, p.surface.name, &proof.certificate, json_pack("[o]", entry));
+}
+
+static json_t *check_result_items(const struct door_surface *s, const struct mk_answer_proof *p)
+{
+    const struct mk_answer_items *run = &p->u.items;
+    json_t *items = json_array();
+
+    for (size_t i = 0; p->tag == mk_answer_proof_Entries && i < p->u.entries.entries.n; i++) {
+        const struct mk_page_entry *e = &p->u.entries.entries.v[i];
+
+        /* Nothing has checked that an absent key is one that the surface could have. */
+        if (e->value.some)
+            json_array_append_new(
+                items, check_entry(s->spec.key, e->key, door_stored_value(s, e->value.v)));
+    }
+    for (size_t i = 0; p->tag == mk_answer_proof_Items && i <= run->payloads.n; i++) {
+        const struct mk_bytes payload = i == 0 ? run->first.payload : run->payloads.v[i - 1];
+        const uint64_t index = run->first.index + i;
+
+        json_array_append_new(items, json_pack("{s:o,s:b,s:o}", "index",
+                                               web_json_of(&mk_u64_type, &index), "present", true,
+                                               "value", door_value(s->spec.value, payload)));
+    }
+    return items;
+}
+
+static json_t *check_result(struct door_catalog *c, struct mk_bytes text, struct mk_fault *reterr)
+{
+    json_t *result = door_parse(text), *verdict = NULL;
+    const struct door_surface *s;
+    struct mk_answer_proof proof;
+
+    if (result == NULL)
+        mk_fault(reterr, MK_EMALFORMED, "the proof is damaged or cut off: it is not valid JSON");
+    else if (door_answer_proof(c, &proof, &s, result, &c->arena, reterr) == 0)
+        verdict = check_verdict(s->component, s->spec.name, mk_answer_certificate(&proof),
+                                check_result_items(s, &proof));
+    json_decref(result);
+    return verdict;
+}
+
+static bool check_is_json(struct mk_bytes proof)
+{
+    struct mk_str text = mk_bytes_str(proof);
+    size_t i = 0;
+
+    mk_str_skip(&text, "\xef\xbb\xbf");
+    while (i < text.n && isspace((unsigned char)text.p[i]))
+        i++;
+    return i < text.n && text.p[i] == '{';
+}
+
+json_t *verifier_check(struct mk_bytes proof, struct mk_bytes trust_file, struct mk_str fingerprint)
+{
+    struct door_catalog c = {0};
+    struct verifier_trust trust = {0};
+    struct mk_fault fault = {{0}};
+    json_t *proven = NULL, *verdict;
+
+    if (verifier_trust_read(&trust, trust_file, &c.arena, &fault) == 0 &&
+        check_fingerprint(&trust, fingerprint, &fault) == 0) {
+        verifier_trust_catalog(&trust, &c);
+        proven = check_is_json(proof) ? check_result(&c, proof, &fault)
+                                      : check_lookup(&c, proof, &fault);
+    }
+    if (proven != NULL) {
+        verdict = json_pack("{s:b,s:o}", "valid", true, "coalition", json_text(trust.name));
+        json_object_update_new(verdict, proven);
+    } else {
+        verdict =
+            json_pack("{s:b,s:o}", "valid", false, "reason", json_text(mk_str_of(fault.text)));
+    }
+    mk_arena_done(&c.arena);
+    return verdict;
+}

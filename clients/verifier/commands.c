@@ -1,0 +1,84 @@
+/* commands.c - `coalition trust export` and `coalition trust check`. */
+#include "verifier/verifier.h"
+
+#include <coalition/tool.h>
+
+static int commands_write_trust(struct coa_tool *t, const struct verifier_trust *trust)
+{
+    const struct mk_id fingerprint = verifier_trust_fingerprint(trust);
+    const char *path = coa_tool_word(t, "-o", 0);
+    struct mk_buf text = {0};
+    int status;
+
+    verifier_trust_write(&text, trust);
+    status = path != NULL ? coa_tool_write(t, path, false, mk_buf_bytes(&text)) : 0;
+    mk_buf_done(&text);
+    if (status == 0)
+        coa_tool_print(t, t->json ? "{\"fingerprint\":\"%s\"}" : "%s", MK_HEX(&fingerprint));
+    return status;
+}
+
+static int commands_export(struct coa_tool *t)
+{
+    const char *file = coa_tool_word(t, "FILE", 0);
+    struct door_catalog catalog = {0};
+    struct verifier_trust trust = {0};
+    struct mk_fault fault = {{0}};
+    int status, rv = door_catalog_open(&catalog, t->loop, file, &fault);
+
+    for (unsigned i = 0; rv == 0 && i < coa_tool_count(t, "--with"); i++)
+        rv = door_catalog_add(&catalog, NULL, coa_tool_word(t, "--with", i), &fault);
+    if (rv == 0) {
+        trust = verifier_trust_of(&catalog, &t->arena);
+        rv = mk_validate(&verifier_trust_type, &trust, &fault);
+    }
+    if (rv == 0 && trust.anchors.n == 0)
+        rv = mk_fault(&fault, MK_EINVALID,
+                      "%s states no committee and no operator; use the published handshake, or "
+                      "the directory of `coalition up`",
+                      file);
+    status = rv == 0 ? commands_write_trust(t, &trust) : coa_tool_fail(t, rv, &fault);
+    door_catalog_done(&catalog);
+    return status;
+}
+
+static int commands_check(struct coa_tool *t)
+{
+    struct mk_bytes proof, trust;
+    struct mk_buf text = {0};
+    json_t *verdict;
+    int status = coa_tool_read(t, coa_tool_word(t, "PROOF", 0), false, &proof);
+
+    if (status == 0)
+        status = coa_tool_read(t, coa_tool_word(t, "TRUST", 0), false, &trust);
+    if (status != 0)
+        return status;
+    verdict = verifier_check(proof, trust, mk_str_of(coa_tool_word(t, "FINGERPRINT", 0)));
+    if (web_has(verdict, "reason"))
+        status =
+            coa_tool_error(t, MK_EREFUSED, "not verified: %s", web_get_text(verdict, "reason"));
+    if (status == 0 || t->json) {
+        web_dump(&text, verdict, t->json ? 0 : JSON_INDENT(2));
+        coa_tool_print_buf(t, &text);
+    }
+    json_decref(verdict);
+    return status;
+}
+
+static const char *const export_help[] = {
+    "-o: Where to write the trust file (default: only print the fingerprint)",
+    "--with: Include an agent or organism that the coalition does not list", NULL};
+
+static const struct coa_command commands[] = {
+    {"trust export", "FILE [-o TRUST] [--with FILE...]",
+     "Write the public keys that verify proofs; print their fingerprint.", "fingerprint",
+     commands_export, export_help, true},
+    {"trust check", "PROOF TRUST FINGERPRINT", "Check a proof offline against a trust fingerprint.",
+     "valid, reason, coalition, component, surface, version, time_ms, signers, items",
+     commands_check, NULL, true},
+    {0}};
+
+const struct coa_service verifier_service = {
+    .about = "Checks proofs for people outside a coalition.",
+    .commands = commands,
+};

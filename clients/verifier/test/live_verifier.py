@@ -1,0 +1,46 @@
+"""`coalition trust export` and `trust check`. interop_wasm.py puts the same cases to the WebAssembly build."""
+import json
+import sys
+
+from program import run
+from tap import play, until
+from verifier_cases import CASES, MAP, exported, proofs
+
+
+def verify(proof, trust, fingerprint):
+    (s.team.folder / 'proof').write_bytes(proof)
+    (s.team.folder / 'trust').write_bytes(trust)
+    ran = run('trust', 'check', 'proof', 'trust', fingerprint, '--json', cwd=s.team.folder)
+    verdict = json.loads(ran.out)
+    assert ran.status == (0 if verdict['valid'] else 1), ran
+    return verdict
+
+
+def a_member_exports_the_same_file_as_the_founder(s):
+    assert exported(s.team.folder / 'bob') == s.team_trust
+
+
+def a_file_without_keys_is_not_exported(s):
+    (s.team.folder / 'bare.toml').write_text(MAP)
+    assert 'states no committee' in s.team.does('trust', 'export', 'bare.toml', status=2)
+
+
+def the_trust_file_still_works_after_hosts_were_added(s):
+    for name in 'carol', 'dave':
+        s.team.host(name).says('ready')
+
+    def signed_by_several():
+        s.team.does('agent', 'do', 'bob', 'post_task', 'Another task')
+        verdict = verify(json.dumps(gateway.call('read', surface='board:texts')).encode(), *s.team_trust)
+        assert verdict['valid'], verdict
+        return len(verdict['signers']) > 1
+
+    with s.team.door('bob') as gateway:
+        until(signed_by_several, 'a certificate of the new hosts')
+
+
+with proofs() as s:
+    s.verify, s.flips = verify, 20
+    failed = play([*CASES, a_member_exports_the_same_file_as_the_founder, a_file_without_keys_is_not_exported,
+                   the_trust_file_still_works_after_hosts_were_added], s, go_on=True)
+sys.exit(1 if failed else 0)

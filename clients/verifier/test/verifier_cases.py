@@ -1,0 +1,136 @@
+"""Proofs from a real society and a real map, and what every form of the verifier must say about them."""
+import base64
+import contextlib
+import json
+import random
+import tempfile
+import types
+from pathlib import Path
+
+from program import Up, run
+from tap import PATIENCE
+from team_bed import running_team
+
+RESULT = 'See <img src=x onerror=alert(1)> src/\u202eparse.c \N{CHECK MARK}'
+MAP = '''kind = "organism"
+name = "demo"
+[content]
+type = "collections"
+[[surface]]
+name = "notes"
+kind = "map"
+key = "str"
+value = "str"
+'''
+
+
+def exported(source):
+    with tempfile.TemporaryDirectory() as folder:
+        ran = run('trust', 'export', source, '-o', f'{folder}/trust')
+        assert ran.status == 0, ran
+        return Path(folder, 'trust').read_bytes(), ran.out.strip()
+
+
+def map_proofs(folder, value):
+    """Each call founds a committee with the same name and new keys."""
+    folder.mkdir()
+    (folder / 'map.toml').write_text(MAP)
+    with Up(str(folder), str(folder / 'map.toml'), '--members', '1') as up:
+        assert run('put', up.file, 'greeting', value, '-t', PATIENCE).status == 0
+        for key in 'greeting', 'nothing':
+            run('get', up.file, key, '--proof', folder / key, '-t', PATIENCE)
+        return (folder / 'greeting').read_bytes(), (folder / 'nothing').read_bytes(), exported(up.file)
+
+
+@contextlib.contextmanager
+def proofs():
+    with running_team() as team:
+        s = types.SimpleNamespace(team=team, team_trust=exported(team.folder / 'team'))
+        team.join('bob')
+        with team.door('bob') as gateway:
+            task = team.ask('agent', 'do', 'bob', 'post_task', 'Write the parser')['task']
+            team.ask('agent', 'do', 'bob', 'take_task')
+            ref = team.ask('agent', 'do', 'bob', 'finish_task', task, '--result', RESULT)['ref']
+            s.task = json.dumps(gateway.call('verify', ref=ref)).encode()
+            s.texts = json.dumps(gateway.call('read', surface='board:texts')).encode()
+        s.present, s.absent, s.map_trust = map_proofs(team.folder / 'map', 'hello')
+        s.forged, _, s.forger_trust = map_proofs(team.folder / 'forger', 'forged')
+        yield s
+
+
+def refused(s, reason, *inputs):
+    verdict = s.verify(*inputs)
+    assert verdict['valid'] is False and reason in verdict['reason'] and 'items' not in verdict, verdict
+
+
+def a_map_proof_shows_a_value_or_its_absence(s):
+    verdict = s.verify(s.present, *s.map_trust)
+    assert verdict['valid'] and verdict['surface'] == 'notes' and len(verdict['signers']) == 1, verdict
+    assert verdict['items'] == [{'key': 'greeting', 'present': True, 'value': 'hello'}]
+    assert s.verify(s.absent, *s.map_trust)['items'] == [{'key': 'nothing', 'present': False}]
+
+
+def a_task_proof_shows_the_result_and_the_key_of_its_author(s):
+    verdict = s.verify(s.task, *s.team_trust)
+    assert (verdict['coalition'], verdict['component']) == ('team', 'board'), verdict
+    event = verdict['items'][0]['value']
+    assert (event['event'], event['body']) == ('Done', RESULT)
+    assert event['author'] == s.team.does('key', 'show', 'bob/peer.key').strip()
+    assert s.verify(s.texts, *s.team_trust)['items'] == [{'key': event['task'], 'present': True, 'value': 'Write the parser'}]
+    renamed = s.task.replace(b'"bob', b'"eve')
+    assert renamed != s.task and s.verify(renamed, *s.team_trust) == verdict
+
+
+def altered_proofs_are_refused(s):
+    refused(s, '', s.present.replace(b'hello'.hex().encode(), b'jello'.hex().encode()), *s.map_trust)
+    shown = s.task.replace(b'parse.c', b'parse.h')
+    refused(s, 'not as it was certified', shown, *s.team_trust)
+    proof = json.loads(s.task)['_meta']['coalition/proof'].encode()
+    altered = base64.urlsafe_b64encode(base64.urlsafe_b64decode(proof + b'==').replace(b'parse.c', b'parse.h'))
+    refused(s, 'not what was certified', shown.replace(proof, altered.rstrip(b'=')), *s.team_trust)
+
+
+def a_committee_with_the_same_name_is_refused(s):
+    assert s.verify(s.forged, *s.forger_trust)['valid']
+    refused(s, '', s.forged, *s.map_trust)
+    refused(s, 'does not match the fingerprint', s.forged, s.forger_trust[0], s.map_trust[1])
+    refused(s, 'covers no keys', s.task, s.team_trust[0], s.team.fingerprint)
+
+
+def flipped(digits, rng):
+    changed = bytearray.fromhex(digits.decode())
+    changed[rng.randrange(len(changed))] ^= 1 << rng.randrange(8)
+    return changed.hex().encode()
+
+
+def no_flipped_bit_changes_what_is_proven(s):
+    rng = random.Random(1)
+    header, digits = s.team_trust[0].split(b'\n', 1)
+    entry, task = s.verify(s.present, *s.map_trust), s.verify(s.task, *s.team_trust)
+    for _ in range(s.flips):
+        for honest, verdict in ((entry, s.verify(flipped(s.present, rng), *s.map_trust)),
+                                (task, s.verify(s.task, header + flipped(digits, rng), s.team_trust[1]))):
+            assert verdict == honest or not (verdict['valid'] or 'could not finish' in verdict['reason']), verdict
+
+
+def files_as_people_save_them_work_or_name_the_cause(s):
+    def on_windows(text):
+        return b'\xef\xbb\xbf' + text.replace(b'\n', b'\r\n')
+
+    trust, fingerprint = s.team_trust
+    indented = json.dumps(json.loads(s.task), indent=2).encode()
+    assert s.verify(on_windows(indented), on_windows(trust), f' {fingerprint.upper()}\n')['valid']
+    refused(s, 'UTF-16', s.task, trust.decode().encode('utf-16'), fingerprint)
+    refused(s, 'UTF-16', s.task.decode().encode('utf-16'), trust, fingerprint)
+    refused(s, 'cut off', s.task, trust[:-100], fingerprint)
+    refused(s, 'cut off', s.task[:-100], trust, fingerprint)
+    refused(s, 'not valid JSON', b'{"a":' * 100_000, trust, fingerprint)
+    refused(s, 'trust export', trust, s.task, fingerprint)
+    refused(s, 'does not list', s.present, trust, fingerprint)
+    for wrong in fingerprint[:32], fingerprint + '00':
+        refused(s, '64 hexadecimal digits', s.task, trust, wrong)
+
+
+CASES = [a_map_proof_shows_a_value_or_its_absence, a_task_proof_shows_the_result_and_the_key_of_its_author,
+         altered_proofs_are_refused, a_committee_with_the_same_name_is_refused, no_flipped_bit_changes_what_is_proven,
+         files_as_people_save_them_work_or_name_the_cause]

@@ -1,0 +1,140 @@
+/* trust.c - the trust file and its fingerprint (verifier.h). */
+#include "verifier/verifier.h"
+
+#include <mosaik/values.h>
+
+#include <ctype.h>
+
+#define ANCHORS_MAX 4096u
+#define SURFACES_MAX 16384u
+#define LINE_BYTES 32u
+
+MK_STRUCT_DEFINE(verifier_founding, "TrustFounding", VERIFIER_FOUNDING_TABLE)
+MK_OPTION_DEFINE(verifier_opt_founding, verifier_founding)
+MK_STRUCT_DEFINE(verifier_anchor, "TrustAnchor", VERIFIER_ANCHOR_TABLE)
+MK_SEQ_DEFINE(verifier_anchors, verifier_anchor, ANCHORS_MAX, 0)
+MK_STRUCT_DEFINE(verifier_surface, "TrustSurface", VERIFIER_SURFACE_TABLE)
+MK_SEQ_DEFINE(verifier_surfaces, verifier_surface, SURFACES_MAX, 0)
+MK_STRUCT_DEFINE(verifier_trust, "TrustFile", VERIFIER_TRUST_TABLE)
+
+static void trust_list_surfaces(struct mk_buf *out, const struct door_catalog *c,
+                                const struct door_component *of, uint32_t anchor)
+{
+    for (const struct door_surface *s = c->surfaces; s != NULL; s = s->next) {
+        const struct verifier_surface row = {anchor, mk_str_of(mk_surface_kind_name(s->spec.kind)),
+                                             mk_str_of(s->spec.name), s->layout};
+
+        if (s->component == of)
+            mk_buf_put(out, &row, sizeof row);
+    }
+}
+
+struct verifier_trust verifier_trust_of(const struct door_catalog *c, struct mk_arena *a)
+{
+    struct verifier_trust t = {.name = c->file.config.instance_name,
+                               .coalition_id = c->ids.coalition_id};
+    struct mk_buf anchors = {0}, surfaces = {0};
+
+    for (const struct door_component *k = c->components; k != NULL; k = k->next) {
+        const struct mk_reference *r = &k->reference;
+        const struct verifier_anchor anchor = {
+            .role = mk_str_of(k->name),
+            .stable_id = r->stable_id,
+            .pinned_content = r->content_hash,
+            .founding = {r->has_version0, {r->deployed_content, r->roster}},
+            .operator_key = r->operator_,
+            .trust = r->trust};
+
+        if (!r->has_version0 && !r->operator_.some)
+            continue;
+        mk_buf_put(&anchors, &anchor, sizeof anchor);
+        trust_list_surfaces(&surfaces, c, k, (uint32_t)t.anchors.n++);
+    }
+    t.anchors.v = mk_arena_copy(a, anchors.p, anchors.n);
+    t.surfaces.v = mk_arena_copy(a, surfaces.p, surfaces.n);
+    t.surfaces.n = surfaces.n / sizeof *t.surfaces.v;
+    mk_buf_done(&anchors);
+    mk_buf_done(&surfaces);
+    return t;
+}
+
+void verifier_trust_catalog(const struct verifier_trust *t, struct door_catalog *ret)
+{
+    struct door_component *components =
+        mk_arena_take(&ret->arena, (t->anchors.n + 1) * sizeof *components);
+
+    for (size_t i = t->anchors.n; i-- > 0;) {
+        const struct verifier_anchor *a = &t->anchors.v[i];
+
+        components[i] =
+            (struct door_component){.next = ret->components,
+                                    .name = mk_arena_str(&ret->arena, a->role).p,
+                                    .reference = {.label = a->role,
+                                                  .stable_id = a->stable_id,
+                                                  .content_hash = a->pinned_content,
+                                                  .has_version0 = a->founding.some,
+                                                  .deployment = a->founding.v.roster.deployment,
+                                                  .deployed_content = a->founding.v.content_hash,
+                                                  .roster = a->founding.v.roster,
+                                                  .operator_ = a->operator_key,
+                                                  .trust = a->trust}};
+        ret->components = &components[i];
+    }
+    for (size_t i = 0; i < t->surfaces.n; i++) {
+        const struct verifier_surface *s = &t->surfaces.v[i];
+
+        if (s->anchor < t->anchors.n)
+            door_catalog_put_surface(ret, &components[s->anchor],
+                                     &(struct coa_surface){s->kind, s->name, s->layout});
+    }
+}
+
+/* Surfaces are left out, so that an upgrade that adds one keeps the fingerprint. They need no
+ * protection: a certificate signs the hash of its surface's name and layout. */
+struct mk_id verifier_trust_fingerprint(const struct verifier_trust *t)
+{
+    const struct verifier_trust covered = {t->name, t->coalition_id, t->anchors};
+    struct mk_arena arena = {0};
+    const struct mk_bytes encoded = mk_encode_in(&arena, &verifier_trust_type, &covered);
+    const struct mk_id fingerprint = mk_tagged("trust-fingerprint", &encoded, 1);
+
+    mk_arena_done(&arena);
+    return fingerprint;
+}
+
+void verifier_trust_write(struct mk_buf *out, const struct verifier_trust *t)
+{
+    struct mk_buf encoded = {0};
+
+    mk_encode(&encoded, &verifier_trust_type, t);
+    mk_buf_put_str(out, VERIFIER_TRUST_HEADER);
+    for (size_t i = 0; i < encoded.n; i++)
+        mk_buf_printf(out, "%s%02x", i % LINE_BYTES == 0 ? "\n" : "", encoded.p[i]);
+    mk_buf_put_str(out, "\n");
+    mk_buf_done(&encoded);
+}
+
+int verifier_trust_read(struct verifier_trust *ret, struct mk_bytes text, struct mk_arena *a,
+                        struct mk_fault *reterr)
+{
+    char *compact = mk_arena_take(a, text.n + 1);
+    uint8_t *encoded = mk_arena_take(a, text.n / 2 + 1);
+    struct mk_str rest = {compact, 0};
+
+    for (size_t i = 0; i < text.n; i++) {
+        if (!isspace(text.p[i]))
+            compact[rest.n++] = (char)text.p[i];
+    }
+    if (mk_str_skip(&rest, "\xff\xfe") || mk_str_skip(&rest, "\xfe\xff"))
+        return mk_fault(reterr, MK_EMALFORMED, "the trust file is UTF-16; save it as UTF-8");
+    mk_str_skip(&rest, "\xef\xbb\xbf");
+    if (!mk_str_skip(&rest, VERIFIER_TRUST_HEADER))
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "the trust file does not begin with \"" VERIFIER_TRUST_HEADER
+                        "\"; use the file that `coalition trust export` writes");
+    if (mk_unhex(encoded, rest.n / 2, rest.p, rest.n) != 0 ||
+        mk_decode(ret, &verifier_trust_type, MK_BYTES(encoded, rest.n / 2), a, NULL) != 0)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "the trust file is damaged or cut off; ask for another copy");
+    return 0;
+}

@@ -1,0 +1,60 @@
+/* verifier.h - checks a proof with a trust file and its fingerprint alone (README.md).
+ *
+ * A coalition's own fingerprint covers names and no keys, so anybody can run a committee that has
+ * the same one. A trust file adds the keys, and the trust fingerprint covers both. */
+#ifndef VERIFIER_H
+#define VERIFIER_H
+
+#include "door/data/catalog.h"
+
+#define VERIFIER_TRUST_HEADER "coalition.trust.v1" /* followed by the hex of pc(TrustFile) */
+
+#define VERIFIER_FOUNDING_TABLE(F, S) \
+    F(S, mk_id, content_hash)         \
+    F(S, mk_roster, roster)
+MK_STRUCT_DECLARE(verifier_founding, VERIFIER_FOUNDING_TABLE)
+MK_OPTION_DECLARE(verifier_opt_founding, verifier_founding)
+
+/* The part of a struct mk_reference that decides whether a proof is valid. */
+#define VERIFIER_ANCHOR_TABLE(F, S)       \
+    F(S, mk_text, role)                   \
+    F(S, mk_id, stable_id)                \
+    F(S, mk_opt_id, pinned_content)       \
+    F(S, verifier_opt_founding, founding) \
+    F(S, mk_opt_peer, operator_key)       \
+    F(S, mk_trust, trust)
+MK_STRUCT_DECLARE(verifier_anchor, VERIFIER_ANCHOR_TABLE)
+MK_SEQ_DECLARE(verifier_anchors, verifier_anchor)
+
+#define VERIFIER_SURFACE_TABLE(F, S)                   \
+    F(S, mk_u32, anchor) /* an index into `anchors` */ \
+    F(S, mk_name, kind)                                \
+    F(S, mk_name, name)                                \
+    F(S, mk_text, layout)
+MK_STRUCT_DECLARE(verifier_surface, VERIFIER_SURFACE_TABLE)
+MK_SEQ_DECLARE(verifier_surfaces, verifier_surface)
+
+#define VERIFIER_TRUST_TABLE(F, S)  \
+    F(S, mk_text, name)             \
+    F(S, mk_id, coalition_id)       \
+    F(S, verifier_anchors, anchors) \
+    F(S, verifier_surfaces, surfaces)
+MK_STRUCT_DECLARE(verifier_trust, VERIFIER_TRUST_TABLE)
+
+/** The components of a catalog that state a committee or an operator. Lent from c and a. */
+struct verifier_trust verifier_trust_of(const struct door_catalog *c, struct mk_arena *a);
+/** The reverse, into a zeroed catalog, which borrows from t. Afterwards, free only its arena. */
+void verifier_trust_catalog(const struct verifier_trust *t, struct door_catalog *ret);
+struct mk_id verifier_trust_fingerprint(const struct verifier_trust *t);
+/** Appends the text of a trust file. */
+void verifier_trust_write(struct mk_buf *out, const struct verifier_trust *t);
+/** Ignores white space and a byte order mark. *ret is lent from a. MK_EMALFORMED. */
+int verifier_trust_read(struct verifier_trust *ret, struct mk_bytes text, struct mk_arena *a,
+                        struct mk_fault *reterr);
+
+/** Checks a look-up proof (mosaik/proof.h) or a saved result of the gateway. Does no I/O.
+ * Returns the verdict of docs/how-to/verify-proofs.md, given. */
+json_t *verifier_check(struct mk_bytes proof, struct mk_bytes trust_file,
+                       struct mk_str fingerprint);
+
+#endif

@@ -1,0 +1,72 @@
+// The offline page. tools/verifier puts verify.mjs before this file, in one script.
+/* global verify, INPUT_MAX */
+
+const form = document.querySelector('form');
+const result = document.querySelector('#result');
+let edits = 0;
+
+function element(tag, ...children) {
+  const made = document.createElement(tag);
+  made.append(...children);
+  return made;
+}
+
+// Invisible and direction-changing characters could make a certified text read as another.
+function visible(text) {
+  return text.replace(/(?![\n\t]|\r\n)[\p{Cc}\p{Cf}\p{Default_Ignorable_Code_Point}]/gu,
+    (c) => `\\u{${c.codePointAt(0).toString(16)}}`);
+}
+
+function render(value) {
+  if (value === null || value.length === 0) return element('i', value === null ? 'none' : 'empty');
+  if (Array.isArray(value)) return element('ol', ...value.map((item) => element('li', render(item))));
+  if (typeof value !== 'object') return element('bdi', visible(String(value)));
+  return element('dl', ...Object.entries(value).flatMap(([name, field]) =>
+    [element('dt', visible(name)), element('dd', render(field))]));
+}
+
+function renderItem({present, ...fields}) {
+  return element('section', render(fields), present ? '' : element('p', 'This key had no value.'));
+}
+
+function show(verdict) {
+  result.className = verdict.valid ? 'valid' : 'refused';
+  if (!verdict.valid) {
+    const reason = visible(verdict.reason);
+    result.replaceChildren(element('h2', 'Not verified'), element('p', `${reason[0].toUpperCase()}${reason.slice(1)}.`));
+    return;
+  }
+  result.replaceChildren(
+    element('h2', 'Verified'),
+    element('p', verdict.items.length > 0
+      ? 'The hosts certified the record below. Check that it is the one you asked about. It may have changed since.'
+      : 'The signatures are valid, but this proof contains no record.'),
+    ...verdict.items.map(renderItem),
+    element('h3', 'Certificate'),
+    render({
+      coalition: verdict.coalition,
+      source: `${verdict.component}:${verdict.surface}, version ${verdict.version}`,
+      'signed at': verdict.time_ms ? new Date(Number(verdict.time_ms)).toUTCString() : 'not stated',
+      'signed by': verdict.signers,
+    }));
+}
+
+async function check() {
+  const read = (input) => input.files[0].slice(0, INPUT_MAX + 1).arrayBuffer();
+  const code = Uint8Array.from(atob(document.querySelector('#wasm').textContent), (c) => c.charCodeAt(0));
+  return verify({proof: await read(form.proof), trust: await read(form.trust), fingerprint: form.fingerprint.value,
+    module: await WebAssembly.compile(code)});
+}
+
+// A verdict must never stand beside other inputs than its own.
+form.addEventListener('input', () => {
+  edits++;
+  result.replaceChildren();
+});
+
+form.addEventListener('submit', async (event) => {
+  event.preventDefault();
+  const before = edits;
+  const verdict = await check().catch((error) => ({valid: false, reason: `choose the files again (${error.message})`}));
+  if (edits === before) show(verdict);
+});
