@@ -1,8 +1,6 @@
 /* trust.c - the trust file and its fingerprint (verifier.h). */
 #include "verifier/verifier.h"
 
-#include <mosaik/values.h>
-
 #include <ctype.h>
 
 #define ANCHORS_MAX 4096u
@@ -94,11 +92,13 @@ void verifier_trust_catalog(const struct verifier_trust *t, struct door_catalog 
 struct mk_id verifier_trust_fingerprint(const struct verifier_trust *t)
 {
     const struct verifier_trust covered = {t->name, t->coalition_id, t->anchors};
-    struct mk_arena arena = {0};
-    const struct mk_bytes encoded = mk_encode_in(&arena, &verifier_trust_type, &covered);
-    const struct mk_id fingerprint = mk_tagged("trust-fingerprint", &encoded, 1);
+    struct mk_buf preimage = {0};
+    struct mk_id fingerprint;
 
-    mk_arena_done(&arena);
+    mk_buf_put_str(&preimage, VERIFIER_TRUST_HEADER);
+    mk_encode(&preimage, &verifier_trust_type, &covered);
+    fingerprint = mk_hash(mk_buf_bytes(&preimage));
+    mk_buf_done(&preimage);
     return fingerprint;
 }
 

@@ -31,7 +31,7 @@ def the_trust_file_still_works_after_hosts_were_added(s):
 
     def signed_by_several():
         s.team.does('agent', 'do', 'bob', 'post_task', 'Another task')
-        verdict = verify(json.dumps(gateway.call('read', surface='board:texts')).encode(), *s.team_trust)
+        verdict = verify(json.dumps(gateway.call('read', {'surface': 'board:texts'})).encode(), *s.team_trust)
         assert verdict['valid'], verdict
         return len(verdict['signers']) > 1
 

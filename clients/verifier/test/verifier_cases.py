@@ -12,16 +12,7 @@ from tap import PATIENCE
 from team_bed import running_team
 
 RESULT = 'See <img src=x onerror=alert(1)> src/\u202eparse.c \N{CHECK MARK}'
-MAP = '''kind = "organism"
-name = "demo"
-[content]
-type = "collections"
-[[surface]]
-name = "notes"
-kind = "map"
-key = "str"
-value = "str"
-'''
+MAP = (Path(__file__).resolve().parents[3] / 'examples/map.toml').read_text()
 
 
 def exported(source):
@@ -35,7 +26,7 @@ def map_proofs(folder, value):
     """Each call founds a committee with the same name and new keys."""
     folder.mkdir()
     (folder / 'map.toml').write_text(MAP)
-    with Up(str(folder), str(folder / 'map.toml'), '--members', '1') as up:
+    with Up(str(folder), str(folder / 'map.toml')) as up:
         assert run('put', up.file, 'greeting', value, '-t', PATIENCE).status == 0
         for key in 'greeting', 'nothing':
             run('get', up.file, key, '--proof', folder / key, '-t', PATIENCE)
@@ -51,8 +42,8 @@ def proofs():
             task = team.ask('agent', 'do', 'bob', 'post_task', 'Write the parser')['task']
             team.ask('agent', 'do', 'bob', 'take_task')
             ref = team.ask('agent', 'do', 'bob', 'finish_task', task, '--result', RESULT)['ref']
-            s.task = json.dumps(gateway.call('verify', ref=ref)).encode()
-            s.texts = json.dumps(gateway.call('read', surface='board:texts')).encode()
+            s.task = json.dumps(gateway.call('verify', {'ref': ref})['result']).encode()
+            s.texts = json.dumps(gateway.call('read', {'surface': 'board:texts'})).encode()
         s.present, s.absent, s.map_trust = map_proofs(team.folder / 'map', 'hello')
         s.forged, _, s.forger_trust = map_proofs(team.folder / 'forger', 'forged')
         yield s
@@ -65,7 +56,7 @@ def refused(s, reason, *inputs):
 
 def a_map_proof_shows_a_value_or_its_absence(s):
     verdict = s.verify(s.present, *s.map_trust)
-    assert verdict['valid'] and verdict['surface'] == 'notes' and len(verdict['signers']) == 1, verdict
+    assert verdict['valid'] and verdict['surface'] == 'notes' and len(verdict['signers']) >= 2, verdict
     assert verdict['items'] == [{'key': 'greeting', 'present': True, 'value': 'hello'}]
     assert s.verify(s.absent, *s.map_trust)['items'] == [{'key': 'nothing', 'present': False}]
 
