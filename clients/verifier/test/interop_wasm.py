@@ -11,7 +11,7 @@ from wire_bed import Tool
 
 ROOT = Path(__file__).resolve().parents[3]
 sys.path.append(str(ROOT / 'test/page'))
-from browser_bed import chromium, need_chromium  # noqa: E402
+from browser_bed import chromium, need_chromium
 
 NODE = '''
 import {createInterface} from 'node:readline';

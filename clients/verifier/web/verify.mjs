@@ -1,7 +1,7 @@
 // Checks a proof with the C verifier, compiled to WebAssembly. Runs in Node and in browsers.
 
 const INPUT_MAX = 16 * 1024 * 1024;
-const ENOSYS = 52;
+const EBADF = 8;
 let bundled;
 
 async function compileBundled() {
@@ -16,11 +16,11 @@ async function compileBundled() {
 }
 
 /**
- * The C library imports system calls. The verifier gets random numbers, and nothing else.
+ * The C library imports system calls. The verifier gets random numbers, and has no open file.
  * @param {WebAssembly.Module} module
  */
 async function instantiate(module) {
-  const system = Object.fromEntries(WebAssembly.Module.imports(module).map(({name}) => [name, () => ENOSYS]));
+  const system = Object.fromEntries(WebAssembly.Module.imports(module).map(({name}) => [name, () => EBADF]));
   system.random_get = (at, length) => {
     crypto.getRandomValues(new Uint8Array(exports.memory.buffer, at, length));
     return 0;
