@@ -18,7 +18,8 @@ function visible(text) {
 }
 
 function render(value) {
-  if (value === null || value.length === 0) return element('i', value === null ? 'none' : 'empty');
+  if (value === null) return element('i', 'none');
+  if (value === '' || (Array.isArray(value) && value.length === 0)) return element('i', 'empty');
   if (Array.isArray(value)) return element('ol', ...value.map((item) => element('li', render(item))));
   if (typeof value !== 'object') return element('bdi', visible(String(value)));
   return element('dl', ...Object.entries(value).flatMap(([name, field]) =>
