@@ -3,7 +3,7 @@
 use std::fs;
 use std::time::Duration;
 
-use coalition::{ErrorKind, PeerId, Start, UniqueId};
+use coalition::{ErrorKind, File, PeerId, Start, UniqueId};
 use serde::{Deserialize, Serialize};
 
 use crate::support::{Folder, fails, in_repository, patiently};
@@ -61,7 +61,8 @@ async fn a_composite_observes_a_member_and_its_driver_recovers_from_an_error() {
     .await;
     fs::create_dir(output.parent().unwrap()).unwrap();
 
-    let network = up.network().await;
+    let counter = File::open(up.dir().join("counter.toml")).unwrap();
+    let network = up.builder().file(&counter).open().await.unwrap();
     let totals = network.bind("counter").await.unwrap().map::<String, u64>("totals").unwrap();
     totals.insert(&"rum".into(), &9).await.unwrap();
     totals.insert(&"tea".into(), &10).await.unwrap();
