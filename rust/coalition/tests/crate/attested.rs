@@ -1,11 +1,12 @@
-//! Reading an oracle whose member shows quotes of the TDX emulator.
+//! Verifying and showing quotes of the TDX emulator.
 
 use coalition::oracle::{PRICE_TICK_SCHEMA_V1, PriceTick};
 use coalition::streams::StreamId;
 use coalition::tickets::AdmitsMeasurements;
-use coalition::{ErrorKind, Measurements, Mrtd, NetworkBuilder, UniqueId};
+use coalition::{AclClause, AclComposition, ErrorKind, Measurements, Mrtd};
+use coalition::{Network, NetworkBuilder, Start, UniqueId};
 
-use crate::support::{Folder, fails, patiently};
+use crate::support::{Folder, PATIENCE, fails, patiently};
 
 const IMAGE: Mrtd = Mrtd::from_bytes([1; 48]);
 const OTHER: Mrtd = Mrtd::from_bytes([2; 48]);
@@ -63,4 +64,22 @@ async fn an_oracle_is_read_only_while_it_runs_the_pinned_image() {
     folder.coalition(&format!("emulator tdx --mr-td {IMAGE} --rtmr1 {IMAGE} --rtmr2 {OTHER}"));
     up.kill_members();
     fails(price(up.builder().attest(&tdx), &[IMAGE]).await, ErrorKind::Refused, "rtmr2");
+}
+
+#[tokio::test]
+async fn a_network_shows_its_own_quote() {
+    let folder = Folder::new("quoting");
+    let running = async |image: Mrtd| {
+        folder.coalition(&format!("emulator tdx --mr-td {image}"));
+        let builder = Network::builder().attest(folder.0.join("tdx/attest.toml"));
+        builder.listen("127.0.0.1:0").timeout(PATIENCE).open().await.unwrap()
+    };
+    let (server, clauses) = (running(IMAGE).await, [AclClause::RequireTdx(IMAGE.into())]);
+    let _producer = server.produce::<u64>("secrets", AclComposition(&clauses)).await.unwrap();
+    let at = format!("{}@127.0.0.1:{}", server.peer_id(), server.port().unwrap());
+    let consume = async |who: Network| {
+        who.consume::<u64>("secrets", &at, Start::Oldest, AclComposition::OPEN).await
+    };
+    consume(running(IMAGE).await).await.unwrap();
+    fails(consume(running(OTHER).await).await, ErrorKind::Refused, "mr_td");
 }
