@@ -239,6 +239,7 @@ struct mkf_consumer {
     uint64_t lost; /* not told yet */
     bool anew;     /* the same */
     bool refused;
+    uint64_t refusals; /* counted so far */
     char why[MK_FAULT_MAX];
     mkf_event *event; /* NULL: items wait in the queue */
     void *arg;
@@ -320,11 +321,15 @@ static void stream_on_state(struct mk_consumer *consumer, bool subscribed, unsig
                             const char *detail)
 {
     struct mkf_consumer *c = mk_consumer_owner(consumer);
+    struct mk_consumer_stats stats;
 
     (void)close;
     if (subscribed && c->cursor.run == 0)
         mk_consumer_cursor(consumer, &c->cursor);
-    c->refused = !subscribed && strstr(detail, MK_PHRASE_CLAUSE) != NULL;
+    /* A clause that still awaits a quote or a score is named too, but is not counted. */
+    mk_consumer_stats(consumer, &stats);
+    c->refused = stats.refusals > c->refusals && strstr(detail, MK_PHRASE_CLAUSE) != NULL;
+    c->refusals = stats.refusals;
     snprintf(c->why, sizeof c->why, "%s", detail);
     if (c->refused && c->event != NULL) {
         c->event(c->arg, MK_EREFUSED, 0, (struct mkf_bytes){0},
