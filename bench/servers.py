@@ -7,7 +7,7 @@ import signal
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -119,19 +119,24 @@ class Committee(Servers):
 
 
 class Up(Servers):
-    """`coalition up` with these arguments. `run` is its directory, and `ready` the event of that name."""
+    """`coalition up` with these arguments. `run` is its directory, and `ready` the event of that name.
+    `program` starts an organism's own program instead."""
 
-    def __init__(self, bench: Bench, *args: object) -> None:
+    def __init__(self, bench: Bench, *args: object, program: Sequence[str] = ()) -> None:
         super().__init__(bench)
         self.args, self.run = args, self.dir / 'run'
+        self.program = program or [bench.coalition]
+        self.member_pids: list[int] = []
 
     def start(self) -> None:
-        p = subprocess.Popen([self.bench.coalition, 'up', *map(str, self.args), '--dir', str(self.run), '--json'],
+        p = subprocess.Popen([*self.program, 'up', *map(str, self.args), '--dir', str(self.run), '--json'],
                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE)
         self.processes.append(p)
         for line in p.stdout or []:
             self.ready = json.loads(line)
-            if self.ready['event'] == 'ready':
+            if self.ready['event'] == 'started':
+                self.member_pids.append(self.ready['pid'])
+            elif self.ready['event'] == 'ready':
                 return
         raise RuntimeError(f'coalition up ended with {p.wait()}')
 
