@@ -77,6 +77,9 @@ class Map(MutableMapping[K, V]):
     def __len__(self) -> int:
         return int(native.rule_count(self._context.address(), self._index))
 
+    def __eq__(self, other: object) -> bool:
+        return super().__eq__(other)  # declared, so that mypy --strict allows comparing with a dict
+
     def __repr__(self) -> str:
         return repr(dict(self))
 
