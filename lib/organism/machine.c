@@ -11,11 +11,17 @@
 #include <string.h>
 
 #define TICK_MS 1000u
-#define TIMERS_PER_TICK 4096u
+#define TIMERS_PER_TICK 1024u
 /* The reason may hold addresses and paths, which differ between members. */
 #define FAILED_TEXT "failed: the rule has a bug and changed nothing; see a member's log"
 
 /* --- running a rule --------------------------------------------------------------------------- */
+
+/* These rules run only once. To go on without one would leave the state unconverted for good. */
+static bool machine_must_succeed(const struct organism_run *r)
+{
+    return r->kind == ORGANISM_START || r->kind == ORGANISM_UPGRADE;
+}
 
 static void machine_note_error(struct organism_run *r, struct mk_apply *a, const char *name)
 {
@@ -27,7 +33,7 @@ static void machine_note_error(struct organism_run *r, struct mk_apply *a, const
              r->result == ORGANISM_HALTED ? "could not run here" : "failed", r->why);
     for (n = strlen(m->error.text); !mk_utf8_valid(m->error.text, n);)
         m->error.text[--n] = '\0';
-    if (a != NULL && r->result == ORGANISM_HALTED) {
+    if (a != NULL && (r->result == ORGANISM_HALTED || machine_must_succeed(r))) {
         mk_apply_halt(a, m->error.text);
         m->halted = !m->in_test;
     } else if (a != NULL) {
@@ -50,8 +56,7 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
         coa_fail(&r->context, "it returned an error without coa_refuse()");
     if (h != NULL && h->answer != NULL && r->answer.n == 0)
         coa_fail(&r->context, "it gave no answer");
-    /* Nobody would hear of a refused migration. */
-    if (r->result == ORGANISM_REFUSED && (r->kind == ORGANISM_START || r->kind == ORGANISM_UPGRADE))
+    if (r->result == ORGANISM_REFUSED && machine_must_succeed(r))
         r->result = ORGANISM_FAILED;
     if (r->result == ORGANISM_FAILED || r->result == ORGANISM_HALTED)
         machine_note_error(r, a, name);
@@ -285,6 +290,7 @@ static void machine_free(struct mk_machine *base)
     struct organism_machine *m = organism_machine_of(base);
 
     organism_timers_clear(&m->timers);
+    mk_buf_done(&m->scratch);
     mk_arena_done(&m->arena);
     mk_free(m);
 }

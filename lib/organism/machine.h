@@ -13,6 +13,7 @@ struct organism_machine {
     const void *content;
     struct mk_bytes encoded; /* the author's fields of the content */
     struct mk_arena arena;
+    struct mk_buf scratch; /* for encoding */
     /* Replicated. */
     uint64_t time_ms;
     bool started;

@@ -167,7 +167,9 @@ static bool run_encode(struct organism_run *r, struct mk_bytes *ret, const struc
         coa_fail(&r->context, why.text);
         return false;
     }
-    *ret = mk_encode_in(&r->arena, t, value);
+    mk_buf_clear(&r->machine->scratch);
+    mk_encode(&r->machine->scratch, t, value);
+    *ret = mk_arena_bytes(&r->arena, mk_buf_bytes(&r->machine->scratch));
     return true;
 }
 

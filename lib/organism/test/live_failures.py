@@ -41,11 +41,11 @@ def trouble_on_one(up, folder, how, state, logged):
     victim = member(up, state)
     starts = up.members[victim]['starts']
     write(folder, f'{how}-{up.pid(victim)}', '')
-    status, _, lines = run(*words(up, 'count', how))
+    status, _, lines = run(*words(up, 'count', how + state))
     assert status == 0 or how == 'fail', lines  # the victim may have been asked
     up.wait(lambda: up.members[victim]['starts'] > starts, 'the member to stop and restart')
     assert logged in dict(up.logs())[victim]
-    assert answer(up, 'count', how) == 2
+    assert answer(up, 'count', how + state) == 2
     agree(up)
 
 
@@ -70,6 +70,7 @@ def failures(folder, keys=''):
         agree(up)
         trouble_on_one(up, folder, 'halt', 'leading', 'could not run here: out of memory')
         trouble_on_one(up, folder, 'fail', 'following', 'division by zero')
+        trouble_on_one(up, folder, 'fail', 'leading', 'division by zero')
         bug_and_fix(up, folder)
 
 
@@ -84,7 +85,8 @@ def lost_disk_after_fix(folder):
         bug_and_fix(up, folder)
         victim = member(up, 'following')
         up.signal(victim, signal.SIGSTOP)
-        shutil.rmtree(os.path.join(up.dir, victim, 'data'))
+        snapshots, = glob.glob(f'{up.dir}/{victim}/*/snap')
+        shutil.rmtree(os.path.dirname(snapshots))
         up.kill([victim])
         agree(up)
         assert [d['rule_failures'] for d in up.drivers('faulty')] == [1] * 3

@@ -247,6 +247,27 @@ static void test_start_comes_before_commands_and_upgrades(void **state)
     coa_test_close(started);
 }
 
+static int rules_fail(struct coa_context *c, const void *input)
+{
+    (void)input;
+    return coa_fail(c, "a bug");
+}
+
+static void test_nothing_runs_after_a_failed_upgrade(void **state)
+{
+    struct coa_organism broken = organism;
+    struct coa_test *t;
+
+    (void)state;
+    broken.upgrade = rules_fail;
+    t = rules_open(&broken, 0);
+    t->machine->in_test = false;
+    assert_int_equal(coa_test_upgrade(t, &fault), MK_EINVALID);
+    assert_int_equal(rules_send(t, STORE, 1), MK_EREFUSED);
+    assert_true(mk_fault_is(&fault, "halted"));
+    coa_test_close(t);
+}
+
 static void test_clients_cannot_send_reserved_commands(void **state)
 {
     struct coa_test *t = rules_open(&organism, 0);
@@ -317,6 +338,7 @@ int main(void)
         cmocka_unit_test(test_timers_fire_once_and_in_order),
         cmocka_unit_test(test_a_new_build_behaves_like_the_old_one_until_the_upgrade),
         cmocka_unit_test(test_start_comes_before_commands_and_upgrades),
+        cmocka_unit_test(test_nothing_runs_after_a_failed_upgrade),
         cmocka_unit_test(test_clients_cannot_send_reserved_commands),
         cmocka_unit_test(test_damaged_snapshots_are_refused_or_load),
         cmocka_unit_test(test_wrong_definitions_are_explained),
