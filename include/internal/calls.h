@@ -3,8 +3,12 @@
 #ifndef INTERNAL_CALLS_H
 #define INTERNAL_CALLS_H
 
-#include <coalition/service.h>
 #include <internal/json.h>
+#include <mosaik/datum.h>
+
+struct coa_coalition_file;
+struct coa_organism_file;
+struct coa_service;
 
 #define COA_CALLS_MAX 256u    /* of a component; also fields of a struct, and variants of an enum */
 #define COA_CALL_NAME_MAX 64u /* bytes of any of their names */
@@ -28,8 +32,9 @@ struct coa_calls {
 
 /** s may be NULL. Lent from s and a. */
 struct coa_calls coa_service_calls(const struct coa_service *s, struct mk_arena *a);
-struct coa_calls coa_module_calls(const struct coa_service *const *services,
-                                  enum coa_module_kind kind, struct mk_arena *a);
+/** The same for a module; kind is an enum coa_module_kind. */
+struct coa_calls coa_module_calls(const struct coa_service *const *services, unsigned kind,
+                                  struct mk_arena *a);
 /** From a list of coa_calls_json(), which may be a stranger's. Lent from a. */
 struct coa_calls coa_calls_parse(const json_t *list, struct mk_arena *a);
 /** A list of {kind, name, arguments?, answer?, tag?, outer_tag?, evidenced?}; given. */

@@ -4,6 +4,7 @@
 #include "codec/scalar.h"
 #include "coalition/toml.h"
 
+#include <coalition/service.h>
 #include <mosaik/text.h>
 
 #include <string.h>

@@ -3,6 +3,7 @@
 
 #include "codec/scalar.h"
 
+#include <coalition/service.h>
 #include <mosaik/text.h>
 
 #include <ctype.h>
@@ -134,8 +135,8 @@ struct coa_calls coa_service_calls(const struct coa_service *s, struct mk_arena 
     return calls_keep(&list, a);
 }
 
-struct coa_calls coa_module_calls(const struct coa_service *const *services,
-                                  enum coa_module_kind kind, struct mk_arena *a)
+struct coa_calls coa_module_calls(const struct coa_service *const *services, unsigned kind,
+                                  struct mk_arena *a)
 {
     return coa_service_calls(coa_service_of(services, mk_str_of(coa_module_name(kind))), a);
 }

@@ -47,6 +47,7 @@ fuzz_src = files(
   'key.c',
   'lan.c',
   'link.c',
+  'neutral.c',
   'proof.c', '../unit/proof_bed.c',
   'proxy.c',
   'raft.c',

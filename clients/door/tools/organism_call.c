@@ -56,8 +56,10 @@ static struct pinned call_resolve(struct door_call *c, const json_t *entry)
 
     if (k == NULL || k->hosted != NULL)
         return (struct pinned){.why_not = "the coalition has no other member with this role"};
-    if (coa_member_check_readable(&c->door->catalog.file, &k->reference.stable_id, NULL) != 0 && k->organism == NULL)
-        return (struct pinned){.why_not = "this member is disabled, because its config cannot be read"};
+    if (coa_member_check_readable(&c->door->catalog.file, &k->reference.stable_id, NULL) != 0 &&
+        k->organism == NULL)
+        return (struct pinned){.why_not =
+                                   "this member is disabled, because its config cannot be read"};
     calls = call_all_of(c, k);
     for (size_t i = 0; i < calls.n; i++) {
         struct mk_id pin;
@@ -144,28 +146,23 @@ static void call_list(struct door_call *c)
 
 /* What was sent. The mandate may change before its answer comes. */
 struct call_sent {
-    json_t *entry;
+    struct door_component *component;
+    struct coa_call call; /* its types are static, or belong to the catalog */
 };
-
-static void call_sent_done(void *arg)
-{
-    json_decref(((struct call_sent *)arg)->entry);
-}
-
-DOOR_CALL_STATE(call_sent, call_sent_done)
+DOOR_CALL_STATE(call_sent, NULL)
 
 static void call_conclude(struct door_call *c)
 {
-    const struct pinned p = call_resolve(c, call_sent(c)->entry);
+    const struct call_sent *sent = call_sent(c);
     struct mk_str answer;
 
     if (c->status != 0) {
-        door_fail_by(c, p.component, c->status, &c->fault);
+        door_fail_by(c, sent->component, c->status, &c->fault);
         return;
     }
-    answer = coa_call_answer(p.call, mk_buf_bytes(&c->answer), &c->arena);
+    answer = coa_call_answer(&sent->call, mk_buf_bytes(&c->answer), &c->arena);
     c->result = json_pack("{s:b,s:b,s:o}", "done", true, "certified",
-                          c->sent && mk_bond_tolerates_liars(p.component->bond), "untrusted",
+                          c->sent && mk_bond_tolerates_liars(sent->component->bond), "untrusted",
                           call_shown_answer(answer, c->raw));
 }
 
@@ -201,7 +198,7 @@ static void call_send(struct door_call *c, json_t *entry)
     if (!call_encode(c, &bytes, p.call) || !door_need_bond(c, p.component) ||
         !door_act_begin(c, json_object(), NULL))
         return;
-    call_sent(c)->entry = json_incref(entry);
+    *call_sent(c) = (struct call_sent){p.component, *p.call};
     c->resumed = false; /* only a query gets here again, and its refusal is final */
     c->limit_ms = c->elapsed_ms + c->timeout_ms + GRACE_MS;
     (p.call->is_query ? door_query_bytes : door_send_bytes)(c, p.component, bytes);

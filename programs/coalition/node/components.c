@@ -363,7 +363,7 @@ static int components_add_organism(struct adding *a, struct mk_component_options
     } else if (f->published != NULL) {
         rv = mk_fault(fault, MK_ENOTSUP,
                       "%.*s: this program lacks the code for its type, %s; name the organism's own "
-                      "program as `program` in the node file",
+                      "program with --program, or as `program` in the node file",
                       (int)a->c->file.n, a->c->file.p, f->published->type);
     } else if (f->service == NULL || f->service->machine == NULL) {
         rv = mk_fault(fault, MK_ENOTSUP,
