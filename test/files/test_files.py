@@ -38,7 +38,8 @@ def bad_corpus():
     for name, line in zip(names, expected):
         command, message = line.split(' ', 1)
         status, out, lines = run(command, name, '--json', cwd=os.path.join(HERE, 'bad'))
-        assert (status, out, lines) == (2, '', [message]), (name, status, out, lines, message)
+        warns = message.startswith('warning: ')
+        assert (status, out != '', lines) == (0 if warns else 2, warns, [message]), (name, status, out, lines, message)
 
 
 HEAD = 'schema_version = 1\ninstance_name = "bad"\n'
