@@ -75,8 +75,9 @@ def clients(_):
         try:
             url = urlsplit(json.loads(page.stdout.readline())['url'])
             browser = http.client.HTTPConnection(url.netloc, timeout=PATIENCE)
-            browser.request('POST', url.path + 'tasks', '{"state": "all"}', {'Origin': f'http://{url.netloc}'})
-            assert b'Write the parser' in browser.getresponse().read()
+            browser.request('POST', url.path + 'page_view', '{}', {'Origin': f'http://{url.netloc}'})
+            answer = browser.getresponse().read()
+            assert b'Write the parser' in answer, answer
         finally:
             page.terminate()
 
