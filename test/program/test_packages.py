@@ -63,6 +63,8 @@ def debian(folder):
 
 def git_url(folder):
     """pip installs program and package from a git URL"""
+    if output(ROOT, 'git', 'rev-parse', '--is-shallow-repository') == 'true\n':
+        raise frame.Missing('git 2.39 starts thousands of processes when pip clones a shallow local repository')
     os.environ['XDG_CACHE_HOME'] = folder
     bin = wheel_bed.pip_install(folder, 'git+' + Path(ROOT).as_uri())
     assert 'site-packages/coalition/libmosaik_ffi.so' in output(folder, bin / 'python', '-c', USE)
