@@ -42,9 +42,13 @@ class _Mark(NamedTuple):
 
 
 @overload
-def command(method: F, /) -> F: ...
+def command(method: F, /) -> F:
+    ...
+
+
 @overload
-def command(*, since: int) -> Callable[[F], F]: ...
+def command(*, since: int) -> Callable[[F], F]:
+    ...
 
 
 def command(method: Any = None, /, *, since: int = 0) -> Any:
@@ -54,9 +58,13 @@ def command(method: Any = None, /, *, since: int = 0) -> Any:
 
 
 @overload
-def query(method: F, /) -> F: ...
+def query(method: F, /) -> F:
+    ...
+
+
 @overload
-def query(*, since: int) -> Callable[[F], F]: ...
+def query(*, since: int) -> Callable[[F], F]:
+    ...
 
 
 def query(method: Any = None, /, *, since: int = 0) -> Any:
