@@ -499,6 +499,7 @@ class Bond(Part):
         Values are as for layout.type_of(). An answer without a fitting layout is bytes, or None if empty.
         After KeyError, TypeError and ValueError nothing was sent; the other errors are those of execute()."""
         judge('call', 'name', str, name)
+        judge('call', 'timeout', float, timeout)
         if arguments is not None and fields:
             raise TypeError('call(): give the arguments as one value or by keyword; the timeout is the third positional argument')
         call = _calls.find(self._calls, name)
