@@ -56,7 +56,7 @@ def bad_rules(folder: Path) -> None:
     """a rule that depends on a HashSet's order, or panics, fails the check"""
     source = project(folder) / 'src/main.rs'
     text = source.read_text()
-    for total, words in [('std::collections::HashSet::<u64>::from_iter(0..99).iter().next().unwrap()', '(?s)differ.*Add'),
+    for total, words in [('std::collections::HashSet::<u64>::from_iter(0..99).iter().next().unwrap()', '(?s)Add.*replicas differ'),
                          ('&(total / amount)', r'divide by zero \(src/main.rs:\d+\)')]:
         source.write_text(text.replace('&total)', f'{total})'))
         must('cargo', 'build', cwd=project(folder), env=NO_CHECKOUT)
