@@ -47,11 +47,11 @@ static void new_spell(struct starter *s, const char *name)
         wrong_usage("the name \"%s\" is reserved; choose another", name);
     for (size_t i = 0; i < n; i++) {
         s->name[AS_TYPE][i] = name[i];
-        s->name[AS_SYMBOL][i] = name[i] == '-' ? '_' : name[i];
+        s->name[AS_SYMBOL][i] = (char)(name[i] == '-' ? '_' : name[i]);
         s->name[AS_MACRO][i] = (char)toupper(s->name[AS_SYMBOL][i]);
         if (name[i] != '-')
             s->name[AS_CAMEL][camel++] =
-                i == 0 || name[i - 1] == '-' ? s->name[AS_MACRO][i] : name[i];
+                s->name[i == 0 || name[i - 1] == '-' ? AS_MACRO : AS_TYPE][i];
     }
 }
 
