@@ -41,6 +41,7 @@ def program_of(node):
 
 def node_naming(folder, line=f'program = "{OTHER}"\n'):
     """A copy of the node, with another line for its program."""
+    ran_other()  # forget what an earlier case has run
     copy = Path(shutil.copytree(NODE, Path(folder, 'node')))
     kept = [s for s in (NODE / 'node.toml').read_text().splitlines(True) if not s.startswith('program')]
     write(copy, 'node.toml', line + ''.join(kept))
@@ -125,6 +126,7 @@ def foreign_settings(folder):
 
 def shared_files(folder):
     """an organism file, a coalition file and a handshake name no code"""
+    ran_other()
     line = f'program = "{OTHER}"\n'
     for text in line + FILE.read_text(), FILE.read_text() + line, line + 'schema_version = 1\ninstance_name = "c"\n':
         for command in 'up', 'node', 'handshake', 'status':
