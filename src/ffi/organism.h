@@ -7,6 +7,10 @@
 
 #include <coalition/organism.h>
 
+#ifdef __cplusplus
+extern "C" {
+#endif
+
 #pragma GCC visibility push(default)
 
 /* --- the definition --------------------------------------------------------------------------- */
@@ -106,5 +110,9 @@ bool mkf_test_item(struct coa_test *t, struct mk_bytes *ret, unsigned stream, ui
 void mkf_test_hash(struct coa_test *t, uint8_t ret[32]);
 
 #pragma GCC visibility pop
+
+#ifdef __cplusplus
+}
+#endif
 
 #endif /* MOSAIK_FFI_ORGANISM_H */
