@@ -105,7 +105,8 @@ int rotation_load(struct rotation *r, struct rotation_side *side)
                         side->path);
     if (files_unreadable(&side->file) != NULL)
         return mk_fault(r->fault, MK_EINVALID,
-                        "%s; correct that file, or name the member's handshake as its `config`", files_unreadable(&side->file));
+                        "%s; correct that file, or name the member's handshake as its `config`",
+                        files_unreadable(&side->file));
     coa_coalition_derive(&side->file.config, &side->ids, NULL);
     side->issuer = files_issuer(side, &r->arena);
     return 0;

@@ -80,6 +80,7 @@ int mk_os_memory_file(const char *name);
 
 enum mk_os_mode { MK_OS_BLOCKING, MK_OS_NONBLOCKING };
 
+/** As socket(). */
 int mk_os_socket(int family, int type, enum mk_os_mode mode);
 /** The new socket is nonblocking. */
 int mk_os_accept(int listener, struct sockaddr *ret_from, socklen_t *io_length);

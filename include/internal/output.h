@@ -19,6 +19,7 @@ struct mk_os_filter {
  * buffering is as for setvbuf(). False: out of memory. */
 bool mk_os_filter_output(struct mk_os_filter *f, int buffering);
 
+/** The stream for descriptor 1 or 2, and printf() to the first. */
 FILE *mk_os_output(int fd);
 int mk_os_printf(const char *format, ...) __attribute__((format(printf, 1, 2)));
 

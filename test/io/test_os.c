@@ -1,6 +1,7 @@
 /* The portability layer. It runs twice, the second time with COALITION_PORTABLE=1. */
 #include <internal/libc.h>
 #include <internal/os.h>
+#include <internal/output.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -179,6 +180,29 @@ static void tied_children_die_with_their_parent(void **state)
     close(ends[0]);
 }
 
+static bool exit_with_comparison(struct mk_os_filter *f, const char *p, size_t n)
+{
+    (void)f;
+    _exit(n == 4 && memcmp(p, "1bc\n", n) == 0 ? 0 : 1);
+}
+
+/* In a child, because a filter cannot be removed. */
+static void a_filter_gets_all_output_in_order(void **state)
+{
+    static struct mk_os_filter filter = {STDOUT_FILENO, exit_with_comparison};
+    pid_t child = fork();
+
+    (void)state;
+    if (child == 0) {
+        mk_os_filter_output(&filter, _IOLBF);
+        mk_os_printf("%d", 1);
+        putchar('b');
+        puts("c");
+        _exit(2);
+    }
+    assert_int_equal(mk_os_wait(child), 0);
+}
+
 static int enter(void **state)
 {
     (void)state;
@@ -199,6 +223,7 @@ int main(void)
         cmocka_unit_test(equal_elements_keep_their_order),
         cmocka_unit_test(no_link_in_a_path_is_followed),
         cmocka_unit_test(a_new_name_replaces_nothing),
+        cmocka_unit_test(a_filter_gets_all_output_in_order),
         cmocka_unit_test(a_copy_is_whole),
         cmocka_unit_test(a_child_gets_sigpipe_and_no_socket),
         cmocka_unit_test(tied_children_die_with_their_parent),

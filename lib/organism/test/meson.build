@@ -3,7 +3,7 @@ test('organism_rules', executable('test_rules', 'test_rules.c', include_director
                                   dependencies: [organisms_dep, cmocka_dep]),
      protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 faulty_exe = executable('faulty', 'faulty.c', dependencies: program_dep)
-test('organism_check', python, args: [apart, files('test_check.py'), faulty_exe, counter_exe],
+test('organism_check', python, args: [apart, files('test_determinism.py'), faulty_exe, counter_exe],
      env: [organisms_path], protocol: 'tap', suite: 'program', timeout: 600)
 test('live_organism_failures', python, args: [apart, files('live_failures.py'), faulty_exe],
      env: [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)

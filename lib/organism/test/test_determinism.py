@@ -1,4 +1,4 @@
-"""`check organism`: test_check.py FAULTY COUNTER. Speaks TAP."""
+"""`check organism`: test_determinism.py FAULTY COUNTER. Speaks TAP."""
 import os
 import subprocess
 import sys
