@@ -46,11 +46,11 @@ def open_page(folder):
     frame.write(folder / '.bin', 'python3', f'#!/bin/sh\nexec {shlex.quote(sys.executable)} "$@"\n', 0o755)
     for name in 'coalition.pc', 'mosaik_ffi.pc':
         (folder / name).write_text(re.sub('(?m)^prefix=.*', 'prefix=' + installation.prefix(), Path(only('**/' + name)).read_text()))
-    for name in 'COALITION', 'COALITION_LIB_DIR', 'MOSAIK_LIBRARY', 'PYTHONDONTWRITEBYTECODE':
+    for name in 'COALITION', 'COALITION_LIB_DIR', 'MOSAIK_LIBRARY', 'PYTHONDONTWRITEBYTECODE', 'SOURCE':
         page.env.pop(name, None)
     for tool in 'cargo', 'rustup':
         page.env.setdefault(f'{tool.upper()}_HOME', str(Path.home() / f'.{tool}'))
-    page.env.update(SOURCE=only('share/coalition'), PKG_CONFIG_PATH=str(folder), CC=shlex.join(installation.CC),
+    page.env.update(PKG_CONFIG_PATH=str(folder), CC=shlex.join(installation.CC),
                     CPPFLAGS='-Werror', PYTHONPATH=installation.python_environment()['PYTHONPATH'], CARGO_PROFILE_DEV_DEBUG='false')
     return page
 
