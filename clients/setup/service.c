@@ -22,7 +22,7 @@ static int service_setup(struct coa_tool *t)
 {
     static const char *const not_for_git[] = {"--project", "--name", "--ask", "--no-hook"};
     const char *client = coa_tool_word(t, "CLIENT", 0), *agent = coa_tool_word(t, "HOME", 0);
-    struct setup_plan p = {t, society_program(&t->arena), setup_resolve(&t->arena, agent),
+    struct setup_plan p = {t, society_program(t), setup_resolve(&t->arena, agent),
                            coa_tool_has(t, "--undo")};
     const bool git = strcmp(client, "git") == 0;
 

@@ -337,7 +337,7 @@ bool society_is_running(struct coa_tool *t, const char *dir)
 
 int society_run(struct coa_tool *t)
 {
-    const char *dir = coa_tool_word(t, "DIR", 0), *program = society_program(&t->arena);
+    const char *dir = coa_tool_word(t, "DIR", 0), *program = society_program(t);
     const char *file = mk_arena_printf(&t->arena, "%s%s/node.toml", dir[0] == '-' ? "./" : "", dir);
     const char *argv[] = {program, "node", file, society_is_founder(t, dir) ? NULL : "--join",
                           NULL};

@@ -548,7 +548,7 @@ static void join_print_entry(const struct joining *j)
     const char *home = door_path_absolute(&t->arena, j->m.folder);
     json_t *entry = json_pack("{s:{s:{s:o, s:[s, s, o]}}}", "mcpServers",
                               coa_tool_word_or(t, "--entry", "coalition"), "command",
-                              mk_json_string(society_program(&t->arena)), "args", "mcp", "--home",
+                              mk_json_string(society_program(t)), "args", "mcp", "--home",
                               mk_json_string(home));
 
     if (t->json) {

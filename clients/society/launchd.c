@@ -66,7 +66,7 @@ static void launchd_put_argument(struct mk_buf *out, const char *text)
 /* Unless it is Interactive, launchd throttles the host's disk and timers. */
 static struct mk_bytes launchd_plist(struct coa_tool *t, const char *dir)
 {
-    const char *const argv[] = {"/bin/sh", "-c",    START_SCRIPT, society_program(&t->arena),
+    const char *const argv[] = {"/bin/sh", "-c",    START_SCRIPT, society_program(t),
                                 "society", "start", dir,          "--foreground"};
     struct mk_buf out = {0};
 

@@ -3,9 +3,6 @@
 #include "internal.h"
 #include "start.h"
 
-#include <internal/os.h>
-
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -90,13 +87,6 @@ const char *society_quote(struct mk_arena *a, const char *word)
         mk_buf_printf(&out, "%s%c", *p == '\'' ? "'\\'" : "", *p);
     mk_buf_put_u8(&out, '\'');
     return mk_arena_keep(a, &out).p;
-}
-
-const char *society_program(struct mk_arena *a)
-{
-    const char *path = mk_os_program(mk_arena_take(a, PATH_MAX));
-
-    return path != NULL ? path : "coalition";
 }
 
 #define HELP_AT                                                                         \

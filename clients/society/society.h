@@ -7,6 +7,7 @@
 #include <mosaik/node.h>
 #include <mosaik/registrar.h>
 
+struct coa_tool;
 struct society_node;
 
 /** All of it is borrowed until the society closes. */
@@ -32,7 +33,8 @@ void society_node_close(struct society_node *s);
 
 /** A word as a shell takes it; lent from a. */
 const char *society_quote(struct mk_arena *a, const char *word);
-/** The absolute path of this program; lent from a. */
-const char *society_program(struct mk_arena *a);
+/** The absolute path of this program. If that is in a cache such as npx's, it makes a lasting copy
+ * and returns its path. Lent from t's arena. */
+const char *society_program(struct coa_tool *t);
 
 #endif

@@ -155,7 +155,7 @@ static int start_check(struct starting *s)
         status = start_check_host(s);
     if (status == 0)
         status = start_check_path(t, s->dir);
-    return status != 0 ? status : start_check_path(t, society_program(&t->arena));
+    return status != 0 ? status : start_check_path(t, society_program(t));
 }
 
 /* Repeating it records the program's present path, and leaves a running host alone. */
@@ -174,7 +174,7 @@ static int start_install(struct starting *s, bool running)
     status = s->manager->remove(t, s->dir);
     if (status == 0)
         status = coa_tool_fail(
-            t, door_autostart_add(t->loop, s->dir, society_program(&t->arena), &s->society, &fault),
+            t, door_autostart_add(t->loop, s->dir, society_program(t), &s->society, &fault),
             &fault);
     return status != 0 || running ? status : society_supervise_detached(t, s->dir);
 }

@@ -214,7 +214,7 @@ int society_supervise(struct coa_tool *t, const char *dir)
 {
     struct mk_arena *a = &t->arena;
     struct supervisor s = {.dir = dir,
-                           .program = society_program(a),
+                           .program = society_program(t),
                            .lock_path = mk_files_join(a, dir, MK_STR(AUTOSTART_LOCK)),
                            .log = mk_files_join(a, dir, MK_STR(AUTOSTART_LOG)),
                            .old_log = mk_files_join(a, dir, MK_STR(AUTOSTART_LOG ".1"))};
@@ -239,8 +239,7 @@ int society_supervise(struct coa_tool *t, const char *dir)
 
 int society_supervise_detached(struct coa_tool *t, const char *dir)
 {
-    const char *argv[] = {
-        society_program(&t->arena), "society", "start", dir, "--foreground", NULL};
+    const char *argv[] = {society_program(t), "society", "start", dir, "--foreground", NULL};
     const int error = mk_os_spawn_detached(argv);
 
     if (error != 0)

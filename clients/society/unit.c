@@ -72,8 +72,9 @@ static const char *unit_escape(struct mk_arena *a, const char *path, bool quoted
 
 /* systemd refuses an executable whose path has quotes, hence the shell. The colon keeps it from
  * expanding variables. Status 2 means that DIR is no host's, and 127 that the program is gone. */
-static struct mk_str unit_text(struct mk_arena *a, const char *dir)
+static struct mk_str unit_text(struct coa_tool *t, const char *dir)
 {
+    struct mk_arena *a = &t->arena;
     const char *plain = unit_escape(a, dir, false);
 
     return mk_str_of(mk_arena_printf(
@@ -92,15 +93,15 @@ static struct mk_str unit_text(struct mk_arena *a, const char *dir)
         "OOMPolicy=continue\n\n"
         "[Install]\n"
         "WantedBy=default.target\n",
-        plain, plain, unit_escape(a, society_program(a), true), unit_escape(a, dir, true)));
+        plain, plain, unit_escape(a, society_program(t), true), unit_escape(a, dir, true)));
 }
 
 static int unit_install(struct coa_tool *t, const char *dir)
 {
     const char *name = unit_name(t, dir), *output;
     struct mk_fault fault;
-    const int rv = mk_files_write(t->loop, unit_path(t, dir, ""), 0,
-                                  mk_str_bytes(unit_text(&t->arena, dir)), &fault);
+    const int rv =
+        mk_files_write(t->loop, unit_path(t, dir, ""), 0, mk_str_bytes(unit_text(t, dir)), &fault);
 
     if (rv != 0)
         return coa_tool_fail(t, rv, &fault);
