@@ -93,7 +93,7 @@ def compile_for(target: Target, jobs: int) -> None:
 def licences(target: Target) -> notices.Texts:
     """Of the pinned libraries, and of those that zig adds."""
     zig = toolchain.installed() / 'ziglang'
-    texts = {**notices.of_build(target.build), "zig's runtime": [zig / 'LICENSE'],
+    texts = {**notices.of_build(target.build), 'zig': [zig / 'LICENSE'],
              'libc++': [zig / 'lib' / name / 'LICENSE.TXT' for name in ('libcxx', 'libcxxabi', 'libunwind')]}
     if target.libc == 'musl':
         texts.update({'musl': [zig / 'lib/libc/musl/COPYRIGHT'], **notices.of_pinned('mimalloc')})

@@ -9,6 +9,7 @@ from pinned.common import CACHE, Failure, write
 from pinned.fetch import fetch
 from pinned.sources import SOURCES
 
+from . import toolchain
 from .project import LICENSE, ROOT, STEM, VERSION
 
 Texts = dict[str, list[Path]]  # by the name of what is included
@@ -64,6 +65,12 @@ def of_build(build: Path) -> Texts:
         if name not in pinned:
             texts.update(of_debian(package))
     return texts
+
+
+def of_verifier() -> Texts:
+    zig = toolchain.installed() / 'ziglang'
+    return {**of_pinned('blake3', 'jansson', 'sodium'), 'zig': [zig / 'LICENSE'], 'musl': [zig / 'lib/libc/musl/COPYRIGHT'],
+            'wasi-libc': sorted((zig / 'lib/libc/wasi').rglob('LICENSE*'))}
 
 
 def joined(texts: Texts) -> str:
