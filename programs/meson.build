@@ -1,3 +1,4 @@
+subdir('static')
 subdir('coalition')
 if host_machine.system() == 'linux'
   subdir('run')

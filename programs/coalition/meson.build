@@ -67,7 +67,7 @@ coalition_src += custom_target(output: 'project_files.c', input: project_templat
 program_lib = static_library('program', coalition_src, include_directories: inc,
                              dependencies: [organisms_dep, mosaik_dep, jansson_dep])
 program_dep = declare_dependency(link_with: program_lib, dependencies: organisms_dep)
-coalition_exe = executable('coalition', 'main.c', dependencies: program_dep, install: true)
+coalition_exe = executable('coalition', 'main.c', objects: static_objects, dependencies: program_dep, install: true)
 program_objects = program_lib.extract_all_objects(recursive: false)
 coalition_objects = [coalition_exe.extract_objects('main.c'), program_objects] # for the variants that tests link
 
