@@ -16,12 +16,15 @@ DATE = 946684800  # fixed, so that two builds are identical; tar warns about 197
 
 
 def write(path: Path, top: str, files: Mapping[str, bytes]) -> Path:
-    with gzip.GzipFile(path, 'wb', compresslevel=6, mtime=0) as packed, tarfile.open(fileobj=packed, mode='w') as tar:
+    plain = io.BytesIO()
+    with tarfile.open(fileobj=plain, mode='w') as tar:
         for name, data in sorted(files.items()):
             entry = tarfile.TarInfo(f'{top}/{name}')
             entry.size, entry.mtime = len(data), DATE
             entry.mode = 0o755 if Path(name).name == 'coalition' else 0o644
             tar.addfile(entry, io.BytesIO(data))
+    with gzip.GzipFile(path, 'wb', compresslevel=6, mtime=0) as packed:
+        packed.write(plain.getvalue())
     return path
 
 
@@ -36,7 +39,7 @@ def for_npm(programs: Mapping[str, Path], verifier: Path, texts: notices.Texts, 
         'name': NAME, 'version': VERSION, 'description': SUMMARY, 'license': LICENSES,
         'bin': {'coalition': 'bin/coalition'},
         'exports': {'./verify': {'types': './verify.d.mts', 'default': './verify.mjs'},
-                    **{f'./{name}': f'./{name}' for name in ('verify.wasm', 'verify.html', 'package.json')}},
+                    './verify.wasm': './verify.wasm', './verify.html': './verify.html', './package.json': './package.json'},
         'preferUnplugged': True,  # Yarn must unpack it for the program to run
     }
     return write(out / f'{NAME}-{VERSION}.tgz', 'package', {

@@ -28,9 +28,11 @@ def commands(target: Target) -> Path:
     """A folder with `cc`, `c++` and `ar` for the target."""
     folder = toolchain.DEPS / 'cross' / target.name
     folder.mkdir(parents=True, exist_ok=True)
-    for name in 'cc', 'c++', 'ar':
-        words = [*toolchain.zig(), name, *([] if name == 'ar' else ['-target', target.triple, *FLAGS])]
-        script, text = folder / name, f'#!/bin/sh\nexec {shlex.join(words)} "$@"\n'
+    zig, flags = shlex.join(toolchain.zig()), shlex.join(['-target', target.triple, *FLAGS])
+    # Meson asks for thin archives (T), which zig's linker cannot read.
+    for name, line in (('cc', f'exec {zig} cc {flags}'), ('c++', f'exec {zig} c++ {flags}'),
+                       ('ar', f'mode=${{1%T}}; shift; exec {zig} ar "$mode"')):
+        script, text = folder / name, f'#!/bin/sh\n{line} "$@"\n'
         if not script.exists() or script.read_text('utf-8') != text:
             script.write_text(text, 'utf-8')
             script.chmod(0o755)
