@@ -17,7 +17,8 @@
 
 bool mk_last_blocks_supported(void)
 {
-    return __builtin_cpu_supports("avx2");
+    /* Eight lanes mean AVX2. zig's runtime lacks __builtin_cpu_supports(). */
+    return blake3_simd_degree() >= MK_LAST_BLOCKS_LANES;
 }
 
 static INLINE_AVX2 __m256i last_rotate(__m256i x, int bits)
