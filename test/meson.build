@@ -15,6 +15,7 @@ if sanitizer.contains('address')
 endif
 # clang keeps its runtime elsewhere, and an interpreter that is not instrumented makes no sense of TSan.
 python_loads_library = sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
+subdir('dist')
 subdir('docs')
 subdir('files')
 subdir('page')

@@ -1,0 +1,86 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - name: Allow the namespaces that tests run in
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: make test
+
+  dist:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: make dist
+      - uses: actions/upload-artifact@v4
+        with:
+          name: dist
+          path: dist
+
+  install:
+    needs: dist
+    strategy:
+      fail-fast: false
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-15]
+        package: [archive, wheel, npm, source]
+        include:
+          - {runner: ubuntu-24.04, system: linux-x86_64}
+          - {runner: ubuntu-24.04-arm, system: linux-arm64}
+          - {runner: macos-15, system: macos-arm64}
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    env:
+      PACKAGE: ${{ matrix.package }}
+      SYSTEM: ${{ matrix.system }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          name: dist
+          path: dist
+      - name: Install
+        working-directory: dist
+        run: |
+          shasum -a 256 -c SHA256SUMS
+          prefix=$RUNNER_TEMP/prefix
+          python3 -m venv "$prefix"
+          case $PACKAGE in
+            archive) tar -xzf coalition-*-"$SYSTEM".tar.gz --strip-components 1 -C "$prefix/bin" ;;
+            wheel) "$prefix/bin/pip" install --no-index --find-links . --only-binary :all: coalition-agents ;;
+            npm) npm install --global --prefix "$prefix" ./coalition-agents-*.tgz ;;
+            source) "$prefix/bin/pip" install --no-index ./coalition_agents-*.tar.gz ;;
+          esac
+          echo "$prefix/bin" >>"$GITHUB_PATH"
+      - name: Load the Python package
+        if: matrix.package == 'wheel' || matrix.package == 'source'
+        run: python -c 'import coalition; coalition.Agent().close()'
+      - name: Run the README's example
+        working-directory: ${{ runner.temp }}
+        run: sh "$GITHUB_WORKSPACE/test/dist/example.sh"

@@ -1,0 +1,100 @@
+#!/usr/bin/env python3
+"""Under qemu-user, the released arm64 program computes what the x86-64 programs compute. Speaks TAP."""
+import json
+import os
+import re
+import shlex
+import signal
+import subprocess
+from pathlib import Path
+
+import frame
+import program
+from dist_bed import COMPLETE, ROOT, archive, as_user, busybox, must, tool, unpacked
+from live_bed import ask, checked, nodes
+from packages import cross
+from packages.targets import TARGETS
+from tap import Missing, note, until
+from versions_bed import put, restart
+
+CPU = 'cortex-a72'  # QEMU's default has pointer authentication, which is very slow to emulate
+
+
+def emulated(path):
+    return tool('qemu-aarch64-static'), '-cpu', CPU, str(path)
+
+
+def vectors(folder):
+    """all test vectors agree"""
+    archive('linux-arm64')
+    target, runner = TARGETS['aarch64-linux-musl'], 'test/vectors/vectors'
+    must(*cross.ninja(target), runner)
+    files = [ROOT / 'test/vectors/pinned.json', *sorted(ROOT.glob('test/vectors/data/*.json'))]
+    last = must(*emulated(target.build / runner), *files).splitlines()[-1]
+    note(last)
+    assert re.fullmatch(r'(\d{4,}) of \1 cases agree', last)
+
+
+def replay(command, folder):
+    ran = subprocess.run([*command, 'replay', folder, '--json'], capture_output=True, text=True)
+    return ran.returncode, ran.stdout
+
+
+def replays(folder):
+    """each member's directory of each release replays to the same hashes as with the native and the static x86-64 build"""
+    others = emulated(unpacked('linux-arm64', folder)), [unpacked('linux-x86_64', folder)]
+    for release in sorted(ROOT.glob('test/released/*.tar.gz')):
+        data = Path(folder, release.name)
+        data.mkdir()
+        must('tar', '--no-same-owner', '-xzf', release, '-C', data)
+        members, replayed = sorted(path.parent for path in data.rglob('node.toml')), 0
+        for member in members:
+            status, out = replay([frame.PROGRAM], member)
+            for command in others:
+                assert replay(command, member) == (status, out), (command, member)
+            replayed += status == 0 and any(one['surfaces'] for one in json.loads(out)['replays'])
+        note(f'{release.name}: {replayed} of {len(members)} directories have state, and all agree')
+        assert replayed > len(members) / 2
+
+
+def committee(folder):
+    """it follows and leads in one committee with a static and a native x86-64 member"""
+    arm, static = Path(folder, 'emulated'), unpacked('linux-x86_64', folder)
+    arm.write_text(f'#!/bin/sh\nexec {shlex.join(emulated(unpacked("linux-arm64", folder)))} "$@"\n')
+    arm.chmod(0o755)
+    program.use_program(str(static))
+    with program.Up(folder, ROOT / 'examples/map.toml') as up:
+        program.use_program(frame.PROGRAM)
+        up.program = str(static)
+        for member, build in ('demo-1', arm), ('demo-2', frame.PROGRAM):
+            put(up, build)
+            restart(up, member)
+            checked('committee', up.file, '--wait')
+        assert 'qemu' in os.readlink(f'/proc/{up.pid("demo-1")}/exe')
+        builds = {node['build']: node['peer'] for node in nodes(up)}
+        assert len(builds) == 3, builds
+        for build, peer in builds.items():
+            checked('committee', up.dir, '--transfer', peer, '--key', up.key)
+            until(lambda: any(n['peer'] == peer and n['components'][0]['state'] == 'leading' for n in nodes(up)), 'a new leader')
+            must(arm, 'put', up.dir, build, 'caf\xe9')
+            assert checked('get', up.dir, build) == 'caf\xe9\n'
+        up.signal('demo-3', signal.SIGSTOP)  # each majority now needs the arm64 member's vote and signature
+        checked('put', up.dir, 'last', 'write', '--timeout', 60)
+        assert must(arm, 'get', up.dir, 'last', '--timeout', '60') == 'write\n'
+    assert ask('replay', up.dir)['ok']
+
+
+def example(home):
+    """an ordinary user runs the README's example from the archive"""
+    # The program starts itself, so the kernel must know the emulator. It does so inside this namespace alone.
+    private = 'unshare', '--map-root-user', '--mount', 'sh', '-ec'
+    mount = 'mount -t binfmt_misc none /proc/sys/fs/binfmt_misc'
+    if subprocess.run([*private, mount], capture_output=True).returncode != 0:
+        raise Missing('needs binfmt_misc in a user namespace (Linux 6.7)')
+    rule = rf':arm64:M:18:\xb7\x00::{tool("qemu-aarch64-static")}:F'  # ELF's e_machine
+    register = *private, f'{mount}; printf %s "$0" >/proc/sys/fs/binfmt_misc/register; exec "$@"', rule
+    script = f'mkdir -p .local/bin; tar -xzf /dist/{archive("linux-arm64").name}; mv coalition-*/coalition .local/bin; sh /example.sh'
+    assert COMPLETE in as_user(home, script, *busybox(), '--setenv', 'QEMU_CPU', CPU, before=register)
+
+
+frame.main(vectors, replays, committee, example)
