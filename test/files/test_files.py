@@ -17,6 +17,7 @@ import subprocess
 import sys
 import tempfile
 
+import program
 from frame import ROOT, run
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -37,8 +38,9 @@ def bad_corpus():
     assert len(names) == len(expected) >= 60, (len(names), len(expected))
     for name, line in zip(names, expected):
         command, message = line.split(' ', 1)
-        status, out, lines = run(command, name, '--json', cwd=os.path.join(HERE, 'bad'))
+        status, out, err = program.run(command, name, '--json', cwd=os.path.join(HERE, 'bad'))
         warns = message.startswith('warning: ')
+        lines = [s for s in err.splitlines() if warns or not s.startswith('warning: ')]
         assert (status, out != '', lines) == (0 if warns else 2, warns, [message]), (name, status, out, lines, message)
 
 
