@@ -30,8 +30,9 @@ BUILD ?= build
 PREFIX ?= /usr/local
 JOBS ?= $(shell nproc 2>/dev/null || echo 2)
 LIBRARY = src/ffi/libmosaik_ffi.so
-# All that is installed is built on the way to these.
 PRODUCT = programs/coalition/coalition programs/run/coalition-run test/wire/wire $(LIBRARY)
+# All that is installed is built on the way to these.
+INSTALLED = $(PRODUCT) programs/coalition/libcoalition_program.a test/program/libcoalition_twins.a
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
@@ -50,7 +51,7 @@ build:
 install:
 	@tools/setup
 	@[ ! -f build-release/build.ninja ] || meson configure build-release -Dprefix=$(abspath $(PREFIX))
-	@tools/build build-release -j $(JOBS) --buildtype=release -Dprefix=$(abspath $(PREFIX)) $(PRODUCT)
+	@tools/build build-release -j $(JOBS) --buildtype=release -Dprefix=$(abspath $(PREFIX)) $(INSTALLED)
 	@meson install -C build-release --no-rebuild --quiet $(if $(DESTDIR),--destdir $(abspath $(DESTDIR)))
 	@case "$$(id -u):$(DESTDIR):$(abspath $(PREFIX))" in 0::/usr | 0::/usr/local) system/postinst configure ;; esac
 	@echo "install: done, in $(DESTDIR)$(abspath $(PREFIX))"

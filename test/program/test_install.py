@@ -17,7 +17,7 @@ from pathlib import Path
 
 import frame
 from frame import ROOT
-from installation import CC, TREE, flags, must, only, prefix, python_environment
+from installation import BUILD, CC, TREE, flags, must, only, prefix, python_environment
 
 
 def install(folder):
@@ -197,5 +197,15 @@ def unit(folder):
     must('grep', '^coalition:.*:/var/lib/coalition:', TREE.name + '/etc/passwd')
 
 
-frame.main(install, headers, cplusplus, integrator, shelf, skeleton, package, package_is_searched, package_elsewhere, both_names,
-           man_pages, completion, samples, links, unit)
+def make_install(_):
+    """`make install` builds every target that is installed"""
+    line, = re.findall(r'^tools/build .*', must('make', '-nC', ROOT, 'install'), re.M)
+    commands = must('ninja', '-C', BUILD, '-t', 'commands', *(word for word in line.split()[1:] if re.fullmatch(r'\w+/\S+', word)))
+    targets = json.loads(must('meson', 'introspect', '--targets', BUILD))
+    installed = {os.path.relpath(target['filename'][0], BUILD) for target in targets if target['installed']}
+    missing = installed - set(commands.split())
+    assert installed and not missing, missing
+
+
+frame.main(install, make_install, headers, cplusplus, integrator, shelf, skeleton, package, package_is_searched, package_elsewhere,
+           both_names, man_pages, completion, samples, links, unit)
