@@ -121,7 +121,7 @@ void mk_http_cancel(struct mk_http_call *c);
  * longest, so slow clients keep nobody out. */
 #define MK_HTTP_SPARE_CONNECTIONS 128u
 /** A client has this long for a request, and a second more for each 64 KiB of body that it has
- * sent. A connection may be idle, or leave its answer unread, for as long. */
+ * sent. It may leave its answer unread for as long, and be idle for 330 s after it. */
 #define MK_HTTP_DEADLINE_MS 10000u
 
 /** A request that the owner is handling. It lives until it is fully answered, until gone(), or
@@ -137,7 +137,7 @@ struct mk_http_server {
     /** Nobody waits for the answer any more: forget a. May be NULL if asked() always answers whole.
      */
     void (*gone)(struct mk_http_server *s, struct mk_http_asked *a);
-    size_t body_max;    /* bytes of a request's body */
+    size_t body_max;    /* bytes of one body; all input together gets 4 times that, or 32 MiB */
     unsigned calls_max; /* requests being handled; further ones get 503 */
     struct mk_env *env; /* private from here on */
     void *impl;

@@ -197,6 +197,13 @@ int mk_http_parse(struct mk_http_parser *pub, struct mk_bytes *in, struct mk_fau
     return parser_execute(parser_of(pub), in, reterr);
 }
 
+size_t mk_http_parser_size(struct mk_http_parser *pub)
+{
+    if (pub == NULL)
+        return 0;
+    return sizeof(struct parser) + parser_of(pub)->head.cap + parser_of(pub)->body.cap;
+}
+
 void mk_http_parser_eof(struct mk_http_parser *pub)
 {
     if (pub->has_head && !pub->complete)

@@ -20,6 +20,13 @@
 #define SERVER_AHEAD_MAX (64u << 10)  /* pipelined bytes, besides one body */
 #define SERVER_SEND_POLL (20 * MK_MS) /* a socket does not say when its queue is empty */
 #define SERVER_LINGER (1 * MK_S)
+/* The client should close first, or its next request may cross our close. Common connection pools
+ * wait for 20 to 300 s. */
+#define SERVER_IDLE (330 * MK_S)
+#define SERVER_COMMENT (15 * MK_S) /* proxies commonly end a stream after 30 or 60 s of silence */
+#define SERVER_BUDGET_MIN (32u << 20)
+#define SERVER_BUDGET_BODIES 4u
+#define SERVER_SMALL_MAX (512u << 10)
 
 enum conn_state {
     CONN_READING,
@@ -36,6 +43,8 @@ struct server {
     struct mk_list waiting; /* connections that wait for their client, the longest first */
     struct mk_list held;    /* those in the owner's hands */
     size_t n_conns, n_held, calls_max, body_max;
+    size_t budget, charged;      /* bytes of memory for all unhandled input */
+    struct mk_list small, large; /* connections that hold some, the longest silent first */
     bool loopback;
 };
 
@@ -53,6 +62,11 @@ struct mk_http_asked {
     struct mk_http_framing framing;
     bool continued, http_1_0, is_head;
     bool muted; /* the rest of the streamed answer has nowhere to go */
+    struct mk_list charge_node;
+    size_t charged;
+    bool discards;                  /* further input is ignored */
+    bool is_events, between_events; /* of a streamed answer */
+    uint64_t written_ns;
     void (*received)(void *arg, struct mk_bytes bytes); /* after a 101 */
     void *received_arg;
 };
@@ -80,6 +94,30 @@ static void server_conn_enter(struct mk_http_asked *c, enum conn_state state)
     mk_list_add_tail(server_conn_is_held(c) ? &s->held : &s->waiting, &c->node);
 }
 
+/* Call it after each change of the input or the parser. */
+static void server_conn_charge(struct mk_http_asked *c)
+{
+    struct server *s = c->server;
+
+    if (c->input.n == 0)
+        mk_buf_done(&c->input);
+    s->charged -= c->charged;
+    c->charged = c->input.cap + mk_http_parser_size(c->parser);
+    s->charged += c->charged;
+    mk_list_del(&c->charge_node);
+    if (c->charged > 0)
+        mk_list_add_tail(c->charged > SERVER_SMALL_MAX ? &s->large : &s->small, &c->charge_node);
+}
+
+static void server_conn_discard_input(struct mk_http_asked *c)
+{
+    mk_http_parser_free(c->parser);
+    c->parser = NULL;
+    mk_buf_done(&c->input);
+    c->discards = c->framing.close = true;
+    server_conn_charge(c);
+}
+
 static void server_conn_close(struct mk_http_asked *c)
 {
     c->server->n_held -= server_conn_is_held(c);
@@ -88,8 +126,7 @@ static void server_conn_close(struct mk_http_asked *c)
     mk_timer_stop(&c->timer);
     mk_sock_close(c->sock);
     c->sock = NULL;
-    mk_http_parser_free(c->parser);
-    mk_buf_done(&c->input);
+    server_conn_discard_input(c);
 }
 
 /* Closes and frees; the owner hears of a request that it holds. */
@@ -108,6 +145,7 @@ static void server_conn_drop(struct mk_http_asked *c)
 static void server_conn_write(struct mk_http_asked *c, const void *p, size_t n)
 {
     c->written += n;
+    c->written_ns = mk_now(c->server->env);
     (void)mk_sock_write(c->sock, p, n); /* a failure shows as the connection's end */
 }
 
@@ -117,6 +155,7 @@ static void server_conn_write_body(struct mk_http_asked *c, struct mk_bytes part
 
     if (c->muted)
         return;
+    c->between_events = part.n >= 2 && part.p[part.n - 2] == '\n' && part.p[part.n - 1] == '\n';
     if (c->framing.chunked)
         server_conn_write(c, size, (size_t)snprintf(size, sizeof size, "%zx\r\n", part.n));
     server_conn_write(c, part.p, part.n);
@@ -133,6 +172,8 @@ static void server_conn_write_answer(struct mk_http_asked *c, const struct mk_ht
     c->framing.close |= more && c->muted; /* a stream that nobody hears is dropped */
     c->framing.streamed = more;
     c->framing.chunked = more && !c->http_1_0;
+    c->is_events = more && mk_str_starts(mk_http_value(m, "content-type"), "text/event-stream");
+    c->between_events = true;
     mk_http_put_answer_head(&head, m, c->framing, mk_wall_ms(c->server->env));
     server_conn_write(c, head.p, head.n);
     mk_buf_done(&head);
@@ -143,9 +184,11 @@ static void server_conn_write_answer(struct mk_http_asked *c, const struct mk_ht
 /* The server's own answer, the last on this connection. */
 static void server_conn_write_error(struct mk_http_asked *c, unsigned status, const char *why)
 {
-    static const struct mk_http_field type = {MK_STR_INIT("Content-Type"),
-                                              MK_STR_INIT("text/plain; charset=utf-8")};
-    struct mk_http_message m = {.status = status, .fields = &type, .n_fields = 1};
+    static const struct mk_http_field fields[] = {
+        {MK_STR_INIT("Content-Type"), MK_STR_INIT("text/plain; charset=utf-8")},
+        {MK_STR_INIT("Retry-After"), MK_STR_INIT("1")}};
+    struct mk_http_message m = {
+        .status = status, .fields = fields, .n_fields = status == 503 ? 2 : 1};
     struct mk_buf text = {0};
 
     mk_buf_printf(&text, "%s\n", why);
@@ -159,6 +202,7 @@ static void server_conn_write_error(struct mk_http_asked *c, unsigned status, co
 static void server_conn_refuse(struct mk_http_asked *c, unsigned status, const char *why)
 {
     server_conn_write_error(c, status, why);
+    server_conn_discard_input(c);
     server_conn_enter(c, CONN_REFUSED);
     server_conn_wake_in(c, SERVER_LINGER);
 }
@@ -202,7 +246,8 @@ int mk_http_upgrade(struct mk_http_asked *c, const struct mk_http_field *fields,
     server_conn_write(c, head.p, head.n);
     mk_buf_done(&head);
     c->framing = (struct mk_http_framing){.streamed = true, .close = true};
-    c->muted = false;
+    c->muted = c->discards; /* part of the stream is lost, so it is dropped */
+    c->is_events = false;
     c->received = received;
     c->received_arg = arg;
     server_conn_enter(c, CONN_STREAMING);
@@ -231,6 +276,21 @@ size_t mk_http_unsent(const struct mk_http_asked *c)
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
+/* Large requests are refused before small ones, and stalled ones before those that are arriving.
+ * A connection whose input is pipelined still gets its present answer, and is then closed. */
+static void server_enforce_budget(struct server *s)
+{
+    while (s->charged > s->budget) {
+        struct mk_list *from = mk_list_empty(&s->large) ? &s->small : &s->large;
+        struct mk_http_asked *c = mk_container_of(from->next, struct mk_http_asked, charge_node);
+
+        if (c->state == CONN_READING)
+            server_conn_refuse(c, 503, "too many uploads are under way; try again later");
+        else
+            server_conn_discard_input(c);
+    }
+}
+
 static void server_conn_dispatch(struct mk_http_asked *c)
 {
     struct mk_http_server *owner = c->server->owner;
@@ -240,6 +300,8 @@ static void server_conn_dispatch(struct mk_http_asked *c)
     c->http_1_0 = request->http_1_0;
     c->framing.close = !request->keep_alive;
     server_conn_enter(c, CONN_ASKED);
+    server_conn_charge(c);
+    server_enforce_budget(c->server);
     owner->asked(owner, c, &request->message);
     mk_http_parser_free(request);
 }
@@ -257,6 +319,14 @@ static void server_conn_await_body(struct mk_http_asked *c)
                    c->since_ns + SERVER_DEADLINE + m->body.n / SERVER_BODY_RATE * MK_S);
 }
 
+static void server_conn_await_rest(struct mk_http_asked *c)
+{
+    if (c->state == CONN_READING && c->parser->has_head)
+        server_conn_await_body(c);
+    server_conn_charge(c);
+    server_enforce_budget(c->server);
+}
+
 static void server_conn_parse(struct mk_http_asked *c)
 {
     struct mk_bytes in = mk_buf_bytes(&c->input);
@@ -265,7 +335,7 @@ static void server_conn_parse(struct mk_http_asked *c)
 
     if (c->parser == NULL) {
         c->parser = mk_http_parser_new(MK_HTTP_REQUEST, c->server->body_max);
-        c->since_ns = mk_now(c->server->env); /* idle time is not the request's */
+        server_conn_enter(c, CONN_READING); /* idle time is not the request's */
         server_conn_wake_in(c, SERVER_DEADLINE);
     }
     rv = mk_http_parse(c->parser, &in, &why);
@@ -277,15 +347,15 @@ static void server_conn_parse(struct mk_http_asked *c)
         server_conn_refuse(c, 503, "too many requests are under way; try again later");
     else if (c->parser->complete)
         server_conn_dispatch(c);
-    else if (c->parser->has_head)
-        server_conn_await_body(c);
+    else
+        server_conn_await_rest(c);
 }
 
 static void server_conn_await_request(struct mk_http_asked *c)
 {
     c->continued = false;
     server_conn_enter(c, CONN_READING);
-    server_conn_wake_in(c, SERVER_DEADLINE);
+    server_conn_wake_in(c, c->written > 0 ? SERVER_IDLE : SERVER_DEADLINE);
     mk_sock_pause(c->sock, false);
     if (c->input.n > 0)
         server_conn_parse(c);
@@ -296,6 +366,7 @@ static void server_conn_hand_on(struct mk_http_asked *c)
     struct mk_buf input = c->input; /* it outlasts the connection, should the owner close that */
 
     c->input = (struct mk_buf){0};
+    server_conn_charge(c);
     c->received(c->received_arg, mk_buf_bytes(&input));
     mk_buf_done(&input);
 }
@@ -305,7 +376,7 @@ static void server_conn_read_cb(struct mk_sock *s, const uint8_t *p, size_t n)
 {
     struct mk_http_asked *c = s->owner;
 
-    if (c->state == CONN_REFUSED)
+    if (c->discards)
         return;
     mk_buf_put(&c->input, p, n);
     if (c->state == CONN_READING)
@@ -314,6 +385,8 @@ static void server_conn_read_cb(struct mk_sock *s, const uint8_t *p, size_t n)
         server_conn_hand_on(c);
     else if (c->input.n > SERVER_AHEAD_MAX && c->input.n - SERVER_AHEAD_MAX > c->server->body_max)
         server_conn_drop(c);
+    else
+        server_conn_await_rest(c);
 }
 
 static void server_conn_writable_cb(struct mk_sock *s)
@@ -346,6 +419,9 @@ static void server_conn_check_streaming(struct mk_http_asked *c)
         return;
     }
     server_conn_wake_in(c, MK_S);
+    if (c->is_events && c->between_events &&
+        mk_now(c->server->env) - c->written_ns >= SERVER_COMMENT)
+        server_conn_write_body(c, mk_str_bytes(MK_STR(":\n\n")));
     if (c->received != NULL && c->input.n > 0) /* it came with the request */
         server_conn_hand_on(c);
 }
@@ -396,6 +472,7 @@ static void server_accept_cb(struct mk_listener *l, struct mk_sock *sock)
     c->sock = sock;
     c->timer.cb = server_conn_timer_cb;
     mk_list_init(&c->node);
+    mk_list_init(&c->charge_node);
     sock->cbs = &cbs;
     sock->owner = c;
     server_conn_await_request(c);
@@ -433,6 +510,10 @@ int mk_http_listen(struct mk_env *e, struct mk_http_server *owner, const char *a
     s->loopback = mk_http_is_loopback(mk_str_of(address));
     s->calls_max = owner->calls_max > 0 ? owner->calls_max : MK_HTTP_CALLS_MAX;
     s->body_max = owner->body_max > 0 ? owner->body_max : MK_HTTP_BODY_MAX;
+    s->budget = mk_max(SERVER_BUDGET_MIN,
+                       SERVER_BUDGET_BODIES * mk_min(s->body_max, SIZE_MAX / SERVER_BUDGET_BODIES));
+    mk_list_init(&s->small);
+    mk_list_init(&s->large);
     mk_list_init(&s->waiting);
     mk_list_init(&s->held);
     owner->env = s->env = e;

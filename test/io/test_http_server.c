@@ -126,7 +126,7 @@ static void a_late_answer_keeps_its_place(void **state)
     world_run(f->w, 60000);
     assert_int_equal(s.n_asked, 1);
     mk_http_answer(s.held, &(struct mk_http_message){.body = TEXT("late")}, false);
-    world_run(f->w, MK_HTTP_DEADLINE_MS - 100);
+    world_run(f->w, 330000 - 100);
     assert_true(raw_has(&first, "lateHTTP/1.1 200") && !first.ended);
     world_run(f->w, 200);
     assert_true(first.ended && !raw_has(&first, " 408 ")); /* it was idle */
@@ -187,12 +187,71 @@ static void a_client_that_does_not_read_is_dropped(void **state)
     }
 }
 
+static void uploads_share_a_budget(void **state)
+{
+    enum { UPLOADS = 40, FIT = 31 };
+    static uint8_t body[1000000];
+    struct fixture *f = *state;
+    struct site s = {0};
+    struct raw uploads[UPLOADS] = {0}, small = {0}, ahead = {0};
+
+    site_open(&s, f->b, "n1:80");
+    ask(f, &small, POST "Content-Length: 2\r\n\r\na");
+    ask(f, &ahead, GET("/hold"));
+    mk_sock_write(ahead.sock, body, sizeof body);
+    for (unsigned i = 0; i < UPLOADS; i++) {
+        world_run(f->w, 100);
+        ask(f, &uploads[i], POST "Content-Length: 1000001\r\n\r\n");
+        mk_sock_write(uploads[i].sock, body, sizeof body);
+    }
+    world_run(f->w, 100);
+    raw_say(&small, "b");
+    raw_say(&uploads[UPLOADS - 1], "b");
+    mk_http_answer(s.held, &(struct mk_http_message){0}, false);
+    world_run(f->w, 100);
+    assert_true(raw_has(&small, " 200 ") && raw_has(&uploads[UPLOADS - 1], " 200 "));
+    assert_true(raw_has(&ahead, " 200 ") && !raw_has(&ahead, " 400 ") && ahead.ended);
+    for (unsigned i = 0; i < UPLOADS; i++) {
+        assert_int_equal(raw_has(&uploads[i], " 503 ") && raw_has(&uploads[i], "Retry-After"),
+                         i < UPLOADS - FIT);
+        raw_close(&uploads[i]);
+    }
+    raw_close(&small);
+    raw_close(&ahead);
+    mk_http_close(&s.server);
+}
+
+static void comments_come_only_between_events(void **state)
+{
+    const struct mk_http_field type = {MK_STR("Content-Type"), MK_STR("text/event-stream")};
+    struct fixture *f = *state;
+
+    for (size_t events = 0; events < 2; events++) {
+        struct site s = {0};
+        struct raw r = {0};
+
+        site_open(&s, f->b, "n1:80");
+        ask(f, &r, GET("/hold"));
+        mk_http_answer(s.held, &(struct mk_http_message){.fields = &type, events, TEXT("data: a")},
+                       true);
+        world_run(f->w, 60000);
+        assert_false(raw_has(&r, ":\n\n"));
+        mk_http_part(s.held, TEXT("b\n\n"));
+        world_run(f->w, 17000);
+        assert_int_equal(raw_has(&r, ":\n\n"), events);
+        raw_close(&r);
+        mk_http_close(&s.server);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         BOTH(both_ends),
         SIMULATED(requests_and_their_answers),
         SIMULATED(heads_are_limited),
+        SIMULATED(uploads_share_a_budget),
+        SIMULATED(comments_come_only_between_events),
         SIMULATED(a_late_answer_keeps_its_place),
         SIMULATED(slow_clients_keep_nobody_out),
         SIMULATED(a_client_that_does_not_read_is_dropped),
