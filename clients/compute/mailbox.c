@@ -3,6 +3,7 @@
 #include "compute/client.h"
 #include "zipnet/client.h"
 
+#include <internal/reach.h>
 #include <coalition/bind.h>
 
 #include <string.h>
@@ -141,6 +142,7 @@ static int mailbox_join(struct bridge_mailbox *m, struct mk_list *all,
     if (m->shuffle != NULL || coa_file_component(&zipnet, file, MK_HEX(id), &m->arena, NULL) != 0 ||
         mailbox_content(&zipnet, "zipnet") == NULL)
         return 0;
+    mk_proxy_forbid_fallback(m->options.loop);
     rv = mk_bond_open(m->options.network, &m->shuffle_bond, &zipnet.reference, reterr);
     if (rv != 0)
         return rv;

@@ -17,6 +17,15 @@ static inline bool mk_address_is_url(struct mk_str address)
 /** Why such an address is invalid, as a static text; NULL if it is valid. */
 const char *mk_address_url_refusal(struct mk_str address);
 
+#define MK_PROXY_FALLBACK "COALITION_PROXY_FALLBACK"
+
+struct mk_env;
+/** From now on a connection that the loop's proxy fails is not tried directly, unless the user has
+ * allowed that with the variable. For clients that hide their address. */
+void mk_proxy_forbid_fallback(struct mk_env *e);
+/** Whether that call or the variable has forbidden it. */
+bool mk_proxy_fallback_is_forbidden(const struct mk_env *e);
+
 struct mk_node;
 /** From now on the node relays exactly the links that begin or end at one of these peers (copied),
  * within its limits for guests. */

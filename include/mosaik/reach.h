@@ -26,7 +26,7 @@ int mk_loop_set_proxy(struct mk_env *e, const char *url, struct mk_fault *reterr
 /** The URL in HTTPS_PROXY or ALL_PROXY, and NO_PROXY; lent. Either is NULL if it is not set. */
 const char *mk_proxy_variables(const char **ret_no_proxy);
 /** Replaces the loop's proxy as if the variables had these values (copied; no_proxy may be NULL).
- * So a connection that the proxy fails is tried directly. Errors call the URL by `source`. */
+ * So what an HTTP proxy fails may be tried directly. Errors call the URL by `source`. */
 void mk_loop_default_proxy(struct mk_env *e, const char *source, const char *url,
                            const char *no_proxy);
 

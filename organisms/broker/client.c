@@ -6,6 +6,8 @@
 #include "broker/client.h"
 #include "threshold/threshold.h"
 
+#include <internal/reach.h>
+
 #define LEAVE_MS 3000u
 
 /* A component, and the one stream of it that is followed. */
@@ -176,7 +178,7 @@ const char *broker_ask_failure(const struct broker_ask *a)
         {BROKER_RULE_FORGED, "coupon: this broker's mint did not make it"},
         {BROKER_RULE_SPENT, "spent: the coupon was used before; ask again"},
         {"held", "held: another prompt is using the coupon; ask again"},
-        {"model", "model: it hung or failed on this text; the coupon is kept"},
+        {"model", "model: it hung or failed on this text, or gave no answer; the coupon is kept"},
         {"answer", "answer: it is too long or not UTF-8; the coupon is kept"},
     };
 
@@ -323,6 +325,7 @@ int broker_client_open(struct broker_client **ret, struct mk_env *loop, struct m
     struct broker_client *c = mk_alloc(sizeof *c);
     int rv = network == NULL ? broker_parts_connect(parts, &c->own_network, loop, NULL, reterr) : 0;
 
+    mk_proxy_forbid_fallback(loop);
     c->loop = loop;
     c->parts = parts;
     mk_list_init(&c->asks);

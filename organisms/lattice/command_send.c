@@ -6,6 +6,7 @@
 #include "unseal/wallet.h"
 #include "trouble.h"
 
+#include <internal/reach.h>
 #include <mosaik/feed.h>
 
 #include <inttypes.h>
@@ -94,6 +95,7 @@ static int send_open(struct sending *s)
     struct mk_fault fault;
     int rv, status = lattice_tool_address(t, "--refund", &order.refund.v);
 
+    mk_proxy_forbid_fallback(s->files.loop);
     if (status == 0)
         status = lattice_tool_bond(t, &s->files, LATTICE_UNSEAL, &unseal);
     if (status == 0)

@@ -31,7 +31,8 @@ struct mk_proxy_handshake {
     struct mk_proxy proxy;
     char host[MK_HOST_MAX];
     uint16_t port;
-    bool done; /* what follows belongs to the host */
+    bool done;      /* what follows belongs to the host */
+    bool no_tunnel; /* an HTTP proxy does not allow this CONNECT */
     enum { MK_SOCKS_METHOD, MK_SOCKS_LOGIN, MK_SOCKS_REPLY } step;
     struct mk_buf in;
 };
@@ -42,12 +43,25 @@ int mk_proxy_begin(struct mk_proxy_handshake *h, struct mk_buf *out);
 int mk_proxy_feed(struct mk_proxy_handshake *h, struct mk_buf *out, struct mk_bytes in,
                   struct mk_fault *reterr);
 void mk_proxy_done(struct mk_proxy_handshake *h);
+/** Appends the line Proxy-Authorization, if the proxy has a user. */
+void mk_proxy_put_authorization(struct mk_buf *out, const struct mk_proxy *p);
 
 /** For a world: takes what a variable of that name says. A URL that is not valid fails each
  * connection that it would apply to, since connecting directly may be forbidden. All are copied,
  * and url and no_proxy may be NULL. */
 void mk_proxy_inherit(struct mk_env *e, const char *name, const char *url, const char *no_proxy);
+/** The same for the values of http_proxy and COALITION_PROXY_FALLBACK; either may be NULL. */
+void mk_proxy_inherit_options(struct mk_env *e, const char *http_url, const char *fallback);
 void mk_proxy_forget(struct mk_env *e);
+
+struct mk_proxy_forward {
+    bool used;            /* the socket ends at the proxy, which needs the absolute URL ... */
+    struct mk_buf fields; /* ... and these lines in the head; the owner wipes them */
+};
+/** mk_connect() for one request in plain HTTP, which needs no tunnel. *ret is borrowed and zero,
+ * and is set before the callback. */
+int mk_proxy_connect_plain(struct mk_env *e, struct mk_connect *c, struct mk_proxy_forward *ret,
+                           const char *address);
 
 /** For env.c. */
 bool mk_proxy_applies(const struct mk_env *e, const char *address);

@@ -31,21 +31,26 @@ static int proxy_finish(struct mk_proxy_handshake *h, size_t used, struct mk_fau
 
 /* --- HTTP ------------------------------------------------------------------------------------- */
 
+void mk_proxy_put_authorization(struct mk_buf *out, const struct mk_proxy *p)
+{
+    struct mk_buf login = {0};
+
+    if (p->user[0] == '\0')
+        return;
+    mk_buf_printf(&login, "%s:%s", p->user, p->password);
+    mk_buf_put_str(out, "Proxy-Authorization: Basic ");
+    mk_base64_put(out, mk_buf_bytes(&login));
+    mk_buf_put_str(out, "\r\n");
+    mk_buf_wipe(&login);
+}
+
 static void proxy_http_begin(const struct mk_proxy_handshake *h, struct mk_buf *out)
 {
     const char *left = strchr(h->host, ':') != NULL ? "[" : "", *right = left[0] != '\0' ? "]" : "";
-    struct mk_buf login = {0};
 
     mk_buf_printf(out, "CONNECT %s%s%s:%u HTTP/1.1\r\n", left, h->host, right, h->port);
     mk_buf_printf(out, "Host: %s%s%s:%u\r\n", left, h->host, right, h->port);
-    if (h->proxy.user[0] != '\0') {
-        mk_buf_printf(&login, "%s:%s", h->proxy.user, h->proxy.password);
-        mk_buf_put_str(out, "Proxy-Authorization: Basic ");
-        mk_base64_put(out, mk_buf_bytes(&login));
-        mk_buf_put_str(out, "\r\n");
-        mk_wipe(login.p, login.n);
-        mk_buf_done(&login);
-    }
+    mk_proxy_put_authorization(out, &h->proxy);
     mk_buf_put_str(out, "\r\n");
 }
 
@@ -90,6 +95,7 @@ static int proxy_http_feed(struct mk_proxy_handshake *h, struct mk_fault *reterr
         return mk_fault(reterr, MK_EPROTOCOL, "does not speak HTTP");
     if (status / 100 == 2)
         return proxy_finish(h, n, reterr);
+    h->no_tunnel = status == 403 || status == 405 || status == 501;
     return mk_fault(reterr, MK_EREFUSED, "answered %u: %s", status,
                     status == 407 || status == 401 ? proxy_login_advice(h)
                     : status >= 500

@@ -8,6 +8,7 @@
  */
 #include "base/assert.h"
 #include "env/env.h"
+#include "env/proxy.h"
 #include "http/message.h"
 #include "http/parser.h"
 #include "http/tls_client.h"
@@ -27,6 +28,7 @@ struct call {
     struct mk_timer deadline;
     struct mk_work roots;
     struct mk_connect connect;
+    struct mk_proxy_forward forward;
     struct mk_sock *sock;
     struct mk_buf client_key; /* of trust; apart, so that it can be wiped */
     struct mk_tls_client *tls;
@@ -67,6 +69,7 @@ static void client_call_free(struct call *c)
     mk_http_parser_free(c->parser);
     mk_buf_done(&c->request);
     mk_buf_wipe(&c->client_key);
+    mk_buf_wipe(&c->forward.fields);
     mk_arena_done(&c->arena);
     mk_free(c);
 }
@@ -154,6 +157,9 @@ static void client_call_take(struct call *c, struct mk_bytes in)
 {
     int rv = client_call_parse(c, &in);
 
+    if (c->forward.used && c->parser->message.status == 407)
+        rv = mk_fault(&c->why, MK_EUNREACHABLE,
+                      "the proxy answered 407: check USER:PASSWORD@ in its URL");
     if (rv == 0 && c->parser->has_head && c->owner->part != NULL)
         client_call_stream(c, c->upgraded ? in : mk_http_parser_drain(c->parser));
     if (c->owner != NULL && (rv != 0 || (c->parser->complete && !c->upgraded)))
@@ -165,6 +171,23 @@ static void client_call_take(struct call *c, struct mk_bytes in)
 static void client_call_send_request(struct call *c)
 {
     client_call_write(c, mk_buf_bytes(&c->request)); /* a failure shows as the connection's end */
+    mk_buf_done(&c->request);
+}
+
+/* The same request in absolute form (RFC 9112, 3.2.2). */
+static void client_call_send_to_proxy(struct call *c)
+{
+    struct mk_str rest = mk_buf_str(&c->request);
+    const struct mk_str method = mk_str_cut(&rest, ' '), line = mk_str_cut(&rest, '\n');
+    struct mk_buf out = {0};
+
+    mk_buf_printf(&out, "%.*s http://%.*s%.*s\n", (int)method.n, method.p, (int)c->url.authority.n,
+                  c->url.authority.p, (int)line.n, line.p);
+    mk_buf_reserve(&out, c->forward.fields.n + rest.n);
+    mk_buf_put(&out, c->forward.fields.p, c->forward.fields.n);
+    mk_buf_put(&out, rest.p, rest.n);
+    client_call_write(c, mk_buf_bytes(&out));
+    mk_buf_wipe(&out);
     mk_buf_done(&c->request);
 }
 
@@ -230,6 +253,10 @@ static void client_call_connected_cb(struct mk_connect *connect, struct mk_sock 
     c->sock = s;
     s->cbs = &cbs;
     s->owner = c;
+    if (c->forward.used) {
+        client_call_send_to_proxy(c);
+        return;
+    }
     if (!c->url.tls) {
         client_call_send_request(c);
         return;
@@ -245,8 +272,14 @@ static void client_call_connected_cb(struct mk_connect *connect, struct mk_sock 
 
 static void client_call_connect(struct call *c)
 {
+    const char *to = c->trust.address;
+    const bool plain = !c->url.tls && !c->wants_upgrade && mk_str_is(mk_str_of(to), c->url.address);
+    int rv;
+
     c->connect.cb = client_call_connected_cb;
-    MK_ASSERT(mk_connect(c->env, &c->connect, c->trust.address) == 0); /* it was checked */
+    rv = plain ? mk_proxy_connect_plain(c->env, &c->connect, &c->forward, to)
+               : mk_connect(c->env, &c->connect, to);
+    MK_ASSERT(rv == 0); /* the address was checked */
 }
 
 static void client_call_roots_run(struct mk_work *w)

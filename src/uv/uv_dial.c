@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "env/proxy.h"
 
+#include <internal/reach.h>
 #include <internal/os.h>
 #include <mosaik/reach.h>
 #include <errno.h>
@@ -252,7 +253,11 @@ const char *mk_proxy_variables(const char **ret_no_proxy)
 
 void mk_uv_dial_inherit_proxy(struct mk_env *e)
 {
+    static const char *const plain[] = {"http_proxy", NULL}; /* in lower case only, as in curl */
+    static const char *const fallback[] = {MK_PROXY_FALLBACK, NULL};
     const char *name, *no_proxy, *url = dial_proxy(&name, &no_proxy);
 
     mk_proxy_inherit(e, name, url, no_proxy);
+    url = dial_variable(&name, plain);
+    mk_proxy_inherit_options(e, url, dial_variable(&name, fallback));
 }

@@ -3,6 +3,7 @@
 
 #include "env/proxy.h"
 #include "world.h"
+#include <internal/reach.h>
 #include <mosaik/http.h>
 #include <mosaik/reach.h>
 
@@ -221,8 +222,13 @@ static void test_a_request_through_a_proxy(void **state)
     (void)state;
     fetch("n1:3128", (const char *[]){"HTTP/1.1 200 OK\r\n\r\n", "HTTP/1.1 204 None\r\n\r\n"},
           "Host: far.example:80\r\n\r\nGET /a HTTP/1.1", "204");
-    fetch("u:secret@n1:3128", (const char *[]){"HTTP/1.1 403 secret\r\n\r\n"},
-          "CONNECT far.example:80", "the proxy n1:3128 answered 403");
+    fetch("u:secret@n1:3128", (const char *[]){"HTTP/1.1 502 secret\r\n\r\n"},
+          "CONNECT far.example:80", "the proxy n1:3128 answered 502");
+    fetch("n1:3128", (const char *[]){"HTTP/1.1 403 No\r\n\r\n", "HTTP/1.1 204 None\r\n\r\n"},
+          "GET http://far.example/a HTTP/1.1\r\nHost:", "204");
+    fetch("u:secret@n1:3128",
+          (const char *[]){"HTTP/1.1 403 secret\r\n\r\n", "HTTP/1.1 407 secret\r\n\r\n"},
+          "/a HTTP/1.1\r\nProxy-Authorization: Basic dTpzZWNyZXQ=\r\n", "the proxy answered 407");
     fetch("n1:3128", (const char *[]){""}, "CONNECT", "the proxy n1:3128 did not answer in time");
     fetch("n1:1", NULL, "", "the proxy n1:1 cannot be reached");
     fetch("https://u:secret@n1:3128", NULL, "", "HTTPS_PROXY: a proxy's URL must begin with");
@@ -251,12 +257,58 @@ static void test_only_an_inherited_proxy_is_passed_by(void **state)
     }
 }
 
+/* Port 80 of node 1 plays the server or a proxy, and nothing listens at port 1. */
+static void test_which_way_a_request_takes(void **state)
+{
+    static const struct {
+        const char *general, *plain, *fallback;
+        bool anonymous;
+        const char *heard;
+    } cases[] = {
+        {"n1:1", NULL, "0", false, ""},
+        {"n1:1", NULL, NULL, true, ""},
+        {"n1:1", NULL, "1", true, "GET /a HTTP/1.1"},
+        {NULL, NULL, "0", true, "GET /a HTTP/1.1"},
+        {"socks5://n1:1", "n1:80", NULL, false, ""},
+        {"socks4://n1:1", NULL, NULL, false, ""},
+        {"socks5://n1:1", NULL, "1", false, "GET /a HTTP/1.1"},
+        {NULL, "n1:80", NULL, false, "GET http://n1/a HTTP/1.1"},
+        {NULL, "u:secret@n1:1", NULL, false, "GET /a HTTP/1.1"},
+        {NULL, "n1:1", "0", false, ""},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(cases); i++) {
+        struct exchange x = {.listener.accept = exchange_accept,
+                             .call.done = exchange_done,
+                             .replies = (const char *[]){"HTTP/1.1 204 None\r\n\r\n"}};
+        struct world *w = world_new(1);
+        struct mk_env *e = world_node(w, 0);
+        char *heard;
+
+        assert_int_equal(mk_listen(world_node(w, 1), &x.listener, "n1:80", NULL), 0);
+        mk_proxy_inherit_options(e, cases[i].plain, cases[i].fallback);
+        if (cases[i].anonymous)
+            mk_proxy_forbid_fallback(e);
+        mk_loop_default_proxy(e, "ALL_PROXY", cases[i].general, NULL);
+        assert_int_equal(mk_http_send(e, &x.call, "http://n1/a", NULL, NULL, 0, 30000, NULL), 0);
+        world_run(w, 31000);
+        heard = mk_buf_text(&x.heard);
+        assert_null(strstr(heard, "Proxy-Authorization"));
+        heard[strcspn(heard, "\r")] = '\0';
+        assert_string_equal(heard, cases[i].heard);
+        world_free(w);
+        mk_buf_done(&x.heard);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_urls),
         cmocka_unit_test(test_who_bypasses),
         cmocka_unit_test(test_addresses_as_the_c_library_reads_them),
+        cmocka_unit_test(test_which_way_a_request_takes),
         cmocka_unit_test(test_handshakes),
         cmocka_unit_test(test_a_request_through_a_proxy),
         cmocka_unit_test(test_only_an_inherited_proxy_is_passed_by),

@@ -3,6 +3,7 @@
 
 #include "web/json.h"
 
+#include <internal/reach.h>
 #include <mosaik/files.h>
 #include <mosaik/reach.h>
 
@@ -19,8 +20,9 @@ int door_proxy_remember(struct mk_env *loop, const char *home, struct mk_fault *
     if (url == NULL)
         return 0;
     path = mk_files_join(&a, home, MK_STR(DOOR_PROXY_FILE));
-    web_put(&text, json_pack("{s:o, s:o}", "proxy", mk_json_string(url), "no_proxy",
-                             mk_json_string(no_proxy != NULL ? no_proxy : "")));
+    web_put(&text, json_pack("{s:o, s:o, s:o*}", "proxy", mk_json_string(url), "no_proxy",
+                             mk_json_string(no_proxy != NULL ? no_proxy : ""), "fallback",
+                             mk_proxy_fallback_is_forbidden(loop) ? json_false() : NULL));
     mk_buf_put_u8(&text, '\n');
     mk_files_remove(loop, path, 0);
     rv = mk_files_write(loop, path, MK_FILES_SECRET | MK_FILES_NEW, mk_buf_bytes(&text), reterr);
@@ -39,6 +41,8 @@ int door_proxy_recall(struct mk_env *loop, const char *home, struct mk_fault *re
                  : mk_files_read(loop, &text, path, MK_FILES_SECRET, FILE_MAX, reterr);
     json_t *stored = rv == 0 ? web_parse(mk_buf_bytes(&text), NULL) : NULL;
 
+    if (json_is_false(json_object_get(stored, "fallback")))
+        mk_proxy_forbid_fallback(loop);
     if (web_get_str(stored, "proxy").n > 0)
         mk_loop_default_proxy(loop, DOOR_PROXY_FILE, web_get_text(stored, "proxy"),
                               no_proxy != NULL ? no_proxy : web_get_text(stored, "no_proxy"));
