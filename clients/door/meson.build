@@ -14,7 +14,7 @@ organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/ta
   'tools/tasks/history.c', 'tools/tasks/post.c', 'tools/tasks/review.c', 'tools/tasks/show.c', 'tools/tasks/take.c',
   'tools/tasks/view.c')
 organisms_src += files('tools/tasks/bulk.c')
-organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/download.c', 'protocols/http.c',
+organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/download.c', 'protocols/http.c', 'protocols/oauth.c',
   'protocols/mcp.c', 'protocols/mcp_resources.c', 'protocols/mcp_tools.c', 'protocols/reply.c', 'protocols/rpc.c',
   'protocols/stdio.c')
 organisms_src += files('daemon/channel.c', 'daemon/lifecycle.c', 'daemon/link.c', 'daemon/sessions.c',

@@ -225,13 +225,33 @@ static int64_t front_date(const json_t *claims, const char *name)
 static bool front_is_meant(const json_t *audience)
 {
     return mk_str_is(web_str(audience), "https://" OWN_HOST) ||
-           mk_str_is(web_str(audience), "https://" OWN_HOST "/mcp");
+           mk_str_is(web_str(audience), "https://" OWN_HOST "/") ||
+           mk_str_is(web_str(audience), "https://" OWN_HOST "/mcp") ||
+           mk_str_is(web_str(audience), "https://" OWN_HOST "/mcp/");
+}
+
+static bool front_grants(const json_t *granted, struct mk_arena *a)
+{
+    static const char *const paths[] = {"/", "//", "/mcp/", "/mcp//"};
+    const char *words = mk_arena_printf(a, " %s ", web_str(granted).p);
+    bool found = false;
+
+    for (size_t k = 0; k < 2 * (MK_COUNT(paths) + 1); k++) {
+        const char *scope = k % 2 == 0 ? "read" : "write";
+
+        if (k / 2 < MK_COUNT(paths))
+            scope = mk_arena_printf(a, "https://" OWN_HOST "%s%s", paths[k / 2], scope);
+        found = found || strstr(words, mk_arena_printf(a, " %s ", scope)) != NULL;
+        for (size_t i = 0; i < json_array_size(granted); i++)
+            found = found || mk_str_is(web_str(json_array_get(granted, i)), scope);
+    }
+    return found;
 }
 
 static unsigned front_status_of(const json_t *claims, uint64_t now_ms, struct mk_arena *a)
 {
     const json_t *audience = json_object_get(claims, "aud");
-    const char *scopes = mk_arena_printf(a, " %s ", web_get_text(claims, "scope"));
+    const json_t *granted = json_object_get(claims, "scope");
     const int64_t now = (int64_t)(now_ms / 1000);
     const int64_t begins = front_date(claims, "nbf"), issued = front_date(claims, "iat");
     bool meant = front_is_meant(audience);
@@ -241,7 +261,14 @@ static unsigned front_status_of(const json_t *claims, uint64_t now_ms, struct mk
     if (!meant || json_array_size(audience) > AUDIENCES_MAX || front_date(claims, "exp") <= now ||
         begins < 0 || issued < 0 || begins > now + SKEW_S || issued > now + SKEW_S)
         return 401;
-    return strstr(scopes, " read ") != NULL || strstr(scopes, " write ") != NULL ? 200 : 403;
+    if (json_object_get(claims, "iss") != NULL && !web_is(claims, "iss", "https://auth.example") &&
+        !web_is(claims, "iss", "https://auth.example/"))
+        return 401;
+    if (granted == NULL)
+        granted = json_object_get(claims, "scp");
+    if (granted == NULL && json_object_get(claims, "nonce") == NULL)
+        granted = json_object_get(claims, "roles");
+    return front_grants(granted, a) ? 200 : 403;
 }
 
 static void front_note_status(struct fuzz_client *c, const struct mk_http_message *request,
@@ -293,9 +320,9 @@ void fuzz_make_door_jwt(struct fuzz_random *r, struct mk_buf *out)
 {
     static const char *const audiences[] = {"{'aud':'https://" OWN_HOST "',",
                                             "{'aud':[#,'https://" OWN_HOST "/mcp'],"};
-    static const char *const scopes[] = {"'scope':'read',", "'scope':'write',",
-                                         "'scope':'openid  reader write',"};
-    static const char *const others[] = {"", "'sub':$4,", "'sub':#,'iss':'\\u00e9',",
+    static const char *const scopes[] = {"'scope':'read',", "'scope':'write',", "'scp':[#,'read'],",
+                                         "'roles':['write'],", "'scope':'openid  reader write',"};
+    static const char *const others[] = {"", "'sub':$4,", "'sub':#,'iss':'https://auth.example',",
                                          "'nbf':1000000000,", "'iat':1.5e3,"};
 
     fuzz_put_json(r, out, FUZZ_ANY(r, audiences));

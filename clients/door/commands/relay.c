@@ -263,7 +263,9 @@ static json_t *relay_words(struct coa_tool *t, const char *const *options)
     json_t *words = json_object();
 
     for (const char *const *name = options; *name != NULL; name++) {
-        const bool is_path = strcmp(*name, "--token") == 0 || strcmp(*name, "--issuer") == 0;
+        const bool is_path = strcmp(*name, "--token") == 0 ||
+                             (strcmp(*name, "--issuer") == 0 &&
+                              strstr(coa_tool_word_or(t, *name, ""), "://") == NULL);
         json_t *values = json_array();
 
         for (unsigned i = 0; i < coa_tool_count(t, *name); i++) {

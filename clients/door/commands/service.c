@@ -9,6 +9,7 @@
 #include "door/directory/home.h"
 #include "door/protocols/card.h"
 #include "web/http.h"
+#include "web/retry.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -66,8 +67,8 @@ static int service_open(struct coa_tool *t, struct door **ret, struct door_optio
 
 static int service_mcp(struct coa_tool *t)
 {
-    static const char *const of_http[] = {"--token", "--issuer", "--auth-server",
-                                          "--url",   "--origin", NULL};
+    static const char *const of_http[] = {
+        "--token", "--issuer", "--auth-server", "--audience", "--url", "--origin", NULL};
     struct door_options o = {coa_tool_word(t, "COALITION", 0), coa_tool_word(t, "--home", 0)};
     bool http = coa_tool_has(t, "--listen");
     int status = 0;
@@ -250,15 +251,15 @@ static int service_check_trial(struct coa_tool *t)
 /* --- check card ------------------------------------------------------------------------------- */
 
 struct fetch {
-    struct mk_http_call call;
+    struct web_call call;
     int status;
     struct mk_fault fault;
     json_t *card;
     struct mk_env *loop;
 };
 
-static void service_fetched(struct mk_http_call *call, int status,
-                            const struct mk_http_message *answer, const struct mk_fault *fault)
+static void service_fetched(struct web_call *call, int status, const struct mk_http_message *answer,
+                            const struct mk_fault *fault)
 {
     struct fetch *f = mk_container_of(call, struct fetch, call);
 
@@ -280,8 +281,8 @@ static int service_challenge(struct coa_tool *t, struct door_card_subject *ret, 
 
     mk_entropy(f.loop, &nonce, sizeof nonce);
     target = mk_arena_printf(&t->arena, "%s" DOOR_CARD_PATH "?nonce=%s", url, MK_HEX(&nonce));
-    f.status = mk_http_send(f.loop, &f.call, target, NULL, NULL, CARD_BYTES_MAX,
-                            coa_tool_left_ms(t), &f.fault);
+    f.status = web_send(f.loop, &f.call, target, NULL, NULL, CARD_BYTES_MAX, coa_tool_left_ms(t),
+                        &f.fault);
     if (f.status == 0)
         mk_loop_run(f.loop);
     if (f.status == 0)
@@ -383,8 +384,9 @@ static const char *const mcp_help[] = {
     HELP_WORKER,
     "--listen: Serve HTTP on this loopback address instead of standard input",
     "--token: The file with the bearer token; created if it is missing",
-    "--issuer: Admit JWTs that are signed by this JWK or JWK set",
-    "--auth-server: Tell clients where to get a JWT for --issuer",
+    "--issuer: Admit JWTs that are signed by this JWK or JWK set, a file or a URL",
+    "--auth-server: The iss of those JWTs, where clients are told to get one",
+    "--audience: The aud of those JWTs (default: the gateway's URL)",
     HELP_URL ", through a proxy",
     "--origin: Also let web pages of this origin call the gateway",
     NULL};
@@ -435,7 +437,8 @@ static const struct coa_command commands[] = {
     {"mcp",
      "[COALITION] [--home HOME | --key FILE] [--with FILE...] [--expect HEX] [--worker NAME] "
      "[--listen ADDR] "
-     "[--token FILE | --issuer JWK] [--auth-server URL] [--url URL] [--origin URL...] " USAGE_REACH,
+     "[--token FILE | --issuer JWK] [--auth-server URL] [--audience TEXT...] "
+     "[--url URL] [--origin URL...] " USAGE_REACH,
      "Serve an agent's tools to MCP clients, and tasks to A2A clients.", NULL, service_mcp,
      mcp_help, true},
     {"agent new",

@@ -192,3 +192,27 @@ int door_card_check(struct door_card_subject *ret, json_t *card, const char *url
                         "our nonce was not signed: this is a stored copy of the card");
     return 0;
 }
+
+int door_tool_url(struct coa_tool *t, const char *name, const char **ret)
+{
+    const char *word = coa_tool_word(t, name, 0), *host;
+    size_t n = 0;
+
+    *ret = NULL;
+    if (word == NULL)
+        return 0;
+    while (word[n] > ' ' && word[n] <= '~' && strchr("\"\\?#@", word[n]) == NULL)
+        n++;
+    host = word + (strncmp(word, "https://", 8) == 0  ? 8
+                   : strncmp(word, "http://", 7) == 0 ? 7
+                                                      : n);
+    if (word[n] != '\0' || strcspn(host, "/") == 0)
+        return coa_tool_misuse(
+            t, "%s: expected the gateway's address, such as https://agents.example", name);
+    if (strstr(word, DOOR_CARD_PATH) != NULL)
+        n = (size_t)(strstr(word, DOOR_CARD_PATH) - word);
+    while (word[n - 1] == '/')
+        n--;
+    *ret = mk_arena_str(&t->arena, (struct mk_str){word, n}).p;
+    return 0;
+}

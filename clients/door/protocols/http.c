@@ -4,6 +4,7 @@
  * before the response. Host and Origin are checked first, since any web page can reach loopback.
  * A page of an allowed origin may read the answers (CORS), and needs the token as anybody does. */
 #include "door/protocols/card.h"
+#include "door/protocols/oauth.h"
 #include "door/protocols/reply.h"
 #include "door/protocols/rpc.h"
 #include "door/tools/workspace.h"
@@ -20,6 +21,9 @@
 #define TOKEN_DIGITS_MIN 16u
 #define NONCE_DIGITS_MAX 128u
 #define PREFLIGHT_S "600"
+/* Proxies commonly give up after 60 s of silence. */
+#define PAD_NS (15 * MK_S)
+#define STREAM_AFTER_NS (55 * MK_S)
 #define SESSION "Mcp-Session-Id"
 /* Requests that are answered at once find room whatever else is under way. */
 #define REQUESTS_MAX (RPC_CALLS_MAX + 2 * RPC_WAITS_MAX + DOOR_DOWNLOADS_MAX + 1)
@@ -30,7 +34,7 @@ struct server {
     struct door *door;
     const char *url, *auth_server, *worker;
     struct mk_id token;       /* its hash */
-    struct mk_jwt_keys *keys; /* instead of the token */
+    struct door_oauth *oauth; /* instead of the token */
     struct mk_list visits, downloads;
     unsigned load[RPC_KINDS];
     struct mk_str *origins; /* of --origin; ends with a zero */
@@ -49,6 +53,8 @@ struct visit {
     struct server *server;
     struct door_reply reply;
     struct mk_id session; /* the hash of its Mcp-Session-Id, or of none */
+    struct mk_timer silence;
+    bool padded; /* its JSON answer has begun with white space */
 };
 
 /* --- answering -------------------------------------------------------------------------------- */
@@ -62,7 +68,7 @@ static void http_challenge(const struct server *s, struct door_reply *r, const c
     mk_buf_put_str(&text, "Bearer realm=\"coalition\"");
     if (error != NULL)
         mk_buf_printf(&text, ", error=\"%s\"", error);
-    if (s->keys != NULL)
+    if (s->oauth != NULL)
         mk_buf_printf(&text, ", scope=\"%s\"", scope);
     if (s->auth_server != NULL)
         mk_buf_printf(&text, ", resource_metadata=\"%s" METADATA_PATH "\"", s->url);
@@ -73,6 +79,7 @@ static void http_challenge(const struct server *s, struct door_reply *r, const c
 static void http_end_visit(struct visit *v)
 {
     door_rpc_drop_all(&v->client);
+    mk_timer_stop(&v->silence);
     mk_list_del(&v->node);
     mk_arena_done(&v->reply.arena);
     mk_free(v);
@@ -94,6 +101,26 @@ static void http_end_stream(struct visit *v)
     http_end_visit(v);
 }
 
+/* The HTTP server keeps an event stream alive with comments. */
+static void http_stream_late(struct mk_timer *t)
+{
+    http_begin_stream(mk_container_of(t, struct visit, silence));
+}
+
+/* A2A's answer must be JSON, which may begin with white space. */
+static void http_pad(struct mk_timer *t)
+{
+    struct visit *v = mk_container_of(t, struct visit, silence);
+
+    if (!v->padded) {
+        v->padded = v->reply.goes_on = true;
+        door_reply_field(&v->reply, "X-Accel-Buffering", "no");
+        door_reply_send(&v->reply, 200, "application/json", (struct mk_bytes){0});
+    }
+    mk_http_part(v->reply.asked, MK_BYTES(" ", 1));
+    mk_timer_start(v->client.door->loop, t, mk_now(v->client.door->loop) + PAD_NS);
+}
+
 /* The door keeps nothing of a session. Its id only tells whose request a cancellation means. */
 static void http_open_session(struct visit *v)
 {
@@ -107,6 +134,15 @@ static void http_send(struct door_client *client, json_t *message, unsigned stat
 {
     struct visit *v = mk_container_of(client, struct visit, client);
 
+    if (v->padded) {
+        struct mk_buf body = {0};
+
+        web_dump(&body, message, 0);
+        mk_http_part(v->reply.asked, mk_buf_bytes(&body));
+        mk_buf_done(&body);
+        http_end_stream(v);
+        return;
+    }
     if (status == 0 || v->reply.goes_on) {
         http_begin_stream(v);
         web_send_event(v->reply.asked, (struct web_event){0}, json_incref(message));
@@ -222,55 +258,28 @@ static void http_preflight(struct door_reply *r, const struct mk_http_message *m
     door_reply_send(r, 204, NULL, (struct mk_bytes){0});
 }
 
-static bool http_has_scope(const json_t *claims, const char *scope)
-{
-    for (struct mk_str rest = web_get_str(claims, "scope"); rest.n > 0;) {
-        if (mk_str_is(mk_str_cut(&rest, ' '), scope))
-            return true;
-    }
-    return false;
-}
-
-/* 0, 401 or 403. A caller is the token's subject, so that a consent outlasts the token's renewal.
- */
-static unsigned http_admit_jwt(const struct server *s, struct door_client *io,
-                               struct mk_bytes token)
-{
-    json_t *endpoint = json_sprintf("%s/mcp", s->url), *claims = NULL;
-    struct mk_str audiences[] = {mk_str_of(s->url), web_str(endpoint)}, subject;
-    struct mk_jwt_policy policy = {.keys = s->keys, .audiences = audiences, .n_audiences = 2};
-    struct mk_buf payload = {0};
-    struct mk_id caller;
-    uint64_t expires_ms;
-    unsigned status = 401;
-
-    if (mk_jwt_judge(&policy, token, mk_wall_ms(s->door->loop), &expires_ms, &payload, NULL) == 0) {
-        claims = door_parse(mk_buf_bytes(&payload));
-        subject = web_get_str(claims, "sub");
-        caller = mk_hash(subject.n > 0 ? MK_BYTES(subject.p, subject.n) : token);
-        mk_id_hex(&caller, io->caller);
-        io->read_only = !http_has_scope(claims, "write");
-        status = io->read_only && !http_has_scope(claims, "read") ? 403 : 0;
-    }
-    mk_buf_done(&payload);
-    json_decref(claims);
-    json_decref(endpoint);
-    return status;
-}
-
+/* 0, or an HTTP status. */
 static unsigned http_admit(const struct server *s, struct door_client *io,
-                           const struct mk_http_message *m)
+                           const struct mk_http_message *m, struct mk_fault *reterr)
 {
     struct mk_str token = mk_http_value(m, "Authorization");
-    struct mk_id hash;
+    struct door_access access = {.may_write = true};
+    unsigned status;
 
+    mk_fault(reterr, 0, "%s",
+             s->oauth != NULL ? "A JWT for this gateway is required, with the scope read or write"
+                              : "Send the line of this door's --token file as a bearer token");
     if (!http_skip(&token, "Bearer "))
         return 401;
-    if (s->keys != NULL)
-        return http_admit_jwt(s, io, mk_str_bytes(token));
-    hash = mk_hash(mk_str_bytes(token));
-    mk_id_hex(&hash, io->caller);
-    return mk_secret_eq(hash.b, s->token.b, sizeof hash.b) ? 0 : 401;
+    if (s->oauth != NULL) {
+        status = door_oauth_verify(s->oauth, &access, mk_str_bytes(token), s->url, reterr);
+    } else {
+        access.caller = mk_hash(mk_str_bytes(token));
+        status = mk_secret_eq(access.caller.b, s->token.b, sizeof s->token.b) ? 0 : 401;
+    }
+    mk_id_hex(&access.caller, io->caller);
+    io->read_only = !access.may_write;
+    return status;
 }
 
 /* --- pages ------------------------------------------------------------------------------------ */
@@ -359,6 +368,11 @@ static void http_visit(struct server *s, struct door_reply *r, const struct mk_h
     *r = (struct door_reply){0};
     mk_list_init(&v->client.exchanges);
     mk_list_add_tail(&s->visits, &v->node);
+    v->silence.cb = a2a ? http_pad : http_stream_late;
+    if (a2a ||
+        strstr(mk_arena_str(&v->reply.arena, mk_http_value(m, "Accept")).p, WEB_EVENTS) != NULL)
+        mk_timer_start(s->door->loop, &v->silence,
+                       mk_now(s->door->loop) + (a2a ? PAD_NS : STREAM_AFTER_NS));
     if (a2a) {
         door_a2a_receive(&v->client, m);
     } else if (!door_mcp_receive(&v->client, m->body, m)) {
@@ -384,20 +398,19 @@ static void http_private(struct server *s, struct door_reply *r, const struct mk
                               .timeout_ms = s->timeout_ms,
                               .shared_load = s->load,
                               .cancels = http_cancels};
-    unsigned refusal = http_admit(s, &who, m);
     struct mk_fault fault;
+    unsigned refusal = http_admit(s, &who, m, &fault);
 
-    if (refusal != 0) {
+    if (refusal == 503) {
+        door_reply_field(r, "Retry-After", "1");
+        door_reply_refuse(r, refusal, fault.text);
+    } else if (refusal != 0) {
         http_challenge(s, r,
                        refusal == 403                            ? "insufficient_scope"
                        : mk_http_value(m, "Authorization").n > 0 ? "invalid_token"
                                                                  : NULL,
                        "read write");
-        door_reply_refuse(
-            r, refusal,
-            s->keys != NULL
-                ? "A JWT is required, with this door's URL as aud and the scope read or write"
-                : "Send the line of this door's --token file as a bearer token");
+        door_reply_refuse(r, refusal, fault.text);
     } else if (mk_str_is(path, "/metrics")) {
         http_metrics(s->door, r);
     } else if (mk_str_skip(&path, DOOR_ARTIFACTS_PATH)) {
@@ -485,18 +498,6 @@ static int http_read_token(struct server *s, struct coa_tool *t, const char *pat
     return 0;
 }
 
-static int http_read_issuer(struct server *s, struct coa_tool *t, const char *path)
-{
-    struct mk_fault fault;
-    struct mk_bytes file;
-    int status = coa_tool_read(t, path, false, &file);
-
-    s->keys = mk_jwt_keys_new();
-    if (status == 0 && mk_jwt_keys_add_jwk(s->keys, file, &fault) != 0)
-        return coa_tool_error(t, MK_EINVALID, "%s: %s", path, fault.text);
-    return status;
-}
-
 static int http_read_origins(struct server *s, struct coa_tool *t)
 {
     unsigned n = coa_tool_count(t, "--origin");
@@ -531,7 +532,9 @@ static int http_configure(struct server *s, struct coa_tool *t, const char *list
                                "--listen: the gateway listens on loopback only, as 127.0.0.1:7790; "
                                "put a TLS proxy before it and name that by --url");
     if (issuer != NULL)
-        return http_read_issuer(s, t, issuer);
+        return door_oauth_open(&s->oauth, s->door->loop, t);
+    if (coa_tool_has(t, "--audience"))
+        return coa_tool_misuse(t, "--audience goes with --issuer");
     if (token == NULL || s->auth_server != NULL)
         return coa_tool_misuse(
             t, "--listen needs --token FILE, or --issuer JWK, which --auth-server goes with");
@@ -582,7 +585,7 @@ void door_http_close(struct door_http *h)
         return;
     http_gone(&h->server.http, NULL);
     mk_http_close(&h->server.http);
-    mk_jwt_keys_free(h->server.keys);
+    door_oauth_close(h->server.oauth);
 }
 
 int door_serve_http(struct door *d, struct coa_tool *t)
@@ -594,28 +597,4 @@ int door_serve_http(struct door *d, struct coa_tool *t)
         mk_loop_run(d->loop);
     door_http_close(h);
     return status;
-}
-
-int door_tool_url(struct coa_tool *t, const char *name, const char **ret)
-{
-    const char *word = coa_tool_word(t, name, 0), *host;
-    size_t n = 0;
-
-    *ret = NULL;
-    if (word == NULL)
-        return 0;
-    while (word[n] > ' ' && word[n] <= '~' && strchr("\"\\?#@", word[n]) == NULL)
-        n++;
-    host = word + (strncmp(word, "https://", 8) == 0  ? 8
-                   : strncmp(word, "http://", 7) == 0 ? 7
-                                                      : n);
-    if (word[n] != '\0' || strcspn(host, "/") == 0)
-        return coa_tool_misuse(
-            t, "%s: expected the gateway's address, such as https://agents.example", name);
-    if (strstr(word, DOOR_CARD_PATH) != NULL)
-        n = (size_t)(strstr(word, DOOR_CARD_PATH) - word);
-    while (word[n - 1] == '/')
-        n--;
-    *ret = mk_arena_str(&t->arena, (struct mk_str){word, n}).p;
-    return 0;
 }

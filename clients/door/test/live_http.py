@@ -86,6 +86,50 @@ def issuer(bed):
         assert door.call('say', word, **allowed)['result']['structuredContent']['ref']
 
 
+def public_keys(*keys):
+    points = (base64.urlsafe_b64encode(bytes.fromhex(mosaik.peer_of(key))).decode().rstrip('=') for key in keys)
+    return json.dumps({'keys': [{'kty': 'OKP', 'crv': 'Ed25519', 'x': x} for x in points]})
+
+
+def providers(bed):
+    """iss and --audience count, providers' scopes are read, and keys rotate in a file and at a URL"""
+    old, new, file, iss = mosaik.new_key(), mosaik.new_key(), bed.folder / 'jwks', 'https://id.example'
+
+    class Keys(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n' + file.read_bytes())
+
+    def status(key, **claims):
+        claims = {'iss': iss, 'aud': 'api://a', 'exp': int(time.time()) + 3600, 'scp': 'read', **claims}
+        door.token = mosaik.issue_jwt(agent, key, {name: value for name, value in claims.items() if value})
+        return door.open('/metrics').status
+
+    with http.server.HTTPServer(('127.0.0.1', 0), Keys) as server, mosaik.Agent() as agent:
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        url = f'http://127.0.0.1:{server.server_port}/keys'
+        for source in url, file:
+            file.write_text(public_keys(old))
+            with WebDoor(bed.file, '--home', bed.home(), '--issuer', source, '--auth-server', iss, '--audience', 'api://a') as door:
+                until(lambda: status(old) == 200, 'the keys')
+                for wanted, claims in ((200, {'scp': ['x', 'read']}), (200, {'scope': 'api://a/read'}), (403, {'scope': 'api://b/read'}),
+                                       (200, {'scp': None, 'roles': ['read']}), (403, {'scp': 'x', 'roles': ['read']}),
+                                       (403, {'scp': None, 'roles': ['read'], 'nonce': 'n'}), (401, {'aud': door.url}),
+                                       (200, {'iss': iss + '/'}), (401, {'iss': iss + '/b'}), (401 if source == url else 200, {'iss': None})):
+                    assert status(old, **claims) == wanted, claims
+                file.write_text(public_keys(new))
+                until(lambda: status(new) == 200, 'the new key')
+                assert status(old) == 401
+                if source == file:
+                    file.write_text(public_keys())
+                    until(lambda: status(new) == 401, 'the withdrawal of all keys')
+        file.write_text(json.dumps({'keys': [{'kty': 'oct', 'alg': 'HS256', 'k': 'A' * 43}]}))
+        with WebDoor(bed.file, '--issuer', url, '--auth-server', iss) as door:
+            until(lambda: b'shared secret' in door.open('/metrics').read(), 'the refusal of a published secret')
+        for source, why in (url, 'needs --auth-server'), ('http://keys.invalid', 'https://'):
+            assert why in run('mcp', bed.file, '--listen', '127.0.0.1:0', '--issuer', source)[2]
+        server.shutdown()
+
+
 def a2a(bed):
     """a message is one task, whose claim can be extended and whose states A2A shows"""
     with web(bed, '--home', bed.home()) as door:
@@ -104,7 +148,10 @@ def a2a(bed):
         end = lease()['Held']['until_ms']
         door.tool('take_task', once='more', task=taken['ref'], minutes=30)
         assert int(lease()['Held']['until_ms']) >= int(end) + 20 * 60_000
+        waiting = door.open('/a2a', door.request('SendMessage', message=message))
+        assert waiting.read(1) == b' ', 'a proxy must not see silence'
         done = door.tool('finish_task', once='f', task=taken['ref'], result='4')
+        assert json.load(waiting)['result']['task']['id'] == task['id']
         artifact, = call('SendMessage', message=message)['task']['artifacts']
         assert (artifact['parts'], artifact['metadata']) == ([{'text': '4'}], {'ref': done['ref']})
         door.fails('stale', 'take_task', once='u', task=taken['ref'])
@@ -141,4 +188,4 @@ def reference(bed):
             assert ' passed, ' in lines[-1] and node.returncode == 0 and not failed, failed
 
 
-play_in_society(cards, admission, issuer, a2a, stock, reference)
+play_in_society(cards, admission, issuer, providers, a2a, stock, reference)
