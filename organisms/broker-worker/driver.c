@@ -382,6 +382,7 @@ static int driver_configure(struct worker *w, const struct coa_start *s, struct 
     w->seat_path = mk_files_join(&w->arena, s->folder, settings->seat);
     w->mint_path = mk_files_join(&w->arena, s->folder, settings->mint);
     w->model = (struct broker_model){driver_answered, settings->timeout, settings->warmup,
+                                     .reasoning_tokens = settings->reasoning_tokens,
                                      .room = w->content.answer_bytes};
     if (settings->api_key.n > 0)
         w->model.key_file = mk_files_join(&w->arena, s->folder, settings->api_key);

@@ -93,7 +93,8 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
     return broker_endpoint_check(s->model, reterr);
 }
 
-static const struct broker_worker_settings defaults = {.timeout = BROKER_MODEL_TIMEOUT_MS};
+static const struct broker_worker_settings defaults = {.timeout = BROKER_MODEL_TIMEOUT_MS,
+                                                       .reasoning_tokens = BROKER_REASONING_TOKENS};
 
 const struct coa_service broker_worker_service = {
     .type = "broker-worker",

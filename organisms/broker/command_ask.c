@@ -1,6 +1,7 @@
 /* command_ask.c - `coalition broker ask`: joins zipnet, asks once, and leaves, also after Ctrl-C.
  */
 #include "broker/commands.h"
+#include "broker/endpoint.h"
 #include "credentials/core_files.h"
 
 #include <mosaik/display.h>
@@ -16,7 +17,8 @@ MK_SEQ_DEFINE(broker_texts, mk_text, BROKER_WORKERS_MAX, 0)
 #define ASKED_TABLE(F, S)                      \
     F(S, broker_opt_text, text)                \
     F(S, broker_texts, texts) /* of a Split */ \
-    F(S, broker_result, result)
+    F(S, broker_result, result)                \
+    F(S, mk_bool, truncated)
 MK_STRUCT_DECLARE(broker_asked, ASKED_TABLE)
 MK_STRUCT_DEFINE(broker_asked, "BrokerAsked", ASKED_TABLE)
 
@@ -74,12 +76,21 @@ static void ask_print(struct coa_tool *t, struct mk_str text)
     coa_tool_print(t, "%s", mk_display_text(&t->arena, text).p);
 }
 
+static bool ask_is_truncated(struct mk_str text)
+{
+    const struct mk_str mark = MK_STR(BROKER_TRUNCATED);
+
+    return text.n > mark.n && mk_str_eq((struct mk_str){text.p + text.n - mark.n, mark.n}, mark);
+}
+
 static int ask_report(struct broker_tool *b, const struct broker_ask *ask)
 {
     const struct broker_outcome *o = &ask->result.outcome;
     struct mk_str texts[BROKER_WORKERS_MAX];
-    struct broker_asked asked = {
-        {o->tag == broker_outcome_Agreed, ask->text}, {texts, 0}, ask->result};
+    struct broker_asked asked = {{o->tag == broker_outcome_Agreed, ask->text},
+                                 {texts, 0},
+                                 ask->result,
+                                 ask_is_truncated(ask->text)};
 
     for (size_t i = 0; o->tag == broker_outcome_Split && i < BROKER_WORKERS_MAX; i++)
         if (ask->replies[i].some)

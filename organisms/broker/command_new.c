@@ -281,6 +281,7 @@ static void new_save_worker(struct making *m, struct coa_disk_writer *w, unsigne
     m->settings.mint = MK_STR("seats/mint.seat");
     m->settings.files = (struct broker_worker_paths){m->paths, m->worker.files.n};
     m->settings.timeout = m->window_ms / 2;
+    m->settings.reasoning_tokens = BROKER_REASONING_TOKENS;
     coa_print_toml(&w->text, &(struct coa_form){&broker_worker_settings_type}, &m->settings);
     coa_disk_save(w, 0, mk_arena_printf(a, "%s.settings.toml", roles[i]));
     lattice_seat_format(&w->text, &m->seats[i], "worker");

@@ -99,9 +99,9 @@ static int smoke_expect(struct smoke *s)
     if (model == NULL && !broker_model_is_toy(&s->b->parts.content->model))
         return mk_fault(&s->b->fault, MK_EINVALID,
                         "give --model, as in a worker's settings, to check the answers against");
-    s->model = (struct broker_model){smoke_modelled, PATIENCE_S * 1000,
-                                     .key_file = coa_tool_word(s->b->tool, "--api-key", 0),
-                                     .room = s->b->parts.content->answer_bytes};
+    s->model = (struct broker_model){
+        smoke_modelled, PATIENCE_S * 1000, .key_file = coa_tool_word(s->b->tool, "--api-key", 0),
+        .reasoning_tokens = BROKER_REASONING_TOKENS, .room = s->b->parts.content->answer_bytes};
     rv = broker_model_init(&s->model, mk_str_of(model != NULL ? model : BROKER_TOY), s->folder,
                            &s->b->fault);
     if (rv == 0)

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #define EXEC "exec:"
+#define FAILED_ATTEMPTS_MAX 3u
 
 MK_STRUCT_DEFINE(broker_file, "BrokerFile", BROKER_FILE_TABLE)
 MK_SEQ_DEFINE(broker_files, broker_file, BROKER_MODEL_FILES_MAX, MK_SEQ_KEYED)
@@ -95,6 +96,9 @@ static void model_deliver(struct mk_timer *t)
         model_kill(m);
         model_spawn(m);
     }
+    if (m->status == 0 && mk_str_trim(broker_text_of(&answer)).n == 0)
+        m->status = mk_fault(&m->why, MK_EIO, "its answer is empty");
+    mk_buf_wipe(&m->prompt);
     m->answered(m, m->status, broker_text_of(&answer));
     mk_buf_wipe(&answer);
 }
@@ -124,26 +128,48 @@ static void model_end(struct mk_process *p, int status)
 
 /* --- the endpoint ----------------------------------------------------------------------------- */
 
-static void model_completed(struct mk_http_call *c, int status,
-                            const struct mk_http_message *answer, const struct mk_fault *fault)
+static void model_request(struct broker_model *m)
+{
+    const uint64_t left_ms = mk_sub_sat(m->deadline_ns, mk_now(m->loop)) / MK_MS;
+    int rv;
+
+    m->call.idempotent = true;
+    rv = broker_endpoint_ask(&m->endpoint, m->loop, &m->call, broker_text_of(&m->prompt), m->room,
+                             (uint32_t)mk_min(mk_max(left_ms, 1), UINT32_MAX), &m->why);
+    if (rv != 0)
+        model_conclude(m, rv);
+}
+
+/* A prompt on which the server fails each time must not hold up the others. So after a few
+ * attempts only a server that is busy or restarting is waited for. */
+static void model_retrying(struct web_call *c, const char *why, uint32_t pause_ms)
+{
+    (void)why;
+    (void)pause_ms;
+    c->idempotent = c->attempts + 1 < FAILED_ATTEMPTS_MAX;
+}
+
+static void model_completed(struct web_call *c, int status, const struct mk_http_message *answer,
+                            const struct mk_fault *fault)
 {
     struct broker_model *m = mk_container_of(c, struct broker_model, call);
 
-    if (status != 0)
+    if (status != 0) {
         m->why = *fault;
-    else
-        status = broker_endpoint_read(&m->answer, answer, m->room, &m->why);
-    model_conclude(m, status);
+        model_conclude(m, status);
+    } else if (broker_endpoint_adapt(&m->endpoint, answer)) {
+        model_request(m);
+    } else {
+        model_conclude(m, broker_endpoint_read(&m->answer, answer, m->room, &m->why));
+    }
 }
 
 /* A server may unload its model at any time, so each text has the time for loading too. */
 static void model_complete(struct broker_model *m, struct mk_str text)
 {
-    const uint32_t ms = (uint32_t)mk_min(m->timeout_ms + m->warmup_ms, (uint64_t)UINT32_MAX);
-    const int rv = broker_endpoint_ask(&m->endpoint, m->loop, &m->call, text, m->room, ms, &m->why);
-
-    if (rv != 0)
-        model_conclude(m, rv);
+    m->deadline_ns = mk_now(m->loop) + mk_min(m->timeout_ms + m->warmup_ms, UINT32_MAX) * MK_MS;
+    mk_buf_put(&m->prompt, text.p, text.n);
+    model_request(m);
 }
 
 /* --- any model -------------------------------------------------------------------------------- */
@@ -153,7 +179,8 @@ int broker_model_init(struct broker_model *m, struct mk_str setting, const char 
 {
     m->process = (struct mk_process){model_text, model_end};
     m->timer.cb = model_deliver;
-    m->call.done = model_completed;
+    m->call = (struct web_call){model_completed, broker_endpoint_is_transient, model_retrying};
+    m->endpoint.reasoning_tokens = m->reasoning_tokens;
     if (mk_str_starts(setting, BROKER_ENDPOINT))
         return broker_endpoint_init(&m->endpoint, setting, reterr);
     if (m->key_file != NULL)
@@ -201,9 +228,10 @@ void broker_model_ask(struct broker_model *m, struct mk_str text)
 void broker_model_done(struct broker_model *m)
 {
     model_kill(m);
-    mk_http_cancel(&m->call);
+    web_cancel(&m->call);
     broker_endpoint_done(&m->endpoint);
     mk_timer_stop(&m->timer);
     mk_buf_done(&m->command);
+    mk_buf_wipe(&m->prompt);
     mk_buf_wipe(&m->answer);
 }

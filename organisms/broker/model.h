@@ -34,7 +34,8 @@ MK_SEQ_DECLARE(broker_worker_paths, mk_text)
     F(S, broker_worker_paths, files)       \
     F(S, coa_ms, timeout)                  \
     F(S, coa_ms, warmup)                   \
-    F(S, mk_text, api_key)
+    F(S, mk_text, api_key)                 \
+    F(S, mk_u32, reasoning_tokens)
 MK_STRUCT_DECLARE(broker_worker_settings, BROKER_WORKER_SETTINGS_TABLE)
 
 /** The `model` of a broker's content. The files may come in any order. */
@@ -48,16 +49,17 @@ struct broker_model {
     void (*answered)(struct broker_model *m, int status, struct mk_str text);
     uint64_t timeout_ms, warmup_ms; /* for one text; for a new process to load */
     const char *key_file;           /* of an endpoint, or NULL */
+    uint32_t reasoning_tokens;      /* of an endpoint */
     size_t room;                    /* an endpoint's answer is cut to so many bytes */
     struct mk_fault why;            /* holds no words of the model */
     /* private */
     struct broker_endpoint endpoint;
-    struct mk_http_call call;
+    struct web_call call;
     struct mk_env *loop;
-    struct mk_buf command, answer;
+    struct mk_buf command, prompt, answer;
     struct mk_process process;
     bool running, waiting;
-    uint64_t ready_ns;
+    uint64_t ready_ns, deadline_ns;
     int status;
     struct mk_timer timer;
 };

@@ -46,7 +46,10 @@ def direct(port, text):
             'max_tokens': ANSWER_BYTES // 4 + 1}
     request = urllib.request.Request(f'http://127.0.0.1:{port}/v1/chat/completions', json.dumps(body).encode())
     with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
-        return json.load(answer)['choices'][0]['message']['content'].encode()[:ANSWER_BYTES].decode(errors='ignore')
+        choice = json.load(answer)['choices'][0]
+    text = choice['message']['content'].encode()
+    mark = '\n[truncated]' if choice['finish_reason'] == 'length' or len(text) > ANSWER_BYTES else ''
+    return text[:ANSWER_BYTES - len(mark)].decode(errors='ignore') + mark
 
 
 def real_model(folder):
