@@ -10,6 +10,7 @@
 
 #define LOGIN_KEY_MAX 64u
 #define LOGIN_COLUMNS_MAX 16u
+#define LOGIN_NOT_ASCII '\x7f' /* replaces such a character; a JSON string may hold it */
 #define LOGIN_VALUE_MARKS "!#$%&()*+,-./:;<=>?@[]^_`{|}~"
 
 /* The file that the manual shows. */
@@ -54,7 +55,8 @@ static void login_take(struct login_reader *r, struct mk_str key, struct mk_str 
 
     if (part == BRIDGE_LOGIN_PARTS || value.n == 0)
         return;
-    if (!(r->exact && part == BRIDGE_PASSWORD) && !compute_is_plain(value, LOGIN_VALUE_MARKS))
+    if (r->exact && part == BRIDGE_PASSWORD ? memchr(value.p, LOGIN_NOT_ASCII, value.n) != NULL
+                                            : !compute_is_plain(value, LOGIN_VALUE_MARKS))
         r->wrong = "a value has a space, a stray quote or a character that is not ASCII";
     else if (kept->n > 0 && !mk_str_eq(mk_buf_str(kept), value))
         r->wrong = "it has several logins; keep one";
@@ -242,7 +244,7 @@ static void login_decode(struct mk_buf *out, struct mk_str file)
     for (size_t i = 0; i + wide < text.n; i += 1u + wide) {
         const uint8_t c = wide && text.p[i + !big] != 0 ? UINT8_MAX : text.p[i + big];
 
-        mk_buf_put_u8(out, c == '\r' ? '\n' : isascii(c) && c != 0 ? c : '\\');
+        mk_buf_put_u8(out, c == '\r' ? '\n' : isascii(c) && c != 0 ? c : LOGIN_NOT_ASCII);
     }
 }
 

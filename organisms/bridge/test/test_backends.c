@@ -238,7 +238,7 @@ CASE(logins_are_taken_as_the_clouds_hand_them_out)
          "T"},
         {&bridge_azure, "tenant = 't'\nclient_id = 'ID'\nclient_secret = '" SECRET "'", ""},
         {&bridge_azure,
-         "WARNING: keep it safe\n{\"appId\":\"ID\",\"displayName\":\"a b\",\"password\":\"" SECRET
+         "WARNING: keep it safe\n{\"appId\":\"ID\",\"displayName\":\"a 橋\",\"password\":\"" SECRET
          "\"}",
          ""},
         {&bridge_azure, "{\"clientId\":\"ID\",\"clientSecret\":\"" SECRET "\",\"tenantId\":\"t\"}",
