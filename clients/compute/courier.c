@@ -5,8 +5,8 @@
 #include "compute/challenge.h"
 #include "compute/guest.h"
 #include "threshold/threshold.h"
+#include "web/retry.h"
 
-#include <mosaik/http.h>
 #include <mosaik/quoting.h>
 #include <mosaik/text.h>
 
@@ -47,7 +47,7 @@ struct compute_courier {
     struct mk_list mailboxes;
     struct mk_timer timer;
     struct compute_call call;
-    struct mk_http_call post;
+    struct web_call post;
     struct courier_errand errand; /* none is under way while its claim has no `done` */
 };
 
@@ -64,7 +64,7 @@ static void courier_halt(struct compute_courier *c)
     c->errand.claim.done = NULL;
     mk_timer_stop(&c->timer);
     compute_call_cancel(&c->call);
-    mk_http_cancel(&c->post);
+    web_cancel(&c->post);
     compute_challenge_done(&c->errand.challenge);
     if (c->errand.mailbox != NULL)
         bridge_mailbox_cancel(c->errand.mailbox);
@@ -169,7 +169,7 @@ static int courier_read_receipt(struct compute_courier *c, struct mk_bytes item)
 
 /* --- by HTTP ---------------------------------------------------------------------------------- */
 
-static void courier_posted(struct mk_http_call *call, int status, const struct mk_http_message *m,
+static void courier_posted(struct web_call *call, int status, const struct mk_http_message *m,
                            const struct mk_fault *fault)
 {
     struct compute_courier *c = mk_container_of(call, struct compute_courier, post);
@@ -177,9 +177,7 @@ static void courier_posted(struct mk_http_call *call, int status, const struct m
 
     e->posting = false;
     if (status != 0) {
-        if (mk_now(c->client.loop) > e->heard_ns + COURIER_SILENCE_NS)
-            courier_finish(c,
-                           mk_fault(&e->fault, MK_ETIMEDOUT, "the provider: %.300s", fault->text));
+        courier_finish(c, mk_fault(&e->fault, MK_ETIMEDOUT, "the provider: %.300s", fault->text));
     } else if (m->status == 202) {
         e->heard_ns = mk_now(c->client.loop);
         if (e->heard_ns > e->began_ns + COURIER_BOOT_NS)
@@ -205,9 +203,9 @@ static int courier_deliver(struct compute_courier *c)
     else if (e->mailbox != NULL)
         bridge_mailbox_send(e->mailbox, &e->letter, &e->card.reply);
     else
-        rv = mk_http_send(c->client.loop, &c->post, e->url,
-                          &(struct mk_http_message){.body = mk_buf_bytes(&item)}, NULL,
-                          COMPUTE_ITEM_SIZE, COURIER_CALL_MS, &e->fault);
+        rv = web_send(c->client.loop, &c->post, e->url,
+                      &(struct mk_http_message){.body = mk_buf_bytes(&item)}, NULL,
+                      COMPUTE_ITEM_SIZE, COURIER_SILENCE_NS / MK_MS, &e->fault);
     e->posting = true;
     mk_buf_done(&item);
     return rv == 0 ? MK_EFULL : MK_EREFUSED;
@@ -417,7 +415,8 @@ int compute_courier_open(struct compute_courier **ret, const struct compute_clie
     int rv = 0;
 
     *c = (struct compute_courier){*client, .timer.cb = courier_step, .call.cb = courier_reported,
-                                  .post.done = courier_posted};
+                                  .post = {courier_posted, .idempotent = true,
+                                           .wait_for_server = true, .attempt_ms = COURIER_CALL_MS}};
     mk_list_init(&c->mailboxes);
     for (unsigned i = 0; rv == 0 && i < COURIER_MAPS; i++)
         rv = mk_map_open(client->bond, &c->maps[i], &compute_surfaces[i], NULL, NULL);

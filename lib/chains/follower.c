@@ -5,6 +5,7 @@
  * behind; when all have failed in a row, the follower backs off. A node that fails at catching up
  * is still asked for the optimistic update, which is often all that a price needs. */
 #include "chains/follower.h"
+#include "web/retry.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -211,6 +212,9 @@ static void follower_answered(struct mk_http_call *c, int status,
     struct mk_fault why;
     json_t *body = NULL;
 
+    if (f->config->beacon.n == 1)
+        f->not_before_ns =
+            mk_now(f->reader->env) + web_retry_after_ms(answer, sources_now_ms(f->reader)) * MK_MS;
     if (status != 0)
         why = *fault;
     else if (web_check_values(answer->body, &why) != 0)
@@ -270,6 +274,10 @@ static void follower_ask(struct mk_timer *t)
     struct mk_buf url = {0};
     struct mk_fault fault;
 
+    if (mk_now(f->reader->env) < f->not_before_ns) {
+        mk_timer_start(f->reader->env, t, f->not_before_ns);
+        return;
+    }
     follower_url(&url, f, node->url);
     if (sources_send(f->reader, &f->call, node, mk_buf_text(&url), &get, &fault) != 0)
         follower_fail(f, &fault);

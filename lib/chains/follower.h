@@ -23,6 +23,7 @@ struct chains_follower {
     struct chains_update message;
     uint64_t finality_due; /* a slot */
     unsigned node, failures;
+    uint64_t not_before_ns; /* the Retry-After of the only node */
     struct mk_http_call call;
     struct mk_timer timer;
 };

@@ -2,6 +2,7 @@
 #include "evm/mev_boost.h"
 
 #include "web/json.h"
+#include "web/retry.h"
 
 #include <mosaik/loop.h>
 #include <mosaik/text.h>
@@ -45,14 +46,14 @@ int relay_request(struct mk_env *e, struct mk_http_call *c, const char *endpoint
 }
 
 struct boost_waiter {
-    struct mk_http_call call;
+    struct web_call call;
     json_t **ret;
     struct mk_fault *reterr;
     bool over;
     int status;
 };
 
-static void boost_wake(struct mk_http_call *c, int status, const struct mk_http_message *answer,
+static void boost_wake(struct web_call *c, int status, const struct mk_http_message *answer,
                        const struct mk_fault *fault)
 {
     struct boost_waiter *w = mk_container_of(c, struct boost_waiter, call);
@@ -74,8 +75,11 @@ int relay_get_wait(struct mk_env *e, json_t **ret, const char *endpoint, const c
                    uint32_t timeout_ms, struct mk_fault *reterr)
 {
     struct boost_waiter w = {{.done = boost_wake}, ret, reterr};
-    const int rv = relay_request(e, &w.call, endpoint, path, NULL, timeout_ms, reterr);
+    struct mk_arena arena = {0};
+    const int rv =
+        web_send(e, &w.call, relay_url(endpoint, path, &arena), NULL, NULL, 0, timeout_ms, reterr);
 
+    mk_arena_done(&arena);
     while (rv == 0 && !w.over)
         mk_loop_turn(e, timeout_ms);
     return rv != 0 ? rv : w.status;

@@ -1,6 +1,7 @@
 /* fetch.c - polls a URL, or reads the lines of a command or a file. */
 #include "sources/fetch.h"
 
+#include "web/retry.h"
 #include "web/text.h"
 
 #define REOPEN_NS MK_S
@@ -27,7 +28,9 @@ static void fetch_answered(struct mk_http_call *c, int status, const struct mk_h
     f->failures = 0;
     if (sources_status_denies(answer->status) && interval_ns < SOURCES_DENIED_NS)
         interval_ns = SOURCES_DENIED_NS;
-    mk_timer_start(r->env, &f->timer, f->began_ns + interval_ns);
+    mk_timer_start(r->env, &f->timer,
+                   mk_max(f->began_ns + interval_ns,
+                          mk_now(r->env) + web_retry_after_ms(answer, mk_wall_ms(r->env)) * MK_MS));
     encoding = mk_http_value(answer, "Content-Encoding");
     if (encoding.n > 0 && !mk_str_is(encoding, "identity"))
         sources_refuse(f->source, "http: the body is compressed");

@@ -1,5 +1,6 @@
 /* source.c - a reader's clock, and the states of its sources. */
 #include "sources/source.h"
+#include "web/retry.h"
 
 #include <string.h>
 
@@ -7,7 +8,7 @@
 #define STEP_MIN_NS (5 * MK_S)
 #define STEP_LASTS_NS (10 * MK_S)
 #define CONFIRMED_AFTER_NS (600 * MK_S)
-#define BACKOFF_MAX_NS (60 * MK_S)
+#define BACKOFF_FIRST_MS 1500u
 
 /* Slewing away an hour takes ten, so a step that lasts is taken for a correction. One forward is
  * not, once the clocks have long agreed: what is published with that time cannot be taken back. */
@@ -105,12 +106,7 @@ int sources_send(struct sources_reader *r, struct mk_http_call *c, const struct 
 
 uint64_t sources_backoff_ns(struct sources_reader *r, unsigned failures)
 {
-    uint64_t pause = MK_S, jitter;
-
-    for (; failures > 1 && pause < BACKOFF_MAX_NS; failures--)
-        pause = mk_min(2 * pause, BACKOFF_MAX_NS);
-    mk_entropy(r->env, &jitter, sizeof jitter);
-    return pause / 2 + jitter % pause;
+    return web_pause_ms(r->env, BACKOFF_FIRST_MS, failures, NULL) * MK_MS;
 }
 
 bool sources_status_denies(unsigned status)

@@ -85,7 +85,7 @@ int sources_send(struct sources_reader *r, struct mk_http_call *c, const struct 
                  const char *url, const struct mk_http_message *m, struct mk_fault *reterr);
 /** Starts a timer that is due so long from now. */
 void sources_wake_in(struct sources_reader *r, struct mk_timer *t, uint64_t ns);
-/** The pause after so many failures in a row (from 1): 1 s, doubling to 60 s, give or take half. */
+/** The pause after so many failures in a row (from 1): about 1 s, doubling to at most 60 s. */
 uint64_t sources_backoff_ns(struct sources_reader *r, unsigned failures);
 /** Does an HTTP status tell the client to stay away for SOURCES_DENIED_NS? */
 bool sources_status_denies(unsigned status);

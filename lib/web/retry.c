@@ -14,7 +14,7 @@ struct web_request {
     const char *url;
     struct mk_http_message message;
     struct mk_http_trust trust;
-    struct mk_buf client_key; /* of trust; apart, so that it can be wiped */
+    struct mk_buf body, client_key; /* apart, so that they can be wiped */
     size_t body_max;
     uint32_t timeout_ms;
     uint64_t deadline_ns; /* 0 until the loop's next turn */
@@ -146,7 +146,7 @@ static bool retry_is_wanted(struct web_request *r, int status, const struct mk_h
     const bool reads = mk_str_is(m->method, "GET") || mk_str_is(m->method, "HEAD") ||
                        (m->method.n == 0 && m->body.n == 0);
 
-    if (!r->reached && !c->wait_for_server && c->attempts >= WEB_CONNECT_ATTEMPTS)
+    if (c->once || (!r->reached && !c->wait_for_server && c->attempts >= WEB_CONNECT_ATTEMPTS))
         return false;
     if (status == 0 && c->transient != NULL)
         return c->transient(c, answer);
@@ -186,11 +186,12 @@ static void retry_copy_message(struct web_request *r, const struct mk_http_messa
     for (size_t i = 0; i < m->n_fields; i++)
         fields[i] = (struct mk_http_field){mk_arena_str(a, m->fields[i].name),
                                            mk_arena_str(a, m->fields[i].value)};
+    mk_buf_put(&r->body, m->body.p, m->body.n);
     r->message = (struct mk_http_message){.method = mk_arena_str(a, m->method),
                                           .target = mk_arena_str(a, m->target),
                                           .fields = fields,
                                           .n_fields = m->n_fields,
-                                          .body = mk_arena_bytes(a, m->body)};
+                                          .body = mk_buf_bytes(&r->body)};
 }
 
 static void retry_copy_trust(struct web_request *r, const struct mk_http_trust *t)
@@ -243,6 +244,7 @@ void web_cancel(struct web_call *c)
     c->state = NULL;
     mk_http_cancel(&r->http);
     mk_timer_stop(&r->timer);
+    mk_buf_wipe(&r->body);
     mk_buf_wipe(&r->client_key);
     mk_arena_done(&r->arena);
     mk_free(r);

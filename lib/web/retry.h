@@ -38,9 +38,10 @@ struct web_call {
     void (*retrying)(struct web_call *c, const char *why, uint32_t pause_ms);
     bool idempotent; /* it may take effect twice; assumed for GET and HEAD */
     /** Otherwise a server that was never reached gets only WEB_CONNECT_ATTEMPTS, so that a wrong
-     * address is reported within a second. */
+     * address is reported soon. */
     bool wait_for_server;
     uint32_t attempt_ms; /* the limit of one attempt; 0: all the time that is left */
+    bool once;           /* no retries: the caller has another server to try */
 
     unsigned attempts;         /* made by the latest web_send() */
     struct web_request *state; /* private; NULL unless a request is in progress */

@@ -2,11 +2,12 @@
 #include "atelier/beacon.h"
 #include "evm/mev_boost.h"
 #include "web/http.h"
+#include "web/retry.h"
 
 #define EVENTS_PATH "/eth/v1/events?topics=payload_attributes"
 #define EVENT_MAX (1u << 20)
 #define SILENT_SLOTS 4u
-#define AGAIN_NS (500 * MK_MS)
+#define AGAIN_MS 500u /* it does not grow, since each missed event costs a block */
 #define HTTP_OK 200u
 
 static void beacon_take_event(struct atelier_beacon *b)
@@ -76,10 +77,10 @@ static void beacon_ended(struct mk_http_call *c, int status, const struct mk_htt
 {
     struct atelier_beacon *b = mk_container_of(c, struct atelier_beacon, call);
 
-    (void)answer;
     if (status != 0)
         b->fault = *fault;
-    mk_timer_start(b->loop, &b->again, mk_now(b->loop) + AGAIN_NS);
+    mk_timer_start(b->loop, &b->again,
+                   mk_now(b->loop) + web_pause_ms(b->loop, AGAIN_MS, 1, answer) * MK_MS);
 }
 
 static void beacon_open(struct mk_timer *t)

@@ -3,17 +3,17 @@
 #include "bridge/backend.h"
 #include "bridge/os.h"
 #include "sources/json.h"
+#include "web/retry.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define TASK_SKEW_MS 60000
-#define TASK_BACKOFF_MAX_MS 60000u
+#define TASK_BACKOFF_FIRST_MS 1000u
 #define TASK_DOUBLINGS_MAX 6u
 #define TASK_POLL_MS 250u /* each further poll waits this much longer */
 #define TASK_POLL_MAX_MS 5000u
-#define TASK_RETRY_AFTER_MAX_S 3600u
 #define TASK_GARBLES_MAX 3u
 #define TASK_PAGES_MAX 1000u
 #define TASK_VISIBLE_MS 60000u
@@ -223,24 +223,16 @@ static enum bridge_next task_hear_cloud(struct bridge_task *t, struct bridge_ans
     return next;
 }
 
-static uint32_t task_retry_after_ms(const struct mk_http_message *m)
-{
-    uint64_t seconds = 0;
-
-    mk_str_u64(&seconds, mk_http_value(m, "Retry-After"), UINT64_MAX);
-    return 1000 * (uint32_t)mk_min(seconds, TASK_RETRY_AFTER_MAX_S);
-}
-
 static uint32_t task_pause_ms(struct bridge_task *t, enum bridge_next next, uint32_t chance)
 {
-    const uint32_t window_ms = 1000u << mk_min(t->failures + t->repeats, TASK_DOUBLINGS_MAX);
+    const unsigned failures = t->failures + t->repeats + 1;
 
     if (next == BRIDGE_WAIT) {
         t->polls += t->polls * TASK_POLL_MS < TASK_POLL_MAX_MS;
         return t->polls * TASK_POLL_MS;
     }
     t->failures += t->failures < TASK_DOUBLINGS_MAX;
-    return 1 + chance % (window_ms < TASK_BACKOFF_MAX_MS ? window_ms : TASK_BACKOFF_MAX_MS);
+    return web_backoff_ms(TASK_BACKOFF_FIRST_MS, failures, chance);
 }
 
 enum bridge_next bridge_task_hear(struct bridge_task *t, const struct mk_http_message *m,
@@ -255,7 +247,7 @@ enum bridge_next bridge_task_hear(struct bridge_task *t, const struct mk_http_me
     if (next == BRIDGE_GARBLED && ++t->garbles > TASK_GARBLES_MAX)
         return mk_fault(&t->why, BRIDGE_ELSEWHERE, "%s: its answers cannot be read",
                         t->site->backend->kind);
-    t->wait_ms = task_retry_after_ms(m);
+    t->wait_ms = web_retry_after_ms(m, t->wall_ms);
     if (t->wait_ms == 0 && next != BRIDGE_CALL && next < BRIDGE_UP)
         t->wait_ms = task_pause_ms(t, next, chance);
     return next;

@@ -1,10 +1,10 @@
 /* source.c - what an auditor trusts, and where it gets a log's files: from the committee's answers
  * to queries, over HTTP, or from a folder. */
 #include "chronicle/copy.h"
+#include "web/retry.h"
 
 #include <mosaik/deployment.h>
 #include <mosaik/files.h>
-#include <mosaik/http.h>
 #include <mosaik/world.h>
 #include <string.h>
 
@@ -124,7 +124,7 @@ struct chronicle_source chronicle_source_live(struct mk_env *e, struct mk_bond *
 /* --- a URL or a folder ------------------------------------------------------------------------ */
 
 struct source_fetch {
-    struct mk_http_call call;
+    struct web_call call;
     const char *path;
     struct mk_buf *out;
     struct mk_fault *reterr;
@@ -132,7 +132,7 @@ struct source_fetch {
     int status;
 };
 
-static void source_fetched(struct mk_http_call *c, int status, const struct mk_http_message *answer,
+static void source_fetched(struct web_call *c, int status, const struct mk_http_message *answer,
                            const struct mk_fault *fault)
 {
     struct source_fetch *f = mk_container_of(c, struct source_fetch, call);
@@ -159,8 +159,8 @@ static int source_read_at(const struct chronicle_source *s, struct mk_buf *out, 
     if (strstr(s->name, "://") == NULL) {
         f.status = mk_files_read(s->loop, out, f.path, 0, CHRONICLE_FILE_MAX, reterr);
     } else {
-        f.status = mk_http_send(s->loop, &f.call, f.path, NULL, NULL, CHRONICLE_FILE_MAX,
-                                s->timeout_ms, reterr);
+        f.status = web_send(s->loop, &f.call, f.path, NULL, NULL, CHRONICLE_FILE_MAX, s->timeout_ms,
+                            reterr);
         while (f.status == 0 && !f.over)
             mk_loop_turn(s->loop, s->timeout_ms);
     }

@@ -2,11 +2,11 @@
  * replica. The leader also skips a round whose source stays silent. */
 #include "randomness/internal.h"
 #include "credentials/credentials.h"
+#include "web/retry.h"
 
 #include <inttypes.h>
 #include <mosaik/distance.h>
 #include <mosaik/files.h>
-#include <mosaik/http.h>
 
 #define DRIVER_HTTP_BODY_MAX 4096u
 #define DRIVER_HTTP_TIMEOUT_MS 5000u
@@ -31,7 +31,7 @@ struct driver {
     bool predictable; /* a source has an example's key */
     bool waiting;     /* for HTTP or for a quote, of this round: */
     uint64_t round;
-    struct mk_http_call call;
+    struct web_call call;
     struct mk_quoting quoting;
     struct mk_id entropy; /* this process's; it gives one attested value a round */
     struct mk_b32 quoted;
@@ -83,8 +83,8 @@ static int driver_relay(struct driver *d, const struct mk_http_message *answer, 
     return rv;
 }
 
-static void driver_fetched(struct mk_http_call *call, int status,
-                           const struct mk_http_message *answer, const struct mk_fault *fault)
+static void driver_fetched(struct web_call *call, int status, const struct mk_http_message *answer,
+                           const struct mk_fault *fault)
 {
     struct driver *d = mk_container_of(call, struct driver, call);
     struct mk_arena arena = {0};
@@ -108,8 +108,9 @@ static void driver_fetch(struct driver *d, const struct supply *supply)
     mk_buf_put(&url, base.p, base.n - (base.n > 0 && base.p[base.n - 1] == '/'));
     mk_buf_printf(&url, "/public/%" PRIu64, randomness_chain_round(&d->supplier.sources, d->round));
     d->waiting = true;
-    rv = mk_http_send(mk_host_loop(d->supplier.host), &d->call, mk_buf_text(&url), NULL, NULL,
-                      DRIVER_HTTP_BODY_MAX, DRIVER_HTTP_TIMEOUT_MS, &fault);
+    d->call.once = supply->n_urls > 1;
+    rv = web_send(mk_host_loop(d->supplier.host), &d->call, mk_buf_text(&url), NULL, NULL,
+                  DRIVER_HTTP_BODY_MAX, DRIVER_HTTP_TIMEOUT_MS, &fault);
     if (rv != 0)
         driver_fetched(&d->call, rv, NULL, &fault);
     mk_buf_done(&url);
@@ -289,7 +290,7 @@ static void driver_stop(struct mk_driver *base)
 {
     struct driver *d = DRIVER_OF(base);
 
-    mk_http_cancel(&d->call);
+    web_cancel(&d->call);
     for (size_t i = 0; i < COA_SOURCES_MAX; i++)
         randomness_mirror_free(d->supplies[i].mirror);
     randomness_supplier_stop(&d->supplier);
