@@ -14,8 +14,8 @@ struct trial {
     const char *retry_after;
     struct web_call call;
     unsigned status, attempts_min, attempts_max, ms_min, ms_max; /* expected */
-    struct mk_http_server server;
     bool done;
+    struct mk_http_server server;
 };
 
 static void asked(struct mk_http_server *s, struct mk_http_asked *a,
