@@ -65,7 +65,7 @@ static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s
 int broker_machine_open(struct mk_machine **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
     static const struct mk_machine_ops ops = {SOCIETY_OPS("broker", broker_all_surfaces),
-                                              .query = society_query_length, .revision = 1,
+                                              .query = society_query_length, .revision = 2,
                                               .caps = machine_caps};
     static const struct span_rules rules = {
         .cited = {[SPAN_VOICE] = {{&voice_surfaces[VOICE_ANSWERS], "seq"}},

@@ -59,6 +59,10 @@ static struct broker_result requests_result(const struct broker_machine *m,
     for (size_t i = 0; i < q->votes.n; i++)
         of[i + 1] = q->votes.v[i].of;
     broker_settle(&r, q->votes, m->content.workers.n, broker_needs(&m->content), arena);
+    /* All workers declined, for different reasons, so the client has no text to pay for. */
+    if (m->base.machine.revision >= 2 && r.outcome.tag == broker_outcome_Split && r.dissent.n == 0)
+        r.outcome =
+            (struct broker_outcome){broker_outcome_Declined, .u.declined = {MK_STR("model")}};
     return r;
 }
 

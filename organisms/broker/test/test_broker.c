@@ -289,6 +289,22 @@ static void test_48_three_answers_are_split(void **state)
     expect_declined("spent");
 }
 
+static void test_a_prompt_that_nobody_answers_keeps_the_coupon(void **state)
+{
+    struct sealed s;
+
+    (void)state;
+    ask(1);
+    decline(0, "model");
+    decline(1, "answer");
+    decline(2, "prompt");
+    expect_declined("model");
+    s = ask(1);
+    say(0, &s, "yes");
+    say(1, &s, "yes");
+    expect(broker_outcome_Agreed, "01", "");
+}
+
 static void test_51_late_keeps_the_coupon(void **state)
 {
     const struct sealed s = ask(1);
@@ -506,6 +522,7 @@ int main(void)
         CASE(test_45_46_a_liar_dissents_and_its_first_answer_counts),
         CASE(test_47_a_copy_has_no_vote_and_no_wages),
         CASE(test_48_three_answers_are_split),
+        CASE(test_a_prompt_that_nobody_answers_keeps_the_coupon),
         CASE(test_51_late_keeps_the_coupon),
         CASE(test_52_a_mint_with_another_key_is_refused),
         CASE(test_53_a_prompt_that_comes_again_has_one_result),
