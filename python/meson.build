@@ -26,7 +26,7 @@ if python_loads_library
          suite: name in python_heavy ? ['live', 'heavy'] : 'live',
          timeout: 600, priority: 1)
   endforeach
-  foreach name : ['Tools', 'Members']
+  foreach name : ['Tools', 'Members', 'Mistakes']
     test('python_organism_' + name.to_lower(), python,
          args: [apart, files('tests/run.py'), 'test_organism_live.' + name],
          depends: [mosaik_ffi, coalition_exe, counter_exe], env: python_env + ['COUNTER=' + counter_exe.full_path()],

@@ -19,8 +19,12 @@ const struct cli_option *project_option(const char *command);
 void project_switch(const char *command, const struct words *w);
 /** Makes child processes stay the program that they are started as. */
 void project_pin_children(void);
+/** The interpreter for a project in Python. */
+const char *project_python(void);
 
 /* --- project/record.c ------------------------------------------------------------------------- */
+
+#define PROJECT_RECORD ".coalition-program"
 
 /** Records a project's program, whose path is relative to the folder. */
 int project_record(const char *folder, const char *program, struct mk_fault *reterr);

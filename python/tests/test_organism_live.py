@@ -75,6 +75,48 @@ class Project(unittest.TestCase):
         until(lambda: any(re.search(pattern, log) for _, log in up.logs()), f'"{pattern}" in a log')
 
 
+class Mistakes(Project):
+    @contextlib.contextmanager
+    def printing_up(self, *words):
+        """Runs `up` as a person does. Yields a function that waits for a text in its output."""
+        with tempfile.NamedTemporaryFile() as out, subprocess.Popen([STOCK, 'up', *words], stdout=out, stderr=out) as process:
+            def expect(text):
+                until(lambda: text in Path(out.name).read_text(), f'`up` to print "{text}"')
+            try:
+                expect('Ctrl-C stops it')
+                yield expect
+            finally:
+                process.terminate()
+
+    def test_a_script_without_main_fails(self):
+        self.script('poll', LISTINGS['poll'].replace('Poll.main()', 'pass'))
+        self.assertIn('call Poll.main()', self.run_command(STOCK, 'check', 'organism', 'poll.toml', '--program', 'poll.py', status=2))
+
+    def test_up_explains_exceptions_and_edits(self):
+        words = 'poll.toml', '--dir', 'run', '--program', 'poll.py'
+        self.script('poll', self.poll_with('1 // 0'))
+        with self.printing_up(*words) as expect:
+            self.run_command(STOCK, 'call', 'run', 'vote', '{"option": "tea"}', status=1)
+            expect('warning: the rule Vote failed: ZeroDivisionError')
+        with self.printing_up(*words) as expect:
+            expect('If you changed a rule')
+        self.script('poll', LISTINGS['poll'].replace('u64', 'u32'))
+        said = self.run_command(STOCK, 'up', *words, status=3)
+        self.assertIn('its types or commands have changed', said)
+        self.assertIn('cannot open the data in run', said)
+
+    def test_up_explains_missing_addresses(self):
+        peer = peer_of(new_key())
+        self.run_command(STOCK, 'compose', 'market', 'm', 'ranks=poll.toml', '--operator', peer, '-o', 'm.toml', '--program', 'poll.py',
+                         '--set', 'clearing="pool"', '--set', 'sealed=false')
+        self.assertIn('has no addresses', self.run_command(STOCK, 'up', 'm.toml', '--peers', 'm.toml', status=2))
+        with self.printing_up('m.toml') as expect:
+            expect('Give its handshake with --peers')
+        Path('other.toml').write_text(f'schema_version = 1\ninstance_name = "other"\npeers = ["{peer}@127.0.0.1:1"]\n')
+        with self.printing_up('m.toml', '--peers', 'other.toml') as expect:
+            expect('--peers applies only to a new directory')
+
+
 class Tools(Project):
     def check(self, line, head=''):
         self.script('poll', self.poll_with(line, head))

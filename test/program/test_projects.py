@@ -149,12 +149,14 @@ def shared_project(folder):
     for name in 'gift', 'lift':
         shutil.copy(OTHER, gift / name)
     assert run('up', gift / 'example.toml')[0] == 42 and ran_other()
-    refused(2, '--program', 'up', 'example.toml', cwd=shutil.copytree(gift, folder + '/copy'))
+    copied = frame.program.run('up', 'example.toml', cwd=shutil.copytree(gift, folder + '/copy'))
+    assert copied.status == 2 and 'was moved, copied' in copied.err and '--program' in copied.err
     stranger = {**os.environ, 'HOME': folder}
     must(PROGRAM, 'new', 'organism', 'unrelated', cwd=folder, env=stranger)
     assert frame.program.run('up', 'example.toml', cwd=gift, env=stranger).status == 2
     write(gift, '.coalition-program', (gift / '.coalition-program').read_text().replace('gift', 'lift'))
-    refused(2, '--program', 'up', 'example.toml', cwd=gift)
+    edited = frame.program.run('up', 'example.toml', cwd=gift)
+    assert edited.status == 2 and '--program' in edited.err
 
 
 def shared_directory(folder):

@@ -238,12 +238,15 @@ static const char new_python_names[] =
     "zlib zoneinfo ";
 
 static const struct language {
-    const char *name, *templates, *program, *test;
+    const char *name, *templates, *program;
+    const char *test; /* @ is the Python interpreter */
     int (*prepare)(struct starter *s, struct mk_fault *reterr);
     const char *reserved; /* keywords, and names that the template or its libraries use */
 } languages[] = {
     {"C", "c/", "%type%", "make test", NULL, " clean "},
-    {"Python", "python/", "%name%.py", "python3 -m unittest", NULL, new_python_names},
+    {"Python", "python/", "%name%.py",
+     "@ -m unittest   # needs coalition's Python package, which is in the wheel", NULL,
+     new_python_names},
     {"Rust", "rust/", "target/debug/%type%", "cargo test && cargo build", new_find_crate,
      " add added build context deps examples map organism result self serde stream string total "},
 };
@@ -272,7 +275,7 @@ static void new_report_project(struct starter *s, const struct language *l)
     else
         printf("Created the project %s. Next:\n\n  %s\n  %s\n"
                "  coalition check organism example.toml\n  coalition up example.toml --dir run\n",
-               s->folder, target_fill("cd @", s->folder), l->test);
+               s->folder, target_fill("cd @", s->folder), target_fill(l->test, project_python()));
 }
 
 static int new_project(struct starter *s, struct mk_fault *reterr)

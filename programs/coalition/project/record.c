@@ -14,8 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define RECORD ".coalition-program"
-
 /** NULL: there is no HOME. */
 static const char *record_key_path(struct mk_arena *a)
 {
@@ -80,7 +78,7 @@ int project_record(const char *folder, const char *program, struct mk_fault *ret
     if (record_ensure_key(record_key_path(&a), reterr) == 0)
         text = record_text(&a, absolute, program, reterr);
     if (text != NULL)
-        rv = mk_files_store(mk_files_join(&a, folder, MK_STR(RECORD)), 0, 0600,
+        rv = mk_files_store(mk_files_join(&a, folder, MK_STR(PROJECT_RECORD)), 0, 0600,
                             MK_BYTES(text, strlen(text)), reterr);
     mk_arena_done(&a);
     return rv;
@@ -88,7 +86,7 @@ int project_record(const char *folder, const char *program, struct mk_fault *ret
 
 static const char *record_read(struct mk_arena *a, const char *folder)
 {
-    const char *path = mk_files_join(a, folder, MK_STR(RECORD)), *valid;
+    const char *path = mk_files_join(a, folder, MK_STR(PROJECT_RECORD)), *valid;
     struct mk_str rest, program;
     struct mk_bytes text;
     struct stat st;

@@ -58,7 +58,7 @@ static bool switch_has_extension(const char *path, const char *extension)
 }
 
 /* pipx and uv install the wheel into an environment that is never activated. */
-static const char *switch_python(void)
+const char *project_python(void)
 {
     const char *beside = self_beside("python3");
 
@@ -71,7 +71,7 @@ static const char *switch_python(void)
 static void switch_execute(const char *file, const char *const *more)
 {
     const char *path = file[0] == '/' ? file : mk_arena_printf(&arena, "./%s", file);
-    const char *const start[] = {switch_python(), path, NULL};
+    const char *const start[] = {project_python(), path, NULL};
     const char *const *words =
         words_join(&arena, switch_has_extension(path, ".py") ? start : start + 1,
                    words_join(&arena, more, arguments));
@@ -140,6 +140,9 @@ static void switch_by_project(const char *command, const struct words *w)
         switch_execute(program, (const char *const[]){NULL});
     if (program != NULL)
         complain(STATUS_DONE, "warning: %s does not exist; build the project first", program);
+    else if (needs_code && path_exists(PROJECT_RECORD))
+        complain(STATUS_DONE, "warning: this project was moved, copied or created by another user, "
+                              "so its code is not run; if you trust it, name it with --program");
 }
 
 void project_switch(const char *command, const struct words *w)

@@ -68,6 +68,8 @@ static int up_wait_bond(struct up *u, struct mk_bond *bond, struct mk_fault *ret
     do {
         rv = mk_bond_wait(bond, SLICE_MS, &slice);
         up_tend(u);
+        if (up_data_is_incompatible(u))
+            return mk_fault(reterr, MK_ENOTSUP, "this program cannot open the data in %s", u->dir);
     } while (rv == MK_EUNREACHABLE && left_until(deadline) > 1 && !stopping);
     if (stopping || rv == 0)
         return 0;
@@ -263,6 +265,9 @@ static void up_parse(struct up_input *in, int argc, char **argv)
     const struct cli_option options[] = {
         {"with", 'w', "FILE", "Also run this organism file; may be repeated", .text = in->with,
          .count = &in->n_with, .max = WITH_MAX},
+        {"peers", 0, "FILE",
+         "The handshake of an organism that runs elsewhere and is observed here; may be repeated",
+         .text = in->peers, .count = &in->n_peers, .max = WITH_MAX},
         {"source", 's', "NAME=SOURCE",
          "The input of the organism NAME: - (standard input), file:PATH or exec:COMMAND",
          .text = in->sources, .count = &in->n_sources, .max = WITH_MAX},
@@ -340,8 +345,11 @@ int cmd_up(int argc, char **argv)
     if (rv == 0)
         rv = up_collect_parts(u);
     if (rv == 0)
+        rv = up_collect_peers(u);
+    if (rv == 0)
         rv = up_open_directory(u);
     if (rv == 0) {
+        up_check_peers(u);
         e = up_event("coalition");
         json_object_set_new(e, "coalition_id", json_string(mk_id_hex(&u->ids.coalition_id, hex)));
         json_object_set_new(e, "dir", json_string(u->dir));
@@ -354,6 +362,7 @@ int cmd_up(int argc, char **argv)
             coa_organism_file_done(u->parts[i].organism);
         mk_key_done(&u->parts[i].operator_);
     }
+    json_decref(u->outside_peers);
     children_free(&u->children);
     if (u->dir_fd >= 0)
         close(u->dir_fd);

@@ -30,8 +30,8 @@
 
 struct up_input {
     const char *file, *dir;
-    const char *with[WITH_MAX], *sources[WITH_MAX];
-    unsigned n_with, n_sources;
+    const char *with[WITH_MAX], *sources[WITH_MAX], *peers[WITH_MAX];
+    unsigned n_with, n_sources, n_peers;
     const char *emulator; /* a TDX emulator's directory; NULL: none */
     uint64_t ticket_s;    /* the life of the tickets that it issues */
     bool json, http;
@@ -74,6 +74,8 @@ struct up {
     struct mk_key operator_;
     struct place *places; /* while it is laid out */
     struct children children;
+    json_t *outside_peers;     /* the addresses from --peers, as keys */
+    struct mk_id last_failure; /* the hash of the rule failure that was reported last */
     bool fresh;
     bool issues;                 /* the members of parts[0] are the signers of a ticket issuer */
     const char *issuer_settings; /* their path, or NULL */
@@ -124,6 +126,10 @@ int up_find_settings(struct up *u, const struct part *p, const char *seat, const
 /** Makes or loads the operators and puts them into the contents. It writes nothing. */
 int up_choose_operators(struct up *u);
 int up_save_operators(struct up *u);
+/** Fills u->outside_peers. */
+int up_collect_peers(struct up *u);
+/** Warns if a node file that is there lacks one of them. */
+void up_check_peers(struct up *u);
 /** Gives each place a key, a port and settings. It writes nothing. */
 int up_plan_nodes(struct up *u);
 int up_write_nodes(struct up *u);
@@ -147,6 +153,8 @@ void up_renew_tickets(struct up *u);
 int up_start_members(struct up *u);
 /** Has each member's folder what it starts with? */
 int up_check_members(struct up *u);
+/** Has every member refused its data, because another program wrote it? */
+bool up_data_is_incompatible(const struct up *u);
 /** When the whole fails: a line for each member that ended, with its reason. */
 void up_complain_ends(struct up *u);
 /** Starts again what ended, and says so. */

@@ -1,5 +1,6 @@
 /* up_advice.c - what `coalition up` prints once all runs: commands that can be pasted. */
 #include "up.h"
+#include "organism/definition.h"
 #include "toml_out.h"
 
 #include <coalition/bind.h>
@@ -143,6 +144,28 @@ static void advice_absent_lattices(const struct up *u, struct mk_buf *out)
                             "another --dir.\n");
 }
 
+/** Two mistakes that leave a committee running, but with wrong results. */
+static void advice_cautions(const struct up *u, struct mk_buf *out)
+{
+    const bool has_peers = u->in.n_peers > 0 || (u->file.alone == NULL && u->file.peers.n > 0);
+
+    for (const struct part *p = u->parts; p < u->parts + u->n_parts; p++) {
+        if (u->fresh && p->looks_outside && !has_peers)
+            mk_buf_printf(
+                out,
+                "\n%s names an organism that does not run here, and has no address for it.\n"
+                "Give its handshake with --peers, and use another --dir.\n",
+                p->name);
+        if (!u->fresh && organism_of(p->service) != NULL)
+            mk_buf_printf(
+                out,
+                "\n%s has replayed its log with the current code. If you changed a rule without a "
+                "new\n"
+                "revision, past results may have changed too; another --dir starts empty.\n",
+                p->name);
+    }
+}
+
 /** The names of the parts without an ACL, with a line about them. */
 static json_t *advice_open(const struct up *u, struct mk_buf *out)
 {
@@ -197,6 +220,7 @@ void up_say_ready(struct up *u)
                       "--dir; until then\n`coalition bind` cannot reach it and fails.\n",
                       (int)absent.n, (const char *)absent.p);
     advice_absent_lattices(u, &advice);
+    advice_cautions(u, &advice);
     json_object_set_new(e, "without_acl", advice_open(u, &advice));
     json_object_set_new(e, "coalition_id", json_string(hex));
     json_object_set_new(e, "file", json_string(up_below(u, "local.toml")));

@@ -3,6 +3,7 @@
 #include "self.h"
 #include "project.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -87,6 +88,20 @@ static void member_report_start(void *arg, struct child *c)
            u->in.http ? ", " : "", url);
 }
 
+static bool member_is_incompatible(const struct child *c)
+{
+    return strstr(c->reason, "the log was written by machine") != NULL;
+}
+
+bool up_data_is_incompatible(const struct up *u)
+{
+    for (unsigned i = 0; i < u->children.n; i++) {
+        if (!member_is_incompatible(&u->children.v[i]))
+            return false;
+    }
+    return u->children.n > 0;
+}
+
 /* What helps against an end that comes again and again. */
 static const char *member_remedy(struct up *u, const struct child *c)
 {
@@ -94,6 +109,9 @@ static const char *member_remedy(struct up *u, const struct child *c)
 
     if (!path_exists(up_node_file(u, c->name, "node.toml")))
         return INCOMPLETE;
+    if (member_is_incompatible(c))
+        return "its types or commands have changed: use another --dir to start empty, or undo the "
+               "change and make it in a new revision (docs/reference/organisms.md#revisions)";
     if (statvfs(u->dir, &disk) == 0 && (uint64_t)disk.f_bavail * disk.f_frsize < SPACE_MIN)
         return "the disk is full: make room, or use another --dir";
     return "it keeps failing for this reason; the others continue while they are a majority";
@@ -102,7 +120,7 @@ static const char *member_remedy(struct up *u, const struct child *c)
 static void member_report_end(void *arg, struct child *c)
 {
     struct up *u = arg;
-    const char *helps = c->same >= AGAIN ? member_remedy(u, c) : "";
+    const char *helps = c->same >= AGAIN || member_is_incompatible(c) ? member_remedy(u, c) : "";
     uint64_t again_ms = child_pause_ms(c);
     json_t *e = up_event("ended");
 
@@ -115,9 +133,28 @@ static void member_report_end(void *arg, struct child *c)
            (double)again_ms / 1000, c->log_path, helps[0] != '\0' ? "\n           " : "", helps);
 }
 
-/* A removed member learns that from the others, some time after its start. So its log is followed,
- * which costs the committee nothing. */
-static void member_report_outside(struct child *c)
+/* All members log the same failure, so a repetition is not reported. */
+static void member_report_failure(struct up *u, const struct child *c, const char *line)
+{
+    struct mk_str text = {strstr(line, " the rule "), 0};
+    struct mk_id hash;
+
+    if (text.p == NULL || strstr(text.p, " failed: ") == NULL)
+        return;
+    while (!iscntrl((unsigned char)text.p[text.n])) /* it may quote a sender's text */
+        text.n++;
+    hash = mk_id_of_text(text);
+    if (mk_id_eq(&hash, &u->last_failure))
+        return;
+    u->last_failure = hash;
+    complain(STATUS_DONE, "warning:%.*s%s (log: %s)", (int)text.n, text.p,
+             strstr(text.p, " the rule timer ") == text.p ? "; that timer will not run again" : "",
+             c->log_path);
+}
+
+/* A member keeps running when it is removed, or when a rule fails. So its log is followed, which
+ * costs the committee nothing. */
+static void member_follow_log(struct up *u, struct child *c)
 {
     FILE *log = fopen(c->log_path, "re");
     char *line = NULL;
@@ -130,6 +167,7 @@ static void member_report_outside(struct child *c)
     (void)fseeko(log, (off_t)c->log_read, SEEK_SET);
     while ((n = getline(&line, &size, log)) > 0 && line[n - 1] == '\n') {
         c->log_read += (uint64_t)n;
+        member_report_failure(u, c, line);
         if (strstr(line, ": outside, term ") != NULL)
             complain(STATUS_DONE,
                      "warning: %s is not on the roster, and has no vote (log: %s). `up` starts the "
@@ -232,5 +270,5 @@ void up_tend(struct up *u)
     up_renew_tickets(u);
     children_tend(&u->children, member_report_end, member_report_start, u);
     for (unsigned i = 0; i < u->children.n; i++)
-        member_report_outside(&u->children.v[i]);
+        member_follow_log(u, &u->children.v[i]);
 }

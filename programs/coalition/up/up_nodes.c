@@ -176,6 +176,66 @@ void up_forget_plan(struct up *u)
         mk_key_done(&u->places->key);
 }
 
+/* --- other owners' nodes --------------------------------------------------------------------- */
+
+static size_t nodes_add_outside(struct up *u, struct coa_contacts c)
+{
+    for (size_t i = 0; i < c.n; i++)
+        json_object_set_new_nocheck(u->outside_peers, c.v[i].address.p, json_true());
+    return c.n;
+}
+
+int up_collect_peers(struct up *u)
+{
+    u->outside_peers = json_object();
+    for (unsigned i = 0; i < u->in.n_peers; i++) {
+        struct coa_coalition_file f;
+        const int status = load_bindable(&f, u->in.peers[i]);
+        size_t n;
+
+        if (status != 0)
+            return status;
+        n = nodes_add_outside(u, f.peers);
+        for (size_t k = 0; f.organisms != NULL && k < f.config.organisms.n; k++)
+            n += nodes_add_outside(u, coa_notes_resolve(&f.organisms[k], NULL).committee);
+        coa_coalition_file_done(&f);
+        if (n == 0)
+            return complain(STATUS_USAGE,
+                            "--peers: %s has no addresses; ask its owner for a handshake",
+                            u->in.peers[i]);
+    }
+    return 0;
+}
+
+/** Returns 1 after a warning, which ends the visits. */
+static int nodes_check_outside(struct up *u, const char *node, const struct part *p)
+{
+    const char *path = up_node_file(u, node, "node.toml"), *address, *text;
+    struct mk_bytes bytes;
+    json_t *unused;
+
+    if (p == NULL || p->service->driver == NULL || load_kept(&u->arena, path, &bytes, NULL) != 0)
+        return 0;
+    text = mk_arena_str(&u->arena, mk_bytes_str(bytes)).p;
+    json_object_foreach(u->outside_peers, address, unused)
+    {
+        if (strstr(text, address) != NULL)
+            continue;
+        complain(STATUS_DONE,
+                 "warning: --peers applies only to a new directory; use another --dir, or add %s "
+                 "to `peers` in each node file, such as %s",
+                 address, path);
+        return 1;
+    }
+    return 0;
+}
+
+void up_check_peers(struct up *u)
+{
+    if (!u->fresh && u->in.n_peers > 0)
+        (void)up_each_node(u, nodes_check_outside);
+}
+
 /* --- node files ------------------------------------------------------------------------------ */
 
 static void node_end_component(struct mk_buf *b, const char *settings)
@@ -229,6 +289,9 @@ static void node_put_tickets(struct up *u, struct mk_buf *b, const struct place 
 /** An organism's driver may bind any other part, also one that is enrolled later. */
 static void node_put_peers(struct up *u, struct mk_buf *b, const struct place *home, bool outside)
 {
+    const char *address;
+    json_t *unused;
+
     mk_buf_put_str(b, "peers = [\n");
     for (const struct place *x = u->places; x != NULL; x = x->next) {
         if (x->home == x && x != home)
@@ -236,6 +299,10 @@ static void node_put_peers(struct up *u, struct mk_buf *b, const struct place *h
     }
     for (size_t i = 0; outside && u->file.alone == NULL && i < u->file.peers.n; i++)
         coa_toml_put(b, "    \"%s\",\n", u->file.peers.v[i].address.p);
+    json_object_foreach(u->outside_peers, address, unused)
+    {
+        coa_toml_put(b, "    \"%s\",\n", address);
+    }
     mk_buf_put_str(b, "]\n");
 }
 

@@ -1,6 +1,7 @@
 """The class that authors derive from."""
 from __future__ import annotations
 
+import atexit
 import ctypes
 import io
 import os
@@ -32,6 +33,14 @@ def _install(cls: type, definition: Definition) -> None:
     type.__setattr__(cls, '_definition', definition)
     for name, form in definition.forms.items():
         type.__setattr__(cls, name, _form_property(name, form))
+
+
+def _report_missing_main(name: str) -> None:
+    """Without this, a command such as `check organism` would do nothing and report success."""
+    if not hasattr(sys, 'last_value'):  # an uncaught exception has been reported already
+        sys.stdout.flush()
+        print(f'{sys.argv[0]} ended without running the command; call {name}.main() at its end', file=sys.stderr, flush=True)
+        os._exit(2)
 
 
 def _own_command() -> list[str]:
@@ -72,6 +81,8 @@ class Organism(metaclass=_Frozen):
             _install(cls, Definition(cls, Organism, type, revision))
         except (TypeError, ValueError) as e:
             raise TypeError(str(e)) from None  # the traceback then ends near the author's class
+        if cls.__module__ == '__main__' and 'COALITION_PROGRAM_CHOSEN' in os.environ:  # `coalition` started this script
+            atexit.register(_report_missing_main, cls.__name__)
 
     def __init__(self) -> None:
         name = type(self).__name__
@@ -142,6 +153,7 @@ class Organism(metaclass=_Frozen):
     @classmethod
     def main(cls, *others: type[Organism]) -> NoReturn:
         """Runs the `coalition` program on sys.argv, with this organism and any others added to its services."""
+        atexit.unregister(_report_missing_main)
         if sys.flags.optimize:
             sys.exit('run an organism without -O and PYTHONOPTIMIZE: members that skip assert statements would diverge')
         services = [Service(organism._definition) for organism in (cls, *others)]
