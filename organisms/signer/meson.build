@@ -4,13 +4,13 @@ organisms_src += files('client/client.c', 'client/combine.c', 'client/pool.c', '
 organisms_src += files('commands/census.c', 'commands/cmd_chain.c', 'commands/cmd_folder.c',
   'commands/cmd_interchange.c', 'commands/cmd_keys.c', 'commands/cmd_providers.c', 'commands/cmd_quotes.c',
   'commands/cmd_seal.c', 'commands/cmd_secrets.c', 'commands/cmd_table.c', 'commands/commands.c',
-  'commands/open.c', 'commands/session.c')
+  'commands/layouts.c', 'commands/open.c', 'commands/session.c')
 organisms_src += files('driver/carrier.c', 'driver/dealer.c', 'driver/driver.c', 'driver/duties.c',
   'driver/exchange.c', 'driver/guards.c', 'driver/hold.c', 'driver/notes.c', 'driver/offer.c',
   'driver/page_keys.c', 'driver/page_shares.c', 'driver/relay.c', 'driver/report.c', 'driver/stock.c',
   'driver/tasks.c', 'driver/vault.c')
 organisms_src += files('ethereum/chain.c', 'ethereum/eth2.c', 'ethereum/eth2_request.c',
-  'ethereum/interchange.c', 'ethereum/keystore.c', 'ethereum/schema.c')
+  'ethereum/interchange.c', 'ethereum/json_stream.c', 'ethereum/keystore.c', 'ethereum/schema.c')
 organisms_src += files('http/cmd_http.c', 'http/http_duties.c', 'http/http_health.c')
 organisms_src += files('images/image_derive.c', 'images/image_holder.c', 'images/image_keys.c',
   'images/image_node.c', 'images/image_sealed.c')
@@ -29,6 +29,8 @@ organisms_bench += {'signer': files('bench/requests.c')}
 organisms_tests += {'signer': files('test/bed.c', 'test/ceremonies.c', 'test/lives.c', 'test/partials.c',
                                     'test/requests.c', 'test/table.c', 'test/images.c', 'test/together.c')}
 organisms_tests += {'signer_chain': files('test/test_chain.c')}
+organisms_tests += {'signer_interchange': files('test/test_interchange.c')}
+organisms_heavy += {'validator_migration': files('test/live_migration.py')}
 organisms_live += {'validator_chain': files('test/live_forks.py')}
 organisms_interop += {'lodestar': files('test/interop_lodestar.py'), 'lodestar_types': files('test/interop_types.py')}
 organisms_heavy += {'sealing': files('test/live_sealing.py')}

@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <mosaik/clock.h>
 
+#define CHAIN_GENESIS_AHEAD_S (UINT64_C(366) * 24 * 3600)
+
 static int chain_ask(struct signer_session *s, struct signer_chain_view *ret,
                      struct mk_fault *reterr)
 {
@@ -72,6 +74,10 @@ static int chain_read_file(struct signer_session *s, struct signer_opt_chain *re
     if (status != 0)
         return status;
     rv = signer_chain_parse(&ret->v, json, &s->key.content.chain.v, &s->tool->arena, &fault);
+    if (rv == 0 && ret->v.genesis_s > mk_bond_time(s->bond).ms / 1000 + CHAIN_GENESIS_AHEAD_S)
+        rv = mk_fault(&fault, MK_EMALFORMED,
+                      "genesis_time: it is more than a year ahead; give seconds since 1970, not "
+                      "milliseconds");
     ret->some = rv == 0;
     return rv == 0 ? 0 : coa_tool_error(s->tool, rv, "%s: %s", path, fault.text);
 }
@@ -203,27 +209,25 @@ int signer_cmd_guard_free(struct coa_tool *t)
     struct signer_order order = {.tag = signer_order_Free};
     const char *path = coa_tool_word(t, "JSON", 0);
     struct signer_chain_view v = {0};
-    struct signer_moment horizon;
-    struct signer_session *s;
+    struct signer_histories histories;
+    struct signer_moment horizon = {0};
+    struct signer_input file = {0};
+    struct signer_session *s = NULL;
     struct mk_fault fault;
-    struct mk_bytes json;
-    int rv, status = coa_tool_read(t, path, false, &json);
+    int status = coa_tool_fail(t, signer_input_open(&file, path, &fault), &fault);
 
     if (status == 0)
         status = chain_begin(t, &s, &v, true);
+    if (status == 0) {
+        horizon = signer_chain_horizon(v.chain.some ? &v.chain.v : NULL, s->view.time_ms);
+        status = signer_read_histories(s, &histories, &file, horizon);
+    }
+    signer_input_close(&file);
     if (status != 0)
         return status;
-    horizon = signer_chain_horizon(v.chain.some ? &v.chain.v : NULL, s->view.time_ms);
-    if (s->n_validators > 0) {
-        struct signer_histories histories;
-
-        status = signer_read_histories(s, &histories, path, json, horizon);
-        return status != 0 ? status : chain_free_keys(s, &histories, horizon);
-    }
-    rv = signer_history_parse(&order.u.free, json, &s->key.content.chain.v, s->key.content.key,
-                              horizon, &fault);
-    if (rv != 0)
-        return coa_tool_error(t, rv, "%s: %s", path, fault.text);
+    if (s->n_validators > 0)
+        return chain_free_keys(s, &histories, horizon);
+    order.u.free = histories.v[histories.own];
     status = signer_session_order(s, order, NULL);
     if (status == 0)
         status = coa_tool_fail(t, chain_ask(s, &v, &fault), &fault);

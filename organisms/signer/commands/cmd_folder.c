@@ -2,7 +2,7 @@
  *
  * A page counts as soon as it is dealt, and a keystore states its public key. So a second run
  * decrypts only what the first has not finished. */
-#include "signer/commands/commands.h"
+#include "signer/commands/layouts.h"
 #include "signer/driver/driver.h"
 #include "table.h"
 
@@ -13,55 +13,16 @@
 #define FOLDER_FILE_MAX (64u << 10)
 #define FOLDER_TELL_NS (2 * MK_S)
 
-struct entry {
-    const char *path;
-    bool is_keystore;
-    struct mk_b48 key; /* zero: not known yet */
-};
-
 struct folder {
     struct signer_session *session;
-    struct entry *entries; /* in the order of their names */
+    struct signer_key_file *entries;
     size_t n;
 };
-
-static bool folder_name_ends(const char *name, const char *ending)
-{
-    return strlen(name) > strlen(ending) &&
-           strcmp(name + strlen(name) - strlen(ending), ending) == 0;
-}
-
-/* The deposit tool leaves its deposit data among the keystores. */
-static bool folder_takes(const char *name)
-{
-    return name[0] != '.' && !mk_str_starts(mk_str_of(name), "deposit_data") &&
-           (folder_name_ends(name, ".json") || folder_name_ends(name, ".hex"));
-}
-
-static int folder_list(struct folder *f, const char *path)
-{
-    struct coa_tool *t = f->session->tool;
-    struct mk_fault fault;
-    const char **names;
-    size_t n;
-    int rv = signer_list_folder(&names, &n, path, &t->arena, &fault);
-
-    if (rv != 0)
-        return coa_tool_fail(t, rv, &fault);
-    f->entries = mk_arena_take(&t->arena, (n + 1) * sizeof *f->entries);
-    for (size_t i = 0; i < n; i++)
-        if (folder_takes(names[i]))
-            f->entries[f->n++] = (struct entry){mk_files_join(&t->arena, path, mk_str_of(names[i])),
-                                                folder_name_ends(names[i], ".json")};
-    if (f->n > 0)
-        return 0;
-    return coa_tool_error(t, MK_EINVALID, "%s has no keystore (*.json) and no key (*.hex)", path);
-}
 
 /* --- one file --------------------------------------------------------------------------------- */
 
-static int folder_parse(struct coa_tool *t, struct signer_keystore *ret, const struct entry *e,
-                        struct mk_arena *a)
+static int folder_parse(struct coa_tool *t, struct signer_keystore *ret,
+                        const struct signer_key_file *e, struct mk_arena *a)
 {
     struct mk_buf json = {0};
     struct mk_fault fault;
@@ -74,21 +35,19 @@ static int folder_parse(struct coa_tool *t, struct signer_keystore *ret, const s
     return status;
 }
 
-/* NAME.txt beside NAME.json has its password, as for Teku and Web3Signer; else the option does. */
-static int folder_decrypt(struct coa_tool *t, uint8_t ret[32], const struct entry *e,
+static int folder_decrypt(struct coa_tool *t, uint8_t ret[32], const struct signer_key_file *e,
                           struct mk_arena *a)
 {
-    const char *path =
-        mk_arena_printf(a, "%.*s.txt", (int)(strlen(e->path) - strlen(".json")), e->path);
+    const char *path = signer_find_password(t, e, a);
     struct signer_keystore store;
     struct mk_buf text = {0};
     struct mk_fault fault;
     int rv, status = folder_parse(t, &store, e, a);
 
-    if (!mk_files_exists(t->loop, path, 0))
-        path = coa_tool_word(t, "--password-file", 0);
     if (status == 0 && path == NULL)
-        return coa_tool_misuse(t, "%s needs --password-file, or its password in a .txt beside it",
+        return coa_tool_misuse(t,
+                               "%s needs --password-file, or its password in a .txt beside it. A "
+                               "folder of passwords needs NAME.txt or 0xPUBKEY",
                                e->path);
     if (status == 0)
         status = coa_tool_fail(
@@ -106,7 +65,7 @@ static int folder_decrypt(struct coa_tool *t, uint8_t ret[32], const struct entr
     return status;
 }
 
-static int folder_unhex(struct coa_tool *t, uint8_t ret[32], const struct entry *e)
+static int folder_unhex(struct coa_tool *t, uint8_t ret[32], const struct signer_key_file *e)
 {
     struct mk_buf text = {0};
     struct mk_fault fault;
@@ -123,7 +82,7 @@ static int folder_unhex(struct coa_tool *t, uint8_t ret[32], const struct entry 
 }
 
 /* Also sets the entry's key, or checks the one that it has. */
-static int folder_secret(struct coa_tool *t, struct mk_scalar *ret, struct entry *e)
+static int folder_secret(struct coa_tool *t, struct mk_scalar *ret, struct signer_key_file *e)
 {
     static const struct mk_b48 unknown;
     struct mk_arena arena = {0};
@@ -150,7 +109,7 @@ static int folder_secret(struct coa_tool *t, struct mk_scalar *ret, struct entry
     return 0;
 }
 
-static int folder_learn_key(struct coa_tool *t, struct entry *e)
+static int folder_learn_key(struct coa_tool *t, struct signer_key_file *e)
 {
     struct signer_keystore store = {0};
     struct mk_arena arena = {0};
@@ -274,7 +233,7 @@ static int folder_fill_table(struct folder *f)
 static int folder_import_own(struct folder *f)
 {
     struct signer_session *s = f->session;
-    struct entry *own = s->key.content.key.n == 0 ? f->entries : NULL;
+    struct signer_key_file *own = s->key.content.key.n == 0 ? f->entries : NULL;
     struct mk_scalar secret;
     int status = own != NULL ? 0 : signer_session_open(s->tool, &f->session, s->path);
 
@@ -303,8 +262,9 @@ int signer_import_folder(struct signer_session **io, const char *path)
     struct folder f = {*io};
     struct coa_tool *t = f.session->tool;
     bool keyless = f.session->key.content.key.n == 0;
-    int status = f.session->key.type == SIGNER_ETH2 ? folder_list(&f, path)
-                                                    : signer_session_need_table(f.session);
+    int status = f.session->key.type == SIGNER_ETH2
+                     ? signer_find_key_files(t, &f.entries, &f.n, path)
+                     : signer_session_need_table(f.session);
 
     for (size_t i = 0; status == 0 && i < f.n; i++)
         status = folder_learn_key(t, &f.entries[i]);

@@ -1,10 +1,21 @@
 /* cmd_interchange.c - validators' slashing guards, to and from EIP-3076 files. */
 #include "signer/commands/commands.h"
+#include "signer/ethereum/json_stream.h"
 
 #include <inttypes.h>
+#include <mosaik/world.h>
 #include <string.h>
 
 #define INTERCHANGE_AGAIN_MS 200u
+#define INTERCHANGE_REPORT_NS (2 * MK_S)
+
+struct source {
+    struct signer_json json;
+    struct signer_session *session;
+    const struct signer_input *file;
+    struct mk_buf piece;
+    uint64_t done, report_ns;
+};
 
 static int interchange_open(struct coa_tool *t, struct signer_session **ret)
 {
@@ -18,9 +29,41 @@ static int interchange_open(struct coa_tool *t, struct signer_session **ret)
     return status;
 }
 
-int signer_read_histories(struct signer_session *s, struct signer_histories *ret, const char *path,
-                          struct mk_bytes json, struct signer_moment horizon)
+static void interchange_progress(struct source *s)
 {
+    struct coa_tool *t = s->session->tool;
+
+    if (mk_now(t->loop) < s->report_ns || s->done == s->file->size)
+        return;
+    s->report_ns = mk_now(t->loop) + INTERCHANGE_REPORT_NS;
+    if (s->file->size > 0)
+        coa_tool_note(t, "read %" PRIu64 " of %" PRIu64 " MiB", s->done >> 20, s->file->size >> 20);
+    else
+        coa_tool_note(t, "read %" PRIu64 " MiB", s->done >> 20);
+}
+
+/* Standard input may pause for any time. A named pipe may have no writer at all. */
+static int interchange_refill(struct signer_json *json, struct mk_fault *reterr)
+{
+    struct source *s = mk_container_of(json, struct source, json);
+    struct mk_env *loop = s->session->tool->loop;
+    const uint64_t until_ns = mk_now(loop) + s->session->step_ms * MK_MS;
+    int rv;
+
+    do {
+        rv = signer_input_read(s->file, &s->piece, reterr);
+        s->done += s->piece.n;
+        signer_session_extend(s->session);
+        interchange_progress(s);
+    } while (rv == MK_ETIMEDOUT && (strcmp(s->file->path, "-") == 0 || mk_now(loop) < until_ns));
+    json->rest = mk_buf_bytes(&s->piece);
+    return rv == MK_ETIMEDOUT ? mk_fault(reterr, rv, "no data came within --timeout") : rv;
+}
+
+int signer_read_histories(struct signer_session *s, struct signer_histories *ret,
+                          const struct signer_input *file, struct signer_moment horizon)
+{
+    struct source source = {{.refill = interchange_refill}, s, file};
     struct mk_arena *a = &s->tool->arena;
     const struct signer_keys *keys = &ret->keys;
     struct mk_fault fault;
@@ -28,14 +71,21 @@ int signer_read_histories(struct signer_session *s, struct signer_histories *ret
 
     if (status != 0)
         return status;
+    if (keys->n == 0)
+        return coa_tool_error(s->tool, MK_EREFUSED, "%s states no key yet", s->path);
     ret->v = mk_arena_take(a, keys->n * sizeof *ret->v);
     ret->listed = mk_arena_take(a, keys->n * sizeof *ret->listed);
     for (ret->own = 0; memcmp(&keys->sorted[ret->own], keys->v, sizeof *keys->v) != 0;)
         ret->own++;
-    rv = signer_histories_parse(ret->v, ret->listed, &ret->counts, json, &s->key.content.chain.v,
-                                MK_BYTES(keys->sorted, keys->n * sizeof *keys->sorted), keys->n,
-                                horizon, &fault);
-    return rv == 0 ? 0 : coa_tool_error(s->tool, rv, "%s: %s", path, fault.text);
+    source.report_ns = mk_now(s->tool->loop) + INTERCHANGE_REPORT_NS;
+    rv = signer_histories_parse(
+        ret->v, ret->listed, &ret->counts, &source.json, &s->key.content.chain.v,
+        MK_BYTES(keys->sorted, keys->n * sizeof *keys->sorted), keys->n, horizon, &fault);
+    mk_buf_done(&source.piece);
+    if (rv != 0)
+        return coa_tool_error(s->tool, rv, "%s: %s", file->path, fault.text);
+    /* Orders are numbered, and there may have been others meanwhile. */
+    return signer_session_await(s, NULL, "the committee");
 }
 
 /* --- import ----------------------------------------------------------------------------------- */
@@ -75,7 +125,7 @@ static int interchange_order(struct signer_session *s, const struct signer_histo
         census = signer_session_census(s);
         if (census.held == 0)
             return 0;
-    } while (coa_tool_left_ms(s->tool) > INTERCHANGE_AGAIN_MS);
+    } while (signer_session_left_ms(s) > INTERCHANGE_AGAIN_MS);
     return coa_tool_error(
         s->tool, MK_ETIMEDOUT,
         "%u restored members have not caught up, or have a later vote of some key "
@@ -148,17 +198,19 @@ int signer_cmd_interchange_import(struct coa_tool *t)
     struct signer_moment horizon = {0};
     struct signer_histories histories;
     struct signer_session *s;
-    struct mk_bytes json;
+    struct signer_input file = {0};
+    struct mk_fault fault;
     int status = interchange_open(t, &s);
 
     if (status == 0)
-        status = coa_tool_read(t, path, false, &json);
+        status = coa_tool_fail(t, signer_input_open(&file, path, &fault), &fault);
     if (status == 0)
         status = signer_session_await(s, NULL, "the committee");
     if (status == 0)
         status = signer_session_horizon(s, &horizon);
     if (status == 0)
-        status = signer_read_histories(s, &histories, path, json, horizon);
+        status = signer_read_histories(s, &histories, &file, horizon);
+    signer_input_close(&file);
     return status != 0 ? status : interchange_import(s, &histories, path);
 }
 

@@ -245,7 +245,7 @@ static const char *const command_options[] = {
     "--node: The provider's node file, whose settings have a `card`",
     "--listen: Where to serve (default: 127.0.0.1:9000); whoever reaches it gets signatures",
     "--genesis-fork: GENESIS_FORK_VERSION, for registrations on a chain that does not state it",
-    "--password-file: A file whose first line is the password",
+    "--password-file: A file whose first line is the password; for a folder, also a folder of them",
     NULL,
 };
 static const char *const command_share_options[] = {

@@ -150,8 +150,9 @@ struct signer_histories {
     struct signer_interchange_counts counts;
     size_t own; /* the place of the file's key */
 };
-int signer_read_histories(struct signer_session *s, struct signer_histories *ret, const char *path,
-                          struct mk_bytes json, struct signer_moment horizon);
+/** Reports its progress. The time that it takes does not count towards --timeout. */
+int signer_read_histories(struct signer_session *s, struct signer_histories *ret,
+                          const struct signer_input *file, struct signer_moment horizon);
 int signer_cmd_interchange_import(struct coa_tool *t);
 int signer_cmd_interchange_export(struct coa_tool *t);
 /* cmd_providers.c */

@@ -213,10 +213,11 @@ struct signer_interchange_counts {
     size_t blocks, votes; /* records of the keys that were asked for */
     size_t unknown;       /* entries of other keys */
 };
+struct signer_json;
 /** The same for n keys, which are joined and sorted; ret and ret_listed have room for each. The
- * file must list one of them. */
+ * file must list one of them. The stream is read to its end, and freed. */
 int signer_histories_parse(struct signer_history *ret, bool *ret_listed,
-                           struct signer_interchange_counts *ret_counts, struct mk_bytes json,
+                           struct signer_interchange_counts *ret_counts, struct signer_json *json,
                            const struct mk_id *chain, struct mk_bytes keys, size_t n,
                            struct signer_moment horizon, struct mk_fault *reterr);
 /** Of n keys, which are joined; and of one. */

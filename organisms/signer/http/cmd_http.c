@@ -26,6 +26,8 @@ static void http_json(struct mk_http_asked *a, enum signer_type of, json_t *take
 
 void signer_http_forget(struct waiting *w)
 {
+    if (w->large != NULL)
+        w->large->waiting = NULL;
     signer_pool_cancel(&w->asking);
     mk_timer_stop(&w->start);
     mk_list_del(&w->node);
@@ -368,6 +370,7 @@ int signer_cmd_http(struct coa_tool *t)
     }
     mk_http_close(&s.http);
     http_drop(&s, NULL);
+    signer_http_stop_reading(&s);
     signer_pool_free(s.pool);
     for (size_t i = 0; i < s.n; i++)
         http_remove(&s.signers[i]);

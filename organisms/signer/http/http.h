@@ -13,7 +13,8 @@
 #include <mosaik/clock.h>
 #include <mosaik/world.h>
 
-#define HTTP_STATUSES 5u /* that are counted */
+#define HTTP_STATUSES 5u  /* that are counted */
+#define HTTP_LARGE_MAX 2u /* large bodies at once; a chain has one payload in a slot */
 
 struct served {
     struct signer_client *client;
@@ -38,6 +39,20 @@ struct served {
     uint64_t judged_until_ns;
 };
 
+/* A body that takes so long to read that another thread does it, while other duties are signed. */
+struct large {
+    struct waiting *waiting; /* NULL: its caller has left, or the place is free */
+    bool running;
+    struct mk_work work;
+    struct mk_buf body;
+    struct signer_context context;
+    struct mk_arena arena; /* of its chain */
+    const struct signer_b4 *genesis_fork;
+    unsigned status;
+    struct signer_duty duty;
+    struct mk_fault fault;
+};
+
 struct server {
     struct mk_http_server http;
     struct mk_env *loop;
@@ -50,6 +65,7 @@ struct server {
     struct mk_list waiting;
     struct mk_list unread;   /* duties that wait for their chain */
     struct mk_list checking; /* health checks that wait for probes */
+    struct large large[HTTP_LARGE_MAX];
     uint64_t answers[HTTP_STATUSES], signing_ns;
 };
 
@@ -71,6 +87,7 @@ struct waiting {
     struct signer_pool_call asking; /* only its call, where that is a request */
     struct mk_timer start;
     struct mk_buf body;
+    struct large *large; /* until such a body is read */
     bool wants_json;
 };
 
@@ -94,6 +111,8 @@ void signer_http_await(struct waiting *w, const struct signer_duty *duty, uint64
 
 /** x->path is the key. */
 void signer_http_sign(struct exchange *x);
+/** Waits for the threads that read large bodies. */
+void signer_http_stop_reading(struct server *s);
 /** For served.poll. */
 void signer_http_poll(struct mk_timer *t);
 

@@ -8,16 +8,22 @@
 /* and for so long after a duty; longer would keep the group awake. */
 #define HTTP_ACTIVE_NS (2 * MK_S)
 #define HTTP_RETRY_NS (50 * MK_MS)
+#define HTTP_LARGE_BYTES (256u << 10)
+
+static struct signer_context http_context(const struct served *signer)
+{
+    return (struct signer_context){&signer->key->content.chain.v, signer->chain,
+                                   mk_bond_time(signer_client_bond(signer->client)).ms};
+}
 
 /* 0, or the status that refuses the body. */
-static unsigned http_read_duty(struct signer_duty *ret, const struct served *signer,
-                               struct mk_bytes json, struct mk_fault *reterr)
+static unsigned http_read_duty(struct signer_duty *ret, struct signer_context c,
+                               const struct signer_b4 *genesis_fork, struct mk_bytes json,
+                               struct mk_fault *reterr)
 {
-    struct signer_context c = {&signer->key->content.chain.v, signer->chain,
-                               mk_bond_time(signer_client_bond(signer->client)).ms};
     const char *rule;
 
-    if (signer_duty_parse(ret, &rule, json, &c, signer->server->genesis_fork, reterr) != 0)
+    if (signer_duty_parse(ret, &rule, json, &c, genesis_fork, reterr) != 0)
         return 400;
     if (rule != NULL) {
         mk_fault(reterr, 0, "signingRoot: it is needed, since %s", rule);
@@ -47,6 +53,82 @@ static void http_ask_duty(struct waiting *w, const struct signer_duty *duty)
     signer_http_await(w, duty, 0);
 }
 
+/* --- large bodies ----------------------------------------------------------------------------- */
+
+static void http_large_run(struct mk_work *work)
+{
+    struct large *l = mk_container_of(work, struct large, work);
+
+    l->status =
+        http_read_duty(&l->duty, l->context, l->genesis_fork, mk_buf_bytes(&l->body), &l->fault);
+}
+
+static void http_large_release(struct large *l)
+{
+    mk_buf_done(&l->body);
+    mk_arena_done(&l->arena);
+    l->running = false;
+    l->waiting = NULL;
+}
+
+static void http_large_done(struct mk_work *work)
+{
+    struct large *l = mk_container_of(work, struct large, work);
+    struct waiting *w = l->waiting;
+
+    http_large_release(l);
+    if (w == NULL)
+        return;
+    w->large = NULL;
+    if (l->status == 0)
+        http_ask_duty(w, &l->duty);
+    else
+        signer_http_refuse(w, l->status, l->fault.text);
+}
+
+/* The thread gets its own copy of the chain, which the next poll replaces. */
+static void http_large_start(struct waiting *w)
+{
+    struct large *l = w->large;
+
+    *l = (struct large){w,
+                        true,
+                        {http_large_run, http_large_done},
+                        w->body,
+                        http_context(w->signer),
+                        .genesis_fork = w->signer->server->genesis_fork};
+    w->body = (struct mk_buf){0};
+    if (l->context.chain != NULL) {
+        struct signer_chain *copy = mk_arena_take(&l->arena, sizeof *copy);
+
+        mk_datum_copy(copy, &signer_chain_type, l->context.chain, &l->arena);
+        l->context.chain = copy;
+    }
+    mk_work_start(w->signer->server->loop, &l->work);
+}
+
+static bool http_large_reserve(struct server *s, struct waiting *w)
+{
+    for (struct large *l = s->large; l < s->large + HTTP_LARGE_MAX; l++) {
+        if (l->waiting == NULL && !l->running) {
+            l->waiting = w;
+            w->large = l;
+            return true;
+        }
+    }
+    return false;
+}
+
+void signer_http_stop_reading(struct server *s)
+{
+    for (struct large *l = s->large; l < s->large + HTTP_LARGE_MAX; l++) {
+        mk_work_cancel(&l->work);
+        http_large_release(l);
+    }
+}
+
+/* --- waiting for the chain -------------------------------------------------------------------- */
+
 /* Reads the duties that came before the chain was asked for. */
 static void http_read_waiting(struct served *signer)
 {
@@ -60,7 +142,15 @@ static void http_read_waiting(struct served *signer)
 
         if (w->signer != signer)
             continue;
-        status = http_read_duty(&duty, signer, mk_buf_bytes(&w->body), &fault);
+        if (w->large != NULL) { /* it is read only once, so by the newest chain */
+            if (w->since_ns > signer->asked_ns)
+                next_ns = mk_now(s->loop);
+            else if (!w->large->running)
+                http_large_start(w);
+            continue;
+        }
+        status = http_read_duty(&duty, http_context(signer), s->genesis_fork,
+                                mk_buf_bytes(&w->body), &fault);
         if (status == 0)
             http_ask_duty(w, &duty);
         else if (w->since_ns <= signer->asked_ns)
@@ -147,8 +237,13 @@ static void http_take_duty(struct exchange *x, struct served *signer, struct mk_
 
     w->asking.key = signer_page_key(key, 1, 0);
     signer->duty_ns = w->since_ns;
-    if (w->since_ns < signer->fresh_until_ns &&
-        http_read_duty(&duty, signer, x->message->body, &fault) == 0) {
+    if (x->message->body.n > HTTP_LARGE_BYTES && !http_large_reserve(s, w)) {
+        signer_http_refuse(w, 503, "other large requests are being read; try again");
+        return;
+    }
+    if (w->large == NULL && w->since_ns < signer->fresh_until_ns &&
+        http_read_duty(&duty, http_context(signer), s->genesis_fork, x->message->body, &fault) ==
+            0) {
         http_ask_duty(w, &duty);
         return;
     }
