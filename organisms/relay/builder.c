@@ -5,6 +5,7 @@
  * member checks it against its own beacon node, which says whose slot it is, and repeats it. */
 #include "chains/ssz.h"
 #include "relay/driver.h"
+#include "relay/ssz.h"
 #include "web/http.h"
 
 #include <inttypes.h>
@@ -12,7 +13,7 @@
 
 #define PUBLISH_PATH "/eth/v2/beacon/blocks?broadcast_validation=consensus_and_equivocation"
 #define VERSION_FIELD "Eth-Consensus-Version"
-#define BODY_MAX (8u << 20) /* 18,000 registrations */
+#define BODY_MAX (8u << 20) /* 18,000 registrations in JSON */
 #define CALLS_MAX 16u
 #define DUTIES_AHEAD 64u
 
@@ -86,10 +87,32 @@ static void builder_block_done(struct builder_block *b)
     json_decref(b->bid);
 }
 
-static void builder_answer_data(struct mk_http_asked *a, const char *version, json_t *data)
+/** Answers in the encoding that the request prefers. data is taken. */
+static void builder_answer_data(struct mk_http_asked *a, const struct mk_http_message *request,
+                                const struct builder_block *b, enum relay_object what, json_t *data)
 {
-    web_answer_json(a, RELAY_OK, json_pack("{ssso}", "version", version, "data", data),
-                    WEB_FIELD(VERSION_FIELD, version));
+    const struct mk_http_field fields[] = {*WEB_FIELD(VERSION_FIELD, b->version),
+                                           *WEB_FIELD("Content-Type", RELAY_SSZ_TYPE),
+                                           *WEB_FIELD("Cache-Control", "no-store")};
+    struct mk_buf ssz = {0};
+
+    if (relay_ssz_is_preferred(mk_http_value(request, "Accept")) &&
+        relay_ssz_encode(&ssz, what, data, b->hasher.spec, NULL) == 0)
+        mk_http_answer(a,
+                       &(struct mk_http_message){RELAY_OK, .fields = fields,
+                                                 .n_fields = MK_COUNT(fields),
+                                                 .body = mk_buf_bytes(&ssz)},
+                       /* more= */ false);
+    else
+        web_answer_json(a, RELAY_OK, json_pack("{sssO}", "version", b->version, "data", data),
+                        &fields[0]);
+    mk_buf_done(&ssz);
+    json_decref(data);
+}
+
+static bool builder_has_ssz(const struct mk_http_message *m)
+{
+    return relay_ssz_is_preferred(mk_http_value(m, "Content-Type"));
 }
 
 /* --- bids ------------------------------------------------------------------------------------- */
@@ -111,7 +134,8 @@ static int builder_check_wish(const struct relay_driver *d, const struct builder
     return 0;
 }
 
-static void builder_bid(struct relay_driver *d, struct mk_http_asked *a, struct mk_str rest)
+static void builder_bid(struct relay_driver *d, struct mk_http_asked *a,
+                        const struct mk_http_message *m, struct mk_str rest)
 {
     struct builder_block b = {0};
     struct evm_word parent;
@@ -139,7 +163,7 @@ static void builder_bid(struct relay_driver *d, struct mk_http_asked *a, struct 
     }
     if (rv == 0)
         builder_answer_data(
-            a, b.version,
+            a, m, &b, RELAY_SIGNED_BID,
             json_pack("{sOso}", "message", b.bid, "signature", relay_sign(&d->bls, root)));
     else
         relay_answer(a, RELAY_NO_CONTENT, "");
@@ -264,14 +288,21 @@ static void builder_publish(struct relay_driver *d, struct mk_http_asked *a,
     mk_arena_done(&arena);
 }
 
-static void builder_unblind(struct relay_driver *d, struct mk_http_asked *a, json_t *block,
-                            bool publish)
+static void builder_unblind(struct relay_driver *d, struct mk_http_asked *a,
+                            const struct mk_http_message *m, bool publish)
 {
     struct relay_proposal p = {0};
     struct builder_block b = {0};
     struct mk_fault fault;
-    int rv = builder_read_signed(d, &p, block, &fault);
+    json_t *block = NULL;
+    int rv = 0;
 
+    if (builder_has_ssz(m))
+        rv = relay_ssz_decode(&block, RELAY_SIGNED_BLOCK, m->body, d->beacon.spec, &fault);
+    else
+        block = relay_json_of(m);
+    if (rv == 0)
+        rv = builder_read_signed(d, &p, block, &fault);
     if (rv == 0)
         rv = builder_block_open(&b, d, p.slot, &fault);
     /* The orders of a block that can no longer be proposed stay secret. */
@@ -288,10 +319,11 @@ static void builder_unblind(struct relay_driver *d, struct mk_http_asked *a, jso
     else if (publish)
         builder_publish(d, a, &b, block);
     else
-        builder_answer_data(a, b.version,
+        builder_answer_data(a, m, &b, RELAY_PAYLOAD_AND_BLOBS,
                             json_pack("{sOsO}", "execution_payload",
                                       json_object_get(b.contents, "execution_payload"),
                                       "blobs_bundle", json_object_get(b.contents, "blobs_bundle")));
+    json_decref(block);
     builder_block_done(&b);
 }
 
@@ -325,23 +357,20 @@ static void builder_asked(struct mk_http_server *s, struct mk_http_asked *a,
 {
     struct relay_driver *d = DRIVER_OF(s);
     const bool post = mk_str_is(m->method, "POST");
-    json_t *body = relay_json_of(m);
     struct mk_arena arena = {0};
     struct mk_str path = mk_http_path(m, &arena);
     struct mk_fault fault;
 
-    if (post && mk_str_starts(mk_http_value(m, "Content-Type"), "application/octet-stream"))
-        relay_answer(a, RELAY_UNSUPPORTED_TYPE, "send JSON");
-    else if (body == NULL && web_check_values(m->body, &fault) != 0)
+    if (!builder_has_ssz(m) && web_check_values(m->body, &fault) != 0)
         relay_answer(a, RELAY_TOO_LARGE, fault.text);
     else if (post && mk_str_is(path, "/eth/v1/builder/validators"))
-        relay_registry_add(&d->builder.registry, a, body);
+        relay_registry_add(&d->builder.registry, a, m->body, builder_has_ssz(m));
     else if (post && mk_str_is(path, "/eth/v1/builder/blinded_blocks"))
-        builder_unblind(d, a, body, /* publish= */ false);
+        builder_unblind(d, a, m, /* publish= */ false);
     else if (post && mk_str_is(path, "/eth/v2/builder/blinded_blocks"))
-        builder_unblind(d, a, body, /* publish= */ true);
+        builder_unblind(d, a, m, /* publish= */ true);
     else if (!post && mk_str_skip(&path, "/eth/v1/builder/header/"))
-        builder_bid(d, a, path);
+        builder_bid(d, a, m, path);
     else if (!post && mk_str_is(path, "/eth/v1/builder/status"))
         relay_answer(a, d->beacon.has_genesis && !d->beacon.failing ? RELAY_OK : RELAY_UNAVAILABLE,
                      "the beacon node does not answer");
@@ -350,7 +379,6 @@ static void builder_asked(struct mk_http_server *s, struct mk_http_asked *a,
     else
         relay_answer(a, RELAY_NOT_FOUND, "no route of the builder API");
     mk_arena_done(&arena);
-    json_decref(body);
 }
 
 static void builder_gone(struct mk_http_server *s, struct mk_http_asked *a)

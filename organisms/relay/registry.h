@@ -31,9 +31,11 @@ struct relay_registry {
 };
 
 void relay_registry_open(struct relay_registry *r, struct mk_host *host, struct relay_fork fork);
-/** Answers the request when the list, which is borrowed, is through. */
-void relay_registry_add(struct relay_registry *r, struct mk_http_asked *a, json_t *list);
-/** Nobody waits for that request's answer, so the rest of its list is dropped. */
+/** Takes a list of signed registrations in JSON or SSZ, and answers when all are verified. */
+void relay_registry_add(struct relay_registry *r, struct mk_http_asked *a, struct mk_bytes body,
+                        bool is_ssz);
+/** Nobody waits for that request's answer. mev-boost hangs up after 3 s, so the list is still
+ * finished, unless such lists would then hold more than RELAY_REGISTRATIONS_MAX together. */
 void relay_registry_gone(struct relay_registry *r, const struct mk_http_asked *a);
 /** Safe on a zeroed one. */
 void relay_registry_close(struct relay_registry *r);

@@ -10,10 +10,12 @@
 enum { RELAY_BODY_PAYLOAD = 9, RELAY_BODY_COMMITMENTS = 11, RELAY_BODY_REQUESTS = 12 };
 
 enum relay_object {
-    RELAY_REGISTRATION,
     RELAY_TRANSACTIONS, /* of a payload, as the next */
     RELAY_WITHDRAWALS,
     RELAY_BID,
+    RELAY_SIGNED_BID,
+    RELAY_SIGNED_BLOCK, /* blinded */
+    RELAY_PAYLOAD_AND_BLOBS,
 };
 
 /** Hashes one object after another, and latches: after the first bad field every root is

@@ -5,6 +5,7 @@
 #include "atelier/beacon.h"
 #include "relay/boost.h"
 #include "relay/roots.h"
+#include "relay/ssz.h"
 #include "web/json.h"
 
 #include <mosaik/values.h>
@@ -52,6 +53,7 @@ json_t *fuzz_beacon_spec(void)
                                          "MAX_ATTESTER_SLASHINGS_ELECTRA",
                                          "MAX_ATTESTATIONS_ELECTRA",
                                          "MAX_DEPOSITS",
+                                         "SYNC_COMMITTEE_SIZE",
                                          "MAX_WITHDRAWALS_PER_PAYLOAD",
                                          "MAX_TRANSACTIONS_PER_PAYLOAD",
                                          "MAX_VOLUNTARY_EXITS",
@@ -99,7 +101,7 @@ void fuzz_make_blinded_block(struct fuzz_random *r, struct mk_buf *out)
     static const char *const lists[][2] = {
         {"attester_slashings", "{'attestation_1':" VOTES ",'attestation_2':" VOTES "}"},
         {"attestations",
-         "{'aggregation_bits':'0xff01'," VOTE ",'signature':$96,'committee_bits':$8}"},
+         "{'aggregation_bits':'0xff01'," VOTE ",'signature':$96,'committee_bits':$4}"},
         {"voluntary_exits", "{'message':{'epoch':'#','validator_index':'#'},'signature':$96}"},
         {"blob_kzg_commitments", "$48"},
         {"proposer_slashings", ""},
@@ -123,6 +125,37 @@ void fuzz_make_blinded_block(struct fuzz_random *r, struct mk_buf *out)
         mk_buf_put_u8(out, ']');
     }
     mk_buf_put_u8(out, '}');
+}
+
+/* A value has only one encoding. */
+bool fuzz_blinded_ssz(const uint8_t *p, size_t n)
+{
+    struct mk_buf again = {0};
+    json_t *block;
+
+    if (relay_ssz_decode(&block, RELAY_SIGNED_BLOCK, MK_BYTES(p, n), fuzz_beacon_spec(), NULL) != 0)
+        return false;
+    FUZZ_CHECK(relay_ssz_encode(&again, RELAY_SIGNED_BLOCK, block, fuzz_beacon_spec(), NULL) == 0);
+    FUZZ_CHECK(mk_bytes_eq(mk_buf_bytes(&again), MK_BYTES(p, n)));
+    mk_buf_done(&again);
+    json_decref(block);
+    return true;
+}
+
+void fuzz_make_blinded_ssz(struct fuzz_random *r, struct mk_buf *out)
+{
+    struct mk_buf text = {0};
+    json_t *block;
+
+    fuzz_put_json(r, &text,
+                  "{'signature':$96,'message':{'slot':'#','proposer_index':'#','parent_root':$32,'"
+                  "state_root':$32,'body':");
+    fuzz_make_blinded_block(r, &text);
+    mk_buf_put_str(&text, "}}");
+    block = web_parse(mk_buf_bytes(&text), NULL);
+    FUZZ_CHECK(relay_ssz_encode(out, RELAY_SIGNED_BLOCK, block, fuzz_beacon_spec(), NULL) == 0);
+    json_decref(block);
+    mk_buf_done(&text);
 }
 
 /* --- payloads --------------------------------------------------------------------------------- */

@@ -11,6 +11,7 @@
 #include "chains/ssz.h"
 #include "node/node.h"
 #include "relay/driver.h"
+#include "relay/ssz.h"
 #include "web/json.h"
 
 /* NOLINTNEXTLINE(bugprone-suspicious-include): only its struct takes items without a certificate */
@@ -21,6 +22,7 @@
 #define POST 1u /* bits of the flags */
 #define SIGNED 2u
 #define BY_OTHER 4u /* a block is signed by the validator whose slot it is not */
+#define SSZ 8u      /* for the answer, and for a signed block that has such an encoding */
 #define FLAGS(bits) ((uint8_t)('0' | (bits)))
 
 #define SLOT 7u
@@ -99,7 +101,8 @@ static bool builder_has_tx(struct mk_bytes body)
 {
     const struct mk_str hex = web_str(fixed.tx_json);
 
-    return body.n > 0 && memmem(body.p, body.n, hex.p, hex.n) != NULL;
+    return body.n > 0 && (memmem(body.p, body.n, hex.p, hex.n) != NULL ||
+                          memmem(body.p, body.n, fixed.tx.p, fixed.tx.n) != NULL);
 }
 
 static void builder_beacon_asked(struct mk_http_server *s, struct mk_http_asked *a,
@@ -157,7 +160,6 @@ static void builder_sign(json_t *io, unsigned by, struct mk_id root, uint32_t do
     json_object_set_new(io, "signature", relay_sign(&fixed.secrets[by], root));
 }
 
-/* The root is that of the values, where the member hashes their JSON. */
 static void builder_sign_registration(struct member *m, json_t *io)
 {
     const uint64_t now = mk_host_time_ms(&m->host) / 1000;
@@ -221,11 +223,27 @@ static void builder_check_registry(const struct member *m)
     }
 }
 
+static json_t *builder_read_answer(const struct mk_http_message *request,
+                                   const struct mk_http_message *answer)
+{
+    const bool is_ssz = mk_str_is(mk_http_value(answer, "Content-Type"), RELAY_SSZ_TYPE);
+    const bool is_post = mk_str_is(request->method, "POST");
+    json_t *data = NULL;
+
+    FUZZ_CHECK(is_ssz == (mk_http_value(answer, "Eth-Consensus-Version").n > 0 &&
+                          relay_ssz_is_preferred(mk_http_value(request, "Accept"))));
+    if (!is_ssz)
+        return answer->body.n > 0 ? relay_json_of(answer) : NULL;
+    FUZZ_CHECK(relay_ssz_decode(&data, is_post ? RELAY_PAYLOAD_AND_BLOBS : RELAY_SIGNED_BID,
+                                answer->body, fixed.spec, NULL) == 0);
+    return json_pack("{so}", "data", data);
+}
+
 static void builder_judge(struct fuzz_client *c, const struct mk_http_message *request,
                           const struct mk_http_message *answer)
 {
     struct member *m = mk_container_of(c, struct member, client);
-    json_t *body = answer->body.n > 0 ? relay_json_of(answer) : NULL;
+    json_t *body = builder_read_answer(request, answer);
     json_t *bid = json_object_get(json_object_get(body, "data"), "message");
     const bool is_paid =
         m->registered[PROPOSER] && evm_address_eq(&m->newest[PROPOSER].fee_recipient, &payee);
@@ -252,7 +270,7 @@ static void builder_request(struct member *m, struct world *w, struct mk_str res
     const unsigned flags = (uint8_t)rest.p[0];
     struct mk_buf body = {0}, request = {0};
     struct mk_str path;
-    bool earned = false;
+    bool earned = false, is_ssz;
     json_t *j;
 
     rest = (struct mk_str){rest.p + 1, rest.n - 1};
@@ -264,12 +282,19 @@ static void builder_request(struct member *m, struct world *w, struct mk_str res
         builder_sign_registration(m, json_array_get(j, i));
     if (mk_str_is(path, UNBLIND_PATH) || mk_str_is(path, PUBLISH_PATH))
         earned = builder_sign_block(m, j, (flags & BY_OTHER) != 0 ? OTHER : PROPOSER);
-    if (j != NULL)
+    is_ssz =
+        (flags & SSZ) != 0 && relay_ssz_encode(&body, RELAY_SIGNED_BLOCK, j, fixed.spec, NULL) == 0;
+    body.n = is_ssz ? body.n : 0;
+    if (is_ssz)
+        json_decref(j);
+    else if (j != NULL)
         web_put(&body, j);
     else
         mk_buf_put(&body, rest.p, rest.n);
-    mk_buf_printf(&request, "%s %.*s HTTP/1.1\r\nHost: n0\r\nContent-Length: %zu\r\n\r\n",
-                  (flags & POST) != 0 ? "POST" : "GET", (int)path.n, path.p, body.n);
+    mk_buf_printf(&request, "%s %.*s HTTP/1.1\r\nHost: n0\r\n%s%sContent-Length: %zu\r\n\r\n",
+                  (flags & POST) != 0 ? "POST" : "GET", (int)path.n, path.p,
+                  (flags & SSZ) != 0 ? "Accept: " RELAY_SSZ_TYPE "\r\n" : "",
+                  is_ssz ? "Content-Type: " RELAY_SSZ_TYPE "\r\n" : "", body.n);
     mk_buf_put(&request, body.p, body.n);
     m->shown = m->succeeded = false;
     fuzz_client_send(&m->client, w, "n0:18550", mk_buf_bytes(&request));
@@ -352,6 +377,7 @@ void fuzz_make_builder_api(struct fuzz_random *r, struct mk_buf *out)
     static const char *const routes[] = {UNBLIND_PATH, PUBLISH_PATH};
     static const struct mk_b48 infinity = {{0xc0}};
     const uint64_t second = fuzz_below(r, VALIDATORS + 1);
+    const unsigned encoding = fuzz_below(r, 2) == 0 ? SSZ : 0;
     json_t *list;
 
     builder_prepare();
@@ -362,11 +388,11 @@ void fuzz_make_builder_api(struct fuzz_random *r, struct mk_buf *out)
         list, builder_make_registration(r, second < VALIDATORS ? fixed.keys[second] : infinity));
     builder_put_request(out, POST | SIGNED, VALIDATORS_PATH, list);
     builder_put_request(out, 0, FUZZ_ANY(r, reads), NULL);
-    builder_put_request(out, 0, fixed.header_path, NULL);
+    builder_put_request(out, encoding, fixed.header_path, NULL);
     for (uint64_t left = 1 + fuzz_below(r, 2); left > 0; left--) {
         const char *route = FUZZ_ANY(r, routes);
 
-        builder_put_request(out, POST | SIGNED | (left > 1 ? BY_OTHER : 0), route,
+        builder_put_request(out, POST | SIGNED | encoding | (left > 1 ? BY_OTHER : 0), route,
                             builder_make_block(r));
     }
 }

@@ -32,6 +32,7 @@ from trial import SlotLost, Trial, fresh_address, payments, slot_seconds
 BLOCKS, SLOTS_MAX = int(os.environ.get('BLOCKS', 32)), 96
 SLOT_S = int(os.environ.get('SLOT_SECONDS', 0)) or slot_seconds(4)
 GENESIS_FORK, FULU_FORK, VALIDATORS_ROOT = '0x10000910', '0x70000910', '0x' + '5a' * 32
+JSON, SSZ = 'application/json', 'application/octet-stream'
 VALIDATORS, EPOCH = 3, 8
 PROPOSER, DELEGATED, BUNDLER, FIRST_USER = range(4)  # wallets
 CREATOR, RANDOM, FEIGNER, STAKER = (fresh_address() for _ in range(4))
@@ -220,22 +221,30 @@ class Builder(Beacon):
         self.address, self.headers, self.waits = f'127.0.0.1:{free_port()}', {}, []
         return '--listen', self.address
 
-    def ask(self, path, body=None, kind='application/json'):
-        request = urllib.request.Request(f'http://{self.address}/eth/{path}', body and json.dumps(body).encode(), {'Content-Type': kind})
+    def ask(self, path, body=None, ssz=None):
+        """Bytes are sent as SSZ. `ssz` names the type of an answer that is to come in SSZ."""
+        is_ssz = isinstance(body, bytes)
+        request = urllib.request.Request(f'http://{self.address}/eth/{path}', body if is_ssz else body and json.dumps(body).encode(),
+                                         {'Content-Type': SSZ if is_ssz else JSON, 'Accept': SSZ if ssz else JSON})
         try:
             answer = urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=60)
         except urllib.error.HTTPError as e:
             answer = e
         with answer:
+            if ssz and answer.status == 200:
+                return 200, {'version': answer.headers['Eth-Consensus-Version'], 'data': self.js('fromSsz', ssz, '0x' + answer.read().hex())}
             return answer.status, json.loads(answer.read() or 'null')
+
+    def ssz(self, name, value):
+        return bytes.fromhex(self.js('toSsz', name, value)[2:])
 
     def register(self):
         until(lambda: self.ask('v1/builder/status')[0] == 200, 'the builder API')
         forged = {**self.registrations[0], 'message': {**self.registrations[0]['message'], 'fee_recipient': fresh_address()}}
         assert self.ask('v1/builder/validators', [forged])[0] == 400
-        assert self.ask('v1/builder/validators', self.registrations, 'application/octet-stream')[0] == 415
+        assert self.ask('v1/builder/validators', self.ssz('SignedValidatorRegistrationV1', self.registrations[0]))[0] == 200
         assert self.ask('v1/builder/validators', [0] * 500_001)[0] == 413
-        assert self.ask('v1/builder/validators', self.registrations)[0] == 200
+        assert self.ask('v1/builder/validators', self.registrations[1:])[0] == 200
 
     def answer(self, path, body, headers):
         if path.startswith('/eth/v2/beacon/blocks?'):
@@ -252,8 +261,8 @@ class Builder(Beacon):
             assert status == 400 and answer['message'].startswith((why, 'slot: it is over')), answer
 
     def take(self, slot, missed):
-        validator, began = slot % VALIDATORS, time.monotonic()
-        status, answer = self.ask(f'v1/builder/header/{slot}/{self.parent}/{self.keys[validator]}')
+        validator, in_ssz, began = slot % VALIDATORS, slot % 4 < 2, time.monotonic()
+        status, answer = self.ask(f'v1/builder/header/{slot}/{self.parent}/{self.keys[validator]}', ssz=in_ssz and 'SignedBuilderBid')
         if status == 204:
             return None
         self.waits.append(time.monotonic() - began)
@@ -264,7 +273,8 @@ class Builder(Beacon):
             self.check_refusals(slot, fields, bid)
             return bid
         blinded, header = self.js('propose', validator, fields, bid)
-        status, answer = self.ask(f'v{1 + slot % 2}/builder/blinded_blocks', blinded)
+        status, answer = self.ask(f'v{1 + slot % 2}/builder/blinded_blocks', self.ssz('SignedBlindedBeaconBlock', blinded) if in_ssz else blinded,
+                                  ssz=in_ssz and 'ExecutionPayloadAndBlobsBundle')
         if status == 400 and 'is over' in answer['message']:
             return None
         if slot % 2:

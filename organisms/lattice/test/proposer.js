@@ -14,7 +14,7 @@ const secret = validator => BigInt(validator + 1);
 
 async function main(lodestar, genesisFork, fuluFork, validatorsRoot) {
   const load = name => import(pathToFileURL(`${lodestar}/node_modules/@lodestar/${name}/lib/index.js`));
-  const {ssz} = await load('types');
+  const {ssz, sszTypesFor} = await load('types');
   const params = await load('params');
   const domain = (type, currentVersion, genesisValidatorsRoot) =>
     Buffer.concat([type, ssz.phase0.ForkData.hashTreeRoot({currentVersion, genesisValidatorsRoot})], 32);
@@ -38,6 +38,8 @@ async function main(lodestar, genesisFork, fuluFork, validatorsRoot) {
 
   const functions = {
     preset: () => params.presetToJson(params.activePreset),
+    toSsz: (name, json) => hex(sszTypesFor('fulu')[name].serialize(sszTypesFor('fulu')[name].fromJson(json))),
+    fromSsz: (name, data) => sszTypesFor('fulu')[name].toJson(sszTypesFor('fulu')[name].deserialize(bytes(data))),
     key: validator => hex(bls.getPublicKey(secret(validator))),
     register(validator, message) {
       const type = ssz.bellatrix.ValidatorRegistrationV1;
