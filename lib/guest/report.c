@@ -83,7 +83,8 @@ static const char *report_advice_for(const char *event)
     if (strcmp(event, "command line") == 0)
         return "Compare /proc/cmdline with `cmdline` of `coalition image measure --json`, and "
                "check "
-               "the workload. The firmware should append \" initrd=initrd\", and nothing else.";
+               "the workload. The firmware should add only \"initrd=initrd\": at the start if the "
+               "manifest has initrd_first, and otherwise at the end.";
     if (strcmp(event, "initrd") == 0)
         return "The initrd is not the manifest's. Build the image again, and boot that folder with "
                "`coalition image boot`.";

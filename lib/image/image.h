@@ -18,6 +18,8 @@
 #define IMAGE_CMDLINE_MAX 1900u
 /** On the command line, the hex of the workload's hash follows this. */
 #define IMAGE_WORKLOAD_WORD "coalition.workload="
+/** OVMF adds this to the command line: at its end, and from edk2 2025.08 on at its start. */
+#define IMAGE_INITRD_WORD "initrd=initrd"
 
 /* --- the recipe ------------------------------------------------------------------------------ */
 
@@ -75,7 +77,8 @@ MK_STRUCT_DECLARE(image_digests, IMAGE_DIGESTS_TABLE)
     F(S, mk_text, cmdline)       /* without the workload */          \
     F(S, mk_opt_id, workload)    /* mk_hash() of the recipe's one */ \
     F(S, image_digests, digests) /* of the image's files */          \
-    F(S, image_inputs, inputs)   /* all that was read to build it */
+    F(S, image_inputs, inputs)   /* all that was read to build it */ \
+    F(S, mk_bool, initrd_first)  /* of IMAGE_INITRD_WORD */
 MK_STRUCT_DECLARE(image_manifest, IMAGE_MANIFEST_TABLE)
 
 /** Reads a manifest.json; lent from a. MK_EMALFORMED with file:line:column. */

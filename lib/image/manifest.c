@@ -46,6 +46,8 @@ void image_manifest_print(struct mk_buf *out, const struct image_manifest *m)
     mk_print_json_str(out, m->qemu);
     mk_buf_put_str(out, ",\n \"cmdline\": ");
     mk_print_json_str(out, m->cmdline);
+    if (m->initrd_first)
+        mk_buf_put_str(out, ",\n \"initrd_first\": true");
     if (m->workload.some)
         mk_buf_printf(out, ",\n \"workload\": \"%s\"", MK_HEX(&m->workload.v));
     mk_buf_put_str(out, ",\n \"digests\": ");

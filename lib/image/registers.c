@@ -64,12 +64,15 @@ void image_cmdline(struct mk_buf *out, const struct image_manifest *m, const str
 /* OVMF adds a word, and hands the line over in UTF-16 with its terminator. */
 struct mk_b48 image_cmdline_digest(const struct image_manifest *m, const struct mk_id *workload)
 {
-    static const char added[] = " initrd=initrd";
     struct mk_buf line = {0}, wide = {0};
     struct mk_b48 digest;
 
+    if (m->initrd_first)
+        mk_buf_put_str(&line, IMAGE_INITRD_WORD " ");
     image_cmdline(&line, m, workload);
-    mk_buf_put(&line, added, sizeof added);
+    if (!m->initrd_first)
+        mk_buf_put_str(&line, " " IMAGE_INITRD_WORD);
+    mk_buf_put_u8(&line, 0);
     for (size_t i = 0; i < line.n; i++) {
         mk_buf_put_u8(&wide, line.p[i]);
         mk_buf_put_u8(&wide, 0);

@@ -16,7 +16,7 @@ coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_d
   'files/cmd_services.c', 'files/cmd_verify.c', 'files/verify_keys.c')
 coalition_src += files('image/boot.c', 'image/boot_child.c', 'image/boot_console.c', 'image/boot_input.c', 'image/check.c')
 coalition_src += files('image/assemble.c', 'image/build.c', 'image/contents.c',
-  'image/debian.c', 'image/gather.c', 'image/kernel.c', 'image/measure.c', 'image/verify.c')
+  'image/debian.c', 'image/firmware.c', 'image/gather.c', 'image/kernel.c', 'image/measure.c', 'image/verify.c')
 coalition_src += files('node/cmd_relay.c')
 subdir('determinism')
 coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c', 'node/components.c',

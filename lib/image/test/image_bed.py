@@ -19,7 +19,7 @@ MODULES = {'virtio_net': 'net_failover', 'net_failover': 'failover', 'failover':
 PARTS = 'kernel = "./kernel"\nfirmware = "firmware"\n'
 
 
-def firmware() -> bytes:
+def firmware(code: bytes = b' initrd=initrd\0') -> bytes:
     """A page of variables, two of measured code, and two pages of scratch memory."""
     sections = [(PAGE, 2 * PAGE, 2**32 - 2 * PAGE, 2 * PAGE, 0, 1), (0, PAGE, 2**32 - 3 * PAGE, PAGE, 1, 0),
                 (0, 0, 0x800000, 2 * PAGE, 3, 0)]
@@ -27,7 +27,7 @@ def firmware() -> bytes:
     metadata += b''.join(struct.pack('<IIQQII', *s) for s in sections)
     table = struct.pack('<IH', PAGE, 22) + uuid.UUID('e47a6535-984a-4798-865e-4685a7bf8ec2').bytes_le
     table += struct.pack('<H', 40) + uuid.UUID('96b582de-1fb2-45f7-baea-a366c55a082d').bytes_le
-    return bytes(range(256)) * 32 + metadata.ljust(PAGE - 72, b'\0') + table + bytes(32)
+    return bytes(range(256)) * 32 + (metadata + code).ljust(PAGE - 72, b'\0') + table + bytes(32)
 
 
 def kernel() -> bytes:

@@ -5,6 +5,7 @@
 """
 import hashlib
 import json
+import lzma
 import os
 import shutil
 import subprocess
@@ -14,7 +15,7 @@ from pathlib import Path
 from typing import Any
 
 import program
-from frame import facts, main, refused, run, write
+from frame import Missing, facts, main, refused, run, write
 from image_bed import PAGE, PARTS, firmware, hashes, inputs, lay_out
 
 RECIPE = '''schema_version = 1
@@ -188,6 +189,31 @@ def secure_boot(top: str) -> None:
         assert ran.status == 0 and ('Secure Boot' in ran.err) == warned, ran
 
 
+def lzma_section(code: bytes) -> bytes:
+    packed = lzma.compress(code, lzma.FORMAT_ALONE, preset=0)
+    guid = uuid.UUID('ee4e5898-3914-4259-9d6e-dc7bd79403cf').bytes_le
+    header = (24 + len(packed)).to_bytes(3, 'little') + b'\2' + guid + b'\x18\0\1\0'
+    return header + packed[:5] + len(code).to_bytes(8, 'little') + packed[13:]
+
+
+def initrd_order(top: str) -> None:
+    """rtmr2 has initrd=initrd where the firmware's compressed code puts it; an unknown firmware gets a warning"""
+    if not shutil.which('xz'):
+        raise Missing('needs xz')
+    recipe, out = lay_out(Path(top), 'command = ["true"]\n'), Path(top, 'out')
+    for before, after in ('', ' initrd=initrd'), ('initrd=initrd ', ''):
+        write(top, 'firmware', firmware(lzma_section(f'code\0{before}{after}\0'.encode())))
+        pins = facts('image', 'build', recipe, '-o', out)
+        assert pins['digests']['cmdline'] == hashlib.sha384(f'{before}{pins["cmdline"]}{after}\0'.encode('utf-16le')).hexdigest()
+        assert facts('image', 'measure', out / 'manifest.json') == pins
+        manifest = json.loads((out / 'manifest.json').read_text())
+        assert manifest.pop('initrd_first', None) == (True if before else None)
+    write(out, 'manifest.json', json.dumps(manifest))
+    refused(1, 'build the image again', 'image', 'measure', out)
+    write(top, 'firmware', firmware(b''))
+    assert 'rtmr2 may be wrong' in program.run('image', 'build', recipe, '-o', out).err
+
+
 def cached(top: str) -> None:
     """`verify` takes the kernel that the manifest names, not the default; a name is never a path"""
     env = {**os.environ, 'XDG_CACHE_HOME': top}
@@ -207,4 +233,4 @@ def cached(top: str) -> None:
 
 
 if __name__ == '__main__':
-    main(same, verified, paths, measured, mistakes, secure_boot, cached)
+    main(same, verified, paths, measured, mistakes, secure_boot, initrd_order, cached)

@@ -7,6 +7,7 @@
 #include <mosaik/crypto.h>
 #include <mosaik/text.h>
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -126,6 +127,20 @@ static void assemble_pack(struct image *io, struct gather *g)
         gather_fail(g, "%s", why.text);
 }
 
+static void assemble_initrd_order(struct image *io, struct gather *g)
+{
+    const int rv = image_find_initrd_order(&io->manifest.initrd_first, io->firmware);
+
+    if (rv == MK_EIO)
+        gather_fail(g, "firmware: xz could not unpack it to compute rtmr2; is Debian's package "
+                       "xz-utils installed?");
+    else if (rv != 0)
+        fputs("warning: this firmware does not show where it adds " IMAGE_INITRD_WORD
+              " to the command line, so rtmr2 may be wrong; run `coalition image check` in the "
+              "guest\n",
+              stderr);
+}
+
 static int assemble_describe(struct image_manifest *m, struct gather *g,
                              const struct image_recipe *r)
 {
@@ -161,5 +176,7 @@ int image_assemble(struct image *io, const char *recipe, const char *kernel)
     assemble_inputs(io, &g, &r);
     if (g.error == 0)
         assemble_pack(io, &g);
+    if (g.error == 0)
+        assemble_initrd_order(io, &g);
     return g.error == 0 ? STATUS_DONE : complain(STATUS_USAGE, "%s: %s", recipe, g.fault.text);
 }

@@ -34,6 +34,9 @@ int image_load(struct image *io, const char *dir);
 int image_load_any(struct image *io, const char *path);
 /** Computes what is measured of the three files. 0, or MK_EMALFORMED with the file's name. */
 int image_digest(struct image_digests *ret, const struct image *image, struct mk_fault *reterr);
+/** Does this firmware put IMAGE_INITRD_WORD first (firmware.c)? 0; MK_ENOTFOUND: its code does not
+ * show it; MK_EIO: xz could not unpack it. */
+int image_find_initrd_order(bool *ret_first, struct mk_bytes firmware);
 /** The hash of a workload's archive. */
 int image_hash_workload(struct mk_id *ret, const char *path);
 

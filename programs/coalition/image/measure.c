@@ -220,12 +220,19 @@ int image_measure(int argc, char **argv)
     struct image image = {0};
     struct image_manifest *m = &image.manifest;
     struct words words;
+    bool initrd_first;
     int status;
 
     parse_command(&words, &syntax, argc, argv);
     if (qemu != NULL && image_qemu_major(mk_str_of(qemu)) == 0)
         wrong_usage("--qemu: expected a version such as 10.1");
     status = image_load_any(&image, words.v[0]);
+    if (status == STATUS_DONE && image_find_initrd_order(&initrd_first, image.firmware) == 0 &&
+        initrd_first != m->initrd_first)
+        status = complain(STATUS_CHECK,
+                          "%s: initrd_first in manifest.json does not fit the firmware, so rtmr2 "
+                          "would be wrong; build the image again",
+                          words.v[0]);
     if (qemu != NULL)
         m->qemu = mk_str_of(qemu);
     if (status == STATUS_DONE && workload != NULL) {
