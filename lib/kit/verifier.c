@@ -4,6 +4,8 @@
  * them whenever they change, so that a member restored from a snapshot holds exactly the same. */
 #include "verifier.h"
 
+#include <string.h>
+
 MK_SEQ_DEFINE(coa_docs, mk_blob, COA_VERIFIER_DOCS_MAX, MK_SEQ_NONEMPTY)
 MK_STRUCT_DEFINE(coa_batch, "FabricBatch", COA_BATCH_TABLE)
 
@@ -112,8 +114,26 @@ int coa_verifier_learn(struct coa_verifier *v, struct mk_apply *a, struct coa_do
     return 0;
 }
 
-int coa_verifier_parse(struct mk_quote *ret, struct mk_bytes bytes, struct mk_fault *reterr)
+/* The body type that a valid header of version 5 announces; without one, a known type. */
+static unsigned verifier_body_type(struct mk_bytes b)
 {
+    const size_t at = sizeof(struct mk_quote_header);
+    const uint8_t sgx[8] = {5, 0, 2, 0, MK_TEE_SGX}, tdx[8] = {5, 0, 2, 0, MK_TEE_TDX};
+
+    if (b.n < at + sizeof(struct mk_quote_body_head) || b.n > MK_QUOTE_MAX ||
+        (memcmp(b.p, sgx, sizeof sgx) != 0 && memcmp(b.p, tdx, sizeof tdx) != 0))
+        return MK_BODY_TDX10;
+    return b.p[at] | (unsigned)b.p[at + 1] << 8;
+}
+
+int coa_verifier_parse(struct mk_quote *ret, struct mk_bytes bytes, bool extended,
+                       struct mk_fault *reterr)
+{
+    const unsigned type = verifier_body_type(bytes);
+
+    /* Refusals are hashed, so this is the text of the builds that knew three types. */
+    if (!extended && (type < MK_BODY_SGX || type > MK_BODY_TDX15))
+        return mk_fault(reterr, MK_EMALFORMED, "quote: body type %u; types 1 to 3 are known", type);
     if (mk_quote_parse(ret, bytes, reterr) != 0)
         return MK_EMALFORMED;
     if (ret->tee != MK_TEE_TDX)

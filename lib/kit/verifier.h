@@ -41,8 +41,10 @@ void coa_verifier_rebuild(struct coa_verifier *v);
  * ones. With `prune`, the batches that they replace go. Returns 0 or the result of mk_refuse(). */
 int coa_verifier_learn(struct coa_verifier *v, struct mk_apply *a, struct coa_docs docs,
                        uint64_t now_ms, bool prune);
-/** Parses a quote, which must be a TD's. Lent from bytes. MK_EMALFORMED. */
-int coa_verifier_parse(struct mk_quote *ret, struct mk_bytes bytes, struct mk_fault *reterr);
+/** Parses a quote, which must be a TD's. Lent from bytes. MK_EMALFORMED.
+ * extended: body type 4 counts too, which a released state machine allows only by a revision. */
+int coa_verifier_parse(struct mk_quote *ret, struct mk_bytes bytes, bool extended,
+                       struct mk_fault *reterr);
 /** Verifies all but the report data and the measurements, which are the caller's to compare. It
  * lowers *io_until_ms to the end of the collateral. MK_EREFUSED. */
 int coa_verifier_judge(const struct coa_verifier *v, uint64_t *io_until_ms,

@@ -74,7 +74,7 @@ static int attestation_verify(const struct compute *c, struct mk_apply *a,
     *ret = (struct compute_verified){.boot = x->boot,
                                      .intel = mk_quote_root_is_intel(c->verifier.root),
                                      .valid_until_ms = asked->asked_ms + COMPUTE_VERIFIED_MS};
-    if (coa_verifier_parse(&q, x->quote, &why) != 0)
+    if (coa_verifier_parse(&q, x->quote, /* extended= */ c->machine.revision >= 2, &why) != 0)
         return mk_refuse(a, "quote: %.140s", why.text);
     compute_attest_report_data(wanted, mk_apply_deployment(a), &x->provider, &asked->nonce);
     if (memcmp(q.td.report_data, wanted, sizeof wanted) != 0)
@@ -87,7 +87,8 @@ static int attestation_verify(const struct compute *c, struct mk_apply *a,
     if (coa_verifier_judge(&c->verifier, &ret->valid_until_ms, &q, c->progress.time_ms, &why) != 0)
         return mk_refuse(a, "quote: %.140s", why.text);
     if (x->boot.some &&
-        memcmp(compute_boot_rtmr2(&x->boot.v, NULL).b, q.td.rtmr[2], sizeof q.td.rtmr[2]) != 0)
+        memcmp(compute_boot_rtmr2(&x->boot.v, NULL).b, q.td.rtmr[2], sizeof q.td.rtmr[2]) != 0 &&
+        !(c->machine.revision >= 2 && compute_boot_has_initrd_first(&x->boot.v, q.td.rtmr[2])))
         return mk_refuse(a, "boot: this command line and initrd do not give the quote's rtmr2");
     mk_measurements_of(&q.td, &ret->measurements);
     ret->evidence = mk_hash(MK_BYTES(x->quote.p, q.len));

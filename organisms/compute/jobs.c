@@ -285,6 +285,8 @@ void compute_revised(struct mk_machine *m, struct mk_apply *a)
 {
     struct compute *c = COMPUTE_OF(m);
 
+    if (m->revision != 1) /* only that one adds state */
+        return;
     jobs_clear_indexes(c);
     for (struct compute_entry *e = coa_table_oldest(&c->entries); e != NULL;
          e = coa_table_newer(e)) {

@@ -465,7 +465,7 @@ struct mk_machine *compute_machine_new(const struct coa_compute_content *content
         .advanced = machine_advanced,
         .waits_for = machine_waits_for,
         .free = compute_free,
-        .revision = 1,
+        .revision = 2,
         .revised = compute_revised,
         .caps = compute_caps,
     };

@@ -2,7 +2,7 @@
  *
  * rtmr1 and rtmr2 are keys that revision 1 added to the content. So the hash that a request pins
  * and a grant states covers them, and a build that cannot check them refuses the whole content. */
-#include "compute/compute.h"
+#include "compute/state.h"
 #include "image/image.h"
 
 #include <coalition/service.h>
@@ -119,12 +119,27 @@ const char *compute_pins_differ(const struct mk_measurements *pins,
     return pins_hold(&pins->rtmr2, &measured->rtmr2) ? NULL : "rtmr2";
 }
 
-struct mk_b48 compute_boot_rtmr2(const struct compute_boot *b, const struct mk_id *workload)
+static struct mk_b48 pins_rtmr2(const struct compute_boot *b, const struct mk_id *workload,
+                                bool initrd_first)
 {
-    const struct mk_b48 cmdline =
-        image_cmdline_digest(&(struct image_manifest){.cmdline = b->cmdline}, workload);
+    const struct mk_b48 cmdline = image_cmdline_digest(
+        &(struct image_manifest){.cmdline = b->cmdline, .initrd_first = initrd_first}, workload);
 
     return image_rtmr2(&cmdline, &b->initrd);
+}
+
+struct mk_b48 compute_boot_rtmr2(const struct compute_boot *b, const struct mk_id *workload)
+{
+    return pins_rtmr2(b, workload, /* initrd_first= */ false);
+}
+
+/* A line such as "initrd=initrd" gives the same under both, and then counts as it always has. */
+bool compute_boot_has_initrd_first(const struct compute_boot *b, const uint8_t rtmr2[48])
+{
+    const struct mk_b48 first = pins_rtmr2(b, NULL, /* initrd_first= */ true),
+                        last = compute_boot_rtmr2(b, NULL);
+
+    return memcmp(&first, rtmr2, sizeof first) == 0 && memcmp(&last, rtmr2, sizeof last) != 0;
 }
 
 bool compute_can_run(const struct compute_verified *v, const struct compute_workload *w,
@@ -136,6 +151,8 @@ bool compute_can_run(const struct compute_verified *v, const struct compute_work
     if (v->boot.some != r->some)
         return false;
     if (r->some)
-        expected.rtmr2.v = compute_boot_rtmr2(&v->boot.v, &w->image);
+        expected.rtmr2.v =
+            pins_rtmr2(&v->boot.v, &w->image,
+                       compute_boot_has_initrd_first(&v->boot.v, v->measurements.rtmr2.v.b));
     return !pins.some || compute_pins_differ(&pins.v, &expected) == NULL;
 }

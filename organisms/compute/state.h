@@ -151,6 +151,11 @@ void compute_snapshot(const struct mk_machine *m, struct mk_buf *out);
 int compute_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr);
 void compute_free(struct mk_machine *m);
 
+/* pins.c */
+/** Does this guest, without a workload, have that rtmr2 under a firmware that puts "initrd=initrd"
+ * first? */
+bool compute_boot_has_initrd_first(const struct compute_boot *b, const uint8_t rtmr2[48]);
+
 /* attestation.c. At revision 0 the first three do nothing. */
 /** Challenges a card that was posted with TDX; forgets a provider whose card has none. */
 void compute_attestation_note_card(const struct compute *c, struct mk_apply *a,

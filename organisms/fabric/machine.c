@@ -131,7 +131,7 @@ static int machine_claim(struct fabric_machine *f, struct mk_apply *a, struct mk
     if (c == NULL)
         return fabric_refuse(f, a, FABRIC_CHALLENGE, "report data",
                              "this key has no open challenge; ask for one, and quote that");
-    if (coa_verifier_parse(&q, quote, &why) != 0)
+    if (coa_verifier_parse(&q, quote, /* extended= */ f->base.machine.revision >= 2, &why) != 0)
         return fabric_refuse(f, a, FABRIC_QUOTE, "quote", why.text);
     wanted = fabric_report_data(mk_apply_deployment(a), &c->peer, &c->nonce);
     if (memcmp(q.td.report_data, wanted.b, sizeof wanted.b) != 0)
@@ -235,7 +235,7 @@ int fabric_machine_open(struct mk_machine **ret, const struct coa_start *start,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
                                               .free = machine_free,
-                                              .revision = 1,
+                                              .revision = 2,
                                               .caps = machine_caps};
     struct coa_verifier verifier;
     struct fabric_machine *f;

@@ -1,5 +1,6 @@
 /* sources.c - the four schemes (spec/services.md, "Randomness"). */
 #include "randomness/sources.h"
+#include "verifier.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -179,7 +180,7 @@ static int sources_verify_quote(const struct randomness_source *s, const struct 
     const char *differs;
     uint8_t expected[64];
 
-    if (mk_quote_parse(&quote, c->proof, NULL) != 0 || quote.tee != MK_TEE_TDX)
+    if (coa_verifier_parse(&quote, c->proof, /* extended= */ false, NULL) != 0)
         return mk_fault(reterr, MK_EMALFORMED, "it is no TDX quote");
     randomness_report_data(expected, module, at, &c->value);
     if (memcmp(expected, mk_quote_report_data(&quote), sizeof expected) != 0)

@@ -8,6 +8,7 @@
 #include <mosaik/attest.h>
 
 #include "attest/le.h"
+#include "attest/quote_extension.h"
 
 #include <string.h>
 
@@ -119,7 +120,8 @@ static size_t quote_body_size(enum mk_quote_body body)
 }
 
 /* Version 5 says type and size; they must fit each other and the header's TEE. */
-static int quote_body_head(struct mk_quote *q, struct cursor *c, struct mk_fault *reterr)
+static int quote_body_head(struct mk_quote *q, size_t *ret_extension, struct cursor *c,
+                           struct mk_fault *reterr)
 {
     uint32_t type, size;
 
@@ -130,21 +132,23 @@ static int quote_body_head(struct mk_quote *q, struct cursor *c, struct mk_fault
     size = quote_cursor_u32(c);
     if (c->short_of)
         return mk_fault(reterr, MK_EMALFORMED, "quote: ends before its body's type and size");
-    if (type < MK_BODY_SGX || type > MK_BODY_TDX15)
-        return mk_fault(reterr, MK_ENOTSUP, "quote: body type %u; types 1 to 3 are known", type);
-    q->body = (enum mk_quote_body)type;
+    if (type < MK_BODY_SGX || type > QUOTE_BODY_EXTENDED)
+        return mk_fault(reterr, MK_ENOTSUP, "quote: body type %u; types 1 to 4 are known", type);
+    q->body = type == QUOTE_BODY_EXTENDED ? MK_BODY_TDX15 : (enum mk_quote_body)type;
+    *ret_extension = type == QUOTE_BODY_EXTENDED ? QUOTE_EXTENSION_LEN : 0;
     if ((q->body == MK_BODY_SGX) != (q->tee == MK_TEE_SGX))
         return mk_fault(reterr, MK_EMALFORMED, "quote: body type %u does not fit a quote of %s",
                         type, mk_tee_name(q->tee));
-    if (size != quote_body_size(q->body))
+    if (size != quote_body_size(q->body) + *ret_extension)
         return mk_fault(reterr, MK_EMALFORMED, "quote: a body of type %u has %zu bytes, not %u",
-                        type, quote_body_size(q->body), size);
+                        type, quote_body_size(q->body) + *ret_extension, size);
     return 0;
 }
 
 static int quote_body(struct mk_quote *q, struct cursor *c, struct mk_fault *reterr)
 {
-    int rv = quote_body_head(q, c, reterr);
+    size_t extension = 0;
+    int rv = quote_body_head(q, &extension, c, reterr);
 
     if (rv != 0)
         return rv;
@@ -152,9 +156,10 @@ static int quote_body(struct mk_quote *q, struct cursor *c, struct mk_fault *ret
         quote_cursor_copy(c, &q->enclave, MK_SGX_REPORT);
     else
         quote_cursor_copy(c, &q->td, quote_body_size(q->body));
+    quote_cursor_take(c, extension);
     if (c->short_of)
         return mk_fault(reterr, MK_EMALFORMED, "quote: ends inside its body of %zu bytes",
-                        quote_body_size(q->body));
+                        quote_body_size(q->body) + extension);
     return 0;
 }
 

@@ -10,6 +10,7 @@
  * The first fault decides, and refuses. What is expensive comes after what is cheap only
  * within a step: nothing that is not yet authentic decides anything but a refusal. */
 #include "attest/collateral.h"
+#include "attest/quote_extension.h"
 #include "attest/root.h"
 
 #include <string.h>
@@ -108,6 +109,21 @@ static int verify_debug(const struct mk_quote *q, const struct mk_quote_policy *
     return 0;
 }
 
+/* The registers say nothing about an inner VM, and the collateral nothing about the platform on
+ * which a migrated TD began. */
+static int verify_extension(const struct mk_quote *q, struct mk_fault *reterr)
+{
+    const uint8_t *extension = quote_extension(q);
+
+    if (extension != NULL && extension[0] != 0)
+        return mk_fault(reterr, MK_EREFUSED, "the quote is of an inner VM of a partitioned TD");
+    if (extension != NULL && (q->td.td_attributes[2] & 2u) != 0) /* bit 17 */
+        return mk_fault(reterr, MK_EREFUSED,
+                        "the TD may have migrated from another platform (SERVTD_EXT); start it "
+                        "without migration");
+    return 0;
+}
+
 static int verify_status(const struct mk_quote_verdict *v, const struct mk_quote_policy *policy,
                          struct mk_fault *reterr)
 {
@@ -154,6 +170,8 @@ static int verify_all(struct mk_quote_root *root, const struct mk_collateral *co
         rv = verify_alone(q, reterr);
     if (rv == 0)
         rv = verify_debug(q, policy, reterr);
+    if (rv == 0)
+        rv = verify_extension(q, reterr);
     return rv != 0 ? rv : verify_status(v, policy, reterr);
 }
 

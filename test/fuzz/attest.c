@@ -6,6 +6,7 @@
  * the corpus. */
 #include "targets.h"
 
+#include "attest/quote_extension.h"
 #include "attest/pem.h"
 #include "attest/pieces.h"
 #include "attest/root.h"
@@ -63,7 +64,8 @@ bool fuzz_quote(const uint8_t *p, size_t n)
         return false;
     FUZZ_CHECK(q.len <= n);
     mk_quote_format(&q, &again);
-    FUZZ_CHECK(mk_bytes_eq(mk_buf_bytes(&again), MK_BYTES(p, q.len)));
+    FUZZ_CHECK(quote_extension(&q) != NULL ? again.n + QUOTE_EXTENSION_LEN == q.len
+                                           : mk_bytes_eq(mk_buf_bytes(&again), MK_BYTES(p, q.len)));
     check_verdict(&q);
     mk_buf_done(&again);
     return true;

@@ -293,6 +293,19 @@ void forge_sign(struct forge *f, struct mk_quote *q, struct mk_buf *out)
     mk_buf_done(&part);
 }
 
+void forge_extend(struct forge *f, struct mk_buf *io, uint8_t vm)
+{
+    static const uint8_t type_and_size[] = {4, 0, 885 % 256, 885 / 256};
+    const size_t old_end = 54 + 648, end = 54 + 885, rest = io->n - old_end;
+
+    mk_buf_grow(io, end - old_end);
+    memmove(io->p + end, io->p + old_end, rest);
+    memset(io->p + old_end, 0xe4, end - old_end);
+    io->p[old_end] = vm;
+    memcpy(io->p + 48, type_and_size, sizeof type_and_size);
+    sign_raw(f->key[FORGE_ATT], MK_BYTES(io->p, end), io->p + end + 4);
+}
+
 /* --- collateral ------------------------------------------------------------------------------- */
 
 void forge_list(struct forge *f, const struct forge_cert *signer, unsigned revoked,

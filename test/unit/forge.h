@@ -52,6 +52,8 @@ void forge_chain(struct forge *f);
 void forge_quote(struct forge *f, struct mk_quote *q, uint16_t version, enum mk_quote_body body);
 /** Binds, signs and writes it. */
 void forge_sign(struct forge *f, struct mk_quote *q, struct mk_buf *out);
+/** Makes a signed quote of body type 3 one of type 4, from the VM with that index. */
+void forge_extend(struct forge *f, struct mk_buf *io, uint8_t vm);
 
 /** All collateral as one JSON document of the kind with tcb_info, qe_identity, ... */
 void forge_collateral(struct forge *f, struct mk_buf *out);

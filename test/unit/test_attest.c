@@ -300,6 +300,34 @@ static void test_debug(void **state)
     forge_done(&f);
 }
 
+static void test_body_type_4(void **state)
+{
+    static const struct {
+        uint8_t vm, attributes, flipped;
+        const char *reason;
+    } cases[] = {{0}, {1, 0, 0, "inner VM"}, {0, 2, 0, "migrated"}, {0, 0, 1, "sign"}};
+    struct mk_buf bytes = {0};
+    struct mk_quote q, parsed;
+    struct forge f;
+
+    (void)state;
+    forge_init(&f);
+    for (size_t i = 0; i < MK_COUNT(cases); i++) {
+        forge_quote(&f, &q, 5, MK_BODY_TDX15);
+        q.td.td_attributes[2] = cases[i].attributes;
+        forge_sign(&f, &q, &bytes);
+        forge_extend(&f, &bytes, cases[i].vm);
+        bytes.p[54 + 884] ^= cases[i].flipped;
+        expect(judge(f.root, NULL, mk_buf_bytes(&bytes), FORGE_NOW), cases[i].reason);
+        assert_int_equal(mk_quote_parse(&parsed, mk_buf_bytes(&bytes), NULL), 0);
+        assert_memory_equal(&parsed.td, &q.td, sizeof q.td);
+    }
+    while (bytes.n-- > 0)
+        assert_int_equal(mk_quote_parse(&parsed, mk_buf_bytes(&bytes), NULL), MK_EMALFORMED);
+    mk_buf_done(&bytes);
+    forge_done(&f);
+}
+
 /* Without a QE identity, an enclave that somebody else signed is no quoting enclave. */
 static void test_quoting_enclaves(void **state)
 {
@@ -522,12 +550,19 @@ static void test_real_bits(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_forged),      cmocka_unit_test(test_forged_bits),
-        cmocka_unit_test(test_dates),       cmocka_unit_test(test_bad_chains),
-        cmocka_unit_test(test_chain_forms), cmocka_unit_test(test_memory_of_chains),
-        cmocka_unit_test(test_debug),       cmocka_unit_test(test_quoting_enclaves),
-        cmocka_unit_test(test_roots),       cmocka_unit_test(test_real),
-        cmocka_unit_test(test_real_status), cmocka_unit_test(test_real_test_pki),
+        cmocka_unit_test(test_forged),
+        cmocka_unit_test(test_body_type_4),
+        cmocka_unit_test(test_forged_bits),
+        cmocka_unit_test(test_dates),
+        cmocka_unit_test(test_bad_chains),
+        cmocka_unit_test(test_chain_forms),
+        cmocka_unit_test(test_memory_of_chains),
+        cmocka_unit_test(test_debug),
+        cmocka_unit_test(test_quoting_enclaves),
+        cmocka_unit_test(test_roots),
+        cmocka_unit_test(test_real),
+        cmocka_unit_test(test_real_status),
+        cmocka_unit_test(test_real_test_pki),
         cmocka_unit_test(test_real_bits),
     };
     return cmocka_run_group_tests_name("attest", tests, NULL, NULL);

@@ -114,7 +114,8 @@ static void test_unknown(void **state)
     refuse(4, MK_BODY_TDX10, 4, 0x82, MK_ENOTSUP);               /* TEE */
     refuse(3, MK_BODY_SGX, 4, 0x81, MK_ENOTSUP);                 /* version 3 is SGX alone */
     refuse(4, MK_BODY_TDX10, sig + 4 + 128, 5, MK_ENOTSUP);      /* outer certification data */
-    refuse(5, MK_BODY_TDX15, 48, 4, MK_ENOTSUP);                 /* body type */
+    refuse(5, MK_BODY_TDX15, 48, 5, MK_ENOTSUP);                 /* body type */
+    refuse(5, MK_BODY_TDX15, 48, 4, MK_EMALFORMED);              /* that type is longer */
     refuse(5, MK_BODY_TDX15, 48, 2, MK_EMALFORMED);              /* its size does not fit */
     refuse(5, MK_BODY_TDX15, 48, 1, MK_EMALFORMED);              /* nor the TEE */
     refuse(5, MK_BODY_TDX15, 50, 0x89, MK_EMALFORMED);           /* size */

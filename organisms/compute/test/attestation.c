@@ -5,6 +5,7 @@
 
 #include "compute/guest.h"
 #include "image/image.h"
+#include "state/state.h"
 
 #include <mosaik/crypto.h>
 #include <mosaik/text.h>
@@ -77,6 +78,8 @@ static struct compute_command *attestation_answer(uint8_t party)
     compute_attest_report_data(quote.td.report_data, &bed_module, &bed_key(party)->peer,
                                &asked.nonce);
     forge_sign(&pki, &quote, &bytes);
+    if (quote.version == 5)
+        forge_extend(&pki, &bytes, 0);
     return bed_sign(
         party, (struct compute_command){compute_command_Attest,
                                         .u.attest.quote = mk_arena_keep_bytes(&bed_arena, &bytes)});
@@ -272,11 +275,12 @@ static const struct compute_boot runner = {MK_STR_INIT("quiet"), {{7}}};
 
 /* Makes `quote` that of the runner's guest, and a workload for it, as `image measure` computes. */
 static void attestation_measure(struct compute_workload *ret,
-                                struct compute_opt_registers *ret_registers)
+                                struct compute_opt_registers *ret_registers, bool initrd_first)
 {
     const struct image_manifest image = {
         .qemu = MK_STR("10.1"),
         .cmdline = runner.cmdline,
+        .initrd_first = initrd_first,
         .digests = {.mr_td = {{1}}, .kernel = {{2}}, .initrd = runner.initrd}};
     const struct mk_id archive = {{3}};
     struct mk_measurements m;
@@ -310,6 +314,36 @@ static void attestation_prove_guest(uint8_t party)
     ACCEPTED(bed_sign(party, answer));
 }
 
+static void test_newer_firmware_and_quotes_need_revision_2(void **state)
+{
+    struct mk_machine *m = mk_state_machine(t->plain);
+    const struct mk_machine_ops *ops = m->ops;
+    struct mk_machine_ops older = *ops;
+    struct compute_opt_registers registers, of_older_firmware;
+    struct compute_command answer, *request;
+    struct compute_workload w;
+
+    (void)state;
+    older.revision = 1;
+    m->ops = &older;
+    attestation_prepare();
+    m->ops = ops;
+    attestation_measure(&w, &of_older_firmware, /* initrd_first= */ false);
+    attestation_measure(&w, &registers, /* initrd_first= */ true);
+    answer = *attestation_answer(DEAR);
+    answer.u.attest.boot = (struct compute_opt_boot){true, runner};
+    REFUSED(bed_sign(DEAR, answer), "boot:");
+    quote.version = 5;
+    quote.body = MK_BODY_TDX15;
+    REFUSED(attestation_answer(DEAR), "quote: quote: body type 4; types 1 to 3 are known");
+    ACCEPTED(request = attestation_pinned(&w, &registers));
+    twins_revise(t);
+    attestation_prove_guest(DEAR);
+    assert_int_equal(attestation_clear(request), DEAR);
+    ACCEPTED(request = attestation_pinned(&w, &of_older_firmware));
+    assert_int_equal(attestation_clear(request), NOBODY);
+}
+
 static void test_all_registers_decide_a_guest(void **state)
 {
     struct compute_opt_registers registers;
@@ -318,7 +352,7 @@ static void test_all_registers_decide_a_guest(void **state)
     uint8_t *const pinned[] = {w.mrtd.v.b, registers.v.rtmr1.b, registers.v.rtmr2.b, w.image.b};
 
     (void)state;
-    attestation_measure(&w, &registers);
+    attestation_measure(&w, &registers, /* initrd_first= */ false);
     REFUSED(attestation_pinned(&w, &registers), "content:");
     attestation_prepare();
     ACCEPTED(attestation_answer(CHEAP)); /* the same firmware and kernel, but no known runner */
@@ -347,7 +381,7 @@ static void test_a_guest_serves_only_its_grant(void **state)
     struct mk_fault why;
 
     (void)state;
-    attestation_measure(&w, &registers);
+    attestation_measure(&w, &registers, /* initrd_first= */ false);
     attestation_prepare();
     attestation_prove_guest(DEAR);
     ACCEPTED(request = attestation_pinned(&w, &registers));
@@ -382,7 +416,7 @@ static void test_a_receipt_states_the_registers(void **state)
     struct mk_b32 reply;
 
     (void)state;
-    attestation_measure(&w, &registers);
+    attestation_measure(&w, &registers, /* initrd_first= */ false);
     pins = compute_pins(&w, &registers).v;
     mk_x25519(reply.b, reply_secret.b, NULL);
     assert_int_equal(compute_guest_receipt_issue(&item, &issuer, &grant,
@@ -413,6 +447,7 @@ int main(void)
         ON_TWINS(test_a_bad_platform_is_refused),
         ON_TWINS(test_a_proof_ends_with_its_day_or_its_collateral),
         ON_TWINS(test_only_the_operator_changes_the_root),
+        ON_TWINS(test_newer_firmware_and_quotes_need_revision_2),
         ON_TWINS(test_all_registers_decide_a_guest),
         ON_TWINS(test_a_guest_serves_only_its_grant),
         ON_TWINS(test_a_receipt_states_the_registers),

@@ -33,7 +33,7 @@ static int bring_collateral(void)
 }
 
 /* `list` is the key of the content that names the quote's TD. */
-static void open_fabric(const char *list)
+static void open_unrevised(const char *list)
 {
     char content[4096], root[2048], mr_td[97], rtmr1[97];
     struct mk_buf der = {0};
@@ -49,7 +49,13 @@ static void open_fabric(const char *list)
     mk_hex(rtmr1, quote.td.rtmr[1], 48);
     snprintf(content, sizeof content, "root = '%s'\n%s = [{mr_td = '%s', rtmr1 = '%s'}]", root,
              list, mr_td, rtmr1);
-    bed_start(&b, &fabric_service, content);
+    bed_start_unrevised(&b, &fabric_service, content);
+}
+
+static void open_fabric(const char *list)
+{
+    open_unrevised(list);
+    bed_revise(&b);
     bed_advance(&b, NOW_MS);
     bed_done(&b, bring_collateral());
 }
@@ -79,6 +85,8 @@ static int claim(const struct mk_key *by, struct fabric_data data)
 
     memcpy(quote.td.report_data, data.b, sizeof data.b);
     forge_sign(&pki, &quote, &bytes);
+    if (quote.version == 5)
+        forge_extend(&pki, &bytes, 0);
     rv = bed_command(
         &b, by, &fabric_command_type,
         &(struct fabric_command){fabric_command_Claim, .u.claim = {mk_buf_bytes(&bytes)}});
@@ -103,6 +111,19 @@ static void a_card_follows_the_list_and_ends_with_the_collateral(void **state)
     bed_advance(&b, FORGE_TO * 1000ull - BED_START_MS - DAY_MS / 2);
     assert_int_equal(card_of_alice()->score_bps, 10000);
     assert_in_range(card_of_alice()->valid_until_ms / 1000, FORGE_TO, FORGE_TO + 1);
+    close_fabric();
+}
+
+static void body_type_4_needs_the_revision(void **state)
+{
+    (void)state;
+    open_unrevised("accept");
+    bed_advance(&b, NOW_MS);
+    bed_done(&b, bring_collateral());
+    forge_quote(&pki, &quote, 5, MK_BODY_TDX15);
+    assert_int_not_equal(claim(&alice, challenge(&alice)), 0);
+    bed_revise(&b);
+    assert_int_equal(card_of_alice()->score_bps, 5000);
     close_fabric();
 }
 
@@ -296,6 +317,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_card_follows_the_list_and_ends_with_the_collateral),
+        cmocka_unit_test(body_type_4_needs_the_revision),
         cmocka_unit_test(a_revocation_cannot_be_rolled_back_or_forged),
         cmocka_unit_test(a_batch_goes_when_a_later_one_replaces_all_of_it),
         cmocka_unit_test(cheat_38_an_old_quote_or_that_of_another_peer),
