@@ -1,9 +1,11 @@
-/* account.c - account files, and `coalition account new|show`. */
-#include "evm/rpc.h"
+/* account.c - account files, and `coalition account new|show|follow`. */
+#include "evm/manager.h"
 
 #include <coalition/service.h>
 #include <mosaik/crypto.h>
 #include <mosaik/files.h>
+
+#include <inttypes.h>
 
 #define ACCOUNT_FILE_MAX 4096u
 
@@ -65,11 +67,44 @@ static int account_new(struct coa_tool *t)
     return status != 0 ? status : account_show(t);
 }
 
+static int account_follow(struct coa_tool *t)
+{
+    const bool cancels = coa_tool_has(t, "--cancel");
+    struct evm_account a;
+    const struct evm_request r = {
+        {coa_tool_word(t, "--rpc", 0), &a, .replace = cancels, .timeout_ms = COA_HOUR_MS},
+        coa_tool_word(t, "FILE", 0)};
+    struct evm_txmgr m = {.tool = t};
+    struct mk_fault fault;
+    int status = evm_tool_account(t, "FILE", &a);
+
+    if (status != 0)
+        return status;
+    evm_txmgr_start(t->loop, &m, &r, cancels ? EVM_CANCEL : EVM_FINALIZE);
+    mk_wipe(&a, sizeof a);
+    status = coa_tool_fail(t, evm_txmgr_block(&m, &fault), &fault);
+    if (status == 0 && t->json)
+        coa_tool_print(t, "{\"nonce\":%" PRIu64 "}", m.impl->nonce);
+    else if (status == 0)
+        coa_tool_print(t, "%s; the next nonce is %" PRIu64,
+                       cancels ? "nothing is pending" : "the journal's transactions are final",
+                       m.impl->nonce);
+    return evm_txmgr_end_command(&m, status);
+}
+
+static const char *const account_follow_options[] = {
+    "--rpc: A node of the chain",
+    "--cancel: Cancel pending transactions, and wait only until none is left", NULL};
+
 static const struct coa_command account_commands[] = {
     {"account new", "FILE", "Create an Ethereum account file and print its address.", "address",
      account_new, .offline = true},
     {"account show", "FILE", "Print the address of an Ethereum account file.", "address",
      account_show, .offline = true},
+    {"account follow", "FILE --rpc URL [--cancel]",
+     "Wait until an account's transactions are final.\n"
+     "Resends those that were dropped, and replaces those that are stuck. Waits an hour at most.",
+     "nonce", account_follow, account_follow_options, .offline = true},
     {0},
 };
 

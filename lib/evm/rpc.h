@@ -58,7 +58,15 @@ struct evm_rpc {
     void (*done)(struct evm_rpc *r, int status, json_t *result, const struct mk_fault *fault);
     const struct mk_http_trust *trust; /* pins; may be NULL */
     size_t answer_max;                 /* bytes; 0: EVM_RPC_ANSWER_MAX */
+    /** Until the timeout, repeat the call after a rate limit, a gateway's error, a lost answer, or
+     * an answer from a node that lacks the block. Only for calls that may take effect twice. */
+    bool retries;
     /* private */
+    bool reports_lag;     /* instead of repeating the call */
+    bool temporary;       /* the failure may pass */
+    bool maybe_delivered; /* by an earlier attempt */
+    uint32_t retry_after_ms;
+    struct evm_retrying *retrying;
     const char *method;
     size_t batched; /* calls; 0: it is a single one */
     struct mk_http_call call;
@@ -75,7 +83,7 @@ void evm_batch_start(struct mk_env *e, struct evm_rpc *r, const char *url, json_
                      uint32_t timeout_ms);
 /** No callback follows. Safe on a zeroed or finished request. */
 void evm_rpc_cancel(struct evm_rpc *r);
-/** Blocks. *ret is given: json_decref(). */
+/** Blocks, with `retries` for the standard methods that only read. *ret is given: json_decref(). */
 int evm_rpc_wait(struct mk_env *e, json_t **ret, const char *url, const char *method,
                  json_t *params, uint32_t timeout_ms, struct mk_fault *reterr);
 /** Judges the result of eth_chainId. MK_EIDENTITY, naming both ids; MK_EPROTOCOL. */
@@ -113,18 +121,11 @@ struct evm_send {
      * may still be mined. */
     void (*done)(struct evm_send *s, int status, const struct mk_fault *fault);
     struct evm_receipt receipt;
-    /* private */
-    struct mk_env *env;
-    struct evm_send_options options;
-    struct evm_tx tx;
-    struct mk_buf data;
-    int (*step)(struct evm_send *s, json_t *result, struct mk_fault *reterr);
-    uint64_t deadline_ns, pause_ns;
-    struct evm_rpc rpc;
-    struct mk_timer poll;
+    struct evm_sending *impl; /* private */
 };
 /** Asks for the nonce, the fees and the gas, signs (EIP-1559, or legacy on a chain without a base
- * fee), sends, and polls for the receipt. */
+ * fee), sends, and polls for the receipt. It resends a transaction that is dropped, and replaces
+ * one that is stuck. It keeps no journal and trusts the node's gas price. */
 void evm_send_start(struct mk_env *e, struct evm_send *s, const struct evm_send_options *o);
 /** As evm_rpc_cancel(). */
 void evm_send_cancel(struct evm_send *s);

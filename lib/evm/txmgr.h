@@ -1,14 +1,16 @@
 /* txmgr.h - sends an account's transactions, and follows them until they are final.
  *
- * docs/reference/transactions.md describes the behaviour and the account's settings. A manager runs
- * one request at a time. Any number of managers and processes may share an account file. */
+ * docs/reference/ethereum-transactions.md describes the behaviour and the account's settings. A
+ * manager runs one request at a time. Any number of managers and processes may share an account
+ * file. */
 #ifndef EVM_TXMGR_H
 #define EVM_TXMGR_H
 
 #include "evm/rpc.h"
 
 struct evm_request {
-    /** All of it is copied. Leave `replace` at 0. */
+    /** All of it is copied. With `replace`, it outbids a pending transaction that is not in the
+     * journal, instead of waiting for it. */
     struct evm_send_options tx;
     /** The journal and the settings are beside this file. NULL: a journal in memory, and default
      * settings. Copied. */
@@ -29,12 +31,13 @@ struct evm_txmgr {
      *   MK_EREFUSED   no effect: it was refused, reverted, cancelled, or lost its nonce
      *   MK_ELIMIT     nothing was sent: fees stayed above the limit until the timeout
      *   MK_ETIMEDOUT  if `pending`, it may still be mined; the same request resumes it
-     * Others: MK_EIDENTITY for another chain, and errors of the node, the settings or the disk. */
+     * Others: MK_EIDENTITY for another chain, MK_EUNKNOWN if the node has lost the outcome, and
+     * errors of the node, the settings or the disk. */
     void (*done)(struct evm_txmgr *m, int status, const struct mk_fault *fault);
     /** Progress for a log: waiting for lower fees, a replacement, a reorganisation. */
     void (*note)(struct evm_txmgr *m, const char *text);
     struct coa_tool *tool; /* prints the progress instead, and interrupts evm_txmgr_wait() */
-    /* results, valid from `done` until the next request */
+    /* results, valid from `done` until the next request or the close */
     struct evm_receipt receipt;
     evm_wei fee;          /* that was paid */
     struct mk_bytes data; /* of the mined transaction, which may be an earlier request's */
@@ -58,5 +61,7 @@ void evm_txmgr_follow(struct mk_env *e, struct evm_txmgr *m, const struct evm_re
 void evm_txmgr_acknowledge(struct evm_txmgr *m);
 /** No callback follows. Does not acknowledge. Safe on a zeroed or closed manager. */
 void evm_txmgr_close(struct evm_txmgr *m);
+/** Closes the manager, and first acknowledges if exit_status is 0. Returns exit_status. */
+int evm_txmgr_end_command(struct evm_txmgr *m, int exit_status);
 
 #endif /* EVM_TXMGR_H */

@@ -3,6 +3,7 @@
 
   live_evm.py PROGRAM
 """
+import json
 import os
 import subprocess
 import sys
@@ -10,10 +11,10 @@ import tempfile
 from pathlib import Path
 
 from chain_bed import fresh_chain
-from evm_bed import CONTRACTS
+from evm_bed import CONTRACTS, Anvil
 from frame import facts, refused, write
 from stock import node_modules
-from tap import play
+from tap import play, until
 
 
 def accounts(folder):
@@ -45,5 +46,38 @@ def deploys(folder):
         refused(2, 'checksum', *deploy, account, '--writer', '0x' + 'aA' * 20)
 
 
+def start(*words):
+    return subprocess.Popen(['setpriv', '--pdeathsig', 'KILL', sys.argv[1], *words, '--json'], stdout=subprocess.PIPE)
+
+
+def shares(folder):
+    """processes that share an account file take different nonces"""
+    with Anvil() as chain:
+        account, address = chain.account(folder, 'shared one')
+        running = [start('chronicle', 'contract', '--rpc', chain.url, '--account', account, '--writer', '0x' + digit * 40)
+                   for digit in '123456']
+        assert len({json.loads(process.communicate()[0])['anchor'] for process in running}) == 6
+        assert chain.rpc('eth_getTransactionCount', address, 'latest') == '0x6'
+
+
+def cancels(folder):
+    """`account follow --cancel` replaces the pending transaction of a killed command, even without its journal"""
+    with Anvil('--no-mining') as chain:
+        account, address = chain.account(folder, 'undecided')
+
+        def pending():
+            return [tx['to'] for txs in chain.rpc('txpool_content')['pending'].values() for tx in txs.values()]
+
+        for nonce, file in enumerate((account, write(folder, 'copy', Path(account).read_text(), 0o600)), 1):
+            deploying = start('chronicle', 'contract', '--rpc', chain.url, '--account', account)
+            until(pending, 'the deployment')
+            deploying.kill()
+            deploying.communicate()
+            cancelling = start('account', 'follow', file, '--rpc', chain.url, '--cancel')
+            until(lambda: pending() == [address.lower()], 'the cancellation')
+            chain.rpc('evm_mine')
+            assert json.loads(cancelling.communicate()[0]) == {'nonce': nonce}
+
+
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
-    sys.exit(1 if play([accounts, bytecode, deploys], scratch) else 0)
+    sys.exit(1 if play([accounts, bytecode, deploys, shares, cancels], scratch) else 0)

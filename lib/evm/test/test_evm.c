@@ -92,12 +92,15 @@ static void test_abi_offsets_count_from_their_tuple(void **state)
 
 #define RESULT(json) "{\"id\":1,\"result\":" json "}"
 #define ERROR(text) "{\"error\":{\"message\":\"" text "\"}}"
-#define RECEIPT(status) \
-    RESULT("{\"status\":\"" status "\",\"blockNumber\":\"0x2\",\"gasUsed\":\"0x3\"}")
+#define HASH "\"0x1111111111111111111111111111111111111111111111111111111111111111\""
+#define RECEIPT(status)            \
+    RESULT("{\"status\":\"" status \
+           "\",\"blockNumber\":\"0x2\",\"gasUsed\":\"0x3\",\"blockHash\":" HASH "}")
 enum { STEP_CHAIN, STEP_NONCE, STEP_PRICE, STEP_BLOCK, STEP_GAS, STEP_SEND, STEP_RECEIPT };
 
 static struct {
-    unsigned step, odd_step;
+    unsigned odd_step;
+    bool sent;
     const char *odd_answer;
     int status;
 } node;
@@ -105,14 +108,24 @@ static struct {
 static void node_asked(struct mk_http_server *s, struct mk_http_asked *a,
                        const struct mk_http_message *m)
 {
-    const char *answers[] = {RESULT("\"0x5\""), RESULT("\"0x0\""),    RESULT("\"0x9\""),
-                             RESULT("{}"),      RESULT("\"0x5208\""), RESULT("\"0x\""),
-                             RECEIPT("0x1")};
-    const char *text = node.step == node.odd_step ? node.odd_answer : answers[node.step];
+    const char *methods[] = {"eth_chainId",    "eth_getTransactionCount", "eth_gasPrice",
+                             "eth_getBlockBy", "eth_estimateGas",         "eth_sendRawTransaction"};
+    const char *answers[] = {
+        RESULT("\"0x5\""),    node.sent ? RESULT("\"0x1\"") : RESULT("\"0x0\""),
+        RESULT("\"0x9\""),    RESULT("{\"number\":\"0x2\",\"hash\":" HASH "}"),
+        RESULT("\"0x5208\""), RESULT("\"0x\""),
+        RECEIPT("0x1")};
+    json_t *call = json_loadb((const char *)m->body.p, m->body.n, 0, NULL);
+    const struct mk_str method = mk_str_of(json_string_value(json_object_get(call, "method")));
+    unsigned step = 0;
+    const char *text;
 
     (void)s;
-    (void)m;
-    node.step += node.step < STEP_RECEIPT;
+    while (step < STEP_RECEIPT && !mk_str_starts(method, methods[step]))
+        step++;
+    json_decref(call);
+    text = step == node.odd_step ? node.odd_answer : answers[step];
+    node.sent = node.sent || step == STEP_SEND;
     mk_http_answer(a, &(struct mk_http_message){.body = MK_BYTES(text, strlen(text))}, false);
 }
 
@@ -130,7 +143,7 @@ static int send_with(unsigned odd_step, const char *odd_answer)
     struct evm_send send = {node_sent};
     struct world *w = world_new(1);
 
-    node.step = 0;
+    node.sent = false;
     node.odd_step = odd_step;
     node.odd_answer = odd_answer;
     node.status = MK_EUNKNOWN;

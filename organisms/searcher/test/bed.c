@@ -202,6 +202,7 @@ static void bed_transact(const json_t *raw)
     bed_must(evm_tx_decode(&tx, &sender, bed_data(raw), &fault));
     assert_true(bed_calls(tx.data, "cancel(uint64)"));
     bed.least = mk_max(bed.least, bed_argument(tx.data));
+    bed.transactions = mk_max(bed.transactions, tx.nonce);
 }
 
 static json_t *bed_result(struct mk_str method, const json_t *first)
@@ -217,10 +218,13 @@ static json_t *bed_result(struct mk_str method, const json_t *first)
     if (mk_str_is(method, "eth_getLogs"))
         return bed.hides_logs ? NULL : bed_logs(first);
     if (mk_str_is(method, "eth_getTransactionReceipt"))
-        return json_pack("{ssssss}", "status", "0x1", "blockNumber", "0x1", "gasUsed", "0x1");
+        return json_pack("{sssososs}", "status", "0x1", "blockNumber", evm_json_quantity(head),
+                         "blockHash", bed_word(head), "gasUsed", "0x1");
+    if (mk_str_is(method, "eth_getTransactionCount"))
+        return evm_json_quantity(1 + bed.transactions);
     if (mk_str_is(method, "eth_sendRawTransaction"))
         bed_transact(first);
-    return evm_json_quantity(1); /* the chain's id, and any nonce, balance or amount of gas */
+    return evm_json_quantity(1); /* the chain's id, and any balance or amount of gas */
 }
 
 static json_t *bed_answer(const json_t *request)

@@ -21,7 +21,7 @@ extern struct bed {
 
     /* The desk. Its token has 18 decimals too. */
     evm_wei held[SEARCHER_SIDES];
-    uint64_t least;
+    uint64_t least, transactions;
     struct searcher_fill fills[BED_FILLS_MAX];
     size_t n_fills;
     bool hides_logs; /* the node refuses eth_getLogs */
