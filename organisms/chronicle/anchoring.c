@@ -2,6 +2,7 @@
  * has, so no restart, failure or change of the leader skips or repeats an anchor. */
 #include "chronicle/anchor.h"
 #include "chronicle/member.h"
+#include "evm/txmgr.h"
 
 #include <mosaik/files.h>
 
@@ -12,7 +13,6 @@
 #define ANCHORING_CALL_MS 10000u
 #define ANCHORING_SEND_MS 120000u
 #define ANCHORING_STANDBY_NS (30 * MK_S) /* without progress, before a follower steps in */
-#define ANCHORING_RAISES_MAX 8u          /* so fees rise to three times the going price at most */
 
 /** Anchors that the published checkpoint covers and that are not made yet, up to max. */
 static size_t anchoring_missing(const struct chronicle_duty *d, size_t max)
@@ -165,21 +165,35 @@ struct anchoring_evm {
     struct chronicle_duty duty;
     struct chronicle_contract contract;
     const char *url, *account_path;
+    char name[MK_ID_HEX];
     struct evm_account account;
     uint64_t standby_ns; /* when a follower sends too; 0: nothing is missing */
-    unsigned raises;     /* failed sends since the contract's count last moved */
+    bool following;      /* the journal, which may be from before a restart */
     struct evm_rpc count;
-    struct evm_send send;
+    struct evm_txmgr sender;
 };
 
 /* Only the next attempt's count marks the anchors as made. */
-static void anchoring_evm_sent(struct evm_send *s, int status, const struct mk_fault *fault)
+static void anchoring_evm_sent(struct evm_txmgr *m, int status, const struct mk_fault *fault)
 {
-    struct anchoring_evm *e = mk_container_of(s, struct anchoring_evm, send);
+    evm_txmgr_acknowledge(m);
+    chronicle_duty_end(&mk_container_of(m, struct anchoring_evm, sender)->duty, status, fault);
+}
 
-    if (status != 0 && e->raises < ANCHORING_RAISES_MAX)
-        e->raises++;
-    chronicle_duty_end(&e->duty, status, fault);
+static void anchoring_evm_note(struct evm_txmgr *m, const char *text)
+{
+    mk_host_log(mk_container_of(m, struct anchoring_evm, sender)->duty.host, "anchoring: %s", text);
+}
+
+/* A log's batches share a name, so a longer batch replaces a pending one. */
+static struct evm_request anchoring_evm_request(struct anchoring_evm *e, struct mk_bytes data)
+{
+    mk_id_hex(&e->duty.machine->log.module, e->name);
+    return (struct evm_request){{e->url, &e->account, e->contract.chain_id, &e->contract.address,
+                                 .data = data, .replace = e->duty.status == MK_ETIMEDOUT,
+                                 .timeout_ms = ANCHORING_SEND_MS},
+                                e->account_path,
+                                e->name};
 }
 
 static void anchoring_evm_send(struct anchoring_evm *e)
@@ -187,6 +201,7 @@ static void anchoring_evm_send(struct anchoring_evm *e)
     struct chronicle_duty *d = &e->duty;
     size_t n = anchoring_missing(d, CHRONICLE_ANCHOR_BATCH);
     struct mk_buf data = {0};
+    struct evm_request request;
     struct mk_fault fault;
     int rv = anchoring_prepare(d, NULL, &n, &fault);
 
@@ -196,14 +211,8 @@ static void anchoring_evm_send(struct anchoring_evm *e)
     }
     chronicle_contract_append(&data, &d->machine->log, e->duty.every, d->entries / e->duty.every,
                               n);
-    evm_send_start(mk_host_loop(d->host), &e->send,
-                   &(struct evm_send_options){.url = e->url,
-                                              .account = &e->account,
-                                              .chain_id = e->contract.chain_id,
-                                              .to = &e->contract.address,
-                                              .data = mk_buf_bytes(&data),
-                                              .replace = e->raises,
-                                              .timeout_ms = ANCHORING_SEND_MS});
+    request = anchoring_evm_request(e, mk_buf_bytes(&data));
+    evm_txmgr_send(mk_host_loop(d->host), &e->sender, &request);
     mk_buf_done(&data);
 }
 
@@ -219,7 +228,7 @@ static void anchoring_evm_counted(struct evm_rpc *r, int status, json_t *result,
         status = chronicle_contract_counted(&count, result, &why);
     if (status == 0 && d->entries != count * e->duty.every) {
         d->entries = count * e->duty.every;
-        e->standby_ns = e->raises = 0;
+        e->standby_ns = 0;
     }
     if (status == 0 && anchoring_due(d)) {
         if (e->standby_ns == 0)
@@ -241,6 +250,12 @@ static void anchoring_evm_attempt(struct chronicle_duty *d)
                  ? evm_account_load(loop, &e->account, e->account_path, &fault)
                  : mk_fault(&fault, MK_EINVALID, "the settings need `rpc_url` and `account`");
 
+    if (rv == 0 && !e->following) {
+        const struct evm_request request = anchoring_evm_request(e, (struct mk_bytes){0});
+
+        e->following = true;
+        evm_txmgr_follow(loop, &e->sender, &request);
+    }
     if (rv != 0)
         chronicle_duty_end(d, rv, &fault);
     else
@@ -254,7 +269,7 @@ static void anchoring_evm_cancel(struct chronicle_duty *d)
     struct anchoring_evm *e = mk_container_of(d, struct anchoring_evm, duty);
 
     evm_rpc_cancel(&e->count);
-    evm_send_cancel(&e->send);
+    evm_txmgr_close(&e->sender);
     mk_wipe(&e->account, sizeof e->account);
 }
 
@@ -271,6 +286,7 @@ struct chronicle_duty *chronicle_evm_anchoring_new(uint32_t every,
     e->url = url;
     e->account_path = account;
     e->count.done = anchoring_evm_counted;
-    e->send.done = anchoring_evm_sent;
+    e->count.retries = true;
+    e->sender = (struct evm_txmgr){anchoring_evm_sent, anchoring_evm_note};
     return &e->duty;
 }

@@ -4,6 +4,7 @@
 #include "chronicle/commands.h"
 #include "chronicle/copy.h"
 #include "chronicle/member.h"
+#include "evm/txmgr.h"
 
 #include <inttypes.h>
 #include <mosaik/refusal.h>
@@ -301,26 +302,27 @@ static int command_contract_data(struct coa_tool *t, struct mk_buf *out, struct 
 static int command_contract(struct coa_tool *t)
 {
     struct evm_account account;
-    struct evm_send_options o = {coa_tool_word(t, "--rpc", 0), &account,
-                                 .timeout_ms = COMMAND_DEPLOY_MS};
+    struct evm_request r = {
+        {coa_tool_word(t, "--rpc", 0), &account, .timeout_ms = COMMAND_DEPLOY_MS},
+        coa_tool_word(t, "--account", 0)};
     char address[EVM_ADDRESS_TEXT];
-    struct evm_receipt receipt;
+    struct evm_txmgr m = {.tool = t};
     struct mk_buf data = {0};
     struct mk_fault fault;
     int status = evm_tool_account(t, "--account", &account);
 
     if (status == 0)
         status = command_contract_data(t, &data, account.address);
-    o.data = mk_buf_bytes(&data);
+    r.tx.data = mk_buf_bytes(&data);
     if (status == 0)
-        status = coa_tool_fail(t, evm_send_wait(t->loop, &receipt, &o, &fault), &fault);
+        status = coa_tool_fail(t, evm_txmgr_wait(t->loop, &m, &r, &fault), &fault);
     if (status == 0)
         coa_tool_print(
             t, t->json ? "{\"anchor\":\"evm:%" PRIu64 ":%s\"}" : "anchor = \"evm:%" PRIu64 ":%s\"",
-            receipt.chain_id, evm_address_text(&receipt.contract, address));
+            m.receipt.chain_id, evm_address_text(&m.receipt.contract, address));
     mk_wipe(&account, sizeof account);
     mk_buf_done(&data);
-    return status;
+    return evm_txmgr_end_command(&m, status);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */

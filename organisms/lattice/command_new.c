@@ -213,6 +213,7 @@ static void new_settings(struct coa_tool *t, struct lattice_plan *p)
 
 static int new_chain(struct coa_tool *t, struct lattice_plan *p)
 {
+    struct evm_txmgr sender = {.tool = t};
     struct evm_address *proposer = mk_arena_take(&p->arena, sizeof *proposer);
     const char *rpc_url = coa_tool_word(t, "--rpc", 0);
     struct ledger_content ledger = {0};
@@ -239,14 +240,15 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
     if (status == 0)
         status = coa_tool_fail(t, lattice_plan_link(p, &fault), &fault);
     if (status == 0 && coa_tool_has(t, "--account"))
-        status = tally_contract_deploy(t, &p->atelier.settlement, &p->tally);
+        status = tally_contract_deploy(&sender, &p->atelier.settlement, &p->tally);
+    evm_txmgr_acknowledge(&sender); /* another run has other signers, so it cannot resume this */
     p->tally.settlement = p->atelier.settlement;
     p->atelier.escrow.some = ledger.signers.n > 0;
     if (status == 0 && p->atelier.escrow.some)
-        status = tally_escrow_deploy(t, &p->atelier.escrow.v, &p->tally, ledger_signers_of(&ledger),
-                                     ledger.threshold);
+        status = tally_escrow_deploy(&sender, &p->atelier.escrow.v, &p->tally,
+                                     ledger_signers_of(&ledger), ledger.threshold);
     new_settings(t, p);
-    return status;
+    return evm_txmgr_end_command(&sender, status);
 }
 
 static void new_report(struct coa_tool *t, struct lattice_plan *p, const char *dir)

@@ -39,6 +39,7 @@ int ledger_tool_content(struct coa_tool *t, struct ledger_content *ret, const ch
 static int commands_deploy(struct coa_tool *t)
 {
     struct ledger_content ledger = {0};
+    struct evm_txmgr sender = {.tool = t};
     struct evm_address address = {0};
     struct lattice_files f;
     int status = lattice_tool_open(t, &f);
@@ -48,11 +49,11 @@ static int commands_deploy(struct coa_tool *t)
     if (status == 0)
         status = ledger_tool_content(t, &ledger, coa_tool_word(t, "LEDGER", 0), NULL);
     if (status == 0)
-        status = tally_escrow_deploy(t, &address, f.organisms[LATTICE_TALLY]->content,
+        status = tally_escrow_deploy(&sender, &address, f.organisms[LATTICE_TALLY]->content,
                                      ledger_signers_of(&ledger), ledger.threshold);
     if (status == 0)
         coa_tool_print(t, t->json ? "{\"escrow\":\"%s\"}" : "escrow = \"%s\"", MK_HEX(&address));
-    return status;
+    return evm_txmgr_end_command(&sender, status);
 }
 
 /* --- show and claim --------------------------------------------------------------------------- */
@@ -143,7 +144,7 @@ static int commands_release(struct coa_tool *t, const struct ledger_attestation 
     /* The ledger does not know the lattice's slots, so this waits as for those of Ethereum. */
     const struct tally_content chain = {.clock.slot_ms = 12000, .chain_id = x->release.chain_id};
     struct ledger_claimed claimed = {x->release.slot, .user = origin->user};
-    struct evm_receipt receipt = {0};
+    struct evm_txmgr sender = {.tool = t};
     struct mk_buf data = {0};
     int status;
 
@@ -152,9 +153,9 @@ static int commands_release(struct coa_tool *t, const struct ledger_attestation 
             claimed.amount += x->release.credits.v[i].amount;
     }
     tally_escrow_release(&data, &x->release, x->signatures);
-    status = tally_contract_send(t, &receipt, &chain, &x->release.escrow, &data,
-                                 "sending the attestation");
-    claimed.hash = receipt.hash;
+    status =
+        tally_contract_send(&sender, &chain, &x->release.escrow, &data, "sending the attestation");
+    claimed.hash = sender.receipt.hash;
     if (status == 0)
         coa_tool_say(t, &ledger_claimed_type, &claimed);
     else if (status == 1)
@@ -162,7 +163,7 @@ static int commands_release(struct coa_tool *t, const struct ledger_attestation 
                       "the escrow pays a slot once, for all its legs, after `coalition lattice "
                       "settle FILE %" PRIu64 "`",
                       claimed.slot);
-    return status;
+    return evm_txmgr_end_command(&sender, status);
 }
 
 static int commands_claim(struct coa_tool *t)

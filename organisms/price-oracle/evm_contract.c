@@ -6,6 +6,7 @@
 
 #include "price-oracle/aggregator.inc"
 #include "price-oracle/evm_reports.h"
+#include "evm/txmgr.h"
 
 #include <inttypes.h>
 
@@ -95,21 +96,22 @@ static void contract_say(const struct contract *c, const struct evm_receipt *rec
 static int contract_deploy(struct contract *c)
 {
     struct chains_reports *r = &c->reports;
-    struct evm_send_options o = {r->url, &r->account, .timeout_ms = CHAINS_SEND_TIMEOUT_MS};
-    struct evm_receipt receipt;
+    struct evm_request request = {{r->url, &r->account, .timeout_ms = CHAINS_SEND_TIMEOUT_MS},
+                                  coa_tool_word(r->tool, "--account", 0)};
+    struct evm_txmgr m = {.tool = r->tool};
     struct mk_buf code = {0};
     struct mk_fault fault;
     int rv;
 
     contract_code(&code, c);
-    o.data = mk_buf_bytes(&code);
+    request.tx.data = mk_buf_bytes(&code);
     if (!r->tool->json)
         coa_tool_note(r->tool, "deploying; this waits for a block");
-    rv = evm_send_wait(r->loop, &receipt, &o, &fault);
+    rv = evm_txmgr_wait(r->loop, &m, &request, &fault);
     if (rv == 0)
-        contract_say(c, &receipt);
+        contract_say(c, &m.receipt);
     mk_buf_done(&code);
-    return coa_tool_fail(r->tool, rv, &fault);
+    return evm_txmgr_end_command(&m, coa_tool_fail(r->tool, rv, &fault));
 }
 
 int chains_command_contract(struct coa_tool *t)

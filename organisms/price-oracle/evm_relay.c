@@ -1,11 +1,11 @@
 /* evm_relay.c - `coalition oracle relay`: submits a pair's reports to its aggregator.
  *
  * It keeps only the newest report that a majority of the contract's signers has signed, and asks
- * the contract for its round before each attempt. So it needs no state, several relays may run at
- * once, and a retry never sends an older report. */
+ * the contract for its round before each attempt. So several relays may run at once. */
 #include "chains/chains.h"
 
 #include "price-oracle/evm_reports.h"
+#include "evm/txmgr.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -13,7 +13,6 @@
 #define CALL_TIMEOUT_MS 10000u
 #define RETRY_FIRST_MS 1000u
 #define RETRY_MAX_MS 60000u
-#define FEE_RAISES_MAX 8u
 
 struct relay {
     struct chains_reports reports;
@@ -21,10 +20,8 @@ struct relay {
     struct mk_bytes signers;     /* the contract's, an ABI word each */
     struct chains_report newest; /* with just enough vouchers; seq 0: none yet */
     uint64_t relayed;            /* the contract has this round, or a later one */
-    unsigned raises;             /* of the fee, to replace a transaction that may be pending */
-    bool sending;
-    struct evm_send send;
-    int send_status;
+    bool timed_out;
+    struct evm_txmgr sender;
     struct mk_fault fault;
 };
 
@@ -112,16 +109,6 @@ static bool relay_has_news(void *arg)
     return relay_is_over(arg) || r->newest.seq > r->relayed;
 }
 
-static void relay_sent(struct evm_send *s, int status, const struct mk_fault *fault)
-{
-    struct relay *r = mk_container_of(s, struct relay, send);
-
-    r->sending = false;
-    r->send_status = status;
-    if (status != 0)
-        r->fault = *fault;
-}
-
 static void relay_calldata(struct mk_buf *out, const struct chains_report *report)
 {
     uint8_t signatures[MK_ROSTER_MAX][sizeof report->vouchers[0].signature] = {{0}};
@@ -137,7 +124,7 @@ static void relay_calldata(struct mk_buf *out, const struct chains_report *repor
 
 static void relay_say(const struct relay *r, const struct chains_report *report)
 {
-    const struct evm_receipt *receipt = &r->send.receipt;
+    const struct evm_receipt *receipt = &r->sender.receipt;
     struct coa_tool *t = r->reports.tool;
     char price[64];
 
@@ -149,35 +136,39 @@ static void relay_say(const struct relay *r, const struct chains_report *report)
                    report->seq, price, receipt->block, MK_HEX(&receipt->hash));
 }
 
+/* All reports share a name, so a newer one replaces a pending one. */
+static struct evm_request relay_request(const struct relay *r)
+{
+    return (struct evm_request){{r->reports.url, &r->reports.account, .to = &r->contract,
+                                 .replace = r->timed_out, .timeout_ms = CHAINS_SEND_TIMEOUT_MS},
+                                coa_tool_word(r->reports.tool, "--account", 0),
+                                "submit"};
+}
+
+/** MK_ESTALE: an earlier request's report was mined instead. */
 static int relay_submit(struct relay *r)
 {
     const struct chains_report report = r->newest; /* a newer one may come while this is sent */
-    struct evm_send_options o = {r->reports.url, &r->reports.account, .to = &r->contract,
-                                 .replace = r->raises, .timeout_ms = CHAINS_SEND_TIMEOUT_MS};
+    struct evm_request request = relay_request(r);
     struct mk_buf data = {0};
+    int rv;
 
     relay_calldata(&data, &report);
-    o.data = mk_buf_bytes(&data);
-    r->sending = true;
-    r->send_status = MK_ECANCELED;
-    evm_send_start(r->reports.loop, &r->send, &o);
-    mk_buf_done(&data);
-    while (r->sending && !r->reports.tool->interrupted)
-        mk_loop_turn(r->reports.loop, CHAINS_SEND_TIMEOUT_MS);
-    evm_send_cancel(&r->send);
-    if (r->send_status == 0) {
+    request.tx.data = mk_buf_bytes(&data);
+    rv = evm_txmgr_wait(r->reports.loop, &r->sender, &request, &r->fault);
+    r->timed_out = rv == MK_ETIMEDOUT;
+    if (rv == 0 && !mk_bytes_eq(r->sender.data, request.tx.data))
+        rv = mk_fault(&r->fault, MK_ESTALE, "an earlier report was mined instead");
+    if (rv == 0) {
         r->relayed = report.seq;
-        r->raises = 0;
         relay_say(r, &report);
-    } else if ((r->send_status != MK_EREFUSED || r->raises > 0) && r->raises < FEE_RAISES_MAX) {
-        /* Unless the node refused the first try, a transaction may be pending, and only one with a
-         * higher fee replaces it. */
-        r->raises++;
     }
-    return r->send_status;
+    evm_txmgr_acknowledge(&r->sender);
+    mk_buf_done(&data);
+    return rv;
 }
 
-static int relay_attempt(struct relay *r)
+static int relay_update(struct relay *r)
 {
     struct mk_buf round = {0};
     int rv = relay_view(r, &round, "latestRound()");
@@ -189,12 +180,18 @@ static int relay_attempt(struct relay *r)
         return rv;
     if (r->newest.seq > r->relayed)
         return relay_submit(r);
-    r->raises = 0;
     coa_tool_print(r->reports.tool,
                    r->reports.tool->json ? "{\"seq\":%" PRIu64 ",\"transaction\":null}"
                                          : "seq %" PRIu64 " is in the contract already",
                    r->relayed);
     return 0;
+}
+
+static int relay_attempt(struct relay *r)
+{
+    const int rv = relay_update(r);
+
+    return rv == MK_ESTALE ? relay_update(r) : rv;
 }
 
 static int relay_once(struct relay *r)
@@ -213,7 +210,9 @@ static int relay_until_stopped(struct relay *r)
 {
     struct mk_env *loop = r->reports.loop;
     uint32_t pause_ms = RETRY_FIRST_MS;
+    const struct evm_request request = relay_request(r);
 
+    evm_txmgr_follow(loop, &r->sender, &request);
     coa_tool_catch_interrupt(r->reports.tool);
     while (!relay_is_over(r)) {
         if (!relay_has_news(r)) {
@@ -236,7 +235,7 @@ int chains_command_relay(struct coa_tool *t)
     int status;
 
     r->reports.reported = relay_reported;
-    r->send.done = relay_sent;
+    r->sender.tool = t;
     if (evm_address_parse(&r->contract, mk_str_of(coa_tool_word(t, "--contract", 0)), &r->fault) !=
         0)
         return coa_tool_misuse(t, "--contract: %s", r->fault.text);
@@ -247,6 +246,7 @@ int chains_command_relay(struct coa_tool *t)
         status = chains_reports_follow(&r->reports);
     if (status == 0)
         status = coa_tool_has(t, "--once") ? relay_once(r) : relay_until_stopped(r);
+    evm_txmgr_close(&r->sender);
     chains_reports_close(&r->reports);
     return status;
 }

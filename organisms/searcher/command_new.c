@@ -259,11 +259,10 @@ static int new_ask_decimals(struct draft *d, uint8_t *ret, struct mk_str token)
     return 0;
 }
 
-static int new_prepare_chain(struct coa_tool *t, struct draft *d)
+static int new_prepare_chain(struct coa_tool *t, struct draft *d, struct evm_txmgr *sender)
 {
     struct searcher_settings *s = &d->settings;
     const struct evm_address wrapped = searcher_setting_address(s->wrapped);
-    struct evm_receipt receipt = {0};
     struct mk_buf data = {0};
     int status = searcher_tool_check_node(t, s->rpc_url.p, &d->content);
 
@@ -276,10 +275,10 @@ static int new_prepare_chain(struct coa_tool *t, struct draft *d)
     coa_tool_note(t, "deploying the contract; this takes a block");
     searcher_put_creation(&data, s->token.n > 0, &wrapped);
     status = searcher_tool_send(
-        t, &receipt, (struct evm_send_options){s->rpc_url.p, .chain_id = d->content.chain_id},
+        sender, (struct evm_send_options){s->rpc_url.p, .chain_id = d->content.chain_id},
         s->account.p, &data);
-    s->contract =
-        mk_str_of(evm_address_text(&receipt.contract, mk_arena_take(&t->arena, EVM_ADDRESS_TEXT)));
+    s->contract = mk_str_of(
+        evm_address_text(&sender->receipt.contract, mk_arena_take(&t->arena, EVM_ADDRESS_TEXT)));
     if (status == 0)
         coa_tool_note(t, "the contract is %s", s->contract.p);
     return status;
@@ -317,7 +316,8 @@ static int new_take_node(struct coa_tool *t, struct draft *d)
     return status;
 }
 
-static int new_searcher(struct coa_tool *t, const struct searcher_home *first)
+static int new_searcher(struct coa_tool *t, struct evm_txmgr *sender,
+                        const struct searcher_home *first)
 {
     struct draft d = {
         .first = first,
@@ -336,7 +336,7 @@ static int new_searcher(struct coa_tool *t, const struct searcher_home *first)
     if (status == 0)
         status = new_complete(&d);
     if (status == 0)
-        status = new_prepare_chain(t, &d);
+        status = new_prepare_chain(t, &d, sender);
     if (status != 0)
         return status;
     if (d.content.successor.tag == searcher_successor_Adopted)
@@ -354,15 +354,16 @@ int searcher_command_new(struct coa_tool *t)
 {
     const char *beside = coa_tool_word(t, "--beside", 0);
     struct searcher_home first = {0};
+    struct evm_txmgr sender = {.tool = t};
     struct mk_fault fault;
     int status = 0;
 
     if (beside != NULL)
         status = coa_tool_fail(t, searcher_home_read(t->loop, &first, beside, &fault), &fault);
     if (status == 0)
-        status = new_searcher(t, beside != NULL ? &first : NULL);
+        status = new_searcher(t, &sender, beside != NULL ? &first : NULL);
     searcher_home_done(&first);
-    return status;
+    return evm_txmgr_end_command(&sender, status);
 }
 
 /* --- candidate -------------------------------------------------------------------------------- */

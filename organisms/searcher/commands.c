@@ -75,9 +75,10 @@ int searcher_tool_check_node(struct coa_tool *t, const char *url, const struct s
                                 fault.text);
 }
 
-int searcher_tool_send(struct coa_tool *t, struct evm_receipt *ret, struct evm_send_options o,
-                       const char *account, struct mk_buf *data)
+int searcher_tool_send(struct evm_txmgr *sender, struct evm_send_options o, const char *account,
+                       struct mk_buf *data)
 {
+    struct coa_tool *t = sender->tool;
     struct evm_account from;
     struct mk_fault fault;
     int rv = evm_account_load(t->loop, &from, account, &fault);
@@ -86,7 +87,7 @@ int searcher_tool_send(struct coa_tool *t, struct evm_receipt *ret, struct evm_s
     o.data = mk_buf_bytes(data);
     o.timeout_ms = BLOCK_PATIENCE_MS;
     if (rv == 0)
-        rv = evm_send_wait(t->loop, ret, &o, &fault);
+        rv = evm_txmgr_wait(t->loop, sender, &(struct evm_request){o, account}, &fault);
     mk_wipe(&from, sizeof from);
     mk_buf_done(data);
     return coa_tool_fail(t, rv, &fault);
@@ -243,7 +244,7 @@ static int commands_withdraw(struct coa_tool *t, struct searcher_home *h)
                                        .chain_id = h->content->chain_id, .to = &contract};
     struct evm_address token = searcher_setting_address(h->settings.wrapped);
     char text[EVM_AMOUNT_TEXT];
-    struct evm_receipt receipt = {0};
+    struct evm_txmgr sender = {.tool = t};
     struct mk_buf data = {0};
     mk_u128_d amount = 0;
     int status = lattice_tool_address(t, "--token", &token);
@@ -259,7 +260,7 @@ static int commands_withdraw(struct coa_tool *t, struct searcher_home *h)
     coa_tool_note(t, "this takes a block");
     evm_abi_call(&data, "take(address,uint256)",
                  (struct evm_abi[]){evm_abi_address(&token), evm_abi_uint(amount)}, 2);
-    status = searcher_tool_send(t, &receipt, o,
+    status = searcher_tool_send(&sender, o,
                                 mk_files_join(&t->arena, h->folder, h->settings.account), &data);
     if (status == 0)
         coa_tool_print(
@@ -267,8 +268,8 @@ static int commands_withdraw(struct coa_tool *t, struct searcher_home *h)
             t->json
                 ? "{\"amount\":\"%s\",\"tx\":\"0x%s\"}"
                 : "moved %s of the token's least units (wei) to the account in transaction 0x%s",
-            evm_wei_text(amount, text), web_hex(MK_ID_BYTES(&receipt.hash), &t->arena));
-    return status;
+            evm_wei_text(amount, text), web_hex(MK_ID_BYTES(&sender.receipt.hash), &t->arena));
+    return evm_txmgr_end_command(&sender, status);
 }
 
 int searcher_command_withdraw(struct coa_tool *t)

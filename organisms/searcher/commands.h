@@ -4,6 +4,7 @@
 
 #include "evm/rpc.h"
 #include "searcher/home.h"
+#include "evm/txmgr.h"
 
 int searcher_command_new(struct coa_tool *t);
 int searcher_command_candidate(struct coa_tool *t);
@@ -32,9 +33,10 @@ int searcher_tool_operator(struct coa_tool *t, struct mk_key *ret, const struct 
 int searcher_tool_summary(struct coa_tool *t, struct mk_bond *bond, struct searcher_summary *ret);
 /** Is the node of that chain, and can it simulate if this kind of bot needs that? */
 int searcher_tool_check_node(struct coa_tool *t, const char *url, const struct searcher_content *c);
-/** Sends data, which is freed, from an account file, and waits for its block. */
-int searcher_tool_send(struct coa_tool *t, struct evm_receipt *ret, struct evm_send_options o,
-                       const char *account, struct mk_buf *data);
+/** Sends data, which is freed, from an account file, and waits for its block. sender has its
+ * `tool` set; the caller ends it. */
+int searcher_tool_send(struct evm_txmgr *sender, struct evm_send_options o, const char *account,
+                       struct mk_buf *data);
 
 /* --- folder.c: the files of a committee of one ------------------------------------------------ */
 

@@ -4,9 +4,11 @@
  * A new nonce is (time in ms, place in the answer, side), so nonces rise across restarts, and the
  * lowest bit tells the side. */
 #include "searcher/bot.h"
+#include "evm/txmgr.h"
 
 #include <inttypes.h>
 
+#define SELECTOR_BYTES 4u
 #define LIFE_SLOTS 2u /* after the present one */
 
 struct searcher_maker {
@@ -15,21 +17,26 @@ struct searcher_maker {
     size_t n_queued, n_sent;
     mk_u128_d offered[SEARCHER_SIDES]; /* by the whole queue */
     struct lattice_proposal quote;
-    struct evm_send cancel;
-    uint64_t cancelling; /* nonces below this; 0: no cancellation is on its way */
+    struct evm_txmgr cancel;
+    struct evm_request request; /* of a cancellation, without its data */
+    uint64_t cancelling;        /* nonces below this; 0: no cancellation is on its way */
     uint64_t cancel_again_ms;
 };
 
 /* --- cancelling ------------------------------------------------------------------------------- */
 
-static void maker_cancelled(struct evm_send *send, int status, const struct mk_fault *fault)
+static void maker_cancelled(struct evm_txmgr *m, int status, const struct mk_fault *fault)
 {
-    struct searcher_maker *k = mk_container_of(send, struct searcher_maker, cancel);
+    struct searcher_maker *k = mk_container_of(m, struct searcher_maker, cancel);
+    uint64_t least = 0;
 
     if (status == 0) {
-        k->bot->standing.least = mk_max(k->bot->standing.least, k->cancelling);
-        mk_host_log(k->bot->base.host, "cancelled its quotes in block %" PRIu64,
-                    send->receipt.block);
+        /* What was mined may be an earlier cancellation, of fewer quotes. */
+        evm_abi_get_u64(&least, MK_BYTES(m->data.p + SELECTOR_BYTES, m->data.n - SELECTOR_BYTES),
+                        0);
+        k->bot->standing.least = mk_max(k->bot->standing.least, least);
+        evm_txmgr_acknowledge(m);
+        mk_host_log(k->bot->base.host, "cancelled its quotes in block %" PRIu64, m->receipt.block);
     } else {
         searcher_trouble(k->bot, "cancel: %s", fault->text);
         k->cancel_again_ms = searcher_now_ms(k->bot) + k->bot->base.clock.slot_ms / 2;
@@ -37,11 +44,16 @@ static void maker_cancelled(struct evm_send *send, int status, const struct mk_f
     k->cancelling = 0;
 }
 
+static void maker_note(struct evm_txmgr *m, const char *text)
+{
+    mk_host_log(mk_container_of(m, struct searcher_maker, cancel)->bot->base.host, "cancel: %s",
+                text);
+}
+
 static void maker_cancel(struct searcher_maker *k)
 {
     struct searcher_bot *b = k->bot;
-    struct evm_send_options o = {b->rpc_url, &b->account, b->atelier.chain_id, &b->terms.contract,
-                                 .timeout_ms = 2 * LIFE_SLOTS * b->base.clock.slot_ms};
+    struct evm_request request = k->request;
     struct mk_buf data = {0};
 
     k->n_queued = k->n_sent = 0;
@@ -50,8 +62,8 @@ static void maker_cancel(struct searcher_maker *k)
         return;
     k->cancelling = b->standing.revoked;
     evm_abi_call(&data, "cancel(uint64)", (struct evm_abi[]){evm_abi_uint(k->cancelling)}, 1);
-    o.data = mk_buf_bytes(&data);
-    evm_send_start(b->base.loop, &k->cancel, &o);
+    request.tx.data = mk_buf_bytes(&data);
+    evm_txmgr_send(b->base.loop, &k->cancel, &request);
     mk_buf_done(&data);
 }
 
@@ -160,13 +172,20 @@ void searcher_maker_step(struct searcher_maker *k)
 void searcher_maker_open(struct searcher_bot *b)
 {
     b->maker = mk_arena_take(&b->base.arena, sizeof *b->maker);
-    *b->maker = (struct searcher_maker){b, .cancel.done = maker_cancelled};
+    *b->maker = (struct searcher_maker){b, .cancel = {maker_cancelled, maker_note}};
+    b->maker->request =
+        (struct evm_request){{b->rpc_url, &b->account, b->atelier.chain_id, &b->terms.contract,
+                              .timeout_ms = 2 * LIFE_SLOTS * b->base.clock.slot_ms},
+                             searcher_path(b, b->settings.account),
+                             "cancel"};
+    if (!b->settings.shadow)
+        evm_txmgr_follow(b->base.loop, &b->maker->cancel, &b->maker->request);
     searcher_fills_open(b);
 }
 
 void searcher_maker_close(struct searcher_maker *k)
 {
-    evm_send_cancel(&k->cancel);
+    evm_txmgr_close(&k->cancel);
     searcher_fills_close(k->bot->fills);
     mk_free(k->bot->standing.v);
 }

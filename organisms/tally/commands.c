@@ -37,23 +37,25 @@ static void commands_mined(struct evm_rpc *r, int status, json_t *result,
         mk_timer_start(m->loop, &m->timer, mk_now(m->loop) + MINE_EVERY_MS * MK_MS);
 }
 
-int tally_contract_send(struct coa_tool *t, struct evm_receipt *ret, const struct tally_content *c,
+int tally_contract_send(struct evm_txmgr *sender, const struct tally_content *c,
                         const struct evm_address *to, struct mk_buf *data, const char *what)
 {
+    struct coa_tool *t = sender->tool;
     struct evm_account account;
-    struct evm_send_options o = {coa_tool_word(t, "--rpc", 0), &account, c->chain_id, to};
+    struct evm_request r = {{coa_tool_word(t, "--rpc", 0), &account, c->chain_id, to},
+                            coa_tool_word(t, "--account", 0)};
     struct miner m = {
-        .rpc.done = commands_mined, .timer.cb = commands_mine, .loop = t->loop, .options = &o};
+        .rpc.done = commands_mined, .timer.cb = commands_mine, .loop = t->loop, .options = &r.tx};
     struct mk_fault fault;
     int status = evm_tool_account(t, "--account", &account);
 
-    o.data = mk_buf_bytes(data);
-    o.timeout_ms = lattice_tool_patience_ms(t, &c->clock, PATIENCE_SLOTS);
+    r.tx.data = mk_buf_bytes(data);
+    r.tx.timeout_ms = lattice_tool_patience_ms(t, &c->clock, PATIENCE_SLOTS);
     if (status == 0) {
         coa_tool_note(t, "%s; this takes a block", what);
         if (to == NULL)
             mk_timer_start(m.loop, &m.timer, mk_now(m.loop) + MINE_EVERY_MS * MK_MS);
-        status = coa_tool_fail(t, evm_send_wait(m.loop, ret, &o, &fault), &fault);
+        status = coa_tool_fail(t, evm_txmgr_wait(m.loop, sender, &r, &fault), &fault);
     }
     evm_rpc_cancel(&m.rpc);
     mk_timer_stop(&m.timer);
@@ -62,49 +64,50 @@ int tally_contract_send(struct coa_tool *t, struct evm_receipt *ret, const struc
     return status;
 }
 
-static int commands_create(struct coa_tool *t, struct evm_address *ret,
+static int commands_create(struct evm_txmgr *sender, struct evm_address *ret,
                            const struct tally_content *c, struct mk_buf *data, const char *what)
 {
-    struct evm_receipt receipt = {0};
-    const int status = tally_contract_send(t, &receipt, c, NULL, data, what);
+    const int status = tally_contract_send(sender, c, NULL, data, what);
 
     if (status == 0)
-        *ret = receipt.contract;
+        *ret = sender->receipt.contract;
     return status;
 }
 
-int tally_contract_deploy(struct coa_tool *t, struct evm_address *ret,
+int tally_contract_deploy(struct evm_txmgr *sender, struct evm_address *ret,
                           const struct tally_content *c)
 {
     struct mk_buf data = {0};
 
     tally_contract_create(&data, c);
-    return commands_create(t, ret, c, &data, "deploying the settlement contract");
+    return commands_create(sender, ret, c, &data, "deploying the settlement contract");
 }
 
-int tally_escrow_deploy(struct coa_tool *t, struct evm_address *ret, const struct tally_content *c,
-                        struct tally_signers ledger, unsigned threshold)
+int tally_escrow_deploy(struct evm_txmgr *sender, struct evm_address *ret,
+                        const struct tally_content *c, struct tally_signers ledger,
+                        unsigned threshold)
 {
     struct mk_buf data = {0};
 
     tally_escrow_create(&data, c, ledger, threshold);
-    return commands_create(t, ret, c, &data, "deploying the escrow");
+    return commands_create(sender, ret, c, &data, "deploying the escrow");
 }
 
 static int commands_deploy(struct coa_tool *t)
 {
     struct evm_address address = {0};
+    struct evm_txmgr sender = {.tool = t};
     struct lattice_files f;
     int status = lattice_tool_open(t, &f);
 
     if (status == 0)
         status = lattice_tool_need(t, &f, LATTICE_TALLY);
     if (status == 0)
-        status = tally_contract_deploy(t, &address, f.organisms[LATTICE_TALLY]->content);
+        status = tally_contract_deploy(&sender, &address, f.organisms[LATTICE_TALLY]->content);
     if (status == 0)
         coa_tool_print(t, t->json ? "{\"settlement\":\"%s\"}" : "settlement = \"%s\"",
                        MK_HEX(&address));
-    return status;
+    return evm_txmgr_end_command(&sender, status);
 }
 
 /** Reads the slot's certified commit on one of tally's streams. */
@@ -172,7 +175,7 @@ static int commands_settle(struct coa_tool *t)
 {
     const struct tally_content *c;
     struct tally_refund refund = {0};
-    struct evm_receipt receipt = {0};
+    struct evm_txmgr sender = {.tool = t};
     struct mk_bond *bond = NULL;
     struct lattice_files f;
     struct mk_buf data = {0};
@@ -188,10 +191,10 @@ static int commands_settle(struct coa_tool *t)
     if (status != 0)
         return status;
     c = f.organisms[LATTICE_TALLY]->content;
-    status = tally_contract_send(t, &receipt, c, &c->settlement, &data, "sending the attestation");
+    status = tally_contract_send(&sender, c, &c->settlement, &data, "sending the attestation");
     if (status == 0)
-        commands_report(t, &refund, &receipt);
-    return status;
+        commands_report(t, &refund, &sender.receipt);
+    return evm_txmgr_end_command(&sender, status);
 }
 
 static const char *const options[] = {"--rpc: A node of the chain",

@@ -5,6 +5,7 @@
 #include "evm/rpc.h"
 #include "lattice/earned.h"
 #include "tally/tally.h"
+#include "evm/txmgr.h"
 
 /** These append the data of a transaction. */
 void tally_contract_create(struct mk_buf *out, const struct tally_content *c);
@@ -16,15 +17,16 @@ void tally_escrow_release(struct mk_buf *out, const struct tally_release *r,
                           struct tally_signatures ledger);
 
 /** Sends data, which is freed, through the command's --rpc and --account; to NULL deploys it. what:
- * "deploying the escrow". Returns an exit status. */
-int tally_contract_send(struct coa_tool *t, struct evm_receipt *ret, const struct tally_content *c,
+ * "deploying the escrow". sender has its `tool` set; the caller ends it. Returns an exit status. */
+int tally_contract_send(struct evm_txmgr *sender, const struct tally_content *c,
                         const struct evm_address *to, struct mk_buf *data, const char *what);
 /** Deploys the settlement for the content's signers, through the command's --rpc and --account.
  * Returns an exit status. */
-int tally_contract_deploy(struct coa_tool *t, struct evm_address *ret,
+int tally_contract_deploy(struct evm_txmgr *sender, struct evm_address *ret,
                           const struct tally_content *c);
 /** The same of an escrow behind the content's settlement, for a ledger's signers. */
-int tally_escrow_deploy(struct coa_tool *t, struct evm_address *ret, const struct tally_content *c,
-                        struct tally_signers ledger, unsigned threshold);
+int tally_escrow_deploy(struct evm_txmgr *sender, struct evm_address *ret,
+                        const struct tally_content *c, struct tally_signers ledger,
+                        unsigned threshold);
 
 #endif /* ORGANISMS_TALLY_CONTRACT_H */
