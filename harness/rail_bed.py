@@ -4,8 +4,8 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from evm_bed import Chain
-from live_bed import ask, checked
+from evm_bed import Chain, committed_bytecodes
+from live_bed import ROOT, ask, checked
 
 WEI = 10**9  # of a micro-dollar
 
@@ -34,6 +34,12 @@ class Rail:
         self.text: str = checked('compute', 'rail', '--rpc', chain.url, '--account', account, *(options or ('--units', str(WEI))))
         self.text = self.text.replace(account, 'ACCOUNT').strip()
         self.contract = self.text.split('contract = "')[1].partition('"')[0]
+
+    def use_released_code(self) -> None:
+        """Later parties use a contract with the same money, as 0.3.0 deployed it."""
+        code = committed_bytecodes(Path(ROOT, 'organisms/compute/test/rail-0.3.0.inc'))['COMPUTE_RAIL']
+        old = self.chain.deploy(code, *(self.chain.call(self.contract, view)[0] for view in ('token()', 'units()')))
+        self.text, self.contract = self.text.replace(self.contract, old), old
 
     def party(self, name: str, more: str = '') -> Party:
         """A funded account with a rail file that has these further lines."""

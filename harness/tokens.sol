@@ -23,7 +23,7 @@ contract Token {
         require(sent);
     }
 
-    function approve(address spender, uint256 units) external {
+    function approve(address spender, uint256 units) public virtual {
         allowance[msg.sender][spender] = units;
     }
 
@@ -41,6 +41,14 @@ contract Token {
         balanceOf[to] += units - units * feeBps / 10000;
         if (silent) assembly { stop() }
         return true;
+    }
+}
+
+/// As USDT on Ethereum, it changes an allowance only from or to 0.
+contract StrictToken is Token(6, 0, true) {
+    function approve(address spender, uint256 units) public override {
+        require(units == 0 || allowance[msg.sender][spender] == 0);
+        super.approve(spender, units);
     }
 }
 

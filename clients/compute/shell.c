@@ -105,8 +105,8 @@ static int shell_get_grant(struct shell *s)
     if (coa_tool_has(t, "--grant"))
         return coa_tool_value(t, "--grant", 0, &mk_id_type, &s->grant);
     compute_courier_join_wait(s->courier, SHELL_JOIN_MS);
-    status = compute_tool_rent_paid(t, &rental, &s->client, &s->ask,
-                                    compute_courier_schemes(s->courier));
+    status = compute_tool_rent(t, &rental, &s->client, &s->ask, compute_courier_schemes(s->courier),
+                               &s->spare);
     if (status == 0)
         s->grant = rental.grant.request_id;
     return status;

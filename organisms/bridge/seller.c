@@ -52,7 +52,7 @@ static void seller_renew_card(struct bridge_seller *seller, const struct compute
     const struct bridge_shuffle *shuffle = &seller->shop->content.shuffle;
     char zipnet[sizeof "zipnet " + MK_ID_HEX];
     char longest[sizeof COMPUTE_MAX_DURATION + sizeof "4294967295"];
-    struct mk_str schemes[4] = {MK_STR(BRIDGE_SCHEME)};
+    struct mk_str schemes[3 + COMPUTE_PAYEE_SCHEMES] = {MK_STR(BRIDGE_SCHEME)};
     struct compute_card card = {.capabilities = {{&seller->stall->region, 1}, seller->stall->tdx},
                                 .quote = {seller->quote.n > 0, mk_buf_bytes(&seller->quote)},
                                 .reply = seller->keys.reply,
@@ -73,7 +73,7 @@ static void seller_renew_card(struct bridge_seller *seller, const struct compute
         schemes[card.schemes.n++] = mk_str_of(longest);
     }
     if (seller->shop->payee != NULL)
-        schemes[card.schemes.n++] = compute_payee_scheme(seller->shop->payee);
+        card.schemes.n += compute_payee_schemes(seller->shop->payee, schemes + card.schemes.n);
     bridge_card_fill(&card, seller->granted, offers ? &offer : NULL);
     seller_post(seller, r, &card);
 }

@@ -3,7 +3,6 @@
 #include "credentials/credentials.h"
 #include "verifier.h"
 
-#include <coalition/clock.h>
 #include <mosaik/map.h>
 #include <mosaik/pins.h>
 #include <mosaik/text.h>
@@ -14,8 +13,6 @@
 
 #define COMMANDS_WAIT_MS 30000u
 #define COMMANDS_WAIT_MS_MAX 86400000u
-#define COMMANDS_EXPIRY_MS 20000u /* to learn the module's time, and of a deadline's passing */
-#define COMMANDS_WITHDRAW_MS 10000u
 
 int compute_tool_client(struct coa_tool *t, struct compute_client *ret, struct mk_key *spare)
 {
@@ -118,10 +115,9 @@ int compute_tool_provider(struct coa_tool *t, const char *name, unsigned i, stru
     return status;
 }
 
-static int commands_need(struct coa_tool *t, struct compute_renter *renter,
-                         struct compute_schemes usable)
+static int commands_need(struct coa_tool *t, struct compute_rent *io, struct compute_schemes usable)
 {
-    struct mk_bytes avoid[COMPUTE_AVOID_MAX];
+    struct mk_bytes *avoid = mk_arena_take(&t->arena, COMPUTE_AVOID_MAX * sizeof *avoid);
     struct compute_needs needs = {.avoid.v = avoid,
                                   .avoid_unserved = !coa_tool_has(t, "--any-record")};
     struct compute_texts schemes = {usable.v, usable.n};
@@ -136,62 +132,34 @@ static int commands_need(struct coa_tool *t, struct compute_renter *renter,
     }
     if (status != 0)
         return status;
-    return coa_tool_fail(t,
-                         compute_renter_need(renter, &needs,
-                                             coa_tool_has(t, "--scheme") || needs.avoid.n > 0,
-                                             &fault),
-                         &fault);
-}
-
-static int commands_await(struct coa_tool *t, struct compute_rental *ret,
-                          struct compute_renter *renter, uint32_t patience_ms, bool tell_id,
-                          struct mk_fault *reterr)
-{
-    const uint64_t end_ns = mk_now(t->loop) + (patience_ms + COMMANDS_EXPIRY_MS) * MK_MS;
-    struct mk_fault fault;
-    int rv;
-
-    coa_tool_catch_interrupt(t);
-    do {
-        rv = compute_renter_wait(renter, ret, COMPUTE_POLL_MS, reterr);
-        if (tell_id && compute_renter_waiting(renter) != NULL) {
-            coa_tool_note(t, "request %s waits for a provider; Ctrl-C withdraws it",
-                          MK_HEX(compute_renter_waiting(renter)));
-            tell_id = false;
-        }
-    } while (rv == MK_ETIMEDOUT && !t->interrupted && mk_now(t->loop) < end_ns);
-    if (rv != MK_ETIMEDOUT)
-        return rv;
-    if (compute_renter_withdraw_wait(renter, COMMANDS_WITHDRAW_MS, &fault) != 0)
-        coa_tool_note(t, "%s", fault.text);
-    else if (t->interrupted)
-        coa_tool_note(t, "the request is withdrawn");
-    return rv;
+    io->needs = needs;
+    io->needs_required = coa_tool_has(t, "--scheme") || needs.avoid.n > 0;
+    return coa_tool_fail(t, mk_validate(&compute_needs_type, &needs, &fault), &fault);
 }
 
 int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
                       const struct compute_client *c, const struct compute_ask *ask,
-                      struct compute_schemes usable)
+                      struct compute_schemes usable, struct mk_key *spare)
 {
-    struct compute_renter *renter = compute_renter_open(c, ask, NULL);
+    /* After a login, stderr is that of the remote command. */
+    struct compute_rent rent = {c, *ask, .tool = t, .quiet = usable.n > 0};
     struct mk_fault fault;
-    const bool tell_id = usable.n == 0; /* after a login, stderr is that of the remote command */
-    int status = commands_need(t, renter, usable);
-    int rv = status == 0 ? commands_await(t, ret, renter, ask->patience_ms, tell_id, &fault) : 0;
+    int rv, status = commands_need(t, &rent, usable);
 
-    compute_renter_close(renter);
-    coa_tool_note_clock(t, c->bond);
-    if (status != 0 || rv == 0)
+    if (status != 0)
         return status;
-    if (t->interrupted)
-        return COMPUTE_TOOL_INTERRUPTED;
-    if (rv == MK_ENOTFOUND)
-        return coa_tool_error(
-            t, rv, "%s; `compute list COALITION providers` shows what is offered%s", fault.text,
-            usable.n > 0 ? ". Only a card with a way to log in can win; for a bridge, the "
-                           "coalition file needs the `config` of that and of its zipnet"
-                         : "");
-    return coa_tool_fail(t, rv, &fault);
+    rent.hint = mk_arena_printf(
+        &t->arena, "`compute list COALITION providers` shows what is offered%s",
+        usable.n > 0 ? ". Only a card with a way to log in can win; for a bridge, the "
+                       "coalition file needs the `config` of that and of its zipnet"
+                     : "");
+    if (coa_tool_has(t, "--rail"))
+        return compute_tool_rent_paid(t, ret, &rent, spare);
+    if (coa_tool_has(t, "--pay"))
+        return coa_tool_misuse(t, "--pay needs --rail FILE");
+    coa_tool_catch_interrupt(t);
+    rv = compute_rent_wait(&rent, ret, NULL, &fault);
+    return rv != 0 && t->interrupted ? COMPUTE_TOOL_INTERRUPTED : coa_tool_fail(t, rv, &fault);
 }
 
 static int commands_request(struct coa_tool *t)
@@ -205,7 +173,7 @@ static int commands_request(struct coa_tool *t)
     if (status == 0)
         status = compute_tool_client(t, &client, &spare);
     if (status == 0)
-        status = compute_tool_rent_paid(t, &r, &client, &ask, (struct compute_schemes){0});
+        status = compute_tool_rent(t, &r, &client, &ask, (struct compute_schemes){0}, &spare);
     mk_key_done(&spare);
     if (status != 0)
         return status;

@@ -3,6 +3,7 @@
 #define ORGANISMS_COMPUTE_COMMANDS_H
 
 #include "compute/provider.h"
+#include "compute/renter.h"
 
 extern const struct coa_command compute_commands[];
 
@@ -12,15 +13,14 @@ int compute_tool_client(struct coa_tool *t, struct compute_client *ret, struct m
 /** Reads --workload, --for, --wait and --settlement. */
 int compute_tool_ask(struct coa_tool *t, struct compute_ask *ret);
 /** Reads --scheme and --avoid, and waits for the grant. `usable` are the schemes without --scheme.
- * It catches Ctrl-C, which withdraws the request. */
+ * It catches Ctrl-C, which withdraws the request. With --rail it pays, and may replace `spare`, the
+ * key of compute_tool_client(). */
 int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
                       const struct compute_client *c, const struct compute_ask *ask,
-                      struct compute_schemes usable);
-/** The same with --rail: it first locks --pay and sets the ask's settlement, and awards the grant.
- */
+                      struct compute_schemes usable, struct mk_key *spare);
+/** The part of that for --rail. */
 int compute_tool_rent_paid(struct coa_tool *t, struct compute_rental *ret,
-                           const struct compute_client *c, struct compute_ask *io,
-                           struct compute_schemes usable);
+                           const struct compute_rent *rent, struct mk_key *spare);
 /** A word in dollars, as an amount of that type; *io stays as it is without the word. */
 int compute_tool_dollars(struct coa_tool *t, const char *name, const struct mk_type *type,
                          uint64_t *io);

@@ -1,8 +1,8 @@
 /* payee.h - a provider's side of the rail (rail.h): says whether a grant is paid, and claims for
  * each grant that has closed.
  *
- * It stores nothing. The module's maps say which grants the provider had, and the contract says
- * which of them are unclaimed, so after a crash it finds all that is still owed. */
+ * Only its transactions are stored. The module's maps say which grants the provider had, and the
+ * contract says which of them are unclaimed, so after a crash it finds all that is still owed. */
 #ifndef ORGANISMS_COMPUTE_PAYEE_H
 #define ORGANISMS_COMPUTE_PAYEE_H
 
@@ -11,7 +11,8 @@
 struct compute_payee_options {
     const char *file;             /* the rail file */
     struct compute_client client; /* its key is not used */
-    /** "claimed" with its grant, or "trouble" without. The text names no grant or requester. */
+    /** "claimed" and "fee" with their grant, or "trouble" without. The text names no grant or
+     * requester. */
     void (*event)(void *owner, const char *event, const struct mk_id *grant, const char *text);
     void *owner;
 };
@@ -22,8 +23,10 @@ int compute_payee_open(struct compute_payee **ret, const struct compute_payee_op
                        struct mk_fault *reterr);
 /** Adds a provider whose grants it claims; before the first turn. */
 void compute_payee_add(struct compute_payee *p, const struct mk_peer *provider);
-/** The scheme for the providers' cards; lent. */
-struct mk_str compute_payee_scheme(const struct compute_payee *p);
+#define COMPUTE_PAYEE_SCHEMES 2u
+/** Writes the schemes for the providers' cards, which are lent, and returns their number. */
+size_t compute_payee_schemes(const struct compute_payee *p,
+                             struct mk_str out[COMPUTE_PAYEE_SCHEMES]);
 
 /* The functions below take NULL for a provider without a rail. */
 

@@ -47,7 +47,7 @@ static void provider_renew_card(struct compute_provider *p)
         return;
     p->sent = (struct compute_command){compute_command_Register, .u.card = p->options.card};
     if (p->payee != NULL)
-        schemes[n++] = compute_payee_scheme(p->payee);
+        n += compute_payee_schemes(p->payee, schemes + n);
     for (size_t i = 0; i < more->n && n < COMPUTE_LIST_MAX; i++)
         schemes[n++] = more->v[i];
     p->sent.u.card.schemes = (struct compute_texts){schemes, n};

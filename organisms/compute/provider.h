@@ -21,8 +21,8 @@ struct compute_provider_options {
     const char *dir;            /* the runner's */
     uint64_t log_every_ms;
     uint64_t patience_ms; /* a grant without a letter is closed after this long */
-    /** "registered", "started", "logged", "closed", "claimed" or "trouble"; grant may be NULL.
-     * After "failed" the provider does nothing more; close it outside of this call. */
+    /** "registered", "started", "logged", "closed", "claimed", "fee" or "trouble"; grant may be
+     * NULL. After "failed" the provider does nothing more; close it outside of this call. */
     void (*event)(void *owner, const char *event, const struct mk_id *grant, const char *text);
     void *owner;
     const char *rail; /* a rail file (RAIL.md): only paid grants start. NULL: all do */

@@ -12,6 +12,7 @@
 
 #define RAIL_FILE_MAX 65536u
 #define RAIL_PATIENCE_MS 120000u
+#define RAIL_CLAIM_FEE_GWEI 500000u
 #define RAIL_MICRO 1000000u
 
 #define RAIL_FINALITY_TABLE(F, S) \
@@ -26,7 +27,9 @@ MK_CHOICE_DEFINE(compute_finality, RAIL_FINALITY_TABLE)
     F(S, mk_text, contract)          \
     F(S, mk_text, account)           \
     F(S, compute_finality, finality) \
-    F(S, mk_u32, patience_ms)
+    F(S, mk_u32, patience_ms)        \
+    F(S, mk_u64, claim_fee_gwei)     \
+    F(S, coa_microusd, coin_price)
 MK_STRUCT_DECLARE(compute_rail_file, RAIL_FILE_TABLE)
 MK_STRUCT_DEFINE(compute_rail_file, "RailFile", RAIL_FILE_TABLE)
 
@@ -44,6 +47,8 @@ static int rail_check_file(const void *value, struct mk_fault *reterr)
         return mk_fault(reterr, MK_EMALFORMED, "chain_id: no chain has the id 0");
     if (evm_address_parse(&contract, f->contract, &why) != 0)
         return mk_fault(reterr, MK_EMALFORMED, "contract: %.300s", why.text);
+    if (f->claim_fee_gwei == 0)
+        return mk_fault(reterr, MK_EMALFORMED, "claim_fee_gwei: it is at least 1");
     if (f->patience_ms < 1000)
         return mk_fault(reterr, MK_EMALFORMED, "patience: it is at least \"1s\"");
     return 0;
@@ -53,7 +58,8 @@ int compute_rail_load(struct mk_env *e, struct compute_rail *ret, const char *pa
                       struct mk_arena *a, struct mk_fault *reterr)
 {
     static const char *const blocks[] = {"latest", "safe", "finalized"};
-    static const struct compute_rail_file defaults = {.patience_ms = RAIL_PATIENCE_MS};
+    static const struct compute_rail_file defaults = {.patience_ms = RAIL_PATIENCE_MS,
+                                                      .claim_fee_gwei = RAIL_CLAIM_FEE_GWEI};
     static const struct coa_form form = {&compute_rail_file_type, &defaults,
                                          "url chain_id contract account", .check = rail_check_file};
     struct compute_rail_file f;
@@ -63,10 +69,15 @@ int compute_rail_load(struct mk_env *e, struct compute_rail *ret, const char *pa
     if (rv == 0)
         rv = coa_read(&f, &form, path, mk_buf_str(&text), a, reterr);
     if (rv == 0) {
-        *ret = (struct compute_rail){mk_arena_str(a, f.url).p, f.chain_id,
-                                     .finality = blocks[f.finality], .patience_ms = f.patience_ms};
+        *ret = (struct compute_rail){mk_arena_str(a, f.url).p,
+                                     f.chain_id,
+                                     .finality = blocks[f.finality],
+                                     .patience_ms = f.patience_ms,
+                                     .account_file = mk_files_beside(a, path, f.account),
+                                     .claim_fee_gwei = f.claim_fee_gwei,
+                                     .coin_price = f.coin_price};
         evm_address_parse(&ret->contract, f.contract, NULL);
-        rv = evm_account_load(e, &ret->account, mk_files_beside(a, path, f.account), reterr);
+        rv = evm_account_load(e, &ret->account, ret->account_file, reterr);
     }
     mk_buf_done(&text);
     return rv;
@@ -104,6 +115,19 @@ bool compute_rail_payee(const struct compute_rail *r, struct evm_address *ret,
     }
     mk_arena_done(&a);
     return found;
+}
+
+uint32_t compute_rail_patience_s(const struct compute_card *card)
+{
+    for (size_t i = 0; i < card->schemes.n; i++) {
+        struct mk_str scheme = card->schemes.v[i];
+        uint64_t seconds;
+
+        if (mk_str_skip(&scheme, COMPUTE_RAIL_PATIENCE) &&
+            mk_str_u64(&seconds, scheme, UINT32_MAX) == 0)
+            return (uint32_t)seconds;
+    }
+    return 0;
 }
 
 /* --- the contract ----------------------------------------------------------------------------- */
@@ -166,18 +190,27 @@ int compute_rail_result(const struct compute_rail *r, struct mk_buf *out, const 
     return rv;
 }
 
-struct evm_send_options compute_rail_transaction(const struct compute_rail *r,
-                                                 struct compute_rail_call call, struct mk_arena *a)
+static struct evm_request rail_request(const struct compute_rail *r, struct mk_bytes data)
+{
+    return (struct evm_request){.tx = {r->url, &r->account, r->chain_id, &r->contract, .data = data,
+                                       .timeout_ms = COMPUTE_RAIL_SEND_MS},
+                                .account_file = r->account_file};
+}
+
+struct evm_request compute_rail_transaction(const struct compute_rail *r,
+                                            struct compute_rail_call call, struct mk_arena *a)
 {
     struct mk_buf data = {0};
 
     evm_abi_call(&data, call.signature, call.args, call.n_args);
-    return (struct evm_send_options){r->url,
-                                     &r->account,
-                                     r->chain_id,
-                                     &r->contract,
-                                     .data = mk_arena_keep_bytes(a, &data),
-                                     .timeout_ms = COMPUTE_RAIL_SEND_MS};
+    return rail_request(r, mk_arena_keep_bytes(a, &data));
+}
+
+void compute_rail_follow(struct mk_env *e, struct evm_txmgr *m, const struct compute_rail *r)
+{
+    const struct evm_request request = rail_request(r, MK_BYTES("", 0));
+
+    evm_txmgr_follow(e, m, &request);
 }
 
 /* --- times and amounts ------------------------------------------------------------------------ */

@@ -49,7 +49,7 @@ contract ComputeRail {
     }
 
     /// Ties the payment to one grant for good. The deadline can only become later.
-    function award(bytes32 id, bytes32 grant, address payee, uint64 price, uint64 deadline) external {
+    function award(bytes32 id, bytes32 grant, address payee, uint64 price, uint64 deadline) public {
         Payment storage p = payments[id];
         require(msg.sender == p.payer, "not the payer");
         require(p.grant == 0, "it already serves a request");
@@ -58,6 +58,12 @@ contract ComputeRail {
         (p.grant, p.payee, p.price) = (grant, payee, price);
         if (deadline > p.deadline) p.deadline = deadline;
         emit Awarded(id, grant, payee, price);
+    }
+
+    /// A signed transaction can be mined at any later time, but a provider does not wait that long.
+    function awardBefore(bytes32 id, bytes32 grant, address payee, uint64 price, uint64 deadline, uint64 expiry) external {
+        require(block.timestamp < expiry, "the award has expired");
+        award(id, grant, payee, price, deadline);
     }
 
     /// It pays nothing to the payer, who could otherwise make it fail.

@@ -3,8 +3,9 @@
  * Each step asks the module what became of the present request and acts on the answer. A request
  * that the module does not know is sent again with the same bytes, so no outage makes it rent
  * twice. A Withdraw leaves only after the request was answered, or it could overtake that. */
-#include "compute/client.h"
+#include "compute/renter.h"
 
+#include <coalition/clock.h>
 #include <mosaik/clock.h>
 #include <mosaik/map.h>
 #include <mosaik/refusal.h>
@@ -13,6 +14,8 @@
 
 #define RENTER_HOLD_POLL_MS 1000u
 #define RENTER_DOUBLINGS_MAX 6u
+#define RENTER_EXPIRY_MS 20000u /* to learn the module's time, and of a deadline's passing */
+#define RENTER_WITHDRAW_MS 10000u
 
 MK_STRUCT_DEFINE(compute_ask, "ComputeAsk", COMPUTE_ASK_TABLE)
 MK_STRUCT_DEFINE(compute_rental, "ComputeRental", COMPUTE_RENTAL_TABLE)
@@ -20,6 +23,7 @@ MK_STRUCT_DEFINE(compute_rental, "ComputeRental", COMPUTE_RENTAL_TABLE)
 struct compute_renter {
     struct compute_client client;
     struct compute_renter_options options;
+    struct compute_renter_journal journal;
     uint32_t patience_ms;
     enum { RENTER_IDLE, RENTER_ASKING, RENTER_HOLDING, RENTER_LEAVING } phase;
     struct compute_submit submit;
@@ -107,10 +111,19 @@ static void renter_ask(struct compute_renter *r, const struct compute_report *re
     mk_entropy(r->client.loop, &request->nonce, sizeof request->nonce);
     request->deadline = (report->unit_ms == 1 ? mk_bond_time(r->client.bond).ms : report->now) +
                         compute_units(r->patience_ms, report->unit_ms);
+    if (r->journal.deadline != 0) {
+        request->nonce = r->journal.nonce;
+        request->deadline = r->journal.deadline;
+    }
     compute_request_sign(request, &module_id, r->client.key);
+    if (r->journal.store != NULL && r->journal.store(r->journal.owner, request, &r->fault) != 0) {
+        renter_settle(r, MK_EIO);
+        return;
+    }
     r->sent_needs = r->needs;
     r->plain = false;
-    renter_send(r);
+    if (r->journal.deadline == 0) /* an earlier one is sent only if the module lacks it */
+        renter_send(r);
     r->id = compute_request_id(request, &module_id);
     r->phase = RENTER_ASKING;
     r->open = false;
@@ -381,4 +394,51 @@ int compute_submit_and_await(const struct compute_client *c, struct compute_rent
 
     compute_renter_close(r);
     return rv;
+}
+
+/* --- one request with progress (renter.h) ----------------------------------------------------- */
+
+static int renter_follow(struct compute_renter *r, struct compute_rental *ret, struct coa_tool *t,
+                         bool quiet, struct mk_fault *reterr)
+{
+    const uint64_t end_ns = mk_now(r->client.loop) + (r->patience_ms + RENTER_EXPIRY_MS) * MK_MS;
+    struct mk_fault fault;
+    bool interrupted;
+    int rv;
+
+    do {
+        rv = compute_renter_wait(r, ret, COMPUTE_POLL_MS, reterr);
+        if (t != NULL && !quiet && compute_renter_waiting(r) != NULL) {
+            coa_tool_note(t, "request %s waits for a provider; Ctrl-C withdraws it",
+                          MK_HEX(&r->id));
+            quiet = true;
+        }
+        interrupted = t != NULL && t->interrupted;
+    } while (rv == MK_ETIMEDOUT && !interrupted && mk_now(r->client.loop) < end_ns);
+    if (rv != MK_ETIMEDOUT)
+        return rv;
+    if (compute_renter_withdraw_wait(r, RENTER_WITHDRAW_MS, &fault) != 0 && t != NULL)
+        coa_tool_note(t, "%s", fault.text);
+    else if (interrupted)
+        coa_tool_note(t, "the request is withdrawn");
+    return interrupted ? MK_ECANCELED : rv;
+}
+
+int compute_rent_wait(const struct compute_rent *rent, struct compute_rental *ret,
+                      const struct compute_renter_journal *journal, struct mk_fault *reterr)
+{
+    struct compute_renter *r = compute_renter_open(rent->client, &rent->ask, NULL);
+    struct mk_fault fault;
+    int rv = compute_renter_need(r, &rent->needs, rent->needs_required, &fault);
+
+    if (journal != NULL)
+        r->journal = *journal;
+    if (rv == 0)
+        rv = renter_follow(r, ret, rent->tool, rent->quiet, &fault);
+    compute_renter_close(r);
+    if (rent->tool != NULL)
+        coa_tool_note_clock(rent->tool, rent->client->bond);
+    if (rv == MK_ENOTFOUND && rent->hint != NULL)
+        return mk_fault(reterr, rv, "%s; %s", fault.text, rent->hint);
+    return rv == 0 ? 0 : mk_fault(reterr, rv, "%s", fault.text);
 }

@@ -47,6 +47,8 @@ organisms_live += {'day_growth': files('../society/test_growth.py')}
 if sanitizer == 'none' # its agents load the library into a plain Python
   organisms_long += {'demo_society': files('../society/long_demo.py')}
 endif
+organisms_heavy += {'chain_seeds': files('../chain/live_seeds.py')}
+organisms_long += {'chain_seeds_200': files('../chain/long_seeds.py')}
 organisms_heavy += {'nat': files('../live/live_nat.py')}
 organisms_interop += {'gateway': files('../rust/interop_gateway.py')}
 # `make interop` runs these on geth too. docs/development/testing.md says why others need anvil.

@@ -19,6 +19,7 @@ from tap import play, until
 JOB = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'example.workload.toml')
 PRICE = 10000  # of half a core for an hour
 CLAIM, AWARD, REFUND = 'claim(bytes32,bytes32,uint64)', 'award(bytes32,bytes32,address,uint64,uint64)', 'refund(bytes32)'
+AWARD_BEFORE = 'awardBefore(bytes32,bytes32,address,uint64,uint64,uint64)'
 
 
 def refuses(b, words, *call):
@@ -60,6 +61,8 @@ def awards(b):
     refuses(b, 'deadline has not passed', b.buyer, REFUND, b.paid)
     refuses(b, 'not the payer', b.stranger, AWARD, b.paid, 1, b.stranger.address, 1, 0)
     refuses(b, 'does not cover', b.buyer, AWARD, b.paid, 1, b.seller.address, 50001, 0)
+    refuses(b, 'has expired', b.buyer, AWARD_BEFORE, b.paid, 1, b.seller.address, 1, 0, 1)
+    refuses(b, 'not the payer', b.stranger, AWARD_BEFORE, b.paid, 1, b.seller.address, 1, 0, 2**40)
     grant = ask('compute', *request(b, '--rail', b.buyer.file, '--settlement', b.paid))['grant']
     b.grant = grant['request_id']
     assert b.rail.payment(b.paid)[1:] == (50000, grant['valid_to'] // 1000 + 86400, int(b.grant, 16), int(b.seller.address, 16), PRICE, 0)
@@ -109,6 +112,19 @@ def tokens(b):
         assert [b.chain.call(token, 'balanceOf(address)', a)[0] for a in (payer.address, b.seller.address)] == [10**6 - 7, 7]
 
 
+def allowances(b):
+    """an allowance that is left over is used if it suffices, and otherwise set to 0 first"""
+    token = b.chain.deploy(committed_bytecodes(os.path.join(ROOT, 'harness', 'tokens.inc'))['STRICT_TOKEN'])
+    rail = Rail(b.chain, b.folder, '--units', '1', '--token', token)
+    payer = rail.party('strict')
+    b.chain.transact(token, 'set(address,uint256)', payer.address, 10**6)
+    b.chain.rpc('anvil_impersonateAccount', payer.address)
+    b.chain.send(**{'from': payer.address}, to=token, data=b.chain.calldata('approve(address,uint256)', rail.contract, 300000))
+    for left in 50000, 0:
+        assert rail.payment(rail.pay(payer, '0.25')).held == 250000
+        assert b.chain.call(token, 'allowance(address,address)', payer.address, rail.contract) == [left]
+
+
 def misuse(b):
     """wrong words and rail files lock nothing"""
     before, good = b.chain.balance(b.rail.contract), Path(b.buyer.file).read_text()
@@ -136,5 +152,5 @@ def deadline(b):
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, ExitStack() as bed:
     bed.folder = folder
-    failed = play([expires, awards, serves_one_request, claims, tokens, misuse, deadline], bed, go_on=False)
+    failed = play([expires, awards, serves_one_request, claims, tokens, allowances, misuse, deadline], bed, go_on=False)
 sys.exit(1 if failed else 0)

@@ -1,0 +1,39 @@
+/* lock.c - lock files (lock.h). */
+#include "compute/os/lock.h"
+
+#include <mosaik/files.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+int compute_lock_take(int *ret_fd, const char *folder, const char *path, struct mk_fault *reterr)
+{
+    struct stat st;
+    int fd, rv = 0;
+
+    if (mkdir(folder, 0700) == 0 ? !mk_files_sync_name(folder) : errno != EEXIST)
+        return mk_fault(reterr, MK_EIO, "%s: %s", folder, strerror(errno));
+    fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    if (fd < 0)
+        return mk_fault(reterr, MK_EIO, "%s: %s", folder, strerror(errno));
+    if (flock(fd, LOCK_EX | LOCK_NB) != 0 || fstat(fd, &st) != 0)
+        rv = mk_fault(reterr, errno == EWOULDBLOCK ? MK_EEXISTS : MK_EIO, "%s: %s", path,
+                      strerror(errno));
+    else if (st.st_nlink == 0) /* its holder removed it after we had opened it */
+        rv = MK_EEXISTS;
+    if (rv == 0)
+        *ret_fd = fd;
+    else
+        close(fd);
+    return rv;
+}
+
+void compute_lock_release(int fd, const char *path)
+{
+    unlink(path);
+    close(fd);
+}
