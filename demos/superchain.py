@@ -7,6 +7,7 @@ import shutil
 import signal
 import sys
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -159,17 +160,14 @@ def replay(up: Running, trial: Trial) -> None:
     tell(f'{evidence["in_logs"]} of {evidence["pointers"]} pointers were found in the logs.')
 
 
-def demo() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument('--slot', metavar='DURATION', default='5s', help='of a slot (default: 5s)')
-    slot = parser.parse_args().slot
-    tell('1. Two fresh chains with a lattice each, and the rest of examples/superchain.toml.')
+@contextlib.contextmanager
+def running(slot: str, verbose: bool = True) -> Iterator[Story]:
     with tempfile.TemporaryDirectory(prefix='coalition-superchain-') as name, contextlib.ExitStack() as stack:
         folder = Path(name)
         ledger, router = lay_out(folder), folder / f'{ROUTER}.toml'
         ethereum, base = trials = [
             stack.enter_context(Trial(name, '--slot', slot, '--router', router, '--ledger', ledger, name=chain, chain_id=chain_id,
-                                      verbose=True)) for chain, chain_id in CHAINS.items()]
+                                      verbose=verbose)) for chain, chain_id in CHAINS.items()]
         options = ['--http', '--with', folder / 'price-feed.toml', '--with', ledger,
                    '--source', f'{FEED}=exec:{Path(ROOT, "examples", "prices")}']
         base.show('up', folder / 'superchain.toml', *options, '&')
@@ -178,10 +176,20 @@ def demo() -> None:
                 trial.file = f'{up.dir}/lattice-{number}.toml'  # with the operators that `up` has put in
                 trial.watch(up)
                 trial.start_proposer()
-            Story(up, ethereum, base).play()
+            yield Story(up, ethereum, base)
             for trial in trials:
                 trial.stop_proposer()
         replay(up, base)
 
 
-perform(demo)
+def demo() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument('--slot', metavar='DURATION', default='5s', help='of a slot (default: 5s)')
+    slot = parser.parse_args().slot
+    tell('1. Two fresh chains with a lattice each, and the rest of examples/superchain.toml.')
+    with running(slot) as story:
+        story.play()
+
+
+if __name__ == '__main__':
+    perform(demo)

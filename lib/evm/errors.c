@@ -12,7 +12,8 @@ static const struct {
 } errors_table[] = {
     {EVM_ERROR_INVALID, "revert|insufficient funds|insufficientfunds|upfront cost|intrinsic gas|"
                         "block gas limit|invalid sender|oversized|configured cap|initcode size|"
-                        "not supported|method not found|does not exist/is not available"},
+                        "not supported|method not found|does not exist/is not available|"
+                        "unknown transaction type"},
     {EVM_ERROR_KNOWN, "already known|alreadyknown|already imported|known transaction"},
     {EVM_ERROR_NONCE_USED, "nonce too low|oldnonce"},
     {EVM_ERROR_LAG, "header not found|header for hash not found|block not found|unknown block|"

@@ -42,6 +42,7 @@ struct evm_reservation {
     uint64_t missing_ns; /* since when the nonce is used but no receipt is found */
 };
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): few exist; grouped by lifetime */
 struct txmgr {
     struct evm_txmgr *owner;
     struct mk_env *env;

@@ -168,6 +168,7 @@ int evm_outcome_find(struct txmgr *x, struct evm_entry *entry)
 {
     x->entry = entry;
     x->attempt = entry->attempts.n;
+    x->too_expensive = false;
     x->resend_ns = 0; /* so that it is resent at once if it leaves the chain */
     return outcome_next_receipt(x);
 }

@@ -30,7 +30,7 @@ static struct {
     struct mk_http_server server;
     uint64_t head, finalized, ids, dice, calls, crash_at, sends;
     int status;
-    bool faulty, hides_receipts, over;
+    bool faulty, hides_receipts, stale_receipts, over;
     struct mk_fault fault;
 } bed;
 
@@ -126,7 +126,8 @@ static json_t *node_receipt(const json_t *wanted, uint64_t head)
     for (uint64_t i = 0; i <= head && !bed.hides_receipts; i++)
         if (bed.blocks[i].has_tx && evm_word_eq(&bed.blocks[i].hash, &hash))
             return json_pack("{sssssoso}", "status", "0x1", "gasUsed", "0x5208", "blockNumber",
-                             evm_json_quantity(i), "blockHash", block_hash(i));
+                             evm_json_quantity(i), "blockHash",
+                             block_hash(bed.stale_receipts ? 0 : i));
     return json_null();
 }
 
@@ -408,6 +409,18 @@ static void test_a_missing_receipt_is_not_a_lost_nonce(void **state)
     assert_true(paid(1) == 1 && paid(2) == 1 && paid(9) == 1);
 }
 
+static void test_a_replaced_block_does_not_count(void **state)
+{
+    (void)state;
+    assert_int_equal(pay(payment(1)), 0);
+    evm_txmgr_acknowledge(&bed.manager);
+    reorganise(1);
+    assert_int_equal(pay(payment(1)), 0);
+    assert_int_equal(paid(1), 1);
+    bed.stale_receipts = true;
+    assert_int_equal(pay(payment(2)), MK_ETIMEDOUT);
+}
+
 static void test_following_resends_and_ends_at_finality(void **state)
 {
     const struct evm_request r = payment(1);
@@ -451,6 +464,7 @@ int main(void)
         CASE(test_a_stuck_transaction_is_raised_within_bounds),
         CASE(test_requests_of_one_name_share_a_nonce),
         CASE(test_a_missing_receipt_is_not_a_lost_nonce),
+        CASE(test_a_replaced_block_does_not_count),
         CASE(test_following_resends_and_ends_at_finality),
         CASE(test_a_restarted_chain_and_a_damaged_journal),
     };
