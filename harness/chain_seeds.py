@@ -57,7 +57,8 @@ class Seed(contextlib.ExitStack):
     def daemon(self, *words: object, path: str = '') -> list[str]:
         """The same in the background, until the seed ends. The list grows by the lines that it prints."""
         lines: list[str] = []
-        ending, statuses = threading.Event(), []
+        statuses: list[int] = []
+        ending = threading.Event()
 
         def keep_running() -> None:
             while not ending.is_set() and set(statuses) <= {-signal.SIGKILL}:
