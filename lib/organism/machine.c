@@ -12,6 +12,7 @@
 
 #define TICK_MS 1000u
 #define TIMERS_PER_TICK 1024u
+#define TIMER_RETRY_MS COA_MINUTE_MS
 /* The reason may hold addresses and paths, which differ between members. */
 #define FAILED_TEXT "failed: the rule has a bug and changed nothing; see a member's log"
 
@@ -220,6 +221,9 @@ static void machine_fire(struct organism_machine *m, struct mk_apply *a, struct 
     name = mk_arena_str(&r.arena, name);
     r.input = mk_str_bytes(name);
     machine_run(&r, a, "timer", m->organism->author->timer, &name);
+    /* A periodic timer sets itself again, so one bad input would otherwise end it permanently. */
+    if (r.result == ORGANISM_FAILED)
+        organism_timers_set(&m->timers, r.input, mk_add_sat(m->time_ms, TIMER_RETRY_MS));
     mk_arena_done(&r.arena);
 }
 

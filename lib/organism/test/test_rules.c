@@ -194,6 +194,31 @@ static void test_timers_fire_once_and_in_order(void **state)
     coa_test_close(t);
 }
 
+static int rules_event_with_bug(struct coa_context *c, const void *name)
+{
+    if (c->revision > 0)
+        return rules_event(c, name);
+    return mk_str_is(*(const struct mk_str *)name, "first") ? coa_fail(c, "a bug")
+                                                            : coa_refuse(c, "no");
+}
+
+static void test_a_timer_runs_again_after_a_failure_but_not_a_refusal(void **state)
+{
+    struct coa_organism buggy = organism;
+    struct coa_test *t;
+
+    (void)state;
+    buggy.timer = rules_event_with_bug;
+    t = rules_open(&buggy, 0);
+    assert_int_equal(rules_send(t, SCHEDULE, 0), 0);
+    assert_int_equal(coa_test_advance(t, 1000, &fault), MK_EINVALID);
+    assert_int_equal(coa_test_upgrade(t, &fault), 0);
+    rules_expect_events(t, COA_MINUTE_MS - 1, "start upgrade");
+    rules_expect_events(t, 1, "start upgrade first");
+    rules_expect_events(t, COA_DAY_MS, "start upgrade first");
+    coa_test_close(t);
+}
+
 static void test_a_new_build_behaves_like_the_old_one_until_the_upgrade(void **state)
 {
     struct coa_organism first = organism;
@@ -336,6 +361,7 @@ int main(void)
         cmocka_unit_test(test_reads_see_writes_and_a_refusal_drops_them),
         cmocka_unit_test(test_mistakes_and_limits_change_nothing),
         cmocka_unit_test(test_timers_fire_once_and_in_order),
+        cmocka_unit_test(test_a_timer_runs_again_after_a_failure_but_not_a_refusal),
         cmocka_unit_test(test_a_new_build_behaves_like_the_old_one_until_the_upgrade),
         cmocka_unit_test(test_start_comes_before_commands_and_upgrades),
         cmocka_unit_test(test_nothing_runs_after_a_failed_upgrade),

@@ -148,7 +148,8 @@ static void member_report_failure(struct up *u, const struct child *c, const cha
         return;
     u->last_failure = hash;
     complain(STATUS_DONE, "warning:%.*s%s (log: %s)", (int)text.n, text.p,
-             strstr(text.p, " the rule timer ") == text.p ? "; that timer will not run again" : "",
+             strstr(text.p, " the rule timer ") == text.p ? "; that timer runs again in a minute"
+                                                          : "",
              c->log_path);
 }
 
