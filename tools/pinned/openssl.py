@@ -64,4 +64,7 @@ def recipe(tree: Path, target: Target) -> Recipe:
     found = Recipe(*json.loads((recorded(tree, target) / 'recipe.json').read_text()))
     found.units.pop('/dev/null', None)  # a probe of the assembler
     found.units['crypto/o_str.c'].append('-U_GNU_SOURCE')  # or it expects glibc's strerror_r on every system
+    if target.system == 'darwin':  # zig lacks CommonCrypto's headers, so the seed comes from /dev/urandom
+        for flags in found.units.values():
+            flags.append('-DOPENSSL_NO_APPLE_CRYPTO_RANDOM')
     return found
