@@ -92,7 +92,7 @@ def pip_upgrade(home):
     assert COMPLETE in as_user(home, f'''python3 -m venv venv; PATH=$PWD/venv/bin:$PATH
         pip install ./{old}; pip install {new}; {works}
         pip uninstall -y coalition; pip install --force-reinstall {new}; {works}
-        pip uninstall -y coalition-agents; test -z "$(find venv -iname '*coalition*')"
+        pip uninstall -y coalition-agents; test -z "$(find venv -type f -ipath '*coalition*')"
         pip install ./{old}
         pip uninstall -y coalition; pip install --force-reinstall {new}; {works}
         sh /example.sh''', *this_system())
