@@ -41,7 +41,7 @@ def licences(folder):
     """each package has the licence of every library inside, and the GPL that libraft's refers to"""
     for files, has_musl in packages():
         notice = files['NOTICE'].decode()
-        included = re.findall(r'^==== Included: (\S+).* ====\n\s*[^=\s]', notice, re.M)
+        included = re.findall(r'^==== Included: (\S+).* ====\n\n(?!==== Included)', notice, re.M)
         assert not {*LIBRARIES, *['musl', 'mimalloc'] * has_musl} - set(included), included
         assert 'GNU LESSER GENERAL PUBLIC LICENSE' in notice and 'Conveying Non-Source Forms' in notice
         assert files['LICENSE'] == (ROOT / 'LICENSE').read_bytes()
