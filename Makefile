@@ -17,7 +17,7 @@
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
 #     make dist     programs for Linux and macOS, wheels and an npm package, in dist/ (docs/how-to/install.md)
 #     make wheel    only the wheel for systems like this one
-#     make package  Debian packages and a source archive
+#     make package  Debian packages, that wheel and a source archive
 #     make screenshot       regenerates docs/images/backlog.png from a real society
 #
 # As root they install what they need; otherwise through sudo, or they print
@@ -56,7 +56,7 @@ install:
 	@case "$$(id -u):$(DESTDIR):$(abspath $(PREFIX))" in 0::/usr | 0::/usr/local) system/postinst configure ;; esac
 	@echo "install: done, in $(DESTDIR)$(abspath $(PREFIX))"
 
-package:
+package: wheel
 	@tools/setup package
 	@rm -rf build-release/stage
 	@$(MAKE) --no-print-directory install PREFIX=/usr DESTDIR=build-release/stage
