@@ -74,7 +74,7 @@ def licences(folder):
     included = ' '.join(re.findall(r'^==== Included: (.*) ====$', (info / 'NOTICE').read_text(), re.M))
     for name in 'blake3', 'blst', 'tomlplusplus':
         assert name in included, (name, included)
-    assert 'TERMS AND CONDITIONS' in (info / 'LICENSE').read_text()
+    assert 'TERMS AND CONDITIONS' in (info / 'NOTICE').read_text()
 
 
 frame.main(serves, imports, finds_program, in_a_folder, licences)
