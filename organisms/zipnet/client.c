@@ -14,6 +14,8 @@
 #include <string.h>
 
 #define COMMAND_MS 10000u
+#define EXPLAIN_MS 2000u
+#define WAITING "waits for a round that has this client"
 /* An envelope leaves this long after its round came, so the time to compose does not show. */
 #define HOLD_MS 25u
 #define VERDICT_SLOTS 2u /* after so many slots without a broadcast, an attempt counts as lost */
@@ -36,6 +38,7 @@ struct zipnet_client {
     struct mk_task task;
     struct mk_buf held; /* pc(Envelope) that waits for the timer */
     struct mk_timer hold;
+    struct mk_timer explain;
     struct mk_list letters;
     uint64_t attempt_slot; /* in which the first letter is under way; 0: in none */
     uint8_t *message;      /* of that attempt */
@@ -293,6 +296,18 @@ static void client_fold(struct mk_consumer *folds, uint64_t seq, struct mk_bytes
     (void)item;
 }
 
+/* Until the first round comes, only the bond knows what is wrong, such as a proxy that is down. */
+static void client_explain(struct mk_timer *t)
+{
+    struct zipnet_client *c = mk_container_of(t, struct zipnet_client, explain);
+    const struct mk_bond_status bond = client_bond(c);
+
+    if (c->status.error != 0 || c->status.slot != 0)
+        return;
+    mk_fault(&c->status.why, 0, WAITING "%s%s", bond.text[0] != '\0' ? ": " : "", bond.text);
+    mk_timer_start(c->o.loop, t, mk_now(c->o.loop) + EXPLAIN_MS * MK_MS);
+}
+
 static int client_connect(struct zipnet_client *c)
 {
     static const struct mk_collection_cbs round = {client_synced, client_updated,
@@ -334,12 +349,14 @@ int zipnet_client_open(struct zipnet_client **ret, const struct zipnet_client_op
     c->o = *o;
     c->task.cb = client_run;
     c->hold.cb = client_release;
+    c->explain.cb = client_explain;
     c->message = mk_arena_take(&c->arena, o->content->payload);
     mk_list_init(&c->letters);
     mk_datum_copy(&c->content, &zipnet_content_type, o->content, &c->arena);
     mk_entropy(o->loop, c->keyring.secret, sizeof c->keyring.secret);
     mk_x25519(c->dh.b, c->keyring.secret, NULL);
-    mk_fault(&c->status.why, 0, "waits for a round that has this client");
+    mk_fault(&c->status.why, 0, WAITING);
+    mk_timer_start(o->loop, &c->explain, mk_now(o->loop) + EXPLAIN_MS * MK_MS);
     lattice_keepalive(mk_bond_network(o->bond), &c->content.clock);
     rv = client_connect(c);
     if (rv != 0) {
@@ -369,6 +386,7 @@ void zipnet_client_close(struct zipnet_client *c)
         mk_consumer_close(c->folds[i]);
     mk_producer_close(c->envelopes);
     mk_timer_stop(&c->hold);
+    mk_timer_stop(&c->explain);
     mk_later_cancel(&c->task);
     zipnet_keyring_done(&c->keyring);
     mk_wipe(c->message, c->content.payload);

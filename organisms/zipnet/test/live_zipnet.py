@@ -5,20 +5,31 @@
 
 Speaks TAP.
 """
+import fcntl
 import json
+import os
 import re
+import select
+import socket
+import struct
 import subprocess
 import sys
 from pathlib import Path
+from unittest.mock import patch
 
 import mosaik
+from apart import leave
 from frame import facts, main, refused, run, until
 from mosaik.zipnet import Client
 from service_bed import Running, shifted_clock, stored_bytes
+from tap import Missing
+from wire_bed import loopback_up
 
 PATIENCE = 200
 ORDER = b'a text that only the pool may show'
 REFUND = '0x' + '11' * 20
+REMOTE = '192.0.2.1'  # loopback addresses are never proxied
+SIOCSIFADDR = 0x8916
 
 
 def new(folder):
@@ -76,6 +87,29 @@ def files(folder):
     assert report['problems'] == ['unseal: zipnet.deployment must be ' + report['organisms'][0]['deployment']]
 
 
+def failed_proxy(folder):
+    """a client whose proxy fails says so, and connects directly only if that is allowed"""
+    if not leave():
+        raise Missing('this user may not create a network namespace')
+    loopback_up()
+    mix = new(folder)
+    with socket.socket() as server:
+        fcntl.ioctl(server, SIOCSIFADDR, struct.pack('16sH2x4s16x', b'lo:1', socket.AF_INET, socket.inet_aton(REMOTE)))
+        server.bind((REMOTE, 7700))
+        server.listen()
+
+        def dialed():
+            return bool(select.select([server], [], [], 0)[0])
+
+        for file in mix.glob('*.toml'):
+            file.write_text(re.sub(r'@127.0.0.1:\d+', f'@{REMOTE}:7700', file.read_text()))
+        for scheme, more in ('http', {}), ('https', {}), ('http', {'COALITION_PROXY_FALLBACK': '1'}):
+            with patch.dict(os.environ, more, https_proxy=f'{scheme}://127.0.0.1:1', no_proxy='', NO_PROXY=''), \
+                    Client(mix / 'coalition.toml') as client:
+                until(lambda: dialed() or (not more and 'proxy' in client.status()['why']), 'an attempt to connect')
+                assert dialed() == bool(more), scheme
+
+
 def messages(folder):
     """after a ceremony of files, orders and messages come out, also after -9; no log has an order"""
     mix = new(folder)
@@ -103,4 +137,4 @@ def messages(folder):
     assert facts('replay', up.dir)['evidence']['pointers'] > 0  # logs that grow would be read at different slots
 
 
-main(files, messages)
+main(files, failed_proxy, messages)
