@@ -20,6 +20,8 @@ static int fees_check_settings(const void *value, struct mk_fault *reterr)
                         s->max_fee_gwei == 0 ? "max_fee_gwei" : "max_gas_price_gwei");
     if (s->replace_after_ms < FEES_REPLACE_MIN_MS)
         return mk_fault(reterr, MK_EMALFORMED, "replace_after: it must be at least \"100ms\"");
+    if (mk_str_starts(s->journal, "~/"))
+        return mk_fault(reterr, MK_EMALFORMED, "journal: ~ is not expanded; write the full path");
     return 0;
 }
 

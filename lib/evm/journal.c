@@ -44,11 +44,21 @@ bool evm_journal_fits_beside(const char *account_file, const char *folder)
     return fits;
 }
 
+static int journal_damaged(const struct evm_journal *j, struct mk_fault *reterr)
+{
+    return mk_fault(reterr, MK_ECORRUPT,
+                    "%s is damaged or from a newer version; check the account's recent "
+                    "transactions before you remove it, or a repeated command may pay again",
+                    j->path != NULL ? j->path : "the journal");
+}
+
 static int journal_read(const struct evm_journal *j, struct mk_buf *out, struct mk_fault *reterr)
 {
     struct mk_fault why;
     const int rv = mk_files_read(j->env, out, j->path, 0, JOURNAL_FILE_MAX, &why);
 
+    if (rv == 0 && out->n == 0) /* no journal is saved empty, so its entries were lost */
+        return journal_damaged(j, reterr);
     return rv == 0 || rv == MK_ENOTFOUND ? 0 : mk_fault(reterr, MK_EIO, "%s", why.text);
 }
 
@@ -79,16 +89,16 @@ int evm_journal_load(struct evm_journal *j, struct mk_fault *reterr)
     mk_arena_done(&j->arena);
     j->n = 0;
     if (j->path != NULL) {
+        int rv;
+
         mk_buf_clear(&j->stored);
-        if (journal_read(j, &j->stored, reterr) != 0)
-            return MK_EIO;
+        rv = journal_read(j, &j->stored, reterr);
+        if (rv != 0)
+            return rv;
     }
     if (j->stored.n > 0 &&
         !journal_decode(&file, mk_arena_bytes(&j->arena, mk_buf_bytes(&j->stored)), &j->arena))
-        return mk_fault(reterr, MK_ECORRUPT,
-                        "%s is damaged or from a newer version; check the account's recent "
-                        "transactions on the chain before you remove it",
-                        j->path != NULL ? j->path : "the journal");
+        return journal_damaged(j, reterr);
     j->v = mk_arena_take(&j->arena, (file.entries.n + 1) * sizeof *j->v);
     /* A development chain that was started again has the same id, and none of these. */
     if (mk_id_is_zero(&j->genesis))
@@ -98,6 +108,20 @@ int evm_journal_load(struct evm_journal *j, struct mk_fault *reterr)
     for (; j->n < file.entries.n; j->n++)
         j->v[j->n] = file.entries.v[j->n];
     return 0;
+}
+
+static int journal_write(const struct evm_journal *j, struct mk_bytes content,
+                         struct mk_fault *reterr)
+{
+    struct mk_fault why;
+    const int rv = mk_files_write(j->env, j->path, MK_FILES_SECRET, content, &why);
+
+    if (rv == 0)
+        return 0;
+    return mk_fault(
+        reterr, rv,
+        "%s; make the journal's folder writable, or copy it and set `journal` in %s.toml", why.text,
+        j->lock_path);
 }
 
 static int journal_replace(const struct evm_journal *j, struct mk_bytes content,
@@ -117,7 +141,7 @@ static int journal_replace(const struct evm_journal *j, struct mk_bytes content,
     if (rv == 0 && !mk_bytes_eq(mk_buf_bytes(&present), mk_buf_bytes(&j->stored)))
         rv = mk_fault(reterr, MK_EINUSE, "another process is sending from this account");
     if (rv == 0)
-        rv = mk_files_write(j->env, j->path, MK_FILES_SECRET, content, reterr);
+        rv = journal_write(j, content, reterr);
     if (lock >= 0)
         close(lock);
     mk_buf_done(&present);

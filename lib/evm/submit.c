@@ -7,6 +7,7 @@
 #include <coalition/service.h>
 
 #include <inttypes.h>
+#include <string.h>
 
 #define SUBMIT_CANCEL_GAS 100000u /* if the node gives no estimate */
 
@@ -45,6 +46,18 @@ static bool submit_is_own(const struct txmgr *x)
     return evm_txmgr_sends(x) && x->own.held && x->entry->nonce == x->own.nonce;
 }
 
+static int submit_refused(struct txmgr *x)
+{
+    const struct mk_fault cause = x->why;
+    char address[EVM_ADDRESS_TEXT];
+
+    /* Nodes differ in the first letter's case. A revert is about a contract's funds. */
+    if (strstr(cause.text, "nsufficient funds") == NULL || strstr(cause.text, "revert") != NULL)
+        return MK_EREFUSED;
+    return mk_fault(&x->why, MK_EREFUSED, "%s; add funds to %s", cause.text,
+                    evm_address_text(&x->account.address, address));
+}
+
 /* --- broadcasting ----------------------------------------------------------------------------- */
 
 /** No node has the transaction, so its nonce is free again. */
@@ -57,7 +70,7 @@ static int submit_withdraw(struct txmgr *x)
     if (rv != 0)
         return rv;
     x->own.held = false;
-    return MK_EREFUSED;
+    return submit_refused(x);
 }
 
 static int submit_got_answer(struct txmgr *x, json_t *result)
@@ -212,7 +225,7 @@ static int submit_got_gas(struct txmgr *x, json_t *result)
     if (x->refused && x->rpc.temporary)
         return EVM_LATER;
     if (x->refused && x->entry == NULL)
-        return MK_EREFUSED;
+        return submit_refused(x);
     if (x->refused && !evm_submit_is_cancellation(x, &x->draft)) {
         x->own.offered = true; /* the new data would revert, so the pending transaction stays */
         return EVM_LATER;

@@ -81,11 +81,13 @@ int compute_tool_pay(struct coa_tool *t)
     return paying_close(&p, t, rv);
 }
 
-static int paying_refund(struct compute_payer *p, const struct mk_id *id, bool named)
+static int paying_refund(struct compute_payer *p, const struct mk_id *id, bool named,
+                         bool *io_found)
 {
     struct compute_payment paid;
     const int rv = compute_payer_refund(p, &paid, id);
 
+    *io_found = *io_found || rv != 0 || paid.held > 0;
     if (rv == MK_EFULL) {
         coa_tool_note(p->tool, "%s", p->fault.text);
         return named ? mk_fault(&p->fault, MK_EREFUSED, "its deadline has not passed") : 0;
@@ -100,6 +102,7 @@ static int paying_refund(struct compute_payer *p, const struct mk_id *id, bool n
 int compute_tool_refund(struct coa_tool *t)
 {
     const bool named = coa_tool_has(t, "SETTLEMENT");
+    bool found = false;
     uint64_t count = 1;
     struct compute_payer p;
     struct mk_id id;
@@ -113,8 +116,10 @@ int compute_tool_refund(struct coa_tool *t)
     while (rv == 0 && count-- > 0) {
         if (!named)
             id = compute_payment_id(&p.rail, count);
-        rv = paying_refund(&p, &id, named);
+        rv = paying_refund(&p, &id, named, &found);
     }
+    if (rv == 0 && !found)
+        coa_tool_note(t, "this account has nothing to refund on this rail");
     return paying_close(&p, t, rv);
 }
 

@@ -200,6 +200,12 @@ static int selling_options(struct coa_tool *t, struct compute_provider_options *
     }
     if (status == 0)
         status = compute_tool_texts(t, "--images", COMPUTE_LIST_MAX, &o->order.from);
+    for (size_t i = 0; status == 0 && i < o->order.from.n; i++)
+        if (!mk_str_starts(o->order.from.v[i], "/") &&
+            strchr(coa_tool_word(t, "--images", (unsigned)i), ':') == NULL)
+            status = coa_tool_misuse(t, "--images takes an absolute path or an http(s) URL");
+    if (status == 0 && o->dir[0] != '/')
+        status = coa_tool_misuse(t, "--dir takes an absolute path");
     if (status == 0)
         status = compute_tool_texts(t, "--deny", COMPUTE_LIST_MAX, &o->order.deny);
     return status != 0 ? status : selling_card(t, &o->card);

@@ -450,6 +450,8 @@ static void test_a_restarted_chain_and_a_damaged_journal(void **state)
     assert_int_equal(pay(payment(2)), 0);
     write_file(JOURNAL, "damaged, and longer than the checksum at its end");
     assert_int_equal(pay(payment(3)), MK_ECORRUPT);
+    write_file(JOURNAL, "");
+    assert_int_equal(pay(payment(3)), MK_ECORRUPT);
     assert_int_equal(paid(1) + paid(3), 0);
 }
 

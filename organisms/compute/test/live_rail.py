@@ -133,12 +133,32 @@ def misuse(b):
     fails('--pay needs --rail', *request(b, '--pay', '1.00'))
     fails('either --pay', *request(b, '--rail', b.buyer.file))
     fails('no payment of this account', *request(b, '--rail', b.stranger.file, '--settlement', b.paid))
+    for option in '--images', '--dir':
+        fails(f'{option} takes an absolute path', 'provide', b.up.file, '--key', b.up.key, '--cpu', '1000', '--ram', '512', option, 'here')
     wrong = Path(b.folder, 'wrong.toml')
     for old, new, words in ((b.rail.contract, b.seller.address, 'no rail is at'), (f'= {b.chain.chain_id}', '= 5', str(b.chain.chain_id)),
                             (b.rail.contract, '0x12', '40 hex digits'), ('buyer.account', 'lost.account', 'lost.account')):
         wrong.write_text(good.replace(old, new))
         fails(words, 'pay', '1.00', '--rail', str(wrong))
     assert b.chain.balance(b.rail.contract) == before
+
+
+def journals(b):
+    """a journal may be in new folders; an emptied one stops payments; errors say what to do"""
+    payer, settings = b.rail.party('careful'), Path(b.folder, 'careful.account.toml')
+    pay = 'pay', '0.01', '--rail', payer.file
+    assert 'nothing to refund' in run('compute', 'refund', '--rail', payer.file)[2]
+    fails(f'add funds to {payer.address}', 'pay', '900000000.00', '--rail', payer.file)
+    settings.write_text('journal = "~/journal"')
+    fails('~ is not expanded', *pay)
+    settings.write_text('journal = "new/folders/journal"')
+    status, _, said = run('compute', *pay)
+    assert status == 0 and 'warning' not in said, said
+    paid = b.rail.last(payer)
+    (journal,) = Path(b.folder, 'new/folders/journal').iterdir()
+    journal.write_bytes(b'')
+    fails('is damaged', *pay)
+    assert b.rail.last(payer) == paid
 
 
 def deadline(b):
@@ -152,5 +172,5 @@ def deadline(b):
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, ExitStack() as bed:
     bed.folder = folder
-    failed = play([expires, awards, serves_one_request, claims, tokens, allowances, misuse, deadline], bed, go_on=False)
+    failed = play([expires, awards, serves_one_request, claims, tokens, allowances, misuse, deadline, journals], bed, go_on=False)
 sys.exit(1 if failed else 0)
