@@ -199,6 +199,7 @@ static const char *const options[] = {
     "toy.v1 needs none",
     "--api-key: A file of mode 0600 with the key of an openai: model",
     "--no-timing: Check only the answers, not latency, slots and retries",
+    "--timeout: Give up after this long",
     NULL};
 
 const struct coa_command broker_commands[] = {
@@ -212,28 +213,29 @@ const struct coa_command broker_commands[] = {
      "Create a worker's or the mint's secret, and print its public key.\n"
      "KIND is worker or mint.",
      "public", broker_command_seat, new_options, .offline = true},
-    {"broker sell", "FILE --price DOLLARS [--count N] [--for DURATION] --key FILE",
+    {"broker sell", "FILE --price DOLLARS [--count N] [--for DURATION] --key FILE [--timeout S]",
      "Offer a lot of coupons, with the operator's key.\nConfirm each payment with `coalition "
      "market settle`.",
      "lot", broker_command_sell, options},
-    {"broker buy", "FILE --wallet DIR [--price DOLLARS] [--count N] [--lot ID] --key FILE",
+    {"broker buy",
+     "FILE --wallet DIR [--price DOLLARS] [--count N] [--lot ID] --key FILE [--timeout S]",
      "Bid for coupons, and collect them once they are paid.\n"
      "With --lot and without --price, this resumes after an earlier bid. It waits for up to a day.",
      "lot, coupons, microusd", broker_command_buy, options},
-    {"broker ask", "FILE [TEXT] --wallet DIR [--cover N] [--receipt FILE]",
+    {"broker ask", "FILE [TEXT] --wallet DIR [--cover N] [--receipt FILE] [--timeout S]",
      "Send a prompt, and pay for the answer with one coupon.\n"
      "Without TEXT it reads standard input, which other users of the machine cannot see. It waits "
      "for up to two minutes. The exit status is 1 unless the workers agree.",
      "text, texts, result", broker_command_ask, options},
     {"broker smoke",
      "FILE [--requests N] [--clients N] [--model MODEL] [--api-key FILE] [--wallet DIR] "
-     "[--no-timing]",
+     "[--no-timing] [--timeout S]",
      "Send many prompts, and check each answer and the latency.\n"
      "Without --wallet it sells itself free coupons, with --key or else seats/operator-1.key "
      "beside FILE. The exit status is 1 if a check fails.",
      "requests, answered, wrong, repeated, slots, sealed_again, p50_ms, p99_ms",
      broker_command_smoke, options},
-    {"broker wages", "FILE", "Print what each worker has earned.", "seq, totals, accounts",
-     command_wages},
+    {"broker wages", "FILE [--timeout S]", "Print what each worker has earned.",
+     "seq, totals, accounts", command_wages},
     {0},
 };

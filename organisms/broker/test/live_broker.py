@@ -8,6 +8,7 @@ Speaks TAP.
 import asyncio
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -38,6 +39,16 @@ def smoke(b):
     assert sum(a['microusd'] for a in accounts) == 300_000
     assert [a['dissent'] for a in accounts] == [0, 0, 1] or accounts[2]['missed'], accounts
     until(lambda: b.row('Answers', 'agreed') == {'value': 10} and 'class=red' in b.get('/broker'), 'the page')
+
+
+def unreachable(b):
+    """ask obeys --timeout, says why it cannot connect, and keeps its coupon"""
+    copy, before = b.folder / 'unreachable', len(b.coupons())
+    copy.mkdir()
+    for file in b.made.glob('*.toml'):
+        (copy / file.name).write_text(re.sub(r'@127.0.0.1:\d+', '@127.0.0.1:1', file.read_text()))
+    status, _, said = run('broker', 'ask', copy / 'coalition.toml', 'hello', '--wallet', b.wallet, '-t', '4s', timeout=90)
+    assert status == 3 and 'no connection to 127.0.0.1:1' in said and len(b.coupons()) == before, said
 
 
 def outcomes(b):
@@ -117,5 +128,5 @@ def apertium(_):
 # Each stage must end within a fifth of a slot, so a busy machine gets longer slots.
 SLOT_S = min(2 + int(os.getloadavg()[0] / os.cpu_count()) // 8, 6)
 with tempfile.TemporaryDirectory() as folder, Broker(folder, '--slot', f'{SLOT_S}s') as broker:
-    failed = play([buying, smoke, outcomes, door, restarts, secrecy, handshake, other_file, apertium], broker)
+    failed = play([buying, smoke, unreachable, outcomes, door, restarts, secrecy, handshake, other_file, apertium], broker)
 sys.exit(1 if failed else 0)
