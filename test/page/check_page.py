@@ -96,7 +96,8 @@ def ids(value):
         for inner in value:
             yield from ids(inner)
     elif isinstance(value, str):
-        yield from re.findall(r'\b[0-9a-f]{40,}\b', value)
+        # The neutral form of a file has a checksum, which identifies nothing.
+        yield from re.findall(r'(?<!"check":")\b[0-9a-f]{40,}\b', value)
 
 
 def png_size(path):
