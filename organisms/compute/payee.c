@@ -36,17 +36,15 @@ struct compute_payee {
     struct mk_arena arena;
     struct mk_buf providers;      /* their party ids */
     struct compute_report report; /* the last one, without its jobs */
-    bool searched;
     struct mk_list bills;
     struct compute_bill *read, *asked, *claimed; /* whom the three below are for */
     struct evm_rpc rpc;
     struct compute_call call;
     struct evm_txmgr manager;
-    bool reading; /* without `read`: the fact */
     enum payee_fact fact;
-    bool in_token;
+    bool reading; /* without `read`: the fact */
+    bool searched, in_token, has_earned;
     uint64_t units;
-    bool has_earned;
     uint64_t earned, earned_ms;
     struct mk_fault trouble;
 };
