@@ -44,7 +44,8 @@ def all_tools(folder):
         for file, agent in (broker, home(folder, 'ann', 'acts', 'opinions')), (up.file, home(folder, 'ben', 'acts', 'forecasts')):
             with Door(file, '--home', agent) as door:  # no agent has three streams, so none has all tools
                 listed |= {tool['name']: tool for tool in door.rpc('tools/list')['result']['tools']}
-    assert listed.keys() == {'coalition_' + name for name in NAMES}, listed.keys()
+    # `call` is offered only for another owner's organism, by a [[call]] entry (test/calls).
+    assert listed.keys() == {'coalition_' + name for name in NAMES if name != 'call'}, listed.keys()
     text = json.dumps({'tools': list(listed.values())}, separators=(',', ':'))
     note(f'{len(listed)} tools: {(n := tokens(text))} tokens')
     assert n <= 3400 and '"type":[' not in text and '"amounts"' in text
