@@ -666,6 +666,23 @@ static void test_one_or_all_crash_at_each_step(void **state)
             crash_at(stage, k >= CRASH_SEEDS, 1000 * stage + k);
 }
 
+/* The second newcomer cannot verify the removal's order, which is two rosters old. */
+static void test_members_are_added_after_a_removal(void **state)
+{
+    struct bed t = bed_of((struct cluster_options){.seed = 21, .spares = 2});
+    unsigned members = t.honest;
+
+    (void)state;
+    remove_liar(&t);
+    for (unsigned spare = SPARE; spare < SPARE + 2; spare++) {
+        members |= BIT(spare);
+        assert_int_equal(cluster_propose(t.c, members), 0);
+        assert_true(votes(&t, members, PATIENCE_MS));
+        goes_on(&t, members);
+    }
+    bed_done(&t);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -679,6 +696,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_a_member_that_was_away_returns),
         cmocka_unit_test(test_raft_is_spoken_within_one_generation),
         cmocka_unit_test(test_a_replacement_joins_and_a_lost_disk_is_refilled),
+        cmocka_unit_test(test_members_are_added_after_a_removal),
         cmocka_unit_test(test_the_same_members_begin_a_new_epoch),
         cmocka_unit_test(test_a_sealed_propose_is_completed_first),
         cmocka_unit_test(test_a_second_liar_stops_the_new_epoch_at_once),

@@ -14,6 +14,7 @@
 #include "group/removal/removal_int.h"
 #include "collections/certificate.h"
 #include "group/certificates/conflicts.h"
+#include "group/roster/prepare.h"
 #include "state/image.h"
 
 #define PENDING_MAX (6u << 20) /* bytes on their way to the disk above which reading waits */
@@ -98,10 +99,20 @@ static void restart_empty(struct mk_removal *r, uint64_t generation)
                         "the others have removed a member without it: restart this node");
 }
 
-/* The highest generation that an honest member of the roster is in. */
+/* A peer that is being added and has applied nothing yet. Only the leader talks to it (prepare.c).
+ * It has no vote and no signature to lose, so a false generation can only keep it from joining. */
+static bool restart_is_newcomer(const struct mk_group *g)
+{
+    return mk_state_index(g->st) == 0 && !mk_lineage_was_member(g, mk_net_self(g->net)) &&
+           (g->drive.raft == NULL || mk_consensus_last(g->drive.raft) == 0);
+}
+
+/* The highest generation that an honest member of the roster is in; for a newcomer, any member. */
 static uint64_t restart_others_generation(const struct mk_removal *r)
 {
-    size_t needed = mk_trust_to_forge(mk_seals_trust(r->g), mk_removal_roster(r));
+    size_t needed = restart_is_newcomer(r->g)
+                        ? 1
+                        : mk_trust_to_forge(mk_seals_trust(r->g), mk_removal_roster(r));
     struct mk_stances all;
     uint64_t best = 0;
 
