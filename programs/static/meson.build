@@ -1,13 +1,16 @@
-# What the builds of `make dist` use in place of slower functions of musl and zig (bench/rows/static.py).
+# What the builds of `make dist` use in place of slower or weaker parts of musl and of zig's runtime.
 
 # zig's runtime hides even glibc's memcmp behind one that compares byte by byte.
-compare_objects = []
+runtime_objects = []
 if cc.get_linker_id() == 'ld.zigcc' and host_machine.system() == 'linux'
-  compare_objects += static_library('compare', 'compare.c', c_args: '-fno-builtin').extract_objects('compare.c')
+  runtime_objects += static_library('compare', 'compare.c', c_args: '-fno-builtin').extract_objects('compare.c')
+  if host_machine.cpu_family() == 'aarch64'
+    runtime_objects += static_library('canary', 'canary.c').extract_objects('canary.c')
+  endif
 endif
 
 # The library must not have an allocator: it shares that of the process that loads it.
-static_objects = compare_objects
+static_objects = runtime_objects
 if meson.get_external_property('static_musl', false)
   mimalloc_dir = '../../build-deps/src' / fs.name(run_command(deps_tool, 'fetch', 'mimalloc', check: true).stdout().strip())
   static_objects += static_library('mimalloc', mimalloc_dir / 'src/static.c',

@@ -5,7 +5,7 @@ mosaik_ffi = shared_library('mosaik_ffi', 'admission.c', 'organism.c', 'atlas.c'
   'chronicle.c', 'commands.c', 'compute.c', 'fabric.c', 'transactions.c', 'voice.c', 'when.c',
   'main.c', 'zipnet.c',
   'signer.c', 'excerpt.c', 'follower.c', 'parsed.c', 'requests.c', 'signed.c',
-  include_directories: inc, dependencies: program_dep, objects: compare_objects,
+  include_directories: inc, dependencies: program_dep, objects: runtime_objects,
   # macOS has no version scripts, and binds each symbol to its own library anyway.
   link_args: host_machine.system() == 'darwin' ? [] : ['-Wl,--version-script,' + meson.current_source_dir() / 'exports.map'],
   link_depends: files('exports.map'), install: true)

@@ -83,6 +83,18 @@ def libraries(folder):
         assert must(*before, f'{folder}/load', library, *command) == must(frame.PROGRAM, *command)
 
 
+def canary(folder):
+    """linked as the arm64 libraries are, a program has another stack canary in each run"""
+    for name in 'aarch64-linux-gnu', 'aarch64-linux-musl':
+        target = TARGETS[name]
+        wheel(target.wheel)
+        linked = must(*cross.ninja(target), '-t', 'query', target.library).split()
+        objects = [target.build / path for path in linked if path.startswith('programs/static/')]
+        must(cross.commands(target) / 'cc', HERE / 'canary.c', *objects, '-o', f'{folder}/canary')
+        command = tool('qemu-aarch64-static'), '-L', '/usr/aarch64-linux-gnu', f'{folder}/canary'
+        assert must(*command) != must(*command), name
+
+
 def load_commands(image):
     magic, cpu, _, _, count = struct.unpack_from('<5I', image)
     assert (magic, cpu) == (0xfeedfacf, 0x0100000c)  # 64-bit Mach-O for arm64
@@ -109,4 +121,4 @@ def workflow(folder):
     must(outside('checkers/bin/actionlint'), '.github/workflows/ci.yml', cwd=ROOT)
 
 
-frame.main(checksums, licences, no_paths, static, tags, libraries, macos, workflow)
+frame.main(checksums, licences, no_paths, static, tags, libraries, canary, macos, workflow)
