@@ -16,7 +16,7 @@ from dataclasses import asdict, dataclass, field
 from typing import Any, Callable, Collection, Iterator, Optional
 
 from ._os import sync
-from ._policy import Item, Policy, _items
+from ._policy import Item, Policy, _items, defines
 
 Json = dict[str, Any]
 JOURNAL = 'life.jsonl'
@@ -55,7 +55,7 @@ def show(page: Json, policies: Collection[Policy]) -> None:
 
 def word_of(policy: Policy, question: Item) -> Optional[Json]:
     """The policy's forecast as it is published: in basis points that add up."""
-    forecast = policy.forecast(question)
+    forecast = policy.forecast(question) if defines(policy, 'forecast') else None
     if forecast is None:
         return None
     p = [int(percent * BPS / 100 + 0.5) for percent in forecast[0]]

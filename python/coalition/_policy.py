@@ -57,6 +57,10 @@ class Policy:
     def see(self, item: Item) -> None:
         """The next item of a surface in `follows`."""
 
+    async def act(self, me: Any) -> None:
+        """Does one piece of work as the Agent `me`, and may wait for one. live() calls it again and again, also
+        after an exception, and cancels it when the agent hands over or retires. It alone need not be pure."""
+
     def forecast(self, question: Item) -> Optional[tuple[Sequence[float], Sequence[str]]]:
         """A percentage for each outcome and the refs that they rest on, or None to stay silent."""
         return None
@@ -64,3 +68,9 @@ class Policy:
     def successor(self) -> Optional[Successor]:
         """Who should take the agent's place now, or None. Only an agent with a move.toml is asked."""
         return None
+
+
+def defines(policy: object, method: str) -> bool:
+    """Does the policy have a method of its own by that name? It need not be a subclass of Policy."""
+    own = getattr(policy, method, None)
+    return callable(own) and getattr(own, '__func__', own) is not getattr(Policy, method)

@@ -128,6 +128,10 @@ class Senses:
             self.memory.note('partner', ref=word.ref, at_ms=now_ms())
         return max(now_ms() - self.memory.partner['at_ms'], 0) if word and self.memory.partner else None
 
+    async def is_alone(self, fresh_ms: int) -> bool:
+        age = await self.partner_age()
+        return bool(self.partner and self.memory.partner) and (age is None or age > fresh_ms)
+
     async def tick(self) -> int:
         """The Almanac's time."""
         return max((item.value['seq'] for item in await self.me.read('almanac:ticks', limit=1)), default=0)

@@ -111,7 +111,7 @@ class Agent(Client, Sharing, Tasks):
             await _first([cursor.peek(_WAIT_S) for cursor in followed])
 
     async def live(self, policy: Callable[..., Policy]) -> str:
-        """Answers the judges' questions, experiments and renews itself as [life] in agent.toml says
+        """Runs a policy, pays its costs, renews it and retires it as [life] in agent.toml says
         (docs/tutorials/life.md). policy is called with the agent's `params`. Returns why the agent retired."""
         if self._home is None:
             raise ValueError('live(): the agent needs a HOME')

@@ -25,7 +25,7 @@ from tap import PATIENCE, Missing, play
 import mosaik
 from mosaik import aio, span
 from mosaik._heir import Heir
-from mosaik._life import TRIAL, TRIAL_TAG
+from mosaik._variants import TRIAL, TRIAL_TAG
 from mosaik.atlas import Atlas
 from mosaik.chronicle import Chronicle
 from mosaik.compute import Compute

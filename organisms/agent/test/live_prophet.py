@@ -23,7 +23,7 @@ from tap import PATIENCE, Missing, note, play, until
 import mosaik
 from mosaik import aio
 from mosaik._door import rule
-from mosaik._life import staged
+from mosaik._variants import staged
 from mosaik._memory import word_of
 from mosaik.replay import replay
 
