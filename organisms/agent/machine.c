@@ -65,10 +65,14 @@ static int machine_check_word(const struct machine *m, struct mk_apply *a,
     struct mk_reader seq = {s->payload.p, s->payload.n}; /* the first field in every stream */
     void *word = mk_arena_take(mk_apply_arena(a), spec->value->size);
     struct mk_fault fault;
+    int rv;
 
     if (s->payload.n > MK_EVIDENCE_PAYLOAD_MAX)
         return mk_refuse(a, "payload: at most %u bytes can be cited", MK_EVIDENCE_PAYLOAD_MAX);
-    if (voice_decode(word, stream, s->payload, mk_apply_arena(a), &fault) != 0)
+    rv = stream < VOICE_STREAMS
+             ? voice_decode(word, stream, s->payload, mk_apply_arena(a), &fault)
+             : mk_decode(word, spec->value, s->payload, mk_apply_arena(a), &fault);
+    if (rv != 0)
         return mk_refuse(a, "%.150s", fault.text);
     if (mk_read_varint(&seq) != next) {
         mk_refuse(a, "seq: the next one is %" PRIu64, next);
@@ -144,15 +148,15 @@ int agent_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
     (void)reterr;
     m->judges.n = content->judges.n;
     m->judges.v = mk_arena_copy(&m->arena, content->judges.v, m->judges.n * sizeof *m->judges.v);
-    m->ops =
-        (struct mk_machine_ops){.name = "agent",
-                                .version = 1,
-                                .surfaces = m->surfaces,
-                                .n_surfaces = agent_content_surfaces(content, m->surfaces, NULL),
-                                .apply = machine_apply,
-                                .snapshot = machine_snapshot,
-                                .restore = machine_restore,
-                                .free = machine_free};
+    m->ops = (struct mk_machine_ops){.name = "agent",
+                                     .version = 1,
+                                     .surfaces = m->surfaces,
+                                     .n_surfaces =
+                                         agent_content_surfaces(content, m->surfaces, &m->arena),
+                                     .apply = machine_apply,
+                                     .snapshot = machine_snapshot,
+                                     .restore = machine_restore,
+                                     .free = machine_free};
     m->base.ops = &m->ops;
     *ret = &m->base;
     return 0;

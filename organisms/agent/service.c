@@ -1,6 +1,8 @@
 /* service.c - an agent's component as a service (coalition/service.h). */
 #include "agent/agent.h"
 
+#include <string.h>
+
 #define LIST_MAX 64u
 
 MK_STRUCT_DEFINE(agent_param, "Param", AGENT_PARAM_TABLE)
@@ -21,19 +23,65 @@ static int service_shorten(struct coa_tree *table, struct mk_fault *reterr)
     return 0;
 }
 
+/* An entry NAME:LAYOUT of `speaks`. Like the other streams, it has a number and citations. */
+static int service_own_stream(struct mk_surface_spec *ret, struct mk_str entry, struct mk_arena *a,
+                              struct mk_fault *reterr)
+{
+    const char *text = mk_arena_str(a, entry).p;
+    const struct mk_str name = {text, strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789_-")};
+    const struct mk_type *key, *value;
+    struct mk_buf layout = {0};
+
+    if (name.n == 0 || text[name.n] != ':' || voice_stream_of(name) < VOICE_STREAMS)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "no stream of an agent, as acts, forecasts, opinions and questions are; "
+                        "for your own, write NAME:LAYOUT with another name in lower case");
+    if (mk_type_of_layout(&key, &value, mk_str_of(text + name.n + 1), a, reterr) != 0)
+        return MK_EMALFORMED;
+    if (key != NULL)
+        return mk_fault(reterr, MK_EMALFORMED, "a stream has one type, and no key");
+    mk_buf_put_str(&layout, "Statement{seq:u64,cites:");
+    mk_layout(&layout, &voice_cites_type);
+    mk_buf_put_str(&layout, ",value:");
+    mk_layout(&layout, value);
+    mk_buf_put_str(&layout, "}");
+    return coa_surface_spec(
+        ret, &(struct coa_surface){MK_STR("stream"), name, mk_arena_keep(a, &layout)}, a, reterr);
+}
+
+static int service_stream(struct mk_surface_spec *ret, struct mk_str entry, struct mk_arena *a,
+                          struct mk_fault *reterr)
+{
+    const enum voice_stream stream = voice_stream_of(entry);
+
+    if (stream == VOICE_STREAMS)
+        return service_own_stream(ret, entry, a, reterr);
+    *ret = voice_surfaces[stream];
+    return 0;
+}
+
 static int service_check(const void *content, struct mk_fault *reterr)
 {
     const struct agent_streams *speaks = &((const struct agent_content *)content)->speaks;
+    bool has_acts = false, has_own = false;
 
     for (size_t i = 0; i < speaks->n; i++) {
-        if (voice_stream_of(speaks->v[i]) == VOICE_STREAMS)
-            return mk_fault(reterr, MK_EMALFORMED,
-                            "speaks.%zu: no stream of an agent, as acts, forecasts, opinions and "
-                            "questions are",
-                            i);
+        struct mk_surface_spec spec;
+        struct mk_arena arena = {0};
+        struct mk_fault fault;
+        const int rv = service_stream(&spec, speaks->v[i], &arena, &fault);
+
+        mk_arena_done(&arena);
+        if (rv != 0)
+            return mk_fault(reterr, MK_EMALFORMED, "speaks.%zu: %s", i, fault.text);
         if (i > 0 && mk_str_eq(speaks->v[i], speaks->v[0]))
             return mk_fault(reterr, MK_EMALFORMED, "speaks.%zu: it appears twice", i);
+        has_acts = has_acts || voice_stream_of(speaks->v[i]) == VOICE_ACTS;
+        has_own = has_own || voice_stream_of(speaks->v[i]) == VOICE_STREAMS;
     }
+    if (has_own && !has_acts)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "speaks: a stream of your own needs \"acts\" beside it");
     return 0;
 }
 
@@ -41,11 +89,11 @@ unsigned agent_content_surfaces(const void *content, struct mk_surface_spec *ret
                                 struct mk_arena *a)
 {
     const struct agent_content *c = content;
+    unsigned n = 0;
 
-    (void)a;
-    for (size_t i = 0; i < c->speaks.n; i++)
-        ret[i] = voice_surfaces[voice_stream_of(c->speaks.v[i])];
-    return (unsigned)c->speaks.n;
+    while (n < c->speaks.n && service_stream(&ret[n], c->speaks.v[n], a, NULL) == 0)
+        n++;
+    return n;
 }
 
 static const struct mk_type *const values[] = {&voice_act_type, &voice_forecast_type, NULL};

@@ -50,6 +50,11 @@ class Context:
         """The one that is deployed."""
         return self.policies[self.memory.variant]
 
+    @property
+    def awaits_membership(self) -> bool:
+        """A candidate joins its predecessor's society only as the successor."""
+        return bool(self.arrival.get('society')) and 'purse' not in self.arrival
+
     def recall(self) -> None:
         for kind, page in events_of(self.memory.path):
             if kind == 'seen':
@@ -74,8 +79,10 @@ class Context:
 
     async def say(self, once: str, body: bytes, cites: list[str], **extra: Any) -> Optional[str]:
         """None: the agent may not say it, or has no stream for it."""
+        unmailed = {'unmailed': True} if self.awaits_membership else {}
         try:
-            return await self.me._act('say', once, text=body.hex(), cites=cites, extra={'hex': True, **extra})
+            return await self.me._act('say', once, text=body.hex(), cites=cites,
+                                      extra={'hex': True, **unmailed, **extra})
         except (TimedOut, Unreachable):
             raise
         except MosaikError as e:

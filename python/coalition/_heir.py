@@ -13,6 +13,7 @@ from typing import Any, Mapping, Optional
 
 from ._client import Client
 from ._door import Setup
+from ._invitation import Access, modules_file
 from ._library import MosaikError, Unreachable
 from ._machine import Failed, Machine, program, shown
 from ._memory import Json
@@ -59,8 +60,7 @@ class Heir:
     def __init__(self, me: Client, home: pathlib.Path, workload: str, settings: Json) -> None:
         self.home, self.folder, self.settings, self.setup = home, home / 'move', settings, me._door._setup
         self.own, self.workload = _read_toml(home / 'agent.toml'), home / workload
-        if self.own.get('acl'):
-            raise ValueError(f'live(): an agent with an `acl` cannot move; remove that or {SETTINGS}')
+        self.access = Access(home, self.own.get('acl', []), (home / ARRIVAL).exists())
         if 'operator' not in self.own or (settings['keep_name'] and not (home / 'operator.key').exists()):
             raise ValueError(f'live(): {SETTINGS} needs an `operator` in agent.toml, and for keep_name its operator.key')
         self.is_attested = any(_read_toml(self.workload)['content'].get(key) for key in ('tdx', 'mrtd', 'mr_td'))
@@ -73,13 +73,16 @@ class Heir:
             await program('key', 'new', self.home / _RENTER)
 
     def machine(self, grant: str) -> Machine:
-        login = [self.setup.file, '--workload', self.workload, '--grant', grant, '--key', self.home / _RENTER]
+        login = [modules_file(self.home, self.setup.file), '--workload', self.workload, '--grant', grant,
+                 '--key', self.home / _RENTER]
         login += ['--attest', self.setup.attest] if self.setup.attest else []
         login += ['--from', self.settings['store']] if self.settings['store'] else []
         return Machine(login, self.settings['boot'] / 1000)
 
     def constitution(self, plan: Json, operator: str) -> bytes:
         table = {key: value for key, value in self.own.items() if key != 'committee'}
+        if 'acl' in plan:
+            table['acl'] = plan['acl']
         # The purse is inherited, so the capital is not earned a second time.
         table.update(name=plan['name'], operator=operator, content={**self.own['content'], **plan['content']},
                      life={**self.own['life'], 'workload': _WORKLOAD, 'capital': 0})
@@ -91,12 +94,14 @@ class Heir:
         ids = json.loads(await program('organism', self.folder / 'agent.toml', '--json'))
         return {'stable_id': ids['stable_id'], 'deployment': ids['organism_id']}
 
-    async def draw_keys(self, machine: Machine, plan: Json) -> str:
-        """The candidate's operator."""
-        found = re.search(r'^operator *= *"([0-9a-f]{64})"', await machine.make_home(plan['name']), re.M)
+    async def draw_keys(self, machine: Machine, plan: Json) -> Json:
+        """For the plan: the candidate's operator, and its `acl` with the ids that follow from that."""
+        made = await machine.make_home(plan['name'], private=self.access.key is not None)
+        found = re.search(r'^operator *= *"([0-9a-f]{64})"', made, re.M)
         if found is None or found[1] == self.own['operator']:
             raise Failed('the machine made no agent.toml with a new operator')
-        return found[1]
+        acl = await self.access.acl(made)
+        return {'operator': found[1], **acl, **(acl and await self.ids({**plan, **acl}))}
 
     async def _shared(self, plan: Json, operator: str, arrival: Json) -> dict[str, bytes]:
         await program('handshake', self.setup.file, '-o', self.folder / 'handshake')
@@ -104,7 +109,8 @@ class Heir:
         if plan['keeps_name']:  # a coalition that lists the agent may name its operator
             coalition = coalition.replace(self.own['operator'].encode(), operator.encode())
         return {_COALITION: coalition, 'home/agent.toml': self.constitution(plan, operator),
-                'home/' + ARRIVAL: json.dumps(arrival).encode()}
+                'home/' + ARRIVAL: json.dumps({**arrival, 'society': self.access.is_member}).encode(),
+                **self.access.public_files()}
 
     def _others(self) -> dict[str, bytes]:
         files = {path.stem: path for path in self.home.glob('with/*.toml')}
@@ -127,11 +133,11 @@ class Heir:
     async def certified(self, plan: Json, timeout: float) -> Optional[str]:
         """The ref of a commit of the planned deployment, read from the candidate just now with its proof."""
         setup = Setup(self.folder / _COALITION, home=None, expect=None, tickets=(), others=[self.folder / 'agent.toml'],
-                      key=None, attest=None, timeout=timeout, proxy=self.setup.proxy)
+                      key=self.access.key, attest=None, timeout=timeout, proxy=self.setup.proxy)
         try:
             async with Client(setup) as reader:
                 for stream in plan['content'].get('speaks', self.own['content']['speaks']):
-                    page = await reader._call('read', surface=f'{plan["role"]}:{stream}', limit=1)
+                    page = await reader._call('read', surface=f'{plan["role"]}:{stream.partition(":")[0]}', limit=1)
                     if page['items'] and page['deployment'] == plan['deployment']:
                         return str(page['items'][0]['ref'])
         except Unreachable:
@@ -142,6 +148,7 @@ class Heir:
 
     async def bequeath(self, machine: Machine, plan: Json, arrival: Json) -> None:
         files = await self._shared(plan, self.own['operator'] if plan['keeps_name'] else plan['operator'], arrival)
+        files.update(await self.access.invitation())
         names = ['operator.key', 'agent.deployment', 'shadow.deployment'] if plan['keeps_name'] else []
         names += [_RENTER] if self.is_attested else []  # a guest lets in only the keys that its archive names
         await machine.bequeath({**files, **{'home/' + name: (self.home / name).read_bytes()

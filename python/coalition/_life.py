@@ -22,7 +22,7 @@ from ._door import IN_USE, rule
 from ._forecasts import Forecasts
 from ._handover import Handover
 from ._heir import SETTINGS
-from ._library import MosaikError, fail
+from ._library import MosaikError, Refused, fail
 from ._memory import BPS, Json, show
 from ._policy import Policy, defines
 from ._process import on_fork
@@ -45,7 +45,7 @@ class Life(Part):
         require(self.forecasts or not ctx.variants, 'life.variants compares forecasts, and the policy has no forecast()')
         self.variants = Variants(ctx, renews_here=moving is None or moving['when'] != 'Adopted')
         require(not self.life['workload'] or 'compute:grants' in self.senses.holds,
-                'life.workload needs a coalition that ships Compute')
+                'life.workload needs a coalition that ships Compute; in a society, save the handshake of one as HOME/modules.json')
         self.books = Books(ctx)
         self.handover = None if moving is None else Handover(ctx, moving)
         require(self.handover or self.memory.move is None,
@@ -187,9 +187,13 @@ class Life(Part):
 
     async def arrive(self) -> None:
         """A candidate shows that it can read what it needs, run its policy and commit. Its inheritance starts it anew."""
-        for surface in *self.senses.judges, *self.ctx.follows:
-            await self.me.read(surface, limit=1)
-        await self.read()
+        if self.ctx.awaits_membership:
+            with contextlib.suppress(Refused):  # which shows that it reaches the hosts
+                await self.me.read('names:names', limit=1)
+        else:
+            for surface in *self.senses.judges, *self.ctx.follows:
+                await self.me.read(surface, limit=1)
+            await self.read()
         if await self.ctx.say(self.ctx.once('arrived'), f'arrived: after {self.ctx.arrival["predecessor"]}'.encode(), []) is None:
             raise ValueError('live(): a candidate must be allowed to `say` that it has arrived')
         await asyncio.Event().wait()

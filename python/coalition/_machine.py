@@ -30,6 +30,7 @@ candidate=$!
 until [ -e inheritance.tar ]; do sleep 1; done
 kill -KILL "-$candidate"; wait "$candidate"; coalition agent stop home
 tar -xf inheritance.tar && : >inheritance.tar
+while [ -e invitation ]; do coalition agent join invitation --yes -o home >/dev/null && rm invitation || sleep 5; done
 until sh run; do sleep 1; done
 exec coalition agent run home --file coalition.json
 '''
@@ -112,9 +113,10 @@ class Machine:
         await self._sh(f'{_FOLDER}cat >in.$$; [ $(wc -c <in.$$) = {len(data)} ]\n'
                        f'[ -e {name} ] || mv in.$$ {name}; rm -f in.$$\n{then}', data)
 
-    async def make_home(self, name: str) -> str:
+    async def make_home(self, name: str, private: bool = False) -> str:
         """Has the machine draw an agent's keys, once. Returns its agent.toml, which is the machine's word."""
-        return (await self._sh(f'{_FOLDER}[ -e home ] || {{ coalition agent new -o new.$$ -- {shlex.quote(name)} '
+        option = '--private' if private else ''
+        return (await self._sh(f'{_FOLDER}[ -e home ] || {{ coalition agent new {option} -o new.$$ -- {shlex.quote(name)} '
                                '>/dev/null; mv -T new.$$ home; }\ncat home/agent.toml')).decode(errors='replace')
 
     async def start(self, files: Mapping[str, bytes]) -> None:

@@ -99,7 +99,7 @@ class Mover:
     async def boot(self, plan: Json, grant: Json) -> Optional[str]:
         m, machine = self.memory, self.machine(plan)
         if 'operator' not in plan:
-            m.commit('move', operator=await self.heir.draw_keys(machine, plan))
+            m.commit('move', **await self.heir.draw_keys(machine, plan))
         if 'started_ms' not in plan:
             await self.heir.start(machine, plan, self.welcome(plan))
             m.commit('move', started_ms=now_ms())

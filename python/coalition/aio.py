@@ -21,9 +21,11 @@ from ._policy import Item, Policy, Successor, _items
 from ._sharing import News, NoteVersion, Sharing
 from ._tasks import HistoryEntry, Task, TaskInfo, Tasks
 from .agent import Path
+from .layout import type_of
 
 __all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'News', 'NoteVersion', 'Policy', 'Purse', 'Successor', 'Task',
            'TaskInfo', 'HistoryEntry', 'live']
+_SHOWN_MAX = 1000  # characters of a value that a person sees who must confirm it
 
 
 @dataclass(frozen=True)
@@ -76,6 +78,15 @@ class Agent(Client, Sharing, Tasks):
         With `private`, or if it cites a private message, it is encrypted for `to` and this agent."""
         return await self._act('say', once, text=text, kind=kind, to=to, cites=cites, attachments=attachments,
                                **({'private': private} if private else {}))
+
+    async def publish(self, stream: str, value: Any, *, cites: Sequence[str] = (), once: Optional[str] = None) -> str:
+        """Appends a value to the stream that `speaks` declares as NAME:LAYOUT. The mandate counts it as `say`."""
+        speaks = (await self._call('self'))['content']['speaks'] if self._home else ()
+        layout = next((entry.partition(':')[2] for entry in speaks if entry.startswith(stream + ':')), None)
+        if layout is None:
+            raise ValueError(f'publish(): `speaks` of agent.toml has no "{stream}:LAYOUT"')
+        encoded = bytes(type_of(layout).encode(value))
+        return await self._act('say', once, text=f'{stream}: {value!r}'[:_SHOWN_MAX], cites=cites, extra={'value': encoded.hex()})
 
     async def forecast(self, question: str, percent: Sequence[float], *, cites: Sequence[str] = (),
                        once: Optional[str] = None) -> str:

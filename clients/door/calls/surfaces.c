@@ -220,7 +220,7 @@ uint64_t door_time_ms(const struct door_surface *s)
 struct door_surface *door_need_module(struct door_call *c, enum coa_module_kind kind,
                                       const struct mk_surface_spec *spec)
 {
-    struct mk_id id = mk_surface_id(spec, &c->door->catalog.ids.modules[kind].module_root);
+    struct mk_id id = mk_surface_id(spec, &c->door->catalog.module_ids.modules[kind].module_root);
     struct door_surface *s = door_surface_of(&c->door->catalog, &id);
 
     if (s == NULL)

@@ -176,6 +176,7 @@ static int service_new(struct coa_tool *t)
         *judge = mk_id_hex(&id, mk_arena_take(&t->arena, MK_ID_HEX));
     }
     plan.judges = judges;
+    plan.closed = coa_tool_has(t, "--private");
     plan.speaks = plan.speaks[0] != NULL ? plan.speaks : speaks;
     status = coa_tool_fail(t, door_home_make(t->loop, &made.peer, &plan, &fault), &fault);
     made.stable_id = coa_organism_stable_id(&(struct coa_organism_config){made.name});
@@ -411,10 +412,11 @@ static const char *const check_commit_help[] = {
 static const char *const new_help[] = {
     "-o: The new directory",
     "--mission: What the agent is for, in one sentence",
-    "--speaks: A stream that the agent publishes: `acts` (its actions; the default), `forecasts` "
-    "or `opinions`; up to two",
+    "--speaks: A stream that the agent publishes: `acts` (its actions; the default), `forecasts`, "
+    "`opinions`, or your own as NAME:LAYOUT; up to two",
     "--judge: The name or stable id of an organism whose questions the agent forecasts",
     "--listen: Where other machines read the agent's streams (default: any loopback port)",
+    "--private: Let only the agent itself read its streams, as `agent join` does",
     NULL};
 #define USAGE_ARTIFACT " --home HOME [--file COALITION] " USAGE_REACH
 static const char *const artifact_help[] = {
@@ -442,7 +444,8 @@ static const struct coa_command commands[] = {
      "Serve an agent's tools to MCP clients, and tasks to A2A clients.", NULL, service_mcp,
      mcp_help, true},
     {"agent new",
-     "NAME -o HOME [--mission TEXT] [--speaks STREAM...] [--judge NAME...] [--listen ADDR]",
+     "NAME -o HOME [--mission TEXT] [--speaks STREAM...] [--judge NAME...] [--listen ADDR] "
+     "[--private]",
      "Create an agent directory without joining a society.\n"
      "It contains the agent's keys, constitution and mandate.",
      "name, stable_id, peer", service_new, new_help, true},

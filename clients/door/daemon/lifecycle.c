@@ -53,6 +53,9 @@ static void door_hint(struct door *d)
 
     for (size_t i = 0; i < peers->n; i++)
         mk_network_hint(d->net, peers->v[i].address, NULL);
+    for (size_t i = 0; d->catalog.modules != &d->catalog.file && i < d->catalog.modules->peers.n;
+         i++)
+        mk_network_hint(d->net, d->catalog.modules->peers.v[i].address, NULL);
     for (struct door_component *k = d->catalog.components; peers->n == 0 && k != NULL;
          k = k->next) {
         for (size_t i = 0; k != d->home.component && i < k->reference.n_addresses; i++)
@@ -126,6 +129,14 @@ static int door_find_file(struct door *d, struct door_options *io, struct mk_fau
     return 0;
 }
 
+/* A society has no modules, so its member may use those of another coalition. */
+static int door_read_modules(struct door *d, const char *home, struct mk_fault *reterr)
+{
+    const char *path = mk_files_join(&d->catalog.arena, home, MK_STR("modules.json"));
+
+    return door_path_exists(path) ? door_catalog_add_modules(&d->catalog, path, reterr) : 0;
+}
+
 static void door_digest(struct door *d, struct mk_bytes part)
 {
     d->files = mk_derive(&d->files, mk_bytes_str(part));
@@ -180,6 +191,8 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
         rv = door_find_file(d, o, reterr);
     if (rv == 0)
         rv = door_catalog_open(&d->catalog, d->loop, o->file, reterr);
+    if (rv == 0 && o->home != NULL)
+        rv = door_read_modules(d, o->home, reterr);
     if (rv == 0)
         door_digest_coalition(d);
     if (rv == 0 && o->expect != NULL)

@@ -108,6 +108,8 @@ int door_catalog_open(struct door_catalog *c, struct mk_env *loop, const char *p
     if (rv != 0)
         return rv;
     coa_coalition_derive(&c->file.config, &c->ids, NULL);
+    c->modules = &c->file;
+    c->module_ids = c->ids;
     c->fingerprint = c->ids.coalition_id;
     if (c->file.alone != NULL) {
         coa_organism_file_ids(c->file.alone, &alone);
@@ -116,6 +118,46 @@ int door_catalog_open(struct door_catalog *c, struct mk_env *loop, const char *p
     n = coa_file_components(&c->file, &c->ids, &all, &c->arena);
     for (size_t i = 0; i < n; i++)
         catalog_put(c, &all[i]);
+    return 0;
+}
+
+/* root NULL: does it have any? */
+static bool catalog_has_module(const struct coa_coalition_ids *ids, const struct mk_id *root)
+{
+    for (size_t i = 0; i < MK_COUNT(ids->modules); i++) {
+        if (ids->modules[i].shipped &&
+            (root == NULL || mk_id_eq(root, &ids->modules[i].module_root)))
+            return true;
+    }
+    return false;
+}
+
+int door_catalog_add_modules(struct door_catalog *c, const char *path, struct mk_fault *reterr)
+{
+    struct door_extra *extra = mk_arena_take(&c->arena, sizeof *extra);
+    struct coa_component *all;
+    size_t n;
+    int rv;
+
+    if (catalog_has_module(&c->ids, NULL))
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s: the agent's coalition has modules of its own; remove this file", path);
+    rv = coa_file_open(&extra->file, path, &c->files.base.loader, reterr);
+    if (rv != 0)
+        return rv;
+    extra->next = c->extras;
+    c->extras = extra;
+    c->modules = &extra->file;
+    coa_coalition_derive(&extra->file.config, &c->module_ids, NULL);
+    if (!catalog_has_module(&c->module_ids, NULL))
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s: expected the handshake of a coalition with modules, such as Compute",
+                        path);
+    n = coa_file_components(&extra->file, &c->module_ids, &all, &c->arena);
+    for (size_t i = 0; i < n; i++) {
+        if (catalog_has_module(&c->module_ids, &all[i].reference.stable_id))
+            catalog_put(c, &all[i]);
+    }
     return 0;
 }
 

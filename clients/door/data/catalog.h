@@ -42,6 +42,8 @@ struct door_catalog {
     struct coa_coalition_file file;
     struct coa_coalition_ids ids;
     struct mk_id fingerprint; /* the coalition's id, or that of an organism which stands alone */
+    const struct coa_coalition_file *modules; /* the coalition whose modules it uses */
+    struct coa_coalition_ids module_ids;
     struct door_component *components;
     struct door_surface *surfaces;
     struct door_extra *extras;
@@ -56,6 +58,8 @@ int door_catalog_open(struct door_catalog *c, struct mk_env *loop, const char *p
  * MK_EINVALID: another agent has its stable id, or NAME. */
 int door_catalog_add(struct door_catalog *c, struct door_component **ret, const char *with,
                      struct mk_fault *reterr);
+/** Adds the modules of another coalition. MK_EINVALID: this one has its own, or that one none. */
+int door_catalog_add_modules(struct door_catalog *c, const char *path, struct mk_fault *reterr);
 /** The PATH of NAME=PATH. A file whose name has a `=` is taken whole. */
 const char *door_catalog_path(const char *with);
 /** Adds the organism under which an agent tries its candidates. */

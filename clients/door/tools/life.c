@@ -184,7 +184,7 @@ static void life_retire(struct door_call *c)
 static struct atlas_card life_stored_card(struct door_call *c, const struct door_surface *cards)
 {
     const struct mk_id *own = &c->door->home.component->reference.stable_id;
-    const struct coa_organism_refs *listed = &c->door->catalog.file.config.organisms;
+    const struct coa_organism_refs *listed = &c->door->catalog.modules->config.organisms;
     struct atlas_card card = {mk_member_id_of(own), *own, MK_COMPONENT_ORGANISM};
     struct mk_bytes stored;
 
@@ -233,7 +233,7 @@ static void life_announce(struct door_call *c)
 /* {nonce, start, end, latest?}. Times are ticks where the coalition has an Almanac. */
 static void life_heartbeat(struct door_call *c)
 {
-    const struct coa_coalition_ids *ids = &c->door->catalog.ids;
+    const struct coa_coalition_ids *ids = &c->door->catalog.module_ids;
     const struct coa_module_ids *almanac = &ids->modules[COA_ALMANAC];
     const struct coa_organism_ids *own = &c->door->home.component->hosted->ids;
     struct door_surface *s = door_need_module(c, COA_CHRONICLE, &chronicle_surfaces[0]);

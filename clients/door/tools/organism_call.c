@@ -36,7 +36,8 @@ static json_t *call_entry(const struct door_call *c)
 static struct coa_calls call_all_of(struct door_call *c, const struct door_component *k)
 {
     for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++) {
-        if (mk_id_eq(&c->door->catalog.ids.modules[kind].module_root, &k->reference.stable_id))
+        if (mk_id_eq(&c->door->catalog.module_ids.modules[kind].module_root,
+                     &k->reference.stable_id))
             return coa_module_calls(coa_known_services(), kind, &c->arena);
     }
     return coa_organism_calls(k->organism, &c->arena);

@@ -90,8 +90,8 @@ void door_quote(struct door_call *c)
     json_t *prices;
 
     if (s == NULL || !door_need_time(c, s) ||
-        coa_module_start(&module, &c->door->catalog.file.config, COA_COMPUTE, &c->arena, NULL) !=
-            0 ||
+        coa_module_start(&module, &c->door->catalog.modules->config, COA_COMPUTE, &c->arena,
+                         NULL) != 0 ||
         !rent_key(c, &renter))
         return;
     prices = json_object();

@@ -43,11 +43,24 @@ static struct door_surface *speak_stream(const struct door *d, enum voice_stream
     return door_surface_like(&d->catalog, d->home.component, &voice_surfaces[stream]);
 }
 
+/* The stream whose layout the agent's owner chose; or NULL. */
+static struct door_surface *speak_own_stream(const struct door *d)
+{
+    struct door_surface *s = d->catalog.surfaces;
+
+    while (s != NULL && (s->component != d->home.component ||
+                         voice_stream_of(mk_str_of(s->spec.name)) < VOICE_STREAMS))
+        s = s->next;
+    return s;
+}
+
 static struct door_surface *speak_target(const struct door_call *c)
 {
     struct door_surface *own = c->tool->target(c->door);
     const struct door_component *shadow = c->door->home.shadow;
 
+    if (c->tool == &door_say && door_extra(c, "value") != NULL)
+        return speak_own_stream(c->door);
     if (!json_is_true(door_extra(c, "shadow")))
         return own;
     return shadow != NULL ? door_surface_like(&c->door->catalog, shadow, &own->spec) : NULL;
@@ -125,7 +138,8 @@ static uint64_t speak_next(struct door_call *c)
     uint64_t next;
 
     if (s == NULL)
-        return door_fail(c, "not_found", "the agent has no shadow");
+        return door_fail(c, "not_found", "the agent has no %s",
+                         door_extra(c, "value") != NULL ? "stream of its own" : "shadow");
     if (!door_need(c, s) || (c->record != NULL && speak_was_said(c, s)))
         return 0;
     if (c->sent && c->status != 0 && c->status != MK_ESTALE) {
@@ -140,8 +154,8 @@ static uint64_t speak_next(struct door_call *c)
     return speak_has_turn(c) && next > speak_state(c)->seq ? next : 0;
 }
 
-static void speak_send(struct door_call *c, enum voice_stream stream, const void *word,
-                       const struct door_found *about)
+static void speak_send_encoded(struct door_call *c, enum voice_stream stream, struct mk_bytes word,
+                               const struct door_found *about)
 {
     struct door_surface *s = speak_target(c);
     const struct mk_archive_status *held = mk_archive_status(s->archive);
@@ -154,7 +168,7 @@ static void speak_send(struct door_call *c, enum voice_stream stream, const void
 
     while (voice_stream_of(content->speaks.v[speak.surface]) != stream)
         speak.surface++;
-    speak.payload = mk_encode_in(&c->arena, voice_surfaces[stream].value, word);
+    speak.payload = word;
     digest = speak_digest(speak.payload);
     note = json_pack("{s:o,s:I}", "word", web_json_hex(MK_ID_BYTES(&digest)), "from",
                      (json_int_t)from);
@@ -164,6 +178,13 @@ static void speak_send(struct door_call *c, enum voice_stream stream, const void
         agent_speak_sign(&speak, &held->newest->head.deployment, &c->door->key);
         door_send(c, s->component, &agent_speak_type, &speak);
     }
+}
+
+static void speak_send(struct door_call *c, enum voice_stream stream, const void *word,
+                       const struct door_found *about)
+{
+    speak_send_encoded(c, stream, mk_encode_in(&c->arena, voice_surfaces[stream].value, word),
+                       about);
 }
 
 /* --- say -------------------------------------------------------------------------------------- */
@@ -208,7 +229,8 @@ static bool speak_addressee(struct door_call *c, struct voice_opt_member *ret,
 static bool speak_plan_delivery(struct door_call *c, const struct voice_act *act,
                                 const struct mk_opt_peer *to)
 {
-    const bool is_own = !json_is_true(door_extra(c, "shadow"));
+    const bool is_own =
+        !json_is_true(door_extra(c, "shadow")) && !json_is_true(door_extra(c, "unmailed"));
     struct door_surface *mail = is_own ? door_mail(c->door) : NULL;
     const bool is_private = door_private_is_wanted(c);
     json_t *note = NULL;
@@ -297,7 +319,7 @@ static bool speak_take_extras(struct door_call *c, struct voice_act *io)
            door_fail(c, "argument", "text: hex digits");
 }
 
-static void speak_say(struct door_call *c)
+static void speak_act(struct door_call *c)
 {
     struct mk_str text = web_get_str(c->arguments, "text");
     struct voice_act act = {.seq = speak_next(c), .body = mk_str_bytes(text)};
@@ -314,6 +336,34 @@ static void speak_say(struct door_call *c)
     if (speak_take_extras(c, &act) && (speak_private_plan(c) == NULL ||
                                        door_private_encrypt(c, &act.body, speak_private_plan(c))))
         speak_send(c, VOICE_ACTS, &act, NULL);
+}
+
+/* A program gives the encoded value in hex. */
+static void speak_statement(struct door_call *c)
+{
+    const uint64_t seq = speak_next(c);
+    struct voice_cites cites = {0};
+    struct mk_buf item = {0};
+    struct mk_bytes value;
+
+    if (seq == 0 || !door_cites_with_tasks(c, &cites, NULL))
+        return;
+    if (web_unhex(&value, web_str(door_extra(c, "value")), &c->arena) != 0) {
+        door_fail(c, "argument", "value: hex digits");
+        return;
+    }
+    mk_put_varint(&item, seq);
+    mk_encode(&item, &voice_cites_type, &cites);
+    mk_buf_put(&item, value.p, value.n);
+    speak_send_encoded(c, VOICE_STREAMS, mk_arena_keep_bytes(&c->arena, &item), NULL);
+}
+
+static void speak_say(struct door_call *c)
+{
+    if (door_extra(c, "value") != NULL)
+        speak_statement(c);
+    else
+        speak_act(c);
 }
 
 /* --- forecast, label -------------------------------------------------------------------------- */

@@ -208,6 +208,44 @@ async def constitution(bed):
 
 
 @asynchronous
+async def own_stream(bed):
+    """a policy without forecasts acts on a stream of its own layout, survives its exception, and retires broke"""
+    class Checker(aio.Policy):
+        follows, calls = ['weather:evenings'], 0
+
+        def see(self, item):
+            self.source = item.ref
+
+        async def act(self, me):
+            self.calls += 1
+            await me.publish('claims', {'text': 'dry', 'sure': 90 // (self.calls - 1)}, cites=[self.source], once='first')
+            await asyncio.Event().wait()
+
+    home = bed.folder / 'checker'
+    new = 'agent', 'new', 'checker', '-o', str(home), '--speaks'
+    for wrong in 'claims', 'acts:str', ':str', 'claims:', 'claims:str>str', 'claims:str,more:u8':
+        refused = subprocess.run([PROGRAM, *new, wrong, '--speaks', 'acts'], capture_output=True, text=True)
+        assert refused.returncode != 0 and 'speaks' in refused.stderr, refused
+    ask(*new, 'claims:Claim{text:str,sure:u8}', '--speaks', 'acts')
+    with open(home / 'agent.toml', 'a') as file:
+        file.write('[life]\nlinger = 0\nclock = "weather:evenings"\ncapital = 1\nshare = 0.0\nburn = 1\npatience = 1\n')
+    bed.evening()
+    async with bed.agent(home=home) as me, bed.agent(others=[home]) as reader:
+        life = asyncio.ensure_future(me.live(Checker))
+        claim = await reader.follow('checker:claims', after=aio.OLDEST).__anext__()
+        assert claim.value['value'] == {'text': 'dry', 'sure': 90}
+        cites = (await reader.verify(claim.ref)).cites
+        assert cites[0].startswith('weather:evenings#')
+        assert await me.publish('claims', claim.value['value'], cites=cites, once='first') == claim.ref
+        with raises(mosaik.Refused, ''):
+            await me._act('say', None, text='not of that layout', extra={'value': 'ff'})
+        with raises(ValueError, 'has no "acts:LAYOUT"'):
+            await me.publish('acts', '')
+        bed.evening()
+        assert await life == 'broke'
+
+
+@asynchronous
 async def newcomer(bed):
     """32: without a card it speaks until its grace is over; 36: with no successor it is just Retired"""
     home = bed.home('newcomer', 'grace = 3\npatience = 1')
@@ -526,4 +564,4 @@ with scratch() as folder:
     bed = Bed(folder)
     with bed.up, bed.world, enrolled(bed, 'judge', 'judge', key_of(bed.up.key)) as judge:
         sys.exit(1 if play([mistakes, constitution, newcomer, succession, partners, renewal, compaction, no_renewal, top_up, moving, impostor,
-                            wrong_clock, society, obsolete], bed) else 0)
+                            own_stream, wrong_clock, society, obsolete], bed) else 0)

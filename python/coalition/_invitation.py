@@ -1,0 +1,63 @@
+"""How an agent with private streams, or a member of a society, moves.
+
+A candidate is no member, so a provider whose candidate is rejected never reads the society. After the marker, the
+successor's key replaces the agent's in the member list, and gets its own tickets from the hosts.
+"""
+from __future__ import annotations
+
+import json
+import pathlib
+import re
+from typing import Optional
+
+from ._machine import Failed, program
+from ._memory import Json
+from .agent import Path, peer_of
+
+_MODULES, _MEMBERSHIP = 'modules.json', 'membership.json'
+_OWN_PEERS = 2  # `agent new --private` lists the agent's key, and the one with which its gateway reads
+
+
+def modules_file(home: Path, coalition: Optional[Path]) -> Optional[Path]:
+    """The file for the agent's `compute` commands."""
+    path = pathlib.Path(home, _MODULES)
+    return path if path.exists() else coalition
+
+
+class Access:
+    def __init__(self, home: pathlib.Path, acl: list[Json], has_moved: bool) -> None:
+        if acl and [clause.get('require') for clause in acl] != ['peers', 'readers']:
+            raise ValueError('live(): an agent with an `acl` cannot move, unless that has the form that `agent join` '
+                             'writes; remove that or move.toml')
+        self.home, self.is_member = home, (home / _MEMBERSHIP).exists()
+        self.key = home / 'move/reader.key' if acl else None  # with which the agent reads its candidate
+        # Those that the owner added. After a move, the predecessor's reader comes before them.
+        self.readers: list[str] = acl[0]['peers'][_OWN_PEERS + has_moved:] if acl else []
+
+    async def acl(self, made: str) -> Json:
+        """For the plan of a move. made: the agent.toml that the machine wrote."""
+        if self.key is None:
+            return {}
+        found = re.search(r'^acl = .*?peers = \["([0-9a-f]{64})", "([0-9a-f]{64})"\]', made, re.M)
+        if found is None:
+            raise Failed('the machine made no agent.toml with an `acl`')
+        if not self.key.exists():
+            await program('key', 'new', self.key)
+        reader = peer_of(bytes.fromhex(self.key.read_text().split()[-1]))
+        return {'acl': [{'require': 'peers', 'peers': [*found.groups(), reader, *self.readers]}, {'require': 'readers'}]}
+
+    def public_files(self) -> dict[str, bytes]:
+        path = self.home / _MODULES
+        return {'home/' + _MODULES: path.read_bytes()} if path.exists() else {}
+
+    async def invitation(self) -> dict[str, bytes]:
+        """Always the same one, since a second would withdraw the one that the successor may already have."""
+        if not self.is_member:
+            return {}
+        path, draft = self.home / 'move/successor.invite', self.home / 'move/draft.invite'
+        if not path.exists():
+            draft.unlink(missing_ok=True)  # the hosts may never have heard of it
+            name = json.loads((self.home / _MEMBERSHIP).read_bytes())['name']
+            await program('society', 'invite', self.home, '--name', name, '--new-key', '-o', draft)
+            draft.replace(path)
+        return {'invitation': path.read_bytes()}
