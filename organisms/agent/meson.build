@@ -3,4 +3,5 @@ organisms_headers += ['agent/agent.h', 'agent/life.h']
 organisms_live += {'prophet': files('test/live_prophet.py'), 'life': files('test/live_life.py')}
 organisms_heavy += {'move': files('test/live_move.py')}
 organisms_interop += {'move_tdx': files('test/interop_move.py')}
+organisms_heavy += {'move_society': files('test/live_move_society.py')}
 organisms_vectors += files('test/vectors.c')

@@ -1,6 +1,8 @@
 /* service.c - an agent's component as a service (coalition/service.h). */
 #include "agent/agent.h"
 
+#include <mosaik/text.h>
+
 #include <string.h>
 
 #define LIST_MAX 64u
@@ -23,7 +25,18 @@ static int service_shorten(struct coa_tree *table, struct mk_fault *reterr)
     return 0;
 }
 
-/* An entry NAME:LAYOUT of `speaks`. Like the other streams, it has a number and citations. */
+/* Like those of the other streams, an item has a number and citations. */
+static void service_put_layout(struct mk_buf *out, const struct mk_type *value)
+{
+    const struct mk_field fields[] = {{.name = "seq", .type = &mk_u64_type},
+                                      {.name = "cites", .type = &voice_cites_type},
+                                      {.name = "value", .type = value}};
+
+    mk_layout(out, &(struct mk_type){MK_KIND_STRUCT, "Statement", .fields = fields,
+                                     .n_fields = MK_COUNT(fields)});
+}
+
+/* An entry NAME:LAYOUT of `speaks`. */
 static int service_own_stream(struct mk_surface_spec *ret, struct mk_str entry, struct mk_arena *a,
                               struct mk_fault *reterr)
 {
@@ -40,11 +53,7 @@ static int service_own_stream(struct mk_surface_spec *ret, struct mk_str entry, 
         return MK_EMALFORMED;
     if (key != NULL)
         return mk_fault(reterr, MK_EMALFORMED, "a stream has one type, and no key");
-    mk_buf_put_str(&layout, "Statement{seq:u64,cites:");
-    mk_layout(&layout, &voice_cites_type);
-    mk_buf_put_str(&layout, ",value:");
-    mk_layout(&layout, value);
-    mk_buf_put_str(&layout, "}");
+    service_put_layout(&layout, value);
     return coa_surface_spec(
         ret, &(struct coa_surface){MK_STR("stream"), name, mk_arena_keep(a, &layout)}, a, reterr);
 }

@@ -132,7 +132,8 @@ class Heir:
 
     async def certified(self, plan: Json, timeout: float) -> Optional[str]:
         """The ref of a commit of the planned deployment, read from the candidate just now with its proof."""
-        setup = Setup(self.folder / _COALITION, home=None, expect=None, tickets=(), others=[self.folder / 'agent.toml'],
+        file = modules_file(self.home, self.folder / _COALITION)  # this reader is a stranger to a society's hosts
+        setup = Setup(file, home=None, expect=None, tickets=(), others=[self.folder / 'agent.toml'],
                       key=self.access.key, attest=None, timeout=timeout, proxy=self.setup.proxy)
         try:
             async with Client(setup) as reader:

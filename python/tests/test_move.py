@@ -134,7 +134,7 @@ class World:
 
     async def draw_keys(self, machine, plan):
         with machine.log_in():
-            return 'key of ' + plan['request']
+            return {'operator': 'key of ' + plan['request']}
 
     async def start(self, machine, plan, arrival):
         assert 'purse' not in arrival

@@ -38,6 +38,17 @@ role      = "weather"
 config    = "weather.toml"
 stable_id = "{1}"
 '''
+WORKLOAD = '''schema_version = 1
+kind = "organism"
+name = "{0}.image"
+acl = []
+
+[content]
+type = "workload"
+image = "{1}"
+min_cpu_millicores = 1000
+min_ram_mib = 512
+'''
 
 
 def output(*words: object) -> str:
@@ -72,15 +83,19 @@ class Lab(contextlib.ExitStack):
         self.start('hub.log', 'coalition', 'node', 'hub/node.toml')
         output('coalition', 'committee', file, '--wait', '--timeout', 60)
 
+    def describe(self, contact: str) -> str:
+        """The coalition's file, for a hub with that contact."""
+        return WORLD.format(contact, output('coalition', 'stable-id', 'example.weather').split()[0])
+
     def open(self) -> None:
         """Runs the coalition, and writes its handshake as coalition.json."""
         output('sh', '-ec', HUB_NETWORK)
-        Path('world.toml').write_text(WORLD.format(self.host(HUB), output('coalition', 'stable-id', 'example.weather').split()[0]))
+        Path('world.toml').write_text(self.describe(self.host(HUB)))
         self.run_hub('world.toml')
         output('coalition', 'handshake', 'world.toml', '-o', 'handshake')
         os.rename('handshake/handshake.json', 'coalition.json')
 
-    def provide(self, name: str, number: int, core_hour: str) -> None:
+    def provide(self, name: str, number: int, core_hour: str, *options: str) -> None:
         address, inside = f'192.0.2.{number}', ('nsenter', f'--net=/run/netns/{name}')
         output('sh', '-ec', PROVIDER_NETWORK.format(name, address))
         output('coalition', 'key', 'new', name + '.key')
@@ -88,7 +103,7 @@ class Lab(contextlib.ExitStack):
                                for workload in self.workloads(name)])
         self.start(name + '.log', *inside, 'coalition', 'compute', 'provide', 'coalition.json', '--key', name + '.key',
                    '--cpu', 4000, '--ram', 2048, '--core-hour', core_hour, '--images', os.path.abspath('store'),
-                   '--listen', address, '--dir', '/run/' + name)
+                   '--listen', address, '--dir', '/run/' + name, *options)
 
     def workloads(self, provider: str) -> list[Any]:
         return list(map(json.loads, output('coalition-run', '--dir', '/run/' + provider, 'list').splitlines()))
@@ -99,8 +114,6 @@ class Lab(contextlib.ExitStack):
         with open(f'{name}/agent.toml', 'a') as file:
             file.write(f'params = {{ sure = 75, career = {career} }}\n\n[life]\nwindow = "{window}"\nlinger = "1s"\n'
                        f'capital = "1.00"\nworkload = "workload.toml"\ngrant = "{grant}"\n')
-        Path(name, 'workload.toml').write_text(
-            'schema_version = 1\nkind = "organism"\nname = "nomad.image"\nacl = []\n\n[content]\ntype = "workload"\n'
-            f'image = "{image}"\nmin_cpu_millicores = 1000\nmin_ram_mib = 512\n')
+        Path(name, 'workload.toml').write_text(WORKLOAD.format('nomad', image))
         Path(name, 'mandate.toml').write_text('may = { say = "60/h", forecast = "3600/h", move = "20/h" }\n')
         Path(name, 'move.toml').write_text(f'run = "python3 /app/nomad.py coalition.json home"\n{move}\n')

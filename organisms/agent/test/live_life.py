@@ -225,7 +225,7 @@ async def own_stream(bed):
     new = 'agent', 'new', 'checker', '-o', str(home), '--speaks'
     for wrong in 'claims', 'acts:str', ':str', 'claims:', 'claims:str>str', 'claims:str,more:u8':
         refused = subprocess.run([PROGRAM, *new, wrong, '--speaks', 'acts'], capture_output=True, text=True)
-        assert refused.returncode != 0 and 'speaks' in refused.stderr, refused
+        assert refused.returncode != 0 and not home.exists(), refused
     ask(*new, 'claims:Claim{text:str,sure:u8}', '--speaks', 'acts')
     with open(home / 'agent.toml', 'a') as file:
         file.write('[life]\nlinger = 0\nclock = "weather:evenings"\ncapital = 1\nshare = 0.0\nburn = 1\npatience = 1\n')
