@@ -186,7 +186,7 @@ day:
 bench:
 	@tools/setup bench
 	@tools/npm try
-	@tools/outside install etcd nats || true
+	@tools/outside install etcd nats cometbft || true
 	@tools/build build-release -j $(JOBS) --buildtype=release $(PRODUCT) benchmarks test/wire/wire
 	@tools/bench build-release $(if $(ONLY),--only $(ONLY)) $(if $(JSON),--json)
 

@@ -26,6 +26,13 @@ def figures(text: str) -> Figures:
     return {name: float(value) for name, value in re.findall(r'(\w+)=(-?[\d.]+)', text)}
 
 
+def measure(command: Sequence[str], **env: str) -> Figures:
+    p = subprocess.run(command, env={**os.environ, **env}, capture_output=True, text=True, timeout=600)
+    if p.returncode != 0:
+        raise RuntimeError(f'{" ".join(command)} ended with {p.returncode}: {p.stderr.strip() or p.stdout.strip()}')
+    return figures(p.stdout)
+
+
 @dataclass
 class Bench:
     build: Path
@@ -46,11 +53,7 @@ class Bench:
         return [str(self.build / 'bench' / program), *map(str, args)]
 
     def run(self, program: str, *args: object, **env: str) -> Figures:
-        p = subprocess.run(self.command(program, *args), env={**os.environ, **env}, capture_output=True,
-                           text=True, timeout=600)
-        if p.returncode != 0:
-            raise RuntimeError(f'{program} ended with {p.returncode}: {p.stderr.strip() or p.stdout.strip()}')
-        return figures(p.stdout)
+        return measure(self.command(program, *args), **env)
 
     def alternate(self, ours: Callable[[], Figures], baseline: Callable[[], Figures]) -> list[Round]:
         """A machine's speed drifts, so each round has the mean of the baseline before and after it."""

@@ -77,13 +77,8 @@ static void jetstream_receive(struct client *c, int fd)
 
 static void jetstream_turn(unsigned ms)
 {
-    for (unsigned i = 0; i < n_clients; i++) {
-        struct mk_buf *out = &clients[i].out;
-
-        if (out->n > 0 && write(sockets[i].fd, out->p, out->n) != (ssize_t)out->n)
-            measure_fail("sending to NATS");
-        out->n = 0;
-    }
+    for (unsigned i = 0; i < n_clients; i++)
+        loopback_flush(sockets[i].fd, &clients[i].out);
     if (poll(sockets, n_clients, (int)ms) <= 0)
         return;
     for (unsigned i = 0; i < n_clients; i++)

@@ -53,6 +53,13 @@ int loopback_connect_to(const char *host, uint16_t port)
     return fd;
 }
 
+void loopback_flush(int fd, struct mk_buf *out)
+{
+    if (out->n > 0 && send(fd, out->p, out->n, 0) != (ssize_t)out->n)
+        measure_fail("send");
+    out->n = 0;
+}
+
 SSL *loopback_tls(int fd, bool server)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_method());

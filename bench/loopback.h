@@ -2,6 +2,8 @@
 #ifndef BENCH_LOOPBACK_H
 #define BENCH_LOOPBACK_H
 
+#include <mosaik/bytes.h>
+
 #include <openssl/ssl.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,6 +13,8 @@ int loopback_listen(uint16_t *ret_port);
 int loopback_connect(uint16_t port);
 /** To an IPv4 address, for the rows at a distance. */
 int loopback_connect_to(const char *host, uint16_t port);
+/** Sends the buffer in one system call, and empties it. */
+void loopback_flush(int fd, struct mk_buf *out);
 /** A TLS 1.3 handshake with a throw-away certificate. Neither side verifies the other. */
 SSL *loopback_tls(int fd, bool server);
 

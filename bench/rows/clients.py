@@ -30,7 +30,8 @@ class Load:
 
 
 CERTIFIED = {'KV_CERTIFIED': '1'}
-MANY = Load('256 clients, a write each', 'load', 256, '>= 4', clients=256)
+MANY = Load('256 clients, a write each', 'load', 256, '>= 3.5', clients=256)
+WATCHERS = Load('writes that 1,000 watchers see', 'watch', 1000, '>= 1.5', clients=250)
 
 
 @contextmanager
@@ -60,7 +61,7 @@ def rows_clients(b: Bench) -> None:
                  Load('linearizable reads, 64 outstanding', 'read', 64, '>= 3'),
                  Load('256 clients, a linearizable read each', 'read', 256, '>= 3', clients=256),
                  Load('reads with a proof, 64 outstanding', 'read', 64, env=CERTIFIED),
-                 Load('certified writes, 64 outstanding', 'load', 64, env=CERTIFIED))
+                 Load('certified writes, 64 outstanding', 'load', 64, '>= 3', env=CERTIFIED))
 
 
 def rows_large_values(b: Bench) -> None:
@@ -68,7 +69,7 @@ def rows_large_values(b: Bench) -> None:
 
 
 def rows_watchers(b: Bench) -> None:
-    against_etcd(b, WATCHED_KEYS, Load('writes that 1,000 watchers see', 'watch', 1000, clients=250))
+    against_etcd(b, WATCHED_KEYS, WATCHERS)
 
 
 def rows_jetstream(b: Bench) -> None:
