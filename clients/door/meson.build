@@ -26,7 +26,8 @@ organisms_src += files('tools/notes.c', 'tools/organism_call.c')
 organisms_live += {'door_notes': files('test/live_notes.py')}
 organisms_tests += {'door_envelope': files('test/test_envelope.c')}
 organisms_src += files('commands/daemon.c', 'commands/invoke.c', 'commands/outline.c', 'commands/page.c',
-  'commands/relay.c', 'commands/resync.c', 'commands/service.c', 'commands/trial.c')
+  'commands/relay.c', 'commands/resync.c', 'commands/service.c', 'commands/trial.c',
+  'commands/trial_record.c')
 organisms_src += files('directory/workers.c', 'tools/reservations.c', 'tools/tasks/claims.c', 'commands/check_commit.c')
 organisms_src += files('commands/watch.c', 'directory/state.c', 'tools/news.c')
 organisms_heavy += {'door_news': files('test/live_news.py')}

@@ -4,9 +4,11 @@
 #include "society/numbers.h"
 
 #define MOVE_BOOT_MS (10 * COA_MINUTE_MS)
+#define MOVE_PATHS_MAX 64u
 #define MOVE_LEAD_PARTS 4u /* of a grant, the last one is for moving on */
 
 MK_CHOICE_DEFINE(agent_move_when, AGENT_MOVE_WHEN_TABLE)
+MK_SEQ_DEFINE(agent_move_paths, mk_text, MOVE_PATHS_MAX, 0)
 MK_STRUCT_DEFINE(agent_move, "AgentMove", AGENT_MOVE_TABLE)
 
 static const char *move_broken_rule(const struct agent_move *m, const struct agent_life *life)

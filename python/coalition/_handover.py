@@ -9,6 +9,7 @@ from ._memory import Json
 from ._move import Mover
 from ._retirement import Retirement
 from ._senses import log
+from ._trials import Trials
 
 
 class Handover(Part):
@@ -18,7 +19,7 @@ class Handover(Part):
                 f'{SETTINGS} needs a committee of one, with "acts" in `speaks`')
         heir = Heir(self.me, ctx.home, self.life['workload'], settings)
         self.mover = Mover(self.senses, self.life, settings, heir, heir.own['name'], ctx.arrival,
-                           lambda: getattr(ctx.policy, 'successor', lambda: None)())
+                           lambda: getattr(ctx.policy, 'successor', lambda: None)(), Trials(ctx, heir))
 
     async def name_successor(self) -> None:
         plan = self.memory.move or {}
@@ -31,6 +32,8 @@ class Handover(Part):
     async def leave(self) -> None:
         plan = self.memory.move or {}
         await self.mover.bequeath()
+        if 'bequeathed' in plan:
+            self.mover.heir.carry.disable_nodes()
         if not plan['keeps_name']:
             await Retirement(self.ctx).announce(plan, True)
         log.info('moved: its successor is %s, deployment %s, on grant %s', plan['name'], plan['deployment'], plan['request'])

@@ -11,15 +11,19 @@ import pathlib
 import re
 from typing import Any, Mapping, Optional
 
+from ._carry import Carry
 from ._client import Client
 from ._door import Setup
 from ._invitation import Access, modules_file
 from ._library import MosaikError, Unreachable
 from ._machine import Failed, Machine, program, shown
-from ._memory import Json
+from ._memory import GENERATION, Json
+from .agent import hash_of
 
 ARRIVAL = 'arrival.json'
+CASES = 'cases.json'
 SETTINGS = 'move.toml'
+_PINS = '/etc/coalition/successor.json'
 _COALITION, _WORKLOAD, _RENTER = 'coalition.json', 'workload.toml', 'renter.key'
 
 
@@ -63,8 +67,8 @@ class Heir:
         self.access = Access(home, self.own.get('acl', []), (home / ARRIVAL).exists())
         if 'operator' not in self.own or (settings['keep_name'] and not (home / 'operator.key').exists()):
             raise ValueError(f'live(): {SETTINGS} needs an `operator` in agent.toml, and for keep_name its operator.key')
-        self.is_attested = any(_read_toml(self.workload)['content'].get(key) for key in ('tdx', 'mrtd', 'mr_td'))
-        if self.is_attested and self.setup.attest is None:
+        self.carry = Carry(home, settings['carry'], _read_toml)
+        if self.is_attested({}) and self.setup.attest is None:
             raise ValueError('live(): a TDX workload needs attest=FILE, to judge its machine\'s quote')
 
     async def prepare(self) -> None:
@@ -72,8 +76,36 @@ class Heir:
         if not (self.home / _RENTER).exists():
             await program('key', 'new', self.home / _RENTER)
 
-    def machine(self, grant: str) -> Machine:
-        login = [modules_file(self.home, self.setup.file), '--workload', self.workload, '--grant', grant,
+    def workload_of(self, plan: Json) -> pathlib.Path:
+        return self.home / str(plan['workload']) if 'workload' in plan else self.workload
+
+    def is_attested(self, plan: Json) -> bool:
+        return any(_read_toml(self.workload_of(plan))['content'].get(key) for key in ('tdx', 'mrtd', 'mr_td'))
+
+    def other_code(self, workload: Mapping[str, Any], run: str) -> tuple[str, str]:
+        """Writes the workload with those keys replaced. Returns its path from HOME, and a `policy` for the
+        candidate's content, so that other code has another fingerprint."""
+        table = _read_toml(self.workload)
+        table['content'].update(workload)
+        text = toml_of(table).encode()
+        path = f'{self.folder.name}/workload.{hash_of(text)[:16]}.toml'
+        (self.home / path).write_bytes(text)
+        return path, f'image {table["content"].get("image")} run {hash_of(run.encode())}'
+
+    async def contradiction(self, machine: Machine, plan: Json) -> Optional[str]:
+        """An image may state its command and content, and then its hash and a guest's registers cover them."""
+        if not ('workload' in plan or self.is_attested(plan)) or not (text := await machine.fetch(_PINS)):
+            return None
+        planned = {**self.own['content'], **plan['content'], 'run': plan['run']}
+        planned['params'] = {name: value for name, value in planned['params'].items() if name != GENERATION}
+        try:
+            differing = [key for key, value in json.loads(text).items() if planned.get(key) != value]
+        except (ValueError, AttributeError, RecursionError):
+            return f'{_PINS} of its image is no JSON object'
+        return f'{_PINS} of its image states another {shown(", ".join(differing).encode())}' if differing else None
+
+    def machine(self, plan: Json) -> Machine:
+        login = [modules_file(self.home, self.setup.file), '--workload', self.workload_of(plan), '--grant', plan['request'],
                  '--key', self.home / _RENTER]
         login += ['--attest', self.setup.attest] if self.setup.attest else []
         login += ['--from', self.settings['store']] if self.settings['store'] else []
@@ -92,7 +124,7 @@ class Heir:
         """Writes the candidate's agent.toml. Its ids come from this copy, never from the machine."""
         (self.folder / 'agent.toml').write_bytes(self.constitution(plan, operator or self.own['operator']))
         ids = json.loads(await program('organism', self.folder / 'agent.toml', '--json'))
-        return {'stable_id': ids['stable_id'], 'deployment': ids['organism_id']}
+        return {'stable_id': ids['stable_id'], 'deployment': ids['organism_id'], 'content_hash': ids['content_hash']}
 
     async def draw_keys(self, machine: Machine, plan: Json) -> Json:
         """For the plan: the candidate's operator, and its `acl` with the ids that follow from that."""
@@ -126,17 +158,23 @@ class Heir:
         (self.folder / _COALITION).write_bytes(files[_COALITION])
         await self.ids(plan, plan['operator'])
         settings = toml_of({**_read_toml(self.home / SETTINGS), 'run': plan['run']})
+        if plan.get('trial') == 'cases':
+            files['home/' + CASES] = (self.folder / CASES).read_bytes()
         await machine.start({**files, **self._others(), 'run': plan['run'].encode() + b'\n',
-                             'home/' + SETTINGS: settings.encode(), 'home/' + _WORKLOAD: self.workload.read_bytes(),
+                             'home/' + SETTINGS: settings.encode(), 'home/' + _WORKLOAD: self.workload_of(plan).read_bytes(),
                              'home/mandate.toml': (self.home / 'mandate.toml').read_bytes()})
 
-    async def certified(self, plan: Json, timeout: float) -> Optional[str]:
-        """The ref of a commit of the planned deployment, read from the candidate just now with its proof."""
+    def reader(self, plan: Json, timeout: float) -> Client:
+        """It knows the candidate, which may have this agent's stable id."""
         file = modules_file(self.home, self.folder / _COALITION)  # this reader is a stranger to a society's hosts
         setup = Setup(file, home=None, expect=None, tickets=(), others=[self.folder / 'agent.toml'],
                       key=self.access.key, attest=None, timeout=timeout, proxy=self.setup.proxy)
+        return Client(setup)
+
+    async def certified(self, plan: Json, timeout: float) -> Optional[str]:
+        """The ref of a commit of the planned deployment, read from the candidate just now with its proof."""
         try:
-            async with Client(setup) as reader:
+            async with self.reader(plan, timeout) as reader:
                 for stream in plan['content'].get('speaks', self.own['content']['speaks']):
                     page = await reader._call('read', surface=f'{plan["role"]}:{stream.partition(":")[0]}', limit=1)
                     if page['items'] and page['deployment'] == plan['deployment']:
@@ -151,6 +189,6 @@ class Heir:
         files = await self._shared(plan, self.own['operator'] if plan['keeps_name'] else plan['operator'], arrival)
         files.update(await self.access.invitation())
         names = ['operator.key', 'agent.deployment', 'shadow.deployment'] if plan['keeps_name'] else []
-        names += [_RENTER] if self.is_attested else []  # a guest lets in only the keys that its archive names
-        await machine.bequeath({**files, **{'home/' + name: (self.home / name).read_bytes()
-                                            for name in names if (self.home / name).exists()}})
+        names += [_RENTER] if self.is_attested(plan) else []  # a guest lets in only the keys that its archive names
+        files.update({'home/' + name: (self.home / name).read_bytes() for name in names if (self.home / name).exists()})
+        await machine.bequeath({**self.carry.packed(), **files})

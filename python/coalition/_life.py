@@ -28,6 +28,7 @@ from ._policy import Policy, defines
 from ._process import on_fork
 from ._retirement import Retirement
 from ._senses import log, now_ms
+from ._trials import answer_cases
 from ._upkeep import TopUp, heartbeat
 from ._variants import Variants
 from .agent import Path
@@ -50,6 +51,8 @@ class Life(Part):
         self.handover = None if moving is None else Handover(ctx, moving)
         require(self.handover or self.memory.move is None,
                 f'a move is under way; put {SETTINGS} back. To stay, take `move` from the mandate')
+        if not self.handover and defines(ctx.policy, 'candidates'):
+            log.warning('the candidates of the policy are not tried: that needs a %s', SETTINGS)
         ctx.recall()
         source = getattr(inspect.getmodule(ctx.factory), '__file__', None)
         self.memory.commit('started', origin=ctx.about['origin'], seed=ctx.seed,
@@ -194,9 +197,23 @@ class Life(Part):
             for surface in *self.senses.judges, *self.ctx.follows:
                 await self.me.read(surface, limit=1)
             await self.read()
-        if await self.ctx.say(self.ctx.once('arrived'), f'arrived: after {self.ctx.arrival["predecessor"]}'.encode(), []) is None:
+        body = f'arrived: after {self.ctx.arrival["predecessor"]}'.encode()
+        if await self.ctx.say(self.ctx.once('arrived'), body, [], **await answer_cases(self.ctx)) is None:
             raise ValueError('live(): a candidate must be allowed to `say` that it has arrived')
+        while self.ctx.arrival.get('trial') == 'forecasts':
+            await self.forecast_on_trial()
         await asyncio.Event().wait()
+
+    async def forecast_on_trial(self) -> None:
+        """A candidate's windows only time its forecasts: it has no purse, and does not retire."""
+        require(self.forecasts, 'the policy of this candidate needs forecast()')
+        m, tick = self.memory, await self.due()
+        await self.read()
+        if tick is not None:
+            m.note('window', **{**m.window, 'number': m.window['number'] + 1, 'at_ms': now_ms(), 'tick': tick})
+            m.note('paid')
+        await self.decide()
+        await self.pause()
 
     async def retire(self) -> None:
         await self.variants.pay_trial()

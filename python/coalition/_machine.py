@@ -9,14 +9,16 @@ import asyncio
 import contextlib
 import io
 import os
+import pathlib
 import shlex
 import signal
 import tarfile
-from typing import Mapping, Optional, Sequence
+from typing import Mapping, Optional, Sequence, Union
 
 from ._library import find_program
 
-_OUTPUT_MAX, _SHOWN_MAX = 1 << 20, 400
+Files = Mapping[str, Union[bytes, pathlib.Path]]
+_OUTPUT_MAX, _SHOWN_MAX = 4 << 20, 400
 _END_S = 3
 _FOLDER = 'set -e; umask 077; mkdir -p /agent; cd /agent\n'
 _ENDED = 'exit status '
@@ -89,12 +91,16 @@ async def program(*words: object, data: bytes = b'', timeout: float = 60) -> byt
     return out
 
 
-def _tar(files: Mapping[str, bytes]) -> bytes:
+def _tar(files: Files) -> bytes:
     out = io.BytesIO()
     with tarfile.open(fileobj=out, mode='w', format=tarfile.GNU_FORMAT) as tar:
         for name, content in files.items():
             entry = tarfile.TarInfo(name)
-            entry.size, entry.mode = len(content), 0o600
+            entry.mode = 0o600
+            if isinstance(content, pathlib.Path):
+                entry.mode |= content.stat().st_mode & 0o100
+                entry.type, content = (tarfile.DIRTYPE, b'') if content.is_dir() else (tarfile.REGTYPE, content.read_bytes())
+            entry.size = len(content)
             tar.addfile(entry, io.BytesIO(content))
     return out.getvalue()
 
@@ -107,7 +113,7 @@ class Machine:
     async def _sh(self, script: str, data: bytes = b'') -> bytes:
         return await program('compute', 'shell', *self.login, '-c', script, data=data, timeout=self.timeout)
 
-    async def _send(self, name: str, files: Mapping[str, bytes], then: str = '') -> None:
+    async def _send(self, name: str, files: Files, then: str = '') -> None:
         """The archive appears whole or not at all, and the first one stays."""
         data = _tar(files)
         await self._sh(f'{_FOLDER}cat >in.$$; [ $(wc -c <in.$$) = {len(data)} ]\n'
@@ -129,7 +135,11 @@ class Machine:
         out = await self._sh(f'{_FOLDER}echo "$(tail -n 3 log)"; [ ! -s status ] || echo "{_ENDED}$(cat status)"')
         return out.rstrip().rpartition(b'\n')[2].startswith(_ENDED.encode()), shown(out)
 
-    async def bequeath(self, files: Mapping[str, bytes]) -> None:
+    async def fetch(self, path: str, limit: int = _OUTPUT_MAX) -> bytes:
+        """The beginning of a file; nothing if there is none."""
+        return await self._sh(f'{_FOLDER}[ ! -e {shlex.quote(path)} ] || head -c {limit} {shlex.quote(path)}')
+
+    async def bequeath(self, files: Files) -> None:
         """Starts the candidate again with these files in place, as the successor."""
         await self._send('inheritance.tar', files)
 

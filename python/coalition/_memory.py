@@ -26,7 +26,7 @@ _OPEN_MAX = 4096
 _SPARE_BYTES = 16 << 20  # by which a journal may outgrow twice what it began with
 # The attributes of Memory that are JSON as they are.
 _PLAIN = ('variant', 'newest', 'window', 'paid', 'report', 'partner', 'shadow', 'adopted', 'deployed', 'beat',
-          'rentals', 'misses', 'rent_after', 'farewell', 'move', 'stays')
+          'rentals', 'misses', 'rent_after', 'farewell', 'move', 'stays', 'tried')
 _SLACK_BPS = 10  # by which rounding may be off, for each outcome
 
 
@@ -138,6 +138,7 @@ class Memory:
         self.farewell: Optional[Json] = None
         self.move: Optional[Json] = None  # the attempt that is under way: its plan, and how far it has come
         self.stays: Json = {'count': 0, 'window': 0}  # the attempts that failed, and when the last one did
+        self.tried: dict[str, int] = {}  # by candidate: how many of its attempts are used up
         self._started: Json = {'origin': origin}
         self._carried = 0  # bytes that the journal began with
         self._open(origin)
@@ -306,9 +307,14 @@ class Memory:
     def _on_move(self, e: Json) -> None:
         self.move = self.move or {}
         self.move.update(e)
+        if 'report' in e:
+            self.verdicts[e['report']['verdict']] += 1
 
-    def _on_stayed(self, _: Json) -> None:
-        self.move, self.stays = None, {'count': self.stays['count'] + 1, 'window': self.window['number']}
+    def _on_stayed(self, e: Json) -> None:
+        self.move, self.tried = None, {**self.tried, **e.get('tried', {})}
+        self.stays = {**self.stays, 'count': self.stays['count'] + 1, 'window': self.window['number']}
+        if e.get('went_well'):
+            self.stays['went_well'] = self.stays['count']  # the pauses double only for the attempts after this one
 
     def _on_leaving(self, e: Json) -> None:
         self.window = {**self.window, 'may': [], 'retire': e['why']}

@@ -1,6 +1,6 @@
 """An agent moves house (docs/tutorials/moving.md).
 
-    plan -> grant -> keys -> start -> a verified commit -> MARKER -> inheritance
+    plan -> grant -> keys -> start -> a verified commit -> [trial -> report] -> MARKER -> inheritance
 
 Each step is in the journal before the next begins, and may be repeated. The agent's own retirement marker is the
 one decision. Before it a candidate has no money and no secret, and the agent may give it up for another. After it
@@ -20,22 +20,26 @@ from ._machine import Failed, Machine
 from ._memory import GENERATION, Json
 from ._policy import Successor
 from ._senses import Senses, log, now_ms
+from ._trials import Trials
 from ._upkeep import TopUp
 
 _SCHEMES = ['direct.v1', 'bridge.v1']  # by which `compute shell` logs in
 _POLL_S = 1
 _LOOK_S = 3, 30  # a look for the candidate's commit takes as long as all before, within these bounds
 _RETIRING_MS = 5000  # that an agent keeps of its grant for the marker
+_ATTEMPTS = 3  # grants for a candidate that comes to no verdict, since the provider may be at fault
 _BACKOFF_MAX = 6  # doublings
 _ASK_AFTER_MS = 5000  # a login costs more than a look, so the pauses between logins begin here and double
 
 
 class Mover:
     def __init__(self, senses: Senses, life: Json, settings: Json, heir: Heir, name: str, arrival: Json,
-                 wish: Callable[[], Optional[Successor]]) -> None:
+                 wish: Callable[[], Optional[Successor]], trials: Trials) -> None:
         self.senses, self.me, self.memory, self.life = senses, senses.me, senses.memory, life
         self.settings, self.heir, self.name, self.arrival, self.wish = settings, heir, name, arrival, wish
         self.rentals = TopUp(senses, life)
+        self.trials = trials
+        self.asked_in: Optional[int] = None  # the last window in which the policy was asked for candidates
         self.commit: Optional[str] = None  # of the candidate, once it is verified
         self.is_ready = False
         self.trouble = ''  # of the last step that failed
@@ -47,20 +51,25 @@ class Mover:
 
     # --- whether and what
 
+    def is_urgent(self) -> bool:
+        return bool(self.left_ms() <= self.settings['lead'])
+
+    def may_begin(self) -> bool:
+        m = self.memory
+        failures = m.stays['count'] - m.stays.get('went_well', 0)
+        wait = 1 if self.is_urgent() else 2 ** min(failures - 1, _BACKOFF_MAX)
+        return 'top up' in m.window['may'] and not (failures and m.window['number'] < m.stays['window'] + wait)
+
     def reason(self) -> Optional[tuple[str, Successor]]:
         m, when = self.memory, self.settings['when']
-        is_urgent = self.left_ms() <= self.settings['lead']
-        wait = 1 if is_urgent else 2 ** min(m.stays['count'] - 1, _BACKOFF_MAX)
-        if 'top up' not in m.window['may'] or (m.stays['count'] and m.window['number'] < m.stays['window'] + wait):
-            return None
         if (wish := self.wish()) is not None:
             return 'its policy asks for it', wish
         why = ('a trial adopted other params' if when == 'Adopted' and m.adopted else
-               'its grant ends' if is_urgent else
+               'its grant ends' if self.is_urgent() else
                'it has no granted machine' if when == 'Now' and not self.arrival else None)
         return (why, Successor()) if why else None
 
-    def plan(self, why: str, wish: Successor) -> Json:
+    def plan(self, why: str, wish: Successor, is_trial: bool = False) -> Json:
         m, number = self.memory, self.memory.stays['count'] + 1
         family, hop = self.arrival.get('family', self.name), self.arrival.get('hop', 1) + 1
         name = wish.name or (self.name if self.settings['keep_name'] else f'{family}.{hop}')
@@ -69,9 +78,48 @@ class Mover:
         generation = self.arrival.get(GENERATION, 0) + len(m.deployed) + number
         if name == self.name:  # the same content would be the deployment that retires
             content['params'] = {**content['params'], GENERATION: generation}
-        return {'number': number, 'why': why, 'name': name, 'keeps_name': name == self.name, 'content': content,
-                'run': wish.run or self.settings['run'],
+        code = {'run': wish.run or self.settings['run']}
+        if is_trial or wish.workload:
+            code['workload'], policy = self.heir.other_code(wish.workload, code['run'])
+            content.setdefault('policy', policy)
+        return {'number': number, 'why': why, 'name': name, 'keeps_name': name == self.name, 'content': content, **code,
                 'lineage': {'family': wish.name or family, 'hop': 1 if wish.name else hop, GENERATION: generation}}
+
+    def tried(self) -> dict[str, int]:
+        return {**self.arrival.get('tried', {}), **self.memory.tried}
+
+    async def plan_trial(self) -> Optional[Json]:
+        """Failed: why each candidate must wait."""
+        window, tried = self.memory.window['number'], self.tried()
+        if window == self.asked_in or self.left_ms() <= self.settings['lead'] + self.settings['boot']:
+            return None
+        self.asked_in, candidates, obstacle = window, self.trials.candidates(), ''
+        for key in sorted((key for key in candidates if tried.get(key, 0) < _ATTEMPTS), key=lambda key: tried.get(key, 0)):
+            plan = self.plan('it tries a candidate', candidates[key], is_trial=True)
+            if not (obstacle := await self.obstacle(plan)):
+                return {**plan, 'candidate': key, **await asyncio.to_thread(self.trials.begin)}
+        if obstacle:
+            raise Failed('a trial waits: ' + obstacle)
+        return None
+
+    async def obstacle(self, plan: Json) -> str:
+        """What would fail the attempt at once, and use up the mandate for nothing."""
+        try:
+            await self.heir.ids(plan)
+            prices = (await self.me._call('quote', workload=plan['workload']))['prices']
+        except (Failed, Refused) as e:
+            return str(e)
+        if not prices:
+            return 'no provider offers a machine for the workload'
+        if (price := max(prices.values())) > (await self.me.purse.free())['experiment']:
+            return f"the budget's part `experiment` must have {price} micro-dollars"
+        return ''
+
+    async def begin(self) -> None:
+        reason = self.reason()
+        if plan := self.plan(*reason) if reason else await self.plan_trial():
+            self.memory.commit('move', **plan)
+            log.info('%s, since %s', 'moving' if reason else 'renting a machine', plan['why'])
 
     # --- one attempt
 
@@ -79,13 +127,14 @@ class Mover:
         return self.memory.rentals.get(plan.get('request', ''), {}).get('grant')
 
     def machine(self, plan: Json) -> Machine:
-        return self.heir.machine(plan['request'])
+        return self.heir.machine(plan)
 
     async def rent(self, plan: Json, now: int) -> Optional[str]:
         """Like the steps below, it returns why the attempt has failed."""
         if plan['keeps_name'] and not self.settings['keep_name']:
             return 'a successor of the same name needs keep_name = true in move.toml'
         try:
+            self.heir.carry.check()
             ids, roles = await self.heir.ids(plan), (await self.me._call('self'))['components']
             self.memory.commit('move', **ids, role=roles.get(ids['stable_id'], plan['name']))
             await self.me._call('move', once=f'{plan["deployment"]} {plan["number"]}')
@@ -93,12 +142,16 @@ class Mover:
             return str(e)
         # A workload cannot reach the machine that it runs on, so its own provider is of no use.
         avoid = [self.arrival['provider']] if self.arrival else []
-        await self.rentals.ask(now, login={'schemes': _SCHEMES, 'avoid': avoid, 'avoid_unserved': True})
+        await self.rentals.ask(now, 'experiment' if 'trial' in plan else 'operating',
+                               login={'schemes': _SCHEMES, 'avoid': avoid, 'avoid_unserved': True},
+                               **{key: plan[key] for key in ['workload'] if key in plan})
         return None if 'request' in plan else 'no provider offers a machine for the workload'
 
     async def boot(self, plan: Json, grant: Json) -> Optional[str]:
         m, machine = self.memory, self.machine(plan)
         if 'operator' not in plan:
+            if contradiction := await self.heir.contradiction(machine, plan):
+                return contradiction
             m.commit('move', **await self.heir.draw_keys(machine, plan))
         if 'started_ms' not in plan:
             await self.heir.start(machine, plan, self.welcome(plan))
@@ -106,15 +159,49 @@ class Mover:
             log.info('%s has started at provider %s', plan['name'], grant['provider'][:16])
         look_s = min(max((now_ms() - plan['started_ms']) / 1000, _LOOK_S[0]), _LOOK_S[1])
         self.commit = await self.heir.certified(plan, look_s)
-        if self.commit is None and now_ms() >= self.ask_at_ms:
+        return await self.look_for_end(plan) if self.commit is None else None
+
+    async def look_for_end(self, plan: Json) -> Optional[str]:
+        if now_ms() >= self.ask_at_ms:
             self.ask_at_ms = now_ms() + max(now_ms() - plan['started_ms'], _ASK_AFTER_MS)
-            has_ended, words = await machine.state()
+            has_ended, words = await self.machine(plan).state()
             self.trouble = 'its log ends ' + words
             if has_ended:
                 return 'the candidate ended: ' + words
         return None
 
+    async def run_trial(self, plan: Json, grant: Json, now: int) -> Optional[str]:
+        is_over = self.is_late(plan) or self.is_urgent()
+        try:
+            report = await self.trials.verdict(plan, self.machine(plan), is_over)
+        except (Failed, MosaikError) as e:
+            if plan['trial'] == 'cases' and (is_over or self.is_overdue(plan, grant, now)):
+                return str(e)
+            if ended := await self.look_for_end(plan):
+                return ended
+            raise
+        if report is None:
+            return await self.look_for_end(plan)
+        price = self.memory.rentals[plan['request']]['prices'].get(grant['provider'], 0)
+        spent = price * max(now - grant['valid_from'], 0) // (grant['valid_to'] - grant['valid_from'])
+        self.memory.commit('move', report={**report, 'spent': min(spent, price)})
+        return None
+
+    async def conclude(self, plan: Json, now: int) -> Optional[str]:
+        if 'reported' not in plan:
+            if not await self.trials.publish(plan):
+                return 'the mandate does not let it `say` the verdict'
+            self.memory.commit('move', reported=True, since=now)
+        return None if plan['report']['verdict'] == 'Adopt' else 'the verdict is ' + plan['report']['verdict']
+
+    def is_overdue(self, plan: Json, grant: Json, now: int) -> bool:
+        """`boot` counts from the grant, and in a trial again from the first commit and from the report."""
+        return bool(now > plan.get('since', grant['valid_from']) + self.rentals.units(self.settings['boot']))
+
     async def advance(self, plan: Json, now: int) -> Optional[str]:
+        if 'report' in plan and (refusal := await self.conclude(plan, now)):
+            return refusal
+        is_on_trial = 'trial' in plan and 'report' not in plan
         if 'lost' in plan:
             return f'its request or grant ended: {plan["lost"]}' + (f'; {self.trouble}' if self.trouble else '')
         if 'request' not in plan:
@@ -124,6 +211,8 @@ class Mover:
         if 'ends_ms' not in plan:
             self.memory.commit('move', provider=grant['provider'], ends_ms=self.senses.time_ms('compute') +
                                (grant['valid_to'] - now) * self.rentals.unit_ms)
+        if is_on_trial and 'since' in plan:
+            return await self.run_trial(plan, grant, now)
         if self.is_late(plan):
             return 'too little of its grant is left'
         try:
@@ -131,8 +220,11 @@ class Mover:
         except Failed as e:
             failure, self.trouble = None, str(e)
         # It looks first, since the candidate may have come up in time while this agent was down.
-        if not failure and self.commit is None and now > grant['valid_from'] + self.rentals.units(self.settings['boot']):
+        if not failure and self.commit is None and self.is_overdue(plan, grant, now):
             return 'no certified commit within `boot`' + (f'; {self.trouble}' if self.trouble else '')
+        if is_on_trial and self.commit is not None:
+            self.memory.commit('move', since=now)
+            self.commit = None
         return failure
 
     def is_late(self, plan: Json) -> bool:
@@ -145,8 +237,14 @@ class Mover:
         m.commit('move', failure=failure)
         if self.grant(m.move):
             await self.machine(m.move).release()
-        log.warning('attempt %d to move has failed: %s', m.move['number'], failure)
-        m.commit('stayed', failure=failure)
+        await self.trials.close()
+        went_well, tried = 'reported' in m.move and m.move['report']['verdict'] != 'Adopt', {}
+        if not went_well:
+            log.warning('attempt %d to move has failed: %s', m.move['number'], failure)
+        if 'trial' in m.move and 'ends_ms' in m.move:
+            is_decided = went_well and m.move['report']['questions'] >= self.life['bar']['least']
+            tried[m.move['candidate']] = _ATTEMPTS if is_decided else self.tried().get(m.move['candidate'], 0) + 1
+        m.commit('stayed', failure=failure, went_well=went_well, tried=tried)
         self.trouble, self.ask_at_ms = '', 0
 
     async def step(self) -> bool:
@@ -154,9 +252,8 @@ class Mover:
         m, self.commit = self.memory, None
         await self.heir.prepare()
         now = await self.rentals.settle()
-        if m.move is None and (reason := self.reason()):
-            m.commit('move', **self.plan(*reason))
-            log.info('moving, since %s', reason[0])
+        if m.move is None and self.may_begin():
+            await self.begin()
         if m.move is None:
             return False
         if failure := m.move.get('failure') or await self.advance(m.move, now):
@@ -166,14 +263,17 @@ class Mover:
 
     async def run(self, complain: Callable[[str, Exception], None]) -> None:
         """Until a candidate is ready."""
-        while True:
-            try:
-                if await self.step():
-                    self.is_ready = True
-                    return
-            except (MosaikError, Failed) as e:
-                complain('moving', e)
-            await asyncio.sleep(min(_POLL_S, self.life['window'] / 1000))
+        try:
+            while True:
+                try:
+                    if await self.step():
+                        self.is_ready = True
+                        return
+                except (MosaikError, Failed) as e:
+                    complain('moving', e)
+                await asyncio.sleep(min(_POLL_S, self.life['window'] / 1000))
+        finally:
+            await self.trials.close()
 
     async def eviction(self) -> None:
         """Until this agent must retire, for its followers to learn of it before the machine is gone."""
@@ -184,8 +284,9 @@ class Mover:
 
     def welcome(self, plan: Json) -> Json:
         """The candidate's arrival.json. `purse` makes it the successor."""
-        return {**plan['lineage'], 'predecessor': self.name,
-                **{key: plan[key] for key in ('provider', 'ends_ms', 'purse') if key in plan}}
+        tried = {**self.tried(), plan['candidate']: _ATTEMPTS} if 'trial' in plan else self.tried()
+        return {**plan['lineage'], 'predecessor': self.name, 'tried': tried,
+                **{key: plan[key] for key in ('provider', 'ends_ms', 'purse', 'trial') if key in plan}}
 
     async def name_successor(self, deployment: str) -> None:
         plan = self.memory.move or {}

@@ -44,6 +44,7 @@ class Successor:
     name: Optional[str] = None  # None: as move.toml says
     content: Mapping[str, Any] = field(default_factory=dict)  # these keys replace those of [content] in agent.toml
     run: Optional[str] = None  # the command that starts it in the image; None: that of move.toml
+    workload: Mapping[str, Any] = field(default_factory=dict)  # these replace keys of the workload's [content], as `image`
 
 
 class Policy:
@@ -68,6 +69,24 @@ class Policy:
     def successor(self) -> Optional[Successor]:
         """Who should take the agent's place now, or None. Only an agent with a move.toml is asked."""
         return None
+
+    def candidates(self) -> Sequence[Successor]:
+        """Who should take its place if a trial on a granted machine shows it to be better (docs/how-to/trials.md).
+        Each is tried once. Without cases(), both forecast the judge's next questions."""
+        return ()
+
+    def cases(self) -> Sequence[tuple[Any, Any]]:
+        """Pairs of an input and what is expected, as JSON values and oldest first. A trial takes the newest.
+        It is called in another thread."""
+        return ()
+
+    def answer(self, given: Any, /) -> Any:
+        """Its answer to the input of a case, as a JSON value. It is called in another thread."""
+        return None
+
+    def score(self, answer: Any, expected: Any, /) -> float:
+        """From 0 to 10000. The agent's policy scores both sides."""
+        return 10000 if answer == expected else 0
 
 
 def defines(policy: object, method: str) -> bool:

@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import contextlib
 import secrets
+from typing import Any
 
 from ._library import NotFound, Refused
 from ._memory import Json
@@ -54,19 +55,19 @@ class TopUp:
         if not covered and 'top up' in self.memory.window['may'] and self.memory.window['number'] >= self.memory.rent_after:
             await self.ask(now)
 
-    async def ask(self, now: int, **more: Json) -> None:
+    async def ask(self, now: int, part: str = 'operating', **more: Any) -> None:
         terms: Json = {'nonce': secrets.randbits(_NONCE_BITS), 'deadline': now + self.units(self.life['window'] + _LAG_MS),
                        **more}
         quote = await self.me._call('quote', **terms)
         if quote['prices']:
-            self.memory.commit('rental', request=quote['request'], terms=terms, prices=quote['prices'])
+            self.memory.commit('rental', request=quote['request'], terms=terms, prices=quote['prices'], part=part)
             await self.advance(self.memory.rentals[quote['request']], now)
 
     async def advance(self, rental: Json, now: int) -> None:
         request, held = rental['request'], max(rental['prices'].values())
         if 'sent' not in rental:
             try:
-                await self.me.purse.hold('grant ' + request, held)
+                await self.me.purse.hold('grant ' + request, held, part=rental.get('part', 'operating'))
                 await self.me._call('rent', **rental['terms'])
             except Refused as e:
                 return await self.close(request, 0, str(e))

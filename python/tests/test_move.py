@@ -19,7 +19,7 @@ from coalition._move import Mover
 from coalition.aio import Successor
 
 WINDOW_MS, GRANT_MS, PRICE, CAPITAL = 1000, 400_000, 100, 1000
-LIFE = {'window': WINDOW_MS, 'linger': 0}
+LIFE = {'window': WINDOW_MS, 'linger': 0, 'bar': {'least': 3}}
 SETTINGS = {'when': 'Now', 'keep_name': False, 'boot': 10_000, 'lead': 100_000, 'run': 'true'}
 FAULTS = 'no grant', 'no login', 'ends', 'silent'
 
@@ -70,15 +70,44 @@ class Machine:
             self.ended = self.world.now
 
 
+class Trials:
+    """Each candidate's `run` is its verdict, or 'endless'."""
+
+    def __init__(self, world, verdicts):
+        self.world, self.verdicts, self.published = world, verdicts, {}
+
+    def candidates(self):
+        return {str(i): Successor(run=verdict) for i, verdict in enumerate(self.verdicts)}
+
+    def begin(self):
+        return {'trial': 'forecasts'}
+
+    async def verdict(self, plan, machine, is_over):
+        with self.world.effect():
+            if plan['run'] != 'endless':
+                return {'verdict': plan['run'], 'questions': 3}
+            return {'verdict': 'Inconclusive', 'questions': 1} if is_over else None
+
+    async def publish(self, plan):
+        with self.world.effect():
+            self.published[plan['number']] = plan['report']['verdict']
+        return True
+
+    async def close(self):
+        pass
+
+
 class World:
     """It stands for the door, the senses and the heir. faults: of the first attempts. crashes: the numbers of the
     moments, just before and after each effect, at which the agent dies."""
 
-    def __init__(self, folder, faults=(), crashes=(), down_ms=0, capital=CAPITAL, may=99, arrival=None, wish=None, **settings):
+    def __init__(self, folder, faults=(), crashes=(), down_ms=0, capital=CAPITAL, may=99, arrival=None, wish=None,
+                 verdicts=(), experiment=7, **settings):
         self.folder, self.faults, self.crashes, self.down_ms = pathlib.Path(folder), list(faults), set(crashes), down_ms
         self.may, self.arrival, self.wish, self.settings = may, arrival or {}, wish, {**SETTINGS, **settings}
         self.me, self.purse, self.now, self.moments = self, Purse(self, capital), 0, 0
         self.allowed, self.requests, self.machines, self.verified, self.marker = set(), {}, {}, {}, None
+        self.trials, self.carry, self.purse.left['experiment'] = Trials(self, verdicts), mock.Mock(), experiment
 
     def moment(self):
         self.moments += 1
@@ -126,8 +155,14 @@ class World:
     async def prepare(self):
         pass
 
-    def machine(self, request):
-        return self.machines[request]
+    def machine(self, plan):
+        return self.machines[plan['request']]
+
+    def other_code(self, workload, run):
+        return 'workload', run
+
+    async def contradiction(self, machine, plan):
+        pass
 
     async def ids(self, plan):
         return {'stable_id': plan['name'], 'deployment': str(plan['content'])}
@@ -163,13 +198,14 @@ class World:
                 note(kind, **fields)
         m.note = noted
         with contextlib.closing(m):
-            mover = Mover(self, LIFE, self.settings, self, 'ann', self.arrival, lambda: self.wish)
+            mover = Mover(self, LIFE, self.settings, self, 'ann', self.arrival, lambda: self.wish, self.trials)
             await mover.recover()
             while not m.window['retire'] and self.now < until_ms:
                 self.now += WINDOW_MS
                 m.note('window', number=m.window['number'] + 1, may=['top up'], retire=None)
-                if await mover.step():
-                    await mover.name_successor('deployment')
+                with contextlib.suppress(Failed):
+                    if await mover.step():
+                        await mover.name_successor('deployment')
             if m.window['retire']:
                 await mover.bequeath()
 
@@ -264,6 +300,35 @@ class Moving(unittest.TestCase):
         world = lived(when='Asked', wish=Successor('clerk', {'params': {}}))
         self.assertEqual((world.marker['name'], world.marker['deployment']), ('clerk', "{'params': {}}"))
         self.assertEqual(lived(50, wish=Successor('ann')).requests, {})
+
+    def test_a_crash_at_any_moment_of_three_trials_names_the_adopted_candidate(self):
+        options = {'when': 'Asked', 'verdicts': ['Reject', 'Inconclusive', 'Adopt'], 'experiment': 3 * PRICE}
+        for moment in range(lived(**options).moments + 1):
+            with self.subTest(moment=moment):
+                world = lived(crashes=[moment], **options)
+                arrival, = world.heirs().values()
+                self.assertIn('Adopt', world.marker['deployment'])
+                self.assertEqual(list(world.trials.published.values()), options['verdicts'])
+                self.assertEqual([bool(m.ended) for m in world.machines.values()], [True, True, False])
+                rent = sum(amount for id, amount in world.purse.paid.items() if id.startswith('grant'))
+                self.assertEqual(arrival['purse'], {'operating': CAPITAL, 'experiment': 3 * PRICE - rent})
+                self.assertLess(rent, 1.1 * PRICE)
+        self.assertEqual(lived(50, arrival=arrival, **options).requests, {}, 'the successor tries them again')
+
+    def test_a_trial_waits_for_the_experiments_part(self):
+        world = lived(50, when='Asked', verdicts=['Adopt'], experiment=PRICE - 1)
+        self.assertEqual((world.requests, world.allowed), ({}, set()))
+
+    def test_a_broken_candidate_gets_three_grants_and_does_not_hold_up_the_next(self):
+        options = {'when': 'Asked', 'experiment': 9 * PRICE}
+        self.assertEqual(len(lived(300, faults=['ends'] * 9, verdicts=['Adopt'], **options).requests), 3)
+        self.assertEqual(lived(faults=['ends'], verdicts=['Reject', 'Adopt'], **options).trials.published, {2: 'Adopt'})
+
+    def test_a_trial_ends_in_time_for_the_agent_to_move_on(self):
+        world = lived(arrival={'ends_ms': GRANT_MS // 2, 'provider': 'q'}, verdicts=['endless'], experiment=PRICE)
+        self.assertEqual(world.trials.published, {1: 'Inconclusive'})
+        self.assertNotIn('endless', world.marker['deployment'])
+        self.assertLess(world.now, GRANT_MS // 2 - SETTINGS['lead'] + SETTINGS['boot'])
 
     @unittest.skipIf(sys.version_info < (3, 11), 'tomllib')
     def test_any_text_stays_text_in_the_successors_file(self):

@@ -6,6 +6,7 @@
 #include "door/commands/keys.h"
 #include "door/commands/watch.h"
 #include "door/daemon/share.h"
+#include "door/data/folder.h"
 #include "door/directory/home.h"
 #include "door/protocols/card.h"
 #include "web/http.h"
@@ -240,8 +241,10 @@ static int service_check_answer(struct coa_tool *t)
 
 static int service_check_trial(struct coa_tool *t)
 {
+    const struct door_options o = {coa_tool_word(t, "--file", 0),
+                                   .offline = door_path_exists(coa_tool_word(t, "REF", 0))};
     struct door *d = NULL;
-    int status = service_open(t, &d, (struct door_options){coa_tool_word(t, "--file", 0)});
+    int status = service_open(t, &d, o);
 
     if (status == 0)
         status = door_check_trial(d, t);

@@ -7,6 +7,8 @@
 #include "door/calls/call.h"
 #include "door/calls/surfaces.h"
 #include "door/commands/commands.h"
+#include "door/commands/trial_record.h"
+#include "door/data/folder.h"
 #include "door/tools/table.h"
 #include "reputation/reputation.h"
 
@@ -202,24 +204,49 @@ static int trial_compare(struct audit *a, const struct agent_trial *said, struct
 static int trial_audit(struct audit *a, struct agent_trial *ret, struct door_component *agent,
                        const struct door_ref *ref, const struct agent_bar *bar)
 {
-    const size_t tag = strlen(AGENT_TRIAL_TAG);
     struct agent_tally tally = {0};
     struct voice_act act = {0};
     int rv = trial_find_act(a, &act, agent, ref);
 
     if (rv != 0)
         return rv;
-    if (act.body.n < tag || memcmp(act.body.p, AGENT_TRIAL_TAG, tag) != 0 || act.cites.n < CITED ||
-        mk_decode(ret, &agent_trial_type, MK_BYTES(act.body.p + tag, act.body.n - tag), NULL,
-                  NULL) != 0)
+    if (!door_trial_report(ret, &act))
         return mk_fault(&a->fault, MK_EREFUSED, "this action is not the report of a trial");
+    if (act.cites.n < CITED)
+        return mk_fault(&a->fault, MK_EREFUSED,
+                        "this action is not the report of a trial in the agent's process; for one "
+                        "on a granted machine, give its record from HOME/trials in place of REF");
     rv = trial_recount(a, &tally, agent, &act, bar->least);
     return rv == 0 ? trial_compare(a, ret, agent_tally_judge(&tally, bar)) : rv;
+}
+
+static int trial_check_record(struct audit *a, const char *path, const struct agent_bar *bar)
+{
+    struct door_trial_record found = {0};
+    struct mk_bytes text;
+    json_t *record;
+    int rv = coa_tool_read(a->tool, path, false, &text);
+
+    if (rv != 0)
+        return rv;
+    record = web_parse(text, &a->fault);
+    rv = record != NULL ? door_trial_record_check(&a->door->catalog, &found, record, &a->fault)
+                        : MK_EMALFORMED;
+    json_decref(record);
+    if (rv == 0)
+        rv = trial_compare(a, &found.report, agent_tally_judge(&found.tally, bar));
+    if (rv != 0)
+        return coa_tool_error(a->tool, rv, "%s: %s", path, a->fault.text);
+    if (found.has_claimed_scores)
+        coa_tool_note(a->tool, "not verified: each case's score, which the agent's policy gave");
+    coa_tool_say(a->tool, &agent_trial_type, &found.report);
+    return 0;
 }
 
 int door_check_trial(struct door *d, struct coa_tool *t)
 {
     struct agent_bar bar = agent_life_defaults.bar;
+    const char *word = coa_tool_word(t, "REF", 0);
     struct audit a = {d, t};
     struct agent_trial trial;
     struct door_surface *s;
@@ -232,8 +259,10 @@ int door_check_trial(struct door *d, struct coa_tool *t)
 
     if (status != 0)
         return status;
-    if (!door_ref_parse(&ref, mk_str_of(coa_tool_word(t, "REF", 0))))
-        return coa_tool_misuse(t, "REF is like prophet:acts#1~3f9a12bc");
+    if (door_path_exists(word))
+        return trial_check_record(&a, word, &bar);
+    if (!door_ref_parse(&ref, mk_str_of(word)))
+        return coa_tool_misuse(t, "REF is like prophet:acts#1~3f9a12bc, or a file of HOME/trials");
     s = door_surface_named(&d->catalog, ref.surface);
     if (s == NULL || s->component->organism == NULL ||
         s->component->organism->service != &agent_service)

@@ -210,8 +210,24 @@ static json_t *rules_verdict(json_t *arguments)
     return web_json_of(&agent_trial_type, &trial);
 }
 
+struct mk_id door_rule_digest(const json_t *value)
+{
+    struct mk_buf text = {0};
+    struct mk_id digest;
+
+    door_canonical(&text, value != NULL ? value : json_null());
+    digest = mk_hash(mk_buf_bytes(&text));
+    mk_buf_done(&text);
+    return digest;
+}
+
 json_t *door_rule(const char *name, json_t *arguments)
 {
+    if (strcmp(name, "digest") == 0) {
+        const struct mk_id digest = door_rule_digest(json_object_get(arguments, "value"));
+
+        return web_json_hex(MK_ID_BYTES(&digest));
+    }
     if (strcmp(name, "window") == 0)
         return rules_window(arguments);
     if (strcmp(name, "successor") == 0)

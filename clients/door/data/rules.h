@@ -13,7 +13,10 @@
  * successor  {successor: ["adopted" | "leader" | stable id], me, running, ranks, gone} gives
  *            {reason} and one of deployment, member and stable_id, unless nobody follows.
  * scores     {forecasts: [basis points for each outcome], outcome} gives their scores.
- * verdict    {own, candidate: scores; least, margin, strength} gives a Trial (agent/life.h). */
+ * verdict    {own, candidate: scores; least, margin, strength} gives a Trial (agent/life.h).
+ * digest     {value} gives door_rule_digest() in hex. */
 json_t *door_rule(const char *name, json_t *arguments);
+/** The hash of a value's canonical form. */
+struct mk_id door_rule_digest(const json_t *value);
 
 #endif

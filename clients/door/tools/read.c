@@ -139,6 +139,9 @@ static size_t read_answer(struct door_call *c, const struct door_surface *s,
                       json_object_get(json_array_get(items, n - 1), "ref"), "more", false, "layout",
                       s->layout.p, s->layout.n, "deployment",
                       web_json_hex(MK_ID_BYTES(&mk_answer_certificate(p)->head.deployment)));
+        if (json_is_true(door_extra(c, "proof")))
+            json_object_set_new(c->result, "proof",
+                                door_base64url(mk_encode_in(&c->arena, &mk_answer_proof_type, p)));
         return n;
     }
     if (read_put_names(c, items))

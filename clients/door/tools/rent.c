@@ -10,6 +10,7 @@
 
 struct rent_state {
     bool plain; /* the request is sent without its needs */
+    const struct compute_ask *workload;
 };
 DOOR_CALL_STATE(rent_state, NULL)
 
@@ -18,9 +19,29 @@ static uint32_t rent_seconds(const struct door *d)
     return (uint32_t)(d->home.life.grant / 1000);
 }
 
+/* The argument `workload` names another file than that of [life], from HOME. */
+static bool rent_read_workload(struct door_call *c)
+{
+    const char *path =
+        mk_files_join(&c->arena, c->door->home.path, web_get_str(c->arguments, "workload"));
+    struct compute_ask *ask = mk_arena_take(&c->arena, sizeof *ask);
+    struct mk_fault fault;
+    struct mk_bytes text;
+
+    if (coa_disk_read(c->door->loop, &text, path, COA_FILE_MAX, &c->arena, &fault) != 0 ||
+        compute_workload_read(ask, path, text, &c->arena, &fault) != 0)
+        return door_fail(c, "refused", "%s", fault.text);
+    rent_state(c)->workload = ask;
+    return true;
+}
+
 static struct door_surface *rent_providers(struct door_call *c)
 {
-    if (c->door->home.workload != NULL)
+    if (!web_has(c->arguments, "workload"))
+        rent_state(c)->workload = c->door->home.workload;
+    else if (rent_state(c)->workload == NULL && !rent_read_workload(c))
+        return NULL;
+    if (rent_state(c)->workload != NULL)
         return door_need_module(c, COA_COMPUTE, &compute_surfaces[COMPUTE_PROVIDERS]);
     door_fail(c, "not_found", "[life] names no workload");
     return NULL;
@@ -43,7 +64,7 @@ static bool rent_key(struct door_call *c, struct mk_key *ret)
 static struct compute_submit rent_request(struct door_call *c, const struct mk_id *module,
                                           const struct mk_key *key)
 {
-    const struct compute_ask *ask = c->door->home.workload;
+    const struct compute_ask *ask = rent_state(c)->workload;
     struct compute_submit s = {.evidence.acl_fp = ask->acl_fp};
     struct mk_buf content = {0};
 
@@ -60,9 +81,9 @@ static struct compute_submit rent_request(struct door_call *c, const struct mk_i
 }
 
 /* A provider wins with its cheapest backend. */
-static void rent_put_price(json_t *prices, const struct door *d, const struct compute_card *card)
+static void rent_put_price(json_t *prices, struct door_call *c, const struct compute_card *card)
 {
-    const struct compute_workload *w = &d->home.workload->workload;
+    const struct compute_workload *w = &rent_state(c)->workload->workload;
     const struct compute_capabilities *has = &card->capabilities;
     struct mk_member_id provider = compute_party_id(&card->operator);
     mk_u128_d least = INT64_MAX;
@@ -71,7 +92,7 @@ static void rent_put_price(json_t *prices, const struct door *d, const struct co
         has->max_cpu_millicores < w->min_cpu_millicores || has->max_ram_mib < w->min_ram_mib)
         return;
     for (size_t i = 0; i < card->declared_rates.n; i++) {
-        mk_u128_d cost = compute_cost(&card->declared_rates.v[i], w, rent_seconds(d));
+        mk_u128_d cost = compute_cost(&card->declared_rates.v[i], w, rent_seconds(c->door));
 
         least = cost < least ? cost : least;
     }
@@ -97,7 +118,7 @@ void door_quote(struct door_call *c)
     prices = json_object();
     while (mk_archive_each(door_present(s), &cursor, &key, &value)) {
         if (mk_decode(&card, &compute_card_type, value, &c->arena, NULL) == 0)
-            rent_put_price(prices, c->door, &card);
+            rent_put_price(prices, c, &card);
     }
     submit = rent_request(c, &module.deployment, &renter);
     mk_key_done(&renter);

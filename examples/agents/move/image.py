@@ -71,8 +71,10 @@ if __name__ == '__main__':
     parser.add_argument('image', metavar='IMAGE.tar', type=Path)
     parser.add_argument('files', metavar='FILE', type=Path, nargs='+', help='a policy, or another file or folder for /app')
     parser.add_argument('--requester', metavar='PEER', action='append', default=[], help='for a measured guest: who may log in')
+    parser.add_argument('--successor', metavar='FILE', type=Path, help='JSON with the only `run` and content that it is started with')
     args = parser.parse_args()
+    pins = {'etc/coalition/successor.json': args.successor} if args.successor else {}
     try:
-        pack(args.image, {'app/' + file.resolve().name: file for file in args.files}, args.requester)
+        pack(args.image, {**pins, **{'app/' + file.resolve().name: file for file in args.files}}, args.requester)
     except OSError as e:
         sys.exit(f'{e.filename}: {e.strerror}')
