@@ -45,7 +45,7 @@ struct auction {
 
 struct auction_search {
     struct compute_buyer *buyer;
-    uint64_t millicores, ram_mib, trait, schemes;
+    uint64_t millicores, ram_mib, trait, schemes, rail;
     bool wary, passed_over; /* of sellers that the buyer distrusts */
     uint64_t core_weight, gib_weight, seconds;
     mk_u128_d best;       /* the winner's key */
@@ -87,6 +87,19 @@ bool compute_meets(const struct compute_card *card, const struct compute_needs *
         for (size_t k = 0; k < needs->schemes.n; k++)
             reachable |= mk_str_eq(compute_scheme_name(card->schemes.v[i]), needs->schemes.v[k]);
     return reachable;
+}
+
+static bool auction_is_on_rail(const struct compute_card *card, struct mk_str rail)
+{
+    bool found = rail.n == 0;
+
+    for (size_t i = 0; i < card->schemes.n && !found; i++) {
+        const struct mk_str s = card->schemes.v[i];
+
+        found = s.n >= rail.n && memcmp(s.p, rail.p, rail.n) == 0 &&
+                (s.n == rail.n || s.p[rail.n] == ' ');
+    }
+    return found;
 }
 
 /* One bit for the name of each scheme. Names may share a bit. */
@@ -231,14 +244,16 @@ static void auction_judge(const struct auction *a, struct auction_search *q,
 {
     const struct compute_seller *s = &a->sellers[o->seller];
     struct compute_buyer *b = q->buyer;
-    mk_u128_d key;
+    mk_u128_d cost, key;
 
     if (!compute_suits(&s->card->capabilities, b->workload) ||
         (b->needs != NULL && !compute_meets(s->card, b->needs)) ||
-        (b->admits != NULL && !b->admits(b, s)))
+        !auction_is_on_rail(s->card, b->limits.rail) || (b->admits != NULL && !b->admits(b, s)))
         return;
-    key = auction_key(
-        a, s, compute_cost(&s->card->declared_rates.v[o->rate], b->workload, b->duration_sec));
+    cost = compute_cost(&s->card->declared_rates.v[o->rate], b->workload, b->duration_sec);
+    if (b->limits.max_price.some && cost > b->limits.max_price.v)
+        return;
+    key = auction_key(a, s, cost);
     if (key <= q->best && q->wary && b->distrusts(b, s)) {
         q->passed_over = true;
     } else if (key < q->best) {
@@ -263,7 +278,7 @@ static mk_u128_d auction_bound(const struct auction_search *q, const struct auct
 {
     bool fits = ((n->traits & q->trait) != 0) & (n->millicores >= q->millicores) &
                 (n->ram_mib >= q->ram_mib) & ((n->schemes & q->schemes) != 0) &
-                (n->duration_sec >= q->buyer->duration_sec);
+                ((n->schemes & q->rail) == q->rail) & (n->duration_sec >= q->buyer->duration_sec);
 
     return fits ? (mk_u128_d)q->core_weight * n->core + (mk_u128_d)q->gib_weight * n->gib
                 : AUCTION_UNBOUNDED;
@@ -321,6 +336,7 @@ static bool auction_serve(struct auction *a, struct compute_buyer *b)
         .schemes = b->needs != NULL && b->needs->schemes.n > 0
                        ? auction_scheme_bits(b->needs->schemes.v, b->needs->schemes.n)
                        : AUCTION_ANY_SCHEME,
+        .rail = auction_scheme_bits(&b->limits.rail, b->limits.rail.n > 0),
         .wary = b->distrusts != NULL,
         .core_weight = priced ? w->min_cpu_millicores * AUCTION_MIB_PER_GIB : AUCTION_DIVISOR,
         .gib_weight = priced ? w->min_ram_mib * AUCTION_MILLI : 0,
@@ -329,6 +345,8 @@ static bool auction_serve(struct auction *a, struct compute_buyer *b)
         .limit = AUCTION_UNBOUNDED - 1,
     };
 
+    if (a->rule == coa_clearing_LowestRate && b->limits.max_price.some)
+        q.limit = (mk_u128_d)b->limits.max_price.v * AUCTION_DIVISOR / q.seconds;
     if (auction_bound(&q, &a->nodes[1]) <= q.limit)
         auction_descend(a, &q, 1);
     q.wary = false;

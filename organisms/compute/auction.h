@@ -27,6 +27,7 @@ struct compute_buyer {
     const void *context; /* for that and the next */
     /** False for a seller that must not win, whatever its card says. May be NULL. */
     bool (*admits)(const struct compute_buyer *b, const struct compute_seller *s);
+    struct compute_limits limits;
 };
 
 /** Serves the buyers in order until grants_max have won, and takes what they won from the sellers'

@@ -47,6 +47,10 @@ void compute_command_sign(struct compute_command *io, const struct mk_id *module
         compute_request_sign(&io->u.submit_needs.submit.request, module_id, key);
         mk_sign_value(&compute_submit_needs_type, &io->u.submit_needs, COMPUTE_NEEDS_TAG, module_id,
                       key);
+    } else if (io->tag == compute_command_SubmitLimits) {
+        compute_request_sign(&io->u.submit_limits.submit.request, module_id, key);
+        mk_sign_value(&compute_submit_limits_type, &io->u.submit_limits, COMPUTE_LIMITS_TAG,
+                      module_id, key);
     } else if (io->tag == compute_command_Withdraw) {
         io->u.withdraw.signer = key->peer;
         mk_sign_value(&compute_withdraw_type, &io->u.withdraw, COMPUTE_WITHDRAW_TAG, module_id,

@@ -75,6 +75,10 @@ struct compute_renter *compute_renter_open(const struct compute_client *c,
  * them. MK_EMALFORMED, MK_ELIMIT: they do not fit their type. */
 int compute_renter_need(struct compute_renter *r, const struct compute_needs *needs, bool required,
                         struct mk_fault *reterr);
+/** The same for their highest price and their rail, which need revision 2. At first there are none.
+ */
+int compute_renter_limit(struct compute_renter *r, const struct compute_limits *limits,
+                         bool required, struct mk_fault *reterr);
 /** Blocks for the next result, as compute_submit_and_await(). After MK_ETIMEDOUT, call it again. */
 int compute_renter_wait(struct compute_renter *r, struct compute_rental *ret, uint32_t timeout_ms,
                         struct mk_fault *reterr);

@@ -3,6 +3,7 @@
 #include "credentials/credentials.h"
 #include "verifier.h"
 
+#include <coalition/amount.h>
 #include <mosaik/map.h>
 #include <mosaik/pins.h>
 #include <mosaik/text.h>
@@ -137,6 +138,26 @@ static int commands_need(struct coa_tool *t, struct compute_rent *io, struct com
     return coa_tool_fail(t, mk_validate(&compute_needs_type, &needs, &fault), &fault);
 }
 
+int compute_tool_terms(struct coa_tool *t, struct compute_rent *io, struct compute_schemes usable)
+{
+    struct compute_limits *limits = &io->limits;
+    int status = commands_need(t, io, usable);
+
+    if (status == 0)
+        status =
+            compute_tool_dollars(t, "--max-price", &coa_small_amount_type, &limits->max_price.v);
+    if (status == 0)
+        status = coa_tool_value(t, "--on-rail", 0, &compute_text_type, &limits->rail);
+    if (status == 0 && coa_tool_has(t, "--on-rail") && coa_tool_has(t, "--rail"))
+        status = coa_tool_misuse(t, "--rail names the rail already; leave out --on-rail");
+    if (status == 0 && coa_tool_has(t, "--on-rail") && limits->rail.n == 0)
+        status =
+            coa_tool_misuse(t, "--on-rail takes a name like \"rail.evm.v1 CHAIN_ID CONTRACT\"");
+    limits->max_price.some = coa_tool_has(t, "--max-price");
+    io->limits_required = compute_is_limited(limits);
+    return status;
+}
+
 int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
                       const struct compute_client *c, const struct compute_ask *ask,
                       struct compute_schemes usable, struct mk_key *spare)
@@ -144,7 +165,7 @@ int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
     /* After a login, stderr is that of the remote command. */
     struct compute_rent rent = {c, *ask, .tool = t, .quiet = usable.n > 0};
     struct mk_fault fault;
-    int rv, status = commands_need(t, &rent, usable);
+    int rv, status = compute_tool_terms(t, &rent, usable);
 
     if (status != 0)
         return status;

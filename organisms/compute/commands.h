@@ -12,7 +12,10 @@ extern const struct coa_command compute_commands[];
 int compute_tool_client(struct coa_tool *t, struct compute_client *ret, struct mk_key *spare);
 /** Reads --workload, --for, --wait and --settlement. */
 int compute_tool_ask(struct coa_tool *t, struct compute_ask *ret);
-/** Reads --scheme and --avoid, and waits for the grant. `usable` are the schemes without --scheme.
+/** Reads the options for a request's needs and limits. `usable` are the schemes without --scheme.
+ */
+int compute_tool_terms(struct coa_tool *t, struct compute_rent *io, struct compute_schemes usable);
+/** Reads those, and waits for the grant.
  * It catches Ctrl-C, which withdraws the request. With --rail it pays, and may replace `spare`, the
  * key of compute_tool_client(). */
 int compute_tool_rent(struct coa_tool *t, struct compute_rental *ret,
@@ -44,18 +47,21 @@ void compute_tool_say_request(struct coa_tool *t, const struct compute_request *
                               const struct mk_id *module_id);
 
 /** Help and usage of the options that compute_tool_ask() reads. */
-#define COMPUTE_ASK_HELP                                                                       \
-    "--workload: An organism file whose [content] has the type \"workload\"",                  \
-        "--for: How long the machine is rented, such as 90s or 1h",                            \
-        "--wait: How long the request stays open (default: 30s)",                              \
-        "--settlement: The id of a payment made elsewhere",                                    \
-        "--rail: A rail file; the payment of --pay or --settlement is assigned to the grant",  \
-        "--pay: Dollars to lock on the rail, which is the most that it may cost",              \
-        "--scheme: Accept only providers with one of these access schemes, such as direct.v1", \
-        "--avoid: A provider that must not win: its id, or the first 16 digits",               \
+#define COMPUTE_ASK_HELP                                                                        \
+    "--workload: An organism file whose [content] has the type \"workload\"",                   \
+        "--for: How long the machine is rented, such as 90s or 1h",                             \
+        "--wait: How long the request stays open (default: 30s)",                               \
+        "--settlement: The id of a payment made elsewhere",                                     \
+        "--rail: A rail file; the payment of --pay or --settlement is assigned to the grant",   \
+        "--pay: Dollars to lock on the rail, which is the most that it may cost",               \
+        "--max-price: Accept only providers that ask at most these dollars for the whole time", \
+        "--on-rail: Accept only providers on this rail, as their cards name it",                \
+        "--scheme: Accept only providers with one of these access schemes, such as direct.v1",  \
+        "--avoid: A provider that must not win: its id, or the first 16 digits",                \
         "--any-record: Also accept providers whose earlier grants to this key delivered nothing"
-#define COMPUTE_NEEDS_USAGE \
-    " [--rail FILE] [--pay USD] [--scheme NAME...] [--avoid PROVIDER...] [--any-record]"
+#define COMPUTE_NEEDS_USAGE                                         \
+    " [--rail FILE] [--pay USD] [--max-price USD] [--on-rail NAME]" \
+    " [--scheme NAME...] [--avoid PROVIDER...] [--any-record]"
 
 /** Answers the challenge to the client's key with a quote of this machine. Returns 0 or MK_E... */
 int compute_tool_prove(struct coa_tool *t, const struct compute_client *c, struct mk_fault *reterr);

@@ -36,6 +36,7 @@ extern "C" {
 #define COMPUTE_LOG_TAG "compute.log.v1"
 #define COMPUTE_DEREGISTER_TAG "compute.deregister.v1"
 #define COMPUTE_NEEDS_TAG "compute.needs.v1"
+#define COMPUTE_LIMITS_TAG "compute.limits.v1"
 #define COMPUTE_WITHDRAW_TAG "compute.withdraw.v1"
 #define COMPUTE_ATTEST_TAG "compute.attest.v1"
 #define COMPUTE_TRUST_TAG "compute.trust.v1"
@@ -186,6 +187,22 @@ MK_STRUCT_DECLARE(compute_needs, COMPUTE_NEEDS_TABLE)
     F(S, mk_signature, signature) /* the requester's */
 MK_STRUCT_DECLARE(compute_submit_needs, COMPUTE_SUBMIT_NEEDS_TABLE)
 
+MK_OPTION_DECLARE(compute_opt_price, mk_u64)
+/** What a request can pay. All zero: anything. From revision 2. */
+#define COMPUTE_LIMITS_TABLE(F, S)                                                \
+    F(S, compute_opt_price, max_price) /* micro-dollars for the whole duration */ \
+    F(S, compute_text, rail)           /* the first words of one of the card's schemes */
+MK_STRUCT_DECLARE(compute_limits, COMPUTE_LIMITS_TABLE)
+#define COMPUTE_SUBMIT_LIMITS_TABLE(F, S) \
+    F(S, compute_submit, submit)          \
+    F(S, compute_needs, needs)            \
+    F(S, compute_limits, limits)          \
+    F(S, mk_signature, signature) /* the requester's */
+MK_STRUCT_DECLARE(compute_submit_limits, COMPUTE_SUBMIT_LIMITS_TABLE)
+/** A request whose nonce has these upper 32 bits is accepted only in a SubmitLimits, so whoever
+ * relays it cannot leave out its needs and limits. */
+#define COMPUTE_LIMITED_NONCE 0xc0a1171000000000ull
+
 MK_SEQ_DECLARE(compute_request_ids, mk_id)
 /** Ends open requests, which then count as expired. A grant stands. */
 #define COMPUTE_WITHDRAW_TABLE(F, S)                                      \
@@ -219,8 +236,8 @@ MK_STRUCT_DECLARE(compute_collateral, COMPUTE_COLLATERAL_TABLE)
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(compute_trust, COMPUTE_TRUST_TABLE)
 
-/** Submit and SubmitNeeds answer with the request's id. The leader's driver sends Clear, Score and
- * Tick. Revision 1 added the variants after those. */
+/** The three kinds of Submit answer with the request's id. The leader's driver sends Clear, Score
+ * and Tick. Revision 1 added the variants from 7 to 11, and revision 2 the last one. */
 #define COMPUTE_COMMAND_TABLE(F, S)                          \
     F(S, Submit, 0, compute_submit, submit)                  \
     F(S, Register, 1, compute_card, card)                    \
@@ -233,7 +250,8 @@ MK_STRUCT_DECLARE(compute_trust, COMPUTE_TRUST_TABLE)
     F(S, Withdraw, 8, compute_withdraw, withdraw)            \
     F(S, Attest, 9, compute_attest, attest)                  \
     F(S, Collateral, 10, compute_collateral, collateral)     \
-    F(S, Trust, 11, compute_trust, trust)
+    F(S, Trust, 11, compute_trust, trust)                    \
+    F(S, SubmitLimits, 12, compute_submit_limits, submit_limits)
 MK_ENUM_DECLARE(compute_command, COMPUTE_COMMAND_TABLE)
 
 /* --- the query -------------------------------------------------------------------------------- */
@@ -298,6 +316,8 @@ mk_u128_d compute_cost(const struct compute_rate *rate, const struct compute_wor
 bool compute_suits(const struct compute_capabilities *c, const struct compute_workload *w);
 /** Has the card one of these schemes, and is it of no provider to avoid? */
 bool compute_meets(const struct compute_card *card, const struct compute_needs *needs);
+/** Do they state a price or a rail? */
+bool compute_is_limited(const struct compute_limits *limits);
 /** Does it set `tdx` or pin a measurement? */
 bool compute_asks_tdx(const struct compute_workload *w);
 /** What a provider's quote must carry to answer the nonce of its attestation. */

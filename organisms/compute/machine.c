@@ -100,8 +100,18 @@ static int machine_admit(struct compute *c, struct mk_apply *a, const struct com
     return compute_jobs_make_room(c, a, &r->requester_key);
 }
 
+static bool machine_has_same_terms(const struct compute_entry *x, const struct compute_entry *y)
+{
+    const struct compute_opt_price p = x->limits.max_price, q = y->limits.max_price;
+
+    return mk_id_eq(&x->content_hash, &y->content_hash) &&
+           mk_id_eq(&x->needs_hash, &y->needs_hash) && mk_str_eq(x->limits.rail, y->limits.rail) &&
+           p.some == q.some && (!p.some || p.v == q.v);
+}
+
+/* limits is NULL unless the command is a SubmitLimits. */
 static int machine_submit(struct compute *c, struct mk_apply *a, const struct compute_submit *s,
-                          const struct compute_needs *needs)
+                          const struct compute_needs *needs, const struct compute_limits *limits)
 {
     const struct compute_request *r = &s->request;
     struct compute_entry e = {
@@ -113,6 +123,10 @@ static int machine_submit(struct compute *c, struct mk_apply *a, const struct co
 
     if (rv != 0)
         return rv;
+    if (limits != NULL)
+        e.limits = *limits;
+    else if (c->machine.revision >= 2 && r->nonce >> 32 == COMPUTE_LIMITED_NONCE >> 32)
+        return mk_refuse(a, "nonce: this request is valid only together with its limits");
     if (c->machine.revision >= 1)
         e.requester = r->requester_key;
     if (needs->schemes.n > 0 || needs->avoid.n > 0 || needs->avoid_unserved)
@@ -125,8 +139,7 @@ static int machine_submit(struct compute *c, struct mk_apply *a, const struct co
         compute_round_note(c, &e);
         mk_apply_set(a, COMPUTE_REQUESTS, &e.job.id, r);
         c->progress.changed = true;
-    } else if (c->machine.revision >= 1 && (!mk_id_eq(&known->content_hash, &e.content_hash) ||
-                                            !mk_id_eq(&known->needs_hash, &e.needs_hash))) {
+    } else if (c->machine.revision >= 1 && !machine_has_same_terms(known, &e)) {
         return mk_refuse(a, "nonce: this request was made with another content or other needs; "
                             "take a new nonce");
     }
@@ -134,11 +147,8 @@ static int machine_submit(struct compute *c, struct mk_apply *a, const struct co
     return 0;
 }
 
-static int machine_submit_needs(struct compute *c, struct mk_apply *a,
-                                const struct compute_submit_needs *s)
+static int machine_check_needs(struct mk_apply *a, const struct compute_needs *needs)
 {
-    const struct compute_needs *needs = &s->needs;
-
     for (size_t i = 0; i < needs->schemes.n; i++)
         if (needs->schemes.v[i].n == 0 ||
             compute_scheme_name(needs->schemes.v[i]).n != needs->schemes.v[i].n)
@@ -147,10 +157,29 @@ static int machine_submit_needs(struct compute *c, struct mk_apply *a,
         if (needs->avoid.v[i].n < COMPUTE_AVOID_PREFIX_MIN)
             return mk_refuse(a, "avoid: give at least the first %u bytes of a provider's id",
                              COMPUTE_AVOID_PREFIX_MIN);
+    return 0;
+}
+
+static int machine_submit_needs(struct compute *c, struct mk_apply *a,
+                                const struct compute_submit_needs *s)
+{
+    if (machine_check_needs(a, &s->needs) != 0)
+        return MK_EREFUSED;
     if (mk_verify_value(&compute_submit_needs_type, s, COMPUTE_NEEDS_TAG, mk_apply_deployment(a),
                         &s->submit.request.requester_key) != 0)
         return mk_refuse(a, "signature: not the requester's over these needs and this module");
-    return machine_submit(c, a, &s->submit, needs);
+    return machine_submit(c, a, &s->submit, &s->needs, NULL);
+}
+
+static int machine_submit_limits(struct compute *c, struct mk_apply *a,
+                                 const struct compute_submit_limits *s)
+{
+    if (machine_check_needs(a, &s->needs) != 0)
+        return MK_EREFUSED;
+    if (mk_verify_value(&compute_submit_limits_type, s, COMPUTE_LIMITS_TAG, mk_apply_deployment(a),
+                        &s->submit.request.requester_key) != 0)
+        return mk_refuse(a, "signature: not the requester's over these limits and this module");
+    return machine_submit(c, a, &s->submit, &s->needs, &s->limits);
 }
 
 /* What its requester took back is remembered until its deadline, so that nobody can replay it.
@@ -332,18 +361,21 @@ static int machine_tick(struct compute *c, struct mk_apply *a, const struct mk_e
 
 static int machine_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes bytes)
 {
+    static const uint32_t newest[] = {compute_command_Tick, compute_command_Trust,
+                                      compute_command_SubmitLimits}; /* by revision */
     const struct compute_command *command = mk_apply_command_until(
-        a, &compute_command_type, m->revision >= 1 ? compute_command_Trust : compute_command_Tick,
-        bytes);
+        a, &compute_command_type, newest[mk_min(m->revision, MK_COUNT(newest) - 1)], bytes);
     struct compute *c = COMPUTE_OF(m);
 
     if (command == NULL)
         return MK_EREFUSED;
     switch ((enum compute_command_tag)command->tag) {
     case compute_command_Submit:
-        return machine_submit(c, a, &command->u.submit, &(struct compute_needs){0});
+        return machine_submit(c, a, &command->u.submit, &(struct compute_needs){0}, NULL);
     case compute_command_SubmitNeeds:
         return machine_submit_needs(c, a, &command->u.submit_needs);
+    case compute_command_SubmitLimits:
+        return machine_submit_limits(c, a, &command->u.submit_limits);
     case compute_command_Withdraw:
         return machine_withdraw(c, a, &command->u.withdraw);
     case compute_command_Register:

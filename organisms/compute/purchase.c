@@ -32,7 +32,8 @@ struct purchase {
     struct compute_purchase_record record;
     const char *path, *lock_path; /* NULL: nothing is stored */
     int lock;
-    bool over; /* nothing is left to resume */
+    uint64_t held; /* by the payment, if that was read */
+    bool over;     /* nothing is left to resume */
 };
 
 static void purchase_note(const struct purchase *x, const char *text)
@@ -160,6 +161,8 @@ static int purchase_check_payment(struct purchase *x)
                     !(mk_id_is_zero(&paid.grant) || mk_id_eq(&paid.grant, &x->record.request))))
         return mk_fault(&x->payer->fault, MK_ENOTFOUND,
                         "this payment is used, and one serves one request; pay again");
+    if (rv == 0)
+        x->held = paid.held;
     return rv;
 }
 
@@ -222,6 +225,16 @@ static void purchase_derive_key(const struct purchase *x, struct mk_key *io)
     mk_wipe(&seed, sizeof seed);
 }
 
+/* Only a grant that this payment can pay for is worth winning. */
+static void purchase_limit(const struct purchase *x, struct compute_limits *io)
+{
+    const uint64_t held = x->amount > 0 ? x->amount : x->held;
+
+    if (!io->max_price.some || io->max_price.v > held)
+        io->max_price = (struct compute_opt_price){true, held};
+    io->rail = compute_rail_name(&x->payer->rail, &x->payer->arena);
+}
+
 static int purchase_attempt(struct purchase *x, struct compute_rental *ret,
                             struct compute_rent rent, struct mk_key *spare)
 {
@@ -233,6 +246,7 @@ static int purchase_attempt(struct purchase *x, struct compute_rental *ret,
 
     p->grant = (struct mk_id){{0}};
     rent.ask.settlement = x->record.settlement;
+    purchase_limit(x, &rent.limits);
     if (spare != NULL)
         purchase_derive_key(x, spare);
     if (rv == 0)
@@ -271,6 +285,7 @@ int compute_payer_rent(struct compute_payer *p, struct compute_rental *ret,
     mk_encode(&arguments, &mk_id_type, &x.module_id);
     mk_encode(&arguments, &compute_ask_type, &rent->ask);
     mk_encode(&arguments, &compute_needs_type, &rent->needs);
+    mk_encode(&arguments, &compute_limits_type, &rent->limits);
     if (spare == NULL)
         mk_encode(&arguments, &mk_peer_type, &rent->client->key->peer);
     rv = purchase_open(&x, arguments);

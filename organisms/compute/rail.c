@@ -93,6 +93,13 @@ static const char *rail_scheme_start(const struct compute_rail *r, struct mk_are
                            evm_address_text(&r->contract, text));
 }
 
+struct mk_str compute_rail_name(const struct compute_rail *r, struct mk_arena *a)
+{
+    const struct mk_str start = mk_str_of(rail_scheme_start(r, a));
+
+    return (struct mk_str){start.p, start.n - 1};
+}
+
 struct mk_str compute_rail_scheme(const struct compute_rail *r, struct mk_arena *a)
 {
     char text[EVM_ADDRESS_TEXT];

@@ -30,6 +30,8 @@ struct compute_rail {
 int compute_rail_load(struct mk_env *e, struct compute_rail *ret, const char *path,
                       struct mk_arena *a, struct mk_fault *reterr);
 
+/** The rail's name in a request's limits; lent from a. */
+struct mk_str compute_rail_name(const struct compute_rail *r, struct mk_arena *a);
 /** The scheme by which a card names this rail and its account; lent from a. */
 struct mk_str compute_rail_scheme(const struct compute_rail *r, struct mk_arena *a);
 /** The payee that a card names on this rail. False: it names none. */

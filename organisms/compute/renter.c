@@ -4,6 +4,7 @@
  * that the module does not know is sent again with the same bytes, so no outage makes it rent
  * twice. A Withdraw leaves only after the request was answered, or it could overtake that. */
 #include "compute/renter.h"
+#include "compute/rail.h"
 
 #include <coalition/clock.h>
 #include <mosaik/clock.h>
@@ -28,13 +29,14 @@ struct compute_renter {
     enum { RENTER_IDLE, RENTER_ASKING, RENTER_HOLDING, RENTER_LEAVING } phase;
     struct compute_submit submit;
     struct compute_needs needs, sent_needs; /* of later requests; of the present one */
-    struct mk_arena arena;                  /* of those */
-    bool needs_required, plain;             /* plain: the module took none for the present one */
-    struct mk_buf withdrawal;               /* signed, until it is sent */
-    bool closed;                            /* it frees itself once it has left */
-    struct mk_buf content;
-    struct mk_id id; /* of the present request */
-    bool open;       /* the module said so of it */
+    struct compute_limits limits, sent_limits;
+    struct mk_arena arena; /* of those */
+    bool needs_required, limits_required;
+    enum compute_command_tag kind; /* of Submit: the newest that the module has not refused */
+    struct mk_buf withdrawal;      /* signed, until it is sent */
+    bool closed;                   /* it frees itself once it has left */
+    struct mk_id id;               /* of the present request */
+    bool open;                     /* the module said so of it */
     unsigned misses;
     struct mk_map *grants; /* followed while asking */
     struct compute_call call;
@@ -91,7 +93,11 @@ static void renter_send(struct compute_renter *r)
 {
     struct compute_command command = {compute_command_Submit, .u.submit = r->submit};
 
-    if (!r->plain)
+    if (r->kind == compute_command_SubmitLimits)
+        command =
+            (struct compute_command){compute_command_SubmitLimits,
+                                     .u.submit_limits = {r->submit, r->sent_needs, r->sent_limits}};
+    else if (r->kind == compute_command_SubmitNeeds)
         command = (struct compute_command){compute_command_SubmitNeeds,
                                            .u.submit_needs = {r->submit, r->sent_needs}};
     compute_call_send(&r->call, &r->client, &command);
@@ -109,6 +115,8 @@ static void renter_ask(struct compute_renter *r, const struct compute_report *re
         (r->options.approve != NULL && !r->options.approve(r->options.owner, &request->settlement)))
         return;
     mk_entropy(r->client.loop, &request->nonce, sizeof request->nonce);
+    if (r->limits_required)
+        request->nonce = COMPUTE_LIMITED_NONCE | (uint32_t)request->nonce;
     request->deadline = (report->unit_ms == 1 ? mk_bond_time(r->client.bond).ms : report->now) +
                         compute_units(r->patience_ms, report->unit_ms);
     if (r->journal.deadline != 0) {
@@ -121,12 +129,25 @@ static void renter_ask(struct compute_renter *r, const struct compute_report *re
         return;
     }
     r->sent_needs = r->needs;
-    r->plain = false;
+    r->sent_limits = r->limits;
+    r->kind =
+        compute_is_limited(&r->limits) ? compute_command_SubmitLimits : compute_command_SubmitNeeds;
     if (r->journal.deadline == 0) /* an earlier one is sent only if the module lacks it */
         renter_send(r);
     r->id = compute_request_id(request, &module_id);
     r->phase = RENTER_ASKING;
     r->open = false;
+}
+
+int compute_unmatched(const struct compute_limits *limits, struct mk_fault *reterr)
+{
+    const bool priced = limits->max_price.some, railed = limits->rail.n > 0;
+    char price[EVM_AMOUNT_TEXT];
+
+    return mk_fault(
+        reterr, MK_ENOTFOUND, "no provider could take the request before its deadline%s%s%s%.*s",
+        priced ? " for at most $" : "", priced ? compute_dollars(limits->max_price.v, price) : "",
+        railed ? " on " : "", (int)limits->rail.n, railed ? limits->rail.p : "");
 }
 
 static void renter_await(struct compute_renter *r, const struct compute_report *report)
@@ -138,10 +159,9 @@ static void renter_await(struct compute_renter *r, const struct compute_report *
     r->open = job != NULL && job->phase == compute_phase_Open;
     if (job != NULL ? job->phase == compute_phase_Expired
                     : report->now > r->submit.request.deadline) {
-        renter_settle(r, mk_fault(&r->fault, MK_ENOTFOUND, "%s",
-                                  report->now <= r->submit.request.deadline
-                                      ? "the request was withdrawn"
-                                      : "no provider could take the request before its deadline"));
+        renter_settle(r, report->now <= r->submit.request.deadline
+                             ? mk_fault(&r->fault, MK_ENOTFOUND, "the request was withdrawn")
+                             : compute_unmatched(&r->sent_limits, &r->fault));
     } else if (job == NULL) {
         renter_send(r);
     } else if (job->phase != compute_phase_Open && mk_map_synced(r->grants) &&
@@ -167,19 +187,22 @@ static bool renter_runs_out(const struct compute_renter *r, const struct compute
            compute_now(&r->client, report) + (lead < half ? lead : half) >= g->valid_to;
 }
 
-/* A module at revision 0 cannot decode what was added later. */
+/* A module at an earlier revision cannot decode what was added later. */
 static bool renter_is_unknown_command(int status, const struct mk_fault *fault)
 {
     return status == MK_EREFUSED && mk_fault_is(fault, MK_RULE_COMMAND);
 }
 
-static void renter_do_without_needs(struct compute_renter *r)
+static void renter_try_older_kind(struct compute_renter *r)
 {
-    r->plain = true;
-    if (r->needs_required)
-        renter_settle(r,
-                      mk_fault(&r->fault, MK_EREFUSED,
-                               "needs: this module takes none until all its members are upgraded"));
+    const bool limited = r->kind == compute_command_SubmitLimits;
+
+    r->kind = limited ? compute_command_SubmitNeeds : compute_command_Submit;
+    r->sent_limits = (struct compute_limits){0};
+    if (limited ? r->limits_required : r->needs_required)
+        renter_settle(r, mk_fault(&r->fault, MK_EREFUSED,
+                                  "%s: this module takes none until all its members are upgraded",
+                                  limited ? "limits" : "needs"));
     else
         renter_send(r);
 }
@@ -189,8 +212,8 @@ static void renter_answered(struct compute_call *call, int status,
 {
     struct compute_renter *r = mk_container_of(call, struct compute_renter, call);
 
-    if (!r->plain && renter_is_unknown_command(status, fault)) {
-        renter_do_without_needs(r);
+    if (r->kind != compute_command_Submit && renter_is_unknown_command(status, fault)) {
+        renter_try_older_kind(r);
         return;
     }
     if (status != 0)
@@ -212,12 +235,26 @@ static void renter_step(struct mk_timer *t)
         compute_call_query(&r->call, &r->client, &(struct compute_query){.request = {true, r->id}});
 }
 
+struct compute_submit compute_submit_of(const struct compute_ask *ask, struct mk_arena *a)
+{
+    struct compute_submit s = {.evidence.acl_fp = ask->acl_fp};
+    struct mk_buf content = {0};
+
+    compute_content_encode(&content, &ask->workload, &ask->registers);
+    s.evidence.content = mk_arena_keep_bytes(a, &content);
+    s.request = (struct compute_request){
+        .workload = ask->stable_id,
+        .pin = {true, compute_content_hash(s.evidence.content, &ask->acl_fp)},
+        .duration_sec = ask->duration_sec,
+        .settlement = ask->settlement};
+    return s;
+}
+
 struct compute_renter *compute_renter_open(const struct compute_client *c,
                                            const struct compute_ask *ask,
                                            const struct compute_renter_options *o)
 {
     struct compute_renter *r = mk_alloc(sizeof *r);
-    struct compute_submit *s = &r->submit;
 
     r->client = *c;
     r->patience_ms = ask->patience_ms;
@@ -225,14 +262,8 @@ struct compute_renter *compute_renter_open(const struct compute_client *c,
     r->timer.cb = renter_step;
     if (o != NULL)
         r->options = *o;
-    compute_content_encode(&r->content, &ask->workload, &ask->registers);
     r->needs.avoid_unserved = true;
-    s->evidence = (struct compute_evidence){mk_buf_bytes(&r->content), ask->acl_fp};
-    s->request = (struct compute_request){
-        .workload = ask->stable_id,
-        .pin = {true, compute_content_hash(s->evidence.content, &ask->acl_fp)},
-        .duration_sec = ask->duration_sec,
-        .settlement = ask->settlement};
+    r->submit = compute_submit_of(ask, &r->arena);
     renter_wake(r, 0);
     return r;
 }
@@ -246,6 +277,18 @@ int compute_renter_need(struct compute_renter *r, const struct compute_needs *ne
         return rv;
     mk_datum_copy(&r->needs, &compute_needs_type, needs, &r->arena);
     r->needs_required = required;
+    return 0;
+}
+
+int compute_renter_limit(struct compute_renter *r, const struct compute_limits *limits,
+                         bool required, struct mk_fault *reterr)
+{
+    int rv = mk_validate(&compute_limits_type, limits, reterr);
+
+    if (rv != 0)
+        return rv;
+    mk_datum_copy(&r->limits, &compute_limits_type, limits, &r->arena);
+    r->limits_required = required && compute_is_limited(limits);
     return 0;
 }
 
@@ -276,7 +319,6 @@ const struct mk_id *compute_renter_waiting(const struct compute_renter *r)
 
 static void renter_free(struct compute_renter *r)
 {
-    mk_buf_done(&r->content);
     mk_buf_done(&r->withdrawal);
     mk_arena_done(&r->arena);
     mk_free(r);
@@ -433,6 +475,8 @@ int compute_rent_wait(const struct compute_rent *rent, struct compute_rental *re
 
     if (journal != NULL)
         r->journal = *journal;
+    if (rv == 0)
+        rv = compute_renter_limit(r, &rent->limits, rent->limits_required, &fault);
     if (rv == 0)
         rv = renter_follow(r, ret, rent->tool, rent->quiet, &fault);
     compute_renter_close(r);

@@ -75,7 +75,8 @@ static struct compute_buyer round_buyer(const struct compute *c, const struct co
                                   .needs = &w->needs,
                                   .distrusts = w->needs.avoid_unserved ? round_distrusts : NULL,
                                   .context = c,
-                                  .admits = needs_proof ? round_is_proven : NULL};
+                                  .admits = needs_proof ? round_is_proven : NULL,
+                                  .limits = e->limits};
 }
 
 static void round_grant(struct compute *c, struct mk_apply *a, const struct compute_buyer *b)

@@ -43,6 +43,15 @@ MK_SEQ_DEFINE(compute_batches, coa_batch, COA_VERIFIER_BATCHES_MAX, 0)
 MK_STRUCT_DECLARE(compute_revised_state, COMPUTE_REVISED_STATE_TABLE)
 MK_STRUCT_DEFINE(compute_revised_state, "ComputeRevisedState", COMPUTE_REVISED_STATE_TABLE)
 
+/* Revision 2 appends the limits of each entry. */
+MK_SEQ_DECLARE(compute_all_limits, compute_limits)
+MK_SEQ_DEFINE(compute_all_limits, compute_limits, STATE_WITH_RESERVE(COMPUTE_JOBS_MAX), 0)
+#define COMPUTE_LIMITED_STATE_TABLE(F, S) \
+    F(S, compute_revised_state, revised)  \
+    F(S, compute_all_limits, limits)
+MK_STRUCT_DECLARE(compute_limited_state, COMPUTE_LIMITED_STATE_TABLE)
+MK_STRUCT_DEFINE(compute_limited_state, "ComputeLimitedState", COMPUTE_LIMITED_STATE_TABLE)
+
 /* --- providers -------------------------------------------------------------------------------- */
 
 struct compute_account *compute_account_of(const struct compute *c, const struct mk_peer *key)
@@ -218,6 +227,12 @@ void compute_snapshot(const struct mk_machine *m, struct mk_buf *out)
     for (const struct coa_batch *b = coa_table_oldest(&c->verifier.batches); b != NULL;
          b = coa_table_newer(b))
         mk_encode(out, &coa_batch_type, b);
+    if (m->revision == 1)
+        return;
+    mk_put_varint(out, c->entries.n);
+    for (const struct compute_entry *e = coa_table_oldest(&c->entries); e != NULL;
+         e = coa_table_newer(e))
+        mk_encode(out, &compute_limits_type, &e->limits);
 }
 
 static void state_release(struct compute *c)
@@ -230,12 +245,13 @@ static void state_release(struct compute *c)
 }
 
 static int state_load(struct compute *c, const struct compute_revised_state *all,
-                      struct mk_fault *reterr)
+                      struct compute_all_limits limits, struct mk_fault *reterr)
 {
     static const struct compute_terms none;
     const struct compute_state *s = &all->first;
 
-    if (c->machine.revision >= 1 && all->terms.n != s->entries.n)
+    if ((c->machine.revision >= 1 && all->terms.n != s->entries.n) ||
+        (c->machine.revision >= 2 && limits.n != s->entries.n))
         return mk_fault(reterr, MK_EMALFORMED, "compute: the snapshot lacks a request's terms");
     if (compute_trust_adopt(c, &all->trust, reterr) != 0)
         return MK_EMALFORMED;
@@ -248,13 +264,14 @@ static int state_load(struct compute *c, const struct compute_revised_state *all
     for (size_t i = 0; i < s->entries.n; i++) {
         const struct compute_first_entry *e = &s->entries.v[i];
         const struct compute_terms *t = i < all->terms.n ? &all->terms.v[i] : &none;
+        const struct compute_limits limit = i < limits.n ? limits.v[i] : (struct compute_limits){0};
 
         if (compute_entry_of(c, &e->job.id) != NULL)
             return mk_fault(reterr, MK_EMALFORMED, "compute: the snapshot has a request twice");
         compute_entry_put(c,
                           &(struct compute_entry){e->job, e->duration_sec, e->content_hash,
                                                   e->workload, t->requester, t->needs_hash,
-                                                  t->registers},
+                                                  t->registers, limit},
                           &t->needs);
     }
     return mk_evidence_book_restore(&c->book, s->book, reterr);
@@ -262,16 +279,19 @@ static int state_load(struct compute *c, const struct compute_revised_state *all
 
 int compute_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr)
 {
+    /* By revision. Each is the first field of the next. */
+    static const struct mk_type *const types[] = {&compute_state_type, &compute_revised_state_type,
+                                                  &compute_limited_state_type};
     struct compute *c = COMPUTE_OF(m);
     struct compute next = compute_empty(m->ops, &c->content);
-    struct compute_revised_state s = {0};
+    struct compute_limited_state s = {0};
     struct mk_arena arena = {0};
-    int rv = m->revision >= 1 ? mk_decode(&s, &compute_revised_state_type, snapshot, &arena, reterr)
-                              : mk_decode(&s.first, &compute_state_type, snapshot, &arena, reterr);
+    int rv =
+        mk_decode(&s, types[mk_min(m->revision, MK_COUNT(types) - 1)], snapshot, &arena, reterr);
 
     next.machine = *m;
     if (rv == 0)
-        rv = state_load(&next, &s, reterr);
+        rv = state_load(&next, &s.revised, s.limits, reterr);
     state_release(rv == 0 ? c : &next);
     if (rv == 0)
         *c = next;

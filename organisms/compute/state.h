@@ -25,12 +25,13 @@
     F(S, mk_u32, duration_sec)          \
     F(S, mk_id, content_hash)           \
     F(S, compute_workload, workload)
-/** The last three are zero at revision 0. */
+/** The added fields are zero at revision 0, and the last one also at revision 1. */
 #define COMPUTE_ENTRY_TABLE(F, S)                   \
     COMPUTE_FIRST_ENTRY_TABLE(F, S)                 \
     F(S, mk_peer, requester)                        \
     F(S, mk_id, needs_hash) /* zero: it has none */ \
-    F(S, compute_opt_registers, registers)
+    F(S, compute_opt_registers, registers)          \
+    F(S, compute_limits, limits)
 MK_STRUCT_DECLARE(compute_entry, COMPUTE_ENTRY_TABLE)
 
 /** An open request. */

@@ -23,6 +23,9 @@ MK_BLOB_DEFINE(compute_id_prefix, sizeof(struct mk_id))
 MK_SEQ_DEFINE(compute_id_prefixes, compute_id_prefix, COMPUTE_AVOID_MAX, 0)
 MK_STRUCT_DEFINE(compute_needs, "ComputeNeeds", COMPUTE_NEEDS_TABLE)
 MK_STRUCT_DEFINE(compute_submit_needs, "ComputeSubmitNeeds", COMPUTE_SUBMIT_NEEDS_TABLE)
+MK_OPTION_DEFINE(compute_opt_price, mk_u64)
+MK_STRUCT_DEFINE(compute_limits, "ComputeLimits", COMPUTE_LIMITS_TABLE)
+MK_STRUCT_DEFINE(compute_submit_limits, "ComputeSubmitLimits", COMPUTE_SUBMIT_LIMITS_TABLE)
 MK_SEQ_DEFINE(compute_request_ids, mk_id, COMPUTE_WITHDRAW_MAX, 0)
 MK_STRUCT_DEFINE(compute_withdraw, "ComputeWithdraw", COMPUTE_WITHDRAW_TABLE)
 MK_STRUCT_DEFINE(compute_withdrawn, "ComputeWithdrawn", COMPUTE_WITHDRAWN_TABLE)
@@ -89,6 +92,11 @@ uint32_t compute_unit_ms(const struct coa_clock *clock)
 uint64_t compute_units(uint64_t ms, uint32_t unit_ms)
 {
     return ms / unit_ms + (ms % unit_ms != 0);
+}
+
+bool compute_is_limited(const struct compute_limits *limits)
+{
+    return limits->max_price.some || limits->rail.n > 0;
 }
 
 bool compute_asks_tdx(const struct compute_workload *w)

@@ -51,17 +51,19 @@ class Renter(Part):
     """Requests that are under way. It works while the agent's loop runs, until it is closed.
     Closing withdraws an open request; a RuntimeWarning says if that came too late or failed."""
 
-    def __init__(self, bond: Bond, ask: bytes, renew_ms: int, needs: bytes = b'') -> None:
+    def __init__(self, bond: Bond, ask: bytes, renew_ms: int, needs: bytes = b'', limits: bytes = b'') -> None:
         super().__init__(bond.agent, handle(library.renter_open, bond.agent.handle, bond.handle, OUT,
                                             ask, len(ask), renew_ms))
         self.bond = bond
         bond._on.append(self)
-        if needs:
-            try:
+        try:
+            if needs:
                 check(library.renter_need, self.handle, needs, len(needs))
-            except MosaikError:
-                self.close()
-                raise
+            if limits:
+                check(library.renter_limit, self.handle, limits, len(limits))
+        except MosaikError:
+            self.close()
+            raise
 
     def _free(self, value: int) -> None:
         if self in self.bond._on:
@@ -107,6 +109,9 @@ class Compute:
         return _type(self.agent, 'ComputeNeeds').encode({
             'schemes': list(schemes), 'avoid': [bytes.fromhex(p) for p in avoid], 'avoid_unserved': avoid_unserved})
 
+    def _limits(self, max_price: Optional[int], rail: str) -> bytes:
+        return _type(self.agent, 'ComputeLimits').encode({'max_price': max_price, 'rail': rail})
+
     def _send(self, command: str, **fields: Any) -> None:
         data = _type(self.agent, 'ComputeCommand').encode({command: {**fields, 'signature': _UNSIGNED}})
         check(library.compute_send, self.agent.handle, self.bond.handle, data, len(data), milliseconds(self.timeout))
@@ -114,22 +119,24 @@ class Compute:
     @checked
     def submit_and_await(self, workload: Workload, seconds: int, *, wait: float = 30,
                          settlement: str = _ZERO, schemes: Sequence[str] = (), avoid: Sequence[str] = (),
-                         avoid_unserved: bool = True) -> dict[str, Any]:
+                         avoid_unserved: bool = True, max_price_microusd: Optional[int] = None,
+                         on_rail: str = '') -> dict[str, Any]:
         """Rents a machine, as Renter.next() reports it. The request stays open for `wait` seconds, at most
         seven days. schemes: the card must have one of these names. avoid: providers, as a grant names them.
-        avoid_unserved: one that has served this key nothing wins only if no other can."""
-        needs = self._needs(schemes, avoid, avoid_unserved)
-        with Renter(self.bond, self._ask(workload, seconds, wait, settlement), 0, needs) as renter:
+        avoid_unserved: one that has served this key nothing wins only if no other can.
+        max_price_microusd: for the whole time. on_rail: as cards name it, 'rail.evm.v1 CHAIN_ID CONTRACT'."""
+        needs, limits = self._needs(schemes, avoid, avoid_unserved), self._limits(max_price_microusd, on_rail)
+        with Renter(self.bond, self._ask(workload, seconds, wait, settlement), 0, needs, limits) as renter:
             return dict(renter.next(wait + _EXPIRY))
 
     @checked
     def top_up(self, workload: Workload, seconds: int, *, renew: float = 60, wait: float = 30,
                settlement: str = _ZERO, schemes: Sequence[str] = (), avoid: Sequence[str] = (),
-               avoid_unserved: bool = True) -> Renter:
+               avoid_unserved: bool = True, max_price_microusd: Optional[int] = None, on_rail: str = '') -> Renter:
         """Keeps a machine rented: asks again `renew` seconds before each grant ends, or when its provider
         ends it, and backs off after a miss. The rest is as in submit_and_await()."""
         return Renter(self.bond, self._ask(workload, seconds, wait, settlement), max(milliseconds(renew), 1),
-                      self._needs(schemes, avoid, avoid_unserved))
+                      self._needs(schemes, avoid, avoid_unserved), self._limits(max_price_microusd, on_rail))
 
     @checked
     def withdraw(self, request: str) -> bool:

@@ -4,9 +4,9 @@
 
 int mkf_compute_layout(struct mkf_agent *a, const char *name, struct mkf_bytes *ret, char *err)
 {
-    static const struct mk_type *const types[] = {&compute_ask_type,     &compute_rental_type,
-                                                  &compute_command_type, &compute_query_type,
-                                                  &compute_report_type,  &compute_needs_type};
+    static const struct mk_type *const types[] = {
+        &compute_ask_type,    &compute_rental_type, &compute_command_type, &compute_query_type,
+        &compute_report_type, &compute_needs_type,  &compute_limits_type};
 
     mk_buf_clear(&a->lent);
     for (size_t i = 0; i < MK_COUNT(types); i++)
@@ -65,6 +65,14 @@ int mkf_renter_need(struct compute_renter *r, const uint8_t *needs, size_t n, ch
                                  mkf_fault(err));
     mk_arena_done(&arena);
     return rv;
+}
+
+int mkf_renter_limit(struct compute_renter *r, const uint8_t *limits, size_t n, char *err)
+{
+    struct compute_limits decoded;
+    int rv = mk_decode(&decoded, &compute_limits_type, MK_BYTES(limits, n), NULL, mkf_fault(err));
+
+    return rv != 0 ? rv : compute_renter_limit(r, &decoded, true, mkf_fault(err));
 }
 
 int mkf_renter_withdraw(struct compute_renter *r, uint32_t timeout_ms, char *err)

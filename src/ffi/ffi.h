@@ -153,6 +153,8 @@ MKF int mkf_renter_wait(struct mkf_agent *a, struct compute_renter *r, uint32_t 
                         struct mkf_bytes *ret, char *err);
 /** Of pc(ComputeNeeds); they are required if they name a scheme or a provider. */
 MKF int mkf_renter_need(struct compute_renter *r, const uint8_t *needs, size_t n, char *err);
+/** Of pc(ComputeLimits), which are required. */
+MKF int mkf_renter_limit(struct compute_renter *r, const uint8_t *limits, size_t n, char *err);
 MKF int mkf_renter_withdraw(struct compute_renter *r, uint32_t timeout_ms, char *err);
 MKF void mkf_renter_close(struct compute_renter *r);
 /** The stable id of that name, then the fingerprint of an empty ACL. */

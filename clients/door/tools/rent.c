@@ -1,5 +1,5 @@
 /* rent.c - what the workload of [life] would cost at the coalition's Compute, and asking for it. */
-#include "compute/client.h"
+#include "compute/renter.h"
 #include "door/calls/call.h"
 #include "door/calls/surfaces.h"
 #include "door/tools/table.h"
@@ -9,7 +9,7 @@
 #include <mosaik/text.h>
 
 struct rent_state {
-    bool plain; /* the request is sent without its needs */
+    unsigned refusals; /* after one the request goes without limits, after two without needs */
     const struct compute_ask *workload;
 };
 DOOR_CALL_STATE(rent_state, NULL)
@@ -64,18 +64,11 @@ static bool rent_key(struct door_call *c, struct mk_key *ret)
 static struct compute_submit rent_request(struct door_call *c, const struct mk_id *module,
                                           const struct mk_key *key)
 {
-    const struct compute_ask *ask = rent_state(c)->workload;
-    struct compute_submit s = {.evidence.acl_fp = ask->acl_fp};
-    struct mk_buf content = {0};
+    struct compute_submit s = compute_submit_of(rent_state(c)->workload, &c->arena);
 
-    compute_content_encode(&content, &ask->workload, &ask->registers);
-    s.evidence.content = mk_arena_keep_bytes(&c->arena, &content);
-    s.request = (struct compute_request){
-        .nonce = web_get_number(c->arguments, "nonce"),
-        .workload = ask->stable_id,
-        .pin = {true, compute_content_hash(s.evidence.content, &s.evidence.acl_fp)},
-        .duration_sec = rent_seconds(c->door),
-        .deadline = web_get_number(c->arguments, "deadline")};
+    s.request.nonce = web_get_number(c->arguments, "nonce");
+    s.request.duration_sec = rent_seconds(c->door);
+    s.request.deadline = web_get_number(c->arguments, "deadline");
     compute_request_sign(&s.request, module, key);
     return s;
 }
@@ -128,10 +121,10 @@ void door_quote(struct door_call *c)
         (json_int_t)compute_unit_ms(&((const struct coa_compute_content *)module.content)->clock));
 }
 
-/* A module at revision 0 takes no needs, and may know this request without them. */
+/* An older module takes no limits or needs, and may know this request without them. */
 static bool rent_refuses_needs(struct door_call *c)
 {
-    return c->sent && c->status == MK_EREFUSED && !rent_state(c)->plain &&
+    return c->sent && c->status == MK_EREFUSED && rent_state(c)->refusals < 2 &&
            (mk_fault_is(&c->fault, MK_RULE_COMMAND) || mk_fault_is(&c->fault, "nonce"));
 }
 
@@ -155,22 +148,26 @@ void door_rent(struct door_call *c)
 {
     struct door_surface *s = rent_providers(c);
     struct compute_command command = {compute_command_Submit};
+    const struct compute_limits limits = {
+        {web_has(c->arguments, "max_price"), web_get_number(c->arguments, "max_price")}};
     struct compute_needs needs;
     struct mk_key renter;
 
     if (rent_refuses_needs(c)) {
-        rent_state(c)->plain = true;
+        rent_state(c)->refusals++;
         c->sent = false;
     }
     if (s == NULL || door_was_sent(c, s->component) || !rent_needs(c, &needs) ||
         !rent_key(c, &renter))
         return;
     command.u.submit = rent_request(c, &s->component->reference.deployment, &renter);
-    if (!rent_state(c)->plain) {
+    if (rent_state(c)->refusals == 0)
+        command = (struct compute_command){compute_command_SubmitLimits,
+                                           .u.submit_limits = {command.u.submit, needs, limits}};
+    else if (rent_state(c)->refusals == 1)
         command = (struct compute_command){compute_command_SubmitNeeds,
                                            .u.submit_needs = {command.u.submit, needs}};
-        compute_command_sign(&command, &s->component->reference.deployment, &renter);
-    }
+    compute_command_sign(&command, &s->component->reference.deployment, &renter);
     mk_key_done(&renter);
     door_send(c, s->component, &compute_command_type, &command);
 }

@@ -27,6 +27,12 @@ static const struct mk_str schemes[] = {MK_STR_INIT("a x"), MK_STR_INIT("ab"),
                                         MK_STR_INIT("$ a b")};
 static const struct mk_str names[] = {MK_STR_INIT("a"), MK_STR_INIT("ab"), MK_STR_INIT("$")};
 
+/* With the schemes that each is the first words of, as bits. */
+static const struct {
+    const char *name;
+    unsigned schemes;
+} rails[] = {{"a", 1}, {"a x", 1}, {"ab", 2}, {"$ a", 4}, {"$ a b c", 0}, {"a y", 0}};
+
 static bool auction_distrusts(const struct compute_buyer *b, const struct compute_seller *s)
 {
     return (b->id->b[1] + s->card->provider_id.b[0]) % 3 != 0;
@@ -55,6 +61,18 @@ static void auction_draw_seller(size_t i)
                                                 auction_upto(3) ? 0 : 1u << auction_upto(24)};
 }
 
+/* A price is that of some offer, or one less, so that the boundary is met. */
+static void auction_draw_limits(struct compute_buyer *b)
+{
+    const mk_u128_d price =
+        compute_cost(market.rates[auction_upto(9)], b->workload, b->duration_sec);
+
+    b->limits.max_price =
+        (struct compute_opt_price){!auction_upto(2), (uint64_t)price - auction_upto(1)};
+    if (auction_upto(3) == 0)
+        b->limits.rail = mk_str_of(rails[auction_upto(MK_COUNT(rails) - 1)].name);
+}
+
 static void auction_draw_buyer(size_t i)
 {
     market.ids[i] = (struct mk_id){{(uint8_t)i, (uint8_t)auction_upto(255)}};
@@ -66,6 +84,7 @@ static void auction_draw_buyer(size_t i)
     market.buyers[i] =
         (struct compute_buyer){&market.ids[i], &market.workloads[i],
                                1 + (uint32_t)auction_upto((1u << auction_upto(24)) - 1)};
+    auction_draw_limits(&market.buyers[i]);
     if (auction_upto(2) != 0)
         return;
     market.avoided[i] =
@@ -97,6 +116,18 @@ static bool auction_is_wanted(const struct compute_needs *needs, const struct co
             memcmp(needs->avoid.v->p, &card->provider_id, needs->avoid.v->n) != 0);
 }
 
+static bool auction_is_payable(const struct compute_buyer *b, const struct compute_card *card,
+                               const struct compute_rate *rate)
+{
+    unsigned matches = b->limits.rail.n == 0;
+
+    for (size_t i = 0; i < MK_COUNT(rails); i++)
+        for (size_t k = 0; rails[i].name == b->limits.rail.p && k < card->schemes.n; k++)
+            matches += rails[i].schemes >> (&card->schemes.v[k] - schemes) & 1;
+    return matches > 0 &&
+           (!b->limits.max_price.some || auction_price(b, rate) <= b->limits.max_price.v);
+}
+
 /* The seller's cheapest rate; NULL if it is not eligible. */
 static const struct compute_rate *auction_quote(const struct compute_buyer *b,
                                                 const struct compute_seller *s)
@@ -117,7 +148,7 @@ static const struct compute_rate *auction_quote(const struct compute_buyer *b,
     for (size_t i = 0; i < s->card->declared_rates.n; i++)
         if (best == NULL || auction_price(b, &v[i]) < auction_price(b, best))
             best = &v[i];
-    return best;
+    return best != NULL && auction_is_payable(b, s->card, best) ? best : NULL;
 }
 
 static struct mk_id auction_tie(const struct compute_buyer *b, const struct compute_seller *s)

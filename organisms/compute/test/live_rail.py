@@ -6,7 +6,7 @@
 import os
 import sys
 import tempfile
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from pathlib import Path
 
 from chain_bed import fresh_chain
@@ -14,7 +14,10 @@ from evm_bed import RpcError, committed_bytecodes
 from live_bed import ROOT, ask, run
 from rail_bed import WEI, Rail
 from service_bed import Running, example
-from tap import play, until
+from tap import PATIENCE, play, until
+
+from coalition import Agent, NotFound
+from coalition.compute import Compute, Workload
 
 JOB = os.path.join(os.path.dirname(os.path.abspath(__file__)), '..', 'example.workload.toml')
 PRICE = 10000  # of half a core for an hour
@@ -75,8 +78,26 @@ def serves_one_request(b):
     fails(f'serves the request {b.grant}', 'award', b.up.file, second, '--rail', b.buyer.file)
     refuses(b, 'already serves', b.buyer, AWARD, b.paid, second, b.seller.address, PRICE, 0)
     assert ask('compute', 'award', b.up.file, b.grant, '--rail', b.buyer.file) == {'settlement': b.paid, 'microusd': PRICE}
-    fails('the price is $0.010000 and the payment has $0.009999', *request(b, '--rail', b.buyer.file, '--pay', '0.009999'))
-    assert b.rail.payment(b.rail.last(b.buyer)).grant == 0
+    small = b.rail.pay(b.buyer, '0.009999')
+    unlimited = ask('compute', *request(b, '--settlement', small))['grant']['request_id']
+    fails('the price is $0.010000 and the payment has $0.009999', 'award', b.up.file, unlimited, '--rail', b.buyer.file)
+    assert b.rail.payment(small).grant == 0
+
+
+def limits(b):
+    """a paying request wins only what it can pay, and passes over a cheaper card without its rail"""
+    name = f'rail.evm.v1 {b.chain.chain_id} {b.rail.contract}'
+    with Agent() as agent:
+        market, job = Compute(agent.bind_file(b.up.file, 'compute'), PATIENCE), Workload('job', 'ab' * 32, 500, 1)
+        market.register(8000, 8192, core_hour_microusd=2000)
+        fails(f'for at most $0.009999 on {name}', *request(b, '--wait', '2s', '--rail', b.buyer.file, '--pay', '0.009999'))
+        assert ask('compute', *request(b, '--rail', b.buyer.file, '--pay', '0.01'))['cost_microusd'] == PRICE
+        assert b.rail.payment(b.rail.last(b.buyer)).price == PRICE
+        assert ask('compute', *request(b, '--max-price', '0.001'))['cost_microusd'] == 1000
+        fails(f'for at most $0.001000 on {name}', *request(b, '--wait', '2s', '--max-price', '0.001', '--on-rail', name))
+        assert market.submit_and_await(job, 3600, on_rail=name)['cost_microusd'] == PRICE
+        with suppress(NotFound):
+            raise AssertionError(market.submit_and_await(job, 3600, wait=2, max_price_microusd=999))
 
 
 def claims(b):
@@ -172,5 +193,5 @@ def deadline(b):
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, ExitStack() as bed:
     bed.folder = folder
-    failed = play([expires, awards, serves_one_request, claims, tokens, allowances, misuse, deadline, journals], bed, go_on=False)
+    failed = play([expires, awards, serves_one_request, limits, claims, tokens, allowances, misuse, deadline, journals], bed, go_on=False)
 sys.exit(1 if failed else 0)

@@ -1,5 +1,4 @@
-/* revision.c - withdrawal, needs, shares and the limit on deadlines, before and after revision 1.
- */
+/* revision.c - withdrawal, needs, limits and shares, before and after their revisions. */
 #include "bed.h"
 #include "twins.h"
 
@@ -194,6 +193,54 @@ static void test_needs_choose_the_provider(void **state)
     REFUSED(revision_needing(bed_request(10, t->now_ms), needs), "avoid:");
 }
 
+static struct compute_command *revision_limiting(const struct compute_command *request,
+                                                 uint64_t price, const char *rail)
+{
+    const struct compute_submit_limits s = {request->u.submit,
+                                            .limits = {{true, price}, mk_str_of(rail)}};
+
+    return bed_sign(0,
+                    (struct compute_command){compute_command_SubmitLimits, .u.submit_limits = s});
+}
+
+static void test_limits_choose_the_provider(void **state)
+{
+    struct compute_command *enough = bed_request(3600, t->now_ms),
+                           *low = bed_request(3600, t->now_ms);
+
+    (void)state;
+    revision_register(1, 1000, "rail 10 payee");
+    revision_register(2, 2000, "rail 1 payee");
+    REFUSED(revision_limiting(enough, 2000, "rail 1"), "command:");
+    twins_revise(t);
+    ACCEPTED(revision_limiting(enough, 2000, "rail 1"));
+    ACCEPTED(revision_limiting(low, 1999, "rail 1"));
+    revision_clear();
+    assert_int_equal(WINNER(enough), 2);
+    assert_int_equal(WINNER(low), 0);
+    ACCEPTED(revision_limiting(low, 1999, "rail 1"));
+    REFUSED(revision_limiting(low, 2000, "rail 1"), "nonce:");
+    REFUSED(revision_limiting(low, 1999, ""), "nonce:");
+    revision_register(3, 1999, "rail 1");
+    revision_clear();
+    assert_int_equal(WINNER(low), 3);
+}
+
+static void test_a_relay_cannot_change_the_limits(void **state)
+{
+    struct compute_command *r = bed_request(10, t->now_ms), *limited;
+
+    (void)state;
+    twins_revise(t);
+    r->u.submit.request.nonce |= COMPUTE_LIMITED_NONCE;
+    limited = revision_limiting(r, 5, "");
+    r->u.submit = limited->u.submit_limits.submit;
+    REFUSED(r, "nonce:");
+    limited->u.submit_limits.limits.max_price.v++;
+    REFUSED(limited, "signature:");
+    ACCEPTED(revision_limiting(r, 5, ""));
+}
+
 static void test_a_card_wins_no_longer_grant_than_it_states(void **state)
 {
     struct compute_command *r[] = {bed_request(3601, t->now_ms), bed_request(3601, t->now_ms),
@@ -325,6 +372,8 @@ int main(void)
         ON_TWINS(test_every_request_ends),
         ON_TWINS(test_a_retry_has_the_same_terms),
         ON_TWINS(test_needs_choose_the_provider),
+        ON_TWINS(test_limits_choose_the_provider),
+        ON_TWINS(test_a_relay_cannot_change_the_limits),
         ON_TWINS(test_a_card_wins_no_longer_grant_than_it_states),
         ON_TWINS(test_who_served_nothing_comes_last),
         ON_TWINS(test_the_operators_card_always_fits),

@@ -332,7 +332,7 @@ static int scene_unrevised_machine(struct mk_machine **ret, const struct coa_sta
 void test_a_renter_does_without_revision_1(void **state)
 {
     struct coa_service unrevised = compute_service;
-    struct compute_renter *renters[2];
+    struct compute_renter *renters[3];
     struct tally tally = {0};
 
     (void)state;
@@ -342,19 +342,23 @@ void test_a_renter_does_without_revision_1(void **state)
     bed_module = c->reference.deployment;
     world_run(w, 4000);
     SEND(bed_card(1, 2, 1, scene_now()));
-    for (unsigned required = 0; required < 2; required++) {
+    for (unsigned required = 0; required < MK_COUNT(renters); required++) {
         renters[required] = scene_rent(&tally, 0);
         assert_int_equal(compute_renter_need(renters[required],
                                              &(struct compute_needs){{&MK_STR("direct.v1"), 1}},
-                                             required, NULL),
+                                             required == 1, NULL),
+                         0);
+        assert_int_equal(compute_renter_limit(renters[required],
+                                              &(struct compute_limits){{true, 9}}, required == 2,
+                                              NULL),
                          0);
     }
     world_run(w, 5000);
-    assert_int_equal(tally.asked, 2);
+    assert_int_equal(tally.asked, 3);
     assert_int_equal(tally.granted, 1);
     assert_int_equal(mk_map_count(sim_committee_surfaces(c), COMPUTE_REQUESTS), 1);
-    compute_renter_close(renters[0]);
-    compute_renter_close(renters[1]);
+    for (size_t i = 0; i < MK_COUNT(renters); i++)
+        compute_renter_close(renters[i]);
     scene_close();
 }
 
