@@ -1,13 +1,21 @@
 """Compute's payment rail on a chain of evm_bed.py."""
 from __future__ import annotations
 
+import contextlib
+import subprocess
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from evm_bed import Chain, committed_bytecodes
-from live_bed import ROOT, ask, checked
+from live_bed import PROGRAM, ROOT, ask, checked
 
 WEI = 10**9  # of a micro-dollar
+SPEND = '[spend]\nper_act = "1.00"\nper_day = "100.00"\nconfirm_over = "1.00"\n'
+# In place of the sandbox, which needs root and sends no transactions. A workload runs until a file has its grant's name.
+RUNNER = '''[ -e "$4" ] && state=ended || state=running
+echo '{"grant":null,"state":"'$state'","port":1,"meter":{"cpu_ns":0,"mib_ms":5000,"net_bytes":0},"why":"","mark":null}'
+'''
 
 
 class Payment(NamedTuple):
@@ -35,6 +43,30 @@ class Rail:
         self.text = self.text.replace(account, 'ACCOUNT').strip()
         self.contract = self.text.split('contract = "')[1].partition('"')[0]
 
+    @classmethod
+    def with_token(cls, chain: Chain, folder: str | Path) -> Rail:
+        """In a new dollar token, so that balances do not include gas."""
+        token = chain.deploy(committed_bytecodes(Path(ROOT, 'harness/tokens.inc'))['TOKEN'], 6, 0, 0)
+        return cls(chain, folder, '--units', '1', '--token', token)
+
+    def token(self) -> str:
+        return f'0x{self.chain.call(self.contract, "token()")[0]:040x}'
+
+    def fund(self, party: Party, microusd: int) -> Party:
+        self.chain.transact(self.token(), 'set(address,uint256)', party.address, microusd)
+        return party
+
+    def balance(self, party: Party) -> int:
+        """In the token."""
+        return int(self.chain.call(self.token(), 'balanceOf(address)', party.address)[0])
+
+    def equip(self, home: str | Path, microusd: int = 0) -> Party:
+        """Gives an agent a wallet with gas money. To pay, its mandate needs `pay` and SPEND."""
+        _, address = self.chain.account(home, 'wallet')
+        file = Path(home, 'rail.toml')
+        file.write_text(self.text.replace('ACCOUNT', 'wallet.account') + '\n', encoding='utf-8')
+        return self.fund(Party(str(file), address), microusd)
+
     def use_released_code(self) -> None:
         """Later parties use a contract with the same money, as 0.3.0 deployed it."""
         code = committed_bytecodes(Path(ROOT, 'organisms/compute/test/rail-0.3.0.inc'))['COMPUTE_RAIL']
@@ -47,6 +79,18 @@ class Rail:
         file = self.folder / f'{name}.rail.toml'
         file.write_text(f'{self.text.replace("ACCOUNT", name + ".account")}\n{more}\n', encoding='utf-8')
         return Party(str(file), address)
+
+    @contextlib.contextmanager
+    def providing(self, payee: Party, coalition: str) -> Iterator[Callable[[str], None]]:
+        """Runs a provider at 2 cents a core-hour, without a sandbox. Yields a function that ends a grant's workload."""
+        (self.folder / 'runner').write_text(RUNNER)
+        checked('key', 'new', str(self.folder / 'provider.key'))
+        with subprocess.Popen([PROGRAM, 'compute', 'provide', coalition, '--key', 'provider.key', '--cpu', '2000', '--ram', '1024', '--core-hour', '0.02',
+                               '--runner', 'sh runner', '--rail', payee.file], cwd=self.folder, stdout=subprocess.DEVNULL) as process:
+            try:
+                yield lambda grant: (self.folder / grant).touch()
+            finally:
+                process.kill()
 
     def pay(self, payer: Party, dollars: str) -> str:
         return str(ask('compute', 'pay', dollars, '--rail', payer.file)['settlement'])

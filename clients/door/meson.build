@@ -7,7 +7,7 @@ organisms_src += files('calls/acts.c', 'calls/call.c', 'calls/log.c', 'calls/mem
 organisms_src += files('tools/a2a_tasks.c', 'tools/artifact.c', 'tools/ask.c', 'tools/bid.c', 'tools/budget.c',
   'tools/hold.c', 'tools/life.c', 'tools/mail.c', 'tools/outbox.c', 'tools/overview.c', 'tools/page_data.c',
   'tools/read.c', 'tools/rent.c', 'tools/speak.c', 'tools/table.c', 'tools/team.c', 'tools/transfer.c',
-  'tools/wait.c', 'tools/workspace.c', 'tools/write.c')
+  'tools/wait.c', 'tools/wallet.c', 'tools/workspace.c', 'tools/write.c')
 organisms_src += files('tools/tasks/cards.c', 'tools/tasks/news.c', 'tools/tasks/pages.c', 'tools/tasks/search.c',
   'tools/tasks/texts.c', 'tools/tasks/update.c', 'commands/task_lines.c')
 organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/tasks/first.c',

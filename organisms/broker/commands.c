@@ -189,6 +189,8 @@ static const char *const options[] = {
     "--price: Dollars for one coupon: the seller's lowest, or the buyer's highest",
     "--for: How long the lot takes bids (default: 30s)",
     "--lot: The lot (default: the open one that closes first)",
+    "--rail: A rail file, with the chain, the contract and your account",
+    "--to: The operator's address, which is paid on --rail",
     "--wallet: The directory of coupons; an agent's is HOME/coupons",
     "--cover: Stay for this many more rounds, and ask in a random one (default: 0)",
     "--receipt: Write the receipt for `fabric claim` to this new file; the broker sees who fetches "
@@ -213,12 +215,15 @@ const struct coa_command broker_commands[] = {
      "Create a worker's or the mint's secret, and print its public key.\n"
      "KIND is worker or mint.",
      "public", broker_command_seat, new_options, .offline = true},
-    {"broker sell", "FILE --price DOLLARS [--count N] [--for DURATION] --key FILE [--timeout S]",
-     "Offer a lot of coupons, with the operator's key.\nConfirm each payment with `coalition "
-     "market settle`.",
+    {"broker sell",
+     "FILE --price DOLLARS [--count N] [--for DURATION] [--rail FILE] --key FILE [--timeout S]",
+     "Offer a lot of coupons, with the operator's key.\n"
+     "With --rail it then collects the payments, as `coalition market collect` does. Otherwise "
+     "confirm each with `coalition market settle`.",
      "lot", broker_command_sell, options},
     {"broker buy",
-     "FILE --wallet DIR [--price DOLLARS] [--count N] [--lot ID] --key FILE [--timeout S]",
+     "FILE --wallet DIR [--price DOLLARS] [--count N] [--lot ID] [--rail FILE] [--to ADDRESS] "
+     "--key FILE [--timeout S]",
      "Bid for coupons, and collect them once they are paid.\n"
      "With --lot and without --price, this resumes after an earlier bid. It waits for up to a day.",
      "lot, coupons, microusd", broker_command_buy, options},

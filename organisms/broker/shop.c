@@ -1,6 +1,8 @@
 /* shop.c - selling and buying coupons (commands.h). Every command here may be sent twice. */
 #include "broker/commands.h"
 #include "broker/state.h"
+#include "compute/commands.h"
+#include "market/payments.h"
 #include "threshold/threshold.h"
 #include "typed.h"
 
@@ -34,7 +36,9 @@ struct deal {
     struct market_entry entry;
     uint64_t open_ms;
     struct mk_id lot;
-    uint64_t closes; /* of that lot; UINT64_MAX: none is chosen yet */
+    uint64_t closes;            /* of that lot; UINT64_MAX: none is chosen yet */
+    struct compute_payer *rail; /* NULL: without --rail */
+    struct evm_address payee;
 };
 
 int broker_shop_open(struct broker_shop *ret, struct broker_tool *b, struct mk_network *n,
@@ -348,12 +352,6 @@ static int shop_fill_wallet(struct broker_shop *s, const struct mk_id *lot,
     struct mk_id secret;
     int rv;
 
-    if (award->pays > 0)
-        coa_tool_note(b->tool,
-                      "won %u for %" PRIu64
-                      " micro-dollars; pay the operator, who then runs `coalition market settle "
-                      "FILE market --lot %s --with %s --key KEY`",
-                      award->quantity, award->pays, MK_HEX(lot), MK_HEX(&award->peer));
     rv = shop_keep_secret(b, &secret, path);
     if (rv == 0)
         rv = broker_shop_collect(s, coupons, award->quantity, lot, &secret);
@@ -364,6 +362,50 @@ static int shop_fill_wallet(struct broker_shop *s, const struct mk_id *lot,
     mk_wipe(coupons, sizeof coupons);
     mk_wipe(&secret, sizeof secret);
     return rv;
+}
+
+static struct market_party shop_party(const struct broker_shop *s, const struct deal *d)
+{
+    return (struct market_party){s->b->tool,   d->rail,
+                                 s->market,    s->b->parts.market->organism->content,
+                                 s->key->peer, d->lot};
+}
+
+static int shop_rail_result(struct broker_tool *b, const struct deal *d, int rv)
+{
+    return rv == 0 ? 0 : mk_fault(&b->fault, rv, "%s", d->rail->fault.text);
+}
+
+static int shop_pay(struct broker_shop *s, const struct deal *d, const struct market_award *award)
+{
+    const struct market_party party = shop_party(s, d);
+    struct compute_transfer paid;
+
+    if (d->rail != NULL)
+        return shop_rail_result(s->b, d, market_pay(&party, &paid, NULL, &d->payee));
+    coa_tool_note(s->b->tool,
+                  "won %u for %" PRIu64
+                  " micro-dollars; pay the operator, who then runs `coalition market settle "
+                  "FILE market --lot %s --with %s --key KEY`",
+                  award->quantity, award->pays, MK_HEX(&d->lot), MK_HEX(&award->peer));
+    return 0;
+}
+
+static int shop_collect_payments(struct broker_shop *s, const struct deal *d)
+{
+    const struct market_party party = shop_party(s, d);
+    char address[EVM_ADDRESS_TEXT], dollars[EVM_AMOUNT_TEXT];
+    uint64_t sum = 0;
+    int rv;
+
+    coa_tool_note(party.tool,
+                  "buyers pay with --to %s; to go on after an interruption, run `coalition market "
+                  "collect FILE market --lot %s --rail FILE --key KEY`",
+                  evm_address_text(&d->rail->rail.account.address, address), MK_HEX(&d->lot));
+    rv = market_collect(&party, &sum);
+    if (rv == 0)
+        coa_tool_note(party.tool, "$%s are settled", compute_dollars(sum, dollars));
+    return shop_rail_result(s->b, d, rv);
 }
 
 static int shop_buy(struct broker_tool *b, void *deal)
@@ -383,6 +425,8 @@ static int shop_buy(struct broker_tool *b, void *deal)
     }
     if (rv == 0)
         rv = broker_shop_award(&s, &award, &d->lot);
+    if (rv == 0 && award.pays > 0)
+        rv = shop_pay(&s, d, &award);
     if (rv == 0)
         rv = shop_fill_wallet(&s, &d->lot, &award);
     if (rv == 0)
@@ -409,18 +453,36 @@ static int shop_check_spent(struct broker_shop *s)
 
 static int shop_sell(struct broker_tool *b, void *deal)
 {
-    const struct deal *d = deal;
-    struct broker_sold sold;
+    struct deal *d = deal;
     struct broker_shop s;
     int rv = broker_shop_open(&s, b, b->tool->network, d->key);
 
     if (rv == 0)
         rv = shop_check_spent(&s);
     if (rv == 0)
-        rv = broker_shop_post(&s, &sold.lot, d->entry, d->open_ms);
+        rv = broker_shop_post(&s, &d->lot, d->entry, d->open_ms);
     if (rv == 0)
-        coa_tool_say(b->tool, &broker_sold_type, &sold);
-    return rv;
+        coa_tool_say(b->tool, &broker_sold_type, &(struct broker_sold){d->lot});
+    return rv != 0 || d->rail == NULL ? rv : shop_collect_payments(&s, d);
+}
+
+/* It tries the rail first, since a winner who cannot pay is benched. Returns an exit status. */
+static int shop_run(struct coa_tool *t, unsigned patience_s,
+                    int (*run)(struct broker_tool *b, void *deal), struct deal d)
+{
+    struct compute_payer rail;
+    uint64_t count;
+    int rv, status;
+
+    if (!coa_tool_has(t, "--rail"))
+        return broker_tool_run(t, patience_s, run, &d);
+    d.rail = &rail;
+    rv = compute_payer_open(&rail, t->loop, coa_tool_word(t, "--rail", 0), t);
+    if (rv == 0)
+        rv = compute_payer_count(&rail, &count);
+    status = rv == 0 ? broker_tool_run(t, patience_s, run, &d) : coa_tool_fail(t, rv, &rail.fault);
+    compute_payer_close(&rail);
+    return status;
 }
 
 static int shop_read_deal(struct coa_tool *t, struct deal *io)
@@ -441,7 +503,7 @@ int broker_command_sell(struct coa_tool *t)
 
     if (status == 0)
         status = coa_tool_value(t, "--for", 0, &coa_ms_type, &d.open_ms);
-    return status != 0 ? status : broker_tool_run(t, SELL_S, shop_sell, &d);
+    return status != 0 ? status : shop_run(t, SELL_S, shop_sell, d);
 }
 
 int broker_command_buy(struct coa_tool *t)
@@ -453,5 +515,9 @@ int broker_command_buy(struct coa_tool *t)
         status = coa_tool_misuse(t, "give --price to bid, or --lot to go on after a bid");
     if (status == 0)
         status = coa_tool_value(t, "--lot", 0, &mk_id_type, &d.lot);
-    return status != 0 ? status : broker_tool_run(t, BUY_S, shop_buy, &d);
+    if (status == 0 && coa_tool_has(t, "--rail") != coa_tool_has(t, "--to"))
+        status = coa_tool_misuse(t, "give --rail together with --to, the operator's address");
+    if (status == 0 && coa_tool_has(t, "--to"))
+        status = compute_tool_payee(t, &d.payee);
+    return status != 0 ? status : shop_run(t, BUY_S, shop_buy, d);
 }

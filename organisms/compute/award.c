@@ -8,7 +8,6 @@
 
 #define AWARD_MODULE_MS 30000u
 #define AWARD_EXPIRING "awardBefore(bytes32,bytes32,address,uint64,uint64,uint64)"
-#define AWARD_PLAIN "award(bytes32,bytes32,address,uint64,uint64)"
 
 struct award_lookup {
     struct mk_map *map;
@@ -134,7 +133,7 @@ static int award_send(struct compute_payer *p, const struct award_terms *x, uint
     struct evm_request request = compute_rail_transaction(
         &p->rail,
         expiring ? COMPUTE_RAIL_CALL(AWARD_EXPIRING, args)
-                 : (struct compute_rail_call){AWARD_PLAIN, args, MK_COUNT(args) - 1},
+                 : (struct compute_rail_call){COMPUTE_RAIL_AWARD, args, MK_COUNT(args) - 1},
         &p->arena);
 
     if (left_s == 0)

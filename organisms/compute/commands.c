@@ -323,6 +323,8 @@ static int commands_list(struct coa_tool *t)
         "--max-duration: Do not match requests that last longer than this (default: no limit)"
 
 #define COMMANDS_RAIL_HELP "--rail: The rail file, with the chain, the contract and your account"
+#define COMMANDS_REFERENCE_HELP \
+    "--reference: What the payment is for: an id, or a text that is hashed"
 
 const struct coa_command compute_commands[] = {
     {"compute request",
@@ -345,13 +347,16 @@ const struct coa_command compute_commands[] = {
          "--units: How many of the currency's smallest units make one micro-dollar",
          "--token: The ERC-20 token to pay with (default: the chain's native coin)", NULL},
      .offline = true},
-    {"compute pay", "USD --rail FILE [--wait DURATION]",
+    {"compute pay", "USD --rail FILE [--wait DURATION] [--once WORD]",
      "Lock a payment for one request, and print its settlement id.\n"
      "Pass that id as --settlement, with --rail, to `compute request` or `compute shell`.",
      "settlement, microusd", compute_tool_pay,
      (const char *const[]){
          COMMANDS_RAIL_HELP,
-         "--wait: How long the payment stays locked without a grant (default: 1h)", NULL},
+         "--wait: How long the payment stays locked without a grant (default: 1h)",
+         "--once: With the same word and options, print the first payment instead of locking "
+         "another",
+         NULL},
      .offline = true},
     {"compute award", "COALITION ID --rail FILE",
      "Assign a payment to its grant, so that the provider starts.\n"
@@ -362,6 +367,30 @@ const struct coa_command compute_commands[] = {
      "This is possible after the provider's claim or the deadline.",
      "settlement, microusd", compute_tool_refund, (const char *const[]){COMMANDS_RAIL_HELP, NULL},
      .offline = true},
+    {"compute send", "USD --to ADDRESS --reference TEXT --rail FILE",
+     "Pay an account on the rail for something other than a grant.\n"
+     "The payee has seven days to claim. Repeating the command does not pay twice.",
+     "settlement, microusd", compute_tool_send,
+     (const char *const[]){"--to: The payee's address", COMMANDS_REFERENCE_HELP, COMMANDS_RAIL_HELP,
+                           NULL},
+     .offline = true},
+    {"compute incoming", "--rail FILE [--from BLOCK]",
+     "List recent payments to your account, claimed or not.",
+     "awards: [{settlement, reference, microusd}], next", compute_tool_incoming,
+     (const char *const[]){
+         COMMANDS_RAIL_HELP,
+         "--from: The `next` of an earlier run (default: at least seven days back)", NULL},
+     .offline = true},
+    {"compute claim", "SETTLEMENT USD --reference TEXT --rail FILE",
+     "Verify a payment to your account, and claim it.\n"
+     "It also succeeds if you claimed it before, so give each sale its own reference.",
+     "settlement, microusd, confirmed", compute_tool_claim,
+     (const char *const[]){COMMANDS_REFERENCE_HELP, COMMANDS_RAIL_HELP, NULL}, .offline = true},
+    {"compute payment", "SETTLEMENT --rail FILE",
+     "Show a payment as the contract has it.\nAll fields are zero if there is none.",
+     "payer, payee, reference, price_microusd, held_microusd, deadline (unix seconds), claimed, "
+     "expired",
+     compute_tool_payment, (const char *const[]){COMMANDS_RAIL_HELP, NULL}, .offline = true},
     {"compute show", "COALITION ID", "Show a request's grant, cost and usage.",
      "id, phase (0 to 4: open, expired, granted, ended, closed), millicores, ram_mib, deadline, "
      "provider_key, cost_microusd, valid_from, valid_to, "

@@ -77,5 +77,18 @@ int compute_tool_rail(struct coa_tool *t);
 int compute_tool_pay(struct coa_tool *t);
 int compute_tool_award(struct coa_tool *t);
 int compute_tool_refund(struct coa_tool *t);
+int compute_tool_send(struct coa_tool *t);
+int compute_tool_incoming(struct coa_tool *t);
+int compute_tool_claim(struct coa_tool *t);
+int compute_tool_payment(struct coa_tool *t);
+
+struct compute_payer;
+struct evm_address;
+/** Catches Ctrl-C, and opens --rail. Returns 0 or MK_E...; close it in any case. */
+int compute_tool_open_rail(struct compute_payer *ret, struct coa_tool *t);
+/** Turns rv into an exit status, and says how to go on after a failure. */
+int compute_tool_close_rail(struct compute_payer *p, struct coa_tool *t, int rv);
+/** Reads --to. */
+int compute_tool_payee(struct coa_tool *t, struct evm_address *ret);
 
 #endif /* ORGANISMS_COMPUTE_COMMANDS_H */

@@ -184,8 +184,8 @@ static void payee_claim(struct compute_payee *p, struct compute_bill *b,
                                    evm_abi_uint(mk_min(b->due, paid->price))};
     const uint64_t now_s = compute_rail_unix_s(&p->options.client, &p->report, p->report.now);
     struct mk_arena a = {0};
-    struct evm_request request = compute_rail_transaction(
-        &p->rail, COMPUTE_RAIL_CALL("claim(bytes32,bytes32,uint64)", args), &a);
+    struct evm_request request =
+        compute_rail_transaction(&p->rail, COMPUTE_RAIL_CALL(COMPUTE_RAIL_CLAIM, args), &a);
 
     b->due = mk_min(b->due, paid->price);
     b->unconfirmed |= !paid->claimed;

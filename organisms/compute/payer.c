@@ -70,7 +70,7 @@ static void payer_answered(struct evm_rpc *rpc, int status, json_t *result,
 }
 
 /* Unlike evm_rpc_wait(), it can be interrupted. */
-static int payer_ask(struct compute_payer *p, json_t **ret, const char *method, json_t *params)
+int compute_payer_ask(struct compute_payer *p, json_t **ret, const char *method, json_t *params)
 {
     struct payer_question q = {{.done = payer_answered, .retries = true}, p};
 
@@ -88,7 +88,7 @@ static int payer_ask(struct compute_payer *p, json_t **ret, const char *method, 
 static int payer_reach(struct compute_payer *p)
 {
     json_t *result = NULL;
-    int rv = payer_ask(p, &result, "eth_chainId", NULL);
+    int rv = compute_payer_ask(p, &result, "eth_chainId", NULL);
 
     if (rv == 0)
         rv = evm_chain_check(result, p->rail.chain_id, &p->fault);
@@ -99,38 +99,48 @@ static int payer_reach(struct compute_payer *p)
     return rv;
 }
 
-/* Appends a block's number to params, because "latest" may be older than our last receipt. */
-static int payer_state(struct compute_payer *p, struct mk_bytes *ret, const char *method,
-                       json_t *params)
+int compute_payer_head(struct compute_payer *p, uint64_t *ret)
 {
-    json_t *head = NULL, *result = NULL;
-    struct mk_buf data = {0};
-    uint64_t block = 0;
+    json_t *head = NULL;
     int rv = p->reached ? 0 : payer_reach(p);
 
     if (rv == 0)
-        rv = payer_ask(p, &head, "eth_blockNumber", NULL);
-    if (rv == 0 && evm_json_get_u64(&block, head) != 0)
+        rv = compute_payer_ask(p, &head, "eth_blockNumber", NULL);
+    if (rv == 0 && evm_json_get_u64(ret, head) != 0)
         rv = mk_fault(&p->fault, MK_EPROTOCOL, "eth_blockNumber: the result is malformed");
-    json_array_append_new(params, evm_json_quantity(mk_max(block, p->block)));
+    json_decref(head);
+    return rv;
+}
+
+/* Without a tag it appends a block's number to params, because "latest" may be older than our last
+ * receipt. */
+static int payer_state(struct compute_payer *p, struct mk_bytes *ret, const char *method,
+                       json_t *params, const char *tag)
+{
+    json_t *result = NULL;
+    struct mk_buf data = {0};
+    uint64_t block = 0;
+    int rv = compute_payer_head(p, &block);
+
+    json_array_append_new(params, tag != NULL ? json_string(tag)
+                                              : evm_json_quantity(mk_max(block, p->block)));
     if (rv == 0)
-        rv = payer_ask(p, &result, method, json_incref(params));
+        rv = compute_payer_ask(p, &result, method, json_incref(params));
     if (rv == 0 && (evm_json_get_data(&data, result) != 0 || data.n < sizeof(struct evm_word)))
         rv = mk_fault(&p->fault, MK_EPROTOCOL, "no rail is at `contract`; check the rail file");
     *ret = mk_arena_keep_bytes(&p->arena, &data);
     json_decref(params);
-    json_decref(head);
     json_decref(result);
     return rv;
 }
 
 static int payer_read(struct compute_payer *p, struct mk_bytes *ret, const struct evm_address *to,
-                      struct compute_rail_call call)
+                      struct compute_rail_call call, const char *tag)
 {
     json_t *params = evm_json_call(to, call.signature, call.args, call.n_args);
 
     json_array_remove(params, 1);
-    return payer_state(p, ret, "eth_call", params);
+    return payer_state(p, ret, "eth_call", params, tag);
 }
 
 static int payer_understood(struct compute_payer *p, int rv)
@@ -143,7 +153,7 @@ static int payer_understood(struct compute_payer *p, int rv)
 static int payer_number(struct compute_payer *p, uint64_t *ret, struct compute_rail_call call)
 {
     struct mk_bytes data;
-    const int rv = payer_read(p, &data, &p->rail.contract, call);
+    const int rv = payer_read(p, &data, &p->rail.contract, call, NULL);
 
     return rv != 0 ? rv : payer_understood(p, evm_abi_get_u64(ret, data, 0));
 }
@@ -152,7 +162,7 @@ static int payer_word(struct compute_payer *p, struct evm_word *ret, const struc
                       struct compute_rail_call call)
 {
     struct mk_bytes data;
-    const int rv = payer_read(p, &data, to, call);
+    const int rv = payer_read(p, &data, to, call, NULL);
 
     return rv != 0 ? rv : payer_understood(p, evm_abi_get(ret, data, 0));
 }
@@ -176,18 +186,23 @@ static bool payer_is_recent(const struct compute_payer *p, const struct mk_id *i
     return false;
 }
 
-int compute_payer_find(struct compute_payer *p, struct compute_payment *ret, const struct mk_id *id)
+int compute_payer_look(struct compute_payer *p, struct compute_payment *ret, const struct mk_id *id,
+                       const char *block)
 {
     const struct evm_abi args[] = {evm_abi_word(id->b)};
+    struct mk_bytes data;
+    const int rv = payer_read(p, &data, &p->rail.contract,
+                              COMPUTE_RAIL_CALL("payments(bytes32)", args), block);
 
+    return rv != 0 ? rv : payer_understood(p, compute_payment_decode(ret, data));
+}
+
+int compute_payer_find(struct compute_payer *p, struct compute_payment *ret, const struct mk_id *id)
+{
     for (unsigned tries = 0; tries < PAYER_LAG_TRIES; tries++) {
-        struct mk_bytes data;
         uint64_t count = 0;
-        int rv =
-            payer_read(p, &data, &p->rail.contract, COMPUTE_RAIL_CALL("payments(bytes32)", args));
+        int rv = compute_payer_look(p, ret, id, NULL);
 
-        if (rv == 0)
-            rv = payer_understood(p, compute_payment_decode(ret, data));
         if (rv != 0 || evm_address_eq(&ret->payer, &p->rail.account.address))
             return rv;
         rv = compute_payer_count(p, &count);
@@ -203,14 +218,34 @@ int compute_payer_find(struct compute_payer *p, struct compute_payment *ret, con
                     "%s is no payment of this account on this rail; see `compute pay`", MK_HEX(id));
 }
 
+int compute_payer_time_at(struct compute_payer *p, uint64_t *ret_s, json_t *block)
+{
+    json_t *header = NULL;
+    uint64_t number = 0;
+    int rv = compute_payer_ask(p, &header, "eth_getBlockByNumber", json_pack("[ob]", block, 0));
+
+    if (rv == 0 && (evm_json_get_u64(ret_s, json_object_get(header, "timestamp")) != 0 ||
+                    evm_json_get_u64(&number, json_object_get(header, "number")) != 0))
+        rv = mk_fault(&p->fault, MK_EPROTOCOL, "eth_getBlockByNumber: the result is malformed");
+    p->block = mk_max(p->block, number);
+    json_decref(header);
+    return rv;
+}
+
 int compute_payer_time(struct compute_payer *p, uint64_t *ret_s)
 {
-    json_t *block = NULL;
-    int rv = payer_ask(p, &block, "eth_getBlockByNumber", json_pack("[sb]", "latest", 0));
+    return compute_payer_time_at(p, ret_s, json_string("latest"));
+}
 
-    if (rv == 0 && evm_json_get_u64(ret_s, json_object_get(block, "timestamp")) != 0)
-        rv = mk_fault(&p->fault, MK_EPROTOCOL, "eth_getBlockByNumber: the result is malformed");
-    json_decref(block);
+int compute_payer_currency(struct compute_payer *p, struct compute_currency *ret)
+{
+    struct evm_word word = {{0}};
+    int rv = payer_number(p, &ret->units, (struct compute_rail_call){"units()"});
+
+    if (rv == 0)
+        rv = payer_word(p, &word, &p->rail.contract, (struct compute_rail_call){"token()"});
+    memcpy(ret->token.b, word.b + sizeof word.b - sizeof ret->token.b, sizeof ret->token.b);
+    ret->is_token = !evm_address_eq(&ret->token, &(struct evm_address){{0}});
     return rv;
 }
 
@@ -219,8 +254,8 @@ int compute_payer_supports(struct compute_payer *p, bool *ret, const char *signa
 {
     const struct evm_word hash = evm_keccak(MK_BYTES(signature, strlen(signature)));
     struct mk_bytes code;
-    const int rv =
-        payer_state(p, &code, "eth_getCode", json_pack("[o]", evm_json_address(&p->rail.contract)));
+    const int rv = payer_state(p, &code, "eth_getCode",
+                               json_pack("[o]", evm_json_address(&p->rail.contract)), NULL);
 
     *ret = false;
     for (size_t i = 0; rv == 0 && !*ret && i + PAYER_SELECTOR < code.n; i++)
@@ -281,18 +316,13 @@ static int payer_allow(struct compute_payer *p, const struct evm_address *token,
 
 static int payer_fund(struct compute_payer *p, struct evm_request lock, uint64_t amount)
 {
-    struct evm_word word = {{0}};
-    struct evm_address token;
-    uint64_t units = 0;
-    int rv = payer_number(p, &units, (struct compute_rail_call){"units()"});
+    struct compute_currency money = {0};
+    int rv = compute_payer_currency(p, &money);
 
-    if (rv == 0)
-        rv = payer_word(p, &word, &p->rail.contract, (struct compute_rail_call){"token()"});
     if (rv != 0)
         return rv;
-    memcpy(token.b, word.b + sizeof word.b - sizeof token.b, sizeof token.b);
-    if (evm_address_eq(&token, &(struct evm_address){{0}})) {
-        lock.tx.value = (evm_wei)amount * units;
+    if (!money.is_token) {
+        lock.tx.value = (evm_wei)amount * money.units;
         return payer_mine(p, &lock);
     }
     lock.resume_only = true; /* an earlier lock has used up its balance and allowance */
@@ -300,7 +330,7 @@ static int payer_fund(struct compute_payer *p, struct evm_request lock, uint64_t
     if (rv != MK_ENOTFOUND)
         return rv;
     lock.resume_only = false;
-    rv = payer_allow(p, &token, (evm_wei)amount * units);
+    rv = payer_allow(p, &money.token, (evm_wei)amount * money.units);
     return rv != 0 ? rv : payer_mine(p, &lock);
 }
 

@@ -27,7 +27,7 @@ struct compute_payer {
     struct coa_tool *tool;
     struct compute_rail rail;
     struct evm_txmgr manager;
-    uint64_t block; /* of the last receipt: reads see at least this one */
+    uint64_t block; /* of the last receipt or time: reads see at least this one */
     bool reached;   /* the node has answered, and is on the rail's chain */
     struct mk_arena arena;
 };
@@ -48,6 +48,9 @@ int compute_payer_rent(struct compute_payer *p, struct compute_rental *ret,
                        const struct compute_rent *rent, uint64_t amount, struct mk_key *spare);
 /** Only locks; the result is in p->settlement. */
 int compute_payer_pay(struct compute_payer *p, uint64_t amount, uint64_t lifetime_ms);
+/** The same, but these arguments give the same payment for ever, whatever becomes of it. */
+int compute_payer_pay_once(struct compute_payer *p, const char *once, uint64_t amount,
+                           uint64_t lifetime_ms);
 
 /* --- single steps (payer.c, award.c) ---------------------------------------------------------- */
 
@@ -68,8 +71,22 @@ int compute_payer_count(struct compute_payer *p, uint64_t *ret);
 /** One of them. It waits for one that a lagging node may lack. MK_ENOTFOUND. */
 int compute_payer_find(struct compute_payer *p, struct compute_payment *ret,
                        const struct mk_id *id);
-/** The timestamp of the newest block. */
+/** Any payment, or zero, at a block such as "finalized"; NULL is the newest. */
+int compute_payer_look(struct compute_payer *p, struct compute_payment *ret, const struct mk_id *id,
+                       const char *block);
+/** The number of the newest block. */
+int compute_payer_head(struct compute_payer *p, uint64_t *ret);
+/** The timestamp of the newest block, which later reads include; and of `block`, which is taken. */
 int compute_payer_time(struct compute_payer *p, uint64_t *ret_s);
+int compute_payer_time_at(struct compute_payer *p, uint64_t *ret_s, json_t *block);
+struct compute_currency {
+    bool is_token; /* or else the chain's coin */
+    struct evm_address token;
+    uint64_t units; /* of one micro-dollar */
+};
+int compute_payer_currency(struct compute_payer *p, struct compute_currency *ret);
+/** Calls the node. params is taken, and *ret given. MK_EPROTOCOL: the node refused. */
+int compute_payer_ask(struct compute_payer *p, json_t **ret, const char *method, json_t *params);
 /** Does the deployed contract have this function? */
 int compute_payer_supports(struct compute_payer *p, bool *ret, const char *signature);
 /** Has a transaction mined, and acknowledges it. MK_EREFUSED: it had no effect. */

@@ -1,7 +1,6 @@
-/* paying.c - a payer's commands (payer.h): `compute rail`, `pay`, `award` and `refund`, and a
- * request with --rail. */
+/* paying.c - the commands that use a rail (payer.h, transfer.h), and a request with --rail. */
 #include "compute/commands.h"
-#include "compute/payer.h"
+#include "compute/transfer.h"
 #include "toml_out.h"
 
 #include <coalition/amount.h>
@@ -18,15 +17,35 @@
     F(S, mk_u64, microusd)
 MK_STRUCT_DECLARE(compute_sum, PAYING_SUM_TABLE)
 MK_STRUCT_DEFINE(compute_sum, "RailSum", PAYING_SUM_TABLE)
+#define PAYING_INCOMING_TABLE(F, S) \
+    F(S, compute_transfers, awards) \
+    F(S, mk_u64, next)
+MK_STRUCT_DECLARE(compute_incoming, PAYING_INCOMING_TABLE)
+MK_STRUCT_DEFINE(compute_incoming, "RailIncoming", PAYING_INCOMING_TABLE)
+#define PAYING_CLAIMED_TABLE(F, S) \
+    PAYING_SUM_TABLE(F, S)         \
+    F(S, mk_bool, confirmed)
+MK_STRUCT_DECLARE(compute_claimed, PAYING_CLAIMED_TABLE)
+MK_STRUCT_DEFINE(compute_claimed, "RailClaimed", PAYING_CLAIMED_TABLE)
+#define PAYING_STATE_TABLE(F, S) \
+    F(S, mk_text, payer)         \
+    F(S, mk_text, payee)         \
+    F(S, mk_id, reference)       \
+    F(S, mk_u64, price_microusd) \
+    F(S, mk_u64, held_microusd)  \
+    F(S, mk_u64, deadline)       \
+    F(S, mk_bool, claimed)       \
+    F(S, mk_bool, expired)
+MK_STRUCT_DECLARE(compute_payment_state, PAYING_STATE_TABLE)
+MK_STRUCT_DEFINE(compute_payment_state, "RailPayment", PAYING_STATE_TABLE)
 
-static int paying_open(struct compute_payer *ret, struct coa_tool *t)
+int compute_tool_open_rail(struct compute_payer *ret, struct coa_tool *t)
 {
     coa_tool_catch_interrupt(t);
     return compute_payer_open(ret, t->loop, coa_tool_word(t, "--rail", 0), t);
 }
 
-/* Turns rv into an exit status, and says how to go on after a failure. */
-static int paying_close(struct compute_payer *p, struct coa_tool *t, int rv)
+int compute_tool_close_rail(struct compute_payer *p, struct coa_tool *t, int rv)
 {
     const int status =
         rv != 0 && t->interrupted ? COMPUTE_TOOL_INTERRUPTED : coa_tool_fail(t, rv, &p->fault);
@@ -73,12 +92,14 @@ int compute_tool_pay(struct coa_tool *t)
         status = coa_tool_misuse(t, "--wait is from 1s to 7d");
     if (status != 0)
         return status;
-    rv = paying_open(&p, t);
-    if (rv == 0)
+    rv = compute_tool_open_rail(&p, t);
+    if (rv == 0 && coa_tool_has(t, "--once"))
+        rv = compute_payer_pay_once(&p, coa_tool_word(t, "--once", 0), amount, lifetime_ms);
+    else if (rv == 0)
         rv = compute_payer_pay(&p, amount, lifetime_ms);
     if (rv == 0)
         paying_say(t, "locked", &p.settlement, amount);
-    return paying_close(&p, t, rv);
+    return compute_tool_close_rail(&p, t, rv);
 }
 
 static int paying_refund(struct compute_payer *p, const struct mk_id *id, bool named,
@@ -110,7 +131,7 @@ int compute_tool_refund(struct coa_tool *t)
 
     if (status != 0)
         return status;
-    rv = paying_open(&p, t);
+    rv = compute_tool_open_rail(&p, t);
     if (rv == 0 && !named)
         rv = compute_payer_count(&p, &count);
     while (rv == 0 && count-- > 0) {
@@ -120,7 +141,7 @@ int compute_tool_refund(struct coa_tool *t)
     }
     if (rv == 0 && !found)
         coa_tool_note(t, "this account has nothing to refund on this rail");
-    return paying_close(&p, t, rv);
+    return compute_tool_close_rail(&p, t, rv);
 }
 
 int compute_tool_award(struct coa_tool *t)
@@ -135,12 +156,12 @@ int compute_tool_award(struct coa_tool *t)
         status = compute_tool_client(t, &client, NULL);
     if (status != 0)
         return status;
-    rv = paying_open(&p, t);
+    rv = compute_tool_open_rail(&p, t);
     if (rv == 0)
         rv = compute_payer_award(&p, &price, &client, &grant);
     if (rv == 0)
         paying_say(t, "awarded", &p.settlement, price);
-    return paying_close(&p, t, rv);
+    return compute_tool_close_rail(&p, t, rv);
 }
 
 int compute_tool_rent_paid(struct coa_tool *t, struct compute_rental *ret,
@@ -154,10 +175,120 @@ int compute_tool_rent_paid(struct coa_tool *t, struct compute_rental *ret,
         return status;
     if (coa_tool_has(t, "--pay") == coa_tool_has(t, "--settlement"))
         return coa_tool_misuse(t, "--rail needs either --pay USD or --settlement HEX");
-    rv = paying_open(&p, t);
+    rv = compute_tool_open_rail(&p, t);
     if (rv == 0)
         rv = compute_payer_rent(&p, ret, rent, amount, rent->client->key == spare ? spare : NULL);
-    return paying_close(&p, t, rv);
+    return compute_tool_close_rail(&p, t, rv);
+}
+
+/* --- transfers -------------------------------------------------------------------------------- */
+
+int compute_tool_payee(struct coa_tool *t, struct evm_address *ret)
+{
+    struct mk_fault fault;
+
+    if (evm_address_parse(ret, mk_str_of(coa_tool_word_or(t, "--to", "")), &fault) != 0)
+        return coa_tool_misuse(t, "--to: %s", fault.text);
+    return 0;
+}
+
+static int paying_read_transfer(struct coa_tool *t, struct compute_transfer *ret)
+{
+    *ret = (struct compute_transfer){
+        .reference = mk_id_of_text(mk_str_of(coa_tool_word(t, "--reference", 0)))};
+    return paying_amount(t, "USD", &ret->microusd);
+}
+
+int compute_tool_send(struct coa_tool *t)
+{
+    struct compute_transfer transfer;
+    struct evm_address payee;
+    struct compute_payer p;
+    int rv, status = paying_read_transfer(t, &transfer);
+
+    if (status == 0)
+        status = compute_tool_payee(t, &payee);
+    if (status != 0)
+        return status;
+    rv = compute_tool_open_rail(&p, t);
+    if (rv == 0)
+        rv = compute_transfer_send(&p, &transfer, &payee);
+    if (rv == 0)
+        paying_say(t, "awarded", &transfer.settlement, transfer.microusd);
+    return compute_tool_close_rail(&p, t, rv);
+}
+
+int compute_tool_incoming(struct coa_tool *t)
+{
+    struct compute_incoming found = {0};
+    struct compute_payer p;
+    int rv, status = coa_tool_value(t, "--from", 0, &mk_u64_type, &found.next);
+
+    if (status != 0)
+        return status;
+    rv = compute_tool_open_rail(&p, t);
+    if (rv == 0)
+        rv = compute_transfer_search(&p, &found.awards, &found.next, &t->arena);
+    if (rv == 0 && t->json)
+        coa_tool_say(t, &compute_incoming_type, &found);
+    else if (rv == 0 && found.awards.n == 0)
+        coa_tool_note(t, "this account has no recent awards on this rail");
+    for (size_t i = 0; !t->json && i < found.awards.n; i++) {
+        const struct compute_transfer *x = &found.awards.v[i];
+
+        paying_say(t, mk_arena_printf(&t->arena, "for %s", MK_HEX(&x->reference)), &x->settlement,
+                   x->microusd);
+    }
+    return compute_tool_close_rail(&p, t, rv);
+}
+
+int compute_tool_claim(struct coa_tool *t)
+{
+    struct compute_transfer x;
+    struct compute_payer p;
+    bool confirmed = false;
+    int rv, status = paying_read_transfer(t, &x);
+
+    if (status == 0)
+        status = coa_tool_value(t, "SETTLEMENT", 0, &mk_id_type, &x.settlement);
+    if (status != 0)
+        return status;
+    rv = compute_tool_open_rail(&p, t);
+    if (rv == 0)
+        rv = compute_transfer_claim(&p, &confirmed, &x);
+    if (rv == 0 && t->json)
+        coa_tool_say(t, &compute_claimed_type,
+                     &(struct compute_claimed){x.settlement, x.microusd, confirmed});
+    else if (rv == 0)
+        paying_say(t, confirmed ? "claimed" : "claimed, but not yet at the rail's `finality`",
+                   &x.settlement, x.microusd);
+    return compute_tool_close_rail(&p, t, rv);
+}
+
+int compute_tool_payment(struct coa_tool *t)
+{
+    char payer[EVM_ADDRESS_TEXT], payee[EVM_ADDRESS_TEXT];
+    struct compute_payment paid = {0};
+    struct compute_payer p;
+    uint64_t block_s = 0;
+    struct mk_id id;
+    int rv, status = coa_tool_value(t, "SETTLEMENT", 0, &mk_id_type, &id);
+
+    if (status != 0)
+        return status;
+    rv = compute_tool_open_rail(&p, t);
+    if (rv == 0)
+        rv = compute_payer_time(&p, &block_s);
+    if (rv == 0)
+        rv = compute_payer_look(&p, &paid, &id, NULL);
+    if (rv == 0)
+        coa_tool_say(t, &compute_payment_state_type,
+                     &(struct compute_payment_state){
+                         mk_str_of(evm_address_text(&paid.payer, payer)),
+                         mk_str_of(evm_address_text(&paid.payee, payee)), paid.grant, paid.price,
+                         paid.held, paid.deadline_s, paid.claimed,
+                         paid.deadline_s != 0 && !paid.claimed && block_s > paid.deadline_s});
+    return compute_tool_close_rail(&p, t, rv);
 }
 
 /* --- a new rail ------------------------------------------------------------------------------- */

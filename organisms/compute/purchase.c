@@ -34,6 +34,7 @@ struct purchase {
     int lock;
     uint64_t held; /* by the payment, if that was read */
     bool over;     /* nothing is left to resume */
+    bool once;     /* the record stays after a success, and equal calls share it */
 };
 
 static void purchase_note(const struct purchase *x, const char *text)
@@ -72,7 +73,7 @@ static int purchase_load(struct purchase *x)
         mk_decode(&x->record, &compute_purchase_record_type, mk_buf_bytes(&bytes), NULL, NULL) != 0)
         rv = mk_fault(&p->fault, MK_EIO, "%s is damaged; delete it, and run `compute refund`",
                       x->path);
-    if (rv == 0)
+    if (rv == 0 && !x->once)
         purchase_note(x, "resuming an earlier run of this command");
     mk_buf_done(&bytes);
     return rv == MK_ENOTFOUND ? purchase_begin(x) : rv;
@@ -99,6 +100,24 @@ static int purchase_take_slot(struct purchase *x, const char *folder, const stru
     return rv;
 }
 
+/* Waits for an equal call that is running. Without a record it could pay twice, so it needs one. */
+static int purchase_open_once(struct purchase *x, const char *journal, const struct mk_id *name)
+{
+    struct compute_payer *p = x->payer;
+    const char *folder = mk_arena_printf(&p->arena, "%s/once", journal);
+    const char *path = mk_arena_printf(&p->arena, "%s/%.32s", folder, MK_HEX(name));
+    int rv;
+
+    x->lock_path = mk_arena_printf(&p->arena, "%s.lock", path);
+    do
+        rv = compute_lock_take(&x->lock, folder, x->lock_path, &p->fault);
+    while (rv == MK_EEXISTS && compute_payer_pause(p));
+    if (rv != 0)
+        return rv;
+    x->path = path;
+    return purchase_load(x);
+}
+
 /* arguments, which is taken, has what tells this call from others with the same amount. */
 static int purchase_open(struct purchase *x, struct mk_buf arguments)
 {
@@ -117,6 +136,8 @@ static int purchase_open(struct purchase *x, struct mk_buf arguments)
         return rv;
     folder = settings.journal.n > 0 ? mk_files_beside(&p->arena, account, settings.journal)
                                     : mk_arena_printf(&p->arena, "%s.journal", account);
+    if (x->once)
+        return purchase_open_once(x, folder, &name);
     rv = purchase_take_slot(x, folder, &name, true);
     if (rv == MK_EEXISTS)
         rv = purchase_take_slot(x, folder, &name, false);
@@ -141,7 +162,7 @@ static int purchase_close(struct purchase *x, int rv)
     p->resumable = rv != 0 && !x->over && x->path != NULL && p->reached;
     if (x->path == NULL)
         return rv;
-    if (rv == 0 || x->over) {
+    if (!x->once && (rv == 0 || x->over)) {
         mk_files_remove(p->loop, x->path, 0);
         mk_files_sync_name(x->path);
     }
@@ -311,4 +332,18 @@ int compute_payer_pay(struct compute_payer *p, uint64_t amount, uint64_t lifetim
     const int rv = purchase_open(&x, (struct mk_buf){0});
 
     return purchase_close(&x, rv != 0 ? rv : purchase_get_payment(&x));
+}
+
+int compute_payer_pay_once(struct compute_payer *p, const char *once, uint64_t amount,
+                           uint64_t lifetime_ms)
+{
+    struct purchase x = {p, amount, lifetime_ms, .once = true};
+    struct mk_buf arguments = {0};
+    int rv;
+
+    mk_buf_put_str(&arguments, once);
+    rv = purchase_open(&x, arguments);
+    if (rv == 0 && mk_id_is_zero(&x.record.settlement))
+        rv = purchase_lock(&x);
+    return purchase_close(&x, rv);
 }

@@ -13,6 +13,8 @@
 #define COMPUTE_RAIL_CLAIM_S 86400u /* an award leaves this long after the grant to claim */
 #define COMPUTE_RAIL_CALL_MS 15000u
 #define COMPUTE_RAIL_SEND_MS 180000u
+#define COMPUTE_RAIL_AWARD "award(bytes32,bytes32,address,uint64,uint64)"
+#define COMPUTE_RAIL_CLAIM "claim(bytes32,bytes32,uint64)"
 
 /** A rail file, read. Wipe it. */
 struct compute_rail {

@@ -1,4 +1,5 @@
 /* commands.c - `coalition market ...` and `coalition check clearing`. */
+#include "market/payments.h"
 #include "market/state.h"
 
 #include "society/options.h"
@@ -279,6 +280,8 @@ static const char *const options[] = {
     "--wait: Wait until bids can be revealed, for at most --timeout",
     "--with: The other party's peer id",
     "--evidence: Evidence of the payment: an id, or a text that is hashed",
+    "--rail: The rail file, with the chain, the contract and your account",
+    "--to: The payee's address on that chain",
     NULL};
 
 const struct coa_command market_commands[] = {
@@ -300,6 +303,16 @@ const struct coa_command market_commands[] = {
      "Bid on a lot, or reveal a sealed bid.", "lot", command_bid, options},
     {"market settle", "COALITION [ROLE] --lot ID --with PEER [--evidence TEXT] --key FILE",
      "Confirm a payment as its payee, or claim it as its payer.", "lot", command_settle, options},
+    {"market pay", "COALITION [ROLE] --lot ID --to ADDRESS [--with PEER] --rail FILE --key FILE",
+     "Pay what you owe for a lot, on a payment rail.\n"
+     "It waits until the lot is cleared, without a limit unless you give --timeout. Repeating the "
+     "command does not pay twice.",
+     "settlement, reference, microusd; all zero if it was settled before", market_command_pay,
+     options},
+    {"market collect", "COALITION [ROLE] --lot ID --rail FILE --key FILE",
+     "Claim a lot's payments on a rail, and settle them.\n"
+     "It runs until each is settled or has failed, unless you give --timeout.",
+     "lot, microusd", market_command_collect, options},
     {"market records", "COALITION [ROLE] [--lot ID]",
      "Print the bids and awards of cleared lots as JSON lines.\n"
      "With --lot it waits for that lot. `coalition check clearing` reads the output.",

@@ -2,6 +2,7 @@
  *
  * Each phase is timed from when the one before was sealed. So after an outage bidders still have
  * their whole opening, and nobody is benched for the committee's absence at `closes`. */
+#include "market/dues.h"
 #include "market/state.h"
 
 #include "society/ranks.h"
@@ -42,22 +43,11 @@ static void machine_bench(struct market_machine *m, const struct span *s,
 
 /* --- clearing --------------------------------------------------------------------------------- */
 
-/* In a pool only the difference between payout and stake changes hands. */
 static void machine_owe(struct market_machine *m, const struct market_record *r, size_t i)
 {
-    const struct market_award *award = &r->cleared.awards.v[i];
-    const struct mk_peer *poster = &r->posted.poster;
-    bool poster_pays = r->posted.reverse;
-    uint64_t amount = award->pays;
+    const struct market_due due = market_due_of(r, i);
 
-    if (r->clearing == market_clearing_Pool) {
-        uint64_t stake = market_stake(&r->cleared.bids.v[i].entries);
-
-        poster_pays = award->pays >= stake;
-        amount = poster_pays ? award->pays - stake : stake - award->pays;
-    }
-    coa_table_put(&m->debts, &(struct market_debt){r->lot, poster_pays ? *poster : award->peer,
-                                                   poster_pays ? award->peer : *poster, amount});
+    coa_table_put(&m->debts, &(struct market_debt){r->lot, due.payer, due.payee, due.amount});
 }
 
 static void machine_clear(struct market_machine *m, struct span *s, struct mk_apply *a,

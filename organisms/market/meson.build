@@ -1,5 +1,5 @@
-organisms_src += files('assignment.c', 'auction.c', 'clear.c', 'commands.c', 'listings.c',
-                       'machine.c', 'records.c', 'rules.c', 'service.c', 'types.c')
+organisms_src += files('assignment.c', 'auction.c', 'clear.c', 'commands.c', 'dues.c', 'listings.c',
+                       'machine.c', 'payments.c', 'records.c', 'rules.c', 'service.c', 'types.c')
 organisms_headers += 'market/market.h'
 organisms_vectors += files('test/vectors.c')
 organisms_tests += {'market': files('test/test_market.c', '../../lib/span/test/bed.c')}

@@ -10,6 +10,7 @@ from ._checked import checked, whole
 from ._door import Door, Setup, exception_of
 from ._library import Unreachable
 from ._policy import Item, _items
+from ._wallet import Wallet
 from .layout import type_of
 
 OLDEST = '#0~00000000'  # as `after`: from the oldest item that is kept
@@ -24,6 +25,7 @@ class Client:
     def __init__(self, setup: Setup, confirm: Optional[Callable[[str], Union[bool, Awaitable[bool]]]] = None) -> None:
         self._confirm, self._door = confirm, Door(setup)
         self.purse = Purse(self)
+        self.wallet = Wallet(setup, self._call)
 
     async def __aenter__(self: _Self) -> _Self:
         await self._door.open()
@@ -129,7 +131,7 @@ class _Cursor:
 
 
 class Purse:
-    """The agent's budget in micro-dollars, kept in its HOME. It moves no money. A step with an id that
+    """The agent's budget in micro-dollars, kept in its HOME. Only its wallet moves money. A step with an id that
     it had before changes nothing. Each returns what is free in 'operating' and 'experiment'."""
 
     def __init__(self, agent: Client) -> None:

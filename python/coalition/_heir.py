@@ -18,6 +18,7 @@ from ._invitation import Access, modules_file
 from ._library import MosaikError, Unreachable
 from ._machine import Failed, Machine, program, shown
 from ._memory import GENERATION, Json
+from ._wallet_files import WalletFiles
 from .agent import hash_of
 
 ARRIVAL = 'arrival.json'
@@ -65,6 +66,7 @@ class Heir:
         self.home, self.folder, self.settings, self.setup = home, home / 'move', settings, me._door._setup
         self.own, self.workload = _read_toml(home / 'agent.toml'), home / workload
         self.access = Access(home, self.own.get('acl', []), (home / ARRIVAL).exists())
+        self.wallet = WalletFiles(home, _read_toml) if me.wallet else None
         if 'operator' not in self.own or (settings['keep_name'] and not (home / 'operator.key').exists()):
             raise ValueError(f'live(): {SETTINGS} needs an `operator` in agent.toml, and for keep_name its operator.key')
         self.carry = Carry(home, settings['carry'], _read_toml)
@@ -154,6 +156,7 @@ class Heir:
 
     async def start(self, machine: Machine, plan: Json, arrival: Json) -> None:
         """The candidate gets no secret and no money."""
+        arrival = {**arrival, 'rail_node': self.wallet.node()} if self.wallet else arrival
         files = await self._shared(plan, plan['operator'], arrival)
         (self.folder / _COALITION).write_bytes(files[_COALITION])
         await self.ids(plan, plan['operator'])
@@ -187,6 +190,7 @@ class Heir:
 
     async def bequeath(self, machine: Machine, plan: Json, arrival: Json) -> None:
         files = await self._shared(plan, self.own['operator'] if plan['keeps_name'] else plan['operator'], arrival)
+        files.update(self.wallet.read() if self.wallet else {})
         files.update(await self.access.invitation())
         names = ['operator.key', 'agent.deployment', 'shadow.deployment'] if plan['keeps_name'] else []
         names += [_RENTER] if self.is_attested(plan) else []  # a guest lets in only the keys that its archive names

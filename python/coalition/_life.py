@@ -26,11 +26,13 @@ from ._library import MosaikError, Refused, fail
 from ._memory import BPS, Json, show
 from ._policy import Policy, defines
 from ._process import on_fork
+from ._rent import rentals_of
 from ._retirement import Retirement
 from ._senses import log, now_ms
 from ._trials import answer_cases
-from ._upkeep import TopUp, heartbeat
+from ._upkeep import heartbeat
 from ._variants import Variants
+from ._wallet_files import check_machine
 from .agent import Path
 
 _NEVER = 1 << 53
@@ -86,7 +88,7 @@ class Life(Part):
 
     async def assess(self, tick: str) -> None:
         m, life, purse = self.memory, self.life, await self.me.purse.free()
-        seen = {'score': await self.senses.score(), 'purse': purse['operating'], 'burn': life['burn'],
+        seen = {'score': await self.senses.score(), 'purse': purse['operating'], 'burn': max(life['burn'], self.books.rent_due()),
                 'partner': await self.senses.partner_age() if self.senses.partner else 0, 'report': m.report}
         limits = {**life, 'floor': life['floor_bps'], 'author': life['author_bps'],
                   'grace': life['grace'] if self.senses.reputation else _NEVER}
@@ -174,12 +176,14 @@ class Life(Part):
         ctx, jobs, handover = self.ctx, [self.work()], self.handover
         if self.acting:
             jobs.append(self.acting.run())
+        if self.me.wallet:
+            jobs.append(ctx.chore('wallet', self.books.sync))
         if self.life['beat'] and 'chronicle:entries' in self.senses.holds:
             jobs.append(ctx.chore('heartbeat', lambda: heartbeat(self.senses, self.life)))
         if handover:
             jobs += [handover.mover.run(ctx.complain), handover.mover.eviction()]
         elif self.life['workload']:
-            jobs.append(ctx.chore('top-up', TopUp(self.senses, self.life).step))
+            jobs.append(ctx.chore('top-up', rentals_of(self.senses, self.life).step))
         await _first(jobs)
         if handover and handover.mover.is_ready and not self.memory.window['retire']:
             await ctx.persist(handover.name_successor)
@@ -223,10 +227,12 @@ class Life(Part):
         if self.handover:
             await self.handover.mover.give_up('the agent has retired')
             await self.handover.mover.rentals.pay_all()
+        await self.books.close()
 
     async def run(self) -> str:
         ctx = self.ctx
         if ctx.arrival and 'purse' not in ctx.arrival:
+            await check_machine(ctx.arrival.get('rail_node'))
             await ctx.persist(self.arrive)
         await self.books.open()
         if self.handover:

@@ -70,12 +70,12 @@ async def _end(process: asyncio.subprocess.Process) -> None:
             return
 
 
-async def program(*words: object, data: bytes = b'', timeout: float = 60) -> bytes:
+async def program(*words: object, data: bytes = b'', timeout: float = 60, env: Optional[Mapping[str, str]] = None) -> bytes:
     """The output of `coalition WORDS`."""
     what, pipe = 'coalition ' + ' '.join(map(str, words[:2])), asyncio.subprocess.PIPE
     try:
         process = await asyncio.create_subprocess_exec(find_program(), *map(str, words), stdin=pipe, stdout=pipe,
-                                                       stderr=pipe, start_new_session=True)
+                                                       stderr=pipe, start_new_session=True, env=env)
     except OSError as e:
         raise Failed(f'{what}: {e.strerror}; the program `coalition` must be on PATH') from None
     try:

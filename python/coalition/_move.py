@@ -19,9 +19,9 @@ from ._library import MosaikError, Refused
 from ._machine import Failed, Machine
 from ._memory import GENERATION, Json
 from ._policy import Successor
+from ._rent import rentals_of
 from ._senses import Senses, log, now_ms
 from ._trials import Trials
-from ._upkeep import TopUp
 
 _SCHEMES = ['direct.v1', 'bridge.v1']  # by which `compute shell` logs in
 _POLL_S = 1
@@ -37,7 +37,7 @@ class Mover:
                  wish: Callable[[], Optional[Successor]], trials: Trials) -> None:
         self.senses, self.me, self.memory, self.life = senses, senses.me, senses.memory, life
         self.settings, self.heir, self.name, self.arrival, self.wish = settings, heir, name, arrival, wish
-        self.rentals = TopUp(senses, life)
+        self.rentals = rentals_of(senses, life)
         self.trials = trials
         self.asked_in: Optional[int] = None  # the last window in which the policy was asked for candidates
         self.commit: Optional[str] = None  # of the candidate, once it is verified
@@ -115,8 +115,10 @@ class Mover:
             return f"the budget's part `experiment` must have {price} micro-dollars"
         return ''
 
-    async def begin(self) -> None:
+    async def begin(self, can_pay: bool) -> None:
         reason = self.reason()
+        if reason and not can_pay:
+            raise Failed('it waits until its purse covers a grant')
         if plan := self.plan(*reason) if reason else await self.plan_trial():
             self.memory.commit('move', **plan)
             log.info('%s, since %s', 'moving' if reason else 'renting a machine', plan['why'])
@@ -129,6 +131,10 @@ class Mover:
     def machine(self, plan: Json) -> Machine:
         return self.heir.machine(plan)
 
+    def needs(self) -> Json:
+        """A workload cannot reach the machine that it runs on, so its own provider is of no use."""
+        return {'schemes': _SCHEMES, 'avoid': [self.arrival['provider']] if self.arrival else [], 'avoid_unserved': True}
+
     async def rent(self, plan: Json, now: int) -> Optional[str]:
         """Like the steps below, it returns why the attempt has failed."""
         if plan['keeps_name'] and not self.settings['keep_name']:
@@ -138,13 +144,10 @@ class Mover:
             ids, roles = await self.heir.ids(plan), (await self.me._call('self'))['components']
             self.memory.commit('move', **ids, role=roles.get(ids['stable_id'], plan['name']))
             await self.me._call('move', once=f'{plan["deployment"]} {plan["number"]}')
+            await self.rentals.ask(now, 'experiment' if 'trial' in plan else 'operating', login=self.needs(),
+                                   **{key: plan[key] for key in ['workload'] if key in plan})
         except (Failed, Refused) as e:
             return str(e)
-        # A workload cannot reach the machine that it runs on, so its own provider is of no use.
-        avoid = [self.arrival['provider']] if self.arrival else []
-        await self.rentals.ask(now, 'experiment' if 'trial' in plan else 'operating',
-                               login={'schemes': _SCHEMES, 'avoid': avoid, 'avoid_unserved': True},
-                               **{key: plan[key] for key in ['workload'] if key in plan})
         return None if 'request' in plan else 'no provider offers a machine for the workload'
 
     async def boot(self, plan: Json, grant: Json) -> Optional[str]:
@@ -252,8 +255,9 @@ class Mover:
         m, self.commit = self.memory, None
         await self.heir.prepare()
         now = await self.rentals.settle()
+        can_pay = m.move is None and await self.rentals.can_afford(self.is_urgent(), login=self.needs())
         if m.move is None and self.may_begin():
-            await self.begin()
+            await self.begin(can_pay)
         if m.move is None:
             return False
         if failure := m.move.get('failure') or await self.advance(m.move, now):
@@ -306,6 +310,8 @@ class Mover:
         m, plan = self.memory, self.memory.move or {}
         if 'purse' not in plan:
             await self.rentals.pay_all()
+            if self.me.wallet:
+                await self.me.wallet._account.give_up()
             m.commit('move', purse=await self.me.purse.free())
         for part, amount in plan['purse'].items():
             with contextlib.suppress(Refused):

@@ -202,8 +202,11 @@ class Task:
         await self.agent.update_task(self.id or self.ref, note=text, once=once)
 
     async def done(self, result: str, *, cites: Sequence[str] = (), once: Optional[str] = None,
-                   attachments: Sequence[str] = ()) -> str:
-        """Hands in the result. Stale: the claim ended and the task went to another."""
+                   attachments: Sequence[str] = (), price: int = 0) -> str:
+        """Hands in the result. A price, in micro-dollars, adds an invoice of the agent's wallet as the last line.
+        Stale: the claim ended and the task went to another."""
+        if price:
+            result += '\n' + await self.agent.wallet.invoice(f'task {self.id} {self.ref} {price}', price)
         return await self._finish(once, outcome='done', result=result, cites=cites, attachments=attachments)
 
     async def fail(self, reason: str = '', *, once: Optional[str] = None) -> str:

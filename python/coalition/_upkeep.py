@@ -52,6 +52,8 @@ class TopUp:
         now = await self.settle()
         horizon = now + self.units(_LEAD_WINDOWS * self.life['window'])
         covered = any('grant' not in r or r['grant']['valid_to'] > horizon for r in self.memory.rentals.values())
+        if not await self.can_afford(is_needed=not covered):
+            return
         if not covered and 'top up' in self.memory.window['may'] and self.memory.window['number'] >= self.memory.rent_after:
             await self.ask(now)
 
@@ -67,8 +69,9 @@ class TopUp:
         request, held = rental['request'], max(rental['prices'].values())
         if 'sent' not in rental:
             try:
-                await self.me.purse.hold('grant ' + request, held, part=rental.get('part', 'operating'))
-                await self.me._call('rent', **rental['terms'])
+                if 'settlement' not in rental['terms']:  # or else the purse has paid for that
+                    await self.me.purse.hold('grant ' + request, held, part=rental.get('part', 'operating'))
+                await self.me._call('rent', **{'max_price': held, **rental['terms']})
             except Refused as e:
                 return await self.close(request, 0, str(e))
             self.memory.note('rental', request=request, sent=True)
@@ -87,6 +90,15 @@ class TopUp:
             await self.close(request, min(-(-price * served // whole), held), '' if served else 'it never ran')
         elif now > grant['valid_to'] + self.units(self.life['window'] + _LAG_MS):
             await self.close(request, 0, 'its provider sent no final log')
+        elif now < grant['valid_to']:
+            await self.award(rental)
+
+    async def can_afford(self, is_needed: bool, **terms: Any) -> bool:
+        """On a rail, an agent is broke while it cannot afford a grant that it needs."""
+        return True
+
+    async def award(self, rental: Json) -> None:
+        """Without a rail, a provider waits for nothing."""
 
     async def pay_all(self) -> None:
         """For an agent that will see no final log: each grant costs its whole price."""

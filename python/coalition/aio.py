@@ -20,11 +20,12 @@ from ._door import Forbidden, Setup
 from ._policy import Item, Policy, Successor, _items
 from ._sharing import News, NoteVersion, Sharing
 from ._tasks import HistoryEntry, Task, TaskInfo, Tasks
+from ._wallet import Wallet
 from .agent import Path
 from .layout import type_of
 
 __all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'News', 'NoteVersion', 'Policy', 'Purse', 'Successor', 'Task',
-           'TaskInfo', 'HistoryEntry', 'live']
+           'TaskInfo', 'HistoryEntry', 'Wallet', 'live']
 _SHOWN_MAX = 1000  # characters of a value that a person sees who must confirm it
 
 

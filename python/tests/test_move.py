@@ -101,6 +101,8 @@ class World:
     """It stands for the door, the senses and the heir. faults: of the first attempts. crashes: the numbers of the
     moments, just before and after each effect, at which the agent dies."""
 
+    wallet = None
+
     def __init__(self, folder, faults=(), crashes=(), down_ms=0, capital=CAPITAL, may=99, arrival=None, wish=None,
                  verdicts=(), experiment=7, **settings):
         self.folder, self.faults, self.crashes, self.down_ms = pathlib.Path(folder), list(faults), set(crashes), down_ms

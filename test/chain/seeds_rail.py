@@ -81,4 +81,22 @@ def rail(s):
     assert int(claim['gasUsed'], 16) * int(claim['effectiveGasPrice'], 16) <= max(500000 * GWEI, earned * WEI)
 
 
-SCENARIOS = [rail]
+def transfer(s):
+    """a transfer is paid once however often it is sent, and its payee finds and claims it"""
+    contract = Rail(s.chain, s.folder)
+    buyer, seller = party(s, contract, 'buyer'), party(s, contract, 'seller')
+    s.node.begin()
+
+    def as_seller(*words):
+        ran = s.run('compute', *words, '--rail', seller.file, '--json', path='seller')
+        return json.loads(ran.out) if ran.status == 0 else {}
+
+    paid, = {pay(s, buyer, 'send', DOLLARS, '--to', seller.address, '--reference', 'order')['settlement'] for _ in range(2)}
+    settled(s, buyer, lambda: contract.payment(paid).grant, 'the award')
+    award, = until(lambda: as_seller('incoming').get('awards'), 'the award in the logs', 2 * PATIENCE)
+    until(lambda: as_seller('claim', award['settlement'], DOLLARS, '--reference', 'order').get('confirmed'), 'the claim', 2 * PATIENCE)
+    s.node.calm()
+    assert s.chain.call(contract.contract, 'count(address)', buyer.address) == [1] and contract.earned(seller) == LOCKED
+
+
+SCENARIOS = [rail, transfer]

@@ -38,6 +38,7 @@ MK_SEQ_DEFINE(door_folders, mk_text, SCOPES_MAX, 0)
     F(S, mk_text, import)       \
     F(S, mk_text, bid)          \
     F(S, mk_text, ask)          \
+    F(S, mk_text, pay)          \
     F(S, mk_text, renew)        \
     F(S, mk_text, move)
 MK_STRUCT_DECLARE(door_may, MAY_TABLE)

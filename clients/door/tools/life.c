@@ -7,6 +7,7 @@
 #include "door/calls/call.h"
 #include "door/directory/home.h"
 #include "door/tools/table.h"
+#include "door/tools/wallet.h"
 
 #include <coalition/retirement.h>
 #include <mosaik/redeploy.h>
@@ -278,6 +279,10 @@ const struct door_tool door_life_tools[] = {{"self", life_self},
                                             {"heartbeat", life_heartbeat},
                                             {"quote", door_quote},
                                             {"rent", door_rent},
+                                            {"wallet", door_wallet_describe},
+                                            {"pay", door_wallet_pay, door_wallet_target},
+                                            {"dues", door_wallet_dues},
+                                            {"settle", door_wallet_settle},
                                             {"moving", life_moving},
                                             {"move", life_move, life_acts},
                                             {"is_retired", life_is_retired},

@@ -3,6 +3,7 @@
 #include "door/calls/call.h"
 #include "door/calls/surfaces.h"
 #include "door/tools/table.h"
+#include "door/tools/wallet.h"
 
 #include <mosaik/files.h>
 #include <mosaik/refusal.h>
@@ -10,7 +11,7 @@
 
 struct rent_state {
     unsigned refusals; /* after one the request goes without limits, after two without needs */
-    const struct compute_ask *workload;
+    const struct compute_ask *workload; /* lent for one step */
 };
 DOOR_CALL_STATE(rent_state, NULL)
 
@@ -39,7 +40,7 @@ static struct door_surface *rent_providers(struct door_call *c)
 {
     if (!web_has(c->arguments, "workload"))
         rent_state(c)->workload = c->door->home.workload;
-    else if (rent_state(c)->workload == NULL && !rent_read_workload(c))
+    else if (!rent_read_workload(c))
         return NULL;
     if (rent_state(c)->workload != NULL)
         return door_need_module(c, COA_COMPUTE, &compute_surfaces[COMPUTE_PROVIDERS]);
@@ -69,6 +70,7 @@ static struct compute_submit rent_request(struct door_call *c, const struct mk_i
     s.request.nonce = web_get_number(c->arguments, "nonce");
     s.request.duration_sec = rent_seconds(c->door);
     s.request.deadline = web_get_number(c->arguments, "deadline");
+    s.request.settlement = web_get_id(c->arguments, "settlement");
     compute_request_sign(&s.request, module, key);
     return s;
 }
@@ -98,19 +100,22 @@ void door_quote(struct door_call *c)
     struct mk_id cursor = MK_ZERO_ID, id;
     struct compute_submit submit;
     struct compute_card card;
+    struct compute_rail rail;
+    struct evm_address payee;
     struct coa_start module = {0};
     struct mk_bytes key, value;
     struct mk_key renter;
     json_t *prices;
 
-    if (s == NULL || !door_need_time(c, s) ||
+    if (s == NULL || !door_need_time(c, s) || !door_wallet_load(c, &rail) ||
         coa_module_start(&module, &c->door->catalog.modules->config, COA_COMPUTE, &c->arena,
                          NULL) != 0 ||
         !rent_key(c, &renter))
         return;
     prices = json_object();
     while (mk_archive_each(door_present(s), &cursor, &key, &value)) {
-        if (mk_decode(&card, &compute_card_type, value, &c->arena, NULL) == 0)
+        if (mk_decode(&card, &compute_card_type, value, &c->arena, NULL) == 0 &&
+            (rail.url == NULL || compute_rail_payee(&rail, &payee, &card)))
             rent_put_price(prices, c, &card);
     }
     submit = rent_request(c, &module.deployment, &renter);
@@ -148,9 +153,10 @@ void door_rent(struct door_call *c)
 {
     struct door_surface *s = rent_providers(c);
     struct compute_command command = {compute_command_Submit};
-    const struct compute_limits limits = {
+    struct compute_limits limits = {
         {web_has(c->arguments, "max_price"), web_get_number(c->arguments, "max_price")}};
     struct compute_needs needs;
+    struct compute_rail rail;
     struct mk_key renter;
 
     if (rent_refuses_needs(c)) {
@@ -158,8 +164,10 @@ void door_rent(struct door_call *c)
         c->sent = false;
     }
     if (s == NULL || door_was_sent(c, s->component) || !rent_needs(c, &needs) ||
-        !rent_key(c, &renter))
+        !door_wallet_load(c, &rail) || !rent_key(c, &renter))
         return;
+    if (rail.url != NULL)
+        limits.rail = compute_rail_name(&rail, &c->arena);
     command.u.submit = rent_request(c, &s->component->reference.deployment, &renter);
     if (rent_state(c)->refusals == 0)
         command = (struct compute_command){compute_command_SubmitLimits,

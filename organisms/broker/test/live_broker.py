@@ -15,9 +15,11 @@ import tempfile
 from pathlib import Path
 
 from broker_bed import PATIENCE, SECRET, WORKERS, Broker, ask, leaves_no_core, run
+from chain_bed import fresh_chain
 from door_bed import door_pid
 from frame import write
 from program import ROOT
+from rail_bed import Rail
 from tap import Missing, play, until
 
 import mosaik
@@ -107,6 +109,22 @@ def handshake(b):
     assert all(word in (b.folder / 'test.html').read_text() for word in ('capitals', 'worker-2', 'unseal'))
 
 
+def rail(b):
+    """with --rail, coupons are paid, claimed and minted without a person"""
+    with fresh_chain() as chain:
+        contract = Rail.with_token(chain, b.folder)
+        seller, buyer = contract.party('seller'), contract.fund(contract.party('buyer'), 100_000)
+        buy = 'buy', '--count', 2, '--price', '0.05', '--wallet', b.folder / 'paid', '--key', b.folder / 'buyer.key', '--rail', buyer.file
+        assert 'together with --to' in b.do(*buy, status=2)
+        for seconds in 2, 8, 32:  # a slow machine misses a short lot
+            selling = b.begin('sell', '--price', '0.03', '--for', f'{seconds}s', '--key', b.operator, '--rail', seller.file)
+            buying = b.begin(*buy, '--lot', json.loads(selling.stdout.readline())['lot'], '--to', seller.address)
+            if buying.wait() == 0:
+                break
+        assert b.end(buying)['coupons'] == len(list((b.folder / 'paid').iterdir())) == 2 and '$0.060000 are settled' in b.end(selling)
+        assert (contract.balance(seller), contract.balance(buyer)) == (60_000, 40_000)
+
+
 def other_file(b):
     """54: a worker whose model has another file does not start, and names it"""
     (b.made / 'model.sh').write_text('cat\n')
@@ -128,5 +146,5 @@ def apertium(_):
 # Each stage must end within a fifth of a slot, so a busy machine gets longer slots.
 SLOT_S = min(2 + int(os.getloadavg()[0] / os.cpu_count()) // 8, 6)
 with tempfile.TemporaryDirectory() as folder, Broker(folder, '--slot', f'{SLOT_S}s') as broker:
-    failed = play([buying, smoke, unreachable, outcomes, door, restarts, secrecy, handshake, other_file, apertium], broker)
+    failed = play([buying, smoke, unreachable, outcomes, door, restarts, secrecy, handshake, rail, other_file, apertium], broker)
 sys.exit(1 if failed else 0)
