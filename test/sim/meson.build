@@ -5,7 +5,7 @@ seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependenci
 sim_dep = declare_dependency(link_with: sim_lib, link_whole: seeded_openssl,
                              include_directories: include_directories('.'))
 scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
-                  'many': ['many_bed.c'], 'marks': ['many_bed.c']}
+                  'many': ['many_bed.c'], 'marks': ['many_bed.c'], 'removal': ['removal_bed.c']}
 heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow', 'snapshots']
 # These move gigabytes, and meson has malloc() overwrite every block twice.
 scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}

@@ -1,10 +1,7 @@
-/* Removing a liar without a leader (spec/trust.md, "Removal"). The liar is an ordinary member whose
- * conversations the test uses for messages of its own. */
+/* Removing a liar without a leader (spec/trust.md, "Removal"). */
 #include "base/planted.h"
 #include "base/protocol.h"
-#include "consensus/wire.h"
-#include "group/removal/removal_int.h"
-#include "readers.h"
+#include "removal_bed.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,177 +10,10 @@
 
 #include <cmocka.h>
 
-#define BIT(i) (1u << (i))
 #define FOUR 0xfu
 #define UNKNOWN_LEVEL (mk_protocols.newest + 1)
 #define CRASH_SEEDS 2u
 #define SPARE 4u
-#define PATIENCE_MS 30000u
-
-struct bed {
-    struct cluster *c;
-    struct reader *r;
-    unsigned liar, honest; /* who led; bits of the others */
-    unsigned a, b, d;      /* three of those */
-    unsigned written;      /* certified keys */
-};
-
-static void write_certified(struct bed *t, unsigned n)
-{
-    for (; n > 0; n--) {
-        struct call x = {0};
-        char command[40];
-
-        snprintf(command, sizeof command, "set w%u v%u", t->written, t->written);
-        reader_start(t->r, &x, command, MK_WANT_CERTIFIED, PATIENCE_MS);
-        if (reader_finish(t->r, &x) != 0)
-            fail_msg("write %u: %s", t->written, x.text);
-        t->written++;
-    }
-}
-
-static struct bed bed_of(struct cluster_options o)
-{
-    struct bed t = {0};
-
-    o.n = o.n != 0 ? o.n : 4;
-    o.trust = o.trust != MK_TRUST_ALL ? o.trust : MK_TRUST_MAJORITY;
-    t.c = cluster_new(&o);
-    assert_true(cluster_until_ready(t.c, 10000));
-    t.r = reader_new(t.c, READER_NODE);
-    write_certified(&t, 3);
-    world_run(t.c->w, 200);
-    t.liar = (unsigned)cluster_leader(t.c);
-    t.honest = (BIT(o.n) - 1) & ~BIT(t.liar);
-    t.a = (t.liar + 1) % o.n;
-    t.b = (t.liar + 2) % o.n;
-    t.d = (t.liar + 3) % o.n;
-    return t;
-}
-
-static void bed_done(struct bed *t)
-{
-    reader_free(t->r);
-    cluster_free(t->c);
-}
-
-static bool has_writes(const struct bed *t, unsigned i)
-{
-    for (unsigned k = 0; k < t->written; k++) {
-        char key[16], value[16];
-
-        snprintf(key, sizeof key, "w%u", k);
-        snprintf(value, sizeof value, "v%u", k);
-        if (strcmp(cluster_value(t->c, i, key), value) != 0)
-            return false;
-    }
-    return true;
-}
-
-static bool votes(const struct bed *t, unsigned members, uint64_t ms)
-{
-    for (uint64_t end = world_time(t->c->w) + ms; world_time(t->c->w) < end;) {
-        bool all = true;
-
-        world_run(t->c->w, 50);
-        for (unsigned i = 0; i < t->c->n; i++) {
-            const struct mk_group *g = cluster_group(t->c, i);
-
-            all = all && ((members & BIT(i)) == 0 || (mk_group_settled(g) && !g->found.sign_wait &&
-                                                      !g->seals.paused && has_writes(t, i)));
-        }
-        if (all)
-            return true;
-    }
-    return false;
-}
-
-/* The same reader has new writes certified, and these members hold all that ever were. */
-static void goes_on(struct bed *t, unsigned members)
-{
-    write_certified(t, 2);
-    assert_true(votes(t, members, PATIENCE_MS));
-}
-
-static void remove_liar(struct bed *t)
-{
-    assert_true(cluster_remove(t->c, t->honest, BIT(t->liar), 0, PATIENCE_MS));
-    goes_on(t, t->honest);
-}
-
-/* --- lies ------------------------------------------------------------------------------------- */
-
-static struct mk_group *liar_of(struct bed *t)
-{
-    t->c->deceived = true;
-    t->c->rogues |= BIT(t->liar);
-    return ((struct process *)world_state(t->c->w, t->liar))->group;
-}
-
-/* An AppendEntries of one committed entry after the receiver's last, so many terms on. */
-static void append_to(struct bed *t, unsigned to, enum mk_entry_type type, struct mk_bytes bytes,
-                      uint64_t jump)
-{
-    const struct mk_consensus *theirs = cluster_group(t->c, to)->drive.raft;
-    struct mk_message m = {.kind = MK_MSG_APPEND,
-                           .term = mk_consensus_term(theirs) + jump,
-                           .index = mk_consensus_last(theirs),
-                           .index_term = mk_consensus_last_term(theirs),
-                           .commit = mk_consensus_last(theirs) + 1,
-                           .n = 1};
-    struct mk_member_message msg = {.tag = mk_member_message_Raft};
-    struct mk_log log = {.first = m.commit};
-    struct mk_buf b = {0};
-
-    mk_log_append(&log, (struct mk_entry){m.term, type, mk_blob_new(bytes.p, bytes.n)});
-    mk_message_encode(&m, &log, &b);
-    msg.u.raft = mk_buf_bytes(&b);
-    assert_true(mk_member_send(mk_member_of_peer(liar_of(t), &t->c->peers[to]), &msg));
-    world_run(t->c->w, 10);
-    /* Again, since a commit counts only up to what is stored. */
-    mk_member_send(mk_member_of_peer(liar_of(t), &t->c->peers[to]), &msg);
-    world_run(t->c->w, 10);
-    mk_log_done(&log);
-    mk_buf_done(&b);
-}
-
-static void log_to(struct bed *t, unsigned to, const struct mk_logged *e, uint64_t jump)
-{
-    struct mk_buf b = {0};
-
-    mk_buf_put_u8(&b, MK_ENTRY_MARK);
-    mk_encode(&b, &mk_logged_type, e);
-    append_to(t, to, MK_ENTRY_COMMAND, mk_buf_bytes(&b), jump);
-    mk_buf_done(&b);
-}
-
-/* It keeps its links and runs no Raft of its own, which would undo the lie. */
-static void liar_falls_silent(struct bed *t)
-{
-    struct mk_group *g = liar_of(t);
-
-    mk_snap_take_stop(g);
-    mk_drive_close(g);
-    mk_drive_init(g);
-    g->life.state = MK_GROUP_OUTSIDE;
-    g->drive.role = MK_ROLE_FOLLOWER;
-}
-
-static void give_each_another_log(struct bed *t)
-{
-    liar_falls_silent(t);
-    for (unsigned i = 0; i < t->c->roster.peers.n; i++)
-        if (i != t->liar)
-            log_to(t, i, &(struct mk_logged){.tag = mk_logged_Check, .u.check = {100 + i}}, 0);
-}
-
-static void is_stuck(struct bed *t)
-{
-    struct call x = {0};
-
-    reader_start(t->r, &x, "set stuck 1", MK_WANT_CERTIFIED, 3000);
-    assert_int_not_equal(reader_finish(t->r, &x), 0);
-}
 
 static void test_a_leader_is_removed_while_it_leads(void **state)
 {
@@ -414,6 +244,23 @@ static void test_a_replacement_joins_and_a_lost_disk_is_refilled(void **state)
     write_certified(&t, 1);
     cluster_lose_disk(t.c, t.a);
     goes_on(&t, t.honest | BIT(SPARE));
+    bed_done(&t);
+}
+
+/* The second newcomer cannot verify the removal's order, which is two rosters old. */
+static void test_members_are_added_after_a_removal(void **state)
+{
+    struct bed t = bed_of((struct cluster_options){.seed = 21, .spares = 2});
+    unsigned members = t.honest;
+
+    (void)state;
+    remove_liar(&t);
+    for (unsigned spare = SPARE; spare < SPARE + 2; spare++) {
+        members |= BIT(spare);
+        assert_int_equal(cluster_propose(t.c, members), 0);
+        assert_true(votes(&t, members, PATIENCE_MS));
+        goes_on(&t, members);
+    }
     bed_done(&t);
 }
 
@@ -664,23 +511,6 @@ static void test_one_or_all_crash_at_each_step(void **state)
     for (unsigned stage = 1; stage <= 10; stage++)
         for (unsigned k = 0; k < 2 * CRASH_SEEDS; k++)
             crash_at(stage, k >= CRASH_SEEDS, 1000 * stage + k);
-}
-
-/* The second newcomer cannot verify the removal's order, which is two rosters old. */
-static void test_members_are_added_after_a_removal(void **state)
-{
-    struct bed t = bed_of((struct cluster_options){.seed = 21, .spares = 2});
-    unsigned members = t.honest;
-
-    (void)state;
-    remove_liar(&t);
-    for (unsigned spare = SPARE; spare < SPARE + 2; spare++) {
-        members |= BIT(spare);
-        assert_int_equal(cluster_propose(t.c, members), 0);
-        assert_true(votes(&t, members, PATIENCE_MS));
-        goes_on(&t, members);
-    }
-    bed_done(&t);
 }
 
 int main(int argc, char **argv)
