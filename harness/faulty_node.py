@@ -59,7 +59,7 @@ class FaultyNode(contextlib.ExitStack):
         self.victims: dict[str, subprocess.Popen[Any]] = {}  # by the path of the URL that each uses
         self.lock, self.closing = threading.RLock(), threading.Event()
         self.began = time.monotonic()
-        self.head = self.timestamp = self.shift = 0
+        self.head = self.timestamp = self.shift = self.sent_before_faults = 0
         self.lag_head = self.lag_until = self.spike_fee = self.spike_until = 0
         self.fresh: list[str] = []  # raw transactions that a reorganisation may undo
         self.fork: tuple[str, int, int] | None = None  # a snapshot, its block, and the block at which the chain returns to it
@@ -79,6 +79,10 @@ class FaultyNode(contextlib.ExitStack):
         miner.start()
         self.callback(miner.join)
         self.callback(self.closing.set)
+
+    def hold_until_sent(self) -> None:
+        """No fault happens before the next transaction arrives."""
+        self.sent_before_faults = len(self.sent) + 1
 
     def finalize(self) -> None:
         """Carries out a planned reorganisation, and makes all that is then mined final."""
@@ -103,7 +107,7 @@ class FaultyNode(contextlib.ExitStack):
         self.history.append(f'{time.monotonic() - self.began:5.1f} s, block {self.head}: {text}')
 
     def _happens(self, fault: str, chance: float, where: str = '') -> bool:
-        if self.left[fault] <= 0 or self.dice[fault].random() >= chance:
+        if self.left[fault] <= 0 or len(self.sent) < self.sent_before_faults or self.dice[fault].random() >= chance:
             return False
         self.left[fault] -= 1
         self.happened[fault] += 1

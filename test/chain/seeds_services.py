@@ -1,4 +1,4 @@
-"""Chronicle's anchors, the oracle's relay and the searcher's commands. long_payouts.py has the settlement and the escrow."""
+"""Chronicle's anchors, the oracle's relay and the searcher's commands. long_*.py have the settlement, the escrow and the maker."""
 import contextlib
 import json
 from pathlib import Path

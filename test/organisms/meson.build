@@ -44,7 +44,7 @@ organisms_heavy += {'clock': files('live_clock.py')}
 organisms_heavy += {'backup': files('live_backup.py')}
 organisms_long += {'modules_compilers': files('live_modules_compilers.py')}
 organisms_live += {'day_growth': files('../society/test_growth.py')}
-organisms_long += {'chain_payouts': files('../chain/long_payouts.py')}
+organisms_long += {'chain_payouts': files('../chain/long_payouts.py'), 'chain_cancellations': files('../chain/long_cancellations.py')}
 if sanitizer == 'none' # its agents load the library into a plain Python
   organisms_long += {'demo_society': files('../society/long_demo.py')}
 endif
