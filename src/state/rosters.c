@@ -254,21 +254,24 @@ static int roster_by_surface(const struct mk_head *a, const struct mk_head *b)
     return mk_id_cmp(&a->surface, &b->surface);
 }
 
-/* One head a surface, as they stand, sorted. */
+/* The present head of each surface that is in force, sorted. */
 static void roster_ending_heads(struct mk_state *s, struct mk_heads *ret)
 {
     struct mk_head v[MK_SURFACES_MAX];
 
+    ret->n = 0;
     for (unsigned i = 0; i < mk_state_n_signed(s); i++) {
         struct mk_head h;
-        unsigned at = i;
+        size_t at = ret->n;
 
+        if (mk_state_is_dormant(s, i))
+            continue;
+        ret->n++;
         mk_state_head(s, i, &h);
         for (; at > 0 && roster_by_surface(&v[at - 1], &h) > 0; at--)
             v[at] = v[at - 1];
         v[at] = h;
     }
-    ret->n = mk_state_n_signed(s);
     ret->v = mk_arena_copy(&s->rosters, v, ret->n * sizeof *v);
 }
 
@@ -322,7 +325,8 @@ void mk_rosters_begin(struct mk_state *s, const struct mk_roster *next, enum mk_
     s->changing = true;
     s->membership_index = s->index;
     for (unsigned i = 0; i < mk_state_n_signed(s); i++)
-        mk_state_surface(s, i)->head_index = UINT64_MAX; /* each gets a head of the new epoch */
+        if (!mk_state_is_dormant(s, i))
+            mk_state_surface(s, i)->head_index = UINT64_MAX; /* each gets a head of the new epoch */
 }
 
 void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk_applied *ret)
@@ -354,6 +358,25 @@ static bool roster_same_statement(const struct mk_roster_change *a,
     return same;
 }
 
+/* Release 0.3.0 also listed the empty heads of dormant surfaces, and its logs must replay. */
+static bool roster_is_draft(const struct mk_state *s, const struct mk_roster_change *c)
+{
+    const struct mk_heads *ours = &s->draft.heads;
+    struct mk_head v[MK_HEADS_MAX];
+    struct mk_roster_change theirs = *c;
+    size_t n = 0;
+
+    MK_ASSERT(c->heads.n <= MK_HEADS_MAX);
+    for (size_t i = 0; i < c->heads.n; i++) {
+        const struct mk_head *h = &c->heads.v[i];
+
+        if (h->index != 0 || (n < ours->n && roster_by_surface(h, &ours->v[n]) == 0))
+            v[n++] = *h;
+    }
+    theirs.heads = (struct mk_heads){v, n};
+    return roster_same_statement(&theirs, &s->draft);
+}
+
 /* Bytes of a change, decoded into what lives as long as the state. */
 static int roster_take_change(struct mk_state *s, struct mk_bytes pc, struct mk_roster_change *ret)
 {
@@ -379,7 +402,7 @@ void mk_apply_changed(struct mk_state *s, const struct mk_roster_change *c, stru
 {
     struct mk_trust trust = s->trust;
 
-    if (!s->changing || !roster_same_statement(c, &s->draft) ||
+    if (!s->changing || !roster_is_draft(s, c) ||
         mk_trust_check_change(&trust, c, &s->before, NULL) != 0) {
         ret->refused = true;
         return;

@@ -259,6 +259,11 @@ static void state_apply_execute(struct mk_state *s, const struct mk_execute *x,
 
 /* --- entries --------------------------------------------------------------------------------- */
 
+bool mk_state_is_dormant(const struct mk_state *s, unsigned surface)
+{
+    return surface >= mk_surfaces_live(&s->surfaces) && surface < s->surfaces.n;
+}
+
 static uint64_t state_due_heads(struct mk_state *s)
 {
     uint64_t due = 0;
@@ -266,7 +271,7 @@ static uint64_t state_due_heads(struct mk_state *s)
     for (unsigned i = 0; i < mk_state_n_signed(s); i++) {
         struct mk_surface *x = mk_state_surface(s, i);
 
-        if (i >= mk_surfaces_live(&s->surfaces) && i < s->surfaces.n)
+        if (mk_state_is_dormant(s, i))
             continue;
         if (x->index == x->head_index &&
             (s->time_ms < MK_HEAD_RENEW_MS || s->time_ms - MK_HEAD_RENEW_MS < x->head_time_ms))

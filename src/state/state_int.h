@@ -105,6 +105,8 @@ void mk_rosters_init(struct mk_state *s, const struct mk_roster *first);
 void mk_rosters_done(struct mk_state *s);
 void mk_rosters_reset(struct mk_state *s);   /* to the first roster */
 void mk_rosters_founded(struct mk_state *s); /* the genesis was applied */
+/** Its revision is not in force. An older build lacks it, so nothing may depend on it. */
+bool mk_state_is_dormant(const struct mk_state *s, unsigned surface);
 /** The refusal of `what` where mk_state_authorises() is false. */
 int mk_state_unauthorised(const struct mk_state *s, const char *what, struct mk_fault *reterr);
 void mk_apply_seat(struct mk_state *s, const struct mk_seat *x, struct mk_applied *ret);
