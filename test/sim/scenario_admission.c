@@ -644,6 +644,34 @@ static void test_only_writing_renews_an_admission(void **state)
     office_close(&o);
 }
 
+static bool has_ended_amid_checks(void *arg)
+{
+    struct outsider *x = arg;
+
+    for (unsigned i = 0; i < x->c->n; i++)
+        mk_exec_rejudge(cluster_group(x->c, i), NULL);
+    return x->ended;
+}
+
+static void test_a_write_that_meets_a_new_revocation_list_is_admitted(void **state)
+{
+    struct office o;
+    struct cluster *c = founded_distrusting(&o, 223);
+    struct outsider *x = outsider_new(c, &o, WALL_START_S + DAY_S);
+    const uint64_t before = mk_state_index(cluster_group(c, 0)->st);
+
+    (void)state;
+    x->call = (struct mk_call){.cb = call_cb};
+    mk_client_execute(x->client, &x->call, MK_BYTES("set a 2", 7), MK_WANT_CERTIFIED, 8000);
+    assert_true(world_run_until(c->w, has_ended_amid_checks, x, 30000));
+    assert_int_equal(x->status, 0);
+    /* A clock reading, the Admit and the Write, but no Write that the log refuses first. */
+    assert_in_range(mk_state_index(cluster_group(c, 0)->st) - before, 1, 3);
+    outsider_free(x);
+    cluster_free(c);
+    office_close(&o);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -656,6 +684,7 @@ int main(void)
         cmocka_unit_test(test_one_member_does_not_admit_for_all),
         cmocka_unit_test(test_an_admission_ends_with_the_ticket_and_without_a_reader),
         cmocka_unit_test(test_only_writing_renews_an_admission),
+        cmocka_unit_test(test_a_write_that_meets_a_new_revocation_list_is_admitted),
         cmocka_unit_test(test_a_writers_ticket_begins),
         cmocka_unit_test(test_a_reader_without_a_ticket),
         cmocka_unit_test(test_a_readers_ticket_expires),

@@ -191,15 +191,17 @@ int mk_admit_ready(struct mk_group *g, const struct mk_exec_conv *x, struct mk_f
 {
     const struct mk_peer *writer;
     const struct round *r;
-    uint64_t until_ms;
+    uint64_t until_ms, wanted_ms;
 
     if (x->conv == NULL || !x->may_write)
         return mk_fault(reterr, MK_ETIMEDOUT, "the writer's admission here has ended");
     writer = mk_link_peer(x->conv->link);
     until_ms = mk_state_admitted_ms(g->st, writer);
-    if (mk_roster_has(mk_state_roster(g->st), writer) || MK_PLANTED(UNADMITTED_WRITE) ||
-        until_ms >=
-            mk_time_from_wall(g, mk_min(x->expires_ms, mk_wall_ms(g->env) + MK_ADMIT_LIFE_MS / 2)))
+    if (mk_roster_has(mk_state_roster(g->st), writer) || MK_PLANTED(UNADMITTED_WRITE))
+        return 0;
+    /* expires_ms is 0 too, while the writer's tickets wait to be checked again. */
+    wanted_ms = mk_min(x->expires_ms, mk_wall_ms(g->env) + MK_ADMIT_LIFE_MS / 2);
+    if (until_ms != 0 && until_ms >= mk_time_from_wall(g, wanted_ms))
         return 0;
     r = admit_round(g, x, admit_is_open(g) ? &mk_anybody : writer);
     if (until_ms != 0)
