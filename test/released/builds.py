@@ -43,6 +43,16 @@ def built(release):
     return str(tree / 'build' / TARGET)
 
 
+def wheel(release):
+    """Made by the release's own packaging, for this machine."""
+    date_of(release)
+    tree = Path(built(release)).parents[3]
+    if not any(tree.glob('dist/*.whl')):
+        must('ninja', '-C', 'build', 'src/ffi/libmosaik_ffi.so', cwd=tree)
+        must('tools/package', '--wheel-of', 'build', 'dist', cwd=tree)
+    return next(tree.glob('dist/*.whl'))
+
+
 def replace(up, member, program):
     """One step of the documented upgrade."""
     put(up, program)

@@ -75,6 +75,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('year', tests=('year_odd', 'year_even', 'year_issuer')),
     Stage('caps', tests=('caps_odd', 'caps_even')),
     Stage('released', tests=('released_tests_ecab3b9', 'released_tests_22289b03', 'released_tests_f1e0b37b')),
+    Stage('team', tests=('team_year',), defaults={'TEAM_SEEDS': '10'}),
     Stage('soak', tests=('live_soak',), defaults={'SOAK_MINUTES': '40'}),
     Stage('writes', tests=('live_ledger',), defaults={'LEDGER_WRITES': '10000000', 'LEDGER_FAULT_S': '0.15'}),
     Stage('package', tests=('packages', 'source_install'), defaults={'TEST_PACKAGES': '1'}),
@@ -82,8 +83,8 @@ STAGES = {stage.name: stage for stage in (
     Stage('fuzz', 'build-fuzz'),
     Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
 )}
-NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'liars', 'year', 'caps', 'released', 'soak', 'writes',
-           'package', 'fuzz', 'repeat')
+NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'liars', 'year', 'caps', 'released', 'team', 'soak',
+           'writes', 'package', 'fuzz', 'repeat')
 
 # The variables that change what a pass means. A rehearsal with small values must not count as the real run.
 VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'EVM_NODE', 'HUNT_SEEDS', 'LEDGER_FAULT_S', 'LEDGER_WRITES',

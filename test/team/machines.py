@@ -1,0 +1,139 @@
+"""Machines on one bridge. Each has an ordinary user, a network namespace, a disk, a clock and its own installation.
+
+The caller must have its own PID, mount and network namespaces, so every process that is signalled here is one of its own."""
+import contextlib
+import errno
+import itertools
+import json
+import os
+import shutil
+import signal
+import struct
+import subprocess
+from pathlib import Path
+
+from builds import must
+from program import Ran
+from tap import PATIENCE
+
+HOUR_NS = 3600 * 10**9
+PIP = next(Path('/usr/share/python-wheels').glob('pip-*.whl'), None)
+
+
+class Network:
+    def __init__(self, clock_shift):
+        assert os.getppid() == 1, 'not in a PID namespace of its own'
+        must('mount', '-t', 'tmpfs', '-o', 'mode=755', 'none', '/run')
+        must('ip', 'link', 'add', 'lan', 'up', 'type', 'bridge')
+        self.folder = Path('/run/team')
+        self.folder.mkdir()
+        self.clock_shift = self.share(clock_shift)
+        self.machines, self.numbers, self.hours = [], itertools.count(1), 0
+
+    def share(self, file):
+        """A copy that every user can read."""
+        return shutil.copyfile(file, self.folder / Path(file).name)
+
+    def pass_hours(self, hours):
+        self.hours += hours
+        for machine in self.machines:
+            machine.slept_hours += hours * machine.asleep
+            machine.set_clock()
+
+
+class Machine:
+    def __init__(self, network, name, wheel):
+        self.network, self.name, self.uid = network, name, 20000 + next(network.numbers)
+        self.home, self.clock = network.folder / name, network.folder / f'{name}.clock'
+        self.asleep, self.slept_hours, self.link = False, 0, f'veth{self.uid}'
+        self.home.mkdir()
+        must('mount', '-t', 'tmpfs', '-o', f'size=400m,mode=700,uid={self.uid},gid={self.uid}', 'none', self.home)
+        must('ip', 'netns', 'add', name)
+        must('ip', 'link', 'add', self.link, 'up', 'master', 'lan', 'type', 'veth', 'peer', 'eth0', 'netns', name)
+        for device in 'lo', 'eth0':
+            must('ip', '-n', name, 'link', 'set', device, 'up')
+        self.move()
+        self.clock.write_bytes(bytes(48))
+        self.set_clock()
+        network.machines.append(self)
+        self.must('python3', '-m', 'venv', '--without-pip', 'venv')
+        self.pip('install', '--no-index', '--no-compile', wheel)
+
+    # --- the user ---
+
+    def command(self, *words):
+        return ['nsenter', f'--net=/run/netns/{self.name}', f'--setuid={self.uid}', f'--setgid={self.uid}', 'env', '-i', '-C', self.home,
+                f'HOME={self.home}', f'PATH={self.home}/venv/bin:/usr/bin:/bin', f'LD_PRELOAD={self.network.clock_shift}',
+                f'CLOCK_SHIFT={self.clock}', *map(str, words)]
+
+    def run(self, *words):
+        ran = subprocess.run(self.command(*words), stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=3 * PATIENCE)
+        assert ran.returncode >= 0, (self.name, words, ran)
+        return Ran(ran.returncode, ran.stdout, ran.stderr)
+
+    def must(self, *words):
+        ran = self.run(*words)
+        assert ran.status == 0, (self.name, words, ran)
+        return ran.out
+
+    def coalition(self, *words):
+        return self.must('coalition', *words)
+
+    def ask(self, *words):
+        return json.loads(self.coalition(*words, '--json'))
+
+    def pip(self, *words):
+        self.must('python3', f'{PIP}/pip', '--disable-pip-version-check', *words)
+
+    def start(self, log, *words):
+        with (self.home / log).open('a') as out:
+            return subprocess.Popen(self.command('coalition', *words), stdin=subprocess.DEVNULL, stdout=out, stderr=out)
+
+    def write(self, name, content):
+        path = self.home / name
+        path.write_bytes(content)
+        path.chmod(0o600)
+        os.chown(path, self.uid, self.uid)
+
+    # --- what happens to it ---
+
+    def set_clock(self):
+        with self.clock.open('r+b') as file:
+            file.write(struct.pack('5q', 0, 0, 0, self.slept_hours * HOUR_NS, (self.network.hours - self.slept_hours) * HOUR_NS))
+
+    def signal(self, number):
+        for status in Path('/proc').glob('[0-9]*/status'):
+            with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+                if f'\nUid:\t{self.uid}\t' in status.read_text():
+                    os.kill(int(status.parent.name), number)
+
+    def sleep(self):
+        self.asleep = True
+        self.signal(signal.SIGSTOP)
+        must('ip', 'link', 'set', self.link, 'nomaster')
+
+    def wake(self):
+        self.asleep = False
+        must('ip', 'link', 'set', self.link, 'master', 'lan')
+        self.signal(signal.SIGCONT)
+
+    def move(self):
+        """Its connections are not closed; their packets are lost."""
+        self.address = f'10.0.0.{next(self.network.numbers)}'
+        must('ip', '-n', self.name, 'address', 'flush', 'eth0')
+        must('ip', '-n', self.name, 'address', 'add', f'{self.address}/24', 'dev', 'eth0')
+
+    def lose_power(self):
+        self.sleep()
+        self.signal(signal.SIGKILL)
+
+    @contextlib.contextmanager
+    def full_disk(self):
+        with (self.home / 'downloads').open('wb', buffering=0) as file:
+            try:
+                while True:
+                    file.write(bytes(1 << 20))
+            except OSError as error:
+                assert error.errno == errno.ENOSPC
+        yield
+        (self.home / 'downloads').unlink()
