@@ -51,6 +51,7 @@ MK_SEQ_DECLARE(searcher_signers, mk_text)
     F(S, mk_text, workload)           \
     F(S, mk_text, compute_file)       \
     F(S, mk_text, renter_key)         \
+    F(S, mk_text, rail)               \
     F(S, mk_u32, rent_s)              \
     F(S, mk_u32, rent_patience_ms)    \
     F(S, mk_bool, rent_as_experiment) \

@@ -4,6 +4,7 @@ organisms_src += files('archive.c', 'bidder.c', 'calls.c', 'command_decide.c', '
                        'home.c', 'life.c', 'lines.c', 'machine.c', 'maker.c', 'os/os.c', 'price.c', 'rental.c',
                        'reporter.c', 'round.c', 'service.c', 'shuffle.c', 'standing.c', 'status.c',
                        'succession.c', 'swaps.c', 'trial.c', 'types.c', 'view.c')
+organisms_src += files('payments.c')
 organisms_headers += ['searcher/policy.h', 'searcher/searcher.h']
 organisms_tests += {'searcher': files('test/test_searcher.c', '../../lib/span/test/bed.c'),
                     'searcher_bot': files('test/bed.c', 'test/test_bot.c')}

@@ -3,9 +3,11 @@
  * Before a request it spends what the cheapest card would charge, and the request names that
  * commit. After the grant a second Spend names the request, and takes what the grant cost beyond
  * that. Only then does it claim the machine, so it never owes anything: a grant that the budget
- * cannot pay stays unused. Money for a request that brought no machine counts for the next one. */
+ * cannot pay stays unused. Money for a request that brought no machine counts for the next one.
+ *
+ * With a rail, the request names a locked payment instead, which is awarded before the login. */
 #include "compute/client.h"
-#include "searcher/bot.h"
+#include "searcher/payments.h"
 #include "sources/child.h"
 
 #include <mosaik/map.h>
@@ -13,6 +15,7 @@
 
 #define PRICE_AGE_MS (600u * 1000)
 #define RENEW_PART 10u /* it renews when a tenth of a grant is left */
+#define LOCK_FACTOR 2u /* of the lowest price, since the cheapest provider may be full */
 
 struct lease {
     struct searcher_rental *rental;
@@ -23,6 +26,8 @@ struct lease {
     evm_wei deposit, spending; /* spent and not used; on its way */
     struct price_decimal price;
     struct mk_id settlement, grant;
+    struct searcher_payment payment;
+    uint64_t lowest_microusd;
     evm_wei cost;
     uint64_t granted_ms, until_ms; /* when the newest grant came; when the one in use ends */
 };
@@ -34,10 +39,12 @@ struct searcher_rental {
     struct compute_ask ask;
     struct mk_map *cards;
     const char *login; /* a shell command that lacks only the grant */
+    const char *market;
+    struct searcher_rail rail;
     struct lease leases[SEARCHER_MACHINES_MAX];
 };
 
-/** 0 if nobody offers such a machine. */
+/** SEARCHER_SATURATED if nobody offers such a machine. */
 static mk_u128_d rental_cheapest_microusd(const struct searcher_rental *r)
 {
     const struct compute_workload *w = &r->ask.workload;
@@ -46,9 +53,11 @@ static mk_u128_d rental_cheapest_microusd(const struct searcher_rental *r)
     struct mk_id cursor = {{0}};
     struct mk_bytes key, value;
     struct compute_card card;
+    struct evm_address payee;
 
     while (mk_map_each(r->cards, &cursor, &key, &value)) {
         if (mk_decode(&card, &compute_card_type, value, &arena, NULL) != 0 ||
+            (r->rail.file != NULL && !compute_rail_payee(&r->rail.rail, &payee, &card)) ||
             !compute_suits(&card.capabilities, w) ||
             card.capabilities.max_cpu_millicores < w->min_cpu_millicores ||
             card.capabilities.max_ram_mib < w->min_ram_mib)
@@ -60,7 +69,7 @@ static mk_u128_d rental_cheapest_microusd(const struct searcher_rental *r)
         }
     }
     mk_arena_done(&arena);
-    return least != SEARCHER_SATURATED ? least : 0;
+    return least;
 }
 
 /** Spends what the deposit lacks of l->cost. False: the budget does not have it. */
@@ -97,6 +106,8 @@ static void rental_claim(struct lease *l)
     l->until_ms = l->granted_ms + 1000ull * b->settings.rent_s;
     mk_host_log(b->base.host, "rented a machine for %s wei: grant %s", SEARCHER_WEI(l->cost),
                 MK_HEX(&l->grant));
+    if (l->rental->rail.file != NULL)
+        searcher_rail_put_award(&l->rental->rail, &command, l->rental->market, &l->grant);
     mk_buf_printf(&command, "%s --grant %s", l->rental->login, MK_HEX(&l->grant));
     searcher_decider_run(b, l->decider, mk_buf_text(&command));
     mk_buf_done(&command);
@@ -121,13 +132,28 @@ static void rental_spent(struct lease *l)
     }
 }
 
+static bool rental_lock_payment(struct lease *l)
+{
+    struct searcher_rail *rail = &l->rental->rail;
+    const struct compute_limits limits = {{true, mk_max(LOCK_FACTOR * l->lowest_microusd, 1)},
+                                          rail->name};
+
+    if (!searcher_rail_lock(rail, &l->payment, limits.max_price.v))
+        return false;
+    l->settlement = l->payment.settlement;
+    return compute_renter_limit(l->renter, &limits, false, NULL) == 0;
+}
+
 static bool rental_approve(void *owner, struct mk_id *io_settlement)
 {
     struct lease *l = owner;
     const struct searcher_rental *r = l->rental;
     struct mk_id nonce; /* the request's id depends on this commit, so the commit cannot name it */
+    mk_u128_d lowest;
 
     if (l->phase == LEASE_COVERED) {
+        if (r->rail.file != NULL && !rental_lock_payment(l))
+            return false;
         l->phase = LEASE_IDLE;
         *io_settlement = l->settlement;
         return true;
@@ -135,8 +161,13 @@ static bool rental_approve(void *owner, struct mk_id *io_settlement)
     if (l->phase != LEASE_IDLE || !mk_host_leads(r->bot->base.host) || !mk_map_synced(r->cards) ||
         !searcher_price_get(r->bot->price, &l->price, PRICE_AGE_MS))
         return false;
+    lowest = rental_cheapest_microusd(r);
+    if (r->rail.file != NULL && lowest > UINT64_MAX / LOCK_FACTOR)
+        return searcher_trouble(r->bot, "machine: no provider on the rail offers one");
+    lowest = lowest != SEARCHER_SATURATED ? lowest : 0;
+    l->lowest_microusd = (uint64_t)lowest;
     mk_entropy(r->client.loop, &nonce, sizeof nonce);
-    l->cost = searcher_in_wei(rental_cheapest_microusd(r), SEARCHER_MICROUSD_DECIMALS, &l->price);
+    l->cost = searcher_in_wei(lowest, SEARCHER_MICROUSD_DECIMALS, &l->price);
     if (rental_spend(l, &nonce))
         l->phase = LEASE_DEPOSITING;
     return false;
@@ -153,6 +184,7 @@ static void rental_settled(void *owner, int status, const struct compute_rental 
         return;
     }
     l->phase = LEASE_GRANTED;
+    l->payment.settlement = MK_ZERO_ID;
     l->grant = rental->grant.request_id;
     l->cost = searcher_in_wei(rental->cost_microusd, SEARCHER_MICROUSD_DECIMALS, &l->price);
     l->granted_ms = searcher_now_ms(b);
@@ -180,6 +212,7 @@ static void rental_step_lease(struct searcher_rental *r, struct lease *l, bool w
 
 void searcher_rental_step(struct searcher_rental *r)
 {
+    searcher_rail_step(&r->rail);
     for (unsigned i = 0; i < SEARCHER_MACHINES_MAX; i++)
         rental_step_lease(r, &r->leases[i], i < r->bot->load.machines);
 }
@@ -218,6 +251,7 @@ int searcher_rental_open(struct searcher_bot *b, struct mk_fault *reterr)
     int rv = coa_disk_read(b->base.loop, &file, workload, COA_FILE_MAX, a, reterr);
 
     r->bot = b;
+    r->market = market;
     r->client = (struct compute_client){b->base.loop, .key = &r->key};
     r->ask = (struct compute_ask){.duration_sec = b->settings.rent_s,
                                   .patience_ms = b->settings.rent_patience_ms};
@@ -233,6 +267,8 @@ int searcher_rental_open(struct searcher_bot *b, struct mk_fault *reterr)
             reterr, MK_EINVALID,
             "this policy cannot move to a machine; set `remote` to the command that runs it there");
     if (rv == 0)
+        rv = searcher_rail_open(&r->rail, b, reterr);
+    if (rv == 0)
         rv = searcher_key_read(b->base.loop, &r->key, key, reterr);
     if (rv == 0)
         rv = searcher_file_bond(b->base.loop, mk_host_network(b->base.host), &r->client.bond,
@@ -246,8 +282,10 @@ void searcher_rental_close(struct searcher_rental *r)
 {
     for (unsigned i = 0; i < SEARCHER_MACHINES_MAX; i++) {
         compute_renter_close(r->leases[i].renter);
+        mk_process_close(&r->leases[i].payment.lock);
         searcher_decider_run(r->bot, r->leases[i].decider, NULL);
     }
+    mk_process_close(&r->rail.refund);
     mk_map_close(r->cards);
     mk_bond_close(r->client.bond);
     mk_key_done(&r->key);

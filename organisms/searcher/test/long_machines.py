@@ -4,10 +4,12 @@
   long_machines.py PROGRAM
 """
 from bridge_bed import isolate
+from chain_bed import fresh_chain
 from live_bed import PROGRAM
 from market_bed import LEVEL, main
+from rail_bed import Rail
 from renting import Renting
-from tap import skip_all
+from tap import skip_all, until
 
 
 def pays(m):
@@ -60,7 +62,25 @@ def machine_dies(m):
     assert bot.status()['remote_answers'] == 0
 
 
-CASES = [pays, no_offer, tops_up, machine_dies]
+def on_a_rail(m):
+    """with a rail it rents only from a provider on that rail, pays it, and takes back the rest"""
+    with fresh_chain() as chain:
+        rail = Rail.with_token(chain, m.folder)
+        payer, payee = rail.fund(rail.party('tenant'), 100_000), rail.party('landlord')
+        bot = m.alpha.set(**m.renting.settings, min_machines=1, max_machines=1, rent_s=3600, rail=payer.file).start()
+        bot.says('no provider on the rail')
+        with rail.providing(payee, m.renting.up.file) as end_grant:
+            _, grant = m.renting.granted(bot)
+            paid = m.renting.entries('requests')[grant]['settlement']
+            until(lambda: rail.payment(paid).grant == int(grant, 16), 'the award')
+            bot.stop()
+            end_grant(grant)
+            earned = until(lambda: rail.earned(payee), 'the claim')
+        bot.set(min_machines=0).start()
+        until(lambda: rail.balance(payer) == 100_000 - earned, 'the refund')
+
+
+CASES = [pays, no_offer, tops_up, machine_dies, on_a_rail]
 if why := isolate(PROGRAM):
     skip_all(CASES, why)
 main(CASES)
