@@ -87,7 +87,7 @@ static int transfer_skip_expired(struct compute_payer *p, uint64_t *io_from, uin
     uint64_t head_s = 0, then_s = 0;
     int rv = 0;
 
-    for (uint64_t back = TRANSFER_RANGE; rv == 0 && mk_sub_sat(head, back) > *io_from;
+    for (uint64_t back = 2ull * TRANSFER_OVERLAP; rv == 0 && mk_sub_sat(head, back) > *io_from;
          back = mk_add_sat(back, back)) {
         if (head_s == 0)
             rv = compute_payer_time(p, &head_s);

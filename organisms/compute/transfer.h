@@ -7,7 +7,7 @@
 
 #include "compute/payer.h"
 
-#define COMPUTE_TRANSFER_CLAIM_S (7u * 86400) /* that the payee has to claim */
+#define COMPUTE_TRANSFER_CLAIM_S (7ull * 86400) /* that the payee has to claim */
 
 #define COMPUTE_TRANSFER_TABLE(F, S) \
     F(S, mk_id, settlement)          \

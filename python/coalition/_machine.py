@@ -78,12 +78,16 @@ async def program(*words: object, data: bytes = b'', timeout: float = 60, env: O
                                                        stderr=pipe, start_new_session=True, env=env)
     except OSError as e:
         raise Failed(f'{what}: {e.strerror}; the program `coalition` must be on PATH') from None
+    steps = asyncio.gather(_tail(process.stdout), _tail(process.stderr), _feed(process.stdin, data), process.wait())
+    steps.add_done_callback(lambda done: done.cancelled() or done.exception())  # or asyncio logs its cancellation
     try:
-        out, errors, _, status = await asyncio.wait_for(asyncio.gather(
-            _tail(process.stdout), _tail(process.stderr), _feed(process.stdin, data), process.wait()), timeout)
-    except asyncio.TimeoutError:
-        raise Failed(f'{what}: no end within {timeout:.0f} s') from None
+        # Before Python 3.12, wait_for() loses a cancellation that comes just as the program ends.
+        await asyncio.wait([steps], timeout=timeout)
+        if not steps.done():
+            raise Failed(f'{what}: no end within {timeout:.0f} s')
+        out, errors, _, status = steps.result()
     finally:
+        steps.cancel()
         if process.returncode is None:
             await _end(process)
     if status != 0:

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import secrets
+import time
 from typing import Any, Optional
 
 from ._account import dollars
@@ -25,6 +26,7 @@ class PaidTopUp(TopUp):
         super().__init__(senses, life)
         self.account = self.me.wallet._account
         self.trouble = ''
+        self.retries: dict[str, tuple[float, int]] = {}  # of failed awards, by request: when, and after how many seconds
 
     async def prices(self, terms: Json) -> list[int]:
         avoid = terms.get('login', {}).get('avoid', ())
@@ -73,7 +75,8 @@ class PaidTopUp(TopUp):
 
     async def award(self, rental: Json) -> None:
         """A failure ends nothing: the provider closes a grant that stays unpaid."""
-        if 'awarded' in rental or 'settlement' not in rental['terms']:
+        retry_at, pause_s = self.retries.get(rental['request'], (0, 0))
+        if 'awarded' in rental or 'settlement' not in rental['terms'] or time.monotonic() < retry_at:
             return
         setup = self.me._door._setup
         async with self.account.exclusive('rent'):
@@ -83,11 +86,13 @@ class PaidTopUp(TopUp):
             await self.account.command('award', modules_file(self.account.home, setup.file), rental['request'],
                                        *(['--attest', setup.attest] if setup.attest else []))
         except Unreachable as e:
+            self.retries[rental['request']] = time.monotonic() + pause_s, pause_s + 1
             return self.complain(f'grant {rental["request"]} is not paid yet: {e}')
         self.memory.note('rental', request=rental['request'], awarded=True)
 
     async def close(self, request: str, amount: int, failure: str) -> None:
         rental = self.memory.rentals[request]
+        self.retries.pop(request, None)
         async with self.account.exclusive('rent'):
             for entry in self.entries(rental):  # the provider's claim is near
                 self.account.ledger.update(entry, since_ms=now_ms(), due_ms=0, details={**entry.details, 'needed_ms': 0})

@@ -5,10 +5,13 @@
 """
 import asyncio
 import functools
+import http.server
+import json
 import os
 import signal
 import subprocess
 import sys
+import threading
 import unittest
 from contextlib import AsyncExitStack, ExitStack
 from pathlib import Path
@@ -210,7 +213,7 @@ async def limits(b):
 
 @case
 async def lots(b):
-    """a living agent claims and settles a lot, and a settlement alone earns nothing; an agent pays for a lot, unless it is too late"""
+    """a living agent claims and settles a lot, and pays for one; a settlement alone or a late payment earns nothing"""
     me, key = await agent(b, 'trader', life='share = 0\nwindow = "500ms"'), str(Path(b.folder, 'poster.key'))
     poster, seconds = ask('key', 'new', key)['peer'], 2
 
@@ -235,6 +238,9 @@ async def lots(b):
     living = asyncio.ensure_future(me.live(aio.Policy))
     unpaid, sold = [await won(30_000, '--reverse', '--reserve', '1.00') for _ in range(2)]
     bought, late = await won(7_000), await won(7_000, '--reverse', '--reserve', '1.00', role='hasty')
+    await event(late, 'Cleared', 'hasty')
+    await me.wallet.collect_lot(late, market='hasty')
+    await me.wallet.sync()
     await event(unpaid, 'Cleared')
     await me._call('settle', market='market', lot=unpaid, peer=poster, evidence='12' * 32)
     to = '--to', me.party.address, '--rail', b.stranger.file
@@ -242,6 +248,7 @@ async def lots(b):
     assert (await event(sold, 'Settled'))['evidence'] == paid['settlement'] and ask(*market('pay', '--lot', sold, *to))['microusd'] == 0
     await event(late, 'Failed', 'hasty')
     assert 'time to pay' in run(*market('pay', '--lot', late, *to, role='hasty'))[2]
+    send(b, '0.007', me.party, (await me._call('dues', market='hasty', lot=late))['dues'][0]['reference'])
 
     await event(bought, 'Cleared')
     short = send(b, '0.006999', b.stranger, (await me._call('dues', market='market', lot=bought))['dues'][0]['reference'])
@@ -298,7 +305,32 @@ async def unclaimed(b):
     assert (await balanced(b, seller))['earned'] == 20_000
 
 
+def long_search(b):
+    """the search for payments skips expired ones, and adapts to a node that limits its range"""
+    class Limited(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            call = json.loads(self.rfile.read(int(self.headers['Content-Length'])))
+            params = call.get('params', [])
+            refused = call['method'] == 'eth_getLogs' and int(params[0]['toBlock'], 16) - int(params[0]['fromBlock'], 16) > 100
+            answer = {'error': {'code': -32602, 'message': 'range too large'}} if refused else {'result': b.chain.rpc(call['method'], *params)}
+            body = json.dumps({'jsonrpc': '2.0', 'id': call['id'], **answer}).encode()
+            self.wfile.write(b'HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s' % (len(body), body))
+
+    b.chain = b.enter_context(fresh_chain())  # with little state, blocks are cheap
+    b.rail = Rail(b.chain, b.folder)
+    b.stranger, payee = b.rail.party('sender'), b.rail.party('sleeper')
+    send(b, '0.01', payee, 'expired')
+    b.chain.rpc('anvil_mine', 520, 1500)
+    fresh = send(b, '0.01', payee, 'fresh')
+    with http.server.HTTPServer(('127.0.0.1', 0), Limited) as node:
+        threading.Thread(target=node.serve_forever, daemon=True).start()
+        Path(payee.file).write_text(Path(payee.file).read_text().replace(b.chain.url, f'http://127.0.0.1:{node.server_port}'))
+        awards = ask('compute', 'incoming', '--rail', payee.file)['awards']
+        node.shutdown()
+    assert [award['settlement'] for award in awards] == [fresh]
+
+
 with scratch() as folder, ExitStack() as bed:
     bed.folder = folder
-    failed = play([starts, pays_its_rent, false_payments, finality, limits, lots, inheritance, unclaimed], bed, go_on=False)
+    failed = play([starts, pays_its_rent, false_payments, finality, limits, lots, inheritance, unclaimed, long_search], bed, go_on=False)
 sys.exit(1 if failed else 0)
