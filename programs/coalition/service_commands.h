@@ -13,6 +13,7 @@ struct service_call {
     const struct coa_command *command;
     const char *family; /* "coalition atlas get", for messages */
     struct usage usage;
+    struct usage common; /* what the line has for the connection options that `usage` omits */
     struct reach reach;
     bool json;
 };

@@ -108,7 +108,9 @@ static int command_poke(struct coa_tool *t)
 
 static int command_echo(struct coa_tool *t)
 {
-    static const char *const names[] = {"A", "B", "C", "--key", "--url", "--token", "--once", "-n"};
+    static const char *const names[] = {"A",        "B",        "C",         "--key",
+                                        "--url",    "--token",  "--once",    "-n",
+                                        "--attest", "--ticket", "--through", "--timeout"};
     const char *word;
     uint64_t ms = 7;
     int status = coa_tool_value(t, "--for", 0, &coa_ms_type, &ms);
@@ -132,6 +134,8 @@ static int command_copy(struct coa_tool *t)
 
 static const struct coa_command commands[] = {
     {"poke", "ORGANISM", "Send two commands.", NULL, command_poke},
+    {"poke-echo", "A [B]", "Print the arguments of a command that may connect.", NULL,
+     command_echo},
     {"probe echo", "A [B...] C (--key HEX… | --url U --token T [--once]) [-n N | --for TIME]",
      "Print the arguments.", NULL, command_echo, .offline = true},
     {"probe secret copy", "FILE -o OUT", "Copy a secret.", NULL, command_copy, .offline = true},

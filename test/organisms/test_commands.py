@@ -26,6 +26,9 @@ def grammar(_):
     assert said('probe echo --url u --once --token t -n1 -n 2 -- -a c') == (
         'A=-a C=c --url=u --token=t --once= -n=2 7')
     assert said('check probe x') == 'A=x 7'
+    # A command sees the connection options although its usage omits them.
+    assert said('poke-echo a --ticket t b --ticket u --attest q --through r --timeout 2m') == (
+        'A=a B=b --attest=q --ticket=t --ticket=u --through=r --timeout=120 7')
 
 
 def wrong_lines(_):

@@ -42,6 +42,20 @@ def attested(folder):
         assert b.end(b.ask('attested'))['text'] == 'ATTESTED YELLOW BOOKS'
 
 
+def attested_client(folder):
+    """`ask --attest` needs no key to verify a broker whose members must show quotes"""
+    def in_guests(made):
+        mr_td = ask('emulator', f'{folder}/emulator')['mr_td']
+        for i in range(len(WORKERS)):
+            edit(made / f'worker-{i}.toml', r'\A', f'acl = [{{ require = "peer-tdx", mr_td = "{mr_td}" }}]\n')
+        edit(made / 'coalition.toml', r'^content_hash.*\n', '')
+        return '--tdx-emulator', f'{folder}/emulator'
+
+    with Broker(folder, prepare=in_guests) as b:
+        b.buy(1)
+        assert b.end(b.ask('attested', '--attest', f'{folder}/emulator/attest.toml'))['text'] == 'ATTESTED YELLOW BOOKS'
+
+
 def slow_cases(folder):
     """43, 51, 53: a spent coupon, two workers down, collisions; sealed bids; the smoke test can fail"""
     with Broker(folder, '--payload', '4096', prepare=with_neighbours) as b:
@@ -102,4 +116,4 @@ def kills(folder):
 
 
 if __name__ == '__main__':
-    main(attested, slow_cases, honest, liar, kills)
+    main(attested, attested_client, slow_cases, honest, liar, kills)

@@ -255,6 +255,12 @@ static const char *parser_value(const struct usage_item *item, const char *value
     return tilde_expand(item->value, value);
 }
 
+static void parser_give(struct usage *u, int at, const char *value)
+{
+    if (at >= 0)
+        usage_give(u, &u->v[at], parser_value(&u->v[at], value));
+}
+
 /** Returns the option's place in the usage, or -1. */
 static int parser_take(struct parser *p, const struct given *g)
 {
@@ -265,8 +271,8 @@ static int parser_take(struct parser *p, const struct given *g)
                            : mk_arena_printf(&p->arena, "-%c", g->option->letter);
     int at = usage_find(&call->usage, name);
 
-    if (at >= 0)
-        usage_give(&call->usage, &call->usage.v[at], parser_value(&call->usage.v[at], g->value));
+    parser_give(&call->usage, at, g->value);
+    parser_give(&call->common, usage_find(&call->common, name), g->value);
     if (common != NULL && !call->command->offline)
         option_store(common, g->value);
     else if (strcmp(name, "--json") == 0 && call->command->keys != NULL)
@@ -305,8 +311,12 @@ static void parser_end(struct parser *p)
     struct mk_fault fault = {{0}};
 
     parser_usage(p, call->command); /* parser_options() found it sound */
-    if (!call->command->offline)
+    if (!call->command->offline) {
         usage_parse(&call->usage, "[--key FILE]", NULL);
+        call->common.arena = &p->arena;
+        usage_parse(&call->common, "--ticket FILE... --attest FILE --through ADDR... --timeout S",
+                    NULL);
+    }
     parser_take_all(p, n);
     call->reach.trace &= usage_find(&call->usage, "--trace") >= 0;
     if (parser_is_lenient(p) && p->n_words == n + 2 && usage_find(&call->usage, "MEMBER") < 0)

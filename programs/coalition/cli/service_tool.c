@@ -42,7 +42,8 @@ static struct held *tool_hold(struct coa_tool *t)
 
 static const char *tool_word(const struct coa_tool *t, const char *name, unsigned i)
 {
-    const struct usage *u = &TOOL_OF(t)->call->usage;
+    const struct service_call *call = TOOL_OF(t)->call;
+    const struct usage *u = usage_find(&call->usage, name) >= 0 ? &call->usage : &call->common;
     int at = usage_find(u, name);
 
     return at >= 0 && i < u->v[at].n_given ? u->v[at].given[i] : NULL;
