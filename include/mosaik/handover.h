@@ -10,13 +10,11 @@
 #define MOSAIK_HANDOVER_H
 
 #include <mosaik/deployment.h>
+#include <mosaik/evidence.h>
 
 #ifdef __cplusplus
 extern "C" {
 #endif
-
-struct mk_apply;
-struct mk_network;
 
 #define MK_HANDOVERS_MAX 32u /* that a committee takes and a reader follows */
 
@@ -36,6 +34,23 @@ struct mk_deployment mk_handover_statement(const struct mk_id *stable_id,
  * is not verified. */
 const struct mk_peer *mk_handover_next(const struct mk_deployment *d,
                                        const struct mk_id *stable_id);
+
+/* In evidence and proofs, statements are entries of `chain` with the epoch 0, which older verifiers
+ * skip. They stand before the changes of the roster, in the order in which the keys followed. */
+
+/** A signed statement as such an entry; lent from arena. */
+struct mk_roster_change mk_handover_entry(const struct mk_deployment *statement,
+                                          struct mk_arena *arena);
+/** Is `to` the key `from`, or do validly signed statements in the chain lead there? Pure. */
+bool mk_handover_leads(struct mk_roster_changes chain, const struct mk_id *stable_id,
+                       const struct mk_peer *from, const struct mk_peer *to);
+/** Before mk_evidence_resolve(): makes the signer of e's Deployment the anchor's operator, if e
+ * proves the hand-overs. That decides what is refused, so a released machine needs a revision. */
+void mk_handover_follow(struct mk_evidence_anchor *io, const struct mk_exhibit *e);
+/** True if the bond uses a Deployment of a later key than its reference names. Gives that
+ * Deployment and the statements, lent from arena and until the loop runs again. */
+bool mk_bond_handed_over(struct mk_bond *b, struct mk_deployment *ret,
+                         struct mk_roster_changes *ret_chain, struct mk_arena *arena);
 
 /** For machines: the Founding's default operator, or the key that it has passed to. */
 struct mk_opt_peer mk_apply_operator(const struct mk_apply *a);

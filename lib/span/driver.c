@@ -9,6 +9,7 @@
 
 #include <mosaik/distrust.h>
 #include <mosaik/distance.h>
+#include <mosaik/handover.h>
 
 #define GRACE_MS 2000u             /* that the leader has before the others send */
 #define STALE_MS 2500u             /* machine time that lags more has stood still */
@@ -139,7 +140,7 @@ static const struct span_waiting *driver_first(const struct span_driver *d,
 {
     const struct span_waiting *w = span_source_next(src, NULL);
 
-    return w != NULL && src->sent == NULL && driver_may_send(d, w->since_ns) &&
+    return w != NULL && src->sent == NULL && !src->handed_over && driver_may_send(d, w->since_ns) &&
                    !driver_is_held(d, src, w)
                ? w
                : NULL;
@@ -234,6 +235,19 @@ static void driver_enrol(struct span_driver *d, struct span_source *src,
     driver_send(d, &c, NULL);
 }
 
+static void driver_hand_over(struct span_driver *d, struct span_source *src)
+{
+    struct span_command c = {.tag = span_command_Handover};
+    struct mk_arena arena = {0};
+
+    if (mk_bond_handed_over(src->bond, &c.u.handover.record, &c.u.handover.chain, &arena)) {
+        src->sent = driver_next_exec(d);
+        d->turn = src->seat + 1;
+        driver_send(d, &c, NULL);
+    }
+    mk_arena_done(&arena);
+}
+
 /* Would data be judged at a time that is long past? Then this sets machine time going. */
 static bool driver_waits_for_time(struct span_driver *d, const struct span_waiting *w)
 {
@@ -269,6 +283,8 @@ static void driver_choose(struct span_driver *d)
         struct span_source *src = d->sources[(turn + i) % d->n_sources];
         const struct span_waiting *w = driver_first(d, src);
 
+        if (src->handed_over && driver_may_send(d, src->handed_ns))
+            driver_hand_over(d, src);
         /* In this order, so that machine time reaches the end of a waiting voice's minute. */
         if (w == NULL || driver_waits_for_time(d, w) || driver_allowance(d, src) == 0)
             continue;
@@ -314,7 +330,8 @@ static void driver_turn(struct mk_task *t)
     driver_look(d);
     for (size_t i = 0; i < d->n_sources; i++) {
         span_source_sync(d->sources[i]);
-        waits = waits || d->sources[i]->queued > 0 || d->sources[i]->paused_ns > now;
+        waits = waits || d->sources[i]->queued > 0 || d->sources[i]->handed_over ||
+                d->sources[i]->paused_ns > now;
     }
     if (d->executing == 0 && now >= d->retry_ns)
         driver_choose(d);

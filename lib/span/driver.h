@@ -39,8 +39,11 @@ struct span_source {
     struct span_member member; /* who had the seat at the last sync */
     struct mk_bond *bond;
     struct mk_bond_watch watch;
-    uint64_t enrolled;       /* the version of the seat's record when the bond was opened */
-    struct mk_id deployment; /* that the feeds follow */
+    uint64_t enrolled;        /* the version of the seat's record when the bond was opened */
+    struct mk_peer operator_; /* and its operator then */
+    bool handed_over;         /* the bond follows a later operator than the state */
+    uint64_t handed_ns;       /* since when */
+    struct mk_id deployment;  /* that the feeds follow */
     struct span_feed feeds[SPAN_CITED_MAX];
     struct mk_list queue; /* of span_waiting, oldest first */
     size_t queued, queued_bytes;

@@ -16,6 +16,7 @@ MK_STRUCT_DEFINE(span_observe, "Observe", SPAN_OBSERVE_TABLE)
 MK_STRUCT_DEFINE(span_enrol, "Enrol", SPAN_ENROL_TABLE)
 MK_STRUCT_DEFINE(span_dismiss, "Dismiss", SPAN_DISMISS_TABLE)
 MK_STRUCT_DEFINE(span_own, "Own", SPAN_OWN_TABLE)
+MK_STRUCT_DEFINE(span_handover, "SpanHandover", SPAN_HANDOVER_TABLE)
 MK_ENUM_DEFINE(span_command, "SpanCommand", SPAN_COMMAND_TABLE)
 
 #define AWAKE_MS 1000u
@@ -80,7 +81,7 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
                             const struct mk_exhibits *evidence)
 {
     if ((c->tag == span_command_Observe || c->tag == span_command_Seal ||
-         c->tag == span_command_Skip) &&
+         c->tag == span_command_Skip || c->tag == span_command_Handover) &&
         !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
         return mk_refuse(a, "sender: only this organism's own committee observes and seals");
     /* A liar can hold the revision back, and have commits dropped by the old rules. */
@@ -101,6 +102,8 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
         return span_apply_dismiss(s, a, &c->u.dismiss.member);
     case span_command_Skip:
         return span_apply_skip(s, a, &c->u.skip);
+    case span_command_Handover:
+        return span_apply_handover(s, a, &c->u.handover);
     case span_command_Own:
         break;
     }
@@ -109,13 +112,22 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
     return s->rules.command(s->inner, s, a, c->u.own.command);
 }
 
+/* Skip exists only where a minority may lie, also once there is a later variant. */
+static const struct span_command *machine_decode(const struct mk_machine *m, struct mk_apply *a,
+                                                 struct mk_bytes command)
+{
+    uint32_t last =
+        m->revision > 0 && mk_apply_tolerates_liars(a) ? span_command_Skip : span_command_Own;
+
+    if (m->revision >= 2 && command.n > 0 && command.p[0] == span_command_Handover)
+        last = span_command_Handover;
+    return mk_apply_command_until(a, &span_command_type, last, command);
+}
+
 static int machine_apply_wrapped(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     const struct mk_evidenced *in = mk_apply_command(a, &mk_evidenced_type, command);
-    const uint32_t last =
-        m->revision > 0 && mk_apply_tolerates_liars(a) ? span_command_Skip : span_command_Own;
-    const struct span_command *c =
-        in != NULL ? mk_apply_command_until(a, &span_command_type, last, in->command) : NULL;
+    const struct span_command *c = in != NULL ? machine_decode(m, a, in->command) : NULL;
     struct span *s = span_of(m);
     int rv = c != NULL ? machine_dispatch(s, a, c, &in->evidence) : MK_EREFUSED;
 
@@ -246,7 +258,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                                      .advanced = machine_advanced,
                                      .waits_for = machine_waits_for,
                                      .free = machine_free,
-                                     .revision = 1,
+                                     .revision = 2,
                                      .revised = machine_revised,
                                      .caps = machine_caps};
     s->machine = (struct mk_machine){.ops = &s->ops, .inner = machine};

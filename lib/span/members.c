@@ -4,7 +4,8 @@
  * Deployments that the operator signed; drivers send the ones that they find for known members. */
 #include "span/state.h"
 
-#include <mosaik/deployment.h>
+#include <mosaik/handover.h>
+#include <mosaik/roster.h>
 #include <string.h>
 
 /* A larger step could use up all versions, and with them the operator's way to correct a record. */
@@ -74,6 +75,11 @@ void span_seat_keep(struct span_seat *seat, const struct mk_deployment *record)
     mk_datum_copy(&seat->record, &mk_deployment_type, record, &seat->arena);
 }
 
+const struct mk_peer *span_seat_operator(const struct span_seat *seat)
+{
+    return seat->n_histories > 0 ? &seat->record.operator: & seat->member.operator;
+}
+
 struct span_history *span_seat_history(const struct span_seat *seat, const struct mk_id *deployment)
 {
     for (size_t i = 0; i < seat->n_histories; i++)
@@ -139,7 +145,7 @@ bool span_sent_by_operator(const struct mk_apply *a)
 static uint8_t member_bars_of_sender(const struct mk_apply *a, const struct span_seat *seat)
 {
     return (span_sent_by_operator(a) ? SPAN_DISMISSED : 0) |
-           (mk_peer_eq(mk_apply_sender(a), &seat->member.operator) ? SPAN_LEFT : 0);
+           (mk_peer_eq(mk_apply_sender(a), span_seat_operator(seat)) ? SPAN_LEFT : 0);
 }
 
 /* At revision 0 a record that states a trust is one of an unknown member. */
@@ -160,7 +166,10 @@ static int member_check_record(const struct span *s, struct mk_apply *a, const s
                                const struct span_seat *seat)
 {
     const struct mk_deployment *r = &e->record;
-    uint64_t known = seat != NULL ? seat->record.version : 0;
+    /* Each operator counts versions anew. */
+    uint64_t known = seat != NULL && mk_peer_eq(span_seat_operator(seat), &r->operator)
+                         ? seat->record.version
+                         : 0;
     struct mk_trust stated;
     /* The enrolled record may come again: from a retry, or to take a dismissed member back. */
     bool same =
@@ -181,14 +190,14 @@ static int member_check_record(const struct span *s, struct mk_apply *a, const s
     return 0;
 }
 
-static int member_check_voices(const struct span *s, struct mk_apply *a, const struct span_enrol *e)
+static int member_check_voices(const struct span *s, struct mk_apply *a, unsigned role,
+                               const struct mk_peer *operator_)
 {
     unsigned n = 0;
 
     for (size_t i = 0; i < s->n_seats; i++)
-        n += member_is_voice(&s->seats[i]) &&
-             mk_peer_eq(&s->seats[i].member.operator, & e->record.operator);
-    if (e->role == SPAN_VOICE && n >= s->frame.per_operator)
+        n += member_is_voice(&s->seats[i]) && mk_peer_eq(&s->seats[i].member.operator, operator_);
+    if (role == SPAN_VOICE && n >= s->frame.per_operator)
         return mk_refuse(a, "per_operator: this operator has %u of %u voices; dismiss one first", n,
                          s->frame.per_operator);
     return 0;
@@ -221,7 +230,7 @@ static int member_check_new(const struct span *s, struct mk_apply *a, const stru
         !span_sent_by_operator(a))
         return mk_refuse(a, "enrol: only this organism's operator adds a %s; use its key",
                          span_role_name(e->role));
-    return member_check_voices(s, a, e);
+    return member_check_voices(s, a, e->role, &e->record.operator);
 }
 
 static int member_check_known(const struct span *s, struct mk_apply *a, const struct span_enrol *e,
@@ -231,7 +240,7 @@ static int member_check_known(const struct span *s, struct mk_apply *a, const st
     unsigned bars = seat->activity.bars;
 
     if (!mk_id_eq(&seat->member.stable_id, &subject) ||
-        !mk_peer_eq(&seat->member.operator, & e->record.operator))
+        !mk_peer_eq(span_seat_operator(seat), &e->record.operator))
         return mk_refuse(a, "operator: this member is enrolled under another operator's key");
     if (seat->member.role != e->role)
         return mk_refuse(a, "role: this member is enrolled as %s",
@@ -240,7 +249,7 @@ static int member_check_known(const struct span *s, struct mk_apply *a, const st
         return MK_EREFUSED;
     if (bars == 0 || s->frame.enrol == span_enrolment_Fixed)
         return 0;
-    return member_check_voices(s, a, e);
+    return member_check_voices(s, a, e->role, &seat->member.operator);
 }
 
 /* At revision 0 every deployment takes a place for good. Each member of the content has one for its
@@ -266,7 +275,7 @@ static int member_check_room(const struct span *s, struct mk_apply *a, const str
                          SPAN_DEPLOYMENTS_MAX);
     if (span_revision(s) > 0 &&
         (seat == NULL || (seat->activity.bars != 0 && span_seat_vacant(s, seat))))
-        return span_seats_admit(s, a, &r->operator);
+        return span_seats_admit(s, a, seat != NULL ? &seat->member.operator : &r->operator);
     return 0;
 }
 
@@ -311,6 +320,35 @@ int span_apply_enrol(struct span *s, struct mk_apply *a, const struct span_enrol
     member_deploy(seat, r);
     if (span_revision(s) > 0)
         span_seat_trim(s, seat);
+    return 0;
+}
+
+static bool member_has_roster(const struct span_seat *seat, const struct mk_roster *r)
+{
+    const struct mk_id ours = mk_roster_id(&seat->record.roster), theirs = mk_roster_id(r);
+
+    return mk_id_eq(&ours, &theirs);
+}
+
+int span_apply_handover(struct span *s, struct mk_apply *a, const struct span_handover *h)
+{
+    const struct mk_deployment *r = &h->record;
+    const struct mk_id subject = member_subject(s, r);
+    const struct mk_member_id member = mk_member_id_of(&subject);
+    struct span_seat *seat = span_seat_find(s, &member);
+
+    if (seat == NULL || !mk_id_eq(&seat->member.stable_id, &subject) || seat->activity.bars != 0)
+        return mk_refuse(a, "member: it is not enrolled, or no longer observed");
+    if (!mk_handover_leads(h->chain, &subject, span_seat_operator(seat), &r->operator))
+        return mk_refuse(a, "chain: no signed hand-overs lead from the enrolled key to this one");
+    if (member_check_record(s, a, &(struct span_enrol){seat->member.role, *r}, seat) != 0)
+        return MK_EREFUSED;
+    if (seat->n_histories == 0 || !member_has_roster(seat, &r->roster)) {
+        mk_evidence_book_done(&seat->book); /* it rests on a roster that the former key named */
+        seat->activity.heard = span_now(s);
+    }
+    member_deploy(seat, r);
+    span_seat_trim(s, seat);
     return 0;
 }
 

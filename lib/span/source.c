@@ -5,6 +5,8 @@
 #include "span/driver.h"
 #include "trouble.h"
 
+#include <mosaik/handover.h>
+
 #include <string.h>
 
 #define QUEUE_COMMITS_MAX 256u
@@ -167,6 +169,7 @@ static void source_unbind(struct span_source *src)
     mk_bond_close(src->bond);
     src->bond = NULL;
     src->failed = false;
+    src->handed_over = false;
 }
 
 void span_source_pause(struct span_source *src, const char *why)
@@ -193,12 +196,24 @@ static void source_bind(struct span_source *src)
                              .trust = span_seat_trust(seat)};
     struct mk_fault fault;
 
-    r.operator_.v = seat->member.operator;
+    r.operator_.v = src->operator_ = *span_seat_operator(seat);
     src->enrolled = d->version;
     if (mk_bond_open(mk_host_network(src->driver->host), &src->bond, &r, &fault) == 0)
         mk_bond_watch(src->bond, &src->watch);
     else
         span_source_pause(src, fault.text);
+}
+
+static void source_notice_handover(struct span_source *src)
+{
+    struct mk_arena arena = {0};
+    struct span_handover h;
+
+    if (!src->handed_over)
+        src->handed_ns = mk_now(src->driver->loop);
+    src->handed_over = span_revision(src->driver->span) >= 2 &&
+                       mk_bond_handed_over(src->bond, &h.record, &h.chain, &arena);
+    mk_arena_done(&arena);
 }
 
 static void source_follow(struct span_source *src)
@@ -209,13 +224,15 @@ static void source_follow(struct span_source *src)
     mk_bond_status(src->bond, &bond);
     if (bond.state == MK_BOND_FAILED || (src->failed && src->queued == 0)) {
         span_source_pause(src, src->failed ? src->trouble.text : bond.text);
-    } else if (enrolled != src->enrolled && enrolled > bond.version) {
+    } else if ((enrolled != src->enrolled && enrolled > bond.version) ||
+               !mk_peer_eq(&src->operator_, span_seat_operator(source_seat(src)))) {
         source_unbind(src);
         source_wake(src);
     } else if (bond.state != MK_BOND_RESOLVING) {
         if (!mk_id_eq(&bond.deployment, &src->deployment))
             source_close_feeds(src);
         src->deployment = bond.deployment;
+        source_notice_handover(src);
         if (src->queued == 0)
             source_open_feeds(src);
     }

@@ -116,13 +116,19 @@ MK_STRUCT_DECLARE(span_own, SPAN_OWN_TABLE)
     F(S, mk_u64, after)                                           \
     F(S, mk_u64, next)
 MK_STRUCT_DECLARE(span_skip, SPAN_SKIP_TABLE)
-#define SPAN_COMMAND_TABLE(F, S)                                                          \
-    F(S, Observe, 0, span_observe, observe) /* from the roster; answers pc(SpanCounts) */ \
-    F(S, Seal, 1, mk_unit, seal)            /* from the roster; ends what is due */       \
-    F(S, Enrol, 2, span_enrol, enrol)       /* a new member, or a newer record of one */  \
-    F(S, Dismiss, 3, span_dismiss, dismiss) /* from our operator or the member's */       \
-    F(S, Own, 4, span_own, own)             /* for span_rules.command */                  \
-    F(S, Skip, 5, span_skip, skip)          /* from the roster */
+/** A member has passed to the operator who signed `record` (mosaik/handover.h). */
+#define SPAN_HANDOVER_TABLE(F, S) \
+    F(S, mk_deployment, record)   \
+    F(S, mk_roster_changes, chain) /* from the key that is enrolled */
+MK_STRUCT_DECLARE(span_handover, SPAN_HANDOVER_TABLE)
+#define SPAN_COMMAND_TABLE(F, S)                                                             \
+    F(S, Observe, 0, span_observe, observe)    /* from the roster; answers pc(SpanCounts) */ \
+    F(S, Seal, 1, mk_unit, seal)               /* from the roster; ends what is due */       \
+    F(S, Enrol, 2, span_enrol, enrol)          /* a new member, or a newer record of one */  \
+    F(S, Dismiss, 3, span_dismiss, dismiss)    /* from our operator or the member's */       \
+    F(S, Own, 4, span_own, own)                /* for span_rules.command */                  \
+    F(S, Skip, 5, span_skip, skip)             /* from the roster */                         \
+    F(S, Handover, 6, span_handover, handover) /* from the roster; revision 2 */
 MK_ENUM_DECLARE(span_command, SPAN_COMMAND_TABLE)
 /** Appends a command as it travels. evidence: one exhibit a pointer of an Observe; else NULL. */
 void span_command_put(struct mk_buf *out, const struct span_command *c,

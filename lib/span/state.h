@@ -137,6 +137,9 @@ struct span_seat *span_seat_assign(struct span *s, struct span_seat *seat,
 struct span_seat *span_seat_find(const struct span *s, const struct mk_member_id *member);
 /** Copies a record into the seat. */
 void span_seat_keep(struct span_seat *seat, const struct mk_deployment *record);
+/** Who signs its Deployments now. member.operator stays the key under which it was admitted, so a
+ * hand-over changes no share and cannot make one operator count as several. */
+const struct mk_peer *span_seat_operator(const struct span_seat *seat);
 /** What its record states. */
 struct mk_trust span_seat_trust(const struct span_seat *seat);
 /** Its history of a deployment; NULL: it never enrolled that one. */
@@ -149,6 +152,7 @@ const char *span_seat_state(const struct span *s, const struct span_seat *seat);
 void span_seat_done(struct span_seat *seat);
 void span_seats_clear(struct span *s);
 int span_apply_enrol(struct span *s, struct mk_apply *a, const struct span_enrol *e);
+int span_apply_handover(struct span *s, struct mk_apply *a, const struct span_handover *h);
 int span_apply_dismiss(struct span *s, struct mk_apply *a, const struct mk_member_id *member);
 
 /* vacancies.c */

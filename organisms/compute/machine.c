@@ -350,6 +350,8 @@ static int machine_tick(struct compute *c, struct mk_apply *a, const struct mk_e
     if (e->pointer.clock <= c->progress.now || e->pointer.clock > INT64_MAX)
         return mk_refuse(a, "tick: not between %" PRIu64 " and 2^63", c->progress.now);
     anchor.operator_ = machine_operator(a, almanac);
+    if (c->machine.revision >= 2)
+        mk_handover_follow(&anchor, e);
     if (mk_evidence_resolve(&c->book, &anchor, e, &tick, &fault) != 0)
         return mk_refuse(a, "tick: %.140s", fault.text);
     mk_apply_cite(a, &tick.pointer, true, NULL);

@@ -4,6 +4,8 @@
  * bearer an attestation. */
 #include "fabric/internal.h"
 
+#include <mosaik/handover.h>
+
 #include "broker/broker.h"
 
 #include <mosaik/ticket.h>
@@ -95,18 +97,21 @@ int fabric_token_apply(struct fabric_machine *f, struct mk_apply *a, struct mk_b
 
 /* Nothing is remembered of a broker: the evidence stands by itself, as a proof does. */
 static const struct broker_result *credential_resolve(const struct fabric_broker *b,
-                                                      struct mk_apply *a,
+                                                      uint16_t revision, struct mk_apply *a,
                                                       const struct mk_exhibit *e,
                                                       struct mk_fault *reterr)
 {
-    const struct mk_evidence_anchor anchor = {
+    struct mk_evidence_anchor anchor = {
         b->stable_id, .operator_ = {true, b->operator}, .surfaces = &broker_evidence,
                                     .n_surfaces = 1, .knows_trust = true};
     struct mk_evidence_book book = {0};
     const struct broker_result *r = NULL;
     struct mk_resolved commit;
-    int rv = mk_evidence_resolve(&book, &anchor, e, &commit, reterr);
+    int rv;
 
+    if (revision >= 2)
+        mk_handover_follow(&anchor, e);
+    rv = mk_evidence_resolve(&book, &anchor, e, &commit, reterr);
     mk_evidence_book_done(&book);
     mk_apply_cite(a, &e->pointer, rv == 0, rv == 0 ? "" : reterr->text);
     if (rv == 0 && !commit.marker)
@@ -132,7 +137,7 @@ int fabric_answer_apply(struct fabric_machine *f, struct mk_apply *a, const stru
             b = &f->content.brokers.v[i];
     }
     if (b != NULL)
-        r = credential_resolve(b, a, &x->result, &why);
+        r = credential_resolve(b, f->base.machine.revision, a, &x->result, &why);
     if (r == NULL)
         return fabric_refuse(f, a, FABRIC_ANSWER, "answer", why.text);
     fabric_answer_message(&message, mk_apply_deployment(a), mk_apply_sender(a));

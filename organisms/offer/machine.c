@@ -274,7 +274,7 @@ int offer_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
                                                .n_stages = 3,
                                                .stage = machine_stage,
                                                .abandon = machine_abandon,
-                                               .revision = 1,
+                                               .revision = 2,
                                                .last_unrevised = offer_command_Shares};
     struct offer *m = lattice_machine_new(sizeof *m, &rules, s);
 

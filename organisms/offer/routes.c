@@ -4,6 +4,8 @@
  * So the auction never waits for a router. */
 #include "offer/internal.h"
 
+#include <mosaik/handover.h>
+
 #include <inttypes.h>
 #include <string.h>
 
@@ -87,6 +89,8 @@ static int routes_resolve(struct offer *m, const struct offer_router *router,
     int rv = known != NULL ? mk_evidence_book_restore(&book, known->snapshot, reterr) : 0;
 
     anchor.operator_.v = router->operator;
+    if (m->base.state.machine.revision >= 2)
+        mk_handover_follow(&anchor, e);
     if (rv == 0)
         rv = mk_evidence_resolve(&book, &anchor, e, ret, reterr);
     /* Only the router's operator can fill its book, and could as well begin another deployment. */

@@ -2,6 +2,8 @@
 #include "relay/wire.h"
 #include "web/http.h"
 
+#include <mosaik/handover.h>
+
 #include <string.h>
 
 #define BY_NO_PROPOSER "ack: by no proposer"
@@ -74,6 +76,7 @@ static int wire_resolve(const struct mk_exhibit *proof, const struct lattice_sou
     int rv;
 
     anchor.operator_.v = atelier->operator;
+    mk_handover_follow(&anchor, proof);
     rv = mk_evidence_resolve(&book, &anchor, proof, &resolved, reterr);
     mk_evidence_book_done(&book);
     if (rv == 0 && (resolved.marker || !mk_id_eq(&resolved.deployment, &atelier->deployment)))

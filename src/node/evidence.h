@@ -3,6 +3,7 @@
 #define NODE_EVIDENCE_H
 
 #include "node/network.h"
+#include <mosaik/handover.h>
 #include <mosaik/proof.h>
 
 /** Fills in whose commit it is, and what leads from the operator to the certificate. Lent from the
@@ -11,6 +12,12 @@ void mk_exhibit_certify(struct mk_exhibit *e, struct mk_bond *b, const struct mk
                         struct mk_arena *arena);
 struct mk_chain_link mk_exhibit_link(const struct mk_surface_spec *spec, struct mk_bytes payload,
                                      bool marker);
+/** Puts the statements that lead from `pinned` to the record's signer before a chain, if they are
+ * known and the result has at most `most` entries (handovers.c). Lent from chain and arena. */
+struct mk_roster_changes mk_handovers_prepend(struct mk_discovery *d, const struct mk_peer *pinned,
+                                              const struct mk_opt_deployment *record,
+                                              struct mk_roster_changes chain, size_t most,
+                                              struct mk_arena *arena);
 /** Checks the way from the anchor to a proof's certificate (proof_check.c). */
 int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
                        const struct mk_reference *anchor, struct mk_fault *reterr);

@@ -8,6 +8,7 @@
 #include "state/evidence.h"
 #include "state/state_int.h"
 #include <mosaik/cap.h>
+#include <mosaik/handover.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -86,6 +87,8 @@ static int evidenced_resolve_one(struct evidenced *x, struct mk_apply *a, size_t
         return evidenced_unresolved(a, i, p, "its member is none that is listened to here");
     /* A liar can hold the revision back. */
     anchor.knows_trust = x->machine.revision >= 1 || mk_state_tolerates_liars(a->s);
+    if (x->machine.revision >= 2)
+        mk_handover_follow(&anchor, &all->v[i]);
     rv = mk_evidence_resolve(&x->book, &anchor, &all->v[i], ret, &why);
     /* At revision 0, one source that is deployed anew often enough shuts out every later one. */
     if (rv == MK_ELIMIT && x->machine.revision >= 1 && mk_evidence_book_forget_oldest(&x->book))
@@ -246,7 +249,7 @@ struct mk_machine *mk_evidenced_machine_new(struct mk_machine *inner,
         .advanced = inner->ops->advanced != NULL ? evidenced_advanced : NULL,
         .waits_for = inner->ops->waits_for != NULL ? evidenced_waits_for : NULL,
         .free = evidenced_free,
-        .revision = 1,
+        .revision = 2,
         .caps = evidenced_caps};
     x->machine = (struct mk_machine){.ops = &x->ops, .inner = inner};
     return &x->machine;

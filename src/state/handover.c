@@ -8,34 +8,6 @@
 MK_STRUCT_DEFINE(mk_handover, "Handover", MK_HANDOVER_TABLE)
 MK_SEQ_DEFINE(mk_handovers, mk_handover, MK_HANDOVERS_MAX, MK_SEQ_NONEMPTY)
 
-/* --- the statement ---------------------------------------------------------------------------- */
-
-struct mk_id mk_handover_id(const struct mk_id *stable_id)
-{
-    return mk_derive(stable_id, MK_STR("operator.handover"));
-}
-
-struct mk_deployment mk_handover_statement(const struct mk_id *stable_id,
-                                           const struct mk_peer *next)
-{
-    return (struct mk_deployment){.stable_id = mk_handover_id(stable_id),
-                                  .content_hash = *stable_id,
-                                  .version = UINT64_MAX,
-                                  .roster = {.epoch = 1, .peers = {next, 1}}};
-}
-
-const struct mk_peer *mk_handover_next(const struct mk_deployment *d, const struct mk_id *stable_id)
-{
-    const struct mk_id id = mk_handover_id(stable_id);
-
-    return mk_id_eq(&d->stable_id, &id) && d->version == UINT64_MAX && d->roster.peers.n == 1 &&
-                   mk_id_eq(&d->roster.deployment, &d->deployment)
-               ? d->roster.peers.v
-               : NULL;
-}
-
-/* --- in the log ------------------------------------------------------------------------------- */
-
 struct mk_handovers mk_state_handovers(const struct mk_state *s)
 {
     return (struct mk_handovers){s->handovers, s->n_handovers};

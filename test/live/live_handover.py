@@ -128,6 +128,19 @@ def followed(b):
     b.kill('x')
 
 
+def proven(b):
+    """without any Deployment of the first key, a proof holds for each key of the chain and for no other"""
+    b.kill('ab')
+    b.start('ab', record='cay.record')
+    pins = pathlib.Path('pins-ann.toml').read_text()
+    pathlib.Path('pins-x.toml').write_text(pins.replace(b.peer['ann'], b.peer['x']))
+    until(lambda: run('get', 'pins-ann.toml', 'k', '--proof', 'proof', *WAIT)[0] == 0, 'a proof')
+    for name in 'ann', 'ben':
+        checked('check', 'proof', 'proof', '--trust', f'pins-{name}.toml')
+    status, out, _ = run('check', 'proof', 'proof', '--trust', 'pins-x.toml')
+    assert status == 1 and 'trusted operator' in out, out
+
+
 def conflict(b):
     """a second statement of one key stops the readers that pin it, and no others"""
     assert hand('ann', 'cay', '-o', 'second')[0] == 0
@@ -141,7 +154,7 @@ def main():
         os.chdir(folder)
         b = Boards()
         try:
-            return play((handed, refused, restarted, followed, conflict), b, go_on=False)
+            return play((handed, refused, restarted, followed, proven, conflict), b, go_on=False)
         finally:
             b.kill(b.running)
 

@@ -9,6 +9,8 @@
 #include "state/writes.h"
 #include "oracle/oracle.h"
 
+#include <mosaik/handover.h>
+
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -264,6 +266,34 @@ static void test_resolved(void **state)
     b->anchor.first = &b->first;
     e.record.some = false;
     assert_int_equal(cite(b, &e, 1), 0);
+    bed_free(b);
+}
+
+static void test_a_handover_counts_from_revision_2(void **state)
+{
+    struct bed *b = bed_new();
+    struct mk_machine *m = (struct mk_machine *)mk_state_machine(b->s);
+    struct mk_deployment statement = mk_handover_statement(&b->stable_id, &b->peers[0]);
+    struct mk_arena arena = {0};
+    struct mk_roster_change entry;
+    struct mk_exhibit e;
+
+    (void)state;
+    append(b, 1);
+    mk_deployment_sign(&statement, &b->operator_);
+    entry = mk_handover_entry(&statement, &arena);
+    e = exhibit(b, 1, 1, 3);
+    e.chain = (struct mk_roster_changes){&entry, 1};
+    mk_deployment_sign(&e.record.v, &b->keys[0]);
+    m->revision = 1;
+    assert_refused(b, &e, "another operator");
+    m->revision = 2;
+    assert_int_equal(cite(b, &e, 1), 0);
+    mk_deployment_sign(&e.record.v, &b->keys[1]);
+    assert_refused(b, &e, "another operator");
+    entry.roster.peers.v = &b->peers[1];
+    assert_refused(b, &e, "another operator");
+    mk_arena_done(&arena);
     bed_free(b);
 }
 
@@ -638,6 +668,7 @@ int main(void)
         cmocka_unit_test(test_a_full_book_forgets_all_but_a_liar),
         cmocka_unit_test(test_snapshot),
         cmocka_unit_test(test_book_bytes),
+        cmocka_unit_test(test_a_handover_counts_from_revision_2),
         cmocka_unit_test(test_clocks),
         cmocka_unit_test(test_oracle_layout),
         cmocka_unit_test(test_oracle_content),

@@ -6,6 +6,8 @@
 #include "span/state.h"
 #include "almanac/almanac.h"
 
+#include <mosaik/handover.h>
+
 #define VOICES 3u
 
 static const struct mk_evidence_surface numbers = {&count_numbers};
@@ -254,6 +256,64 @@ static void test_deployments_follow_their_versions(void **state) /* 8 */
     bed_refused(b, bed_enrol(b, &b->operator_, &old, SPAN_VOICE), "another operator");
 }
 
+static struct mk_roster_change handed(const struct bed_member *from, const struct bed_member *to)
+{
+    struct mk_deployment statement = mk_handover_statement(&from->stable_id, &to->operator_.peer);
+
+    mk_deployment_sign(&statement, &from->operator_);
+    return mk_handover_entry(&statement, &b->arena);
+}
+
+static struct span_command handover(const struct bed_member *to,
+                                    const struct mk_roster_change *chain, size_t n)
+{
+    return (struct span_command){
+        span_command_Handover,
+        .u.handover = {bed_enrolment(to, SPAN_VOICE).u.enrol.record, {chain, n}}};
+}
+
+static void test_a_member_passes_to_another_operator(void **state)
+{
+    struct bed_member ann, ben, cay, other;
+    struct mk_roster_change chain[2];
+    struct span_command c;
+
+    (void)state;
+    open_plain(span_enrolment_Fixed);
+    assert_becomes(&voices[0], 1, taken);
+    ann = ben = cay = other = voices[0];
+    ben.operator_ = other.operator_ = bed_member(8, numbers).operator_;
+    cay.operator_ = bed_member(9, numbers).operator_;
+    other.stable_id = voices[1].stable_id;
+    ann.version = 100;
+    bed_done(b, bed_enrol(b, &b->node, &ann, SPAN_VOICE));
+
+    c = handover(&cay, chain, 2);
+    chain[0] = chain[1] = handed(&ben, &cay);
+    bed_refused(b, bed_execute(b, &b->node, &c, NULL), "chain");
+    chain[0] = handed(&ann, &ben);
+    chain[1] = handed(&other, &cay);
+    bed_refused(b, bed_execute(b, &b->node, &c, NULL), "chain");
+    chain[1] = handed(&ben, &cay);
+    bed_refused(b, bed_execute(b, &cay.operator_, &c, NULL), "sender");
+    c.u.handover.record.version++;
+    bed_refused(b, bed_execute(b, &b->node, &c, NULL), "record");
+    c.u.handover.record.version--;
+    for (unsigned i = 0; i < 2; i++) /* each peer may send it */
+        bed_done(b, bed_execute(b, &b->node, &c, NULL));
+    assert_becomes(&cay, 2, taken);
+
+    bed_redeploy(&ann);
+    bed_refused(b, bed_enrol(b, &b->node, &ann, SPAN_VOICE), "another operator");
+    bed_refused(b, bed_dismiss(b, &ann.operator_, &ann), "sender");
+    c = handover(&ben, chain, 1);
+    bed_refused(b, bed_execute(b, &b->node, &c, NULL), "chain");
+    bed_redeploy(&cay);
+    bed_done(b, bed_enrol(b, &b->node, &cay, SPAN_VOICE));
+    assert_becomes(&cay, 3, taken);
+    bed_done(b, bed_dismiss(b, &cay.operator_, &cay));
+}
+
 static void test_who_may_enrol(void **state) /* 9 */
 {
     struct bed_member m = bed_member(8, numbers), second = bed_member(9, numbers);
@@ -382,6 +442,7 @@ int main(void)
         cmocka_unit_test_teardown(test_two_histories_end_a_member, tear_down),
         cmocka_unit_test_teardown(test_nobody_else_can_make_a_member_look_forked, tear_down),
         cmocka_unit_test_teardown(test_deployments_follow_their_versions, tear_down),
+        cmocka_unit_test_teardown(test_a_member_passes_to_another_operator, tear_down),
         cmocka_unit_test_teardown(test_who_may_enrol, tear_down),
         cmocka_unit_test_teardown(test_only_who_dismissed_a_member_takes_it_back, tear_down),
         cmocka_unit_test_teardown(test_an_almanac_is_the_clock, tear_down),

@@ -23,11 +23,24 @@ static const struct mk_certificate *certified_newest(struct mk_host *h, unsigned
     return c;
 }
 
+static struct mk_opt_deployment certified_record(struct mk_host *h, const struct mk_peer *operator_,
+                                                 const struct mk_head *head)
+{
+    struct mk_opt_deployment d = {0};
+
+    d.some =
+        mk_discovery_deployment(h->of->network->discovery, &d.v, &h->stable_id, operator_) == 0 &&
+        mk_id_eq(&d.v.deployment, &head->deployment);
+    return d;
+}
+
 int mk_host_certified(struct mk_host *h, struct mk_certified *ret, unsigned surface,
                       const struct mk_peer *operator_, struct mk_arena *arena)
 {
     const struct mk_certificate *c = mk_host_founded(h) ? certified_newest(h, surface) : NULL;
     struct mk_opt_deployment record = {0};
+    struct mk_discovery *d = h->of->network->discovery;
+    struct mk_roster_changes whole;
     struct mk_roster_change *chain;
     size_t n = 0;
 
@@ -38,11 +51,16 @@ int mk_host_certified(struct mk_host *h, struct mk_certified *ret, unsigned surf
     chain = mk_arena_take(arena, (n + 1) * sizeof *chain);
     for (size_t i = 0; i < n; i++)
         chain[n - 1 - i] = *mk_host_roster_change(h, c->head.epoch - i);
-    record.some = operator_ != NULL &&
-                  mk_discovery_deployment(h->of->network->discovery, &record.v, &h->stable_id,
-                                          operator_) == 0 &&
-                  mk_id_eq(&record.v.deployment, &c->head.deployment);
-    *ret = (struct mk_certified){record, {chain, n}, *c};
+    if (operator_ != NULL) {
+        struct mk_peer present = *operator_;
+
+        record = certified_record(h, operator_, &c->head);
+        if (!record.some && mk_discovery_operator(d, &present, &h->stable_id) == 0)
+            record = certified_record(h, &present, &c->head);
+    }
+    whole = mk_handovers_prepend(d, operator_, &record, (struct mk_roster_changes){chain, n},
+                                 MK_PROOF_CHAIN_MAX, arena);
+    *ret = (struct mk_certified){record, {whole.v, whole.n}, *c};
     return 0;
 }
 

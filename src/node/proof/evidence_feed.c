@@ -89,7 +89,7 @@ static struct mk_roster_changes feed_chain_to(struct mk_bond *b, uint64_t epoch,
 /** The operator's record of the deployment that is bound, when there is one. */
 static struct mk_opt_deployment feed_record_of(struct mk_bond *b)
 {
-    /* Machines that take evidence follow no hand-over, so the pinned key's record goes first. */
+    /* Older verifiers follow no hand-over, so the pinned key's record goes first. */
     const struct mk_peer *signers[] = {&b->reference.operator_.v, &b->operator_};
     struct mk_opt_deployment d = {.some = false};
 
@@ -105,7 +105,9 @@ void mk_exhibit_certify(struct mk_exhibit *e, struct mk_bond *b, const struct mk
 {
     e->stable_id = b->reference.stable_id;
     e->record = feed_record_of(b);
-    e->chain = feed_chain_to(b, c->head.epoch, arena);
+    e->chain =
+        mk_handovers_prepend(b->network->discovery, &b->reference.operator_.v, &e->record,
+                             feed_chain_to(b, c->head.epoch, arena), MK_EVIDENCE_CHAIN_MAX, arena);
     e->certificate = *c;
     e->pointer.member = mk_member_id_of(&e->stable_id);
     e->pointer.surface = c->head.surface;

@@ -5,9 +5,16 @@
 
 #include <mosaik/deployment.h>
 #include <mosaik/network.h>
+#include <mosaik/handover.h>
 #include <mosaik/proof.h>
 
 /* The buffers are arrays of what a dossier has, and of struct mk_deployment. */
+/** The Deployment of a proof, and the hand-overs that lead to its signer. */
+struct inquiry_record {
+    struct mk_deployment record;
+    struct mk_roster_changes handovers;
+};
+
 struct mk_inquiry {
     struct mk_buf statements, chain, runs, crossings, records;
     struct mk_id stable_id;
@@ -50,13 +57,18 @@ static bool inquiry_add_proof(struct mk_inquiry *q, struct mk_bytes file)
 {
     struct mk_statement s = {.tag = mk_statement_Certificate};
     struct mk_proof p;
+    size_t n = 0;
 
     if (mk_proof_decode(&p, file, &q->mem, NULL) != 0)
         return false;
     s.u.certificate = p.certificate;
-    inquiry_merge(q, &(struct mk_dossier){{&s, 1}, {p.chain.v, p.chain.n}});
+    while (n < p.chain.n && p.chain.v[n].roster.epoch == 0)
+        n++;
+    inquiry_merge(
+        q, &(struct mk_dossier){{&s, 1}, {n < p.chain.n ? p.chain.v + n : NULL, p.chain.n - n}});
     if (p.record.some)
-        mk_buf_put(&q->records, &p.record.v, sizeof p.record.v);
+        mk_buf_put(&q->records, &(struct inquiry_record){p.record.v, {p.chain.v, n}},
+                   sizeof(struct inquiry_record));
     if (mk_id_is_zero(&q->stable_id))
         q->stable_id = p.stable_id;
     return true;
@@ -131,17 +143,18 @@ bool mk_inquiry_subject(const struct mk_inquiry *q, struct mk_id *ret_deployment
 int mk_inquiry_judge(const struct mk_inquiry *q, struct mk_conflict *ret,
                      const struct mk_reference *anchor, struct mk_fault *reterr)
 {
-    const struct mk_deployment *records = (const struct mk_deployment *)(const void *)q->records.p;
+    const struct inquiry_record *records = (const void *)q->records.p;
     const struct mk_roster *first = anchor->has_version0 ? &anchor->roster : NULL;
     struct mk_dossier d = inquiry_dossier(q);
     struct mk_trust trust = anchor->trust;
 
     for (size_t i = 0; i < q->records.n / sizeof *records && anchor->operator_.some; i++) {
-        const struct mk_id subject = mk_deployment_subject(&records[i], NULL);
+        const struct mk_deployment *r = &records[i].record;
+        const struct mk_id subject = mk_deployment_subject(r, NULL);
 
-        if (mk_peer_eq(&records[i].operator, & anchor->operator_.v) &&
-            mk_id_eq(&subject, &anchor->stable_id) && mk_deployment_verify(&records[i]) == 0 &&
-            mk_deployment_anchor(&records[i], &first, &trust, NULL) == 0)
+        if (mk_handover_leads(records[i].handovers, &subject, &anchor->operator_.v, &r->operator) &&
+            mk_id_eq(&subject, &anchor->stable_id) && mk_deployment_verify(r) == 0 &&
+            mk_deployment_anchor(r, &first, &trust, NULL) == 0)
             break;
     }
     if (first == NULL)

@@ -131,8 +131,9 @@ static int proof_first_roster(const struct mk_roster **ret, struct mk_trust *ret
                               struct mk_fault *reterr)
 {
     const struct mk_deployment *d = &p->record.v;
-    bool by_operator =
-        p->record.some && anchor->operator_.some && mk_peer_eq(&anchor->operator_.v, &d->operator);
+    bool by_operator = p->record.some && anchor->operator_.some &&
+                       mk_handover_leads((struct mk_roster_changes){p->chain.v, p->chain.n},
+                                         &p->stable_id, &anchor->operator_.v, &d->operator);
     const struct mk_id subject = by_operator ? mk_deployment_subject(d, NULL) : MK_ZERO_ID;
     const struct mk_id *content;
 
@@ -168,7 +169,7 @@ int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
     roster = first;
     for (size_t i = 0; i < p->chain.n; i++) {
         if (p->chain.v[i].roster.epoch <= first->epoch)
-            continue; /* for a judge whose anchor is older */
+            continue; /* a hand-over, or for a verifier whose anchor is older */
         if (mk_trust_check_change(&trust, &p->chain.v[i], roster, reterr) != 0)
             return MK_ESIGNATURE;
         roster = &p->chain.v[i].roster;

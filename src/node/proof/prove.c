@@ -5,7 +5,7 @@
 #include <mosaik/proof.h>
 
 #include "collections/view.h"
-#include "node/network.h"
+#include "node/evidence.h"
 
 #include <string.h>
 
@@ -19,16 +19,17 @@ struct proving {
     struct mk_proving *user; /* of mk_collection_prove(); NULL once it is canceled */
 };
 
-/* The operator's record, if the certificate's roster descends from the one in it. */
-static struct mk_opt_deployment prove_record(struct mk_bond *b, uint64_t epoch)
+/* That operator's record, if the certificate's roster descends from the one in it. */
+static struct mk_opt_deployment prove_record(struct mk_bond *b, const struct mk_peer *operator_,
+                                             uint64_t epoch)
 {
     struct mk_opt_deployment d = {.some = false};
     const struct mk_roster *known;
     struct mk_id ours, theirs;
 
     if (!b->reference.operator_.some ||
-        mk_discovery_deployment(b->network->discovery, &d.v, &b->reference.stable_id,
-                                &b->reference.operator_.v) != 0)
+        mk_discovery_deployment(b->network->discovery, &d.v, &b->reference.stable_id, operator_) !=
+            0)
         return d;
     known = mk_reader_roster(b->memory, d.v.roster.epoch);
     if (known == NULL || known->epoch > epoch)
@@ -39,8 +40,10 @@ static struct mk_opt_deployment prove_record(struct mk_bond *b, uint64_t epoch)
     return d;
 }
 
-static struct mk_proof_chain prove_chain(struct mk_bond *b, uint64_t epoch, struct mk_arena *arena)
+static struct mk_proof_chain prove_chain(struct mk_bond *b, const struct mk_opt_deployment *record,
+                                         uint64_t epoch, struct mk_arena *arena)
 {
+    struct mk_roster_changes chain;
     struct mk_roster_change *v;
     size_t n = 0;
 
@@ -49,7 +52,9 @@ static struct mk_proof_chain prove_chain(struct mk_bond *b, uint64_t epoch, stru
     v = mk_arena_take(arena, (n + 1) * sizeof *v);
     for (size_t i = 0; i < n; i++)
         v[n - 1 - i] = *mk_reader_change(b->memory, epoch - i);
-    return (struct mk_proof_chain){v, n};
+    chain = mk_handovers_prepend(b->network->discovery, &b->reference.operator_.v, record,
+                                 (struct mk_roster_changes){v, n}, MK_PROOF_CHAIN_MAX, arena);
+    return (struct mk_proof_chain){chain.v, chain.n};
 }
 
 static int prove_put(struct proving *w, struct mk_opt_blob stored, const struct mk_certificate *c)
@@ -68,8 +73,11 @@ static int prove_put(struct proving *w, struct mk_opt_blob stored, const struct 
      */
     mk_reader_newest(w->bond->memory, &c->head.surface, &c);
     p.certificate = *c;
-    p.record = prove_record(w->bond, c->head.epoch);
-    p.chain = prove_chain(w->bond, c->head.epoch, &arena);
+    /* Older verifiers follow no hand-over, so the pinned key's record goes first. */
+    p.record = prove_record(w->bond, &w->bond->reference.operator_.v, c->head.epoch);
+    if (!p.record.some)
+        p.record = prove_record(w->bond, &w->bond->operator_, c->head.epoch);
+    p.chain = prove_chain(w->bond, &p.record, c->head.epoch, &arena);
     if (w->spec->key != NULL) {
         mk_layout(&layout, w->spec->key);
         mk_buf_put_u8(&layout, '>');
