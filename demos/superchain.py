@@ -98,6 +98,17 @@ class Story:
         status, shared, err = run('get', self.up.file, at, '--map', 'shared')
         assert status == 0 and self.user[2:].lower() in shared and str(REFUND) in shared, (shared, err)
 
+    def explain(self) -> None:
+        tell('The other leg is lost, and `intents legs` says why.')
+        status, out, err = self.run('intents', 'legs', self.up.file, '--intent', self.intent, '--json', *WAIT)
+        tell(out)
+        states = {leg['lattice']: leg['state'] for leg in map(json.loads, out.splitlines())}
+        assert status == 1 and states == {'base.mainnet': 'landed', 'ethereum.mainnet': 'lost'}, (out, err)
+        tell('A leg that is signed for the wrong chain is refused at once:')
+        status, _, err = self.run('intents', 'publish', self.up.file, '--account', self.account, '--leg', f'ethereum.mainnet={self.leg}')
+        tell(err)
+        assert status == 2 and 'signed for chain 8453' in err, err
+
     def claim(self) -> None:
         base, before = self.base, self.base.chain.balance(self.user)
         claim = 'ledger', 'claim', self.up.file, '--intent', self.intent, *base.on_chain, *WAIT
@@ -145,6 +156,7 @@ class Story:
     def play(self) -> None:
         retried(self.build)
         self.book()
+        self.explain()
         self.claim()
         self.withdraw()
         self.build_without_router()

@@ -1,17 +1,22 @@
 /* commands.c - `coalition intents`: what users and solvers say to a router. */
 #include "evm/rpc.h"
 #include "intents/internal.h"
+#include "intents/targets.h"
+#include "lattice/tool.h"
 #include "society/options.h"
 #include "sources/ratio.h"
 #include "web/text.h"
 
 #include <mosaik/text.h>
 
+#include <inttypes.h>
 #include <string.h>
 
 #define OPEN_MS (10 * COA_MINUTE_MS)
 #define FILL_MS (5 * COA_MINUTE_MS) /* after open_deadline; more than the longest lead takes */
 #define POLL_MS 200u
+#define LOOK_MS 3000u    /* for reading a past slot */
+#define OUTCOME_SLOTS 8u /* that `legs` waits beyond the slot of a leg, without --timeout */
 
 #define NAMED_TABLE(F, S) F(S, mk_id, intent)
 MK_STRUCT_DECLARE(intents_named, NAMED_TABLE)
@@ -27,6 +32,14 @@ MK_STRUCT_DEFINE(intents_ordered, "IntentsOrdered", ORDERED_TABLE)
     F(S, mk_u64, slot)
 MK_STRUCT_DECLARE(intents_located, LOCATED_TABLE)
 MK_STRUCT_DEFINE(intents_located, "IntentsLocated", LOCATED_TABLE)
+#define TRACED_TABLE(F, S) \
+    F(S, mk_text, lattice) \
+    F(S, mk_u64, slot)     \
+    F(S, lattice_hash, tx) \
+    F(S, mk_text, state)   \
+    F(S, mk_text, reason)
+MK_STRUCT_DECLARE(intents_traced, TRACED_TABLE)
+MK_STRUCT_DEFINE(intents_traced, "IntentsTraced", TRACED_TABLE)
 
 /* --- reading arguments ------------------------------------------------------------------------ */
 
@@ -166,6 +179,8 @@ static int commands_sign(struct coa_tool *t)
 
     if (status == 0)
         status = commands_make(t, &x, &router);
+    if (status == 0)
+        status = intents_targets_check(t, x.terms.legs);
     if (status != 0)
         return status;
     mk_buf_put_str(&order, INTENTS_SIGNED_PREFIX);
@@ -200,6 +215,8 @@ static int commands_publish(struct coa_tool *t)
     if (status == 0)
         status =
             coa_tool_has(t, "--order") ? commands_read_order(t, &x) : commands_make(t, &x, &router);
+    if (status == 0)
+        status = intents_targets_check(t, x.terms.legs);
     c.u.publish_signed = x;
     return status != 0
                ? status
@@ -271,17 +288,44 @@ static int commands_await(struct coa_tool *t, struct mk_bond *bond, struct inten
     return coa_tool_fail(t, rv, &fault);
 }
 
-static int commands_where(struct coa_tool *t)
+static int commands_locate(struct intents_trace *io, struct intents_slots *ret)
 {
     struct intents_query q = {intents_query_Slots};
-    struct intents_slots slots = {0};
-    struct mk_bond *bond = NULL;
+    struct coa_tool *t = io->tool;
     int status = coa_tool_value(t, "--intent", 0, &mk_id_type, &q.u.slots.id);
 
     if (status == 0)
-        status = society_bind_found(t, "intents", &bond);
-    if (status == 0)
-        status = commands_await(t, bond, &slots, &q);
+        status = society_bind_found(t, "intents", &io->router);
+    io->intent = q.u.slots.id;
+    return status != 0 ? status : commands_await(t, io->router, ret, &q);
+}
+
+/* A slot that is still to come costs no time, since searchers wait for this command. */
+static void commands_warn_of_losses(struct intents_trace x, struct society_at at)
+{
+    struct coa_tool *t = x.tool;
+    const struct offer_content *offer;
+
+    x.at = at;
+    x.lattice = intents_target_file(t, &at.member, /* fetch= */ false);
+    x.deadline_ns = mk_now(t->loop) + mk_min(LOOK_MS, coa_tool_left_ms(t)) * MK_MS;
+    offer = intents_target_offer(x.lattice);
+    if (offer == NULL || lattice_time_ms(&offer->clock, at.slot, 0) > mk_wall_ms(t->loop) ||
+        intents_trace(&x, NULL) != 0)
+        return;
+    for (const struct intents_outcome *o = x.legs; o < x.legs + x.n_legs; o++) {
+        if (o->state == INTENTS_LOST)
+            coa_tool_note(t, "warning: the leg 0x%s for %s is lost: %s", MK_HEX(&o->tx),
+                          x.lattice->config.name.p, o->reason.p);
+    }
+}
+
+static int commands_where(struct coa_tool *t)
+{
+    struct intents_trace x = {t};
+    struct intents_slots slots = {0};
+    const int status = commands_locate(&x, &slots);
+
     for (size_t i = 0; status == 0 && i < slots.n; i++) {
         const struct coa_lattice_refs known = commands_lattices(t, t->organism);
         struct intents_located line = {MK_STR(""), slots.v[i].member, slots.v[i].slot};
@@ -292,6 +336,69 @@ static int commands_where(struct coa_tool *t)
         }
         coa_tool_say(t, &intents_located_type, &line);
     }
+    for (size_t i = 0; status == 0 && i < slots.n; i++)
+        commands_warn_of_losses(x, slots.v[i]);
+    return status;
+}
+
+/** Prints the legs of one lattice, and counts them by their state. */
+static int commands_print_legs(struct intents_trace x, struct society_at at, unsigned *io_counts)
+{
+    static const char *const states[] = {"pending", "landed", "lost"};
+    struct coa_tool *t = x.tool;
+    const struct offer_content *offer;
+    struct mk_fault fault;
+    uint64_t ahead;
+    uint32_t wait_ms;
+    int rv;
+
+    x.at = at;
+    x.lattice = intents_target_file(t, &at.member, /* fetch= */ true);
+    offer = intents_target_offer(x.lattice);
+    if (offer == NULL)
+        return coa_tool_error(
+            t, MK_EINVALID,
+            "give a coalition file that states the `config` or the `operator` of the lattice %s",
+            MK_HEX(&at.member));
+    ahead = mk_sub_sat(at.slot, lattice_slot_at(&offer->clock, mk_wall_ms(t->loop), 0));
+    wait_ms = lattice_tool_patience_ms(t, &offer->clock,
+                                       (unsigned)mk_min(ahead, INTENTS_LEAD_MAX) + OUTCOME_SLOTS);
+    /* A lattice that has used up --timeout must not hide what became of the other legs. */
+    x.deadline_ns = mk_now(t->loop) + mk_max(wait_ms, LOOK_MS) * MK_MS;
+    if (ahead > 0 && !t->json)
+        coa_tool_note(t, "waiting for slot %" PRIu64 " of %s", at.slot, x.lattice->config.name.p);
+    rv = intents_trace(&x, &fault);
+    for (size_t i = 0; i < x.n_legs; i++) {
+        const struct intents_outcome *o = &x.legs[i];
+
+        coa_tool_say(t, &intents_traced_type,
+                     &(struct intents_traced){x.lattice->config.name, o->slot, o->tx,
+                                              mk_str_of(states[o->state]), o->reason});
+        io_counts[o->state]++;
+    }
+    return coa_tool_fail(t, rv, &fault);
+}
+
+static int commands_legs(struct coa_tool *t)
+{
+    struct intents_trace x = {t, .waits = true};
+    struct intents_slots slots = {0};
+    unsigned counts[INTENTS_LOST + 1] = {0};
+    int status = commands_locate(&x, &slots);
+
+    if (status != 0)
+        return status;
+    for (size_t i = 0; i < slots.n; i++) {
+        const int failed = commands_print_legs(x, slots.v[i], counts);
+
+        status = status != 0 ? status : failed;
+    }
+    if (counts[INTENTS_LOST] > 0)
+        return coa_tool_error(
+            t, MK_EREFUSED,
+            "a lost leg is not sent again; remove the cause and publish it in a new intent");
+    if (counts[INTENTS_PENDING] > 0)
+        return coa_tool_error(t, MK_ETIMEDOUT, "a leg is still pending; ask again later");
     return status;
 }
 
@@ -319,8 +426,13 @@ const struct coa_command intents_commands[] = {
     {"intents publish", "COALITION [ROLE] (--account ACCOUNT | --order HEX) [--leg LEG...] " TERMS,
      "Submit an intent with legs to the router.", "intent", commands_publish, options},
     {"intents where", "COALITION [ROLE] --intent ID",
-     "Wait until an intent is routed, and print a line for each of its slots.",
+     "Wait until an intent is routed, and print a line for each of its slots.\nAfter a slot has "
+     "passed, it warns of lost legs.",
      "lattice, member, slot", commands_where, options},
+    {"intents legs", "COALITION [ROLE] --intent ID",
+     "Wait until each leg has landed or is lost, and print why.\nThe exit status is 1 if one is "
+     "lost, and 3 if one is still pending. Without --timeout it waits 8 slots beyond the leg's.",
+     "lattice, slot, tx, state, reason", commands_legs, options},
     {"intents list", "COALITION [ROLE]", "Print a line for each open intent.", "id, intent, seen",
      commands_list},
     {"intents quote", "COALITION [ROLE] --intent ID --target LATTICE --amount N --key FILE",

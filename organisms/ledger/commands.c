@@ -73,8 +73,8 @@ static int commands_fetch(struct coa_tool *t, struct mk_bond **ret_bond, struct 
                             t->max_age_ms, coa_tool_left_ms(t), &value, &t->arena, &fault);
     if (rv == MK_ENOTFOUND)
         mk_fault(&fault, rv,
-                 "no leg of this intent is booked; `coalition intents where` names its slots, and "
-                 "`coalition lattice slot` shows how far they are");
+                 "no leg of this intent is booked; `coalition intents legs` says whether they are "
+                 "pending or lost");
     if (rv == 0)
         rv = mk_decode(ret, &ledger_intent_type, value, &t->arena, &fault);
     return coa_tool_fail(t, rv, &fault);
