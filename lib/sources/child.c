@@ -2,6 +2,7 @@
 #include "sources/child.h"
 
 #include "sources/client_cert.h"
+#include "sources/header_files.h"
 #include "sources/input.h"
 
 #include <stdio.h>
@@ -107,24 +108,38 @@ static void child_process_end(struct mk_process *p, int status)
                 status == 0 ? "a signal" : "an error");
 }
 
-/* Only the node can open a sealed key, so the driver reads the certificates for its reader. */
-static int child_open_process(struct sources_child *c, struct mk_env *e, struct mk_fault *reterr)
+/* Only the node can open a sealed file, so the driver reads the secrets for its reader. */
+static int child_put_job(struct sources_child *c, struct mk_buf *out, struct mk_env *e,
+                         struct mk_fault *reterr)
 {
     struct sources_job job = *c->job;
     struct mk_arena arena = {0};
-    struct mk_buf line = {0};
     int rv = sources_client_certs_read(e, &job.settings.client_cert, c->folder, &arena, reterr);
 
     if (rv == 0) {
-        mk_print_json(&line, &sources_job_type, &job);
+        rv = sources_headers_read(e, &job.settings.headers, c->folder, &arena, reterr);
+        if (rv == 0) {
+            mk_print_json(out, &sources_job_type, &job);
+            sources_headers_wipe(job.settings.headers);
+        }
         sources_client_certs_wipe(job.settings.client_cert);
+    }
+    mk_arena_done(&arena);
+    return rv;
+}
+
+static int child_open_process(struct sources_child *c, struct mk_env *e, struct mk_fault *reterr)
+{
+    struct mk_buf line = {0};
+    int rv = child_put_job(c, &line, e, reterr);
+
+    if (rv == 0) {
         c->process = (struct mk_process){.text = child_process_line, .end = child_process_end};
         rv = mk_process_open(e, &c->process, c->spec.command, '\n', SOURCES_LINE_MAX, reterr);
     }
     if (rv == 0)
         mk_process_write(&c->process, mk_buf_str(&line));
     mk_buf_wipe(&line);
-    mk_arena_done(&arena);
     return rv;
 }
 

@@ -3,4 +3,4 @@ organisms_src += files('big.c', 'cex.c', 'child.c', 'fetch.c', 'form.c', 'input.
   'websocket_server.c')
 organisms_headers += 'sources/sources.h'
 organisms_tests += {'sources': files('test/test_exchange.c')}
-organisms_src += files('client_cert.c')
+organisms_src += files('client_cert.c', 'header_files.c')

@@ -2,6 +2,7 @@
 #include "sources/child.h"
 #include "disk.h"
 #include "sources/client_cert.h"
+#include "sources/header_files.h"
 #include "web/http.h"
 
 #include <mosaik/files.h>
@@ -113,6 +114,7 @@ static int program_read_content(struct coa_tool *t, void *ret, const char *path,
 static int program_read_settings(struct sources_program *p, const char *path,
                                  const struct coa_form *form)
 {
+    const char *folder = mk_files_beside(&p->tool->arena, path, MK_STR("."));
     struct mk_fault fault;
     struct mk_bytes text;
     int rv, status = coa_tool_read(p->tool, path, false, &text);
@@ -121,9 +123,11 @@ static int program_read_settings(struct sources_program *p, const char *path,
         return status;
     rv = coa_read(&p->reader.settings, form, path, mk_bytes_str(text), &p->tool->arena, &fault);
     if (rv == 0)
-        rv = sources_client_certs_read(p->reader.env, &p->reader.settings.client_cert,
-                                       mk_files_beside(&p->tool->arena, path, MK_STR(".")),
+        rv = sources_client_certs_read(p->reader.env, &p->reader.settings.client_cert, folder,
                                        &p->tool->arena, &fault);
+    if (rv == 0)
+        rv = sources_headers_read(p->reader.env, &p->reader.settings.headers, folder,
+                                  &p->tool->arena, &fault);
     return coa_tool_fail(p->tool, rv, &fault);
 }
 

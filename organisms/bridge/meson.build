@@ -15,4 +15,4 @@ organisms_tests += {'bridge': files('test/bed.c', 'test/test_bridge.c'), 'bridge
                     'bridge_purse': files('test/bed.c', 'test/test_purse.c')}
 organisms_vectors += files('test/vectors.c')
 organisms_bench += {'bridge': files('bench/letters.c')}
-organisms_interop += {'tdx_demo': files('test/interop_tdx.py')}
+organisms_interop += {'tdx_demo': files('test/interop_tdx.py'), 'sealed_services': files('test/interop_sealed.py')}

@@ -15,4 +15,4 @@ organisms_heavy += {'searcher_market': files('test/live_market.py')}
 foreach name : ['faults', 'chain', 'maker', 'life', 'machines', 'reach', 'legs']
   organisms_long += {'searcher_' + name: files('test/long_' + name + '.py')}
 endforeach
-organisms_long += {'searcher_demo': files('test/long_demo.py')}
+organisms_long += {'searcher_attested': files('test/long_attested.py'), 'searcher_demo': files('test/long_demo.py')}

@@ -5,6 +5,7 @@ import shutil
 from pathlib import Path
 
 from beacon_bed import JsonServer
+from exchange_replay import Exchange
 from frame import PATIENCE, facts, main, refused, run, until, write
 from mutual_tls_bed import MutualTlsServer, client_pair
 from node_bed import Node, fetch, subfolder, toml_lines
@@ -125,26 +126,48 @@ def certificates(folder: str) -> None:
             assert got[0] == status and words in got[1] + str(got[2]), (entries, got)
 
 
+def header_files(folder: str) -> None:
+    """a header's value comes from a secret's file; each mistake is named, and the secret never is"""
+    secret = Path(folder, 'api key')
+    with Exchange() as x:
+        file = oracle_file(folder, pair([x.page(pointer='/data/0/price', credential='vendor')]))
+        settings = write(folder, 'settings.toml', 'headers.vendor = { X-Key = "file:api key", Origin = "file://" }')
+        refused(2, 'api key', 'oracle', 'read', file, '--once', '--settings', settings)
+        for content, mode, why in ((b'Bearer s3cret', 0o644, 'make it 0600'), (b'\n', 0o600, 'empty'),
+                                   (b's3cret\r\nHost: other', 0o600, 'several lines'), ('s3cret'.encode('utf-16'), 0o600, 'UTF-16'),
+                                   (b'\xef\xbb\xbfBearer s3cret\r\n', 0o600, '')):
+            secret.write_bytes(content)
+            secret.chmod(mode)
+            got = run('oracle', 'read', file, '--once', '--settings', settings)
+            assert got[0] == (2 if why else 0) and why in str(got) and 's3cret' not in str(got), got
+        assert (x.last_headers['X-Key'], x.last_headers['Origin']) == ('Bearer s3cret', 'file://')
+
+
 def sealed(folder: str) -> None:
-    """in an image the certificate's key is sealed and the store's key derived; another image opens neither"""
+    """in an image a certificate's key and a header are sealed and the store's key derived; another image opens none"""
     emulator = f'{folder}/emulator'
     facts('emulator', emulator)
     image, other = (emulated_image(emulator, f'{folder}/image-{r}', r) for r in ('01', '02'))
     ours, node = client_pair(folder, 'ours'), Node(folder, 'guest', store_key='derived:store')
     with (image_signer(subfolder(folder, 'signer'), emulator) as signer,
-          MutualTlsServer(lambda *_: {'price': 7}, f'{folder}/ours-root.pem') as server):
+          MutualTlsServer(lambda *_: {'price': 7}, f'{folder}/ours-root.pem') as server, Exchange() as x):
+        assert run('seal', write(folder, 'token', 'an API token'), '--signer', signer.file, '--to', f'{image}/measured.json',
+                   '-o', f'{node.folder}/token.sealed')[0] == 0
         assert run('seal', ours['key'], '--signer', signer.file, '--to', f'{image}/measured.json',
                    '-o', f'{node.folder}/client.sealed')[0] == 0
         node.keys.update(attest=dict(source='emulator', emulator=image),
                          sealing=dict(signer=signer.file, signer_key=signer.public, host_key=node.key))
         file = oracle_file(node.folder, pair([{**server.endpoint, 'pointer': '/price'}]),
+                           pair([x.page(pointer='/data/0/price', credential='vendor')], base='BTC'),
                            keys=toml_lines(committee=[node.contact]))
-        settings = dict(client_cert={server.name: dict(cert=ours['cert'], key='client.sealed')})
+        settings = dict(client_cert={server.name: dict(cert=ours['cert'], key='client.sealed')},
+                        headers={'vendor': {'X-Key': 'file:token.sealed'}})
         with node.running([file], '--found', settings=settings):
             assert tick_where(file, [0])['price'] == '7.00'
+            assert until(lambda: getattr(x, 'last_headers', None), 'a request')['X-Key'] == 'an API token'
             facts('backup', node.file, '-o', f'{node.folder}/backup')
         assert run('restore', f'{node.folder}/backup', node.folder, '--check')[0] == 0
-        assert holders(node.folder, [Path(ours['key']).read_bytes().splitlines()[2]]) == []
+        assert holders(node.folder, [Path(ours['key']).read_bytes().splitlines()[2], b'an API token']) == []
 
         status, _, said = run('node', write(node.folder, 'other.toml', Path(node.file).read_text().replace(image, other)))
         assert status == 2 and 'another store key' in said[-1], said
@@ -153,4 +176,4 @@ def sealed(folder: str) -> None:
             until(lambda: 'sealed to another image' in node.log.read_text(), 'the reason in the log')
 
 
-main(quotes, store, certificates, sealed)
+main(quotes, store, certificates, header_files, sealed)
