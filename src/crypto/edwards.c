@@ -38,6 +38,20 @@ void mk_edwards_mul(uint8_t ret[32], const uint8_t k[32], const uint8_t *p)
         memcpy(ret, mk_edwards_identity, 32);
 }
 
+void mk_edwards_challenge(uint8_t ret[32], const uint8_t r[32], const uint8_t a[32],
+                          struct mk_bytes message)
+{
+    crypto_hash_sha512_state h;
+    uint8_t hash[crypto_hash_sha512_BYTES];
+
+    crypto_hash_sha512_init(&h);
+    crypto_hash_sha512_update(&h, r, 32);
+    crypto_hash_sha512_update(&h, a, 32);
+    crypto_hash_sha512_update(&h, message.p, message.n);
+    crypto_hash_sha512_final(&h, hash);
+    crypto_core_ed25519_scalar_reduce(ret, hash);
+}
+
 /* The lowest bit is kept inverted, so that all zero is the identity. */
 static void edwards_store(struct mk_point *ret, const uint8_t *b)
 {

@@ -7,13 +7,15 @@
  * its canonical form and the equation; 1.0.22 gives the same verdicts. Some
  * development versions let the two sides differ by a point of small order, and
  * members must agree whichever they have loaded. So what can be seen in the
- * bytes alone is checked here as well, and with such a library the equation. */
+ * bytes alone is checked here as well, and with such a library the equation.
+ * For a key that signs often, a table evaluates that equation (key_tables.h). */
 #include <mosaik/crypto.h>
 #include <mosaik/key.h>
 #include <mosaik/text.h>
 
 #include "base/assert.h"
 #include "crypto/edwards.h"
+#include "crypto/key_tables.h"
 #include "crypto/sodium_ready.h"
 #include "crypto/verified.h"
 
@@ -139,18 +141,12 @@ static bool key_library_is_cofactored(void)
 static bool key_equation_is_exact(const struct mk_peer *peer, struct mk_bytes message,
                                   const struct mk_signature *sig)
 {
-    uint8_t hash[64], k[33] = {0}, multiple[32], left[32], right[32];
-    crypto_hash_sha512_state h;
+    uint8_t k[33] = {0}, multiple[32], left[32], right[32];
     struct mk_point p;
 
     if (mk_point_decode(&mk_ed25519, &p, peer->b) == 0)
         return mk_point_decode(&mk_ed25519, &p, sig->b) == 0; /* then only R can add one */
-    crypto_hash_sha512_init(&h);
-    crypto_hash_sha512_update(&h, sig->b, 32);
-    crypto_hash_sha512_update(&h, peer->b, sizeof peer->b);
-    crypto_hash_sha512_update(&h, message.p, message.n);
-    crypto_hash_sha512_final(&h, hash);
-    crypto_core_ed25519_scalar_reduce(k, hash);
+    mk_edwards_challenge(k, sig->b, peer->b, message);
     memcpy(right, sig->b, sizeof right);
     memcpy(multiple, peer->b, sizeof multiple);
     for (unsigned bit = 0; bit < 3; bit++) {
@@ -166,6 +162,13 @@ static bool key_equation_is_exact(const struct mk_peer *peer, struct mk_bytes me
     return memcmp(left, right, sizeof left) == 0;
 }
 
+static bool key_library_accepts(const struct mk_peer *peer, struct mk_bytes message,
+                                const struct mk_signature *sig)
+{
+    return crypto_sign_verify_detached(sig->b, message.p, message.n, peer->b) == 0 &&
+           (!key_library_is_cofactored() || key_equation_is_exact(peer, message, sig));
+}
+
 int mk_verify(const struct mk_peer *peer, struct mk_bytes message, const struct mk_signature *sig)
 {
     struct mk_id name = mk_verified_name(peer, message, sig);
@@ -178,10 +181,11 @@ int mk_verify(const struct mk_peer *peer, struct mk_bytes message, const struct 
     if (!key_y_is_canonical(sig->b) || key_is_small_order(sig->b) ||
         !key_scalar_is_canonical(sig->b + 32))
         return MK_ESIGNATURE;
-    if (crypto_sign_verify_detached(sig->b, message.p, message.n, peer->b) != 0)
-        return MK_ESIGNATURE;
-    if (key_library_is_cofactored() && !key_equation_is_exact(peer, message, sig))
-        return MK_ESIGNATURE;
+    if (!mk_key_tables_accept(peer, message, sig)) {
+        if (!key_library_accepts(peer, message, sig))
+            return MK_ESIGNATURE;
+        mk_key_tables_count(peer);
+    }
     mk_verified_add(&name);
     return 0;
 }
