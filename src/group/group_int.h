@@ -178,11 +178,12 @@ struct mk_waiter {
     uint64_t id;
     bool certified;
     bool is_signed;
+    bool owes_step_one;         /* while proving */
     unsigned nth;               /* its command's place in the Write */
     uint64_t receipt;           /* its index, once the command has one */
     struct mk_pending *pending; /* NULL once it is proving */
     struct mk_buf outcome;      /* while proving */
-    uint64_t proving_ns;        /* since when */
+    uint64_t since_ns;          /* when a client's request came; then when proving began */
     uint64_t surfaces;          /* while proving: bit i: needs surface i's certificate */
 };
 
@@ -250,6 +251,9 @@ void mk_batch_add(struct mk_group *g, struct mk_blob *blob);
 /** Proposes what is queued; part of the turn. */
 void mk_batch_turn(struct mk_group *g);
 void mk_batch_persisted(struct mk_group *g, uint64_t index);
+void mk_gather_proposed(struct mk_group *g, unsigned n); /* a batch of n entries (gather.c) */
+bool mk_gather_holds(struct mk_group *g);                /* the next one is not proposed yet */
+uint64_t mk_gather_deadline(const struct mk_group *g);
 void mk_batch_init(struct mk_group *g);
 void mk_batch_close(struct mk_group *g);
 
@@ -475,6 +479,7 @@ void mk_marks_interest(struct mk_group *g, int more);
 void mk_marks_turn(struct mk_group *g);
 /** Somebody may wait for certificates, here or at another member. */
 bool mk_marks_awaited(const struct mk_group *g);
+void mk_marks_abandoned(struct mk_group *g); /* a client left without its answers */
 uint64_t mk_marks_deadline(const struct mk_group *g);
 
 struct mk_process; /* beat.h */

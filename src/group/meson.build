@@ -11,7 +11,7 @@ mosaik_src += files('recovery/mend.c', 'recovery/recover.c', 'recovery/rejoin.c'
 mosaik_src += files('removal/ballot.c', 'removal/removal.c', 'removal/removal_agree.c',
   'removal/removal_ask.c', 'removal/removal_log.c', 'removal/removal_restart.c', 'removal/removal_talk.c')
 mosaik_src += files('replication/apply.c', 'replication/batch.c', 'replication/candidacy.c',
-  'replication/drive.c', 'replication/placement.c', 'replication/quiet.c')
+  'replication/drive.c', 'replication/gather.c', 'replication/placement.c', 'replication/quiet.c')
 mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c', 'requests/pending.c',
   'requests/proving.c', 'requests/query.c', 'requests/signed.c')
 mosaik_src += files('roster/course.c', 'roster/epoch.c', 'roster/found.c', 'roster/handover.c',

@@ -193,6 +193,11 @@ struct mk_pending_part {
 struct mk_batch_part {
     struct mk_list extras; /* the group's own entries, for the next batch */
     uint64_t last;         /* last index of the batch that our disk has not got yet; 0: none */
+    /* gather.c, of the last batch: */
+    unsigned size;
+    unsigned expected;                  /* its writers, and those that waited for its end */
+    uint64_t proposed_ns, certified_ns; /* 0: it is not certified yet */
+    uint64_t held_ns;                   /* until when the next one gathers; 0: it does not */
 };
 
 /** Writers that the members are being asked about. */
@@ -257,6 +262,7 @@ struct mk_proving_part {
     struct mk_list waiters;
     unsigned n;
     uint64_t say_ns; /* when they are next told that they wait */
+    uint64_t rounds; /* of answers, so far */
 };
 
 /** Reads that are not answered yet. */

@@ -132,6 +132,14 @@ static void answers_on_bad_proof(struct mk_client *c, struct mk_client_call *k, 
         mk_client_call_end(k, rv, NULL, fault);
 }
 
+static int answers_check_commits(struct mk_client *c, const struct mk_exec_answer *a,
+                                 struct mk_fault *reterr)
+{
+    if (a->step == MK_EXEC_STEP_SHARED)
+        return mk_commit_proofs_cover(c->memory, &c->proven, &a->outcome, reterr);
+    return mk_commit_proofs_learn(c->memory, &c->proven, &a->outcome, &a->proofs, reterr);
+}
+
 static void answers_on_certified(struct mk_client *c, struct mk_client_call *k,
                                  const struct mk_exec_answer *a)
 {
@@ -143,7 +151,7 @@ static void answers_on_certified(struct mk_client *c, struct mk_client_call *k,
         rv = mk_fault(&fault, MK_ESIGNATURE, "a barrier that names no commit");
     if (rv == 0)
         rv = k->is_signed ? mk_signing_check_heads(c, &a->outcome, &fault)
-                          : mk_commit_proofs_check(c->memory, &a->outcome, &a->proofs, &fault);
+                          : answers_check_commits(c, a, &fault);
     if (rv != 0)
         answers_on_bad_proof(c, k, rv, &fault);
     else if (k->is_signed)
@@ -220,8 +228,12 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
         answers_on_proof(c, k, &a->proofs);
         return;
     }
-    if (k == NULL || !k->with_member)
-        return; /* timed out here meanwhile, or answered by another member */
+    if (k == NULL ||
+        !k->with_member) { /* timed out here meanwhile, or answered by another member */
+        if (a->step == 2 && a->proofs.n > 0)
+            (void)answers_check_commits(c, a, NULL); /* later answers may share its proofs */
+        return;
+    }
     if (k->asks_time || a->step == MK_EXEC_STEP_TIME) {
         answers_on_time(k, a);
         return;
@@ -244,7 +256,8 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
         answers_on_applied(k, &a->outcome, /* proven= */ false);
     else if (a->step == MK_EXEC_STEP_TURNED_AWAY && k->is_signed && a->outcome.status != 0)
         answers_on_turned_away(k, &a->outcome);
-    else if (a->step == 2 && k->certified && (k->is_signed || a->outcome.status == 0))
+    else if ((a->step == 2 || a->step == MK_EXEC_STEP_SHARED) && k->certified &&
+             (k->is_signed || a->outcome.status == 0))
         answers_on_certified(c, k, a);
     else if (a->step != 1)
         mk_client_drop_member(c, MK_CLOSE_MALFORMED, "an unsolicited answer",

@@ -562,6 +562,7 @@ void mk_client_close(struct mk_client *c)
     while ((at = mk_list_pop(&c->sessions)) != NULL)
         mk_free(mk_container_of(at, struct mk_client_session, node));
     mk_buf_done(&c->receipts);
+    mk_buf_done(&c->proven);
     mk_arena_done(&c->arena);
     mk_client_leave(c);
 }

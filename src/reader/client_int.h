@@ -48,6 +48,7 @@ struct mk_client {
     struct mk_peer leader;
     char turned_away[MK_CALL_SAID_MAX]; /* if not empty, why the member is to be left */
     struct mk_buf receipts;             /* the hashes of those that were proven last */
+    struct mk_buf proven;               /* the commits that the last step 2 covered (proof.h) */
     uint64_t time_known_ns;             /* until when ends are chosen without a Time request */
     struct mk_list calls;               /* oldest first */
     struct mk_list sessions;            /* idle ones */

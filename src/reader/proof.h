@@ -11,5 +11,13 @@
  * mk_reader_accept(). */
 int mk_commit_proofs_check(struct mk_reader_memory *memory, const struct mk_outcome *outcome,
                            const struct mk_commit_proofs *proofs, struct mk_fault *reterr);
+/** The same, and `proven` gets every commit from the outcome's up to the certificates. What it held
+ * is dropped, and after a failure it is empty. */
+int mk_commit_proofs_learn(struct mk_reader_memory *memory, struct mk_buf *proven,
+                           const struct mk_outcome *outcome, const struct mk_commit_proofs *proofs,
+                           struct mk_fault *reterr);
+/** Are the outcome's commits among those? 0; MK_ENOTFOUND; MK_ECONFLICT. */
+int mk_commit_proofs_cover(struct mk_reader_memory *memory, const struct mk_buf *proven,
+                           const struct mk_outcome *outcome, struct mk_fault *reterr);
 
 #endif

@@ -72,7 +72,7 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
 
 /* step 0: not yet, outcome.rule says what it waits for ("no majority: ..."); comes every
  * 100 ms for the oldest that waits, so that silence means that the member is gone. step 1:
- * committed (certified requests get it too, as progress); step 2: with proofs. A status of
+ * committed (certified requests get it only as progress); step 2: with proofs. A status of
  * MK_ETIMEDOUT, MK_ENOTLEADER, MK_EFULL or MK_ECANCELED (the member shuts down) in step 1 means:
  * ask again (the same session and number). step 3: the outcome's answer is pc(RosterChange), the
  * next of the chain, before the first step 2 that needs it; id is that of the command. step 4: no
@@ -90,6 +90,9 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
 #define MK_EXEC_STEP_PROOF 6u
 /* Answers Time. If it is ahead, a step 6 with a recent head came first. MK_ETIMEDOUT: ask again. */
 #define MK_EXEC_STEP_TIME 7u
+/* From protocol 5 on, in the place of an unsigned command's step 2, and without proofs: those of
+ * the last step 2 that had any cover its commits too. */
+#define MK_EXEC_STEP_SHARED 8u
 #define MK_EXEC_ANSWER_TABLE(F, S) \
     F(S, mk_u64, id)               \
     F(S, mk_u8, step)              \

@@ -158,6 +158,12 @@ void mk_marks_interest(struct mk_group *g, int more)
     }
 }
 
+/* It has usually moved to the leader, which need not hurry for this member any longer. */
+void mk_marks_abandoned(struct mk_group *g)
+{
+    g->marks.interest_ns = 0;
+}
+
 static uint64_t marks_allowed_ns(const struct mk_group *g)
 {
     return mk_max(g->marks.again_ns, g->marks.paced_ns);

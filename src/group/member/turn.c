@@ -54,6 +54,7 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
         at = mk_min(at, g->drive.nudge_ns);
     at = mk_min(at, mk_apply_deadline(g));
     at = mk_min(at, mk_quiet_deadline(g));
+    at = mk_min(at, mk_gather_deadline(g));
     at = mk_min(at, mk_marks_deadline(g));
     at = mk_min(at, mk_reseat_deadline(g));
     at = mk_min(at, mk_level_deadline(g));

@@ -2,7 +2,8 @@
  * commands (pending.c). marks.c says which of its entries are points to sign.
  *
  * While a batch of ours is on its way to the disk the next one gathers: the disk takes one write at
- * a time anyway, and fewer batches mean fewer messages and signatures. */
+ * a time anyway, and fewer batches mean fewer messages and signatures. It may gather longer
+ * where certificates are costly (gather.c). */
 #include "group/byzantine/seals.h"
 
 #define BATCH_ENTRIES 1024u /* of one proposal at most */
@@ -80,13 +81,15 @@ static void batch_propose(struct mk_group *g)
         return;
     }
     g->batch.last = first + n - 1;
+    mk_gather_proposed(g, n);
 }
 
 void mk_batch_turn(struct mk_group *g)
 {
+    g->batch.held_ns = 0;
     if (mk_pending_reroute(g))
         g->batch.last = 0;
-    if (g->drive.raft == NULL || !mk_group_leads(g) || g->batch.last != 0)
+    if (g->drive.raft == NULL || !mk_group_leads(g) || g->batch.last != 0 || mk_gather_holds(g))
         return;
     if (!mk_list_empty(&g->pending.queue) || !mk_list_empty(&g->batch.extras))
         batch_propose(g);

@@ -68,6 +68,8 @@ static void exec_free(struct mk_exec_conv *x)
     struct mk_group *g = x->g;
 
     mk_waiters_forget(g, &x->waiters);
+    if (x->n_waiting > 0)
+        mk_marks_abandoned(g);
     mk_query_forget(g, x, NULL);
     mk_list_del(&x->node);
     mk_list_del(&x->dead);
@@ -224,6 +226,7 @@ static struct mk_waiter *exec_waiter_new(struct mk_exec_conv *x, uint64_t id, bo
     struct mk_waiter *w = mk_waiter_new(MK_WAITER_CLIENT, id, certified);
 
     w->client = x;
+    w->since_ns = mk_now(x->g->env);
     if (certified) /* before its batch is proposed, so that the batch is marked */
         mk_marks_interest(x->g, 1);
     mk_list_add_tail(&x->waiters, &w->owner);
@@ -466,18 +469,19 @@ void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader)
 void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes outcome)
 {
     bool turned_away = w->is_signed && w->receipt == 0;
+    bool proves = !turned_away && w->certified && g->proving.n < MK_PROVING_MAX;
     struct mk_arena arena = {0};
     struct mk_outcome o;
 
-    mk_exec_plain(w->client, w->id, turned_away ? MK_EXEC_STEP_TURNED_AWAY : 1, outcome);
-    if (turned_away || !w->certified || g->proving.n >= MK_PROVING_MAX) {
-        mk_exec_waiter_done(w);
-        return;
+    if (proves) {
+        MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
+        proves = w->is_signed || (o.status == 0 && o.commits.n > 0);
     }
-    MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
-    if (w->is_signed || (o.status == 0 && o.commits.n > 0))
+    if (proves) {
         mk_proving_start(g, w, &o, outcome);
-    else
+    } else {
+        mk_exec_plain(w->client, w->id, turned_away ? MK_EXEC_STEP_TURNED_AWAY : 1, outcome);
         mk_exec_waiter_done(w);
+    }
     mk_arena_done(&arena);
 }

@@ -21,6 +21,8 @@ struct mk_exec_conv {
     struct mk_peer hinted;             /* the leader it was told of last */
     uint64_t proven_after, proven_to;  /* the receipts of the last proof that it was sent */
     uint64_t unshown[MK_SURFACES_MAX]; /* the first index beyond the last certificate it was sent */
+    uint64_t shared_round;             /* in which its last step 2 had complete proofs; or 0 */
+    uint64_t shared[MK_SURFACES_MAX];  /* the first index that those cover */
     struct mk_arena mem;
     struct mk_bytes *tickets;
     size_t n_tickets;

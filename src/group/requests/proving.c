@@ -3,6 +3,7 @@
  * It waits until the certificate of each surface that the command committed to
  * covers its commits; the proof is that certificate and the payload hashes between. A
  * refusal, and a command without a commit, has nothing to prove and ends with step one.
+ * A proof covers every commit up to its certificate, so a client's later commands share it.
  *
  * A signed command always has its receipt to prove. One proof covers all receipts up to the
  * certificate, so the answers that follow it need none of their own. A receipt also vouches for the
@@ -11,8 +12,30 @@
 #include "group/requests/exec.h"
 #include "state/retirement.h"
 
-#define TIME_NEAR_MS 60000u     /* well within the life of a signed command */
-#define PROOFS_MAX (900u << 10) /* bytes of the proofs of one answer */
+#include <string.h>
+
+#define QUICK_NS (MK_SAY_NS / 2) /* from a request to its commit */
+#define TIME_NEAR_MS 60000u      /* well within the life of a signed command */
+#define PROOFS_MAX (900u << 10)  /* bytes of the proofs of one answer */
+
+/* Answers that are sent together, and so under the same certificates. The proofs of one surface
+ * then end alike, and are cut from one list. */
+struct proving_round {
+    struct mk_group *g;
+    uint64_t number;
+    struct mk_buf links[MK_SURFACES_MAX]; /* of the last commits up to the certificate */
+};
+
+static void proving_round_begin(struct proving_round *r, struct mk_group *g)
+{
+    *r = (struct proving_round){g, ++g->proving.rounds};
+}
+
+static void proving_round_end(struct proving_round *r)
+{
+    for (unsigned i = 0; i < mk_state_n_signed(r->g->st); i++)
+        mk_buf_done(&r->links[i]);
+}
 
 static unsigned proving_receipts(const struct mk_group *g)
 {
@@ -64,17 +87,11 @@ static bool proving_covered(const struct mk_group *g, const struct mk_waiter *w,
     return true;
 }
 
-static void proving_put_proof(struct mk_group *g, const struct mk_commit_ref *ref,
+/* A commit that is not retained has zeros. */
+static void proving_put_links(const struct mk_surface *s, uint64_t after, uint64_t last,
                               struct mk_buf *out)
 {
-    int n = mk_heads_surface(g, &ref->surface);
-    const struct mk_surface *s = mk_state_surface(g->st, (unsigned)n);
-    const struct mk_certificate *c = &g->heads.surfaces[n].certificate;
-
-    mk_encode(out, &mk_commit_ref_type, ref);
-    mk_encode(out, &mk_certificate_type, c);
-    mk_put_varint(out, c->head.index - ref->index);
-    for (uint64_t i = ref->index + 1; i <= c->head.index; i++) {
+    for (uint64_t i = after + 1; i <= last; i++) {
         struct mk_commit commit;
         struct mk_id payload = {{0}}, digest = {{0}};
 
@@ -87,14 +104,34 @@ static void proving_put_proof(struct mk_group *g, const struct mk_commit_ref *re
     }
 }
 
-static void proving_send_proof(struct mk_group *g, const struct mk_waiter *w,
+static void proving_put_proof(struct proving_round *r, const struct mk_commit_ref *ref,
+                              struct mk_buf *out)
+{
+    unsigned n = (unsigned)mk_heads_surface(r->g, &ref->surface);
+    const struct mk_certificate *c = &r->g->heads.surfaces[n].certificate;
+    const size_t bytes = (c->head.index - ref->index) * sizeof(struct mk_chain_link);
+    struct mk_buf *links = &r->links[n];
+
+    MK_ASSERT(ref->index <= c->head.index);
+    if (links->n < bytes) {
+        mk_buf_clear(links);
+        proving_put_links(mk_state_surface(r->g->st, n), ref->index, c->head.index, links);
+    }
+    mk_encode(out, &mk_commit_ref_type, ref);
+    mk_encode(out, &mk_certificate_type, c);
+    mk_put_varint(out, c->head.index - ref->index);
+    if (bytes > 0)
+        mk_buf_put(out, links->p + links->n - bytes, bytes);
+}
+
+static void proving_send_proof(struct proving_round *r, const struct mk_waiter *w,
                                const struct mk_commit_ref *ref)
 {
     struct mk_buf outcome = {0}, proof = {0};
 
     mk_outcome_plain(&outcome, 0, "");
     mk_put_varint(&proof, 1);
-    proving_put_proof(g, ref, &proof);
+    proving_put_proof(r, ref, &proof);
     mk_exec_send_answer(w->client, w->id, MK_EXEC_STEP_PROOF, mk_buf_bytes(&outcome),
                         mk_buf_bytes(&proof));
     mk_buf_done(&outcome);
@@ -103,8 +140,9 @@ static void proving_send_proof(struct mk_group *g, const struct mk_waiter *w,
 
 /* The proof of the commit before the receipt has it as its first link. false: it is not retained.
  */
-static bool proving_send_receipts(struct mk_group *g, const struct mk_waiter *w)
+static bool proving_send_receipts(struct proving_round *r, const struct mk_waiter *w)
 {
+    const struct mk_group *g = r->g;
     const struct mk_surface *s = mk_state_surface(g->st, proving_receipts(g));
     struct mk_commit_ref before = {.surface = s->id, .index = w->receipt - 1};
     struct mk_exec_conv *x = w->client;
@@ -114,16 +152,18 @@ static bool proving_send_receipts(struct mk_group *g, const struct mk_waiter *w)
     if (mk_surface_hash_at(s, before.index, &before.commit) != 0 ||
         proving_receipts_certified(g) - before.index > MK_WIRE_BATCH_MAX)
         return false;
-    proving_send_proof(g, w, &before);
+    proving_send_proof(r, w, &before);
     x->proven_after = before.index;
     x->proven_to = proving_receipts_certified(g);
     return true;
 }
 
-static void proving_answer_signed(struct mk_group *g, const struct mk_waiter *w,
+static void proving_answer_signed(struct proving_round *r, const struct mk_waiter *w,
                                   const struct mk_outcome *o)
 {
-    if (!proving_send_receipts(g, w)) {
+    const struct mk_group *g = r->g;
+
+    if (!proving_send_receipts(r, w)) {
         mk_exec_error(w->client, w->id, MK_EXEC_STEP_TURNED_AWAY, MK_ETIMEDOUT,
                       "its receipt is not retained any more");
         return;
@@ -134,28 +174,58 @@ static void proving_answer_signed(struct mk_group *g, const struct mk_waiter *w,
 
         if (o->commits.v[i].index < w->client->unshown[n])
             continue;
-        proving_send_proof(g, w, &(struct mk_commit_ref){h->surface, h->index, h->commit});
+        proving_send_proof(r, w, &(struct mk_commit_ref){h->surface, h->index, h->commit});
         w->client->unshown[n] = h->index + 1;
     }
     mk_exec_plain(w->client, w->id, 2, mk_buf_bytes(&w->outcome));
 }
 
-static void proving_answer_certified(struct mk_group *g, struct mk_waiter *w,
-                                     const struct mk_outcome *o)
+static bool proving_is_shared(const struct proving_round *r, const struct mk_exec_conv *x,
+                              const struct mk_outcome *o)
 {
+    bool shared = x->shared_round == r->number;
+
+    for (size_t i = 0; i < o->commits.n && shared; i++)
+        shared =
+            o->commits.v[i].index >= x->shared[mk_heads_surface(r->g, &o->commits.v[i].surface)];
+    return shared;
+}
+
+/* The proofs of this outcome go to the client, which keeps what they cover if they are complete. */
+static void proving_share(const struct proving_round *r, struct mk_exec_conv *x,
+                          const struct mk_outcome *o)
+{
+    memset(x->shared, 0xff, sizeof x->shared);
+    for (size_t i = 0; i < o->commits.n; i++) {
+        const struct mk_commit_ref *ref = &o->commits.v[i];
+        unsigned n = (unsigned)mk_heads_surface(r->g, &ref->surface);
+
+        if (ref->index < mk_surface_oldest(mk_state_surface(r->g->st, n)))
+            return;
+        x->shared[n] = mk_min(x->shared[n], ref->index);
+    }
+    x->shared_round = r->number;
+}
+
+static void proving_answer_unsigned(struct proving_round *r, const struct mk_waiter *w,
+                                    const struct mk_outcome *o)
+{
+    struct mk_exec_conv *x = w->client;
     struct mk_buf proofs = {0};
 
-    mk_exec_send_chain(w->client, w->id);
-    if (w->is_signed) {
-        proving_answer_signed(g, w, o);
+    if (proving_is_shared(r, x, o)) {
+        mk_exec_plain(x, w->id, MK_EXEC_STEP_SHARED, mk_buf_bytes(&w->outcome));
         return;
     }
+    x->shared_round = 0;
     mk_put_varint(&proofs, o->commits.n);
-    for (size_t i = 0; i < o->commits.n; i++)
-        proving_put_proof(g, &o->commits.v[i], &proofs);
+    for (size_t i = 0; i < o->commits.n && proofs.n <= PROOFS_MAX; i++)
+        proving_put_proof(r, &o->commits.v[i], &proofs);
     if (proofs.n > PROOFS_MAX)
         mk_buf_clear(&proofs);
-    mk_exec_send_answer(w->client, w->id, 2, mk_buf_bytes(&w->outcome), mk_buf_bytes(&proofs));
+    else if (x->conv != NULL && mk_link_speaks(x->conv->link, MK_PROTOCOL_LIVENESS))
+        proving_share(r, x, o);
+    mk_exec_send_answer(x, w->id, 2, mk_buf_bytes(&w->outcome), mk_buf_bytes(&proofs));
     mk_buf_done(&proofs);
 }
 
@@ -168,6 +238,7 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
         request->wall_ms < least_ms) {
         const struct mk_surface_heads *heads = &g->heads.surfaces[proving_receipts(g)];
         const struct mk_head *h = &heads->certificate.head;
+        struct proving_round r;
 
         mk_heads_assemble(g, proving_receipts(g));
         if (!heads->has_certificate || h->time_ms < least_ms) {
@@ -178,8 +249,10 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
             return;
         }
         mk_exec_send_chain(x, request->id);
-        proving_send_proof(g, &(struct mk_waiter){.client = x, .id = request->id},
+        proving_round_begin(&r, g);
+        proving_send_proof(&r, &(struct mk_waiter){.client = x, .id = request->id},
                            &(struct mk_commit_ref){h->surface, h->index, h->commit});
+        proving_round_end(&r);
         x->proven_after = x->proven_to = 0; /* a client keeps only the last proof's receipts */
     }
     mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, 0, "");
@@ -192,42 +265,70 @@ void mk_proving_stop(struct mk_group *g, struct mk_waiter *w)
     g->proving.n--;
 }
 
-static void proving_try(struct mk_group *g, struct mk_waiter *w)
+static void proving_answer(struct proving_round *r, struct mk_waiter *w, const struct mk_outcome *o)
+{
+    mk_exec_send_chain(w->client, w->id);
+    if (w->is_signed)
+        proving_answer_signed(r, w, o);
+    else
+        proving_answer_unsigned(r, w, o);
+    mk_proving_stop(r->g, w);
+    mk_exec_waiter_done(w);
+}
+
+static void proving_try(struct proving_round *r, struct mk_waiter *w)
 {
     struct mk_arena arena = {0};
     struct mk_outcome o;
 
     MK_ASSERT(mk_decode(&o, &mk_outcome_type, mk_buf_bytes(&w->outcome), &arena, NULL) == 0);
-    if (proving_covered(g, w, &o)) {
-        proving_answer_certified(g, w, &o);
-        mk_proving_stop(g, w);
-        mk_exec_waiter_done(w);
-    }
+    if (proving_covered(r->g, w, &o))
+        proving_answer(r, w, &o);
     mk_arena_done(&arena);
 }
 
 void mk_proving_certified(struct mk_group *g, unsigned surface)
 {
+    struct proving_round r;
+
+    proving_round_begin(&r, g);
     mk_list_each_of (struct mk_waiter, w, &g->proving.waiters, node) {
         if ((w->surfaces >> surface & 1) != 0)
-            proving_try(g, w);
+            proving_try(&r, w);
     }
+    proving_round_end(&r);
+}
+
+/* To a client that waits for step two it only shows progress, so a quick answer goes without it. */
+static void proving_send_step_one(struct mk_waiter *w)
+{
+    if (w->owes_step_one)
+        mk_exec_plain(w->client, w->id, 1, mk_buf_bytes(&w->outcome));
+    w->owes_step_one = false;
 }
 
 void mk_proving_start(struct mk_group *g, struct mk_waiter *w, const struct mk_outcome *o,
                       struct mk_bytes outcome)
 {
+    struct proving_round r;
+
     mk_buf_put(&w->outcome, outcome.p, outcome.n);
     w->surfaces = proving_surfaces_of(g, w, o);
     mk_list_add_tail(&g->proving.waiters, &w->node);
-    w->proving_ns = mk_now(g->env);
+    w->owes_step_one = true;
+    if (mk_now(g->env) >= w->since_ns + QUICK_NS)
+        proving_send_step_one(w);
+    w->since_ns = mk_now(g->env);
     if (g->proving.n++ == 0)
-        g->proving.say_ns = w->proving_ns + MK_SAY_NS;
+        g->proving.say_ns = w->since_ns + MK_SAY_NS;
     proving_interest(g, w->surfaces, 1);
-    if (proving_covered(g, w, o))
-        proving_try(g, w);
-    else
+    if (!proving_covered(g, w, o)) {
         mk_group_wake(g);
+        return;
+    }
+    proving_round_begin(&r, g);
+    proving_answer(&r, w, o);
+    proving_round_end(&r);
 }
 
 /* Only while the paths explain it: after that, silence sends the client to the next member. */
@@ -239,7 +340,8 @@ void mk_proving_say(struct mk_group *g)
         return;
     g->proving.say_ns = now + MK_SAY_NS;
     mk_list_each_of (struct mk_waiter, w, &g->proving.waiters, node) {
-        if (mk_exec_in_time(g, w->proving_ns))
+        proving_send_step_one(w);
+        if (mk_exec_in_time(g, w->since_ns))
             mk_exec_say(w->client, w->id, 0, "committed; waiting for signatures", true);
     }
 }
