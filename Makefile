@@ -12,6 +12,7 @@
 #     make demo-lattice     an order goes from a wallet to its refund, on anvil
 #     make demo-superchain  an intent goes through one chain's shuffle into another's block, and its user is paid
 #     make demo-market      a searcher trades behind that order, and rents a machine with its gain
+#     make demo-life        an agent earns, pays its rent, renews itself and retires; needs root
 #     make demo-tdx         a rented guest, emulated, opens a sealed credential; a swapped one cannot
 #     make practice-market  a chain with pools, a lattice and orders, for a searcher of your own
 #     make install PREFIX=/usr/local      the program, libraries, headers, Python package, unit, man pages
@@ -36,7 +37,7 @@ INSTALLED = $(PRODUCT) programs/coalition/libcoalition_program.a test/program/li
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-tdx practice-market test coverage interop nightly soak year day bench screenshot check format clean help
+.PHONY: all setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test coverage interop nightly soak year day bench screenshot check format clean help
 
 all: build
 
@@ -123,6 +124,13 @@ demo-market:
 	@for set in evm chains; do tools/npm install $$set || exit; done
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(PLAY) demos/market/demo.py
+
+demo-life:
+	@tools/setup test npm sandbox
+	@tools/npm install evm
+	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
+	@export PATH="$(abspath $(BUILD))/programs/run:$$PATH" MOSAIK_LIBRARY=$(abspath $(BUILD)/$(LIBRARY)); \
+		$(PLAY) examples/agents/move/earn.py
 
 demo-tdx:
 	@tools/setup test sandbox images

@@ -114,7 +114,7 @@ class Chain:
 class Anvil(Chain):
     """A fresh chain for the time of a block. The options are anvil's."""
 
-    def __init__(self, *options):
+    def __init__(self, *options: str) -> None:
         self.port = free_port()
         self.url = f'http://127.0.0.1:{self.port}'
         self.automine = '--no-mining' not in options

@@ -5,4 +5,6 @@ organisms_heavy += {'move': files('test/live_move.py'), 'trials': files('test/li
 organisms_interop += {'move_tdx': files('test/interop_move.py')}
 organisms_heavy += {'move_society': files('test/live_move_society.py')}
 organisms_heavy += {'wallet': files('test/live_wallet.py')}
+organisms_heavy += {'earning': files('test/live_earning.py')}
+organisms_long += {'earning_killed': files('test/long_earning.py')}
 organisms_vectors += files('test/vectors.c')

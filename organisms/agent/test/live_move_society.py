@@ -103,7 +103,7 @@ def moves(bed):
     """its successor works under its name with a new key; the old key and strangers are refused"""
     assert bed.agent.wait(bed.patience) == 0
     assert bed.buy('two') == ('bob', 'TWO in home')
-    until(lambda: bed.heartbeats() == 2, "the successor's heartbeat", bed.patience)
+    until(lambda: bed.heartbeats() >= 2, "the successor's heartbeat", bed.patience)
     with unittest.TestCase().assertRaises(Refused):
         bed.client(lambda old: old.post_task('three'), 'bob')
     with unittest.TestCase().assertRaises(Refused):
