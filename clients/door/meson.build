@@ -13,7 +13,7 @@ organisms_src += files('tools/tasks/cards.c', 'tools/tasks/news.c', 'tools/tasks
 organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/tasks/first.c',
   'tools/tasks/history.c', 'tools/tasks/post.c', 'tools/tasks/review.c', 'tools/tasks/show.c', 'tools/tasks/take.c',
   'tools/tasks/view.c')
-organisms_src += files('tools/tasks/bulk.c')
+organisms_src += files('tools/tasks/bulk.c', 'tools/tasks/find.c')
 organisms_src += files('protocols/a2a.c', 'protocols/card.c', 'protocols/download.c', 'protocols/http.c', 'protocols/oauth.c',
   'protocols/mcp.c', 'protocols/mcp_resources.c', 'protocols/mcp_tools.c', 'protocols/reply.c', 'protocols/rpc.c',
   'protocols/stdio.c')
@@ -51,6 +51,7 @@ organisms_live += {'door_sharing': files('test/live_sharing.py')}
 organisms_live += {'door_tasks': files('test/live_tasks.py'), 'door_task_edits': files('test/live_task_edits.py')}
 organisms_live += {'door_compatibility': files('test/live_compatibility.py')}
 organisms_heavy += {'door_reach': files('test/live_reach.py')}
+organisms_heavy += {'door_far_claims': files('test/live_far_claims.py')}
 organisms_heavy += {'door_frameworks': files('test/live_frameworks.py'), 'door_tokens': files('test/live_tokens.py')}
 organisms_heavy += {'door_page': files('../../test/page/test_owners.py'),
                     'door_page_actions': files('../../test/page/test_owner_actions.py')}

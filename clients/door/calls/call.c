@@ -155,8 +155,12 @@ static void call_sent(struct mk_exec *x, int status, const struct mk_outcome *ou
                            outcome->commits.v[i].index);
     }
     mk_buf_clear(&c->answer);
-    if (outcome != NULL)
+    mk_buf_clear(&c->commits);
+    if (outcome != NULL) {
         mk_buf_put(&c->answer, outcome->answer.p, outcome->answer.n);
+        mk_buf_put(&c->commits, outcome->commits.v,
+                   outcome->commits.n * sizeof *outcome->commits.v);
+    }
     mk_later(c->door->loop, &c->task);
 }
 
@@ -254,6 +258,7 @@ void door_call_free(struct door_call *c)
     json_decref(c->question);
     json_decref(c->repeated);
     mk_buf_done(&c->answer);
+    mk_buf_done(&c->commits);
     call_free_states(c);
     mk_free(c);
 }

@@ -69,6 +69,7 @@ struct door_call {
     int status;             /* of what was sent */
     struct mk_fault fault;
     struct mk_buf answer;
+    struct mk_buf commits; /* that it made: an array of struct mk_commit_ref */
 };
 
 /** The label of the worker for which the call runs; "" if it has none. */

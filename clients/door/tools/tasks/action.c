@@ -104,7 +104,7 @@ void door_tasks_send(const struct door_board *v, const struct mk_id *id,
     if (!door_act_begin(c, note, card != NULL ? door_tasks_posting(v, card) : NULL))
         return;
     door_send(c, v->traces->component, &board_command_type, command);
-    door_board_ask_again(c);
+    door_board_await_command(c);
 }
 
 void door_tasks_refuse(const struct door_board *v, const struct board_card *card, const char *what)

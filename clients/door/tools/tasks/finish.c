@@ -80,6 +80,8 @@ static void tasks_finish(struct door_call *c)
     struct board_trace trace;
     struct door_board v;
 
+    if (c->record == NULL && json_array_size(json_object_get(c->arguments, "cites")) == 0)
+        door_board_skip_query(c);
     if (!door_tasks_view(&v, c))
         return;
     if (door_tasks_traced(&v, &trace,
@@ -106,7 +108,8 @@ static void tasks_finish(struct door_call *c)
         !door_cites_with_tasks(c, &s.cites, door_tasks_posting(&v, card)))
         return;
     if (!finish_is_allowed(&v, card)) {
-        door_tasks_refuse(&v, card, "you do not hold it");
+        if (door_board_confirm(c))
+            door_tasks_refuse(&v, card, "you do not hold it");
         return;
     }
     s.task = card->id;

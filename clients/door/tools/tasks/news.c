@@ -302,7 +302,7 @@ bool door_board_news(struct door_board *v, json_t *io_rows, uint64_t *io_seq, si
     }
     /* Something else may have happened before it, and be on its way in another map. */
     if (n.later && n.events.n == 0)
-        door_board_ask_again(v->call);
+        door_board_ask_newer(v);
     mk_buf_done(&n.events);
     return !n.behind;
 }

@@ -134,8 +134,8 @@ static bool tasks_choose(struct door_board *v, const struct board_card **ret)
         return false;
     *ret = board_copy_pick(&v->copy, &pick, tasks_to_skip(c), take_state(c)->lost.n > 0,
                            v->terms->half_life);
-    if (*ret != NULL)
-        return true;
+    if (*ret != NULL || !door_board_confirm(c))
+        return *ret != NULL;
     if (!door_before(c, tasks_wait_ms(c)))
         tasks_none_is_ready(v);
     else if (door_every(c, RETRY_MS))
@@ -285,6 +285,14 @@ static bool tasks_has_claimed(struct door_board *v)
     return true;
 }
 
+/* For the first attempt, and for the next task after losing one. More losses may be the copy's
+ * fault. */
+static bool tasks_may_skip_query(struct door_call *c, bool named)
+{
+    return c->record == NULL || (!named && !c->resumed && c->status == MK_EREFUSED &&
+                                 tasks_claim_lost(c) && take_state(c)->lost.n == 0);
+}
+
 static void tasks_take(struct door_call *c)
 {
     const bool named = web_has(c->arguments, "task");
@@ -292,6 +300,8 @@ static void tasks_take(struct door_call *c)
     struct door_board v;
 
     c->limit_ms = tasks_wait_ms(c) + c->door->timeout_ms;
+    if (tasks_may_skip_query(c, named))
+        door_board_skip_query(c);
     if (!door_tasks_view(&v, c) || (tasks_is_claiming(c) && tasks_has_claimed(&v)))
         return;
     if (c->sent && !c->resumed && tasks_claim_lost(c)) {
@@ -304,6 +314,8 @@ static void tasks_take(struct door_call *c)
     if (!door_tasks_unsent(&v) || !(c->resumed ? door_tasks_recorded(&v, &card, 0)
                                     : named    ? door_tasks_named(&v, &card)
                                                : tasks_choose(&v, &card)))
+        return;
+    if (card->stage.tag != board_stage_Open && !door_board_confirm(c))
         return;
     if (!c->resumed && !tasks_may_extend(c) &&
         (tasks_is_skipped(c, card) ||

@@ -1,6 +1,7 @@
 /* tasks.h - the coalition's first board, as the door's tools see it. All of it is certified.
  *
- *   view.c     the copies, and which task a name means
+ *   view.c     the copies
+ *   find.c     which task a name means
  *   first.c    cards for a board at revision 0, which publishes none
  *   cards.c    the decoded backlog
  *   show.c     rows, and the tool `tasks`
@@ -81,6 +82,8 @@ json_t *door_tasks_cited(struct door_call *c, struct voice_cites cites);
 
 /* --- among the files above -------------------------------------------------------------------- */
 
+/** One of board_surfaces_v3, followed or not. */
+struct door_surface *door_board_surface(const struct door_board *v, unsigned surface);
 /** Follows one of board_surfaces_v3, until the copy is current. NULL: it has failed or waits. */
 struct door_surface *door_board_need(const struct door_board *v, unsigned surface);
 /** Was the board at revision 3 when it last answered? */
@@ -95,6 +98,15 @@ bool door_board_member_argument(const struct door_board *v, struct mk_opt_peer *
 bool door_board_task_argument(struct door_board *v, struct mk_opt_id *ret, const char *name);
 /** The next view of this call sees all that has happened by now. */
 void door_board_ask_again(struct door_call *c);
+/** The next view rests on a later query than this one, which another call may have sent already. */
+void door_board_ask_newer(const struct door_board *v);
+/** The next view sees the command that the call has just sent. */
+void door_board_await_command(struct door_call *c);
+/** If the board is far away and the copies are live, the next view takes them as they are, which
+ * saves two round trips. Only for choosing a command that the board refuses if it is outdated. */
+void door_board_skip_query(struct door_call *c);
+/** Call this before reporting anything from such a view. False: the query is sent after all. */
+bool door_board_confirm(struct door_call *c);
 /** The cards of all tasks, done ones too; lent from a. */
 struct board_card *door_board_first_cards(size_t *ret_n, const struct door_surface *tasks,
                                           const struct door_surface *traces, struct mk_arena *a);

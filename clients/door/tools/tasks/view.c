@@ -1,16 +1,19 @@
-/* view.c - the door's copies of the board, and which task a name means (tasks.h).
+/* view.c - the door's copies of the board (tasks.h).
  *
  * A member's word on how far the surfaces have come only says how long to wait. One that says too
  * little gives an older certified state, and one that says too much costs half a timeout. */
-#include "board/words.h"
 #include "door/calls/member.h"
 #include "door/calls/names.h"
 #include "door/tools/tasks/cards.h"
 #include "door/tools/tasks/tasks.h"
 
+#include <mosaik/consistency.h>
+
 #include <string.h>
 
-#define RETRY_MS 1000u /* after a query that nobody answered */
+#define RETRY_MS 1000u      /* after a query that nobody answered */
+#define FAR_NS (40 * MK_MS) /* a query that takes this long is worth skipping */
+#define LIVE_NS (7 * MK_S)  /* members renew a followed head every 5 s */
 
 /* What the door keeps of the board. Calls that begin together share one query. */
 struct door_board_state {
@@ -18,7 +21,9 @@ struct door_board_state {
     struct mk_exec exec;
     uint64_t asked, answered; /* numbers of queries */
     uint64_t asked_ns;
-    int status; /* of the last that was answered */
+    uint64_t
+        query_ns; /* how long one takes; it rises slowly, so that load is not taken for distance */
+    int status;   /* of the last that was answered */
     struct mk_fault fault;
     struct board_heads_v3 heads;
     bool asked_v3;   /* only once the board is known to work by revision 3 */
@@ -40,8 +45,10 @@ struct view_call {
     struct board_heads_v3 heads; /* the answer to that query */
     uint64_t patience_ms; /* the age up to which the call waits for the copies to get there */
     bool has_index;
-    uint64_t index; /* that door_board_has_caught_up() waits for */
-    bool missed;    /* a task was not found, and the board was asked again */
+    uint64_t index;   /* that door_board_has_caught_up() waits for */
+    bool unconfirmed; /* no query was sent for `heads` */
+    bool must_ask;    /* it may not skip the next one */
+    bool acted;       /* its command's outcome may replace the next query */
 };
 DOOR_CALL_STATE(view_call, NULL)
 
@@ -52,7 +59,7 @@ struct door_surface *door_board_traces(const struct door *d)
     return s != NULL && s->component->organism->service == &board_service ? s : NULL;
 }
 
-static struct door_surface *view_surface(const struct door_board *v, unsigned surface)
+struct door_surface *door_board_surface(const struct door_board *v, unsigned surface)
 {
     return door_surface_like(&v->call->door->catalog, v->traces->component,
                              &board_surfaces_v3[surface]);
@@ -71,21 +78,31 @@ static void view_unfollow(struct door_surface *s)
 
 /* --- how far the surfaces have come ----------------------------------------------------------- */
 
-static uint64_t view_head_of(const struct board_heads_v3 *heads, const struct door_surface *s)
+/* NULL: the query does not report that surface. */
+static uint64_t *view_head_field(struct board_heads_v3 *heads, const struct door_surface *s)
 {
 #define HEAD(S, type, field)               \
     if (strcmp(s->spec.name, #field) == 0) \
-        return heads->field;
+        return _Generic(&heads->field, uint64_t * : &heads->field, default : NULL);
     BOARD_HEADS_V3_TABLE(HEAD, board_heads_v3)
 #undef HEAD
-    return 0;
+    return NULL;
+}
+
+static uint64_t view_head_of(struct board_heads_v3 *heads, const struct door_surface *s)
+{
+    const uint64_t *index = view_head_field(heads, s);
+
+    return index != NULL ? *index : 0;
 }
 
 static void view_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                           const struct mk_fault *fault)
 {
     struct door_board_state *s = mk_container_of(x, struct door_board_state, exec);
+    const uint64_t took_ns = mk_now(s->door->loop) - s->asked_ns + 1;
 
+    s->query_ns = s->query_ns == 0 ? took_ns : mk_min(took_ns, 2 * s->query_ns);
     s->answered = s->asked;
     s->overstated = false;
     s->status =
@@ -128,8 +145,89 @@ static void view_ask(const struct door_board *v, struct door_board_state *s)
 void door_board_ask_again(struct door_call *c)
 {
     view_call(c)->query = 0;
-    view_call(c)->has_heads = false;
+    view_call(c)->has_heads = view_call(c)->unconfirmed = false;
+    view_call(c)->must_ask = true;
     mk_later(c->door->loop, &c->task);
+}
+
+void door_board_ask_newer(const struct door_board *v)
+{
+    const struct door_board_state *s = v->call->door->board;
+
+    door_board_ask_again(v->call);
+    if (v->revised && s->heads.traces > v->seq)
+        view_call(v->call)->query = s->answered;
+    else if (s->answered < s->asked)
+        view_call(v->call)->query = s->asked;
+}
+
+void door_board_await_command(struct door_call *c)
+{
+    door_board_ask_again(c);
+    view_call(c)->must_ask = false;
+    view_call(c)->acted = true;
+}
+
+static void view_set_heads(struct door_call *c, const struct board_heads_v3 *heads)
+{
+    struct view_call *own = view_call(c);
+
+    own->heads = *heads;
+    own->patience_ms = c->elapsed_ms + c->door->timeout_ms / 2;
+    own->has_heads = true;
+}
+
+/* A command that changed a card and its detail says how far their maps had come, as a query would.
+ */
+static void view_use_outcome(const struct door_board *v, const struct door_board_state *s)
+{
+    struct door_call *c = v->call;
+    const struct mk_commit_ref *commits = (const void *)c->commits.p;
+    struct board_heads_v3 heads = {s->heads.revision};
+
+    for (size_t i = 0; c->status == 0 && i < c->commits.n / sizeof *commits; i++) {
+        const struct door_surface *changed =
+            door_surface_of(&c->door->catalog, &commits[i].surface);
+        uint64_t *index = changed != NULL ? view_head_field(&heads, changed) : NULL;
+
+        if (index != NULL)
+            *index = mk_max(*index, commits[i].index);
+    }
+    if (heads.revision >= 3 && heads.traces > 0 && heads.backlog > 0 && heads.details > 0)
+        view_set_heads(c, &heads);
+}
+
+/* Does the copy still receive certificates, and does it have this agent's own writes? */
+static bool view_is_live(const struct door_board *v, unsigned surface)
+{
+    const struct door_surface *s = door_board_surface(v, surface);
+    const struct mk_certificate *newest = view_newest(s);
+
+    return newest != NULL && mk_archive_status(s->archive)->error == 0 &&
+           mk_now(v->call->door->loop) - mk_archive_status(s->archive)->heard_ns < LIVE_NS &&
+           mk_bond_expected(s->component->bond, &newest->head) <= newest->head.index;
+}
+
+void door_board_skip_query(struct door_call *c)
+{
+    const struct door_board v = {c, door_board_traces(c->door)};
+    const struct door_board_state *s = c->door->board;
+    struct view_call *own = view_call(c);
+
+    if (own->has_heads || own->query != 0 || own->must_ask || !door_board_had_details(c->door) ||
+        s->query_ns < FAR_NS || !view_is_live(&v, BOARD_BACKLOG) ||
+        !view_is_live(&v, BOARD_DETAILS) || !view_is_live(&v, BOARD_TRACES))
+        return;
+    view_set_heads(c, &(struct board_heads_v3){s->heads.revision});
+    own->unconfirmed = true;
+}
+
+bool door_board_confirm(struct door_call *c)
+{
+    if (!view_call(c)->unconfirmed)
+        return true;
+    door_board_ask_again(c);
+    return false;
 }
 
 /* The answer to a query that was sent after the call began. */
@@ -139,6 +237,9 @@ static const struct board_heads_v3 *view_heads(const struct door_board *v,
     struct door_call *c = v->call;
     struct view_call *own = view_call(c);
 
+    if (own->acted)
+        view_use_outcome(v, s);
+    own->acted = false;
     if (own->has_heads)
         return &own->heads;
     if (own->query == 0)
@@ -154,9 +255,7 @@ static const struct board_heads_v3 *view_heads(const struct door_board *v,
             door_fail_by(c, v->traces->component, s->status, &s->fault);
         return NULL;
     }
-    own->heads = s->heads;
-    own->patience_ms = c->elapsed_ms + c->door->timeout_ms / 2;
-    own->has_heads = true;
+    view_set_heads(c, &s->heads);
     return &own->heads;
 }
 
@@ -175,8 +274,8 @@ static bool view_has(const struct door_board *v, struct door_surface *s)
 
 struct door_surface *door_board_need(const struct door_board *v, unsigned surface)
 {
-    const struct view_call *own = view_call(v->call);
-    struct door_surface *s = view_surface(v, surface);
+    struct view_call *own = view_call(v->call);
+    struct door_surface *s = door_board_surface(v, surface);
 
     if (!view_has(v, s) ||
         (own->has_heads && view_newest(s)->head.index < view_head_of(&own->heads, s) &&
@@ -278,8 +377,8 @@ static bool view_open(struct door_board *v, struct door_call *c, bool quiet)
         return !quiet && door_fail(c, "not_found", "the coalition has no board");
     if (!door_member_has_renewed(c)) /* a refused query would look like a board of revision 0 */
         return false;
-    backlog = view_surface(v, BOARD_BACKLOG);
-    tasks = view_surface(v, BOARD_TASKS);
+    backlog = door_board_surface(v, BOARD_BACKLOG);
+    tasks = door_board_surface(v, BOARD_TASKS);
     if (v->traces->component->bond == NULL && door_follow(c->door, backlog) == NULL)
         return view_has(v, backlog);
     heads = view_heads(v, view_state(c->door));
@@ -354,156 +453,6 @@ bool door_board_trace(const struct door_board *v, struct board_trace *ret, uint6
 
     return mk_archive_item(v->traces->archive, seq, &item, NULL) &&
            mk_decode(ret, &board_trace_type, item, &v->call->arena, NULL) == 0;
-}
-
-/* --- names ------------------------------------------------------------------------------------ */
-
-bool door_board_card(struct door_board *v, const struct board_card **ret, const char *argument,
-                     const struct mk_id *id, unsigned bytes)
-{
-    struct door_call *c = v->call;
-    int rv = board_copy_find(&v->copy, ret, id, bytes);
-
-    if (rv != MK_ENOTFOUND)
-        return rv == 0;
-    if (view_call(c)->missed)
-        return door_fail(c, "not_found", "%s: the board has no task %s; coalition_tasks lists them",
-                         argument, board_name(id, bytes).text);
-    /* It may have left the copy of one map and not yet reached that of the other. */
-    view_call(c)->missed = true;
-    door_board_ask_again(c);
-    return false;
-}
-
-void door_board_forget_miss(struct door_call *c)
-{
-    view_call(c)->missed = false;
-}
-
-static bool view_began_at(const struct board_card *card, uint64_t seq)
-{
-    return card->posted == seq || card->claimed == seq ||
-           (card->result.some && card->result.v.seq == seq);
-}
-
-/* A ref outlives its trace: this door's journal may know it, and a card knows its traces. */
-static bool view_find_former(struct door_board *v, const struct board_card **ret,
-                             const char *argument, json_t *ref, uint64_t seq)
-{
-    const char *key;
-    json_t *record;
-    int rv;
-
-    json_object_foreach(v->call->door->home.acts, key, record)
-    {
-        const struct mk_id id = web_get_id(record, "task");
-
-        if (json_equal(ref, json_object_get(json_object_get(record, "outcome"), "ref")))
-            return door_board_card(v, ret, argument, &id, sizeof id);
-    }
-    for (size_t i = 0; i < v->copy.n; i++) {
-        *ret = &v->copy.cards[i];
-        if (view_began_at(*ret, seq))
-            return true;
-    }
-    *ret = NULL;
-    do
-        rv = board_copy_older(&v->copy, ret, NULL);
-    while (*ret != NULL && !view_began_at(*ret, seq));
-    return *ret != NULL ||
-           (rv == 0 &&
-            door_fail(v->call, "not_found",
-                      "%s: that trace is kept no more; name the task by its id", argument));
-}
-
-struct alias {
-    struct mk_str name;
-    struct mk_id task;
-    size_t matches;
-};
-
-static void view_match_alias(void *arg, struct mk_bytes key, struct mk_bytes was,
-                             struct mk_bytes value)
-{
-    struct alias *a = arg;
-    struct board_detail d;
-
-    (void)key;
-    (void)was;
-    if (mk_decode(&d, &board_detail_type, value, NULL, NULL) == 0 && d.source.some &&
-        board_words_equal(d.source.v.id, a->name)) {
-        a->task = d.id;
-        a->matches++;
-    }
-}
-
-/* Any member can import any id, so an ambiguous one names no task. */
-static bool view_find_imported(struct door_board *v, const struct board_card **ret,
-                               const char *argument, struct mk_str name)
-{
-    struct alias a = {name};
-
-    if (v->has_details && name.n > 0)
-        mk_archive_diff(NULL, door_present(view_surface(v, BOARD_DETAILS)), view_match_alias, &a);
-    if (a.matches == 1)
-        return door_board_card(v, ret, argument, &a.task, sizeof a.task);
-    if (a.matches > 1)
-        return door_fail(
-            v->call, "argument",
-            "%s: %zu tasks were imported with that id; search for it, and use a short id", argument,
-            a.matches);
-    return door_fail(
-        v->call, "argument",
-        "%s: that is not a task id; expected a task such as t-49673f4e, or a ref of %s", argument,
-        v->traces->name);
-}
-
-bool door_board_find(struct door_board *v, const struct board_card **ret, const char *argument,
-                     json_t *text)
-{
-    struct board_trace trace;
-    struct door_found found;
-    struct door_ref ref;
-    struct mk_id id;
-    unsigned bytes;
-
-    if (board_name_parse(&id, &bytes, mk_str_trim(web_str(text))))
-        return door_board_card(v, ret, argument, &id, bytes);
-    if (!door_ref_parse(&ref, web_str(text)) || !mk_str_is(ref.surface, v->traces->name))
-        return view_find_imported(v, ret, argument, mk_str_trim(web_str(text)));
-    if (door_board_need(v, BOARD_TRACES) == NULL)
-        return false;
-    if (ref.index > 0 && ref.index < mk_archive_status(v->traces->archive)->first)
-        return view_find_former(v, ret, argument, text, ref.index);
-    return door_find(v->call, &found, argument, text) && door_board_trace(v, &trace, ref.index) &&
-           door_board_card(v, ret, argument, &trace.task, sizeof trace.task);
-}
-
-static bool view_is_none(struct mk_str text)
-{
-    return text.n == 0 || board_words_equal(text, MK_STR("none"));
-}
-
-bool door_board_member_argument(const struct door_board *v, struct mk_opt_peer *ret,
-                                const char *name)
-{
-    const struct mk_str text = mk_str_trim(web_get_str(v->call->arguments, name));
-
-    ret->some = text.n > 0 && door_peer_named(v->call->door, &ret->v, text);
-    return ret->some || view_is_none(text) ||
-           door_fail(v->call, "not_found",
-                     "%s: no member has that name; coalition_overview lists them", name);
-}
-
-bool door_board_task_argument(struct door_board *v, struct mk_opt_id *ret, const char *name)
-{
-    json_t *text = json_object_get(v->call->arguments, name);
-    const struct board_card *card = NULL;
-
-    if (!view_is_none(web_str(text)) && !door_board_find(v, &card, name, text))
-        return false;
-    *ret = card != NULL ? (struct mk_opt_id){true, card->id} : (struct mk_opt_id){0};
-    return true;
 }
 
 /* --- citations -------------------------------------------------------------------------------- */
