@@ -59,6 +59,9 @@ int mk_os_reopen(int fd, int flags);
 int mk_os_reopen_terminal(int fd, int flags);
 /** Opens a file again for aligned I/O that bypasses the page cache. Callers cope with failure. */
 int mk_os_reopen_uncached(int fd, int flags);
+/** Succeeds if nobody else has the file open, in any process. EAGAIN: somebody has. Another error:
+ * the system cannot tell. */
+int mk_os_check_only_opener(int fd);
 /** A descriptor that only takes up a slot. */
 int mk_os_spare_descriptor(void);
 bool mk_os_is_nfs(int fd);

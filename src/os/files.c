@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -171,6 +172,21 @@ int mk_os_reopen_uncached(int fd, int flags)
     flags |= O_DIRECT;
 #endif
     return files_reopen_by_number(fd, flags);
+}
+
+/* Only the sole opener gets a write lease. An open() during it sends a signal, which must be one
+ * that is ignored by default. */
+int mk_os_check_only_opener(int fd)
+{
+#ifdef __linux__
+    if (fcntl(fd, F_SETSIG, SIGURG) != 0 || fcntl(fd, F_SETLEASE, F_WRLCK) != 0)
+        return -1;
+    return fcntl(fd, F_SETLEASE, F_UNLCK);
+#else
+    (void)fd;
+    errno = ENOTSUP;
+    return -1;
+#endif
 }
 
 int mk_os_by_version(const struct dirent **a, const struct dirent **b)

@@ -7,6 +7,7 @@
 #include "uv/uv_env.h"
 
 #include "base/assert.h"
+#include "uv/uv_unlink.h"
 
 #include <internal/libc.h>
 #include <internal/os.h>
@@ -199,7 +200,7 @@ int mk_uv_disk_unlink(struct mk_env *base, const char *path)
 
     if (d < 0)
         return MK_ENOTSUP;
-    if (unlinkat(d, path, 0) == 0)
+    if (mk_uv_unlink(d, path) == 0)
         return 0;
     if (errno == EISDIR && unlinkat(d, path, AT_REMOVEDIR) == 0)
         return 0;

@@ -1,6 +1,12 @@
 /* test_env_files.c - the files and directories of an env, both real and simulated. */
 #include "env_fixture.h"
 
+#include <internal/os.h>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
 static void files_read_and_write(void **state)
 {
     struct fixture *f = *state;
@@ -262,6 +268,64 @@ static void real_lock(void **state)
     mk_loop_free(other);
 }
 
+static struct stat large_file(int dir, const char *name, off_t mib)
+{
+    const int fd = openat(dir, name, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    struct stat st;
+
+    assert_int_equal(ftruncate(fd, mib << 20), 0);
+    assert_int_equal(fstat(fd, &st), 0);
+    close(fd);
+    return st;
+}
+
+static unsigned descriptors_of(const struct stat *file)
+{
+    unsigned n = 0;
+    struct stat st;
+
+    for (int fd = 0; fd < 256; fd++)
+        n += fstat(fd, &st) == 0 && st.st_dev == file->st_dev && st.st_ino == file->st_ino;
+    return n;
+}
+
+static void await_released(struct fixture *f, const struct stat *file)
+{
+    for (unsigned i = 0; i < 6000 && descriptors_of(file) > 0; i++)
+        mk_loop_turn(f->a, 10);
+    assert_int_equal(descriptors_of(file), 0);
+}
+
+/* A thread frees a large file in steps, but never one that has a reader or another name. */
+static void real_unlink_of_large_files(void **state)
+{
+    struct fixture *f = *state;
+    const int dir = open(f->dir, O_RDONLY | O_CLOEXEC);
+    const struct stat opened = large_file(dir, "opened", 20),
+                      linked = large_file(dir, "linked", 20);
+    const struct stat unused = large_file(dir, "unused", 60);
+    const int reader = openat(dir, "opened", O_RDONLY | O_CLOEXEC);
+    const bool can_tell = mk_os_check_only_opener(reader) == 0;
+    struct stat st;
+
+    assert_int_equal(linkat(dir, "linked", dir, "backup", 0), 0);
+    assert_int_equal(mk_unlink(f->a, "opened"), 0);
+    assert_int_equal(mk_unlink(f->a, "linked"), 0);
+    assert_int_equal(mk_unlink(f->a, "unused"), 0);
+    assert_int_equal(mk_unlink(f->a, "unused"), MK_ENOTFOUND);
+    await_released(f, &unused);
+    await_released(f, &linked);
+    assert_int_equal(fstatat(dir, "backup", &st, 0), 0);
+    assert_int_equal(st.st_size, linked.st_size);
+    assert_int_equal(fstat(reader, &st), 0);
+    assert_int_equal(st.st_size, opened.st_size);
+    if (can_tell) /* so the reader's close() is not the one that frees it */
+        assert_int_equal(descriptors_of(&opened), 2);
+    close(reader);
+    await_released(f, &opened);
+    close(dir);
+}
+
 static void real_no_disk(void **state)
 {
     struct mk_env *e;
@@ -289,6 +353,7 @@ int main(void)
         BOTH(write_sync_fails),
         REAL(real_lock),
         REAL(real_free_ends_writes),
+        REAL(real_unlink_of_large_files),
         REAL(real_no_disk),
     };
 
