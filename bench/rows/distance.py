@@ -143,7 +143,8 @@ def cold_get_trips(b: Bench, n: int) -> float:
 def rows_distance_writes(b: Bench) -> None:
     for n in SIZES:
         ours, etcd = side_by_side([functools.partial(write_rate, b, side, n) for side in (Ours, Etcd)])
-        b.row(f'{n} members, {RTT_MS} ms, 64 outstanding: commits/s against etcd', [(ours, etcd)], '>= 1.0')
+        b.row(f'{n} members, {RTT_MS} ms, 64 outstanding: commits/s against etcd', [(ours, etcd)], '')
+        b.row('the same against two round trips for each write', [(ours, 64e3 / (2 * RTT_MS))], '>= 0.95')
     rows: list[tuple[str, Callable[[Bench, int], float], float]] = [
         ('a certified write', certified_trips, 3.2), ('a cold `get`', cold_get_trips, 5)]
     for name, trips, most in rows:

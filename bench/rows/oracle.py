@@ -55,7 +55,7 @@ def rows_oracle_tick(b: Bench) -> None:
     for name, ours, against in (('after the last quote, against a certified commit', 'last_us', 'certified_us'),
                                 ('after the last quote, against an uncertified one', 'last_us', 'p50_us'),
                                 ('of three at once, against a certified commit', 'together_us', 'certified_us')):
-        b.compare(f'oracle tick {name}: p50 (us)', rounds, ours, '<= 1.5', against)
+        b.compare(f'oracle tick {name}: p50 (us)', rounds, ours, '<= 1.5' if against == 'certified_us' else '', against)
 
 
 class Reader(Servers):

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from harness import Bench, Figures, figures
@@ -82,10 +82,43 @@ def rows_install(b: Bench) -> None:
         fill(committee, b.install_mib * MIB // VALUE_BYTES)
         leader = committee.leader()
         os.sync()
-        with writer(b, 15) as calm:  # before any install, since writes stay slow for a while after one
+        with writer(b, 15) as calm:  # before remove_lost(), which stalls the disk
             pass
         rounds = dataclasses.replace(b, rounds=min(b.rounds, 3)).alternate(install, copy)
     for words, figure, needed in (('no writer', 'alone', '>= 0.5'), ('a writer at 500/s', 'beside', '>= 0.2')):
         b.compare(f'install of {b.install_mib} MiB, {words}: MiB/s against a copy', rounds, figure, needed, 'rate')
     b.row('p99 of a writer at 500/s during it, and without (us)',
           [(ours['disturbed'], calm['p99_us']) for ours, _ in rounds], '<= 3')
+
+
+def rows_install_aftermath(b: Bench) -> None:
+    """A member that was away installs a snapshot, and then deletes its old one."""
+    def nearly_fetched() -> bool | None:
+        with suppress(FileNotFoundError):  # it has just been renamed
+            sizes = [file.stat().st_size for file in folder.glob('*/*') if file not in old]
+            return max(sizes, default=0) > 0.97 * b.install_mib * MIB or None
+        return True
+
+    def latency() -> Figures:
+        with writer(b, 6) as found:
+            return found
+
+    def is_out_of_reach() -> bool | None:
+        committee.client('fill', 64, 2000, VALUE_BYTES)
+        return all(committee.status(i)['snapshot'] > left_at + 20000 for i in range(MEMBERS) if i != away) or None
+
+    rounds = []
+    with Committee(b) as committee:
+        fill(committee, b.install_mib * MIB // VALUE_BYTES)
+        for _ in range(min(b.rounds, 3)):
+            away = (committee.leader() + 1) % MEMBERS
+            folder, left_at = committee.dir / f'n{away}' / 'snap', committee.status(away)['commit']
+            committee.processes[away].kill()
+            committee.processes[away].wait()
+            old = set(folder.glob('*/*'))
+            wait_for('snapshots beyond its log', is_out_of_reach, 300)
+            committee.start_member(away)
+            committee.processes[away] = committee.processes.pop()
+            wait_for('the end of the transfer', nearly_fetched, 300)
+            rounds.append((latency(), latency()))
+    b.compare('p99 of a writer at 500/s for 6 s after an install, and for the next 6 (us)', rounds, 'p99_us', '<= 3')

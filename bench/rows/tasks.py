@@ -10,12 +10,12 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+import mcp_client
 from harness import ROOT, Bench, Figures
 from servers import Servers, wait_for
 
 CALLS = 21
 QUERIES = 'keystore', 'snapshot', 'certificate roster'
-META = {'io.modelcontextprotocol/protocolVersion': '2026-07-28', 'io.modelcontextprotocol/clientCapabilities': {}}
 
 
 def backlog(count: int) -> Iterator[dict[str, Any]]:
@@ -74,14 +74,7 @@ class Society(Servers):
             raise RuntimeError('a search for a word of every title missed some')
 
     def call(self, tool: str, **arguments: object) -> Any:
-        assert self.client.stdin and self.client.stdout
-        params = {'name': 'coalition_' + tool, 'arguments': arguments, '_meta': META}
-        self.client.stdin.write(json.dumps({'jsonrpc': '2.0', 'id': 1, 'method': 'tools/call', 'params': params}).encode() + b'\n')
-        self.client.stdin.flush()
-        answer = json.loads(self.client.stdout.readline())['result']['structuredContent']
-        if 'error' in answer:
-            raise RuntimeError(f'{tool}: {answer["error"]}')
-        return answer
+        return mcp_client.call(self.client, tool, **arguments)
 
     def lists(self) -> Figures:
         def post_and_list() -> None:

@@ -1,0 +1,66 @@
+"""The main rows against the last release. Each side runs its own members and its own client."""
+import dataclasses
+import subprocess
+import sys
+from pathlib import Path
+
+from harness import ROOT, Bench, Figures, Skip
+from rows.clients import CERTIFIED, KEYS, MANY, WATCHED_KEYS, WATCHERS, Load, filled
+from servers import Committee
+
+COMMIT, VERSION = 'f1e0b37b', '0.3.0'
+NEEDED = '>= 0.95'  # what is closer to 1 is noise
+WARM_S = 0.3
+
+
+@dataclasses.dataclass(frozen=True)
+class Setup:
+    """A committee, and the loads that it takes in turn."""
+    loads: list[Load]
+    keys: int = KEYS[0]
+    members: int = 3
+    groups: int = 1
+    env: dict[str, str] = dataclasses.field(default_factory=dict)
+
+
+SETUPS = [
+    Setup([Load(f'writes, {n} outstanding', 'load', n) for n in (1, 64, 256)]),
+    Setup([Load('linearizable reads, 64 outstanding', 'read', 64), Load('reads with a proof', 'read', 64, env=CERTIFIED),
+           Load('certified writes, 64 outstanding', 'load', 64, env=CERTIFIED)]),
+    Setup([MANY, Load('256 clients, a linearizable read each', 'read', 256, clients=256)]),
+    Setup([Load('writes of 4 KiB, 64 outstanding', 'load', 64, value_bytes=4096)]),
+    Setup([Load('64 groups, 4 writes each', 'load', 256)], groups=64),
+    Setup([WATCHERS], keys=WATCHED_KEYS[0]),
+    Setup([Load('certified with trust, 1 client', 'load', 1, env=CERTIFIED),
+           Load('certified with trust, 64 clients', 'load', 64, clients=64, env=CERTIFIED)], members=4, env={'KV_TRUST': '1'})]
+
+
+def released_build() -> Path:
+    """Builds the release from git, once."""
+    tree = ROOT / 'build-deps' / 'released' / f'{COMMIT}-bench'
+    build, targets = tree / 'build-release', ['bench/kv_node', 'bench/kv_load']
+    if not all((build / target).exists() for target in targets):
+        source = subprocess.run(['git', '-C', ROOT, 'archive', COMMIT], capture_output=True)
+        if source.returncode != 0:
+            raise Skip(f'needs a clone with the commit {COMMIT}')
+        tree.mkdir(parents=True, exist_ok=True)
+        subprocess.run(['tar', '-xC', tree], input=source.stdout, check=True)
+        subprocess.run([tree / 'tools/build', build.name, '--buildtype=release', '-Dwerror=false', *targets],
+                       stdout=sys.stderr, check=True)
+    return build
+
+
+def rates(b: Bench, setup: Setup) -> Figures:
+    with filled(Committee(b, setup.groups, setup.members, **setup.env), setup.keys, 128) as committee:
+        return {load.name: committee.client(load.mode, load.outstanding, WARM_S, b.seconds / 2,
+                                            *[load.value_bytes, setup.groups] * (load.mode == 'load'),
+                                            KV_KEYS=str(setup.keys), KV_CLIENTS=str(load.clients), **load.env)['rate']
+                for load in setup.loads}
+
+
+def rows_release(b: Bench) -> None:
+    released = dataclasses.replace(b, build=released_build())
+    for setup in SETUPS:
+        rounds = b.alternate(lambda: rates(b, setup), lambda: rates(released, setup))
+        for load in setup.loads:
+            b.compare(f'{load.name}: rate against {VERSION}', rounds, load.name, NEEDED)
