@@ -214,9 +214,10 @@ void door_board_skip_query(struct door_call *c)
     const struct door_board_state *s = c->door->board;
     struct view_call *own = view_call(c);
 
-    if (own->has_heads || own->query != 0 || own->must_ask || !door_board_had_details(c->door) ||
-        s->query_ns < FAR_NS || !view_is_live(&v, BOARD_BACKLOG) ||
-        !view_is_live(&v, BOARD_DETAILS) || !view_is_live(&v, BOARD_TRACES))
+    if (v.traces == NULL || own->has_heads || own->query != 0 || own->must_ask ||
+        !door_board_had_details(c->door) || s->query_ns < FAR_NS ||
+        !view_is_live(&v, BOARD_BACKLOG) || !view_is_live(&v, BOARD_DETAILS) ||
+        !view_is_live(&v, BOARD_TRACES))
         return;
     view_set_heads(c, &(struct board_heads_v3){s->heads.revision});
     own->unconfirmed = true;
