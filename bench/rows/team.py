@@ -143,8 +143,11 @@ def rows_team(b: Bench) -> None:
             with running(team[:CONTENDERS]):
                 measure_calls(b, team[:CONTENDERS])
                 measure_restarts(b, ann, f'{agents} agents')
+        wan.path('*', '*', NEAR_MS)
         with running([ann]):
-            report(b, f'importing {tasks:,} tasks (s)', [elapsed_ms(lambda: import_tasks(ann, FIRST_TASKS, tasks)) / 1e3], 60)
+            import_tasks(ann, FIRST_TASKS, tasks)
+        wan.path('*', '*', RTT_MS)
+        with running([ann]):
             report(b, f'{tasks:,} tasks: a cold start to the first claim (s)', [cold_start(team[1]) for _ in range(b.rounds)], 5)
             report(b, f'{tasks:,} tasks: round trips of a claim', [claim_and_finish(ann)[0] for _ in range(b.rounds + 2)], 5)
             measure_restarts(b, ann, f'{tasks:,} tasks')
