@@ -175,6 +175,12 @@ class Market(contextlib.ExitStack):
             bot.stop()
 
 
+class Practice(Market):
+    def make_pools(self):
+        """Uniswap's bytecode is not ours to install. These pools trade by the same rule."""
+        return {name: [self.chain.deploy(self.codes['POOL'], self.coin, token) for _ in range(2)] for name, token in self.tokens.items()}
+
+
 class Process:
     """A command whose output goes to a log. Reading the log goes on from the last match."""
     process = None

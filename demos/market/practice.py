@@ -9,14 +9,8 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[2] / 'harness'))
 from demo_bed import perform
-from market_bed import LEVEL, Market, SlotLost
+from market_bed import LEVEL, Practice, SlotLost
 from tap import until
-
-
-class Practice(Market):
-    def make_pools(self):
-        """Uniswap's bytecode is not ours to install. These pools trade by the same rule."""
-        return {name: [self.chain.deploy(self.codes['POOL'], self.coin, token) for _ in range(2)] for name, token in self.tokens.items()}
 
 
 def invite(market):

@@ -8,3 +8,4 @@ organisms_heavy += {'wallet': files('test/live_wallet.py')}
 organisms_heavy += {'earning': files('test/live_earning.py')}
 organisms_long += {'earning_killed': files('test/long_earning.py')}
 organisms_vectors += files('test/vectors.c')
+organisms_long += {'renew_searcher': files('test/long_renew_searcher.py'), 'renew_workers': files('test/long_renew_workers.py')}
