@@ -94,10 +94,14 @@ class Mover:
         if window == self.asked_in or self.left_ms() <= self.settings['lead'] + self.settings['boot']:
             return None
         self.asked_in, candidates, obstacle = window, self.trials.candidates(), ''
+        waiting: list[Json] = []
         for key in sorted((key for key in candidates if tried.get(key, 0) < _ATTEMPTS), key=lambda key: tried.get(key, 0)):
-            plan = self.plan('it tries a candidate', candidates[key], is_trial=True)
+            plan = {**self.plan('it tries a candidate', candidates[key], is_trial=True), 'candidate': key}
             if not (obstacle := await self.obstacle(plan)):
-                return {**plan, 'candidate': key, **await asyncio.to_thread(self.trials.begin)}
+                # A provider or an income that has just come must not change the order.
+                ready = [earlier for earlier in waiting if not await self.obstacle(earlier)] + [plan]
+                return {**ready[0], **await asyncio.to_thread(self.trials.begin)}
+            waiting.append(plan)
         if obstacle:
             raise Failed('a trial waits: ' + obstacle)
         return None
@@ -109,8 +113,8 @@ class Mover:
             prices = (await self.me._call('quote', workload=plan['workload']))['prices']
         except (Failed, Refused) as e:
             return str(e)
-        if not prices:
-            return 'no provider offers a machine for the workload'
+        if not prices.keys() - self.needs()['avoid']:
+            return f'no {"other " if prices else ""}provider offers a machine for the workload'
         if (price := max(prices.values())) > (await self.me.purse.free())['experiment']:
             return f"the budget's part `experiment` must have {price} micro-dollars"
         return ''

@@ -315,11 +315,20 @@ class Moving(unittest.TestCase):
                 rent = sum(amount for id, amount in world.purse.paid.items() if id.startswith('grant'))
                 self.assertEqual(arrival['purse'], {'operating': CAPITAL, 'experiment': 3 * PRICE - rent})
                 self.assertLess(rent, 1.1 * PRICE)
-        self.assertEqual(lived(50, arrival=arrival, **options).requests, {}, 'the successor tries them again')
+        self.assertEqual(lived(50, arrival={**arrival, 'provider': 'q'}, **options).requests, {}, 'the successor tries them again')
 
     def test_a_trial_waits_for_the_experiments_part(self):
         world = lived(50, when='Asked', verdicts=['Adopt'], experiment=PRICE - 1)
         self.assertEqual((world.requests, world.allowed), ({}, set()))
+
+    def test_a_trial_waits_for_another_provider_than_its_own(self):
+        world = lived(50, arrival={'ends_ms': GRANT_MS, 'provider': 'p'}, verdicts=['Adopt'], experiment=PRICE)
+        self.assertEqual((world.requests, world.allowed), ({}, set()))
+
+    def test_a_provider_that_appears_between_two_candidates_keeps_their_order(self):
+        with mock.patch.object(Mover, 'obstacle', side_effect=['no provider', '', '', '']):
+            world = lived(when='Asked', verdicts=['Reject', 'Adopt'], experiment=2 * PRICE)
+        self.assertEqual(world.trials.published, {1: 'Reject', 2: 'Adopt'})
 
     def test_a_broken_candidate_gets_three_grants_and_does_not_hold_up_the_next(self):
         options = {'when': 'Asked', 'experiment': 9 * PRICE}
