@@ -128,9 +128,15 @@ static void machine_seal(struct mk_machine *m, struct span *s, struct mk_apply *
 static int machine_command(struct mk_machine *m, struct span *s, struct mk_apply *a,
                            struct mk_bytes command)
 {
-    const struct reputation_command *c = mk_apply_command(a, &reputation_command_type, command);
+    const struct reputation_command *c = mk_apply_command_until(
+        a, &reputation_command_type,
+        m->revision >= 2 ? reputation_command_Report : reputation_command_Staff, command);
 
-    return c != NULL ? reputation_set_staff(machine_of(m), s, a, &c->u.staff.peers) : MK_EREFUSED;
+    if (c == NULL)
+        return MK_EREFUSED;
+    return c->tag == reputation_command_Report
+               ? reputation_served_report(machine_of(m), a, &c->u.report)
+               : reputation_set_staff(machine_of(m), s, a, &c->u.staff.peers);
 }
 
 static uint64_t machine_waits_for(const struct mk_machine *m)
@@ -220,11 +226,36 @@ static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s
         mk_caps_put(io, society_rolling_cap("grants", r->grants.n, SOCIETY_KEYS_MAX));
 }
 
+static bool machine_has_usages(const struct mk_machine *m)
+{
+    return m->revision >= 2 && machine_of(m)->content.rule == reputation_rule_Served;
+}
+
+static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
+{
+    if (machine_has_usages(m))
+        coa_table_save(&machine_of(m)->usages, out);
+    society_machine_snapshot(m, out);
+}
+
+static void machine_free(struct mk_machine *m)
+{
+    coa_table_clear(&machine_of(m)->usages);
+    society_machine_free(m);
+}
+
 static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr)
 {
-    const struct reputation_machine *r = machine_of(m);
-    int rv = society_machine_restore(m, snapshot, reterr);
+    struct reputation_machine *r = machine_of(m);
+    struct mk_reader in = {snapshot.p, snapshot.n};
+    int rv;
 
+    coa_table_clear(&r->usages);
+    if (machine_has_usages(m))
+        coa_table_load(&r->usages, &in);
+    if (in.failed)
+        return mk_fault(reterr, MK_EMALFORMED, "snapshot: the grants' usage is damaged");
+    rv = society_machine_restore(m, MK_BYTES(in.p, in.n), reterr);
     if (rv == 0 && (r->subjects.n > REPUTATION_SUBJECTS_MAX || r->staff.n > REPUTATION_STAFF_MAX))
         return mk_fault(reterr, MK_EMALFORMED, "snapshot: it has too many members or staff");
     return rv;
@@ -271,11 +302,11 @@ int reputation_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                               .surfaces = reputation_surfaces,
                                               .n_surfaces = REPUTATION_SURFACES,
                                               .query = machine_query,
-                                              .snapshot = society_machine_snapshot,
+                                              .snapshot = machine_snapshot,
                                               .restore = machine_restore,
                                               .waits_for = machine_waits_for,
-                                              .free = society_machine_free,
-                                              .revision = 1,
+                                              .free = machine_free,
+                                              .revision = 2,
                                               .caps = machine_caps};
     const struct reputation *c = s->content;
     struct reputation_machine *r = mk_alloc(sizeof *r);

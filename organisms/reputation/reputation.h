@@ -6,6 +6,7 @@
 #ifndef ORGANISMS_REPUTATION_H
 #define ORGANISMS_REPUTATION_H
 
+#include "compute/compute.h"
 #include "society/ranks.h"
 #include "span/span.h"
 #include "voice/voice.h"
@@ -42,8 +43,29 @@ MK_STRUCT_DECLARE(reputation, REPUTATION_TABLE)
 
 #define REPUTATION_STAFF_TABLE(F, S) F(S, reputation_peers, peers)
 MK_STRUCT_DECLARE(reputation_staff, REPUTATION_STAFF_TABLE)
-/** It travels by span_own_put(), from the organism's operator, and replaces the staff. */
-#define REPUTATION_COMMAND_TABLE(F, S) F(S, Staff, 0, reputation_staff, staff)
+
+MK_OPTION_DECLARE(reputation_measure, mk_u64)
+/** What a requester measured over its whole grant. What is left out is not disputed. */
+#define REPUTATION_MEASURED_TABLE(F, S)                                  \
+    F(S, reputation_measure, seconds) /* for which it had the machine */ \
+    F(S, reputation_measure, cpu_core_seconds)                           \
+    F(S, reputation_measure, ram_mib_seconds)                            \
+    F(S, reputation_measure, net_bytes)
+MK_STRUCT_DECLARE(reputation_measured, REPUTATION_MEASURED_TABLE)
+/** For the rule `served`, from revision 2. The first two fields give the grant's id. */
+#define REPUTATION_REPORT_TABLE(F, S)   \
+    F(S, mk_id, module_id)              \
+    F(S, compute_request, request)      \
+    F(S, reputation_measured, measured) \
+    F(S, mk_signature, signature) /* the requester's */
+MK_STRUCT_DECLARE(reputation_report, REPUTATION_REPORT_TABLE)
+void reputation_report_sign(struct reputation_report *io, const struct mk_key *requester);
+
+/** These travel by span_own_put(). Staff comes from the organism's operator, and replaces the
+ * staff. Anybody may deliver a Report. */
+#define REPUTATION_COMMAND_TABLE(F, S)      \
+    F(S, Staff, 0, reputation_staff, staff) \
+    F(S, Report, 1, reputation_report, report)
 MK_ENUM_DECLARE(reputation_command, REPUTATION_COMMAND_TABLE)
 
 /* --- the arithmetic --------------------------------------------------------------------------- */

@@ -51,7 +51,8 @@ struct reputation_machine {
     struct society_questions questions;     /* brier, log */
     struct coa_table deals, waiting, edges; /* share, trust */
     struct coa_table grants;                /* served */
-    struct coa_table slots, bids;           /* landed */
+    struct coa_table usages;      /* served, from revision 2; not among the base's tables */
+    struct coa_table slots, bids; /* landed */
 };
 
 /* rounds.c */
@@ -95,6 +96,8 @@ void reputation_served_init(struct reputation_machine *r);
 bool reputation_served_hear(struct reputation_machine *r, struct span *s,
                             const struct span_datum *d);
 void reputation_served_end(struct reputation_machine *r, struct span *s, struct mk_bytes grant);
+int reputation_served_report(struct reputation_machine *r, struct mk_apply *a,
+                             const struct reputation_report *report);
 
 /* landed.c */
 void reputation_landed_init(struct reputation_machine *r);

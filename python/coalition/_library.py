@@ -170,6 +170,7 @@ _SIGNATURES = {
     'compute_send': (c_int, [_A, _A, _S, c_size_t, c_uint32, _S]),
     'renter_open': (c_int, [_A, _A, POINTER(_A), _S, c_size_t, c_uint32, _S]),
     'renter_wait': (c_int, [_A, _A, c_uint32, POINTER(Bytes), _S]),
+    'report_sign': (c_int, [_A, _A, _S, c_size_t, POINTER(Bytes), _S]),
     'renter_limit': (c_int, [_A, _S, c_size_t, _S]),
     'renter_need': (c_int, [_A, _S, c_size_t, _S]),
     'renter_withdraw': (c_int, [_A, c_uint32, _S]),

@@ -599,6 +599,10 @@ MKF void mkf_consumer_resume(struct mkf_consumer *c);
 
 /* --- commands that the agent's key signs, for mkf_execute_begin() (signed.c) ------------------ */
 
+/** pc(ReputationCommand) for pc(ComputeRequest) and then pc(ReputationMeasured); b is the module.
+ */
+MKF int mkf_report_sign(struct mkf_agent *a, const struct mk_bond *b, const uint8_t *draft,
+                        size_t n, struct mkf_bytes *ret, char *err);
 /** Signs pc(ComputeCommand). */
 MKF int mkf_compute_sign(struct mkf_agent *a, const struct mk_bond *b, const uint8_t *command,
                          size_t n, struct mkf_bytes *ret, char *err);

@@ -4,6 +4,7 @@
 #include "chronicle/chronicle.h"
 #include "compute/client.h"
 #include "offer/bid.h"
+#include "reputation/reputation.h"
 
 #include <coalition/bind.h>
 #include <mosaik/clock.h>
@@ -13,6 +14,12 @@
     F(S, offer_bundle, bundle)
 MK_STRUCT_DECLARE(mkf_offer, SIGNED_OFFER_TABLE)
 MK_STRUCT_DEFINE(mkf_offer, "Offer", SIGNED_OFFER_TABLE)
+
+#define SIGNED_REPORT_TABLE(F, S)  \
+    F(S, compute_request, request) \
+    F(S, reputation_measured, measured)
+MK_STRUCT_DECLARE(mkf_report_draft, SIGNED_REPORT_TABLE)
+MK_STRUCT_DEFINE(mkf_report_draft, "ReportDraft", SIGNED_REPORT_TABLE)
 
 static struct mk_id signed_deployment(const struct mk_bond *b)
 {
@@ -35,6 +42,21 @@ int mkf_compute_sign(struct mkf_agent *a, const struct mk_bond *b, const uint8_t
         mkf_lend_encoded(a, &compute_command_type, &c, ret);
     }
     mk_arena_done(&arena);
+    return rv;
+}
+
+int mkf_report_sign(struct mkf_agent *a, const struct mk_bond *b, const uint8_t *draft, size_t n,
+                    struct mkf_bytes *ret, char *err)
+{
+    struct reputation_command c = {reputation_command_Report};
+    struct mkf_report_draft d;
+    int rv = mk_decode(&d, &mkf_report_draft_type, MK_BYTES(draft, n), NULL, mkf_fault(err));
+
+    if (rv == 0) {
+        c.u.report = (struct reputation_report){signed_deployment(b), d.request, d.measured};
+        reputation_report_sign(&c.u.report, &a->key);
+        mkf_lend_encoded(a, &reputation_command_type, &c, ret);
+    }
     return rv;
 }
 

@@ -8,7 +8,7 @@ import tempfile
 from contextlib import suppress
 from pathlib import Path
 
-from live_bed import ask
+from live_bed import ask, run
 from prometheus_bed import PANELS, prometheus
 from service_bed import Running, example, organism
 from tap import PATIENCE, play, until
@@ -36,6 +36,30 @@ def scored(up, seller, buyer):
     assert until(serve, 'a card')['key'] == seller.peer
 
 
+def reported(up, seller, buyer):
+    """a requester's report lowers the sample; the command takes one from the requester alone"""
+    provider, requester = (Compute(agent.bind_file(up.file, 'compute'), PATIENCE) for agent in (seller, buyer))
+    reputation = Reputation(buyer.bind_file(up.file, 'served'), PATIENCE)
+    ranks = reputation.bond.open('ranks', PATIENCE)
+
+    def dispute():
+        """The report must come after the grant is observed, and before it is scored."""
+        provider.register(1000, 1024, core_hour_microusd=3600)
+        grant = requester.submit_and_await(Workload('job', 'ab' * 32, 100, 64), 3)['grant']
+        provider.log(grant['request_id'], grant['valid_from'], grant['valid_to'], final=True, net_bytes=1000)
+        with suppress(Refused, TimedOut):
+            reputation.report(requester.bond, grant['request_id'], net_bytes=200)
+            while ranks.next(8).value['entries'][0]['fresh_bps'] != 6000:
+                pass
+            return grant['request_id']
+    report = 'reputation', 'report', up.file, 'served', '--key', up.key, '--grant'
+    assert 'the key that signed the request' in run(*report, until(dispute, 'a lower sample'), '--served', '0s')[2]
+    job = str(Path(__file__).parents[2] / 'compute/example.workload.toml')
+    own = ask('compute', 'request', up.file, '--workload', job, '--for', '1h', '--key', up.key)['grant']['request_id']
+    assert 'at least one measurement' in run(*report, own)[2]
+    assert until(lambda: ask(*report, own, '--served', '2m'), 'the report')['seconds'] == 120
+
+
 def dashboard(up, seller, buyer):
     """in Prometheus, the dashboard's panels give the share of requests that were granted, and the age of the scores"""
     requester = Compute(buyer.bind_file(up.file, 'compute'), PATIENCE)
@@ -61,4 +85,4 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder, Agent() as
     with open(example(folder, 'compute'), 'a', encoding='utf-8') as file:
         file.write(f'[[organism]]\nrole = "served"\nstable_id = "{ask("organism", served)["stable_id"]}"\n')
     with Running(folder, file.name, '--with', served, '--http') as running:
-        sys.exit(1 if play([scored, dashboard], running, one, other) else 0)
+        sys.exit(1 if play([scored, reported, dashboard], running, one, other) else 0)

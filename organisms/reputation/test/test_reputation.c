@@ -442,6 +442,74 @@ static void test_a_provider_is_scored_by_what_its_logs_cover(void **state)
     assert_int_equal(card(provider), 7500);
 }
 
+static int send_report(struct reputation_report report, const struct mk_key *signer)
+{
+    reputation_report_sign(&report, signer);
+    return bed_send(b, &b->node, &reputation_command_type,
+                    &(struct reputation_command){reputation_command_Report, .u.report = report});
+}
+
+/* The sample of a grant of 100 s, of which two logs cover 80 s and state 1000 of each measure. */
+static int32_t reported_sample(struct reputation_measured measured)
+{
+    struct bed_member grants =
+        bed_member(10, (struct mk_evidence_surface){&compute_surfaces[COMPUTE_GRANTS]});
+    const struct mk_key *requester = &grants.operator_;
+    struct reputation_report report = {grants.deployment,
+                                       {.requester_key = requester->peer, .duration_sec = 100},
+                                       measured},
+                             other = report;
+    const struct mk_id id = compute_request_id(&report.request, &report.module_id);
+    struct mk_exhibit e;
+
+    bed_start_unrevised(b, &reputation_service, PLAIN "rule = 'served'");
+    bed_refused(b, send_report(report, requester), "command:");
+    bed_revise(b);
+    source = bed_join(b, 10, &compute_surfaces[COMPUTE_LOGS], SPAN_MARKET);
+    bed_done(
+        b, bed_say(b, &source, &(struct compute_log){id, .end = 40000, .usage = {500, 500, 500}}));
+    bed_refused(b, send_report(report, requester), "grant:");
+    e = bed_insert(
+        b, &grants, &id,
+        &(struct compute_grant){id, .valid_from = BED_START_MS, .valid_to = BED_START_MS + 100000});
+    bed_done(b, bed_observe(b, &e, 1));
+    bed_refused(b, send_report(report, &b->node), "signature:");
+    other.request.requester_key = b->node.peer;
+    bed_refused(b, send_report(other, &b->node), "grant:");
+    bed_done(b, send_report(report, requester));
+    bed_done(b, send_report(report, requester));
+    report.measured.seconds = (struct reputation_measure){true, 1};
+    bed_refused(b, send_report(report, requester), "report:");
+    bed_done(
+        b, bed_say(b, &source, &(struct compute_log){id, .end = 40000, .usage = {500, 500, 500}}));
+    bed_pass(b, 100000 + WINDOW_MS);
+    bed_refused(b, send_report(report, requester), "grant:");
+    return end_round()->fresh_bps;
+}
+
+static void test_a_requesters_report_counts(void **state)
+{
+    static const struct {
+        struct reputation_measured measured;
+        int32_t sample;
+    } cases[] = {
+        {{{true, 100}, {true, UINT64_MAX}}, 8000},
+        {{.cpu_core_seconds = {true, 909}}, 8000},
+        {{.cpu_core_seconds = {true, 908}}, 7632},
+        {{{true, 40}}, 6000},
+        {{{true, 40}, .ram_mib_seconds = {true, 250}}, 5000},
+        {{.net_bytes = {true, 0}}, 4000},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(cases); i++) {
+        assert_int_equal(reported_sample(cases[i].measured), cases[i].sample);
+        bed_close(b);
+    }
+    bed_start(b, &reputation_service, PLAIN "rule = 'elo'");
+    bed_refused(b, send_report((struct reputation_report){0}, &b->node), "rule:");
+}
+
 /* --- searchers -------------------------------------------------------------------------------- */
 
 static struct bed_member auction_bids, auction_outcomes;
@@ -520,6 +588,7 @@ int main(void)
         cmocka_unit_test_teardown(test_trust_ends_with_the_seat, teardown),
         cmocka_unit_test_teardown(test_a_game_moves_both_ratings, teardown),
         cmocka_unit_test_teardown(test_a_provider_is_scored_by_what_its_logs_cover, teardown),
+        cmocka_unit_test_teardown(test_a_requesters_report_counts, teardown),
         cmocka_unit_test_teardown(test_a_searcher_is_scored_by_the_bids_that_tally_paid_out,
                                   teardown),
     };
