@@ -4,9 +4,12 @@
 #include "compute/mailbox.h"
 #include "compute/challenge.h"
 #include "compute/guest.h"
+#include "compute/hidden.h"
+#include "compute/shuffled.h"
 #include "threshold/threshold.h"
 #include "web/retry.h"
 
+#include <coalition/bind.h>
 #include <mosaik/quoting.h>
 #include <mosaik/text.h>
 
@@ -48,7 +51,9 @@ struct compute_courier {
     struct mk_timer timer;
     struct compute_call call;
     struct web_call post;
-    struct courier_errand errand; /* none is under way while its claim has no `done` */
+    struct courier_errand errand;  /* none is under way while its claim has no `done` */
+    struct zipnet_client *shuffle; /* these two are NULL unless it is hidden */
+    struct compute_hidden *hidden;
 };
 
 static void courier_wake(void *courier)
@@ -232,7 +237,7 @@ static int courier_choose_way(struct compute_courier *c, const struct compute_gr
     struct mk_id module_id = compute_module_id(&c->client);
     struct courier_errand *e = &c->errand;
 
-    for (size_t i = 0; i < e->card.schemes.n; i++) {
+    for (size_t i = 0; c->hidden == NULL && i < e->card.schemes.n; i++) {
         struct mk_str scheme = e->card.schemes.v[i];
 
         if (mk_str_skip(&scheme, COMPUTE_DIRECT_SCHEME))
@@ -241,6 +246,11 @@ static int courier_choose_way(struct compute_courier *c, const struct compute_gr
     if (e->url != NULL)
         return 0;
     e->mailbox = bridge_mailbox_of(&c->mailboxes, &e->card.provider_id);
+    if (c->hidden != NULL && (e->mailbox == NULL || !bridge_mailbox_is_shuffled(e->mailbox)))
+        return mk_fault(
+            &e->fault, MK_ENOTSUP,
+            "the winning provider %.16s is not behind the shuffle; avoid it, and ask again",
+            MK_HEX(&e->card.provider_id));
     if (e->mailbox == NULL)
         return mk_fault(
             &e->fault, MK_ENOTSUP,
@@ -351,16 +361,30 @@ static int courier_collect(struct compute_courier *c)
     return courier_deliver(c);
 }
 
+static int courier_check_grant(struct compute_courier *c)
+{
+    struct courier_errand *e = &c->errand;
+    struct compute_job job;
+
+    if (c->hidden != NULL && compute_hidden_job(c->hidden, &job, &e->claim.grant))
+        return courier_judge(c, &(struct compute_report){.jobs = {&job, 1}});
+    if (c->hidden == NULL && e->url == NULL && c->call.flight == NULL)
+        compute_call_query(&c->call, &c->client,
+                           &(struct compute_query){.request = {true, e->claim.grant}});
+    return MK_EFULL;
+}
+
 static void courier_step(struct mk_timer *t)
 {
     struct compute_courier *c = mk_container_of(t, struct compute_courier, timer);
     struct courier_errand *e = &c->errand;
-    int rv = MK_EFULL;
+    int rv = courier_check_grant(c);
 
     mk_timer_start(c->client.loop, t, mk_now(c->client.loop) + COMPUTE_POLL_MS * MK_MS);
-    if (e->url == NULL && c->call.flight == NULL)
-        compute_call_query(&c->call, &c->client,
-                           &(struct compute_query){.request = {true, e->claim.grant}});
+    if (rv != MK_EFULL) {
+        courier_finish(c, rv);
+        return;
+    }
     if (e->challenge.until_ns != 0)
         rv = compute_challenge_judge(&e->challenge, &c->client, &e->pins, &e->fault);
     else if (e->mailbox != NULL)
@@ -429,6 +453,51 @@ int compute_courier_open(struct compute_courier **ret, const struct compute_clie
     return rv;
 }
 
+int compute_courier_open_hidden(struct compute_courier **ret, const struct compute_client *client,
+                                const struct coa_coalition_file *file, struct mk_fault *reterr)
+{
+    struct compute_courier *c = NULL;
+    struct mk_arena arena = {0};
+    struct coa_component zipnet;
+    int rv = compute_courier_open(&c, client, file, reterr);
+
+    if (rv != 0)
+        return rv;
+    if (file != NULL &&
+        coa_file_component(&zipnet, file, COMPUTE_SHUFFLE_ROLE, &arena, NULL) == 0 &&
+        zipnet.organism != NULL &&
+        (c->shuffle = bridge_mailboxes_shuffle(&c->mailboxes, &zipnet.reference.stable_id)) !=
+            NULL) {
+        const struct zipnet_content *content = zipnet.organism->content;
+
+        c->hidden = compute_hidden_open(&c->client, c->maps, c->shuffle, &content->clock);
+        *ret = c;
+    } else {
+        compute_courier_close(c);
+        rv = mk_fault(reterr, MK_ENOTSUP,
+                      "the coalition file needs the `config` of a zipnet with the role "
+                      "\"" COMPUTE_SHUFFLE_ROLE
+                      "\", and of a bridge that uses it; see `bridge new --hidden`");
+    }
+    mk_arena_done(&arena);
+    return rv;
+}
+
+size_t compute_courier_crowd(const struct compute_courier *c, struct mk_fault *ret_why)
+{
+    const struct zipnet_client_status *status = zipnet_client_status(c->shuffle);
+
+    *ret_why = status->why;
+    return status->error == 0 && status->envelopes > 0 ? status->crowd : 0;
+}
+
+int compute_courier_request(struct compute_courier *c, const struct compute_hidden_request *r,
+                            struct mk_fault *reterr)
+{
+    return c->hidden != NULL ? compute_hidden_send(c->hidden, r, reterr)
+                             : mk_fault(reterr, MK_EINVALID, "this courier is not hidden");
+}
+
 struct compute_schemes compute_courier_schemes(const struct compute_courier *c)
 {
     static const struct mk_str names[] = {MK_STR_INIT(COMPUTE_DIRECT_NAME),
@@ -452,6 +521,7 @@ void compute_courier_close(struct compute_courier *c)
     if (c == NULL)
         return;
     courier_forget(c);
+    compute_hidden_close(c->hidden);
     bridge_mailboxes_close(&c->mailboxes);
     for (unsigned i = 0; i < COURIER_MAPS; i++)
         mk_map_close(c->maps[i]);

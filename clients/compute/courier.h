@@ -50,6 +50,35 @@ struct compute_claim {
 /** Asks for the machine with a new login key. All is copied. An earlier claim is abandoned. */
 void compute_courier_claim(struct compute_courier *c, const struct compute_claim *claim);
 
+/* --- hidden requesters (organisms/compute/HIDDEN.md) ------------------------------------------ */
+
+/** As compute_courier_open(), for a courier whose traffic is the same whether it rents or not. Open
+ * it long before renting, and keep it open. Its claims reach only bridges with a zipnet; that of a
+ * TDX workload ends with a direct ssh connection. MK_ENOTSUP: the file has no shuffle for requests.
+ */
+int compute_courier_open_hidden(struct compute_courier **ret, const struct compute_client *c,
+                                const struct coa_coalition_file *file, struct mk_fault *reterr);
+/** How many clients the last round of a hidden courier's shuffle had. ret_why says how it stands.
+ */
+size_t compute_courier_crowd(const struct compute_courier *c, struct mk_fault *ret_why);
+
+struct compute_hidden_request {
+    const struct compute_ask *ask;
+    struct compute_limits limits;
+    struct compute_id_prefixes avoid;
+    /** Once. 0 and the verified grant, which is lent and may be claimed here. MK_ENOTFOUND: no
+     * provider took it; MK_ETIMEDOUT: the module did not; MK_EREFUSED: the grant is wrong. */
+    void (*done)(void *owner, int status, const struct compute_grant *grant,
+                 const struct mk_fault *fault);
+    void *owner;
+};
+/** Sends a request through the shuffle, and abandons an earlier one. All is copied. The client's
+ * key signs it, so put a new key there first. MK_EINVALID: that is the network's key, or the
+ * courier is not hidden; MK_ELIMIT: it is too long for the shuffle; or the error of the zipnet's
+ * client. */
+int compute_courier_request(struct compute_courier *c, const struct compute_hidden_request *r,
+                            struct mk_fault *reterr);
+
 #ifdef __cplusplus
 }
 #endif

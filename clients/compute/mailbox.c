@@ -128,6 +128,20 @@ static const void *mailbox_content(const struct coa_component *c, const char *ty
                : NULL;
 }
 
+struct zipnet_client *bridge_mailboxes_shuffle(struct mk_list *all, const struct mk_id *stable_id)
+{
+    mk_list_each_of (struct bridge_mailbox, m, all, node) {
+        if (m->shuffle != NULL && mk_id_eq(&m->content.shuffle.v.stable_id, stable_id))
+            return m->shuffle;
+    }
+    return NULL;
+}
+
+bool bridge_mailbox_is_shuffled(const struct bridge_mailbox *m)
+{
+    return m->shuffle != NULL;
+}
+
 /* Without the zipnet's file the mailbox gets no client, and bridge_mailbox_of() passes it over. */
 static int mailbox_join(struct bridge_mailbox *m, struct mk_list *all,
                         const struct coa_coalition_file *file, struct mk_fault *reterr)
@@ -136,9 +150,7 @@ static int mailbox_join(struct bridge_mailbox *m, struct mk_list *all,
     struct coa_component zipnet;
     int rv;
 
-    for (struct mk_list *at = all->next; at != &m->node; at = at->next)
-        if (mk_id_eq(&MAILBOX_OF(at, node)->content.shuffle.v.stable_id, id))
-            m->shuffle = MAILBOX_OF(at, node)->shuffle;
+    m->shuffle = bridge_mailboxes_shuffle(all, id);
     if (m->shuffle != NULL || coa_file_component(&zipnet, file, MK_HEX(id), &m->arena, NULL) != 0 ||
         mailbox_content(&zipnet, "zipnet") == NULL)
         return 0;

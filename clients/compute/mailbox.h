@@ -25,6 +25,11 @@ void bridge_mailboxes_close(struct mk_list *all);
 bool bridge_mailboxes_joined(void *all);
 void bridge_mailboxes_leave_wait(struct mk_list *all, uint32_t timeout_ms);
 
+struct zipnet_client;
+/** The client of that zipnet, lent; NULL: none of the bridges uses it. */
+struct zipnet_client *bridge_mailboxes_shuffle(struct mk_list *all, const struct mk_id *stable_id);
+bool bridge_mailbox_is_shuffled(const struct bridge_mailbox *m);
+
 /** NULL: that provider is no stall of these bridges. */
 struct bridge_mailbox *bridge_mailbox_of(struct mk_list *all, const struct mk_id *provider);
 /** Replaces the letter that is on its way. Both are borrowed until it is cancelled. */

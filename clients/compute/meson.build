@@ -1,2 +1,2 @@
-organisms_src += files('courier.c', 'mailbox.c', 'shell.c')
+organisms_src += files('courier.c', 'hidden.c', 'mailbox.c', 'shell.c', 'shuffle.c')
 organisms_headers += 'compute/courier.h'

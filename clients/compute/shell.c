@@ -1,14 +1,12 @@
 /* shell.c - `compute shell`: rents a machine, trades a letter for a receipt, and runs the stock
  * ssh. */
-#include "compute/commands.h"
-#include "compute/courier.h"
+#include "compute/shell.h"
 
 #include <coalition/service.h>
 
 #include <string.h>
 
 #define SHELL_JOIN_MS 30000u
-#define SHELL_LEAVE_MS 2000u
 #define SHELL_PROGRESS_MS 30000u
 
 struct shell {
@@ -64,15 +62,10 @@ static int shell_claim(struct shell *s, const char *from)
     return COMPUTE_TOOL_INTERRUPTED;
 }
 
-static int shell_log_in(struct shell *s)
+void compute_login_files(struct coa_tool_file ret[COMPUTE_LOGIN_FILES],
+                         const struct compute_remote *r, struct mk_arena *a)
 {
-    enum { CONFIG, HOSTS, KEY, CERTIFICATE, FILES };
-    struct coa_tool_file files[FILES] = {{"config"}, {"known_hosts"}, {"key"}, {"key-cert.pub"}};
-    const char *argv[] = {
-        "ssh", "-F", "config", "--", "grant", coa_tool_word(s->tool, "--command", 0), NULL};
-    const struct compute_remote *r = s->login;
     struct mk_buf config = {0}, hosts = {0};
-    int status;
 
     mk_buf_printf(
         &config,
@@ -83,13 +76,31 @@ static int shell_log_in(struct shell *s)
         (int)r->host.n, r->host.p, r->port, (int)r->user.n, r->user.p);
     mk_buf_put_str(&hosts, "grant ");
     mk_buf_put(&hosts, r->host_key.p, r->host_key.n);
-    files[CONFIG].content = mk_buf_bytes(&config);
-    files[HOSTS].content = mk_buf_bytes(&hosts);
-    files[KEY].content = r->key;
-    files[CERTIFICATE].content = r->certificate;
-    status = coa_tool_spawn(s->tool, argv, files, FILES);
-    mk_buf_done(&config);
-    mk_buf_done(&hosts);
+    ret[0] = (struct coa_tool_file){"config", mk_arena_keep_bytes(a, &config)};
+    ret[1] = (struct coa_tool_file){"known_hosts", mk_arena_keep_bytes(a, &hosts)};
+    ret[2] = (struct coa_tool_file){"key", r->key};
+    ret[3] = (struct coa_tool_file){"key-cert.pub", r->certificate};
+}
+
+static int shell_log_in(struct shell *s)
+{
+    const char *argv[] = {
+        "ssh", "-F", "config", "--", "grant", coa_tool_word(s->tool, "--command", 0), NULL};
+    struct coa_tool_file files[COMPUTE_LOGIN_FILES];
+
+    compute_login_files(files, s->login, &s->tool->arena);
+    return coa_tool_spawn(s->tool, argv, files, MK_COUNT(files));
+}
+
+int compute_tool_ask_from(struct coa_tool *t, struct compute_ask *ret)
+{
+    const char *from = coa_tool_word(t, "--from", 0);
+    int status = compute_tool_ask(t, ret);
+
+    if (status == 0 && from != NULL &&
+        (!compute_is_url(mk_str_of(from)) || strlen(from) > COMPUTE_TEXT_MAX))
+        status =
+            coa_tool_misuse(t, "--from takes an http(s) URL of up to %u bytes", COMPUTE_TEXT_MAX);
     return status;
 }
 
@@ -117,12 +128,8 @@ static int shell_run(struct coa_tool *t)
     const char *from = coa_tool_word(t, "--from", 0);
     struct shell s = {t};
     struct mk_fault fault = {{0}};
-    int status = compute_tool_ask(t, &s.ask);
+    int status = compute_tool_ask_from(t, &s.ask);
 
-    if (status == 0 && from != NULL &&
-        (!compute_is_url(mk_str_of(from)) || strlen(from) > COMPUTE_TEXT_MAX))
-        status =
-            coa_tool_misuse(t, "--from takes an http(s) URL of up to %u bytes", COMPUTE_TEXT_MAX);
     if (status == 0)
         status = compute_tool_client(t, &s.client, &s.spare);
     if (status == 0 && compute_asks_tdx(&s.ask.workload) && mk_network_witness(t->network) == NULL)
@@ -136,13 +143,15 @@ static int shell_run(struct coa_tool *t)
     if (status == 0)
         status = shell_claim(&s, from);
     if (s.courier != NULL)
-        compute_courier_leave_wait(s.courier, SHELL_LEAVE_MS);
+        compute_courier_leave_wait(s.courier, COMPUTE_LEAVE_MS);
     if (status == 0)
         status = shell_log_in(&s);
     compute_courier_close(s.courier);
     mk_wipe(&s, sizeof s);
     return status;
 }
+
+#define SHELL_FROM_HELP "--from: A store that serves the image at URL/HASH"
 
 static const struct coa_command commands[] = {
     {"compute shell",
@@ -151,10 +160,22 @@ static const struct coa_command commands[] = {
      "Rent a machine and log in with ssh.\nThe exit status is that of the shell. `kill 1` inside "
      "ends the grant early.",
      NULL, shell_run,
-     (const char *const[]){COMPUTE_ASK_HELP,
-                           "--grant: Log in to an earlier grant, with the --key of its request",
-                           "--command: Run this instead of an interactive shell",
-                           "--from: A store that serves the image at URL/HASH", NULL}},
+     (const char *const[]){
+         COMPUTE_ASK_HELP, "--grant: Log in to an earlier grant, with the --key of its request",
+         "--command: Run this instead of an interactive shell", SHELL_FROM_HELP, NULL}},
+    {"compute shuffle",
+     "COALITION [--stay DURATION] [--workload TOML] [--for DURATION] [-o DIR] [--within DURATION] "
+     "[--from URL] [--wait DURATION] [--settlement HEX] [--max-price USD] [--on-rail NAME] "
+     "[--avoid PROVIDER...]",
+     "Rent a machine anonymously, or give cover to those who do.\n"
+     "It joins the module's zipnet. With --workload it rents through that, under a new key, and "
+     "writes the files for ssh. Logging in and paying can still identify you.",
+     NULL, compute_tool_shuffle,
+     (const char *const[]){COMPUTE_TERMS_HELP, SHELL_FROM_HELP,
+                           "--stay: How long to stay joined (default: until Ctrl-C)",
+                           "-o: A new directory for the login and the request's key",
+                           "--within: Send the request at a random time within this (default: 1m)",
+                           NULL}},
     {0}};
 
 const struct coa_service compute_shell_service = {

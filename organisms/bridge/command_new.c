@@ -3,6 +3,7 @@
  * The content names the module, whose id folds the bridge's stable id. So the coalition file is
  * composed first, and lists the bridge without a pin. A lattice's plan supplies keys and zipnet. */
 #include "bridge/commands.h"
+#include "compute/shuffled.h"
 #include "lattice/plan.h"
 #include "toml_out.h"
 #include "credentials/credentials.h"
@@ -143,7 +144,8 @@ static int new_compose_coalition(struct making *m)
     m->content.shuffle.v =
         (struct lattice_source){zipnet->stable_id, zipnet->organism_id, m->plan.operator_.peer};
     if (m->content.shuffle.some)
-        new_list(m, "shuffle", &zipnet->stable_id, "zipnet.toml");
+        new_list(m, coa_tool_has(m->tool, "--hidden") ? COMPUTE_SHUFFLE_ROLE : "shuffle",
+                 &zipnet->stable_id, "zipnet.toml");
     rv = new_find_module(m);
     if (rv != MK_ENOTFOUND)
         return rv;
@@ -184,6 +186,12 @@ static int new_make(struct making *m)
         rv = new_find_stalls(m);
     if (rv == 0)
         rv = new_compose_coalition(m);
+    if (rv == 0 && !m->open && coa_tool_has(m->tool, "--hidden"))
+        rv = mk_fault(
+            &m->fault, MK_EINVALID,
+            "--hidden makes a zipnet that anybody can join, which would bypass the `acl` of "
+            "[compute]; list a zipnet with an `acl` of its own as \"" COMPUTE_SHUFFLE_ROLE
+            "\" instead");
     if (rv != 0)
         return rv;
     if (m->content.shuffle.some)
@@ -233,7 +241,7 @@ static int new_read_options(struct making *m)
     uint64_t slot_ms = 0;
     int status = coa_tool_value(t, "--slot", 0, &coa_ms_type, &slot_ms);
 
-    m->content.shuffle.some = coa_tool_has(t, "--shuffle");
+    m->content.shuffle.some = coa_tool_has(t, "--shuffle") || coa_tool_has(t, "--hidden");
     if (status == 0 && (slot_ms > UINT32_MAX || (slot_ms > 0 && !m->content.shuffle.some)))
         status = coa_tool_misuse(t, "--slot needs --shuffle, and is at most 49d");
     if (status != 0)

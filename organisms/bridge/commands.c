@@ -275,7 +275,7 @@ static int commands_retire(struct coa_tool *t)
 
 const struct coa_command bridge_commands[] = {
     {"bridge new",
-     "-o DIR [--name NAME] [--join COALITION] [--shuffle] [--slot DURATION] [--port N]",
+     "-o DIR [--name NAME] [--join COALITION] [--shuffle] [--hidden] [--slot DURATION] [--port N]",
      "Write a bridge's files and keys.\n"
      "The bridge's offers are configured in DIR/bridge.settings.toml. If that file is missing, a "
      "template is written.",
@@ -286,6 +286,7 @@ const struct coa_command bridge_commands[] = {
          "--join: Add the bridge to this coalition file, which changes its id, instead of writing "
          "one",
          "--shuffle: Add a zipnet, through which requesters write anonymously",
+         "--hidden: The same, and the module takes requests through it (`compute shuffle`)",
          "--slot: The length of that zipnet's slots (default: 2s)",
          "--port: The first of four ports on loopback (default: any)", NULL},
      .offline = true},

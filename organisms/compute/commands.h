@@ -47,17 +47,19 @@ void compute_tool_say_request(struct coa_tool *t, const struct compute_request *
                               const struct mk_id *module_id);
 
 /** Help and usage of the options that compute_tool_ask() reads. */
-#define COMPUTE_ASK_HELP                                                                        \
+#define COMPUTE_TERMS_HELP                                                                      \
     "--workload: An organism file whose [content] has the type \"workload\"",                   \
         "--for: How long the machine is rented, such as 90s or 1h",                             \
         "--wait: How long the request stays open (default: 30s)",                               \
         "--settlement: The id of a payment made elsewhere",                                     \
-        "--rail: A rail file; the payment of --pay or --settlement is assigned to the grant",   \
-        "--pay: Dollars to lock on the rail, which is the most that it may cost",               \
         "--max-price: Accept only providers that ask at most these dollars for the whole time", \
         "--on-rail: Accept only providers on this rail, as their cards name it",                \
-        "--scheme: Accept only providers with one of these access schemes, such as direct.v1",  \
-        "--avoid: A provider that must not win: its id, or the first 16 digits",                \
+        "--avoid: A provider that must not win: its id, or the first 16 digits"
+#define COMPUTE_ASK_HELP                                                                       \
+    COMPUTE_TERMS_HELP,                                                                        \
+        "--rail: A rail file; the payment of --pay or --settlement is assigned to the grant",  \
+        "--pay: Dollars to lock on the rail, which is the most that it may cost",              \
+        "--scheme: Accept only providers with one of these access schemes, such as direct.v1", \
         "--any-record: Also accept providers whose earlier grants to this key delivered nothing"
 #define COMPUTE_NEEDS_USAGE                                         \
     " [--rail FILE] [--pay USD] [--max-price USD] [--on-rail NAME]" \

@@ -2,6 +2,7 @@
  * Almanac's newest tick, proves the scores that have changed, and clears when a round is due. It
  * keeps nothing that the next leader would need. */
 #include "compute/state.h"
+#include "compute/shuffled.h"
 #include "almanac/almanac.h"
 #include "trouble.h"
 #include "follower.h"
@@ -40,6 +41,10 @@ struct driver {
     struct coa_follower ticks;
     struct mk_buf score, tick;  /* encoded commands that wait */
     uint64_t score_ns, tick_ns; /* the next of each is not before then */
+
+    struct mk_id module_id;
+    struct mk_reference shuffle_reference; /* without an operator: there is none */
+    struct compute_relay *relay;
 };
 #define DRIVER_OF(p, member) mk_container_of(p, struct driver, member)
 
@@ -275,6 +280,9 @@ static int driver_start(struct mk_driver *base, struct mk_host *host, struct mk_
         rv = mk_bond_open(mk_host_network(host), &d->reputation, &d->reputation_reference, reterr);
     if (rv == 0 && d->state->content.clock.tag == coa_clock_Tick)
         rv = mk_bond_open(mk_host_network(host), &d->almanac, &d->almanac_reference, reterr);
+    if (rv == 0 && d->shuffle_reference.operator_.some)
+        rv = compute_relay_open(&d->relay, host, d->state, &d->module_id, &d->shuffle_reference,
+                                reterr);
     return rv;
 }
 
@@ -288,6 +296,7 @@ static void driver_stop(struct mk_driver *base)
     coa_follower_stop(&d->ticks);
     mk_bond_close(d->reputation);
     mk_bond_close(d->almanac);
+    compute_relay_close(d->relay);
     mk_buf_done(&d->score);
     mk_buf_done(&d->tick);
     mk_arena_done(&d->arena);
@@ -338,6 +347,15 @@ static bool driver_find_reputation(struct driver *d, const struct coa_coalition_
     return f->operator.some;
 }
 
+/* False: one is listed without an operator. */
+static bool driver_find_shuffle(struct driver *d, const struct coa_coalition_file *f)
+{
+    for (size_t i = 0; f != NULL && i < f->config.organisms.n; i++)
+        if (mk_str_is(f->config.organisms.v[i].role, COMPUTE_SHUFFLE_ROLE))
+            return driver_reference(f, &d->shuffle_reference, i, &d->arena);
+    return true;
+}
+
 int compute_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
     static const struct mk_driver_ops ops = {.start = driver_start,
@@ -356,7 +374,10 @@ int compute_driver_new(struct mk_driver **ret, const struct coa_start *s, struct
                          COMPUTE_OF(s->machine),
                          .timer.cb = driver_step,
                          .exec.cb = driver_executed,
-                         .proving.cb = driver_proven};
+                         .proving.cb = driver_proven,
+                         .module_id = s->deployment};
+    if (!driver_find_shuffle(d, s->coalition))
+        missing = "the [[organism]] \"" COMPUTE_SHUFFLE_ROLE "\"";
     if (compute_uses_scores(d->state) && !driver_find_reputation(d, s->coalition))
         missing = "provider_reputation as an [[organism]]";
     if (d->state->content.clock.tag == coa_clock_Tick &&

@@ -1,6 +1,6 @@
 organisms_src += files('access.c', 'admission.c', 'attestation.c', 'attesting.c', 'auction.c', 'card.c', 'challenge.c', 'client.c', 'commands.c',
   'driver.c', 'guest.c', 'jobs.c', 'machine.c', 'order.c', 'payee.c', 'paying.c', 'pins.c', 'print.c', 'provider.c', 'rail.c',
-  'remote.c', 'renter.c', 'round.c', 'selling.c', 'service.c', 'ssh.c', 'state.c', 'tenant.c', 'types.c', 'withdrawing.c')
+  'remote.c', 'renter.c', 'round.c', 'selling.c', 'service.c', 'shuffled.c', 'ssh.c', 'state.c', 'tenant.c', 'types.c', 'withdrawing.c')
 organisms_src += files('award.c', 'bill.c', 'os/lock.c', 'payer.c', 'purchase.c', 'transfer.c')
 organisms_headers += ['compute/access.h', 'compute/admission.h', 'compute/card.h', 'compute/client.h',
                       'compute/compute.h', 'compute/guest.h', 'compute/provider.h', 'compute/remote.h']

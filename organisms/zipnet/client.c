@@ -5,6 +5,7 @@
 #include "zipnet/client.h"
 #include "zipnet/round.h"
 
+#include <internal/reach.h>
 #include <mosaik/collection.h>
 #include <mosaik/driver.h>
 #include <mosaik/feed.h>
@@ -345,6 +346,7 @@ int zipnet_client_open(struct zipnet_client **ret, const struct zipnet_client_op
 
     if (rv != 0)
         return rv;
+    mk_proxy_forbid_fallback(o->loop);
     c = mk_alloc(sizeof *c);
     c->o = *o;
     c->task.cb = client_run;

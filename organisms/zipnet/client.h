@@ -32,8 +32,9 @@ struct zipnet_client_options {
     void (*heard)(void *owner, const struct zipnet_broadcast *b);
     void *owner;
 };
-/** Draws a key that lives only in memory, and joins. MK_EEXISTS: the network handle has a client of
- * this zipnet; MK_EMALFORMED: the content breaks a rule. */
+/** Draws a key that lives only in memory, and joins. From now on the loop does not bypass a proxy
+ * that fails, so open it before the loop runs. MK_EEXISTS: the network handle has a client of this
+ * zipnet; MK_EMALFORMED: the content breaks a rule. */
 int zipnet_client_open(struct zipnet_client **ret, const struct zipnet_client_options *o,
                        struct mk_fault *reterr);
 /** No callback comes after it, and it must not be called from one. NULL is fine. */

@@ -4,7 +4,6 @@
 #include "unseal/wallet.h"
 
 #include <coalition/bind.h>
-#include <internal/reach.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -47,7 +46,6 @@ int mkf_zipnet_open(struct mkf_agent *a, struct mk_bond *b, struct mkf_zipnet **
 
     z->agent = a;
     if (f != NULL) {
-        mk_proxy_forbid_fallback(a->loop);
         z->content = f->content;
         rv = zipnet_client_open(&z->client, &(struct zipnet_client_options){a->loop, b, z->content},
                                 mkf_fault(err));

@@ -145,12 +145,17 @@ struct sim_committee *bed_bridge(const struct sim_committee *after, const char *
                    &service, text, bed.settings != NULL ? bed.settings : settings, members, after});
 }
 
-void bed_open(uint64_t seed, unsigned members)
+void bed_init(struct world *w)
 {
-    bed = (struct bed){world_new(seed), .ask = {.workload = {{{1}}, 500, 256}}};
+    bed = (struct bed){w, .ask = {.workload = {{{1}}, 500, 256}}};
     sim_program(bed.w, "set --", bed_ssh);
     mk_key_from_seed(&bed.requester, bed_reply.b);
     bridge_keys_of(&bed.stall, &bed_secret, &(struct bridge_stall){MK_STR("home")});
+}
+
+void bed_open(uint64_t seed, unsigned members)
+{
+    bed_init(world_new(seed));
     bed.module = bed_module(NULL, 120000);
     if (members == 0)
         return;
@@ -162,10 +167,15 @@ int bed_close(void **state)
 {
     (void)state;
     world_free(bed.w);
+    bed_done();
+    return 0;
+}
+
+void bed_done(void)
+{
     while (bed.n_committees > 0)
         sim_committee_free(bed.all[--bed.n_committees]);
     mk_arena_done(&bed.arena);
-    return 0;
 }
 
 struct bridge_shop *bed_shop(struct sim_committee *c)

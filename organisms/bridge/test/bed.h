@@ -41,6 +41,9 @@ extern struct bed {
 /** With 0 members the test opens bed.bridge itself. */
 void bed_open(uint64_t seed, unsigned members);
 int bed_close(void **state);
+/** The parts of those two for a test that has its own world, and opens both committees itself. */
+void bed_init(struct world *w);
+void bed_done(void);
 /** One more committee: a module with that card_max_age; a bridge with more lines of content. */
 struct sim_committee *bed_module(const struct sim_committee *after, unsigned card_max_age);
 struct sim_committee *bed_bridge(const struct sim_committee *after, const char *name,
