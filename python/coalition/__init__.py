@@ -23,10 +23,11 @@ from .leases import Lease, LeaseInfo, Lock as Lock, lease_info, revoke_lease  # 
 from .proofs import Proven, check_proof, prove
 from .streams import Consumer, Feed, Item, Producer, append
 from .transactions import Entry as Entry, Result as Result, Transaction, read as read  # noqa: F401
+from .watches import Change as Change, Watch as Watch  # noqa: F401
 
 __version__: str = library.version().decode()
 
-# Without Entry, Lock, Result and read: `import *` must not hide a program's own, or threading's.
+# Without Change, Entry, Lock, Result, Watch and read: `import *` must not hide a program's own, or threading's.
 __all__ = ['Acl', 'Agent', 'BadSignature', 'Bond', 'Cell', 'Closed', 'Collection', 'Consumer',
            'Feed', 'Item', 'JwtKeys', 'Lease', 'LeaseInfo', 'Malformed', 'Map', 'MosaikError',
            'NotFound', 'Once', 'PriorityQueue', 'Producer', 'Proven', 'Refused', 'Set', 'Stale',

@@ -34,18 +34,6 @@
 #define PREFETCH_LEAVES 128u /* about so many are fetched together, ahead of a walk */
 #define PREFETCH_BYTES 256u  /* of each; the processor foresees the rest of a long value */
 
-/* The first bit in which two paths differ; DEPTH_MAX when they are equal. */
-static unsigned trie_first_difference(const struct mk_id *a, const struct mk_id *b)
-{
-    for (unsigned i = 0; i < sizeof a->b; i++) {
-        unsigned x = a->b[i] ^ b->b[i];
-
-        if (x != 0)
-            return i * 8 + (unsigned)__builtin_clz(x) - (unsigned)(sizeof x - 1) * 8;
-    }
-    return DEPTH_MAX;
-}
-
 static struct mk_bytes trie_leaf_key(const struct leaf *l)
 {
     return MK_BYTES(l->bytes, l->n_key);
@@ -545,29 +533,6 @@ void mk_trie_prove(struct mk_trie *t, struct mk_map_proof *ret, struct mk_bytes 
         ret->other.v.key = l->path;
         ret->other.v.value = mk_hash(leaf_value(l));
     }
-}
-
-static struct mk_id trie_hash_tagged(const char tag[5], const struct mk_id *a,
-                                     const struct mk_id *b)
-{
-    uint8_t x[5 + 2 * sizeof a->b];
-
-    memcpy(x, tag, 5);
-    memcpy(x + 5, a->b, sizeof a->b);
-    memcpy(x + 5 + sizeof a->b, b->b, sizeof b->b);
-    return mk_hash(MK_BYTES(x, sizeof x));
-}
-
-static struct mk_id trie_hash_node(const struct mk_id *zero_side, const struct mk_id *one_side)
-{
-    return trie_hash_tagged("node|", zero_side, one_side);
-}
-
-/* The root of the level above, when `below` is on the side that `path` takes there. */
-static struct mk_id trie_hash_up(const struct mk_id *path, unsigned depth,
-                                 const struct mk_id *below, const struct mk_id *beside)
-{
-    return bit_at(path, depth) == 0 ? trie_hash_node(below, beside) : trie_hash_node(beside, below);
 }
 
 int mk_map_proof_check(const struct mk_id *root, struct mk_bytes key, const struct mk_bytes *value,

@@ -7,6 +7,8 @@
 #include "base/assert.h"
 #include "collections/cells.h"
 
+#include <string.h>
+
 #define DEPTH_MAX 256u /* bits of H(key) */
 
 struct mk_trie_node {
@@ -77,6 +79,42 @@ static inline const struct leaf *any_leaf(const struct mk_trie_node *n)
     while (!is_leaf(n))
         n = as_branch(n)->child[0];
     return as_leaf(n);
+}
+
+/* The first bit in which two paths differ; DEPTH_MAX when they are equal. */
+static inline unsigned trie_first_difference(const struct mk_id *a, const struct mk_id *b)
+{
+    for (unsigned i = 0; i < sizeof a->b; i++) {
+        unsigned x = a->b[i] ^ b->b[i];
+
+        if (x != 0)
+            return i * 8 + (unsigned)__builtin_clz(x) - (unsigned)(sizeof x - 1) * 8;
+    }
+    return DEPTH_MAX;
+}
+
+static inline struct mk_id trie_hash_tagged(const char tag[5], const struct mk_id *a,
+                                            const struct mk_id *b)
+{
+    uint8_t x[5 + 2 * sizeof a->b];
+
+    memcpy(x, tag, 5);
+    memcpy(x + 5, a->b, sizeof a->b);
+    memcpy(x + 5 + sizeof a->b, b->b, sizeof b->b);
+    return mk_hash(MK_BYTES(x, sizeof x));
+}
+
+static inline struct mk_id trie_hash_node(const struct mk_id *zero_side,
+                                          const struct mk_id *one_side)
+{
+    return trie_hash_tagged("node|", zero_side, one_side);
+}
+
+/* The root of the level above, when `below` is on the side that `path` takes there. */
+static inline struct mk_id trie_hash_up(const struct mk_id *path, unsigned depth,
+                                        const struct mk_id *below, const struct mk_id *beside)
+{
+    return bit_at(path, depth) == 0 ? trie_hash_node(below, beside) : trie_hash_node(beside, below);
 }
 
 /* The root of what lies below n, seen from `depth`; what is missing below is computed and kept. */

@@ -11,6 +11,7 @@
  * next store removes. */
 #include "env/env_ops.h"
 #include "env/flow.h"
+#include "env/shared.h"
 
 #include "base/assert.h"
 #include "env/cipher.h"
@@ -24,6 +25,18 @@ void mk_env_base_init(struct mk_env *e, const struct mk_env_ops *ops)
 {
     e->ops = ops;
     mk_list_init(&e->tasks);
+    mk_list_init(&e->copies);
+    mk_list_init(&e->sources);
+}
+
+struct mk_list *mk_env_sources(struct mk_env *e)
+{
+    return &e->sources;
+}
+
+struct mk_list *mk_env_copies(struct mk_env *e)
+{
+    return &e->copies;
 }
 
 bool mk_env_is_dead(const struct mk_env *e)

@@ -104,6 +104,7 @@ struct mk_env_ops {
 struct mk_env {
     const struct mk_env_ops *ops;
     struct mk_list tasks;           /* struct mk_task.node, in the order queued */
+    struct mk_list copies, sources; /* see shared.h */
     size_t credit;                  /* see mk_env_credit() */
     bool dead;                      /* see mk_env_is_dead() */
     bool has_node;                  /* see mk_env_node_begin() */

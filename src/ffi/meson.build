@@ -2,7 +2,7 @@
 # It reads any service's files, so it holds all services.
 mosaik_ffi = shared_library('mosaik_ffi', 'admission.c', 'organism.c', 'atlas.c', 'tickets.c',
   'collections.c', 'door.c', 'embed.c', 'files.c', 'network.c', 'streams.c',
-  'chronicle.c', 'commands.c', 'compute.c', 'fabric.c', 'transactions.c', 'voice.c', 'when.c',
+  'chronicle.c', 'commands.c', 'compute.c', 'fabric.c', 'transactions.c', 'voice.c', 'watch.c', 'when.c',
   'main.c', 'zipnet.c',
   'signer.c', 'excerpt.c', 'follower.c', 'parsed.c', 'requests.c', 'signed.c',
   include_directories: inc, dependencies: program_dep, objects: runtime_objects,

@@ -3,6 +3,7 @@
 #define NODE_MAP_H
 
 #include "node/network.h"
+#include "reader/partial.h"
 #include <mosaik/collection.h>
 #include <mosaik/map.h>
 
@@ -13,6 +14,13 @@ struct mk_map_shape {
     void (*cleared)(struct mk_map_shape *s);
     /* All of one commit was reported. */
     void (*committed)(struct mk_map_shape *s, uint64_t version);
+};
+
+/* Of a map that follows only some keys (mosaik/watch.h). */
+struct mk_map_filter {
+    struct mk_selection selection;
+    struct mk_trie reported; /* the entries as the owner knows them */
+    uint8_t bytes[];         /* of the selection */
 };
 
 struct mk_map {
@@ -28,8 +36,9 @@ struct mk_map {
     uint64_t version;
     int ended;
     struct mk_fault why;
-    struct mk_map_shape *shape; /* NULL: a plain map */
-    bool *gone;                 /* set when it is closed while changes are reported */
+    struct mk_map_shape *shape;   /* NULL: a plain map */
+    struct mk_map_filter *filter; /* NULL: all keys */
+    bool *gone;                   /* set when it is closed while changes are reported */
 };
 
 /** For a synced map: its verified keys and values, which may be ahead of what was reported, and the

@@ -38,6 +38,7 @@ void mk_chain_forget(struct mk_chain *c)
         mk_free(p->payload);
     }
     mk_trie_done(&c->base);
+    mk_partial_reset(c->partial);
     c->based = c->fresh = false;
 }
 
@@ -48,6 +49,8 @@ void mk_chain_done(struct mk_chain *c)
     mk_free(c->v);
     mk_trie_done(&c->base);
     mk_trie_done(&c->map);
+    mk_copies_leave(c->copies);
+    mk_partial_free(c->partial);
     *c = (struct mk_chain){.have = false};
 }
 
@@ -68,6 +71,7 @@ void mk_chain_begin(struct mk_chain *c, uint64_t index, const struct mk_id *comm
     c->base_commit = *commit;
     c->edge = (struct mk_trie_edge){.n = 0};
     c->unordered = false;
+    c->received = 0;
 }
 
 /* Members send items in the order of their paths; an item out of order costs a walk. */
@@ -79,9 +83,12 @@ static int chain_add_item(struct mk_chain *c, const struct mk_id *path,
 
     if (key.n > MK_KEY_MAX || value.n > MK_VALUE_MAX)
         return mk_fault(reterr, MK_ELIMIT, "the snapshot has a key or value over its limit");
-    if (c->base.bytes + key.n + value.n > MK_CHAIN_SNAPSHOT_MAX)
+    c->received += key.n + value.n;
+    if (c->received > MK_CHAIN_SNAPSHOT_MAX)
         return mk_fault(reterr, MK_ELIMIT, "the snapshot has more than %u bytes",
                         MK_CHAIN_SNAPSHOT_MAX);
+    if (c->partial != NULL)
+        return mk_partial_scan(c->partial, &c->base, path, item, reterr);
     c->unordered = c->unordered || !mk_trie_append(&c->base, &c->edge, path, key, value);
     if (c->unordered)
         mk_trie_put(&c->base, path, key, value);
@@ -127,6 +134,8 @@ static void chain_make_room(struct mk_chain *c)
 {
     size_t cap = c->cap < 16 ? 16 : c->cap * 2;
 
+    if (c->n == 0)
+        c->first = 0; /* that place is still in the processor's cache */
     if (c->first + c->n < c->cap)
         return;
     if (c->first > 0 && c->first >= c->cap / 2) {
@@ -175,20 +184,38 @@ int mk_chain_push(struct mk_chain *c, struct mk_bytes payload, bool marker, stru
     return 0;
 }
 
+bool mk_chain_pass(struct mk_chain *c, const struct mk_chain *from)
+{
+    MK_ASSERT(c->based);
+    for (size_t i = 0; i < from->n_verified; i++) {
+        struct mk_chain_commit one = from->v[from->first + i];
+
+        if (!mk_id_eq(&one.before, chain_last_hash(c)))
+            return false;
+        one.payload = mk_memdup(one.payload, one.n_payload);
+        chain_make_room(c);
+        c->v[c->first + c->n++] = one;
+        c->bytes += one.n_payload;
+    }
+    return mk_id_eq(&from->commit, chain_last_hash(c));
+}
+
 /* --- against a certified head ---------------------------------------------------------- */
 
-static int chain_apply_one(struct mk_trie *map, const struct mk_chain_commit *p,
-                           struct mk_fault *reterr)
+static int chain_apply_one(const struct mk_chain *c, struct mk_trie *map,
+                           const struct mk_chain_commit *p, struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
     struct mk_map_op op;
-    bool changed = false;
+    bool changed = true;
     int rv;
 
     if (p->marker)
         return 0; /* the state root stays */
     rv = mk_decode(&op, &mk_map_op_type, MK_BYTES(p->payload, p->n_payload), &arena, NULL);
-    if (rv == 0)
+    if (rv == 0 && c->partial != NULL)
+        mk_partial_apply(c->partial, map, &op);
+    else if (rv == 0)
         rv = mk_map_apply(map, &op, &changed);
     mk_arena_done(&arena);
     if (rv != 0 || !changed)
@@ -197,7 +224,7 @@ static int chain_apply_one(struct mk_trie *map, const struct mk_chain_commit *p,
     return 0;
 }
 
-static int chain_certify_map(struct mk_chain *c, size_t n, const struct mk_head *head,
+static int chain_compute_map(struct mk_chain *c, size_t n, const struct mk_head *head,
                              struct mk_trie *ret, struct mk_fault *reterr)
 {
     struct mk_trie map;
@@ -206,8 +233,8 @@ static int chain_certify_map(struct mk_chain *c, size_t n, const struct mk_head 
 
     mk_trie_fork(&map, c->fresh ? &c->base : &c->map);
     for (size_t i = 0; i < n && rv == 0; i++)
-        rv = chain_apply_one(&map, &c->v[c->first + c->n_verified + i], reterr);
-    if (rv == 0) {
+        rv = chain_apply_one(c, &map, &c->v[c->first + c->n_verified + i], reterr);
+    if (rv == 0 && c->partial == NULL) {
         root = mk_trie_root(&map);
         if (!mk_id_eq(&root, &head->state))
             rv = mk_fault(reterr, MK_ESIGNATURE,
@@ -223,6 +250,43 @@ static int chain_certify_map(struct mk_chain *c, size_t n, const struct mk_head 
     }
     *ret = map;
     return 0;
+}
+
+/* The anchor must be the base, or the marker after it, which leaves the map as it is. */
+static int chain_check_anchor(const struct mk_chain *c, size_t n, const struct mk_head *head,
+                              struct mk_fault *reterr)
+{
+    const struct mk_chain_commit *next = n > 0 ? &c->v[c->first + c->n_verified] : NULL;
+    const struct mk_id *anchor = &c->partial->anchor.commit;
+
+    if (!c->partial->anchored)
+        return MK_ENOTFOUND;
+    if (!mk_id_eq(anchor, &c->base_commit) &&
+        !(next != NULL && next->marker && mk_id_eq(anchor, &next->hash)))
+        return mk_fault(reterr, MK_ESIGNATURE, "its commits do not begin where its entries end");
+    return mk_partial_check(c->partial, head, reterr);
+}
+
+/* The map after n more commits, whose hashes lead to the head. */
+static int chain_certify_map(struct mk_chain *c, size_t n, const struct mk_head *head,
+                             struct mk_trie *ret, struct mk_fault *reterr)
+{
+    struct mk_copy_point from;
+    int rv;
+
+    if (c->partial != NULL) {
+        rv = c->fresh ? chain_check_anchor(c, n, head, reterr) : 0;
+        return rv == 0 ? chain_compute_map(c, n, head, ret, reterr) : rv;
+    }
+    from = (struct mk_copy_point){c->commit, mk_trie_root(&c->map)};
+    if (!c->fresh && mk_copies_find(c->copies, ret, &from, head))
+        return 0;
+    rv = chain_compute_map(c, n, head, ret, reterr);
+    if (rv == 0)
+        mk_copies_add(c->copies, ret, c->fresh ? NULL : &from, head);
+    if (rv == 0 && !c->fresh && n == 0) /* a renewed head: the map is idle */
+        mk_copies_trim(c->copies, head->index);
+    return rv;
 }
 
 int mk_chain_certify(struct mk_chain *c, const struct mk_head *head, bool *ret_fresh,
@@ -250,6 +314,7 @@ int mk_chain_certify(struct mk_chain *c, const struct mk_head *head, bool *ret_f
     }
     *ret_fresh = c->fresh;
     mk_trie_done(&c->base);
+    mk_partial_reset(c->partial);
     c->fresh = false;
     c->have = true;
     c->index = c->base_index = head->index;

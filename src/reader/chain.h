@@ -9,7 +9,8 @@
 #define READER_CHAIN_H
 
 #include "collections/surface.h"
-#include "reader/wire.h"
+#include "reader/copies.h"
+#include "reader/partial.h"
 
 #define MK_CHAIN_PENDING_MAX (256u << 20)   /* bytes of commits that no certificate covers yet */
 #define MK_CHAIN_SNAPSHOT_MAX (1024u << 20) /* bytes of keys and values of a snapshot */
@@ -26,7 +27,9 @@ struct mk_chain_commit {
 struct mk_chain {
     bool is_map;
     struct mk_id schema, marker_digest;
-    bool have; /* verified: */
+    struct mk_copies *copies;   /* taken; NULL: the map is not shared */
+    struct mk_partial *partial; /* taken; NULL: the map has all keys */
+    bool have;                  /* verified: */
     uint64_t index;
     struct mk_id commit;
     struct mk_trie map;
@@ -37,6 +40,7 @@ struct mk_chain {
     struct mk_trie base;
     struct mk_trie_edge edge; /* of base, while its items come in order */
     bool unordered;
+    size_t received;           /* bytes of the keys and values of its items */
     struct mk_chain_commit *v; /* pending, from v[first] on; the first n_verified are verified */
     size_t first, n, cap, bytes, n_verified;
 };
@@ -54,6 +58,9 @@ int mk_chain_items(struct mk_chain *c, const struct mk_snap_item *v, size_t n,
                    struct mk_fault *reterr);
 int mk_chain_push(struct mk_chain *c, struct mk_bytes payload, bool marker,
                   struct mk_fault *reterr);
+/** Copies the verified commits that were not taken from `from` yet, without hashing them again.
+ * False: they do not continue c. */
+bool mk_chain_pass(struct mk_chain *c, const struct mk_chain *from);
 /** Index of the last commit that the member showed. */
 uint64_t mk_chain_last(const struct mk_chain *c);
 
@@ -61,7 +68,7 @@ uint64_t mk_chain_last(const struct mk_chain *c);
  *   0             it adds up: the verified state is that of the head; *ret_fresh: it came by way of
  * a base of the member's own. The commits between are taken with mk_chain_take(). MK_ENOTFOUND what
  * was shown does not reach the head, or begins beyond it. MK_ESIGNATURE it does not add up; reterr
- * says what. Nothing moved. */
+ * says what. Nothing moved. MK_ESTALE as of mk_partial_check(). */
 int mk_chain_certify(struct mk_chain *c, const struct mk_head *head, bool *ret_fresh,
                      struct mk_fault *reterr);
 /** The next verified commit, in order; given: mk_free(ret->payload). false: no more. */

@@ -40,6 +40,7 @@ unit_tests = {
   'discovery': ['discovery_bed.c'],
   'form': files('../fuzz/datum.c', '../fuzz/random.c'),
   'follow': ['reader_bed.c'],
+  'follow_copies': ['reader_bed.c'],
   'emulator': [],
   'gate': ['gate_bed.c'],
   'gate_claims': ['gate_bed.c'],

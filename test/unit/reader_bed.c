@@ -209,6 +209,8 @@ static void liar_task_cb(struct mk_task *t)
         w.u.welcome.before = m->hello.from.u.after.commit;
     }
     liar_send(m, &w);
+    if (m->hello.from.tag == mk_from_Lookups)
+        return;
     if (after)
         liar_records(m, BED_MAP, m->hello.from.u.after.index);
     else
@@ -242,6 +244,10 @@ static void liar_message_cb(struct mk_conv *c, struct mk_bytes bytes)
 
     assert_int_equal(mk_decode(&ask, &mk_lookup_type, bytes, &arena, NULL), 0);
     mk_conv_consumed(c, bytes.n);
+    if (m->welcomes) {
+        mk_later_cancel(&m->task);
+        liar_task_cb(&m->task);
+    }
     liar_found(m, &ask);
     mk_arena_done(&arena);
 }

@@ -51,6 +51,7 @@ struct bed_member {
     struct mk_serve *serve;
     struct mk_surfaces surfaces;
     enum bed_lie lie;
+    bool welcomes;        /* a liar does so before it answers a look-up, as a real member does */
     struct mk_conv *conv; /* of a liar */
     struct mk_task task;
     struct mk_surface_hello hello;

@@ -2,15 +2,11 @@
  *
  * The file says which component has the map and what its types are, so a command names a file and
  * a key. Values are printed the way `put` takes them, which lets a script use them as they are. */
-#include "agent.h"
-#include "collection.h"
+#include "entry.h"
 #include "target.h"
-#include "terminal.h"
-#include "names.h"
 #include "known_services.h"
 
 #include <coalition/service.h>
-#include <internal/libc.h>
 #include <internal/calls.h>
 #include <mosaik/consistency.h>
 #include <mosaik/proof.h>
@@ -19,34 +15,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-/** A request that was sent before the bond was known to be right. */
-struct entry_early {
-    bool sent, done;
-    int status;
-    struct mk_buf answer;
-    struct mk_fault fault;
-};
-
-struct entry_call {
-    struct words words; /* FILE, then keys and values */
-    struct reach reach;
-    const char *map, *component, *prefix, *proof;
-    bool stale;   /* any certified version will do */
-    bool null;    /* a listing ends each word with NUL */
-    bool retired; /* the committee said so to a write */
-    uint64_t deadline, lease;
-    struct agent agent;
-    char stable_id[MK_ID_HEX]; /* of the component that has the map */
-    struct mk_str label;       /* of that component */
-    const struct mk_surface_spec *spec;
-    const struct coa_service *service; /* NULL: not known */
-    struct component bound;            /* set by entry_bond() */
-    bool barrier;                      /* is what `asking` sent */
-    struct mk_exec asking;             /* for the newest version */
-    struct mk_proving proving;
-    struct entry_early newest, found;
-};
 
 #define ENTRY_AGAIN_MS 10u    /* before a member that was behind is asked again */
 #define ENTRY_RECENT_MS 1000u /* the age that a proof is renewed at, without --max-age */
@@ -102,7 +70,7 @@ static int entry_bond(struct entry_call *c, struct mk_bond **ret)
     return agent_bond_by(&c->agent, c->stable_id, &c->deadline, &c->bound, ret);
 }
 
-static int entry_complain(const struct entry_call *c, int err, const struct mk_fault *fault)
+int entry_complain(const struct entry_call *c, int err, const struct mk_fault *fault)
 {
     if (err != MK_ERETIRED)
         return complain_of(err, fault);
@@ -178,76 +146,6 @@ static int entry_del(struct entry_call *c)
 }
 
 /* --- reading ------------------------------------------------------------------------------ */
-
-struct entry {
-    struct mk_bytes key, value;
-    struct mk_str word; /* the key as it is printed */
-    bool numeric;
-};
-
-static json_t *entry_json(const struct entry_call *c, const struct entry *e)
-{
-    return json_pack("{s:o, s:o}", "key", datum_json(c->spec->key, e->key), "value",
-                     datum_json(c->spec->value, e->value));
-}
-
-static void entry_print(struct mk_str word, char end)
-{
-    terminal_allow_raw();
-    fwrite(word.p, 1, word.n, stdout);
-    putchar(end);
-}
-
-/* Integers by size, anything else by its text. */
-static int entry_order(const void *x, const void *y)
-{
-    const struct entry *a = x, *b = y;
-    int order = mk_bytes_cmp(MK_BYTES(a->word.p, a->word.n), MK_BYTES(b->word.p, b->word.n));
-    bool negative = a->word.p[0] == '-';
-
-    if (!a->numeric || negative != (b->word.p[0] == '-'))
-        return order;
-    if (a->word.n != b->word.n)
-        order = a->word.n < b->word.n ? -1 : 1;
-    return negative ? -order : order;
-}
-
-static void entry_print_one(struct entry_call *c, const struct entry *e)
-{
-    const struct mk_str value = datum_word(c->spec->value, e->value, &c->agent.arena);
-
-    entry_print(e->word, c->null ? '\0' : '\t');
-    fwrite(value.p, 1, value.n, stdout);
-    if (!c->null)
-        names_print_of("\t# ", c->spec->key, e->key);
-    putchar(c->null ? '\0' : '\n');
-}
-
-static void entry_print_all(struct entry_call *c, const struct mk_view *view, uint64_t version)
-{
-    struct mk_arena *arena = &c->agent.arena;
-    struct entry *v = mk_arena_take(arena, (mk_view_count(view) + 1) * sizeof *v);
-    struct mk_id cursor = {{0}};
-    json_t *entries = json_array();
-    size_t n = 0;
-
-    while (mk_view_next(view, &cursor, &v[n].key, &v[n].value)) {
-        v[n].word = datum_word(c->spec->key, v[n].key, arena);
-        v[n].numeric = c->spec->key->kind <= MK_KIND_I128;
-        n += c->prefix == NULL || strncmp(v[n].word.p, c->prefix, strlen(c->prefix)) == 0;
-    }
-    mk_sort(v, n, sizeof *v, entry_order);
-    for (size_t i = 0; i < n; i++) {
-        if (c->words.json) {
-            json_array_append_new(entries, entry_json(c, &v[i]));
-        } else {
-            entry_print_one(c, &v[i]);
-        }
-    }
-    if (c->words.json)
-        print_json(json_pack("{s:O, s:I}", "entries", entries, "version", (json_int_t)version));
-    json_decref(entries);
-}
 
 /** Does the file show that a write would be refused? The members would log the attempt. */
 static bool entry_is_only_reader(const struct entry_call *c, struct mk_bond *bond)
@@ -367,8 +265,8 @@ static int entry_bond_asking(struct entry_call *c, const struct mk_op *nothing,
 /** Binds, and learns which version a read must have to include every finished write: a write that
  * removes no key passes through the log and is answered with it, or a barrier where a minority may
  * lie. 0 where that cannot be asked. */
-static int entry_begin_read(struct entry_call *c, const struct mk_bytes *key, struct mk_bond **ret,
-                            uint64_t *ret_version)
+int entry_begin_read(struct entry_call *c, const struct mk_bytes *key, struct mk_bond **ret,
+                     uint64_t *ret_version)
 {
     struct mk_fault fault = {{0}};
     struct mk_written newest = {0};
@@ -542,12 +440,16 @@ static int entry_get(struct entry_call *c)
     struct mk_bytes key;
     int status;
 
+    if (c->words.n > 1 && c->prefix != NULL)
+        return complain(STATUS_USAGE, "give a KEY or --prefix, not both");
+    if (c->watch)
+        return entry_watch(c);
+    if (c->count > 0)
+        return complain(STATUS_USAGE, "--count needs --watch");
     if (c->words.n == 1 && (c->proof != NULL || c->reach.max_age_ms > 0))
         return complain(STATUS_USAGE, "--proof and --max-age need a KEY");
     if (c->words.n == 1)
         return entry_list(c);
-    if (c->prefix != NULL)
-        return complain(STATUS_USAGE, "give a KEY or --prefix, not both");
     status = datum_parse(&key, c->spec->key, c->words.v[1], "KEY", &c->agent.arena);
     if (status == 0)
         status = entry_look_up(c, key, &proof, &bytes);
@@ -627,6 +529,9 @@ int cmd_get(int argc, char **argv)
     struct entry_call c = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     const struct cli_option options[] = {
         {"prefix", 0, "TEXT", "List the keys that begin with TEXT", .text = &c.prefix},
+        {"watch", 'w', NULL, "Print the entries, and then each change to them", .given = &c.watch},
+        {"count", 'n', "N", "With --watch, exit after N entries and changes", .number = &c.count,
+         .min = 1, .max = UINT32_MAX},
         {"null", 0, NULL, "End each listed key and value with NUL, for `xargs -0`",
          .given = &c.null},
         {"proof", 0, "OUT",

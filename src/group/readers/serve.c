@@ -294,6 +294,13 @@ static bool serve_promote(struct mk_served *v, const struct mk_surface *now,
     return true;
 }
 
+static void serve_forget_encoded(struct mk_served *v)
+{
+    mk_buf_done(&v->encoded.certificate);
+    mk_buf_done(&v->encoded.records);
+    v->encoded.n = 0;
+}
+
 void mk_serve_certified(struct mk_serve *s, unsigned surface, const struct mk_certificate *c)
 {
     struct mk_surfaces *surfaces = s->host->surfaces(s->host);
@@ -314,6 +321,7 @@ void mk_serve_certified(struct mk_serve *s, unsigned surface, const struct mk_ce
         return;
     if (mk_surface_keyed(now->spec->kind) && !serve_promote(v, now, &c->head))
         return;
+    serve_forget_encoded(v);
     v->certified = true;
     v->certificate.head = c->head;
     for (size_t i = 0; i < c->signatures.n; i++)
@@ -327,6 +335,7 @@ static void serve_surface_done(struct mk_served *v)
     while (v->n_marks > 0)
         serve_drop_mark(v);
     mk_free(v->marks);
+    serve_forget_encoded(v);
     mk_trie_done(&v->map);
     *v = (struct mk_served){.n_readers = v->n_readers};
 }

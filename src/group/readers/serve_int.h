@@ -14,6 +14,13 @@ struct mk_mark {
     struct mk_trie map;
 };
 
+/* The messages that lead to one certificate. The first reader that needs one has it encoded. */
+struct mk_encoded {
+    struct mk_buf certificate, records;
+    uint64_t first; /* of the commits in `records` */
+    size_t n;       /* 0: there are none */
+};
+
 /* One surface: its newest certificate, and the map that it certifies. */
 struct mk_served {
     unsigned n_readers; /* without any, nothing is kept */
@@ -21,6 +28,7 @@ struct mk_served {
     struct mk_certificate certificate; /* signatures below */
     struct mk_peer_signature signatures[MK_ROSTER_MAX];
     struct mk_trie map;
+    struct mk_encoded encoded;
     struct mk_mark *marks; /* ring, oldest first; maps only */
     unsigned first, n_marks;
 };
@@ -51,7 +59,7 @@ struct mk_serve_reader {
     struct mk_trie_walk *snap_at; /* what comes next of it */
     bool any_sent;                /* a certificate went out: */
     uint64_t sent_index, sent_ms;
-    struct mk_asked asked[MK_SERVE_LOOKUPS_MAX];
+    struct mk_asked *asked; /* [MK_SERVE_LOOKUPS_MAX]; NULL until the first look-up */
     unsigned n_asked;
     struct mk_arena tickets_mem;
     struct mk_bearer bearer;

@@ -31,19 +31,24 @@ static struct mk_surface *reader_surface_of(const struct mk_serve_reader *r)
 }
 
 /* Bytes sent; 0 when there is no credit now. */
-static size_t reader_send_message(struct mk_serve_reader *r, const struct mk_surface_message *m)
+static size_t reader_send_encoded(struct mk_serve_reader *r, const struct mk_buf *b)
 {
-    struct mk_buf *b = &r->serve->scratch;
-    int rv;
+    const int rv = mk_conv_send(r->conv, mk_buf_bytes(b));
 
-    mk_buf_clear(b);
-    mk_encode(b, &mk_surface_message_type, m);
-    rv = mk_conv_send(r->conv, mk_buf_bytes(b));
     if (rv == 0)
         return b->n;
     MK_ASSERT(rv != MK_ELIMIT); /* messages are cut below it */
     r->blocked = true;
     return 0;
+}
+
+static size_t reader_send_message(struct mk_serve_reader *r, const struct mk_surface_message *m)
+{
+    struct mk_buf *b = &r->serve->scratch;
+
+    mk_buf_clear(b);
+    mk_encode(b, &mk_surface_message_type, m);
+    return reader_send_encoded(r, b);
 }
 
 static void reader_snap_done(struct mk_serve_reader *r)
@@ -61,6 +66,7 @@ void mk_serve_reader_free(struct mk_serve_reader *r)
     s->n_readers--;
     for (unsigned i = 0; i < r->n_asked; i++)
         mk_free(r->asked[i].key);
+    mk_free(r->asked);
     reader_snap_done(r);
     mk_arena_done(&r->tickets_mem);
     if (--s->v[r->surface].n_readers == 0)
@@ -107,11 +113,17 @@ static size_t reader_send_roster_change(struct mk_serve_reader *r, uint64_t epoc
 
 static size_t reader_send_certificate(struct mk_serve_reader *r)
 {
-    const struct mk_surface_message m = {.tag = mk_surface_message_Certificate,
-                                         .u.certificate = reader_served_of(r)->certificate};
-    const struct mk_head *head = &m.u.certificate.head;
-    size_t sent = reader_certificate_is_new(r, head) ? reader_send_message(r, &m) : 0;
+    struct mk_served *v = reader_served_of(r);
+    const struct mk_head *head = &v->certificate.head;
+    size_t sent;
 
+    if (!reader_certificate_is_new(r, head))
+        return 0;
+    if (v->encoded.certificate.n == 0)
+        mk_encode(&v->encoded.certificate, &mk_surface_message_type,
+                  &(struct mk_surface_message){.tag = mk_surface_message_Certificate,
+                                               .u.certificate = v->certificate});
+    sent = reader_send_encoded(r, &v->encoded.certificate);
     if (sent > 0) {
         r->any_sent = true;
         r->sent_index = head->index;
@@ -252,16 +264,16 @@ static size_t reader_step_snapshot(struct mk_serve_reader *r)
 
 /* --- commits --------------------------------------------------------------------------------- */
 
-static size_t reader_send_commits(struct mk_serve_reader *r, const struct mk_surface *s,
+static void reader_encode_commits(struct mk_encoded *e, const struct mk_surface *s, uint64_t first,
                                   uint64_t last)
 {
     struct mk_record records[MESSAGE_ITEMS];
     struct mk_surface_message m = {.tag = mk_surface_message_Records};
-    size_t n = 0, bytes = 0, sent;
+    size_t n = 0, bytes = 0;
     struct mk_commit c;
 
-    while (n < MESSAGE_ITEMS && bytes < MESSAGE_BYTES && r->next + n <= last) {
-        int rv = mk_surface_commit_at(s, r->next + n, &c);
+    while (n < MESSAGE_ITEMS && bytes < MESSAGE_BYTES && first + n <= last) {
+        int rv = mk_surface_commit_at(s, first + n, &c);
 
         MK_ASSERT(rv == 0);
         records[n].marker = !mk_id_eq(&c.digest, &s->schema);
@@ -269,11 +281,25 @@ static size_t reader_send_commits(struct mk_serve_reader *r, const struct mk_sur
         bytes += c.payload.n;
         n++;
     }
-    m.u.records = (struct mk_records){.first = r->next, .records = {records, n}};
-    sent = reader_send_message(r, &m);
+    m.u.records = (struct mk_records){.first = first, .records = {records, n}};
+    mk_buf_clear(&e->records);
+    mk_encode(&e->records, &mk_surface_message_type, &m);
+    e->first = first;
+    e->n = n;
+}
+
+static size_t reader_send_commits(struct mk_serve_reader *r, const struct mk_surface *s,
+                                  uint64_t last)
+{
+    struct mk_encoded *e = &reader_served_of(r)->encoded;
+    size_t sent;
+
+    if (e->n == 0 || e->first != r->next)
+        reader_encode_commits(e, s, r->next, last);
+    sent = reader_send_encoded(r, &e->records);
     if (sent > 0) {
-        r->next += n;
-        r->serve->stats.commits_sent += n;
+        r->next += e->n;
+        r->serve->stats.commits_sent += e->n;
     }
     return sent;
 }
@@ -321,7 +347,7 @@ static size_t reader_step_lookup(struct mk_serve_reader *r, const struct mk_surf
 {
     struct mk_surface_message m = {.tag = mk_surface_message_Found};
     struct mk_served *v = reader_served_of(r);
-    struct mk_asked *a = &r->asked[0];
+    struct mk_asked *a = r->asked;
     struct mk_arena arena = {0};
     struct mk_bytes key, marker;
     size_t sent;
@@ -390,6 +416,8 @@ static void reader_message_cb(struct mk_conv *c, struct mk_bytes bytes)
         reader_end(r, MK_CLOSE_TOO_LONG, "a key over its limit, or too many look-ups at once");
         return;
     }
+    if (r->asked == NULL)
+        r->asked = mk_alloc(MK_SERVE_LOOKUPS_MAX * sizeof *r->asked);
     r->asked[r->n_asked++] =
         (struct mk_asked){.id = ask.id, .key = mk_memdup(ask.key.p, ask.key.n), .n_key = ask.key.n};
     mk_conv_consumed(c, bytes.n);

@@ -7,6 +7,9 @@
 #include "node/map.h"
 
 #include <mosaik/consistency.h>
+#include <mosaik/watch.h>
+
+#include <string.h>
 
 static void map_end(struct mk_map *m, int status, const struct mk_fault *fault)
 {
@@ -22,10 +25,50 @@ static void map_end(struct mk_map *m, int status, const struct mk_fault *fault)
         m->cbs.ended(m, status, fault);
 }
 
+/* Is this change news to the owner of a filtered map? */
+static bool map_filter_passes(struct mk_map_filter *f, struct mk_bytes key,
+                              const struct mk_bytes *value)
+{
+    if (!mk_selection_has(&f->selection, key))
+        return false;
+    return value != NULL ? mk_trie_set(&f->reported, key, *value)
+                         : mk_trie_remove(&f->reported, key);
+}
+
+struct map_difference {
+    struct mk_map *map;
+    const bool *gone;
+};
+
+static void map_difference_cb(void *arg, struct mk_bytes key, struct mk_bytes was,
+                              struct mk_bytes is)
+{
+    const struct map_difference *d = arg;
+
+    (void)was;
+    if (!*d->gone && d->map->ended == 0 && d->map->cbs.changed != NULL)
+        d->map->cbs.changed(d->map, key, is, d->map->version);
+}
+
+/* Both sides are forks of its own, since the owner may close the map from a callback. */
+static void map_show_difference(struct mk_map *m, const struct mk_trie *entries)
+{
+    struct map_difference d = {m, m->gone};
+    struct mk_trie from = m->filter->reported, to;
+
+    mk_trie_fork(&to, entries);
+    mk_trie_fork(&m->filter->reported, entries);
+    mk_trie_diff(&from, &to, map_difference_cb, &d);
+    mk_trie_done(&from);
+    mk_trie_done(&to);
+}
+
 static void map_changed(struct mk_map *m, struct mk_bytes key, const struct mk_bytes *value)
 {
     const struct mk_bytes none = {0};
 
+    if (m->filter != NULL && !map_filter_passes(m->filter, key, value))
+        return;
     if (m->shape != NULL)
         m->shape->changed(m->shape, key, value);
     else if (m->cbs.changed != NULL)
@@ -59,7 +102,9 @@ static void map_show_change(struct mk_map *m, const struct mk_map_op *op)
     case mk_map_op_Clear:
         if (m->shape != NULL)
             m->shape->cleared(m->shape);
-        if (m->cbs.synced != NULL)
+        if (m->filter != NULL)
+            map_show_difference(m, &(struct mk_trie){0});
+        else if (m->cbs.synced != NULL)
             m->cbs.synced(m);
         return;
     }
@@ -83,6 +128,10 @@ static void map_follow_commit(struct mk_follow *f, uint64_t index, struct mk_byt
     if (gone)
         return;
     m->gone = NULL;
+    if (m->filter != NULL && m->ended == 0 && index == mk_map_certified(m)) {
+        mk_trie_done(&m->filter->reported); /* the two are equal now, so one is enough */
+        mk_trie_fork(&m->filter->reported, mk_map_trie(m));
+    }
     mk_signal_raise(&m->signal, NULL);
     if (shape != NULL)
         shape->committed(shape, index);
@@ -91,6 +140,7 @@ static void map_follow_commit(struct mk_follow *f, uint64_t index, struct mk_byt
 static void map_follow_snapshot(struct mk_follow *f, uint64_t index)
 {
     struct mk_map *m = mk_follow_owner(f);
+    bool gone = false;
 
     m->version = index;
     m->synced = true;
@@ -98,6 +148,13 @@ static void map_follow_snapshot(struct mk_follow *f, uint64_t index)
     mk_bond_advance(m->bond);
     if (m->shape != NULL)
         m->shape->rebuilt(m->shape);
+    if (m->filter != NULL && mk_map_synced(m)) {
+        m->gone = &gone;
+        map_show_difference(m, mk_map_trie(m));
+        if (gone)
+            return;
+        m->gone = NULL;
+    }
     if (m->cbs.synced != NULL)
         m->cbs.synced(m);
 }
@@ -132,6 +189,8 @@ static void map_part_rebind(struct mk_bond_part *p)
     rv = mk_bond_follow(m->bond, &m->follow, m->spec, o, &follow_cbs, m);
     if (rv != 0)
         map_end(m, rv, NULL);
+    else if (m->filter != NULL)
+        mk_follow_select(m->follow, &m->filter->selection);
 }
 
 static void map_part_end(struct mk_bond_part *p, int status, const struct mk_fault *fault)
@@ -162,6 +221,43 @@ int mk_map_open(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_
     return 0;
 }
 
+static int map_open_filtered(struct mk_bond *b, struct mk_map **ret,
+                             const struct mk_surface_spec *spec, struct mk_selection s,
+                             const struct mk_map_cbs *cbs, void *owner)
+{
+    struct mk_map_filter *f;
+
+    if (spec->kind != MK_SURFACE_MAP)
+        return MK_EINVALID;
+    if (s.bytes.n > MK_KEY_MAX)
+        return MK_ELIMIT;
+    f = mk_alloc(sizeof *f + s.bytes.n);
+    if (s.bytes.n > 0)
+        memcpy(f->bytes, s.bytes.p, s.bytes.n);
+    f->selection = (struct mk_selection){s.kind, MK_BYTES(f->bytes, s.bytes.n)};
+    mk_map_open(b, ret, spec, cbs, owner);
+    (*ret)->filter = f;
+    if ((*ret)->follow != NULL)
+        mk_follow_select((*ret)->follow, &f->selection);
+    return 0;
+}
+
+int mk_map_watch_key(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_spec *spec,
+                     struct mk_bytes key, const struct mk_map_cbs *cbs, void *owner)
+{
+    return map_open_filtered(b, ret, spec, (struct mk_selection){MK_SELECT_KEY, key}, cbs, owner);
+}
+
+int mk_map_watch_prefix(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_spec *spec,
+                        struct mk_bytes prefix, const struct mk_map_cbs *cbs, void *owner)
+{
+    struct mk_selection s = {MK_SELECT_PREFIX, prefix};
+
+    if (spec->key != NULL && (spec->key->kind == MK_KIND_STR || spec->key->kind == MK_KIND_BYTES))
+        s.kind = MK_SELECT_SIZED_PREFIX;
+    return map_open_filtered(b, ret, spec, s, cbs, owner);
+}
+
 void mk_map_close(struct mk_map *m)
 {
     if (m == NULL)
@@ -172,6 +268,9 @@ void mk_map_close(struct mk_map *m)
     mk_follow_close(m->follow);
     if (m->bond != NULL)
         mk_list_del(&m->part.node);
+    if (m->filter != NULL)
+        mk_trie_done(&m->filter->reported);
+    mk_free(m->filter);
     mk_free(m);
 }
 
@@ -204,6 +303,8 @@ size_t mk_map_size(const struct mk_map *m)
 
 int mk_map_read(const struct mk_map *m, struct mk_bytes key, struct mk_bytes *ret_value)
 {
+    if (m->filter != NULL && !mk_selection_has(&m->filter->selection, key))
+        return MK_EINVALID;
     return mk_map_synced(m) ? mk_trie_get(mk_follow_map(m->follow), key, ret_value) : MK_ENOTFOUND;
 }
 

@@ -1,0 +1,34 @@
+/* watch.h - following one key of a committee's Map, or the keys with a prefix.
+ *
+ * The result is a map of map.h that holds only those entries; mk_map_read() of another key returns
+ * MK_EINVALID. They are verified, and a member can neither alter a change nor leave one out.
+ *
+ * Unlike for a whole map, changed() reports everything: the first entries, each later change, the
+ * keys that clearing the map removed, and what differs after a gap or in a new deployment. synced()
+ * follows the first entries, and each gap or new deployment.
+ *
+ * The reader needs admission to the whole map. It receives all commits, and for a prefix also all
+ * entries once, and keeps only what it follows. */
+#ifndef MOSAIK_WATCH_H
+#define MOSAIK_WATCH_H
+
+#include <mosaik/map.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/** As mk_map_open(). key is encoded, as for mk_map_read(), and copied. MK_EINVALID: the surface is
+ * not a map. MK_ELIMIT: key is longer than MK_KEY_MAX. */
+int mk_map_watch_key(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_spec *spec,
+                     struct mk_bytes key, const struct mk_map_cbs *cbs, void *owner);
+/** The same for a prefix, which may be empty. If the keys are str or bytes, it is the start of
+ * their content, without a length. Otherwise it is the start of their encoding. */
+int mk_map_watch_prefix(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_spec *spec,
+                        struct mk_bytes prefix, const struct mk_map_cbs *cbs, void *owner);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* MOSAIK_WATCH_H */

@@ -1,0 +1,60 @@
+/* entry.h - what the files of `coalition put`, `get` and `del` share. */
+#ifndef PROGRAMS_DATA_ENTRY_H
+#define PROGRAMS_DATA_ENTRY_H
+
+#include "agent.h"
+#include "collection.h"
+
+#include <mosaik/proof.h>
+
+/** A request that was sent before the bond was known to be right. */
+struct entry_early {
+    bool sent, done;
+    int status;
+    struct mk_buf answer;
+    struct mk_fault fault;
+};
+
+struct entry_call {
+    struct words words; /* FILE, then keys and values */
+    struct reach reach;
+    const char *map, *component, *prefix, *proof;
+    bool stale;   /* any certified version will do */
+    bool null;    /* a listing ends each word with NUL */
+    bool retired; /* the committee said so to a write */
+    bool watch;
+    uint64_t deadline, lease, count;
+    struct agent agent;
+    char stable_id[MK_ID_HEX]; /* of the component that has the map */
+    struct mk_str label;       /* of that component */
+    const struct mk_surface_spec *spec;
+    const struct coa_service *service; /* NULL: not known */
+    struct component bound;            /* set by entry_bond() */
+    bool barrier;                      /* is what `asking` sent */
+    struct mk_exec asking;             /* for the newest version */
+    struct mk_proving proving;
+    struct entry_early newest, found;
+};
+
+struct entry {
+    struct mk_bytes key, value;
+    struct mk_str word; /* the key as it is printed */
+    bool numeric;
+};
+
+/* cmd_entry.c; both return a status */
+int entry_complain(const struct entry_call *c, int err, const struct mk_fault *fault);
+int entry_begin_read(struct entry_call *c, const struct mk_bytes *key, struct mk_bond **ret,
+                     uint64_t *ret_version);
+
+/* entry_print.c */
+/** Given. The value of a removed entry is null. */
+json_t *entry_json(const struct entry_call *c, const struct entry *e);
+void entry_print(struct mk_str word, char end);
+/** The entries with the call's prefix, in the order of their keys. */
+void entry_print_all(struct entry_call *c, const struct mk_view *view, uint64_t version);
+
+/** `get --watch` (entry_watch.c); a status. */
+int entry_watch(struct entry_call *c);
+
+#endif

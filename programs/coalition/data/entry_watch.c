@@ -1,0 +1,102 @@
+/* entry_watch.c - `coalition get --watch`: a key or a prefix, and then each change to it. */
+#include "entry.h"
+
+#include <mosaik/watch.h>
+
+#include <string.h>
+
+struct entry_watcher {
+    struct collection_watch watch;
+    const struct entry_call *call;
+};
+
+static void watch_print_text(const struct entry_call *c, const struct entry *e)
+{
+    const char between = c->null ? '\0' : '\t', end = c->null ? '\0' : '\n';
+    const bool removed = e->value.p == NULL;
+    struct mk_arena arena = {0};
+
+    entry_print(mk_str_of(removed ? "del" : "put"), between);
+    entry_print(datum_word(c->spec->key, e->key, &arena), between);
+    entry_print(removed ? MK_STR("") : datum_word(c->spec->value, e->value, &arena), end);
+    mk_arena_done(&arena);
+}
+
+static void watch_changed(struct mk_map *m, struct mk_bytes key, struct mk_bytes value,
+                          uint64_t version)
+{
+    struct entry_watcher *w = mk_map_owner(m);
+    const struct entry e = {.key = key, .value = value};
+
+    if (!collection_watch_take(&w->watch))
+        return;
+    if (w->watch.json) {
+        json_t *o = entry_json(w->call, &e);
+
+        json_object_set_new(o, "removed", json_boolean(value.p == NULL));
+        json_object_set_new(o, "version", json_integer((json_int_t)version));
+        print_json(o);
+    } else {
+        watch_print_text(w->call, &e);
+    }
+    flush_output();
+}
+
+static void watch_ended(struct mk_map *m, int status, const struct mk_fault *fault)
+{
+    struct entry_watcher *w = mk_map_owner(m);
+
+    collection_watch_end(&w->watch, status, fault);
+}
+
+/** The key or the prefix, as mosaik/watch.h takes it. A status. */
+static int watch_parse(struct entry_call *c, struct mk_bytes *ret)
+{
+    const enum mk_kind kind = c->spec->key->kind;
+    const char *prefix = c->prefix != NULL ? c->prefix : "";
+    const size_t n = strlen(prefix);
+    uint8_t *bytes;
+
+    if (c->words.n > 1)
+        return datum_parse(ret, c->spec->key, c->words.v[1], "KEY", &c->agent.arena);
+    *ret = MK_BYTES(prefix, n);
+    if (kind == MK_KIND_STR || n == 0)
+        return 0;
+    if (kind != MK_KIND_BYTES && kind != MK_KIND_ID && kind != MK_KIND_PEER &&
+        kind != MK_KIND_ARRAY)
+        return complain(STATUS_USAGE, "--watch takes --prefix only if the keys are text, bytes or "
+                                      "ids; watch one KEY or the whole map");
+    bytes = mk_arena_take(&c->agent.arena, n);
+    *ret = MK_BYTES(bytes, n / 2);
+    if (mk_unhex(bytes, n / 2, prefix, n) != 0)
+        return complain(STATUS_USAGE, "--prefix: expected hex, two digits per byte");
+    return 0;
+}
+
+int entry_watch(struct entry_call *c)
+{
+    static const struct mk_map_cbs cbs = {.changed = watch_changed, .ended = watch_ended};
+    struct entry_watcher w = {{c->spec, c->agent.loop, c->count, c->words.json}, c};
+    struct mk_fault fault = {{0}};
+    struct mk_bytes selected;
+    struct mk_bond *bond;
+    struct mk_map *map;
+    uint64_t version;
+    int rv;
+
+    if (c->proof != NULL || c->reach.max_age_ms > 0)
+        return complain(STATUS_USAGE, "--watch takes neither --proof nor --max-age");
+    rv = watch_parse(c, &selected);
+    if (rv == 0)
+        rv = entry_begin_read(c, NULL, &bond, &version);
+    if (rv != 0)
+        return rv;
+    rv = c->words.n > 1 ? mk_map_watch_key(bond, &map, c->spec, selected, &cbs, &w)
+                        : mk_map_watch_prefix(bond, &map, c->spec, selected, &cbs, &w);
+    if (rv != 0)
+        return complain(STATUS_USAGE, "a key has at most %u bytes", MK_KEY_MAX);
+    rv = mk_map_wait(map, 0, left_until(c->deadline), &fault);
+    rv = rv == 0 ? collection_watch_run(&w.watch) : entry_complain(c, rv, &fault);
+    mk_map_close(map);
+    return rv;
+}

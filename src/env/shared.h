@@ -1,0 +1,12 @@
+/* shared.h - what all networks of one loop have in common. */
+#ifndef ENV_SHARED_H
+#define ENV_SHARED_H
+
+#include "env/env.h"
+
+/** The list of maps that are followed on e (reader/copies.h); lent while e lives. */
+struct mk_list *mk_env_copies(struct mk_env *e);
+/** The followers that others may subscribe to (reader/follow_share.c); lent likewise. */
+struct mk_list *mk_env_sources(struct mk_env *e);
+
+#endif

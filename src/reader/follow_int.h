@@ -1,0 +1,120 @@
+/* follow_int.h - what the files of a follower share.
+ *
+ *   follow.c          opening and closing; what the owner is told
+ *   follow_member.c   choosing a member, asking it, and leaving a silent one
+ *   follow_receive.c  the member's messages
+ *   follow_partial.c  how a follower of one key or a prefix gets its first entries
+ *   follow_share.c    one subscription for the followers of a bond */
+#ifndef READER_FOLLOW_INT_H
+#define READER_FOLLOW_INT_H
+
+#include "reader/chain.h"
+#include "reader/choose.h"
+#include "reader/pace.h"
+#include "reader/rooting.h"
+
+enum follow_state {
+    FOLLOW_IDLE,
+    FOLLOW_HELLO,
+    FOLLOW_LOOKUP,
+    FOLLOW_SNAPSHOT,
+    FOLLOW_FOLLOWS,
+    FOLLOW_SUBSCRIBED, /* to another follower */
+    FOLLOW_FAILED
+};
+
+struct mk_follow {
+    struct mk_env *env;
+    struct mk_net *net;
+    struct mk_component component;
+    struct mk_arena arena; /* of component */
+    struct mk_reader_memory *memory;
+    struct mk_follow_options o;
+    const struct mk_follow_cbs *cbs;
+    void *owner;
+    struct mk_chooser chooser;
+    struct mk_peers through;
+    struct mk_id before, delivered; /* the hashes before and of the commit that is delivered */
+    struct mk_net_watch watch;
+    struct mk_task task;
+    struct mk_timer timer; /* next try, or silence */
+
+    enum follow_state state;
+    struct mk_list shared;      /* in its source's subscribers, in mk_env_sources(), or in none */
+    struct mk_list subscribers; /* of a source */
+    struct mk_conv *conv;
+    struct mk_peer peer; /* the member in use */
+    struct mk_pace pace;
+    struct mk_ack first; /* what a map's first snapshot must include */
+    struct mk_watch acks;
+    uint64_t owing_ns; /* since when the copy is known to be behind; 0: it is not */
+    unsigned misses;   /* members in a row that left it so */
+    bool paused;
+    bool resumed; /* what was held back by the pause goes on in the next turn */
+    size_t owed;  /* credit not given back while paused */
+
+    struct mk_chain chain;
+    struct mk_rooting rooting; /* of chain.base: nothing else looks at it meanwhile */
+    bool snap_begun;
+    uint64_t snap_left; /* items to come */
+    bool loading;       /* a partial copy needs its entries, for the first time or after a gap */
+    bool scans;         /* it gets them from a snapshot, and not by a look-up */
+    uint64_t welcomed;  /* the index that the member's welcome named */
+    uint64_t gap_from, gap_to;
+    bool heard_newest; /* a member has shown this follow a certificate that it has not reached */
+    unsigned diverged; /* members whose history lacks a point that the reader knew before */
+    bool has_certificate;
+    struct mk_certificate certificate;
+    struct mk_peer_signature signatures[MK_ROSTER_MAX];
+    bool due_certified, due_snapshot; /* to be reported */
+    unsigned depth;                   /* events being handled */
+    bool closed;                      /* in one of them */
+};
+
+/* follow.c */
+/** These enclose each event, since a callback may close the follower. */
+void mk_follow_enter(struct mk_follow *f);
+void mk_follow_leave(struct mk_follow *f);
+void mk_follow_wake(struct mk_follow *f);
+void mk_follow_fail(struct mk_follow *f, int status, const struct mk_fault *fault);
+void mk_follow_forget_shown(struct mk_follow *f);
+void mk_follow_lose_member(struct mk_follow *f, unsigned close, const char *detail, bool lied);
+void mk_follow_drop_member(struct mk_follow *f, unsigned close, const char *detail, bool lied);
+void mk_follow_reject_liar(struct mk_follow *f, const char *detail);
+/** Moves to the newest known head, if what has arrived leads there. True: it has. */
+bool mk_follow_verify(struct mk_follow *f);
+/** Verifies, and tells the owner and the subscribers. */
+void mk_follow_certify(struct mk_follow *f);
+void mk_follow_deliver(struct mk_follow *f);
+
+/* follow_member.c */
+/** Opens a conversation on the link. It replaces the present one, if there is any. */
+void mk_follow_ask(struct mk_follow *f, struct mk_link *link);
+void mk_follow_note_behind(struct mk_follow *f);
+void mk_follow_advance(struct mk_follow *f);
+
+/* follow_receive.c */
+extern const struct mk_conv_cbs mk_follow_conv_cbs;
+/** Adds a certificate to the reader's memory. False: the member was dropped, or the follower
+ * failed. */
+bool mk_follow_accept(struct mk_follow *f, const struct mk_certificate *c);
+
+/* follow_partial.c */
+/** Where a follower that is loading asks to begin. */
+struct mk_from mk_follow_partial_from(const struct mk_follow *f);
+/** Sends the look-up that goes with a hello. */
+void mk_follow_partial_ask(struct mk_follow *f);
+/** False: the welcome is to be handled as for a whole copy. */
+bool mk_follow_partial_welcome(struct mk_follow *f, const struct mk_welcome *w);
+/** m is Found or Gone. */
+void mk_follow_partial_answer(struct mk_follow *f, const struct mk_surface_message *m);
+
+/* follow_share.c */
+/** After a delivery: subscribes to an equal follower, or offers itself as a source. */
+void mk_follow_share(struct mk_follow *f);
+/** f stops being a subscriber or a source. */
+void mk_follow_unshare(struct mk_follow *f);
+/** Delivers what f has just verified to its owner, and then to its subscribers. */
+void mk_follow_deliver_all(struct mk_follow *f);
+
+#endif
