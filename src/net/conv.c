@@ -381,6 +381,8 @@ static void conv_deliver(struct conv *c, struct mk_bytes m)
         conv_accept(c, m);
         return;
     }
+    c->pub.link->last_conv = (uintptr_t)c;
+    c->pub.link->last_owner = (uintptr_t)c->pub.owner;
     c->held += m.n;
     c->pub.cbs->message(&c->pub, m);
 }

@@ -11,6 +11,7 @@
  *
  * Failure: every one goes through mk_link_fail(), which only notes it; mk_link_advance() then
  * ends the link (link_end.c). */
+#include "base/prefetch.h"
 #include "env/flow.h"
 #include "http/ws_sock.h"
 #include "net/net_int.h"
@@ -20,6 +21,7 @@
 
 #define FAR_MS 20u
 #define BURST_MAX (16u << 10)
+#define OWNER_BYTES 1024u /* prefetched of the owner of a conversation */
 #define SEGMENT_BYTES 1400u
 
 #define SOCK_LIMIT_MIN (16u << 10)
@@ -272,11 +274,24 @@ static void link_feed(struct mk_link *l, const uint8_t *p, size_t n)
         l->chan->in_n = 0;
 }
 
+/* A message is most likely for the same conversation as the last one. Its state loads while the
+ * record is decrypted. */
+static void link_prefetch(const struct mk_link *l)
+{
+    mk_prefetch((uintptr_t)l->net, offsetof(struct mk_net, key));
+    mk_prefetch((uintptr_t)l->chan, sizeof *l->chan + MK_CACHE_LINE);
+    mk_prefetch((uintptr_t)l->slots, MK_CACHE_LINE);
+    mk_prefetch(l->last_conv, sizeof(struct conv));
+    mk_prefetch(l->last_owner, OWNER_BYTES);
+    mk_prefetch((uintptr_t)l->net->plain, MK_CACHE_LINE);
+}
+
 static void link_sock_read(struct mk_sock *s, const uint8_t *p, size_t n)
 {
     struct mk_link *l = s->owner;
     size_t first = n;
 
+    link_prefetch(l);
     l->net->stats.bytes_in += n;
     l->bytes += n;
     l->heard_ns = mk_now(l->net->env);

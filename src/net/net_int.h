@@ -82,6 +82,11 @@ struct net_listener {
 
 struct mk_net {
     struct mk_env *env;
+    uint8_t *plain;         /* NET_PLAIN_MAX, while a link reads */
+    struct mk_buf stage;    /* plaintext on its way out, within one flush */
+    struct mk_buf assembly; /* empty; the next message in pieces of a bulk transfer reuses it */
+    struct mk_buf wire;     /* the same encrypted */
+    struct mk_net_stats stats;
     const struct mk_key *key;
     struct mk_id network;
     bool closing;
@@ -113,11 +118,6 @@ struct mk_net {
     struct net_source sources[NET_SOURCES];
     struct mk_timer timer;
     uint64_t timer_at;
-    uint8_t *plain;         /* NET_PLAIN_MAX, while a link reads */
-    struct mk_buf stage;    /* plaintext on its way out, within one flush */
-    struct mk_buf assembly; /* empty; the next message in pieces of a bulk transfer reuses it */
-    struct mk_buf wire;     /* the same encrypted */
-    struct mk_net_stats stats;
 };
 
 enum link_state { LINK_GREETING, LINK_WAITING, LINK_UP, LINK_CLOSING, LINK_LINGERING };
@@ -174,7 +174,8 @@ struct mk_link {
     struct mk_buf tail; /* the beginning of a frame */
     struct mk_buf ctl;  /* control frames to send */
 
-    struct conv **slots; /* by id */
+    uintptr_t last_conv, last_owner; /* of the last message; only for prefetching */
+    struct conv **slots;             /* by id */
     size_t n_slots, n_convs, n_convs_theirs, n_convs_ours;
     uint32_t next_ours, next_theirs; /* ids: odd ones belong to the dialing side */
     struct mk_list convs;            /* all, in no order that matters */

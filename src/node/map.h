@@ -35,10 +35,10 @@ struct mk_map {
     bool synced;
     uint64_t version;
     int ended;
-    struct mk_fault why;
     struct mk_map_shape *shape;   /* NULL: a plain map */
     struct mk_map_filter *filter; /* NULL: all keys */
     bool *gone;                   /* set when it is closed while changes are reported */
+    struct mk_fault why;
 };
 
 /** For a synced map: its verified keys and values, which may be ahead of what was reported, and the

@@ -29,6 +29,14 @@ static void chain_drop_first(struct mk_chain *c)
     c->n--;
 }
 
+static void chain_drop_base(struct mk_chain *c)
+{
+    mk_trie_done(&c->base);
+    mk_partial_reset(c->partial);
+    mk_free(c->edge);
+    c->edge = NULL;
+}
+
 void mk_chain_forget(struct mk_chain *c)
 {
     while (c->n > c->n_verified) {
@@ -37,8 +45,7 @@ void mk_chain_forget(struct mk_chain *c)
         c->bytes -= p->n_payload;
         mk_free(p->payload);
     }
-    mk_trie_done(&c->base);
-    mk_partial_reset(c->partial);
+    chain_drop_base(c);
     c->based = c->fresh = false;
 }
 
@@ -47,7 +54,7 @@ void mk_chain_done(struct mk_chain *c)
     while (c->n > 0)
         chain_drop_first(c);
     mk_free(c->v);
-    mk_trie_done(&c->base);
+    chain_drop_base(c);
     mk_trie_done(&c->map);
     mk_copies_leave(c->copies);
     mk_partial_free(c->partial);
@@ -69,7 +76,6 @@ void mk_chain_begin(struct mk_chain *c, uint64_t index, const struct mk_id *comm
     c->based = c->fresh = true;
     c->base_index = index;
     c->base_commit = *commit;
-    c->edge = (struct mk_trie_edge){.n = 0};
     c->unordered = false;
     c->received = 0;
 }
@@ -89,7 +95,9 @@ static int chain_add_item(struct mk_chain *c, const struct mk_id *path,
                         MK_CHAIN_SNAPSHOT_MAX);
     if (c->partial != NULL)
         return mk_partial_scan(c->partial, &c->base, path, item, reterr);
-    c->unordered = c->unordered || !mk_trie_append(&c->base, &c->edge, path, key, value);
+    if (c->edge == NULL)
+        c->edge = mk_alloc(sizeof *c->edge);
+    c->unordered = c->unordered || !mk_trie_append(&c->base, c->edge, path, key, value);
     if (c->unordered)
         mk_trie_put(&c->base, path, key, value);
     if (c->base.count == count)
@@ -313,8 +321,7 @@ int mk_chain_certify(struct mk_chain *c, const struct mk_head *head, bool *ret_f
         c->map = map;
     }
     *ret_fresh = c->fresh;
-    mk_trie_done(&c->base);
-    mk_partial_reset(c->partial);
+    chain_drop_base(c);
     c->fresh = false;
     c->have = true;
     c->index = c->base_index = head->index;

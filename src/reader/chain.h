@@ -38,7 +38,7 @@ struct mk_chain {
     uint64_t base_index;
     struct mk_id base_commit;
     struct mk_trie base;
-    struct mk_trie_edge edge; /* of base, while its items come in order */
+    struct mk_trie_edge *edge; /* of base, while its items come in order; may be NULL */
     bool unordered;
     size_t received;           /* bytes of the keys and values of its items */
     struct mk_chain_commit *v; /* pending, from v[first] on; the first n_verified are verified */

@@ -63,6 +63,9 @@ void mk_chooser_done(struct mk_chooser *c)
 {
     mk_witness_unwatch(&c->evidence);
     mk_watch_stop(&c->epochs);
+    mk_free(c->v);
+    c->v = NULL;
+    c->n = 0;
 }
 
 static const struct mk_peers *chooser_newest_peers(const struct mk_chooser *c)
@@ -75,6 +78,9 @@ static const struct mk_peers *chooser_newest_peers(const struct mk_chooser *c)
 /* The entry of a peer; of more than are kept, the first is used again. */
 static struct mk_choice *chooser_choice_of(struct mk_chooser *c, const struct mk_peer *peer)
 {
+    c->settled = false;
+    if (c->v == NULL)
+        c->v = mk_realloc(NULL, sizeof *c->v * (size_t)MK_CHOICES_MAX);
     for (unsigned i = 0; i < c->n; i++)
         if (mk_peer_eq(&c->v[i].peer, peer))
             return &c->v[i];
@@ -162,7 +168,8 @@ bool mk_chooser_still(struct mk_chooser *c, const struct mk_peer *peer, char det
     struct mk_verdict v;
 
     chooser_judge_host(c, peer, &v);
-    snprintf(detail, MK_REASON_MAX, "%s", v.reason);
+    if (!v.admitted)
+        snprintf(detail, MK_REASON_MAX, "%s", v.reason);
     return v.admitted;
 }
 
@@ -275,8 +282,13 @@ void mk_chooser_failed(struct mk_chooser *c, const struct mk_peer *peer, unsigne
 
 void mk_chooser_served(struct mk_chooser *c, const struct mk_peer *peer)
 {
-    struct mk_choice *choice = chooser_choice_of(c, peer);
+    struct mk_choice *choice;
 
+    if (c->settled && mk_peer_eq(&c->serving, peer))
+        return;
+    choice = chooser_choice_of(c, peer);
+    c->settled = true;
+    c->serving = *peer;
     choice->fails = 0;
     choice->retry_ns = 0;
     choice->close = MK_CLOSE_NONE;

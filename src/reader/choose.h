@@ -26,7 +26,9 @@ struct mk_chooser {
     const struct mk_reader_memory *memory; /* whose newest roster counts */
     struct mk_client_report *report;       /* may be NULL */
     const struct mk_component *component;  /* whose ACL a member must satisfy for us */
-    struct mk_choice v[MK_CHOICES_MAX];
+    struct mk_choice *v; /* [MK_CHOICES_MAX]; apart, so that its owner stays small */
+    bool settled;        /* v is as mk_chooser_served() left it for: */
+    struct mk_peer serving;
     const struct mk_peers *through; /* instead of the roster's peers; NULL: those */
     unsigned n;
     unsigned turn;

@@ -320,13 +320,17 @@ static struct mk_client_call *client_oldest(const struct mk_client *c)
     return mk_container_of(c->calls.next, struct mk_client_call, node);
 }
 
-/* A call with a short timeout keeps half of it for another member. */
-static uint64_t client_overdue_ns(const struct mk_client *c)
+/* A call with a short timeout keeps half of it for another member. The result is exact only if it
+ * is not after until_ns, which saves a look at every member's link for each call. */
+static uint64_t client_overdue_ns(const struct mk_client *c, uint64_t until_ns)
 {
     const struct mk_client_call *k = client_oldest(c);
     const uint32_t ms = (uint32_t)mk_min(OVERDUE_MS, mk_max(k->timeout_ms / 2, SILENT_MS));
-    const size_t bytes = mk_max(client_bytes_out(c), k->request.n);
+    size_t bytes;
 
+    if (c->oldest_ns + ms * MK_MS > until_ns)
+        return UINT64_MAX;
+    bytes = mk_max(client_bytes_out(c), k->request.n);
     return c->oldest_ns +
            (mk_chooser_patience_ns(&c->chooser, &c->peer, ms, OVERDUE_TRIPS) << k->overdue) +
            (bytes >= MK_EXEC_LARGE ? bytes / OVERDUE_BYTES_PER_MS * MK_MS : 0);
@@ -346,7 +350,7 @@ static void client_arm(struct mk_client *c)
     else if (client_bytes_out(c) > 0)
         at = mk_min(at, mk_min(client_silent_ns(c), client_stuck_ns(c)));
     if (c->conv != NULL && c->n_calls > 0)
-        at = mk_min(at, client_overdue_ns(c));
+        at = mk_min(at, client_overdue_ns(c, at));
     mk_timer_stop(&c->timer);
     if (at != UINT64_MAX)
         mk_timer_start(c->env, &c->timer, at);
@@ -375,7 +379,7 @@ static void client_leave_unhelpful(struct mk_client *c)
 
     if (c->conv == NULL)
         return;
-    if (mk_now(c->env) >= client_overdue_ns(c)) {
+    if (mk_now(c->env) >= client_overdue_ns(c, mk_now(c->env))) {
         k->overdue += k->overdue < STUCK_DOUBLINGS;
         c->oldest_ns = mk_now(c->env);
     } else if (k->put_off < 2 || client_bytes_out(c) > 0) {

@@ -24,51 +24,52 @@ enum follow_state {
 };
 
 struct mk_follow {
-    struct mk_env *env;
-    struct mk_net *net;
-    struct mk_component component;
-    struct mk_arena arena; /* of component */
-    struct mk_reader_memory *memory;
-    struct mk_follow_options o;
-    const struct mk_follow_cbs *cbs;
-    void *owner;
-    struct mk_chooser chooser;
-    struct mk_peers through;
-    struct mk_id before, delivered; /* the hashes before and of the commit that is delivered */
-    struct mk_net_watch watch;
-    struct mk_task task;
-    struct mk_timer timer; /* next try, or silence */
-
-    enum follow_state state;
+    /* What every commit needs comes first, and is prefetched. */
     struct mk_list shared;      /* in its source's subscribers, in mk_env_sources(), or in none */
     struct mk_list subscribers; /* of a source */
+    const struct mk_follow_cbs *cbs;
+    void *owner;
+    struct mk_env *env;
+    struct mk_reader_memory *memory;
+    enum follow_state state;
+    unsigned depth; /* events being handled */
+    bool closed;    /* in one of them */
+    bool paused;
+    bool due_certified, due_snapshot; /* to be reported */
+    bool has_certificate;
+    uint64_t gap_from, gap_to;
+    struct mk_follow_options o;
+    struct mk_chain chain;
+    struct mk_id before, delivered; /* the hashes before and of the commit that is delivered */
+    struct mk_certificate certificate;
+    struct mk_peer_signature signatures[MK_ROSTER_MAX];
+
+    struct mk_rooting rooting; /* of chain.base: nothing else looks at it meanwhile */
     struct mk_conv *conv;
     struct mk_peer peer; /* the member in use */
     struct mk_pace pace;
-    struct mk_ack first; /* what a map's first snapshot must include */
-    struct mk_watch acks;
     uint64_t owing_ns; /* since when the copy is known to be behind; 0: it is not */
     unsigned misses;   /* members in a row that left it so */
-    bool paused;
-    bool resumed; /* what was held back by the pause goes on in the next turn */
-    size_t owed;  /* credit not given back while paused */
-
-    struct mk_chain chain;
-    struct mk_rooting rooting; /* of chain.base: nothing else looks at it meanwhile */
+    unsigned diverged; /* members whose history lacks a point that the reader knew before */
+    bool heard_newest; /* a member has shown this follow a certificate that it has not reached */
+    bool resumed;      /* what was held back by the pause goes on in the next turn */
     bool snap_begun;
-    uint64_t snap_left; /* items to come */
     bool loading;       /* a partial copy needs its entries, for the first time or after a gap */
     bool scans;         /* it gets them from a snapshot, and not by a look-up */
     uint64_t welcomed;  /* the index that the member's welcome named */
-    uint64_t gap_from, gap_to;
-    bool heard_newest; /* a member has shown this follow a certificate that it has not reached */
-    unsigned diverged; /* members whose history lacks a point that the reader knew before */
-    bool has_certificate;
-    struct mk_certificate certificate;
-    struct mk_peer_signature signatures[MK_ROSTER_MAX];
-    bool due_certified, due_snapshot; /* to be reported */
-    unsigned depth;                   /* events being handled */
-    bool closed;                      /* in one of them */
+    uint64_t snap_left; /* items to come */
+    size_t owed;        /* credit not given back while paused */
+    struct mk_chooser chooser;
+    struct mk_component component;
+
+    struct mk_arena arena; /* of component */
+    struct mk_net *net;
+    struct mk_peers through;
+    struct mk_net_watch watch;
+    struct mk_task task;
+    struct mk_timer timer; /* next try, or silence */
+    struct mk_ack first;   /* what a map's first snapshot must include */
+    struct mk_watch acks;
 };
 
 /* follow.c */
@@ -114,6 +115,8 @@ void mk_follow_partial_answer(struct mk_follow *f, const struct mk_surface_messa
 void mk_follow_share(struct mk_follow *f);
 /** f stops being a subscriber or a source. */
 void mk_follow_unshare(struct mk_follow *f);
+/** Commits have come: loads what their delivery to f and its subscribers will touch. */
+void mk_follow_prefetch(const struct mk_follow *f);
 /** Delivers what f has just verified to its owner, and then to its subscribers. */
 void mk_follow_deliver_all(struct mk_follow *f);
 

@@ -98,6 +98,7 @@ static void follow_on_records(struct mk_follow *f, const struct mk_records *r)
         mk_follow_reject_liar(f, fault.text);
         return;
     }
+    mk_follow_prefetch(f);
     for (size_t i = 0; i < r->records.n; i++) {
         const struct mk_record *one = &r->records.v[i];
 

@@ -4,8 +4,11 @@
  * Once two have verified the same commit, one closes its conversation and becomes a subscriber of
  * the other, its source. The source passes on each verified commit. When it cannot, its subscribers
  * ask a member again, and so each learns of a gap, a refusal or a conflict by itself. */
+#include "base/prefetch.h"
 #include "env/shared.h"
 #include "reader/follow_int.h"
+
+#define OWNER_BYTES 256u /* prefetched */
 
 /* Would a member see the same reader in both, and would both accept the same certificates? */
 static bool share_is_same_reader(const struct mk_follow *a, const struct mk_follow *b)
@@ -65,6 +68,23 @@ void mk_follow_unshare(struct mk_follow *f)
     share_leave(f);
     mk_list_each_of (struct mk_follow, subscriber, &f->subscribers, shared)
         share_leave(subscriber);
+}
+
+static void share_prefetch(const struct mk_follow *f)
+{
+    mk_prefetch((uintptr_t)f, offsetof(struct mk_follow, signatures[3]));
+    mk_prefetch((uintptr_t)f->owner, OWNER_BYTES);
+    mk_prefetch((uintptr_t)f->chain.v, sizeof *f->chain.v);
+}
+
+void mk_follow_prefetch(const struct mk_follow *f)
+{
+    mk_prefetch((uintptr_t)f->memory, MK_CACHE_LINE);
+    mk_prefetch((uintptr_t)&f->rooting.busy,
+                offsetof(struct mk_follow, arena) - offsetof(struct mk_follow, rooting.busy));
+    share_prefetch(f);
+    for (const struct mk_list *at = f->subscribers.next; at != &f->subscribers; at = at->next)
+        share_prefetch(mk_container_of(at, struct mk_follow, shared));
 }
 
 /* Any callback may close any follower, so those that are still due wait in a list of their own. */

@@ -11,12 +11,14 @@
 #include "uv/uv_env.h"
 
 #include "base/assert.h"
+#include "base/prefetch.h"
 #include <errno.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #define SOCK_READS_A_TURN 4u
+#define SOCK_OWNER_BYTES 512u       /* prefetched while the kernel reads */
 #define SOCK_LOWAT_BELOW (1u << 20) /* a path that needs a longer queue gains nothing by it */
 #define SOCK_KEEP_CAP (128u << 10)  /* an empty buffer larger than this is given back */
 
@@ -60,6 +62,7 @@ static void sock_end(struct mk_uv_sock *s, int status)
 /* Reads while there is something, within reason. */
 static void sock_read(struct mk_uv_sock *s)
 {
+    mk_prefetch((uintptr_t)s->base.owner, SOCK_OWNER_BYTES);
     for (unsigned i = 0; i < SOCK_READS_A_TURN && !s->closed && !s->ended && !s->paused; i++) {
         ssize_t n = recv(s->fd, s->env->read_buf, MK_UV_READ_CHUNK, 0);
 
