@@ -5,6 +5,9 @@
  *    |   refused, closed, silent, lied (named)                         |  | welcome again:
  *    '-----------------------------'-----------------------------------'  '-- it fell behind
  *
+ * A follower of one key passes through LOOKUP instead of SNAPSHOT (follow_partial.c). One that gets
+ * its commits from another follower is SUBSCRIBED (follow_share.c).
+ *
  * No member is trusted. What it sends goes into a chain (chain.h); when a certificate of the roster
  * covers it and it adds up, it is shown; when it does not, the member is dropped by name and the
  * next one continues at the last verified commit. The certificate that counts is the newest of the

@@ -154,6 +154,8 @@ static void map_follow_snapshot(struct mk_follow *f, uint64_t index)
         if (gone)
             return;
         m->gone = NULL;
+        if (m->ended != 0)
+            return;
     }
     if (m->cbs.synced != NULL)
         m->cbs.synced(m);
