@@ -4,6 +4,7 @@
  * of one trie, and cost only what changed between them. */
 #include "reader/copies.h"
 
+#include "base/assert.h"
 #include "env/shared.h"
 
 #define STEPS_MAX 16u
@@ -79,6 +80,7 @@ static const struct copies_step *copies_step_to(const struct mk_copies *c,
     for (const struct mk_list *at = c->steps.prev; at != &c->steps; at = at->prev) {
         const struct copies_step *s = mk_container_of(at, struct copies_step, node);
 
+        MK_ASSERT(at != NULL);
         if (copies_point_eq(&s->to, &to) &&
             (from == NULL || (s->continues && copies_point_eq(&s->from, from))))
             return s;

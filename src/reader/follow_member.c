@@ -2,6 +2,8 @@
 #include "reader/follow_int.h"
 #include "reader/rollback.h"
 
+#include "base/assert.h"
+
 #define WELCOME_MS 6000u /* to say where it begins; it may have to wait for a certificate */
 #define QUIET_MS 15000u  /* without a word: heads are renewed every 5 s while readers are served */
 #define TRIPS 8u         /* either wait lasts that many round trips at least */
@@ -169,6 +171,7 @@ void mk_follow_advance(struct mk_follow *f)
     case FOLLOW_LOOKUP:
     case FOLLOW_SNAPSHOT:
     case FOLLOW_FOLLOWS:
+        MK_ASSERT(f->conv != NULL);
         follow_watch_silence(f);
         return;
     case FOLLOW_SUBSCRIBED:

@@ -20,8 +20,10 @@ static bool share_is_same_reader(const struct mk_follow *a, const struct mk_foll
 
 static void share_move_all(struct mk_list *to, struct mk_list *from)
 {
-    while (!mk_list_empty(from))
-        mk_list_add_tail(to, mk_list_pop(from));
+    struct mk_list *at;
+
+    while ((at = mk_list_pop(from)) != NULL)
+        mk_list_add_tail(to, at);
 }
 
 static void share_subscribe(struct mk_follow *f, struct mk_follow *source)
@@ -90,7 +92,7 @@ void mk_follow_prefetch(const struct mk_follow *f)
 /* Any callback may close any follower, so those that are still due wait in a list of their own. */
 void mk_follow_deliver_all(struct mk_follow *f)
 {
-    struct mk_list due;
+    struct mk_list due, *at;
 
     mk_list_each_of (struct mk_follow, subscriber, &f->subscribers, shared) {
         if (!mk_chain_pass(&subscriber->chain, &f->chain))
@@ -99,8 +101,8 @@ void mk_follow_deliver_all(struct mk_follow *f)
     mk_list_init(&due);
     share_move_all(&due, &f->subscribers);
     mk_follow_deliver(f);
-    while (!mk_list_empty(&due)) {
-        struct mk_follow *s = mk_container_of(mk_list_pop(&due), struct mk_follow, shared);
+    while ((at = mk_list_pop(&due)) != NULL) {
+        struct mk_follow *s = mk_container_of(at, struct mk_follow, shared);
 
         mk_list_add_tail(&f->subscribers, &s->shared);
         mk_follow_enter(s);
