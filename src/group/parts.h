@@ -193,7 +193,10 @@ struct mk_pending_part {
 struct mk_batch_part {
     struct mk_list extras; /* the group's own entries, for the next batch */
     uint64_t last;         /* last index of the batch that our disk has not got yet; 0: none */
-    /* gather.c, of the last batch: */
+};
+
+/** The last batch, for which the next one may wait. */
+struct mk_gather_part {
     unsigned size;
     unsigned expected;                  /* its writers, and those that waited for its end */
     uint64_t proposed_ns, certified_ns; /* 0: it is not certified yet */
@@ -494,6 +497,7 @@ struct mk_group {
     struct mk_placement_part placement;
     struct mk_pending_part pending;
     struct mk_batch_part batch;
+    struct mk_gather_part gather;
     struct mk_admit_part admit;
     struct mk_neglect_part neglect;
     struct mk_slow_disk_part slow_disk;

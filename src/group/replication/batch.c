@@ -86,7 +86,6 @@ static void batch_propose(struct mk_group *g)
 
 void mk_batch_turn(struct mk_group *g)
 {
-    g->batch.held_ns = 0;
     if (mk_pending_reroute(g))
         g->batch.last = 0;
     if (g->drive.raft == NULL || !mk_group_leads(g) || g->batch.last != 0 || mk_gather_holds(g))

@@ -17,9 +17,9 @@
 
 void mk_gather_proposed(struct mk_group *g, unsigned n)
 {
-    g->batch.size = n;
-    g->batch.proposed_ns = mk_now(g->env);
-    g->batch.certified_ns = 0;
+    g->gather.size = n;
+    g->gather.proposed_ns = mk_now(g->env);
+    g->gather.certified_ns = 0;
 }
 
 static bool gather_may_wait(const struct mk_group *g, unsigned *ret_queued)
@@ -43,10 +43,11 @@ static bool gather_may_wait(const struct mk_group *g, unsigned *ret_queued)
 
 bool mk_gather_holds(struct mk_group *g)
 {
-    struct mk_batch_part *b = &g->batch;
+    struct mk_gather_part *b = &g->gather;
     uint64_t now = mk_now(g->env), until = b->proposed_ns + HOLD_NS;
     unsigned queued;
 
+    b->held_ns = 0;
     if (!mk_state_tolerates_liars(g->st) || now >= until || !gather_may_wait(g, &queued))
         return false;
     if (b->certified_ns == 0) {
@@ -64,5 +65,5 @@ bool mk_gather_holds(struct mk_group *g)
 
 uint64_t mk_gather_deadline(const struct mk_group *g)
 {
-    return g->batch.held_ns != 0 ? g->batch.held_ns : UINT64_MAX;
+    return g->gather.held_ns != 0 && mk_group_leads(g) ? g->gather.held_ns : UINT64_MAX;
 }
