@@ -11,7 +11,7 @@ from servers import WARM_S, Committee
 
 Store = TypeVar('Store', Committee, Etcd, JetStream)
 KEYS = (10000, 100000)
-WATCHED_KEYS = (100, 1000)  # each of our watchers keeps a verified copy, and all share one process
+WATCHED_KEYS = (100, 1000)  # our watchers are in one process, and share a verified copy
 
 
 @dataclass(frozen=True)
