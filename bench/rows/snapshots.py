@@ -96,7 +96,7 @@ def rows_install_aftermath(b: Bench) -> None:
     def nearly_fetched() -> bool | None:
         with suppress(FileNotFoundError):  # it has just been renamed
             sizes = [file.stat().st_size for file in folder.glob('*/*') if file not in old]
-            return max(sizes, default=0) > 0.97 * b.install_mib * MIB or None
+            return max(sizes, default=0) > 0.97 * max(old.values()) or None
         return True
 
     def latency() -> Figures:
@@ -115,7 +115,7 @@ def rows_install_aftermath(b: Bench) -> None:
             folder, left_at = committee.dir / f'n{away}' / 'snap', committee.status(away)['commit']
             committee.processes[away].kill()
             committee.processes[away].wait()
-            old = set(folder.glob('*/*'))
+            old = {file: file.stat().st_size for file in folder.glob('*/*')}
             wait_for('snapshots beyond its log', is_out_of_reach, 300)
             committee.start_member(away)
             committee.processes[away] = committee.processes.pop()
