@@ -1,5 +1,5 @@
 # Refusals that honest parties never provoke. `make coverage` lists those that still lack a test.
-guards_lib = static_library('guards', 'signers.c', '../unit/reader_bed.c',
+guards_lib = static_library('guards', 'signers.c', '../unit/reader_bed.c', '../unit/reader_bed_client.c',
                             include_directories: organisms_test_inc,
                             dependencies: [mosaik_dep, cmocka_dep, sim_dep.partial_dependency(includes: true)])
 guards_objects = {'files': program_lib.extract_objects('image/boot_input.c', 'operate/backup_manifest.c')}
