@@ -1,6 +1,7 @@
 """A component's commands and queries, by their published layouts (docs/reference/calls.md)."""
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from ._checked import named
@@ -19,6 +20,14 @@ def find(calls: list[Call], name: str) -> Call:
     if not found:
         raise KeyError(f'no command or query "{name}" is published; there are: {", ".join(c["name"] for c in calls) or "none"}')
     return found[0]
+
+
+def arguments_of(call: Call, whole: Any, fields: dict[str, Any]) -> Any:
+    if whole is not None and fields:
+        raise TypeError('call(): give the arguments either as one value or by keyword')
+    if whole is None and re.search(r'\btimeout\b', call.get('arguments', '')):  # call() would have taken that keyword
+        raise TypeError(f'call(): {call["name"]} has a field `timeout`, so give its arguments as a dict')
+    return fields if whole is None else whole
 
 
 def encode(call: Call, arguments: Any) -> bytes:

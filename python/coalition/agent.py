@@ -493,17 +493,14 @@ class Bond(Part):
         """Its published commands and queries: kind, name, and the layouts `arguments` and `answer`."""
         return [dict(call) for call in self._calls]
 
-    def call(self, name: str, arguments: Any = None, timeout: float = 10, /, **fields: Any) -> Any:
-        """Sends a command or query by name: call('add', amount=5), or call('add', {'amount': 5}, timeout).
+    @checked
+    def call(self, operation: str, arguments: Any = None, timeout: float = 10, **fields: Any) -> Any:
+        """Sends a command or query by name: call('add', amount=5), or call('add', {'amount': 5}).
 
         Values are as for layout.type_of(). An answer without a fitting layout is bytes, or None if empty.
         After KeyError, TypeError and ValueError nothing was sent; the other errors are those of execute()."""
-        judge('call', 'name', str, name)
-        judge('call', 'timeout', float, timeout)
-        if arguments is not None and fields:
-            raise TypeError('call(): give the arguments as one value or by keyword; the timeout is the third positional argument')
-        call = _calls.find(self._calls, name)
-        data = _calls.encode(call, fields if arguments is None else arguments)
+        call = _calls.find(self._calls, operation)
+        data = _calls.encode(call, _calls.arguments_of(call, arguments, fields))
         outcome = self.query(data, timeout) if call['kind'] == 'query' else self.execute(data, timeout)
         return _calls.answer(call, outcome.answer)
 

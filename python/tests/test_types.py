@@ -65,8 +65,6 @@ class Types(unittest.TestCase):
                     with self.assertRaisesRegex(TypeError, pattern):
                         if p.kind is p.VAR_POSITIONAL:
                             given(Wrong())
-                        elif p.kind is p.POSITIONAL_ONLY:  # Bond.call(), whose keywords are a command's fields
-                            given(*['a'] * (list(inspect.signature(function).parameters).index(p.name) - method), Wrong())
                         else:
                             given(**{p.name: Wrong()})
         self.assertGreater(seen, 80)

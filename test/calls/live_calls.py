@@ -127,7 +127,7 @@ def python(_):
         bank = agent.bind_file('site', 'bank').wait(PATIENCE)
         assert [c['name'] for c in bank.calls()] == ['PayIn', 'Ping', 'Balance', 'Echo']
         assert bank.call('pay_in', {'account': 'py', 'amount': 3}, PATIENCE) == 3 == bank.open('balances', PATIENCE)['py']
-        assert bank.call('echo', account='é') == {'account': 'é'}
+        assert bank.call('echo', account='é', timeout=PATIENCE) == {'account': 'é'}
         assert bank.call('ping', {}, PATIENCE) is None
         with raises(coalition.Refused, 'limit'):
             bank.call('pay_in', {'account': 'py', 'amount': 101}, PATIENCE)
@@ -135,6 +135,9 @@ def python(_):
             bank.call('pay_in', account='py', amount='1')
         with raises(KeyError, 'PayIn'):
             bank.call('steal')
+        bank._calls[0]['arguments'] = bank._calls[0]['arguments'].replace('amount', 'timeout')
+        with raises(TypeError, 'as a dict'):
+            bank.call('pay_in', account='py', timeout=1)
 
 
 def mandate(_):
