@@ -305,9 +305,12 @@ class Mover:
         self.memory.commit('leaving', why='moved')
 
     async def recover(self) -> None:
-        """A crash may have come between the marker and the journal."""
-        m = self.memory
-        if not m.window['retire'] and 'started_ms' in (m.move or {}) and (await self.me._call('is_retired'))['retired']:
+        """A crash may have come between the marker and the journal. The operator can also commit a marker, and that must
+        not give the inheritance to a candidate that has failed, or has not won its trial."""
+        m, plan = self.memory, self.memory.move or {}
+        if 'failure' in plan or ('trial' in plan and not ('reported' in plan and plan['report']['verdict'] == 'Adopt')):
+            return
+        if not m.window['retire'] and 'started_ms' in plan and (await self.me._call('is_retired'))['retired']:
             m.commit('leaving', why='moved')
 
     async def bequeath(self) -> None:

@@ -317,6 +317,18 @@ class Moving(unittest.TestCase):
                 self.assertLess(rent, 1.1 * PRICE)
         self.assertEqual(lived(50, arrival={**arrival, 'provider': 'q'}, **options).requests, {}, 'the successor tries them again')
 
+    def test_the_operators_marker_gives_a_rejected_candidate_nothing(self):
+        options = {'when': 'Asked', 'verdicts': ['Reject'], 'experiment': PRICE}
+
+        class Retired(World):
+            async def process(self, until_ms):
+                self.marker = 'by the operator' if self.moments else None
+                await super().process(until_ms)
+
+        for moment in range(1, lived(20, **options).moments + 1):
+            with self.subTest(moment=moment), tempfile.TemporaryDirectory() as folder:
+                self.assertEqual(Retired(folder, crashes=[moment], **options).live(20).heirs(), {})
+
     def test_a_trial_waits_for_the_experiments_part(self):
         world = lived(50, when='Asked', verdicts=['Adopt'], experiment=PRICE - 1)
         self.assertEqual((world.requests, world.allowed), ({}, set()))
