@@ -14,6 +14,7 @@ import os
 import pathlib
 from typing import Any, AsyncIterator, Awaitable, Callable, Optional
 
+from ._door import Forbidden
 from ._ledger import Entry, Ledger, now_ms
 from ._library import MosaikError, NotFound, Refused, fail
 from ._machine import Failed, program
@@ -27,7 +28,8 @@ _KINDS = 'lot', 'invoice', 'rent', 'payment'
 _COMMAND_S = 3600  # a command has its own limits, but may wait for finality
 _LOCK_POLL_S = 0.05
 _PAUSE_MIN_MS, _PAUSE_MAX_MS, _SEARCH_MAX_MS = 1000, 3_600_000, 60_000
-_KEEP_MS = 31 * 86_400_000  # of an unpaid invoice, an award without one, or an open lot
+_DAY_MS = 86_400_000
+_KEEP_MS = 31 * _DAY_MS  # of an unpaid invoice, an award without one, or an open lot
 _IS_AWARDED = 'EXISTS (SELECT 1 FROM awards WHERE awards.reference = entries.reference AND awards.amount >= entries.amount)'
 _ZERO = '00' * 32
 
@@ -79,12 +81,29 @@ class Account:
 
     # --- the purse
 
+    def inherited_expenses(self) -> int:
+        """What predecessors locked within the last day. This agent's gateway has not counted it against `per_day`."""
+        since_ms, moved_ms = now_ms() - _DAY_MS, self.ledger.fact('moved_ms')
+        if moved_ms < since_ms:
+            return 0
+        (total,), = self.ledger.run("SELECT sum(amount) FROM entries WHERE kind IN ('rent', 'payment') AND created_ms BETWEEN ? AND ?",
+                                    since_ms, moved_ms)
+        return int(total or 0)
+
+    async def limit(self) -> int:
+        """The largest expense that the mandate allows now without a person."""
+        mandate = await self.call('wallet')
+        return int(min(mandate['limit'], mandate['left_today'] - self.inherited_expenses()))
+
     async def begin(self, entry: Entry, payee: str) -> Entry:
         """Decides on an expense, which is then retried until it is made. Refused: by the purse or the mandate."""
         part = entry.details['part']
         if entry.amount > (free := (await self.call('purse'))[part]):
             raise fail(REFUSED, f'purse: ${dollars(entry.amount)} are needed, and its part `{part}` has ${dollars(free)}')
-        await self.call('pay', once=entry.id, microusd=entry.amount, to=payee, purpose=entry.name)
+        async with self.exclusive('mandate'):
+            if (inherited := self.inherited_expenses()) and inherited + entry.amount > (await self.call('wallet'))['left_today']:
+                raise Forbidden(REFUSED, f'mandate: per_day in mandate.toml forbids this pay; predecessors have used ${dollars(inherited)} of it')
+            await self.call('pay', once=entry.id, microusd=entry.amount, to=payee, purpose=entry.name)
         entry.state = 'new'
         return self.ledger.add(entry)
 
@@ -245,3 +264,4 @@ class Account:
                     with contextlib.suppress(Refused):
                         await self.book(entry)
         self.ledger.set_fact('rent', 0)
+        self.ledger.set_fact('moved_ms', now_ms())

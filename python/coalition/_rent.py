@@ -56,7 +56,7 @@ class PaidTopUp(TopUp):
         async with account.exclusive('rent'):
             await account.name()
             if (entry := self.spare(part, min(prices))) is None:
-                limit = min((await self.me.purse.free())[part], (await self.me._call('wallet'))['limit'])
+                limit = min((await self.me.purse.free())[part], await account.limit())
                 amount = max((price for price in prices if price <= limit), default=min(prices))
                 entry = await account.begin(Entry('rent', 'rent ' + secrets.token_hex(8), amount,
                                                   details={'part': part, 'wait_s': _LOCK_S}), 'a provider')

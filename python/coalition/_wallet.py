@@ -5,17 +5,16 @@ import asyncio
 import functools
 import os
 import pathlib
-import re
 from typing import Any, Awaitable, Callable, Optional
 
 from ._account import AMOUNT_MAX, RAIL, REFUSED, Account, dollars
 from ._checked import checked
 from ._door import Setup
+from ._invoice import Invoice, parse_invoice
 from ._ledger import Entry
 from ._library import fail
 from .agent import hash_of
 
-_INVOICE = re.compile(r'Invoice: \$([0-9]{1,7})\.([0-9]{6}) to (rail\.evm\.v1 [0-9]{1,20} 0x[0-9a-fA-F]{40}) (0x[0-9a-fA-F]{40}) for ([0-9a-f]{64})')
 _POLL_S = 0.5
 
 
@@ -47,7 +46,8 @@ class Wallet:
         entry = self._account.ledger.add(entry)
         if entry.amount != microusd:
             raise ValueError(f'invoice(): {name!r} was issued for {entry.amount} micro-dollars; use another name')
-        return f'Invoice: ${dollars(microusd)} to {account} for {entry.reference}'
+        rail, _, payee = account.rpartition(' ')
+        return Invoice(microusd, rail, payee, entry.reference).line()
 
     @checked
     async def is_paid(self, name: str) -> bool:
@@ -57,26 +57,29 @@ class Wallet:
 
     async def _read(self, text: str, at_most: int, name: Optional[str]) -> Entry:
         rail = (await self._account.name()).rpartition(' ')[0]
-        found = _INVOICE.fullmatch(text.strip().rpartition('\n')[2].strip())
-        if found is None or not all(int(number, 16) for number in (found[1] + found[2], found[4], found[5])):
+        if (found := parse_invoice(text)) is None:
             raise fail(REFUSED, 'invoice: the last line is not an invoice')
-        amount, to = int(found[1] + found[2]), found[4].lower()
-        if found[3].lower() != rail.lower():
-            raise fail(REFUSED, f'invoice: it is for {found[3]}, and this agent pays on {rail}')
+        amount, to = found.microusd, found.payee.lower()
+        if found.rail.lower() != rail.lower():
+            raise fail(REFUSED, f'invoice: it is for {found.rail}, and this agent pays on {rail}')
         if amount > at_most:
             raise fail(REFUSED, f'invoice: it asks for ${dollars(amount)}, which is more than at_most')
-        return Entry('payment', name or f'invoice {found[5]} {to} {amount}', amount, found[5], {'to': to, 'part': 'operating'})
+        return Entry('payment', name or f'invoice {found.reference} {to} {amount}', amount, found.reference, {'to': to, 'part': 'operating'})
 
     async def _pay(self, name: Optional[str], plan: Callable[[], Awaitable[Entry]]) -> str:
         account = self._account
         async with account.exclusive('payment'):
             await account.name()
-            entry = account.ledger.find('payment', name or '')
+            entry = account.ledger.find('payment', account.ledger.fact(f'alias {name}') or name) if name else None
             if entry is None:
                 new = await plan()
                 same = [e for e in account.ledger.select("reference = ? AND +kind = 'payment' AND amount = ?", new.reference, new.amount)
                         if e.details['to'] == new.details['to']]
                 entry = same[0] if same else await account.begin(new, new.details['to'])
+                if same and name and not entry.received:  # or that name could pay a second invoice
+                    account.ledger.set_fact(f'alias {name}', entry.name)
+            if entry.received == entry.amount:
+                raise fail(REFUSED, 'payment: the payee did not claim it, and it was refunded; ask for a new invoice, and use pay()')
             await account.send(entry)
             return entry.settlement
 

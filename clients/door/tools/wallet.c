@@ -37,17 +37,16 @@ void door_wallet_describe(struct door_call *c)
     struct compute_rail rail;
     struct mk_fault fault;
     json_t *mandate;
-    uint64_t limit;
+    uint64_t limit, left;
 
     if (!wallet_check_payee(c) || !door_wallet_load(c, &rail))
         return;
     mandate = door_mandate(c->door, &fault);
     limit = mk_min(web_get_number(mandate, "per_act"), web_get_number(mandate, "confirm_over"));
-    limit =
-        mk_min(limit, door_mandate_left(mandate, &c->door->home.deeds, mk_wall_ms(c->door->loop)));
+    left = door_mandate_left(mandate, &c->door->home.deeds, mk_wall_ms(c->door->loop));
     json_decref(mandate);
-    c->result = json_pack("{s:s,s:I}", "account", compute_rail_scheme(&rail, &c->arena).p, "limit",
-                          (json_int_t)limit);
+    c->result = json_pack("{s:s,s:I,s:I}", "account", compute_rail_scheme(&rail, &c->arena).p,
+                          "limit", (json_int_t)limit, "left_today", (json_int_t)left);
 }
 
 /* A payment needs no surface. One of the agent's own would make it count as speaking. */

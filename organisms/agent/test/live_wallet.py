@@ -8,6 +8,7 @@ import functools
 import http.server
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -15,6 +16,7 @@ import threading
 import unittest
 from contextlib import AsyncExitStack, ExitStack
 from pathlib import Path
+from unittest import mock
 
 from chain_bed import fresh_chain
 from life_bed import events, scratch
@@ -25,7 +27,8 @@ from tap import PATIENCE, free_port, play, until
 
 import coalition
 from coalition import Refused, aio
-from coalition._heir import _read_toml
+from coalition._heir import Heir, _read_toml
+from coalition._machine import _tar
 from coalition._wallet_files import WalletFiles, check_machine
 
 os.environ['PATH'] = PYTHON_ENV['PATH'] = os.path.dirname(os.path.abspath(PROGRAM)) + os.pathsep + os.environ['PATH']
@@ -211,6 +214,41 @@ async def limits(b):
     assert (await balanced(b, seller))['earned'] == (await balanced(b, buyer, 900_000))['spent'] == 1000 and payments(b, buyer.party) == 1
 
 
+def bill_of(b, reference):
+    return f'Invoice: $0.010000 to rail.evm.v1 {b.chain.chain_id} {b.rail.contract} {b.stranger.address} for {reference * 32}'
+
+
+@case
+async def repeats(b):
+    """an invoice is paid once under any name, and each of those names pays no other"""
+    buyer = await agent(b, 'repeater', FUNDS)
+    paid = {await buyer.wallet.pay(bill_of(b, reference), at_most=FUNDS, once=once)
+            for reference, once in (('01', None), ('01', 'order'), ('02', 'order'), ('01', None))}
+    assert len(paid) == 1 and (await balanced(b, buyer, FUNDS))['locked'] == 10_000
+
+
+@case
+async def secrecy(b):
+    """the account's key and the node's URL go to a successor, but neither to a candidate nor into an error"""
+    me, machine = await agent(b, 'discreet', FUNDS), mock.AsyncMock()
+    account = WalletFiles(me.home, _read_toml).account
+    key, token, rail = re.search('[0-9a-f]{64}', account.read_text())[0], 'secret-of-the-node', Path(me.party.file)
+    rail.write_text(rail.read_text().replace(b.chain.url, f'{b.chain.url}/{token}'))
+    (me.home / 'move.toml').touch()
+    heir = Heir(me, me.home, f'{ROOT}/organisms/compute/example.workload.toml', {'keep_name': False, 'carry': [account.name]})
+    plan = {'name': 'next', 'operator': me.peer, 'keeps_name': False, 'content': {}, 'run': 'true'}
+    await heir.prepare()
+    await heir.start(machine, plan, {})
+    await heir.bequeath(machine, plan, {})
+    errors = run('compute', 'incoming', '--rail', str(rail))[2]
+    account.write_text(account.read_text().replace(key, key + 'z'))
+    with raises(Refused, account.name) as damaged:
+        await me.wallet.invoice('any', 1)
+    for secret in key, token:
+        assert secret.encode() in _tar(*machine.bequeath.call_args.args) and secret.encode() not in _tar(*machine.start.call_args.args)
+        assert errors and secret not in errors + str(damaged.exception)
+
+
 @case
 async def lots(b):
     """a living agent claims and settles a lot, and pays for one; a settlement alone or a late payment earns nothing"""
@@ -264,9 +302,9 @@ async def lots(b):
 
 @case
 async def inheritance(b):
-    """a successor claims the open invoices and repeats no payment; an account outside HOME is not passed on"""
+    """a successor claims the open invoices, repeats no payment, and gets no new `per_day`; an account outside HOME is not passed on"""
     old, new = await agent(b, 'old', 50_000), await agent(b, 'new', 40_000)
-    bill = f'Invoice: $0.010000 to rail.evm.v1 {b.chain.chain_id} {b.rail.contract} {b.stranger.address} for {"ab" * 32}'
+    bill = bill_of(b, 'ab')
     line, paid = await old.wallet.invoice('open', 20_000), await old.wallet.pay(bill, at_most=FUNDS)
     files = WalletFiles(old.home, _read_toml)
     await old.wallet._account.give_up()
@@ -281,6 +319,13 @@ async def inheritance(b):
         await old.wallet.sync()
     assert await new.wallet.pay(bill, at_most=FUNDS) == paid
     assert await balanced(b, new, 50_000) == {'earned': 20_000, 'spent': 0, 'locked': 10_000}
+    (new.home / 'mandate.toml').write_text(MAY + SPEND.replace('100.00', '0.025'))
+    await new.wallet.pay(bill_of(b, 'ac'), at_most=FUNDS)
+    with raises(aio.Forbidden, 'per_day'):
+        await new.wallet.pay(bill_of(b, 'ad'), at_most=FUNDS)
+    assert await new.wallet._account.limit() == 5_000
+    new.wallet._account.ledger.run('UPDATE entries SET created_ms = created_ms - 86400000')
+    assert await new.wallet._account.limit() == 15_000
     await check_machine(files.node())
     with raises(ValueError, 'a connection to'):
         await check_machine({**files.node(), 'port': free_port()})
@@ -301,6 +346,8 @@ async def unclaimed(b):
     assert (await balanced(b, buyer, FUNDS))['locked'] == 20_000
     b.chain.rpc('evm_mine', b.rail.payment(first).deadline + 1)
     assert await balanced(b, buyer, FUNDS) == await balanced(b, seller) == {'earned': 0, 'spent': 0, 'locked': 0}
+    with raises(Refused, 'refunded'):
+        await buyer.wallet.pay(line, at_most=FUNDS)
     assert send(b, '0.02', seller.party, line.split()[-1]) != first and b.rail.payment(first).held == 0
     assert (await balanced(b, seller))['earned'] == 20_000
 
@@ -332,5 +379,5 @@ def long_search(b):
 
 with scratch() as folder, ExitStack() as bed:
     bed.folder = folder
-    failed = play([starts, pays_its_rent, false_payments, finality, limits, lots, inheritance, unclaimed, long_search], bed, go_on=False)
+    failed = play([starts, pays_its_rent, false_payments, finality, limits, repeats, secrecy, lots, inheritance, unclaimed, long_search], bed, go_on=False)
 sys.exit(1 if failed else 0)
