@@ -48,6 +48,7 @@ fuzz_src = files(
   'lan.c',
   'link.c',
   'neutral.c',
+  'organism_snapshot.c',
   'proof.c', '../unit/proof_bed.c',
   'proxy.c',
   'raft.c',
@@ -64,6 +65,7 @@ fuzz_src = files(
   'searcher.c',
   'seat.c',
   'tlog.c',
+  'trial_record.c',
   'ws_stream.c',
   'transactions.c', '../unit/log_bed.c',
 )
@@ -82,6 +84,10 @@ fuzz_replay = executable('fuzz_replay', fuzz_src, files('replay.c'), datum_types
                          include_directories: inc, dependencies: fuzz_deps)
 test('fuzz_replay', fuzz_replay, args: [meson.current_source_dir() / 'corpus'],
      protocol: 'tap', suite: 'fuzz', priority: 1, timeout: 300)
+if python_loads_library
+  test('fuzz_invoice', python, args: files('invoice.py'), depends: mosaik_ffi,
+       env: python_env + ['PYTHONPATH=' + root / 'python'], suite: 'fuzz', timeout: 300)
+endif
 
 if get_option('fuzz')
   executable('fuzz', fuzz_src, files('libfuzzer.c'), datum_types, include_directories: inc,
