@@ -13,6 +13,7 @@
 #include <string.h>
 
 #define LOOK_MS 50u
+#define NOTE_AFTER_MS (60 * LOOK_MS)
 #define TIMEOUT_S 30u
 #define LOG_READ_MAX (2u << 20)
 #define LOG_LINES 4u
@@ -207,6 +208,11 @@ static bool start_wait(const struct starting *s, bool is_new)
     for (uint32_t ms = 0; !start_has(s, AUTOSTART_READY); ms += LOOK_MS) {
         if (ms >= 1000u * s->timeout_s || (is_new && start_has(s, AUTOSTART_FAILED)))
             return false;
+        if (ms == NOTE_AFTER_MS && !s->t->json)
+            coa_tool_note(s->t,
+                          "waiting up to %u s for the host; if it is new, `coalition society "
+                          "members` on another host shows the votes that it needs",
+                          s->timeout_s);
         coa_tool_pause(s->t, LOOK_MS);
     }
     return true;

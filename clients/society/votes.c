@@ -63,6 +63,7 @@ static void votes_print(struct coa_tool *t, const struct membership_list *l,
                         const struct membership_record *x, membership_motion_d motion, bool queued)
 {
     const bool open = membership_record_has_ballot(x, motion, NULL);
+    const struct membership_record *before = membership_list_find(l, &x->id);
     struct mk_buf text = {0};
 
     if (t->json) {
@@ -73,6 +74,11 @@ static void votes_print(struct coa_tool *t, const struct membership_list *l,
 
         json_object_set_new(row, "decided", json_boolean(!open && !queued));
         web_print(t, row);
+    } else if (motion == membership_motion_AddHost && before != NULL && before->seated) {
+        coa_tool_print(t,
+                       "%.*s is a host already. To replace it, add a host with another name, and "
+                       "then remove this one.",
+                       SOCIETY_STR(x->name));
     } else if (queued) {
         coa_tool_print(t, "This host is stopped, and casts your vote when it starts.");
     } else if (open) {

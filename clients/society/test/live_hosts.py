@@ -58,6 +58,7 @@ def fourth(team):
     """from then on a seat needs another owner's consent, and so does its loss"""
     HOSTS['erin'] = team.host('erin')
     HOSTS['carol'].says('proposes that erin gets a seat')
+    assert 'dave is a host already' in team.does('society', 'add-host', 'carol-host', '--name', 'dave')
     assert team.states(role='host')['erin'] == 'waiting'
     team.does('society', 'add-host', 'carol-host', '--name', 'erin')
     seated(team, 'carol', 'dave', 'erin')

@@ -84,8 +84,9 @@ static const char *network_start_advice(const struct doctor *d, const json_t *no
                           : "start this node, as shown above";
     if (d->membership.charter != NULL)
         return "start `coalition society run DIR` on that machine, or ask its owner to. If it is "
-               "gone, see `coalition society address --help` to reach another host, or `coalition "
-               "society fork --help`";
+               "gone, a majority of the hosts can replace it (`coalition society add-host`). To "
+               "reach another host, see `coalition society address --help`; if no majority is "
+               "left, `coalition society fork --help`";
     if (d->kind == TARGET_UP)
         return "start the nodes with `coalition up FILE --dir @`";
     return d->kind == TARGET_PROJECT
