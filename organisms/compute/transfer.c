@@ -53,8 +53,9 @@ static int transfer_try_award(struct compute_payer *p, bool *ret_void,
     return rv;
 }
 
-int compute_transfer_send(struct compute_payer *p, struct compute_transfer *io,
-                          const struct evm_address *payee)
+/* Calls with the same scope, reference and amount share one payment. */
+static int transfer_send(struct compute_payer *p, struct compute_transfer *io,
+                         const struct evm_address *payee, const char *scope)
 {
     bool is_void = true;
     int rv = 0;
@@ -62,8 +63,8 @@ int compute_transfer_send(struct compute_payer *p, struct compute_transfer *io,
     if (evm_address_eq(payee, &(struct evm_address){{0}}) || mk_id_is_zero(&io->reference))
         return mk_fault(&p->fault, MK_EINVALID, "neither the payee nor the reference can be zero");
     for (unsigned attempt = 0; rv == 0 && is_void; attempt++) {
-        const char *once = mk_arena_printf(&p->arena, "transfer %s %s %u", MK_HEX(payee),
-                                           MK_HEX(&io->reference), attempt);
+        const char *once =
+            mk_arena_printf(&p->arena, "transfer %s %s %u", scope, MK_HEX(&io->reference), attempt);
         unsigned tries = 0;
 
         rv = compute_payer_pay_once(p, once, io->microusd, TRANSFER_LOCK_MS);
@@ -77,6 +78,28 @@ int compute_transfer_send(struct compute_payer *p, struct compute_transfer *io,
     }
     p->resumable = rv != 0;
     return rv;
+}
+
+int compute_transfer_send(struct compute_payer *p, struct compute_transfer *io,
+                          const struct evm_address *payee)
+{
+    return transfer_send(p, io, payee, MK_HEX(payee));
+}
+
+int compute_transfer_send_unique(struct compute_payer *p, struct compute_transfer *io,
+                                 const struct evm_address *payee)
+{
+    struct compute_payment paid = {0};
+    int rv = transfer_send(p, io, payee, "unique");
+
+    if (rv == 0)
+        rv = compute_payer_find(p, &paid, &io->settlement);
+    if (rv != 0 || mk_id_is_zero(&paid.grant) || evm_address_eq(&paid.payee, payee))
+        return rv;
+    return mk_fault(&p->fault, MK_EREFUSED,
+                    "this was already paid to 0x%s (settlement %s); if that stays unclaimed for "
+                    "seven days, `compute refund` returns it",
+                    MK_HEX(&paid.payee), MK_HEX(&io->settlement));
 }
 
 /* --- the payee -------------------------------------------------------------------------------- */

@@ -140,7 +140,7 @@ static int payments_pay(struct payments *x, struct compute_transfer *ret,
     if (due->state == MARKET_DUE_SETTLED)
         return 0;
     *ret = (struct compute_transfer){.reference = due->reference, .microusd = due->amount};
-    rv = compute_transfer_send(x->party->rail, ret, to);
+    rv = compute_transfer_send_unique(x->party->rail, ret, to);
     /* A payer who says so is not benched if the payee stays away. */
     return rv != 0 ? rv : payments_settle(x, &due->payee, &ret->settlement);
 }
