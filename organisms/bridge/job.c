@@ -315,7 +315,7 @@ static void job_wait(struct bridge_job *j)
         j->since_ms = job_now(j);
     if (job_now(j) >= j->since_ms + job_settings(j)->patience_ms) {
         bridge_job_finish(j, j->ordered ? "nothing could be bought in time"
-                                        : "no letter came in time");
+                                        : "the renter did not ask to start the workload in time");
     } else if (j->phase == BRIDGE_JOB_WAITING && verdict == MK_EREFUSED) {
         bridge_job_finish(j, unpaid.text);
     } else if (j->phase == BRIDGE_JOB_WAITING) {

@@ -4,6 +4,7 @@
 #include "verifier.h"
 
 #include <coalition/amount.h>
+#include <mosaik/files.h>
 #include <mosaik/map.h>
 #include <mosaik/pins.h>
 #include <mosaik/text.h>
@@ -138,6 +139,14 @@ static int commands_need(struct coa_tool *t, struct compute_rent *io, struct com
     return coa_tool_fail(t, mk_validate(&compute_needs_type, &needs, &fault), &fault);
 }
 
+static bool commands_is_file(struct coa_tool *t, const char *word)
+{
+    const char *suffix = strrchr(word, '.');
+
+    return (suffix != NULL && strcmp(suffix, ".toml") == 0) ||
+           (strchr(word, ' ') == NULL && mk_files_exists(t->loop, word, 0));
+}
+
 int compute_tool_terms(struct coa_tool *t, struct compute_rent *io, struct compute_schemes usable)
 {
     struct compute_limits *limits = &io->limits;
@@ -153,6 +162,9 @@ int compute_tool_terms(struct coa_tool *t, struct compute_rent *io, struct compu
     if (status == 0 && coa_tool_has(t, "--on-rail") && limits->rail.n == 0)
         status =
             coa_tool_misuse(t, "--on-rail takes a name like \"rail.evm.v1 CHAIN_ID CONTRACT\"");
+    if (status == 0 && limits->rail.n > 0 && commands_is_file(t, coa_tool_word(t, "--on-rail", 0)))
+        status = coa_tool_misuse(t, "--on-rail takes a name like \"rail.evm.v1 CHAIN_ID "
+                                    "CONTRACT\"; a rail file goes with --rail");
     limits->max_price.some = coa_tool_has(t, "--max-price");
     io->limits_required = compute_is_limited(limits);
     return status;
@@ -187,7 +199,7 @@ static int commands_request(struct coa_tool *t)
 {
     struct compute_client client;
     struct compute_ask ask = {0};
-    struct compute_rental r;
+    struct compute_rental r = {0};
     struct mk_key spare;
     int status = compute_tool_ask(t, &ask);
 
@@ -409,8 +421,7 @@ const struct coa_command compute_commands[] = {
      "logs their usage.",
      "event, grant, text", compute_tool_provide,
      (const char *const[]){
-         COMMANDS_CARD_HELP,
-         "--images: An absolute directory or a URL with images under their hashes",
+         COMMANDS_CARD_HELP, "--images: A directory or a URL with images under their hashes",
          "--listen: The IPv4 address to listen on (default: 127.0.0.1)",
          "--address: The address to advertise to requesters (default: that of --listen)",
          "--port: The port for access requests; logins use the next 256 (default: any free ports)",

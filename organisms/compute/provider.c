@@ -96,7 +96,7 @@ static void provider_tend(struct compute_provider *p, const struct compute_job *
         (over ||
          now >= job->valid_from + compute_units(p->options.patience_ms, p->report.unit_ms))) {
         t->state = TENANT_ENDED;
-        mk_fault(&t->why, 0, "no letter came in time");
+        mk_fault(&t->why, 0, "the renter did not ask to start the workload in time");
     }
     if (t->state != TENANT_ABSENT && t->state != TENANT_ENDED &&
         t->listed_ns >= t->asked_ns + PROVIDER_METER_NS)

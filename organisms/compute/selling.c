@@ -4,6 +4,9 @@
 
 #include <coalition/clock.h>
 
+#include <errno.h>
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define SELLING_PERIOD_MS 600000u
@@ -32,6 +35,30 @@ int compute_tool_dollars(struct coa_tool *t, const char *name, const struct mk_t
     if (word != NULL && strchr(word, '.') == NULL && strcmp(word, "0") != 0)
         return coa_tool_misuse(t, "%s takes dollars with a decimal point, such as 2.00", name);
     return coa_tool_value(t, name, 0, type, io);
+}
+
+/* The runner takes only URLs and absolute paths. */
+static int selling_images(struct coa_tool *t, struct compute_texts *io)
+{
+    struct mk_str *v = mk_arena_take(&t->arena, COMPUTE_LIST_MAX * sizeof *v);
+    const int status = compute_tool_texts(t, "--images", COMPUTE_LIST_MAX, io);
+
+    for (unsigned i = 0; status == 0 && i < io->n; i++) {
+        const char *word = coa_tool_word(t, "--images", i);
+        struct mk_fault fault;
+        char path[PATH_MAX];
+
+        v[i] = io->v[i];
+        if (word[0] == '/' || strstr(word, "://") != NULL)
+            continue;
+        if (realpath(word, path) == NULL)
+            return coa_tool_misuse(t, "--images %s: %s", word, strerror(errno));
+        v[i] = mk_arena_str(&t->arena, mk_str_of(path));
+        if (mk_validate(&compute_text_type, &v[i], &fault) != 0)
+            return coa_tool_misuse(t, "--images %s: %s", path, fault.text);
+    }
+    io->v = v;
+    return status;
 }
 
 /* One place stays free for the scheme of `compute provide`. */
@@ -199,11 +226,7 @@ static int selling_options(struct coa_tool *t, struct compute_provider_options *
         o->order.last_port = o->port + COMPUTE_REPORT_JOBS_MAX;
     }
     if (status == 0)
-        status = compute_tool_texts(t, "--images", COMPUTE_LIST_MAX, &o->order.from);
-    for (size_t i = 0; status == 0 && i < o->order.from.n; i++)
-        if (!mk_str_starts(o->order.from.v[i], "/") &&
-            strchr(coa_tool_word(t, "--images", (unsigned)i), ':') == NULL)
-            status = coa_tool_misuse(t, "--images takes an absolute path or an http(s) URL");
+        status = selling_images(t, &o->order.from);
     if (status == 0 && o->dir[0] != '/')
         status = coa_tool_misuse(t, "--dir takes an absolute path");
     if (status == 0)

@@ -66,7 +66,7 @@ class Bed(contextlib.ExitStack):
         with open('events', 'a', encoding='utf-8') as events:
             self.provider = self.start(
                 PROGRAM, 'compute', 'provide', self.up.file, '--key', 'seller.key', '--cpu', '2000', '--ram', '1024',
-                '--images', os.path.abspath('store'), '--deny', DENIED + '/32', '--log-every', '1s',
+                '--images', 'store', '--deny', DENIED + '/32', '--log-every', '1s',
                 '--port', str(self.port), '--runner', RUN, *more, stdout=events)
 
     def options(self, image=None):

@@ -154,8 +154,10 @@ def misuse(b):
     fails('--pay needs --rail', *request(b, '--pay', '1.00'))
     fails('either --pay', *request(b, '--rail', b.buyer.file))
     fails('no payment of this account', *request(b, '--rail', b.stranger.file, '--settlement', b.paid))
-    for option in '--images', '--dir':
-        fails(f'{option} takes an absolute path', 'provide', b.up.file, '--key', b.up.key, '--cpu', '1000', '--ram', '512', option, 'here')
+    for file in b.buyer.file, 'missing.toml':
+        fails('a rail file goes with --rail', *request(b, '--on-rail', file))
+    for option, words in ('--images', 'here: No such file'), ('--dir', 'takes an absolute path'):
+        fails(f'{option} {words}', 'provide', b.up.file, '--key', b.up.key, '--cpu', '1000', '--ram', '512', option, 'here')
     wrong = Path(b.folder, 'wrong.toml')
     for old, new, words in ((b.rail.contract, b.seller.address, 'no rail is at'), (f'= {b.chain.chain_id}', '= 5', str(b.chain.chain_id)),
                             (b.rail.contract, '0x12', '40 hex digits'), ('buyer.account', 'lost.account', 'lost.account')):
