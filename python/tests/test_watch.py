@@ -1,10 +1,11 @@
 """Following a key or a prefix of a served map, from Python and from the command line."""
 import json
+import pathlib
 import subprocess
 
 import test_served as served
 from coalition import Change, Closed, TimedOut, Watch
-from committee import PATIENCE
+from committee import PATIENCE, until
 from program import PROGRAM
 
 NOTES = ('work.toml', '-m', 'notes', *served.WAIT)
@@ -45,6 +46,24 @@ class Watching(served.OnCommittee):
                 served.run('del', *NOTES, 'user/a')
                 self.assertEqual(watcher.communicate(timeout=PATIENCE)[0], 'put\tuser/b\t3\ndel\tuser/a\t\n')
                 self.assertEqual(watcher.returncode, 0)
+            finally:
+                watcher.kill()
+
+    def test_the_command_reports_an_outage(self):
+        served.run('put', *NOTES, 'outage', '1')
+        errors = pathlib.Path('watch.err')
+        with errors.open('w') as file, subprocess.Popen([PROGRAM, 'get', *NOTES, 'outage', '--watch'], stdout=subprocess.PIPE,
+                                                        stderr=file, text=True, env=served.ENVIRONMENT) as watcher:
+            try:
+                self.assertEqual(watcher.stdout.readline(), 'put\toutage\t1\n')
+                self.stop()
+                try:
+                    until(lambda: 'no member is reachable' in errors.read_text(), 'the warning')
+                finally:
+                    self.start()
+                until(lambda: 'reachable again' in errors.read_text(), 'the end of the outage')
+                served.run('put', *NOTES, 'outage', '2')
+                self.assertEqual(watcher.stdout.readline(), 'put\toutage\t2\n')
             finally:
                 watcher.kill()
 

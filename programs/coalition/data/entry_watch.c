@@ -1,14 +1,50 @@
 /* entry_watch.c - `coalition get --watch`: a key or a prefix, and then each change to it. */
 #include "entry.h"
 
+#include <mosaik/world.h>
 #include <mosaik/watch.h>
 
 #include <string.h>
 
+#define WATCH_CHECK_NS MK_S
+#define WATCH_MISSES 2u
+
 struct entry_watcher {
     struct collection_watch watch;
     const struct entry_call *call;
+    struct mk_bond *bond;
+    struct mk_timer timer;
+    unsigned misses; /* consecutive checks without a member */
 };
+
+/* One miss is not reported, since a reader may be changing to another member. */
+static void watch_check_members(struct mk_timer *t)
+{
+    struct entry_watcher *w = mk_container_of(t, struct entry_watcher, timer);
+    struct mk_bond_status status;
+
+    mk_bond_status(w->bond, &status);
+    if (status.state == MK_BOND_READY) {
+        if (w->misses >= WATCH_MISSES)
+            complain(STATUS_DONE, "a member is reachable again");
+        w->misses = 0;
+    } else if (++w->misses == WATCH_MISSES) {
+        complain(STATUS_DONE, "no member is reachable; still trying (%s)", status.text);
+    }
+    mk_timer_start(w->watch.loop, t, mk_now(w->watch.loop) + WATCH_CHECK_NS);
+}
+
+static int watch_run(struct entry_watcher *w, struct mk_bond *bond)
+{
+    int status;
+
+    w->bond = bond;
+    w->timer.cb = watch_check_members;
+    watch_check_members(&w->timer);
+    status = collection_watch_run(&w->watch);
+    mk_timer_stop(&w->timer);
+    return status;
+}
 
 static void watch_print_text(const struct entry_call *c, const struct entry *e)
 {
@@ -96,7 +132,7 @@ int entry_watch(struct entry_call *c)
     if (rv != 0)
         return complain(STATUS_USAGE, "a key has at most %u bytes", MK_KEY_MAX);
     rv = mk_map_wait(map, 0, left_until(c->deadline), &fault);
-    rv = rv == 0 ? collection_watch_run(&w.watch) : entry_complain(c, rv, &fault);
+    rv = rv == 0 ? watch_run(&w, bond) : entry_complain(c, rv, &fault);
     mk_map_close(map);
     return rv;
 }
