@@ -18,6 +18,7 @@ class Books(Part):
         if self.me.wallet and not (self.ctx.home / MOVED).exists():
             try:
                 log.info('its wallet is %s', await self.me.wallet._account.name())
+                self.me.wallet._account.ledger.write_summary()
             except Refused as e:
                 raise ValueError(f'live(): {e}') from None
         for part, amount in self.ctx.arrival.get('purse', {}).items():

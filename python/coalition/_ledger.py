@@ -3,8 +3,10 @@ from __future__ import annotations
 
 import contextlib
 import dataclasses
+import fcntl
 import importlib
 import json
+import os
 import pathlib
 import secrets
 import time
@@ -13,6 +15,7 @@ from typing import Any, Optional, Sequence
 from ._library import fail
 
 FILE = 'wallet.db'
+_SUMMARY = 'wallet.books.json'
 _REFUSED = -11
 _BUSY_S = 30
 _SCHEMA = '''
@@ -87,6 +90,8 @@ class Ledger:
         self.run(f'UPDATE entries SET {", ".join(key + " = ?" for key in changes)} WHERE kind = ? AND name = ?',
                  *_columns(changes), entry.kind, entry.name)
         vars(entry).update(changes)
+        if changes.get('state') in ('open', 'received', 'closed'):  # closed: in case of a crash just after `received`
+            self.write_summary()
 
     def remove(self, entry: Entry) -> None:
         self.run('DELETE FROM entries WHERE kind = ? AND name = ?', entry.kind, entry.name)
@@ -107,6 +112,15 @@ class Ledger:
             elif state != 'new':
                 totals['locked' if state == 'open' else 'spent'] += amount - received
         return totals
+
+    def write_summary(self) -> None:
+        """For `coalition agent status`, which cannot read SQLite. A failure must not interrupt a payment."""
+        new = self.path.with_name(_SUMMARY + '.new')
+        with contextlib.suppress(OSError), open(self.path.with_name('wallet.books.lock'), 'wb') as lock:
+            fcntl.lockf(lock, fcntl.LOCK_EX)  # or another process could replace newer sums with older ones
+            new.touch(0o600)
+            new.write_text(json.dumps({name + '_microusd': total for name, total in self.totals().items()}))
+            os.replace(new, self.path.with_name(_SUMMARY))
 
 
 def _columns(fields: dict[str, Any]) -> Sequence[Any]:

@@ -183,6 +183,9 @@ class Life(Part):
         if handover:
             jobs += [handover.mover.run(ctx.complain), handover.mover.eviction()]
         elif self.life['workload']:
+            if self.me.wallet:
+                log.warning('without a %s the agent rents machines for life.workload but starts nothing on them, '
+                            'and each grant costs gas', SETTINGS)
             jobs.append(ctx.chore('top-up', rentals_of(self.senses, self.life).step))
         await _first(jobs)
         if handover and handover.mover.is_ready and not self.memory.window['retire']:

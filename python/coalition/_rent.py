@@ -27,6 +27,21 @@ class PaidTopUp(TopUp):
         self.account = self.me.wallet._account
         self.trouble = ''
         self.retries: dict[str, tuple[float, int]] = {}  # of failed awards, by request: when, and after how many seconds
+        self.ended: list[str] = []  # the entries of ended grants, until a claim shows that they were used
+
+    def was_unused(self) -> bool:
+        """A provider claims nothing for a grant on which nothing ran."""
+        entries = [entry for name in self.ended if (entry := self.account.ledger.find('rent', name))]
+        self.ended = [entry.name for entry in entries if entry.state == 'open' or entry.received == entry.amount]
+        return any(entry.received == entry.amount for entry in entries)
+
+    async def step(self) -> None:
+        """Only an agent that does not move calls this. An unused grant still costs gas, and counts against `per_day`."""
+        if not self.was_unused():
+            return await super().step()
+        self.complain('nothing ran on a grant, so the agent rents no more until it restarts; add a move.toml, or remove life.workload')
+        self.account.ledger.set_fact('rent', 0)
+        await self.settle()
 
     async def prices(self, terms: Json) -> list[int]:
         avoid = terms.get('login', {}).get('avoid', ())
@@ -93,7 +108,12 @@ class PaidTopUp(TopUp):
     async def close(self, request: str, amount: int, failure: str) -> None:
         rental = self.memory.rentals[request]
         self.retries.pop(request, None)
+        if 'awarded' in rental and 'login' not in rental['terms'] and not failure:
+            self.ended += [entry.name for entry in self.account.ledger.select("kind = 'rent' AND settlement = ?", rental['terms']['settlement'])]
         async with self.account.exclusive('rent'):
             for entry in self.entries(rental):  # the provider's claim is near
                 self.account.ledger.update(entry, since_ms=now_ms(), due_ms=0, details={**entry.details, 'needed_ms': 0})
         await super().close(request, amount, failure)
+
+    def describe_cost(self, amount: int) -> str:
+        return f'ended; its provider may claim up to ${dollars(amount)}'

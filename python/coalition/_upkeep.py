@@ -111,4 +111,7 @@ class TopUp:
             await self.me.purse.pay('grant ' + request, amount)
         self.memory.commit('rented', request=request, failure=failure, paid=amount)
         self.finals.pop(request, None)
-        log.info('request %s: %s', request, failure or f'paid {amount}')
+        log.info('request %s: %s', request, failure or self.describe_cost(amount))
+
+    def describe_cost(self, amount: int) -> str:
+        return f'paid {amount} micro-dollars'

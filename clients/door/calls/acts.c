@@ -14,6 +14,7 @@
 #include <mosaik/files.h>
 
 #include <inttypes.h>
+#include <string.h>
 
 #define MICRO 1000000u
 #define LINES_PER_ACT 4u /* that an act usually stays below */
@@ -131,8 +132,11 @@ static bool acts_judge(struct door_call *c, struct door_verdict *ret)
     if (ret->refused == NULL)
         return true;
     if (ret->retry_ms == 0)
-        return door_fail(c, "mandate", "mandate: %s in mandate.toml forbids this %s", ret->refused,
-                         deed.tool);
+        return door_fail(c, "mandate", "mandate: %s in mandate.toml forbids this %s%s",
+                         ret->refused, deed.tool,
+                         strcmp(ret->refused, "may") == 0 && c->tool->scope == NULL
+                             ? ": the table [may] gives it no rate; the agent's owner can add one"
+                             : "");
     retry_s = (ret->retry_ms + 999) / 1000;
     door_fail(c, "mandate", "mandate: rate in mandate.toml allows the next %s in %" PRIu64 " s",
               deed.tool, retry_s);

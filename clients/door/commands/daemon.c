@@ -6,6 +6,7 @@
 #include "door/commands/commands.h"
 #include "door/daemon/share.h"
 #include "door/directory/home.h"
+#include "door/directory/state.h"
 #include "membership/membership.h"
 
 #include <internal/os.h>
@@ -156,6 +157,17 @@ static void daemon_add_notice(json_t *status, struct mk_env *loop, const char *h
     membership_done(&m);
 }
 
+/* The wallet writes this summary (python/coalition/_ledger.py). */
+static void daemon_add_books(json_t *status, struct coa_tool *t, const char *home)
+{
+    json_t *books =
+        door_state_load(t->loop, mk_arena_printf(&t->arena, "%s/wallet.books.json", home));
+
+    if (json_object_size(books) > 0)
+        json_object_set(status, "books", books);
+    json_decref(books);
+}
+
 int door_daemon_status(struct coa_tool *t)
 {
     const char *home = coa_tool_word(t, "HOME", 0);
@@ -168,6 +180,7 @@ int door_daemon_status(struct coa_tool *t)
         rv = daemon_ask(&link, t->loop, home, "status", &fault);
     status = json_object_get(link.reply, "status");
     daemon_add_notice(status != NULL ? status : none, t->loop, home);
+    daemon_add_books(status != NULL ? status : none, t, home);
     if (rv == 0 || rv == MK_ENOTFOUND)
         door_outline(t, status != NULL ? status : none);
     door_link_close(&link);

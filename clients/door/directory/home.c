@@ -41,6 +41,7 @@ static const char first_mandate[] =
     "fetch       = \"60/h\"\n"
     "# bid       = \"confirm 10/d\"\n"
     "# ask       = \"200/d\"  # the broker, for a coupon each time\n"
+    "# pay       = \"60/h\"   # invoices and rent from its wallet; also set [spend]\n"
     "# renew     = \"1/d\"    # deploy params that won a trial\n"
     "# move      = \"3/d\"    # rent a machine for a successor, as move.toml says\n\n"
     "[spend] # micro-dollars\n"

@@ -58,6 +58,7 @@ async def agent(b, name, funds=0, life='share = 0'):
     made = ask('agent', 'new', name, '-o', str(home), '--speaks', 'acts')
     with open(home / 'agent.toml', 'a') as file:
         file.write(f'\n[life]\nlinger = 0\n{life}\n')
+    assert '\n# pay ' in (home / 'mandate.toml').read_text()
     (home / 'mandate.toml').write_text(MAY + SPEND)
     me = aio.Agent(b.up.file, home=home, timeout=PATIENCE)
     me.home, me.party, me.peer = home, b.rail.equip(home, funds), made['peer']
@@ -73,6 +74,9 @@ async def balanced(b, me, funds=0):
     books = await me.wallet.books()
     assert books['earned'] == b.rail.earned(me.party), books
     assert sum((await me.purse.free()).values()) == b.rail.balance(me.party) == funds + books['earned'] - books['spent'] - books['locked'], books
+    if any(books.values()):
+        shown = await asyncio.to_thread(ask, 'agent', 'status', str(me.home))
+        assert shown['books'] == {name + '_microusd': total for name, total in books.items()}, shown
     return books
 
 
@@ -147,6 +151,34 @@ async def pays_its_rent(b):
     assert {'command ' + verb for verb in ('send', 'claim', 'pay', 'award', 'refund')} < set(kills) and len(kills) >= 25, kills
 
 
+@case
+async def unused_grants(b):
+    """without a move.toml, an agent warns at its start, and stops renting after a grant on which nothing ran"""
+    def said(words):
+        return any(words in line for line in logs.output)
+
+    def end_grants():
+        for event in events(me.home, 'rental'):
+            if 'awarded' in event:
+                b.end_grant(event['request'])
+        return said('rents no more') and len({e['request'] for e in events(me.home, 'rental')}) == len(events(me.home, 'rented'))
+
+    me = await agent(b, 'idle', FUNDS, life=f'share = 0\ncapital = {FUNDS}\nwindow = "500ms"\ngrant = "1h"\n'
+                                            f'workload = "{ROOT}/organisms/compute/example.workload.toml"')
+    runner = Path(b.folder, 'runner')
+    b.agents.callback(runner.write_text, runner.read_text())
+    runner.write_text(runner.read_text().replace('5000', '0'))
+    await b.agents.enter_async_context(me)
+    with unittest.TestCase().assertLogs('mosaik.life') as logs:
+        living = asyncio.ensure_future(me.live(aio.Policy))
+        await eventually(end_grants, 'the last grant')
+        rentals, windows = events(me.home, 'rental'), len(events(me.home, 'window'))
+        await eventually(lambda: len(events(me.home, 'window')) > windows + 4, 'more windows')
+        assert living.cancel()
+        await asyncio.wait([living])
+    assert events(me.home, 'rental') == rentals and said('starts nothing') and said('may claim up to $0.'), logs.output
+
+
 def send(b, dollars, to, reference):
     return ask('compute', 'send', dollars, '--to', to.address, '--reference', reference, '--rail', b.stranger.file)['settlement']
 
@@ -189,7 +221,7 @@ async def limits(b):
     """the mandate, the purse and at_most limit a payment; a task is paid once, and only when it is done"""
     buyer, seller = await agent(b, 'careful', 900_000), await agent(b, 'greedy')
     line = await seller.wallet.invoice('large', 600_000)
-    for mandate, words in ((MAY.replace('pay =', '#') + SPEND, 'may'), (MAY, 'per_act'), (MAY + SPEND.replace('100.00', '0.50'), 'per_day'),
+    for mandate, words in ((MAY.replace('pay =', '#') + SPEND, 'gives it no rate'), (MAY, 'per_act'), (MAY + SPEND.replace('100.00', '0.50'), 'per_day'),
                            (MAY + SPEND.replace('confirm_over', '#'), 'no person')):
         (buyer.home / 'mandate.toml').write_text(mandate)
         with raises(aio.Forbidden, words):
@@ -274,11 +306,17 @@ async def lots(b):
                            if item.value['lot'] == lot and kind in item.value['event'])
 
     living = asyncio.ensure_future(me.live(aio.Policy))
-    unpaid, sold = [await won(30_000, '--reverse', '--reserve', '1.00') for _ in range(2)]
+    unpaid, sold, misdirected = [await won(30_000, '--reverse', '--reserve', '1.00') for _ in range(3)]
     bought, late = await won(7_000), await won(7_000, '--reverse', '--reserve', '1.00', role='hasty')
     await event(late, 'Cleared', 'hasty')
     await me.wallet.collect_lot(late, market='hasty')
     await me.wallet.sync()
+    await event(misdirected, 'Cleared')
+    pay = market('pay', '--lot', misdirected, '--rail', b.stranger.file, '--to')
+    first, count = ask(*pay, b.provider.address), payments(b, b.stranger)
+    status, _, said = run(*pay, me.party.address)
+    assert status == 1 and f'already paid to {b.provider.address.lower()}' in said, said
+    assert ask(*pay, b.provider.address) == first and payments(b, b.stranger) == count
     await event(unpaid, 'Cleared')
     await me._call('settle', market='market', lot=unpaid, peer=poster, evidence='12' * 32)
     to = '--to', me.party.address, '--rail', b.stranger.file
@@ -379,5 +417,5 @@ def long_search(b):
 
 with scratch() as folder, ExitStack() as bed:
     bed.folder = folder
-    failed = play([starts, pays_its_rent, false_payments, finality, limits, repeats, secrecy, lots, inheritance, unclaimed, long_search], bed, go_on=False)
+    failed = play([starts, pays_its_rent, unused_grants, false_payments, finality, limits, repeats, secrecy, lots, inheritance, unclaimed, long_search], bed, go_on=False)
 sys.exit(1 if failed else 0)
