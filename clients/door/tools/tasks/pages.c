@@ -177,11 +177,3 @@ json_t *door_task_page(const struct door_board *v, const struct board_card *card
     json_object_set_new(p.page, "untrusted", words);
     return p.page;
 }
-
-bool door_task_put_history(const struct door_board *v, json_t *io, const struct board_card *card)
-{
-    json_t *page = door_task_page(v, card, &(struct door_task_texts){0}, MK_STR(""));
-
-    json_object_del(page, "untrusted");
-    return page != NULL && json_object_update_new(io, page) == 0;
-}

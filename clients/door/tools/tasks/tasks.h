@@ -126,8 +126,6 @@ bool door_task_texts(const struct door_board *v, struct door_task_texts *ret,
                      const struct board_card *card);
 /** What a worker needs beside the text; given. NULL: the call has failed or waits. */
 json_t *door_task_details(const struct door_board *v, const struct board_card *card);
-/** Adds `history` and `messages`, where there are any. */
-bool door_task_put_history(const struct door_board *v, json_t *io, const struct board_card *card);
 /** Others' bytes: escaped for a model, exact for a program; given. */
 json_t *door_task_words(const struct door_board *v, struct mk_bytes words);
 /** The same, but for a model cut after `most` characters. NULL if there are none. */
