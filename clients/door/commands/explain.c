@@ -46,7 +46,8 @@ static bool explain_outage(struct mk_buf *out, struct mk_env *loop, const char *
                           place);
     }
     if (down > 0)
-        mk_buf_put_str(out, "; start `coalition society run` there");
+        mk_buf_put_str(out, "; start `coalition society run` there, or run the --follow command "
+                            "that `coalition society address DIR` prints on a running host");
     membership_done(&m);
     return down > 0;
 }

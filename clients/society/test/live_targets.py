@@ -171,6 +171,7 @@ def mistakes(team):
     for call in ['tasks'], ['post_task', 'Later']:
         error = says(team, 3, 'the host at 127.0.0.1:', 'agent', 'do', 'alice', *call, '--timeout', 2).err
         assert 'society run' in error and 'untrusted' not in error, error
+        assert 'society address' in error and '--follow' in error and 'doctor alice' in error, error
     says(team, 3, '`coalition society run team`', 'status', 'team', '--timeout', 1)
     team.does('agent', 'stop', 'alice')
 
