@@ -132,6 +132,62 @@ static bool clients_word_is(const json_t *entry, const char *key, size_t i, cons
     return mk_str_is(web_str(json_array_get(json_object_get(entry, key), i)), word);
 }
 
+/* False: the settings have a form that cannot be extended, such as an inline table. */
+static bool clients_try_set(struct client *c, struct setup_file *f, const char *const *path,
+                            json_t *value)
+{
+    struct mk_buf trial = {0};
+    bool possible;
+
+    mk_buf_put(&trial, f->after.p, f->after.n);
+    possible = value != NULL && setup_edit(f->format, &trial, path, value);
+    mk_buf_done(&trial);
+    if (possible)
+        setup_set(c->plan, f, path, json_incref(value));
+    json_decref(value);
+    return possible;
+}
+
+/* The server starts in another directory. separator is '\0' for a single path. */
+static const char *clients_absolute_paths(struct client *c, const char *paths, char separator)
+{
+    struct mk_buf out = {0};
+
+    for (struct mk_str rest = mk_str_of(paths); rest.n > 0;) {
+        const struct mk_str path = mk_arena_str(c->arena, mk_str_cut(&rest, separator));
+
+        if (path.n > 0)
+            mk_buf_printf(&out, "%s%s", out.n > 0 ? ":" : "", door_path_absolute(c->arena, path.p));
+    }
+    return out.n > 0 ? mk_arena_keep(c->arena, &out).p : "";
+}
+
+/* Clients start a server without the shell's variables. A value that the entry has is kept. */
+static void clients_copy_variable(struct client *c, struct setup_file *f, const char *key,
+                                  const char *name, char separator)
+{
+    const char *table = strcmp(c->name, "opencode") == 0 ? "environment" : "env";
+    const char *value = clients_variable(name);
+    const json_t *old = setup_lookup(f->settings, SETUP_PATH(key, c->server, table));
+    bool copied;
+
+    if (value == NULL || web_has(old, name))
+        return;
+    value = clients_absolute_paths(c, value, separator);
+    if (strpbrk(value, "${") != NULL) /* clients would expand these */
+        copied = false;
+    else if (old == NULL)
+        copied = clients_try_set(c, f, SETUP_PATH(key, c->server, table),
+                                 json_pack("{s:s}", name, value));
+    else
+        copied = clients_try_set(c, f, SETUP_PATH(key, c->server, table, name), json_string(value));
+    mk_buf_printf(&c->plan->notes,
+                  "Certificates: %s %s the entry's `%s`.\n  A running gateway sees it only after "
+                  "`coalition agent stop %s`.\n",
+                  name, copied ? "is copied to" : "cannot be copied; if a host needs it, add it to",
+                  table, society_quote(c->arena, c->plan->agent));
+}
+
 /* entry is taken. Of an existing one only the program is updated, unless a wrapper starts that. */
 static void clients_server(struct client *c, struct setup_file *f, const char *key, json_t *entry)
 {
@@ -151,6 +207,10 @@ static void clients_server(struct client *c, struct setup_file *f, const char *k
         setup_set(p, f, SETUP_PATH(key, c->server, "command", "0"), json_string(p->program));
     } else if (clients_word_is(old, "args", 0, "-C") && clients_word_is(old, "args", 3, "mcp")) {
         setup_set(p, f, SETUP_PATH(key, c->server, "args", "2"), json_string(p->program));
+    }
+    if (!p->undo && p->status == 0) {
+        clients_copy_variable(c, f, key, "SSL_CERT_FILE", '\0');
+        clients_copy_variable(c, f, key, "SSL_CERT_DIR", ':');
     }
     json_decref(entry);
 }

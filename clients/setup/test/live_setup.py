@@ -81,6 +81,24 @@ def every_client(team):
         assert owner.files() == empty and 'Nothing to change' in owner.setup(client, '--undo'), client
 
 
+def certificates(team):
+    """the variables that name root certificates go into the entry, with absolute paths, and never replace the user's"""
+    for client in CLIENTS:
+        owner = Owner(team)
+        empty, here = owner.files(), owner.project.resolve()
+        owner.env |= {'SSL_CERT_FILE': 'my:c.pem', 'SSL_CERT_DIR': '/roots::more'}
+        owner.setup(client)
+        entry = servers(owner, client)['coalition']
+        assert entry.get('environment' if client == 'opencode' else 'env') == {
+            'SSL_CERT_FILE': f'{here}/my:c.pem', 'SSL_CERT_DIR': f'/roots:{here}/more'}, entry
+        owner.env['SSL_CERT_FILE'] = 'other.pem'
+        assert 'Nothing to change' in owner.setup(client)
+        owner.setup(client, '--undo')
+        assert owner.files() == empty, client
+    owner.write(CLIENTS['codex'][0], f'[mcp_servers.mine]\nargs = ["mcp", "--home", "{team.folder}/alice"]\nenv = {{ A = "b" }}\n')
+    assert 'cannot be copied' in owner.setup('codex') and servers(owner, 'codex')['mine']['env'] == {'A': 'b'}
+
+
 def other_settings_stay(team):
     """comments, layout, BOM, CRLF, symbolic links and modes stay, and no other entry is printed"""
     for client, text in (('gemini', JSONC), ('codex', TOML), ('gemini', f'{{"mcpServers":{{"a":{{"key":"{SECRET}"}}}}}}')):
@@ -227,4 +245,4 @@ def hook_refuses_reserved_files(team):
 
 
 play_in_team(join_points_to_setup, every_client, other_settings_stay, pasted_entry_is_adopted, approval_and_hook_are_optional,
-             other_places, bad_input, terminal, existing_hooks_stay, hook_refuses_reserved_files)
+             certificates, other_places, bad_input, terminal, existing_hooks_stay, hook_refuses_reserved_files)
