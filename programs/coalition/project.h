@@ -15,6 +15,10 @@
 void project_note_arguments(char **argv);
 /** The option --program of a command such as "up"; NULL if it has none. */
 const struct cli_option *project_option(const char *command);
+/** Does the complaint say that this program lacks an organism's code? */
+bool project_lacks_code(const char *complaint);
+/** What to append to such a complaint of the running command. */
+const char *project_advice(void);
 /** Returns only if this process is the one to run the parsed command. */
 void project_switch(const char *command, const struct words *w);
 /** Makes child processes stay the program that they are started as. */
@@ -35,7 +39,10 @@ const char *project_find(struct mk_arena *a, const char *path);
 
 /** Appends a node file's line that names this program, unless it has only built-in services. */
 void project_put_program(struct mk_buf *out);
-/** Makes a node file name this program, on the same condition. A status. */
+/** The program that a node file names, quoted for a shell, only to be shown; lent from a. NULL if
+ * it names none, or if this is an organism's program already. */
+const char *project_of_node(struct mk_arena *a, const char *config);
+/** Makes a node file name this program, unless it has only built-in services. A status. */
 int project_update_node_file(const char *path);
 /** If a file from a backup is a node file that names a program, makes it name this one instead.
  * MK_EINVALID if this one has only built-in services. path is for the message. */

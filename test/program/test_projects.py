@@ -93,6 +93,21 @@ def host(folder):
     facts('restore', folder + '/saved', '--check')
 
 
+def diagnosis(folder):
+    """the stock `doctor` and `status` examine such a node without running its program, and all advice works"""
+    with running(NODE):
+        findings = {f['check']: f for f in facts('doctor', NODE)['findings']}
+        assert [findings[check]['verdict'] for check in ('reachability', 'committees')] == ['ok', 'skipped'], findings
+        must(*shlex.split(findings['files']['next'].split('`')[1]))
+        assert facts('status', NODE)['nodes'][0]['components']
+        for words in ('committee', FILE), ('call', FILE, 'total', '{"name": "ann"}'):
+            refused(2, 'in place of `coalition`', *words)
+            must(OWN, *words)
+    node = node_naming(folder)
+    for command, status in ('doctor', 1), ('status', 3):
+        assert run(command, node, '--timeout', '200ms')[0] == status and not ran_other()
+
+
 def own_settings(folder):
     """the node's own file names the program, and the command line overrides it"""
     node = node_naming(folder, 'program = "../relative"\n')
@@ -209,4 +224,4 @@ def encrypted_backup(folder):
 
 
 frame.main(create, host, own_settings, wrong_settings, foreign_settings, shared_files, shared_project, shared_directory, backups,
-           encrypted_backup)
+           encrypted_backup, diagnosis)

@@ -1,5 +1,6 @@
 /* program.c - the helpers of program.h. */
 #include "program.h"
+#include "project.h"
 #include "target.h"
 #include "known_services.h"
 
@@ -66,9 +67,8 @@ static const char *program_advice(const char *complaint)
 {
     if (complaint[0] == '~' && strstr(complaint, strerror(ENOENT)) != NULL)
         return "; ~ is expanded only as ~/ at the start of an argument, so give the full path";
-    if (strncmp(complaint, "warning: ", strlen("warning: ")) != 0 &&
-        strstr(complaint, "unknown content type") != NULL)
-        return "; for an organism with its own program, run that or name it with --program";
+    if (project_lacks_code(complaint))
+        return project_advice();
     if (strstr(complaint, ": not a ticket") != NULL)
         return "; a ticket file is binary: write it with -o, or convert hex with `xxd -r -p`";
     return strstr(complaint, MK_PHRASE_NO_TICKET) != NULL

@@ -1,6 +1,7 @@
 /* cmd_doctor.c - `coalition doctor [DIR]`: runs the checks of doctor.h and prints their findings.
  */
 #include "doctor.h"
+#include "project.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -51,8 +52,19 @@ const char *doctor_path(struct doctor *d, const char *name)
 static void doctor_take_complaint(const char *event, const char *text)
 {
     const bool error = strcmp(event, "error") == 0;
+    struct doctor *d = doctor_running;
 
-    doctor_note(doctor_running, DOCTOR_FILES, error ? DOCTOR_PROBLEM : DOCTOR_WARNING,
+    if (error && project_lacks_code(text)) {
+        d->program = d->config != NULL ? project_of_node(&d->arena, d->config) : NULL;
+        if (d->program != NULL)
+            doctor_note(d, DOCTOR_FILES, DOCTOR_SKIPPED,
+                        mk_arena_printf(&d->arena, "for all checks, run `%s doctor @`", d->program),
+                        "only the node's own program can read its organism's file");
+        else
+            doctor_note(d, DOCTOR_FILES, DOCTOR_PROBLEM, NULL, "%s%s", text, project_advice());
+        return;
+    }
+    doctor_note(d, DOCTOR_FILES, error ? DOCTOR_PROBLEM : DOCTOR_WARNING,
                 error && strstr(text, "; ") == NULL ? "correct the file, or copy it from a backup"
                                                     : NULL,
                 "%s", text);

@@ -40,6 +40,7 @@ struct doctor {
     const char *own_address;      /* of that node, with its peer id; NULL: unknown */
     struct membership membership; /* its charter is NULL outside of a society */
     bool running;                 /* the directory's node or gateway */
+    const char *program;          /* the node's own, if only that can read its files; else NULL */
     bool proxied;
     bool founder_answers;
 

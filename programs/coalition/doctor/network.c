@@ -4,6 +4,7 @@
 #include "doctor.h"
 #include "door/directory/proxy.h"
 #include "health.h"
+#include "node_address.h"
 #include "operate/status_conflict.h"
 
 #include <internal/reach.h>
@@ -323,6 +324,33 @@ static void network_ask_files_of_node(struct doctor *d, struct round *r)
     json_decref(asked);
 }
 
+/* Without the organism's file the committee is unknown. The node's program is not run to read it,
+ * because the directory may have come from somebody else. */
+static void network_ask_own_node(struct doctor *d, struct round *r)
+{
+    struct mk_status_answer answer = {0};
+    struct mk_fault fault = {{0}};
+    struct mk_network *net = NULL;
+    json_t *node, *component;
+    size_t i;
+
+    doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_SKIPPED, NULL, "the other members were not asked");
+    if (node_address(NULL, NULL, d->config, &d->arena, &answer.address) != 0 ||
+        complain_of(mk_network_open(d->loop, &net, &(struct mk_network_options){0}, &fault),
+                    &fault) != 0)
+        return;
+    d->own_address = answer.address.p;
+    mk_node_ask_all(net, &answer, 1, d->timeout_ms);
+    node = health_node(&answer);
+    json_array_foreach(json_object_get(node, "components"), i, component)
+    {
+        network_check_component(d, component);
+    }
+    json_object_setn_new(r->nodes, answer.address.p, MK_ID_HEX - 1, node);
+    mk_buf_done(&answer.json);
+    mk_network_close(net);
+}
+
 static void network_conclude(struct doctor *d, bool answered)
 {
     static const struct {
@@ -359,6 +387,8 @@ void doctor_check_network(struct doctor *d)
         network_ask_files_of_node(d, &r);
     else
         network_ask_file(d, &r, file);
+    if (d->program != NULL)
+        network_ask_own_node(d, &r);
     r.ended_ms = mk_wall_ms(d->loop);
     json_object_foreach(r.nodes, peer, node)
     {

@@ -2,6 +2,7 @@
 #include "health.h"
 #include "node_address.h"
 #include "owners.h"
+#include "project.h"
 #include "status_conflict.h"
 #include "status_print.h"
 #include "target.h"
@@ -16,6 +17,32 @@ struct input {
     uint32_t timeout_ms;
     bool json, verbose;
 };
+
+static bool status_lacks_code; /* set by status_take_complaint() */
+
+static void status_take_complaint(const char *event, const char *text)
+{
+    (void)event;
+    status_lacks_code |= project_lacks_code(text);
+}
+
+/* Can only the node's own program read its organism's file? That program is not run, because the
+ * directory may have come from somebody else. */
+static bool status_needs_program(const char *path)
+{
+    struct mk_arena arena = {0};
+    struct agent a;
+
+    if (target_kind_of(path) == TARGET_NODE &&
+        project_of_node(&arena, file_in_folder(path, "node.toml")) != NULL) {
+        complain_through(status_take_complaint);
+        (void)agent_open(&a, path, NULL);
+        agent_close(&a);
+        complain_through(NULL);
+    }
+    mk_arena_done(&arena);
+    return status_lacks_code;
+}
 
 static void status_parse(struct input *in, int argc, char **argv)
 {
@@ -40,8 +67,8 @@ static void status_parse(struct input *in, int argc, char **argv)
     if (in->file == NULL && in->node == NULL)
         in->file = target_default_agent();
     if (in->file != NULL && in->node == NULL &&
-        target_kind_of(target_file(in->file)) == TARGET_NODE) {
-        in->node = in->file; /* no single file describes what it runs */
+        (target_kind_of(target_file(in->file)) == TARGET_NODE || status_needs_program(in->file))) {
+        in->node = in->file; /* no single readable file describes what it runs */
         in->file = NULL;
     }
     if (in->file == NULL && in->node == NULL)

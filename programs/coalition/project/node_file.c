@@ -2,6 +2,7 @@
 #include "known_services.h"
 #include "project.h"
 #include "self.h"
+#include "target.h"
 #include "toml_out.h"
 
 #include <internal/node_program.h>
@@ -16,6 +17,23 @@ void project_put_program(struct mk_buf *out)
     for (size_t i = 0; words[i] != NULL; i++)
         coa_toml_put(out, "%s\"%s\"", i == 0 ? "program = [" : ", ", words[i]);
     mk_buf_put_str(out, "]\n");
+}
+
+const char *project_of_node(struct mk_arena *a, const char *config)
+{
+    struct coa_node_program program;
+    struct mk_buf out = {0};
+    struct mk_bytes text;
+    const char *file;
+
+    if (*coa_added_services() != NULL || load_kept(a, config, &text, NULL) != 0 ||
+        !coa_node_program_read(&program, text, a) || program.words[0] == NULL)
+        return NULL;
+    file = mk_files_beside(a, config, mk_str_of(program.words[0]));
+    mk_buf_printf(&out, "%s%s", file[0] == '/' ? "" : "./", target_fill("@", file));
+    for (size_t i = 1; program.words[i] != NULL; i++)
+        mk_buf_put_str(&out, target_fill(" @", program.words[i]));
+    return mk_arena_keep(a, &out).p;
 }
 
 /* The new line comes first, so an old key that survived would be a duplicate, and an error. */

@@ -18,7 +18,7 @@
 
 static const char *const *arguments;
 static const char *option_value;
-static bool chosen;
+static bool chosen, has_option;
 static struct mk_arena arena; /* until the program ends */
 
 void project_note_arguments(char **argv)
@@ -48,6 +48,19 @@ const struct cli_option *project_option(const char *command)
             return &option;
     }
     return NULL;
+}
+
+bool project_lacks_code(const char *complaint)
+{
+    return !mk_str_starts(mk_str_of(complaint), "warning: ") &&
+           strstr(complaint, "unknown content type") != NULL;
+}
+
+const char *project_advice(void)
+{
+    return has_option ? "; for an organism with its own program, run that or name it with --program"
+                      : "; for an organism with its own program, repeat the command with that in "
+                        "place of `coalition`, such as `./NAME` or `python3 NAME.py`";
 }
 
 static bool switch_has_extension(const char *path, const char *extension)
@@ -147,6 +160,7 @@ static void switch_by_project(const char *command, const struct words *w)
 
 void project_switch(const char *command, const struct words *w)
 {
+    has_option = project_option(command) != NULL;
     if (chosen)
         return;
     if (option_value != NULL)
