@@ -7,7 +7,7 @@
 #include "image/image.h"
 #include "program.h"
 
-/* One a file, in the order of cmd_image.c's table. */
+/* Each has a file of its own. */
 int image_build(int argc, char **argv);
 int image_measure(int argc, char **argv);
 int image_verify(int argc, char **argv);
