@@ -10,7 +10,6 @@
 
 #include <mosaik/bytes.h>
 
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,19 +20,15 @@
 /* RFC 6455, section 5.2. */
 enum { FRAME_FINAL = 0x80, FRAME_TEXT = 1, FRAME_MASKED = 0x80, LENGTH_16 = 126, LENGTH_64 = 127 };
 
-struct client {
-    struct mk_buf out, in, message;
-};
-
 static struct workload workload;
-static struct client clients[WORKLOAD_CLIENTS_MAX];
-static struct pollfd sockets[WORKLOAD_CLIENTS_MAX];
+static struct loopback_client clients[WORKLOAD_CLIENTS_MAX];
+static struct mk_buf messages[WORKLOAD_CLIENTS_MAX]; /* the frames so far */
 static unsigned n_clients;
 static bool subscribed;
 static char run[32]; /* begins each value, since an earlier run's events may still arrive */
 
 /* The mask is zero, which leaves the text as it is. */
-static void cometbft_call(struct client *c, const char *method, const char *argument)
+static void cometbft_call(struct loopback_client *c, const char *method, const char *argument)
 {
     char text[2 * TX_MAX];
     const int n = snprintf(text, sizeof text,
@@ -79,7 +74,7 @@ static void cometbft_handle(const char *message)
 }
 
 /* Returns the size of the frame, or 0 if it is incomplete. */
-static size_t cometbft_take_frame(struct client *c, const uint8_t *frame, size_t available)
+static size_t cometbft_take_frame(struct mk_buf *message, const uint8_t *frame, size_t available)
 {
     size_t header = 2, n;
 
@@ -92,42 +87,30 @@ static size_t cometbft_take_frame(struct client *c, const uint8_t *frame, size_t
         n = n << 8 | frame[i];
     if (available < header || available - header < n)
         return 0;
-    mk_buf_put(&c->message, frame + header, n);
+    mk_buf_put(message, frame + header, n);
     if ((frame[0] & FRAME_FINAL) != 0) {
-        mk_buf_put(&c->message, "", 1);
-        cometbft_handle((const char *)c->message.p);
-        c->message.n = 0;
+        mk_buf_put(message, "", 1);
+        cometbft_handle((const char *)message->p);
+        message->n = 0;
     }
     return header + n;
 }
 
-static void cometbft_receive(struct client *c, int fd)
+static size_t cometbft_parse(unsigned client, struct mk_bytes in)
 {
-    static char bytes[1 << 16];
-    const ssize_t n = read(fd, bytes, sizeof bytes);
     size_t at = 0;
 
-    if (n <= 0)
-        measure_fail("receiving from CometBFT");
-    mk_buf_put(&c->in, bytes, (size_t)n);
-    for (size_t taken; (taken = cometbft_take_frame(c, c->in.p + at, c->in.n - at)) > 0;)
+    for (size_t taken; (taken = cometbft_take_frame(&messages[client], in.p + at, in.n - at)) > 0;)
         at += taken;
-    c->in.n -= at;
-    memmove(c->in.p, c->in.p + at, c->in.n);
+    return at;
 }
 
 static void cometbft_turn(unsigned ms)
 {
-    for (unsigned i = 0; i < n_clients; i++)
-        loopback_flush(sockets[i].fd, &clients[i].out);
-    if (poll(sockets, n_clients, (int)ms) <= 0)
-        return;
-    for (unsigned i = 0; i < n_clients; i++)
-        if (sockets[i].revents != 0)
-            cometbft_receive(&clients[i], sockets[i].fd);
+    loopback_turn(clients, n_clients, ms, cometbft_parse);
 }
 
-static int cometbft_connect(struct client *c, uint16_t port)
+static int cometbft_connect(struct loopback_client *c, uint16_t port)
 {
     const int fd = loopback_connect(port);
     char answer[1024] = "";
@@ -152,10 +135,8 @@ int main(int argc, char **argv)
     }
     snprintf(run, sizeof run, "run-%ld-", (long)getpid());
     n_clients = workload_clients();
-    for (unsigned i = 0; i < n_clients; i++) {
-        sockets[i].fd = cometbft_connect(&clients[i], (uint16_t)strtoul(argv[2], NULL, 10));
-        sockets[i].events = POLLIN;
-    }
+    for (unsigned i = 0; i < n_clients; i++)
+        clients[i].fd = cometbft_connect(&clients[i], (uint16_t)strtoul(argv[2], NULL, 10));
     cometbft_call(clients, "subscribe", "tm.event='Tx'");
     while (!subscribed)
         cometbft_turn(10);

@@ -9,19 +9,13 @@
 
 #include <mosaik/bytes.h>
 
-#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-struct client {
-    struct mk_buf out, in;
-};
-
 static struct workload workload;
-static struct client clients[WORKLOAD_CLIENTS_MAX];
-static struct pollfd sockets[WORKLOAD_CLIENTS_MAX];
+static struct loopback_client clients[WORKLOAD_CLIENTS_MAX];
 static unsigned n_clients;
 static long run; /* in the subjects of answers, since an earlier run's may still arrive */
 
@@ -37,15 +31,16 @@ static bool jetstream_write(unsigned slot, const char *key, const uint8_t *value
     return true;
 }
 
-/* An answer is the line "MSG rRUN-CLIENT.SLOT 1 BYTES" and a line of JSON. Returns what is left of
- * the text. */
-static const char *jetstream_parse(struct client *c, const char *at, const char *end)
+/* An answer is the line "MSG rRUN-CLIENT.SLOT 1 BYTES" and a line of JSON. */
+static size_t jetstream_parse(unsigned client, struct mk_bytes in)
 {
+    const char *start = (const char *)in.p, *at = start, *end = start + in.n;
+
     for (const char *eol; (eol = memchr(at, '\n', (size_t)(end - at))) != NULL; at = eol + 1) {
         const char *body = eol + 1, *dot = memchr(at, '.', (size_t)(eol - at));
 
         if (strncmp(at, "PING", strlen("PING")) == 0)
-            mk_buf_put_str(&c->out, "PONG\r\n");
+            mk_buf_put_str(&clients[client].out, "PONG\r\n");
         if (strncmp(at, "MSG", strlen("MSG")) != 0 || dot == NULL)
             continue;
         eol = memchr(body, '\n', (size_t)(end - body));
@@ -57,33 +52,12 @@ static const char *jetstream_parse(struct client *c, const char *at, const char 
                               ? "JetStream refused"
                               : NULL);
     }
-    return at;
-}
-
-static void jetstream_receive(struct client *c, int fd)
-{
-    static char bytes[1 << 16];
-    const ssize_t n = read(fd, bytes, sizeof bytes);
-    const char *rest, *end;
-
-    if (n <= 0)
-        measure_fail("receiving from NATS");
-    mk_buf_put(&c->in, bytes, (size_t)n);
-    end = (const char *)c->in.p + c->in.n;
-    rest = jetstream_parse(c, (const char *)c->in.p, end);
-    c->in.n = (size_t)(end - rest);
-    memmove(c->in.p, rest, c->in.n);
+    return (size_t)(at - start);
 }
 
 static void jetstream_turn(unsigned ms)
 {
-    for (unsigned i = 0; i < n_clients; i++)
-        loopback_flush(sockets[i].fd, &clients[i].out);
-    if (poll(sockets, n_clients, (int)ms) <= 0)
-        return;
-    for (unsigned i = 0; i < n_clients; i++)
-        if (sockets[i].revents != 0)
-            jetstream_receive(&clients[i], sockets[i].fd);
+    loopback_turn(clients, n_clients, ms, jetstream_parse);
 }
 
 int main(int argc, char **argv)
@@ -95,8 +69,7 @@ int main(int argc, char **argv)
     run = getpid();
     n_clients = workload_clients();
     for (unsigned i = 0; i < n_clients; i++) {
-        sockets[i] = (struct pollfd){.fd = loopback_connect((uint16_t)strtoul(argv[2], NULL, 10)),
-                                     .events = POLLIN};
+        clients[i].fd = loopback_connect((uint16_t)strtoul(argv[2], NULL, 10));
         mk_buf_printf(&clients[i].out, "CONNECT {\"verbose\":false}\r\nSUB r%ld-%u.* 1\r\n", run,
                       i);
     }

@@ -2,10 +2,13 @@
 #include "loopback.h"
 
 #include "measure.h"
+#include "workload.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
+#include <string.h>
 #include <sys/socket.h>
 
 static struct sockaddr_in loopback_address(uint16_t port)
@@ -58,6 +61,40 @@ void loopback_flush(int fd, struct mk_buf *out)
     if (out->n > 0 && send(fd, out->p, out->n, 0) != (ssize_t)out->n)
         measure_fail("send");
     out->n = 0;
+}
+
+static void loopback_receive(struct loopback_client *c)
+{
+    static char bytes[1 << 16];
+    const ssize_t n = recv(c->fd, bytes, sizeof bytes, 0);
+
+    if (n <= 0)
+        measure_fail("receiving from the server");
+    mk_buf_put(&c->in, bytes, (size_t)n);
+}
+
+void loopback_turn(struct loopback_client *clients, unsigned n, unsigned ms,
+                   size_t (*parse)(unsigned client, struct mk_bytes in))
+{
+    struct pollfd sockets[WORKLOAD_CLIENTS_MAX];
+
+    for (unsigned i = 0; i < n; i++) {
+        loopback_flush(clients[i].fd, &clients[i].out);
+        sockets[i] = (struct pollfd){.fd = clients[i].fd, .events = POLLIN};
+    }
+    if (n == 0 || poll(sockets, n, (int)ms) <= 0)
+        return;
+    for (unsigned i = 0; i < n; i++) {
+        struct mk_buf *in = &clients[i].in;
+        size_t used;
+
+        if (sockets[i].revents == 0)
+            continue;
+        loopback_receive(&clients[i]);
+        used = parse(i, mk_buf_bytes(in));
+        in->n -= used;
+        memmove(in->p, in->p + used, in->n);
+    }
 }
 
 SSL *loopback_tls(int fd, bool server)

@@ -15,6 +15,16 @@ int loopback_connect(uint16_t port);
 int loopback_connect_to(const char *host, uint16_t port);
 /** Sends the buffer in one system call, and empties it. */
 void loopback_flush(int fd, struct mk_buf *out);
+
+struct loopback_client {
+    int fd;
+    struct mk_buf out, in;
+};
+/** Sends each client's output, and waits up to ms for input. parse() gets the number of a client
+ * and its input, and returns how many bytes it has used. n is at most WORKLOAD_CLIENTS_MAX. */
+void loopback_turn(struct loopback_client *clients, unsigned n, unsigned ms,
+                   size_t (*parse)(unsigned client, struct mk_bytes in));
+
 /** A TLS 1.3 handshake with a throw-away certificate. Neither side verifies the other. */
 SSL *loopback_tls(int fd, bool server);
 

@@ -18,7 +18,7 @@ def writes(b: Bench, build: Path, outstanding: int) -> Figures:
     file.write_text(MAP)
     with Up(dataclasses.replace(b, build=build), file) as up:
         pids = Path(f'/proc/{up.pids()}/task/{up.pids()}/children').read_text().strip()
-        return b.run('map_load', up.run / 'local.toml', 'load', outstanding, WARM_S, b.seconds, 128, PIDS=pids)
+        return b.run('organism_load', up.run / 'local.toml', 'map', 'load', outstanding, WARM_S, b.seconds, 128, PIDS=pids)
 
 
 def rows_static(b: Bench) -> None:
