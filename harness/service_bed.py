@@ -4,6 +4,7 @@ import os
 import signal
 import sys
 
+from clocks import clock_variables
 from frame import write
 from live_bed import Up, ask, checked, nodes
 from tap import on_term, until
@@ -33,11 +34,7 @@ def stored_bytes(folder):
 
 def shifted_clock(path, seconds, env=os.environ):
     """The environment of a process whose wall clock is so far ahead. The shift is kept in the file `path`."""
-    with open(path, 'wb') as file:
-        file.write((seconds * 10**9).to_bytes(8, sys.byteorder, signed=True))
-    preload = ' '.join(filter(None, (env.get('LD_PRELOAD'), os.environ['MK_CLOCK_SHIFT'])))
-    options = ':'.join(filter(None, (env.get('ASAN_OPTIONS'), 'verify_asan_link_order=0')))
-    return {**env, 'CLOCK_SHIFT': path, 'LD_PRELOAD': preload, 'ASAN_OPTIONS': options}
+    return {**env, **clock_variables(path, seconds, env)}
 
 
 class Running(Up):

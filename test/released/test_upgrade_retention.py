@@ -6,7 +6,6 @@
 import contextlib
 import json
 import os
-import struct
 import sys
 import tempfile
 from pathlib import Path
@@ -14,14 +13,14 @@ from pathlib import Path
 import program
 import team_bed
 from builds import built, date_of
+from clocks import DAY, clock_variables, set_clock
 from tap import play, until
 
 RELEASE, NEW = Path('f1e0b37b'), program.PROGRAM
 
 
 def set_day(day):
-    with open(os.environ['CLOCK_SHIFT'], 'r+b') as f:
-        f.write(struct.pack('q', day * 86400 * 10**9))
+    set_clock(os.environ['CLOCK_SHIFT'], day * DAY)
 
 
 def do(team, *words):
@@ -99,7 +98,5 @@ def three_hosts():
 
 
 with tempfile.NamedTemporaryFile() as clock:
-    clock.truncate(64)
-    os.environ.update(CLOCK_SHIFT=clock.name, LD_PRELOAD=os.path.abspath(sys.argv[2]),
-                      ASAN_OPTIONS=os.environ.get('ASAN_OPTIONS', '') + ':verify_asan_link_order=0')
+    os.environ.update(clock_variables(clock.name, library=os.path.abspath(sys.argv[2])))
     sys.exit(1 if play([one_host, three_hosts]) else 0)

@@ -10,7 +10,6 @@ import json
 import os
 import shutil
 import signal
-import struct
 import subprocess
 import sys
 import tempfile
@@ -18,26 +17,24 @@ from pathlib import Path
 
 import program
 from builds import built
+from clocks import HOUR, clock_variables, set_clock
 from tap import PATIENCE, Missing, free_port, note, play, until
 
 NEW, SHIFT = program.PROGRAM, os.path.abspath(sys.argv[2])
 BACKLOG = Path(os.environ.get('MK_VECTORS', f'{program.ROOT}/../shared/vectors'), 'open/backlogs/beads-otzar.jsonl').resolve()
-HOUR_NS = 3600 * 10**9
 NIGHT_HOURS = 10
 
 
 class Machine:
     def __init__(self, name):
         self.clock, self.asleep, self.awake = Path(f'{name}.clock').resolve(), 0, 0
-        self.clock.write_bytes(bytes(48))
-        self.env = {**os.environ, 'LD_PRELOAD': SHIFT, 'CLOCK_SHIFT': str(self.clock)}
+        self.env = os.environ | clock_variables(self.clock, library=SHIFT)
         self.log, self.process = Path(f'{name}.log'), None
 
     def advance(self, asleep=0, awake=0):
-        self.asleep += asleep * HOUR_NS
-        self.awake += awake * HOUR_NS
-        with self.clock.open('r+b') as file:
-            file.write(struct.pack('5q', 0, 0, 0, self.asleep, self.awake))
+        self.asleep += asleep * HOUR
+        self.awake += awake * HOUR
+        set_clock(self.clock, asleep=self.asleep, awake=self.awake)
 
     def run(self, *words, status=0):
         ran = program.run(*words, env=self.env)

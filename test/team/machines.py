@@ -8,15 +8,14 @@ import json
 import os
 import shutil
 import signal
-import struct
 import subprocess
 from pathlib import Path
 
 from builds import must
+from clocks import HOUR, set_clock
 from program import Ran
 from tap import PATIENCE
 
-HOUR_NS = 3600 * 10**9
 PIP = next(Path('/usr/share/python-wheels').glob('pip-*.whl'), None)
 
 
@@ -53,7 +52,6 @@ class Machine:
         for device in 'lo', 'eth0':
             must('ip', '-n', name, 'link', 'set', device, 'up')
         self.move()
-        self.clock.write_bytes(bytes(48))
         self.set_clock()
         network.machines.append(self)
         self.must('python3', '-m', 'venv', '--without-pip', 'venv')
@@ -98,8 +96,7 @@ class Machine:
     # --- what happens to it ---
 
     def set_clock(self):
-        with self.clock.open('r+b') as file:
-            file.write(struct.pack('5q', 0, 0, 0, self.slept_hours * HOUR_NS, (self.network.hours - self.slept_hours) * HOUR_NS))
+        set_clock(self.clock, asleep=self.slept_hours * HOUR, awake=(self.network.hours - self.slept_hours) * HOUR)
 
     def signal(self, number):
         for status in Path('/proc').glob('[0-9]*/status'):

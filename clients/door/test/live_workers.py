@@ -8,12 +8,12 @@ import contextlib
 import json
 import os
 import pathlib
-import struct
 import subprocess
 import sys
 import tempfile
 import time
 
+from clocks import clock_variables, set_clock
 from door_bed import Child, Door, WebDoor
 from program import run
 from service_bed import PYTHON_ENV
@@ -192,12 +192,11 @@ def time_passes(team):
     programs[1].kill()
     team.one.tool('hold', names=['brief.c'], minutes=1)
     # The board takes a larger step for an outage, which would not count against claims.
-    shift_ns, deadline = 0, time.monotonic() + 10 * PATIENCE
+    shift_s, deadline = 0, time.monotonic() + 10 * PATIENCE
     while left(timed) > 7:
         assert time.monotonic() < deadline
-        shift_ns += 250 * 10**6
-        with open(os.environ['CLOCK_SHIFT'], 'r+b') as f:
-            f.write(struct.pack('5q', 0, 0, 0, 0, shift_ns))
+        shift_s += 0.25
+        set_clock(os.environ['CLOCK_SHIFT'], awake=shift_s)
     do(team, '.', 'overview', '--worker', 'shell')
     until(lambda: left(called) == 10 and min(left(kept), left(running)) > max(left(abandoned), left(crashed)), 'extensions')
     programs[0].kill()
@@ -218,10 +217,7 @@ def outage(team):
 
 
 def main(folder):
-    (folder / 'clock').write_bytes(bytes(64))
-    os.environ.update(CLOCK_SHIFT=f'{folder}/clock', GIT_CONFIG_GLOBAL=os.devnull,
-                      LD_PRELOAD=f'{os.environ.get("LD_PRELOAD", "")} {os.environ["MK_CLOCK_SHIFT"]}',
-                      ASAN_OPTIONS=os.environ.get('ASAN_OPTIONS', '') + ':verify_asan_link_order=0')
+    os.environ.update(clock_variables(folder / 'clock'), GIT_CONFIG_GLOBAL=os.devnull)
     git(folder, 'init', '-b', 'main', 'one')
     git(folder / 'one', 'commit', '--allow-empty', '-m', 'Start')
     git(folder / 'one', 'worktree', 'add', '../two')

@@ -7,13 +7,12 @@ import json
 import os
 import re
 import signal
-import struct
 
+from clocks import DAY, clock_variables
 from program import Up, run
 from tap import PATIENCE
 from team_bed import play_in_team
 
-DAY = 86400
 
 
 def doctor(team, directory, timeout=PATIENCE, **variables):
@@ -30,9 +29,7 @@ def finds(findings, verdict, check, *texts):
 
 
 def shifted(team, seconds):
-    (team.folder / 'shift').write_bytes(struct.pack('q', seconds * 10**9))
-    return {'LD_PRELOAD': os.environ['MK_CLOCK_SHIFT'], 'CLOCK_SHIFT': str(team.folder / 'shift'),
-            'ASAN_OPTIONS': os.environ.get('ASAN_OPTIONS', '') + ':verify_asan_link_order=0'}
+    return clock_variables(team.folder / 'shift', seconds)
 
 
 @contextlib.contextmanager

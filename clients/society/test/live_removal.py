@@ -7,14 +7,13 @@ import contextlib
 import json
 import os
 import shutil
-import struct
 from unittest import mock
 
+from clocks import DAY, HOUR, clock_variables
 from program import run
 from tap import PATIENCE, Missing, free_port, until
 from team_bed import Host, play_in_team
 
-HOUR, DAY = 3600, 86400
 
 
 def write(team, name):
@@ -42,9 +41,7 @@ def stopped(team):
 @contextlib.contextmanager
 def clock_ahead(team, seconds):
     """For the host, and for all commands within the block."""
-    (team.folder / 'shift').write_bytes(struct.pack('q', seconds * 10**9))
-    with mock.patch.dict(os.environ, LD_PRELOAD=os.environ['MK_CLOCK_SHIFT'], CLOCK_SHIFT=str(team.folder / 'shift'),
-                         ASAN_OPTIONS=os.environ.get('ASAN_OPTIONS', '') + ':verify_asan_link_order=0'):
+    with mock.patch.dict(os.environ, clock_variables(team.folder / 'shift', seconds)):
         with stopped(team):
             pass
         yield

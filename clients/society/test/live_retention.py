@@ -7,10 +7,10 @@ import json
 import os
 import pathlib
 import re
-import struct
 import sys
 import tempfile
 
+from clocks import DAY, clock_variables, set_clock
 from tap import play, until
 from team_bed import Team
 
@@ -30,8 +30,7 @@ class SmallTeam(Team):
 
     def restart_on_day(self, day):
         self.founder.stop()
-        with open(os.environ['CLOCK_SHIFT'], 'r+b') as f:
-            f.write(struct.pack('q', day * 86400 * 10**9))
+        set_clock(os.environ['CLOCK_SHIFT'], day * DAY)
         self.founder.start()
         self.founder.says('ready')
 
@@ -138,10 +137,7 @@ def mail_moves(team):
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
-    pathlib.Path(folder, 'clock').write_bytes(bytes(64))
-    os.environ.update(CLOCK_SHIFT=f'{folder}/clock',
-                      LD_PRELOAD=f'{os.environ.get("LD_PRELOAD", "")} {os.environ["MK_CLOCK_SHIFT"]}',
-                      ASAN_OPTIONS=os.environ.get('ASAN_OPTIONS', '') + ':verify_asan_link_order=0')
+    os.environ.update(clock_variables(f'{folder}/clock'))
     small = SmallTeam(pathlib.Path(folder))
     with small.stack:
         small.founder.says('ready')

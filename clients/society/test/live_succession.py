@@ -5,10 +5,10 @@
 """
 import os
 import pathlib
-import struct
 import sys
 import tempfile
 
+from clocks import DAY, set_clock
 from program import run
 from service_bed import shifted_clock
 from tap import PATIENCE, play, until
@@ -150,8 +150,7 @@ def hundred_days(team):
     """all hosts are off for 100 days, and only a majority returns"""
     for host in HOSTS.values():
         host.stop()
-    with open(os.environ['CLOCK_SHIFT'], 'r+b') as clock:
-        clock.write(struct.pack('q', 100 * 86400 * 10**9))
+    set_clock(os.environ['CLOCK_SHIFT'], 100 * DAY)
     for name in 'frank', 'grace':
         HOSTS[name].start()
     for name in 'frank', 'grace':

@@ -11,11 +11,11 @@ import pty
 import re
 import shutil
 import signal
-import struct
 import subprocess
 import textwrap
 import time
 
+from clocks import DAY, clock_variables
 from door_bed import Door, door_pid
 from program import PROGRAM, run
 from tap import PATIENCE, free_port, until
@@ -100,10 +100,8 @@ def mail_and_damage(team, text):
 
 def end_now(team, name):
     """One day from a clock that is a day behind."""
-    (team.folder / 'shift').write_bytes(struct.pack('q', -86400 * 10**9))
     ran = run('society', 'invite', 'team', '--name', name, '--extend', '--days', 1, cwd=team.folder,
-              env={**os.environ, 'LD_PRELOAD': os.environ['MK_CLOCK_SHIFT'], 'CLOCK_SHIFT': str(team.folder / 'shift'),
-                   'ASAN_OPTIONS': os.environ.get('ASAN_OPTIONS', '') + ':verify_asan_link_order=0'})
+              env=os.environ | clock_variables(team.folder / 'shift', -DAY))
     assert ran.status == 0, ran
 
 

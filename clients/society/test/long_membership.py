@@ -9,21 +9,20 @@ import os
 import random
 import shutil
 import signal
-import struct
 import sys
 import tempfile
 
+from clocks import DAY, clock_variables, set_clock
 from program import run
 from tap import PATIENCE, note, play, until
 from team_bed import running_team
 
 SEED, ROUNDS = int(os.environ.get('MK_SEED', 1)), 3
-DAY_NS = 86400 * 10**9
 
 
 class World:
     def __init__(self, team, clock):
-        self.team, self.clock, self.slept_ns = team, clock, 0
+        self.team, self.clock, self.slept_s = team, clock, 0
         self.run = functools.partial(run, cwd=team.folder)
         self.random = random.Random(SEED)
         self.hosts = [team.founder, team.host('carol'), team.host('dave')]
@@ -51,8 +50,8 @@ class World:
         until(whole, 'all hosts')
 
     def pass_days(self, days):
-        self.slept_ns += days * DAY_NS
-        os.pwrite(self.clock.fileno(), struct.pack('5q', 0, 0, 0, self.slept_ns, 0), 0)
+        self.slept_s += days * DAY
+        set_clock(self.clock.name, asleep=self.slept_s)
 
     def race(self, name, *options):
         """Two new keys and a removed one use the invitation at once."""
@@ -144,9 +143,7 @@ def hundred_days(w):
 
 
 with tempfile.NamedTemporaryFile() as shift:
-    os.pwrite(shift.fileno(), bytes(48), 0)
-    os.environ.update(LD_PRELOAD=os.environ['MK_CLOCK_SHIFT'], CLOCK_SHIFT=shift.name,
-                      ASAN_OPTIONS=os.environ.get('ASAN_OPTIONS', '') + ':verify_asan_link_order=0')
+    os.environ.update(clock_variables(shift.name))
     with running_team() as society:
         world = World(society, shift)
         if failed := play([mixed, hundred_days], world, go_on=False):
