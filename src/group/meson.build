@@ -19,5 +19,5 @@ mosaik_src += files('roster/course.c', 'roster/epoch.c', 'roster/found.c', 'rost
   'roster/fork.c', 'roster/standby.c')
 mosaik_src += files('snapshots/snap_check.c', 'snapshots/snap_fetch.c', 'snapshots/snap_give.c',
   'snapshots/snap_judge.c', 'snapshots/snap_load.c', 'snapshots/snap_take.c')
-mosaik_src += files('transport/admission.c', 'transport/beat.c', 'transport/hub.c', 'transport/outbox.c',
-  'transport/peers.c', 'transport/wire.c')
+mosaik_src += files('transport/admission.c', 'transport/beat.c', 'transport/dispatch.c', 'transport/hub.c',
+  'transport/outbox.c', 'transport/peers.c', 'transport/wire.c')
