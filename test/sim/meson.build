@@ -5,13 +5,14 @@ seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependenci
 sim_dep = declare_dependency(link_with: sim_lib, link_whole: seeded_openssl,
                              include_directories: include_directories('.'))
 scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
-                  'many': ['many_bed.c'], 'marks': ['many_bed.c'], 'removal': ['removal_bed.c']}
+                  'many': ['many_bed.c'], 'marks': ['many_bed.c'], 'removal': ['removal_bed.c'],
+                  'admission': ['issuer_bed.c'], 'member_tickets': ['issuer_bed.c']}
 heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow', 'snapshots']
 # These move gigabytes, and meson has malloc() overwrite every block twice.
 scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [mosaik_dep, cmocka_dep])
 foreach name : ['admission', 'bulk', 'byzantine', 'certified', 'clients', 'clocks', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
-                'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'members', 'notes', 'orders', 'private', 'quote_cheats', 'quote_readers', 'quotes',
+                'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'quote_cheats', 'quote_readers', 'quotes',
                 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'retirement', 'revocation', 'rosters', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'versions', 'writes']
   test('scenario_' + name,

@@ -1,8 +1,6 @@
 /* discovery_bed.c - see discovery_bed.h. */
 #include "discovery_bed.h"
 
-#define BED_LIFE_MS 120000u
-
 struct bed *bed_new(uint64_t seed)
 {
     struct bed *b = mk_alloc(sizeof *b);

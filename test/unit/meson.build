@@ -41,6 +41,7 @@ unit_tests = {
   'form': files('../fuzz/datum.c', '../fuzz/random.c'),
   'follow': ['reader_bed.c', 'reader_bed_client.c'],
   'follow_copies': ['reader_bed.c', 'reader_bed_client.c'],
+  'follow_forged': ['reader_bed.c', 'reader_bed_client.c'],
   'emulator': [],
   'gate': ['gate_bed.c'],
   'gate_claims': ['gate_bed.c'],

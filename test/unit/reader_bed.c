@@ -1,5 +1,6 @@
 /* reader_bed.c - see reader_bed.h. */
 #include "reader_bed.h"
+#include "reader/rooting.h"
 
 #include <stdlib.h>
 
@@ -530,6 +531,28 @@ void bed_append(struct bed *b, const char *item)
     for (unsigned i = 0; i < BED_MEMBERS; i++)
         if (world_is_up(b->w, i))
             mk_surface_commit(&b->members[i].surfaces.v[BED_STREAM], &s->schema, text(item));
+}
+
+void bed_put_n(struct bed *b, unsigned from, unsigned n)
+{
+    char key[16], value[16];
+
+    for (unsigned i = from; i < from + n; i++) {
+        snprintf(key, sizeof key, "k%u", i % 50);
+        snprintf(value, sizeof value, "v%u", i);
+        bed_put(b, key, value);
+        bed_append(b, value);
+    }
+}
+
+void bed_put_many(struct bed *b)
+{
+    char key[16];
+
+    for (unsigned i = 0; i < MK_ROOTING_MIN + 500; i++) {
+        snprintf(key, sizeof key, "many%u", i);
+        bed_put(b, key, "v");
+    }
 }
 
 void bed_sign(struct bed *b, struct mk_certificate *ret, const struct mk_head *head, unsigned who,

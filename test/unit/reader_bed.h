@@ -105,6 +105,10 @@ void bed_free(struct bed *b);
 /** One insert, on the truth and on every member alike. */
 void bed_put(struct bed *b, const char *key, const char *value);
 void bed_append(struct bed *b, const char *item);
+/** n inserts and n items, with the values "vFROM" and up. There are 50 keys. */
+void bed_put_n(struct bed *b, unsigned from, unsigned n);
+/** So many keys that their root is computed on other threads. */
+void bed_put_many(struct bed *b);
 /** Signs the heads of both surfaces (who: bits of members) and gives the certificates to the
  * honest. */
 void bed_certify(struct bed *b, unsigned who);
@@ -151,6 +155,8 @@ void bed_follow_map(struct bed_reader *r);
 void bed_follow_stream(struct bed_reader *r, enum mk_from_tag from, uint64_t after);
 /** Runs until the follower stands on the newest certificate of its surface. */
 bool bed_until_synced(struct bed_reader *r, uint64_t ms);
+/** Dials that member, and follows the map up to its newest certificate. */
+void bed_sync_map(struct bed_reader *r, unsigned member);
 bool bed_until_said(struct bed_reader *r, unsigned n, uint64_t ms);
 bool bed_said(const struct bed_reader *r, const char *text);
 void bed_assert_map(struct bed_reader *r);

@@ -190,3 +190,10 @@ void bed_assert_map(struct bed_reader *r)
     assert_memory_equal(a.b, b.b, 32);
     mk_trie_done(&fork);
 }
+
+void bed_sync_map(struct bed_reader *r, unsigned member)
+{
+    bed_dial(r, member);
+    bed_follow_map(r);
+    assert_true(bed_until_synced(r, 2000));
+}
