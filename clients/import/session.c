@@ -4,6 +4,7 @@
 #include "door/calls/acts.h"
 #include "door/directory/mandate.h"
 #include "door/tools/tasks/bulk.h"
+#include "prompt.h"
 
 #include <mosaik/base64.h>
 
@@ -90,7 +91,6 @@ static int session_confirm(struct coa_tool *t, const char *question)
 {
     const char *shown_on = ttyname(STDERR_FILENO);
     FILE *terminal = isatty(STDIN_FILENO) ? stdin : NULL;
-    char line[8];
     bool agreed;
 
     if (terminal == NULL && shown_on != NULL)
@@ -100,7 +100,7 @@ static int session_confirm(struct coa_tool *t, const char *question)
             t, MK_EREFUSED,
             "an import needs the owner's consent: run it in a terminal, or add --yes");
     coa_tool_note(t, "%s [y/N]", question);
-    agreed = fgets(line, sizeof line, terminal) != NULL && (line[0] == 'y' || line[0] == 'Y');
+    agreed = coa_prompt_read_yes(terminal);
     if (terminal != stdin)
         fclose(terminal);
     return agreed ? 0 : coa_tool_error(t, MK_EREFUSED, "nothing was imported");

@@ -1,5 +1,6 @@
 /* plan.c - see the header. */
 #include "setup/plan.h"
+#include "prompt.h"
 
 #include <internal/output.h>
 #include <mosaik/files.h>
@@ -202,8 +203,6 @@ static bool plan_show(struct setup_plan *p)
 
 static void plan_confirm(struct setup_plan *p)
 {
-    char line[16];
-
     if (coa_tool_has(p->tool, "--yes"))
         return;
     fflush(stdout);
@@ -213,7 +212,7 @@ static void plan_confirm(struct setup_plan *p)
     }
     fputs("Apply these changes? [y/N] ", stderr);
     fflush(stderr);
-    if (fgets(line, sizeof line, stdin) == NULL || (line[0] != 'y' && line[0] != 'Y'))
+    if (!coa_prompt_read_yes(stdin))
         setup_fail(p, MK_EREFUSED, "nothing was changed");
 }
 

@@ -9,6 +9,7 @@
 #include "fork.h"
 #include "internal.h"
 #include "lookup.h"
+#include "prompt.h"
 
 #include <internal/output.h>
 #include <mosaik/gitignore.h>
@@ -395,8 +396,6 @@ static void join_show(const struct joining *j)
 
 int society_ask_user(struct coa_tool *t, const char *source, const char *declined)
 {
-    char line[16] = "";
-
     if (coa_tool_has(t, "--yes"))
         return 0;
     if (t->json || !isatty(STDIN_FILENO) || strcmp(source, "-") == 0)
@@ -404,7 +403,7 @@ int society_ask_user(struct coa_tool *t, const char *source, const char *decline
                               "nothing was done; to accept, repeat the command with --yes");
     fputs("Accept? [y/N] ", stderr);
     fflush(stderr);
-    if (fgets(line, sizeof line, stdin) != NULL && (line[0] == 'y' || line[0] == 'Y'))
+    if (coa_prompt_read_yes(stdin))
         return 0;
     return coa_tool_error(t, MK_EREFUSED, "%s", declined);
 }

@@ -2,6 +2,7 @@
 #include "door/commands/approvals.h"
 #include "door/commands/commands.h"
 #include "door/daemon/share.h"
+#include "prompt.h"
 
 #include <stdio.h>
 #include <unistd.h>
@@ -102,7 +103,6 @@ static int approvals_decide(struct coa_tool *t, const char *tool)
 int door_command_approve(struct coa_tool *t)
 {
     json_t *list = NULL, *items;
-    char line[8];
     int status;
 
     if (!isatty(STDIN_FILENO))
@@ -119,7 +119,7 @@ int door_command_approve(struct coa_tool *t)
             continue;
         approvals_print(t, item);
         coa_tool_note(t, "Run this action once? [y/N]");
-        if (fgets(line, sizeof line, stdin) == NULL || (line[0] != 'y' && line[0] != 'Y'))
+        if (!coa_prompt_read_yes(stdin))
             status = coa_tool_error(t, MK_EREFUSED, "not approved; the request is still waiting");
     }
     json_decref(list);

@@ -9,6 +9,7 @@
 #include "door/commands/task_lines.h"
 #include "door/daemon/share.h"
 #include "door/directory/home.h"
+#include "prompt.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -322,12 +323,10 @@ static int invoke_parse(struct invocation *v, const char *const *words)
 /* Only a person at a terminal can allow an act; no option does. */
 static bool invoke_confirm(struct coa_tool *t, const char *question)
 {
-    char line[8];
-
     if (!isatty(STDIN_FILENO))
         return false;
     coa_tool_note(t, "%s [y/N]", question);
-    return fgets(line, sizeof line, stdin) != NULL && (line[0] == 'y' || line[0] == 'Y');
+    return coa_prompt_read_yes(stdin);
 }
 
 static void invoke_print_tasks(struct coa_tool *t, const json_t *page)

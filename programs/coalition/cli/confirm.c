@@ -41,9 +41,16 @@ static bool confirm_is_interactive(void)
            (foreground <= 0 || foreground == getpid());
 }
 
-int confirm(bool yes, const char *fmt, ...)
+bool confirm_read_yes(void)
 {
     char line[256];
+
+    return fgets(line, sizeof line, stdin) != NULL &&
+           (strcasecmp(line, "y\n") == 0 || strcasecmp(line, "yes\n") == 0);
+}
+
+int confirm(bool yes, const char *fmt, ...)
+{
     va_list ap;
 
     if (yes || !confirm_is_interactive())
@@ -54,8 +61,7 @@ int confirm(bool yes, const char *fmt, ...)
     va_end(ap);
     fputs("\nContinue? [y/N] ", stderr);
     fflush(stderr);
-    if (fgets(line, sizeof line, stdin) != NULL &&
-        (strcasecmp(line, "y\n") == 0 || strcasecmp(line, "yes\n") == 0))
+    if (confirm_read_yes())
         return 0;
     return complain(STATUS_CHECK, "nothing was changed; answer y or add --yes to go ahead");
 }

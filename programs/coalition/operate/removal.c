@@ -5,6 +5,7 @@
  * a restart of the node, and may itself be run again at any time. */
 #include "removal.h"
 #include "health.h"
+#include "confirm.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -144,16 +145,13 @@ static void removal_print_order(const struct asking *a)
 
 static bool removal_is_agreed(const struct asking *a)
 {
-    char line[16];
-
     if (a->r->order != NULL)
         return strcasecmp(a->r->order, MK_HEX(&a->progress.order)) == 0;
     if (a->r->yes)
         return true;
     fprintf(stderr, "Compare the order with the other owners. Once you confirm, your member signs "
                     "nothing more until the change is done.\nConfirm? [y/N] ");
-    return fgets(line, sizeof line, stdin) != NULL &&
-           (strcasecmp(line, "y\n") == 0 || strcasecmp(line, "yes\n") == 0);
+    return confirm_read_yes();
 }
 
 /* A script that read no answer keeps the request up, so that the order stays the same for --order.
