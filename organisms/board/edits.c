@@ -138,7 +138,8 @@ static int edits_check(const struct board_machine *b, struct mk_apply *a,
 /* --- changes ---------------------------------------------------------------------------------- */
 
 /* Released readers find a result at the task's `seq`, so this trace does not move that. */
-void board_trace_update(struct board_machine *b, struct mk_apply *a, const struct mk_id *task)
+static void edits_publish_trace(struct board_machine *b, struct mk_apply *a,
+                                const struct mk_id *task)
 {
     struct board_entry copy = *board_find(b, task);
 
@@ -211,7 +212,7 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
         return MK_EREFUSED;
     if (edit.changed == 0 && !edits_has_note(u))
         return MK_EEXISTS;
-    board_trace_update(b, a, &u->task);
+    edits_publish_trace(b, a, &u->task);
     if (edit.changed != 0)
         edits_apply(b, a, u, &edit);
     if (edits_has_note(u))
@@ -263,7 +264,7 @@ uint32_t board_unassign(struct board_machine *b, struct mk_apply *a, const struc
             u.set |= BOARD_SET_REVIEWER;
         if (u.set == 0 || board_has_ended(b, &u.task) || edits_plan(b, a, &edit, &u, NULL) != 0)
             continue;
-        board_trace_update(b, a, &u.task);
+        edits_publish_trace(b, a, &u.task);
         edits_apply(b, a, &u, &edit);
         n++;
     }

@@ -309,8 +309,6 @@ int board_import(struct board_machine *b, struct mk_apply *a, struct board_impor
 int board_check_label(struct mk_str worker, struct mk_fault *reterr);
 int board_check_fields(const struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
                        const struct board_edit *edit, bool imported, struct mk_fault *reterr);
-/** Publishes the trace of an edit or a note. */
-void board_trace_update(struct board_machine *b, struct mk_apply *a, const struct mk_id *task);
 /** Returns 0, MK_EREFUSED, or MK_EEXISTS if there is nothing to do. It may replace the entry. */
 int board_update(struct board_machine *b, struct mk_apply *a, const struct board_update *u,
                  struct board_opt_source source, struct mk_fault *reterr);

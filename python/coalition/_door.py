@@ -193,7 +193,7 @@ def _connect(home: Path) -> socket.socket:
 
 
 class _Shared:
-    """A door in another process, or of another Agent. clients/door/daemon/sessions.c has the messages."""
+    """A gateway in another process, or of another Agent. clients/door/daemon/sessions.c has the messages."""
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._reader, self._writer = reader, writer

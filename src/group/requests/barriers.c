@@ -2,7 +2,7 @@
  *
  * A barrier is the only way in which a client that may not write adds to the log, so its size and
  * its rate are bounded. Keys cost nothing, so one limit covers all readers together. A reader that
- * is turned away asks again, here or at another member. */
+ * is refused asks again, here or at another member. */
 #include "group/requests/barriers.h"
 
 static bool barriers_is_surface(const struct mk_surfaces *surfaces, struct mk_bytes id)

@@ -1,4 +1,4 @@
-/* Step two of a client's command (exec.c): the proof that it is certified.
+/* proving.c - step two of a client's command (exec.c): the proof that it is certified.
  *
  * It waits until the certificate of each surface that the command committed to
  * covers its commits; the proof is that certificate and the payload hashes between. A

@@ -1,4 +1,4 @@
-/* view.c - the door's copies of the board (tasks.h).
+/* view.c - the gateway's copies of the board (tasks.h).
  *
  * A member's word on how far the surfaces have come only says how long to wait. One that says too
  * little gives an older certified state, and one that says too much costs half a timeout. */
