@@ -2,7 +2,7 @@
  */
 #include "group/requests/barriers.h"
 #include "group/leader/leader_checks.h"
-#include "group/requests/signed.h"
+#include "group/signed.h"
 #include "reader/client_int.h"
 #include "reader/newest.h"
 #include "readers.h"

@@ -2,7 +2,7 @@
  * member, with mk_pending_take() wrapped by the linker. */
 #include "consensus/wire.h"
 #include "group/leader/leader_checks.h"
-#include "group/requests/signed.h"
+#include "group/signed.h"
 #include "readers.h"
 
 #include <setjmp.h>

@@ -2,7 +2,7 @@
  * is told twice: with the rule that stops it, and with that rule left out. */
 #include "base/planted.h"
 #include "group/requests/exec.h"
-#include "group/requests/signed.h"
+#include "group/signed.h"
 #include "readers.h"
 
 #include <setjmp.h>

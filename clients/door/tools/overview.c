@@ -49,23 +49,24 @@ static void overview_put_purpose(struct door *d, json_t *item, const struct door
     static const struct {
         const struct mk_surface_spec *spec;
         const char *purpose, *tool;
-    } known[] = {{&board_surfaces[BOARD_TASKS], "raw task states", "tasks"},
-                 {&board_surfaces[BOARD_TRACES], "raw log of task events", "tasks"},
-                 {&board_all_surfaces[BOARD_OUTCOMES], "why tasks failed", "tasks"},
-                 {&board_all_surfaces[BOARD_BACKLOG], "tasks that are not done", "tasks"},
-                 {&board_all_surfaces[BOARD_FINISHED], "done tasks", "tasks"},
-                 {&board_all_surfaces[BOARD_TALLIES], "counts of done tasks", "tasks"},
-                 {&board_surfaces_v2[BOARD_HISTORY], "notes on tasks", "tasks"},
-                 {&board_surfaces_v3[BOARD_DETAILS], "priorities and parents", "tasks"},
-                 {&board_surfaces_v3[BOARD_TEXTS], "texts of tasks", "tasks"},
-                 {&board_surfaces_v3[BOARD_TIMELINE], "histories of tasks", "tasks"},
-                 {&board_surfaces_v3[BOARD_ADMINS], "who may change any task", "tasks"},
-                 {&workspace_surfaces[WORKSPACE_HOLDS], "who has reserved which paths", NULL},
-                 {&workspace_surfaces[WORKSPACE_LAPSES], "reservations that ran out", "wait"},
-                 {&workspace_surfaces[WORKSPACE_MAIL], "everybody's messages", "wait"},
-                 {&workspace_surfaces[WORKSPACE_ARTIFACTS], "attached files", "fetch"},
-                 {&workspace_surfaces[WORKSPACE_MEMBERS], "members, hosts and who is invited", NULL},
-                 {&door_names_spec, "the members' keys", NULL}};
+    } known[] = {
+        {&board_surfaces[BOARD_TASKS], "raw task states", "tasks"},
+        {&board_surfaces[BOARD_TRACES], "raw log of task events", "tasks"},
+        {&board_all_surfaces[BOARD_OUTCOMES], "why tasks failed", "tasks"},
+        {&board_all_surfaces[BOARD_BACKLOG], "tasks that are not done", "tasks"},
+        {&board_all_surfaces[BOARD_FINISHED], "done tasks", "tasks"},
+        {&board_all_surfaces[BOARD_TALLIES], "counts of done tasks", "tasks"},
+        {&board_surfaces_v2[BOARD_HISTORY], "notes on tasks", "tasks"},
+        {&board_surfaces_v3[BOARD_DETAILS], "priorities and parents", "tasks"},
+        {&board_surfaces_v3[BOARD_TEXTS], "texts of tasks", "tasks"},
+        {&board_surfaces_v3[BOARD_TIMELINE], "histories of tasks", "tasks"},
+        {&board_surfaces_v3[BOARD_ADMINS], "who may change any task", "tasks"},
+        {&workspace_surfaces[WORKSPACE_HOLDS], "who has reserved which paths", NULL},
+        {&workspace_surfaces[WORKSPACE_LAPSES], "reservations that ran out", "wait"},
+        {&workspace_surfaces[WORKSPACE_MAIL], "everybody's messages", "wait"},
+        {&workspace_surfaces[WORKSPACE_ARTIFACTS], "attached files", "fetch"},
+        {&workspace_surfaces[WORKSPACE_MEMBERS], "members, hosts and who is invited", NULL},
+        {&door_names_spec, "the members' keys", NULL}};
     const char *purpose = NULL, *tool = NULL;
 
     if (strcmp(s->name, "memory:notes") == 0)

@@ -3,7 +3,7 @@
  * What was given to the leader and is not applied after a timeout is sent again. It was passed over
  * if the log has grown meanwhile and is all applied here. A leader under load has a queue, in which
  * it may still wait; but such a leader fills the log, so much growth counts for nothing. */
-#include "group/requests/signed.h"
+#include "group/signed.h"
 
 #define TIMEOUT_MS 1000u
 #define TIMEOUT_TRIPS 4u

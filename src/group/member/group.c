@@ -4,7 +4,7 @@
 #include "group/removal/removal.h"
 #include "group/byzantine/seals.h"
 #include "group/readers/serve.h"
-#include "group/requests/signed.h"
+#include "group/signed.h"
 #include "group/member/written.h"
 #include "state/retirement.h"
 #include "tickets/copy.h"

@@ -22,7 +22,7 @@
  * would end. The member then continues it at nine tenths of real time, until the clock catches up.
  */
 #include "group/member/clocks.h"
-#include "group/requests/signed.h"
+#include "group/signed.h"
 #include "state/readings.h"
 
 #define RENEW_MS 5050u /* a little over 5 s, so that a head of the last one is 5 s old */

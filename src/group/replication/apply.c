@@ -18,7 +18,7 @@
 #include "group/transport/hub_int.h"
 #include "group/byzantine/seals.h"
 #include "group/readers/serve.h"
-#include "group/requests/signed.h"
+#include "group/signed.h"
 #include "state/requests.h"
 
 #define APPLY_SLICE 2048u           /* entries of one turn */

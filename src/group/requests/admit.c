@@ -5,7 +5,7 @@
  *
  * Nothing here has a timer. A Write that is held asks again, and begins a new round once the last
  * one has had its time. So only writing renews an admission. */
-#include "group/requests/signed.h"
+#include "group/signed.h"
 
 #include "base/planted.h"
 #include "group/member/clocks.h"

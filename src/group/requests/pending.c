@@ -14,7 +14,7 @@
  * away (signed.c), and is answered only from this member's own log. */
 #include "base/planted.h"
 #include "group/requests/barriers.h"
-#include "group/requests/signed.h"
+#include "group/signed.h"
 #include "group/leader/leader_checks.h"
 #include "state/sessions.h"
 

@@ -5,7 +5,7 @@
 #include "group/certificates/conflicts.h"
 #include "group/leader/leader_checks.h"
 #include "group/requests/ask.h"
-#include "group/requests/signed.h"
+#include "group/signed.h"
 #include "group/roster/handover.h"
 #include "state/retirement.h"
 

@@ -1,7 +1,7 @@
 /* faces.c - see faces.h. */
 #include "faces.h"
 #include "consensus/wire.h"
-#include "group/requests/signed.h"
+#include "group/signed.h"
 #include "ledger.h"
 #include "state/image.h"
 
