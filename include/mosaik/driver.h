@@ -18,8 +18,8 @@ extern "C" {
 /* --- identity and time ----------------------------------------------------------------------- */
 
 /** Unix ms, by the clock from which this member proposes machine time. It never goes back while the
- * node runs, and follows a wall clock that jumped by at most 100 ms a second. Only a forward step
- * that corrects the clock of the start is taken whole. */
+ * node runs, and follows a wall clock that jumped by at most 100 ms a second. A forward step that
+ * lasts is taken whole. */
 uint64_t mk_host_time_ms(const struct mk_host *h);
 /** The node's peer id; lent until the driver stops. */
 const struct mk_peer *mk_host_peer(const struct mk_host *h);
