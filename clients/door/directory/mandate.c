@@ -9,6 +9,7 @@
 
 #define COUNT_MAX 999999999u
 #define SCOPES_MAX 256u
+#define COMPATIBILITY_RULE "compatibility: write \"0.2\", \"0.3\" or \"0.4\""
 #define RATE_RULE "a rate is like \"5/m\", \"60/h\" or \"confirm 10/d\""
 
 #define SCOPE_TABLE(F, S) \
@@ -172,7 +173,15 @@ static int mandate_shorten(struct coa_tree *table, struct mk_fault *reterr)
 {
     struct coa_tree *until = coa_tree_at(table, "until");
     struct coa_tree *write = coa_tree_at(table, "may.write");
+    struct coa_tree *release = coa_tree_at(table, "compatibility");
+    struct coa_tree *misplaced = coa_tree_at(table, "may.compatibility");
 
+    if (misplaced == NULL)
+        misplaced = coa_tree_at(table, "spend.compatibility");
+    if (misplaced != NULL)
+        return coa_tree_fail(misplaced, reterr, "compatibility: move it to the top of the file");
+    if (release != NULL && coa_tree_text(release).p == NULL)
+        return coa_tree_fail(release, reterr, COMPATIBILITY_RULE ", with the quotes");
     if (until != NULL && !coa_tree_date_to_ms(until))
         return coa_tree_fail(until, reterr, "until is a date without quotes: 2027-01-31T00:00:00Z");
     if (write != NULL && coa_tree_text(write).p == NULL) {
@@ -214,8 +223,8 @@ static int mandate_check(const void *value, struct mk_fault *reterr)
                           "folders: each is a full path, or relative to the agent directory");
     }
     if (m->compatibility.n > 0 && !mk_str_is(m->compatibility, "0.2") &&
-        !mk_str_is(m->compatibility, "0.3"))
-        rv = mk_fault(reterr, MK_EMALFORMED, "compatibility: write \"0.2\" or \"0.3\"");
+        !mk_str_is(m->compatibility, "0.3") && !mk_str_is(m->compatibility, "0.4"))
+        rv = mk_fault(reterr, MK_EMALFORMED, COMPATIBILITY_RULE);
     json_decref(may);
     return rv;
 }

@@ -57,8 +57,11 @@ def choice(up):
         door.tools()
         for mandate, release in (INFERRED, '0.2'), (AS_0_3, '0.3'), (later, '0.3'), (later + 'compatibility = "0.2"', '0.2'):
             assert change(home, mandate)['compatibility'] == release, mandate
-        status = change(home, later + 'compatibility = "0.1"')
-        assert status['compatibility'] == '0.2' and 'write "0.2" or "0.3"' in status['troubles'][0], status
+        for mandate, advice in ((later + 'compatibility = "0.1"', 'write "0.2", "0.3" or "0.4"'), (later + 'compatibility = 0.4', 'with the quotes'),
+                                ('[may]\ncompatibility = "0.4"', 'top of the file')):
+            status = change(home, mandate)
+            assert status['compatibility'] == '0.2' and advice in status['troubles'][0], status
+        assert change(home, INFERRED + 'compatibility = "0.4"')['compatibility'] == '0.3'
 
 
 def answers(up):
