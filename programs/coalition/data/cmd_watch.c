@@ -5,6 +5,7 @@
  * Each look compares what it sees with what it has reported, so a change is printed once. */
 #include "agent.h"
 #include "supervise.h"
+#include "target.h"
 
 #include "atlas/atlas.h"
 #include "chronicle/notice.h"
@@ -80,7 +81,9 @@ static void watch_parse(struct watch *w, int argc, char **argv)
     w->reach.timeout_ms = TIMEOUT_MS_DEFAULT;
     parse_command(&w->words, &syntax, argc, argv);
     if (w->words.n > 1)
-        wrong_usage("it takes one FILE; did you mean `coalition collection watch`?");
+        wrong_usage("it takes one FILE; to follow a key, run `coalition get %s %s --watch`, and "
+                    "for a whole collection `coalition collection watch`",
+                    target_fill("@", w->words.v[0]), target_fill("@", w->words.v[1]));
 }
 
 /* --- output ----------------------------------------------------------------------------------- */
